@@ -511,7 +511,8 @@ def main():
     same("signed payment", signed)
 
     # The operation.
-    table = H("BuiltInObject", le(0, 5) + le(0, 4))
+    half = H("BuiltInObject", le(0, 5) + le(0, 4))[:16]
+    table = half + bytes(255 - byte for byte in half)
     arguments = b"\x82" + b"\x66colour" + b"\x63red"
     called = le(7, 4) + table + payer_key + le(0, 8) + le(1_000_000, 8) + le(1, 4) + le(len(arguments), 4) + arguments
     same("the object, text", bech32m("smtdev", table))

@@ -65,6 +65,8 @@ DOMAINS = {
     "BuiltInObject": "built-in object",
     "Object": "object",
     "Program": "program",
+    "ObjectPayment": "object payment",
+    "DueCall": "due call",
     "AddressRecord": "address record",
 }
 

@@ -2,11 +2,11 @@
 
 use crate::ports::{Column, Reader, Write};
 use smt_types::batch::{Batch, MAX_BATCH_PAYMENTS};
-use smt_types::credit::Credit;
+use smt_types::credit::{Credit, MAX_CREDIT_BYTES};
 use smt_types::cut::{CutVote, Decision, Phase, PhaseCertificate, Proposal, ViewChange};
 use smt_types::evidence::{Evidence, SignedHeader};
 use smt_types::header::CertifiedHeader;
-use smt_types::log::{self, Entry, Item, LogCertificate, LogVote};
+use smt_types::log::{Entry, Item, LogCertificate, LogVote};
 use smt_types::message::MAX_MESSAGE_BYTES;
 use smt_types::operation::{Notes, Outcome};
 use smt_types::report::Report;
@@ -15,9 +15,6 @@ use smt_types::{
     Address, BatchNumber, Canonical, CutValue, Digest, Epoch, OperationId, PaymentId, ReplicaIndex, Seq, ShardAddress,
     View,
 };
-
-/// Longest row of [`Column::Inbox`].
-pub(crate) const MAX_CREDIT_BYTES: usize = 512;
 
 /// Key of an epoch: big endian, so that key order is epoch order.
 #[must_use]
@@ -115,12 +112,14 @@ pub(crate) fn number_of(key: &[u8]) -> Option<u64> {
 }
 
 /// What a row of an account's history points to: the payment itself is kept once.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, borsh::BorshSerialize, borsh::BorshDeserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, borsh::BorshSerialize, borsh::BorshDeserialize)]
 pub enum HistoryRow {
     /// A payment of this shard: batch header digest and index. Tag 0.
     Payment(Digest, u16),
     /// A credit from another shard: source and number. Tag 1.
     Credit(ShardAddress, u64),
+    /// A payment of an object of this shard. No batch has it, so the row does. Tag 2.
+    Paid(Credit),
 }
 
 /// Key of a payment an account made: address ‖ epoch ‖ 0 ‖ seq, numbers big endian, so that key order is time order.
@@ -396,17 +395,21 @@ pub fn operations(reader: &dyn Reader, epoch: Epoch) -> Vec<(OperationId, u64, O
     let Some((_, _, first, term)) = log_cut(reader, end).filter(|(found, ..)| *found == epoch) else {
         return Vec::new();
     };
-    let mut found = Vec::new();
-    for position in first..=end {
-        let Some(entry) = entry(reader, position, term) else { continue };
-        for (Item::Operation(signed), index) in entry.items.iter().zip(0u16..) {
-            let id = signed.operation.id();
-            // Of an operation that was listed before its turn the outcome belongs to a later entry.
-            let own = outcome(reader, &id).filter(|(ordinal, _)| *ordinal == log::ordinal(position, index));
-            found.extend(own.map(|(ordinal, outcome)| (id, ordinal, outcome)));
-        }
-    }
-    found
+    let entries = (first..=end).filter_map(|position| entry(reader, position, term));
+    entries.flat_map(|entry| outcomes(reader, &entry)).collect()
+}
+
+/// The operations that have run in an entry, in order, with their ordinals.
+pub(crate) fn outcomes(reader: &dyn Reader, entry: &Entry) -> Vec<(OperationId, u64, Outcome)> {
+    let ran = |(ordinal, item)| outcome_at(reader, ordinal, item).map(|(id, outcome)| (id, ordinal, outcome));
+    entry.numbered().filter_map(ran).collect()
+}
+
+/// Id and outcome of an item, if it has run at this ordinal. An operation that was listed before its turn runs later, or never.
+#[must_use]
+pub fn outcome_at(reader: &dyn Reader, ordinal: u64, item: &Item) -> Option<(OperationId, Outcome)> {
+    let id = item.id(ordinal)?;
+    outcome(reader, &id).filter(|(ran, _)| *ran == ordinal).map(|(_, outcome)| (id, outcome))
 }
 
 /// Key in [`Column::Kept`] of the first epoch that is not deleted.

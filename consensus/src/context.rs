@@ -95,6 +95,8 @@ pub(crate) enum Timer {
     Order,
     /// Operations wait, or entries for votes.
     Look,
+    /// The sequencer can put tasks into an entry.
+    Tasks,
 }
 
 /// All timers of a replica.

@@ -15,7 +15,7 @@ use smt_types::{Address, Canonical, Digest, Epoch, PaymentId, ShardAddress, Slot
 use std::collections::VecDeque;
 
 /// Longest row of [`Column::Unindexed`]: the payments and credits of the largest cut.
-const MAX_DEBT_BYTES: usize = 64 << 20;
+const MAX_DEBT_BYTES: usize = 512 << 20;
 
 /// Rows of one slice, about: as many as a commit takes in a millisecond or two.
 const SLICE_ROWS: usize = 1024;
@@ -24,12 +24,13 @@ const SLICE_ROWS: usize = 1024;
 const PACE_US: u64 = 5_000;
 
 /// The debt of a cut as it is stored: batches; payments as (number of the batch among those, index), by slot; consumed credits as (source,
-/// first number, how many).
+/// first number, how many); payments of objects.
 #[derive(Debug, Default, BorshSerialize, BorshDeserialize)]
 struct Debt {
     batches: Vec<Digest>,
     payments: Vec<(u16, u16)>,
     credits: Vec<(ShardAddress, u64, u64)>,
+    paid: Vec<Credit>,
 }
 
 /// A payment that joined: what its rows are made of.
@@ -49,6 +50,8 @@ pub(crate) struct Owed {
     batches: Vec<Digest>,
     payments: Vec<JoinedPayment>,
     credits: Vec<(ShardAddress, u64, Credit)>,
+    /// Payments of this shard's objects.
+    paid: Vec<Credit>,
     by_id: Table<PaymentId, u32>,
     credited: Table<PaymentId, ()>,
     /// The key space has so many slices, a power of two up to 256, and so many are written.
@@ -62,8 +65,10 @@ impl Owed {
         batches: Vec<Digest>,
         payments: Vec<JoinedPayment>,
         credits: Vec<(ShardAddress, u64, Credit)>,
+        paid: Vec<Credit>,
     ) -> Owed {
-        let rows = payments.len().saturating_mul(3).saturating_add(credits.len().saturating_mul(2));
+        let rows =
+            payments.len().saturating_mul(3).saturating_add(credits.len().saturating_add(paid.len()).saturating_mul(2));
         let slices = (rows / SLICE_ROWS).clamp(1, 256).next_power_of_two();
         let mut by_id = Table::new();
         by_id.reserve(payments.len());
@@ -76,7 +81,7 @@ impl Owed {
             credited.insert(credit.payment, ());
         }
         let slices = u16::try_from(slices).unwrap_or(256);
-        Owed { epoch, batches, payments, credits, by_id, credited, slices, written: 0 }
+        Owed { epoch, batches, payments, credits, paid, by_id, credited, slices, written: 0 }
     }
 
     /// The debt as one row: open in [`Column::Unindexed`], paid in [`Column::Indexed`].
@@ -89,7 +94,7 @@ impl Owed {
             }
         }
         let payments = self.payments.iter().map(|payment| payment.position).collect();
-        let debt = Debt { batches: self.batches.clone(), payments, credits };
+        let debt = Debt { batches: self.batches.clone(), payments, credits, paid: self.paid.clone() };
         archive::put(column, archive::epoch_key(self.epoch), &debt)
     }
 
@@ -109,7 +114,7 @@ impl Owed {
             let numbers = first..first.saturating_add(count);
             credits.extend(numbers.filter_map(|n| Some((source, n, archive::credit(reader, source, n)?))));
         }
-        Some(Owed::new(epoch, debt.batches, payments, credits))
+        Some(Owed::new(epoch, debt.batches, payments, credits, debt.paid))
     }
 
     /// The batch and index of each payment of this cut.
@@ -122,9 +127,14 @@ impl Owed {
         &self.payments
     }
 
-    /// Its consumed credits: source, number, credit.
-    pub(crate) fn credits(&self) -> &[(ShardAddress, u64, Credit)] {
-        &self.credits
+    /// The payments from other shards that it has consumed: source, number, credit.
+    pub(crate) fn credits(&self) -> impl Iterator<Item = &(ShardAddress, u64, Credit)> {
+        self.credits.iter().filter(|(_, _, credit)| credit.is_payment())
+    }
+
+    /// The payments of this shard's objects.
+    pub(crate) fn paid(&self) -> &[Credit] {
+        &self.paid
     }
 
     fn position_of(&self, payment: &JoinedPayment) -> Option<(Digest, u16)> {
@@ -177,8 +187,8 @@ impl Owed {
                 write(archive::put(Column::History, archive::received_key(&payment.payee, self.epoch, number), &row));
             }
         }
-        let numbers = u64::try_from(self.payments.len()).unwrap_or(u64::MAX)..;
-        for ((source, number, credit), nth) in self.credits.iter().zip(numbers) {
+        let mut numbers = u64::try_from(self.payments.len()).unwrap_or(u64::MAX)..;
+        for ((source, number, credit), nth) in self.credits().zip(&mut numbers) {
             if due(&credit.payment.0.0) {
                 let row = (*source, *number, self.epoch);
                 write(archive::put(Column::Credited, credit.payment.0.0.to_vec(), &row));
@@ -186,6 +196,15 @@ impl Owed {
             if due(&credit.payee.0) {
                 let row = HistoryRow::Credit(*source, *number);
                 write(archive::put(Column::History, archive::received_key(&credit.payee, self.epoch, nth), &row));
+            }
+        }
+        for (credit, nth) in self.paid.iter().zip(numbers) {
+            let row = |key| archive::put(Column::History, key, &HistoryRow::Paid(credit.clone()));
+            if due(&credit.payer.0) {
+                write(row(archive::paid_key(&credit.payer, self.epoch, credit.seq)));
+            }
+            if shard.contains(&credit.payee) && due(&credit.payee.0) {
+                write(row(archive::received_key(&credit.payee, self.epoch, nth)));
             }
         }
         self.written = now.saturating_add(1);
@@ -202,7 +221,7 @@ pub(crate) struct Index {
 impl Index {
     /// Notes what a cut owes, durably with the cut.
     pub(crate) fn owe(&mut self, cx: &mut Cx<'_>, owed: Owed) {
-        if owed.payments.is_empty() && owed.credits.is_empty() {
+        if owed.payments.is_empty() && owed.credits.is_empty() && owed.paid.is_empty() {
             return;
         }
         cx.write(owed.write(Column::Unindexed));

@@ -16,16 +16,19 @@ use crate::planted::{Bug, planted};
 use crate::ports::{Column, Reader};
 use crate::questions::{Missing, Questions};
 use smt_types::batch::MAX_BATCH_PAYMENTS;
-use smt_types::credit::{Channel, Credit, CreditBundle, MAX_BUNDLE_CREDITS};
+use smt_types::credit::{Channel, Credit, CreditBundle, MAX_BUNDLE_CREDITS, MAX_CREDIT_BYTES};
 use smt_types::header::CertifiedHeader;
 use smt_types::message::{Ask, Message, NodeId};
 use smt_types::report::{MAX_CUT_BATCHES, SourceCount};
 use smt_types::{Bounded, Canonical, CutValue, Digest, Epoch, ReplicaIndex, ShardAddress};
 use std::collections::BTreeMap;
 
-/// Credits that one header may add: as many as a cut can hold payments. A source shows its headers one after another, so this is enough
-/// however long a shard was away.
-const STAGED_MAX: usize = MAX_CUT_BATCHES.saturating_mul(MAX_BATCH_PAYMENTS as usize);
+/// Credits that one header may add: as many as a cut can hold payments, and as many again from objects. A source shows its headers one after
+/// another, so this is enough however long a shard was away.
+const STAGED_MAX: usize = MAX_CUT_BATCHES * MAX_BATCH_PAYMENTS as usize + MAX_SENT_BY_OBJECTS;
+
+/// Most payments and messages that objects can send with one cut. Their price in fuel sees to that.
+pub const MAX_SENT_BY_OBJECTS: usize = 1 << 21;
 
 /// How long staged credits wait for the next ones, microseconds: a megabyte over a slow line.
 const STAGED_US: u64 = 5_000_000;
@@ -90,7 +93,7 @@ impl Inbox {
                 Some(channel) if channel.count <= outbox.count => staged.channel = channel,
                 _ => break,
             }
-            staged.credits.push(*credit);
+            staged.credits.push(credit.clone());
             staged.at = now;
         }
         if staged.channel.count < outbox.count {
@@ -172,7 +175,7 @@ impl Links {
             let inbox = self.inboxes.get(&source.source)?;
             let wanted = source.count.saturating_sub(cursor);
             let first = if planted(Bug::CreditTwice) { 0 } else { cursor };
-            let held = inbox.credits.range(first..source.count).map(|(_, credit)| *credit);
+            let held = inbox.credits.range(first..source.count).map(|(_, credit)| credit.clone());
             let credits: Vec<Credit> = held.take(usize::try_from(wanted).unwrap_or(usize::MAX)).collect();
             if u64::try_from(credits.len()) != Ok(wanted) {
                 return None;
@@ -247,9 +250,11 @@ impl Links {
         }
         let tip = (inbox.tip, inbox.shown_by);
         for (number, credit) in (first..).zip(credits) {
-            inbox.credits.insert(number, credit);
             cx.write(archive::put(Column::Inbox, archive::shard_number_key(source, number), &credit));
-            cx.event(Event::Incoming { id: credit.payment, payee: credit.payee, amount: credit.amount });
+            if credit.is_payment() {
+                cx.event(Event::Incoming { id: credit.payment, payee: credit.payee, amount: credit.amount });
+            }
+            inbox.credits.insert(number, credit);
         }
         cx.write(archive::put(Column::InboxTip, archive::shard_key(source), &tip));
         true
@@ -384,7 +389,7 @@ impl Links {
             let from = archive::shard_number_key(shard, cursor.count);
             for (key, value) in archive::rows(cx.reader, Column::Inbox, &prefix, &from) {
                 if let (Some(number), Ok(credit)) =
-                    (archive::number_of(&key), Credit::from_bytes(&value, archive::MAX_CREDIT_BYTES))
+                    (archive::number_of(&key), Credit::from_bytes(&value, MAX_CREDIT_BYTES))
                 {
                     inbox.credits.insert(number, credit);
                 }
@@ -433,7 +438,6 @@ fn credit_batch(
     let limit = usize::try_from(sent.count.saturating_sub(first)).unwrap_or(usize::MAX).min(MAX_BUNDLE_CREDITS);
     let rows = reader.range(column, &archive::shard_key(peer), &key, limit);
     rows.first().filter(|(number, _)| *number == key)?;
-    let credits =
-        rows.iter().filter_map(|(_, value)| Credit::from_bytes(value, archive::MAX_CREDIT_BYTES).ok()).collect();
+    let credits = rows.iter().filter_map(|(_, value)| Credit::from_bytes(value, MAX_CREDIT_BYTES).ok()).collect();
     Some(CreditBundle { header, destination, first, credits: Bounded::truncated(credits) })
 }

@@ -68,13 +68,19 @@ pub enum Bug {
     LiveObjectState,
     /// Operations run whatever their seq is.
     IgnoreOperationSeq,
+    /// A replica votes for a delivery and runs it before it has executed the cut that it names.
+    DeliverBeforeCut,
+    /// A call that fails sends its payments nonetheless.
+    PayDespiteFailure,
+    /// An object keeps a payment that its program has not accepted.
+    KeepRefusedPayment,
     /// Hierarchy: what one replica says of a triangle counts.
     BelieveOneReplica,
 }
 
 impl Bug {
     /// Those that simulated networks catch.
-    pub const ALL: [Bug; 22] = [
+    pub const ALL: [Bug; 25] = [
         Bug::SkipVoteSync,
         Bug::SkipAppliedSync,
         Bug::RecomputeVote,
@@ -96,6 +102,9 @@ impl Bug {
         Bug::FollowSlowly,
         Bug::LiveObjectState,
         Bug::IgnoreOperationSeq,
+        Bug::DeliverBeforeCut,
+        Bug::PayDespiteFailure,
+        Bug::KeepRefusedPayment,
         Bug::BelieveOneReplica,
     ];
 

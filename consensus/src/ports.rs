@@ -3,7 +3,7 @@
 use smt_types::clock::SierpinskiClock;
 use smt_types::credit::{Channel, Credit};
 use smt_types::header::LinkChanges;
-use smt_types::log::Entry;
+use smt_types::log::{Entry, Item};
 use smt_types::operation::{Notes, Outcome};
 use smt_types::{
     Address, Amount, CutValue, Digest, Epoch, OperationId, Payment, PaymentId, PublicKey, Seq, ShardAddress,
@@ -179,6 +179,8 @@ pub struct Arrivals {
     pub joined: Vec<Joined>,
     /// Credits consumed with this cut: (source, number of the credit, credit).
     pub credited: Vec<(ShardAddress, u64, Credit)>,
+    /// Payments of this shard's objects, in the order of the log.
+    pub paid: Vec<Credit>,
 }
 
 /// A shard's state at a cut, as its header commits to it.
@@ -200,14 +202,25 @@ pub struct Snapshot {
 /// An operation that has run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Ran {
-    /// Its index in the entry.
-    pub index: u16,
+    /// Its number in the log.
+    pub ordinal: u64,
     /// Its id.
     pub id: OperationId,
     /// What came of it.
     pub outcome: Outcome,
     /// What its program has said.
     pub notes: Notes,
+}
+
+/// Work for the log that no client asks for: a delivery, a call from an object's queue, or the next steps of upgrades.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Task {
+    /// From when on it can be done, microseconds since 1970.
+    pub time_us: u64,
+    /// The item that does it.
+    pub item: Item,
+    /// How far it has come, if it takes the same item several times.
+    pub step: u64,
 }
 
 /// Why a payment cannot be applied now.
@@ -346,10 +359,11 @@ pub trait Ledger {
     /// Position of the last entry of the log that has been run.
     fn ran(&self) -> u64;
 
-    /// Whether the next entry of the log has something to do even without operations.
-    fn is_due(&self) -> bool;
+    /// Up to `limit` tasks that can be done at `time_us`, the most urgent first.
+    fn tasks(&self, time_us: u64, limit: usize) -> Vec<Task>;
 
     /// Runs the next entry of the log on the live state. Operations that are not the next of their callers change nothing and are not among the
-    /// answers. A cut takes what entries up to its end have done, all of which have been run by then.
+    /// answers. A cut takes what entries up to its end have done, all of which have been run by then. The cuts that the entry delivers
+    /// must have been executed.
     fn run(&mut self, entry: &Entry) -> Vec<Ran>;
 }

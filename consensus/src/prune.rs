@@ -15,9 +15,9 @@ use crate::ports::{Column, Reader, Write};
 use smt_types::batch::MAX_BATCH_PAYMENTS;
 use smt_types::committee::MAX_REPLICAS;
 use smt_types::header::CertifiedHeader;
-use smt_types::log::{Entry, Item, position_of};
+use smt_types::log::Entry;
 use smt_types::message::MAX_MESSAGE_BYTES;
-use smt_types::{BatchNumber, Canonical, Digest, Epoch, OperationId, ReplicaIndex, ShardAddress};
+use smt_types::{BatchNumber, Canonical, Digest, Epoch, ReplicaIndex, ShardAddress};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Fewest epochs that can be kept: as many cuts are caught up one by one by a replica that was away.
@@ -200,15 +200,9 @@ impl Pruner {
             let mut writes = Vec::new();
             for (key, value) in rows {
                 if column == Column::Entry
-                    && let Some(position) = key.first_chunk::<8>().map(|bytes| u64::from_be_bytes(*bytes))
                     && let Ok(entry) = Entry::from_bytes(&value, MAX_MESSAGE_BYTES)
                 {
-                    let ids = entry.items.iter().map(|Item::Operation(signed)| signed.operation.id());
-                    // One that was listed before its turn may have run later.
-                    let is_own = |id: &OperationId| {
-                        archive::outcome(reader, id).is_some_and(|(ordinal, _)| position_of(ordinal).0 == position)
-                    };
-                    for id in ids.filter(is_own) {
+                    for (id, ..) in archive::outcomes(reader, &entry) {
                         writes.push(archive::delete(Column::Outcome, id.0.0.to_vec()));
                         writes.push(archive::delete(Column::Outcome, archive::notes_key(&id)));
                     }

@@ -102,7 +102,7 @@ impl<L: Ledger> Replica<L> {
 
     /// Credits from other shards that are known and not consumed yet, for one payee.
     pub fn incoming<'a>(&'a self, payee: &'a Address) -> impl Iterator<Item = &'a Credit> + 'a {
-        self.parts.links.unconsumed().filter(move |credit| credit.payee == *payee)
+        self.parts.links.unconsumed().filter(move |credit| credit.payee == *payee && credit.is_payment())
     }
 
     /// This replica's Lamport clock.

@@ -235,6 +235,7 @@ fn on_timer(parts: &mut Parts, cx: &mut Cx<'_>, timer: Timer) {
         Timer::Execute => parts.execute(cx),
         Timer::Forget => parts.forget(cx),
         Timer::Order => order.on_flush_timer(cx),
+        Timer::Tasks => order.go_on(cx),
         Timer::Look => {
             order.on_look_timer(cx);
             parts.doubt(cx);

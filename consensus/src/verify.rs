@@ -329,7 +329,7 @@ impl Gate {
         if let Some(vote) = vote {
             self.log_vote(vote)?;
         }
-        self.callers(entry.items.iter().map(|Item::Operation(signed)| signed))
+        self.callers(entry.items.iter().filter_map(Item::signed))
     }
 
     fn log_vote(&self, vote: &LogVote) -> Result<(), Refused> {

@@ -4,14 +4,14 @@ use crate::account::{Account, Link, StateParts, channel_key, channel_leaf};
 use crate::error::LedgerError;
 use crate::execution::Execution;
 use crate::live::{Live, Transfer};
-use crate::objects::{LiveObjects, Objects, Settlement, States};
+use crate::objects::{self, LiveObjects, Objects, Settlement, States};
 use crate::past::{CutAccounts, Past};
 use crate::plan::{Base, Planned};
 use crate::saved::Saved;
 use crate::snapshot::{Held, link_changes};
 use crate::store;
 use crate::{AccountProof, ObjectProof, history};
-use smt_consensus::ports::{ApplyError, Arrivals, CutError, Known, Ledger, LiveAccount, Ran, Snapshot, Write};
+use smt_consensus::ports::{ApplyError, Arrivals, CutError, Known, Ledger, LiveAccount, Ran, Snapshot, Task, Write};
 use smt_consensus::table::Table;
 use smt_trie::{History, Root, Settings, Trie};
 use smt_types::clock::SierpinskiClock;
@@ -322,7 +322,7 @@ impl Ledger for ShardLedger {
         if self.planned.borrow().as_ref().is_some_and(|planned| planned.key == key) {
             return Ok(());
         }
-        let plan = self.base().plan(value, payments, credits)?;
+        let plan = self.base().plan(value, payments, credits, &[])?;
         *self.planned.borrow_mut() = Some(Planned { key, plan });
         Ok(())
     }
@@ -341,12 +341,17 @@ impl Ledger for ShardLedger {
     ) -> Result<Arrivals, CutError> {
         assert_eq!(Some(value.epoch), self.epoch.next(), "cuts of shard {} are consecutive", self.shard);
         let key = Planned::key(value, payments, credits);
-        let mut plan = match self.planned.take().filter(|planned| planned.key == key) {
+        // The check could not know what objects send: their entries need not have been final then.
+        let mut sent = self.objects.as_ref().map(|objects| objects.sent(value.log.end)).unwrap_or_default();
+        let mut plan = match self.planned.take().filter(|planned| planned.key == key && sent.is_empty()) {
             Some(planned) => planned.plan,
-            None => self.base().plan(value, payments, credits)?,
+            None => self.base().plan(value, payments, credits, &sent)?,
         };
-        let arrivals = Arrivals { joined: take(&mut plan.joined), credited: take(&mut plan.credited) };
-        let objects = self.objects.as_ref().map_or_else(Settlement::default, |objects| objects.settle(value.log.end));
+        sent.retain(Credit::is_payment);
+        let arrivals = Arrivals { joined: take(&mut plan.joined), credited: take(&mut plan.credited), paid: sent };
+        let brought = objects::arrivals(value.epoch, value.dense.time_us, &plan.for_objects);
+        let settle = |objects: &Objects| objects.settle(value.log.end, brought);
+        let objects = self.objects.as_ref().map_or_else(Settlement::default, settle);
         self.execution = Some(Execution::new(value.epoch, plan, objects, self.supply(), slice));
         Ok(arrivals)
     }
@@ -377,8 +382,8 @@ impl Ledger for ShardLedger {
         self.live_objects().map_or(0, LiveObjects::ran)
     }
 
-    fn is_due(&self) -> bool {
-        self.live_objects().is_some_and(LiveObjects::is_due)
+    fn tasks(&self, time_us: u64, limit: usize) -> Vec<Task> {
+        self.live_objects().map(|live| live.tasks(time_us, limit)).unwrap_or_default()
     }
 
     fn run(&mut self, entry: &Entry) -> Vec<Ran> {

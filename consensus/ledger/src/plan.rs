@@ -5,7 +5,7 @@ use crate::history::{Entry, Fate};
 use smt_consensus::ports::{CutError, Joined, Known};
 use smt_consensus::table::Table;
 use smt_types::clock::SierpinskiClock;
-use smt_types::credit::{Channel, Credit};
+use smt_types::credit::{Channel, Content, Credit};
 use smt_types::{Address, Amount, CutValue, Digest, Domain, Payment, PaymentId, Seq, ShardAddress, Slot, hash};
 use std::collections::BTreeMap;
 use std::mem::take;
@@ -29,10 +29,12 @@ pub(crate) struct Plan {
     /// Ascending by address.
     pub(crate) accounts: Vec<(Address, Account)>,
     pub(crate) links: BTreeMap<ShardAddress, Link>,
-    /// New credits to other shards: destination, number, credit; ascending by (payer, seq).
+    /// New credits to other shards: destination, number, credit.
     pub(crate) outgoing: Vec<(ShardAddress, u64, Credit)>,
     /// Consumed credits: source, number, credit.
     pub(crate) credited: Vec<(ShardAddress, u64, Credit)>,
+    /// Payments and messages for this shard's objects. Those of one sender are in its order.
+    pub(crate) for_objects: Vec<Credit>,
     pub(crate) levels: SierpinskiClock,
     pub(crate) supply: Amount,
 }
@@ -66,7 +68,7 @@ struct Change {
     address: Address,
     /// What is added. A payer's first change has the balance before the cut in it, which saves a look-up.
     amount: i128,
-    /// The payer's next seq; 0 for a payee.
+    /// The payer's next seq; 0 for a payee and for an object.
     next_seq: Seq,
 }
 
@@ -75,12 +77,14 @@ impl Base<'_> {
         self.accounts.get(address).copied().unwrap_or_default()
     }
 
-    /// Checks a cut and computes what it changes.
+    /// Checks a cut and computes what it changes. `sent`: what objects have sent in its entries of the log. That never makes a cut
+    /// invalid: objects spend only what earlier cuts have credited to them.
     pub(crate) fn plan(
         &self,
         value: &CutValue,
         payments: &[Known<'_>],
         credits: &[(ShardAddress, Vec<Credit>)],
+        sent: &[Credit],
     ) -> Result<Plan, CutError> {
         let slots = self.slots(value, payments)?;
         let mut planner = Planner {
@@ -89,15 +93,20 @@ impl Base<'_> {
             links: BTreeMap::new(),
             outgoing: Vec::new(),
             credited: Vec::new(),
+            for_objects: Vec::new(),
         };
         for of_payer in slots.chunk_by(|one, next| one.slot.payer == next.slot.payer) {
             planner.pass(of_payer)?;
+        }
+        for credit in sent {
+            planner.add(credit.payer, i128::from(credit.amount.0).saturating_neg());
+            planner.send(credit.clone())?;
         }
         planner.consume(value, credits)?;
         let levels = planner.levels(value)?;
         let supply = planner.supply()?;
         let accounts = planner.accounts()?;
-        let Planner { links, outgoing, credited, .. } = planner;
+        let Planner { links, outgoing, credited, for_objects, .. } = planner;
         let entry = |passed: &Passed<'_>| {
             let fate = passed.payment.map_or(Fate::Void, |joining| Fate::Payment(joining.id));
             Entry { slot: passed.slot, fate }
@@ -107,7 +116,7 @@ impl Base<'_> {
         };
         let joined = slots.iter().filter_map(joined).collect();
         let entries = slots.iter().map(entry).collect();
-        Ok(Plan { joined, entries, accounts, links, outgoing, credited, levels, supply })
+        Ok(Plan { joined, entries, accounts, links, outgoing, credited, for_objects, levels, supply })
     }
 
     /// The slots this cut passes, ascending, each with its payment or none where it is void.
@@ -173,6 +182,7 @@ struct Planner<'a> {
     links: BTreeMap<ShardAddress, Link>,
     outgoing: Vec<(ShardAddress, u64, Credit)>,
     credited: Vec<(ShardAddress, u64, Credit)>,
+    for_objects: Vec<Credit>,
 }
 
 impl Planner<'_> {
@@ -181,8 +191,19 @@ impl Planner<'_> {
         self.links.entry(peer).or_insert(link)
     }
 
-    fn credit(&mut self, payee: Address, amount: Amount) {
-        self.changes.push(Change { address: payee, amount: amount.0.into(), next_seq: Seq(0) });
+    /// Changes a balance and no seq. A message has no amount, and opens no account.
+    fn add(&mut self, address: Address, amount: i128) {
+        if amount != 0 {
+            self.changes.push(Change { address, amount, next_seq: Seq(0) });
+        }
+    }
+
+    /// Credits a payee of this shard.
+    fn credit(&mut self, credit: &Credit) {
+        self.add(credit.payee, credit.amount.0.into());
+        if credit.payee.is_object() {
+            self.for_objects.push(credit.clone());
+        }
     }
 
     /// Passes the next slots of one payer.
@@ -196,22 +217,21 @@ impl Planner<'_> {
             let debit = payment.map_or(0, |joining| i128::from(joining.payment.amount.0));
             let amount = i128::from(take(&mut balance).0).saturating_sub(debit);
             self.changes.push(Change { address: slot.payer, amount, next_seq: next });
-            if let Some(joining) = payment {
-                self.pay(slot, joining)?;
+            if let Some(Joining { id, payment: &Payment { payee, amount, ref memo, .. }, .. }) = payment {
+                let content = Content::Memo(memo.clone());
+                self.send(Credit { payer: slot.payer, seq: slot.seq, payment: id, payee, amount, content })?;
             }
         }
         Ok(())
     }
 
     /// Credits the payee of a payment, or its shard's outbox.
-    fn pay(&mut self, slot: Slot, Joining { id, payment, .. }: Joining<'_>) -> Result<(), CutError> {
-        let Payment { payee, amount, .. } = *payment;
-        let home = payee.shard(self.base.shard.level());
+    fn send(&mut self, credit: Credit) -> Result<(), CutError> {
+        let home = credit.payee.shard(self.base.shard.level());
         if home == self.base.shard {
-            self.credit(payee, amount);
+            self.credit(&credit);
             return Ok(());
         }
-        let credit = Credit { payer: slot.payer, seq: slot.seq, payment: id, payee, amount };
         let outbox = &mut self.link(home).sent;
         let number = outbox.count;
         *outbox = outbox.extend(&credit).ok_or(CutError::Overflow)?;
@@ -240,8 +260,8 @@ impl Planner<'_> {
                 let credit = list.next().filter(fits).ok_or(missing)?;
                 cursor = cursor.extend(credit).ok_or(CutError::Overflow)?;
                 self.link(source).received = cursor;
-                self.credit(credit.payee, credit.amount);
-                self.credited.push((source, number, *credit));
+                self.credit(credit);
+                self.credited.push((source, number, credit.clone()));
             }
         }
         Ok(())

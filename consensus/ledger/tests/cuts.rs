@@ -15,7 +15,14 @@ const THERE: ShardAddress = ShardAddress::new(1, 2).unwrap();
 
 fn credit(payer: &Owner, payee: &Owner, amount: u64) -> Credit {
     let payment = PaymentId(Digest([9; 32]));
-    Credit { payer: payer.address, seq: Seq(0), payment, payee: payee.address, amount: Amount(amount) }
+    Credit {
+        payer: payer.address,
+        seq: Seq(0),
+        payment,
+        payee: payee.address,
+        amount: Amount(amount),
+        content: Default::default(),
+    }
 }
 
 /// Both ways of asking refuse alike, and nothing is changed.
@@ -81,10 +88,10 @@ fn each_error_is_given_for_its_fault_and_changes_nothing() {
     let foreign = |source_shard, number| CutError::ForeignCredit { source_shard, number };
     let good = credit(far, b, 1);
     for (source, list, number) in [
-        (THERE, vec![good, credit(far, far, 1)], 1),
+        (THERE, vec![good.clone(), credit(far, far, 1)], 1),
         (THERE, vec![credit(a, b, 1)], 0),
-        (THERE, vec![good], 1),
-        (ShardAddress::new(1, 1).unwrap(), vec![good], 0),
+        (THERE, vec![good.clone()], 1),
+        (ShardAddress::new(1, 1).unwrap(), vec![good.clone()], 0),
         (HERE, vec![credit(a, b, 1)], 0),
         (ShardAddress::ROOT, vec![good], 0),
     ] {

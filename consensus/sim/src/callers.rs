@@ -1,17 +1,21 @@
-//! Callers of shared objects: each calls the built-in object of its shard through any replica, in its own order, and repeats the same bytes
+//! Callers of shared objects: each calls one object through any replica, in its own order, and repeats the same bytes
 //! until somebody answers.
 
 use crate::keys;
 use crate::random::Random;
 use crate::shape::{NETWORK, Shape};
+use crate::trader::{self, Call};
 use smt_consensus::{Done, Unordered};
-use smt_ledger::objects::built_in;
+use smt_ledger::objects::{MAX_REGISTRY_FUEL, RegistryMethod, built_in, registry_of};
 use smt_types::message::NodeId;
 use smt_types::operation::Operation;
 use smt_types::{Address, Bounded, PublicKey, ReplicaIndex, Seq, ShardAddress, SignedOperation};
 
 /// Callers of each shard.
 const CALLERS: usize = 3;
+
+/// Traders of each shard, if a run has any.
+const TRADERS: usize = 2;
 
 /// Operations that a caller has open at most.
 const OPEN_MAX: usize = 4;
@@ -34,50 +38,74 @@ pub struct Called {
 #[derive(Clone, Debug)]
 pub struct Caller {
     key: PublicKey,
-    object: Address,
+    /// The table, the registry or a trader.
+    pub object: Address,
     /// Its shard.
     pub shard: ShardAddress,
     /// What it has called, by seq.
     pub called: Vec<Called>,
 }
 
-/// The callers of all shards.
+/// The callers of all shards. With `traders`, one more of each shard publishes that program, creates objects and upgrades them.
 #[must_use]
-pub fn callers(shape: &Shape) -> Vec<Caller> {
-    let of = |shard: &ShardAddress| {
-        let (shard, object) = (*shard, built_in(*shard));
-        let caller = move |number: usize| {
-            let key = keys::public_key(4, u64::from(shard.index()) * CALLERS as u64 + number as u64);
+pub fn callers(shape: &Shape, traders: bool) -> Vec<Caller> {
+    let of = |&shard: &ShardAddress| {
+        let caller = move |(object, number): (Address, u64)| {
+            let key = keys::public_key(4, u64::from(shard.index()) * CALLERS as u64 + number);
             Caller { key, object, shard, called: Vec::new() }
         };
-        (0..CALLERS).map(caller)
+        [built_in(shard); CALLERS].into_iter().chain(traders.then(|| registry_of(shard))).zip(0..).map(caller)
     };
     shape.shards.iter().flat_map(of).collect()
 }
 
-/// Signs a call of the built-in object's `add`.
+/// Signs a call.
+#[must_use]
+pub fn sign(caller: PublicKey, object: Address, seq: u64, (method, values): Call) -> SignedOperation {
+    let mut arguments = Vec::new();
+    ciborium::into_writer(&values, &mut arguments).unwrap();
+    let (seq, fuel, arguments) = (Seq(seq), MAX_REGISTRY_FUEL, Bounded::truncated(arguments));
+    keys::sign_operation(Operation { network: NETWORK, object, caller, seq, fuel, method, arguments })
+}
+
+/// Signs a call of the built-in table's `add`.
 #[must_use]
 pub fn add(caller: PublicKey, object: Address, seq: u64, key: &str, number: i64) -> SignedOperation {
-    let mut arguments = Vec::new();
-    ciborium::into_writer(&(key, number), &mut arguments).unwrap();
-    keys::sign_operation(Operation {
-        network: NETWORK,
-        object,
-        caller,
-        seq: Seq(seq),
-        fuel: 100_000,
-        method: 3,
-        arguments: Bounded::truncated(arguments),
-    })
+    sign(caller, object, seq, (3, vec![key.into(), number.into()]))
 }
 
 impl Caller {
-    /// Calls once more, mostly, and repeats what is open. Answers operations by their seqs, each with a replica that is to take it.
-    pub fn call(&mut self, is_new: bool, floor: u64, shape: &Shape, random: &mut Random) -> Vec<(NodeId, usize)> {
+    /// Whether it counts in the built-in table.
+    #[must_use]
+    pub fn is_counting(&self) -> bool {
+        self.object == built_in(self.shard)
+    }
+
+    /// What it would call next.
+    pub fn draw(&self, traders: &[Address], shape: &Shape, now: u64, random: &mut Random) -> Option<SignedOperation> {
+        let seq = self.called.len();
+        let call = if self.is_counting() {
+            return Some(add(self.key, self.object, seq as u64, COUNT, 1));
+        } else if traders.contains(&self.object) {
+            trader::any(traders, shape, now, random)
+        } else {
+            let first = [trader::publish(trader::MODULE), vec![trader::create(trader::MODULE); TRADERS]].concat();
+            let upgraded = traders.iter().find(|trader| self.shard.contains(trader) && random.chance(20));
+            first.into_iter().nth(seq).or(upgraded.map(|object| trader::upgrade(object, trader::MODULE)))?
+        };
+        Some(sign(self.key, self.object, seq as u64, call))
+    }
+
+    /// Makes a new call if few are open, and repeats those. Answers operations by their seqs, each with a replica that is to take it.
+    pub fn call(
+        &mut self,
+        new: Option<SignedOperation>,
+        floor: u64,
+        shape: &Shape,
+        random: &mut Random,
+    ) -> Vec<(NodeId, usize)> {
         let first = self.called.iter().position(|called| !called.is_answered).unwrap_or(self.called.len());
-        if is_new && self.called.len() < first + OPEN_MAX {
-            let seq = self.called.len() as u64;
-            let signed = add(self.key, self.object, seq, COUNT, 1);
+        if let Some(signed) = new.filter(|_| self.called.len() < first + OPEN_MAX) {
             self.called.push(Called { signed, floor, is_answered: false });
         }
         let gateway = ReplicaIndex(random.index(shape.replicas) as u8);
@@ -85,9 +113,14 @@ impl Caller {
         open.map(|seq| (NodeId { shard: self.shard, replica: gateway }, seq)).collect()
     }
 
-    /// An answer has come. Whether it ends the call.
-    pub fn hear(&mut self, seq: usize, answer: &Result<Done, Unordered>) {
+    /// An answer has come. If it is the first to name a new object, returns a caller for that.
+    pub fn hear(&mut self, seq: usize, answer: &Result<Done, Unordered>) -> Option<Caller> {
+        let called = &mut self.called[seq];
+        let creates = called.signed.operation.method == RegistryMethod::Create as u32;
+        let is_new = creates && !called.is_answered && self.object == registry_of(self.shard);
         // Whoever no longer knows the outcome says at least that it has run.
-        self.called[seq].is_answered |= matches!(answer, Ok(_) | Err(Unordered::Forgotten { .. }));
+        called.is_answered |= matches!(answer, Ok(_) | Err(Unordered::Forgotten { .. }));
+        let address = answer.as_ref().ok().filter(|_| is_new)?.outcome.as_ref().unwrap();
+        Some(Caller { object: Address(*address.last_chunk()?), called: Vec::new(), ..*self })
     }
 }

@@ -22,6 +22,8 @@ pub struct Client {
     pub signed: Vec<SignedPayment>,
     /// Signs two payments at one seq now and then.
     pub dishonest: bool,
+    /// Objects that it pays too.
+    pub traders: Vec<Address>,
 }
 
 /// A payment on its way to a gateway.
@@ -32,7 +34,7 @@ pub type Submission = (NodeId, SignedPayment);
 pub fn clients(shape: &Shape, faults: &Faults, random: &mut Random) -> Vec<Client> {
     let client = |owner: &Owner| {
         let dishonest = faults.double_spend && random.chance(250);
-        Client { owner: *owner, signed: Vec::new(), dishonest }
+        Client { owner: *owner, signed: Vec::new(), dishonest, traders: Vec::new() }
     };
     shape.owners.iter().map(client).collect()
 }
@@ -56,6 +58,9 @@ impl Client {
     }
 
     fn payee(&self, shape: &Shape, random: &mut Random) -> Address {
+        if !self.traders.is_empty() && random.chance(100) {
+            return crate::trader::object(&self.traders, shape, random);
+        }
         if random.chance(30) {
             return keys::public_key(3, random.below(1 << 16)).address();
         }

@@ -72,6 +72,8 @@ pub struct Faults {
     pub everywhere: u64,
     /// Mean time between calls of an object by one caller; 0 for none.
     pub call_every: u64,
+    /// Whether each shard gets objects that hold money, call each other and act by themselves.
+    pub traders: bool,
     /// Accounts and payments of a cut that a replica hashes at a time.
     pub cut_slice: usize,
     /// Epochs that are kept beyond those that are still needed; older ones are deleted.
@@ -173,6 +175,7 @@ impl Faults {
         self.retained = random.chance(500).then(|| random.pick(&[1, 4]));
         self.cut_slice = random.pick(&[1, 3, 2_048]);
         self.call_every = random.pick(&[0, 30_000, 300_000, 300_000, 2_000_000]);
+        self.traders = self.call_every > 0 && random.chance(500);
     }
 
     /// Whether messages or replicas suffer at all.

@@ -48,6 +48,7 @@ pub mod shape;
 pub mod slots;
 pub mod store;
 pub mod survivors;
+pub mod trader;
 pub mod twins;
 pub mod watch;
 pub mod world;

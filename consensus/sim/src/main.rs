@@ -163,6 +163,7 @@ fn summary(totals: &Totals, started: Instant) {
     );
     let (operations, logs) = totals.operations;
     println!("{operations} operations on objects, {logs} logs that got another sequencer");
+    println!("{} payments and messages have reached objects", totals.delivered);
     for (kind, count) in &totals.faults {
         println!("  {count:>10} {kind}");
     }

@@ -102,6 +102,8 @@ pub struct Totals {
     pub voided: u64,
     /// Operations on objects that have run, and hand-overs to another sequencer.
     pub operations: (u64, u64),
+    /// Payments and messages that have reached objects.
+    pub delivered: u64,
     /// Cuts agreed.
     pub cuts: u64,
     /// Rows of old epochs deleted.
@@ -130,6 +132,7 @@ impl Totals {
         self.voided += outcome.counts.voided;
         self.operations.0 += outcome.counts.operations;
         self.operations.1 += outcome.counts.handed_over;
+        self.delivered += outcome.counts.delivered;
         self.cuts += outcome.counts.cuts;
         self.steps += outcome.counts.steps;
         self.seconds += outcome.seconds;

@@ -18,7 +18,7 @@ use smt_consensus::verify::{Gate, Refused};
 use smt_consensus::{Effect, Effects, Input, Ledger, Replica};
 use smt_ledger::ShardLedger;
 use smt_types::message::{Message, NodeId};
-use smt_types::{Canonical, Digest, Domain, Epoch, ReplicaIndex, ShardAddress, SignedPayment, hash};
+use smt_types::{Address, Canonical, Digest, Domain, Epoch, ReplicaIndex, ShardAddress, SignedPayment, hash};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap, VecDeque};
 use std::rc::Rc;
@@ -139,6 +139,8 @@ pub struct Counts {
     pub voided: u64,
     /// Operations on objects that have run.
     pub operations: u64,
+    /// Payments and messages that have reached objects.
+    pub delivered: u64,
     /// Shards whose log has got another sequencer.
     pub handed_over: u64,
     /// Cuts agreed, over all shards.
@@ -170,6 +172,8 @@ pub struct World {
     /// Draws what callers of objects do.
     calling: Random,
     callers: Vec<Caller>,
+    /// Objects that callers have created.
+    traders: Vec<Address>,
     /// What each token stands for, from 1.
     tokens: Vec<calls::Call>,
     /// The largest ordinal that each shard has answered.
@@ -225,7 +229,7 @@ impl World {
             }
         }
         let clients = clients::clients(&shape, &faults, &mut random);
-        let callers = if faults.call_every > 0 { callers::callers(&shape) } else { Vec::new() };
+        let callers = if faults.call_every > 0 { callers::callers(&shape, faults.traders) } else { Vec::new() };
         let mut world = World {
             watch: Watch::new(shape.clone()),
             shape,
@@ -242,6 +246,7 @@ impl World {
             clients,
             calling: Random::new(seed.rotate_left(32)),
             callers,
+            traders: Vec::new(),
             tokens: Vec::new(),
             heard: BTreeMap::new(),
             counts: Counts::default(),

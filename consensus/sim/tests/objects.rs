@@ -7,12 +7,14 @@
     reason = "tests"
 )]
 
-use smt_consensus::{Done, Event, Ledger as _, Unordered};
-use smt_ledger::objects::{MAX_REGISTRY_FUEL, PART_BYTES, RegistryMethod, built_in, program_hash, registry_of};
-use smt_sim::callers::{COUNT, add};
+use smt_consensus::{Done, Event, Ledger as _, Stage, Unordered};
+use smt_ledger::objects::{built_in, program_hash, registry_of};
+use smt_sim::callers::{COUNT, add, sign};
 use smt_sim::keys;
-use smt_sim::lab::Lab;
-use smt_types::{Address, Bounded, Digest, Epoch, Operation, Seq, ShardAddress, SignedOperation};
+use smt_sim::lab::{Lab, Mail, pay};
+use smt_sim::trader::{self, Call};
+use smt_types::message::Message;
+use smt_types::{Address, Bounded, Epoch, Operation, Seq, ShardAddress, SignedOperation};
 
 fn call(seq: u64) -> SignedOperation {
     call_of(0, seq)
@@ -190,65 +192,148 @@ fn a_sequencer_restored_from_a_copy_stops_the_cuts_with_an_alarm() {
     assert!(lab.events.iter().any(|(_, event)| matches!(event, Event::Forked(_))));
 }
 
-/// Somebody's operation on any object.
-fn operation(caller: u64, object: Address, seq: u64, method: u32, arguments: &[ciborium::Value]) -> SignedOperation {
-    let mut bytes = Vec::new();
-    ciborium::into_writer(arguments, &mut bytes).unwrap();
-    keys::sign_operation(Operation {
-        network: smt_sim::shape::NETWORK,
-        object,
-        caller: keys::public_key(4, caller),
-        seq: Seq(seq),
-        fuel: MAX_REGISTRY_FUEL,
-        method,
-        arguments: Bounded::truncated(bytes),
-    })
-}
-
-/// Publishes a compiled example, in operations from `seq` on.
-fn publish(lab: &mut Lab, name: &str, seq: &mut u64) -> Digest {
-    let programs = std::env::current_exe().unwrap().ancestors().nth(3).unwrap().join("programs");
-    let module = std::fs::read(programs.join(format!("{name}.wasm"))).expect("run scripts/test programs first");
-    let (program, parts) = (program_hash(&module), module.chunks(PART_BYTES));
-    let (name, count) = (ciborium::Value::Bytes(program.0.to_vec()), parts.len() as u64);
-    for (number, part) in (0u64..).zip(parts) {
-        let arguments = [name.clone(), number.into(), ciborium::Value::Bytes(part.to_vec())];
-        register(lab, seq, RegistryMethod::Upload, &arguments);
-    }
-    register(lab, seq, RegistryMethod::Publish, &[name, count.into()]);
-    program
-}
-
-/// Calls the registry. Returns its answer.
-fn register(lab: &mut Lab, seq: &mut u64, method: RegistryMethod, arguments: &[ciborium::Value]) -> Vec<u8> {
-    lab.operate(1, *seq, &operation(0, registry_of(ShardAddress::ROOT), *seq, method as u32, arguments));
-    *seq += 1;
+/// Makes a call at replica 1, and returns its answer.
+fn run(lab: &mut Lab, object: Address, call: Call) -> Vec<u8> {
+    let caller = keys::public_key(4, 0);
+    let (seq, _) = lab.replica(1).ledger().caller(&object, &caller).unwrap();
+    lab.done.clear();
+    lab.operate(1, 0, &sign(caller, object, seq.0, call));
     lab.live(20_000, |_| true);
     lab.done.last().unwrap().2.as_ref().unwrap().outcome.clone().unwrap()
 }
 
+/// Publishes a module and creates an object.
+fn create(lab: &mut Lab, module: &[u8]) -> Address {
+    let registry = registry_of(ShardAddress::ROOT);
+    trader::publish(module).into_iter().for_each(|call| drop(run(lab, registry, call)));
+    Address(*run(lab, registry, trader::create(module)).last_chunk().unwrap())
+}
+
+fn has_tasks(lab: &Lab, node: usize) -> bool {
+    !lab.replica(node).ledger().tasks(u64::MAX, 1).is_empty()
+}
+
 #[test]
 fn an_upgrade_goes_on_when_the_sequencer_dies() {
-    let (mut lab, mut seq) = (Lab::new(0), 0);
-    let [old, new] = ["chat", "chat2"].map(|name| publish(&mut lab, name, &mut seq));
-    let bytes = |bytes: &[u8; 32]| ciborium::Value::Bytes(bytes.to_vec());
-    let room = register(&mut lab, &mut seq, RegistryMethod::Create, &[bytes(&old.0)]);
-    let room = Address(room[2..].try_into().unwrap());
+    let mut lab = Lab::new(0);
+    let programs = std::env::current_exe().unwrap().ancestors().nth(3).unwrap().join("programs");
+    let module = |name| std::fs::read(programs.join(name)).expect("run scripts/test programs first");
+    let [old, new] = ["chat.wasm", "chat2.wasm"].map(module);
+    let [room, _] = [&old, &new].map(|module| create(&mut lab, module));
     for caller in 0..2_000 {
-        lab.operate(1, 0, &operation(caller, room, 0, 3, &["somebody".into()]));
+        lab.operate(1, 0, &sign(keys::public_key(4, caller), room, 0, (3, vec!["somebody".into()])));
     }
     lab.live(500_000, |_| true);
-    register(&mut lab, &mut seq, RegistryMethod::Upgrade, &[bytes(&room.0), bytes(&new.0)]);
-    assert!(lab.replica(1).ledger().is_due(), "it takes several entries");
+    run(&mut lab, registry_of(ShardAddress::ROOT), trader::upgrade(&room, &new));
+    assert!(has_tasks(&lab, 1), "it takes several entries");
     // No client waits for anything.
     lab.stop(0);
     lab.live(3_000_000, |_| true);
     lab.start(0);
     lab.live(3_000_000, |_| true);
     for node in 0..3 {
-        let ledger = lab.replica(node).ledger();
-        let instance = ledger.live_objects().unwrap().instance(&room).unwrap();
-        assert_eq!((ledger.is_due(), instance.program, instance.error.as_str()), (false, new, ""), "replica {node}");
+        let instance = lab.replica(node).ledger().live_objects().unwrap().instance(&room).unwrap();
+        let found = (has_tasks(&lab, node), instance.program, instance.error.as_str());
+        assert_eq!(found, (false, program_hash(&new), ""), "replica {node}");
     }
     assert!(lab.replica(1).log_head().term > Epoch(0));
+}
+
+fn counts(lab: &Lab, node: usize, object: &Address) -> trader::Counts {
+    trader::counts(lab.replica(node).ledger().live_objects().unwrap(), object).unwrap()
+}
+
+/// The sequencer is about to list a task. Tries every way in which it can die with that: before it, or after each subset of the others has got
+/// its entry; with or without their votes; with a restart of the others; and whether it returns at once or after it was replaced.
+fn whenever_the_sequencer_dies(lab: &Lab, check: impl Fn(&Lab, usize) -> bool) {
+    let size = lab.places.len();
+    for case in 0..1 << (size + 3) {
+        let [has_listed, has_votes, all_restart, is_late] = [0, 1, 2, 3].map(|bit| case >> bit & 1 == 1);
+        let hears = |node: usize| case >> (3 + node) & 1 == 1;
+        let is_entry = |mail: &Mail| matches!(mail.message, Message::Entry(..));
+        let mut lab = lab.copy();
+        if has_listed {
+            let listed = (0..400).any(|_| {
+                lab.live(5_000, |mail| !is_entry(mail));
+                lab.mail.iter().any(is_entry)
+            });
+            assert!(listed, "no entry has the task");
+            lab.deliver(|mail| if mail.to == 0 { has_votes } else { hears(mail.to) });
+        }
+        lab.stop(0);
+        lab.lose(|mail| mail.from == 0);
+        for node in (1..size).filter(|_| all_restart) {
+            lab.stop(node);
+            lab.start(node);
+        }
+        if is_late {
+            lab.live(4_000_000, |_| true);
+            assert!((1..size).all(|node| check(&lab, node)), "case {case:b} of {size} replicas, without the first");
+        }
+        lab.start(0);
+        lab.live(4_000_000, |_| true);
+        assert!((0..size).all(|node| check(&lab, node) && !has_tasks(&lab, node)), "case {case:b} of {size} replicas");
+    }
+}
+
+#[test]
+fn a_scheduled_call_runs_once_whenever_the_sequencer_dies() {
+    for mut lab in [3, 4].map(|size| Lab::with(0, size)) {
+        let (object, time) = (create(&mut lab, trader::MODULE), lab.now + 30_000);
+        run(&mut lab, object, trader::plan(time, 1, 0));
+        assert_eq!(counts(&lab, 0, &object).rung, 0);
+        whenever_the_sequencer_dies(&lab, |lab, node| {
+            matches!(counts(lab, node, &object), trader::Counts { rung: 1, faults: 0, .. })
+        });
+    }
+}
+
+#[test]
+fn a_payment_reaches_its_program_once_whenever_the_sequencer_dies() {
+    for mut lab in [3, 4].map(|size| Lab::with(0, size)) {
+        let (object, payer) = (create(&mut lab, trader::MODULE), lab.owner(0, 0));
+        let before = lab.balance(0, &payer.address);
+        lab.submit(1, &pay(&payer, 0, object, 100));
+        lab.live(20_000, |_| true);
+        whenever_the_sequencer_dies(&lab, |lab, node| {
+            let found =
+                (counts(lab, node, &object).held, lab.balance(node, &object), lab.balance(node, &payer.address));
+            found == (50, 50, before - 50)
+        });
+    }
+}
+
+#[test]
+fn a_delivery_gets_no_vote_from_a_replica_that_lacks_its_cut() {
+    let mut lab = Lab::new(0);
+    let (object, payer) = (create(&mut lab, trader::MODULE), lab.owner(0, 0));
+    lab.submit(1, &pay(&payer, 0, object, 100));
+    lab.live(20_000, |_| true);
+    let ran = lab.replica(0).ledger().ran();
+    // Replica 1 gets the cut and no entry. Replica 2 gets entries and no cut.
+    lab.live(950_000, |mail| mail.to == 0 || (mail.to == 2) == matches!(mail.message, Message::Entry(..)));
+    assert!(has_tasks(&lab, 0) && lab.replica(2).decided() < lab.replica(0).decided());
+    assert_eq!([0, 2].map(|node| lab.replica(node).ledger().ran()), [ran; 2]);
+    lab.live(50_000, |mail| mail.to != 1);
+    assert_eq!([0, 2].map(|node| counts(&lab, node, &object).held), [50; 2]);
+}
+
+#[test]
+fn a_thousand_calls_at_one_time_leave_room_for_payments_and_other_objects() {
+    let mut lab = Lab::new(0);
+    let [busy, other] = [(); 2].map(|()| create(&mut lab, trader::MODULE));
+    let time = lab.now + 1_000_000;
+    (0..40).for_each(|_| drop(run(&mut lab, busy, trader::plan(time, 25, 0))));
+    run(&mut lab, other, trader::plan(time + 1_000, 1, 0));
+    lab.live(time - lab.now - 10_000, |_| true);
+    let (payer, payee) = (lab.owner(0, 0), lab.owner(0, 1).address);
+    for seq in 0..100 {
+        let before = counts(&lab, 1, &busy).rung;
+        lab.submit(1, &pay(&payer, seq, payee, 1));
+        lab.live(20_000, |_| true);
+        assert_eq!(lab.stages(1, Stage::Final).len() as u64, seq + 1);
+        assert!(counts(&lab, 1, &busy).rung - before <= 64, "one short entry in 20 ms");
+        assert!(seq < 3 || counts(&lab, 1, &other).rung == 1, "the other object does not wait for all of them");
+    }
+    assert_eq!((counts(&lab, 1, &busy).rung, lab.replica(1).log_head().term), (1_000, Epoch(0)));
 }

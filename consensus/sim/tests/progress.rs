@@ -166,7 +166,14 @@ fn a_false_credit_keeps_no_true_one_from_arriving() {
         }
         if let Some(header) = header.clone() {
             let (payment, amount) = (PaymentId(Digest([9; 32])), Amount(1));
-            let credit = Credit { payer: x.address, seq: Seq(7), payment, payee: y.address, amount };
+            let credit = Credit {
+                payer: x.address,
+                seq: Seq(7),
+                payment,
+                payee: y.address,
+                amount,
+                content: Default::default(),
+            };
             let (destination, credits) = (lab.places[3].id.shard, Bounded::truncated(vec![credit]));
             let batch = CreditBundle { header, destination, first: 0, credits };
             (3..6).for_each(|to| lab.hand(LIAR, to, Message::Credits(Box::new(batch.clone()))));
@@ -186,7 +193,14 @@ fn a_million_credits_arrive() {
         let mut id = [7; 32];
         id[..8].copy_from_slice(&number.to_le_bytes());
         let payment = PaymentId(Digest(id));
-        Credit { payer: payer.address, seq: Seq(number), payment, payee: payee.address, amount: Amount(0) }
+        Credit {
+            payer: payer.address,
+            seq: Seq(number),
+            payment,
+            payee: payee.address,
+            amount: Amount(0),
+            content: Default::default(),
+        }
     };
     let sent = (0..COUNT).fold(Channel::default(), |channel, number| channel.extend(&credit(number)).unwrap());
     let changes = LinkChanges(Bounded::truncated(vec![LinkChange { peer: here, sent, received: Channel::default() }]));

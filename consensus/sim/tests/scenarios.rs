@@ -471,6 +471,7 @@ fn a_header_of_epoch_zero_credits_nothing() {
         payment: PaymentId(smt_types::Digest([7; 32])),
         payee: payee.address,
         amount: smt_types::Amount(1_000_000),
+        content: Default::default(),
     };
     let sent = Channel::default().extend(&credit).unwrap();
     let changes = LinkChanges(Bounded::truncated(vec![LinkChange { peer: here, sent, received: Channel::default() }]));

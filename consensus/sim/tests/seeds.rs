@@ -17,6 +17,7 @@ fn two_hundred_seeds_pass() {
     println!("{} payments certified, vacuous seeds {:?}, faults {:?}", totals.certified, totals.vacuous, totals.faults);
     assert!(totals.failed.is_empty(), "{} seeds failed", totals.failed.len());
     assert_eq!(totals.passed, 200);
+    assert!(totals.delivered > 5_000, "objects get payments and messages: {}", totals.delivered);
     assert!(totals.deleted > 10_000, "old epochs are deleted under way: {} rows", totals.deleted);
 }
 

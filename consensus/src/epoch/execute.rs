@@ -91,9 +91,9 @@ impl Parts {
             return;
         }
         match cx.ledger.begin_cut(value, &named.payments, &credits, cx.id.params.cut_slice) {
-            Ok(Arrivals { joined, credited }) => {
+            Ok(Arrivals { joined, credited, paid }) => {
                 let payments = joined.iter().filter_map(|joined| named.joined(joined)).collect();
-                epoch.executing = Some(Owed::new(value.epoch, named.batches, payments, credited));
+                epoch.executing = Some(Owed::new(value.epoch, named.batches, payments, credited, paid));
                 self.execute(cx);
             }
             Err(error) => {
@@ -146,6 +146,7 @@ impl Parts {
             cx.event(Event::Credited { id, payee: credit.payee, amount: credit.amount, epoch });
             certify.look_at(credit.payee);
         }
+        owed.paid().iter().for_each(|credit| certify.look_at(credit.payee));
         certify.index.owe(cx, owed);
         certify.close_batches(cx, value);
         certify.note_passed(cx);
@@ -167,6 +168,8 @@ impl Parts {
                 certify.spread_applied(cx, &entry.header);
             }
         }
+        // Entries may have waited for this cut, and it may have brought something to deliver.
+        order.go_on(cx);
         // In a step of its own, since it takes milliseconds.
         cx.arm(PACE_US, Timer::Forget);
         if epoch.claimed > epoch.decided {

@@ -112,9 +112,7 @@ impl Order {
     fn sign_confirmation(&mut self, cx: &mut Cx<'_>) {
         let me = cx.me();
         let Some(keys) = cx.id.committee.keys(me.replica) else { return };
-        // Work that is due needs entries too, and every replica sees to that.
-        let is_due = cx.ledger.is_due() && !self.pool.has(&key_of(&smt_types::Address::default(), &keys.ed25519));
-        if self.confirming.is_empty() && !is_due {
+        if self.confirming.is_empty() {
             return;
         }
         let operation = Operation {
@@ -220,11 +218,7 @@ impl Order {
             }
         }
         self.send_open_entries(cx);
-        if cx.ledger.is_due() {
-            self.flush_soon(cx);
-        } else {
-            self.look(cx);
-        }
+        self.look(cx);
     }
 }
 

@@ -11,7 +11,7 @@ use crate::planted::{Bug, planted};
 use crate::ports::{Column, Ran};
 use smt_types::cut::Phase;
 use smt_types::evidence::Evidence;
-use smt_types::log::{Entry, EntryHeader, Item, LogCertificate, LogVote, MAX_ENTRY_ITEMS, SignedEntryHeader, ordinal};
+use smt_types::log::{Entry, EntryHeader, Item, LogCertificate, LogVote, MAX_ENTRY_ITEMS, SignedEntryHeader};
 use smt_types::message::{Message, NodeId};
 use smt_types::operation::Notes;
 use smt_types::{Bounded, CutValue, LogPoint, Seq};
@@ -22,6 +22,9 @@ const ENTRY_BYTES: usize = 1 << 20;
 
 /// First wait before open entries are sent again, microseconds. Doubles.
 const AGAIN_US: u64 = 125_000;
+
+/// How far an entry's time may lie before the epoch of the newest cut, microseconds.
+const OLD_US: u64 = 30_000_000;
 
 impl Order {
     /// Votes for what may be voted for, runs what is final, and makes entries, until nothing is left to do.
@@ -36,23 +39,30 @@ impl Order {
                 break;
             }
         }
+        self.tasks.watch(cx);
+        if self.log.is_sequencer() {
+            self.tasks.arm(cx);
+        }
         self.look(cx);
     }
 
     // --- the sequencer --------------------------------------------------------------------------------------------
 
-    /// Puts ready operations into an entry, if it is this replica's turn and there is room. Entry and own vote are one synced record.
+    /// Puts tasks and ready operations into an entry, if it is this replica's turn and there is room. Entry and own vote are one synced record.
     fn make_entry(&mut self, cx: &mut Cx<'_>) -> bool {
-        if !self.pool.has_line() || self.flush_at.is_some() || !cx.is_voting() {
+        if self.flush_at.is_some() || !cx.is_voting() {
             return false;
         }
         let Some(end) = self.log.next_entry() else { return false };
+        // The ledger names the same tasks until their entry has run.
+        let is_listed = self.entries.range(cx.ledger.ran().saturating_add(1)..).any(|(_, entry)| has_tasks(entry));
+        let mut items = if is_listed { Vec::new() } else { self.tasks.items(cx) };
         // The end of all numbers stands for an object that is unknown.
         let next = |object: &_, caller: &_| cx.ledger.caller(object, caller).map_or(Seq(u64::MAX), |(next, _)| next);
-        let ready = self.pool.take_ready(usize::from(MAX_ENTRY_ITEMS), ENTRY_BYTES, next);
-        let Ok(count) = u16::try_from(ready.len()) else { return false };
-        let items: Vec<Item> = ready.into_iter().map(Item::Operation).collect();
-        let Some((lamport, dense)) = cx.clocks.stamp(cx.now).filter(|_| count > 0) else { return false };
+        let room = usize::from(MAX_ENTRY_ITEMS).saturating_sub(items.len());
+        items.extend(self.pool.take_ready(room, ENTRY_BYTES, next).into_iter().map(Item::Operation));
+        let Ok(count @ 1..) = u16::try_from(items.len()) else { return false };
+        let Some((lamport, dense)) = cx.clocks.stamp(cx.now) else { return false };
         let me = cx.me();
         let header = EntryHeader {
             network: cx.id.network.id,
@@ -158,7 +168,8 @@ impl Order {
     /// Signs the next vote that this replica may give, and stores it.
     fn next_vote(&mut self, cx: &mut Cx<'_>) -> Option<LogVote> {
         let (phase, point) = self.log.next_vote().filter(|_| cx.is_voting())?;
-        if !self.is_stamped(point.position) {
+        let waits = |entry: &Arc<Entry>| waits_for_cut(cx, entry) || (phase == Phase::Prepare && is_old(cx, entry));
+        if !self.is_stamped(point.position) || self.entries.get(&point.position).is_some_and(waits) {
             return None;
         }
         let (committee, term, replica) = (cx.id.committee.digest(), self.log.cut().term, cx.me().replica);
@@ -276,22 +287,31 @@ impl Order {
         while cx.ledger.ran() < self.log.ready().position {
             let next = cx.ledger.ran().saturating_add(1);
             let Some(entry) = self.entries.get(&next).cloned() else { break };
+            if waits_for_cut(cx, &entry) {
+                break;
+            }
             let ran = cx.ledger.run(&entry);
             self.answer_clients(cx, &entry, ran);
             self.final_at = cx.now;
-            if cx.ledger.is_due() {
-                self.flush_soon(cx);
+            if has_tasks(&entry) {
+                self.tasks.ran(cx.now);
             }
         }
     }
 
     fn answer_clients(&mut self, cx: &mut Cx<'_>, entry: &Entry, ran: Vec<Ran>) {
-        let position = entry.signed.header.position;
+        for Ran { ordinal, id, outcome, notes } in &ran {
+            cx.write(archive::put(Column::Outcome, id.0.0.to_vec(), &(ordinal, outcome)));
+            if *notes != Notes::default() {
+                cx.write(archive::put(Column::Outcome, archive::notes_key(id), notes));
+            }
+        }
         let mut ran = ran.into_iter().peekable();
-        for (Item::Operation(signed), index) in entry.items.iter().zip(0u16..) {
-            let (operation, ordinal) = (&signed.operation, ordinal(position, index));
+        for (ordinal, item) in entry.numbered() {
+            let ran = ran.next_if(|ran| ran.ordinal == ordinal);
+            let Some(operation) = item.signed().map(|signed| &signed.operation) else { continue };
             let key = key_of(&operation.object, &operation.caller);
-            let Some(Ran { id, outcome, notes, .. }) = ran.next_if(|ran| ran.index == index) else {
+            let Some(Ran { id, outcome, .. }) = ran else {
                 // A confirmation has no outcome. Other operations without one wait for another entry.
                 if !is_member(cx, &operation.caller) {
                     self.pool.unlist(&key, operation.seq);
@@ -301,10 +321,6 @@ impl Order {
                 }
                 continue;
             };
-            cx.write(archive::put(Column::Outcome, id.0.0.to_vec(), &(ordinal, &outcome)));
-            if notes != Notes::default() {
-                cx.write(archive::put(Column::Outcome, archive::notes_key(&id), &notes));
-            }
             let next = operation.seq.next().unwrap_or(operation.seq);
             for waiting in self.pool.passed(cx.now, &key, next) {
                 let done = if waiting.id == id {
@@ -353,7 +369,7 @@ impl Order {
         self.pool.unlist_all();
         let old = cx.id.peer(before.sequencer);
         while let Some((_, entry)) = open.pop_first() {
-            for Item::Operation(signed) in entry.items.iter() {
+            for signed in entry.items.iter().filter_map(Item::signed) {
                 self.take_operation(cx, old, signed.clone());
             }
         }
@@ -365,4 +381,19 @@ impl Order {
         let entry = self.entries.get(&point.position)?;
         Some((entry.signed.header.lamport, entry.signed.header.dense))
     }
+}
+
+/// A sequencer lists tasks before operations.
+fn has_tasks(entry: &Entry) -> bool {
+    entry.items.first().is_some_and(|item| item.signed().is_none())
+}
+
+/// Whether an entry delivers from a cut that this replica has not executed (rule cut-first).
+fn waits_for_cut(cx: &Cx<'_>, entry: &Entry) -> bool {
+    entry.needs_cut_after(cx.ledger.epoch()) && !planted(Bug::DeliverBeforeCut)
+}
+
+/// Whether an entry is stamped long before the newest cut. A lying sequencer must not keep deadlines from passing (rule recent).
+fn is_old(cx: &Cx<'_>, entry: &Entry) -> bool {
+    cx.clocks.cut_us.saturating_sub(entry.signed.header.dense.time_us) > OLD_US.saturating_add(cx.id.params.epoch_us)
 }

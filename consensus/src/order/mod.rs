@@ -5,6 +5,7 @@
 //! | [`log`] | entries and votes: what this replica may sign, what is final |
 //! | [`doubt`] | when to doubt the sequencer, and what a cut decides about the log |
 //! | [`pool`] | operations that wait |
+//! | [`tasks`] | work that no client asks for: deliveries, scheduled calls, upgrades |
 //! | [`gateway`] | clients' operations, and sending them again |
 //! | [`member`] | making entries, voting, running what is final |
 
@@ -13,6 +14,7 @@ pub(crate) mod gateway;
 pub mod log;
 pub(crate) mod member;
 pub(crate) mod pool;
+mod tasks;
 
 use crate::archive;
 use crate::certify::pool::Rate;
@@ -29,6 +31,7 @@ use smt_types::message::{Ask, Message, NodeId};
 use smt_types::{Epoch, LogHead, ReplicaIndex, SignedOperation};
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use tasks::Tasks;
 
 /// How often a replica looks after what waits, microseconds.
 const LOOK_US: u64 = 25_000;
@@ -49,6 +52,7 @@ pub(crate) struct Order {
     /// The entries that the log holds beyond the newest cut.
     entries: BTreeMap<u64, Arc<Entry>>,
     pool: Pool,
+    tasks: Tasks,
     /// Operations of this replica's clients that others have not been sent.
     fresh: Vec<SignedOperation>,
     /// Clients that wait for a confirmation which is not signed yet.
@@ -75,6 +79,7 @@ impl Order {
             log: Log::new(&id.committee, id.node.replica, LogHead::default()),
             entries: BTreeMap::new(),
             pool: Pool::default(),
+            tasks: Tasks::default(),
             fresh: Vec::new(),
             confirming: Vec::new(),
             arrivals: Rate::default(),
@@ -114,11 +119,16 @@ impl Order {
         self.look(cx);
     }
 
+    /// Since when the oldest operation or task has waited that the sequencer could have listed.
+    fn waiting_since(&self) -> Option<u64> {
+        self.pool.waiting_since().into_iter().chain(self.tasks.waiting_since()).min()
+    }
+
     /// Whether this replica wants another sequencer now.
     pub(crate) fn doubts(&self, cx: &Cx<'_>, epoch: &EpochState) -> bool {
         let doubting = epoch.reports.values().filter(|report| report.doubt).count();
         let Order { appointed_at, final_at, .. } = *self;
-        let progress = Progress { appointed_at, final_at, waiting_since: self.pool.waiting_since(), doubting };
+        let progress = Progress { appointed_at, final_at, waiting_since: self.waiting_since(), doubting };
         cx.id.network.rules().has_objects() && doubts_from(&self.log, &progress).is_some_and(|from| from <= cx.now)
     }
 
@@ -133,7 +143,7 @@ impl Order {
             return;
         }
         let (ready, last) = (self.log.ready(), self.log.last_final());
-        let is_open = self.pool.waiting_since().is_some() || self.log.end().position > last.position;
+        let is_open = self.waiting_since().is_some() || self.log.end().position > last.position;
         let is_stalled = is_open && cx.now >= self.final_at.saturating_add(STALLED_US) && !self.log.is_sequencer();
         let is_awaited = self.awaited.0 > ready.position && cx.now < self.awaited.1;
         let mut named = named.chain([last]);
@@ -174,7 +184,7 @@ impl Order {
     /// Has the next look at what waits soon.
     fn look(&mut self, cx: &mut Cx<'_>) {
         let is_open = self.log.end().position > self.log.last_final().position;
-        let is_waiting = self.pool.len() > 0 || is_open || cx.ledger.is_due();
+        let is_waiting = self.pool.len() > 0 || is_open || self.tasks.waiting_since().is_some();
         if is_waiting && !self.is_looking {
             self.is_looking = true;
             cx.arm(LOOK_US, Timer::Look);

@@ -97,11 +97,6 @@ impl Pool {
         next.is_none_or(|next| next == seq) || before.is_some_and(|before| before.is_in_turn)
     }
 
-    /// Whether an operation of a caller waits.
-    pub(crate) fn has(&self, key: &CallerKey) -> bool {
-        self.callers.contains_key(key)
-    }
-
     /// The operation that waits at a seq.
     pub(crate) fn get_mut(&mut self, key: &CallerKey, seq: Seq) -> Option<&mut Waiting> {
         self.callers.get_mut(key)?.operations.get_mut(&seq)
@@ -208,11 +203,6 @@ impl Pool {
         self.callers.values_mut().flat_map(|caller| caller.operations.values_mut()).for_each(|w| w.is_listed = false);
         let keys: Vec<CallerKey> = self.callers.keys().copied().collect();
         keys.into_iter().for_each(|key| self.line_up(key));
-    }
-
-    /// Whether a caller is in line.
-    pub(crate) fn has_line(&self) -> bool {
-        !self.line.is_empty()
     }
 
     /// Up to `count` operations and about `bytes` bytes for the next entry, each caller's in order. `next`: a caller's next seq in the live state.

@@ -1,16 +1,41 @@
-//! Credits between shards: what a payer's shard has promised a payee's shard.
+//! Credits: money and messages on their way to another shard, or to or from a shared object.
 
 use crate::codec::Bounded;
 use crate::hash::{self, Digest, Domain};
 use crate::header::CertifiedHeader;
+use crate::payment::MAX_MEMO_BYTES;
 use crate::{Address, Amount, PaymentId, Seq, ShardAddress};
 use borsh::{BorshDeserialize, BorshSerialize};
 
 /// Most credits of one [`CreditBundle`]; longer ranges are sent in several.
-pub const MAX_BUNDLE_CREDITS: usize = 8192;
+pub const MAX_BUNDLE_CREDITS: usize = 2048;
 
-/// One outgoing credit. Numbered 0, 1, 2, … per destination, in (payer, seq) order within a cut.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+/// Most bytes of the arguments of a message between objects.
+pub const MAX_SENT_BYTES: usize = 1024;
+
+/// Longest credit, in bytes.
+pub const MAX_CREDIT_BYTES: usize = 32 + 8 + 32 + 32 + 8 + 1 + 4 + 4 + MAX_SENT_BYTES;
+
+/// What comes with a credit.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
+pub enum Content {
+    /// The memo of a payment. Tag 0.
+    Memo(Bounded<u8, MAX_MEMO_BYTES>),
+    /// The memo of a payment that an object has not accepted: this credit returns it, and is never returned itself. Tag 1.
+    Returned(Bounded<u8, MAX_MEMO_BYTES>),
+    /// A method of the payee, and its arguments. Both sides are objects, and the amount is 0. Tag 2.
+    Message(u32, Bounded<u8, MAX_SENT_BYTES>),
+}
+
+impl Default for Content {
+    fn default() -> Content {
+        Content::Memo(Bounded::default())
+    }
+}
+
+/// One credit. Those to another shard are numbered 0, 1, 2, … per destination. Within a cut, signed payments come first, in (payer, seq) order.
+/// Those of objects follow in the order of the log.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 pub struct Credit {
     /// The paying account, in the issuing shard.
     pub payer: Address,
@@ -22,12 +47,32 @@ pub struct Credit {
     pub payee: Address,
     /// Base units.
     pub amount: Amount,
+    /// Memo or message.
+    pub content: Content,
+}
+
+impl Credit {
+    /// The memo of a payment; `None` for a message.
+    #[must_use]
+    pub fn memo(&self) -> Option<&[u8]> {
+        match &self.content {
+            Content::Memo(memo) | Content::Returned(memo) => Some(memo),
+            Content::Message(..) => None,
+        }
+    }
+
+    /// Whether it is a payment, and no message.
+    #[must_use]
+    pub fn is_payment(&self) -> bool {
+        self.memo().is_some()
+    }
 }
 
 /// How far a channel from one shard to another has come: an outbox at the source, a cursor at the destination.
 ///
 /// `chain` is H(previous chain, credit), starting at zeros: because a cursor always consumes a whole prefix in number
-/// order, a chain binds every credit as strongly as a tree would, in 32 bytes and one hash a credit.
+/// order, a chain binds every credit as strongly as a tree would, in 32 bytes and one hash a credit. An empty
+/// memo is left out of the hash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, BorshSerialize, BorshDeserialize)]
 pub struct Channel {
     /// Credits so far; the next one has this number.
@@ -42,10 +87,16 @@ impl Channel {
     /// The channel after one more credit; `None` if a counter would overflow.
     #[must_use]
     pub fn extend(&self, credit: &Credit) -> Option<Channel> {
+        let Credit { payer, seq, payment, payee, amount, content } = credit;
+        let chain = if *content == Content::default() {
+            hash::hash_of(Domain::OutboxChain, &(self.chain, payer, seq, payment, payee, amount))
+        } else {
+            hash::hash_of(Domain::OutboxChain, &(self.chain, credit))
+        };
         Some(Channel {
             count: self.count.checked_add(1)?,
             sum: self.sum.checked_add(u128::from(credit.amount.0))?,
-            chain: hash::hash_of(Domain::OutboxChain, &(self.chain, credit)),
+            chain,
         })
     }
 }

@@ -1,16 +1,15 @@
 //! The log of ordered operations: entries and votes, and how epoch cuts and shard states name them.
 
 use crate::batch;
-use crate::codec::{Bounded, invalid};
+use crate::codec::Bounded;
 use crate::committee::{Committee, MAX_REPLICAS};
 use crate::cut::Phase;
 use crate::hash::{self, Digest, Domain};
-use crate::operation::SignedOperation;
+use crate::operation::{OperationId, SignedOperation};
 use crate::report::ascends;
 use crate::signer::Checker;
-use crate::{DenseTime, Epoch, Lamport, NetworkId, ReplicaIndex, ShardAddress, Signature};
+use crate::{Address, DenseTime, Epoch, Lamport, NetworkId, ReplicaIndex, ShardAddress, Signature};
 use borsh::{BorshDeserialize, BorshSerialize};
-use std::io::{Read, Write};
 
 /// Most items of an entry.
 pub const MAX_ENTRY_ITEMS: u16 = 1_024;
@@ -50,25 +49,52 @@ pub fn position_of(ordinal: u64) -> (u64, u16) {
     (ordinal / ITEMS, u16::try_from(ordinal % ITEMS).unwrap_or(0))
 }
 
-/// What an entry orders. The tag 0 is an operation; others are for later versions.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+/// What an entry orders. The sequencer adds the last two by itself. They change nothing if the state has nothing for them to do.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 pub enum Item {
-    /// An operation.
+    /// An operation. Tag 0.
     Operation(SignedOperation),
+    /// Moves payments and messages that cuts have brought for objects into the queues of these objects. Tag 1.
+    Deliver {
+        /// The last of those cuts. A replica must have executed it before it votes for the entry or runs it.
+        epoch: Epoch,
+    },
+    /// Runs the first call in an object's queue, if its time has come. Tag 2.
+    Due {
+        /// The object.
+        object: Address,
+        /// The call's number at the object.
+        call: u64,
+    },
 }
 
-impl BorshSerialize for Item {
-    fn serialize<W: Write>(&self, writer: &mut W) -> std::io::Result<()> {
-        let Item::Operation(signed) = self;
-        (0u8, signed).serialize(writer)
+impl Item {
+    /// The signed operation, if it is one.
+    #[must_use]
+    pub fn signed(&self) -> Option<&SignedOperation> {
+        match self {
+            Item::Operation(signed) => Some(signed),
+            Item::Deliver { .. } | Item::Due { .. } => None,
+        }
     }
-}
 
-impl BorshDeserialize for Item {
-    fn deserialize_reader<R: Read>(reader: &mut R) -> std::io::Result<Self> {
-        match u8::deserialize_reader(reader)? {
-            0 => SignedOperation::deserialize_reader(reader).map(Item::Operation),
-            _ => Err(invalid("item that only later versions know")),
+    /// The object that it calls.
+    #[must_use]
+    pub fn object(&self) -> Option<Address> {
+        match self {
+            Item::Operation(signed) => Some(signed.operation.object),
+            Item::Due { object, .. } => Some(*object),
+            Item::Deliver { .. } => None,
+        }
+    }
+
+    /// The id that its outcome has if it runs at `ordinal`. A delivery has no outcome.
+    #[must_use]
+    pub fn id(&self, ordinal: u64) -> Option<OperationId> {
+        match self {
+            Item::Operation(signed) => Some(signed.operation.id()),
+            Item::Due { object, .. } => Some(OperationId(hash::hash_of(Domain::DueCall, &(object, ordinal)))),
+            Item::Deliver { .. } => None,
         }
     }
 }
@@ -131,6 +157,17 @@ impl Entry {
     #[must_use]
     pub fn root(items: &[Item]) -> Digest {
         batch::root(&items.iter().map(|item| hash::hash_of(Domain::EntryItem, item)).collect::<Vec<_>>())
+    }
+
+    /// The items with their ordinals.
+    pub fn numbered(&self) -> impl Iterator<Item = (u64, &Item)> {
+        (ordinal(self.signed.header.position, 0)..=u64::MAX).zip(self.items.iter())
+    }
+
+    /// Whether it delivers what a cut after that of `executed` has brought.
+    #[must_use]
+    pub fn needs_cut_after(&self, executed: Epoch) -> bool {
+        self.items.iter().any(|item| matches!(item, Item::Deliver { epoch } if *epoch > executed))
     }
 
     /// Count and root of the header are those of the items.

@@ -5,6 +5,7 @@
 //! 32 bytes of the id with ed25519. A signed operation is the operation followed by the 64-byte signature.
 
 use crate::codec::Bounded;
+use crate::credit::Credit;
 use crate::hash::{self, Digest, Domain};
 use crate::{Address, NetworkId, PublicKey, Seq, Signature};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -114,13 +115,28 @@ pub struct Failure {
 /// What came of an operation: the answer of its method, or why it failed.
 pub type Outcome = Result<Vec<u8>, Failure>;
 
-/// What a program has said during an operation. Nothing depends on it.
+/// What is kept of an operation beside its outcome, for clients. The history does not commit to it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 pub struct Notes {
-    /// Events by name, for clients that follow the object.
-    pub events: Vec<(String, Vec<u8>)>,
+    /// Events for clients that follow the object: the object that has emitted one, its name, its value.
+    pub events: Vec<(Address, String, Vec<u8>)>,
     /// Lines for people.
     pub log: String,
+    /// Payments and messages that it has sent, in order.
+    pub sent: Vec<Credit>,
+    /// What was called, if it came from the object's queue.
+    pub due: Option<DueCall>,
+}
+
+/// A call that nobody has signed.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
+pub struct DueCall {
+    /// The payment or message that has caused it. `None` if the object has scheduled it.
+    pub credit: Option<Credit>,
+    /// The method's id. 0 for a payment to an object without a receiver.
+    pub method: u32,
+    /// The arguments.
+    pub arguments: Vec<u8>,
 }
 
 /// Hash of an outcome, which the history commits to. Texts for people are not in it.

@@ -90,6 +90,10 @@ function build({ endpoints, object: address, description }) {
   let watches = 1; // the operations
   for (const { id, name, kind, text, arguments: parameters, returns } of methods) {
     const [takes, gives] = [t.tuple(...parameters.map(({ type }) => formOf(type))), formOf(returns)];
+    if (kind === "receiver") {
+      make(make(find("methods"), "section"), "p", `It takes payments to ${address}. ${text}`);
+      continue;
+    }
     if (kind === "getter" && parameters.length === 0) {
       const section = make(find("methods"), "section");
       make(section, "label", name, { title: text, htmlFor: `getter-${name}` });

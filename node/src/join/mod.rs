@@ -48,7 +48,7 @@ pub enum Contact {
 }
 
 /// Version of the protocol between replicas. Nodes connect if they have a version in common; this program speaks one.
-pub const PROTOCOL_VERSION: u16 = 8;
+pub const PROTOCOL_VERSION: u16 = 9;
 
 /// What nodes of a network exchange first, to detect other networks.
 #[must_use]

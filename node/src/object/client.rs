@@ -2,7 +2,7 @@
 //!
 //! It imports `./smt-client/index.js`: the files of `node/client/dist`, which belong beside it.
 
-use smt_ledger::objects::{Description, Method, MethodKind, Plain, Type, UPGRADE};
+use smt_ledger::objects::{Description, Method, MethodKind, Plain, Type};
 
 /// Words that TypeScript does not take as a parameter, and `t`, which the code below needs.
 const NO_PARAMETERS: &str = "arguments await break case catch class const continue debugger default delete do else enum eval export extends \
@@ -23,7 +23,7 @@ pub(crate) fn typescript(of: &Description) -> String {
     let methods: Vec<_> = of
         .methods
         .iter()
-        .filter(|method| method.id != UPGRADE)
+        .filter(|method| method.is_callable())
         .map(|method| types.method(&free(&camel(&method.name), &mut names), method))
         .collect();
     let Types { text: types, .. } = types;
@@ -59,7 +59,7 @@ impl Types {
         let parameters: Vec<_> = names.iter().zip(types).map(|(name, of)| format!("{name}: {of}")).collect();
         let (answer, verb) = match method.kind {
             MethodKind::Getter => ("Answer", "ask"),
-            MethodKind::Mutator => ("Promise", "change"),
+            MethodKind::Mutator | MethodKind::Receiver => ("Promise", "change"),
         };
         format!(
             "{}  {name}({}): {answer}<{shown}> {{\n    return this.{verb}({}, t.tuple({}), [{}], {form});\n  }}\n",

@@ -49,7 +49,7 @@ pub(super) fn watch(session: &Session, flags: &Watch, as_json: bool) -> Result<R
 pub(super) fn line(session: &Session, object: &Known, record: &OperationRecord) -> String {
     let method = object.description.method(record.method);
     let call = method.map_or_else(
-        || format!("method {}", record.method),
+        || record.amount.map_or(format!("method {}", record.method), |amount| format!("payment of {}", amount.0)),
         |method| {
             let arguments = values::read_arguments(method, &record.arguments.0, session.hrp);
             let values = arguments.as_array().map(|all| all.iter().map(Value::to_string).collect::<Vec<_>>());
@@ -72,7 +72,11 @@ pub(super) fn line(session: &Session, object: &Known, record: &OperationRecord) 
     let events = record.events.iter().flatten();
     // Events have no type in the description.
     let event = events.map(|event| format!("    event {}: {}", event.name, hex::encode(&event.value.0)));
-    lines.extend(log.chain(event));
+    let sent = record.sent.iter().flatten().map(|sent| match sent.method {
+        Some(method) => format!("    sent a message for method {method} to {}", sent.to.0),
+        None => format!("    paid {} to {}", sent.amount.0, sent.to.0),
+    });
+    lines.extend(log.chain(event).chain(sent));
     lines.join("\n")
 }
 

@@ -104,7 +104,7 @@ fn key(dir: PathBuf, signer: &Signer) -> Result<Signing, Failure> {
 
 /// A method by its name.
 fn method<'a>(description: &'a Description, name: &str) -> Result<&'a Method, Failure> {
-    let callable = || description.methods.iter().filter(|method| method.id != UPGRADE);
+    let callable = || description.methods.iter().filter(|method| method.is_callable());
     callable().find(|method| method.name == name).ok_or_else(|| {
         let names: Vec<&str> = callable().map(|method| method.name.as_str()).collect();
         let text = format!("{} has no method {name:?}; it has {}", description.name, names.join(", "));
@@ -158,7 +158,13 @@ fn offers(object: &Known) -> Report {
     let method = |method: &Method| {
         let arguments: Vec<String> =
             method.arguments.iter().map(|named| format!("{}: {}", named.name, spelled(&named.of))).collect();
-        let kind = if method.kind == MethodKind::Getter { "reads  " } else { "changes" };
+        let kind = match method.kind {
+            MethodKind::Getter => "reads  ",
+            MethodKind::Mutator => "changes",
+            MethodKind::Receiver => {
+                return format!("  takes payments, and has {}  {}", object.info.balance.0, method.text);
+            }
+        };
         let returns = spelled(&method.returns);
         format!("  {kind} {}({}) -> {returns}  {}", method.name, arguments.join(", "), method.text)
     };

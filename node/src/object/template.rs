@@ -14,9 +14,9 @@ macro_rules! files {
 }
 
 /// The SDK for programs.
-const SDK: [(&str, &str); 13] = files!("../../programs/sdk/", "sdk/":
+const SDK: [(&str, &str); 14] = files!("../../programs/sdk/", "sdk/":
     "Cargo.toml" "macros/Cargo.toml" "macros/src/lib.rs" "src/allocator.rs" "src/call.rs" "src/cbor.rs" "src/context.rs" "src/data.rs"
-    "src/description.rs" "src/host.rs" "src/lib.rs" "src/state.rs" "src/test.rs"
+    "src/description.rs" "src/host.rs" "src/lib.rs" "src/reach.rs" "src/state.rs" "src/test.rs"
 );
 
 /// The first program.

@@ -2,6 +2,7 @@
 
 use smt_consensus::Reader;
 use smt_consensus::archive::{self, HistoryRow};
+use smt_types::credit::{Content, Credit, MAX_CREDIT_BYTES};
 use smt_types::{Address, Amount, Batch, Canonical, Digest, Epoch, PaymentId, Seq};
 use std::collections::BTreeMap;
 
@@ -20,12 +21,14 @@ pub struct HistoryEntry {
     pub seq: Seq,
     /// Epoch of the account's shard.
     pub epoch: Epoch,
-    /// The memo; empty on the payee's side of a payment between shards, whose credits carry none.
+    /// The memo.
     pub memo: Vec<u8>,
+    /// Whether it returns a payment that an object has not accepted.
+    pub returned: bool,
 }
 
 /// Longest stored row, bytes.
-const MAX_ROW_BYTES: usize = 64;
+const MAX_ROW_BYTES: usize = 1 + MAX_CREDIT_BYTES;
 
 /// Reads entries. Each batch is read only once.
 pub struct HistoryReader<'a> {
@@ -58,20 +61,18 @@ impl<'a> HistoryReader<'a> {
                     seq: payment.seq,
                     epoch,
                     memo: payment.memo.to_vec(),
+                    returned: false,
                 })
             }
-            HistoryRow::Credit(source, number) => {
-                let credit = archive::credit(self.reader, source, number)?;
-                Some(HistoryEntry {
-                    out: false,
-                    id: credit.payment,
-                    counterparty: credit.payer,
-                    amount: credit.amount,
-                    seq: credit.seq,
-                    epoch,
-                    memo: Vec::new(),
-                })
-            }
+            HistoryRow::Credit(source, number) => of_credit(&archive::credit(self.reader, source, number)?, out, epoch),
+            HistoryRow::Paid(credit) => of_credit(&credit, out, epoch),
         }
     }
+}
+
+fn of_credit(credit: &Credit, out: bool, epoch: Epoch) -> Option<HistoryEntry> {
+    let Credit { payer, seq, payment: id, payee, amount, .. } = *credit;
+    let counterparty = if out { payee } else { payer };
+    let returned = matches!(credit.content, Content::Returned(_));
+    Some(HistoryEntry { out, id, counterparty, amount, seq, epoch, memo: credit.memo()?.to_vec(), returned })
 }

@@ -15,8 +15,8 @@ pub use global::{GlobalProof, GlobalProofQuery, PaymentProof, SubmitGlobalProof,
 pub use objects::{
     AnswerEvent, CallerQuery, CallerReply, OPERATIONS_LIMIT_MAX, ObjectAnswer, ObjectEvent, ObjectInfo,
     ObjectProofQuery, ObjectQuery, ObjectState, ObjectStateQuery, OperationQuery, OperationRecord, OperationResult,
-    Operations, OperationsQuery, ProgramQuery, ProgramReply, ReadMode, ReadObject, ReplayQuery, Replayed, StateEntry,
-    SubmitOperation, Touched,
+    Operations, OperationsQuery, Origin, ProgramQuery, ProgramReply, ReadMode, ReadObject, ReplayQuery, Replayed, Sent,
+    StateEntry, SubmitOperation, Touched,
 };
 
 use super::describe::{Describe, Types, dto, words};
@@ -376,6 +376,8 @@ dto! {
         /// The memo.
         memo: HexBytes,
     } optional {
+        /// True if it returns a payment that an object has not accepted. The memo is then that of the refused payment.
+        returned: bool,
         /// Epoch of the account's shard that has the payment.
         epoch: Decimal<u64>,
     }

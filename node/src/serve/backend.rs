@@ -204,10 +204,22 @@ impl Backend for NodeBackend {
     }
 
     async fn get_operation(&self, params: schema::OperationQuery) -> Result<schema::OperationRecord, RpcError> {
-        match self.elsewhere(&params.object)? {
-            None => self.local.get_operation(params).await,
-            Some(shard) => self.local.forward::<GetOperation>(shard, &params, QUESTION).await,
+        let home = params.object.as_ref().map(|object| self.address(object)).transpose()?;
+        let mut failure = RpcError::new(ErrorKind::UnknownOperation, "no operation with this id has run");
+        for shard in ShardAddress::all(self.level()).filter(|shard| home.is_none_or(|home| shard.contains(&home))) {
+            let found = if self.takes_part(shard) {
+                self.local.get_operation(params.clone()).await
+            } else {
+                self.local.forward::<GetOperation>(shard, &params, QUESTION).await
+            };
+            match found {
+                Ok(found) => return Ok(found),
+                Err(error) if error.kind == ErrorKind::UnknownOperation => {}
+                // A shard that does not answer may have it.
+                Err(error) => failure = error,
+            }
         }
+        Err(failure)
     }
 
     async fn get_operations(&self, params: schema::OperationsQuery) -> Result<schema::Operations, RpcError> {

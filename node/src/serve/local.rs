@@ -135,7 +135,7 @@ impl Local {
         let found = self.handle.ask(move |replica, _| {
             let live = replica.ledger().account(&address);
             let cut = replica.ledger().cut_account(&address);
-            let incoming: Vec<_> = replica.incoming(&address).take(INCOMING_MAX).copied().collect();
+            let incoming: Vec<_> = replica.incoming(&address).take(INCOMING_MAX).cloned().collect();
             (live, cut, incoming, replica.decided(), replica.lamport())
         });
         let (live, cut, incoming, epoch, lamport) = found.await?;
@@ -216,6 +216,7 @@ impl Local {
             seq: Decimal(row.seq.0),
             stage: stage(&row),
             memo: HexBytes(row.memo),
+            returned: row.returned.then_some(true),
             epoch: Some(Decimal(row.epoch.0)),
         });
         let first_epoch = Some(self.first_kept()).filter(|first| first.0 > 0).map(|first| Decimal(first.0));

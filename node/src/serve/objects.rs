@@ -7,13 +7,14 @@ use crate::replica::operations::Outcome;
 use crate::rpc::backend::EventSink;
 use crate::rpc::check::Check as _;
 use crate::rpc::error::{ErrorKind, RpcError};
-use crate::rpc::schema::{self, Event, OperationRecord, ReadMode};
+use crate::rpc::schema::{self, Event, OperationRecord, Origin, ReadMode};
 use crate::rpc::wire::{Decimal, HexBytes};
 use smt_consensus::{Done, Replica, Unordered, archive};
 use smt_ledger::ShardLedger;
 use smt_ledger::objects::{LiveObjects, Queried, Touched};
+use smt_types::credit::{Content, Credit};
 use smt_types::log::{Entry, Item, ordinal, position_of};
-use smt_types::operation::{Cause, Failure, MAX_OPERATION_BYTES};
+use smt_types::operation::{Cause, DueCall, Failure, MAX_OPERATION_BYTES, Notes};
 use smt_types::{Address, Canonical, DecodeError, Epoch, OperationId, PublicKey, Seq, SignedOperation};
 use std::time::Duration;
 
@@ -72,16 +73,21 @@ impl Local {
     }
 
     pub(crate) async fn get_operation(&self, params: schema::OperationQuery) -> Result<OperationRecord, RpcError> {
-        let (id, object) = (OperationId(smt_types::Digest(params.id.0)), self.address(&params.object)?);
-        self.objects_with(&object).await?;
+        let id = OperationId(smt_types::Digest(params.id.0));
+        let object = params.object.map(|object| self.address(&object)).transpose()?;
+        if let Some(object) = &object {
+            self.objects_with(object).await?;
+        }
         let unknown = || RpcError::new(ErrorKind::UnknownOperation, format!("operation {id} has not run here"));
         let (ordinal, _) = archive::outcome(&self.committed(), &id).ok_or_else(unknown)?;
         let newest = self.handle.ask(|replica, _| replica.log_head().term).await?;
         self.operation_at(ordinal, newest, object).ok_or_else(unknown)
     }
 
-    fn operation_at(&self, ordinal: u64, newest: Epoch, object: Address) -> Option<OperationRecord> {
-        self.records(position_of(ordinal).0, newest, object)?.into_iter().find(|record| record.ordinal.0 == ordinal)
+    /// The operation at an ordinal. With `object`, only if it is one of that object.
+    fn operation_at(&self, ordinal: u64, newest: Epoch, object: Option<Address>) -> Option<OperationRecord> {
+        let is_wanted = |found, item: &Item| found == ordinal && (object.is_none() || item.object() == object);
+        self.records(position_of(ordinal).0, newest, is_wanted)?.pop()
     }
 
     /// The entry of the log at a position. `newest`: the term that goes on after the newest cut.
@@ -91,39 +97,75 @@ impl Local {
         archive::entry(&reader, position, term)
     }
 
-    /// The operations of an object in an entry of the log; `None` if the entry is not here.
-    fn records(&self, position: u64, newest: Epoch, object: Address) -> Option<Vec<OperationRecord>> {
-        let (reader, hrp) = (self.committed(), self.view.hrp());
-        let cut = archive::log_cut(&reader, position);
+    /// Operations in an entry of the log, chosen by ordinal and item; `None` if the entry is not here.
+    fn records(
+        &self,
+        position: u64,
+        newest: Epoch,
+        is_wanted: impl Fn(u64, &Item) -> bool,
+    ) -> Option<Vec<OperationRecord>> {
+        let epoch = archive::log_cut(&self.committed(), position).map(|(epoch, ..)| epoch);
         let entry = self.entry(position, newest)?;
         let time_us = entry.signed.header.dense.time_us;
-        let record = |(Item::Operation(signed), index): (&Item, u16)| {
-            let (operation, number) = (&signed.operation, ordinal(position, index));
-            let id = operation.id();
-            // An operation that was listed before its turn has run later, or never.
-            let (_, outcome) = archive::outcome(&reader, &id).filter(|(ran, _)| *ran == number)?;
-            let (answer, error) = answer_or_error(outcome, number);
-            let notes = archive::notes(&reader, &id);
-            let event = |(name, value)| schema::ObjectEvent { name, value: HexBytes(value) };
-            Some(OperationRecord {
-                id: id.0.into(),
-                object: crate::rpc::convert::address_text(&operation.object, hrp),
-                ordinal: Decimal(number),
-                caller: crate::rpc::convert::address_text(&operation.caller.address(), hrp),
-                seq: Decimal(operation.seq.0),
-                method: operation.method,
-                arguments: HexBytes(operation.arguments.to_vec()),
-                time_us: Decimal(time_us),
-                answer,
-                error,
-                epoch: cut.map(|(epoch, ..)| Decimal(epoch.0)),
-                events: (!notes.events.is_empty()).then(|| notes.events.into_iter().map(event).collect()),
-                log: (!notes.log.is_empty()).then(|| notes.log.lines().map(str::to_owned).collect()),
-            })
+        let wanted = entry.numbered().filter(|(ordinal, item)| is_wanted(*ordinal, item));
+        Some(wanted.filter_map(|(ordinal, item)| self.operation_record(ordinal, item, time_us, epoch)).collect())
+    }
+
+    /// An item with its outcome; `None` if it has not run at this ordinal.
+    fn operation_record(
+        &self,
+        ordinal: u64,
+        item: &Item,
+        time_us: u64,
+        epoch: Option<Epoch>,
+    ) -> Option<OperationRecord> {
+        let (reader, object) = (self.committed(), item.object()?);
+        let text = |address: &Address| crate::rpc::convert::address_text(address, self.view.hrp());
+        let (id, outcome) = archive::outcome_at(&reader, ordinal, item)?;
+        let (answer, error) = answer_or_error(outcome, ordinal);
+        let Notes { events, log, sent, due } = archive::notes(&reader, &id);
+        let credit = due.as_ref().and_then(|due| due.credit.as_ref());
+        let (origin, caller, seq, method, arguments) = match (item, &due) {
+            (Item::Operation(SignedOperation { operation, .. }), _) => {
+                (Origin::Signed, operation.caller.address(), operation.seq.0, operation.method, &*operation.arguments)
+            }
+            (Item::Due { call, .. }, Some(DueCall { method, arguments, .. })) => {
+                let (origin, caller) = match credit {
+                    Some(credit) if credit.is_payment() => (Origin::Payment, credit.payer),
+                    Some(credit) => (Origin::Message, credit.payer),
+                    None => (Origin::Schedule, object),
+                };
+                (origin, caller, *call, *method, arguments.as_slice())
+            }
+            _ => return None,
         };
-        let own =
-            entry.items.iter().zip(0u16..).filter(|(Item::Operation(signed), _)| signed.operation.object == object);
-        Some(own.filter_map(record).collect())
+        let event = |(by, name, value)| schema::ObjectEvent { object: text(&by), name, value: HexBytes(value) };
+        let one_sent = |credit: &Credit| schema::Sent {
+            id: credit.payment.into(),
+            from: text(&credit.payer),
+            to: text(&credit.payee),
+            amount: Decimal(credit.amount.0),
+            method: if let Content::Message(method, _) = credit.content { Some(method) } else { None },
+        };
+        Some(OperationRecord {
+            id: id.0.into(),
+            object: text(&object),
+            ordinal: Decimal(ordinal),
+            origin,
+            caller: text(&caller),
+            seq: Decimal(seq),
+            method,
+            arguments: HexBytes(arguments.to_vec()),
+            time_us: Decimal(time_us),
+            answer,
+            error,
+            epoch: epoch.map(|epoch| Decimal(epoch.0)),
+            events: (!events.is_empty()).then(|| events.into_iter().map(event).collect()),
+            log: (!log.is_empty()).then(|| log.lines().map(str::to_owned).collect()),
+            cause: credit.map(|credit| credit.payment.into()),
+            amount: credit.filter(|credit| credit.is_payment()).map(|credit| Decimal(credit.amount.0)),
+            sent: (!sent.is_empty()).then(|| sent.iter().map(one_sent).collect()),
+        })
     }
 
     pub(crate) async fn get_operations(&self, params: schema::OperationsQuery) -> Result<schema::Operations, RpcError> {
@@ -137,8 +179,9 @@ impl Local {
         let from = if from == u64::MAX { end } else { from };
         let (mut operations, first, mut bytes) = (Vec::new(), position_of(from).0, 0usize);
         let mut next = from;
+        let is_own = |_, item: &Item| item.object() == Some(object);
         for position in (first..=ran).take(usize::try_from(ENTRIES_MAX).unwrap_or(usize::MAX)) {
-            let Some(records) = tokio::task::block_in_place(|| self.records(position, term, object)) else {
+            let Some(records) = tokio::task::block_in_place(|| self.records(position, term, is_own)) else {
                 return Err(past::pruned("older operations were deleted here, or never fetched", self.first_kept()));
             };
             next = ordinal(position.saturating_add(1), 0);
@@ -231,13 +274,25 @@ impl Local {
         let description = description.lines().collect();
         let hrp = self.view.hrp();
         let (mut program, mut owner, mut upgrade, mut upgrade_error) = (None, None, None, None);
+        let sealed = instance.as_ref().is_none_or(|instance| instance.is_sealed);
         if let Some(instance) = instance {
             program = Some(instance.program.into());
             owner = Some(crate::rpc::convert::address_text(&instance.owner, hrp));
             upgrade = instance.upgrade.filter(|upgrade| !upgrade.is_open()).map(|upgrade| upgrade.program.into());
             upgrade_error = Some(instance.error).filter(|error| !error.is_empty());
         }
-        Ok(schema::ObjectInfo { object: params.object, description, program, owner, upgrade, upgrade_error })
+        let (balance, scheduled) = (Decimal(live.balance(&object).0), live.scheduled(&object));
+        Ok(schema::ObjectInfo {
+            object: params.object,
+            description,
+            balance,
+            scheduled,
+            sealed,
+            program,
+            owner,
+            upgrade,
+            upgrade_error,
+        })
     }
 
     pub(crate) async fn get_program(&self, params: schema::ProgramQuery) -> Result<schema::ProgramReply, RpcError> {
@@ -272,7 +327,7 @@ impl Local {
             let text = format!("no operation of this object has the ordinal {number}, or it is no longer here");
             RpcError::new(ErrorKind::UnknownOperation, text)
         };
-        let operation = self.operation_at(number, newest, object).ok_or_else(unknown)?;
+        let operation = self.operation_at(number, newest, Some(object)).ok_or_else(unknown)?;
         let forgotten = || past::pruned("the state before that operation is no longer in memory", self.first_kept());
         let before = before.ok_or_else(forgotten)?;
         let entries = (before.ran().saturating_add(1)..=position).map_while(|position| self.entry(position, newest));

@@ -1,7 +1,7 @@
 //! The file format of snapshots.
 //!
 //! ```text
-//! file   = "smt-snapshot 1\n\0" · record …
+//! file   = "smt-snapshot 2\n\0" · record …
 //! record = tag u8 · length u32 LE · body
 //! ```
 //!
@@ -22,10 +22,10 @@ use std::fs::{File, OpenOptions};
 use std::io::{self, BufReader, BufWriter, Read, Seek as _, SeekFrom, Write as _};
 use std::path::{Path, PathBuf};
 
-const MAGIC: &[u8; 16] = b"smt-snapshot 1\n\0";
+const MAGIC: &[u8; 16] = b"smt-snapshot 2\n\0";
 
 /// Longest body in bytes.
-const BODY_BYTES_MAX: usize = 64 << 20;
+const BODY_BYTES_MAX: usize = 320 << 20;
 
 /// A record.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -277,7 +277,7 @@ mod tests {
     fn other_files_and_false_lengths_are_refused() {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("snapshot");
-        for other in [&b""[..], b"smt", b"smt-snapshot 2\n\0", &[0; 64]] {
+        for other in [&b""[..], b"smt", b"smt-snapshot 1\n\0", &[0; 64]] {
             std::fs::write(&file, other).unwrap();
             assert!(matches!(parts(&file), Err(FileError::Magic(_))), "{other:?}");
         }

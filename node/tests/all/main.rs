@@ -40,6 +40,7 @@ mod network_bulk;
 mod network_faults;
 mod network_hierarchy;
 mod network_join;
+mod network_money;
 mod network_objects;
 mod network_payments;
 mod network_processes;

@@ -108,9 +108,10 @@ fn an_operation_runs_once_and_its_effect_can_be_proven() {
         assert!(found.ordinal.0 >= after);
         assert_eq!(from_cbor(&found.answer), number.to_string());
     }
-    let record = far
-        .client
-        .call::<table::GetOperation>(&OperationQuery { object: object.clone(), id: signed.operation.id().0.into() });
+    let record = far.client.call::<table::GetOperation>(&OperationQuery {
+        object: Some(object.clone()),
+        id: signed.operation.id().0.into(),
+    });
     let record = record.unwrap();
     assert_eq!((record.ordinal.0, record.seq.0, record.method, record.error), (ordinal, 0, 3, None));
     // The value and the absence of one, by a header that the committee has signed.

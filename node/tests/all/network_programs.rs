@@ -15,7 +15,7 @@ use std::time::{Duration, Instant};
 use tokio_tungstenite::tungstenite::Message;
 
 /// A compiled example.
-fn module(name: &str) -> PathBuf {
+pub fn module(name: &str) -> PathBuf {
     let folder = std::env::current_exe().unwrap().ancestors().nth(3).unwrap().join("programs");
     let path = folder.join(format!("{name}.wasm"));
     assert!(path.exists(), "{} is missing; run scripts/test programs first", path.display());
@@ -23,7 +23,7 @@ fn module(name: &str) -> PathBuf {
 }
 
 /// Runs `smt-node object …` for somebody. Returns its JSON, which says whether it has succeeded.
-fn object(endpoint: &Endpoint, wallet: &tempfile::TempDir, arguments: &[&str]) -> Value {
+pub fn object(endpoint: &Endpoint, wallet: &tempfile::TempDir, arguments: &[&str]) -> Value {
     let mut command = Command::new(env!("CARGO_BIN_EXE_smt-node"));
     command.args(["object", "--json", "--rpc", endpoint.client.url()]).arg("--wallet-dir").arg(wallet.path());
     let output = command.args(arguments).output().unwrap();
@@ -33,7 +33,7 @@ fn object(endpoint: &Endpoint, wallet: &tempfile::TempDir, arguments: &[&str]) -
 }
 
 /// Publishes a program and creates an object.
-fn publish(endpoint: &Endpoint, wallet: &tempfile::TempDir, name: &str) -> AddressText {
+pub fn publish(endpoint: &Endpoint, wallet: &tempfile::TempDir, name: &str) -> AddressText {
     let made = object(endpoint, wallet, &["publish", module(name).to_str().unwrap()]);
     AddressText(made["object"].as_str().unwrap_or_else(|| panic!("{made}")).to_owned())
 }

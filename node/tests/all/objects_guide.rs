@@ -4,6 +4,8 @@
 //! `ts` whose first line is a comment with a path is written to that file. Blocks below an HTML comment are tested elsewhere.
 
 use crate::net::{Local, turn};
+use smt_node::genesis::shape::Shape;
+use smt_types::ShardAddress;
 use std::fmt::Write as _;
 use std::path::Path;
 use std::process::Command;
@@ -67,7 +69,11 @@ fn is_as(expected: &str, found: &str) -> bool {
 fn everything_printed_in_the_guide_to_objects_works() {
     let _turn = turn();
     let local = Local::start(1, 3, 500);
-    let guide = read();
+    let mut guide = read();
+    // This network has other keys than that of `smt-node dev`.
+    let printed = Shape::new(3, 3, 1, 1_000).accounts().remove(0).key;
+    let [printed, funded] = [&printed, &local.net.person(ShardAddress::ROOT, 0).key].map(|key| hex::encode(key.seed()));
+    guide.script = guide.script.replace(&printed, &funded);
     assert!(guide.expected.len() > 15);
     let folder = tempfile::tempdir().unwrap();
     let program = Path::new(env!("CARGO_BIN_EXE_smt-node"));

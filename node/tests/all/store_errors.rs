@@ -136,11 +136,11 @@ fn a_newer_format_is_refused_with_both_numbers() {
     let path = dir.path().join("store/VERSION");
     let text = fs::read_to_string(&path).unwrap();
     // A later format may say anything behind its number.
-    fs::write(&path, "smt-node store\nversion 7\nsomething else\n").unwrap();
+    fs::write(&path, "smt-node store\nversion 999\nsomething else\n").unwrap();
     let error = open(dir.path()).unwrap_err();
-    let named = matches!(error, StoreError::Newer { found: 7, supported, .. } if supported == FORMAT_VERSION);
+    let named = matches!(error, StoreError::Newer { found: 999, supported, .. } if supported == FORMAT_VERSION);
     assert!(named, "{error}");
-    assert!(error.to_string().contains("format 7") && error.to_string().contains(&format!("format {FORMAT_VERSION}")));
+    assert!(error.to_string().contains("format 999") && error.to_string().contains(&format!("format {FORMAT_VERSION}")));
     fs::write(&path, text.replace(&format!("version {FORMAT_VERSION}"), "version 1")).unwrap();
     let error = open(dir.path()).unwrap_err();
     assert!(matches!(error, StoreError::Older { found: 1, supported: FORMAT_VERSION, .. }), "{error}");

@@ -133,7 +133,7 @@ pub struct Caller {
 }
 
 /// Arguments or an answer of the built-in object.
-pub fn cbor(value: &Value) -> HexBytes {
+pub fn cbor(value: &impl serde::Serialize) -> HexBytes {
     let mut bytes = Vec::new();
     ciborium::into_writer(value, &mut bytes).unwrap();
     HexBytes(bytes)
@@ -152,7 +152,7 @@ impl Caller {
     }
 
     /// The next operation.
-    pub fn sign(&self, method: &str, arguments: &Value) -> SignedOperation {
+    pub fn sign(&self, method: &str, arguments: &impl serde::Serialize) -> SignedOperation {
         let operation = Operation {
             network: self.network,
             object: Address::parse(&self.object.0).unwrap().1,
@@ -166,8 +166,8 @@ impl Caller {
     }
 
     /// Calls a method; sends the same bytes until they are answered.
-    pub fn call(&mut self, endpoint: &Endpoint, method: &str, arguments: &Value) -> (Value, u64) {
-        let signed = self.sign(method, arguments);
+    pub fn call(&mut self, endpoint: &Endpoint, method: &str, arguments: &impl serde::Serialize) -> (Value, u64) {
+        let (signed, arguments) = (self.sign(method, arguments), serde_json::json!(arguments));
         self.seq += 1;
         let done =
             eventually(&format!("{method} {arguments} of seq {}", signed.operation.seq), LONG, || {

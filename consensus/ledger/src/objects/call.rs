@@ -2,11 +2,15 @@
 //!
 //! A call sees what is the same on all replicas, and nothing else: so equal logs give equal states.
 
+use super::live::LiveObjects;
 use super::program::Program;
+use super::queue::Request;
+use super::size;
 use super::upgrade::SAVED;
 use imbl::OrdMap;
+use smt_consensus::planted::{Bug, planted};
 use smt_types::operation::{Cause, Failure, MAX_ANSWER_BYTES, MAX_FAILURE_BYTES, Notes, Outcome};
-use smt_types::{Address, Digest};
+use smt_types::{Address, Canonical, Digest};
 use std::collections::BTreeMap;
 use std::ops::Bound;
 use std::sync::Arc;
@@ -26,8 +30,8 @@ pub(crate) const FIRST_KEY_BYTE: u8 = 2;
 
 /// Fuel of a call, of reading an entry, and of changing one. Each byte that is moved costs [`BYTE_FUEL`] besides.
 const CALL_FUEL: u64 = 10_000;
-const READ_FUEL: u64 = 2_000;
-const WRITE_FUEL: u64 = 5_000;
+pub(super) const READ_FUEL: u64 = 2_000;
+pub(super) const WRITE_FUEL: u64 = 5_000;
 pub(crate) const BYTE_FUEL: u64 = 2;
 
 /// Most fuel that a call may have. The ledger runs no call for longer, whatever its caller allows.
@@ -52,7 +56,7 @@ pub struct Context {
     pub object: Address,
     /// Who has created it. Zeros for built-in objects.
     pub owner: Address,
-    /// The caller's address. Zeros in a query.
+    /// Who has signed the operation, paid, sent the message, or called from another object. In a scheduled call, the object. Zeros in a query.
     pub caller: Address,
     /// The operation's number in the log of the shard. In a query, that of the newest one.
     pub ordinal: u64,
@@ -70,14 +74,20 @@ pub(crate) type Reads = Vec<(Vec<u8>, Vec<u8>)>;
 pub struct Call {
     /// Who calls, and when.
     pub context: Context,
-    is_query: bool,
+    pub(super) is_query: bool,
     /// What the keys of the state begin with: the object.
-    base: Vec<u8>,
-    states: States,
-    changes: Changes,
-    reads: Reads,
-    fuel: u64,
-    notes: Notes,
+    pub(super) base: Vec<u8>,
+    pub(super) states: States,
+    /// The shard's objects, if it may reach them.
+    pub(super) objects: Option<LiveObjects>,
+    /// The objects whose calls wait for this one.
+    pub(super) chain: Vec<Address>,
+    /// Its own changes, and those of the chain.
+    pub(super) changes: Changes,
+    pub(super) requests: Vec<(Address, Request)>,
+    pub(super) reads: Reads,
+    pub(super) fuel: u64,
+    pub(super) notes: Notes,
 }
 
 /// What a call has done.
@@ -89,13 +99,15 @@ pub(crate) struct Called {
     /// Fuel it has used.
     pub(crate) fuel: u64,
     pub(crate) notes: Notes,
+    /// None if it has failed.
+    pub(super) requests: Vec<(Address, Request)>,
 }
 
 impl Called {
     /// An operation that has failed before its program was called.
     pub(crate) fn failed(failure: Failure) -> Called {
         let (changes, reads, notes) = (Changes::new(), Reads::new(), Notes::default());
-        Called { outcome: Err(failure), changes, reads, fuel: 0, notes }
+        Called { outcome: Err(failure), changes, reads, fuel: 0, notes, requests: Vec::new() }
     }
 }
 
@@ -124,6 +136,14 @@ pub(crate) fn out_of_fuel() -> Failure {
     failure(Cause::OutOfFuel, "the call needs more fuel than it may use")
 }
 
+pub(super) fn read_only() -> Failure {
+    refuse("read_only", "this method changes the object: call it by an operation")
+}
+
+pub(super) fn unknown_object() -> Failure {
+    refuse("unknown_object", "there is no such object")
+}
+
 fn bad_key() -> Failure {
     refuse("bad_key", format!("a key has 1 to {MAX_KEY_BYTES} bytes and does not begin with U+0000 or U+0001"))
 }
@@ -134,31 +154,26 @@ impl Call {
         Call { context, base: context.object.0.to_vec(), states: states.clone(), fuel, ..Call::default() }
     }
 
-    /// A call that changes nothing. `saved`: it reads the state from before an upgrade.
-    pub(crate) fn query(context: Context, states: &States, saved: bool) -> Call {
-        let base = full_key(&context.object, if saved { SAVED } else { &[] });
-        Call { is_query: true, base, ..Call::new(context, states, MAX_FUEL) }
-    }
-
     /// Runs the call.
     pub(crate) fn run(mut self, program: &dyn Program, method: u32, arguments: &[u8]) -> Called {
         let fuel = self.fuel;
         let paid = self.pay(CALL_FUEL, arguments.len());
         let answer = paid.and_then(|()| program.call(method, arguments, &mut self));
         let outcome = answer.and_then(|answer| match answer.len() {
-            0..=MAX_ANSWER_BYTES => Ok(answer),
+            0..=MAX_ANSWER_BYTES => size::check(&self.states, &self.changes).map(|()| answer),
             bytes => Err(refuse("answer_too_long", format!("the answer has {bytes} bytes"))),
         });
-        let Call { mut changes, reads, fuel: left, mut notes, states, .. } = self;
+        let Call { mut changes, reads, fuel: left, mut notes, states, requests, .. } = self;
         changes.retain(|key, value| states.get(key) != value.as_ref());
         let fuel = fuel.saturating_sub(left);
         match outcome {
-            Ok(answer) => Called { outcome: Ok(answer), changes, reads, fuel, notes },
+            Ok(answer) => Called { outcome: Ok(answer), changes, reads, fuel, notes, requests },
             Err(mut failure) => {
                 truncate(&mut failure.kind, MAX_FAILURE_BYTES / 4);
                 truncate(&mut failure.text, MAX_FAILURE_BYTES);
                 notes.events.clear();
-                Called { outcome: Err(failure), changes: Changes::new(), reads, fuel, notes }
+                notes.sent.retain(|_| planted(Bug::PayDespiteFailure));
+                Called { reads, fuel, notes, ..Called::failed(failure) }
             }
         }
     }
@@ -191,7 +206,7 @@ impl Call {
         if is_good { Ok([&self.base, key].concat()) } else { Err(bad_key()) }
     }
 
-    fn get(&self, full: &[u8]) -> Option<&Bytes> {
+    pub(super) fn get(&self, full: &[u8]) -> Option<&Bytes> {
         self.changes.get(full).map_or_else(|| self.states.get(full), Option::as_ref)
     }
 
@@ -247,7 +262,7 @@ impl Call {
     /// A key that no program can have, too long a value, or out of fuel. A query may not write.
     pub fn write(&mut self, key: &[u8], value: Option<&[u8]>) -> Result<(), Failure> {
         if self.is_query {
-            return Err(refuse("read_only", "this method changes the object: call it by an operation"));
+            return Err(read_only());
         }
         let full = self.full_key(key)?;
         let bytes = value.map_or(0, <[u8]>::len);
@@ -270,11 +285,19 @@ impl Call {
     /// Too long, or out of fuel.
     pub fn emit(&mut self, name: String, event: Vec<u8>) -> Result<(), Failure> {
         self.pay(WRITE_FUEL, name.len().saturating_add(event.len()))?;
-        let before: usize = self.notes.events.iter().map(|(name, event)| name.len().saturating_add(event.len())).sum();
-        if before.saturating_add(name.len()).saturating_add(event.len()) > MAX_EVENT_BYTES {
+        self.add_notes(Notes { events: vec![(self.context.object, name, event)], ..Notes::default() })
+    }
+
+    /// Adds events, lines and payments to those so far.
+    pub(super) fn add_notes(&mut self, notes: Notes) -> Result<(), Failure> {
+        self.notes.log.push_str(&notes.log);
+        truncate(&mut self.notes.log, MAX_LOG_BYTES);
+        self.notes.sent.extend(notes.sent);
+        self.notes.events.extend(notes.events);
+        let bytes = self.notes.events.iter().map(|(_, name, event)| name.len().saturating_add(event.len()));
+        if bytes.sum::<usize>() > MAX_EVENT_BYTES {
             return Err(refuse("too_long", format!("the events of a call have at most {MAX_EVENT_BYTES} bytes")));
         }
-        self.notes.events.push((name, event));
         Ok(())
     }
 
@@ -298,6 +321,24 @@ pub(crate) fn before_own(base: &[u8]) -> Vec<u8> {
 
 pub(crate) fn full_key(object: &Address, key: &[u8]) -> Vec<u8> {
     [&object.0[..], key].concat()
+}
+
+/// Enters changes. Returns their keys.
+pub(crate) fn apply(states: &mut States, changes: Changes) -> Vec<Bytes> {
+    let mut keys = Vec::new();
+    for (key, value) in changes {
+        match value {
+            Some(value) => drop(states.insert(key.clone(), value)),
+            None => drop(states.remove(&key)),
+        }
+        keys.push(key);
+    }
+    keys
+}
+
+/// A value that the ledger has written.
+pub(super) fn decode<T: Canonical>(bytes: &[u8]) -> Option<T> {
+    T::from_bytes(bytes, bytes.len()).ok()
 }
 
 fn truncate(text: &mut String, max: usize) {

@@ -1,6 +1,7 @@
 //! What an object offers: the JSON text that its module carries, and whether a new version fits the old one.
 
 use serde::Deserialize;
+use std::collections::BTreeSet;
 use std::fmt;
 use std::ops::RangeInclusive;
 
@@ -69,6 +70,8 @@ pub enum MethodKind {
     Getter,
     /// It needs an operation.
     Mutator,
+    /// The ledger calls it for each payment to the object. Nobody else can.
+    Receiver,
 }
 
 /// A method.
@@ -172,6 +175,10 @@ impl Description {
         if found.abi != ABI {
             return Err(format!("the module is made for interface {}; this network has {ABI}", found.abi));
         }
+        let ids: BTreeSet<u32> = found.methods.iter().map(|method| method.id).collect();
+        if ids.len() < found.methods.len() {
+            return Err("two methods have the same id".to_owned());
+        }
         let is_good = |name: &str| (1..=MAX_NAME_BYTES).contains(&name.len()) && name.bytes().all(|byte| byte >= b' ');
         match found.state.iter().find(|field| !is_good(&field.name)) {
             Some(field) => Err(format!("{:?} cannot be a field's name", field.name)),
@@ -227,6 +234,12 @@ impl Field {
 }
 
 impl Method {
+    /// Whether clients and other objects can call it.
+    #[must_use]
+    pub fn is_callable(&self) -> bool {
+        self.id != UPGRADE && self.kind != MethodKind::Receiver
+    }
+
     /// Whether clients made for the old method can call this one.
     fn serves(&self, old: &Method) -> bool {
         let types = |named: &[Named]| Type::Tuple { tuple: named.iter().map(|argument| argument.of.clone()).collect() };

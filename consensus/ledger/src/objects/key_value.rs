@@ -45,7 +45,7 @@ impl Program for KeyValue {
                 let value = text(call.read(key.as_bytes())?);
                 let before = value.map_or(Ok(0), |value| value.parse::<i64>());
                 let before =
-                    before.map_err(|_| refuse("not_a_number", format!("the value of {key:?} is no number")))?;
+                    before.map_err(|_| refuse("not_a_number", format!("the value of \"{key}\" is no number")))?;
                 let too_large = || refuse("overflow", format!("{before} + {number} does not fit 64 bits"));
                 let sum = before.checked_add(number).ok_or_else(too_large)?;
                 call.write(key.as_bytes(), Some(sum.to_string().as_bytes()))?;

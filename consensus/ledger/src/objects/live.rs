@@ -1,35 +1,45 @@
 //! The live state of all objects, with the programs that run on it.
 
-use super::Settled;
 use super::call::{
-    Bytes, Call, Called, Changes, Context, FIRST_KEY_BYTE, Reads, States, before_own, failure, full_key, unknown_method,
+    Bytes, Call, Called, Changes, Context, FIRST_KEY_BYTE, MAX_FUEL, Reads, States, apply, before_own, failure,
+    full_key, unknown_method, unknown_object,
 };
-use super::description::UPGRADE;
 use super::key_value::KeyValue;
 use super::module::Module;
 use super::modules::Modules;
 use super::program::Program;
+use super::queue::Queues;
+use super::reach::SEND_FUEL;
 use super::registry::{self, Instance, Registry, instance_key};
-use super::upgrade::Upgrade;
+use super::size;
+use super::upgrade::{SAVED, Upgrade};
+use smt_consensus::links::MAX_SENT_BY_OBJECTS;
+use smt_consensus::order::log::UNCUT_MAX;
 use smt_consensus::planted::{Bug, planted};
 use smt_consensus::ports::Ran;
 use smt_types::log::{Entry, Item, MAX_ENTRY_ITEMS, ordinal, position_of};
-use smt_types::operation::{Cause, Notes, Outcome, outcome_digest};
+use smt_types::operation::{Cause, Outcome};
 use smt_types::{
     Address, Canonical, Digest, Domain, Operation, OperationId, PublicKey, Rules, Seq, ShardAddress, hash,
 };
 use std::collections::BTreeSet;
+use std::mem::take;
 use std::ops::Bound;
 use std::sync::Arc;
 
 /// Fuel of an entry of the log. Once its operations have used so much, the rest of them wait for another entry.
 const ENTRY_FUEL: u64 = 10_000_000;
 
+/// The same for deliveries and calls from queues. Nobody waits for their answers, so they get less.
+const TASK_FUEL: u64 = 2_000_000;
+
+const _: () = assert!(UNCUT_MAX * (ENTRY_FUEL + MAX_FUEL) / SEND_FUEL <= MAX_SENT_BY_OBJECTS as u64);
+
 /// What all operations up to an entry of the log have made of a shard's objects. A copy costs nothing and stays as it is: readers on other threads
 /// take one.
 #[derive(Clone, Debug)]
 pub struct LiveObjects {
-    shard: ShardAddress,
+    pub(super) shard: ShardAddress,
     table: Address,
     pub(crate) registry: Address,
     pub(crate) states: States,
@@ -37,24 +47,13 @@ pub struct LiveObjects {
     pub(crate) ran: u64,
 }
 
-/// An operation that was run.
-struct Operated {
-    outcome: Outcome,
-    notes: Notes,
-    fuel: u64,
-    reads: Reads,
-    /// Keys that it has changed.
-    changed: Vec<Bytes>,
-}
-
 /// What an entry of the log has done.
 #[derive(Debug, Default)]
 pub(crate) struct Done {
     pub(crate) ran: Vec<Ran>,
-    pub(crate) operations: Vec<Settled>,
     /// Keys that it has changed.
     pub(crate) changed: Vec<Bytes>,
-    fuel: u64,
+    pub(super) fuel: u64,
 }
 
 /// A key that an operation has read or changed, with its values before and after.
@@ -85,14 +84,14 @@ pub struct Queried {
 }
 
 /// A program, and the object that runs it.
-struct Found {
-    program: Arc<dyn Program>,
+pub(super) struct Found {
+    pub(super) program: Arc<dyn Program>,
     owner: Address,
     upgrade: Option<Upgrade>,
 }
 
 fn built_in_objects(shard: ShardAddress) -> impl Iterator<Item = Address> {
-    let address = move |number: u32| Address(hash::hash_of(Domain::BuiltInObject, &(shard, number)).0);
+    let address = move |number: u32| Address::of_object(hash::hash_of(Domain::BuiltInObject, &(shard, number)).0);
     (0..=u32::MAX).map(address).filter(move |address| shard.contains(address))
 }
 
@@ -106,16 +105,6 @@ pub fn built_in(shard: ShardAddress) -> Address {
 #[must_use]
 pub fn registry_of(shard: ShardAddress) -> Address {
     built_in_objects(shard).nth(1).unwrap_or_default()
-}
-
-/// What calls see at each index of an entry: when they are, and their seed. Cost: the entry's header is hashed once.
-fn contexts(entry: &Entry) -> impl Fn(u16) -> Context {
-    let (position, time_us) = (entry.signed.header.position, entry.signed.header.dense.time_us);
-    let digest = entry.signed.header.digest();
-    move |index| {
-        let seed = hash::hash_of(Domain::OperationSeed, &(digest, index));
-        Context { ordinal: ordinal(position, index), time_us, seed, ..Context::default() }
-    }
 }
 
 fn caller_key(object: &Address, caller: &PublicKey) -> Vec<u8> {
@@ -181,7 +170,7 @@ impl LiveObjects {
         self.modules.find(program, || self.program(program))
     }
 
-    fn find(&self, object: &Address) -> Option<Found> {
+    pub(super) fn find(&self, object: &Address) -> Option<Found> {
         let built_in = |program| Some(Found { program, owner: Address::default(), upgrade: None });
         if *object == self.table {
             return built_in(Arc::new(KeyValue));
@@ -204,65 +193,107 @@ impl LiveObjects {
     }
 
     /// Enters changes. Returns their keys.
-    pub(crate) fn apply(&mut self, changes: Changes) -> Vec<Bytes> {
-        let mut keys = Vec::new();
-        for (key, value) in changes {
-            match value {
-                Some(value) => drop(self.states.insert(key.clone(), value)),
-                None => drop(self.states.remove(&key)),
-            }
-            keys.push(key);
-        }
-        keys
+    pub(crate) fn apply(&mut self, mut changes: Changes) -> Vec<Bytes> {
+        changes.extend(size::rows(&self.states, &changes));
+        apply(&mut self.states, changes)
     }
 
-    /// Runs the next entry. Operations of unknown objects, those before or after their turn, and those for which the entry has no fuel left are as
+    pub(super) fn queues<'a>(&'a mut self, done: &'a mut Done) -> Queues<'a> {
+        Queues { states: &mut self.states, changed: &mut done.changed }
+    }
+
+    /// Runs the next entry. Items of unknown objects, those before or after their turn, and those for which the entry has no fuel left are as
     /// if they were not there.
     pub(crate) fn run(&mut self, entry: &Entry) -> Done {
-        let context = contexts(entry);
-        let mut done = self.run_items(entry, usize::MAX, &context);
+        let (mut done, context) = self.run_items(entry, usize::MAX);
         done.changed.extend(self.upgrade(context(MAX_ENTRY_ITEMS.saturating_sub(1))));
         self.ran = entry.signed.header.position;
         done
     }
 
-    /// Runs the first items of an entry.
-    fn run_items(&mut self, entry: &Entry, count: usize, context: &impl Fn(u16) -> Context) -> Done {
-        let mut done = Done::default();
-        for (Item::Operation(signed), index) in entry.items.iter().zip(0u16..).take(count) {
-            if done.fuel >= ENTRY_FUEL {
-                break;
+    /// Runs the first items of an entry. Also returns what calls see at each index: when they are, and their seed.
+    fn run_items(&mut self, entry: &Entry, count: usize) -> (Done, impl Fn(u16) -> Context + use<>) {
+        let (mut done, header) = (Done::default(), &entry.signed.header);
+        let (position, digest) = (header.position, header.digest());
+        let time_us = self.queues(&mut done).begin(header.dense.time_us);
+        let context = move |index| {
+            let seed = hash::hash_of(Domain::OperationSeed, &(digest, index));
+            Context { ordinal: ordinal(position, index), time_us, seed, ..Context::default() }
+        };
+        for (item, index) in entry.items.iter().zip(0u16..).take(count) {
+            let context = context(index);
+            if let Some((id, Called { outcome, notes, .. })) = self.run_item(item, context, &mut done) {
+                done.ran.push(Ran { ordinal: context.ordinal, id, outcome, notes });
             }
-            let (id, context) = (signed.operation.id(), context(index));
-            let Some(operated) = self.operate(&signed.operation, id, context) else { continue };
-            let Operated { outcome, notes, fuel, changed, .. } = operated;
-            done.fuel = done.fuel.saturating_add(fuel);
-            done.changed.extend(changed);
-            done.operations.push((id, context.ordinal, outcome_digest(&outcome)));
-            done.ran.push(Ran { index, id, outcome, notes });
         }
-        done
+        (done, context)
     }
 
-    /// Runs an operation; nothing happens if it is not its caller's next one, or if there is no such object. `context` lacks the object and people.
-    fn operate(&mut self, operation: &Operation, id: OperationId, context: Context) -> Option<Operated> {
+    /// Runs an item and enters its changes. Returns its call, if it has made one. `context` lacks the object and people.
+    fn run_item(&mut self, item: &Item, context: Context, done: &mut Done) -> Option<(OperationId, Called)> {
+        if done.fuel >= if item.signed().is_some() { ENTRY_FUEL } else { TASK_FUEL } {
+            return None;
+        }
+        let id = item.id(context.ordinal);
+        let mut called = match *item {
+            Item::Operation(ref signed) => self.operate(&signed.operation, id?, context)?,
+            Item::Due { object, call } => self.due(call, Context { object, ..context }, done)?,
+            Item::Deliver { epoch } => {
+                self.deliver(epoch, done);
+                return None;
+            }
+        };
+        done.fuel = done.fuel.saturating_add(called.fuel);
+        done.changed.extend(self.apply(take(&mut called.changes)));
+        for (object, request) in &called.requests {
+            self.queues(done).grant(object, request);
+        }
+        Some((id?, called))
+    }
+
+    /// Calls an operation's method; `None` if it is not its caller's next one, or if there is no such object.
+    fn operate(&self, operation: &Operation, id: OperationId, context: Context) -> Option<Called> {
         let (object, caller) = (operation.object, operation.caller);
         let (next, _) = self.caller(&object, &caller)?;
         let is_next = next == operation.seq || planted(Bug::IgnoreOperationSeq);
         let after = next.next().filter(|_| is_next)?;
-        let Found { program, owner, upgrade } = self.find(&object)?;
-        let context = Context { object, owner, caller: caller.address(), ..context };
-        let called = if operation.method == UPGRADE {
-            Called::failed(unknown_method(UPGRADE))
-        } else if upgrade.is_some_and(|upgrade| !upgrade.is_open()) {
-            Called::failed(failure(Cause::Upgrading, "the object is being upgraded; call it again in a moment"))
-        } else {
-            let call = Call::new(context, &self.states, operation.fuel.min(program.fuel_max()));
-            call.run(&*program, operation.method, &operation.arguments)
+        let call = Call::new(Context { object, caller: caller.address(), ..context }, &self.states, operation.fuel);
+        let mut called = self.call(call, operation.method, &operation.arguments);
+        called.changes.insert(caller_key(&object, &caller).into(), Some((after, id).to_bytes().into()));
+        Some(called)
+    }
+
+    /// Calls a method that is open to everybody, at the object of the call's context.
+    pub(super) fn call(&self, call: Call, method: u32, arguments: &[u8]) -> Called {
+        let (object, is_query) = (call.context.object, call.is_query);
+        let mut called = match self.find(&object) {
+            None => Called::failed(unknown_object()),
+            Some(found) if !found.program.offers(method) => Called::failed(unknown_method(method)),
+            Some(found) => self.enter(&found, call, method, arguments),
         };
-        let Called { outcome, mut changes, reads, fuel, notes } = called;
-        changes.insert(caller_key(&object, &caller).into(), Some((after, id).to_bytes().into()));
-        Some(Operated { outcome, notes, fuel, reads, changed: self.apply(changes) })
+        if is_query {
+            // Another program may answer differently.
+            let instance = instance_key(&self.registry, &object);
+            called.reads.push((instance.clone(), instance));
+        }
+        called
+    }
+
+    /// Calls any method of an object's program.
+    pub(super) fn enter(&self, found: &Found, mut call: Call, method: u32, arguments: &[u8]) -> Called {
+        if let Some(upgrade) = found.upgrade.as_ref().filter(|upgrade| !upgrade.is_open()) {
+            if !call.is_query {
+                let text = "the object is being upgraded; call it again in a moment";
+                return Called::failed(failure(Cause::Upgrading, text));
+            }
+            if upgrade.has_saved() {
+                call.base.extend(SAVED);
+            }
+        }
+        call.context.owner = found.owner;
+        call.fuel = call.fuel.min(found.program.fuel_max());
+        call.objects = Some(self.clone());
+        call.run(&*found.program, method, arguments)
     }
 
     /// Runs the operation at `ordinal` again. `entries`: those from the next one of this state on. `None` if the operation is not in them, or has not
@@ -275,22 +306,19 @@ impl LiveObjects {
                 self.run(&entry);
                 continue;
             }
-            let context = contexts(&entry);
-            self.run_items(&entry, index.into(), &context);
-            let Item::Operation(signed) = entry.items.get(usize::from(index))?;
-            let before = self.states.clone();
-            let operation = &signed.operation;
-            let Operated { outcome, fuel, reads, changed, .. } =
-                self.operate(operation, operation.id(), context(index))?;
+            let (mut done, context) = self.run_items(&entry, index.into());
+            let (item, before) = (entry.items.get(usize::from(index))?, self.states.clone());
+            done.changed.clear();
+            let (_, Called { outcome, fuel, reads, .. }) = self.run_item(item, context(index), &mut done)?;
+            let object = item.object()?;
             let read = |(first, last): &(Vec<u8>, Vec<u8>)| {
                 let range = (Bound::Included(first.as_slice()), Bound::Included(last.as_slice()));
                 before.range::<_, [u8]>(range).map(|(key, _)| key.clone()).take(TOUCHED_MAX).collect::<Vec<_>>()
             };
-            let keys: BTreeSet<Bytes> = reads.iter().flat_map(read).chain(changed).collect();
+            let keys: BTreeSet<Bytes> = reads.iter().flat_map(read).chain(done.changed).collect();
             let value = |states: &States, key: &Bytes| states.get(key).map(|value| value.to_vec());
             let touched = keys.iter().filter_map(|key| {
-                let own =
-                    key.strip_prefix(&operation.object.0[..]).filter(|own| own.first() >= Some(&FIRST_KEY_BYTE))?;
+                let own = key.strip_prefix(&object.0[..]).filter(|own| own.first() >= Some(&FIRST_KEY_BYTE))?;
                 Some((own.to_vec(), value(&before, key), value(&self.states, key)))
             });
             return Some(Replay { outcome, fuel, touched: touched.take(TOUCHED_MAX).collect() });
@@ -301,16 +329,9 @@ impl LiveObjects {
     /// Calls a method that only reads. `None` if there is no such object. `time_us`: the time that it sees.
     #[must_use]
     pub fn query(&self, object: &Address, method: u32, arguments: &[u8], time_us: u64) -> Option<Queried> {
-        let Found { program, owner, upgrade } = self.find(object)?;
-        if method == UPGRADE {
-            return Some(Queried { outcome: Err(unknown_method(UPGRADE)), fuel: 0, reads: Reads::new() });
-        }
-        let context = Context { object: *object, owner, ordinal: self.last_ordinal(), time_us, ..Context::default() };
-        let call = Call::query(context, &self.states, upgrade.is_some_and(|upgrade| upgrade.has_saved()));
-        let Called { outcome, mut reads, fuel, .. } = call.run(&*program, method, arguments);
-        // Another program may answer differently.
-        let instance = instance_key(&self.registry, object);
-        reads.push((instance.clone(), instance));
+        let context = Context { object: *object, ordinal: self.last_ordinal(), time_us, ..Context::default() };
+        let call = Call { is_query: true, ..Call::new(context, &self.states, MAX_FUEL) };
+        let Called { outcome, reads, fuel, .. } = self.has(object).then(|| self.call(call, method, arguments))?;
         Some(Queried { outcome, fuel, reads })
     }
 

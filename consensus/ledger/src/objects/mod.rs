@@ -2,15 +2,19 @@
 //!
 //! As with accounts there are two states. The *cut state* is what the newest header commits to: a trie with H(ObjectKey, object ‖ key) →
 //! H(ObjectValue, value). The *live state* is what all entries of the log have made of it that this replica has run. Only final entries are
-//! run, so nothing in it is ever taken back. States are persistent maps: a copy costs nothing, so there is one after each entry and each cut.
+//! run, so nothing in it is ever taken back. States are persistent maps: a copy costs nothing, so there is one for each cut.
 //!
 //! Keys of programs begin with a byte from 2 on. Under `0 ‖ key of a caller` is the seq of its next operation at the object, and the id of the
-//! last. Under `1 ‖ key` is the state from before an upgrade.
+//! last. Under `1 ‖ key` is the state from before an upgrade. Balances and queues of all objects are under the address of zeros (`queue.rs`).
 //!
 //! | module | what |
 //! | --- | --- |
 //! | `live` | the live state: operations, queries |
 //! | `call` | one call: context, reads and writes, fuel |
+//! | `reach` | what a call does beyond its object: payments, messages, other calls, schedules |
+//! | `queue` | what waits for each object, and its balance |
+//! | `size` | the bound on an object's state |
+//! | `due` | deliveries, and calls that nobody has signed |
 //! | `module` | programs in WebAssembly; `modules` keeps them compiled |
 //! | `registry` | the built-in object where programs are published and objects created |
 //! | `upgrade` | another program for an object, with its state converted |
@@ -21,13 +25,17 @@
 mod built_in;
 mod call;
 mod description;
+mod due;
 mod key_value;
 mod live;
 mod module;
 mod modules;
 mod program;
+mod queue;
+mod reach;
 mod registry;
 mod rehearsal;
+mod size;
 #[cfg(test)]
 mod tests;
 mod upgrade;
@@ -46,14 +54,17 @@ pub use upgrade::{Step, Upgrade};
 
 use crate::error::LedgerError;
 pub(crate) use call::States;
-use call::{Bytes, full_key};
+use call::{Bytes, Changes, apply, full_key};
 use live::Done;
+pub(crate) use queue::arrivals;
 use smt_consensus::planted::{Bug, planted};
 use smt_consensus::ports::Ran;
 use smt_trie::{Key, Leaf, Proof, Settings, Trie, View};
+use smt_types::credit::Credit;
 use smt_types::log::Entry;
+use smt_types::operation::outcome_digest;
 use smt_types::{Address, Digest, Domain, Epoch, LogPoint, OperationId, Rules, ShardAddress, hash};
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::ops::Bound;
 
 /// Bytes of replaced keys and values that are remembered, for proofs about earlier cuts.
@@ -72,10 +83,9 @@ pub(crate) type Settled = (OperationId, u64, Digest);
 #[derive(Clone, Debug)]
 struct Run {
     position: u64,
-    /// The states after it.
-    states: States,
-    /// Keys that it has changed.
-    changed: Vec<Bytes>,
+    changes: Changes,
+    /// Payments and messages of objects.
+    sent: Vec<Credit>,
     operations: Vec<Settled>,
 }
 
@@ -86,6 +96,8 @@ pub(crate) struct Settlement {
     states: States,
     /// Keys that differ from the cut before.
     changed: Vec<Bytes>,
+    /// Rows of the payments and messages that it brings for objects. Only these are not in the live state yet.
+    arrivals: Changes,
     pub(crate) operations: Vec<Settled>,
 }
 
@@ -181,25 +193,40 @@ impl Objects {
 
     /// Runs the next entry.
     pub(crate) fn run(&mut self, entry: &Entry) -> Vec<Ran> {
-        let Done { ran, operations, changed, .. } = self.live.run(entry);
-        let (position, states) = (entry.signed.header.position, self.live.states.clone());
-        self.ahead.push_back(Run { position, states, changed, operations });
+        let Done { ran, changed, .. } = self.live.run(entry);
+        let with_value = |key: Bytes| {
+            let value = self.live.states.get(&key).cloned();
+            (key, value)
+        };
+        self.ahead.push_back(Run {
+            position: entry.signed.header.position,
+            changes: changed.into_iter().map(with_value).collect(),
+            sent: ran.iter().flat_map(|ran| ran.notes.sent.clone()).collect(),
+            operations: ran.iter().map(|ran| (ran.id, ran.ordinal, outcome_digest(&ran.outcome))).collect(),
+        });
         ran
     }
 
-    /// What a cut changes whose log ends at `end`. All entries up to there have been run.
-    pub(crate) fn settle(&self, end: LogPoint) -> Settlement {
-        let later = self.ahead.partition_point(|run| run.position <= end.position);
-        let runs = || self.ahead.range(..later);
-        let states = match runs().next_back() {
-            Some(_) if planted(Bug::LiveObjectState) => &self.live.states,
-            Some(run) => &run.states,
-            None => self.newest(),
-        };
-        let changed: BTreeSet<&Bytes> = runs().flat_map(|run| &run.changed).collect();
-        let changed = changed.into_iter().filter(|key| states.get(*key) != self.newest().get(*key)).cloned().collect();
-        let operations = runs().flat_map(|run| run.operations.iter().copied()).collect();
-        Settlement { end, states: states.clone(), changed, operations }
+    /// The entries of a cut whose log ends at `end`. All of them have been run.
+    fn runs(&self, end: LogPoint) -> impl Iterator<Item = &Run> {
+        self.ahead.iter().take_while(move |run| run.position <= end.position)
+    }
+
+    /// The payments and messages that objects send with a cut whose log ends at `end`.
+    pub(crate) fn sent(&self, end: LogPoint) -> Vec<Credit> {
+        self.runs(end).flat_map(|run| run.sent.clone()).collect()
+    }
+
+    /// What a cut changes whose log ends at `end`. `arrivals`: what it brings for objects.
+    pub(crate) fn settle(&self, end: LogPoint, arrivals: Changes) -> Settlement {
+        let mut changes = arrivals.clone();
+        let last = if planted(Bug::LiveObjectState) { LogPoint { position: u64::MAX, ..end } } else { end };
+        changes.extend(self.runs(last).flat_map(|run| run.changes.clone()));
+        let mut states = self.newest().clone();
+        changes.retain(|key, value| states.get(key) != value.as_ref());
+        let changed = apply(&mut states, changes);
+        let operations = self.runs(end).flat_map(|run| run.operations.iter().copied()).collect();
+        Settlement { end, states, changed, arrivals, operations }
     }
 
     /// The states at the newest cut.
@@ -217,7 +244,8 @@ impl Objects {
 
     /// The trie has all of a cut's changes. Returns them, for the store.
     pub(crate) fn finish(&mut self, epoch: Epoch, settlement: Settlement) -> Vec<(Vec<u8>, Option<Vec<u8>>)> {
-        let Settlement { end, states, changed, .. } = settlement;
+        let Settlement { end, states, changed, arrivals, .. } = settlement;
+        self.live.apply(arrivals);
         (self.root, self.end) = (Digest(self.trie.root().hash), end);
         self.ahead.drain(..self.ahead.partition_point(|run| run.position <= end.position));
         if changed.is_empty() {

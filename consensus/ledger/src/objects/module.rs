@@ -15,16 +15,24 @@
 //! | `log(at, length)` | a line for people |
 //! | `panicked(at, length)` | ends the call with this text |
 //! | `fuel() -> i64` | what is left |
+//! | `balance() -> i64` | what the object can spend |
+//! | `pay(payee, amount: i64, memo, length)` | pays; `payee` points to 32 bytes, as `object` does below |
+//! | `send(object, method, arguments, length)` | sends a message |
+//! | `invoke(object, method, arguments, length) -> i32` | calls another object of the shard. Answers the length of the result, which `arguments` then writes: a byte 0 and the answer, or a byte 1 and the refusal |
+//! | `schedule(time: i64, every: i64, method, arguments, length) -> i64` | schedules a call of this object, and answers its number; in ms, `every` is 0 for once |
+//! | `cancel(number: i64)` | cancels a scheduled call |
 //!
 //! Fuel, limits and the exact version of the engine belong to the network's rules: replicas have to fail alike.
 
+use super::built_in::answer;
 use super::call::{
     Call, Context, MAX_FUEL, MAX_KEY_BYTES, MAX_VALUE_BYTES, States, failure, invalid_arguments, out_of_fuel, refuse,
     unknown_method,
 };
-use super::description::Description;
+use super::description::{Description, Method, MethodKind};
 use super::program::Program;
-use smt_types::operation::{Cause, Failure, MAX_ANSWER_BYTES, Outcome};
+use smt_types::operation::{Cause, Failure, MAX_ANSWER_BYTES, MAX_ARGUMENT_BYTES, Outcome};
+use smt_types::{Address, Amount};
 use std::fmt;
 use std::mem::take;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -63,6 +71,8 @@ pub(crate) struct Module {
     module: wasmi::Module,
     linker: Linker<Run>,
     text: String,
+    /// Length of its code. Starting an instance takes the longer, the more tables and data the code has.
+    bytes: usize,
     pub(crate) description: Description,
 }
 
@@ -134,7 +144,7 @@ impl Module {
         let section = section.ok_or_else(|| bad("the module has no `#[shared_object]`".into()))?;
         let text = String::from_utf8_lossy(section.data()).into_owned();
         let description = Description::read(&text).map_err(bad)?;
-        let module = Module { module, linker, text, description };
+        let module = Module { module, linker, text, bytes: bytes.len(), description };
         let mut store = module.store(Run { limits: limits(), ..Run::default() });
         let started = guarded(|| {
             store.set_fuel(START_FUEL)?;
@@ -192,6 +202,7 @@ pub fn describe(bytes: &[u8]) -> Result<Description, Failure> {
 
 impl Program for Module {
     fn call(&self, method: u32, arguments: &[u8], call: &mut Call) -> Outcome {
+        call.pay(0, self.bytes / 4)?;
         let run = Run { call: take(call), arguments: arguments.to_vec(), limits: limits(), ..Run::default() };
         let mut store = self.store(run);
         // Without an answer of the engine, all fuel is used and nothing has changed: the call stays in the store.
@@ -216,6 +227,14 @@ impl Program for Module {
 
     fn description(&self) -> &str {
         &self.text
+    }
+
+    fn offers(&self, method: u32) -> bool {
+        self.description.method(method).is_some_and(Method::is_callable)
+    }
+
+    fn receiver(&self) -> Option<u32> {
+        self.description.methods.iter().find(|method| method.kind == MethodKind::Receiver).map(|method| method.id)
     }
 }
 
@@ -285,6 +304,10 @@ fn text(caller: &Caller<'_, Run>, at: u32, length: u32, max: usize) -> Result<St
     get(caller, at, length, max).map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
 }
 
+fn address(caller: &Caller<'_, Run>, at: u32) -> Result<Address, Error> {
+    get(caller, at, 32, 32).map(|bytes| Address(bytes.try_into().unwrap_or_default()))
+}
+
 /// Writes as many of the bytes as there is room for. Answers how many there are, −1 for none.
 fn put(caller: &mut Caller<'_, Run>, at: u32, room: u32, bytes: Option<&[u8]>) -> Result<i32, Error> {
     let Some(bytes) = bytes else { return Ok(-1) };
@@ -351,6 +374,20 @@ fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
         })?
         .func_wrap("smt", "fuel", |mut caller: Caller<'_, Run>| {
             with(&mut caller, |call| call.pay(HOST_FUEL, 0).map(|()| call.fuel()))
+        })?
+        .func_wrap("smt", "balance", |mut caller: Caller<'_, Run>| with(&mut caller, |call| Ok(call.balance()?.0)))?
+        .func_wrap("smt", "pay", |mut caller: Caller<'_, Run>, payee: u32, amount: u64, at: u32, length: u32| {
+            let (payee, memo) = (address(&caller, payee)?, get(&caller, at, length, MAX_ARGUMENT_BYTES)?);
+            with(&mut caller, |call| call.transfer(payee, Amount(amount), memo))
+        })?
+        .func_wrap("smt", "send", |mut caller: Caller<'_, Run>, object: u32, method: u32, at: u32, length: u32| {
+            let (object, arguments) = (address(&caller, object)?, get(&caller, at, length, MAX_ARGUMENT_BYTES)?);
+            with(&mut caller, |call| call.message(object, method, arguments))
+        })?
+        .func_wrap("smt", "invoke", invoke)?
+        .func_wrap("smt", "schedule", schedule)?
+        .func_wrap("smt", "cancel", |mut caller: Caller<'_, Run>, number: u64| {
+            with(&mut caller, |call| call.cancel(number))
         })?;
     Ok(linker)
 }
@@ -363,4 +400,28 @@ fn next(mut caller: Caller<'_, Run>, key: u32, length: u32, prefix: u32, to: u32
         [&length.to_le_bytes()[..], &key, &value].concat()
     });
     put(&mut caller, to, room, entry.as_deref())
+}
+
+fn invoke(mut caller: Caller<'_, Run>, object: u32, method: u32, at: u32, length: u32) -> Result<u32, Error> {
+    let (object, arguments) = (address(&caller, object)?, get(&caller, at, length, MAX_ARGUMENT_BYTES)?);
+    let result = match with(&mut caller, |call| call.invoke(object, method, &arguments))? {
+        Ok(answer) => [vec![0], answer].concat(),
+        Err(Failure { kind, text, .. }) => [vec![1], answer(&(kind, text)).map_err(stopped)?].concat(),
+    };
+    let length = u32::try_from(result.len()).unwrap_or(u32::MAX);
+    caller.data_mut().arguments = result;
+    Ok(length)
+}
+
+fn schedule(
+    mut caller: Caller<'_, Run>,
+    time: u64,
+    every: u64,
+    method: u32,
+    at: u32,
+    length: u32,
+) -> Result<u64, Error> {
+    let arguments = get(&caller, at, length, MAX_ARGUMENT_BYTES)?;
+    let [time_us, every_us] = [time, every].map(|ms| ms.saturating_mul(1_000));
+    with(&mut caller, |call| call.schedule(time_us, every_us, method, arguments))
 }

@@ -1,6 +1,7 @@
 //! What a program is: methods that read and change the state of an object.
 
 use super::call::{Call, MAX_FUEL};
+use super::description::UPGRADE;
 use smt_types::operation::Outcome;
 
 /// A program. Modules run in an engine behind this trait; built-in programs are Rust.
@@ -13,6 +14,16 @@ pub trait Program: Send + Sync {
 
     /// What it offers: see [`Description`](super::Description).
     fn description(&self) -> &str;
+
+    /// Whether operations, messages and other objects may call a method. Only the ledger calls the upgrade and the receiver.
+    fn offers(&self, method: u32) -> bool {
+        method != UPGRADE
+    }
+
+    /// The method that takes payments.
+    fn receiver(&self) -> Option<u32> {
+        None
+    }
 
     /// Most fuel that a call of it may have.
     fn fuel_max(&self) -> u64 {

@@ -11,10 +11,13 @@
 //! | `turn` | the object whose upgrade has gone on last |
 
 use super::built_in::{answer, read};
-use super::call::{Bytes, Call, Changes, States, full_key, invalid_arguments, refuse, unknown_method};
+use super::call::{
+    Bytes, Call, Changes, States, decode, full_key, invalid_arguments, refuse, unknown_method, unknown_object,
+};
 use super::description::UPGRADE;
 use super::modules::Modules;
 use super::program::Program;
+use super::queue::scheduled_methods;
 use super::upgrade::{Step, Upgrade};
 use borsh::{BorshDeserialize, BorshSerialize};
 use ciborium::Value;
@@ -48,6 +51,8 @@ pub enum RegistryMethod {
     Upgrade = 4,
     /// `cancel(object)`: ends an upgrade.
     Cancel = 5,
+    /// `seal(object)`: it keeps its program for ever.
+    Seal = 6,
 }
 
 /// Who has uploaded a program, and in how many parts.
@@ -68,6 +73,14 @@ pub struct Instance {
     pub upgrade: Option<Upgrade>,
     /// Why the last upgrade has failed.
     pub error: String,
+    /// Its owner has given up the right to upgrade it.
+    pub is_sealed: bool,
+}
+
+impl Instance {
+    pub(super) fn new(program: Digest, owner: Address) -> Instance {
+        Instance { program, owner, upgrade: None, error: String::new(), is_sealed: false }
+    }
 }
 
 /// The program.
@@ -102,10 +115,6 @@ pub(crate) fn instance_key(registry: &Address, object: &Address) -> Vec<u8> {
 /// Among all states: key of the object whose upgrade has gone on last.
 pub(crate) fn turn_key(registry: &Address) -> Vec<u8> {
     full_key(registry, &key("turn", &[]))
-}
-
-fn decode<T: Canonical>(bytes: &[u8]) -> Option<T> {
-    T::from_bytes(bytes, bytes.len()).ok()
 }
 
 pub(crate) fn instance(registry: &Address, states: &States, object: &Address) -> Option<Instance> {
@@ -171,9 +180,9 @@ impl Registry {
     fn create(&self, call: &mut Call, program: Digest) -> Outcome {
         self.check_published(call, &program)?;
         let ordinal = call.context.ordinal;
-        let address = |number: u32| Address(hash::hash_of(Domain::Object, &(self.shard, ordinal, number)).0);
+        let address = |number: u32| Address::of_object(hash::hash_of(Domain::Object, &(self.shard, ordinal, number)).0);
         let object = (0..=u32::MAX).map(address).find(|address| self.shard.contains(address)).unwrap_or_default();
-        let instance = Instance { program, owner: call.context.caller, upgrade: None, error: String::new() };
+        let instance = Instance::new(program, call.context.caller);
         call.write(&object_key(&object), Some(&instance.to_bytes()))?;
         answer(&Value::Bytes(object.0.to_vec()))
     }
@@ -186,15 +195,27 @@ impl Registry {
     /// An object of the caller.
     fn own(call: &mut Call, object: &Address) -> Result<Instance, Failure> {
         let found = call.read(&object_key(object))?.and_then(|bytes| decode::<Instance>(&bytes));
-        let found = found.ok_or_else(|| refuse("unknown_object", "there is no such object"))?;
+        let found = found.ok_or_else(unknown_object)?;
         let is_own = found.owner == call.context.caller;
         if is_own { Ok(found) } else { Err(refuse("not_owner", "only the object's owner may do this")) }
     }
 
+    /// An object of the caller that is not being upgraded.
+    fn own_at_rest(call: &mut Call, object: &Address) -> Result<Instance, Failure> {
+        let found = Some(Registry::own(call, object)?).filter(|found| found.upgrade.is_none());
+        found.ok_or_else(|| refuse("upgrading", "an upgrade of this object is going on"))
+    }
+
+    fn seal(call: &mut Call, object: Address) -> Outcome {
+        let instance = Instance { is_sealed: true, ..Registry::own_at_rest(call, &object)? };
+        call.write(&object_key(&object), Some(&instance.to_bytes()))?;
+        answer(&())
+    }
+
     fn upgrade(&self, call: &mut Call, object: Address, program: Digest) -> Outcome {
-        let mut instance = Registry::own(call, &object)?;
-        if instance.upgrade.is_some() {
-            return Err(refuse("upgrading", "an upgrade of this object is going on"));
+        let mut instance = Registry::own_at_rest(call, &object)?;
+        if instance.is_sealed {
+            return Err(refuse("sealed", "the object is sealed: it keeps its program for ever"));
         }
         self.check_published(call, &program)?;
         // From the state: what happens to be compiled already differs from replica to replica.
@@ -203,7 +224,11 @@ impl Registry {
             found.ok_or_else(|| refuse("unknown_program", "the program is not here"))
         };
         let (old, new) = (module(&instance.program)?, module(&program)?);
-        let against = new.description.against(&old.description);
+        let mut against = new.description.against(&old.description);
+        let scheduled = scheduled_methods(call.states(), &object);
+        call.pay(0, scheduled.len().saturating_mul(100))?;
+        let gone = scheduled.into_iter().find(|method| !new.offers(*method));
+        against.extend(gone.map(|method| format!("a call of method {method} is scheduled: keep that method")));
         if !against.is_empty() {
             return Err(refuse("does_not_fit", against.join("; ")));
         }
@@ -237,6 +262,10 @@ impl Registry {
 
 impl Program for Registry {
     fn call(&self, method: u32, arguments: &[u8], call: &mut Call) -> Outcome {
+        // A program could multiply itself, or change another one in the middle of its call.
+        if call.context.caller.is_object() {
+            return Err(refuse("not_allowed", "a program cannot call the registry"));
+        }
         let hash = |value: Value| hash_of(value).ok_or_else(|| invalid_arguments("programs and objects have 32 bytes"));
         match method {
             1 => {
@@ -262,6 +291,10 @@ impl Program for Registry {
             5 => {
                 let (object,): (Value,) = read(arguments, 1, "cancel takes [object]: bytes")?;
                 Registry::cancel(call, Address(hash(object)?))
+            }
+            6 => {
+                let (object,): (Value,) = read(arguments, 1, "seal takes [object]: bytes")?;
+                Registry::seal(call, Address(hash(object)?))
             }
             _ => Err(unknown_method(method)),
         }

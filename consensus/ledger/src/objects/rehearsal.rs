@@ -38,7 +38,7 @@ pub fn rehearse(
         live.modules.compile(program, module)?;
         changes.extend(Registry::published(&live.registry, &program));
     }
-    let instance = Instance { program: old.0, owner, upgrade: None, error: String::new() };
+    let instance = Instance::new(old.0, owner);
     changes.insert(instance_key(&live.registry, &object).into(), Some(instance.to_bytes().into()));
     changes.extend(state.into_iter().map(|(key, value)| (full_key(&object, &key).into(), Some(value.into()))));
     live.apply(changes);
@@ -54,12 +54,12 @@ pub fn rehearse(
     live.apply(called.changes);
 
     let mut entries = 0;
-    while live.is_due() && entries < ENTRIES_MAX {
+    while live.is_upgrading() && entries < ENTRIES_MAX {
         live.upgrade(Context { time_us, ..Context::default() });
         entries = entries.saturating_add(1);
     }
     let error = live.instance(&object).map(|instance| instance.error).unwrap_or_default();
-    if !error.is_empty() || live.is_due() {
+    if !error.is_empty() || live.is_upgrading() {
         let text = if error.is_empty() { "the upgrade does not end".to_owned() } else { error };
         return Err(super::refuse("upgrade_failed", text));
     }

@@ -8,6 +8,8 @@
     reason = "tests"
 )]
 
+mod reach;
+
 use super::call::States;
 use super::live::LiveObjects;
 use super::*;
@@ -55,7 +57,11 @@ impl World {
 
     /// An entry with these operations.
     fn run(&mut self, operations: Vec<SignedOperation>) -> Vec<Outcome> {
-        let items: Vec<Item> = operations.into_iter().map(Item::Operation).collect();
+        self.items(operations.into_iter().map(Item::Operation).collect()).into_iter().map(|ran| ran.outcome).collect()
+    }
+
+    /// An entry with these items, a second after the last.
+    fn items(&mut self, items: Vec<Item>) -> Vec<Ran> {
         let position = self.live.ran + 1;
         let header = EntryHeader {
             network: NetworkId(7),
@@ -77,7 +83,7 @@ impl World {
         let mut other = LiveObjects::new(ShardAddress::ROOT, self.rules, self.live.states.clone(), self.live.ran);
         let (ran, again) = (self.live.run(&entry), other.run(&entry));
         assert!(ran.ran == again.ran && self.live.states == other.states, "a restart makes a difference");
-        ran.ran.into_iter().map(|ran| ran.outcome).collect()
+        ran.ran
     }
 
     fn sign(&self, caller: u8, object: Address, method: u32, arguments: &impl Serialize) -> SignedOperation {
@@ -221,11 +227,11 @@ fn a_long_upgrade_converts_the_state_while_getters_go_on() {
     assert_eq!(stranger.kind, "not_owner");
     let earlier = world.live.clone();
     world.registry(ANN, RegistryMethod::Upgrade, &upgrade).unwrap();
-    assert!(world.live.is_due());
+    assert!(world.live.is_upgrading());
     let closed = world.try_call(BOB, room, 4, &("hi",)).unwrap_err();
     assert_eq!(closed.cause, Cause::Upgrading);
     let mut entries = 0;
-    while world.live.is_due() {
+    while world.live.is_upgrading() {
         if !world.live.instance(&room).unwrap().upgrade.unwrap().is_open() {
             assert_eq!(topic(&world).outcome, before.outcome, "the old program answers from the old state");
         }
@@ -252,7 +258,7 @@ fn a_cancelled_upgrade_leaves_the_state_as_it_was() {
         world.registry(ANN, RegistryMethod::Upgrade, &(bytes(&room.0), bytes(&program.0))).unwrap();
         (0..entries).for_each(|_| drop(world.run(Vec::new())));
         world.registry(ANN, RegistryMethod::Cancel, &(bytes(&room.0),)).unwrap();
-        while world.live.is_due() {
+        while world.live.is_upgrading() {
             world.run(Vec::new());
         }
         assert_eq!(world.live.entries(&room, &[], usize::MAX), before, "after {entries} entries");

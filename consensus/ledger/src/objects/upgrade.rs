@@ -102,7 +102,7 @@ impl LiveObjects {
     }
 
     /// Whether an upgrade waits for the next entry of the log.
-    pub(crate) fn is_due(&self) -> bool {
+    pub(crate) fn is_upgrading(&self) -> bool {
         self.upgrading().is_some()
     }
 

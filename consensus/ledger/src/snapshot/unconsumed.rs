@@ -46,7 +46,7 @@ impl Unconsumed {
         let wanted = usize::try_from(until.saturating_sub(first)).unwrap_or(usize::MAX);
         let mut all = std::mem::take(&mut self.credits).into_inner();
         let goes_on = self.start.count.checked_add(u64::try_from(all.len()).unwrap_or(u64::MAX)) == Some(first);
-        all.extend(credits.iter().take(wanted).filter(|_| goes_on));
+        all.extend(credits.iter().take(wanted).filter(|_| goes_on).cloned());
         if header.header.epoch <= head.opening.certified.header.epoch {
             self.shown_by = Some(header);
         }

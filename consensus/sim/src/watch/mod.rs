@@ -8,6 +8,7 @@
 //! | [`finals`] | 13: a final payment is in its epoch's cut |
 //! | [`unlock`] | contested slots: the rule of the cut, the freeze, nothing final is void |
 //! | [`order`] | 15 one log, 16 doubts hold until their cut; 17 is checked where callers hear ([`crate::world`]) |
+//! | [`objects`] | 18: payments and messages reach programs once and in order |
 //! | [`states`] | 2 (equal applied set, equal live balances), 7 trie root independent of order |
 //!
 //! For honest replicas any evidence, fork, divergence or loss of the right to vote is a failure too.
@@ -15,6 +16,7 @@
 pub mod cuts;
 pub mod finals;
 pub mod model;
+pub mod objects;
 pub mod order;
 pub mod records;
 pub mod states;
@@ -57,7 +59,7 @@ pub enum Fact {
     Cut(Box<Decision>),
     /// Its header.
     Header(Box<StoredHeader>),
-    /// An operation has run: its id, and its record.
+    /// An operation has run: key and value of its outcome, or of its notes.
     Ran(Vec<u8>, Vec<u8>),
 }
 
@@ -280,6 +282,7 @@ impl Watch {
             Event::Credited { id, payee, amount, epoch } => {
                 let known = self.model.credited.get(id).copied();
                 let paid = self.payments.get(id).map(|p| (p.payment.payee, p.payment.amount));
+                let paid = paid.or(self.model.objects.sent.get(id).map(|credit| (credit.payee, credit.amount)));
                 hold!(
                     "6 exactly-once credit",
                     known == Some((node.shard, *epoch)),

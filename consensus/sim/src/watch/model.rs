@@ -5,6 +5,7 @@
 
 use crate::hold;
 use crate::shape::Shape;
+use crate::watch::objects::Objects;
 use crate::watch::{Broken, Check, KnownBatch, Watch};
 use smt_types::message::NodeId;
 use smt_types::report::{BatchBits, Report, SourceCount};
@@ -32,7 +33,7 @@ pub struct Totals {
 }
 
 /// What moves money: payment, payee, amount.
-type Outgoing = (PaymentId, Address, u64);
+pub(super) type Outgoing = (PaymentId, Address, u64);
 
 /// The agreed state of all shards.
 #[derive(Clone, Debug)]
@@ -50,6 +51,8 @@ pub struct Model {
     pub voids: BTreeMap<Slot, Epoch>,
     /// Where and when each payment was credited in another shard.
     pub credited: BTreeMap<PaymentId, (ShardAddress, Epoch)>,
+    /// What is on its way to and from objects.
+    pub objects: Objects,
     reports: BTreeMap<(ShardAddress, Epoch, Digest), Vec<Report>>,
 }
 
@@ -71,6 +74,7 @@ impl Model {
             slots: BTreeMap::new(),
             voids: BTreeMap::new(),
             credited: BTreeMap::new(),
+            objects: Objects::default(),
             reports: BTreeMap::new(),
         }
     }
@@ -111,10 +115,51 @@ impl Model {
         Ok(())
     }
 
+    /// Moves money to a payee of the same shard, or into an outbox.
+    fn pay(&mut self, payer: Address, credit @ (_, payee, paid): Outgoing, totals: &mut Totals) {
+        let (shard, home, amount) = (payer.shard(self.level), payee.shard(self.level), i128::from(paid));
+        self.accounts.entry(payer).or_default().balance -= amount;
+        if home == shard {
+            self.accounts.entry(payee).or_default().balance += amount;
+            self.objects.credited(credit);
+        } else {
+            totals.supply -= amount;
+            let sent = totals.sent.entry(home).or_default();
+            *sent = (sent.0 + 1, sent.1 + u128::from(paid));
+            self.outboxes.entry((shard, home)).or_default().push(credit);
+        }
+    }
+
     /// Executes the next cut of a shard.
     fn execute(&mut self, value: &CutValue, payments: &BTreeMap<Slot, Outgoing>) -> Check {
         let (shard, epoch) = (value.shard, value.epoch);
         let mut totals = self.totals[&shard].last().cloned().unwrap_or_default();
+        let mut voids = value.voids.iter().peekable();
+        for (slot, (id, payee, paid)) in payments {
+            while let Some(void) = voids.next_if(|void| *void < slot) {
+                self.void(void, epoch)?;
+            }
+            let other = self.slots.insert(*slot, *id);
+            hold!("1 uniqueness", other.is_none(), "{id} joins at {slot:?}, which {other:?} has taken");
+            self.joined.insert(*id, epoch);
+            let payer = self.accounts.entry(slot.payer).or_default();
+            hold!(
+                "1 uniqueness",
+                payer.next == slot.seq.0,
+                "{id} joins cut {epoch} at {} before {}",
+                slot.seq,
+                payer.next
+            );
+            payer.next += 1;
+            self.pay(slot.payer, (*id, *payee, *paid), &mut totals);
+        }
+        for void in voids {
+            self.void(void, epoch)?;
+        }
+        for credit in self.objects.cut(value) {
+            self.pay(credit.payer, (credit.payment, credit.payee, credit.amount.0), &mut totals);
+            hold!("3 conservation", self.account(&credit.payer).balance >= 0, "{credit:?} overdraws its object");
+        }
         for source in value.consumed.iter() {
             let done = totals.received.get(&source.source).copied().unwrap_or_default();
             let outbox = self.outboxes.get(&(source.source, shard)).map_or(&[][..], Vec::as_slice);
@@ -131,6 +176,7 @@ impl Model {
                 sum += u128::from(*amount);
                 totals.supply += i128::from(*amount);
                 self.accounts.entry(*payee).or_default().balance += i128::from(*amount);
+                self.objects.credited((*id, *payee, *amount));
                 let before = self.credited.insert(*id, (shard, epoch));
                 hold!(
                     "6 exactly-once credit",
@@ -139,38 +185,6 @@ impl Model {
                 );
             }
             totals.received.insert(source.source, (source.count, sum));
-        }
-        let mut voids = value.voids.iter().peekable();
-        for (slot, (id, payee, paid)) in payments {
-            while let Some(void) = voids.next_if(|void| *void < slot) {
-                self.void(void, epoch)?;
-            }
-            let other = self.slots.insert(*slot, *id);
-            hold!("1 uniqueness", other.is_none(), "{id} joins at {slot:?}, which {other:?} has taken");
-            self.joined.insert(*id, epoch);
-            let amount = i128::from(*paid);
-            let payer = self.accounts.entry(slot.payer).or_default();
-            hold!(
-                "1 uniqueness",
-                payer.next == slot.seq.0,
-                "{id} joins cut {epoch} at {} before {}",
-                slot.seq,
-                payer.next
-            );
-            payer.next += 1;
-            payer.balance -= amount;
-            let home = payee.shard(self.level);
-            if home == shard {
-                self.accounts.entry(*payee).or_default().balance += amount;
-            } else {
-                totals.supply -= amount;
-                let sent = totals.sent.entry(home).or_default();
-                *sent = (sent.0 + 1, sent.1 + u128::from(*paid));
-                self.outboxes.entry((shard, home)).or_default().push((*id, *payee, *paid));
-            }
-        }
-        for void in voids {
-            self.void(void, epoch)?;
         }
         for slot in payments.keys() {
             let balance = self.account(&slot.payer).balance;

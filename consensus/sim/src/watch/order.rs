@@ -11,7 +11,7 @@ use smt_consensus::ports::{Column, Write};
 use smt_types::cut::Proposal;
 use smt_types::log::Entry;
 use smt_types::message::NodeId;
-use smt_types::operation::Outcome;
+use smt_types::operation::{Notes, Outcome};
 use smt_types::report::Report;
 use smt_types::{Canonical, CutValue, Epoch, LogHead, ShardAddress};
 use std::collections::BTreeMap;
@@ -33,12 +33,6 @@ pub struct Ordered {
 }
 
 impl Ordered {
-    /// Operations that have run in a shard and have not failed.
-    #[must_use]
-    pub fn succeeded(&self, shard: ShardAddress) -> usize {
-        self.ran.range((shard, 0)..=(shard, u64::MAX)).filter(|(_, (_, outcome))| outcome.is_ok()).count()
-    }
-
     /// Operations that have run.
     #[must_use]
     pub fn count(&self) -> usize {
@@ -99,6 +93,12 @@ impl Watch {
 
     /// An operation has run, and that is durable.
     pub(super) fn outcome(&mut self, node: NodeId, id: &[u8], value: &[u8]) -> Check {
+        // Notes follow their outcome, under a longer key.
+        if let (id, [_]) = id.split_at(32) {
+            let at = (node.shard, self.ordered.ordinals[id]);
+            let notes = Notes::from_bytes(value, usize::MAX).unwrap();
+            return self.model.objects.ran(at, self.ordered.ran[&at].1.is_ok(), notes);
+        }
         let Ok((ordinal, outcome)) = <(u64, Outcome)>::from_bytes(value, usize::MAX) else {
             return Err((NAME, format!("{node} stores a damaged outcome")));
         };

@@ -1,9 +1,13 @@
 //! Callers of shared objects, and what they hear.
 
 use super::*;
+use crate::trader;
 use smt_consensus::{Done, Unordered};
 use smt_ledger::objects::LiveObjects;
 use smt_types::log::position_of;
+
+/// Mean time between two calls of a trader or of the registry.
+const TRADE_EVERY_US: u64 = 400_000;
 
 /// What a token stands for.
 #[derive(Clone, Copy, Debug)]
@@ -18,8 +22,8 @@ impl World {
     /// A caller calls, or asks for a confirmation.
     pub(super) fn calls(&mut self, caller: usize) -> Result<(), Broken> {
         let floor = self.heard.get(&self.callers[caller].shard).copied().unwrap_or(0);
-        let is_new = !self.calm;
-        let sent = self.callers[caller].call(is_new, floor, &self.shape, &mut self.calling);
+        let new = self.callers[caller].draw(&self.traders, &self.shape, self.now, &mut self.calling);
+        let sent = self.callers[caller].call(new.filter(|_| !self.calm), floor, &self.shape, &mut self.calling);
         for (gateway, seq) in sent {
             let to = self.index_of(gateway);
             self.tokens.push(Call::Operation(caller, seq));
@@ -38,7 +42,8 @@ impl World {
             let token = self.tokens.len() as u64;
             self.step(to, Input::Confirm(token))?;
         }
-        let wait = self.calling.wait(if self.calm { 900_000 } else { self.faults.call_every });
+        let every = if self.callers[caller].is_counting() { self.faults.call_every } else { TRADE_EVERY_US };
+        let wait = self.calling.wait(if self.calm { 900_000 } else { every });
         self.at(wait, Event::Call { caller });
         Ok(())
     }
@@ -53,7 +58,12 @@ impl World {
         let (id, ran) = (host.id, host.replica.as_ref().map_or(u64::MAX, |replica| replica.ledger().ran()));
         match self.tokens[token as usize - 1] {
             Call::Operation(caller, seq) => {
-                self.callers[caller].hear(seq, answer);
+                if let Some(new) = self.callers[caller].hear(seq, answer) {
+                    self.traders.push(new.object);
+                    self.clients.iter_mut().for_each(|client| client.traders.push(new.object));
+                    self.at(0, Event::Call { caller: self.callers.len() });
+                    self.callers.push(new);
+                }
                 if let Ok(done) = answer {
                     let called = &self.callers[caller].called[seq];
                     hold!(
@@ -85,6 +95,35 @@ impl World {
         None
     }
 
+    /// The ledgers of the honest replicas that run.
+    fn ledgers(&self) -> impl Iterator<Item = &ShardLedger> {
+        let honest = self.nodes.iter().filter(|node| !self.watch.liars.contains(&node.id));
+        honest.filter_map(|node| Some(node.replica.as_ref()?.ledger()))
+    }
+
+    /// What objects still have to do, or to get.
+    pub(super) fn open_tasks(&self) -> Option<String> {
+        let task = self.ledgers().find_map(|ledger| ledger.tasks(u64::MAX, 1).pop());
+        task.map(|task| format!("{task:?} is not done")).or_else(|| self.watch.model.objects.open())
+    }
+
+    /// At the end each trader has what its account has, each scheduled call has run once, and each message has been heard in its order.
+    pub(super) fn traders_agree(&self) -> Result<(), Broken> {
+        let (mut told, mut heard) = (0, 0);
+        for object in &self.traders {
+            let own = self.ledgers().filter(|ledger| ledger.shard().contains(object));
+            let live = own.filter_map(ShardLedger::live_objects).max_by_key(|live| live.ran()).unwrap();
+            let counts = trader::counts(live, object).unwrap();
+            let (balance, account) = (live.balance(object).0, self.watch.model.account(object).balance);
+            let is_whole = counts.held == balance && i128::from(balance) == account;
+            hold!("3 conservation", is_whole, "{object:?} can spend {balance} of {account}, and has {counts:?}");
+            hold!(watch::objects::NAME, counts.faults == 0 && counts.rung == counts.planned, "{object:?}: {counts:?}");
+            (told, heard) = (told + counts.told, heard + counts.heard);
+        }
+        hold!(watch::objects::NAME, told == heard, "{told} messages were sent, {heard} have arrived");
+        Ok(())
+    }
+
     /// All replicas that have run as much have counted as far.
     pub(super) fn counts_agree(&self) -> Result<(), Broken> {
         for node in self.nodes.iter().filter(|node| !self.watch.liars.contains(&node.id)) {
@@ -99,8 +138,9 @@ impl World {
                 return Err(("15 one log", format!("{} has no built-in object", node.id)));
             };
             let count: Option<String> = ciborium::from_reader(answer.as_slice()).unwrap();
-            let (count, want) =
-                (count.map_or(0, |text| text.parse().unwrap()), self.watch.ordered.succeeded(node.id.shard));
+            let count: usize = count.map_or(0, |text| text.parse().unwrap());
+            let counting = self.callers.iter().filter(|caller| caller.object == object);
+            let want: usize = counting.map(|caller| caller.called.len()).sum();
             hold!(
                 "15 one log",
                 ran < newest || count == want,

@@ -49,7 +49,7 @@ impl World {
         if let Some((from, to)) = self.watch.model.in_flight().first() {
             return Some(format!("credits from {from} to {to} are in flight"));
         }
-        if let Some(open) = self.open_calls() {
+        if let Some(open) = self.open_calls().or_else(|| self.open_tasks()) {
             return Some(open);
         }
         for client in &self.clients {
@@ -91,7 +91,9 @@ impl World {
         self.counts.cuts = self.shape.shards.iter().map(|shard| self.watch.model.epoch(*shard).0).sum();
         (self.counts.operations, self.counts.handed_over) =
             (self.watch.ordered.count() as u64, self.watch.ordered.terms() as u64);
+        self.counts.delivered = self.watch.model.objects.delivered;
         self.counts_agree()?;
+        self.traders_agree()?;
         for node in 0..self.nodes.len() {
             let host = &self.nodes[node];
             if let Some(replica) = &host.replica {

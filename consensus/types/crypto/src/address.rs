@@ -67,7 +67,7 @@ impl Hrp {
 /// Characters of data of a text address: 32 bytes in groups of 5 bits.
 const DATA_CHARACTERS: usize = 52;
 
-/// An account: the hash of its owner's key.
+/// An account: the hash of its owner's key, or the address of a shared object.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Default, BorshSerialize, BorshDeserialize)]
 pub struct Address(pub [u8; 32]);
 
@@ -88,6 +88,21 @@ impl PartialOrd for Address {
 }
 
 impl Address {
+    /// The address of an object: the first 16 bytes of a hash, then their complement. Finding a key with such an address takes 2¹²⁸ hashes, so no
+    /// key can spend from it.
+    #[must_use]
+    pub fn of_object(mut hash: [u8; 32]) -> Address {
+        let (first, second) = hash.split_at_mut(16);
+        second.iter_mut().zip(first).for_each(|(second, first)| *second = !*first);
+        Address(hash)
+    }
+
+    /// Whether it has the form of an object's address. The object need not exist.
+    #[must_use]
+    pub fn is_object(&self) -> bool {
+        Address::of_object(self.0) == *self
+    }
+
     /// The text form: bech32m, lower case.
     #[must_use]
     pub fn to_bech32(&self, hrp: Hrp) -> String {

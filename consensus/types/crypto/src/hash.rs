@@ -154,6 +154,10 @@ domains! {
     Object = "smt 2026-12-22 object";
     /// A program: the bytes of its module.
     Program = "smt 2026-12-22 program";
+    /// An object and the number of one of its payments or messages: their id.
+    ObjectPayment = "smt 2026-12-22 object payment";
+    /// An object and the ordinal at which a call from its queue has run: the id of that operation.
+    DueCall = "smt 2026-12-22 due call";
     /// A replica's signed addresses.
     AddressRecord = "smt 2026-11-20 address record";
 }

@@ -3,7 +3,7 @@ import { keyOf, type Shown } from "./light.js";
 import { useReply } from "./net.js";
 import { Evidence } from "./proof.js";
 import { type Account, type History, type NodeInfo } from "./rpc.js";
-import { Amount, Facts, grouped, memo, Name, Trouble } from "./text.js";
+import { Amount, Facts, grouped, isObject, memo, Name, Trouble } from "./text.js";
 
 function Proven({ address, info }: { address: string; info: NodeInfo }) {
   const found = useReply<{ light?: string }>("smt_getProof", { address }, 5000);
@@ -30,7 +30,7 @@ export function Payments({ address }: { address: string }) {
         <tbody>
           {reply.entries.map((entry) => (
             <tr key={`${entry.id} ${entry.direction}`}>
-              <td><Name of={entry.id} to="payment" /></td>
+              <td>{entry.returned ? "returned" : isObject(entry.direction === "out" ? address : entry.counterparty) ? "by an object" : <Name of={entry.id} to="payment" />}</td>
               <td><Name of={entry.counterparty} to="account" /></td>
               <td>{entry.direction === "out" ? "−" : "+"}<Amount of={entry.amount} /></td>
               <td>{entry.stage}</td>
@@ -63,7 +63,7 @@ export function AccountPage({ address, info }: { address: string; info: NodeInfo
         of={[
           ["Balance", <output><Amount of={account.balance} /></output>],
           ["On its way here", account.incoming.length > 0 ? <Amount of={account.incoming.reduce((sum, { amount }) => sum + BigInt(amount), 0n)} /> : undefined],
-          ["Payments made", grouped(account.next_seq)],
+          isObject(address) ? ["Object", <Name of={address} to="object" />] : ["Payments made", grouped(account.next_seq)],
           ["Shard", <a href={`#/shard/${account.shard}`}>{account.shard}</a>],
         ]}
       />

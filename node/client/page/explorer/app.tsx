@@ -8,7 +8,8 @@ import { ObjectPage, OperationPage } from "./object.js";
 import { PaymentPage } from "./payment.js";
 import { ProofPage, useProof, Verdict } from "./proof.js";
 import { ReplicasPage, ShardPage } from "./replicas.js";
-import { type NodeInfo } from "./rpc.js";
+import { type NodeInfo, type Operation } from "./rpc.js";
+import { isObject } from "./text.js";
 import { WalletPage } from "./wallet.js";
 
 /** The parts of the address behind `#/`. */
@@ -28,17 +29,19 @@ function useRoute(): string[] {
 
 /** Where something is that somebody looks for. Throws what to tell them if it is nothing. */
 async function find(text: string, { level, shard, address_prefix }: NodeInfo): Promise<string> {
-  if (/^[0-9a-f]{64}$/i.test(text)) return `payment/${text.toLowerCase()}`;
+  if (/^[0-9a-f]{64}$/i.test(text)) {
+    const id = text.toLowerCase();
+    // The page of a payment also says that nobody knows it.
+    return Promise.any([
+      connection.call("smt_getTransaction", { id }).then(() => `payment/${id}`),
+      connection.call<Operation>("smt_getOperation", { id }).then(({ object }) => `object/${object}/${id}`),
+    ]).catch(() => `payment/${id}`);
+  }
   if (/^(root|[012](\.[012])*)$/.test(text) && (text === "root" ? 0 : text.split(".").length) === level) return `shard/${text}`;
   if (/^\d+$/.test(text)) return `shard/${shard}/${text}`;
   const address = text.toLowerCase();
   addressBytes(address, address_prefix);
-  try {
-    await connection.call("smt_getObject", { object: address });
-    return `object/${address}`;
-  } catch {
-    return `account/${address}`;
-  }
+  return `${isObject(address) ? "object" : "account"}/${address}`;
 }
 
 function Search({ info }: { info: NodeInfo }) {
@@ -53,12 +56,12 @@ function Search({ info }: { info: NodeInfo }) {
       form.reset();
     } catch (error) {
       const mistyped = error instanceof SmtError && error.kind === "wrong_prefix" ? error.message : undefined;
-      setError(mistyped ?? "Nothing has this name. Look for the id of a payment, an address, a shard such as 0, or an epoch.");
+      setError(mistyped ?? "Nothing has this name. Look for the id of a payment or operation, an address, a shard such as 0, or an epoch.");
     }
   };
   return (
     <form role="search" onSubmit={submit}>
-      <input name="text" type="search" required autocomplete="off" spellcheck={false} aria-label="Payment, account, object, shard or epoch" placeholder="Payment, account, object, shard or epoch" />
+      <input name="text" type="search" required autocomplete="off" spellcheck={false} aria-label="Payment, account, object, operation, shard or epoch" placeholder="Id, address, shard or epoch" />
       <button>Find</button>
       {error && <p class="trouble" role="alert">{error}</p>}
     </form>

@@ -2,10 +2,13 @@ import { hexToBytes } from "@noble/hashes/utils.js";
 import { addressPrefix, decode, formOf, textOf, type Type } from "../../src/index.js";
 import { home, useReply } from "./net.js";
 import { type Operation } from "./rpc.js";
-import { Facts, foreign, grouped, Name, Trouble } from "./text.js";
+import { Amount, Facts, foreign, grouped, Name, Trouble } from "./text.js";
 
 interface ObjectInfo {
   description: string;
+  balance: string;
+  scheduled: number;
+  sealed: boolean;
   program?: string;
   owner?: string;
   upgrade?: string;
@@ -66,6 +69,9 @@ function Changes({ of: { object, ordinal }, description }: { of: Operation; desc
   );
 }
 
+const CALLERS = { signed: "Caller", payment: "Paid by", message: "Message from", schedule: "Scheduled by" };
+const KINDS: Record<string, string> = { getter: "reads", mutator: "changes", receiver: "takes payments" };
+
 export function OperationPage({ object, id }: { object: string; id: string }) {
   const { reply: info, error: unknown } = useReply<ObjectInfo>("smt_getObject", { object });
   const { reply: operation, error } = useReply<Operation>("smt_getOperation", { object, id });
@@ -80,11 +86,13 @@ export function OperationPage({ object, id }: { object: string; id: string }) {
       <Facts
         of={[
           ["Object", <a href={`#/object/${object}`}><bdi>{foreign(description.name)}</bdi></a>],
-          ["Caller", <Name of={operation.caller} to="account" />],
+          [CALLERS[operation.origin], <Name of={operation.caller} to="account" />],
+          ["Amount", operation.amount && <Amount of={operation.amount} />],
           ["Method", <bdi>{foreign(method?.name ?? String(operation.method))}</bdi>],
           ["Arguments", <bdi>{read(method && { tuple: method.arguments.map(({ type }) => type) }, operation.arguments)}</bdi>],
           ["Answer", operation.answer && <bdi>{read(method?.returns, operation.answer)}</bdi>],
           ["Refused", operation.error && <bdi>{foreign(operation.error.message)}</bdi>],
+          ["Sent", operation.sent?.map(({ to, amount, method }) => <div>{method === undefined ? <Amount of={amount} /> : "a message"} to <Name of={to} to="account" /></div>)],
           ["Log", operation.log?.map((line) => <div><bdi>{foreign(line)}</bdi></div>)],
           ["Time", new Date(Number(operation.time_us) / 1000).toLocaleString()],
           ["Place in the shard's order", grouped(operation.ordinal)],
@@ -110,7 +118,10 @@ export function ObjectPage({ address }: { address: string }) {
       <Facts
         of={[
           ["Owner", reply.owner ? <Name of={reply.owner} to="account" /> : "nobody: it is built in"],
+          ["Balance", <a href={`#/account/${address}`}><Amount of={reply.balance} /></a>],
+          ["Scheduled calls", grouped(reply.scheduled)],
           ["Program", reply.program ? <Name of={reply.program} /> : undefined],
+          ["Sealed", reply.sealed ? "yes: it keeps its program for ever" : "no: its owner can replace its program"],
           ["Being upgraded to", reply.upgrade ? <Name of={reply.upgrade} /> : undefined],
           ["Last upgrade failed", reply.upgrade_error && foreign(reply.upgrade_error)],
         ]}
@@ -121,7 +132,7 @@ export function ObjectPage({ address }: { address: string }) {
         <tbody>
           {methods.filter(({ id }) => id !== 0).map((method) => (
             <tr key={method.id}>
-              <th scope="row"><bdi>{foreign(method.name)}</bdi> <span class="quiet">{method.kind === "getter" ? "reads" : "changes"}</span></th>
+              <th scope="row"><bdi>{foreign(method.name)}</bdi> <span class="quiet">{KINDS[method.kind]}</span></th>
               <td>{method.arguments.map(({ name, type: takes }) => <div><bdi>{foreign(name)}</bdi>: {type(takes)}</div>)}</td>
               <td>{type(method.returns)}</td>
               <td><bdi>{foreign(method.text)}</bdi></td>

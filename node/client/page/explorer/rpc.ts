@@ -59,7 +59,7 @@ export interface Account {
 }
 
 export interface History {
-  entries: { id: string; direction: "in" | "out"; counterparty: string; amount: string; stage: string; memo: string; epoch?: string }[];
+  entries: { id: string; direction: "in" | "out"; counterparty: string; amount: string; stage: string; memo: string; returned?: boolean; epoch?: string }[];
   next?: string;
   first_epoch?: string;
 }
@@ -75,6 +75,9 @@ export interface Operation {
   answer?: string;
   error?: { message: string };
   log?: string[];
+  origin: "signed" | "payment" | "message" | "schedule";
+  amount?: string;
+  sent?: { to: string; amount: string; method?: number }[];
 }
 
 export interface Snapshot {

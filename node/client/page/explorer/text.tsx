@@ -1,6 +1,6 @@
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { type ComponentChildren } from "preact";
-import { type SmtError } from "../../src/index.js";
+import { addressBytes, type SmtError } from "../../src/index.js";
 
 /** A number with its digits in groups. */
 export const grouped = (number: string | number | bigint) => String(number).replace(/\B(?=(\d{3})+$)/g, "\u202f");
@@ -19,6 +19,9 @@ export const foreign = (text: string) => text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}
 /** A memo, which may be any bytes. */
 export const memo = (hex: string) =>
   foreign(new TextDecoder().decode(hexToBytes(hex)));
+
+/** The second half of an object's address is the complement of the first. */
+export const isObject = (address: string) => addressBytes(address).every((byte, index, all) => byte + all[index ^ 16]! === 255);
 
 const short = (text: string) => (text.length > 20 ? `${text.slice(0, 14)}…${text.slice(-4)}` : text);
 

@@ -80,7 +80,7 @@ pub fn run<T: Object>(method: u32, len: u32) -> u32 {
     let mut object = T::load();
     match object.call(method, &arguments) {
         Ok(answer) => {
-            if T::METHODS.iter().any(|known| known.id == method && known.mutates) {
+            if T::METHODS.iter().any(|known| known.id == method && known.kind != "getter") {
                 object.store();
             }
             host::answer(&answer);

@@ -3,7 +3,8 @@
 use crate::data::{Address, Data};
 use crate::host;
 
-/// The account that signed the operation. When a client calls a getter, nobody signed, and the address is all zeros.
+/// The account that signed the operation or paid, or the object that called or sent the message. In a scheduled call it is the object itself.
+/// When a client calls a getter, nobody signed, and the address is all zeros.
 pub fn caller() -> Address {
     host::context().caller
 }

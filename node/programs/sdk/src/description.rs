@@ -60,7 +60,8 @@ pub struct Method {
     pub name: &'static str,
     /// The doc comment.
     pub text: &'static str,
-    pub mutates: bool,
+    /// `getter`, `mutator` or `receiver`.
+    pub kind: &'static str,
     pub arguments: &'static [Named],
     pub returns: &'static Type,
 }
@@ -180,7 +181,7 @@ impl Text {
         self.raw(",\"name\":");
         self.quoted(method.name);
         self.raw(",\"kind\":");
-        self.quoted(if method.mutates { "mutator" } else { "getter" });
+        self.quoted(method.kind);
         self.raw(",\"text\":");
         self.quoted(method.text);
         self.raw(",\"arguments\":");

@@ -24,13 +24,13 @@ pub use stand_in::*;
 #[cfg(target_arch = "wasm32")]
 #[expect(missing_docs, reason = "explained in `stand_in`")]
 mod module {
-    use super::Context;
+    use super::{Address, Context};
 
     /// The host takes no longer texts.
     const LOG_BYTES_MAX: usize = 4096;
 
     mod smt {
-        use super::Context;
+        use super::{Address, Context};
 
         #[link(wasm_import_module = "smt")]
         unsafe extern "C" {
@@ -45,6 +45,12 @@ mod module {
             pub(super) fn log(at: *const u8, len: usize);
             pub(super) fn panicked(at: *const u8, len: usize) -> !;
             pub(super) fn fuel() -> u64;
+            pub(super) fn balance() -> u64;
+            pub(super) fn pay(payee: &Address, amount: u64, memo: *const u8, len: usize);
+            pub(super) fn send(object: &Address, method: u32, at: *const u8, len: usize);
+            pub(super) fn invoke(object: &Address, method: u32, at: *const u8, len: usize) -> usize;
+            pub(super) fn schedule(time: u64, every: u64, method: u32, at: *const u8, len: usize) -> u64;
+            pub(super) fn cancel(number: u64);
         }
     }
 
@@ -101,6 +107,30 @@ mod module {
         unsafe { smt::fuel() }
     }
 
+    pub fn balance() -> u64 {
+        unsafe { smt::balance() }
+    }
+
+    pub fn pay(payee: &Address, amount: u64, memo: &str) {
+        unsafe { smt::pay(payee, amount, memo.as_ptr(), memo.len()) }
+    }
+
+    pub fn send(object: &Address, method: u32, bytes: &[u8]) {
+        unsafe { smt::send(object, method, bytes.as_ptr(), bytes.len()) }
+    }
+
+    pub fn invoke(object: &Address, method: u32, bytes: &[u8]) -> Vec<u8> {
+        arguments(unsafe { smt::invoke(object, method, bytes.as_ptr(), bytes.len()) })
+    }
+
+    pub fn schedule(time: u64, every: u64, method: u32, bytes: &[u8]) -> u64 {
+        unsafe { smt::schedule(time, every, method, bytes.as_ptr(), bytes.len()) }
+    }
+
+    pub fn cancel(number: u64) {
+        unsafe { smt::cancel(number) }
+    }
+
     /// The host returns the length, or −1 if there is nothing. It writes as many bytes as there is room for.
     fn receive(ask: impl Fn(*mut u8, usize) -> i32) -> Option<Vec<u8>> {
         let mut bytes = vec![0; 128];
@@ -121,7 +151,8 @@ mod stand_in {
     use std::collections::BTreeMap;
     use std::ops::Bound;
 
-    use super::Context;
+    use super::{Address, Context};
+    use crate::data::Data;
 
     /// One object, as a test sees it.
     #[derive(Debug, Clone, Default)]
@@ -132,12 +163,24 @@ mod stand_in {
         pub(crate) arguments: Vec<u8>,
         pub(crate) answer: Vec<u8>,
         pub(crate) fuel: u64,
+        pub(crate) balance: u64,
+        pub(crate) paid: Vec<(Address, u64)>,
+        pub(crate) messages: Vec<(Address, u32, Vec<u8>)>,
+        /// By time and number: the period, the method and its arguments.
+        pub(crate) scheduled: BTreeMap<(u64, u64), (u64, u32, Vec<u8>)>,
+        pub(crate) calls: u64,
+        /// Objects that it can call. `None` for those in the chain of calls.
+        pub(crate) others: BTreeMap<Address, Option<(Program, World)>>,
     }
+
+    /// What a module exports as `call`.
+    pub(crate) type Program = fn(u32, u32) -> u32;
 
     thread_local!(pub(crate) static WORLD: RefCell<World> = RefCell::default());
 
     const READ: u64 = 2_000;
     const WRITE: u64 = 5_000;
+    const SEND: u64 = 25_000;
 
     /// Fuel can run low here, but not out.
     fn with<T>(fuel: u64, act: impl FnOnce(&mut World) -> T) -> T {
@@ -195,8 +238,68 @@ mod stand_in {
         println!("{text}");
     }
 
-    /// The fuel that is left. In tests, only reads and writes cost any.
+    /// The fuel that is left. In tests, instructions cost none.
     pub fn fuel() -> u64 {
         with(0, |world| world.fuel)
+    }
+
+    /// What the object can spend.
+    pub fn balance() -> u64 {
+        with(READ, |world| world.balance)
+    }
+
+    /// Pays. Ends the call if that is not possible.
+    pub fn pay(payee: &Address, amount: u64, memo: &str) {
+        with(SEND, |world| {
+            assert!(memo.len() <= 64 && *payee != world.context.object, "bad_payment");
+            world.balance = world.balance.checked_sub(amount).expect("insufficient_funds");
+            world.paid.extend((amount > 0).then_some((*payee, amount)));
+        });
+    }
+
+    /// Sends a message.
+    pub fn send(object: &Address, method: u32, bytes: &[u8]) {
+        assert!(bytes.len() <= 1024, "a message has at most 1 KiB");
+        with(SEND, |world| world.messages.push((*object, method, bytes.to_vec())));
+    }
+
+    /// Calls another object. Returns a byte 0 and the answer, or a byte 1 and the refusal.
+    pub fn invoke(object: &Address, method: u32, bytes: &[u8]) -> Vec<u8> {
+        let mut outer = with(READ, |world| world.clone());
+        let (caller, mut others) = (outer.context.object, outer.others.clone());
+        others.insert(caller, None);
+        let refused =
+            |kind: &str| [vec![1], (kind.to_owned(), format!("{object} cannot be called")).to_bytes()].concat();
+        let (program, inner) = match others.remove(object) {
+            None => return refused("unknown_object"),
+            Some(None) => return refused("reentrant"),
+            Some(Some(other)) => other,
+        };
+        let context = Context { caller, object: *object, owner: inner.context.owner, ..outer.context };
+        WORLD.set(World { context, others, arguments: bytes.to_vec(), fuel: outer.fuel, ..inner });
+        let code = program(method, bytes.len() as u32) as u8;
+        let mut inner = WORLD.take();
+        let result = [&[code], inner.answer.as_slice()].concat();
+        outer.fuel = inner.fuel;
+        if code == 0 {
+            outer.others = std::mem::take(&mut inner.others);
+            outer.others.insert(*object, Some((program, inner)));
+        }
+        WORLD.set(outer);
+        result
+    }
+
+    /// Schedules a call, and returns its number. `every`: 0 for once.
+    pub fn schedule(time: u64, every: u64, method: u32, bytes: &[u8]) -> u64 {
+        with(SEND, |world| {
+            world.calls += 1;
+            world.scheduled.insert((time.max(world.context.time), world.calls), (every, method, bytes.to_vec()));
+            world.calls
+        })
+    }
+
+    /// Cancels a scheduled call.
+    pub fn cancel(number: u64) {
+        with(2 * WRITE, |world| world.scheduled.retain(|(_, call), _| *call != number));
     }
 }

@@ -32,7 +32,8 @@
 //! | [`cbor`] | the byte form of these values |
 //! | [`state`] | fields of an object: plain values, [`Value`], [`List`] and [`Map`] |
 //! | [`context`] | the caller, the time and the rest of what a method can ask; events |
-//! | [`call`] | how the bytes of a call reach a method; [`Refusal`] |
+//! | [`reach`] | payments, calls of other objects, messages, scheduled calls |
+//! | [`call`](mod@call) | how the bytes of a call reach a method; [`Refusal`] |
 //! | [`description`] | the description of a program, from which clients are generated |
 //! | [`host`] | the functions that the host offers to a program |
 //! | `test` | objects in unit tests |
@@ -48,6 +49,7 @@ pub mod context;
 pub mod data;
 pub mod description;
 pub mod host;
+pub mod reach;
 pub mod state;
 #[cfg(not(target_arch = "wasm32"))]
 pub mod test;
@@ -55,7 +57,8 @@ pub mod test;
 pub use call::{Refusal, Result};
 pub use context::{caller, emit, fuel_left, now, object, ordinal, owner, seed};
 pub use data::{Address, Data, Malformed};
-pub use smt_object_macros::{Data, getter, mutator, shared_object};
+pub use reach::{Payment, balance, call, cancel, pay, schedule, schedule_every, send};
+pub use smt_object_macros::{Data, getter, mutator, receiver, shared_object};
 pub use state::{List, Map, Value, old};
 
 /// Refuses the call unless the condition holds: `ensure!(caller() == owner(), "not_owner", "only {} may do this", owner())`.

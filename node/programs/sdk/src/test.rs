@@ -22,6 +22,7 @@ use core::marker::PhantomData;
 use crate::call::{self, Object, Refusal, Result};
 use crate::data::{Address, Data};
 use crate::host::{WORLD, World};
+use crate::reach::Payment;
 
 /// An object that exists only in a test.
 #[derive(Debug)]
@@ -88,9 +89,54 @@ impl<T: Object> Local<T> {
         WORLD.set(self.world.clone());
     }
 
-    /// Lets time pass.
-    pub fn pass(&mut self, milliseconds: u64) {
-        self.world.context.time += milliseconds;
+    /// Lets time pass, and runs the scheduled calls whose time comes. Returns the refusals of those that fail.
+    pub fn pass(&mut self, milliseconds: u64) -> Vec<Refusal> {
+        let (end, mut refusals) = (self.world.context.time + milliseconds, Vec::new());
+        while let Some(first) = self.world.scheduled.first_entry().filter(|first| first.key().0 <= end) {
+            let ((time, number), (every, method, arguments)) = first.remove_entry();
+            if every > 0 {
+                self.world.scheduled.insert((time + every, number), (every, method, arguments.clone()));
+            }
+            self.world.context.time = time;
+            refusals.extend(self.call(self.world.context.object, method, &arguments).err());
+        }
+        self.world.context.time = end;
+        refusals
+    }
+
+    /// Somebody pays the object. After an error the payer has the money back.
+    pub fn pay(&mut self, payer: Address, amount: u64, memo: &str) -> Result<()> {
+        let receiver = T::METHODS.iter().find(|method| method.kind == "receiver");
+        let receiver = receiver.ok_or_else(|| Refusal::new("no_receiver", "the program takes no payments"))?;
+        let payment = Payment { amount, memo: memo.to_owned(), returned: false };
+        self.world.balance += amount;
+        self.call(payer, receiver.id, &(payment,).to_bytes()).map(drop).inspect_err(|_| self.world.balance -= amount)
+    }
+
+    /// What the object can spend.
+    pub fn balance(&self) -> u64 {
+        self.world.balance
+    }
+
+    /// Payees and amounts of all that the program has paid, oldest first.
+    pub fn paid(&self) -> &[(Address, u64)] {
+        &self.world.paid
+    }
+
+    /// All messages that it has sent, oldest first: the object, the method, and the arguments as [`Local::call`] takes them.
+    pub fn messages(&self) -> &[(Address, u32, Vec<u8>)] {
+        &self.world.messages
+    }
+
+    /// Puts another object at an address, where this one can call it. [`Local::take`] returns it.
+    pub fn put<U: Object>(&mut self, address: Address, other: Local<U>) {
+        self.world.others.insert(address, Some((call::run::<U>, other.world)));
+    }
+
+    /// Takes back the object at an address, with all that calls have changed.
+    pub fn take<U: Object>(&mut self, address: Address) -> Local<U> {
+        let (_, world) = self.world.others.remove(&address).flatten().expect("no object was put there");
+        Local { world, of: PhantomData }
     }
 
     /// All events with this name, oldest first.

@@ -35,10 +35,11 @@ dto! {
 dto! {
     /// Request of `smt_getOperation`.
     params OperationQuery {
-        /// Address of the object.
-        object: AddressText,
         /// Id of the operation.
         id: Hex32,
+    } optional {
+        /// Address of the object. Without it, the node asks all shards.
+        object: AddressText,
     }
 }
 
@@ -64,9 +65,11 @@ dto! {
         object: AddressText,
         /// Its number in the log of the shard.
         ordinal: Decimal<u64>,
-        /// Address of the caller.
+        /// What has caused it.
+        origin: Origin,
+        /// Address of who has signed it, paid, or sent the message. Of a scheduled call, the object itself.
         caller: AddressText,
-        /// The caller's number for it at this object.
+        /// The caller's number for it at this object. If nobody has signed it, its number in the object's queue.
         seq: Decimal<u64>,
         /// Id of the method.
         method: u32,
@@ -85,12 +88,51 @@ dto! {
         events: Vec<ObjectEvent>,
         /// Lines that the program has logged, for people.
         log: Vec<String>,
+        /// Id of the payment or message that has caused it.
+        cause: Hex32,
+        /// Amount of the payment that has caused it.
+        amount: Decimal<u64>,
+        /// Payments and messages that it has sent, in order. They leave with its cut.
+        sent: Vec<Sent>,
+    }
+}
+
+words! {
+    /// What has caused an operation.
+    Origin {
+        /// A caller has signed it.
+        Signed = "signed",
+        /// A payment to the object. If the operation has failed, the money goes back.
+        Payment = "payment",
+        /// A message from an object.
+        Message = "message",
+        /// The object has scheduled it.
+        Schedule = "schedule",
+    }
+}
+
+dto! {
+    /// A payment or message of an object.
+    reply Sent {
+        /// Its id, as account histories show it. `smt_getTransaction` knows signed payments only.
+        id: Hex32,
+        /// The operation's object, or one that it has called.
+        from: AddressText,
+        /// The payee, or the object that gets the message.
+        to: AddressText,
+        /// Base units; 0 for a message.
+        amount: Decimal<u64>,
+    } optional {
+        /// The method that a message calls.
+        method: u32,
     }
 }
 
 dto! {
     /// An event that a program has emitted.
     reply ObjectEvent {
+        /// The object that has emitted it: that of the operation, or one that it has called.
+        object: AddressText,
         /// Its name.
         name: String,
         /// Its value in CBOR.
@@ -174,6 +216,12 @@ dto! {
         object: AddressText,
         /// What it offers, as JSON text: name, state and methods with their types. `OBJECTS.md` explains it.
         description: String,
+        /// What its program can spend, in base units. Its account also holds money on its way in or out.
+        balance: Decimal<u64>,
+        /// How many scheduled calls wait.
+        scheduled: u32,
+        /// Whether it keeps its program for ever. If not, its owner can take its money by an upgrade.
+        sealed: bool,
     } optional {
         /// Hash of its program. Absent for built-in objects.
         program: Hex32,

@@ -97,7 +97,7 @@ pub(super) fn history(context: &Context, flags: History) -> Result<Report, Failu
             Direction::Out => ('-', "to"),
             Direction::In => ('+', "from"),
         };
-        let memo = memo_text(&entry.memo.0);
+        let memo = memo_text(&entry.memo.0) + if entry.returned == Some(true) { "  (returned)" } else { "" };
         let stage = entry.stage.word();
         format!("{sign}{} {side} {}  {stage}  seq {}  {}{memo}", entry.amount, entry.counterparty, entry.seq, entry.id)
     }));
@@ -179,6 +179,7 @@ fn own_payments(
             seq: Decimal(seq.0),
             stage: Stage::Final,
             memo: HexBytes(payment.memo.to_vec()),
+            returned: None,
             epoch: Some(Decimal(epoch)),
         });
     }

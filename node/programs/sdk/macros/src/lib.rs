@@ -10,6 +10,9 @@ use syn::{ItemImpl, ItemStruct, Lit, LitInt, Meta, MetaNameValue, Pat, Result, R
 /// Most bytes of a field's name: it stands in the key of each entry.
 const NAME_BYTES_MAX: usize = 64;
 
+/// The marks of methods.
+const KINDS: [&str; 3] = ["getter", "mutator", "receiver"];
+
 /// Makes a struct the state of a program, and the marked methods of its `impl` callable.
 #[proc_macro_attribute]
 pub fn shared_object(_: TokenStream, item: TokenStream) -> TokenStream {
@@ -40,9 +43,16 @@ pub fn mutator(_: TokenStream, item: TokenStream) -> TokenStream {
     misplaced(item)
 }
 
+/// Marks the method that gets each payment to the object: `#[receiver(3)] pub fn paid(&mut self, payment: Payment)`. If it fails, or if there is
+/// none, the money goes back to the payer. Only the network can call it.
+#[proc_macro_attribute]
+pub fn receiver(_: TokenStream, item: TokenStream) -> TokenStream {
+    misplaced(item)
+}
+
 /// `#[shared_object]` removes the marks that it understands, so only others get here.
 fn misplaced(item: TokenStream) -> TokenStream {
-    let text = "`#[getter]` and `#[mutator]` belong on methods in an `impl` with `#[shared_object]`";
+    let text = "`#[getter]`, `#[mutator]` and `#[receiver]` belong on methods in an `impl` with `#[shared_object]`";
     let error = TokenStream::from(Error::new(Span::call_site(), text).into_compile_error());
     [item, error].into_iter().collect()
 }
@@ -87,9 +97,14 @@ fn state(item: &ItemStruct) -> Result<Tokens> {
     })
 }
 
+/// The kind of method that an attribute marks.
+fn kind(attribute: &Attribute) -> Option<&'static str> {
+    KINDS.into_iter().find(|kind| attribute.path().is_ident(kind))
+}
+
 /// Removes the marks from the methods, and returns both.
 fn take_marked(item: &mut ItemImpl) -> Vec<(Attribute, ImplItemFn)> {
-    let is_mark = |attribute: &Attribute| attribute.path().is_ident("getter") || attribute.path().is_ident("mutator");
+    let is_mark = |attribute: &Attribute| kind(attribute).is_some();
     let mut marked = Vec::new();
     for part in &mut item.items {
         let ImplItem::Fn(method) = part else { continue };
@@ -102,15 +117,18 @@ fn take_marked(item: &mut ItemImpl) -> Vec<(Attribute, ImplItemFn)> {
 
 fn methods(object: &Type, marked: &[(Attribute, ImplItemFn)]) -> Result<Tokens> {
     let (mut ids, mut descriptions, mut calls) = (Vec::new(), Vec::new(), Vec::new());
+    if let Some((second, _)) = marked.iter().filter(|(mark, _)| kind(mark) == Some("receiver")).nth(1) {
+        return Err(Error::new_spanned(&second.meta, "an object has one receiver; tell payments apart by their memos"));
+    }
     for (mark, method) in marked {
-        let word = if mark.path().is_ident("mutator") { "mutator" } else { "getter" };
+        let word = kind(mark).unwrap_or_default();
         let missing =
             |_| Error::new_spanned(&mark.meta, format!("a method for clients has a number as its id: `#[{word}(1)]`"));
         let id = mark.parse_args::<LitInt>().and_then(|id| id.base10_parse::<u32>()).map_err(missing)?;
         if ids.contains(&id) {
             return Err(Error::new_spanned(&mark.meta, format!("another method has the id {id} already")));
         }
-        let (description, call) = self::method(id, word == "mutator", method)?;
+        let (description, call) = self::method(id, word, method)?;
         ids.push(id);
         descriptions.push(description);
         calls.push(call);
@@ -132,11 +150,11 @@ fn methods(object: &Type, marked: &[(Attribute, ImplItemFn)]) -> Result<Tokens> 
 }
 
 /// The method's description, and the code that calls it.
-fn method(id: u32, mutates: bool, method: &ImplItemFn) -> Result<(Tokens, Tokens)> {
-    let signature = &method.sig;
+fn method(id: u32, kind: &str, method: &ImplItemFn) -> Result<(Tokens, Tokens)> {
+    let (signature, mutates) = (&method.sig, kind != "getter");
     match signature.receiver() {
         Some(of) if of.reference.is_some() && of.mutability.is_some() == mutates => (),
-        _ if mutates => return Err(Error::new_spanned(signature, "a mutator takes `&mut self`")),
+        _ if mutates => return Err(Error::new_spanned(signature, format!("a {kind} takes `&mut self`"))),
         _ => {
             return Err(Error::new_spanned(signature, "a getter takes `&self`; only a mutator can change the object"));
         }
@@ -154,7 +172,14 @@ fn method(id: u32, mutates: bool, method: &ImplItemFn) -> Result<(Tokens, Tokens
         ReturnType::Default => syn::parse_quote!(()),
         ReturnType::Type(_, of) => (**of).clone(),
     };
-    if id == 0 && !(mutates && arguments.is_empty() && quote!(#returns).to_string() == "bool") {
+    if kind == "receiver" {
+        if types.len() != 1 {
+            return Err(Error::new_spanned(signature, "a receiver takes one argument: `payment: Payment`"));
+        }
+        // With another type, the call below does not compile.
+        types = vec![syn::parse_quote!(::smt_object::Payment)];
+    }
+    if id == 0 && !(kind == "mutator" && arguments.is_empty() && quote!(#returns).to_string() == "bool") {
         let text =
             "the id 0 is for upgrades: `#[mutator(0)] pub fn upgrade(&mut self) -> bool`, called until it returns true";
         return Err(Error::new_spanned(signature, text));
@@ -167,7 +192,7 @@ fn method(id: u32, mutates: bool, method: &ImplItemFn) -> Result<(Tokens, Tokens
         id: #id,
         name: #described,
         text: #text,
-        mutates: #mutates,
+        kind: #kind,
         arguments: &[#(#named),*],
         returns: <#returns as ::smt_object::call::Answer>::TYPE,
     });

@@ -1,0 +1,99 @@
+//! Deliveries, and calls that nobody has signed: the items `Deliver` and `Due` (`consensus/README.md`, 9.5).
+
+use super::built_in::answer;
+use super::call::{Call, Called, Context, MAX_FUEL, WRITE_FUEL, refuse, unknown_object};
+use super::live::{Done, LiveObjects};
+use super::queue::{self, Queued, Source};
+use super::reach::SEND_FUEL;
+use smt_consensus::planted::{Bug, planted};
+use smt_consensus::ports::Task;
+use smt_types::credit::{Content, Credit};
+use smt_types::log::Item;
+use smt_types::operation::DueCall;
+use smt_types::{Address, Amount, Epoch};
+
+/// How long an object that is being upgraded waits for its next turn, microseconds.
+const CLOSED_US: u64 = 250_000;
+
+impl LiveObjects {
+    /// Up to `limit` tasks that can be done at `time_us`, the most urgent first.
+    pub(crate) fn tasks(&self, time_us: u64, limit: usize) -> Vec<Task> {
+        // Upgrades go on with every entry, so any item will do. No call has the number 0.
+        let item = Item::Due { object: self.registry, call: 0 };
+        let upgrades = self.is_upgrading().then_some(Task { time_us: 0, item, step: self.ran });
+        upgrades.into_iter().chain(queue::tasks(&self.states, time_us, limit)).take(limit).collect()
+    }
+
+    /// What an object's program can spend.
+    #[must_use]
+    pub fn balance(&self, object: &Address) -> Amount {
+        queue::counters(&self.states, object).balance
+    }
+
+    /// How many scheduled calls wait at an object.
+    #[must_use]
+    pub fn scheduled(&self, object: &Address) -> u32 {
+        queue::counters(&self.states, object).scheduled
+    }
+
+    /// Runs a `Deliver` item.
+    pub(super) fn deliver(&mut self, epoch: Epoch, done: &mut Done) {
+        let moved = u64::try_from(self.queues(done).deliver(epoch)).unwrap_or(u64::MAX);
+        done.fuel = done.fuel.saturating_add(moved.saturating_mul(WRITE_FUEL));
+    }
+
+    /// Runs a `Due` item. Nothing happens unless `call` is the first in the queue of the context's object, and its time has come.
+    pub(super) fn due(&mut self, call: u64, context: Context, done: &mut Done) -> Option<Called> {
+        let Context { object, time_us, .. } = context;
+        let is_due = |first: &Queued| first.call == call && first.time_us <= time_us;
+        let first = queue::queue(&self.states, &object).next().filter(is_due)?;
+        // For the work on the queue, and for the payment that may go back.
+        done.fuel = done.fuel.saturating_add(SEND_FUEL);
+        if self.instance(&object).and_then(|instance| instance.upgrade).is_some_and(|upgrade| !upgrade.is_open()) {
+            self.queues(done).set_turn(&object, time_us.saturating_add(CLOSED_US));
+            return None;
+        }
+        self.queues(done).pop(&object, &first);
+        let (caller, due) = match first.source {
+            Source::Schedule { method, arguments, .. } => (object, DueCall { credit: None, method, arguments }),
+            Source::Credit(credit) => match credit.content.clone() {
+                Content::Message(method, arguments) => {
+                    (credit.payer, DueCall { credit: Some(credit), method, arguments: arguments.into_inner() })
+                }
+                Content::Memo(_) | Content::Returned(_) => return Some(self.receive(credit, context, done)),
+            },
+        };
+        let call = Call::new(Context { caller, ..context }, &self.states, MAX_FUEL);
+        let mut called = self.call(call, due.method, &due.arguments);
+        called.notes.due = Some(due);
+        Some(called)
+    }
+
+    /// Adds a payment to the balance of its payee and calls the receiver. The money goes back unless that succeeds.
+    fn receive(&mut self, credit: Credit, context: Context, done: &mut Done) -> Called {
+        let Credit { payer, payee, amount, .. } = credit;
+        self.queues(done).count(&payee, |counters| {
+            counters.balance = counters.balance.checked_add(amount).expect("the object's account holds both");
+        });
+        let memo = String::from_utf8_lossy(credit.memo().unwrap_or_default());
+        let is_returned = matches!(credit.content, Content::Returned(_));
+        let arguments = answer(&((amount.0, memo, is_returned),)).unwrap_or_default();
+        let (method, mut called) = match self.find(&payee).map(|found| (found.program.receiver(), found)) {
+            Some((Some(method), found)) => {
+                let call = Call::new(Context { caller: payer, ..context }, &self.states, MAX_FUEL);
+                (method, self.enter(&found, call, method, &arguments))
+            }
+            Some((None, _)) => (0, Called::failed(refuse("no_receiver", "the program takes no payments"))),
+            None => (0, Called::failed(unknown_object())),
+        };
+        if let (Err(_), Content::Memo(memo)) = (&called.outcome, &credit.content)
+            && !planted(Bug::KeepRefusedPayment)
+        {
+            let content = Content::Returned(memo.clone());
+            let back = self.queues(done).count(&payee, |counters| counters.send(payee, payer, amount, content));
+            called.notes.sent.extend(back);
+        }
+        called.notes.due = Some(DueCall { credit: Some(credit), method, arguments });
+        called
+    }
+}

@@ -1,0 +1,281 @@
+//! What waits for each object, and its balance.
+//!
+//! A cut files the payments and messages that it brings for objects as *arrivals*. A `Deliver` item moves them into the *queue* of their object,
+//! where its scheduled calls are too. A `Due` item takes the first call of a queue. Objects take turns, so none waits for the whole queue of another.
+//!
+//! All of it is part of the objects' states, under the address of zeros, which no object has. Numbers in keys are big endian, times microseconds.
+//!
+//! | key | value |
+//! | --- | --- |
+//! | `a`, epoch, number | [`Arrival`] |
+//! | `b`, object | bytes of its program's state |
+//! | `c`, object | [`Counters`] |
+//! | `n` | the time of the newest entry |
+//! | `o`, object | the time of its turn, if its queue has a call |
+//! | `q`, object, time, call | [`Queued`] |
+//! | `s`, object, call | time and method of a scheduled call |
+//! | `t`, time, object | the time and the object: the turns in their order |
+
+use super::call::{Bytes, Changes, States, decode};
+use borsh::{BorshDeserialize, BorshSerialize};
+use smt_consensus::ports::Task;
+use smt_types::credit::{Content, Credit};
+use smt_types::log::Item;
+use smt_types::{Address, Amount, Canonical, Domain, Epoch, PaymentId, Seq, hash};
+use std::ops::Bound;
+
+/// Most arrivals that one `Deliver` item moves.
+const DELIVER_MAX: usize = 128;
+
+/// What the ledger counts for an object.
+#[derive(Clone, Copy, Debug, Default, BorshSerialize, BorshDeserialize)]
+pub(super) struct Counters {
+    /// What its program has received and not spent. Its account holds at least as much.
+    pub(super) balance: Amount,
+    /// Payments and messages that it has sent.
+    sent: u64,
+    /// Calls that have entered its queue.
+    calls: u64,
+    /// Scheduled calls that are in its queue.
+    pub(super) scheduled: u32,
+    /// When its last message would have left, had all left at the steady rate.
+    pub(super) messages_us: u64,
+}
+
+impl Counters {
+    /// The next payment or message of `payer`. `None` if the balance does not cover it.
+    pub(super) fn send(&mut self, payer: Address, payee: Address, amount: Amount, content: Content) -> Option<Credit> {
+        let seq = Seq(self.sent);
+        (self.balance, self.sent) = (self.balance.checked_sub(amount)?, self.sent.checked_add(1)?);
+        let payment = PaymentId(hash::hash_of(Domain::ObjectPayment, &(payer, seq)));
+        Some(Credit { payer, seq, payment, payee, amount, content })
+    }
+
+    /// The number for a new call, from 1.
+    pub(super) fn next_call(&mut self) -> u64 {
+        self.calls = self.calls.saturating_add(1);
+        self.calls
+    }
+}
+
+/// A call in an object's queue.
+#[derive(Clone, Debug, BorshSerialize, BorshDeserialize)]
+pub(super) struct Queued {
+    pub(super) time_us: u64,
+    pub(super) call: u64,
+    pub(super) source: Source,
+}
+
+/// Why a call is in a queue.
+#[derive(Clone, Debug, BorshSerialize, BorshDeserialize)]
+pub(super) enum Source {
+    /// A payment or message has arrived.
+    Credit(Credit),
+    /// The object has scheduled it. `every_us`: 0 if it runs once.
+    Schedule { method: u32, arguments: Vec<u8>, every_us: u64 },
+}
+
+/// What a program wants done to its queue, if its operation succeeds.
+#[derive(Clone, Debug)]
+pub(super) enum Request {
+    Schedule(Queued),
+    Cancel(u64),
+}
+
+fn key(kind: u8, parts: &[&[u8]]) -> Bytes {
+    [&[0; 32][..], &[kind], &parts.concat()].concat().into()
+}
+
+pub(super) fn counters_key(object: &Address) -> Bytes {
+    key(b'c', &[&object.0])
+}
+
+pub(super) fn size_key(object: &[u8]) -> Bytes {
+    key(b'b', &[object])
+}
+
+fn queued_key(object: &Address, time_us: u64, call: u64) -> Bytes {
+    key(b'q', &[&object.0, &time_us.to_be_bytes(), &call.to_be_bytes()])
+}
+
+fn scheduled_key(object: &Address, call: u64) -> Bytes {
+    key(b's', &[&object.0, &call.to_be_bytes()])
+}
+
+fn arrival_key(epoch: Epoch, number: u64) -> Bytes {
+    key(b'a', &[&epoch.0.to_be_bytes(), &number.to_be_bytes()])
+}
+
+/// A payment or message that a cut has brought.
+#[derive(BorshSerialize, BorshDeserialize)]
+struct Arrival {
+    epoch: Epoch,
+    number: u64,
+    time_us: u64,
+    credit: Credit,
+}
+
+/// The rows for what a cut brings. No entry sees them before one delivers this epoch, so it does not matter how far the log has run by now.
+pub(crate) fn arrivals(epoch: Epoch, time_us: u64, credits: &[Credit]) -> Changes {
+    let row = |(credit, number): (&Credit, u64)| {
+        let arrival = Arrival { epoch, number, time_us, credit: credit.clone() };
+        (arrival_key(epoch, number), Some(arrival.to_bytes().into()))
+    };
+    credits.iter().zip(0..).map(row).collect()
+}
+
+/// The values of the keys that begin with `prefix`, in key order.
+fn rows<T: Canonical>(states: &States, prefix: Bytes) -> impl Iterator<Item = T> {
+    let rows = states.range::<_, Bytes>((Bound::Included(prefix.clone()), Bound::Unbounded));
+    rows.take_while(move |(key, _)| key.starts_with(&prefix)).filter_map(|(_, value)| decode(value))
+}
+
+/// An object's queue, in order.
+pub(super) fn queue<'a>(states: &'a States, object: &Address) -> impl Iterator<Item = Queued> + use<'a> {
+    rows(states, key(b'q', &[&object.0]))
+}
+
+/// The methods of an object's scheduled calls.
+pub(super) fn scheduled_methods(states: &States, object: &Address) -> Vec<u32> {
+    rows::<(u64, u32)>(states, key(b's', &[&object.0])).map(|(_, method)| method).collect()
+}
+
+pub(super) fn counters(states: &States, object: &Address) -> Counters {
+    states.get(&counters_key(object)).and_then(|bytes| decode(bytes)).unwrap_or_default()
+}
+
+/// The oldest delivery, then up to `limit` calls that are due at `until_us`: the first of each object in the order of their turns, then the second.
+pub(super) fn tasks(states: &States, until_us: u64, limit: usize) -> impl Iterator<Item = Task> {
+    let deliver =
+        |Arrival { epoch, number, time_us, .. }| Task { time_us, item: Item::Deliver { epoch }, step: number };
+    let delivery = rows(states, key(b'a', &[])).next().map(deliver);
+    let turns = rows::<(u64, Address)>(states, key(b't', &[]));
+    let turns: Vec<_> = turns.take_while(|(time_us, _)| *time_us <= until_us).take(limit).collect();
+    let share = limit.checked_div(turns.len()).unwrap_or(0);
+    let mut calls = Vec::new();
+    for (time_us, object) in turns {
+        let due = queue(states, &object).take_while(|queued| queued.time_us <= until_us).take(share);
+        let task = |(Queued { call, .. }, step)| Task { time_us, item: Item::Due { object, call }, step };
+        calls.extend(due.zip(0..).map(task));
+    }
+    calls.sort_by_key(|task| task.step);
+    delivery.into_iter().chain(calls)
+}
+
+/// Changes the rows while an entry runs.
+pub(super) struct Queues<'a> {
+    pub(super) states: &'a mut States,
+    /// Gets the keys that change.
+    pub(super) changed: &'a mut Vec<Bytes>,
+}
+
+impl Queues<'_> {
+    fn get<T: Canonical>(&self, key: &Bytes) -> Option<T> {
+        self.states.get(key).and_then(|bytes| decode(bytes))
+    }
+
+    fn put(&mut self, key: Bytes, value: &impl Canonical) {
+        self.states.insert(key.clone(), value.to_bytes().into());
+        self.changed.push(key);
+    }
+
+    fn remove(&mut self, key: Bytes) {
+        if self.states.remove(&key).is_some() {
+            self.changed.push(key);
+        }
+    }
+
+    /// The time of the entry.
+    fn now(&self) -> u64 {
+        self.get(&key(b'n', &[])).unwrap_or(0)
+    }
+
+    /// An entry with this stamp begins. Returns its time, which never goes back: a false stamp must not undo a deadline.
+    pub(super) fn begin(&mut self, stamp_us: u64) -> u64 {
+        let now = self.now().max(stamp_us);
+        self.put(key(b'n', &[]), &now);
+        now
+    }
+
+    /// Changes an object's counters.
+    pub(super) fn count<T>(&mut self, object: &Address, change: impl FnOnce(&mut Counters) -> T) -> T {
+        let mut counters = counters(self.states, object);
+        let answer = change(&mut counters);
+        self.put(counters_key(object), &counters);
+        answer
+    }
+
+    /// Moves the oldest arrivals of cuts up to `epoch` into queues. Returns how many. Each keeps the time of its cut, and so its order.
+    pub(super) fn deliver(&mut self, epoch: Epoch) -> usize {
+        let arrivals = rows::<Arrival>(self.states, key(b'a', &[])).take_while(|arrival| arrival.epoch <= epoch);
+        let arrivals: Vec<Arrival> = arrivals.take(DELIVER_MAX).collect();
+        let count = arrivals.len();
+        for Arrival { epoch, number, time_us, credit } in arrivals {
+            let object = credit.payee;
+            let call = self.count(&object, Counters::next_call);
+            self.remove(arrival_key(epoch, number));
+            self.push(&object, &Queued { time_us, call, source: Source::Credit(credit) });
+            self.keep_turn(&object);
+        }
+        count
+    }
+
+    /// Does what a program has asked for.
+    pub(super) fn grant(&mut self, object: &Address, request: &Request) {
+        match request {
+            Request::Schedule(queued) => self.push(object, queued),
+            Request::Cancel(call) => self.cancel(object, *call),
+        }
+        self.keep_turn(object);
+    }
+
+    fn push(&mut self, object: &Address, queued: &Queued) {
+        self.put(queued_key(object, queued.time_us, queued.call), queued);
+        if let Source::Schedule { method, .. } = queued.source {
+            self.put(scheduled_key(object, queued.call), &(queued.time_us, method));
+        }
+    }
+
+    /// Removes a scheduled call. Payments and messages cannot be removed so.
+    fn cancel(&mut self, object: &Address, call: u64) {
+        let Some((time_us, _)) = self.get::<(u64, u32)>(&scheduled_key(object, call)) else { return };
+        self.remove(scheduled_key(object, call));
+        self.remove(queued_key(object, time_us, call));
+        self.count(object, |counters| counters.scheduled = counters.scheduled.saturating_sub(1));
+    }
+
+    /// Takes the first call of a queue, which is about to run. One that repeats comes back at its next time after now: missed times are skipped.
+    pub(super) fn pop(&mut self, object: &Address, first: &Queued) {
+        let now = self.now();
+        self.remove(queued_key(object, first.time_us, first.call));
+        if let Source::Schedule { every_us, .. } = first.source {
+            match now.saturating_sub(first.time_us).checked_rem(every_us) {
+                Some(late) => {
+                    let time_us = now.saturating_sub(late).saturating_add(every_us);
+                    self.push(object, &Queued { time_us, ..first.clone() });
+                }
+                None => self.cancel(object, first.call),
+            }
+        }
+        self.set_turn(object, now);
+    }
+
+    /// An object's queue has changed. If it was waiting for its turn, it does not lose its rank.
+    fn keep_turn(&mut self, object: &Address) {
+        let turn = self.get(&key(b'o', &[&object.0])).unwrap_or(u64::MAX);
+        self.set_turn(object, turn.min(self.now()));
+    }
+
+    /// An object's turn comes when its first call is due, and not before `earliest_us`.
+    pub(super) fn set_turn(&mut self, object: &Address, earliest_us: u64) {
+        let own = key(b'o', &[&object.0]);
+        let in_order = |time_us: u64| key(b't', &[&time_us.to_be_bytes(), &object.0]);
+        if let Some(old) = self.get(&own) {
+            self.remove(in_order(old));
+        }
+        let turn = queue(self.states, object).next().map(|first| first.time_us.max(earliest_us));
+        let Some(turn) = turn else { return self.remove(own) };
+        self.put(in_order(turn), &(turn, *object));
+        self.put(own, &turn);
+    }
+}

@@ -1,0 +1,171 @@
+//! What a call does beyond its object: it pays, sends messages, calls other objects and schedules calls of its own.
+//!
+//! All of it takes effect with the operation, or not at all. Programs can read the texts of failures here, so these belong to the network's rules.
+
+use super::call::{Call, Called, Context, READ_FUEL, WRITE_FUEL, decode, out_of_fuel, read_only, refuse};
+use super::live::LiveObjects;
+use super::queue::{Counters, Queued, Request, Source, counters_key};
+use smt_types::credit::Content;
+use smt_types::operation::{Cause, Failure, Outcome};
+use smt_types::payment::check_form;
+use smt_types::{Address, Amount, Bounded, Canonical};
+
+/// Fuel of a payment, a message or a scheduled call.
+pub(super) const SEND_FUEL: u64 = 25_000;
+
+/// Most objects in a chain of calls.
+const CHAIN_MAX: usize = 8;
+
+/// Most scheduled calls that wait at one object.
+const SCHEDULED_MAX: u32 = 10_000;
+
+/// An object sends one message in so many microseconds in the long run, and `MESSAGE_BURST` at once. A shard runs about as many if each uses
+/// all its fuel.
+const MESSAGE_US: u64 = 10_000;
+const MESSAGE_BURST: u64 = 1_000;
+
+impl Call {
+    /// The shard's objects. An upgrade does not reach them: it must be possible to undo all that it does.
+    fn objects(&self) -> Result<&LiveObjects, Failure> {
+        self.objects.as_ref().ok_or_else(|| refuse("in_upgrade", "`upgrade` cannot pay, send, call or schedule"))
+    }
+
+    fn counters(&self) -> Counters {
+        self.get(&counters_key(&self.context.object)).and_then(|bytes| decode(bytes)).unwrap_or_default()
+    }
+
+    fn set_counters(&mut self, counters: Counters) {
+        self.changes.insert(counters_key(&self.context.object), Some(counters.to_bytes().into()));
+    }
+
+    /// Checks that this call may act, and takes the fuel.
+    fn act(&mut self, price: u64, bytes: usize) -> Result<(), Failure> {
+        self.objects()?;
+        if self.is_query { Err(read_only()) } else { self.pay(price, bytes) }
+    }
+
+    /// What the object can spend.
+    pub(super) fn balance(&mut self) -> Result<Amount, Failure> {
+        self.pay(READ_FUEL, 0)?;
+        let key = counters_key(&self.context.object);
+        self.reads.push((key.to_vec(), key.to_vec()));
+        Ok(self.counters().balance)
+    }
+
+    /// Pays from the object's balance. An amount of 0 does nothing.
+    pub(super) fn transfer(&mut self, payee: Address, amount: Amount, memo: Vec<u8>) -> Result<(), Failure> {
+        self.act(SEND_FUEL, memo.len())?;
+        if amount == Amount::ZERO {
+            return Ok(());
+        }
+        let checked = check_form(&self.context.object, &payee, amount, memo.len());
+        checked.map_err(|error| refuse("bad_payment", error.to_string()))?;
+        self.send(payee, amount, Content::Memo(Bounded::truncated(memo)))
+    }
+
+    /// Sends a message to an object of any shard.
+    pub(super) fn message(&mut self, to: Address, method: u32, arguments: Vec<u8>) -> Result<(), Failure> {
+        self.act(SEND_FUEL, arguments.len())?;
+        if !to.is_object() {
+            return Err(refuse("unknown_object", "only objects get messages, and this is the address of a key"));
+        }
+        let arguments = Bounded::new(arguments).map_err(|_| refuse("too_long", "a message has at most 1 KiB"))?;
+        let (now, mut counters) = (self.context.time_us, self.counters());
+        counters.messages_us = counters.messages_us.max(now).saturating_add(MESSAGE_US);
+        if counters.messages_us.saturating_sub(now) / MESSAGE_US > MESSAGE_BURST {
+            return Err(refuse("busy", "an object sends at most 1,000 messages at once, and 100 a second"));
+        }
+        self.set_counters(counters);
+        self.send(to, Amount::ZERO, Content::Message(method, arguments))
+    }
+
+    fn send(&mut self, payee: Address, amount: Amount, content: Content) -> Result<(), Failure> {
+        let mut counters = self.counters();
+        let Some(credit) = counters.send(self.context.object, payee, amount, content) else {
+            let text = format!("the object has {} and cannot pay {}", counters.balance.0, amount.0);
+            return Err(refuse("insufficient_funds", text));
+        };
+        self.set_counters(counters);
+        self.notes.sent.push(credit);
+        Ok(())
+    }
+
+    /// Schedules a call of the object's own. Returns its number.
+    pub(super) fn schedule(
+        &mut self,
+        time_us: u64,
+        every_us: u64,
+        method: u32,
+        arguments: Vec<u8>,
+    ) -> Result<u64, Failure> {
+        self.act(SEND_FUEL, arguments.len())?;
+        // Nobody would hear of the mistake when the time comes.
+        if !self.objects()?.find(&self.context.object).is_some_and(|found| found.program.offers(method)) {
+            return Err(refuse("bad_schedule", format!("the program has no mutator {method} to schedule")));
+        }
+        let mut counters = self.counters();
+        if counters.scheduled >= SCHEDULED_MAX {
+            return Err(refuse("too_many_calls", format!("at most {SCHEDULED_MAX} scheduled calls wait at an object")));
+        }
+        counters.scheduled = counters.scheduled.saturating_add(1);
+        let (call, time_us) = (counters.next_call(), time_us.max(self.context.time_us));
+        self.set_counters(counters);
+        let queued = Queued { time_us, call, source: Source::Schedule { method, arguments, every_us } };
+        self.requests.push((self.context.object, Request::Schedule(queued)));
+        Ok(call)
+    }
+
+    /// Cancels a scheduled call, if it still waits.
+    pub(super) fn cancel(&mut self, call: u64) -> Result<(), Failure> {
+        self.act(WRITE_FUEL.saturating_mul(2), 0)?;
+        self.requests.push((self.context.object, Request::Cancel(call)));
+        Ok(())
+    }
+
+    /// Calls another object of the shard with the fuel that is left. If that call fails, it has changed nothing and this one goes on.
+    ///
+    /// # Errors
+    /// What ends this call too: no fuel is left.
+    pub(super) fn invoke(&mut self, object: Address, method: u32, arguments: &[u8]) -> Result<Outcome, Failure> {
+        // The other call works on a copy of the changes so far.
+        let copied = self.changes.len().saturating_mul(100);
+        self.pay(READ_FUEL, copied)?;
+        let objects = self.objects()?;
+        let chain = [self.chain.as_slice(), &[self.context.object]].concat();
+        let refused = match () {
+            () if chain.contains(&object) => refuse("reentrant", "an object occurs only once in a chain of calls"),
+            () if chain.len() >= CHAIN_MAX => refuse("too_deep", format!("a chain has at most {CHAIN_MAX} objects")),
+            () if !objects.shard.contains(&object) => refuse("other_shard", "send a message to an object there"),
+            () => {
+                let context = Context { object, caller: self.context.object, ..self.context };
+                let (is_query, changes) = (self.is_query, self.changes.clone());
+                let inner = Call { is_query, chain, changes, ..Call::new(context, self.states(), self.fuel()) };
+                return self.join(objects.call(inner, method, arguments));
+            }
+        };
+        Ok(Err(refused))
+    }
+
+    /// Takes over what the call of another object has done.
+    fn join(&mut self, called: Called) -> Result<Outcome, Failure> {
+        let Called { outcome, changes, reads, fuel, notes, requests } = called;
+        self.reads.extend(reads);
+        self.pay(fuel, 0)?;
+        self.add_notes(notes)?;
+        self.requests.extend(requests);
+        let Err(failure) = outcome else {
+            self.changes = changes;
+            return Ok(outcome);
+        };
+        Ok(Err(match failure.cause {
+            Cause::OutOfFuel => return Err(out_of_fuel()),
+            Cause::Refused => failure,
+            Cause::Upgrading => refuse("upgrading", failure.text),
+            // The engine's own words stay out of the state.
+            Cause::Trapped => refuse("call_failed", "the other object has trapped"),
+            Cause::UnknownMethod | Cause::InvalidArguments | Cause::Panicked => {
+                refuse("call_failed", format!("in the other object: {}", failure.text))
+            }
+        }))
+    }
+}

@@ -1,0 +1,285 @@
+//! Money, calls among objects, and queues. The program is `node/programs/trader`.
+
+use super::*;
+use smt_types::credit::Content;
+use smt_types::{Amount, PaymentId, Seq};
+
+const PAYER: Address = Address([9; 32]);
+const NONE: [u8; 0] = [];
+
+fn credit(payee: Address, amount: u64, content: Content) -> Credit {
+    Credit { payer: PAYER, seq: Seq(0), payment: PaymentId(Digest::ZERO), payee, amount: Amount(amount), content }
+}
+
+fn message(to: Address, method: u32, arguments: &impl Serialize) -> Credit {
+    credit(to, 0, Content::Message(method, Bounded::truncated(cbor(arguments))))
+}
+
+fn kind(outcome: &Outcome) -> &str {
+    &outcome.as_ref().unwrap_err().kind
+}
+
+impl World {
+    /// Runs entries until no task is due.
+    fn work(&mut self) -> Vec<Ran> {
+        let mut ran = Vec::new();
+        loop {
+            let tasks = self.live.tasks((self.live.ran + 1) * 1_000_000, 64);
+            if tasks.is_empty() {
+                return ran;
+            }
+            ran.extend(self.items(tasks.into_iter().map(|task| task.item).collect()));
+        }
+    }
+
+    /// A cut brings credits, and they run.
+    fn bring(&mut self, credits: &[Credit]) -> Vec<Ran> {
+        self.live.apply(queue::arrivals(Epoch(1), 0, credits));
+        self.work()
+    }
+
+    /// A trader that has 50.
+    fn trader(&mut self) -> Address {
+        let trader = self.create("trader");
+        self.bring(&[credit(trader, 100, Content::default())]);
+        trader
+    }
+
+    /// Held, planned, rung, told, heard, faults.
+    fn counts(&self, trader: Address) -> [u64; 6] {
+        let (counts, balance): ([u64; 6], u64) = self.read(trader, 1, &NONE);
+        assert_eq!(counts[0], balance, "the program has counted its money as the ledger has");
+        counts
+    }
+
+    /// The first of a chain pays 1 and calls the next. Each ends as its number says.
+    fn relay(&mut self, chain: &[(Address, u8)]) -> Ran {
+        let others: Vec<_> = chain[1..].iter().map(|(object, how)| (bytes(&object.0), *how)).collect();
+        let signed = self.sign(ANN, chain[0].0, 10, &(bytes(&PAYER.0), others, chain[0].1));
+        self.items(vec![Item::Operation(signed)]).pop().unwrap()
+    }
+}
+
+#[test]
+fn a_payment_that_is_not_accepted_goes_back_whole_and_only_once() {
+    let mut world = World::new(Rules::OBJECTS);
+    let (trader, counter) = (world.create("trader"), world.create("counter"));
+    let memo = Bounded::truncated(vec![b'a', 0xff]);
+    let others = [counter, world.live.registry, Address::of_object([1; 32])].map(|object| (object, 10));
+    for (object, amount) in [(trader, 11), (trader, 12), (trader, 13)].into_iter().chain(others) {
+        let [ran] = &world.bring(&[credit(object, amount, Content::Memo(memo.clone()))])[..] else { panic!() };
+        let sent: Vec<_> =
+            ran.notes.sent.iter().map(|back| (back.payee, back.amount.0, back.content.clone())).collect();
+        assert_eq!(sent, [(PAYER, amount, Content::Returned(memo.clone()))]);
+        assert_eq!(world.live.balance(&object), Amount::ZERO);
+    }
+    assert_eq!(world.bring(&[credit(counter, 7, Content::Returned(memo))])[0].notes.sent, []);
+    assert_eq!(world.live.balance(&counter), Amount(7));
+}
+
+#[test]
+fn an_object_spends_what_it_has_received_and_no_more() {
+    let mut world = World::new(Rules::OBJECTS);
+    let trader = world.trader();
+    world.live.apply(queue::arrivals(Epoch(2), 0, &[credit(trader, 1_000, Content::default())]));
+    assert_eq!(kind(&world.try_call(ANN, trader, 3, &(bytes(&PAYER.0), 51, 0))), "insufficient_funds");
+    assert_eq!(kind(&world.try_call(ANN, trader, 3, &(bytes(&trader.0), 1, 0))), "bad_payment");
+    assert_eq!(kind(&world.try_call(ANN, trader, 4, &(bytes(&PAYER.0), 0))), "unknown_object");
+    let asked = world.live.query(&trader, 3, &cbor(&(bytes(&PAYER.0), 1, 0)), 0).unwrap();
+    assert_eq!(kind(&asked.outcome), "read_only");
+    world.call::<()>(ANN, trader, 3, &(bytes(&PAYER.0), 50, 0));
+    assert_eq!(world.counts(trader)[0], 0);
+}
+
+#[test]
+fn only_a_payment_calls_the_receiver() {
+    let mut world = World::new(Rules::OBJECTS);
+    let (trader, other, forged) = (world.trader(), world.trader(), ((10, "", true),));
+    assert_eq!(world.try_call(ANN, trader, 2, &forged).unwrap_err().cause, Cause::UnknownMethod);
+    for method in [UPGRADE, 2] {
+        let told = world.bring(&[message(trader, method, &forged)]).remove(0).outcome;
+        assert_eq!(told.unwrap_err().cause, Cause::UnknownMethod);
+        let called = world.try_call(ANN, other, 11, &(bytes(&trader.0), method)).unwrap_err();
+        assert!(called.kind == "call_failed" && called.text.contains("no method"), "{called:?}");
+    }
+    assert_eq!(world.counts(trader)[0], 50);
+}
+
+#[test]
+fn a_failed_call_undoes_the_calls_that_it_has_made_and_no_others() {
+    let mut world = World::new(Rules::OBJECTS);
+    let traders = [(); 3].map(|()| world.trader());
+    for case in 0..64u8 {
+        let ends = [case & 3, case >> 2 & 3, case >> 4];
+        let before = traders.map(|trader| world.counts(trader)[0]);
+        let ran = world.relay(&[0, 1, 2].map(|index| (traders[index], ends[index])));
+        // All share one operation's fuel.
+        let kept = if ends.contains(&3) { 0 } else { ends.iter().take_while(|how| **how == 0).count() };
+        assert_eq!(ran.outcome.is_ok(), kept > 0, "{ends:?}");
+        assert!(ran.notes.sent.iter().map(|credit| &credit.payer).eq(&traders[..kept]), "{ends:?}");
+        assert!(ran.notes.events.iter().map(|(object, ..)| object).eq(&traders[..kept]), "{ends:?}");
+        for index in 0..3 {
+            assert_eq!(world.counts(traders[index])[0], before[index] - u64::from(index < kept), "{ends:?}");
+        }
+    }
+    let ran = world.relay(&[(traders[0], 0), (traders[1], 0)]);
+    assert_eq!(ran.notes.events[1].2, cbor(&bytes(&traders[0].0)), "the second one's caller is the first");
+}
+
+#[test]
+fn a_chain_has_each_object_once_and_at_most_eight() {
+    let mut world = World::new(Rules::OBJECTS);
+    let all = [(); 9].map(|()| (world.trader(), 0));
+    for (chain, kind) in [
+        (&all[..8], ""),
+        (&all, "too_deep"),
+        (&[all[0], all[0]], "reentrant"),
+        (&[all[0], all[1], all[2], all[1]], "reentrant"),
+        (&[all[0], (PAYER, 0)], "unknown_object"),
+        (&[all[0], (world.live.registry, 0)], "not_allowed"),
+    ] {
+        assert_eq!(world.relay(chain).outcome, Ok(cbor(&kind)));
+    }
+}
+
+#[test]
+fn a_watched_getter_follows_the_objects_that_it_asks() {
+    let mut world = World::new(Rules::OBJECTS);
+    let (one, two) = (world.trader(), world.trader());
+    let ask = |method: u32| world.live.query(&one, 11, &cbor(&(bytes(&two.0), method)), 0).unwrap();
+    assert_eq!(kind(&ask(9).outcome), "read_only");
+    let (earlier, asked) = (world.live.clone(), ask(1));
+    world.run(Vec::new());
+    assert!(asked.outcome.is_ok() && world.live.reads_same(&earlier, &asked));
+    world.call::<()>(ANN, two, 3, &(bytes(&PAYER.0), 1, 0));
+    assert!(!world.live.reads_same(&earlier, &asked));
+}
+
+#[test]
+fn a_lying_sequencer_runs_nothing_early_twice_or_out_of_order() {
+    let mut world = World::new(Rules::OBJECTS);
+    let object = world.create("trader");
+    world.call::<()>(ANN, object, 6, &((world.live.ran + 10) * 1_000, 1, 0));
+    world.live.apply(queue::arrivals(Epoch(5), 0, &[0, 1, 2].map(|number| message(object, 5, &(number,)))));
+    let lies = |epoch| {
+        let calls = (0..8).rev().flat_map(|call| vec![Item::Due { object, call }; 2]);
+        [Item::Deliver { epoch: Epoch(epoch) }].into_iter().chain(calls).collect()
+    };
+    assert_eq!(world.items(lies(4)), []);
+    (0..20).for_each(|_| drop(world.items(lies(5))));
+    assert_eq!((world.counts(object), world.live.scheduled(&object)), ([0, 1, 1, 0, 3, 0], 0));
+    assert_eq!(world.live.queues(&mut Done::default()).begin(0), world.live.ran * 1_000_000, "time stays");
+}
+
+#[test]
+fn a_repeated_call_skips_what_it_has_missed_and_can_cancel_itself() {
+    let mut world = World::new(Rules::OBJECTS);
+    let trader = world.create("trader");
+    world.call::<()>(ANN, trader, 8, &(10_000,));
+    for (seconds, rung) in [(8, 0), (35, 1), (4, 1), (1, 2), (10, 3), (50, 3)] {
+        world.live.ran += seconds;
+        world.work();
+        assert_eq!(world.counts(trader)[2], rung);
+    }
+    assert_eq!(world.live.tasks(u64::MAX, 1), []);
+}
+
+#[test]
+fn scheduled_calls_have_a_bound() {
+    let mut world = World::new(Rules::OBJECTS);
+    let trader = world.create("trader");
+    let failed = (0..500).find_map(|_| world.try_call(ANN, trader, 6, &(u64::MAX, 25, 0)).err());
+    assert_eq!((failed.unwrap().kind.as_str(), world.live.scheduled(&trader)), ("too_many_calls", 9_975));
+}
+
+#[test]
+fn payments_and_messages_wait_for_an_upgrade_which_cannot_pay() {
+    let mut world = World::new(Rules::OBJECTS);
+    let trader = world.trader();
+    let upgrade = (bytes(&trader.0), bytes(&program_hash(&module("trader")).0));
+    for (number, error) in [(0, ""), (1, "`upgrade` cannot pay, send, call or schedule")] {
+        let credits = [credit(trader, 10, Content::default()), message(trader, 5, &(number,))];
+        world.live.apply(queue::arrivals(Epoch(1), 0, &credits));
+        world.items(vec![Item::Deliver { epoch: Epoch(1) }]);
+        world.registry(ANN, RegistryMethod::Upgrade, &upgrade).unwrap();
+        assert!(world.live.is_upgrading());
+        assert_eq!(world.work().iter().filter(|ran| ran.outcome.is_ok()).count(), 2);
+        assert_eq!(world.live.instance(&trader).unwrap().error, error);
+    }
+    assert_eq!(world.counts(trader), [60, 0, 0, 0, 2, 0]);
+}
+
+/// Replicas execute a cut at different points of the log. Tries all that the rule cut-first allows, for two cuts and any ends of their logs.
+#[test]
+fn cuts_and_entries_give_the_same_states_in_every_order() {
+    let mut world = World::new(Rules::OBJECTS);
+    let object = world.create("trader");
+    let (start, first) = (world.live.states.clone(), world.live.ran);
+    let credits = [credit(object, 100, Content::default()), credit(object, 11, Content::default())];
+    let (due, deliver) = (|call| Item::Due { object, call }, |epoch| Item::Deliver { epoch: Epoch(epoch) });
+    for item in [due(1), deliver(1), due(1), deliver(1), due(2), due(3), deliver(2), due(3), due(4)] {
+        world.items(vec![item]);
+    }
+    let entries = &world.entries[first as usize..];
+    let point = |count: usize| LogPoint { position: first + count as u64, entry: Digest::ZERO };
+    // Each cut holds so many entries, and is executed after so many.
+    let run = |cuts: [(usize, usize); 3]| {
+        let mut objects =
+            Objects::new(ShardAddress::ROOT, Epoch(0), (Rules::OBJECTS, start.clone(), point(0))).unwrap();
+        let execute = |((end, after), epoch)| {
+            let ran = (objects.live.ran - first) as usize;
+            entries[ran..after].iter().for_each(|entry| drop(objects.run(entry)));
+            let sent = objects.sent(point(end));
+            let settlement = objects.settle(point(end), queue::arrivals(Epoch(epoch), epoch, &credits));
+            objects.enter(&settlement, 0, usize::MAX);
+            objects.finish(Epoch(epoch), settlement);
+            (objects.root, sent)
+        };
+        let found: Vec<_> = cuts.into_iter().zip(1..).map(execute).collect();
+        assert_eq!((root(&objects.live.states), objects.live.balance(&object)), (objects.root, Amount(100)));
+        found
+    };
+    for (one, two) in (0..=1).flat_map(|one| (one..=6).map(move |two| (one, two))) {
+        let at_once = run([(one, one), (two, two), (9, 9)]);
+        for (early, late) in (one..=1).flat_map(|early| (two.max(early)..=6).map(move |late| (early, late))) {
+            assert_eq!(run([(one, early), (two, late), (9, 9)]), at_once, "ends {one}, {two} after {early}, {late}");
+        }
+    }
+}
+
+#[test]
+fn an_upgrade_keeps_scheduled_methods_and_a_sealed_object_has_none() {
+    let mut world = World::new(Rules::OBJECTS);
+    let (trader, counter) = (world.create("trader"), world.publish(&module("counter")).unwrap());
+    world.call::<()>(ANN, trader, 6, &(u64::MAX, 1, 0));
+    let (upgrade, seal) = ((bytes(&trader.0), bytes(&counter.0)), (bytes(&trader.0),));
+    assert!(world.registry(ANN, RegistryMethod::Upgrade, &upgrade).unwrap_err().text.contains("7 is scheduled"));
+    assert_eq!(kind(&world.registry(BOB, RegistryMethod::Seal, &seal)), "not_owner");
+    world.registry(ANN, RegistryMethod::Seal, &seal).unwrap();
+    assert_eq!(kind(&world.registry(ANN, RegistryMethod::Upgrade, &upgrade)), "sealed");
+}
+
+#[test]
+fn messages_have_a_rate() {
+    let mut world = World::new(Rules::OBJECTS);
+    let object = world.create("trader");
+    let mut call = Call::new(Context { object, ..Context::default() }, &world.live.states, u64::MAX);
+    call.objects = Some(world.live.clone());
+    for (time_us, count) in [(0, 1_000), (1_000_000, 100), (3_600_000_000, 1_000)] {
+        call.context.time_us = time_us;
+        assert_eq!((0..2_000).filter(|_| call.message(object, 5, Vec::new()).is_ok()).count(), count);
+    }
+}
+
+#[test]
+fn a_full_state_does_not_grow_until_something_is_removed() {
+    let mut world = World::new(Rules::OBJECTS);
+    let table = built_in(ShardAddress::ROOT);
+    world.call::<()>(ANN, table, 1, &("a", "text"));
+    let rest = vec![0; size::STATE_BYTES_MAX as usize - 300];
+    world.live.apply(Changes::from([(full_key(&table, b"rest").into(), Some(rest.into()))]));
+    assert_eq!(kind(&world.try_call(ANN, table, 1, &("b", "text"))), "state_full");
+    world.call::<()>(ANN, table, 1, &("a", "same"));
+    world.call::<bool>(ANN, table, 2, &("a",));
+    world.call::<()>(ANN, table, 1, &("b", "text"));
+}

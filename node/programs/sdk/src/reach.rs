@@ -1,0 +1,92 @@
+//! What a mutator can do beyond its object: pay, call other objects, send messages, schedule calls.
+//!
+//! If the mutator returns an error or panics, none of it happens.
+
+use crate::call::{Refusal, Result};
+use crate::data::{Address, Data};
+use crate::host;
+
+/// A payment to this object, as its `#[receiver]` gets it. The payer is [`caller()`](crate::caller).
+#[derive(crate::Data, Debug, Clone, PartialEq, Eq)]
+pub struct Payment {
+    /// Base units. [`balance`] includes them already.
+    pub amount: u64,
+    /// The payer's memo. Bytes that are not UTF-8 become U+FFFD.
+    pub memo: String,
+    /// This object has paid the money to another one, which has not accepted it. It stays here even if the receiver fails.
+    pub returned: bool,
+}
+
+/// The arguments of a method: `()`, `(a,)`, `(a, b)` and so on.
+#[diagnostic::on_unimplemented(message = "arguments are a tuple of `Data`: `()`, `(a,)`, `(a, b)`")]
+pub trait Arguments: Data {
+    /// The CBOR array.
+    fn array(&self) -> Vec<u8> {
+        self.to_bytes()
+    }
+}
+
+impl Arguments for () {
+    fn array(&self) -> Vec<u8> {
+        Vec::<u8>::new().to_bytes()
+    }
+}
+
+macro_rules! arguments {
+    ($(($($part:ident)+))+) => { $(impl<$($part: Data),+> Arguments for ($($part,)+) {})+ };
+}
+
+arguments!((A)(A B)(A B C)(A B C D)(A B C D E)(A B C D E F));
+
+/// What the object has received and not spent, in base units.
+pub fn balance() -> u64 {
+    host::balance()
+}
+
+/// Pays an account or object of any shard. The money arrives within one or two epochs. An amount of 0 does nothing.
+///
+/// Ends the call with `insufficient_funds` if the balance is too low, and with `bad_payment` if the memo has more than 64 bytes or the payee is
+/// this object.
+pub fn pay(payee: Address, amount: u64, memo: &str) {
+    host::pay(&payee, amount, memo);
+}
+
+/// Calls a method of another object in this shard, by its id, and returns the answer. There, `caller()` is this object.
+///
+/// # Errors
+/// The other program's refusal, or `call_failed`, `reentrant`, `too_deep`, `other_shard`, `unknown_object`, `upgrading`. That call has then
+/// changed nothing.
+///
+/// # Panics
+/// If the answer is not a `T`.
+pub fn call<T: Data>(object: Address, method: u32, arguments: impl Arguments) -> Result<T> {
+    let result = host::invoke(&object, method, &arguments.array());
+    if result[0] == 0 {
+        return Ok(T::from_bytes(&result[1..]).expect("the other object has answered with another type"));
+    }
+    let (kind, text) = Data::from_bytes(&result[1..]).expect("a refusal has two texts");
+    Err(Refusal { kind, text })
+}
+
+/// Sends a message to an object of any shard: its method runs once, with this object as `caller()`. Messages and payments to one object arrive in
+/// the order in which they were sent. Nothing comes back, not even an error. The arguments have at most 1 KiB.
+pub fn send(object: Address, method: u32, arguments: impl Arguments) {
+    host::send(&object, method, &arguments.array());
+}
+
+/// Has a mutator of this object called once, when `now()` has reached `time`. There, `caller()` is the object itself. Returns a number for
+/// [`cancel`], never 0.
+pub fn schedule(time: u64, method: u32, arguments: impl Arguments) -> u64 {
+    host::schedule(time, 0, method, &arguments.array())
+}
+
+/// The same every so many milliseconds from now, until it is cancelled. After a pause of the network it runs once, not once for each missed time.
+pub fn schedule_every(milliseconds: u64, method: u32, arguments: impl Arguments) -> u64 {
+    assert!(milliseconds > 0, "a call cannot repeat every 0 milliseconds");
+    host::schedule(crate::now().saturating_add(milliseconds), milliseconds, method, &arguments.array())
+}
+
+/// Cancels a scheduled call. Does nothing if it no longer waits.
+pub fn cancel(number: u64) {
+    host::cancel(number);
+}
