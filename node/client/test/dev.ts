@@ -9,8 +9,8 @@ import type { Address } from "../src/index.js";
 
 export const binary = process.env.SMT_NODE;
 export const skip = !binary && "SMT_NODE names no binary of smt-node";
-/** smt-node refuses variables with its prefix that it does not know. */
-export const { SMT_NODE: _, ...env } = process.env;
+/** smt-node refuses variables with its prefix that it does not know. With the circuits, each network would start a prover. */
+export const { SMT_NODE: _, SMT_CIRCUITS: circuits, ...env } = process.env;
 /** Whether the binary can watch getters. */
 export const watches = !!binary && execFileSync(binary, ["rpc-doc"], { encoding: "utf8", env }).includes("topic `answer`");
 

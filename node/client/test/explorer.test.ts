@@ -113,6 +113,12 @@ test("an object is found and used", { skip: skip || skipBrowser }, async () => {
     await tab.click("#operations a");
     await says(tab, /Arguments.*visits/);
     await tab.locator("table", { hasText: "Changes" }).locator("td", { hasText: "40" }).waitFor();
+    // By its id alone, at a node of another shard.
+    const id = tab.url().split("/").at(-1)!;
+    await tab.goto([...replicas.values()].at(-1)!.rpc);
+    await tab.fill("[type=search]", id);
+    await tab.press("[type=search]", "Enter");
+    await says(tab, /Arguments.*visits/);
   });
 });
 
