@@ -24,9 +24,13 @@ const INDIFFERENT: [&str; 4] = ["json", "html", "state", "node"];
 /// A figure of a run that has a ratio.
 type Figure = (&'static str, fn(&Outcome) -> Option<f64>);
 
-const FIGURES: [Figure; 10] = [
+const FIGURES: [Figure; 12] = [
     ("certified a second and shard", |run| Some(run.certified_per_second)),
     ("CPU µs per payment, all replicas", |run| run.replica_cpu_us_per_payment),
+    ("CPU µs per payment beyond the signature limit", |run| {
+        Some(run.replica_cpu_us_per_payment? - 1e6 / run.calibration.as_ref()?.signature_limit_per_cpu_second)
+    }),
+    ("CPU µs per payment, busiest thread", |run| summary::busiest(run).map(|(.., each_us)| each_us).reduce(f64::max)),
     ("CPU µs per payment, load generator", |run| run.generator_cpu_us_per_payment),
     ("certified p50 ms", |run| run.latency_ms.certified.map(|latency| latency.p50)),
     ("certified p99 ms", |run| run.latency_ms.certified.map(|latency| latency.p99)),
@@ -253,6 +257,17 @@ mod tests {
         second.complete = false;
         assert!(compare(&[(first, second)]).is_err());
         assert!(compare(&[]).is_err());
+    }
+
+    #[test]
+    fn the_busiest_thread_is_a_replicas_and_counts_per_payment() {
+        let mut run = Outcome { certified_per_second: 1_000.0, window_s: 10.0, ..sample::three_shards() };
+        for process in &mut run.processes {
+            process.threads[0].cpu_s = if process.name == "generator" { 9.0 } else { 0.5 };
+        }
+        assert!(summary::threads(&run).text().contains("20,000"));
+        let rows = compare(&[(run.clone(), run)]).unwrap().rows;
+        assert!(rows.contains(&("CPU µs per payment, busiest thread", 50.0, 50.0, 1.0)), "{rows:?}");
     }
 
     #[test]

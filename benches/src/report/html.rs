@@ -46,6 +46,7 @@ pub fn page(run: &Outcome) -> String {
     page.figures(vec![bars("share of the replicas' CPU by stage", &parts)]);
     page.table(&summary::stage_cpu(run));
     page.table(&summary::processes(run));
+    page.table(&summary::threads(run));
     page.section("Cost of a payment", "");
     page.table(&summary::costs(run));
     page.section("The machine", "");

@@ -239,6 +239,26 @@ pub(super) fn processes(run: &Outcome) -> Table {
     table
 }
 
+/// Each process of replicas with its busiest thread, and that thread's microseconds per payment of one shard. Threads of one name count as
+/// one: a runtime's busiest task moves between them.
+pub(super) fn busiest(run: &Outcome) -> impl Iterator<Item = (&str, &str, f64)> {
+    let payments = run.certified_per_second * run.window_s;
+    let replicas = run.processes.iter().filter(move |process| process.name != "generator" && payments > 0.0);
+    replicas.filter_map(move |process| {
+        let thread = process.threads.iter().max_by(|a, b| a.cpu_s.total_cmp(&b.cpu_s))?;
+        Some((process.name.as_str(), thread.name.as_str(), thread.cpu_s * 1e6 / payments))
+    })
+}
+
+/// What limits a shard on a machine with a core for each thread.
+pub(super) fn threads(run: &Outcome) -> Table {
+    let mut table = Table::new(&["process", "busiest thread", "µs per payment", "full at payments/s"]);
+    for (process, thread, each_us) in busiest(run) {
+        table.row([process.to_owned(), thread.to_owned(), figure(each_us), figure(1e6 / each_us)]);
+    }
+    table
+}
+
 /// The rates tried.
 pub(super) fn sweep(run: &Outcome) -> Table {
     let mut table =

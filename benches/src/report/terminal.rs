@@ -25,6 +25,7 @@ pub fn text(run: &Outcome) -> String {
     let rows = [
         (!run.stages.is_empty(), summary::stage_cpu(run)),
         (!run.processes.is_empty(), summary::processes(run)),
+        (summary::busiest(run).next().is_some(), summary::threads(run)),
         (!run.sweep.is_empty(), summary::sweep(run)),
     ];
     parts.extend(rows.iter().filter(|(there, _)| *there).map(|(_, rows)| table(rows)));
