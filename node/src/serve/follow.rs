@@ -77,7 +77,7 @@ impl NodeBackend {
     }
 
     /// Sends the answer of a method that only reads, and again whenever it has changed. At objects of other shards it asks again and again.
-    pub(super) async fn follow_answer(&self, read: schema::ReadObject, sink: &EventSink) {
+    pub(super) async fn follow_answer(&self, mut read: schema::ReadObject, sink: &EventSink) {
         let Ok(object) = self.local.address(&read.object) else { return };
         if self.elsewhere(&read.object).is_ok_and(|shard| shard.is_none()) {
             // An error is the end: the replica has stopped.
@@ -92,8 +92,13 @@ impl NodeBackend {
                     tokio::time::sleep(LOOK).await;
                     continue;
                 }
-                Err(error) => (Decimal(0), None, Some(error)),
+                Err(error) => {
+                    let ordinal = error.details.get("ordinal").and_then(|ordinal| ordinal.parse().ok());
+                    (ordinal.map(Decimal).or(read.after).unwrap_or(Decimal(0)), None, Some(error))
+                }
             };
+            // Another replica may answer next time, and be behind this one.
+            read.after = Some(ordinal);
             let outcome = (answer, error.as_ref().map(|error| error.message.clone()));
             if sent.as_ref() != Some(&outcome) {
                 let event = schema::AnswerEvent { ordinal, answer: outcome.0.clone(), error };
