@@ -40,7 +40,7 @@ declare class Connection {
     /** One attempt at one call. */
     call<T = any>(method: string, params?: object, patienceMs?: number): Promise<T>;
     /** Repeats a call until its answer is definite, or `patienceMs` are over. For calls that may be repeated: all but the faucet. */
-    insist<T = any>(method: string, params?: object, patienceMs?: number, again?: (error: SmtError) => boolean): Promise<T>;
+    insist<T = any>(method: string, params?: object, patienceMs?: number): Promise<T>;
     /** The network behind the endpoints. */
     network(): Promise<Network>;
     /**
@@ -53,7 +53,7 @@ declare class Connection {
 /** A call has failed. Act on `kind`; `message` is for people. */
 declare class SmtError extends Error {
     /** The program's own word if the program has refused the call. Otherwise a word of the node (see its `RPC.md`) or of this client:
-     * `disconnected`, `no_answer`, `closed`, `invalid_value`, `unexpected_answer`, `no_key`. */
+     * `disconnected`, `no_answer`, `closed`, `invalid_value`, `unexpected_answer`, `no_key`, `paid`. */
     readonly kind: string;
     /** The same call can succeed later. */
     readonly retryable: boolean;
@@ -63,7 +63,7 @@ declare class SmtError extends Error {
     readonly name = "SmtError";
     constructor(
     /** The program's own word if the program has refused the call. Otherwise a word of the node (see its `RPC.md`) or of this client:
-     * `disconnected`, `no_answer`, `closed`, `invalid_value`, `unexpected_answer`, `no_key`. */
+     * `disconnected`, `no_answer`, `closed`, `invalid_value`, `unexpected_answer`, `no_key`, `paid`. */
     kind: string, message: string, 
     /** The same call can succeed later. */
     retryable?: boolean, details?: Readonly<Record<string, string>>, 
@@ -219,13 +219,13 @@ interface Payment {
     receipt?: string;
 }
 /** What `localStorage` can do. */
-type Store = Pick<Storage, "getItem" | "setItem" | "removeItem">;
+type Store = Pick<Storage, "getItem" | "setItem">;
 /**
- * Payments of one key. Only one wallet may use a key at a time: two different payments signed at one seq can block each other.
+ * Payments of one key. All wallets of a key need the same store: two different payments signed at one seq can block each other.
  *
- * So a payment is kept in `store` from its signature until its fate is known, and payments go one after the other. If `pay` fails with a
- * retryable error, the payment may still happen; `pay` with the same values continues it, and with others finishes it first. With
- * `localStorage` this holds when the page is closed, too.
+ * So a payment is kept in `store` from its signature until a caller has heard its fate, and payments go one after the other. If `pay` fails
+ * with a retryable error, `seq_conflict` or `closed`, the payment may still happen. The next `pay` with the same values continues it, and one
+ * with other values finishes it first. With `localStorage` this holds when the page is closed, too.
  */
 declare class Wallet {
     #private;
@@ -233,7 +233,7 @@ declare class Wallet {
     address(): Promise<Address>;
     /** What can be spent now. */
     balance(): Promise<bigint>;
-    /** Pays, and waits until the payment is final or has reached `wait`. */
+    /** Pays, and waits until the payment is final or has reached `wait`. After the error `paid` it is final, but no further. */
     pay(payee: Address, amount: bigint, { memo, wait }?: {
         memo?: string | undefined;
         wait?: Stage | undefined;

@@ -27,7 +27,9 @@ function write(value: Plain, out: number[]): void {
   else if (value instanceof Uint8Array) run(2, value);
   else if (value instanceof Float) {
     const bytes = new DataView(new ArrayBuffer(8));
-    bytes.setFloat64(0, value.value);
+    // Programs take one pattern of "not a number".
+    if (Number.isNaN(value.value)) bytes.setUint16(0, 0x7ff8);
+    else bytes.setFloat64(0, value.value);
     out.push(0xfb, ...new Uint8Array(bytes.buffer));
   } else if (Array.isArray(value)) {
     out.push(...head(4, BigInt(value.length)));
@@ -69,7 +71,7 @@ export function decode(bytes: Uint8Array): Plain {
     if (kind === 1) return number(-1n - value);
     const length = Number(value);
     if (kind === 2) return bytes.slice(take(length), at);
-    if (kind === 3) return new TextDecoder().decode(bytes.subarray(take(length), at));
+    if (kind === 3) return new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes.subarray(take(length), at));
     if (kind !== 4) throw new Error(`unknown kind ${kind}`);
     const items = [];
     while (items.length < length) items.push(read());

@@ -41,6 +41,8 @@ const OPEN_MS = 5_000;
 const ANSWER_MS = 10_000;
 const SILENCE_MS = 15_000;
 const PAUSE_MS_MAX = 2_000;
+/** Enough for a few endpoints. */
+const PRUNED_MAX = 8;
 
 export const sleep = (ms: number) => new Promise<void>((wake) => setTimeout(wake, ms));
 
@@ -79,21 +81,32 @@ export class Connection {
   }
 
   /** Repeats a call until its answer is definite, or `patienceMs` are over. For calls that may be repeated: all but the faucet. */
-  async insist<T = any>(
-    method: string,
-    params: object = {},
-    patienceMs = 30_000,
-    again = (error: SmtError) => error.retryable,
-  ): Promise<T> {
+  insist<T = any>(method: string, params: object = {}, patienceMs?: number): Promise<T> {
+    return this.repeat(() => this.call(method, params), patienceMs);
+  }
+
+  /** Sends the same signed bytes until the answer is definite. `open`: one more kind of error that is not. @internal */
+  submit(method: string, params: object, patienceMs: number, open: string): Promise<any> {
+    // Others may know what one replica has forgotten.
+    let pruned = this.endpoints > 1 ? PRUNED_MAX : 0;
+    const failed = (error: SmtError) => {
+      const isOpen = error.details.refusal === undefined && (error.kind === open || (error.kind === "pruned" && pruned-- > 0));
+      throw isOpen ? new SmtError(error.kind, error.message, true, error.details, error.stage) : error;
+    };
+    return this.repeat(() => this.call(method, params).catch(failed), patienceMs);
+  }
+
+  /** Calls a function until it throws no retryable error, or `patienceMs` are over. @internal */
+  async repeat<T>(attempt: () => Promise<T>, patienceMs = 30_000): Promise<T> {
     const end = Date.now() + patienceMs;
     for (let pause = 50; ; pause = Math.min(2 * pause, PAUSE_MS_MAX)) {
       try {
-        return await this.call(method, params);
+        return await attempt();
       } catch (error) {
-        if (!(error instanceof SmtError) || !again(error) || Date.now() > end) throw error;
+        if (!(error instanceof SmtError) || !error.retryable || Date.now() > end) throw error;
         // The next connection has had its own pause.
         if (error.kind === "disconnected") continue;
-        if (["behind", "internal", "pruned", "shard_unavailable"].includes(error.kind)) this.#leave();
+        if (["behind", "internal", "pruned", "shard_unavailable", "timeout"].includes(error.kind)) this.#leave();
         await sleep(Number(error.details.retry_after_ms ?? pause * (0.5 + Math.random())));
       }
     }
@@ -230,7 +243,8 @@ export class Connection {
     }
     const subscription = [...this.#subscriptions].find(({ id }) => id === params.subscription);
     if (!subscription) return;
-    if (params.closed === "finished") {
+    // An answer has no end: its replica has stopped.
+    if (params.closed === "finished" && params.topic !== "answer") {
       this.#subscriptions.delete(subscription);
       subscription.ended(new SmtError("pruned", "the node no longer has what comes next"));
     } else if (params.closed !== undefined) {

@@ -41,8 +41,6 @@ interface Call {
 const UNDER_WAY_MAX = 64;
 /** Pause before a call is signed anew because of an upgrade. */
 const UPGRADING_MS = 200;
-/** Enough for a few endpoints. */
-const PRUNED_MAX = 8;
 const ARGUMENT_BYTES_MAX = 8_192;
 /** A call gets no more than this, whatever it asks for. */
 const FUEL_MAX = 1_000_000;
@@ -129,11 +127,8 @@ class Caller {
       call.arguments,
     );
     const operation = bytesToHex(this.#key.sign("smt 2026-12-22 operation", record));
-    let pruned = 0;
-    const again = (error: SmtError) =>
-      !hasRun(error) && (error.retryable || error.kind === "seq_conflict" || (error.kind === "pruned" && pruned++ < PRUNED_MAX && this.#connection.endpoints > 1));
     try {
-      call.done(await this.#connection.insist("smt_submitOperation", { operation }, Infinity, again));
+      call.done(await this.#connection.submit("smt_submitOperation", { operation }, Infinity, "seq_conflict"));
       if (this.#lost.length === 0) this.#underWayMax = Math.min(this.#underWayMax + 1, UNDER_WAY_MAX);
     } catch (error) {
       if (error instanceof SmtError && isLost(error)) {
@@ -213,7 +208,7 @@ export class SharedObject {
     };
     return {
       then: (done, failed) => read().then(done, failed),
-      watch: (show, failed = console.error) => this.#watch(request(), (answer) => show(this.#decode(returns, answer)), failed),
+      watch: (show, failed = console.error) => this.#watch(request(), returns, show, failed),
     };
   }
 
@@ -228,6 +223,7 @@ export class SharedObject {
         const follow = (next: bigint) => {
           const event = (event: any) => {
             next = BigInt(event.ordinal) + 1n;
+            this.#shared.saw(event.ordinal);
             show(operation(event));
           };
           const request = () => ({ topic: "object", address: this.#address, from: String(next) });
@@ -249,7 +245,7 @@ export class SharedObject {
     return BigInt((await this.#connection.insist("smt_getOperations", last)).next);
   }
 
-  #watch(request: object, show: (answer: string) => void, failed: (error: SmtError) => void): () => void {
+  #watch<T>(request: object, form: Form<T>, show: (value: T) => void, failed: (error: SmtError) => void): () => void {
     let last: string | undefined;
     let [first, newest] = [true, 0n];
     const start = () => {
@@ -262,11 +258,17 @@ export class SharedObject {
       if (first && BigInt(ordinal) < newest) return "again";
       first = false;
       this.#shared.saw(ordinal);
-      const now = answer ?? JSON.stringify(error);
+      const now = answer ?? `${SmtError.from(error).kind}: ${error.message}`;
       if (now === last) return;
       last = now;
       if (answer === undefined) return failed(SmtError.from(error));
-      show(answer);
+      let value: T;
+      try {
+        value = this.#decode(form, answer);
+      } catch (error) {
+        return failed(error as SmtError);
+      }
+      show(value);
     };
     return this.#connection.subscribe(start, event, failed);
   }

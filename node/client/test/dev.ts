@@ -11,6 +11,8 @@ export const binary = process.env.SMT_NODE;
 export const skip = !binary && "SMT_NODE names no binary of smt-node";
 /** smt-node refuses variables with its prefix that it does not know. With the circuits, each network would start a prover. */
 export const { SMT_NODE: _, SMT_CIRCUITS: circuits, ...env } = process.env;
+export const python = process.env.CLIENT_PYTHON;
+export const skipPython = !python && "CLIENT_PYTHON names no Python with the client's requirements";
 /** Whether the binary can watch getters. */
 export const watches = !!binary && execFileSync(binary, ["rpc-doc"], { encoding: "utf8", env }).includes("topic `answer`");
 
@@ -32,9 +34,9 @@ process.on("exit", () => started.forEach((node) => node.kill("SIGKILL")));
 // A test that takes too long gets this signal, and would end without the event above.
 process.on("SIGTERM", () => process.exit(1));
 
-/** Starts `smt-node`, which does not outlive the tests. */
-export function start(args: string[], options: SpawnOptions): ChildProcess {
-  const node = spawn(binary!, args, { env, ...options });
+/** Starts `smt-node` or another program, which does not outlive the tests. */
+export function start(args: string[], options: SpawnOptions, program = binary!): ChildProcess {
+  const node = spawn(program, args, { env, ...options });
   started.push(node);
   return node;
 }
@@ -67,13 +69,19 @@ export function random(seed: number): (below: number) => number {
   };
 }
 
-/** Starts a network of three replicas. Its endpoints are behind proxies, whose connections can be cut. */
-export async function dev() {
-  const node = start(["dev", "--json", "--shards", "1", "--rpc-port", "0"], { stdio: ["ignore", "pipe", "inherit"] });
+/** Runs `smt-node dev`, and waits until it is ready. */
+export async function launch(...flags: string[]) {
+  const node = start(["dev", "--json", "--rpc-port", "0", ...flags], { stdio: ["ignore", "pipe", "inherit"] });
   const failed = once(node, "exit").then(([code]) => Promise.reject(new Error(`smt-node dev has ended with code ${code}`)));
   failed.catch(() => undefined);
   const [line] = await Promise.race([once(createInterface(node.stdout!), "line"), failed]);
-  const proxies = await Promise.all(JSON.parse(line).rpc.map(({ url }: { url: string }) => proxy(Number(new URL(url).port))));
+  return { node, urls: JSON.parse(line).rpc.map(({ url }: { url: string }) => url) as string[] };
+}
+
+/** Starts a network of three replicas. Its endpoints are behind proxies, whose connections can be cut. */
+export async function dev() {
+  const { node, urls } = await launch("--shards", "1");
+  const proxies = await Promise.all(urls.map((url) => proxy(Number(new URL(url).port))));
   return {
     endpoints: proxies.map(({ url }) => url),
     cut: (which: number) => proxies[which % proxies.length]!.cut(),

@@ -1,10 +1,14 @@
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
+import { execFile, execFileSync } from "node:child_process";
 import { copyFileSync, cpSync, mkdirSync, rmSync } from "node:fs";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
+import { promisify } from "node:util";
 import { WebSocket } from "ws";
+import { python, skipPython } from "./dev.js";
 import { Counter, serve } from "./stand-in.js";
+
+const TABLE = "smtdev1rhz7wmqew6laj2e2q8euvs8vszjg9282ker2egyh69njjwg5n7uqfvw94p";
 
 test("a generated client compiles beside the files of dist, refuses wrong types, and works", async () => {
   const folder = "out/generated";
@@ -18,7 +22,12 @@ test("a generated client compiles beside the files of dist, refuses wrong types,
 
   const server = await serve(new Counter().answer);
   const { use } = await import(pathToFileURL(`${folder}/use.js`).href);
-  const table = "smtdev1rhz7wmqew6laj2e2q8euvs8vszjg9282ker2egyh69njjwg5n7uqfvw94p";
-  assert.deepEqual(await use(server.url, table, WebSocket), [5, 5, 5]);
+  assert.deepEqual(await use(server.url, TABLE, WebSocket), [5, 5, 5]);
+  server.close();
+});
+
+test("a generated client for Python has no injected code, refuses wrong types, and works", { skip: skipPython }, async () => {
+  const server = await serve(new Counter().answer);
+  await promisify(execFile)(python!, ["test/generated/use.py", server.url, TABLE], { env: { ...process.env, PYTHONPATH: "python" } });
   server.close();
 });

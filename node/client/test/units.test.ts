@@ -42,7 +42,7 @@ test("a payment has the bytes of the worked example", async () => {
   let sent = "";
   const server = await serve((method, params) => {
     if (method === "smt_nodeInfo") return { network: 7, address_prefix: "smtdev" };
-    if (method === "smt_getAccount") return { balance: "5000", next_seq: "0", lamport: "0" };
+    if (method === "smt_getAccount") return { balance: "5000", next_seq: sent ? "1" : "0", lamport: "0" };
     sent = params.payment;
     return { id: "", stage: "final" };
   });
@@ -83,13 +83,13 @@ test("a payment without a definite answer is continued, also by another wallet w
     return { id: "", stage: "final" };
   });
   const items = new Map<string, string>();
-  const store = { getItem: (name: string) => items.get(name) ?? null, setItem: (name: string, value: string) => void items.set(name, value), removeItem: (name: string) => void items.delete(name) };
+  const store = { getItem: (name: string) => items.get(name) ?? null, setItem: (name: string, value: string) => void items.set(name, value) };
   const connection = connect(server);
   await assert.rejects(new Wallet(connection, key, store).pay(PAYEE, 1n), kind("seq_conflict"));
   up = true;
   const wallet = new Wallet(connection, key, store);
   await wallet.pay(PAYEE, 1n);
-  assert.deepEqual([sent.length, new Set(sent).size, items.size], [2, 1, 0]);
+  assert.deepEqual([sent.length, new Set(sent).size], [2, 1]);
   await wallet.pay(PAYEE, 1n);
   assert.equal(new Set(sent).size, 2);
   connection.close();
@@ -245,8 +245,10 @@ test("a watched answer never goes back, and none is shown twice", async () => {
 });
 
 test("errors of a watched getter, and of the subscription, are reported", async () => {
+  let starts = 0;
   const server = await serve((method, _, notify) => {
     if (method !== "smt_subscribe") return { network: 7, address_prefix: "smtdev" };
+    if (starts++ > 0) throw refuse("unknown_object");
     notify({ ordinal: "1", error: refuse("refused", false, { refusal: "empty", ordinal: "1" }) });
     notify({ ordinal: "2", answer: "05" });
     notify(undefined, "finished");
@@ -255,7 +257,7 @@ test("errors of a watched getter, and of the subscription, are reported", async 
   const heard: unknown[] = [];
   total(new SharedObject(connection, TABLE)).watch((total) => heard.push(total), (error) => heard.push(error.kind));
   await until(() => heard.length === 3);
-  assert.deepEqual(heard, ["empty", 5, "pruned"]);
+  assert.deepEqual(heard, ["empty", 5, "unknown_object"]);
   connection.close();
   server.close();
 });

@@ -3,7 +3,7 @@
 use crate::wallet::cli::Common;
 use crate::wallet::keystore::KeyName;
 use crate::wallet::secret::PassphraseSource;
-use clap::{Args, Subcommand};
+use clap::{Args, Subcommand, ValueEnum};
 use std::path::PathBuf;
 
 /// Write programs, and use the shared objects that run them.
@@ -40,7 +40,7 @@ pub enum Action {
     Watch(Watch),
     /// Show operations on an object as they run, with what its program logs
     Logs(Logs),
-    /// Write a TypeScript client for an object or a program
+    /// Write a client for an object or a program, in TypeScript, Python or Rust
     Client(Client),
     /// Run a past operation again and show what it has read and changed
     Replay(Replay),
@@ -185,6 +185,20 @@ pub struct Client {
     /// Folder for the client and the library that it stands on
     #[arg(long, value_name = "FOLDER", default_value = ".")]
     pub out: PathBuf,
+    /// Language of the client
+    #[arg(long, value_name = "LANGUAGE", default_value = "typescript")]
+    pub language: Language,
+}
+
+/// The languages that clients are written in.
+#[derive(Clone, Copy, Debug, ValueEnum)]
+pub enum Language {
+    /// For browsers and Node
+    Typescript,
+    /// For Python 3.11 or newer
+    Python,
+    /// A module, and the crate that it needs
+    Rust,
 }
 
 /// Flags of `object replay`.

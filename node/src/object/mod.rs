@@ -10,7 +10,7 @@
 //! | `build` | compiles a program to a module |
 //! | `publish` | uploads programs, creates and upgrades objects |
 //! | `look` | `watch`, `logs` and `replay` |
-//! | `client` | writes TypeScript clients |
+//! | `client` | writes clients in TypeScript, Python and Rust |
 //! | `dev` | compiles, upgrades and serves a page while a program is written |
 
 mod build;
@@ -195,6 +195,5 @@ fn compile(flags: &Build) -> Result<Report, Failure> {
 fn write_client(flags: &Client, session: impl Fn() -> Result<Session, Failure>) -> Result<Report, Failure> {
     let folder = Path::new(&flags.source);
     let description = if folder.is_dir() { described(folder)?.1 } else { session()?.find(&flags.source)?.description };
-    let path = template::write_client(&flags.out, &description)?;
-    Ok(Report::new(format!("{} is the client of {}", path.display(), description.name), json!({ "file": path })))
+    template::write_client(&flags.out, flags.language, &description)
 }

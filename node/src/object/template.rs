@@ -1,12 +1,13 @@
 //! Files that `smt-node object` writes: the folder of a new program, and clients. The SDK and the client library come with them, so that they work
 //! without this project's sources.
 
-use super::client;
+use super::cli::Language;
+use super::client::{self, Client};
 use super::session::usage;
 use crate::output::{Failure, Report};
 use serde_json::json;
 use smt_ledger::objects::Description;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 /// Files by their path in the new folder.
 macro_rules! files {
@@ -33,8 +34,14 @@ smt-object = { path = "sdk" }
 [workspace]
 "#;
 
-/// The client library. Clients import `./smt-client/index.js`.
-const LIBRARY: [(&str, &str); 2] = [
+/// The libraries that clients stand on.
+const PYTHON: [(&str, &str); 8] = files!("../../client/python/smt_client/", "smt_client/":
+    "__init__.py" "connection.py" "error.py" "form.py" "key.py" "object.py" "requirements.txt" "wallet.py"
+);
+const RUST: [(&str, &str); 9] = files!("../../client/rust/", "smt-client/":
+    "Cargo.toml" "src/connection.rs" "src/data.rs" "src/error.rs" "src/key.rs" "src/lib.rs" "src/object.rs" "src/socket.rs" "src/wallet.rs"
+);
+const TYPESCRIPT: [(&str, &str); 2] = [
     ("smt-client/index.js", include_str!("../../client/dist/smt-client.js")),
     ("smt-client/index.d.ts", include_str!("../../client/dist/smt-client.d.ts")),
 ];
@@ -67,9 +74,22 @@ pub(super) fn create(folder: &Path) -> Result<Report, Failure> {
 }
 
 /// Writes the client of a program, with the library.
-pub(super) fn write_client(folder: &Path, description: &Description) -> Result<PathBuf, Failure> {
-    let name = format!("{}.ts", description.name);
-    write(folder, &name, &client::typescript(description))?;
-    LIBRARY.iter().try_for_each(|(path, text)| write(folder, path, text))?;
-    Ok(folder.join(name))
+pub(super) fn write_client(folder: &Path, language: Language, description: &Description) -> Result<Report, Failure> {
+    let Client { name, file, code } = client::generate(language, description);
+    let path = folder.join(&file);
+    // The program chooses the file's name.
+    let is_client = |text: String| text.lines().next().is_some_and(|line| line.ends_with(client::MARK));
+    if path.exists() && !std::fs::read_to_string(&path).is_ok_and(is_client) {
+        return Err(usage(format!("{} exists and is no generated client: choose another --out", path.display())));
+    }
+    let (library, next) = match language {
+        Language::Typescript => (&TYPESCRIPT[..], String::new()),
+        Language::Python => {
+            (&PYTHON[..], format!(". Next: pip install -r {}/smt_client/requirements.txt", folder.display()))
+        }
+        Language::Rust => (&RUST[..], format!(". Next: cargo add --path {}/smt-client", folder.display())),
+    };
+    write(folder, &file, &code)?;
+    library.iter().try_for_each(|(path, text)| write(folder, path, text))?;
+    Ok(Report::new(format!("{} is the client of {name}{next}", path.display()), json!({ "file": path })))
 }

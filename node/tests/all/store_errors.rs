@@ -140,7 +140,9 @@ fn a_newer_format_is_refused_with_both_numbers() {
     let error = open(dir.path()).unwrap_err();
     let named = matches!(error, StoreError::Newer { found: 999, supported, .. } if supported == FORMAT_VERSION);
     assert!(named, "{error}");
-    assert!(error.to_string().contains("format 999") && error.to_string().contains(&format!("format {FORMAT_VERSION}")));
+    assert!(
+        error.to_string().contains("format 999") && error.to_string().contains(&format!("format {FORMAT_VERSION}"))
+    );
     fs::write(&path, text.replace(&format!("version {FORMAT_VERSION}"), "version 1")).unwrap();
     let error = open(dir.path()).unwrap_err();
     assert!(matches!(error, StoreError::Older { found: 1, supported: FORMAT_VERSION, .. }), "{error}");

@@ -1,0 +1,74 @@
+// The client of Sampler, made by `smt-node object client`. Do not edit.
+#![allow(dead_code, missing_docs, nonstandard_style, clippy::all, reason = "the program chooses names and methods")]
+
+smt_client::data! {
+    pub enum Colour {
+        Red = 0,
+        Green = 1,
+    }
+}
+
+smt_client::data! {
+    pub struct Sample {
+        pub unsigned: (u8, u16, u32, u64),
+        pub signed: (i8, i16, i32, i64),
+        pub floats: Vec<f64>,
+        pub text: String,
+        pub address: smt_client::Address,
+        pub colours: Vec<Option<Colour>>,
+        pub is_set: bool,
+    }
+}
+
+smt_client::data! {
+    pub struct Note {
+        pub text: String,
+        pub likes: Option<u8>,
+    }
+}
+
+/// Counts, takes money, and knows every type.
+#[derive(Clone)]
+pub struct Sampler {
+    object: smt_client::SharedObject,
+}
+
+impl std::ops::Deref for Sampler {
+    type Target = smt_client::SharedObject;
+
+    fn deref(&self) -> &Self::Target {
+        &self.object
+    }
+}
+
+impl Sampler {
+    /// Without a key it can only read.
+    pub fn new(connection: &smt_client::Connection, address: smt_client::Address, key: Option<&smt_client::Key>) -> Self {
+        Self { object: smt_client::SharedObject::new(connection, address, key) }
+    }
+
+    pub fn total(&self) -> smt_client::Answer<i32> {
+        self.object.ask(1, &[])
+    }
+
+    pub fn add(&self, by: i32) -> smt_client::Result<i32> {
+        self.object.change(2, &[&by])
+    }
+
+    pub fn refuse(&self, word: &str) -> smt_client::Result<()> {
+        self.object.change(3, &[&word.to_owned()])
+    }
+
+    pub fn echo(&self, sample: Sample) -> smt_client::Answer<Sample> {
+        self.object.ask(4, &[&sample])
+    }
+
+    pub fn note(&self, text: &str) -> smt_client::Answer<Note> {
+        self.object.ask(5, &[&text.to_owned()])
+    }
+
+    /// The sum of the payments with this memo.
+    pub fn paid(&self, memo: &str) -> smt_client::Answer<u64> {
+        self.object.ask(7, &[&memo.to_owned()])
+    }
+}

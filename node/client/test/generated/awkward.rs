@@ -1,0 +1,148 @@
+// The client of Array, made by `smt-node object client`. Do not edit.
+#![allow(dead_code, missing_docs, nonstandard_style, clippy::all, reason = "the program chooses names and methods")]
+
+smt_client::data! {
+    pub struct Tuple {
+    }
+}
+
+smt_client::data! {
+    pub struct Ok {
+    }
+}
+
+smt_client::data! {
+    pub struct Vec_ {
+        pub list: Vec<u8>,
+    }
+}
+
+smt_client::data! {
+    pub enum AInjectedB {
+        Injected = 0,
+        Self_ = 1,
+        None = 2,
+        X = 3,
+        X_ = 4,
+        X_6 = 5,
+    }
+}
+
+smt_client::data! {
+    pub enum Class {
+    }
+}
+
+smt_client::data! {
+    pub struct None {
+        pub mro: u8,
+        pub injected: u8,
+        pub type_: u8,
+        pub from: u8,
+    }
+}
+
+smt_client::data! {
+    pub struct Self_ {
+    }
+}
+
+smt_client::data! {
+    pub struct 名 {
+        pub x_1: Self_,
+    }
+}
+
+smt_client::data! {
+    pub enum String_ {
+        Good = 0,
+        Bad = 1,
+    }
+}
+
+smt_client::data! {
+    pub struct Promise {
+        pub proto: f64,
+        pub class: String_,
+    }
+}
+
+smt_client::data! {
+    pub struct Promise_ {
+        pub is_set: bool,
+    }
+}
+
+/// A program whose names clash with those of the languages, and which tries to inject code and to end the comment: */.
+#[derive(Clone)]
+pub struct Array {
+    object: smt_client::SharedObject,
+}
+
+impl std::ops::Deref for Array {
+    type Target = smt_client::SharedObject;
+
+    fn deref(&self) -> &Self::Target {
+        &self.object
+    }
+}
+
+impl Array {
+    /// Without a key it can only read.
+    pub fn new(connection: &smt_client::Connection, address: smt_client::Address, key: Option<&smt_client::Key>) -> Self {
+        Self { object: smt_client::SharedObject::new(connection, address, key) }
+    }
+
+    /// The sum.
+    pub fn total(&self) -> smt_client::Answer<i32> {
+        self.object.ask(1, &[])
+    }
+
+    pub fn add(&self, t: i32) -> smt_client::Result<i32> {
+        self.object.change(2, &[&t])
+    }
+
+    pub fn change_(&self) -> smt_client::Result<()> {
+        self.object.change(3, &[])
+    }
+
+    pub fn then(&self) -> smt_client::Answer<Option<smt_client::Address>> {
+        self.object.ask(4, &[])
+    }
+
+    pub fn constructor(&self) -> smt_client::Answer<(u8, u64)> {
+        self.object.ask(5, &[])
+    }
+
+    pub fn set_name(&self, new: &str, new_: &str) -> smt_client::Result<()> {
+        self.object.change(6, &[&new.to_owned(), &new_.to_owned()])
+    }
+
+    pub fn set_name_(&self) -> smt_client::Result<()> {
+        self.object.change(7, &[])
+    }
+
+    /// >>> injected()
+    pub fn to_json(&self) -> smt_client::Result<Tuple> {
+        self.object.change(10, &[])
+    }
+
+    /// ``` injected!(); ```
+    pub fn del(&self) -> smt_client::Result<(smt_client::Bytes,)> {
+        self.object.change(11, &[])
+    }
+
+    /// @ts-expect-error &lt;script>
+    pub fn clone_(&self) -> smt_client::Result<Ok> {
+        self.object.change(12, &[])
+    }
+
+    /// **// injected() /* injected!(); injected() \"""; injected(); """ \
+    pub fn a_static_injected_b(&self, a_injected: AInjectedB, self_: Class, self_66: None, 名_: 名) -> smt_client::Answer<Vec_> {
+        self.object.ask(13, &[&a_injected, &self_, &self_66, &名_])
+    }
+
+    pub fn delete(&self, promise: Vec<Promise>, other: Promise_) -> smt_client::Result<Option<String_>> {
+        self.object.change(8, &[&promise, &other])
+    }
+}

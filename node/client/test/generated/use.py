@@ -1,0 +1,24 @@
+"""Uses a generated client. generated.test.ts runs this."""
+
+import ast
+import doctest
+import inspect
+import sys
+import threading
+import unittest
+
+import awkward
+from smt_client import Connection, Key, SmtError
+
+calls = [ast.unparse(node.func) for node in ast.walk(ast.parse(inspect.getsource(awkward))) if isinstance(node, ast.Call)]
+assert all(call in ("self.ask", "self.change") or call.startswith("t.") for call in calls), calls
+assert doctest.testmod(awkward).attempted == 0
+
+connection = Connection(sys.argv[1])
+counter = awkward.Array(connection, sys.argv[2], Key.make())
+for wrong in ("5", 5.0, True, None, 2**31):
+    unittest.TestCase().assertRaisesRegex(SmtError, "invalid_value", counter.add, wrong)
+totals = counter.total().watch()
+assert [counter.add(5), counter.total().get(), next(totals)] == [5, 5, 5]
+threading.Timer(0.1, connection.close).start()
+assert list(totals) == []

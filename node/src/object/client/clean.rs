@@ -1,0 +1,183 @@
+//! Makes a description fit to be written as code.
+
+use smt_ledger::objects::{Description, Method, Named, Type};
+use std::collections::BTreeSet;
+use std::ops::RangeInclusive;
+use unicode_normalization::UnicodeNormalization as _;
+
+/// What a language allows. The lists have the words that it, or the generated code, has taken.
+pub(super) struct Rules {
+    /// Spells a method, a parameter or a field.
+    pub(super) spell: fn(&str) -> String,
+    pub(super) types: &'static str,
+    pub(super) cases: &'static str,
+    /// No method, parameter or field has one of these names.
+    pub(super) members: &'static str,
+    pub(super) methods: &'static str,
+    pub(super) parameters: &'static str,
+    /// A tuple of another length becomes a record.
+    pub(super) tuples: RangeInclusive<usize>,
+}
+
+/// All its names are identifiers. Its texts are one line each, in which a language still has to escape the end of a comment.
+pub(super) struct Program {
+    pub(super) name: String,
+    pub(super) text: String,
+    /// Records and choices, each after those that it needs.
+    pub(super) types: Vec<Type>,
+    /// Those that clients can call.
+    pub(super) methods: Vec<Method>,
+}
+
+pub(super) fn program(of: &Description, rules: &Rules) -> Program {
+    let mut types = Types { rules, names: Names::new(rules.types), declared: Vec::new() };
+    let name = types.names.free(pascal(&of.name));
+    let mut names = Names::new(&format!("{} {}", rules.members, rules.methods));
+    let method = |method: &Method| Method {
+        name: names.free((rules.spell)(&method.name)),
+        text: line(&method.text),
+        returns: types.clean(&method.returns),
+        arguments: types.members(&method.arguments, rules.parameters),
+        ..*method
+    };
+    let methods = of.methods.iter().filter(|method| method.is_callable()).map(method).collect();
+    Program { name, text: line(&of.text), types: types.declared.into_iter().map(|(_, clean)| clean).collect(), methods }
+}
+
+struct Types<'a> {
+    rules: &'a Rules,
+    names: Names,
+    /// Each as it came and as it is now. Two modules of a program can have types of the same name.
+    declared: Vec<(Type, Type)>,
+}
+
+impl Types<'_> {
+    fn clean(&mut self, of: &Type) -> Type {
+        if let Some((_, clean)) = self.declared.iter().find(|(known, _)| known == of) {
+            return clean.clone();
+        }
+        let clean = match of {
+            Type::Plain(_) => of.clone(),
+            Type::Option { option } => Type::Option { option: self.clean(option).into() },
+            Type::List { list } => Type::List { list: self.clean(list).into() },
+            Type::Tuple { tuple } if self.rules.tuples.contains(&tuple.len()) => {
+                Type::Tuple { tuple: tuple.iter().map(|part| self.clean(part)).collect() }
+            }
+            Type::Tuple { tuple } => {
+                let part = |(place, of): (usize, &Type)| Named { name: format!("part{place}"), of: of.clone() };
+                self.record("Tuple", &tuple.iter().enumerate().map(part).collect::<Vec<_>>())
+            }
+            Type::Record { record, fields } => self.record(record, fields),
+            Type::Choice { choice, cases } => {
+                let mut names = Names::new(self.rules.cases);
+                let cases = cases.iter().map(|case| names.free(pascal(case))).collect();
+                Type::Choice { choice: self.names.free(pascal(choice)), cases }
+            }
+        };
+        if matches!(clean, Type::Record { .. } | Type::Choice { .. }) {
+            self.declared.push((of.clone(), clean.clone()));
+        }
+        clean
+    }
+
+    fn record(&mut self, name: &str, fields: &[Named]) -> Type {
+        Type::Record { record: self.names.free(pascal(name)), fields: self.members(fields, "") }
+    }
+
+    fn members(&mut self, members: &[Named], taken: &str) -> Vec<Named> {
+        let types: Vec<_> = members.iter().map(|member| self.clean(&member.of)).collect();
+        let mut names = Names::new(&format!("{} {taken}", self.rules.members));
+        // A parameter must not hide a type.
+        names.0.extend(self.names.0.iter().cloned());
+        members
+            .iter()
+            .zip(types)
+            .map(|(member, of)| Named { name: names.free((self.rules.spell)(&member.name)), of })
+            .collect()
+    }
+}
+
+/// The names that are taken in one scope.
+pub(super) struct Names(BTreeSet<String>);
+
+impl Names {
+    pub(super) fn new(taken: &str) -> Names {
+        Names(taken.split_whitespace().map(str::to_owned).collect())
+    }
+
+    /// Takes the name. If it is taken, it gets a `_`, and then a number.
+    pub(super) fn free(&mut self, mut name: String) -> String {
+        while !self.0.insert(name.clone()) {
+            name += &if name.ends_with('_') { self.0.len().to_string() } else { "_".into() };
+        }
+        name
+    }
+}
+
+/// The runs of letters and digits in a name. The first begins with a letter.
+fn words(name: &str) -> Vec<String> {
+    // Python reads `ｉｆ` as `if`.
+    let name: String = name.trim_start_matches("r#").nfkc().collect();
+    let words = name.split(|letter: char| !letter.is_alphabetic() && !letter.is_ascii_digit());
+    let mut words: Vec<_> = words.filter(|word| !word.is_empty()).map(str::to_owned).collect();
+    if !words.first().is_some_and(|first| first.starts_with(char::is_alphabetic)) {
+        words.insert(0, "x".into());
+    }
+    words
+}
+
+fn capital(word: String) -> String {
+    word.chars().take(1).flat_map(char::to_uppercase).chain(word.chars().skip(1)).collect()
+}
+
+/// `set_name` as `SetName`.
+fn pascal(name: &str) -> String {
+    words(name).into_iter().map(capital).collect()
+}
+
+/// `set_name` as `setName`.
+pub(super) fn camel(name: &str) -> String {
+    words(name).into_iter().reduce(|all, word| all + &capital(word)).unwrap_or_default()
+}
+
+/// `SetName` as `set_name`.
+pub(super) fn snake(name: &str) -> String {
+    let mut all = String::new();
+    for letter in words(name).join("_").chars() {
+        if letter.is_uppercase() && all.ends_with(char::is_lowercase) {
+            all.push('_');
+        }
+        all.push(letter);
+    }
+    all.to_lowercase()
+}
+
+/// The text with single spaces, and without the characters that control a terminal or the direction of writing.
+fn line(text: &str) -> String {
+    let is_gap = |letter: char| {
+        letter.is_whitespace()
+            || letter.is_control()
+            || matches!(letter, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
+    };
+    text.split(is_gap).filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" ")
+}
+
+/// Writes each item, with a separator between them.
+pub(super) fn each<T>(items: impl IntoIterator<Item = T>, separator: &str, write: impl Fn(T) -> String) -> String {
+    items.into_iter().map(write).collect::<Vec<_>>().join(separator)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_become_identifiers() {
+        let names = ["set_name", "r#type", "__proto__", "", "_1", "élan_vital", "SensorLog", "a();b", "ｉｆ"];
+        assert_eq!(names.map(camel), ["setName", "type", "proto", "x", "x1", "élanVital", "SensorLog", "aB", "if"]);
+        assert_eq!(
+            names.map(snake),
+            ["set_name", "type", "proto", "x", "x_1", "élan_vital", "sensor_log", "a_b", "if"]
+        );
+    }
+}

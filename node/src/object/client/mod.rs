@@ -1,0 +1,76 @@
+//! Writes the client of an object from the description of its program.
+//!
+//! Anybody can publish a description. So the languages never see one as it came: [`clean`] makes every name an identifier that is not
+//! taken, and every text one line.
+
+mod clean;
+mod python;
+mod rust;
+mod typescript;
+
+use super::cli::Language;
+use smt_ledger::objects::Description;
+
+/// The first line of each client ends with this.
+pub(super) const MARK: &str = "made by `smt-node object client`. Do not edit.";
+
+/// A generated file.
+pub(super) struct Client {
+    /// Name of the type that has the methods.
+    pub(super) name: String,
+    pub(super) file: String,
+    pub(super) code: String,
+}
+
+pub(super) fn generate(language: Language, description: &Description) -> Client {
+    let (rules, write, comment): (_, fn(&clean::Program) -> String, _) = match language {
+        Language::Typescript => (&typescript::RULES, typescript::write, "//"),
+        Language::Python => (&python::RULES, python::write, "#"),
+        Language::Rust => (&rust::RULES, rust::write, "//"),
+    };
+    let program = clean::program(description, rules);
+    // Without the ending, a program could name its client `json.py` or `build.rs`.
+    let module = clean::Names::new("smt").free(clean::snake(&program.name)) + "_client";
+    let file = match language {
+        Language::Typescript => format!("{}.ts", program.name),
+        Language::Python => module + ".py",
+        Language::Rust => module + ".rs",
+    };
+    let code = format!("{comment} The client of {}, {MARK}\n{}", program.name, write(&program));
+    Client { name: program.name, file, code }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/client/test/generated");
+    const LANGUAGES: [(Language, &str); 3] =
+        [(Language::Typescript, "ts"), (Language::Python, "py"), (Language::Rust, "rs")];
+
+    fn awkward() -> Description {
+        Description::read(&std::fs::read_to_string(format!("{FOLDER}/awkward.json")).unwrap()).unwrap()
+    }
+
+    /// `node/client/test/generated.test.ts` runs two of these clients, and the example `cases` of `smt-client` compiles the third.
+    #[test]
+    fn the_clients_of_a_hostile_program_are_as_kept() {
+        for (language, ending) in LANGUAGES {
+            let (code, path) = (generate(language, &awkward()).code, format!("{FOLDER}/awkward.{ending}"));
+            if std::env::var_os("SMT_UPDATE").is_some() {
+                std::fs::write(&path, &code).unwrap();
+            }
+            assert_eq!(code, std::fs::read_to_string(path).unwrap(), "renew it with SMT_UPDATE=1");
+            assert!(!code.contains("upgrade") && !code.contains("receive"), "clients cannot call these");
+        }
+    }
+
+    #[test]
+    fn a_program_cannot_choose_a_path_or_hide_a_module() {
+        let files = |name: &str| {
+            LANGUAGES.map(|(language, _)| generate(language, &Description { name: name.into(), ..awkward() }).file)
+        };
+        assert_eq!(files("../../build\n"), ["Build.ts", "build_client.py", "build_client.rs"]);
+        assert_eq!(files("Smt"), ["Smt.ts", "smt__client.py", "smt__client.rs"]);
+    }
+}
