@@ -194,6 +194,14 @@ impl Cx<'_> {
         self.timers.armed.insert((self.now.saturating_add(wait), timer));
     }
 
+    /// Moves a timer to now, if it is armed for `due`.
+    pub(crate) fn hasten(&mut self, due: &mut Option<u64>, timer: Timer) {
+        let Some(due) = due else { return };
+        self.timers.armed.remove(&(*due, timer));
+        *due = self.now;
+        self.arm(0, timer);
+    }
+
     /// Has the next round of questions at most `wait` microseconds from now. Rounds come by themselves too: a missing call costs time, and
     /// nothing else.
     pub(crate) fn ask_within(&mut self, wait: u64) {

@@ -131,6 +131,8 @@ impl<L: Ledger> Replica<L> {
             Input::Submit(token, payment) => parts.certify.on_submit(&mut cx, token, payment),
             Input::Message(from, message) => on_message(parts, &mut cx, from, message.into_inner()),
             Input::Operate(token, operation) => parts.order.on_operate(&mut cx, token, operation),
+            Input::FlushPayments => cx.hasten(&mut parts.certify.flush_at, Timer::Flush),
+            Input::FlushOperations => cx.hasten(&mut parts.order.flush_at, Timer::Order),
             Input::Confirm(token) => parts.order.on_confirm(&mut cx, token),
             Input::Await(position) => parts.order.on_await(&mut cx, position),
             Input::Met(peer) => on_met(&mut cx, peer),

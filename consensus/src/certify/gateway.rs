@@ -3,7 +3,7 @@
 use super::pool::Pending;
 use super::{Certify, SlotState};
 use crate::archive;
-use crate::context::{Cx, Timer, Voting};
+use crate::context::{Cx, Identity, Timer, Voting};
 use crate::effect::{Effect, Event, Ignored, Reject, Stage, Token};
 use crate::ports::{Ledger, Reader};
 use crate::questions::Questions;
@@ -122,21 +122,24 @@ impl Certify {
 
     /// The payer's queue may have something to batch now.
     pub(crate) fn line_up(&mut self, cx: &mut Cx<'_>, payer: Address) {
-        if !self.pool.line_up(payer) || self.flush_at.is_some() {
-            return;
+        if self.pool.line_up(payer) && self.flush_at.is_none() {
+            self.flush_in(cx, self.batch_wait_us(cx.id));
         }
-        // A batch waits longer the more payments come in, the more of our batches are in no cut, and the longer voters take to answer: a shard
-        // on slow machines would spend all its time on small batches.
-        let params = &cx.id.params;
+    }
+
+    /// A batch waits longer the more payments come in, the more of our batches are in no cut, and the longer voters take to answer: a shard
+    /// on slow machines would spend all its time on small batches.
+    pub(crate) fn batch_wait_us(&self, id: &Identity) -> u64 {
+        let params = &id.params;
         let rate = self.pool.arrivals.per_second().min(RATE_MAX);
         let delay = |rate: u64| params.batch_delay_us.saturating_mul(rate) / 100;
         let by_rate = delay(rate);
         let by_answer = (self.answer_us.saturating_mul(rate.min(100)) / 100).min(delay(RATE_MAX));
-        let live = self.load.get(&cx.me().replica).map_or(0, |load| load.batches);
-        let share = smt_types::report::MAX_CUT_BATCHES.checked_div(cx.id.committee.size()).unwrap_or(1).max(1);
+        let live = self.load.get(&id.node.replica).map_or(0, |load| load.batches);
+        let share = smt_types::report::MAX_CUT_BATCHES.checked_div(id.committee.size()).unwrap_or(1).max(1);
         let stretch = live.saturating_mul(32).checked_div(share).and_then(|s| u64::try_from(s).ok()).unwrap_or(0);
         let by_share = params.batch_delay_us.saturating_mul(stretch);
-        self.flush_in(cx, by_rate.max(by_share).max(by_answer));
+        by_rate.max(by_share).max(by_answer)
     }
 
     fn flush_in(&mut self, cx: &mut Cx<'_>, wait: u64) {

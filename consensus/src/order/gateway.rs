@@ -3,7 +3,7 @@
 use super::Order;
 use super::pool::{Waiting, key_of};
 use crate::archive;
-use crate::context::{Cx, Timer, Voting};
+use crate::context::{Cx, Identity, Timer, Voting};
 use crate::effect::{Done, Effect, Ignored, Token, Unordered};
 use crate::verify::Verified;
 use smt_types::message::{MAX_OPERATIONS, Message, NodeId};
@@ -136,11 +136,14 @@ impl Order {
     }
 
     /// Operations wait for company, the longer the more of them come in: an entry costs the same whatever its size.
+    pub(crate) fn entry_wait_us(&self, id: &Identity) -> u64 {
+        id.params.batch_delay_us.saturating_mul(self.arrivals.per_second().min(RATE_MAX)) / 100
+    }
+
     pub(crate) fn flush_soon(&mut self, cx: &mut Cx<'_>) {
         self.look(cx);
         if self.flush_at.is_none() {
-            let rate = self.arrivals.per_second().min(RATE_MAX);
-            let wait = cx.id.params.batch_delay_us.saturating_mul(rate) / 100;
+            let wait = self.entry_wait_us(cx.id);
             self.flush_at = Some(cx.now.saturating_add(wait));
             cx.arm(wait, Timer::Order);
         }

@@ -65,7 +65,7 @@ pub(crate) struct Order {
     /// When this replica executed the cut that appointed the sequencer, and when an entry last became final here.
     appointed_at: u64,
     final_at: u64,
-    flush_at: Option<u64>,
+    pub(crate) flush_at: Option<u64>,
     is_looking: bool,
     /// When the sequencer sends its open entries again, and how often it has.
     again: (u64, u32),

@@ -3,6 +3,7 @@
 //! Group commit: the thread steps through all queued inputs, writes their results as one atomic set, and syncs it if a
 //! step asked for that. Only then does it send messages. So one sync serves all of them.
 
+use super::gather::Pace;
 use super::gauges::Gauges;
 use super::handle::Status;
 use super::hierarchy::topic;
@@ -56,6 +57,7 @@ pub(crate) struct Core {
     /// Clients that wait for an operation.
     pub(crate) waiting: Waiting,
     pub(crate) room: Room,
+    pub(crate) operations_pace: Arc<Pace>,
     pub(crate) space: Space,
     pub(crate) questions: Vec<Question>,
     /// Pending requests for the state.
@@ -182,14 +184,14 @@ impl Core {
                         self.take_input(Input::Submit(token, payment), effects);
                     }
                 }
-                true
+                self.take_input(Input::FlushPayments, effects)
             }
             Job::Operate(calls) => {
                 for (operation, reply) in calls {
                     let token = self.waiting.open(reply);
                     self.take_input(Input::Operate(token, operation), effects);
                 }
-                true
+                self.take_input(Input::FlushOperations, effects)
             }
             Job::Confirm(reply) => {
                 let token = self.waiting.open(reply);
@@ -300,7 +302,8 @@ impl Core {
             self.carry_out(effect);
         }
         self.hub.flush();
-        self.room.set(self.replica.room());
+        self.room.set(self.replica.room(), self.replica.batch_wait_us());
+        self.operations_pace.set(self.replica.entry_wait_us());
         self.gauges.beat(self.clock.now(), self.replica.behind(), self.replica.cut_time_us());
         Ok(())
     }

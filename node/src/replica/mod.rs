@@ -13,6 +13,7 @@
 //! | [`history`] | the account history, written with the cut it belongs to |
 //! | [`hub`] | who waits for which payment, who follows stages and epochs |
 //! | [`gauges`] | what the thread shows of itself, for health checks and `/metrics` |
+//! | `gather` | lets clients' calls wait for each other |
 //! | [`verifier`] | clients' payments: a bounded queue, checked in batches |
 //! | [`operations`] | clients' operations on shared objects, checked in batches |
 //! | [`handle`] | how the rest of the process talks to it |
@@ -26,6 +27,7 @@ pub mod core;
 mod delivery;
 mod fetch;
 pub mod folded;
+mod gather;
 pub mod gauges;
 mod gossip;
 pub mod handle;

@@ -1,19 +1,13 @@
 //! Clients' operations on objects, on their way to the core: a thread verifies all that wait in one batch.
 
+use super::gather::{Gatherer, Pace};
 use smt_consensus::verify::Gate;
 use smt_consensus::{Done, Unordered, Verified};
 use smt_types::SignedOperation;
 use smt_types::message::NodeId;
 use std::collections::HashMap;
-use std::sync::mpsc::{Receiver, Sender, channel};
-use std::time::{Duration, Instant};
+use std::sync::Arc;
 use tokio::sync::oneshot;
-
-/// Maximum number of operations that are verified together.
-const CHECKED_MAX: usize = 1_024;
-
-/// Shortest time between two verifications under load: together they cost half as much.
-const GATHER: Duration = Duration::from_millis(2);
 
 /// The core's answer. If the sender is dropped, the replica has stopped, or it is paused.
 pub(crate) type Answer = Result<Done, Unordered>;
@@ -32,7 +26,7 @@ pub type Call = (Verified<SignedOperation>, oneshot::Sender<Outcome>);
 
 /// The entry of the queue.
 #[derive(Debug)]
-pub struct Operations(Sender<(SignedOperation, oneshot::Sender<Outcome>)>);
+pub struct Operations(Gatherer<(SignedOperation, oneshot::Sender<Outcome>)>);
 
 impl Operations {
     /// Starts the thread. `hand_on` gives operations to the core; false if that has ended. Then the thread ends, or when this is dropped.
@@ -44,47 +38,38 @@ impl Operations {
         gate: Gate,
         hand_on: impl Fn(Vec<Call>) -> bool + Send + 'static,
     ) -> std::io::Result<Operations> {
-        let (calls, queue) = channel();
-        std::thread::Builder::new().name(format!("objects {node}")).spawn(move || run(&gate, &queue, &hand_on))?;
-        Ok(Operations(calls))
+        let work = move |calls| {
+            let checked = check(&gate, calls);
+            checked.is_empty() || hand_on(checked)
+        };
+        Gatherer::start(format!("objects {node}"), work).map(Operations)
+    }
+
+    /// Where the core says how long operations wait for each other.
+    pub(crate) fn pace(&self) -> Arc<Pace> {
+        self.0.pace.clone()
     }
 
     /// Submits an operation and waits until it has run. `None` if the replica stops or pauses.
     pub(crate) async fn submit(&self, operation: SignedOperation) -> Option<Outcome> {
         let (reply, answer) = oneshot::channel();
-        self.0.send((operation, reply)).ok()?;
+        self.0.push((operation, reply), 1)?;
         answer.await.ok()
     }
 }
 
-fn run(
-    gate: &Gate,
-    queue: &Receiver<(SignedOperation, oneshot::Sender<Outcome>)>,
-    hand_on: &impl Fn(Vec<Call>) -> bool,
-) {
-    let mut rested = Instant::now();
-    while let Ok(first) = queue.recv() {
-        let mut calls = vec![first];
-        while calls.len() < CHECKED_MAX
-            && let Ok(next) = queue.recv_timeout(rested.saturating_duration_since(Instant::now()))
-        {
-            calls.push(next);
-        }
-        let (operations, replies): (Vec<_>, Vec<_>) = calls.into_iter().unzip();
-        let mut checked: Vec<Call> = Vec::new();
-        for (operation, reply) in gate.operations(operations).into_iter().zip(replies) {
-            match operation {
-                Ok(operation) => checked.push((operation, reply)),
-                // The client may be gone.
-                Err(_) => drop(reply.send(Outcome::Signature)),
-            }
-        }
-        let now = Instant::now();
-        rested = now.checked_add(GATHER).unwrap_or(now);
-        if !checked.is_empty() && !hand_on(checked) {
-            return;
+/// Verifies all operations in one batch. Answers those with an invalid signature at once.
+fn check(gate: &Gate, calls: Vec<(SignedOperation, oneshot::Sender<Outcome>)>) -> Vec<Call> {
+    let (operations, replies): (Vec<_>, Vec<_>) = calls.into_iter().unzip();
+    let mut checked = Vec::new();
+    for (operation, reply) in gate.operations(operations).into_iter().zip(replies) {
+        match operation {
+            Ok(operation) => checked.push((operation, reply)),
+            // The client may be gone.
+            Err(_) => drop(reply.send(Outcome::Signature)),
         }
     }
+    checked
 }
 
 /// Clients that wait for the core. Dropping it tells them that the replica has stopped.

@@ -4,12 +4,16 @@
 //! This happens when a replica is overloaded. Verifying each copy again would keep it overloaded. Signatures of headers
 //! arrive alone, then in certificates, then with credits.
 
+use rayon::prelude::*;
 use smt_types::crypto::Field;
 use smt_types::{Checker, Digest, JubPublicKey, JubSignature, PublicKey, Signature};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// Number of cached signatures: those of all payments that may not be in a cut yet. 4 MiB.
 const CACHED: usize = 1 << 18;
+
+/// Least number of signatures that a core checks at a time, where several cores share a batch. In smaller parts each would cost more.
+const PART_MIN: usize = 256;
 
 type Item = (PublicKey, Digest, Signature);
 
@@ -69,7 +73,7 @@ impl<C: Checker> Remembering<C> {
     }
 
     /// Verifies unknown signatures with `check` and returns the results for all.
-    fn check_new(&self, items: &[Item], check: impl FnOnce(&[Item]) -> Vec<bool>) -> Vec<bool> {
+    fn check_new(&self, items: &[Item], check: impl Fn(&[Item]) -> Vec<bool> + Sync) -> Vec<bool> {
         let mark = |(key, digest, signature): &Item| {
             self.mark(Scheme::Ed25519, key.as_bytes(), digest.as_bytes(), &signature.0)
         };
@@ -82,7 +86,11 @@ impl<C: Checker> Remembering<C> {
         if new.is_empty() {
             return valid;
         }
-        let mut answers = check(&new).into_iter();
+        let answers = match new.len() / PART_MIN {
+            0 | 1 => check(&new),
+            parts => new.par_chunks(new.len().div_ceil(parts)).flat_map_iter(&check).collect(),
+        };
+        let mut answers = answers.into_iter();
         let mut known = self.known();
         for (valid, mark) in valid.iter_mut().zip(&marks).filter(|(valid, _)| !**valid) {
             *valid = answers.next().unwrap_or(false);
@@ -152,14 +160,27 @@ mod tests {
         }
     }
 
+    fn signed(n: u8) -> Item {
+        let (key, digest) = (SecretKey::from_seed([n; 32]), Digest([n; 32]));
+        (key.public(), digest, key.sign(digest.as_bytes()))
+    }
+
+    #[test]
+    fn a_batch_that_cores_share_has_its_answers_in_order() {
+        let good: Vec<Item> = (1..=200).map(signed).cycle().take(1_000).collect();
+        for bad in [0, 333, 334, 999] {
+            let mut items = good.clone();
+            items[bad].1 = Digest::ZERO;
+            let checker = || Remembering::new(RealChecker, [7; 32]);
+            assert!(!checker().check_all(&items));
+            assert_eq!(checker().check_each(&items), (0..1_000).map(|at| at != bad).collect::<Vec<_>>());
+        }
+    }
+
     #[test]
     fn a_valid_signature_is_checked_once_and_a_false_one_each_time() {
         let checker = Remembering::new(Counting(AtomicUsize::new(0)), [7; 32]);
         let asked = || checker.inner.0.swap(0, Ordering::Relaxed);
-        let signed = |n: u8| {
-            let (key, digest) = (SecretKey::from_seed([n; 32]), Digest([n; 32]));
-            (key.public(), digest, key.sign(digest.as_bytes()))
-        };
         let good: Vec<Item> = (1..=20).map(signed).collect();
         let mut mixed = good.clone();
         // Wrong signature, wrong digest, wrong key: all three are checked.

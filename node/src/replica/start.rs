@@ -326,6 +326,7 @@ pub async fn start(
         replies: Replies::default(),
         waiting: Waiting::default(),
         room: handle.verifier.room(),
+        operations_pace: handle.operations.pace(),
         space: Space::new(from.disk_reserve_mib),
         questions: Vec::new(),
         wishes: Vec::new(),

@@ -1,32 +1,25 @@
 //! A bounded queue of client payments whose signatures are verified in batches.
 //!
-//! One thread takes all queued calls, up to [`CHECKED_MAX`] payments, verifies them together and passes the valid
+//! One thread takes a group of calls ([`gather`](super::gather)), verifies them together and passes the valid
 //! payments to the core as one job. At low load, a payment is verified at once. Messages of peers are verified
 //! elsewhere ([`ingress`](super::ingress)), so neither side waits for the other.
 //!
 //! A payment holds one of [`WAITING_MAX`] permits from its submission to the core's answer. If verification or the core
 //! is stuck, clients are refused and nothing grows.
 
+use super::gather::{Gatherer, Pace};
 use smt_consensus::verify::{Gate, Submission};
 use smt_consensus::{ROOM_MIN, Reject, Stage, Verified};
 use smt_types::message::NodeId;
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::mpsc::{Receiver, Sender, TryRecvError, channel};
-use std::time::{Duration, Instant};
 use tokio::sync::oneshot;
 
 /// Maximum number of client payments waiting for the core's answer.
 pub const WAITING_MAX: usize = 16_384;
 
-/// With this many payments, verification starts without waiting for more.
-const GATHERED: usize = 256;
-
-/// Longest wait for more calls.
-const GATHER: Duration = Duration::from_millis(5);
-
-/// Maximum number of payments per call and per verification: larger batches are no faster.
+/// Maximum number of payments per call.
 pub const CHECKED_MAX: usize = 1 << INDEX_BITS;
 
 /// Number of bits in a token for the payment's index in its call.
@@ -59,8 +52,6 @@ pub enum SubmitError {
 struct Gauge {
     /// Submitted, but not answered.
     waiting: AtomicUsize,
-    /// Submitted, but not verified.
-    unchecked: AtomicUsize,
     /// Free space in the core's queue, as last reported.
     room: AtomicUsize,
 }
@@ -79,11 +70,12 @@ impl Gauge {
 
 /// The core's access to the gauge.
 #[derive(Debug)]
-pub(crate) struct Room(Arc<Gauge>);
+pub(crate) struct Room(Arc<Gauge>, Arc<Pace>);
 
 impl Room {
-    /// Reports the free space in the core's queue.
-    pub(crate) fn set(&self, payments: usize) {
+    /// Reports the free space in the core's queue, and how long a batch waits for more payments.
+    pub(crate) fn set(&self, payments: usize, wait_us: u64) {
+        self.1.set(wait_us);
         self.0.room.store(payments, Ordering::Relaxed);
     }
 }
@@ -102,6 +94,7 @@ impl Drop for Permits {
 }
 
 /// A client's call.
+#[derive(Debug)]
 struct Call {
     payments: Vec<Submission>,
     answers: Answers,
@@ -142,7 +135,7 @@ pub struct Checked {
 /// The queue's entry, owned by the replica's handle.
 #[derive(Debug)]
 pub struct Verifier {
-    calls: Sender<Call>,
+    calls: Gatherer<Call>,
     gauge: Arc<Gauge>,
 }
 
@@ -158,12 +151,12 @@ impl Verifier {
         room: usize,
         hand_on: impl Fn(Vec<Checked>) -> bool + Send + 'static,
     ) -> std::io::Result<Verifier> {
-        let (calls, queue) = channel();
         let gauge = Arc::new(Gauge { room: AtomicUsize::new(room), ..Gauge::default() });
-        let shared = gauge.clone();
-        std::thread::Builder::new()
-            .name(format!("verify {node}"))
-            .spawn(move || run(&gate, &queue, &hand_on, &shared))?;
+        let calls = Gatherer::start(format!("verify {node}"), move |calls| {
+            let checked = check(&gate, calls);
+            // Waiting for the core is right: the permits stay taken, so clients are refused meanwhile.
+            checked.is_empty() || hand_on(checked)
+        })?;
         Ok(Verifier { calls, gauge })
     }
 
@@ -177,8 +170,7 @@ impl Verifier {
             let (reply, answer) = oneshot::channel();
             let missing = payments.len();
             let answers = Answers { outcomes: vec![None; missing], missing, reply, _permits: permits };
-            self.gauge.unchecked.fetch_add(missing, Ordering::Relaxed);
-            self.calls.send(Call { payments, answers }).ok()?;
+            self.calls.push(Call { payments, answers }, missing)?;
             outcomes = answer.await.ok()?;
         }
         outcomes.extend((0..refused).map(|_| Err(SubmitError::Busy)));
@@ -187,7 +179,7 @@ impl Verifier {
 
     /// The core's access to the gauge.
     pub(crate) fn room(&self) -> Room {
-        Room(self.gauge.clone())
+        Room(self.gauge.clone(), self.calls.pace.clone())
     }
 
     /// Whether any further payment would be refused now.
@@ -216,43 +208,7 @@ impl Verifier {
     /// Number of payments submitted and not verified.
     #[must_use]
     pub fn unchecked(&self) -> usize {
-        self.gauge.unchecked.load(Ordering::Relaxed)
-    }
-}
-
-fn run(gate: &Gate, queue: &Receiver<Call>, hand_on: &impl Fn(Vec<Checked>) -> bool, gauge: &Gauge) {
-    let mut held = None;
-    let mut rested = Instant::now();
-    while let Some(first) = held.take().or_else(|| queue.recv().ok()) {
-        let mut count = first.payments.len();
-        let mut calls = vec![first];
-        // A single call is verified at once. Under load, calls wait for each other until the last verification is long
-        // enough ago: a signature costs half as much in a batch of hundreds as in one of thirty.
-        let more = |count: usize| match queue.try_recv() {
-            Err(TryRecvError::Empty) if count < GATHERED => {
-                queue.recv_timeout(rested.saturating_duration_since(Instant::now())).ok()
-            }
-            call => call.ok(),
-        };
-        while count < CHECKED_MAX
-            && let Some(call) = more(count)
-        {
-            count = count.saturating_add(call.payments.len());
-            if count > CHECKED_MAX {
-                held = Some(call);
-            } else {
-                calls.push(call);
-            }
-        }
-        let taken: usize = calls.iter().map(|call| call.payments.len()).sum();
-        let checked = check(gate, calls);
-        gauge.unchecked.fetch_sub(taken, Ordering::Relaxed);
-        let now = Instant::now();
-        rested = now.checked_add(GATHER).unwrap_or(now);
-        // Waiting for the core is right: the permits stay taken, so clients are refused meanwhile.
-        if !checked.is_empty() && !hand_on(checked) {
-            return;
-        }
+        self.calls.pace.queued()
     }
 }
 
