@@ -131,7 +131,8 @@ fn kills_lose_no_money_message_or_scheduled_call() {
         if round % 5 == 4 {
             let upgrade = ["publish", "--yes", "--upgrade", &traders[0].0, &module("trader").display().to_string()];
             let upgraded = object(&net.endpoints[0], &wallet, &upgrade);
-            assert!(upgraded["ok"] == true || upgraded["kind"] == "upgrade_failed", "{upgraded}");
+            // The program lets its first upgrade succeed. Later ones depend on its balance.
+            assert!(upgraded["ok"] == true || (round > 4 && upgraded["kind"] == "upgrade_failed"), "{upgraded}");
             std::thread::sleep(Duration::from_millis(rng.below(700) as u64));
             net.endpoints.iter().filter_map(|at| at.cut(None).ok()).for_each(|cut| net.check_cut(&cut));
             process.kill9();
