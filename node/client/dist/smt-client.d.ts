@@ -123,6 +123,8 @@ type Type = Exclude<keyof typeof t, "option" | "list" | "tuple" | "record" | "ch
 declare function formOf(type: Type): Form<any>;
 /** A value for people: as JSON, but with all digits of 64-bit integers. */
 declare function textOf(value: unknown): string;
+/** What somebody else has written: without characters that change the order or the look of what follows. Ends of lines stay. */
+declare const foreign: (text: string) => string;
 /** H(domain, bytes) of `RPC.md`. */
 declare const digest: (context: string, bytes: Uint8Array) => Uint8Array;
 /** An unsigned number, little endian. */
@@ -146,6 +148,8 @@ declare function addressBytes(text: string, prefix?: string): Uint8Array;
 declare const addressPrefix: (text: string) => string;
 /** The answer of a method that only reads: await it once, or watch it. */
 interface Answer<T> extends PromiseLike<T> {
+    /** The answer after everything that was answered to anybody before. Costs as much as an operation. */
+    confirmed(): Promise<T>;
     /**
      * Calls `show` with the answer now and whenever it changes, across lost connections. `failed` gets the program's errors, after which the
      * answer may come back, and whatever else prevents watching. Returns what ends it.
@@ -166,6 +170,16 @@ interface Operation {
     answer?: Uint8Array;
     error?: SmtError;
 }
+/** `Proof` of `RPC.md`. Bytes are in hex. */
+interface ObjectProof {
+    epoch: string;
+    header: string;
+    signatures: object[];
+    /** The path from the signed header. */
+    proof: string;
+    /** The newest global proof with its path, if the node has one: a file for `smt-node light verify`. */
+    light?: string;
+}
 /** What generated clients extend. */
 declare class SharedObject {
     #private;
@@ -178,6 +192,8 @@ declare class SharedObject {
     change<A extends unknown[], T>(method: number, form: Form<A>, values: A, returns: Form<T>): Promise<T>;
     /** Calls a method that only reads. */
     ask<A extends unknown[], T>(method: number, form: Form<A>, values: A, returns: Form<T>): Answer<T>;
+    /** Proves the value under a key of the object's state, or that there is none. The proof is not checked here. */
+    proofOf(key: Uint8Array | string): Promise<ObjectProof>;
     /**
      * The operations on this object in order, without omissions, across lost connections. `from`: the first ordinal wanted; without it, those
      * from now on.
@@ -247,9 +263,9 @@ declare class Wallet {
 }
 export { Connection, type ConnectionOptions, type Network };
 export { SmtError };
-export { type Address, type Form, formOf, t, textOf, type Type };
+export { type Address, foreign, type Form, formOf, t, textOf, type Type };
 export { addressBytes, addressPrefix, addressText, Key };
-export { type Answer, type Operation, SharedObject };
+export { type Answer, type ObjectProof, type Operation, SharedObject };
 export { type Committees, type FinalPayment, verifyReceipt };
 export { type Payment, type Stage, type Store, Wallet };
 export { decode, encode, type Plain };

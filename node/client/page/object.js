@@ -1,12 +1,13 @@
-import { Connection, decode, formOf, Key, SharedObject, t, textOf } from "./smt-client.js";
+import { Connection, decode, foreign, formOf, Key, SharedObject, t, textOf } from "./smt-client.js";
 
 const WATCHES_MAX = 12; // of one connection; the node allows 16 subscriptions
 const OPERATIONS_MAX = 50;
 const key = Key.import((sessionStorage.smtKey ??= Key.make().export()));
 const find = (id) => document.getElementById(id);
+const say = (id, text) => (find(id).textContent = foreign(text));
 
 function make(parent, tag, text = "", properties = {}) {
-  const element = Object.assign(document.createElement(tag), { textContent: text }, properties);
+  const element = Object.assign(document.createElement(tag), { textContent: foreign(text) }, properties);
   parent.append(element);
   return element;
 }
@@ -44,7 +45,7 @@ function field(parent, id, { name, type }) {
   }
   if (type.choice) {
     const input = make(label, "select", "", { id });
-    for (const word of type.cases) make(input, "option", word);
+    for (const word of type.cases) make(input, "option", word, { value: word });
     return () => input.value;
   }
   if (typeof type === "string") {
@@ -52,7 +53,7 @@ function field(parent, id, { name, type }) {
     if (["string", "address", "bytes"].includes(type)) return () => input.value;
     return () => (input.value.trim() === "" ? fail("a number is needed") : revive(type, whole(type) && big(type) ? input.value.trim() : Number(input.value)));
   }
-  const input = make(label, "textarea", "", { id, rows: 2, placeholder: `JSON, such as ${JSON.stringify(example(type))}` });
+  const input = make(label, "textarea", "", { id, rows: 2, placeholder: `JSON, such as ${foreign(JSON.stringify(example(type)))}` });
   return () => {
     try {
       return revive(type, JSON.parse(input.value));
@@ -68,22 +69,22 @@ function fail(text) {
 
 function show(output, value, error) {
   output.className = error ? "error" : "";
-  output.value = error ? error.message : textOf(value);
+  output.value = foreign(error ? error.message : textOf(value));
 }
 
 /** Shows a program. Returns what ends it. */
 function build({ endpoints, object: address, description }) {
   const connections = [];
-  const status = (connected) => (find("status").textContent = connected ? "connected" : "the connection is lost; trying again");
+  const status = (connected) => say("status", connected ? "connected" : "the connection is lost; trying again");
   const connect = (number) => (connections[number] ??= new Connection(endpoints, number === 0 ? { status } : {}));
   const object = new SharedObject(connect(0), address, key);
   const prefix = address.slice(0, address.lastIndexOf("1"));
   const methods = description.methods.filter(({ id }) => id !== 0);
   const typed = Object.fromEntries([...document.querySelectorAll("form [id]")].map(({ id, value, checked }) => [id, { value, checked }]));
 
-  document.title = find("name").textContent = description.name;
-  find("text").textContent = description.text;
-  find("caller").textContent = key.address(prefix);
+  document.title = say("name", description.name);
+  say("text", description.text);
+  say("caller", key.address(prefix));
   find("methods").replaceChildren();
   find("operations").replaceChildren();
 
@@ -96,7 +97,7 @@ function build({ endpoints, object: address, description }) {
     }
     if (kind === "getter" && parameters.length === 0) {
       const section = make(find("methods"), "section");
-      make(section, "label", name, { title: text, htmlFor: `getter-${name}` });
+      make(section, "label", name, { title: foreign(text), htmlFor: `getter-${name}` });
       const output = make(section, "output", "…", { id: `getter-${name}` });
       const reader = new SharedObject(connect(Math.floor(watches++ / WATCHES_MAX)), address);
       reader.ask(id, takes, [], gives).watch((value) => show(output, value), (error) => show(output, undefined, error));
@@ -104,7 +105,7 @@ function build({ endpoints, object: address, description }) {
     }
     const call = make(find("methods"), "form", "", { id: `call-${name}` });
     const reads = parameters.map((parameter) => [parameter, field(call, `input-${name}-${parameter.name}`, parameter)]);
-    make(call, "button", name, { title: text });
+    make(call, "button", name, { title: foreign(text) });
     if (text) make(call, "p", text, { className: "quiet" });
     const output = make(call, "output", "", { id: `answer-${name}` });
     call.onsubmit = async (event) => {
@@ -155,7 +156,7 @@ function build({ endpoints, object: address, description }) {
     const from = BigInt(next) - 200n * 1024n;
     object.operations(from > 0n ? from : 0n).watch(list, (error) => error.kind === "pruned" && object.operations().watch(list));
   };
-  follow().catch((error) => error.kind !== "closed" && (find("status").textContent = error.message));
+  follow().catch((error) => error.kind !== "closed" && say("status", error.message));
   return () => connections.forEach((connection) => connection.close());
 }
 
@@ -180,7 +181,7 @@ for (;;) {
       [known, end] = [text, build(found)];
     }
   } catch (error) {
-    find("status").textContent = `the description cannot be read: ${error.message}`;
+    say("status", `the description cannot be read: ${error.message}`);
     known = "";
   }
   await new Promise((wake) => setTimeout(wake, 1000));

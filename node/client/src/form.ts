@@ -131,3 +131,6 @@ export function textOf(value: unknown): string {
   const json = JSON.stringify(value, (_, part) => (typeof part === "bigint" ? `\0${part}` : part), 1);
   return json.replace(/"\\u0000(-?\d+)"/g, "$1");
 }
+
+/** What somebody else has written: without characters that change the order or the look of what follows. Ends of lines stay. */
+export const foreign = (text: string) => text.replace(/(?!\n)[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, "\ufffd");

@@ -7,6 +7,8 @@ import { addressBytes, addressPrefix, type Key, little } from "./key.js";
 
 /** The answer of a method that only reads: await it once, or watch it. */
 export interface Answer<T> extends PromiseLike<T> {
+  /** The answer after everything that was answered to anybody before. Costs as much as an operation. */
+  confirmed(): Promise<T>;
   /**
    * Calls `show` with the answer now and whenever it changes, across lost connections. `failed` gets the program's errors, after which the
    * answer may come back, and whatever else prevents watching. Returns what ends it.
@@ -27,6 +29,17 @@ export interface Operation {
   time: number;
   answer?: Uint8Array;
   error?: SmtError;
+}
+
+/** `Proof` of `RPC.md`. Bytes are in hex. */
+export interface ObjectProof {
+  epoch: string;
+  header: string;
+  signatures: object[];
+  /** The path from the signed header. */
+  proof: string;
+  /** The newest global proof with its path, if the node has one: a file for `smt-node light verify`. */
+  light?: string;
 }
 
 interface Call {
@@ -202,14 +215,21 @@ export class SharedObject {
   /** Calls a method that only reads. */
   ask<A extends unknown[], T>(method: number, form: Form<A>, values: A, returns: Form<T>): Answer<T> {
     const request = () => ({ method, arguments: bytesToHex(this.#encode(form, values)) });
-    const read = async () => {
+    const read = async (read?: "confirmed") => {
       const after = String(this.#shared.newest);
-      return this.#answer(returns, this.#connection.insist("smt_readObject", { ...request(), object: this.#address, after }));
+      return this.#answer(returns, this.#connection.insist("smt_readObject", { ...request(), object: this.#address, after, read }));
     };
     return {
       then: (done, failed) => read().then(done, failed),
+      confirmed: () => read("confirmed"),
       watch: (show, failed = console.error) => this.#watch(request(), returns, show, failed),
     };
+  }
+
+  /** Proves the value under a key of the object's state, or that there is none. The proof is not checked here. */
+  proofOf(key: Uint8Array | string): Promise<ObjectProof> {
+    const bytes = typeof key === "string" ? new TextEncoder().encode(key) : key;
+    return this.#connection.insist("smt_getObjectProof", { object: this.#address, key: bytesToHex(bytes) });
   }
 
   /**

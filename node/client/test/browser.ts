@@ -22,6 +22,11 @@ export async function open(url: string, use: (tab: Page) => Promise<void>, alter
     tab.on("console", (message) => message.text().includes("Content Security Policy") && errors.push(message.text()));
     tab.setDefaultTimeout(20_000);
     if (alter) {
+      await tab.route(/\/$/, async (route) => {
+        if (route.request().method() !== "POST") return route.continue();
+        // The tab may be closed meanwhile.
+        await route.fetch().then(async (response) => route.fulfill({ response, body: alter(await response.text()) })).catch(() => undefined);
+      });
       await tab.routeWebSocket(/./, (socket) => {
         const node = socket.connectToServer();
         node.onMessage((message) => socket.send(alter(String(message))));

@@ -93,17 +93,24 @@ export async function dev() {
   };
 }
 
-async function proxy(port: number) {
+/** With a `path`, it serves the node under that path, and nothing outside it. */
+export async function proxy(port: number, path = "") {
   const sockets = new Set<Socket>();
   const server = createServer((client) => {
     const node = connect(port, "127.0.0.1");
     for (const [from, to] of [[client, node], [node, client]] as const) {
       sockets.add(from);
       from.on("error", () => {}).on("close", () => (sockets.delete(from), to.destroy()));
-      from.pipe(to);
+      if (from === node || !path) from.pipe(to);
     }
+    if (!path) return;
+    client.setEncoding("latin1").on("data", (text: string) => {
+      const asked = /^(?:GET|POST) (\S+)/.exec(text)?.[1];
+      if (asked && !asked.startsWith(`${path}/`)) client.destroy();
+      else node.write(asked ? text.replace(path, "") : text, "latin1");
+    });
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
   const cut = () => sockets.forEach((socket) => socket.destroy());
-  return { url: `ws://127.0.0.1:${(server.address() as { port: number }).port}`, cut, close: () => (cut(), server.close()) };
+  return { url: `ws://127.0.0.1:${(server.address() as { port: number }).port}${path}`, cut, close: () => (cut(), server.close()) };
 }

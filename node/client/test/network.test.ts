@@ -102,6 +102,23 @@ test("a replica shows what it has answered", { skip }, async () => {
   }
 });
 
+test("a confirmed read has what another client was told, and an entry has a proof", { skip }, async () => {
+  const [writer, reader] = [new Table(connect(), address, Key.make()), new Table(connect(), address)];
+  const end = async () => BigInt((await connections.at(-1)!.call("smt_getOperations", { object: address, from: String(2n ** 64n - 1n) })).next);
+  await writer.add("confirmed", 1234567n);
+  assert.equal(await reader.get("confirmed").confirmed(), "1234567");
+  // Replicas are seldom behind here. That the read is confirmed shows in the log, which it moves on.
+  const before = await end();
+  await reader.get("confirmed").confirmed();
+  assert.ok((await end()) > before);
+
+  // A proof has the value after 208 bytes of state. It is there with the next cut.
+  const shown = async (key: string) => Buffer.from((await reader.proofOf(key)).proof, "hex").subarray(208);
+  while ((await shown("confirmed"))[0] === 0) await new Promise((wake) => setTimeout(wake, 50));
+  assert.ok((await shown("confirmed")).includes("1234567"));
+  assert.equal((await shown("never written"))[0], 0);
+});
+
 test("a refusal uses the program's word", { skip }, async () => {
   const table = new Table(connect(), address, Key.make());
   await assert.rejects(table.add("", 1n), (error: SmtError) => error.kind === "bad_key" && !error.retryable);

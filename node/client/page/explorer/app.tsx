@@ -70,7 +70,7 @@ function Search({ info }: { info: NodeInfo }) {
 
 function Page({ route: [page = "", ...rest], info, proven }: { route: string[]; info?: NodeInfo; proven: ReturnType<typeof useProof> }) {
   if (page === "proof") return <ProofPage info={info} proven={proven} />;
-  if (page === "") return <Network info={info} />;
+  if (page === "" || page === "triangle") return <Network info={info} within={rest[0]} />;
   if (!info) return <main><h1>smt-node</h1><p class="quiet" aria-busy="true">Connecting …</p></main>;
   switch (page) {
     case "payment": return <PaymentPage key={rest[0]} id={rest[0] ?? ""} info={info} />;

@@ -17,6 +17,18 @@ export function kept(name: string): string | undefined {
 const listeners = new Set<(connected: boolean) => void>();
 export const connection = new Connection(home, { status: (connected) => listeners.forEach((tell) => tell(connected)) });
 
+let wasConnected = false;
+listeners.add(() => (wasConnected = true));
+
+/** A call. The socket needs two round trips before its first one, so until then it is also sent as a request of its own. */
+const call = <T>(method: string, params: object = {}) =>
+  new Promise<T>((done, failed) => {
+    connection.call<T>(method, params).then(done, failed);
+    if (wasConnected) return;
+    const body = JSON.stringify({ jsonrpc: "2.0", id: 0, method, params });
+    fetch(home, { method: "POST", body }).then((answer) => answer.json()).then(({ result }) => result && done(result), () => undefined);
+  });
+
 export function useConnected(): boolean | undefined {
   const [connected, setConnected] = useState<boolean>();
   useEffect(() => {
@@ -69,12 +81,14 @@ function useAsked<T>(ask: (before?: T) => Promise<T>, inputs: string, everyMs?: 
 
 /** The reply of a method. */
 export const useReply = <T>(method: string, params: object = {}, everyMs?: number): Reply<T> =>
-  useAsked(() => connection.call<T>(method, params), JSON.stringify([method, params]), everyMs);
+  useAsked(() => call<T>(method, params), JSON.stringify([method, params]), everyMs);
 
 /** What the whole network looks like: each triangle and shard by its word. The root is `root`. */
 export interface Triangles {
   cut: Cut;
   parts: Map<string, Part>;
+  /** The triangles inside have been asked for. */
+  walked?: true;
 }
 
 const isShard = (word: string, level: number) => level === 0 || word.split(".").length === level;
@@ -82,10 +96,13 @@ const isShard = (word: string, level: number) => level === 0 || word.split(".").
 /** The newest global cut with all triangles in it. */
 export function useTriangles(): Reply<Triangles> {
   const ask = async (before?: Triangles): Promise<Triangles> => {
-    const [cut, { level }] = await Promise.all([connection.call<Cut>("smt_getGlobalCut"), connection.network()]);
-    if (before && cut.round === before.cut.round && cut.root === before.cut.root) return before;
+    const cut = await call<Cut>("smt_getGlobalCut");
+    // The first view does not wait for the triangles inside.
+    if (!before) return { cut, parts: new Map(cut.parts.map((part) => [part.triangle, part])) };
+    if (before.walked && cut.round === before.cut.round && cut.root === before.cut.root) return before;
+    const { level } = await connection.network();
     // What does not come stays as it was.
-    const parts = new Map(before?.parts);
+    const parts = new Map(before.parts);
     const walk = async (below: Part[]): Promise<void> => {
       for (const part of below) parts.set(part.triangle, part);
       const inner = below.filter(({ triangle }) => !isShard(triangle, level));
@@ -93,7 +110,7 @@ export function useTriangles(): Reply<Triangles> {
       for (const found of await Promise.allSettled(shown)) if (found.status === "fulfilled") await walk(found.value.parts);
     };
     await walk(cut.parts);
-    return { cut, parts };
+    return { cut, parts, walked: true };
   };
   return useAsked(ask, "", 500);
 }

@@ -12,14 +12,17 @@ const path = (corners: Corners) => corners.map(([x, y]) => `${x.toFixed(2)},${y.
 /** A triangle's part at one of its corners: half as large. */
 const inner = (corners: Corners, trit: number): Corners => corners.map((corner) => half(corner, corners[trit]!)) as Corners;
 
-function cornersOf(word: string): Corners {
+/** Where a triangle or shard is drawn if the triangle above it with `depth` trits fills the picture. */
+function cornersOf(word: string, depth: number): Corners {
   const whole: Corners = [[50, 2], [2, 85.1], [98, 85.1]];
-  return word === "root" ? whole : word.split(".").map(Number).reduce(inner, whole);
+  return word === "root" ? whole : word.split(".").slice(depth).map(Number).reduce(inner, whole);
 }
+
+const middleOf = (corners: Corners): Point => corners.reduce(([x, y], [cx, cy]) => [x + cx / 3, y + cy / 3], [0, 0]);
 
 /** A little smaller, so that neighbours do not touch. */
 function shrunk(corners: Corners, by: number): Corners {
-  const middle = corners.reduce(([x, y], [cx, cy]) => [x + cx / 3, y + cy / 3], [0, 0]);
+  const middle = middleOf(corners);
   return corners.map(([x, y]) => [x + (middle[0] - x) * by, y + (middle[1] - y) * by]) as Corners;
 }
 
@@ -45,9 +48,9 @@ function useLoad(info: NodeInfo | undefined): Map<string, number> {
 }
 
 /** One shard. Its colour says whether it is silent, its strength how many payments it takes. */
-function Cell({ word, part, level, load, most }: { word: string; part?: Part; level: number; load?: number; most: number }) {
-  const corners = shrunk(cornersOf(word), 0.06);
-  const [x, y] = corners.reduce(([x, y], [cx, cy]) => [x + cx / 3, y + cy / 3], [0, 0]);
+function Cell({ word, depth, part, level, load, most }: { word: string; depth: number; part?: Part; level: number; load?: number; most: number }) {
+  const corners = shrunk(cornersOf(word, depth), 0.06);
+  const [x, y] = middleOf(corners);
   const silent = part && part.open > 0;
   const state = part ? `${silent ? "silent since" : "in"} epoch ${part.epoch}` : "unknown";
   const rate = load === undefined ? "" : `, ${load < 10 ? load.toFixed(1) : grouped(Math.round(load))} payments a second`;
@@ -61,29 +64,44 @@ function Cell({ word, part, level, load, most }: { word: string; part?: Part; le
   );
 }
 
+/** The gap in the middle of a triangle leads into it. */
+function Gap({ word, depth }: { word: string; depth: number }) {
+  const [a, b, c] = cornersOf(word, depth);
+  return (
+    <a href={`#/triangle/${word}`} aria-label={`Triangle ${word}`} class="gap">
+      <title>Triangle {word}</title>
+      <polygon points={path([half(a, b), half(b, c), half(c, a)])} />
+    </a>
+  );
+}
+
 /** The outline of a triangle lights up when its summary of a round is there. Those further up do so a little later. */
-const Pulse = ({ word, round, height }: { word: string; round: string; height: number }) => (
-  <polygon key={`${word} ${round}`} class="pulse" points={path(cornersOf(word))} style={{ animationDelay: `${height * 250}ms` }} />
+const Pulse = ({ word, depth, round, height }: { word: string; depth: number; round: string; height: number }) => (
+  <polygon key={`${word} ${round}`} class="pulse" points={path(cornersOf(word, depth))} style={{ animationDelay: `${height * 250}ms` }} />
 );
 
-export function Network({ info }: { info?: NodeInfo }) {
+/** The whole network, or the triangle `within` it. */
+export function Network({ info, within }: { info?: NodeInfo; within?: string }) {
   const { reply, error } = useTriangles();
   const load = useLoad(info);
   if (!info || !reply) return <main><h1>Network</h1><Trouble of={error} what="The global cut" /></main>;
   const { cut, parts } = reply;
+  const depth = within ? within.split(".").length : 0;
+  const isShown = (word: string) => !within || word.startsWith(`${within}.`);
   // A network of one shard has no parts: the whole is the shard.
-  const shards = shardWords(info.level).map((word) => ({ word, part: parts.get(word) ?? (info.level === 0 ? { ...cut, triangle: word } : undefined) }));
-  const inside = [...parts.values()].filter(({ triangle }) => triangle.split(".").length < info.level);
+  const shards = shardWords(info.level).filter(isShown).map((word) => ({ word, part: parts.get(word) ?? (info.level === 0 ? { ...cut, triangle: word } : undefined) }));
+  const inside = [...parts.values()].filter(({ triangle }) => isShown(triangle) && triangle.split(".").length < info.level);
   const most = Math.max(...load.values(), 0);
   const age = Date.now() - Number(cut.end_us) / 1000;
   return (
     <main class="network">
-      <h1>Network</h1>
+      <h1>{within ? <><a href="#/">Network</a>: triangle {within}</> : "Network"}</h1>
       <svg viewBox="0 0 100 88" role="group" aria-label={`${shards.length} shards in a hierarchy of triangles`}>
-        {shards.map(({ word, part }) => <Cell key={word} word={word} part={part} level={info.level} load={load.get(word)} most={most} />)}
+        {shards.map(({ word, part }) => <Cell key={word} word={word} depth={depth} part={part} level={info.level - depth} load={load.get(word)} most={most} />)}
+        {inside.map(({ triangle }) => <Gap key={triangle} word={triangle} depth={depth} />)}
         <g aria-hidden="true">
-          {inside.map(({ triangle, round }) => <Pulse word={triangle} round={round} height={info.level - triangle.split(".").length} />)}
-          <Pulse word="root" round={cut.round} height={info.level} />
+          {inside.map(({ triangle, round }) => <Pulse word={triangle} depth={depth} round={round} height={info.level - triangle.split(".").length} />)}
+          <Pulse word="root" depth={0} round={cut.round} height={info.level - depth} />
         </g>
       </svg>
       <section>

@@ -1,6 +1,6 @@
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { type ComponentChildren } from "preact";
-import { addressBytes, type SmtError } from "../../src/index.js";
+import { addressBytes, foreign, type SmtError } from "../../src/index.js";
 
 /** A number with its digits in groups. */
 export const grouped = (number: string | number | bigint) => String(number).replace(/\B(?=(\d{3})+$)/g, "\u202f");
@@ -13,8 +13,7 @@ export function duration(ms: number): string {
   return `${Math.floor(ms / unit)} ${name}`;
 }
 
-/** What somebody else has written: without characters that change the order or the look of what follows. */
-export const foreign = (text: string) => text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, "\ufffd");
+export { foreign };
 
 /** A memo, which may be any bytes. */
 export const memo = (hex: string) =>

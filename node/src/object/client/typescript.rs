@@ -9,7 +9,7 @@ pub(super) const RULES: Rules = Rules {
     cases: "",
     members: "",
     // JavaScript calls the last five by itself.
-    methods: "ask change constructor operations then toJSON toLocaleString toString valueOf",
+    methods: "ask change constructor operations proofOf then toJSON toLocaleString toString valueOf",
     parameters: "arguments await break case catch class const continue debugger default delete do else enum eval export extends \
         false finally for function if implements import in instanceof interface let new null package private protected public return \
         static super switch t this throw true try typeof undefined var void while with yield",
