@@ -1,17 +1,19 @@
 // Money from the wallet to the recursive proof, in the page and with the real prover.
-import { mkdtempSync, rmSync } from "node:fs";
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { test } from "node:test";
-import { addressBytes } from "../src/index.js";
+import { WebSocket } from "ws";
+import { addressBytes, Connection, SharedObject } from "../src/index.js";
 import { open, openWallet, skipBrowser } from "./browser.js";
 import { circuits, command, publish, skip, skipCompiler, start } from "./dev.js";
 
 const skipProofs = !circuits && "SMT_CIRCUITS names no folder with circuits";
 
-test("a fee and the prize that an object pays are proven, across shards and a kill", { skip: skip || skipBrowser || skipCompiler || skipProofs }, async () => {
+test("what objects take, pay, refuse and keep is proven, across shards and a kill", { skip: skip || skipBrowser || skipCompiler || skipProofs }, async () => {
   const state = mkdtempSync(join(tmpdir(), "smt-proven-"));
   const run = async () => {
     const node = start(["dev", "--json", "--circuits", circuits!, "--state", state, "--rpc-port", "0"], { stdio: ["ignore", "pipe", "inherit"] });
@@ -20,17 +22,36 @@ test("a fee and the prize that an object pays are proven, across shards and a ki
     return { urls, kill: () => (node.kill("SIGKILL"), once(node, "exit")) };
   };
   let network = await run();
+  const connect = (url: string) => new Connection(url, { WebSocket: WebSocket as unknown as typeof globalThis.WebSocket });
   await open(network.urls[0]!, async (tab) => {
     tab.setDefaultTimeout(240_000);
     await openWallet(tab);
     const player = (await tab.textContent("#address"))!;
     // The first shard has the lowest third of all addresses, and the last one the highest.
-    const elsewhere = network.urls.at(addressBytes(player)[0]! < 128 ? -1 : 0)!;
+    const far = addressBytes(player)[0]! < 128 ? -1 : 0;
+    const elsewhere = network.urls.at(far)!;
     const cup = await publish("tournament", elsewhere);
-    await tab.fill("[name=payee]", cup);
-    await tab.fill("[name=amount]", "250");
+    const pay = async (payee: string, amount: string) => {
+      await tab.fill("[name=payee]", payee);
+      await tab.fill("[name=amount]", amount);
+      await tab.click("form button:text-is('Pay')");
+      await tab.waitForFunction(() => document.querySelector<HTMLInputElement>("[name=payee]")!.value === "");
+    };
+
+    // This program refuses the first amount, and runs out of fuel with the second. Its upgrade counts ten steps.
+    const trader = await publish("trader", elsewhere);
+    let connection = connect(elsewhere);
+    const failures: unknown[] = [];
+    new SharedObject(connection, trader).operations(0n).watch(({ error }) => failures.push(error?.kind));
+    await pay(trader, "101");
+    await pay(trader, "103");
+    await tab.locator("tr", { hasText: /returned.*\+103/ }).waitFor();
+    assert.deepEqual(failures, ["on_request", "out_of_fuel"]);
+    connection.close();
+    await command("object", "publish", "../programs/trader", "--upgrade", trader, "--yes", "--rpc", elsewhere);
+
     await command("object", "call", cup, "announce", "250", String(Date.now() + 10_000), "--rpc", elsewhere);
-    await tab.click("form button:text-is('Pay')");
+    await pay(cup, "250");
     await tab.click("text=See its way");
     await tab.locator(".steps .done", { hasText: "credited" }).waitFor();
     await tab.locator(".steps .done", { hasText: "proven" }).waitFor();
@@ -40,8 +61,35 @@ test("a fee and the prize that an object pays are proven, across shards and a ki
     network = await run();
     await tab.goto(`${network.urls[0]}#/account/${player}`);
     await tab.locator("tr", { hasText: /by an object.*\+250.*proven.*first prize/ }).waitFor();
-    await tab.goto(`${network.urls[0]}#/account/${cup}`);
-    await tab.locator(".good", { hasText: /it had 0/ }).waitFor();
+    for (const object of [cup, trader]) {
+      await tab.goto(`${network.urls[0]}#/account/${object}`);
+      await tab.locator("main", { hasText: object }).locator(".good", { hasText: /it had 0/ }).waitFor();
+    }
+
+    // Entries of an object under the same proof, once this replica has it.
+    connection = connect(network.urls.at(far)!);
+    let light: string | undefined;
+    while (!({ light } = await new SharedObject(connection, trader).proofOf("steps\0")).light) await tab.waitForTimeout(200);
+    const [file, { genesis_hash }] = [join(state, "entry"), await connection.call("smt_nodeInfo")];
+    const verify = async (bytes?: Buffer) => {
+      if (bytes) writeFileSync(file, bytes);
+      const { object, key, value } = JSON.parse(await command("light", "verify", file, "--genesis", genesis_hash, "--development", "--json")).object;
+      return [object, Buffer.from(key, "hex").toString(), value];
+    };
+    await command("light", "fetch", "--object", trader, "--key", "nothing", "--out", file, "--rpc", network.urls.at(far)!);
+    assert.deepEqual(await verify(), [trader, "nothing", null]);
+    assert.deepEqual(await verify(Buffer.from(light!, "hex")), [trader, "steps\0", "0a"]);
+    const hex = (bytes: string | Uint8Array) => Buffer.from(bytes).toString("hex");
+    const value = `${hex("steps\0")}01010000000a`;
+    for (const [from, to] of [
+      [value, `${hex("steps\0")}01010000000b`],
+      [value, `${hex("steps\0")}00`],
+      [hex("steps"), hex("stops")],
+      [hex(addressBytes(trader)), hex(addressBytes(cup))],
+    ]) {
+      await assert.rejects(verify(Buffer.from(light!.replace(from!, to!), "hex")), ({ stdout, stderr }: any) => /proof_refused/.test(stdout + stderr));
+    }
+    connection.close();
   });
   await network.kill();
   rmSync(state, { recursive: true });
