@@ -237,7 +237,7 @@ def verify_receipt(H, data, committee, shard, network, keys):
         message = H("Applied", committee + H("BatchHeader", header) + bytes([replica]) + encoded + open_epoch)
         check_signature(keys[replica][:32], message, r.take(64))
         epoch = max(epoch, int.from_bytes(open_epoch, "little"))
-    need(r.number(4) == 0, "hand-overs")
+    need(r.number(4) == 0, "the example has no hand-overs; vectors_types.py makes receipts with some")
     r.end()
     return H("Payment", payment), epoch
 

@@ -67,6 +67,7 @@ DOMAINS = {
     "Program": "program",
     "ObjectPayment": "object payment",
     "DueCall": "due call",
+    "Candidate": "seat candidate",
     "AddressRecord": "address record",
 }
 
@@ -556,10 +557,7 @@ def records_file():
     home, rows = payments()
     signed = [bytes.fromhex(row["bytes"]) for row in rows]
     leaves = [bytes.fromhex(row["leaf"]) for row in rows]
-    members = many(replica_keys(i) for i in range(3))
-    committee = digest("Committee", u32(NETWORK) + shard(home) + u64(0) + members)
-    points = [value for i in range(3) for value in jub_unpack(jub_public(bytes([0x20 + i]) * 32))]
-    element = poseidon_many([*halves(committee), *points])
+    members, committee, element = committee_of(home, 0, range(3))
     pair = digest("BatchNode", leaves[0] + leaves[1])
     root = digest("BatchNode", pair + leaves[2])
     stamp = u64(99) + dense(1_770_000_000_000_000, home[0], 1, 3)
@@ -591,6 +589,52 @@ def records_file():
         "receipts": receipts,
         "header": snapshot_header(home, element),
         "log": log_records(home, committee),
+        "seats": seat_records(home, signed[0]),
+    }
+
+
+def committee_of(home, since, holders):
+    """Members, digest and element of the committee whose seats have the keys numbered `holders`."""
+    members = many(replica_keys(i) for i in holders)
+    name = digest("Committee", u32(NETWORK) + shard(home) + u64(since) + members)
+    points = [value for i in holders for value in jub_unpack(jub_public(bytes([0x20 + i]) * 32))]
+    return members, name, poseidon_many([*halves(name), *points])
+
+
+def seat_records(home, signed):
+    """Seat 2 is replaced with epoch 3, seat 0 with epoch 9. A receipt of each of the three committees, and what announces a change."""
+    terms = [(0, (0, 1, 2)), (4, (0, 1, 3)), (10, (4, 1, 3))]
+    committees = [committee_of(home, *term) for term in terms]
+    hand_overs = []
+    for number, seats in enumerate([(0, 1), (1, 2)]):
+        (_, _, element), (members, _, following) = committees[number : number + 2]
+        signers = [(seat, terms[number][1][seat]) for seat in seats]
+        data, _, _, signatures = signed_header(home, terms[number + 1][0] - 1, element, following, signers)
+        hand_overs.append(data + signatures + members)
+    receipts = []
+    for number, ((since, holders), (_, name, _), epoch) in enumerate(zip(terms, committees, (4, 7, 12))):
+        stamp = u64(99) + dense(1_770_000_000_000_000, home[0], 1, 3)
+        header = u32(NETWORK) + shard(home) + name + u8(1) + u64(0) + digest("BatchLeaf", signed) + u16(1) + stamp
+        parts = []
+        for seat in (0, 2):
+            part = u8(seat) + bitmap([1]) + u64(epoch)
+            applied = digest("Applied", name + digest("BatchHeader", header) + part)
+            parts.append(part + ed_sign(bytes([0x10 + holders[seat]]) * 32, applied))
+        data = header + signed + u16(0) + many([]) + many(parts) + many(hand_overs[: number + 1])
+        until = terms[number + 1][0] - 1 if number < 2 else None
+        receipts.append({"epoch": epoch, "since": since, "until": until, "committee": name.hex(), "bytes": data.hex()})
+    change = u8(0) + u8(2) + ed_public(bytes([0x12]) * 32) + replica_keys(3)
+    stamp, log = u64(12) + dense(1_770_000_000_500_000, home[0], 1, 0), u64(77) + blake3(b"entry")
+    report = u32(NETWORK) + shard(home) + committees[0][1] + u64(2) + u32(0) + u8(1) + blake3(b"base") + 3 * many([])
+    report += stamp + log + u8(0) + many([change, u8(1) + u16(2)])
+    value = u32(NETWORK) + shard(home) + u64(2) + blake3(b"base") + 4 * many([]) + stamp + log + u64(1) + u8(1) + u8(0)
+    value += u8(1) + change
+    name = digest("Report", report)
+    return {
+        "hand_overs": [data.hex() for data in hand_overs],
+        "receipts": receipts,
+        "report": {"digest": name.hex(), "bytes": (report + ed_sign(bytes([0x11]) * 32, name)).hex()},
+        "value": {"digest": digest("CutValue", value).hex(), "bytes": value.hex()},
     }
 
 
@@ -626,27 +670,33 @@ def log_records(home, committee):
     }
 
 
-def snapshot_header(home, element):
+def signed_header(home, epoch, element, following, signers):
+    """A header, its two digests, and the list of signatures. `signers`: seats with the numbers of their keys."""
     names = {name: blake3(name.encode()) for name in ("predecessor", "state", "vector")}
     entries = [(2**64 + 1, 5, 2), (0, 2**127, 1)]
     time = (1_770_000_001_000_000, home[0], 2, 9)
     links = digest("Links", many([]))
-    data = u32(NETWORK) + shard(home) + u64(3) + names["predecessor"] + names["state"] + u64(10**15) + names["vector"]
-    data += u64(1234) + dense(*time) + 2 * element.to_bytes(32, "big") + u16(0) + bytes(32)
+    data = u32(NETWORK) + shard(home) + u64(epoch) + names["predecessor"] + names["state"] + u64(10**15) + names["vector"]
+    data += u64(1234) + dense(*time) + element.to_bytes(32, "big") + following.to_bytes(32, "big") + u16(0) + bytes(32)
     # One level; a level is two entries without a count of their own.
     data += u32(1) + b"".join(u128(sent) + u128(received) + u64(epoch) for sent, received, epoch in entries)
     data += links
-    fields = [NETWORK, 1, home[0], 3, *halves(names["predecessor"]), *halves(names["state"]), 10**15]
-    fields += [*halves(names["vector"]), 1234, *time, element, element, 0, 0]
+    fields = [NETWORK, 1, home[0], epoch, *halves(names["predecessor"]), *halves(names["state"]), 10**15]
+    fields += [*halves(names["vector"]), 1234, *time, element, following, 0, 0]
     for entry in entries:
         fields += entry
     fields += halves(links)
     digest_blake3, digest_poseidon = digest("Header", data), poseidon_many(fields)
     signatures = [
-        u8(i) + ed_sign(bytes([0x10 + i]) * 32, digest_blake3) + jub_sign(bytes([0x20 + i]) * 32, digest_poseidon)
-        for i in (0, 1)
+        u8(seat) + ed_sign(bytes([0x10 + i]) * 32, digest_blake3) + jub_sign(bytes([0x20 + i]) * 32, digest_poseidon)
+        for seat, i in signers
     ]
-    certified = data + many([]) + many(signatures)
+    return data, digest_blake3, digest_poseidon, many(signatures)
+
+
+def snapshot_header(home, element):
+    data, digest_blake3, digest_poseidon, signatures = signed_header(home, 3, element, element, [(0, 0), (1, 1)])
+    certified = data + many([]) + signatures
     return {"bytes": data.hex(), "digest": digest_blake3.hex(), "poseidon": str(digest_poseidon), "certified": certified.hex()}
 
 

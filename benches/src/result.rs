@@ -60,6 +60,9 @@ pub struct Outcome {
     /// Latencies of the payments to another shard; only in runs with both kinds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub latency_cross_shard_ms: Option<Latencies>,
+    /// The longest time in the window in which no payment of some shard became final.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pause_ms_max: Option<f64>,
     /// Every payment of the run, warm-up included, and what became of it.
     pub counts: Counts,
     /// Syncs per payment and replica, in the window.

@@ -7,14 +7,16 @@ use smt_types::cut::{CutVote, Decision, Phase, PhaseCertificate, Proposal, ViewC
 use smt_types::evidence::{Evidence, SignedHeader};
 use smt_types::header::CertifiedHeader;
 use smt_types::log::{Entry, Item, LogCertificate, LogVote};
-use smt_types::message::MAX_MESSAGE_BYTES;
+use smt_types::message::{MAX_MESSAGE_BYTES, Message};
 use smt_types::operation::{Notes, Outcome};
 use smt_types::report::Report;
+use smt_types::seat::MAX_HAND_OVERS;
 use smt_types::vote::{Applied, Certificate, Vote};
 use smt_types::{
-    Address, BatchNumber, Canonical, CutValue, Digest, Epoch, OperationId, PaymentId, ReplicaIndex, Seq, ShardAddress,
-    View,
+    Address, BatchNumber, Canonical, Committee, CutValue, Digest, Epoch, HandOver, OperationId, PaymentId,
+    ReplicaIndex, Seq, ShardAddress, Succession, View,
 };
+use std::sync::Arc;
 
 /// Key of an epoch: big endian, so that key order is epoch order.
 #[must_use]
@@ -49,11 +51,14 @@ pub fn phase_key(epoch: Epoch, view: View, phase: Phase) -> Vec<u8> {
     key
 }
 
-/// Key of (gateway, number).
+/// Key of (gateway, number) in the committee that begins with epoch `since`.
 #[must_use]
-pub fn number_key(gateway: ReplicaIndex, number: BatchNumber) -> Vec<u8> {
+pub fn number_key(since: Epoch, gateway: ReplicaIndex, number: BatchNumber) -> Vec<u8> {
     let mut key = vec![gateway.0];
     key.extend(number.0.to_be_bytes());
+    if since > Epoch(0) {
+        key.extend(epoch_key(since));
+    }
     key
 }
 
@@ -215,17 +220,17 @@ pub fn has_batch(reader: &dyn Reader, header: &Digest) -> bool {
     reader.get(Column::Batch, &header.0).is_some()
 }
 
-/// The header digest of (gateway, number).
+/// The header digest of (gateway, number) in the committee that begins with epoch `since`.
 #[must_use]
-pub fn number(reader: &dyn Reader, gateway: ReplicaIndex, number: BatchNumber) -> Option<Digest> {
-    get(reader, Column::Number, &number_key(gateway, number))
+pub fn number(reader: &dyn Reader, since: Epoch, gateway: ReplicaIndex, number: BatchNumber) -> Option<Digest> {
+    get(reader, Column::Number, &number_key(since, gateway, number))
 }
 
 /// The highest batch number known of a gateway. Numbers have no gaps at a gateway itself; elsewhere the answer may be lower
 /// than the highest one stored.
 #[must_use]
-pub fn newest_number(reader: &dyn Reader, gateway: ReplicaIndex) -> Option<BatchNumber> {
-    let has = |number: u64| self::number(reader, gateway, BatchNumber(number)).is_some();
+pub fn newest_number(reader: &dyn Reader, since: Epoch, gateway: ReplicaIndex) -> Option<BatchNumber> {
+    let has = |number: u64| self::number(reader, since, gateway, BatchNumber(number)).is_some();
     if !has(0) {
         return None;
     }
@@ -241,10 +246,55 @@ pub fn newest_number(reader: &dyn Reader, gateway: ReplicaIndex) -> Option<Batch
     Some(BatchNumber(low))
 }
 
-/// Why this replica does not vote any more.
+/// Why a key of this store does not vote any more.
 #[must_use]
 pub fn retired(reader: &dyn Reader) -> Option<String> {
-    get(reader, Column::Retired, &[])
+    scan(reader, Column::Retired, &[], &[], 1).pop()
+}
+
+/// The same for the key with this row.
+pub(crate) fn retired_at(reader: &dyn Reader, row: &[u8]) -> Option<String> {
+    get(reader, Column::Retired, row)
+}
+
+/// Hand-overs in one answer.
+const HAND_OVERS_MAX: usize = 64;
+
+/// The row of a hand-over that has been verified.
+#[must_use]
+pub fn put_hand_over(hand_over: &HandOver) -> Write {
+    put(Column::HandOver, shard_number_key(hand_over.header.shard, hand_over.header.epoch.0), hand_over)
+}
+
+/// Whether the hand-over after epoch `closing` of a shard is stored.
+pub(crate) fn has_hand_over(reader: &dyn Reader, shard: ShardAddress, closing: Epoch) -> bool {
+    reader.get(Column::HandOver, &shard_number_key(shard, closing.0)).is_some()
+}
+
+/// The hand-overs of a shard, oldest first.
+#[must_use]
+pub fn hand_overs(reader: &dyn Reader, shard: ShardAddress) -> Vec<HandOver> {
+    scan(reader, Column::HandOver, &shard_key(shard), &shard_key(shard), MAX_HAND_OVERS)
+}
+
+/// The committees that have followed that of genesis. Cost: a Poseidon hash over the keys of each.
+#[must_use]
+pub fn succession(reader: &dyn Reader, genesis: &Arc<Committee>) -> Succession {
+    Succession::restore(genesis.clone(), hand_overs(reader, genesis.shard()))
+}
+
+/// The answer to [`Ask::HandOvers`](smt_types::message::Ask::HandOvers).
+#[must_use]
+pub fn hand_overs_for(reader: &dyn Reader, known: &[(ShardAddress, Epoch)]) -> Vec<Message> {
+    let known: std::collections::BTreeMap<ShardAddress, Epoch> = known.iter().copied().collect();
+    let new = rows(reader, Column::HandOver, &[], &[]).filter_map(|(key, value)| {
+        let since = known.get(&key_shard(&key)?);
+        (number_of(&key)? >= since.map_or(0, |since| since.0)).then_some((since.is_none(), value))
+    });
+    let mut new: Vec<(bool, Vec<u8>)> = new.collect();
+    new.sort_by_key(|(is_unlisted, _)| *is_unlisted);
+    let decoded = new.iter().filter_map(|(_, value)| HandOver::from_bytes(value, MAX_MESSAGE_BYTES).ok());
+    decoded.take(HAND_OVERS_MAX).map(|hand_over| Message::HandOver(Box::new(hand_over))).collect()
 }
 
 /// All votes known for a batch. Where voters sent different votes to different replicas, also certificates that prove more.

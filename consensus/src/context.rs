@@ -7,16 +7,21 @@ use crate::config::{Network, Params};
 use crate::effect::{Effect, Effects, Event, Ignored};
 use crate::ports::{Column, Ledger, Reader, Write};
 use smt_types::evidence::Evidence;
-use smt_types::message::{Message, NodeId};
-use smt_types::{Committee, Digest, Epoch, ReplicaIndex, Signer, Slot, View};
+use smt_types::message::{Ask, Message, NodeId};
+use smt_types::{BatchNumber, Bounded, Committee, Digest, Epoch, ReplicaIndex, Signer, Slot, Succession, View};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-/// Who a replica is. Nothing here changes while it runs.
+/// Who a replica is. It changes only when another committee takes over.
 pub(crate) struct Identity {
+    /// The seat that its key is meant for.
+    pub(crate) seat: NodeId,
+    /// That seat while the committee has its key there, and otherwise a follower.
     pub(crate) node: NodeId,
     pub(crate) network: Arc<Network>,
     pub(crate) committee: Arc<Committee>,
+    /// The shard's committees up to this one.
+    pub(crate) succession: Succession,
     pub(crate) params: Params,
     pub(crate) signer: Box<dyn Signer>,
 }
@@ -25,6 +30,28 @@ impl Identity {
     /// A replica of the own shard.
     pub(crate) fn peer(&self, replica: ReplicaIndex) -> NodeId {
         NodeId { shard: self.node.shard, replica }
+    }
+
+    /// The replica of another shard's committee that this one speaks to.
+    pub(crate) fn counterpart(&self, committee: &Committee) -> NodeId {
+        let index = usize::from(self.node.replica.0).checked_rem(committee.size()).unwrap_or(0);
+        NodeId { shard: committee.shard(), replica: ReplicaIndex(u8::try_from(index).unwrap_or(0)) }
+    }
+
+    /// The question for this replica's records. Only members of the same committee answer it.
+    pub(crate) fn ask_records(&self) -> Ask {
+        if self.committee.since() == Epoch(0) { Ask::Records } else { Ask::RecordsIn(self.committee.digest()) }
+    }
+
+    /// The question for the hand-overs of this committee and later ones.
+    pub(crate) fn ask_hand_overs(&self) -> Ask {
+        Ask::HandOvers(Bounded::truncated(vec![(self.node.shard, self.committee.since())]))
+    }
+
+    /// The row in [`Column::Retired`] of this replica's key. A later key of the seat is not bound by it.
+    pub(crate) fn retired_row(&self) -> Vec<u8> {
+        let key = self.signer.key();
+        if self.succession.at(Epoch(0)).seats(self.seat.replica, &key) { Vec::new() } else { key.as_bytes().to_vec() }
     }
 
     /// Whether the gateway and one voter are a quorum. Then a voter has the certificate of what it accepts, two messages before the gateway
@@ -58,6 +85,21 @@ pub(crate) struct RightToVote {
     pub(crate) voting: Voting,
     /// The whole state is being fetched from others; until it is here, nothing is signed.
     pub(crate) is_replaced: bool,
+    /// Its seat gets new keys and has no say in that: nothing is signed.
+    pub(crate) is_left_out: bool,
+    /// Its committee closes, and it has reported for that cut or executed it: it signs for the cut, and nothing new for payments or the log.
+    pub(crate) is_closing: bool,
+}
+
+impl RightToVote {
+    /// Stops voting for as long as this process runs. Returns whether that is news.
+    pub(crate) fn step_back(&mut self, reason: &str) -> bool {
+        let is_news = !matches!(self.voting, Voting::No(_));
+        if is_news {
+            self.voting = Voting::No(reason.to_owned());
+        }
+        is_news
+    }
 }
 
 /// What a replica waits for. Stale entries do no harm: every handler looks at the state again.
@@ -75,6 +117,8 @@ pub(crate) enum Timer {
     Locks(Digest),
     /// An epoch begins.
     Epoch,
+    /// A cut has announced a reconfiguration: the next one follows at once.
+    Report,
     /// A view has taken long.
     View(Epoch, View),
     /// More than q reports may have come.
@@ -184,6 +228,16 @@ impl Cx<'_> {
         self.out(Effect::Event(event));
     }
 
+    /// The header digest of a gateway's batch in this committee.
+    pub(crate) fn numbered(&self, gateway: ReplicaIndex, number: BatchNumber) -> Option<Digest> {
+        archive::number(self.reader, self.id.committee.since(), gateway, number)
+    }
+
+    /// The highest batch number known of a gateway in this committee.
+    pub(crate) fn newest_number(&self, gateway: ReplicaIndex) -> Option<BatchNumber> {
+        archive::newest_number(self.reader, self.id.committee.since(), gateway)
+    }
+
     /// The message at hand changes nothing.
     pub(crate) fn ignore(&mut self, reason: Ignored) {
         self.effects.ignored = Some(reason);
@@ -220,7 +274,19 @@ impl Cx<'_> {
     // --- the right to vote ----------------------------------------------------------------------------------------
 
     pub(crate) fn is_voting(&self) -> bool {
-        self.right.voting == Voting::Yes && !self.right.is_replaced
+        self.right.voting == Voting::Yes && !self.right.is_replaced && !self.right.is_left_out
+    }
+
+    /// Whether this replica may sign batches, votes and entries (rule close).
+    pub(crate) fn is_working(&self) -> bool {
+        self.is_voting() && !self.right.is_closing
+    }
+
+    /// This replica does not vote until it is started again.
+    pub(crate) fn step_back(&mut self, reason: String) {
+        if self.right.step_back(&reason) {
+            self.event(Event::NotVoting(reason));
+        }
     }
 
     /// Peers hold a record signed by this replica that its store lacks.
@@ -232,21 +298,29 @@ impl Cx<'_> {
 
     /// This replica never votes again.
     pub(crate) fn stop_voting(&mut self, reason: String) {
-        if matches!(self.right.voting, Voting::No(_)) {
+        if !self.right.step_back(&reason) {
             return;
         }
-        self.right.voting = Voting::No(reason.clone());
         // Durable: a restart must not make it sign again.
-        self.write(archive::put(Column::Retired, Vec::new(), &reason));
+        self.write(archive::put(Column::Retired, self.id.retired_row(), &reason));
         self.sync();
         self.event(Event::NotVoting(reason));
     }
 
     // --- misbehaviour ---------------------------------------------------------------------------------------------
 
+    /// Reads which members of this committee there is evidence against.
+    pub(crate) fn restore_misbehaviour(&mut self) {
+        let evidence = archive::evidence(self.reader).into_iter().filter(|(known, _)| known.is_of(&self.id.committee));
+        *self.misbehaviour = evidence.map(|(known, replica)| (replica, known.kind())).collect();
+    }
+
     /// Stores evidence against a replica and tells the others. Once for each kind: a replica that misbehaves must not fill the store.
     pub(crate) fn record_misbehaviour(&mut self, evidence: Evidence, replica: ReplicaIndex) {
-        if replica == self.id.node.replica || !self.misbehaviour.insert((replica, evidence.kind())) {
+        if replica == self.id.node.replica
+            || !evidence.is_of(&self.id.committee)
+            || !self.misbehaviour.insert((replica, evidence.kind()))
+        {
             return;
         }
         let id = evidence.id();

@@ -11,8 +11,8 @@ use smt_types::message::{Message, NodeId};
 use smt_types::operation::Outcome;
 use smt_types::payment::FormError;
 use smt_types::{
-    Address, Amount, Digest, Epoch, OperationId, PaymentId, ReplicaIndex, Seq, ShardAddress, SignedOperation,
-    SignedPayment,
+    Address, Amount, Digest, Epoch, HandOver, OperationId, PaymentId, Reconfiguration, ReplicaIndex, Seq, ShardAddress,
+    SignedOperation, SignedPayment,
 };
 
 /// What a client's request is answered under. Chosen by the driver.
@@ -35,6 +35,8 @@ pub enum Input {
     Confirm(Token),
     /// A client waits here for this position of the log, which others may have.
     Await(u64),
+    /// What this replica's operator approves from now on, in place of all before. A restart forgets it.
+    Approve(Vec<Reconfiguration>),
     /// This replica has a new connection to another one.
     Met(NodeId),
     /// Time has passed.
@@ -277,6 +279,8 @@ pub enum Event {
     Decided(Epoch),
     /// A header has its quorum.
     Header(Box<CertifiedHeader>),
+    /// A hand-over of any shard is stored. The driver adds it to its [`Roster`](crate::Roster).
+    HandOver(Box<HandOver>),
     /// New evidence.
     Evidence(Box<Evidence>, ReplicaIndex),
     /// This replica votes from now on.
@@ -321,6 +325,12 @@ pub enum Ignored {
     /// For a later epoch than the next cut's. What is decided in between is asked for.
     #[error("it is for a later epoch")]
     Early,
+    /// It names an earlier or a later committee than this replica's.
+    #[error("it is of another committee")]
+    OtherCommittee,
+    /// It rests on a seat that has no say in the closing epoch.
+    #[error("it rests on the seat that is being replaced")]
+    LeftOut,
     /// A cut or report upon another past than this replica's.
     #[error("it extends another cut")]
     OtherBase,

@@ -36,6 +36,7 @@ pub fn answer(reader: &dyn Reader, here: ShardAddress, ask: &Ask) -> Vec<Message
             linked.map(|header| Message::Header(Box::new(header))).into_iter().collect()
         }
         Ask::Cut(epoch) => cut(reader, here, *epoch),
+        Ask::HandOvers(known) => archive::hand_overs_for(reader, known),
         Ask::Batch(digest) => {
             let batch = archive::batch(reader, digest).map(|(batch, _)| Message::Batch(Box::new(batch), None));
             let certificates = archive::certificates(reader, digest).into_iter();

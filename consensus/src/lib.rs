@@ -10,6 +10,7 @@
 //! | [`config`], [`table`], [`planted`] | a replica's network and parameters; a hash map without iteration; known bugs for tests |
 //! | [`ports`] | what the core asks of a ledger and of a store |
 //! | [`hierarchy`] | the snapshots of all shards, folded into one cut per round |
+//! | [`roster`] | the committees of all shards, as hand-overs have shown them |
 //! | [`verify`] | the gate: signature checks that turn a foreign [`smt_types::message::Message`] into a [`Verified`] one |
 //! | [`effect`] | what goes into a step and comes out of it |
 //! | [`archive`] | keys and values of stored records |
@@ -43,6 +44,7 @@ mod queries;
 mod questions;
 pub mod replica;
 mod right_to_vote;
+pub mod roster;
 pub mod table;
 pub mod verify;
 
@@ -52,4 +54,5 @@ pub use effect::{Done, Effect, Effects, Event, Ignored, Input, Reject, Stage, Un
 pub use ports::{Column, Ledger, Reader, Snapshot, Write};
 pub use queries::Found;
 pub use replica::Replica;
+pub use roster::Roster;
 pub use verify::Verified;

@@ -20,7 +20,7 @@ use smt_types::credit::{Channel, Credit, CreditBundle, MAX_BUNDLE_CREDITS, MAX_C
 use smt_types::header::CertifiedHeader;
 use smt_types::message::{Ask, Message, NodeId};
 use smt_types::report::{MAX_CUT_BATCHES, SourceCount};
-use smt_types::{Bounded, Canonical, CutValue, Digest, Epoch, ReplicaIndex, ShardAddress};
+use smt_types::{Bounded, Canonical, CutValue, Digest, Epoch, ReplicaIndex, ShardAddress, SnapshotHeader};
 use std::collections::BTreeMap;
 
 /// Credits that one header may add: as many as a cut can hold payments, and as many again from objects. A source shows its headers one after
@@ -141,6 +141,12 @@ pub(crate) fn is_source(cx: &Cx<'_>, source: &SourceCount) -> bool {
         && source.count.saturating_sub(cursor) <= consumed_max(cx)
 }
 
+/// Whether the committee of a header has closed with another one.
+fn is_superseded(reader: &dyn Reader, header: &SnapshotHeader) -> bool {
+    let closing = archive::hand_overs(reader, header.shard).into_iter().find(|last| last.header.epoch >= header.epoch);
+    closing.is_some_and(|last| last.header != *header)
+}
+
 impl Links {
     /// Credits that are known and not consumed yet.
     pub(crate) fn unconsumed(&self) -> impl Iterator<Item = &Credit> + '_ {
@@ -210,6 +216,12 @@ impl Links {
             cx.ignore(Ignored::Unfit);
             return false;
         };
+        // The gate lets members show credits under old headers. One that may lie could have got the old keys, so the source is asked instead.
+        let may_lie = from.shard == destination && cx.id.committee.liars() > 0 && !cx.me().is_follower();
+        if may_lie && is_superseded(cx.reader, header) {
+            cx.ignore(Ignored::OtherCommittee);
+            return false;
+        }
         self.others.take(cx, &batch.header, true);
         self.on_header(cx, &batch.header);
         // Our cut will be stamped above this header. A source whose clock is ahead waits until ours has come near.
@@ -357,9 +369,9 @@ impl Links {
                 continue;
             }
             self.shown.insert(peer, Shown { epoch, sent: count, at: cx.now });
-            let Some(size) = cx.id.network.committee(peer).map(|c| c.size()) else { continue };
-            let index = usize::from(cx.me().replica.0).checked_rem(size).unwrap_or(0);
-            let to = NodeId { shard: peer, replica: ReplicaIndex(u8::try_from(index).unwrap_or(0)) };
+            let Some(to) = cx.id.network.committee(peer).map(|committee| cx.id.counterpart(committee)) else {
+                continue;
+            };
             let new = credit_batch(cx.reader, (Column::Outbox, peer), certified.clone(), peer, before.sent);
             cx.send(
                 to,
@@ -412,16 +424,20 @@ pub fn credits_for(
     destination: ShardAddress,
     first: u64,
 ) -> Option<CreditBundle> {
-    let (rows, epoch) = if source == here {
-        let from = archive::shard_number_key(destination, first.saturating_add(1));
-        let (_, epoch) = reader.range(Column::LastChange, &archive::shard_key(destination), &from, 1).pop()?;
-        ((Column::Outbox, destination), Epoch::from_bytes(&epoch, 8).ok()?)
+    let (rows, header) = if source == here {
+        // Other shards take no header of a closed committee but its last. That one shows all channels.
+        let closing = archive::hand_overs(reader, here).pop().map(|last| last.header.epoch).unwrap_or_default();
+        let (prefix, from) =
+            (archive::shard_key(destination), archive::shard_number_key(destination, first.saturating_add(1)));
+        let changes = archive::rows(reader, Column::LastChange, &prefix, &from);
+        let mut epochs = changes.filter_map(|(_, epoch)| Epoch::from_bytes(&epoch, 8).ok());
+        ((Column::Outbox, destination), epochs.find_map(|epoch| archive::header(reader, here, epoch.max(closing)))?)
     } else {
         let tip = reader.get(Column::InboxTip, &archive::shard_key(source)).filter(|_| destination == here)?;
         let (_, (epoch, _)) = <(Channel, (Epoch, Digest))>::from_bytes(&tip, 1024).ok()?;
-        ((Column::Inbox, source), epoch)
+        ((Column::Inbox, source), archive::header(reader, source, epoch)?)
     };
-    credit_batch(reader, rows, archive::header(reader, source, epoch)?, destination, first)
+    credit_batch(reader, rows, header, destination, first)
 }
 
 /// Credits for `destination` under a header, from `first` on. `rows`: the column that has them, and the shard they are filed by. `None` if

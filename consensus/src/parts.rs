@@ -33,11 +33,10 @@ pub(crate) struct Parts {
 impl Parts {
     /// Rebuilds everything that is not in the ledger from the store.
     pub(crate) fn restore(&mut self, cx: &mut Cx<'_>) {
-        if let Some(reason) = archive::retired(cx.reader) {
-            cx.right.voting = Voting::No(reason);
+        if let Some(reason) = archive::retired_at(cx.reader, &cx.id.retired_row()) {
+            cx.right.step_back(&reason);
         }
-        let evidence = archive::evidence(cx.reader);
-        *cx.misbehaviour = evidence.iter().map(|(known, replica)| (*replica, known.kind())).collect();
+        cx.restore_misbehaviour();
         self.epoch.restore(cx, &mut self.certify);
         self.order.restore(cx, self.epoch.decided);
         self.links.restore(cx);
@@ -66,7 +65,7 @@ impl Parts {
     pub(crate) fn missing(&self, cx: &Cx<'_>) -> Vec<Missing> {
         let mut missing: Vec<Missing> = Vec::new();
         if matches!(cx.right.voting, Voting::Starting(_)) {
-            missing.push((Ask::Records, None));
+            missing.push((cx.id.ask_records(), None));
         }
         if !cx.right.is_replaced {
             self.epoch.missing(cx, &self.certify, &mut missing);
@@ -74,6 +73,7 @@ impl Parts {
         }
         self.links.missing(cx, self.epoch.named_sources(cx), &mut missing);
         missing.extend(self.questions.hinted());
+        missing.extend(self.certify.missing_receipts());
         missing
     }
 
@@ -90,6 +90,9 @@ impl Parts {
                 }
             }
             Ask::Consumed { by, of, sent } => self.links.on_consumed(cx, from, by, of, sent),
+            Ask::HandOvers(known) => {
+                archive::hand_overs_for(cx.reader, &known).into_iter().for_each(|message| cx.send(from, message));
+            }
             _ if from.shard != here => {}
             Ask::Headers(epoch) => {
                 let headers = archive::headers(cx.reader, here, epoch, HEADERS_MAX);
@@ -103,7 +106,10 @@ impl Parts {
                     cx.send(from, Message::Header(Box::new(header)));
                 }
             }
-            Ask::Batch(digest) => self.certify.send_certificate(cx, from, &digest),
+            Ask::Batch(digest) => {
+                self.certify.send_certificate(cx, from, &digest);
+                self.certify.send_closed_applied(cx, from, &digest);
+            }
             Ask::Payment(slot, id) => {
                 let certified = self.certify.certified_position(&slot, &id).map(|(digest, _)| digest);
                 let joined = || self.certify.index.joined(cx.reader, &id).map(|(digest, _, _)| digest);
@@ -123,12 +129,17 @@ impl Parts {
                     }
                 }
             }
-            Ask::Records => {
+            // Members of a later committee that wait for this replica's answer send nothing else by which it could hear of them.
+            Ask::RecordsIn(named) if cx.id.succession.committees().all(|known| known.digest() != named) => {
+                cx.send(from, Message::Ask(cx.id.ask_hand_overs()));
+            }
+            Ask::Records | Ask::RecordsIn(_) if ask != cx.id.ask_records() || cx.me().is_follower() => {}
+            Ask::Records | Ask::RecordsIn(_) => {
                 let records = self.records_of(cx, from.replica);
                 cx.send(from, Message::Records(Box::new(records)));
                 // Evidence is sent once, and whoever asks has been away. What needs the cut of its time to be checked is of no use by now.
                 for (evidence, by) in archive::evidence(cx.reader) {
-                    if by != from.replica && !evidence.needs_cut() {
+                    if by != from.replica && !evidence.needs_cut() && evidence.is_of(&cx.id.committee) {
                         cx.send(from, Message::Evidence(Box::new(evidence)));
                     }
                 }

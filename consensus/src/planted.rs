@@ -76,6 +76,22 @@ pub enum Bug {
     KeepRefusedPayment,
     /// Hierarchy: what one replica says of a triangle counts.
     BelieveOneReplica,
+    /// Seats: the cut that announces a change closes the committee.
+    CloseAtOnce,
+    /// Seats: a replica signs any payment as applied after its closing report.
+    ApplyAfterClosing,
+    /// Seats, n = 3: the report of the replaced seat joins the closing cut.
+    JoinForgetfulReport,
+    /// Seats: votes and certificates of a closed committee come back from the store.
+    CountOldCertificates,
+    /// Seats: the closing cut keeps the slots that earlier cuts have settled.
+    KeepOldSettledSlots,
+    /// Seats: the closing cut announces the same change again.
+    AnnounceTwice,
+    /// Seats, n ≥ 4: the replaced seat has no say in the closing epoch.
+    LeaveOutOfNine,
+    /// Seats: the header after a closing one may be stamped in the same round, so that global cuts skip the closing one.
+    SkipClosingHeader,
 }
 
 impl Bug {
@@ -120,6 +136,18 @@ impl Bug {
         Bug::CountLogVotesAcrossTerms,
         Bug::AnswerAtFixed,
         Bug::ForgetPrepareVotes,
+    ];
+
+    /// Those of a closing cut, which crafted schedules catch.
+    pub const SEATS: [Bug; 8] = [
+        Bug::CloseAtOnce,
+        Bug::ApplyAfterClosing,
+        Bug::JoinForgetfulReport,
+        Bug::CountOldCertificates,
+        Bug::KeepOldSettledSlots,
+        Bug::AnnounceTwice,
+        Bug::LeaveOutOfNine,
+        Bug::SkipClosingHeader,
     ];
 }
 

@@ -6,7 +6,7 @@ use smt_types::header::LinkChanges;
 use smt_types::log::{Entry, Item};
 use smt_types::operation::{Notes, Outcome};
 use smt_types::{
-    Address, Amount, CutValue, Digest, Epoch, OperationId, Payment, PaymentId, PublicKey, Seq, ShardAddress,
+    Address, Amount, CutValue, Digest, Epoch, OperationId, Payment, PaymentId, PublicKey, Rules, Seq, ShardAddress,
     SignedPayment, Slot,
 };
 
@@ -31,7 +31,7 @@ columns! {
 pub enum Column {
     /// header digest → (batch, own vote if any).
     Batch = 1,
-    /// (gateway, number) big endian → header digest.
+    /// (gateway, number) big endian → header digest. Behind them the first epoch of the committee, unless it is that of genesis.
     Number = 2,
     /// header digest → (): batches not forgotten yet.
     Live = 3,
@@ -66,7 +66,7 @@ pub enum Column {
     Other = 17,
     /// empty key → the newest own proposal.
     Proposal = 18,
-    /// empty key → why this replica has stopped voting for good.
+    /// The replica's ed25519 key, or nothing for a key of genesis → why that key has stopped voting for good.
     Retired = 19,
     /// replica → its newest cut vote in a decided cut; of this replica, the newest it has cast.
     Seen = 23,
@@ -74,6 +74,8 @@ pub enum Column {
     Kept = 24,
     /// (epoch big endian, header digest) → (gateway, number): batches forgotten with the cut of that epoch.
     Forgotten = 25,
+        /// (shard level, shard index, closing epoch) big endian → hand-over. Never deleted.
+        HandOver = 26,
     /// The ledger: page → all accounts at an earlier cut.
     Account = 32,
     /// The ledger: (destination, number) big endian → credit.
@@ -343,6 +345,18 @@ pub trait Ledger {
             }
         }
     }
+
+    /// Forgets the payments that have been applied and are in no cut.
+    fn drop_live(&mut self);
+
+    /// The rules after the newest cut.
+    fn rules(&self) -> Rules;
+
+    /// Makes `rules` hold after the cut that has been begun. No entry of the log may have been run beyond that cut.
+    fn change_rules(&mut self, rules: Rules);
+
+    /// All channels at the newest cut.
+    fn channels(&self) -> LinkChanges;
 
     /// Our outbox for `peer` at the newest cut.
     fn outbox(&self, peer: ShardAddress) -> Channel;

@@ -6,8 +6,9 @@
 //! ([`archive::pruned`]); readers take nothing of earlier ones for complete.
 //!
 //! What stays, however old: the newest record of each kind that this replica has signed, evidence, void slots, batches that are not forgotten,
-//! credits that their shard has not consumed with the headers that show them, and one row for each batch that a gateway has made
-//! ([`Column::Number`]): a number is voted on once, ever.
+//! hand-overs and closing headers, credits that their shard has not consumed with the headers that show them, and one row for each batch that a gateway has made
+//! ([`Column::Number`]): a number is voted on once, ever. For provers, the own header of each round in which a committee of any shard has closed
+//! stays too: no proof can skip such a round, however late it is made.
 
 use crate::archive::{self, shard_key};
 use crate::index::Owed;
@@ -15,9 +16,10 @@ use crate::ports::{Column, Reader, Write};
 use smt_types::batch::MAX_BATCH_PAYMENTS;
 use smt_types::committee::MAX_REPLICAS;
 use smt_types::header::CertifiedHeader;
+use smt_types::hierarchy::round_us;
 use smt_types::log::Entry;
 use smt_types::message::MAX_MESSAGE_BYTES;
-use smt_types::{BatchNumber, Canonical, Digest, Epoch, ReplicaIndex, ShardAddress};
+use smt_types::{BatchNumber, Canonical, Digest, Epoch, HandOver, ReplicaIndex, ShardAddress};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Fewest epochs that can be kept: as many cuts are caught up one by one by a replica that was away.
@@ -82,6 +84,8 @@ fn first_position(reader: &dyn Reader, epoch: Epoch) -> u64 {
 #[derive(Debug)]
 pub struct Pruner {
     here: ShardAddress,
+    /// Length of a round in microseconds, if headers are kept for provers.
+    round_us: Option<u64>,
     /// The epoch whose index rows are being deleted.
     owed: Option<Owed>,
     /// Where to go on in a column below a prefix: everything before has been deleted or spared. Looking from the start would read the marks of
@@ -97,7 +101,13 @@ impl Pruner {
     pub fn new(here: ShardAddress) -> Pruner {
         // The row with the empty key stays: it is no vote for a position.
         let passed = BTreeMap::from([((Column::LogVote, Vec::new()), vec![0])]);
-        Pruner { here, owed: None, passed }
+        Pruner { here, round_us: None, owed: None, passed }
+    }
+
+    /// Keeps the headers that provers need, in a network with epochs of `epoch_us`.
+    #[must_use]
+    pub fn for_provers(self, epoch_us: u64) -> Pruner {
+        Pruner { round_us: Some(round_us(epoch_us)), ..self }
     }
 
     /// The next deletions, to be committed as one set, and before the next call. None when all that is left is younger than `horizon`.
@@ -158,6 +168,9 @@ impl Pruner {
     fn batches(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
         let rows = self.old(reader, Column::Forgotten, &[], horizon.epoch.0, SLICE_LONG);
         self.pass(Column::Forgotten, &[], &rows);
+        let since = || {
+            archive::hand_overs(reader, self.here).pop().and_then(|last| last.header.epoch.next()).unwrap_or_default()
+        };
         let mut newest: BTreeMap<ReplicaIndex, Option<BatchNumber>> = BTreeMap::new();
         let mut writes = Vec::new();
         for (key, value) in rows {
@@ -165,7 +178,7 @@ impl Pruner {
             if let (Some(digest), Ok((gateway, number))) =
                 (digest, <(ReplicaIndex, BatchNumber)>::from_bytes(&value, 16))
             {
-                let newest = newest.entry(gateway).or_insert_with(|| archive::newest_number(reader, gateway));
+                let newest = newest.entry(gateway).or_insert_with(|| archive::newest_number(reader, since(), gateway));
                 if reader.get(Column::Live, &digest.0).is_some() {
                     // Taken back since. It leaves another note when it is forgotten once more.
                 } else if *newest == Some(number) {
@@ -264,9 +277,13 @@ impl Pruner {
                     return credits.into_iter().map(|(key, _)| archive::delete(Column::Outbox, key)).collect();
                 }
                 self.pass(Column::Header, &prefix, &rows);
-                let is_spared = |epoch| *shard == self.here && shown.contains(&epoch);
+                let ends = self.closing_rounds(reader);
+                let is_spared =
+                    |epoch| *shard == self.here && (shown.contains(&epoch) || self.stands_at(reader, epoch, &ends));
                 let epoch = |key: &[u8]| key.last_chunk::<8>().map(|bytes| Epoch(u64::from_be_bytes(*bytes)));
-                let old = rows.into_iter().filter(|(key, _)| epoch(key).is_none_or(|epoch| !is_spared(epoch)));
+                let old = rows.into_iter().filter(|(key, _)| {
+                    epoch(key).is_none_or(|epoch| !is_spared(epoch) && !archive::has_hand_over(reader, *shard, epoch))
+                });
                 let writes: Vec<Write> = old.map(|(key, _)| archive::delete(Column::Header, key)).collect();
                 if !writes.is_empty() {
                     return writes;
@@ -274,6 +291,25 @@ impl Pruner {
             }
         }
         Vec::new()
+    }
+
+    /// When the rounds ended in which committees have closed.
+    fn closing_rounds(&self, reader: &dyn Reader) -> Vec<u64> {
+        let end = |(_, value): Row| {
+            let hand_over = HandOver::from_bytes(&value, MAX_MESSAGE_BYTES).ok()?;
+            hand_over.header.dense.time_us.checked_next_multiple_of(self.round_us?)
+        };
+        archive::rows(reader, Column::HandOver, &[], &[]).filter_map(end).collect()
+    }
+
+    /// Whether the own header of `epoch` is the newest one stamped up to one of `ends`.
+    fn stands_at(&self, reader: &dyn Reader, epoch: Epoch, ends: &[u64]) -> bool {
+        if ends.is_empty() {
+            return false;
+        }
+        let headers = archive::headers(reader, self.here, epoch, 2);
+        let stamp = |at: usize| headers.get(at).map_or(u64::MAX, |certified| certified.header.dense.time_us);
+        ends.iter().any(|end| (stamp(0)..stamp(1)).contains(end))
     }
 
     /// How many of our credits the shard of a stored header has consumed, if it says.

@@ -7,17 +7,51 @@ use crate::ports::{Ledger, Reader};
 use crate::replica::Replica;
 use smt_types::credit::{Channel, Credit};
 use smt_types::message::NodeId;
-use smt_types::{Address, Digest, Epoch, Lamport, LogHead, PaymentId, ShardAddress, SignedPayment, Slot};
+use smt_types::{
+    Address, Committee, Digest, Epoch, Lamport, LogHead, PaymentId, Reconfiguration, ReplicaIndex, Rules, ShardAddress,
+    SignedPayment, Slot, Succession,
+};
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 /// A payment, with header digest and index of its batch. Queued ones have none.
 pub type Found = (SignedPayment, Option<(Digest, u16)>);
 
 impl<L: Ledger> Replica<L> {
-    /// Which replica this is.
+    /// Which replica this is: a follower while the committee does not have its key.
     #[must_use]
     pub fn me(&self) -> NodeId {
         self.id.node
+    }
+
+    /// The committee that this replica works in, or follows.
+    #[must_use]
+    pub fn committee(&self) -> &Arc<Committee> {
+        &self.id.committee
+    }
+
+    /// The shard's committees up to that one.
+    #[must_use]
+    pub fn succession(&self) -> &Succession {
+        &self.id.succession
+    }
+
+    /// The rules after the newest cut.
+    #[must_use]
+    pub fn rules(&self) -> Rules {
+        self.parts.epoch.header.rules
+    }
+
+    /// What a cut has announced and does not hold yet.
+    #[must_use]
+    pub fn announced(&self) -> Option<&Reconfiguration> {
+        self.parts.epoch.announced.as_ref()
+    }
+
+    /// Epoch and approvals of each seat's newest report in this committee, since this replica started.
+    #[must_use]
+    pub fn reported(&self) -> &BTreeMap<ReplicaIndex, (Epoch, Vec<Reconfiguration>)> {
+        &self.parts.epoch.reported
     }
 
     /// Whether this replica may sign, and why not.

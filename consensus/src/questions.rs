@@ -133,9 +133,9 @@ fn put(
     shares: &mut BTreeMap<NodeId, usize>,
 ) -> Question {
     let ask_us = cx.id.params.ask_us;
-    if *ask == Ask::Records {
+    if matches!(ask, Ask::Records | Ask::RecordsIn(_)) {
         // A quorum has to answer, and everybody may have evidence.
-        cx.broadcast(Message::Ask(Ask::Records));
+        cx.broadcast(Message::Ask(ask.clone()));
         return Question { due: cx.now.saturating_add(ask_us), ..Question::default() };
     }
     let holders = holders(cx.id, ask);

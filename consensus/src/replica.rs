@@ -13,6 +13,7 @@
 //! | `Proposal`, `CutVote`, `ViewChange` | `Parts::on_proposal`, `on_cut_vote`, `on_view_change` | `epoch/agree.rs` |
 //! | `Decision` | `Parts::on_decision` | `epoch/execute.rs` |
 //! | `HeaderSignature`, `Header` | `Parts::on_header_signature`, `on_header` | `epoch/header.rs` |
+//! | `HandOver` | `Parts::on_hand_over` | `epoch/close.rs` |
 //! | `Credits` | `Links::on_credits` | `links.rs` |
 //! | a client's operation on an object | `Order::on_operate` | `order/gateway.rs` |
 //! | `Operations` | `Order::on_operations` | `order/gateway.rs` |
@@ -24,12 +25,14 @@
 
 pub use crate::context::Voting;
 
+use crate::archive;
 use crate::certify::Certify;
 use crate::clocks::Clocks;
 use crate::config::Config;
 use crate::context::{Cx, Identity, RightToVote, Timer, Timers};
-use crate::effect::{Effect, Effects, Event, Input};
+use crate::effect::{Effect, Effects, Event, Ignored, Input};
 use crate::epoch::EpochState;
+use crate::epoch::close::replaced_with;
 use crate::epoch::vote_keeper::VoteKeeper;
 use crate::links::Links;
 use crate::order::Order;
@@ -39,7 +42,7 @@ use crate::questions::Questions;
 use crate::right_to_vote::on_met;
 use smt_types::evidence::Evidence;
 use smt_types::message::{Message, NodeId};
-use smt_types::{HybridClock, ReplicaIndex, Signer};
+use smt_types::{Committee, HybridClock, PublicKey, ReplicaIndex, Signer, Succession};
 use std::collections::BTreeSet;
 
 /// One replica. Not shared: whoever drives it owns it.
@@ -56,27 +59,29 @@ pub struct Replica<L> {
 impl<L: Ledger> Replica<L> {
     /// A replica with the state its store holds (an empty store: genesis). `ledger` must have been opened from the same store.
     ///
+    /// It has the seat of `config` while the committee has the key of `signer` there, and follows the shard before and after.
+    ///
     /// `None` if the network has no such shard or the shard no such replica.
     #[must_use]
     pub fn recover(config: Config, signer: Box<dyn Signer>, ledger: L, reader: &dyn Reader, now: u64) -> Option<Self> {
-        let Config { node, network, params } = config;
-        let committee = network.committee(node.shard)?.clone();
-        if !committee.has(node.replica) && !node.is_follower() {
+        let Config { node: seat, network, params } = config;
+        let first = network.committee(seat.shard)?.clone();
+        if !first.has(seat.replica) && !seat.is_follower() {
             return None;
         }
-        let genesis = network.genesis_headers.get(usize::try_from(node.shard.index()).ok()?)?.clone();
-        let voting = if node.is_follower() {
-            Voting::No("it follows the shard and has no seat in its committee".to_owned())
-        } else {
-            Voting::Starting(BTreeSet::new())
-        };
+        let genesis = network.genesis_headers.get(usize::try_from(seat.shard.index()).ok()?)?.clone();
+        let known = archive::succession(reader, &first);
+        let passed = known.hand_overs().filter(|hand_over| hand_over.header.epoch <= ledger.epoch());
+        let succession = Succession::restore(first, passed.cloned());
+        let committee = succession.newest().clone();
+        let (node, voting) = role(seat, &signer.key(), &committee, &known);
         let hybrid = HybridClock::new(node.shard.index(), node.replica.0);
-        let id = Identity { node, network, committee, params, signer };
+        let id = Identity { seat, node, network, committee, succession, params, signer };
         let mut replica = Replica {
             ledger,
             clocks: Clocks::new(hybrid, id.params.epoch_us, genesis.dense.time_us),
             timers: Timers::default(),
-            right: RightToVote { voting, is_replaced: false },
+            right: RightToVote { voting, is_replaced: false, is_left_out: false, is_closing: false },
             misbehaviour: BTreeSet::new(),
             parts: Parts {
                 certify: Certify::default(),
@@ -100,12 +105,14 @@ impl<L: Ledger> Replica<L> {
     where
         L: Clone,
     {
-        let Identity { node, network, committee, params, .. } = &self.id;
+        let Identity { seat, node, network, committee, succession, params, .. } = &self.id;
         Replica {
             id: Identity {
+                seat: *seat,
                 node: *node,
                 network: network.clone(),
                 committee: committee.clone(),
+                succession: succession.clone(),
                 params: params.clone(),
                 signer,
             },
@@ -126,6 +133,9 @@ impl<L: Ledger> Replica<L> {
 
     /// One transition. Equal state and equal input give equal effects.
     pub fn step(&mut self, now: u64, input: Input, reader: &dyn Reader, effects: &mut Effects) {
+        if self.parts.epoch.is_closed(&self.id) {
+            self.change_committee(now, reader, effects);
+        }
         let (parts, mut cx) = self.split(now, reader, effects);
         match input {
             Input::Submit(token, payment) => parts.certify.on_submit(&mut cx, token, payment),
@@ -135,6 +145,7 @@ impl<L: Ledger> Replica<L> {
             Input::FlushOperations => cx.hasten(&mut parts.order.flush_at, Timer::Order),
             Input::Confirm(token) => parts.order.on_confirm(&mut cx, token),
             Input::Await(position) => parts.order.on_await(&mut cx, position),
+            Input::Approve(approved) => parts.epoch.approved = approved,
             Input::Met(peer) => on_met(&mut cx, peer),
             Input::Tick => {}
         }
@@ -143,6 +154,29 @@ impl<L: Ledger> Replica<L> {
             let Some(timer) = cx.timers.pop_due(now) else { return };
             on_timer(parts, &mut cx, timer);
         }
+    }
+
+    /// Goes on in the next committee if the closing header is certified. At the beginning of a step: it reads all that earlier ones have written.
+    fn change_committee(&mut self, now: u64, reader: &dyn Reader, effects: &mut Effects) {
+        let (parts, mut cx) = self.split(now, reader, effects);
+        let Some(succession) = parts.hand_over(&mut cx) else { return };
+        let (id, committee) = (&mut self.id, succession.newest().clone());
+        let stored = archive::succession(reader, succession.at(smt_types::Epoch(0)));
+        // The hand-over that this step has made is not in the store yet.
+        let known = if stored.newest().since() > committee.since() { &stored } else { &succession };
+        let (node, voting) = role(id.seat, &id.signer.key(), &committee, known);
+        match voting {
+            Voting::No(reason) if node != id.node => self.step_back(reason, effects),
+            // Who has stopped voting does not begin again. All others ask for their records: they may have been here before with another store.
+            _ if node == id.node && matches!(self.right.voting, Voting::No(_)) => {}
+            voting => self.right.voting = voting,
+        }
+        (self.id.node, self.id.committee, self.id.succession) = (node, committee, succession);
+        let last = self.clocks.hybrid.last();
+        self.clocks.hybrid = HybridClock::new(node.shard.index(), node.replica.0);
+        self.clocks.hybrid.resume(&last);
+        let (parts, mut cx) = self.split(now, reader, effects);
+        parts.open_committee(&mut cx);
     }
 
     /// When the next [`Input::Tick`] is due.
@@ -160,8 +194,7 @@ impl<L: Ledger> Replica<L> {
     /// Stops voting for as long as this process runs: another running node has this replica's key. Nothing is written. If the store is whole, the
     /// replica may vote again once it is alone; if not, the records of its peers say so.
     pub fn step_back(&mut self, reason: String, effects: &mut Effects) {
-        if !matches!(self.right.voting, Voting::No(_)) {
-            self.right.voting = Voting::No(reason.clone());
+        if self.right.step_back(&reason) {
             effects.out.push(Effect::Event(Event::NotVoting(reason)));
         }
     }
@@ -178,9 +211,41 @@ impl<L: Ledger> Replica<L> {
     }
 }
 
+/// What the holder of `key` is in `committee`, and whether it may ask for its right to vote. `known`: all committees known, later ones too.
+fn role(seat: NodeId, key: &PublicKey, committee: &Committee, known: &Succession) -> (NodeId, Voting) {
+    if committee.seats(seat.replica, key) && known.newest().seats(seat.replica, key) {
+        return (seat, Voting::Starting(BTreeSet::new()));
+    }
+    let last = known.committees().rev().find(|served| served.seats(seat.replica, key));
+    let reason = match last.and_then(|last| known.hand_over_after(last.since())) {
+        _ if seat.is_follower() => "it follows the shard and has no seat in its committee".to_owned(),
+        Some(hand_over) => replaced_with(hand_over.header.epoch),
+        None => format!("it follows the shard and waits for seat {}", seat.replica),
+    };
+    (NodeId::follower(seat.shard), Voting::No(reason))
+}
+
+/// Why a message is not for this replica as it stands, whatever it says.
+fn out_of_place(parts: &Parts, cx: &Cx<'_>, message: &Message) -> Option<Ignored> {
+    let is_signed_log = matches!(message, Message::Entry(..) | Message::LogVote(_) | Message::LogCertificate(_));
+    if !message.is_of(&cx.id.committee) || (is_signed_log && parts.epoch.is_closed(cx.id)) {
+        Some(Ignored::OtherCommittee)
+    } else if (is_signed_log || matches!(message, Message::Operations(_))) && !cx.ledger.rules().has_objects() {
+        Some(Ignored::Early)
+    } else {
+        parts.epoch.rests_on_left_out(cx.id, message).then_some(Ignored::LeftOut)
+    }
+}
+
 fn on_message(parts: &mut Parts, cx: &mut Cx<'_>, from: NodeId, message: Message) {
     if from.shard == cx.me().shard {
         parts.questions.heard(from.replica);
+    }
+    if let Some(reason) = out_of_place(parts, cx, &message) {
+        return match message {
+            Message::Applied(applied) => parts.certify.on_closed_applied(cx, *applied),
+            _ => cx.ignore(reason),
+        };
     }
     let Parts { certify, links, order, questions, .. } = parts;
     let may_go_on = match message {
@@ -197,6 +262,7 @@ fn on_message(parts: &mut Parts, cx: &mut Cx<'_>, from: NodeId, message: Message
         Message::Decision(decision) => return parts.on_decision(cx, *decision),
         Message::HeaderSignature(signed) => return parts.on_header_signature(cx, from, *signed),
         Message::Header(header) => return parts.on_header(cx, *header),
+        Message::HandOver(hand_over) => return parts.on_hand_over(cx, from, *hand_over),
         Message::Evidence(evidence) => return parts.on_evidence(cx, *evidence),
         Message::Ask(ask) => return parts.on_ask(cx, from, ask),
         Message::Records(records) => return parts.on_records(cx, from, *records),
@@ -232,6 +298,7 @@ fn on_timer(parts: &mut Parts, cx: &mut Cx<'_>, timer: Timer) {
             parts.poll_epoch(cx);
         }
         Timer::Epoch => parts.on_epoch_timer(cx),
+        Timer::Report => parts.report_early(cx),
         Timer::View(number, view) => parts.on_view_timer(cx, number, view),
         Timer::Certify(number) => parts.certify_header(cx, number),
         Timer::Execute => parts.execute(cx),
@@ -240,7 +307,7 @@ fn on_timer(parts: &mut Parts, cx: &mut Cx<'_>, timer: Timer) {
         Timer::Tasks => order.go_on(cx),
         Timer::Look => {
             order.on_look_timer(cx);
-            parts.doubt(cx);
+            parts.report_early(cx);
         }
         Timer::Ask => parts.on_ask_timer(cx),
     }

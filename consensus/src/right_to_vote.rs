@@ -8,7 +8,7 @@ use crate::effect::Event;
 use crate::parts::Parts;
 use smt_types::cut::Phase;
 use smt_types::evidence::SignedBatchHeader;
-use smt_types::message::{Ask, Message, NodeId, Records};
+use smt_types::message::{Message, NodeId, Records};
 use smt_types::vote::Vote;
 use smt_types::{Batch, Bounded, Digest, ReplicaIndex};
 use std::collections::BTreeMap;
@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 /// There is a new connection to a peer. Whoever uses this replica's address may also sign with its key, so the peer is asked what it holds.
 pub(crate) fn on_met(cx: &mut Cx<'_>, peer: NodeId) {
     if peer.shard == cx.me().shard && peer != cx.me() && !matches!(cx.right.voting, Voting::No(_)) {
-        cx.send(peer, Message::Ask(Ask::Records));
+        cx.send(peer, Message::Ask(cx.id.ask_records()));
     }
 }
 
@@ -50,7 +50,7 @@ impl Parts {
             cx.lost_record("a view change");
         }
         if let Some(batch) = &records.batch
-            && archive::number(cx.reader, cx.me().replica, batch.header.number) != Some(batch.header.digest())
+            && cx.numbered(cx.me().replica, batch.header.number) != Some(batch.header.digest())
         {
             cx.lost_record("a batch");
         }
@@ -78,7 +78,7 @@ impl Parts {
         for digest in open {
             let Some(state) = self.certify.batches.get(&digest) else { continue };
             let gateway = cx.id.peer(state.batch.header.gateway);
-            if !state.voted {
+            if !state.voted && cx.is_working() {
                 self.certify.vote_on(cx, digest, gateway);
             }
             if gateway.replica == me {
@@ -93,6 +93,10 @@ impl Parts {
         // Reads may wait for a confirmation that could not be signed.
         self.order.flush_soon(cx);
         self.order.go_on(cx);
+        cx.hasten(&mut self.certify.flush_at, Timer::Flush);
+        if self.epoch.announced.is_some() {
+            self.report_early(cx);
+        }
         self.poll_epoch(cx);
     }
 
@@ -117,10 +121,10 @@ impl Parts {
         let mut cut_votes: Vec<_> = live.collect();
         if cut_votes.is_empty() {
             // Just after a cut, or if the asker was away for long, memory holds nothing of it. Its newest vote in a decided cut is stored.
-            cut_votes.extend(archive::seen(reader, asker));
+            cut_votes.extend(archive::seen(reader, asker).filter(|vote| vote.committee == cx.id.committee.digest()));
         }
-        let stored = batch.is_none().then(|| archive::newest_number(reader, asker)).flatten();
-        let stored = stored.and_then(|number| archive::number(reader, asker, number));
+        let stored = batch.is_none().then(|| cx.newest_number(asker)).flatten();
+        let stored = stored.and_then(|number| cx.numbered(asker, number));
         let stored = stored.and_then(|digest| archive::batch(reader, &digest)).map(|(batch, _)| batch);
         let batch = batch.or(stored.as_ref());
         let (log_vote, entry) = self.order.records_of(asker);

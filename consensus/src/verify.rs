@@ -3,50 +3,33 @@
 
 pub(crate) mod verified;
 
-pub use verified::{Submission, Verified};
+pub use verified::{Refused, Submission, Verified};
 
 use crate::config::Network;
 use crate::hierarchy;
+use crate::roster::Roster;
 use smt_types::batch::{Batch, BatchPath};
 use smt_types::crypto::Cache;
 use smt_types::cut::{CutVote, Decision, PhaseCertificate, Proposal, ViewChange};
 use smt_types::evidence::{BadPayment, Evidence, SignedBatchHeader, SignedHeader};
-use smt_types::header::HeaderError;
+use smt_types::header::{CertifiedHeader, HeaderError};
 use smt_types::log::{Entry, Item, LogVote, SignedEntryHeader};
 use smt_types::message::{Message, NodeId, Records, VoteRefusal};
 use smt_types::report::Report;
 use smt_types::vote::{Applied, Certificate, Vote};
 use smt_types::{
-    Canonical as _, Checker, Committee, CutValue, Digest, Domain, LogHead, LogPoint, PublicKey, ReplicaIndex,
-    Signature, SignedOperation, SignedPayment, hash,
+    Canonical as _, Checker, Committee, Digest, Domain, PublicKey, ReplicaIndex, Signature, SignedOperation,
+    SignedPayment, hash,
 };
 use std::collections::BTreeSet;
 use std::sync::Arc;
-
-/// Why a message is dropped.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
-pub enum Refused {
-    /// Meant for another network, shard or committee.
-    #[error("{0} is of another network, shard or committee")]
-    Foreign(&'static str),
-    /// Breaks a rule of form.
-    #[error("malformed {0}")]
-    Malformed(&'static str),
-    /// A signature does not verify.
-    #[error("signature of a {0} does not verify")]
-    Signature(&'static str),
-    /// A gateway signed a batch with an invalid payer signature: evidence against it.
-    #[error("a batch carries an invalid payer signature")]
-    Misbehaviour(Box<Evidence>),
-}
 
 /// Checks what comes in for one replica.
 #[derive(Clone)]
 pub struct Gate {
     node: NodeId,
     network: Arc<Network>,
-    committee: Arc<Committee>,
+    roster: Roster,
     checker: Arc<dyn Checker>,
     /// Operations whose signatures have been checked lately.
     valid: Arc<Cache<()>>,
@@ -74,9 +57,26 @@ impl Gate {
     /// A gate for `node`; `None` if the network has no such shard.
     #[must_use]
     pub fn new(node: NodeId, network: Arc<Network>, checker: Arc<dyn Checker>) -> Option<Gate> {
-        let committee = network.committee(node.shard)?.clone();
-        let known = if network.rules().has_objects() { OPERATIONS_KNOWN } else { 0 };
-        Some(Gate { node, network, committee, checker, valid: Arc::new(Cache::new(known)) })
+        network.committee(node.shard)?;
+        Some(Gate {
+            node,
+            roster: Roster::new(&network),
+            network,
+            checker,
+            valid: Arc::new(Cache::new(OPERATIONS_KNOWN)),
+        })
+    }
+
+    /// The same gate with the committees of `roster`, which learns from it too.
+    #[must_use]
+    pub fn sharing(self, roster: Roster) -> Gate {
+        Gate { roster, ..self }
+    }
+
+    /// The committees that it knows.
+    #[must_use]
+    pub fn roster(&self) -> &Roster {
+        &self.roster
     }
 
     /// Checks the signature of a client's payment. The core checks what depends on state.
@@ -132,21 +132,96 @@ impl Gate {
     /// # Errors
     /// [`Refused`] naming the first fault.
     pub fn message(&self, from: NodeId, message: Message) -> Result<Verified<Message>, Refused> {
-        let own = from.shard == self.node.shard;
+        let (here, checker) = (self.node.shard, self.checker.as_ref());
         match &message {
-            Message::Header(header) => {
-                let committee = self.network.committee(header.header.shard).ok_or(Refused::Foreign("header"))?;
-                header.verify(committee, self.checker.as_ref()).map_err(header_refused)?;
-            }
+            Message::Header(header) => self.header(header, header.header.shard == here)?,
             Message::Credits(batch) => {
-                let committee = self.network.committee(batch.header.header.shard).ok_or(Refused::Foreign("credits"))?;
-                if batch.destination != self.node.shard || batch.header.header.shard == self.node.shard {
+                if batch.destination != here || batch.header.header.shard == here {
                     return Err(Refused::Foreign("credits"));
                 }
-                batch.header.verify(committee, self.checker.as_ref()).map_err(|_| Refused::Signature("credits"))?;
+                // A cut here may name credits that a member has taken before it knew of the hand-over. It shows them under that header.
+                self.header(&batch.header, from.shard == here)?;
+            }
+            Message::HandOver(hand_over) => {
+                return Ok(Verified(Message::HandOver(Box::new(self.roster.take(hand_over, checker)?))));
             }
             Message::Ask(_) => {}
-            _ if !own => return Err(Refused::Foreign("message")),
+            _ if from.shard != here => return Err(Refused::Foreign("message")),
+            Message::HeaderSignature(signed) => {
+                self.under(&self.roster.signer_of(&signed.header)?.0).message(&message)?
+            }
+            _ => {
+                // A replica that is behind needs the records of closed committees. The core ignores all but those of its own.
+                let known = self.roster.of(here).ok_or(Refused::Foreign("message"))?;
+                let named = known.committees().rev().find(|committee| message.is_of(committee));
+                self.under(named.ok_or(Refused::Unknown(message.kind()))?).message(&message)?;
+            }
+        }
+        Ok(Verified(message))
+    }
+
+    /// Checks a certified header. Of a closed committee only the last one counts, unless `takes_old`: its keys may have leaked since.
+    fn header(&self, certified: &CertifiedHeader, takes_old: bool) -> Result<(), Refused> {
+        let (committee, is_old) = self.roster.signer_of(&certified.header)?;
+        if is_old && !takes_old {
+            return Err(Refused::Closed("header"));
+        }
+        certified.verify(&committee, self.checker.as_ref()).map_err(header_refused)
+    }
+
+    /// Checks a message of the hierarchy.
+    ///
+    /// # Errors
+    /// [`Refused`].
+    pub fn hierarchy(&self, message: hierarchy::Message) -> Result<Verified<hierarchy::Message>, Refused> {
+        match &message {
+            hierarchy::Message::Header(certified) => {
+                self.header(certified, certified.header.shard == self.node.shard)?
+            }
+            hierarchy::Message::Summary(signed) => self.summary(signed)?,
+            hierarchy::Message::Settled(settled) => {
+                let pairs = settled.iter().zip(settled.iter().skip(1));
+                let are_equal = pairs.into_iter().all(|(one, next)| one.summary.is_same_state(&next.summary));
+                let replicas: BTreeSet<NodeId> = settled.iter().map(|signed| signed.by).collect();
+                if !are_equal || replicas.len() < 2 || replicas.len() != settled.len() {
+                    return Err(Refused::Malformed("settled summary"));
+                }
+                settled.iter().try_for_each(|signed| self.summary(signed))?;
+            }
+            hierarchy::Message::Ask(..) => {}
+        }
+        Ok(Verified(message))
+    }
+
+    fn summary(&self, signed: &hierarchy::SignedSummary) -> Result<(), Refused> {
+        let known = self.roster.of(signed.by.shard).ok_or(Refused::Foreign("summary"))?;
+        let named = known.committees().rev().find(|committee| committee.digest() == signed.committee);
+        let committee = named.ok_or(Refused::Unknown("summary"))?;
+        // A summary is one replica's word. It counts as long as that key has its seat.
+        if committee.keys(signed.by.replica) != known.newest().keys(signed.by.replica) {
+            return Err(Refused::Closed("summary"));
+        }
+        if signed.verify(committee, self.checker.as_ref()) { Ok(()) } else { Err(Refused::Signature("summary")) }
+    }
+
+    fn under<'a>(&'a self, committee: &'a Committee) -> Under<'a> {
+        Under { node: self.node, network: &self.network, committee, checker: self.checker.as_ref(), valid: &self.valid }
+    }
+}
+
+/// The gate for the records of one committee of its own shard.
+struct Under<'a> {
+    node: NodeId,
+    network: &'a Network,
+    committee: &'a Committee,
+    checker: &'a dyn Checker,
+    valid: &'a Cache<()>,
+}
+
+impl Under<'_> {
+    fn message(&self, message: &Message) -> Result<(), Refused> {
+        match message {
+            Message::Header(_) | Message::Credits(_) | Message::HandOver(_) | Message::Ask(_) => {}
             Message::Batch(batch, vote) => self.batch(batch, vote.as_deref())?,
             Message::Vote(vote, advice) => {
                 self.vote(vote)?;
@@ -182,16 +257,12 @@ impl Gate {
                 self.all(&items, "contested pair")?;
             }
             Message::Evidence(evidence) => {
-                if evidence.convicts(&self.committee, self.checker.as_ref()).is_none() {
+                if evidence.convicts(self.committee, self.checker).is_none() {
                     return Err(Refused::Signature("evidence"));
                 }
             }
             Message::Records(records) => self.records(records)?,
-            Message::Operations(_) | Message::Entry(..) | Message::LogVote(_) | Message::LogCertificate(_)
-                if !self.network.rules().has_objects() =>
-            {
-                return Err(Refused::Foreign("log of a network without objects"));
-            }
+
             Message::Operations(operations) => {
                 let is_ours = |signed: &SignedOperation| signed.operation.network == self.network.id;
                 if !operations.iter().all(is_ours) {
@@ -202,45 +273,12 @@ impl Gate {
             Message::Entry(entry, vote) => self.entry(entry, vote.as_deref())?,
             Message::LogVote(vote) => self.log_vote(vote)?,
             Message::LogCertificate(certificate) => {
-                if !certificate.is_signed(&self.committee, self.checker.as_ref()) {
+                if !certificate.is_signed(self.committee, self.checker) {
                     return Err(Refused::Signature("quorum for the log"));
                 }
             }
         }
-        Ok(Verified(message))
-    }
-
-    /// Checks a message of the hierarchy.
-    ///
-    /// # Errors
-    /// [`Refused`]. What names another committee than the known one is foreign.
-    pub fn hierarchy(&self, message: hierarchy::Message) -> Result<Verified<hierarchy::Message>, Refused> {
-        match &message {
-            hierarchy::Message::Header(certified) => {
-                let committee = self.network.committee(certified.header.shard).ok_or(Refused::Foreign("header"))?;
-                certified.verify(committee, self.checker.as_ref()).map_err(header_refused)?;
-            }
-            hierarchy::Message::Summary(signed) => self.summary(signed)?,
-            hierarchy::Message::Settled(settled) => {
-                let pairs = settled.iter().zip(settled.iter().skip(1));
-                let are_equal = pairs.into_iter().all(|(one, next)| one.summary.is_same_state(&next.summary));
-                let replicas: BTreeSet<NodeId> = settled.iter().map(|signed| signed.by).collect();
-                if !are_equal || replicas.len() < 2 || replicas.len() != settled.len() {
-                    return Err(Refused::Malformed("settled summary"));
-                }
-                settled.iter().try_for_each(|signed| self.summary(signed))?;
-            }
-            hierarchy::Message::Ask(..) => {}
-        }
-        Ok(Verified(message))
-    }
-
-    fn summary(&self, signed: &hierarchy::SignedSummary) -> Result<(), Refused> {
-        let committee = self.network.committee(signed.by.shard).ok_or(Refused::Foreign("summary"))?;
-        if committee.digest() != signed.committee {
-            return Err(Refused::Foreign("summary"));
-        }
-        if signed.verify(committee, self.checker.as_ref()) { Ok(()) } else { Err(Refused::Signature("summary")) }
+        Ok(())
     }
 
     fn item(&self, replica: ReplicaIndex, digest: Digest, signature: Signature) -> Option<Signed> {
@@ -354,7 +392,7 @@ impl Gate {
     fn certificate(&self, certificate: &Certificate) -> Result<(), Refused> {
         self.ours(&certificate.committee, "certificate")?;
         let count = certificate.votes.first().map_or(0, |part| part.bits.count());
-        if !certificate.is_well_formed(&self.committee, count) {
+        if !certificate.is_well_formed(self.committee, count) {
             return Err(Refused::Malformed("certificate"));
         }
         let items: Option<Vec<Signed>> =
@@ -370,13 +408,8 @@ impl Gate {
     fn report(&self, report: &Report) -> Result<(), Refused> {
         self.ours(&report.committee, "report")?;
         let is_long = report.to_bytes().len() > Report::bytes_max(self.committee.size());
-        let has_log = self.network.rules().has_objects() || (report.log == LogPoint::default() && !report.doubt);
-        if !report.is_well_formed()
-            || is_long
-            || !has_log
-            || report.network != self.network.id
-            || report.shard != self.node.shard
-        {
+
+        if !report.is_well_formed() || is_long || report.network != self.network.id || report.shard != self.node.shard {
             return Err(Refused::Malformed("report"));
         }
         self.one(report.replica, report.digest(), report.signature, "report")
@@ -386,7 +419,6 @@ impl Gate {
         self.ours(&proposal.committee, "proposal")?;
         let value = &proposal.value;
         if !value.is_well_formed()
-            || !self.has_log(value)
             || value.network != self.network.id
             || value.shard != self.node.shard
             || value.epoch != proposal.epoch
@@ -396,11 +428,6 @@ impl Gate {
         self.one(proposal.replica, proposal.digest(), proposal.signature, "proposal")?;
         proposal.reports.iter().try_for_each(|report| self.report(report))?;
         proposal.view_changes.iter().try_for_each(|change| self.view_change(change))
-    }
-
-    /// On networks without objects the log of a cut is that of genesis.
-    fn has_log(&self, value: &CutValue) -> bool {
-        self.network.rules().has_objects() || value.log == LogHead::default()
     }
 
     fn cut_vote(&self, vote: &CutVote) -> Result<(), Refused> {
@@ -413,7 +440,7 @@ impl Gate {
         if !certificate.is_well_formed(self.committee.quorum()) {
             return Err(Refused::Malformed("phase certificate"));
         }
-        let is_signed = certificate.is_signed(&self.committee, self.checker.as_ref());
+        let is_signed = certificate.is_signed(self.committee, self.checker);
         if is_signed { Ok(()) } else { Err(Refused::Signature("phase certificate")) }
     }
 
@@ -434,7 +461,6 @@ impl Gate {
     fn decision(&self, decision: &Decision) -> Result<(), Refused> {
         let value = &decision.value;
         if !decision.is_well_formed(self.committee.quorum())
-            || !self.has_log(value)
             || value.network != self.network.id
             || value.shard != self.node.shard
         {
@@ -445,11 +471,11 @@ impl Gate {
 
     fn signed_header(&self, signed: &SignedHeader) -> Result<(), Refused> {
         let header = &signed.header;
-        if !header.is_of(&self.committee) {
+        if !header.is_of(self.committee) {
             return Err(Refused::Foreign("header signature"));
         }
         let (digest, message) = (header.digest(), self.checker.header_message(header));
-        if signed.signature.is_valid(&self.committee, &digest, &message, self.checker.as_ref()) {
+        if signed.signature.is_valid(self.committee, &digest, &message, self.checker) {
             Ok(())
         } else {
             Err(Refused::Signature("header signature"))
@@ -482,6 +508,7 @@ impl Gate {
         }
         if let Some(batch) = &records.batch {
             mine(batch.header.gateway)?;
+            self.ours(&batch.header.committee, "records")?;
             self.one(batch.header.gateway, batch.header.digest(), batch.signature, "records")?;
         }
         if let Some(vote) = &records.log_vote {
@@ -490,6 +517,7 @@ impl Gate {
         }
         if let Some(entry) = &records.entry {
             mine(entry.header.sequencer)?;
+            self.ours(&entry.header.committee, "records")?;
             self.one(entry.header.sequencer, entry.header.digest(), entry.signature, "records")?;
         }
         Ok(())

@@ -15,7 +15,7 @@ use smt_gossip::swarm::{
 };
 use smt_hostile::{ATTACKS, Attack, Ground, Hostile, Material, Tally};
 
-const NETWORK: NetworkTag = NetworkTag { version: 1, network: 7, genesis: [0xab; 32] };
+const NETWORK: NetworkTag = NetworkTag { oldest: 1, newest: 1, network: 7, genesis: [0xab; 32] };
 
 /// Takes who says anything for a member.
 #[derive(Debug)]

@@ -8,7 +8,7 @@ use smt_types::committee::ReplicaKeys;
 use smt_types::crypto::{Field, JubSecretKey, SecretKey};
 use smt_types::hash::{self, Domain};
 use smt_types::message::NodeId;
-use smt_types::{Digest, JubSignature, Signature, Signer};
+use smt_types::{Digest, JubSignature, PublicKey, Signature, Signer};
 use zeroize::Zeroizing;
 
 /// The seeds of a replica's secrets, as stored in its key file.
@@ -100,6 +100,10 @@ impl ReplicaSecrets {
 }
 
 impl Signer for ReplicaSecrets {
+    fn key(&self) -> PublicKey {
+        self.ed25519.public()
+    }
+
     fn sign(&self, digest: &Digest) -> Signature {
         self.ed25519.sign(digest.as_bytes())
     }

@@ -14,6 +14,7 @@
 //! | [`join`] | who is which replica, and how a node shows that |
 //! | [`sync`] | a shard's whole state: shown to others, checked, kept in files |
 //! | [`replica`] | one running replica: the core's thread and what carries its effects out |
+//! | [`seat`] | requests for seats, the operator's approvals, and nodes that wait for a seat |
 //! | [`metrics`] | the table of metrics, and their text |
 //! | [`serve`] | who answers a client's request: the local replica or another shard's |
 //! | [`member`] | store, replica, swarm and endpoint as one |
@@ -43,6 +44,7 @@ pub mod prove;
 pub mod replica;
 pub mod rpc;
 pub mod run;
+pub mod seat;
 pub mod serve;
 pub mod store;
 pub mod sync;

@@ -8,7 +8,9 @@ use smt_node::join::InitCommand;
 use smt_node::light::LightCommand;
 use smt_node::logging;
 use smt_node::object::ObjectCommand;
-use smt_node::operate::{ConfigCommand, DbCommand, LogLevelCommand, PeersCommand, SnapshotCommand, StatusCommand};
+use smt_node::operate::{
+    ConfigCommand, DbCommand, LogLevelCommand, PeersCommand, RulesCommand, SeatCommand, SnapshotCommand, StatusCommand,
+};
 use smt_node::prove::ProveCommand;
 use smt_node::run::RunCommand;
 use smt_node::wallet::{ReceiptCommand, WalletCommand};
@@ -46,6 +48,10 @@ enum Command {
     Status(StatusCommand),
     /// List a node's peers.
     Peers(PeersCommand),
+    /// Give a seat of a committee new keys.
+    Seat(SeatCommand),
+    /// Change the rules of a shard's ledger.
+    Rules(RulesCommand),
     /// Show the settings of `smt-node run` and where they come from.
     Config(ConfigCommand),
     /// Check or prune the store of a stopped node.
@@ -88,6 +94,8 @@ fn main() -> ExitCode {
         Command::Snapshot(snapshot) => with_logging(log, || ended(snapshot.run().map(|()| ExitCode::SUCCESS))),
         Command::Status(status) => with_logging(log, || ended(status.run())),
         Command::Peers(peers) => with_logging(log, || ended(peers.run())),
+        Command::Seat(seat) => with_logging(log, || ended(seat.run().map(|()| ExitCode::SUCCESS))),
+        Command::Rules(rules) => with_logging(log, || ended(rules.run().map(|()| ExitCode::SUCCESS))),
         Command::Config(config) => config.run(log).unwrap_or_else(|error| wrong(&chain(error))),
         Command::Db(db) => with_logging(log, || ended(db.run())),
         Command::LogLevel(level) => with_logging(log, || ended(level.run())),

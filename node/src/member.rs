@@ -4,11 +4,13 @@
 //! starts the rest, and [`Member::stop`] stops everything in an order that loses nothing.
 
 use crate::join::NetworkView;
+use crate::keys::ReplicaSecrets;
 use crate::replica::ReplicaHandle;
 use crate::replica::ingress::Answerer;
 use crate::replica::start::{self, Opened, StartError, Started};
 use crate::rpc::config::RpcConfig;
 use crate::rpc::server::{Listener, Server};
+use crate::seat::{Approvals, Desk};
 use crate::serve::local::proven::keep_up;
 use crate::serve::local::watch;
 use crate::serve::{FaucetKey, Local, NodeBackend, forward, prune};
@@ -72,6 +74,7 @@ pub struct Member {
     /// Background tasks that use the store: they fold cuts, fetch states, watch disk and clock, and delete old epochs.
     tasks: Vec<tokio::task::JoinHandle<()>>,
     server: Server,
+    desk: Arc<Desk>,
 }
 
 impl Member {
@@ -101,9 +104,15 @@ impl Member {
         tokio::spawn(keep_up(Arc::downgrade(&local)));
         tasks.push(tokio::spawn(watch::run(local.clone())));
         tasks.push(tokio::spawn(prune::run(local.clone(), retained)));
+        let desk = local.desk.clone();
         let backend = Arc::new(NodeBackend::new(local));
         let server = listener.serve(backend, config).map_err(|error| MemberError::Serve(rpc, error))?;
-        Ok(Member { handle, thread, tasks, server })
+        Ok(Member { handle, thread, tasks, server, desk })
+    }
+
+    /// Lets it act on its operator's approvals until it stops. `candidate`: keys of this node that do not have their seat.
+    pub fn attend(&mut self, approvals: Approvals, candidate: Option<(NodeId, ReplicaSecrets)>) {
+        self.tasks.push(tokio::spawn(self.desk.clone().run(approvals, candidate)));
     }
 
     /// Its replica.
@@ -120,7 +129,7 @@ impl Member {
 
     /// Stops endpoint, replica and swarm, in this order. The replica's last commit is synced.
     pub async fn stop(self) {
-        let Member { handle, thread, tasks, server } = self;
+        let Member { handle, thread, tasks, server, desk: _ } = self;
         for task in tasks {
             task.abort();
             drop(task.await);

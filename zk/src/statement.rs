@@ -5,7 +5,7 @@
 //!    global root is that of genesis. The genesis hash is opened at every number.
 //! 2. The previous headers hash to the previous global root. The new header of shard i names shard i. It is the previous
 //!    one, or has a higher epoch and q different signatures of the committee that it names. That is the committee which
-//!    the previous header names as the next. No counter or clock in it is lower.
+//!    the previous header names as the next: so no closing header can be skipped. No counter or clock in it is lower.
 //! 3. The new headers hash to the new global root; the state's epoch is their smallest, its time their newest.
 //! 4. A shard's supply has changed by what it received and sent. In every triangle received ≤ sent for each ordered pair of
 //!    children. All supplies and all in flight are the supply of genesis.

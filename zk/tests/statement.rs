@@ -11,10 +11,11 @@ mod common;
 use attacks::{attacks, describe, describe_previous, genesis_attacks, news, replace_committee, three};
 use common::{Network, keys, sign};
 use serde_json::{Map, Value, json};
-use smt_types::Committee;
 use smt_types::codec::Canonical;
 use smt_types::crypto::Field;
+use smt_types::header::CertifiedHeader;
 use smt_types::signer::RealChecker;
+use smt_types::{Bounded, Committee, Epoch, HandOver, ReplicaIndex, SeatChange, SnapshotHeader, Succession};
 use smt_zk::{PublicState, Statement, StatementError};
 use std::path::PathBuf;
 
@@ -177,4 +178,61 @@ fn public_states_have_one_size_and_one_hash() {
     assert_eq!(hashes.len(), 33);
     assert_eq!(statements[1].public(), [statements[1].current.hash(), statements[0].current.hash()]);
     assert_eq!(statements[0].public(), [statements[0].current.hash(), Field::ZERO]);
+}
+
+/// Shard 1 replaces a seat, as replicas do it: with real hand-overs.
+#[test]
+fn proofs_follow_a_change_of_committee_and_cannot_skip_it() {
+    let mut network = Network::new(1, 3, 100);
+    let (first, shard) = (network.genesis(), network.committees[1].shard());
+    let (old, old_keys) = (network.committees[1].clone(), keys(1, 3, 1));
+    let newcomer = common::Keys::of([0x77; 32]);
+    let change = SeatChange { seat: ReplicaIndex(0), old: old.members()[0].ed25519, new: newcomer.prove() };
+    let mut succession = Succession::new(old.clone().into());
+    let new = succession.after(&change, Epoch(3)).unwrap();
+
+    let before = network.cut(1, &[(0, 5)], &[]);
+    network.shards[1].header.next = new.element();
+    let closing = network.cut(1, &[(2, 7)], &[]);
+    let (header, signatures) = (closing.header.clone(), closing.signatures.clone());
+    let members = Bounded::truncated(new.members().to_vec());
+    succession.push(&HandOver { header, signatures, members }, &RealChecker).unwrap();
+    (network.shards[1].header.committee, network.shards[1].keys[0]) = (new.element(), newcomer);
+    let after = network.cut(1, &[(0, 1)], &[]);
+
+    let prove = |previous: &Statement, news: &[CertifiedHeader], committee: &Committee| {
+        let mut committees = network.committees.clone();
+        committees[1] = committee.clone();
+        let (origin, state) = (previous.origin.clone(), previous.current.clone());
+        Statement::next(origin, state, attacks::news(previous), news, &committees, &RealChecker)
+    };
+    let signed = |header: SnapshotHeader, keys: &[common::Keys]| {
+        let signatures = [0, 1].map(|seat| header.sign(ReplicaIndex(seat), &keys[usize::from(seat)]));
+        [CertifiedHeader { header, signatures: Bounded::truncated(signatures.to_vec()), ..after.clone() }]
+    };
+    let by_newcomer = signed(after.header.clone(), &network.shards[1].keys);
+    let closed = prove(&first, std::slice::from_ref(&closing), succession.at(Epoch(2))).unwrap();
+    // A closing header may stand while others go on.
+    let standing = prove(&closed, &[], succession.at(Epoch(2))).unwrap();
+    let last = prove(&standing, &by_newcomer, succession.at(Epoch(3))).unwrap();
+    assert_eq!((last.current.number, last.current.genesis), (3, first.current.genesis));
+    assert_eq!(last.shape(), first.shape());
+    smt_zk::statement(&last).unwrap();
+
+    let earlier = prove(&first, &[before], &old).unwrap();
+    for previous in [&first, &earlier] {
+        assert_eq!(prove(previous, &by_newcomer, &new), Err(StatementError::Committee(shard)), "skipped");
+    }
+    let signed_on = SnapshotHeader { committee: old.element(), next: old.element(), ..after.header.clone() };
+    assert_eq!(prove(&closed, &signed(signed_on, &old_keys), &old), Err(StatementError::Committee(shard)));
+    let by_old_key = signed(after.header.clone(), &old_keys);
+    assert_eq!(prove(&closed, &by_old_key, &new), Err(StatementError::Quorum(shard)));
+    assert_eq!(prove(&closed, &by_old_key, &old), Err(StatementError::Foreign(shard)));
+
+    // Another `next` than the quorum has signed; and one that it has signed, after which this committee has no turn.
+    let wrong = SnapshotHeader { next: Field::from_u64(3), ..closing.header.clone() };
+    let altered = CertifiedHeader { header: wrong.clone(), ..closing };
+    assert_eq!(prove(&first, &[altered], &old), Err(StatementError::Quorum(shard)));
+    let elsewhere = prove(&first, &signed(wrong, &old_keys), &old).unwrap();
+    assert_eq!(prove(&elsewhere, &by_newcomer, &new), Err(StatementError::Committee(shard)));
 }

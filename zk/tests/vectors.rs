@@ -38,6 +38,10 @@ impl Row {
 struct Keys(SecretKey, JubSecretKey);
 
 impl Signer for Keys {
+    fn key(&self) -> smt_types::PublicKey {
+        self.0.public()
+    }
+
     fn sign(&self, digest: &Digest) -> Signature {
         self.0.sign(digest.as_bytes())
     }

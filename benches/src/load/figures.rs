@@ -128,6 +128,10 @@ pub struct Figures {
     pub backlog_end: Option<u64>,
     /// Entries of calls sent in the window, first sends and resends.
     pub sent: u64,
+    /// By shard: when its newest payment became final, within the window.
+    last_final: Vec<u64>,
+    /// Longest time between two of these.
+    pause: u64,
     second: Second,
     second_latency: Histogram<u32>,
     second_ends: u64,
@@ -151,6 +155,8 @@ impl Figures {
             backlog_middle: None,
             backlog_end: None,
             sent: 0,
+            last_final: vec![window.0; shards],
+            pause: 0,
             second: Second { at_s, ..Second::default() },
             second_latency: histogram(),
             second_ends: start.saturating_add(SECOND),
@@ -208,9 +214,19 @@ impl Figures {
             Stage::Final => {
                 self.second.r#final = self.second.r#final.saturating_add(1);
                 self.finals = self.finals.saturating_add(u64::from(self.in_window(at)));
+                if let Some(last) = self.last_final.get_mut(shard) {
+                    let at = at.min(self.window.1).max(*last);
+                    self.pause = self.pause.max(at.saturating_sub(std::mem::replace(last, at)));
+                }
             }
             Stage::Snapshotted | Stage::Credited => {}
         }
+    }
+
+    /// The longest time in the window in which no payment of some shard became final.
+    pub fn pause_ms_max(&self) -> f64 {
+        let until_end = self.last_final.iter().map(|last| self.window.1.saturating_sub(*last));
+        to_f64(until_end.fold(self.pause, u64::max)) / 1e6
     }
 
     /// Closes the second if `now` is past it; answers the closed one. Called often.

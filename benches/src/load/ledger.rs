@@ -295,7 +295,7 @@ impl LoadLedger {
         let counts = match stage {
             // Reported by the payee's shard, where its first reader is enough.
             Stage::Credited => pending.has(CROSS) && shard != queue.shard,
-            _ => shard == queue.shard && self.rules.reader_for(queue.gateway) == Some(reader),
+            _ => shard == queue.shard && self.rules.believes(reader, queue.gateway),
         };
         if !counts {
             return;

@@ -89,6 +89,28 @@ fn payment_counts_only_by_the_word_of_a_replica_that_is_not_its_gateway() {
 }
 
 #[test]
+fn with_all_readers_the_first_report_counts_but_never_that_of_the_gateway() {
+    let mut bench = Bench::new(1);
+    bench.ledger.rules = bench.ledger.rules.clone().with_all_readers(3);
+    bench.arrive(0);
+    let sent = bench.send(0);
+    for (reader, finals) in [(0, 0), (2, 1), (1, 1)] {
+        bench.tell(reader, Stage::Final, &sent[0], 1);
+        assert_eq!(bench.adds_up().r#final, finals);
+    }
+}
+
+#[test]
+fn pause_of_one_shard_shows_while_another_pays() {
+    let mut figures = Figures::new(0, (10 * SECOND, 20 * SECOND), 2);
+    (0..30).for_each(|at| figures.reached(Stage::Final, 0, at * SECOND, 0, false));
+    for (at, pause_s) in [(1, 10.0), (12, 8.0), (17, 5.0), (29, 5.0)] {
+        figures.reached(Stage::Final, 0, at * SECOND, 1, false);
+        assert!((figures.pause_ms_max() - pause_s * 1e3).abs() < 1e-6, "at {at}");
+    }
+}
+
+#[test]
 fn later_stage_implies_the_earlier_ones() {
     let mut bench = Bench::new(1);
     bench.arrive(0);

@@ -99,6 +99,9 @@ pub struct Options {
     /// Give every payment to this replica of its shard, instead of all in turn.
     #[arg(long, value_name = "I")]
     pub gateway: Option<u8>,
+    /// Read each payment back from all replicas but its gateway; the first report counts. For runs in which replicas restart.
+    #[arg(long)]
+    pub all_readers: bool,
     /// Connections to each gateway.
     #[arg(long, value_name = "N", default_value_t = 2)]
     pub connections: usize,

@@ -11,6 +11,8 @@ pub struct Rules {
     pub gateways: Vec<u8>,
     /// Replicas whose reports count: no payment is read back from its gateway.
     pub readers: Vec<u8>,
+    /// Whether the first report of any reader counts, instead of one reader's for each gateway.
+    any_reader: bool,
     /// A payment not final this long after its intended time is given up, nanoseconds.
     pub give_up: u64,
     /// A received payment that is not certified after this time is sent again, in case the gateway has lost it.
@@ -27,7 +29,18 @@ impl Rules {
             Some(only) => vec![only.saturating_add(1).checked_rem(replicas).unwrap_or(0)],
             None => (0..replicas.min(2)).collect(),
         };
-        Rules { gateways, readers, give_up, resend: 3_000_000_000, receipt_every }
+        Rules { gateways, readers, any_reader: false, give_up, resend: 3_000_000_000, receipt_every }
+    }
+
+    /// Reads from all `replicas`, so that no report is missed while one of them is away.
+    #[must_use]
+    pub fn with_all_readers(self, replicas: u8) -> Rules {
+        Rules { readers: (0..replicas).collect(), any_reader: true, ..self }
+    }
+
+    /// Whether the reports of `reader` count for payments of `gateway`.
+    pub fn believes(&self, reader: u8, gateway: u8) -> bool {
+        if self.any_reader { reader != gateway } else { self.reader_for(gateway) == Some(reader) }
     }
 
     /// The reader for payments of `gateway`.

@@ -143,6 +143,7 @@ fn fill(outcome: &mut Outcome, options: &Options, measured: Measured, replicas: 
     outcome.certified_per_second_by_shard =
         measured.figures.certified.iter().map(|count| to_f64(*count) / window_s).collect();
     outcome.latency_ms = all.latencies();
+    outcome.pause_ms_max = Some(measured.figures.pause_ms_max());
     let of = |latencies: Latencies| (options.cross_share > 0.0).then_some(latencies);
     outcome.latency_same_shard_ms = of(measured.figures.same.latencies());
     outcome.latency_cross_shard_ms = of(measured.figures.cross.latencies());

@@ -67,6 +67,7 @@ pub fn run(options: &Options) -> Result<Outcome> {
     progress.begin(&format!("deriving {} accounts per shard", options.accounts()));
     let (accounts, initial) = accounts(options, &target, processes.is_some())?;
     let rules = Rules::new(target.replicas(), options.gateway, nanos(options.give_up()), options.every_receipt());
+    let rules = if options.all_readers { rules.with_all_readers(target.replicas()) } else { rules };
     let (events, received) = mpsc::channel();
     let (gateways, readers) = roles(&target, &rules)?;
     let sockets = runtime.block_on(Sockets::open(&gateways, &readers, options.connections, &events))?;

@@ -8,7 +8,7 @@ use crate::history::Transactions;
 use crate::objects::{Objects, Settlement};
 use crate::plan::Plan;
 use smt_trie::Trie;
-use smt_types::{Amount, Epoch};
+use smt_types::{Amount, Epoch, Rules};
 use std::iter::StepBy;
 use std::ops::Range;
 
@@ -19,6 +19,8 @@ pub(crate) struct Execution {
     pub(crate) plan: Plan,
     /// What becomes of objects.
     pub(crate) objects: Settlement,
+    /// The rules after it, if they change.
+    pub(crate) rules: Option<Rules>,
     /// Those of the slices entered.
     pub(crate) transactions: Transactions,
     /// Accounts, transactions and pieces of objects' states of a slice.
@@ -36,7 +38,7 @@ impl Execution {
         // Payees may be entered before those who pay them. The sum on the way still fits if the supplies of both cuts
         // together do. If not, there is one slice.
         let slice = if supply.checked_add(plan.supply).is_some() { slice.clamp(1, all) } else { all };
-        Execution { epoch, plan, objects, transactions, slice, starts: (0..all).step_by(slice) }
+        Execution { epoch, plan, objects, rules: None, transactions, slice, starts: (0..all).step_by(slice) }
     }
 
     /// Enters the next slice, its accounts into `trie` and its values into `objects`. Returns whether the cut is to be finished now: after several

@@ -268,7 +268,7 @@ impl ShardLedger {
 
     /// The trie has all accounts of the next cut: it becomes the newest one.
     fn finish(&mut self, execution: Execution, writes: &mut Vec<Write>) -> Snapshot {
-        let Execution { epoch, plan, objects, transactions, .. } = execution;
+        let Execution { epoch, plan, objects, rules, transactions, .. } = execution;
         let parts = self.parts();
         self.saved.save(epoch, &plan.accounts, &self.trie, writes);
         let enter = |(address, account)| (address, self.accounts.insert(address, account));
@@ -281,6 +281,14 @@ impl ShardLedger {
         writes.extend(plan.links.iter().map(|(peer, link)| store::link_write(*peer, link)));
         if let Some(state) = &mut self.objects {
             writes.extend(state.finish(epoch, objects).into_iter().map(store::object_write));
+        }
+        match (rules, &mut self.objects) {
+            (Some(rules), Some(objects)) => objects.change_rules(rules),
+            (Some(rules), None) if rules.has_objects() => {
+                let objects = Objects::new(self.shard, epoch, (rules, States::new(), LogPoint::default()));
+                self.objects = Some(objects.expect("an empty trie can always be built"));
+            }
+            _ => {}
         }
         writes.push(store::meta_write(self, self.saved));
         let changes = link_changes(&plan.links);
@@ -360,6 +368,24 @@ impl Ledger for ShardLedger {
         let is_last = self.execution.as_mut()?.enter(&mut self.trie, self.objects.as_mut());
         let execution = self.execution.take_if(|_| is_last)?;
         Some(self.finish(execution, writes))
+    }
+
+    fn drop_live(&mut self) {
+        self.live = Live::new();
+    }
+
+    fn rules(&self) -> Rules {
+        self.objects.as_ref().map_or(Rules::PAYMENTS, Objects::rules)
+    }
+
+    fn change_rules(&mut self, rules: Rules) {
+        if let Some(execution) = &mut self.execution {
+            execution.rules = Some(rules);
+        }
+    }
+
+    fn channels(&self) -> LinkChanges {
+        link_changes(&self.links)
     }
 
     fn outbox(&self, peer: ShardAddress) -> Channel {

@@ -14,7 +14,7 @@ use smt_types::cut::{CutVote, Decision, Phase, PhaseCertificate};
 use smt_types::header::CertifiedHeader;
 use smt_types::{
     Address, Amount, Bounded, Canonical, Committee, CutValue, Digest, Epoch, JubSignature, RealChecker, ReplicaIndex,
-    ShardAddress, Signature, Signer, SnapshotHeader, View,
+    ShardAddress, Signature, Signer, SnapshotHeader, Succession, View,
 };
 
 const HERE: ShardAddress = ShardAddress::new(1, 0).unwrap();
@@ -32,6 +32,10 @@ impl Keys {
 }
 
 impl Signer for Keys {
+    fn key(&self) -> smt_types::PublicKey {
+        self.0.public()
+    }
+
     fn sign(&self, digest: &Digest) -> Signature {
         self.0.sign(digest.as_bytes())
     }
@@ -128,7 +132,11 @@ impl World {
     }
 
     fn verify(&self, head: &Head) -> Result<(), SnapshotError> {
-        head.verify(&self.committee, &RealChecker)
+        head.verify(&self.succession(), &RealChecker)
+    }
+
+    fn succession(&self) -> Succession {
+        Succession::new(self.committee.clone().into())
     }
 }
 
@@ -225,7 +233,49 @@ fn a_head_with_anything_altered_is_refused() {
     // Of a genuine header, opened for another shard's sake.
     let Opening { certified, parts, links } = head.opening.clone();
     assert_eq!(certified.header.network, NETWORK);
-    Opening { certified, parts, links }.verify(&world.committee, &RealChecker).unwrap();
+    Opening { certified, parts, links }.verify(&world.succession(), &RealChecker).unwrap();
+}
+
+#[test]
+fn of_a_closed_committee_only_the_closing_state_is_taken() {
+    let mut world = World::new(10);
+    let head = world.head();
+    let signed = |header: SnapshotHeader| {
+        let mut head = head.clone();
+        head.opening.certified = certify(header, world.certified.changes.clone());
+        head
+    };
+    // Seat 1 is replaced with this epoch; seats 0 and 2 sign.
+    let closed = |epoch: u64| {
+        let (mut succession, new) = (world.succession(), Keys::of(7));
+        let (old, new) = (Keys::of(1).key(), smt_types::ReplicaKeys::prove(&new.0, &new.1));
+        let next =
+            succession.after(&smt_types::SeatChange { seat: ReplicaIndex(1), old, new }, Epoch(epoch + 1)).unwrap();
+        let closing =
+            signed(SnapshotHeader { epoch: Epoch(epoch), next: next.element(), ..world.certified.header.clone() });
+        let CertifiedHeader { header, signatures, .. } = closing.opening.certified.clone();
+        let members = Bounded::truncated(next.members().to_vec());
+        succession.push(&smt_types::HandOver { header, signatures, members }, &RealChecker).unwrap();
+        (succession, closing)
+    };
+    let (succession, closing) = closed(2);
+    closing.verify(&succession, &RealChecker).unwrap();
+    assert!(matches!(head.verify(&succession, &RealChecker), Err(SnapshotError::Closed(Epoch(2)))));
+    assert!(matches!(head.verify(&closed(3).0, &RealChecker), Err(SnapshotError::Closed(Epoch(3)))));
+    assert!(head.verify(&closed(1).0, &RealChecker).is_err(), "the old committee has signed on");
+
+    let (succession, _) = closed(1);
+    let element = succession.newest().element();
+    let later = signed(SnapshotHeader { committee: element, next: element, ..world.certified.header.clone() });
+    later.opening.verify(&succession, &RealChecker).unwrap();
+    assert!(
+        matches!(later.verify(&succession, &RealChecker), Err(SnapshotError::Decision)),
+        "votes under the old name"
+    );
+    assert!(matches!(world.verify(&later), Err(SnapshotError::Unknown(Epoch(2)))));
+
+    let newer = signed(SnapshotHeader { rules: smt_types::Rules(999), ..world.certified.header.clone() });
+    assert!(world.verify(&newer).unwrap_err().to_string().contains("follows rules 999"));
 }
 
 #[test]
@@ -283,14 +333,14 @@ fn credits_on_their_way_come_along_and_false_ones_do_not() {
         for (number, credit) in credits.iter().enumerate().skip(from) {
             assert!(whole.take(&head, batch(u64::try_from(number).unwrap(), std::slice::from_ref(credit))));
         }
-        whole.verify(&head, &world.committee, &RealChecker).unwrap();
+        whole.verify(&head, &world.succession(), &RealChecker).unwrap();
         // The credits, where they begin, their header, and that it was the last to change this outbox.
         assert_eq!(whole.writes().len(), credits.len() - from + 3);
     }
     let refused = |start, credits: &[smt_types::credit::Credit]| {
         let mut part = Unconsumed::new(THERE, start);
         part.take(&head, batch(start.count, credits));
-        part.verify(&head, &world.committee, &RealChecker).unwrap_err()
+        part.verify(&head, &world.succession(), &RealChecker).unwrap_err()
     };
     let mut richer = credits.clone();
     richer[1].amount.0 += 1;

@@ -9,6 +9,7 @@ pub fn describe_event(event: &Event) -> String {
     match event {
         Event::Header(header) => format!("header {}", header.header.epoch),
         Event::Evidence(evidence, replica) => format!("evidence {} against {replica}", evidence.kind()),
+        Event::HandOver(hand_over) => format!("hand-over {} of {}", hand_over.header.epoch, hand_over.header.shard),
         other => format!("{other:?}"),
     }
 }

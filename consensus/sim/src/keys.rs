@@ -83,6 +83,10 @@ impl StandIn {
 }
 
 impl Signer for StandIn {
+    fn key(&self) -> PublicKey {
+        self.keys.ed25519
+    }
+
     fn sign(&self, digest: &Digest) -> Signature {
         Signature(stamp(self.keys.ed25519.as_bytes(), &digest.0, 1))
     }

@@ -1,20 +1,21 @@
 //! A network under manual control, for crafted schedules: nothing is delivered, and no time passes, unless the test says so.
 
-use crate::keys::{self, StandIn, StandInChecker};
+use crate::keys::{self, StandIn};
+use crate::machine::{Machine, PACE_US, ask_for_news};
 use crate::random::Random;
 use crate::shape::{NETWORK, Owner, Shape, shape};
 use crate::store::Store;
 use crate::watch::{Broken, Watch};
 use crate::world::START_US;
-use smt_consensus::config::{Config, Params};
-use smt_consensus::verify::Gate;
-use smt_consensus::{Done, Effect, Effects, Event, Input, Replica, Stage, Unordered};
+use smt_consensus::config::Params;
+use smt_consensus::verify::Refused;
+use smt_consensus::{Done, Effect, Effects, Event, Input, Replica, Stage, Unordered, follow};
 use smt_ledger::ShardLedger;
 use smt_types::codec::Bounded;
 use smt_types::message::{Message, NodeId};
 use smt_types::{
-    Address, Amount, Canonical, Digest, Domain, Lamport, Payment, PaymentId, ReplicaIndex, Seq, SignedOperation,
-    SignedPayment, hash,
+    Address, Amount, Canonical, Digest, Domain, Lamport, Payment, PaymentId, Reconfiguration, ReplicaIndex, Seq,
+    SignedOperation, SignedPayment, hash,
 };
 use std::sync::Arc;
 
@@ -26,9 +27,21 @@ pub struct Node {
     pub store: Store,
     /// The replica, while it runs.
     pub replica: Option<Replica<ShardLedger>>,
-    gate: Gate,
+    /// Its keys and its gate.
+    pub machine: Machine,
+    /// What its operator has approved.
+    approved: Vec<Reconfiguration>,
+    /// When it asks for news next, if it follows.
+    follows_at: u64,
     /// Digest of all its inputs and their times: its state follows from them. Kept where there is a watch.
     trail: Digest,
+}
+
+impl Node {
+    /// Whether it runs without a seat.
+    fn follows(&self) -> bool {
+        self.replica.as_ref().is_some_and(|replica| replica.me().is_follower())
+    }
 }
 
 /// A message that has left and not arrived.
@@ -46,7 +59,7 @@ pub struct Mail {
 pub struct Lab {
     /// The fixed part.
     pub shape: Arc<Shape>,
-    /// Replicas, shard by shard.
+    /// Replicas, shard by shard, and then newcomers.
     pub places: Vec<Node>,
     /// Messages on their way.
     pub mail: Vec<Mail>,
@@ -76,7 +89,12 @@ impl Lab {
     /// The same with shards of any size.
     #[must_use]
     pub fn with(level: u8, replicas: u8) -> Lab {
-        let shape = shape(level, usize::from(replicas));
+        Lab::of(&shape(level, usize::from(replicas)))
+    }
+
+    /// The same for any shape.
+    #[must_use]
+    pub fn of(shape: &Arc<Shape>) -> Lab {
         let mut lab = Lab {
             shape: shape.clone(),
             places: Vec::new(),
@@ -90,13 +108,8 @@ impl Lab {
             gossips: true,
         };
         for shard in &shape.shards {
-            for replica in 0..replicas {
-                let id = NodeId { shard: *shard, replica: ReplicaIndex(replica) };
-                let gate = Gate::new(id, shape.network.clone(), Arc::new(StandInChecker)).unwrap();
-                lab.places.push(Node { id, store: Store::default(), replica: None, gate, trail: Digest::ZERO });
-                let node = lab.places.len() - 1;
-                lab.format(node);
-                lab.start(node);
+            for replica in 0..shape.replicas {
+                lab.add(NodeId { shard: *shard, replica: ReplicaIndex(replica as u8) });
             }
         }
         lab.pass(1_000);
@@ -104,19 +117,55 @@ impl Lab {
         lab
     }
 
+    /// Starts a machine from genesis, with keys of its own for a seat. Its number is that of its keys.
+    pub fn add(&mut self, id: NodeId) -> usize {
+        let node = self.places.len();
+        self.places.push(Node {
+            id,
+            store: Store::genesis(&self.shape, id.shard),
+            replica: None,
+            machine: Machine::new(&self.shape, id, node as u64),
+            approved: Vec::new(),
+            follows_at: 0,
+            trail: Digest::ZERO,
+        });
+        self.start(node);
+        node
+    }
+
+    /// Starts a newcomer for the seat of `old`. Returns its number, and the change that gives it the seat.
+    pub fn newcomer(&mut self, old: usize) -> (usize, Reconfiguration) {
+        let new = self.add(self.places[old].id);
+        (new, self.places[old].machine.change_to(new as u64))
+    }
+
+    /// Gives a machine its next keys. Returns the change that makes it take them up.
+    pub fn rotate(&mut self, node: usize, keys: u64) -> Reconfiguration {
+        self.places[node].machine.next_keys = Some(keys);
+        self.places[node].machine.change_to(keys)
+    }
+
+    /// The operator of a machine approves these changes from now on, and no others.
+    pub fn approve(&mut self, node: usize, changes: &[Reconfiguration]) {
+        self.places[node].approved = changes.to_vec();
+        self.step(node, Input::Approve(changes.to_vec()));
+    }
+
     /// The same network once more, without the events so far: to try out how it would go on.
     #[must_use]
     pub fn copy(&self) -> Lab {
-        let copy = |(number, node): (usize, &Node)| Node {
+        let copy = |node: &Node| Node {
             id: node.id,
             store: node.store.clone(),
-            replica: node.replica.as_ref().map(|replica| replica.copy(Box::new(StandIn::new(number as u64)))),
-            gate: node.gate.clone(),
+            replica: node.replica.as_ref().map(|replica| replica.copy(Box::new(StandIn::new(node.machine.keys)))),
+            machine: node.machine.copy(),
+            approved: node.approved.clone(),
+            follows_at: node.follows_at,
             trail: node.trail,
         };
         Lab {
             shape: self.shape.clone(),
-            places: self.places.iter().enumerate().map(copy).collect(),
+            places: self.places.iter().map(copy).collect(),
             mail: self.mail.clone(),
             events: Vec::new(),
             done: Vec::new(),
@@ -158,11 +207,7 @@ impl Lab {
 
     /// Gives a replica the genesis store, whatever it had.
     pub fn format(&mut self, node: usize) {
-        let (ledger, _) = ShardLedger::genesis(&self.shape.genesis, self.places[node].id.shard).unwrap();
-        let mut store = Store::default();
-        store.write(&ledger.writes());
-        store.sync();
-        self.places[node].store = store;
+        self.places[node].store = Store::genesis(&self.shape, self.places[node].id.shard);
     }
 
     /// Starts a replica from its store.
@@ -171,10 +216,11 @@ impl Lab {
         let cut_slice = self.cut_slice;
         let params = Params { batch_delay_us: 1_000, cut_slice, ..Params::default() };
         let at = &mut self.places[node];
-        let config = Config { node: at.id, network: self.shape.network.clone(), params };
-        let ledger = ShardLedger::open(at.id.shard, &at.store).unwrap();
-        at.replica = Replica::recover(config, Box::new(StandIn::new(node as u64)), ledger, &at.store, self.now);
-        assert!(at.replica.is_some(), "the network has this replica");
+        at.replica = Some(at.machine.start(&self.shape, &at.store, params, self.now).unwrap());
+        if !at.approved.is_empty() {
+            let approved = at.approved.clone();
+            self.step(node, Input::Approve(approved));
+        }
     }
 
     /// Stops a replica; what it has not synced is lost, or some of it.
@@ -182,6 +228,12 @@ impl Lab {
         self.note(node, b"stop");
         self.places[node].replica = None;
         self.places[node].store.crash(&mut Random::new(self.now));
+    }
+
+    /// A replica crashes, and starts again at once.
+    pub fn restart(&mut self, node: usize) {
+        self.stop(node);
+        self.start(node);
     }
 
     fn step(&mut self, node: usize, input: Input) {
@@ -196,7 +248,13 @@ impl Lab {
         let at = &mut self.places[node];
         let Some(replica) = &mut at.replica else { return };
         let mut effects = Effects::default();
+        let was = replica.me();
         replica.step(self.now, input, &at.store, &mut effects);
+        let (follows, is_rotated) =
+            (was.is_follower() && replica.me() == was, at.machine.is_rotated(replica.committee()));
+        if let Some(watch) = self.watch.as_mut().filter(|_| self.broken.is_none()) {
+            self.broken = watch.writes(was, &effects.writes, &at.store).err();
+        }
         at.store.write(&effects.writes);
         if effects.sync {
             at.store.sync();
@@ -204,38 +262,66 @@ impl Lab {
         if let Some(watch) = self.watch.as_mut().filter(|_| self.broken.is_none()) {
             self.broken = watch.step(at.id, &effects, &at.store).err();
         }
-        let size = self.shape.replicas;
-        let first = node / size * size;
+        let id = at.id;
         for effect in effects.out {
             match effect {
-                Effect::Send(to, message) => {
-                    let to = to.shard.index() as usize * size + usize::from(to.replica.0);
-                    self.mail.push(Mail { from: node, to, message });
-                }
-                Effect::Broadcast(message) => {
-                    for to in (first..first + size).filter(|to| *to != node) {
-                        self.mail.push(Mail { from: node, to, message: message.clone() });
-                    }
-                }
+                Effect::Send(to, ask @ Message::Ask(_)) if follows => self.ask_member(node, to, ask),
+                Effect::Send(..) | Effect::Broadcast(_) | Effect::Publish(_) if follows => {}
+                Effect::Send(to, message) => self.post(node, &message, |member| member == to),
+                Effect::Broadcast(message) => self.post(node, &message, |to| to.shard == id.shard && to != id),
                 Effect::Publish(_) if !self.gossips => {}
                 Effect::Publish(header) => {
-                    let triad = |to: &usize| self.places[*to].id.shard.parent() == header.header.shard.parent();
-                    for to in (0..self.places.len()).filter(|to| *to != node && triad(to)) {
-                        self.mail.push(Mail { from: node, to, message: Message::Header(header.clone()) });
-                    }
+                    self.post(node, &Message::Header(header), |to| to.shard.parent() == id.shard.parent() && to != id);
                 }
-                Effect::Event(event) => self.events.push((node, event)),
+                Effect::Event(event) => {
+                    self.places[node].machine.hear(&event);
+                    self.events.push((node, event));
+                }
                 Effect::Done(token, answer) => self.done.push((node, token, answer)),
                 Effect::Reply(..) => {}
             }
         }
+        if is_rotated {
+            self.start(node);
+        }
+    }
+
+    /// A message leaves for each machine of a seat that `fits`, unless it follows.
+    fn post(&mut self, from: usize, message: &Message, fits: impl Fn(NodeId) -> bool) {
+        let members = self.places.iter().enumerate().filter(|(_, at)| fits(at.id) && !at.follows());
+        self.mail.extend(members.map(|(to, _)| Mail { from, to, message: message.clone() }));
+    }
+
+    /// A follower asks the replica of a seat, or another one of its shard if that is not up.
+    fn ask_member(&mut self, from: usize, seat: NodeId, message: Message) {
+        let is_up = |at: &Node| at.id.shard == seat.shard && at.replica.is_some() && !at.follows();
+        let up: Vec<usize> = (0..self.places.len()).filter(|node| is_up(&self.places[*node])).collect();
+        let other = up.get(usize::from(seat.replica.0) % up.len().max(1));
+        let to = up.iter().find(|node| self.places[**node].id == seat).or(other);
+        self.mail.extend(to.map(|&to| Mail { from, to, message }));
+    }
+
+    /// A follower asks for news, each time of another member.
+    fn follow(&mut self, node: usize) {
+        self.places[node].follows_at = self.now + PACE_US;
+        let replica = ReplicaIndex((self.now / PACE_US % self.shape.replicas as u64) as u8);
+        self.ask_member(node, NodeId { replica, ..self.places[node].id }, ask_for_news(self.replica(node)));
     }
 
     /// Hands a message to a replica through its gate.
     pub fn hand(&mut self, from: usize, to: usize, message: Message) {
         let sender = self.places[from].id;
-        match self.places[to].gate.message(sender, message) {
+        let at = &self.places[to];
+        if let (Message::Ask(ask), true) = (&message, self.places[from].follows()) {
+            let answers = follow::answer(&at.store, at.id.shard, ask);
+            return self.mail.extend(answers.into_iter().map(|message| Mail { from: to, to: from, message }));
+        }
+        match at.machine.gate.message(sender, message) {
             Ok(verified) => self.step(to, Input::Message(sender, verified)),
+            Err(Refused::Unknown(_)) => {
+                self.mail.push(Mail { from: to, to: from, message: at.machine.ask_for_hand_overs() })
+            }
+            Err(Refused::Closed(_)) => {}
             Err(error) => {
                 let is_liar = self.watch.as_ref().is_some_and(|watch| watch.liars.contains(&sender));
                 assert!(is_liar, "the gate accepts what is well signed: {error}");
@@ -246,7 +332,7 @@ impl Lab {
     /// Whether the gate of a replica refuses a message.
     #[must_use]
     pub fn is_refused(&self, from: usize, to: usize, message: Message) -> bool {
-        self.places[to].gate.message(self.places[from].id, message).is_err()
+        self.places[to].machine.gate.message(self.places[from].id, message).is_err()
     }
 
     /// Delivers what fits, in order, until nothing on its way fits any more.
@@ -289,11 +375,12 @@ impl Lab {
     pub fn pass(&mut self, us: u64) {
         let end = self.now + us;
         loop {
-            let due =
-                self.places.iter().enumerate().filter_map(|(node, at)| Some((at.replica.as_ref()?.deadline()?, node)));
-            let Some((at, node)) = due.min().filter(|(at, _)| *at <= end) else { break };
+            let places = || self.places.iter().enumerate();
+            let ticks = places().filter_map(|(node, at)| Some((at.replica.as_ref()?.deadline()?, node, false)));
+            let news = places().filter(|(_, at)| at.follows()).map(|(node, at)| (at.follows_at, node, true));
+            let Some((at, node, asks)) = ticks.chain(news).min().filter(|(at, ..)| *at <= end) else { break };
             self.now = self.now.max(at);
-            self.step(node, Input::Tick);
+            if asks { self.follow(node) } else { self.step(node, Input::Tick) }
         }
         self.now = end;
     }
@@ -308,14 +395,18 @@ impl Lab {
 
     /// A client submits a payment; the gateway makes its batch at once.
     pub fn submit(&mut self, node: usize, payment: &SignedPayment) {
-        let verified = self.places[node].gate.payment(payment.clone()).expect("payments are signed");
+        let verified = self.places[node].machine.gate.payment(payment.clone()).expect("payments are signed");
         self.step(node, Input::Submit(1, verified));
     }
 
     /// A client calls an object.
     pub fn operate(&mut self, node: usize, token: u64, operation: &SignedOperation) {
-        let verified =
-            self.places[node].gate.operations(vec![operation.clone()]).remove(0).expect("operations are signed");
+        let verified = self.places[node]
+            .machine
+            .gate
+            .operations(vec![operation.clone()])
+            .remove(0)
+            .expect("operations are signed");
         self.step(node, Input::Operate(token, verified));
     }
 

@@ -99,6 +99,12 @@ impl Liar {
         let mut lies: Vec<Lie> = (0..random.between(1, 3)).map(|_| random.pick(kinds)).collect();
         lies.sort_unstable();
         lies.dedup();
+        Liar::new(index, lies)
+    }
+
+    /// Replica `index` of a committee tells these lies.
+    #[must_use]
+    pub fn new(index: usize, lies: Vec<Lie>) -> Liar {
         let signer = StandIn::new(index as u64);
         Liar { lies, signer, me: ReplicaIndex(index as u8), heard: VecDeque::new(), old: VecDeque::new() }
     }

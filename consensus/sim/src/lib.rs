@@ -2,7 +2,7 @@
 //!
 //! One thread, one event queue, one seed that draws everything: the shape of the network, which faults this run uses at
 //! all ([`faults`]), delays, loss, repetition, overtaking, partitions, crashes with loss of unsynced writes, slow
-//! replicas, clock offsets, sync times, what owners pay ([`clients`]), and what callers of objects do ([`callers`]).
+//! replicas, clock offsets, sync times, lost stores and new keys, what owners pay ([`clients`]), and what callers of objects do ([`callers`]).
 //! Signatures are a stand-in ([`keys`]); everything else is the real thing: every message passes the real gate, every
 //! write and every read goes through the one rule of the driver (writes, then sync, then messages), every restart
 //! recovers from the store alone.
@@ -15,6 +15,7 @@
 //! | [`world`] | broken invariants in random runs |
 //! | [`survivors`] | shards that stop although a quorum is up, while some replicas never come back |
 //! | [`slots`] | contested slots that stay blocked, under every short schedule |
+//! | [`closing`] | schedules that break a change of committee or rules |
 //! | [`order`] | schedules that break the ordered log |
 //! | [`twins`] | forks without evidence, with keys that run twice |
 //! | [`hierarchy`] | global cuts that are missing or false while replicas are dead, late or lie; only headers are simulated |
@@ -34,6 +35,7 @@
 
 pub mod callers;
 pub mod clients;
+pub mod closing;
 pub mod describe;
 pub mod faults;
 pub mod forge;
@@ -41,6 +43,7 @@ pub mod hierarchy;
 pub mod keys;
 pub mod lab;
 pub mod liars;
+pub mod machine;
 pub mod order;
 pub mod random;
 pub mod run;

@@ -25,6 +25,8 @@ const USAGE: &str = "smt-sim: seeded simulation of whole networks, with faults, 
   smt-sim --hierarchy [H]                              cuts of 3^H shards with dead, lying and late replicas, round by round (default 3)
   --shards N        1, 3, 9 or 27 shards of three replicas; otherwise each seed draws three to nine replicas
   --liars N         a committee of nine with N Byzantine replicas, in each of these forms
+  --seats           every seed replaces seats; with --no-seats none does, and otherwise a third
+  --lying-sequencer a committee of nine whose first sequencer signs two entries at each position, while another member withholds
   --planted NAME    with a known bug (built with --features planted); succeeds if a seed catches it
 
 Vacuous seeds (no fault injected, or fewer than 500 payments certified) do not count and are replaced by further ones.
@@ -48,8 +50,7 @@ fn arguments() -> Result<Option<Arguments>, String> {
         if flag == "--help" || flag == "-h" {
             return Ok(None);
         }
-        if flag == "--trace" {
-            found.options.trace = true;
+        if switch(&mut found.options, &flag) {
             continue;
         }
         let value = rest.next().ok_or_else(|| format!("{flag} needs a value"))?;
@@ -74,6 +75,17 @@ fn arguments() -> Result<Option<Arguments>, String> {
         }
     }
     Ok(Some(found))
+}
+
+/// Takes a flag without a value. Returns whether it is one.
+fn switch(options: &mut Options, flag: &str) -> bool {
+    match flag {
+        "--trace" => options.trace = true,
+        "--seats" | "--no-seats" => options.seats = Some(flag == "--seats"),
+        "--lying-sequencer" => options.lying_sequencer = true,
+        _ => return false,
+    }
+    true
 }
 
 fn main() -> ExitCode {
@@ -106,7 +118,7 @@ fn main() -> ExitCode {
         sweep(arguments.first, arguments.wanted, arguments.options, arguments.threads, 5, |outcome, totals| {
             if let Verdict::Failed(name, what) = &outcome.verdict {
                 eprintln!("seed {} FAILED after {:.3} s: {name}: {what}", outcome.seed, outcome.seconds);
-                eprintln!("  again: {}", again(outcome.seed, arguments.options));
+                eprintln!("  again: {}", arguments.options.command(outcome.seed));
             }
             let done = totals.passed + totals.failed.len() as u64;
             if done.is_multiple_of(step) {
@@ -115,12 +127,6 @@ fn main() -> ExitCode {
         });
     summary(&totals, started);
     if totals.failed.is_empty() && totals.passed >= arguments.wanted { ExitCode::SUCCESS } else { ExitCode::FAILURE }
-}
-
-fn again(seed: u64, options: Options) -> String {
-    let Options { seconds, liars, .. } = options;
-    let shards = options.level.map_or(String::new(), |level| format!(" --shards {}", ShardAddress::count(level)));
-    format!("smt-sim --seed {seed} --seconds {seconds} --liars {liars}{shards} --trace")
 }
 
 fn single(arguments: &Arguments) -> ExitCode {
@@ -135,7 +141,7 @@ fn single(arguments: &Arguments) -> ExitCode {
         Verdict::Passed => ExitCode::SUCCESS,
         Verdict::Vacuous => ExitCode::from(3),
         Verdict::Failed(..) => {
-            println!("again: {}", again(outcome.seed, arguments.options));
+            println!("again: {}", arguments.options.command(outcome.seed));
             ExitCode::FAILURE
         }
     }
@@ -164,6 +170,7 @@ fn summary(totals: &Totals, started: Instant) {
     let (operations, logs) = totals.operations;
     println!("{operations} operations on objects, {logs} logs that got another sequencer");
     println!("{} payments and messages have reached objects", totals.delivered);
+    println!("{} seats replaced, {} shards have changed their rules", totals.changes.0, totals.changes.1);
     for (kind, count) in &totals.faults {
         println!("  {count:>10} {kind}");
     }

@@ -1,6 +1,8 @@
 //! Commands other than running seeds: the searches, and the tables of the hierarchy. A search prints what it has covered and how to replay a
 //! failure.
 
+use smt_sim::closing::{SCENES, Scene};
+use smt_sim::describe::brief;
 use smt_sim::order::{Bounds, search};
 use smt_sim::slots::{self, Space, Start};
 use smt_sim::survivors;
@@ -17,6 +19,9 @@ pub(crate) const USAGE: &str = "
                     random schedules of nine
   smt-sim slots short                    two rounds instead of three, and 100 schedules of nine
   smt-sim slots SEED                     plays one random schedule of nine
+  smt-sim closing [N]                    changes of seats and rules under every schedule with one trouble, and every N-th with two
+                    (default 1009; in larger networks every 10 N-th)
+  smt-sim closing SCENE [HOP:TROUBLE]... plays one schedule, as a failure prints it
   smt-sim order     the ordered log under every schedule within larger bounds than the tests have: three replicas, and four of which one lies
   smt-sim order ENTRIES CUTS REPORTS [LIAR]
                     within these bounds (REPORTS: of a replica, for one cut); with LIAR, replica 0 to 3 of four lies. 0 is the sequencer
@@ -48,6 +53,9 @@ pub(crate) fn other(arguments: &[String]) -> Option<Result<ExitCode, String>> {
         ["slots"] => Some(Ok(all_slots(3, 1_000))),
         ["slots", "short"] => Some(Ok(all_slots(2, 100))),
         ["slots", seed] => Some(one_slots(seed)),
+        ["closing"] => Some(Ok(all_closings(1_009))),
+        ["closing", stride] if Scene::named(stride).is_none() => Some(number(stride).map(all_closings)),
+        ["closing", scene, schedule @ ..] => Some(one_closing(scene, schedule)),
         ["order"] => Some(Ok(all_order(&ORDER))),
         ["order", "--help"] => {
             println!("{USAGE}");
@@ -200,6 +208,45 @@ fn one_slots(seed: &str) -> Result<ExitCode, String> {
             ExitCode::FAILURE
         }
     })
+}
+
+fn all_closings(stride: u64) -> ExitCode {
+    let mut good = true;
+    for (troubles, scene) in [1, 2].into_iter().flat_map(|troubles| SCENES.map(|scene| (troubles, scene))) {
+        let started = Instant::now();
+        let stride = if troubles == 1 { 1 } else { stride.max(1) * if scene.is_large() { 10 } else { 1 } };
+        let mut turns = (0..stride).cycle();
+        let found = scene.search(troubles, |_| turns.next() == Some(0));
+        println!(
+            "{}, {troubles} troubles, 1 of {stride}: {} schedules ({:.0} s); views changed in {}",
+            scene.name,
+            found.schedules,
+            started.elapsed().as_secs_f64(),
+            found.later_views
+        );
+        for (command, (name, what)) in &found.failed {
+            println!("  FAILED: {command}: {name}: {what}");
+        }
+        good &= found.failed.is_empty();
+    }
+    if good { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+}
+
+fn one_closing(scene: &str, schedule: &[&str]) -> Result<ExitCode, String> {
+    let scene = Scene::named(scene).ok_or_else(|| format!("the scenes are {:?}", SCENES.map(|scene| scene.name)))?;
+    let trouble = |text: &&str| {
+        let (hop, trouble) = text.split_once(':').ok_or_else(|| format!("{text} is not HOP:TROUBLE"))?;
+        Ok((number(hop)? as usize, number(trouble)? as usize))
+    };
+    let schedule: Vec<_> = schedule.iter().map(trouble).collect::<Result<_, String>>()?;
+    let ended = scene.run(&schedule, |hop, trouble, mail| {
+        println!("hop {hop}: {trouble:?}");
+        for (number, mail) in mail.iter().enumerate() {
+            println!("  {number}: {} -> {}: {}", mail.from, mail.to, brief(&mail.message));
+        }
+    });
+    println!("{ended:?}");
+    Ok(if ended.is_ok() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
 fn all_order(all: &[Bounds]) -> ExitCode {

@@ -2,7 +2,7 @@
 
 use crate::watch::Broken;
 use crate::world::{Counts, World};
-use smt_types::Digest;
+use smt_types::{Digest, ShardAddress};
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Mutex;
@@ -24,11 +24,27 @@ pub struct Options {
     pub level: Option<u8>,
     /// Digest all effects, to tell whether two runs are the same. A sixth of a run's time.
     pub digest: bool,
+    /// Whether seats are replaced; otherwise the seed draws that.
+    pub seats: Option<bool>,
+    /// One committee of nine whose first sequencer signs two entries at each position. Another member withholds, and operations are called.
+    pub lying_sequencer: bool,
+}
+
+impl Options {
+    /// The command that runs a seed again.
+    #[must_use]
+    pub fn command(&self, seed: u64) -> String {
+        let Options { seconds, liars, .. } = self;
+        let shards = self.level.map_or(String::new(), |level| format!(" --shards {}", ShardAddress::count(level)));
+        let seats = self.seats.map_or("", |seats| if seats { " --seats" } else { " --no-seats" });
+        let sequencer = if self.lying_sequencer { " --lying-sequencer" } else { "" };
+        format!("smt-sim --seed {seed} --seconds {seconds} --liars {liars}{shards}{seats}{sequencer} --trace")
+    }
 }
 
 impl Default for Options {
     fn default() -> Self {
-        Options { seconds: 30, trace: false, liars: 0, level: None, digest: false }
+        Options { seconds: 30, trace: false, liars: 0, level: None, digest: false, seats: None, lying_sequencer: false }
     }
 }
 
@@ -37,7 +53,7 @@ impl Default for Options {
 pub enum Verdict {
     /// All invariants held, and everything came to its end.
     Passed,
-    /// The same, but no fault was injected or too little was paid: it shows nothing.
+    /// The same, but no fault was injected, too little was paid, or no seat was replaced although that was asked for: it shows nothing.
     Vacuous,
     /// The invariant and what was seen.
     Failed(&'static str, String),
@@ -67,6 +83,7 @@ pub fn simulate(seed: u64, options: Options) -> Outcome {
     let verdict = match guarded(|| world.run()) {
         Err((name, what)) => Verdict::Failed(name, what),
         Ok(()) if world.counts.faults.is_empty() || world.counts.certified < CERTIFIED_MIN => Verdict::Vacuous,
+        Ok(()) if options.seats == Some(true) && world.counts.replaced == 0 => Verdict::Vacuous,
         Ok(()) => Verdict::Passed,
     };
     let log = if matches!(verdict, Verdict::Failed(..)) { world.log() } else { Vec::new() };
@@ -104,6 +121,8 @@ pub struct Totals {
     pub operations: (u64, u64),
     /// Payments and messages that have reached objects.
     pub delivered: u64,
+    /// Seats replaced, and shards that have changed their rules.
+    pub changes: (u64, u64),
     /// Cuts agreed.
     pub cuts: u64,
     /// Rows of old epochs deleted.
@@ -133,6 +152,8 @@ impl Totals {
         self.operations.0 += outcome.counts.operations;
         self.operations.1 += outcome.counts.handed_over;
         self.delivered += outcome.counts.delivered;
+        self.changes.0 += outcome.counts.replaced;
+        self.changes.1 += outcome.counts.upgraded;
         self.cuts += outcome.counts.cuts;
         self.steps += outcome.counts.steps;
         self.seconds += outcome.seconds;

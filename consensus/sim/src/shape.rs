@@ -4,7 +4,7 @@ use crate::keys;
 use smt_consensus::Network;
 use smt_ledger::GenesisState;
 use smt_types::codec::Bounded;
-use smt_types::{Address, Amount, Committee, Genesis, NetworkId, PublicKey, ShardAddress};
+use smt_types::{Address, Amount, Committee, Genesis, NetworkId, PublicKey, Rules, ShardAddress};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -48,12 +48,18 @@ pub struct Shape {
 /// The shape with 3^`level` shards of `replicas` replicas. Built once: genesis costs a millisecond a shard.
 #[must_use]
 pub fn shape(level: u8, replicas: usize) -> Arc<Shape> {
-    static SHAPES: Mutex<BTreeMap<(u8, usize), Arc<Shape>>> = Mutex::new(BTreeMap::new());
-    let mut shapes = SHAPES.lock().unwrap_or_else(PoisonError::into_inner);
-    shapes.entry((level, replicas)).or_insert_with(|| Arc::new(build(level, replicas))).clone()
+    shape_under(level, replicas, Rules::OBJECTS)
 }
 
-fn build(level: u8, replicas: usize) -> Shape {
+/// The same with other rules at genesis.
+#[must_use]
+pub fn shape_under(level: u8, replicas: usize, rules: Rules) -> Arc<Shape> {
+    static SHAPES: Mutex<BTreeMap<(u8, usize, Rules), Arc<Shape>>> = Mutex::new(BTreeMap::new());
+    let mut shapes = SHAPES.lock().unwrap_or_else(PoisonError::into_inner);
+    shapes.entry((level, replicas, rules)).or_insert_with(|| Arc::new(build(level, replicas, rules))).clone()
+}
+
+fn build(level: u8, replicas: usize, rules: Rules) -> Shape {
     let shards: Vec<ShardAddress> = ShardAddress::all(level).collect();
     let mut owners: Vec<Owner> = Vec::new();
     let mut number = 0;
@@ -85,7 +91,7 @@ fn build(level: u8, replicas: usize) -> Shape {
         committees: Bounded::truncated((0..shards.len()).map(|s| Bounded::truncated(keys_of(s))).collect()),
         accounts: Bounded::truncated(accounts),
         faucets: Bounded::default(),
-        rules: smt_types::Rules::OBJECTS,
+        rules,
     };
     let state = GenesisState::build(&genesis, &committees).expect("the genesis is well formed");
     let network = Network {

@@ -4,7 +4,10 @@
 //! is never torn (the real store writes each as one batch).
 
 use crate::random::Random;
+use crate::shape::Shape;
 use smt_consensus::ports::{Column, Reader, Write};
+use smt_ledger::ShardLedger;
+use smt_types::ShardAddress;
 use std::collections::BTreeMap;
 
 type Undo = Vec<(Column, Vec<u8>, Option<Vec<u8>>)>;
@@ -18,6 +21,16 @@ pub struct Store {
 }
 
 impl Store {
+    /// The disk of a replica that has never run.
+    #[must_use]
+    pub fn genesis(shape: &Shape, shard: ShardAddress) -> Store {
+        let (ledger, _) = ShardLedger::genesis(&shape.genesis, shard).unwrap();
+        let mut store = Store::default();
+        store.write(&ledger.writes());
+        store.sync();
+        store
+    }
+
     /// Appends one write set.
     pub fn write(&mut self, writes: &[Write]) {
         if writes.is_empty() {

@@ -5,22 +5,24 @@ use crate::clients::{self, Client};
 use crate::describe::{brief, describe, describe_event};
 use crate::faults::Faults;
 use crate::hold;
-use crate::keys::{StandIn, StandInChecker};
 use crate::liars::Liar;
+use crate::machine::Machine;
 use crate::random::Random;
 use crate::run::Options;
 use crate::shape::{Shape, shape};
 use crate::store::Store;
 use crate::watch::{self, Broken, Fact, Watch};
-use smt_consensus::config::{Config, Params};
+use smt_consensus::config::Params;
 use smt_consensus::prune::Pruner;
-use smt_consensus::verify::{Gate, Refused};
+use smt_consensus::verify::Refused;
 use smt_consensus::{Effect, Effects, Input, Ledger, Replica};
 use smt_ledger::ShardLedger;
 use smt_types::message::{Message, NodeId};
-use smt_types::{Address, Canonical, Digest, Domain, Epoch, ReplicaIndex, ShardAddress, SignedPayment, hash};
+use smt_types::{
+    Address, Canonical, Digest, Domain, Epoch, Reconfiguration, ReplicaIndex, ShardAddress, SignedPayment, hash,
+};
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BinaryHeap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, BinaryHeap, VecDeque};
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -29,6 +31,7 @@ mod corrupt;
 mod looking;
 mod pruning;
 mod replicas;
+mod seats;
 mod trouble;
 mod wire;
 
@@ -43,13 +46,17 @@ const LOG_LINES: usize = 20_000;
 
 /// What happens at a time.
 enum Event {
-    Deliver { to: usize, from: NodeId, message: Rc<Message> },
+    Deliver { to: usize, from: usize, sender: NodeId, message: Rc<Message> },
     Submit { to: usize, payment: Box<SignedPayment> },
     Tick { node: usize },
     Flush { node: usize, life: u64 },
     Restart { node: usize, life: u64 },
     Burst { client: usize },
     Call { caller: usize },
+    Replace,
+    Upgrade,
+    Approve { node: usize },
+    Follow { node: usize },
     Crash,
     Partition,
     Heal { pairs: Vec<(usize, usize)> },
@@ -97,12 +104,22 @@ struct Waiting {
     sync: bool,
     facts: Vec<Fact>,
     out: Vec<Effect>,
+    /// The replica's seat, or a follower.
+    by: NodeId,
 }
 
+/// A machine. Those of genesis come first, shard by shard, and then newcomers.
 struct Node {
+    /// Its seat, and what it has last taken itself for: that, or a follower.
     id: NodeId,
-    number: u64,
-    gate: Gate,
+    me: NodeId,
+    machine: Machine,
+    /// Its store is lost, and it never starts again.
+    is_gone: bool,
+    /// Its next question for news is planned.
+    is_following: bool,
+    /// Answers to followers that wait for the disk.
+    answers: Vec<(usize, Message)>,
     store: Store,
     replica: Option<Replica<ShardLedger>>,
     /// Counts starts; events of earlier lives are void.
@@ -118,6 +135,31 @@ struct Node {
     /// It is Byzantine: its messages are altered.
     liar: Option<Liar>,
     pruner: Pruner,
+}
+
+impl Node {
+    fn new(shape: &Shape, id: NodeId, keys: u64, offset: u64) -> Node {
+        let is_member = keys < (shape.shards.len() * shape.replicas) as u64;
+        Node {
+            id,
+            me: if is_member { id } else { NodeId::follower(id.shard) },
+            machine: Machine::new(shape, id, keys),
+            is_gone: false,
+            is_following: false,
+            answers: Vec::new(),
+            store: Store::genesis(shape, id.shard),
+            replica: None,
+            life: 0,
+            offset,
+            waiting: VecDeque::new(),
+            overtaken: Vec::new(),
+            flushing: false,
+            tick_at: u64::MAX,
+            doom: None,
+            liar: None,
+            pruner: Pruner::new(id.shard),
+        }
+    }
 }
 
 /// What a run did.
@@ -143,6 +185,12 @@ pub struct Counts {
     pub delivered: u64,
     /// Shards whose log has got another sequencer.
     pub handed_over: u64,
+    /// Seats replaced.
+    pub replaced: u64,
+    /// Shards that have changed their rules.
+    pub upgraded: u64,
+    /// Kinds of evidence that honest replicas hold.
+    pub evidence: BTreeSet<&'static str>,
     /// Cuts agreed, over all shards.
     pub cuts: u64,
     /// Rows of old epochs deleted.
@@ -178,6 +226,7 @@ pub struct World {
     tokens: Vec<calls::Call>,
     /// The largest ordinal that each shard has answered.
     heard: BTreeMap<ShardAddress, u64>,
+    operators: seats::Operators,
     watch: Watch,
     /// What happened so far.
     pub counts: Counts,
@@ -192,7 +241,8 @@ impl World {
     /// The network that `seed` draws.
     #[must_use]
     pub fn new(seed: u64, options: Options) -> World {
-        let Options { seconds, trace, liars, level, digest } = options;
+        let Options { seconds, trace, liars, level, digest, seats, lying_sequencer } = options;
+        let liars = if lying_sequencer { 2 } else { liars };
         let mut random = Random::new(seed);
         let mut faults = Faults::draw(&mut random);
         if liars > 0 {
@@ -202,30 +252,16 @@ impl World {
         }
         let mut pruning = Random::new(!seed);
         faults.draw_kept(&mut pruning);
+        if lying_sequencer {
+            faults.call_every = 300_000;
+        }
         let shape = shape(faults.level, faults.replicas);
-        let checker: Arc<StandInChecker> = Arc::new(StandInChecker);
         let mut nodes = Vec::new();
         for shard in &shape.shards {
             for replica in 0..shape.replicas {
                 let id = NodeId { shard: *shard, replica: ReplicaIndex(replica as u8) };
-                let gate = Gate::new(id, shape.network.clone(), checker.clone()).unwrap();
                 let offset = random.between(0, 2 * faults.skew);
-                nodes.push(Node {
-                    id,
-                    number: nodes.len() as u64,
-                    gate,
-                    store: Store::default(),
-                    replica: None,
-                    life: 0,
-                    offset,
-                    waiting: VecDeque::new(),
-                    overtaken: Vec::new(),
-                    flushing: false,
-                    tick_at: u64::MAX,
-                    doom: None,
-                    liar: None,
-                    pruner: Pruner::new(*shard),
-                });
+                nodes.push(Node::new(&shape, id, nodes.len() as u64, offset));
             }
         }
         let clients = clients::clients(&shape, &faults, &mut random);
@@ -249,6 +285,7 @@ impl World {
             traders: Vec::new(),
             tokens: Vec::new(),
             heard: BTreeMap::new(),
+            operators: seats::Operators::draw(seed, seats),
             counts: Counts::default(),
             digest: digest.then_some(Digest::ZERO),
             log: trace.then(VecDeque::new),
@@ -256,7 +293,9 @@ impl World {
             moved: Vec::new(),
         };
         world.moved = vec![(Epoch(0), START_US); world.shape.shards.len()];
-        if liars > 0 {
+        if lying_sequencer {
+            world.corrupt_sequencer();
+        } else if liars > 0 {
             world.corrupt(liars);
         }
         world.prepare();
@@ -265,9 +304,6 @@ impl World {
 
     fn prepare(&mut self) {
         for node in 0..self.nodes.len() {
-            let (ledger, _) = ShardLedger::genesis(&self.shape.genesis, self.nodes[node].id.shard).unwrap();
-            self.nodes[node].store.write(&ledger.writes());
-            self.nodes[node].store.sync();
             let delay = self.random.below(100_000);
             self.at(delay, Event::Restart { node, life: 0 });
         }
@@ -289,6 +325,12 @@ impl World {
         }
         self.at(1_000_000, Event::Look);
         self.at(self.end - self.now, Event::End);
+        self.plan_changes();
+    }
+
+    /// The machines that fit.
+    fn machines(&self, fits: impl Fn(&Node) -> bool) -> Vec<usize> {
+        (0..self.nodes.len()).filter(|node| fits(&self.nodes[*node])).collect()
     }
 
     fn at(&mut self, delay: u64, event: Event) {
@@ -346,13 +388,17 @@ impl World {
         while let Some(Reverse(entry)) = self.queue.pop() {
             self.now = entry.at;
             match entry.event {
-                Event::Deliver { to, from, message } => self.deliver(to, from, message)?,
+                Event::Deliver { to, from, sender, message } => self.deliver(to, from, sender, message)?,
                 Event::Submit { to, payment } => self.submit(to, *payment)?,
                 Event::Tick { node } => self.tick(node)?,
                 Event::Flush { node, life } => self.flush(node, life)?,
                 Event::Restart { node, life } => self.restart(node, life)?,
                 Event::Burst { client } => self.burst(client),
                 Event::Call { caller } => self.calls(caller)?,
+                Event::Replace => self.replace(),
+                Event::Upgrade => self.upgrade(),
+                Event::Approve { node } => self.approve(node)?,
+                Event::Follow { node } => self.follow(node),
                 Event::Crash => self.crashes(),
                 Event::Partition => self.partition(),
                 Event::Heal { pairs } => self.heal(&pairs),

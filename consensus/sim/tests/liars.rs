@@ -2,7 +2,7 @@
 //! enough of them are honest again. `smt-sim --liars N` runs more seeds.
 #![allow(missing_docs, reason = "tests")]
 
-use smt_sim::{Options, sweep};
+use smt_sim::{Options, Verdict, simulate, sweep};
 
 #[test]
 fn nine_replicas_bear_their_liars() {
@@ -15,5 +15,18 @@ fn nine_replicas_bear_their_liars() {
         }
         assert!(totals.failed.is_empty());
         assert!(totals.faults.keys().filter(|kind| kind.starts_with("lie")).count() > 4, "{:?}", totals.faults);
+    }
+}
+
+#[test]
+fn operations_go_on_after_a_sequencer_has_signed_two_entries() {
+    let options = Options { lying_sequencer: true, seconds: 8, ..Options::default() };
+    for seed in 0..3 {
+        let outcome = simulate(seed, options);
+        let (counts, again) = (&outcome.counts, options.command(seed));
+        assert!(!matches!(outcome.verdict, Verdict::Failed(..)), "{again}: {:?}", outcome.verdict);
+        assert!(counts.operations >= 12, "{again}: operations run: {counts:?}");
+        assert_eq!(counts.handed_over, 1, "{again}: the sequencer is replaced");
+        assert!(counts.evidence.contains("two_entries"), "{again}: {:?}", counts.evidence);
     }
 }

@@ -1,6 +1,8 @@
 //! Every planted bug is caught: by some seed, or, where few seeds come near it, by some short schedule around a contested slot.
 #![allow(missing_docs, clippy::unwrap_used, clippy::arithmetic_side_effects, reason = "tests")]
 
+mod closings;
+
 use smt_consensus::planted::{Bug, plant};
 use smt_ledger::objects::built_in;
 use smt_sim::callers::{COUNT, add};
@@ -105,4 +107,28 @@ fn every_planted_bug_of_the_log_is_caught() {
         let Some((broken, schedule)) = found.failed else { panic!("{bug:?} is not caught") };
         println!("{bug:?}: {} states, {broken}: {schedule:#?}", found.states);
     }
+}
+
+#[test]
+fn every_planted_bug_of_a_closing_cut_is_caught() {
+    let mut missed = Vec::new();
+    for bug in Bug::SEATS {
+        plant(Some(bug));
+        let (ended, invariant) = match bug {
+            Bug::CloseAtOnce => (closings::payment_after_the_reports(), "19"),
+            Bug::ApplyAfterClosing => (closings::certificate_after_the_closing_reports(), "20"),
+            Bug::JoinForgetfulReport => (closings::forgetful_report(), "19"),
+            Bug::CountOldCertificates => (closings::certificate_after_the_closing_reports(), "1 "),
+            Bug::KeepOldSettledSlots => (closings::settled_slot_without_funds(), "progress"),
+            Bug::AnnounceTwice => (closings::calm("wiped"), "20"),
+            Bug::LeaveOutOfNine => (closings::calm("nine-rotated"), "progress"),
+            _ => (closings::early_cut_after_the_closing_one(), "21"),
+        };
+        plant(None);
+        println!("{bug:?}: {ended:?}");
+        if !ended.is_err_and(|(name, _)| name.starts_with(invariant)) {
+            missed.push((bug, invariant));
+        }
+    }
+    assert!(missed.is_empty(), "not caught by these invariants: {missed:?}");
 }

@@ -18,6 +18,7 @@ fn two_hundred_seeds_pass() {
     assert!(totals.failed.is_empty(), "{} seeds failed", totals.failed.len());
     assert_eq!(totals.passed, 200);
     assert!(totals.delivered > 5_000, "objects get payments and messages: {}", totals.delivered);
+    assert!(totals.changes.0 > 80 && totals.changes.1 > 10, "seats and rules change: {:?}", totals.changes);
     assert!(totals.deleted > 10_000, "old epochs are deleted under way: {} rows", totals.deleted);
 }
 
@@ -36,11 +37,12 @@ fn one_seed_twice_gives_the_same_effects() {
 /// they had crashed before its sync (206).
 #[test]
 fn seeds_that_failed_once_pass() {
+    let options = Options { seats: Some(false), ..Options::default() };
     for seed in [206, 1676, 1831] {
-        let outcome = simulate(seed, Options::default());
+        let outcome = simulate(seed, options);
         assert_eq!(outcome.verdict, Verdict::Passed, "seed {seed}");
     }
     // Votes that a crash kept from leaving, behind certificates that a report spoke for: the watch did not count them.
-    let nine_shards = Options { level: Some(2), ..Options::default() };
+    let nine_shards = Options { level: Some(2), ..options };
     assert_eq!(simulate(2334, nine_shards).verdict, Verdict::Passed);
 }

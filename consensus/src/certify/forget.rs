@@ -3,6 +3,7 @@
 use super::{BatchState, Certify};
 use crate::archive;
 use crate::context::Cx;
+use crate::planted::{Bug, planted};
 use crate::ports::Column;
 use smt_types::batch::Batch;
 use smt_types::vote::{Vote, VotePart};
@@ -47,6 +48,9 @@ impl Certify {
         for digest in done {
             self.forget_batch(cx, digest, decided);
         }
+        if decided.0.saturating_sub(cx.id.committee.since().0) >= KEEP_FOR_RECEIPTS {
+            self.forget_closed(cx, decided);
+        }
     }
 
     fn forget_batch(&mut self, cx: &mut Cx<'_>, digest: Digest, decided: Epoch) {
@@ -77,7 +81,7 @@ impl Certify {
     /// Takes in a batch that this replica does not vote on, or not again: with all that is stored of it.
     pub(crate) fn take_back(&mut self, cx: &mut Cx<'_>, digest: Digest, batch: Batch) {
         let stored = archive::batch(cx.reader, &digest);
-        let is_first = archive::number(cx.reader, batch.header.gateway, batch.header.number) == Some(digest);
+        let is_first = cx.numbered(batch.header.gateway, batch.header.number) == Some(digest);
         let is_deleted = is_first && stored.is_none();
         let (batch, vote) = stored.unwrap_or((batch, None));
         self.restore_batch(cx, digest, batch, vote.clone());
@@ -97,13 +101,17 @@ impl Certify {
             let Ok(bytes) = <[u8; 32]>::try_from(key.as_slice()) else { continue };
             let digest = Digest(bytes);
             let Some((batch, vote)) = archive::batch(cx.reader, &digest) else { continue };
-            self.restore_batch(cx, digest, batch, vote);
+            if batch.header.committee == cx.id.committee.digest() || planted(Bug::CountOldCertificates) {
+                self.restore_batch(cx, digest, batch, vote);
+            } else {
+                self.restore_closed(cx, digest, batch);
+            }
         }
         // Own numbers go on after the highest ever used, forgotten batches included.
-        let newest = archive::newest_number(cx.reader, me);
+        let newest = cx.newest_number(me);
         self.next_number = newest.and_then(BatchNumber::next).unwrap_or_default();
         // So do own stamps: the newest own batch may be forgotten without a cut above it, if its payments joined by other batches.
-        let newest = newest.and_then(|number| archive::number(cx.reader, me, number));
+        let newest = newest.and_then(|number| cx.numbered(me, number));
         if let Some((batch, _)) = newest.and_then(|digest| archive::batch(cx.reader, &digest)) {
             cx.clocks.raise(batch.header.lamport, &batch.header.dense);
         }
@@ -113,7 +121,7 @@ impl Certify {
         let me = cx.me().replica;
         let header = batch.header.clone();
         // Of several batches with one number, only that one is ever voted on.
-        let is_first = archive::number(cx.reader, header.gateway, header.number) == Some(digest);
+        let is_first = cx.numbered(header.gateway, header.number) == Some(digest);
         // Stamps of batches that were accepted need no drift bound. Those refused for their clock are left out.
         if header.gateway == me || vote.as_ref().is_some_and(|vote| !vote.bits.is_empty()) {
             cx.clocks.raise(header.lamport, &header.dense);
@@ -126,10 +134,11 @@ impl Certify {
         }
         if let Some(vote) = vote {
             self.lock(cx, &digest, &vote.bits);
-            let part = VotePart { replica: me, bits: vote.bits, signature: vote.signature };
+            // Not always `me`: a replica whose key has been replaced is a follower, and the vote is its former seat's.
+            let part = VotePart { replica: vote.replica, bits: vote.bits, signature: vote.signature };
             if let Some(state) = self.batches.get_mut(&digest) {
                 state.voted = true;
-                state.votes.insert(me, part);
+                state.votes.insert(part.replica, part);
             }
         }
         let applied = archive::applied(cx.reader, &digest);

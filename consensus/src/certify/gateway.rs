@@ -29,7 +29,7 @@ impl Certify {
         let answer = match self.stage_of(cx.reader, cx.ledger, &slot, &id) {
             Some(stage) => Ok(stage),
             None => self.admit(cx, &payment, &id, slot).map(|()| {
-                self.enqueue(cx, payment, id, slot);
+                self.enqueue(cx, payment, id, slot, 0);
                 Stage::Received
             }),
         };
@@ -62,7 +62,7 @@ impl Certify {
     }
 
     /// The rules of admission that depend on state.
-    fn admit(&self, cx: &Cx<'_>, payment: &SignedPayment, id: &PaymentId, slot: Slot) -> Result<(), Reject> {
+    pub(super) fn admit(&self, cx: &Cx<'_>, payment: &SignedPayment, id: &PaymentId, slot: Slot) -> Result<(), Reject> {
         let (body, network) = (&payment.payment, &cx.id.network);
         if let Voting::No(reason) = &cx.right.voting {
             return Err(Reject::NotVoting(reason.clone()));
@@ -94,9 +94,16 @@ impl Certify {
         Ok(())
     }
 
-    fn enqueue(&mut self, cx: &mut Cx<'_>, payment: SignedPayment, id: PaymentId, slot: Slot) {
+    pub(super) fn enqueue(
+        &mut self,
+        cx: &mut Cx<'_>,
+        payment: SignedPayment,
+        id: PaymentId,
+        slot: Slot,
+        not_before: u64,
+    ) {
         let held = self.is_held(cx, &payment, &slot);
-        let pending = Pending { payment, id, since: cx.now, not_before: 0, tries: 0, in_batch: false, held };
+        let pending = Pending { payment, id, since: cx.now, not_before, tries: 0, in_batch: false, held };
         self.pool.arrivals.count(cx.now);
         let wait = cx.id.params.hold_us;
         if self.pool.first_wait().is_none() {
@@ -153,7 +160,7 @@ impl Certify {
             return;
         }
         self.flush_at = None;
-        if !cx.is_voting() || self.is_overloaded(cx, cx.me().replica) {
+        if !cx.is_working() || self.is_overloaded(cx, cx.me().replica) {
             // The queue waits until this replica may vote, or until cuts have caught up. When it is full, clients hear so.
             let wait = cx.id.params.ask_us;
             self.flush_in(cx, wait);
@@ -425,7 +432,7 @@ impl Certify {
         if let Some(state) = self.batches.get_mut(&digest) {
             state.relocks = relocks;
         }
-        if relocks > 1 && cx.is_voting() {
+        if relocks > 1 && cx.is_working() {
             self.open_batch(cx, open);
             self.settle(cx);
         } else {

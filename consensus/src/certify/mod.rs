@@ -8,9 +8,11 @@
 //! | [`settle`] | certificates, applying, applied records, finality |
 //! | [`contest`] | slots at which a payer signed two payments; the cut decides them ([`crate::epoch`]) |
 //! | [`forget`] | when a batch leaves the live window, and rebuilding the window at a start |
+//! | [`closed`] | what is left of batches when their committee has closed |
 //!
 //! Every vote, applied record and batch is written with `sync` in the step that sends it.
 
+pub(crate) mod closed;
 pub(crate) mod contest;
 pub(crate) mod forget;
 pub(crate) mod gateway;
@@ -194,6 +196,8 @@ pub(crate) struct Certify {
     pub(crate) numbers: BTreeMap<(ReplicaIndex, BatchNumber), Digest>,
     /// What each gateway has in the live window.
     pub(crate) load: BTreeMap<ReplicaIndex, Load>,
+    /// Batches of closed committees, for some epochs.
+    pub(crate) closed: BTreeMap<Digest, closed::ClosedBatch>,
     /// Payments in cuts.
     pub(crate) index: Index,
     /// The next number of our own.

@@ -21,6 +21,8 @@ enum Recalled {
     Live,
     /// It is stored, and cuts have passed the slots that the message names.
     Passed,
+    /// It is stored, and of a committee that has closed. Only a liar names it under the present one.
+    Closed,
     /// It is not here.
     Missing,
 }
@@ -57,6 +59,7 @@ impl Certify {
                 cx.ignore(Ignored::Decided);
                 send_applied(cx, from, &digest);
             }
+            Recalled::Closed => cx.ignore(Ignored::Unfit),
             Recalled::Missing => {
                 cx.ignore(Ignored::NoBatch);
                 // Never asked for at once: the answer to the answer would go round as fast as the network carries it.
@@ -71,6 +74,9 @@ impl Certify {
     /// Looks for a batch that is not live. One that was forgotten is taken back if a slot that `bits` name is open.
     fn recall(&mut self, cx: &mut Cx<'_>, digest: &Digest, bits: &Bitmap) -> Recalled {
         let Some((batch, _)) = archive::batch(cx.reader, digest) else { return Recalled::Missing };
+        if batch.header.committee != cx.id.committee.digest() {
+            return Recalled::Closed;
+        }
         if !self.names_open(cx, &batch, bits) {
             return Recalled::Passed;
         }
@@ -271,6 +277,10 @@ impl Certify {
         let me = cx.me().replica;
         let Some(state) = self.batches.get(digest) else { return };
         let (mut bits, gateway) = (state.applied_bits(), state.batch.header.gateway);
+        if cx.right.is_closing && !planted(Bug::ApplyAfterClosing) {
+            // Any other payment could become final without being in the committee's last cut.
+            bits = bits.both(&state.passed);
+        }
         let grown = state.applied.get(&me).is_none_or(|before| !bits.is_subset(&before.bits));
         if bits.is_empty() || !grown || !cx.is_voting() {
             return;
@@ -334,13 +344,9 @@ impl Certify {
             }
             Recalled::Passed => {
                 cx.ignore(Ignored::Decided);
-                // Kept for receipts, the larger record if two come.
-                let known = archive::applied_by(cx.reader, &applied.header, applied.replica);
-                if known.is_none_or(|known| extends(&applied, &known)) {
-                    let key = archive::applied_key(&applied.header, applied.replica);
-                    cx.write(archive::put(Column::Applied, key, &applied));
-                }
+                keep_applied(cx, &applied);
             }
+            Recalled::Closed => cx.ignore(Ignored::Unfit),
             Recalled::Missing => {
                 cx.ignore(Ignored::NoBatch);
                 if applied.open_epoch > archive::pruned(cx.reader) {
@@ -420,7 +426,7 @@ impl Certify {
     /// A vote with our signature that somebody else holds: the store must have it.
     pub(crate) fn check_own_vote(&self, cx: &mut Cx<'_>, vote: &Vote) {
         let stored = archive::batch(cx.reader, &vote.header);
-        if stored.is_none() && archive::number(cx.reader, vote.gateway, vote.number) == Some(vote.header) {
+        if stored.is_none() && cx.numbered(vote.gateway, vote.number) == Some(vote.header) {
             // Batch and number are written together, and only batches are deleted.
             return;
         }
@@ -442,6 +448,16 @@ pub(crate) fn check_own_applied(cx: &mut Cx<'_>, applied: &Applied) {
     if !is_deleted && mine.is_none_or(|mine| !applied.bits.is_subset(&mine.bits)) {
         cx.lost_record("an applied record");
     }
+}
+
+/// Stores an applied record of a batch that is not live, for receipts: the larger one if two come. Returns whether it did.
+pub(super) fn keep_applied(cx: &mut Cx<'_>, applied: &Applied) -> bool {
+    let known = archive::applied_by(cx.reader, &applied.header, applied.replica);
+    let is_new = known.is_none_or(|known| extends(applied, &known));
+    if is_new {
+        cx.write(archive::put(Column::Applied, archive::applied_key(&applied.header, applied.replica), applied));
+    }
+    is_new
 }
 
 fn send_applied(cx: &mut Cx<'_>, to: NodeId, digest: &Digest) {

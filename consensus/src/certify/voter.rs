@@ -30,7 +30,7 @@ impl Certify {
         let number = (header.gateway, header.number);
         let gateway = NodeId { shard: from.shard, replica: header.gateway };
         let live = self.batches.get(&digest).map(|state| state.voted);
-        let known = self.numbers.get(&number).copied().or_else(|| archive::number(cx.reader, number.0, number.1));
+        let known = self.numbers.get(&number).copied().or_else(|| cx.numbered(number.0, number.1));
         if let Some(other) = known.filter(|known| *known != digest) {
             self.two_batches(cx, &batch, other);
         }
@@ -71,7 +71,7 @@ impl Certify {
             // Counted with ours.
             self.merge_vote(cx, first);
         }
-        if cx.is_voting() {
+        if cx.is_working() {
             self.vote_on(cx, digest, gateway);
         } else if known.is_none() {
             self.store_batch(cx, &digest, None);
@@ -148,7 +148,7 @@ impl Certify {
     /// Stores a batch under its number. Of several with one number, that is the one voted on.
     fn store_batch(&mut self, cx: &mut Cx<'_>, digest: &Digest, vote: Option<Vote>) {
         let Some(state) = self.batches.get(digest) else { return };
-        let key = archive::number_key(state.batch.header.gateway, state.batch.header.number);
+        let key = archive::number_key(cx.id.committee.since(), state.batch.header.gateway, state.batch.header.number);
         self.keep_batch(cx, digest, vote);
         cx.write(archive::put(Column::Number, key, digest));
     }

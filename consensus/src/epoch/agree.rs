@@ -12,10 +12,13 @@ use smt_types::cut::{CutVote, Decision, Phase, PhaseCertificate, Proposal, ViewC
 use smt_types::evidence::Evidence;
 use smt_types::message::{Message, NodeId};
 use smt_types::report::Report;
-use smt_types::{Bounded, CutValue, Digest, Epoch, Signature, View};
+use smt_types::{Bounded, CutValue, DenseTime, Digest, Epoch, Signature, View};
 
 /// How long a proposer waits for more than q reports, microseconds.
 const REPORT_GRACE_US: u64 = 10_000;
+
+/// The same while it approves a reconfiguration for which it lacks reports.
+const APPROVAL_GRACE_US: u64 = 80_000;
 
 impl Parts {
     /// Takes whatever step of the cut has become possible.
@@ -85,8 +88,11 @@ impl Parts {
         }
         let is_backed = |report: &&Report| order.log.proves(report.log) && certify.backs(cx, links, report);
         let backed: Vec<&Report> = epoch.reports.values().filter(is_backed).collect();
-        let all = backed.len() >= cx.id.committee.size();
-        let waited = cx.now.saturating_sub(epoch.last_report_at) >= REPORT_GRACE_US;
+        let all = backed.len().saturating_add(usize::from(epoch.left_out(cx.id).is_some())) >= cx.id.committee.size();
+        let approves = epoch.reports.get(&cx.me().replica).is_some_and(|own| !own.approvals.is_empty());
+        let lacks_approvals = approves && epoch.announcement(cx.id, backed.iter().copied()).is_none();
+        let grace = if lacks_approvals { APPROVAL_GRACE_US } else { REPORT_GRACE_US };
+        let waited = cx.now.saturating_sub(epoch.last_report_at) >= grace;
         if backed.len() < quorum || (!all && !waited) {
             // Looked at again then, or when another report is here, and not with every payment.
             epoch.propose_at = cx.now.saturating_add(REPORT_GRACE_US / 2);
@@ -111,6 +117,9 @@ impl Parts {
         // Both clocks of every report were found near when it came.
         cx.clocks.raise(value.lamport, &value.dense);
         cx.clocks.hybrid.resume(&epoch.header.dense);
+        if let Some(end) = epoch.closing_round_end(cx.id) {
+            cx.clocks.hybrid.resume(&DenseTime { time_us: end.saturating_add(1), ..DenseTime::ZERO });
+        }
         (value.lamport, value.dense) = cx.clocks.stamp(cx.now)?;
         Some((value, chosen))
     }
@@ -121,7 +130,7 @@ impl Parts {
             return;
         }
         let keeper = &self.epoch.keeper;
-        let right = proposal.replica == cx.id.committee.proposer(proposal.epoch, proposal.view);
+        let right = proposal.replica == self.epoch.proposer(cx.id, proposal.view);
         let near = proposal.view >= keeper.view() && keeper.is_near(proposal.view);
         // The proposer's signature does not cover the reports and view changes in a proposal. Anybody else who passes it on could leave some out,
         // and such a copy must not replace the whole one.

@@ -11,7 +11,7 @@ use crate::planted::{Bug, planted};
 use crate::ports::{Arrivals, Column, Joined, Known};
 use smt_types::cut::Decision;
 use smt_types::hash::{self, Domain};
-use smt_types::{CutValue, Digest, SnapshotHeader};
+use smt_types::{CutValue, Digest, Reconfiguration, SnapshotHeader};
 
 /// Wait between two slices of a cut, microseconds: about as long as one takes, so that payments get half of the time.
 pub(super) const PACE_US: u64 = 2_000;
@@ -57,6 +57,10 @@ impl Parts {
             cx.ignore(if is_early { Ignored::Early } else { Ignored::Decided });
             return;
         }
+        if self.epoch.is_closed(cx.id) {
+            cx.ignore(Ignored::OtherCommittee);
+            return;
+        }
         if decision.value.base != self.epoch.base {
             // Agreed on by a quorum upon another past than ours: beyond the fault bound.
             self.epoch.diverge(cx, "a decided cut extends another past than this replica's");
@@ -84,7 +88,7 @@ impl Parts {
     pub(super) fn try_execute(&mut self, cx: &mut Cx<'_>) {
         let Parts { certify, epoch, links, order, .. } = self;
         let is_here = |value: &CutValue| value.bits.iter().all(|e| certify.batches.contains_key(&e.header));
-        let waiting = epoch.decision.as_ref().filter(|_| epoch.executing.is_none());
+        let waiting = epoch.decision.as_ref().filter(|_| epoch.executing.is_none() && epoch.unknown_rules().is_none());
         let Some(Decision { value, .. }) = waiting.filter(|decision| is_here(&decision.value)) else { return };
         let (Some(named), Some(credits)) = (Named::of(certify, value), links.credits_of(cx, value)) else { return };
         if !order.cover(cx, value) {
@@ -94,6 +98,9 @@ impl Parts {
             Ok(Arrivals { joined, credited, paid }) => {
                 let payments = joined.iter().filter_map(|joined| named.joined(joined)).collect();
                 epoch.executing = Some(Owed::new(value.epoch, named.batches, payments, credited, paid));
+                if let Some(Reconfiguration::Rules(rules)) = epoch.announced {
+                    cx.ledger.change_rules(rules);
+                }
                 self.execute(cx);
             }
             Err(error) => {
@@ -125,6 +132,12 @@ impl Parts {
         for vote in decision.commits.votes().filter(|vote| vote.replica != me) {
             cx.write(archive::put(Column::Seen, vec![vote.replica.0], &vote));
         }
+        if planted(Bug::CloseAtOnce) {
+            epoch.announced.clone_from(&value.announced);
+        }
+        let next = epoch.successor(cx.id, value.epoch);
+        // Other shards take no earlier header of a closed committee, so its last one shows all credits.
+        let changes = if next.is_some() { cx.ledger.channels() } else { snapshot.changes };
         let header = SnapshotHeader {
             epoch: value.epoch,
             predecessor: epoch.header.digest(),
@@ -134,8 +147,10 @@ impl Parts {
             lamport: value.lamport,
             dense: value.dense,
             committee: epoch.header.next,
+            next: next.map_or(epoch.header.next, |next| next.element()),
+            rules: cx.ledger.rules(),
             levels: snapshot.levels.clone(),
-            links: snapshot.changes.digest(),
+            links: changes.digest(),
             ..epoch.header.clone()
         };
         let joined = owed.positions().collect::<Vec<(_, Position)>>();
@@ -156,10 +171,20 @@ impl Parts {
         epoch.decided = value.epoch;
         epoch.base = digest;
         epoch.header = header.clone();
-        epoch.begin_next();
+        if header.is_closing() {
+            // What the closing report kept from being signed as applied may be in this cut.
+            certify.dirty.extend(certify.batches.keys());
+        } else {
+            epoch.announced.clone_from(&value.announced);
+        }
+        epoch.begin_next(cx.id);
         certify.open_epoch = epoch.open_epoch(me);
         cx.event(Event::Decided(value.epoch));
-        epoch.sign_header(cx, OpenHeader { header, changes: snapshot.changes, signed: None, joined, since: cx.now });
+        epoch.sign_header(cx, OpenHeader { header, changes, signed: None, joined, since: cx.now });
+        epoch.limit_signing(cx);
+        if value.announced.is_some() {
+            cx.arm(1, Timer::Report);
+        }
         certify.settle(cx);
         // Where two are a quorum, only the gateway has been sent who applied what. If it is gone, receipts of payments in this cut would lack a
         // signature until the timers of its batches are due.

@@ -9,7 +9,7 @@ use crate::ports::Column;
 use smt_types::evidence::{Evidence, SignedHeader};
 use smt_types::header::{CertifiedHeader, HeaderSignature};
 use smt_types::message::{Message, NodeId};
-use smt_types::{Bounded, Digest, Epoch, PaymentId, View};
+use smt_types::{Bounded, Digest, Epoch, PaymentId, SnapshotHeader, View};
 use std::collections::BTreeMap;
 
 /// How long replicas other than the proposer wait before they publish a certified header themselves, microseconds.
@@ -21,7 +21,7 @@ const SIGNATURES_AHEAD: u64 = 4;
 impl EpochState {
     pub(super) fn sign_header(&mut self, cx: &mut Cx<'_>, mut open: OpenHeader) {
         let epoch = open.header.epoch;
-        if cx.is_voting() && !self.diverged {
+        if cx.is_voting() && !self.diverged && open.header.is_of(&cx.id.committee) {
             let signature = open.header.sign(cx.me().replica, cx.id.signer.as_ref());
             let signed = SignedHeader { header: open.header.clone(), signature };
             // Where later ones have their quorum, who still lacks this one asks for it.
@@ -50,6 +50,18 @@ impl EpochState {
         for open in unsigned {
             self.sign_header(cx, open);
         }
+    }
+
+    /// Whether a header is of a committee before this replica's, and not one that it has computed and still lacks signatures for. Old keys may
+    /// have leaked: what else they sign proves nothing.
+    fn is_stale(&self, cx: &Cx<'_>, header: &SnapshotHeader) -> bool {
+        let is_open = self.open_headers.get(&header.epoch).is_some_and(|open| open.header == *header);
+        header.epoch < cx.id.committee.since() && !is_open
+    }
+
+    /// Whether a signature of a header counts.
+    fn counts(&self, cx: &Cx<'_>, header: &SnapshotHeader, signature: &HeaderSignature) -> bool {
+        !header.is_closing() || header.epoch != self.decided || Some(signature.replica) != self.left_out(cx.id)
     }
 
     /// Two certified headers of one epoch, which takes more faulty replicas than the committee bears: evidence against whoever signed both.
@@ -83,6 +95,10 @@ impl Parts {
         let (epoch, replica) = (signed.header.epoch, signed.signature.replica);
         if signed.header.shard != cx.me().shard || replica == cx.me().replica {
             cx.ignore(Ignored::Own);
+            return;
+        }
+        if self.epoch.is_stale(cx, &signed.header) {
+            cx.ignore(Ignored::OtherCommittee);
             return;
         }
         if let Some(header) = archive::header(cx.reader, cx.me().shard, epoch) {
@@ -120,6 +136,7 @@ impl Parts {
         let Some(open) = self.epoch.open_headers.get(&epoch) else { return };
         let Some(known) = self.epoch.header_signatures.get(&epoch) else { return };
         let same = open.signed.iter().chain(known.values()).filter(|signed| signed.header == open.header);
+        let same = same.filter(|signed| self.epoch.counts(cx, &signed.header, &signed.signature));
         let mut same: Vec<HeaderSignature> = same.map(|signed| signed.signature.clone()).take(quorum).collect();
         same.sort_unstable_by_key(|signature| signature.replica);
         let mut others: BTreeMap<Digest, usize> = BTreeMap::new();
@@ -151,6 +168,15 @@ impl Parts {
             }
             return;
         }
+        if self.epoch.is_stale(cx, header) {
+            self.epoch.unpublished.remove(&header.epoch);
+            cx.ignore(Ignored::OtherCommittee);
+            return;
+        }
+        if !certified.signatures.iter().all(|signature| self.epoch.counts(cx, header, signature)) {
+            cx.ignore(Ignored::LeftOut);
+            return;
+        }
         self.epoch.unpublished.remove(&header.epoch);
         self.epoch.shown = self.epoch.shown.max(header.epoch);
         if header.epoch > self.epoch.decided {
@@ -162,7 +188,7 @@ impl Parts {
     }
 
     /// A header of our shard has its quorum, by our count or from a peer.
-    fn header_is_certified(&mut self, cx: &mut Cx<'_>, certified: CertifiedHeader) {
+    pub(super) fn header_is_certified(&mut self, cx: &mut Cx<'_>, certified: CertifiedHeader) {
         let epoch = certified.header.epoch;
         let state = &mut self.epoch;
         if let Some(known) = archive::header(cx.reader, cx.me().shard, epoch) {
@@ -202,6 +228,10 @@ impl Parts {
         } else {
             state.unpublished.insert(epoch);
             cx.arm(PUBLISH_GRACE_US, Timer::Publish(epoch));
+        }
+        if certified.header.is_closing() {
+            // The next step makes the hand-over.
+            cx.arm(1, Timer::Certify(epoch));
         }
         self.links.push_credits(cx, &certified);
     }

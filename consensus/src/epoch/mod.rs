@@ -9,8 +9,10 @@
 //! | [`unlock`] | contested slots |
 //! | [`execute`] | a decided cut moves the ledger |
 //! | [`header`] | the snapshot header that follows from it |
+//! | [`close`] | new keys for a seat, new rules |
 
 pub(crate) mod agree;
+pub(crate) mod close;
 pub(crate) mod execute;
 pub(crate) mod header;
 pub(crate) mod report;
@@ -33,7 +35,7 @@ use smt_types::evidence::SignedHeader;
 use smt_types::header::LinkChanges;
 use smt_types::message::{Ask, Message, NodeId};
 use smt_types::report::{BatchBits, Report, SourceCount};
-use smt_types::{CutValue, Digest, Epoch, LogPoint, PaymentId, ReplicaIndex, SnapshotHeader, View};
+use smt_types::{CutValue, Digest, Epoch, LogPoint, PaymentId, Reconfiguration, ReplicaIndex, SnapshotHeader, View};
 use std::collections::{BTreeMap, BTreeSet};
 use vote_keeper::VoteKeeper;
 
@@ -103,6 +105,12 @@ pub(crate) struct EpochState {
     pub(crate) header_signatures: BTreeMap<Epoch, BTreeMap<ReplicaIndex, SignedHeader>>,
     /// Certified headers waiting to be published if nobody else does.
     pub(crate) unpublished: BTreeSet<Epoch>,
+    /// What this replica's operator approves.
+    pub(crate) approved: Vec<Reconfiguration>,
+    /// Epoch and approvals of each member's newest report. Only operators read this.
+    pub(crate) reported: BTreeMap<ReplicaIndex, (Epoch, Vec<Reconfiguration>)>,
+    /// What a cut has announced and does not hold yet.
+    pub(crate) announced: Option<Reconfiguration>,
     /// The shard's cuts have stopped.
     pub(crate) forked: bool,
     /// This replica has computed another state for an agreed value: it signs no more headers.
@@ -131,6 +139,9 @@ impl EpochState {
             open_headers: BTreeMap::new(),
             header_signatures: BTreeMap::new(),
             unpublished: BTreeSet::new(),
+            approved: Vec::new(),
+            reported: BTreeMap::new(),
+            announced: None,
             forked: false,
             diverged: false,
         }
@@ -148,16 +159,33 @@ impl EpochState {
     }
 
     /// Forgets everything about the epoch that has just been decided.
-    fn begin_next(&mut self) {
+    fn begin_next(&mut self, id: &Identity) {
         self.keeper.clear();
-        self.reports = std::mem::take(&mut self.early);
-        // A report upon another base cannot join, and would spoil a proposal.
-        self.reports.retain(|_, report| report.base == self.base);
+        let mut reports = std::mem::take(&mut self.early);
+        // A report that cannot join would spoil a proposal.
+        reports.retain(|_, report| report.base == self.base && self.admits(id, report) && !self.is_closed(id));
+        self.reports = BTreeMap::new();
+        reports.into_values().for_each(|report| self.take_report(report));
         self.proposals.clear();
         self.values.clear();
         self.decision = None;
         self.propose_at = 0;
         self.lacking = None;
+    }
+
+    /// The next committee has taken over.
+    fn begin_committee(&mut self, cx: &mut Cx<'_>) {
+        self.keeper = VoteKeeper::new(&cx.id.committee, cx.me().replica);
+        self.early.clear();
+        self.reported.clear();
+        // A fetched state may be later than the closing cut, and have an announcement of its own.
+        self.announced = archive::decision(cx.reader, self.decided).and_then(|decision| decision.value.announced);
+        self.limit_signing(cx);
+    }
+
+    fn take_report(&mut self, report: Report) {
+        self.reported.insert(report.replica, (report.epoch, report.approvals.to_vec()));
+        self.reports.insert(report.replica, report);
     }
 
     pub(crate) fn newest_vote(&self, id: &Identity, replica: ReplicaIndex, phase: Phase) -> Option<CutVote> {
@@ -179,8 +207,10 @@ impl EpochState {
         } else if epoch > self.current() {
             cx.ignore(Ignored::Early);
             self.fell_behind(cx, Epoch(epoch.0.saturating_sub(1)));
+        } else if self.is_closed(cx.id) {
+            cx.ignore(Ignored::OtherCommittee);
         }
-        epoch == self.current()
+        epoch == self.current() && !self.is_closed(cx.id)
     }
 
     /// Somebody claims that cuts up to `decided` are decided. An unproven claim costs a question and decides nothing.
@@ -198,7 +228,7 @@ impl EpochState {
     }
 
     fn is_proposer(&self, id: &Identity, view: View) -> bool {
-        id.committee.proposer(self.current(), view) == id.node.replica
+        self.proposer(id, view) == id.node.replica
     }
 
     /// What decides the cut now: the decided value, or the one proposed in this view with its reports. Before that all reports, for the
@@ -245,7 +275,7 @@ impl EpochState {
             let lacking = decision.value.bits.iter().filter(|entry| !certify.batches.contains_key(&entry.header));
             missing.extend(lacking.map(|entry| (Ask::Batch(entry.header), None)));
         } else {
-            if self.claimed > self.decided {
+            if self.claimed > self.decided && !self.is_closed(cx.id) {
                 missing.push((Ask::Cut(self.current()), None));
             }
             let proposed = value.into_iter().map(|value| (&value.bits, None));
@@ -269,6 +299,9 @@ impl EpochState {
         let open = self.open_headers.first_key_value();
         let open = open.filter(|(_, open)| cx.now >= open.since.saturating_add(cx.id.params.ask_us / 4));
         missing.extend(open.map(|(epoch, _)| (Ask::Headers(*epoch), None)));
+        if self.is_closed(cx.id) {
+            missing.push((cx.id.ask_hand_overs(), None));
+        }
     }
 
     /// Sends again what this replica has signed for the open epoch and its newest view: earlier messages may never have left.
@@ -329,7 +362,17 @@ impl EpochState {
             cx.clocks.raise_to_cut(decision.value.lamport, &decision.value.dense);
             self.header = stored.header.clone();
             certify.settled = decision.value.settled.iter().copied().collect();
+            // After a closing cut, the announcement before it holds until the next committee takes over.
+            let is_closing = self.header.is_closing() && self.header.is_of(&cx.id.committee);
+            let announcing = if is_closing {
+                archive::decision(cx.reader, Epoch(decided.0.saturating_sub(1)))
+            } else {
+                Some(decision)
+            };
+            self.announced = announcing.and_then(|decision| decision.value.announced);
         }
+        // Records of a later committee are ignored, so they do not show that this replica is behind.
+        self.claimed = archive::hand_overs(cx.reader, cx.me().shard).pop().map_or(Epoch(0), |last| last.header.epoch);
         // The last crash may have taken certificates of any of these.
         let oldest = decided.0.saturating_sub(OPEN_HEADERS_MAX as u64).saturating_add(1).max(1);
         for epoch in (oldest..=decided.0).map(Epoch) {
@@ -342,8 +385,9 @@ impl EpochState {
         let current = self.current();
         if let Some(report) = archive::reports(cx.reader, current).pop() {
             cx.clocks.raise(report.lamport, &report.dense);
-            self.reports.insert(me, report);
+            self.take_report(report);
         }
+        self.limit_signing(cx);
         certify.open_epoch = self.open_epoch(me);
         let (changes, votes) = (archive::view_changes(cx.reader, current), archive::cut_votes(cx.reader, current));
         let prepared = archive::prepared(cx.reader, current).map(|(value, certificate)| {

@@ -15,7 +15,7 @@ use smt_types::evidence::{Evidence, Omission};
 use smt_types::header::CertifiedHeader;
 use smt_types::message::{Message, NodeId};
 use smt_types::report::{CONTESTED_BYTES, Report};
-use smt_types::{Bounded, Canonical as _, Digest, Reserved, Signature, SignedPayment};
+use smt_types::{Bounded, Canonical as _, Digest, Signature, SignedPayment};
 
 impl Parts {
     pub(crate) fn on_epoch_timer(&mut self, cx: &mut Cx<'_>) {
@@ -28,7 +28,7 @@ impl Parts {
         if self.epoch.reports.contains_key(&cx.me().replica) {
             // The last cut is late, and what each cut clears away must not wait for it.
             self.certify.forget(cx, self.epoch.decided);
-        } else if cx.is_voting() && !self.epoch.forked {
+        } else if self.epoch.may_report(cx) {
             self.sign_report(cx);
         }
         self.poll_epoch(cx);
@@ -40,7 +40,8 @@ impl Parts {
         let (number, view, me) = (epoch.current(), epoch.keeper.view(), cx.me().replica);
         if let Some(stored) = archive::report(cx.reader, number, view) {
             cx.broadcast(Message::Report(Box::new(stored.clone())));
-            epoch.reports.insert(me, stored);
+            epoch.take_report(stored);
+            epoch.limit_signing(cx);
             certify.open_epoch = epoch.open_epoch(me);
             return;
         }
@@ -81,11 +82,13 @@ impl Parts {
             dense: cx.clocks.hybrid.last(),
             log,
             doubt,
-            orders: Reserved,
+            approvals: Bounded::truncated(epoch.approvals(cx.id)),
             signature: Signature([0; 64]),
         };
         let room = Report::bytes_max(committee.size()).saturating_sub(report.to_bytes().len());
-        report.contested = Bounded::truncated(certify.contested_slots(cx, room / CONTESTED_BYTES));
+        // A closing cut decides no contested slot.
+        let room = if epoch.replaced().is_some() { 0 } else { room / CONTESTED_BYTES };
+        report.contested = Bounded::truncated(certify.contested_slots(cx, room));
         report.signature = cx.id.signer.sign(&report.digest());
         certify.freeze(&report);
         cx.write(archive::put(Column::Report, archive::view_key(number, view), &report));
@@ -95,17 +98,16 @@ impl Parts {
             epoch.last_report_at = cx.now;
             epoch.arm_view_timer(cx);
         }
-        epoch.reports.insert(me, report);
+        epoch.take_report(report);
+        epoch.limit_signing(cx);
         certify.open_epoch = epoch.open_epoch(me);
     }
 
-    /// If this replica doubts the log's sequencer, its first report of an epoch is signed at once: the cut may appoint another.
-    pub(crate) fn doubt(&mut self, cx: &mut Cx<'_>) {
-        let may_report = cx.is_voting()
-            && !self.epoch.forked
-            && self.epoch.decision.is_none()
-            && !self.epoch.reports.contains_key(&cx.me().replica);
-        if may_report && self.order.doubts(cx, &self.epoch) {
+    /// The first report of an epoch is signed at once after an announcement, and if this replica doubts the log's sequencer: the cut may appoint
+    /// another.
+    pub(crate) fn report_early(&mut self, cx: &mut Cx<'_>) {
+        let may_report = self.epoch.may_report(cx) && self.epoch.decision.is_none();
+        if may_report && (self.epoch.announced.is_some() || self.order.doubts(cx, &self.epoch)) {
             self.sign_report(cx);
             self.poll_epoch(cx);
         }
@@ -136,6 +138,10 @@ impl Parts {
             }
             return;
         }
+        if !epoch.admits(cx.id, &report) {
+            cx.ignore(if Some(report.replica) == epoch.left_out(cx.id) { Ignored::LeftOut } else { Ignored::Unfit });
+            return;
+        }
         if cx.clocks.is_ahead(cx.now, 2, report.lamport, &report.dense) {
             cx.ignore(Ignored::ClockAhead);
             return;
@@ -146,7 +152,7 @@ impl Parts {
         }
         let newer = epoch.reports.get(&report.replica).is_none_or(|known| known.view < report.view);
         if newer {
-            epoch.reports.insert(report.replica, report);
+            epoch.take_report(report);
             epoch.propose_at = 0;
         } else {
             cx.ignore(Ignored::Known);
@@ -156,7 +162,7 @@ impl Parts {
         let doubting = epoch.reports.values().filter(|report| report.doubt).count();
         let due = cx.now.saturating_sub(epoch.last_report_at) >= cx.id.params.epoch_us / 2
             || (doubting > cx.id.committee.liars() && epoch.decision.is_none());
-        if due && cx.is_voting() && !epoch.forked && !epoch.reports.contains_key(&cx.me().replica) {
+        if due && epoch.may_report(cx) {
             self.sign_report(cx);
         }
         self.poll_epoch(cx);

@@ -3,17 +3,19 @@
 use super::EpochState;
 use super::execute::Named;
 use super::union::union;
+use super::unlock::Ruling;
 use super::vote_keeper::Opening;
 use crate::archive;
 use crate::certify::Certify;
 use crate::context::Cx;
 use crate::links::{Links, is_source};
-use crate::order::doubt::next_cut;
+use crate::order::doubt::{last_cut, next_cut};
 use crate::order::log::{Log, LogReport};
+use crate::planted::{Bug, planted};
 use crate::ports::CutError;
 use smt_types::cut::Proposal;
 use smt_types::report::{BatchBits, Report};
-use smt_types::{Bounded, CutValue, LogHead, ReplicaIndex, Reserved, Slot};
+use smt_types::{Bounded, CutValue, LogHead, ReplicaIndex, Slot};
 use std::collections::BTreeMap;
 
 impl Certify {
@@ -57,7 +59,7 @@ impl EpochState {
     /// The value that is the union of `reports`, with the largest clocks among them instead of its own stamps.
     pub(super) fn value_of(&self, cx: &Cx<'_>, certify: &Certify, log: &Log, reports: &[Report]) -> Option<CutValue> {
         let union = union(reports.iter())?;
-        let ruling = certify.rule(cx, reports, &union.bits);
+        let ruling = self.ruling(cx, certify, reports, &union.bits);
         Some(CutValue {
             network: cx.id.network.id,
             shard: cx.me().shard,
@@ -70,14 +72,25 @@ impl EpochState {
             lamport: union.lamport,
             dense: union.dense,
             log: self.log_of(log, reports)?,
-            order: Reserved,
+            announced: self.announcement(cx.id, reports.iter()),
         })
+    }
+
+    /// What a cut says of contested slots. A closing cut says nothing, and drops what earlier ones have settled: their certificates are void
+    /// after it, and the next committee would wait for them for ever.
+    fn ruling(&self, cx: &Cx<'_>, certify: &Certify, reports: &[Report], bits: &[BatchBits]) -> Ruling {
+        let closes = self.replaced().is_some() && !planted(Bug::KeepOldSettledSlots);
+        if closes { Ruling::default() } else { certify.rule(cx, reports, bits) }
     }
 
     /// What the cut that joins `reports` says of the log. `None` while their entries are not held here, and if the log has forked.
     fn log_of(&self, log: &Log, reports: &[Report]) -> Option<LogHead> {
         let said = |report: &Report| (report.replica, LogReport { log: report.log, doubt: report.doubt });
-        next_cut(log, self.current(), &reports.iter().map(said).collect()).ok()
+        let (epoch, said) = (self.current(), reports.iter().map(said).collect());
+        match self.announced {
+            Some(_) => last_cut(log, epoch, &said, self.replaced()).ok(),
+            None => next_cut(log, epoch, &said).ok(),
+        }
     }
 
     /// The value to propose and the reports it is the union of. `reports`: all that can be used, our own first.
@@ -164,12 +177,13 @@ impl EpochState {
             Some(Opening::Free) => {}
         }
         let distinct: BTreeMap<ReplicaIndex, &Report> = proposal.reports.iter().map(|r| (r.replica, r)).collect();
-        let right = distinct.values().all(|r| r.epoch == proposal.epoch && r.base == self.base);
+        let right =
+            distinct.values().all(|r| r.epoch == proposal.epoch && r.base == self.base && self.admits(cx.id, r));
         if distinct.len() < cx.id.committee.quorum() || distinct.len() != proposal.reports.len() || !right {
             return false;
         }
         let Some(union) = union(proposal.reports.iter()) else { return false };
-        let ruling = certify.rule(cx, &proposal.reports, &union.bits);
+        let ruling = self.ruling(cx, certify, &proposal.reports, &union.bits);
         *value.bits == *union.bits
             && *value.voids == *ruling.voids
             && *value.settled == *ruling.settled
@@ -178,5 +192,7 @@ impl EpochState {
             && value.lamport > union.lamport
             && value.dense > union.dense
             && value.dense > self.header.dense
+            && self.closing_round_end(cx.id).is_none_or(|end| value.dense.time_us > end)
+            && value.announced == self.announcement(cx.id, proposal.reports.iter())
     }
 }

@@ -5,7 +5,7 @@ use super::{Effect, Input, Message, Said, Settled, SignedSummary, Summary, is_in
 use crate::config::Network;
 use foldhash::quality::FixedState;
 use smt_types::message::NodeId;
-use smt_types::{ReplicaIndex, ShardAddress, Signer};
+use smt_types::{Committee, ReplicaIndex, ShardAddress, Signer};
 use std::collections::BTreeMap;
 use std::hash::BuildHasher;
 use std::sync::Arc;
@@ -90,6 +90,8 @@ enum Part {
 pub struct Hierarchy {
     me: NodeId,
     network: Arc<Network>,
+    /// A committee that has the signer's key in this seat.
+    committee: Option<Arc<Committee>>,
     signer: Box<dyn Signer>,
     params: Params,
     lots: FixedState,
@@ -119,6 +121,7 @@ impl Hierarchy {
         let genesis = above.flatten().filter_map(|triangle| Some((triangle, at_genesis(&network, triangle)?)));
         Hierarchy {
             triad: Triad::new(&network, &me.shard),
+            committee: network.committee(me.shard).cloned(),
             genesis: genesis.collect(),
             first: now.checked_div(params.round_us).unwrap_or(0).saturating_add(1),
             lots: FixedState::default(),
@@ -130,6 +133,12 @@ impl Hierarchy {
             signer,
             params,
         }
+    }
+
+    /// The same for a member of a later committee than that of genesis.
+    #[must_use]
+    pub fn in_committee(self, committee: Arc<Committee>) -> Hierarchy {
+        Hierarchy { committee: Some(committee), ..self }
     }
 
     /// When the next [`Input::Tick`] is due.
@@ -364,7 +373,7 @@ impl Hierarchy {
     /// Says how a triangle stands, unless others have said it.
     fn say(&mut self, now: u64, number: u64, triangle: &ShardAddress, out: &mut Vec<Effect>) {
         let Some(above) = triangle.parent() else { return };
-        let Some(committee) = self.network.committee(self.me.shard) else { return };
+        let Some(committee) = &self.committee else { return };
         let spread = self.spread(number);
         let Some(round) = self.rounds.get_mut(&number) else { return };
         let Some(folded) = round.folded.get_mut(&triangle.level()) else { return };

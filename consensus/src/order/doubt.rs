@@ -82,11 +82,26 @@ pub fn next_cut(log: &Log, epoch: Epoch, reports: &BTreeMap<ReplicaIndex, LogRep
         cut.patience = cut.patience.saturating_sub(1);
     }
     if doubts >= quorum || (doubts > 0 && planted(Bug::HandOverIfOneDoubts)) {
-        // The next one in committee order that has reported.
-        let old = cut.sequencer;
-        let next = reports.keys().find(|replica| **replica > old).or(reports.keys().find(|replica| **replica < old));
-        cut.sequencer = next.copied().unwrap_or(old);
+        cut.sequencer = after(cut.sequencer, reports.keys().copied());
         cut.term = epoch;
     }
     Ok(cut)
+}
+
+/// The same for the cut after an announcement. Its doubts say nothing about the sequencer, and the `replaced` seat may not be there for a while.
+pub(crate) fn last_cut(
+    log: &Log,
+    epoch: Epoch,
+    reports: &BTreeMap<ReplicaIndex, LogReport>,
+    replaced: Option<ReplicaIndex>,
+) -> Result<LogHead, NoCut> {
+    let (before, cut) = (log.cut(), next_cut(log, epoch, reports)?);
+    let staying = reports.keys().copied().filter(|replica| Some(*replica) != replaced);
+    let sequencer = if cut.term == epoch { after(before.sequencer, staying) } else { before.sequencer };
+    Ok(LogHead { patience: before.patience, sequencer, ..cut })
+}
+
+/// The next one after `old` in committee order among `reporters`, which ascend.
+fn after(old: ReplicaIndex, mut reporters: impl Iterator<Item = ReplicaIndex> + Clone) -> ReplicaIndex {
+    reporters.clone().find(|replica| *replica > old).or_else(|| reporters.next()).unwrap_or(old)
 }

@@ -44,7 +44,7 @@ impl Order {
     /// Whether an operation may wait here: the caller's next seq; or what came of it.
     fn admit(&mut self, cx: &Cx<'_>, operation: &Operation, id: OperationId) -> Result<Result<Seq, Done>, Unordered> {
         let network = &cx.id.network;
-        if !network.rules().has_objects() {
+        if !cx.ledger.rules().has_objects() {
             return Err(Unordered::NoObjects);
         }
         if let Voting::No(reason) = &cx.right.voting {
@@ -87,7 +87,7 @@ impl Order {
     /// A client wants to see what was answered before now. One empty operation does for all who ask before it is signed.
     pub(crate) fn on_confirm(&mut self, cx: &mut Cx<'_>, token: Token) {
         match &cx.right.voting {
-            _ if !cx.id.network.rules().has_objects() => cx.out(Effect::Done(token, Err(Unordered::NoObjects))),
+            _ if !cx.ledger.rules().has_objects() => cx.out(Effect::Done(token, Err(Unordered::NoObjects))),
             Voting::No(reason) => {
                 let refused = Unordered::NotVoting(reason.clone());
                 cx.out(Effect::Done(token, Err(refused)));
@@ -154,7 +154,7 @@ impl Order {
             return;
         }
         self.flush_at = None;
-        if cx.is_voting() {
+        if cx.is_working() {
             self.sign_confirmation(cx);
         }
         let fresh = std::mem::take(&mut self.fresh);

@@ -14,7 +14,7 @@ use smt_types::evidence::Evidence;
 use smt_types::log::{Entry, EntryHeader, Item, LogCertificate, LogVote, MAX_ENTRY_ITEMS, SignedEntryHeader};
 use smt_types::message::{Message, NodeId};
 use smt_types::operation::Notes;
-use smt_types::{Bounded, CutValue, LogPoint, Seq};
+use smt_types::{Address, Bounded, CutValue, LogPoint, Seq};
 use std::sync::Arc;
 
 /// Bytes of an entry's operations, about.
@@ -50,7 +50,7 @@ impl Order {
 
     /// Puts tasks and ready operations into an entry, if it is this replica's turn and there is room. Entry and own vote are one synced record.
     fn make_entry(&mut self, cx: &mut Cx<'_>) -> bool {
-        if self.flush_at.is_some() || !cx.is_voting() {
+        if self.flush_at.is_some() || !cx.is_working() {
             return false;
         }
         let Some(end) = self.log.next_entry() else { return false };
@@ -97,7 +97,7 @@ impl Order {
             return;
         }
         let (due, tries) = self.again;
-        if cx.now < due || !cx.is_voting() {
+        if cx.now < due || !cx.is_working() {
             return;
         }
         self.again = (cx.now.saturating_add(AGAIN_US << tries.min(5)), tries.saturating_add(1));
@@ -167,7 +167,7 @@ impl Order {
 
     /// Signs the next vote that this replica may give, and stores it.
     fn next_vote(&mut self, cx: &mut Cx<'_>) -> Option<LogVote> {
-        let (phase, point) = self.log.next_vote().filter(|_| cx.is_voting())?;
+        let (phase, point) = self.log.next_vote().filter(|_| cx.is_working())?;
         let waits = |entry: &Arc<Entry>| waits_for_cut(cx, entry) || (phase == Phase::Prepare && is_old(cx, entry));
         if !self.is_stamped(point.position) || self.entries.get(&point.position).is_some_and(waits) {
             return None;
@@ -313,7 +313,7 @@ impl Order {
             let key = key_of(&operation.object, &operation.caller);
             let Some(Ran { id, outcome, .. }) = ran else {
                 // A confirmation has no outcome. Other operations without one wait for another entry.
-                if !is_member(cx, &operation.caller) {
+                if !is_member(cx, &operation.caller) && operation.object != Address::default() {
                     self.pool.unlist(&key, operation.seq);
                 } else if let Some(Waiting { tokens, id, .. }) = self.pool.remove(&key, operation.seq) {
                     let done = Done { id, ordinal, outcome: Ok(Vec::new()) };

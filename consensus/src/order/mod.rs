@@ -119,17 +119,25 @@ impl Order {
         self.look(cx);
     }
 
+    /// The next committee has taken over. The closing cut has ended the term, and the new sequencer's time counts from now.
+    pub(crate) fn begin_committee(&mut self, cx: &Cx<'_>) {
+        self.log = Log::new(&cx.id.committee, cx.me().replica, *self.log.cut());
+        self.seen.clear();
+        self.appointed_at = cx.now;
+    }
+
     /// Since when the oldest operation or task has waited that the sequencer could have listed.
     fn waiting_since(&self) -> Option<u64> {
         self.pool.waiting_since().into_iter().chain(self.tasks.waiting_since()).min()
     }
 
-    /// Whether this replica wants another sequencer now.
+    /// Whether this replica wants another sequencer now. After an announcement everybody does: the change holds from the end of a term on.
     pub(crate) fn doubts(&self, cx: &Cx<'_>, epoch: &EpochState) -> bool {
         let doubting = epoch.reports.values().filter(|report| report.doubt).count();
         let Order { appointed_at, final_at, .. } = *self;
         let progress = Progress { appointed_at, final_at, waiting_since: self.waiting_since(), doubting };
-        cx.id.network.rules().has_objects() && doubts_from(&self.log, &progress).is_some_and(|from| from <= cx.now)
+        let is_late = || doubts_from(&self.log, &progress).is_some_and(|from| from <= cx.now);
+        cx.ledger.rules().has_objects() && (epoch.announced.is_some() || is_late())
     }
 
     /// What this replica lacks of the log: what the cut under way names, or what others may have while nothing goes on here.
@@ -139,7 +147,7 @@ impl Order {
         named: impl Iterator<Item = smt_types::LogPoint>,
         missing: &mut Vec<Missing>,
     ) {
-        if !cx.id.network.rules().has_objects() {
+        if !cx.ledger.rules().has_objects() {
             return;
         }
         let (ready, last) = (self.log.ready(), self.log.last_final());

@@ -1,5 +1,6 @@
-//! Values that have passed the gate.
+//! Values that have passed the gate, and why others have not.
 
+use smt_types::evidence::Evidence;
 use smt_types::{PaymentId, SignedPayment, Slot};
 use std::ops::Deref;
 
@@ -60,4 +61,28 @@ impl Submission {
     pub fn into_parts(self) -> (SignedPayment, PaymentId, Slot) {
         (self.payment, self.id, self.slot)
     }
+}
+
+/// Why a message is dropped.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum Refused {
+    /// Meant for another network, shard or committee.
+    #[error("{0} is of another network, shard or committee")]
+    Foreign(&'static str),
+    /// Names a committee that is not known here. Its sender may be honest, and is asked for hand-overs ([`Roster::ask`](crate::Roster::ask)).
+    #[error("{0} names a committee that is not known here")]
+    Unknown(&'static str),
+    /// Of a committee that has closed. Its sender may be honest and behind.
+    #[error("{0} is of a committee that has closed")]
+    Closed(&'static str),
+    /// Breaks a rule of form.
+    #[error("malformed {0}")]
+    Malformed(&'static str),
+    /// A signature does not verify.
+    #[error("signature of a {0} does not verify")]
+    Signature(&'static str),
+    /// A gateway signed a batch with an invalid payer signature: evidence against it.
+    #[error("a batch carries an invalid payer signature")]
+    Misbehaviour(Box<Evidence>),
 }

@@ -85,6 +85,7 @@ pub enum CommitteeError {
 pub struct Committee {
     network: NetworkId,
     shard: ShardAddress,
+    since: Epoch,
     replicas: Bounded<ReplicaKeys, MAX_REPLICAS>,
     digest: Digest,
     element: Field,
@@ -112,6 +113,16 @@ impl Committee {
         shard: ShardAddress,
         replicas: Vec<ReplicaKeys>,
     ) -> Result<Self, CommitteeError> {
+        Self::from_epoch(network, shard, Epoch(0), replicas)
+    }
+
+    /// A committee that signs from epoch `since` on. The quorum that appointed it has checked possession.
+    pub(crate) fn from_epoch(
+        network: NetworkId,
+        shard: ShardAddress,
+        since: Epoch,
+        replicas: Vec<ReplicaKeys>,
+    ) -> Result<Self, CommitteeError> {
         let size = replicas.len();
         if size < 3 {
             return Err(CommitteeError::Size(size));
@@ -124,13 +135,12 @@ impl Committee {
                 return Err(CommitteeError::Repeated(i, i.saturating_add(j).saturating_add(1)));
             }
         }
-        // The first epoch it signs for. No committee is replaced yet.
-        let since = Epoch(0);
+
         let mut bytes = (network, shard, since).to_bytes();
         bytes.extend(replicas.to_bytes());
         let digest = hash::hash(Domain::Committee, &bytes);
         let element = element(&digest, &replicas);
-        Ok(Committee { network, shard, replicas, digest, element })
+        Ok(Committee { network, shard, since, replicas, digest, element })
     }
 
     /// The network.
@@ -143,6 +153,24 @@ impl Committee {
     #[must_use]
     pub fn shard(&self) -> ShardAddress {
         self.shard
+    }
+
+    /// The first epoch that it signs for; 0 for the committee of genesis.
+    #[must_use]
+    pub fn since(&self) -> Epoch {
+        self.since
+    }
+
+    /// The keys of all seats, in order.
+    #[must_use]
+    pub fn members(&self) -> &[ReplicaKeys] {
+        &self.replicas
+    }
+
+    /// Whether `key` is the ed25519 key of a seat.
+    #[must_use]
+    pub fn seats(&self, seat: ReplicaIndex, key: &PublicKey) -> bool {
+        self.keys(seat).is_some_and(|keys| keys.ed25519 == *key)
     }
 
     /// Digest over network, shard, first epoch and all keys: what votes name.

@@ -4,7 +4,7 @@ use crate::codec::Bounded;
 use crate::committee::{Committee, MAX_REPLICAS};
 use crate::hash::{self, Digest, Domain};
 use crate::report::{BatchBits, MAX_CONTESTED, MAX_CUT_BATCHES, MAX_SOURCES, Report, SourceCount, ascends};
-use crate::reserved::Reserved;
+use crate::seat::Reconfiguration;
 use crate::signer::Checker;
 use crate::{
     DenseTime, Epoch, Lamport, LogHead, NetworkId, PaymentId, ReplicaIndex, ShardAddress, Signature, Slot, View,
@@ -36,8 +36,8 @@ pub struct CutValue {
     pub dense: DenseTime,
     /// The log after this cut.
     pub log: LogHead,
-    /// A change of the committee or the rules.
-    pub order: Reserved<1>,
+    /// What q of its reports approve. It holds after the next cut.
+    pub announced: Option<Reconfiguration>,
 }
 
 impl CutValue {

@@ -117,6 +117,23 @@ impl Evidence {
         }
     }
 
+    /// Whether its first record names `committee`.
+    #[must_use]
+    pub fn is_of(&self, committee: &Committee) -> bool {
+        let named = match self {
+            Evidence::Headers(pair) => return first(pair).header.committee == committee.element(),
+            Evidence::Batches(pair) => first(pair).header.committee,
+            Evidence::Votes(pair) => first(pair).committee,
+            Evidence::Acceptances(pair) => first(pair).vote.committee,
+            Evidence::CutVotes(pair) => first(pair).committee,
+            Evidence::Omission(omission) => omission.report.committee,
+            Evidence::BadPayment(bad) => bad.batch.header.committee,
+            Evidence::Entries(pair) => first(pair).header.committee,
+            Evidence::LogVotes(pair) => first(pair).committee,
+        };
+        named == committee.digest()
+    }
+
     /// Whether the checker must also know that neither the cut the report extends nor a void passed the slot.
     #[must_use]
     pub fn needs_cut(&self) -> bool {
@@ -204,6 +221,10 @@ impl Evidence {
             }
         }
     }
+}
+
+fn first<T>([first, _]: &[T; 2]) -> &T {
+    first
 }
 
 impl Omission {

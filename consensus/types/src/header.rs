@@ -38,9 +38,9 @@ pub struct SnapshotHeader {
     pub dense: DenseTime,
     /// The committee that signs it: [`Committee::element`].
     pub committee: Field,
-    /// The committee that signs the next header. Always the same one: committees are not replaced yet.
+    /// The committee that signs the next header. A header that names another one is its committee's last: it is *closing*.
     pub next: Field,
-    /// The rules by which this snapshot was made.
+    /// The rules by which this state is read, and the next cut is made.
     pub rules: Rules,
     /// Reserved: 0.
     pub more: Field,
@@ -73,16 +73,21 @@ impl SnapshotHeader {
         }
     }
 
-    /// Whether it is one of `committee`'s shard, signed and followed by that committee, under rules that this program knows.
+    /// Whether it names `committee` as its signer, and has the form of a header of that shard.
     #[must_use]
     pub fn is_of(&self, committee: &Committee) -> bool {
         self.network == committee.network()
             && self.shard == committee.shard()
             && self.committee == committee.element()
-            && self.next == self.committee
-            && self.rules <= Rules::NEWEST
+            && self.epoch >= committee.since()
             && self.more == Field::ZERO
             && self.levels.levels.len() == usize::from(self.shard.level())
+    }
+
+    /// Whether it is the last header of its committee.
+    #[must_use]
+    pub fn is_closing(&self) -> bool {
+        self.next != self.committee
     }
 
     /// BLAKE3 digest: what ed25519 signs and what names a header.

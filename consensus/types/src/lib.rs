@@ -10,7 +10,7 @@
 //! | [`payment`], [`batch`], [`vote`], [`receipt`] | certification |
 //! | [`report`], [`cut`], [`header`], [`credit`] | epoch cut, snapshot header, payments between shards |
 //! | [`operation`], [`log`] | operations on shared objects, and their order |
-//! | [`reserved`] | room for later versions |
+//! | [`seat`] | changes of a committee's keys and of the rules |
 //! | [`evidence`] | signed records that prove a replica's misbehaviour |
 //! | [`message`] | what replicas send each other |
 
@@ -32,7 +32,7 @@ pub mod operation;
 pub mod payment;
 pub mod receipt;
 pub mod report;
-pub mod reserved;
+pub mod seat;
 pub mod signer;
 pub mod vote;
 
@@ -49,7 +49,7 @@ pub use log::{LogHead, LogPoint};
 pub use operation::{Operation, OperationId, SignedOperation};
 pub use payment::{Payment, PaymentId, SignedPayment, Slot};
 pub use receipt::Receipt;
-pub use reserved::Reserved;
+pub use seat::{HandOver, Reconfiguration, SeatChange, Succession};
 pub use signer::{CachedChecker, Checker, RealChecker, Signer};
 pub use smt_crypto::{self as crypto, address, codec, hash};
 pub use smt_crypto::{

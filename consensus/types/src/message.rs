@@ -10,9 +10,10 @@ use crate::header::CertifiedHeader;
 use crate::log::{Entry, LogCertificate, LogVote, SignedEntryHeader};
 use crate::operation::SignedOperation;
 use crate::payment::SignedPayment;
-use crate::report::Report;
+use crate::report::{MAX_SOURCES, Report};
+use crate::seat::HandOver;
 use crate::vote::{Applied, Certificate, Vote};
-use crate::{Digest, Epoch, PaymentId, ReplicaIndex, Seq, ShardAddress, Slot};
+use crate::{Committee, Digest, Epoch, PaymentId, ReplicaIndex, Seq, ShardAddress, Slot};
 use borsh::{BorshDeserialize, BorshSerialize};
 
 /// Longest message, in bytes.
@@ -105,11 +106,16 @@ pub enum Ask {
         /// Credits that it has sent.
         sent: u64,
     },
-    /// The newest records signed by the asker. Answer: `Records`.
+    /// The newest records that the asker has signed in the committee of genesis. Answer: `Records`, from a member of that committee.
     Records,
     /// What is known of the log in a term: entries from a position on, a bounded number, and the newest quorums of votes. Answer:
     /// `LogCertificate`, `Entry`.
     Log(Epoch, u64),
+    /// Hand-overs that the asker lacks. It lists shards with the first epoch of their newest committee that it knows; of the others it knows
+    /// the committee of genesis. Answer: `HandOver`s, a bounded number, those of listed shards first.
+    HandOvers(Bounded<(ShardAddress, Epoch), MAX_SOURCES>),
+    /// As `Records`, in the later committee with this digest.
+    RecordsIn(Digest),
 }
 
 /// The newest records a peer holds that the asker has signed, signatures included.
@@ -131,6 +137,23 @@ pub struct Records {
     pub log_vote: Option<LogVote>,
     /// The newest log entry (a sequencer's own).
     pub entry: Option<SignedEntryHeader>,
+}
+
+impl Records {
+    /// The committee that the first of them names.
+    fn committee(&self) -> Option<Digest> {
+        let named = [
+            self.votes.first().map(|vote| vote.committee),
+            self.applied.as_ref().map(|applied| applied.committee),
+            self.report.as_ref().map(|report| report.committee),
+            self.cut_votes.first().map(|vote| vote.committee),
+            self.view_change.as_ref().map(|change| change.committee),
+            self.batch.as_ref().map(|batch| batch.header.committee),
+            self.log_vote.map(|vote| vote.committee),
+            self.entry.as_ref().map(|entry| entry.header.committee),
+        ];
+        named.into_iter().flatten().next()
+    }
 }
 
 /// One message.
@@ -176,6 +199,8 @@ pub enum Message {
     LogVote(Box<LogVote>),
     /// A quorum of votes for an entry.
     LogCertificate(Box<LogCertificate>),
+    /// A committee of any shard has closed.
+    HandOver(Box<HandOver>),
 }
 
 impl Message {
@@ -203,6 +228,36 @@ impl Message {
             Message::Entry(..) => "entry",
             Message::LogVote(_) => "log_vote",
             Message::LogCertificate(_) => "log_certificate",
+            Message::HandOver(_) => "hand_over",
         }
+    }
+
+    /// Whether it names `committee`, or names none. Headers and hand-overs count as naming none: their epoch says who signs them.
+    #[must_use]
+    pub fn is_of(&self, committee: &Committee) -> bool {
+        let named = match self {
+            Message::Batch(batch, _) => Some(batch.header.committee),
+            Message::Vote(vote, _) => Some(vote.committee),
+            Message::Certificate(certificate) => Some(certificate.committee),
+            Message::Applied(applied) => Some(applied.committee),
+            Message::Report(report) => Some(report.committee),
+            Message::Proposal(proposal) => Some(proposal.committee),
+            Message::CutVote(vote) => Some(vote.committee),
+            Message::ViewChange(change, _) => Some(change.committee),
+            Message::Decision(decision) => Some(decision.commits.committee),
+            Message::Evidence(evidence) => return evidence.is_of(committee),
+            Message::Records(records) => records.committee(),
+            Message::Entry(entry, _) => Some(entry.signed.header.committee),
+            Message::LogVote(vote) => Some(vote.committee),
+            Message::LogCertificate(certificate) => Some(certificate.committee),
+            Message::HeaderSignature(_)
+            | Message::Header(_)
+            | Message::HandOver(_)
+            | Message::Credits(_)
+            | Message::Contested(_)
+            | Message::Ask(_)
+            | Message::Operations(_) => None,
+        };
+        named.is_none_or(|named| named == committee.digest())
     }
 }

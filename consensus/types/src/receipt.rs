@@ -1,7 +1,7 @@
 //! Receipts: proof, checkable offline, that a payment is final.
 //!
 //! Byte layout: batch header · signed payment · batch path · count u32 and that many applied parts {replica u8, bits,
-//! open epoch u64, signature 64 B} · count u32 of hand-overs, always 0. Exactly q parts, replicas ascending, every one
+//! open epoch u64, signature 64 B} · count u32 and that many hand-overs. Exactly q parts, replicas ascending, every one
 //! with the payment's bit set; every byte is hashed or signed or fixed by a rule, so flipping any bit makes verification
 //! fail.
 
@@ -10,14 +10,15 @@ use crate::codec::Bounded;
 use crate::committee::{Committee, MAX_REPLICAS};
 use crate::payment::SignedPayment;
 use crate::report::ascends;
-use crate::reserved::Reserved;
+use crate::seat::{HandOver, MAX_HAND_OVER_BYTES, MAX_HAND_OVERS, SeatError, Succession};
 use crate::signer::Checker;
 use crate::vote::Applied;
 use crate::{Bitmap, Epoch, PaymentId, ReplicaIndex, Signature};
 use borsh::{BorshDeserialize, BorshSerialize};
+use std::sync::Arc;
 
 /// Longest receipt, in bytes.
-pub const MAX_RECEIPT_BYTES: usize = 8 * 1024;
+pub const MAX_RECEIPT_BYTES: usize = 8 * 1024 + MAX_HAND_OVERS * MAX_HAND_OVER_BYTES;
 
 /// One signer's part.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -43,8 +44,8 @@ pub struct Receipt {
     pub path: BatchPath,
     /// q applied signatures.
     pub applied: Bounded<AppliedPart, MAX_REPLICAS>,
-    /// How the committee that signed came to its seats. Committees are not replaced yet.
-    pub hand_overs: Reserved<4>,
+    /// The hand-overs from genesis to the committee that signed, and the one that has closed that committee, if it is known.
+    pub hand_overs: Bounded<HandOver, MAX_HAND_OVERS>,
 }
 
 /// What a valid receipt shows. Comes only from [`Receipt::verify`].
@@ -53,6 +54,7 @@ pub struct Receipt {
 pub struct FinalPayment {
     payment: SignedPayment,
     epoch: Epoch,
+    served: (Epoch, Option<Epoch>),
 }
 
 impl FinalPayment {
@@ -66,6 +68,12 @@ impl FinalPayment {
     #[must_use]
     pub fn id(&self) -> PaymentId {
         self.payment.payment.id()
+    }
+
+    /// The first epoch of the committee that signed, and its last one if the receipt shows that.
+    #[must_use]
+    pub fn served(&self) -> (Epoch, Option<Epoch>) {
+        self.served
     }
 
     /// The epoch whose cut holds it: the largest open epoch among the signatures.
@@ -102,19 +110,41 @@ pub enum ReceiptError {
     /// A signer's part does not verify or does not cover the payment.
     #[error("applied signature of replica {0} does not verify for this payment")]
     Applied(ReplicaIndex),
+    /// The hand-overs do not lead from genesis to the committee that signed.
+    #[error("a hand-over in the receipt is invalid")]
+    HandOver(#[from] SeatError),
+    /// The committee had closed before the payment was applied.
+    #[error("the receipt is for epoch {epoch}, but its committee has closed with epoch {closed}")]
+    Closed {
+        /// The largest open epoch among the signatures.
+        epoch: Epoch,
+        /// The committee's last epoch.
+        closed: Epoch,
+    },
 }
 
 impl Receipt {
-    /// Checks everything against the committee of the payer's shard, as genesis names it.
+    /// Checks everything, starting from the committee of the payer's shard as genesis names it.
     ///
     /// # Errors
-    /// [`ReceiptError`] naming the first fault. Cost: q + 1 ed25519 verifications and the path.
-    pub fn verify(&self, committee: &Committee, checker: &dyn Checker) -> Result<FinalPayment, ReceiptError> {
+    /// [`ReceiptError`] naming the first fault. Cost: q + 1 ed25519 verifications, the path, and a header's signatures for each hand-over.
+    pub fn verify(&self, genesis: &Committee, checker: &dyn Checker) -> Result<FinalPayment, ReceiptError> {
+        let succession = Succession::verify(Arc::new(genesis.clone()), self.hand_overs.iter(), checker)?;
+        let mut last_two = succession.committees().rev().take(2);
+        let committee = last_two.find(|one| one.digest() == self.header.committee).ok_or(ReceiptError::Foreign)?;
+        let epoch = self.verify_signed_by(committee, checker)?;
+        let closed = succession.hand_over_after(committee.since()).map(|hand_over| hand_over.header.epoch);
+        // What the closing cut holds may be signed as applied after it, with the next epoch open.
+        if let Some(closed) = closed.filter(|closed| epoch.0 > closed.0.saturating_add(1)) {
+            return Err(ReceiptError::Closed { epoch, closed });
+        }
+        Ok(FinalPayment { payment: self.payment.clone(), epoch, served: (committee.since(), closed) })
+    }
+
+    /// Returns the largest open epoch among the signatures.
+    fn verify_signed_by(&self, committee: &Committee, checker: &dyn Checker) -> Result<Epoch, ReceiptError> {
         let header = &self.header;
-        if header.network != committee.network()
-            || header.shard != committee.shard()
-            || header.committee != committee.digest()
-            || !committee.has(header.gateway)
+        if header.network != committee.network() || header.shard != committee.shard() || !committee.has(header.gateway)
         {
             return Err(ReceiptError::Foreign);
         }
@@ -153,7 +183,6 @@ impl Receipt {
                 return Err(ReceiptError::Applied(part.replica));
             }
         }
-        let epoch = self.applied.iter().map(|part| part.open_epoch).max().unwrap_or_default();
-        Ok(FinalPayment { payment: self.payment.clone(), epoch })
+        Ok(self.applied.iter().map(|part| part.open_epoch).max().unwrap_or_default())
     }
 }

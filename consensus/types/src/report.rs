@@ -5,10 +5,10 @@ use crate::codec::Bounded;
 use crate::committee::MAX_REPLICAS;
 use crate::hash::{self, Digest, Domain};
 use crate::message::MAX_MESSAGE_BYTES;
-use crate::reserved::Reserved;
+use crate::seat::{MAX_APPROVALS, Reconfiguration};
 use crate::{
-    BatchNumber, Bitmap, DenseTime, Epoch, Lamport, LogPoint, NetworkId, PaymentId, ReplicaIndex, ShardAddress,
-    Signature, Slot, View,
+    BatchNumber, Bitmap, Canonical, DenseTime, Epoch, Lamport, LogPoint, NetworkId, PaymentId, ReplicaIndex,
+    ShardAddress, Signature, Slot, View,
 };
 use borsh::{BorshDeserialize, BorshSerialize};
 
@@ -101,8 +101,8 @@ pub struct Report {
     pub log: LogPoint,
     /// Whether the reporter takes the log's sequencer to be dead.
     pub doubt: bool,
-    /// Changes of the committee or the rules that the reporter asks for.
-    pub orders: Reserved<4>,
+    /// What the reporter's operator has approved, ascending by canonical bytes.
+    pub approvals: Bounded<Reconfiguration, MAX_APPROVALS>,
     /// ed25519 over [`Report::digest`].
     pub signature: Signature,
 }
@@ -125,7 +125,7 @@ impl Report {
             &(
                 (self.network, self.shard, self.committee, self.epoch, self.view, self.replica, self.base),
                 (&self.bits, &self.contested, &self.sources, self.lamport, self.dense),
-                (self.log, self.doubt, &self.orders),
+                (self.log, self.doubt, &self.approvals),
             ),
         )
     }
@@ -145,6 +145,7 @@ impl Report {
                         .all(|(id, _, index)| (*id == a || *id == b) && *index < MAX_BATCH_PAYMENTS)
             })
             && ascends(&self.sources, |entry| entry.source)
+            && ascends(&self.approvals, Canonical::to_bytes)
             && usize::from(self.replica.0) < MAX_REPLICAS
     }
 }

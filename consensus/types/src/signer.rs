@@ -8,6 +8,9 @@ use crate::{Digest, JubPublicKey, JubSignature, PublicKey, Signature, SnapshotHe
 
 /// Signs as one replica.
 pub trait Signer: Send {
+    /// Its ed25519 key.
+    fn key(&self) -> PublicKey;
+
     /// ed25519 over the 32 bytes of `digest`.
     fn sign(&self, digest: &Digest) -> Signature;
     /// EdDSA-Poseidon on BabyJubJub over `message`.

@@ -12,7 +12,7 @@ use smt_types::cut::Phase;
 use smt_types::header::CertifiedHeader;
 use smt_types::log::{Entry, LogVote};
 use smt_types::operation::{Cause, Failure, MAX_OPERATION_BYTES, outcome_digest};
-use smt_types::receipt::MAX_RECEIPT_BYTES;
+use smt_types::receipt::{AppliedPart, MAX_RECEIPT_BYTES, ReceiptError};
 use smt_types::vote::{Applied, Vote};
 use smt_types::*;
 use std::path::PathBuf;
@@ -126,10 +126,11 @@ fn records() {
 fn receipt_with_any_bit_flipped_is_refused() {
     let file = read();
     let committee = check_committee(&file);
-    let bytes = data(&rows(&file, "receipts")[0], "bytes");
-    assert!(bytes.len() <= MAX_RECEIPT_BYTES);
-    for position in 0..bytes.len() {
-        for bit in 0..8 {
+    // The second has a hand-over before its committee and one after it. Those take milliseconds, so one bit of each byte has to do.
+    let (plain, later) = (&rows(&file, "receipts")[0], &rows(&file["seats"], "receipts")[1]);
+    for (bytes, step) in [(data(plain, "bytes"), 1), (data(later, "bytes"), 8)] {
+        assert!(bytes.len() <= MAX_RECEIPT_BYTES);
+        for (position, bit) in (0..bytes.len()).flat_map(|at| (at % step..8).step_by(step).map(move |bit| (at, bit))) {
             let mut changed = bytes.clone();
             changed[position] ^= 1 << bit;
             let refused = match Receipt::from_bytes(&changed, MAX_RECEIPT_BYTES) {
@@ -156,6 +157,60 @@ fn snapshot_header() {
     let certified: CertifiedHeader = exact(&data(row, "certified"));
     assert_eq!(certified.header, header);
     assert_eq!(certified.verify(&committee, &RealChecker), Ok(()));
+}
+
+#[test]
+fn seat_records() {
+    let file = read();
+    let (genesis, seats) = (check_committee(&file), &file["seats"]);
+    let bytes = rows(seats, "hand_overs").iter().map(|text| hex::decode(text.as_str().unwrap()).unwrap());
+    let hand_overs: Vec<HandOver> = bytes.map(|bytes| exact(&bytes)).collect();
+    let succession = Succession::verify(genesis.clone().into(), &hand_overs, &RealChecker).unwrap();
+    assert_eq!(succession.committees().count(), rows(seats, "receipts").len());
+    for (row, committee) in rows(seats, "receipts").iter().zip(succession.committees()) {
+        assert_eq!(committee.digest().to_hex(), text(row, "committee"));
+        let shown = exact::<Receipt>(&data(row, "bytes")).verify(&genesis, &RealChecker).unwrap();
+        let epoch = |name: &str| row[name].as_u64().map(Epoch);
+        assert_eq!((Some(shown.epoch()), shown.served()), (epoch("epoch"), (epoch("since").unwrap(), epoch("until"))));
+    }
+    let (seat, new) = (ReplicaIndex(2), hand_overs[0].members[2].clone());
+    let change = Reconfiguration::Seat(Box::new(SeatChange { seat, old: genesis.members()[2].ed25519, new }));
+    let report: report::Report = exact(&data(&seats["report"], "bytes"));
+    assert_eq!(report.digest().to_hex(), text(&seats["report"], "digest"));
+    assert_eq!(*report.approvals, [change.clone(), Reconfiguration::Rules(Rules(2))]);
+    assert!(report.is_well_formed() && genesis.members()[1].ed25519.verify(&report.digest().0, &report.signature));
+    let value: CutValue = exact(&data(&seats["value"], "bytes"));
+    assert_eq!(value.digest().to_hex(), text(&seats["value"], "digest"));
+    assert_eq!(value.announced, Some(change));
+}
+
+#[test]
+fn receipt_needs_the_hand_overs_of_its_committee_and_no_others() {
+    let file = read();
+    let genesis = check_committee(&file);
+    let receipts: Vec<Receipt> =
+        rows(&file["seats"], "receipts").iter().map(|row| exact(&data(row, "bytes"))).collect();
+    let with = |receipt: &Receipt, numbers: &[usize]| {
+        let hand_overs = Bounded::truncated(numbers.iter().map(|at| receipts[2].hand_overs[*at].clone()).collect());
+        Receipt { hand_overs, ..receipt.clone() }.verify(&genesis, &RealChecker).map(|shown| shown.served())
+    };
+    // As it was made while its committee served.
+    assert_eq!(with(&receipts[1], &[0]), Ok((Epoch(4), None)));
+    assert_eq!(with(&receipts[1], &[]), Err(ReceiptError::Foreign));
+    assert_eq!(with(&receipts[0], &[0, 1]), Err(ReceiptError::Foreign));
+    for numbers in [&[1][..], &[1, 0], &[0, 0]] {
+        assert!(matches!(with(&receipts[2], numbers), Err(ReceiptError::HandOver(_))), "{numbers:?}");
+    }
+    // The first committee signs on after it has closed.
+    let mut late = receipts[0].clone();
+    let mut parts = late.applied.to_vec();
+    parts[0].open_epoch = Epoch(5);
+    let AppliedPart { replica, bits, open_epoch, signature } = parts[0].clone();
+    let applied =
+        Applied { committee: genesis.digest(), header: late.header.digest(), replica, bits, open_epoch, signature };
+    parts[0].signature = SecretKey::from_seed([0x10; 32]).sign(&applied.digest().0);
+    late.applied = Bounded::truncated(parts);
+    assert_eq!(with(&late, &[0]), Err(ReceiptError::Closed { epoch: Epoch(5), closed: Epoch(3) }));
 }
 
 #[test]
@@ -213,6 +268,9 @@ fn accepted_records_have_one_form() {
     one_form::<Vote>(&data(&rows(&file, "votes")[0], "bytes"));
     one_form::<Applied>(&data(&rows(&file, "applied")[0], "bytes"));
     one_form::<Receipt>(&data(&rows(&file, "receipts")[1], "bytes"));
+    one_form::<Receipt>(&data(&rows(&file["seats"], "receipts")[0], "bytes"));
+    one_form::<report::Report>(&data(&file["seats"]["report"], "bytes"));
+    one_form::<CutValue>(&data(&file["seats"]["value"], "bytes"));
     one_form::<CertifiedHeader>(&data(&file["header"], "certified"));
     one_form::<SignedOperation>(&data(&rows(&file["log"], "operations")[0], "bytes"));
     one_form::<LogVote>(&data(&file["log"]["vote"], "bytes"));

@@ -156,7 +156,7 @@ fn behaviour(
     let support = if config.ask_only {
         request_response::ProtocolSupport::Outbound
     } else {
-        request_response::ProtocolSupport::Inbound
+        request_response::ProtocolSupport::Full
     };
     let other_exchange = request_response::Behaviour::with_codec(
         // These requests are too small to use the members' reading budget.

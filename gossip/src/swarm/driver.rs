@@ -180,7 +180,7 @@ impl Driver {
 
     fn on_command(&mut self, swarm: &mut Swarm<Behaviour>, command: Command) {
         match command {
-            Command::Request { peer, body, answer } => self.ask(swarm, peer, body, answer),
+            Command::Request { peer, body, as_other, answer } => self.ask(swarm, peer, body, as_other, answer),
             Command::Publish { topic, body } => {
                 let topic = libp2p::gossipsub::TopicHash::from_raw(topic);
                 match swarm.behaviour_mut().talk.inner.gossip.publish(topic, body) {
@@ -202,6 +202,7 @@ impl Driver {
         swarm: &mut Swarm<Behaviour>,
         peer: PeerId,
         body: Bytes,
+        as_other: bool,
         answer: oneshot::Sender<Result<Bytes, RequestError>>,
     ) {
         let link = self.links.get_mut(&peer).filter(|link| link.connections > 0);
@@ -212,11 +213,7 @@ impl Driver {
             Some(link) => {
                 link.questions = link.questions.saturating_add(1);
                 let behaviour = swarm.behaviour_mut();
-                let ask = if self.config.ask_only {
-                    &mut behaviour.other_exchange
-                } else {
-                    &mut behaviour.talk.inner.exchange
-                };
+                let ask = if as_other { &mut behaviour.other_exchange } else { &mut behaviour.talk.inner.exchange };
                 let id = ask.send_request(&peer, Request::Out(body));
                 self.pending.insert(id, Question { peer, answer });
                 return;

@@ -29,6 +29,8 @@ pub struct PeerStatus {
     pub addr: Option<Multiaddr>,
     /// Whether a connection stands.
     pub connected: bool,
+    /// The wire version of the connection.
+    pub version: Option<u16>,
     /// Last measured round trip.
     pub round_trip: Option<Duration>,
     /// One-way messages waiting for it.
@@ -95,6 +97,7 @@ pub(crate) enum Command {
     Request {
         peer: PeerId,
         body: Bytes,
+        as_other: bool,
         answer: oneshot::Sender<Result<Bytes, RequestError>>,
     },
     Publish {
@@ -133,7 +136,8 @@ pub(crate) enum Answer {
 pub(crate) struct Peer {
     /// Its addresses; none for a peer outside the address book.
     pub(crate) addrs: Vec<Multiaddr>,
-    pub(crate) connected: bool,
+    /// The wire version of its newest connection; none while it is not connected.
+    pub(crate) version: Option<u16>,
     pub(crate) round_trip: Option<Duration>,
     pub(crate) topics: BTreeSet<String>,
     pub(crate) queue: Arc<SendQueue>,
@@ -143,7 +147,7 @@ impl Peer {
     pub(crate) fn new(limits: &Limits) -> Self {
         Self {
             addrs: Vec::new(),
-            connected: false,
+            version: None,
             round_trip: None,
             topics: BTreeSet::new(),
             queue: Arc::new(SendQueue::new(limits)),
@@ -215,6 +219,7 @@ pub struct SwarmHandle {
     pub(crate) commands: mpsc::Sender<Command>,
     pub(crate) answers: mpsc::UnboundedSender<Answer>,
     pub(crate) done: watch::Receiver<()>,
+    pub(crate) newest_version: u16,
 }
 
 impl SwarmHandle {
@@ -289,13 +294,25 @@ impl SwarmHandle {
     /// # Errors
     /// [`RequestError`].
     pub async fn request(&self, peer: PeerId, body: Bytes, timeout: Duration) -> Result<Bytes, RequestError> {
-        let max = if self.shared.ask_only { OTHER_REQUEST_BYTES_MAX } else { REQUEST_BYTES_MAX };
+        self.ask(peer, body, timeout, self.shared.ask_only).await
+    }
+
+    /// The same in the way of a peer that is no committee member. A member needs this where it is not taken for one any more.
+    ///
+    /// # Errors
+    /// [`RequestError`].
+    pub async fn request_as_other(&self, peer: PeerId, body: Bytes, timeout: Duration) -> Result<Bytes, RequestError> {
+        self.ask(peer, body, timeout, true).await
+    }
+
+    async fn ask(&self, peer: PeerId, body: Bytes, timeout: Duration, as_other: bool) -> Result<Bytes, RequestError> {
+        let max = if as_other { OTHER_REQUEST_BYTES_MAX } else { REQUEST_BYTES_MAX };
         if body.len() > max {
             return Err(RequestError::TooLarge { got: body.len(), max });
         }
         let (answer, answered) = oneshot::channel();
         let ask = async {
-            let command = Command::Request { peer, body, answer };
+            let command = Command::Request { peer, body, as_other, answer };
             let stopped = |_| RequestError::Stopped;
             self.commands.send(command).await.map_err(stopped)?;
             answered.await.unwrap_or(Err(RequestError::Stopped))
@@ -328,8 +345,21 @@ impl SwarmHandle {
     #[must_use]
     pub fn connected(&self) -> Vec<PeerId> {
         let book = self.shared.book();
-        let connected = book.peers.iter().filter(|(_, peer)| peer.connected);
+        let connected = book.peers.iter().filter(|(_, peer)| peer.version.is_some());
         connected.map(|(&id, _)| id).collect()
+    }
+
+    /// The wire version that we speak with a connected peer: the newest that both sides know. It is set before the peer's
+    /// [`super::SwarmEvent::Connected`].
+    #[must_use]
+    pub fn version(&self, peer: &PeerId) -> Option<u16> {
+        self.shared.book().peers.get(peer)?.version
+    }
+
+    /// The newest wire version that we offer.
+    #[must_use]
+    pub fn newest_version(&self) -> u16 {
+        self.newest_version
     }
 
     /// Peers known or connected, ordered by id.
@@ -342,7 +372,8 @@ impl SwarmHandle {
             .map(|(&id, peer)| PeerStatus {
                 peer: id,
                 addr: peer.addrs.first().cloned(),
-                connected: peer.connected,
+                connected: peer.version.is_some(),
+                version: peer.version,
                 round_trip: peer.round_trip,
                 waiting: peer.queue.waiting(),
             })

@@ -20,7 +20,7 @@ use super::{
 
 /// The network of all these swarms.
 pub(super) fn network() -> NetworkTag {
-    NetworkTag { version: 1, network: 7, genesis: [0xab; 32] }
+    NetworkTag { oldest: 1, newest: 1, network: 7, genesis: [0xab; 32] }
 }
 
 /// Its proof is its text. It takes the proof `member` for a member, `one key` for one member under any peer id, and an empty proof for another
@@ -353,8 +353,8 @@ async fn busy_port_is_a_typed_error() {
 #[tokio::test]
 async fn peer_of_another_network_is_hung_up_on() {
     let foreign = NetworkTag { genesis: [0xcd; 32], ..network() };
-    let newer = NetworkTag { version: 2, ..network() };
-    for (theirs, words) in [(foreign, ["abababab", "cdcdcdcd"]), (newer, ["protocol", "abababab"])] {
+    let newer = NetworkTag { oldest: 2, newest: 3, ..network() };
+    for (theirs, words) in [(foreign, ["abababab", "cdcdcdcd"]), (newer, ["wire versions 2 to 3", "wire version 1"])] {
         let mut other = config(2, &[]);
         other.network = theirs;
         let (mut a, mut b) = (start(config(1, &[])).await, start(other).await);
@@ -370,6 +370,35 @@ async fn peer_of_another_network_is_hung_up_on() {
         assert!(a.handle.stats().hellos_refused > 0 && b.handle.stats().hellos_refused > 0);
         assert!(a.handle.connected().is_empty() && b.handle.connected().is_empty());
         assert_eq!(b.handle.stats().messages_received, 0);
+    }
+}
+
+#[tokio::test]
+async fn a_connection_uses_the_newest_common_version_also_after_a_restart() {
+    let speaking = |seed, oldest, newest| {
+        start(SwarmConfig { network: NetworkTag { oldest, newest, ..network() }, ..config(seed, &[]) })
+    };
+    let mut a = speaking(1, 9, 10).await;
+    assert_eq!(a.handle.newest_version(), 10);
+    for (oldest, newest, common) in [(9, 9, 9), (9, 10, 10), (8, 9, 9), (10, 11, 10)] {
+        let b = speaking(2, oldest, newest).await;
+        b.handle.add_peer(a.entry());
+        let peer =
+            a.next("connection", |event| if let SwarmEvent::Connected(peer) = event { Some(peer) } else { None });
+        let peer = peer.await;
+        assert_eq!(a.handle.version(&peer), Some(common));
+        assert_eq!(a.handle.peers()[0].version, Some(common));
+        until("both agree", || b.handle.version(&a.id()) == Some(common)).await;
+        b.handle.shutdown().await;
+        until("a peer that has left has no version", || a.handle.version(&peer).is_none()).await;
+    }
+    // A machine that is switched off leaves its connection standing.
+    let mut both = Vec::new();
+    for newest in [9, 10] {
+        let b = speaking(2, 9, newest).await;
+        b.handle.add_peer(a.entry());
+        until("the newest connection counts", || a.handle.version(&b.id()) == Some(newest)).await;
+        both.push(b);
     }
 }
 

@@ -102,7 +102,7 @@ pub fn hello(
     let mut io = Said(Cursor::new(stream));
     let exchange = pin!(handshake::hello::exchange(&mut io, ours, admission, local, peer));
     match exchange.poll(&mut Context::from_waker(Waker::noop())) {
-        Poll::Ready(role) => role.map_err(|error| error.to_string()),
+        Poll::Ready(greeted) => greeted.map(|greeted| greeted.role).map_err(|error| error.to_string()),
         Poll::Pending => Err(never().to_string()),
     }
 }
@@ -118,5 +118,6 @@ pub async fn greet<T: AsyncRead + AsyncWrite + Unpin>(
     local: PeerId,
     peer: PeerId,
 ) -> Result<PeerRole, String> {
-    handshake::hello::exchange(io, ours, admission, local, peer).await.map_err(|error| error.to_string())
+    let greeted = handshake::hello::exchange(io, ours, admission, local, peer).await;
+    greeted.map(|greeted| greeted.role).map_err(|error| error.to_string())
 }

@@ -50,6 +50,8 @@ declare class Connection {
     subscribe(request: () => object, event: (event: any) => unknown, ended: (error: SmtError) => void): () => void;
     close(): void;
 }
+/** The element of the committee with this digest and these records of replicas. */
+declare function element(digest: Uint8Array, records: Uint8Array[]): bigint;
 /** A call has failed. Act on `kind`; `message` is for people. */
 declare class SmtError extends Error {
     /** The program's own word if the program has refused the call. Otherwise a word of the node (see its `RPC.md`) or of this client:
@@ -200,7 +202,7 @@ declare class SharedObject {
      */
     operations(from?: bigint): Pick<Answer<Operation>, "watch">;
 }
-/** The committees of a network: reply of `smt_getGenesis`, in part. Whoever does not trust the node compares them with another source. */
+/** The committees of a network's genesis: reply of `smt_getGenesis`, in part. Whoever does not trust the node compares them with another source. */
 interface Committees {
     network: number;
     address_prefix: string;
@@ -221,8 +223,14 @@ interface FinalPayment {
     epoch: bigint;
     /** Replicas that have signed that they have applied it. */
     signers: number[];
+    /** The first epoch of the committee that signed, and its last one if it has closed. The keys of a closed committee may have leaked since. */
+    served: {
+        since: bigint;
+        until?: bigint;
+    };
 }
-/** Verifies a receipt (hex) by the steps of `RPC.md`; throws if it does not show a final payment. Cost: some 10 ms. */
+/** Verifies a receipt (hex) by the steps of `RPC.md`; throws if it does not show a final payment. Cost: some 10 ms; with hand-overs some
+ * 100 ms once, and 20 ms for each. Of their signatures only those by ed25519 are checked. */
 declare function verifyReceipt(hex: string, { network, address_prefix, level, shards }: Committees): FinalPayment;
 /** Stages that a payment can be awaited at. It is paid at `final`; its payee can spend it at `credited`. */
 type Stage = "final" | "snapshotted" | "credited";

@@ -1,10 +1,11 @@
 import { Point, verify } from "@noble/ed25519";
 import { bytesToHex, concatBytes, hexToBytes } from "@noble/hashes/utils.js";
+import { element } from "./element.js";
 import { SmtError } from "./error.js";
 import { type Address } from "./form.js";
 import { addressText, digest, little } from "./key.js";
 
-/** The committees of a network: reply of `smt_getGenesis`, in part. Whoever does not trust the node compares them with another source. */
+/** The committees of a network's genesis: reply of `smt_getGenesis`, in part. Whoever does not trust the node compares them with another source. */
 export interface Committees {
   network: number;
   address_prefix: string;
@@ -22,6 +23,8 @@ export interface FinalPayment {
   epoch: bigint;
   /** Replicas that have signed that they have applied it. */
   signers: number[];
+  /** The first epoch of the committee that signed, and its last one if it has closed. The keys of a closed committee may have leaked since. */
+  served: { since: bigint; until?: bigint };
 }
 
 function need(holds: boolean, why: string): void {
@@ -30,7 +33,8 @@ function need(holds: boolean, why: string): void {
 
 const same = (one: Uint8Array, other: Uint8Array) => bytesToHex(one) === bytesToHex(other);
 
-/** Verifies a receipt (hex) by the steps of `RPC.md`; throws if it does not show a final payment. Cost: some 10 ms. */
+/** Verifies a receipt (hex) by the steps of `RPC.md`; throws if it does not show a final payment. Cost: some 10 ms; with hand-overs some
+ * 100 ms once, and 20 ms for each. Of their signatures only those by ed25519 are checked. */
 export function verifyReceipt(hex: string, { network, address_prefix, level, shards }: Committees): FinalPayment {
   need(/^([0-9a-f]{2})*$/i.test(hex), "it is not in hex");
   const receipt = hexToBytes(hex);
@@ -46,9 +50,8 @@ export function verifyReceipt(hex: string, { network, address_prefix, level, sha
   need(number(4) === network && number(1) === level, "it is of another network");
   const shard = number(4);
   const { replicas = [] } = shards[shard] ?? {};
-  const keys = replicas.map(({ record }) => hexToBytes(record));
-  const committee = digest("smt 2026-11-20 committee", concatBytes(receipt.subarray(0, 9), little(8, 0), little(4, keys.length), ...keys));
-  need(keys.length >= 3 && same(take(32), committee) && number(1) < keys.length, "it is of another committee");
+  const [size, home, committee] = [replicas.length, receipt.subarray(0, 9), take(32)];
+  need(size >= 3 && number(1) < size, "it is of another committee");
   take(8);
   const [root, count] = [take(32), number(2)];
   take(25);
@@ -78,25 +81,74 @@ export function verifyReceipt(hex: string, { network, address_prefix, level, sha
   }
   need(siblings.length === 0 && same(node, root), "the payment is not in the batch");
 
-  const quorum = keys.length === 3 ? 2 : Math.floor((2 * keys.length) / 3) + 1;
+  const quorum = size === 3 ? 2 : Math.floor((2 * size) / 3) + 1;
   need(number(4) === quorum, "not a quorum has signed");
   const signers: number[] = [];
+  const signed: [Uint8Array, Uint8Array][] = [];
   let epoch = 0n;
   for (let part = 0; part < quorum; part++) {
     const begin = at;
     const replica = number(1);
-    need(replica > (signers.at(-1) ?? -1) && replica < keys.length, "its signers are out of order");
+    need(replica > (signers.at(-1) ?? -1) && replica < size, "its signers are out of order");
     need(number(2) === count, "a signature is of another batch");
     const bits = take(Math.ceil(count / 8));
     need(((bits[index >> 3]! >> (index & 7)) & 1) === 1, `replica ${replica} has not applied the payment`);
     need(count % 8 === 0 || bits.at(-1)! >> count % 8 === 0, "it has spare bits");
     const open = u64();
     const applied = digest("smt 2026-11-20 applied", concatBytes(committee, header, receipt.subarray(begin, at)));
-    need(verify(take(64), applied, keys[replica]!.subarray(0, 32)), `replica ${replica} has not signed`);
+    signed.push([take(64), applied]);
     signers.push(replica);
     if (open > epoch) epoch = open;
   }
-  need(number(4) === 0 && at === receipt.length, "it has more than it should");
+
+  const appoint = (since: bigint, keys: Uint8Array[]) => ({
+    since,
+    keys,
+    name: digest("smt 2026-11-20 committee", concatBytes(home, little(8, since), little(4, size), ...keys)),
+  });
+  let newest = appoint(0n, replicas.map(({ record }) => hexToBytes(record)));
+  let before: typeof newest | undefined;
+  let named: bigint | undefined;
+  const handOvers = number(4);
+  need(handOvers <= 256, "it has too many hand-overs");
+  for (let step = 0; step < handOvers; step++) {
+    const begin = at;
+    need(same(take(9), home), "a hand-over is of another shard");
+    const last = u64();
+    take(32 + 32 + 8 + 32 + 8 + 17);
+    const [own, next] = [take(32), take(32)].map((bytes) => BigInt(`0x${bytesToHex(bytes)}`));
+    need(own === (named ?? element(newest.name, newest.keys)) && last >= newest.since && last > 0n, "a hand-over closes another committee");
+    take(2);
+    need(take(32).every((byte) => byte === 0) && number(4) === level, "a hand-over is malformed");
+    take(80 * level + 32);
+    const closing = digest("smt 2026-11-20 snapshot header", receipt.subarray(begin, at));
+    need(number(4) === quorum, "not a quorum has signed a hand-over");
+    const seats: number[] = [];
+    while (seats.length < quorum) {
+      const seat = number(1);
+      need(seat > (seats.at(-1) ?? -1) && seat < size, "the signers of a hand-over are out of order");
+      need(verify(take(64), closing, newest.keys[seat]!.subarray(0, 32)), `replica ${seat} has not signed a hand-over`);
+      take(64);
+      seats.push(seat);
+    }
+    need(number(4) === size, "a hand-over changes the number of seats");
+    const keys = newest.keys.map(() => take(192));
+    const replaced = newest.keys.flatMap((old, seat) => (same(old, keys[seat]!) ? [] : [seat]));
+    need(replaced.length === 1 && (size > 3 || !seats.includes(replaced[0]!)), "a hand-over does not replace one seat by the others' will");
+    need([0, 32].every((key) => new Set(keys.map((record) => bytesToHex(record.subarray(key, key + 32)))).size === size), "two seats share a key");
+    [before, newest] = [newest, appoint(last + 1n, keys)];
+    named = element(newest.name, keys);
+    need(next === named, "a hand-over has other members than its header names");
+  }
+  need(at === receipt.length, "it has more than it should");
+
+  const isClosed = before !== undefined && same(before.name, committee);
+  const { since, keys, name } = isClosed ? before! : newest;
+  need(same(name, committee), "it is of another committee");
+  // What the closing cut holds may be signed as applied after it, with the next epoch open.
+  need(!isClosed || epoch <= newest.since, "its committee had closed before");
+  signers.forEach((replica, part) => need(verify(...signed[part]!, keys[replica]!.subarray(0, 32)), `replica ${replica} has not signed`));
+  const served = isClosed ? { since, until: newest.since - 1n } : { since };
   const [from, to] = [address, payee].map((bytes) => addressText(bytes, address_prefix));
-  return { id: bytesToHex(id), payer: from!, payee: to!, amount, epoch, signers };
+  return { id: bytesToHex(id), payer: from!, payee: to!, amount, epoch, signers, served };
 }

@@ -61,7 +61,7 @@ test("the receipt of the worked example holds, and none with a flipped bit does"
   const replicas = [...example.matchAll(/^  "[012]": "(\w{384})"/gm)].map(([, record]) => ({ record: record! }));
   const committees = { network: 7, address_prefix: "smtdev", level: 0, shards: [{ replicas }] };
   const id = /\| id \| `(\w+)`/.exec(example)![1];
-  assert.deepEqual(verifyReceipt(receipt, committees), { id, payer: PAYER, payee: PAYEE, amount: 1000n, epoch: 5n, signers: [0, 2] });
+  assert.deepEqual(verifyReceipt(receipt, committees), { id, payer: PAYER, payee: PAYEE, amount: 1000n, epoch: 5n, signers: [0, 2], served: { since: 0n } });
   for (let bit = 0; bit < 4 * receipt.length; bit += 13) {
     const flipped = hexToBytes(receipt);
     flipped[bit >> 3]! ^= 1 << (bit & 7);
@@ -70,6 +70,31 @@ test("the receipt of the worked example holds, and none with a flipped bit does"
   assert.throws(() => verifyReceipt(receipt.slice(0, -2), committees), /cut short/);
   assert.throws(() => verifyReceipt(`${receipt}00`, committees), /more than it should/);
   assert.throws(() => verifyReceipt(receipt, { ...committees, shards: [{ replicas: replicas.toReversed() }] }), /another committee/);
+});
+
+test("receipts of three committees hold with their hand-overs, and none with a flipped bit does", () => {
+  const { committee, seats } = JSON.parse(readFileSync("../../consensus/types/vectors/records.json", "utf8"));
+  const replicas = committee.members.slice(8).match(/.{384}/g).map((record: string) => ({ record }));
+  const committees = { network: 7, address_prefix: "smtdev", level: 1, shards: [{ replicas }, { replicas }, { replicas }] };
+  for (const { bytes, epoch, since, until } of seats.receipts) {
+    const found = verifyReceipt(bytes, committees);
+    assert.deepEqual([found.epoch, found.served.since, found.served.until], [epoch, since, until].map((value) => value === null ? undefined : BigInt(value)));
+  }
+  const [first, second] = seats.hand_overs as [string, string];
+  const receipt: string = seats.receipts[1].bytes;
+  const listing = (...all: string[]) => receipt.slice(0, receipt.indexOf(first) - 8) + `0${all.length}000000${all.join("")}`;
+  assert.deepEqual(verifyReceipt(listing(first), committees).served, { since: 4n });
+  assert.throws(() => verifyReceipt(listing(), committees), /another committee/);
+  assert.throws(() => verifyReceipt(listing(second), committees), /closes another committee/);
+  // Only the header's `next` vouches for the new keys.
+  assert.throws(() => verifyReceipt(listing(first.slice(0, -384) + second.slice(-3 * 384, -2 * 384)), committees), /other members/);
+  const signatures = (receipt.indexOf(first) + first.length) / 2 - (4 + 3 * 192) - 2 * 129;
+  for (let at = receipt.indexOf(first) / 2 - 4; at < listing(first).length / 2; at += 7) {
+    const isJub = at >= signatures && at < signatures + 2 * 129 && (at - signatures) % 129 > 64;
+    const flipped = hexToBytes(listing(first));
+    flipped[at]! ^= 1 << (at & 7);
+    if (!isJub) assert.throws(() => verifyReceipt(bytesToHex(flipped), committees), kind("invalid_value"), `byte ${at}`);
+  }
 });
 
 test("a payment without a definite answer is continued, also by another wallet with the same store", async () => {

@@ -29,8 +29,8 @@ use smt_types::hierarchy::global_root;
 use smt_types::message::{self, Message, NodeId};
 use smt_types::receipt::{AppliedPart, Receipt};
 use smt_types::{
-    Address, Bounded, Canonical, Digest, Epoch, NetworkId, ReplicaIndex, Reserved, Seq, ShardAddress, SignedPayment,
-    Signer as _, SnapshotHeader,
+    Address, Bounded, Canonical, Digest, Epoch, NetworkId, ReplicaIndex, Seq, ShardAddress, SignedPayment, Signer as _,
+    SnapshotHeader,
 };
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -169,7 +169,7 @@ pub fn of(target: &str) -> Vec<Vec<u8>> {
         "hello" => vec![hello(&[0]), hello(&[])],
         "message" => messages().iter().map(Canonical::to_bytes).collect(),
         "hierarchy" => words().iter().map(Canonical::to_bytes).collect(),
-        "sync-ask" => asks().iter().map(|ask| ask.encode().to_vec()).collect(),
+        "sync-ask" => asks().iter().map(|ask| ask.encode().to_vec()).chain([candidate()]).collect(),
         "sync-answer" => answers().iter().map(Canonical::to_bytes).collect(),
         "chunk" => vec![state.chunk.clone()],
         "address-record" => records().page(None),
@@ -225,8 +225,8 @@ fn frame(messages: &[&[u8]]) -> Vec<u8> {
 fn hello(proof: &[u8]) -> Vec<u8> {
     let tag = dev().tag;
     let length = (proof.len() as u16).to_le_bytes();
-    let version = tag.version.to_le_bytes();
-    [&version[..], &tag.network.to_le_bytes(), &tag.genesis, &[5; 32], &version, &length, proof].concat()
+    let (oldest, newest) = (tag.oldest.to_le_bytes(), tag.newest.to_le_bytes());
+    [&newest[..], &tag.network.to_le_bytes(), &tag.genesis, &[5; 32], &oldest, &length, proof].concat()
 }
 
 fn messages() -> Vec<Message> {
@@ -264,6 +264,12 @@ fn words() -> Vec<hierarchy::Message> {
         Message::Ask(shard, round),
         Message::Settled(Bounded::truncated(vec![signed(0), signed(1)])),
     ]
+}
+
+fn candidate() -> Vec<u8> {
+    let (node, hash) = (state().node, smt_types::Digest([7; 32]));
+    let secrets = ReplicaSecrets::development(SEED, node);
+    smt_node::seat::candidates::Progress::sign(hash, node, Epoch(9), &secrets).encode().to_vec()
 }
 
 fn asks() -> Vec<sync::Ask> {
@@ -313,7 +319,7 @@ fn payment() -> SignedPayment {
 /// Of the first payment in the simulated network.
 fn receipt() -> Receipt {
     let State { store, node, .. } = state();
-    let digest = archive::number(store, node.replica, smt_types::BatchNumber(0)).unwrap();
+    let digest = archive::number(store, Epoch(0), node.replica, smt_types::BatchNumber(0)).unwrap();
     let (batch, _) = archive::batch(store, &digest).unwrap();
     let leaves: Vec<Digest> = batch.payments.iter().map(SignedPayment::leaf).collect();
     let applied = archive::applied(store, &digest).into_iter().filter(|record| record.bits.get(0)).take(2);
@@ -329,7 +335,7 @@ fn receipt() -> Receipt {
         path: BatchPath::of(&leaves, 0).unwrap(),
         header: batch.header,
         applied,
-        hand_overs: Reserved,
+        hand_overs: smt_types::Bounded::default(),
     }
 }
 
@@ -344,7 +350,13 @@ fn book() -> AddressBook {
 }
 
 fn key_file() -> KeyFile {
-    KeyFile { node: replica(1), development: true, seeds: ReplicaSeeds::development(SEED, replica(1)), faucet: None }
+    KeyFile {
+        node: replica(1),
+        development: true,
+        joins: None,
+        seeds: ReplicaSeeds::development(SEED, replica(1)),
+        faucet: None,
+    }
 }
 
 fn snapshot(file: &Path) {

@@ -143,7 +143,8 @@ impl DevNetwork {
         let places = Arc::new(Places::new(peers));
         // Replicas in one process get each other's addresses directly.
         let records = Arc::new(Records::new(genesis_hash, network.clone(), true));
-        let view = Arc::new(NetworkView { genesis, genesis_hash, network, places, records, clock });
+        let roster = smt_consensus::Roster::new(&network);
+        let view = Arc::new(NetworkView { genesis, genesis_hash, network, roster, places, records, clock });
         let mut dev = DevNetwork {
             shape,
             view,
@@ -192,6 +193,9 @@ impl DevNetwork {
         StartReplica {
             node,
             secrets: ReplicaSecrets::development(self.shape.seed, node),
+            next_secrets: None,
+            roster: self.view.roster.clone(),
+            bootnodes: Vec::new(),
             dir: self.state.replica(node),
             network: self.view.network.clone(),
             genesis: self.view.genesis.clone(),
@@ -202,6 +206,7 @@ impl DevNetwork {
             places: self.view.places.clone(),
             clock: self.view.clock,
             disk_reserve_mib: self.disk_reserve_mib,
+            wire_version_max: crate::join::PROTOCOL_VERSION,
         }
     }
 

@@ -106,6 +106,7 @@ impl GenesisCommand {
         durable::make_dir(&keys).with_context(|| format!("making {}", keys.display()))?;
         for (node, member) in &made.members {
             let file = KeyFile {
+                joins: None,
                 node: *node,
                 development: made.genesis.is_development(),
                 seeds: member.seeds.clone(),

@@ -9,7 +9,7 @@ use crate::keys::{ReplicaSecrets, ReplicaSeeds};
 use serde::Deserialize;
 use smt_types::crypto::SecretKey;
 use smt_types::message::NodeId;
-use smt_types::{ReplicaIndex, ShardAddress};
+use smt_types::{Digest, ReplicaIndex, ShardAddress};
 use std::fmt::Write as _;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -28,6 +28,8 @@ pub struct KeyFile {
     pub node: NodeId,
     /// Whether the keys are publicly known.
     pub development: bool,
+    /// For keys that were made later than the genesis, to replace those of the seat: the network's genesis hash.
+    pub joins: Option<Digest>,
     /// Its seeds.
     pub seeds: ReplicaSeeds,
     /// The seed of its faucet account, in a development network.
@@ -80,6 +82,7 @@ struct Fields {
     version: u32,
     #[serde(default)]
     development: bool,
+    joins: Option<String>,
     shard: String,
     replica: u8,
     identity: String,
@@ -117,7 +120,7 @@ impl KeyFile {
     }
 
     fn text(&self) -> Zeroizing<String> {
-        let KeyFile { node, development, seeds, faucet } = self;
+        let KeyFile { node, development, joins, seeds, faucet } = self;
         // Reserve enough space: a growing text leaves copies of secrets in memory.
         let mut text = Zeroizing::new(String::with_capacity(BYTES_MAX));
         let mut line = |line: std::fmt::Arguments<'_>| {
@@ -134,6 +137,9 @@ impl KeyFile {
         }
         line(format_args!("version = {VERSION}"));
         line(format_args!("development = {development}"));
+        if let Some(genesis_hash) = joins {
+            line(format_args!("joins = \"{}\"", genesis_hash.to_hex()));
+        }
         line(format_args!("shard = \"{}\"", node.shard));
         line(format_args!("replica = {}", node.replica));
         let hex = |seed: &Zeroizing<[u8; 32]>| Zeroizing::new(hex::encode(seed.as_slice()));
@@ -174,6 +180,7 @@ impl KeyFile {
         Ok(KeyFile {
             node: NodeId { shard, replica: ReplicaIndex(fields.replica) },
             development: fields.development,
+            joins: fields.joins.as_ref().map(|text| seed("joins", text)).transpose()?.map(|hash| Digest(*hash)),
             seeds: ReplicaSeeds {
                 identity: seed("identity", &fields.identity)?,
                 ed25519: seed("ed25519", &fields.ed25519)?,
@@ -193,7 +200,7 @@ mod tests {
     fn key_file() -> KeyFile {
         let node = NodeId { shard: ShardAddress::new(2, 7).unwrap(), replica: ReplicaIndex(2) };
         let faucet = Some(Zeroizing::new([9; 32]));
-        KeyFile { node, development: true, seeds: ReplicaSeeds::development(3, node), faucet }
+        KeyFile { node, development: true, joins: None, seeds: ReplicaSeeds::development(3, node), faucet }
     }
 
     #[test]

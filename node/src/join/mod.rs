@@ -10,7 +10,7 @@
 //! | [`names`] | host names in place of addresses |
 //!
 //! A replica has two keys: its *identity* (the libp2p peer id, which the connection proves) and its *consensus key*
-//! (fixed in the genesis). In the handshake, the consensus key signs both peer ids and a fresh nonce. This signature,
+//! (that of its seat in the committee). In the handshake, the consensus key signs both peer ids and a fresh nonce. This signature,
 //! not the address book, shows that a peer is a replica; the address book only has addresses. So a replica may change
 //! its identity at any time, and a stolen identity is useless.
 
@@ -45,13 +45,19 @@ pub enum Contact {
     Met(PeerId),
     /// A peer was refused and disconnected.
     Refused(PeerId, HandshakeError),
+    /// A seat has new keys, so its replica has to be found anew.
+    Replaced(smt_types::message::NodeId),
 }
 
-/// Version of the protocol between replicas. Nodes connect if they have a version in common; this program speaks one.
-pub const PROTOCOL_VERSION: u16 = 9;
+/// The newest wire version that this program speaks. A connection uses the newest version that both nodes speak.
+pub const PROTOCOL_VERSION: u16 = 10;
+/// The oldest one: that of the previous release, so that replicas can be upgraded one after another.
+pub const PROTOCOL_VERSION_MIN: u16 = 9;
+/// The first wire version with hand-overs, approvals and candidates. An older peer cannot read them and blames the sender.
+pub const SEATS_VERSION: u16 = 10;
 
 /// What nodes of a network exchange first, to detect other networks.
 #[must_use]
 pub fn tag(network: NetworkId, genesis_hash: Digest) -> NetworkTag {
-    NetworkTag { version: PROTOCOL_VERSION, network: network.0, genesis: genesis_hash.0 }
+    NetworkTag { oldest: PROTOCOL_VERSION_MIN, newest: PROTOCOL_VERSION, network: network.0, genesis: genesis_hash.0 }
 }

@@ -75,6 +75,14 @@ impl Places {
         self.read().peers.iter().map(|(node, peer)| (*node, *peer)).collect()
     }
 
+    /// Forgets which replica `peer` is.
+    pub fn unbind(&self, peer: &PeerId) {
+        let mut tables = self.tables.write().unwrap_or_else(PoisonError::into_inner);
+        if let Some(node) = tables.nodes.remove(peer) {
+            tables.peers.remove(&node);
+        }
+    }
+
     /// Records that `peer` has proven to be `node`. Returns the replica's previous peer, if it was another.
     pub fn bind(&self, node: NodeId, peer: PeerId) -> Option<PeerId> {
         if self.node(&peer) == Some(node) {

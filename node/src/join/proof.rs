@@ -2,20 +2,23 @@
 //!
 //! ```text
 //! proof    = 0                                   a follower: no replica, no vote
-//!          | 1 · node · ed25519 signature        a replica
+//!          | 1 · node · ed25519 signature        a replica with a key of genesis
+//!          | 2 · node · epoch · ed25519 signature    one with a later key, which has its seat from that epoch on
 //! signed   = BLAKE3 in the domain `Handshake` of (genesis hash, node, prover's peer id, verifier's peer id, verifier's
 //! nonce)
 //! ```
 //!
 //! The connection proves both peer ids, and the nonce is fresh. So a recorded or forwarded proof is useless elsewhere.
+//!
+//! A key that has been replaced is let in like a follower, so that it can ask for the hand-over.
 
 use super::Places;
 use borsh::{BorshDeserialize, BorshSerialize};
-use smt_consensus::Network;
+use smt_consensus::{Network, Roster};
 use smt_gossip::swarm::{Admission, Challenge, HandshakeError, PROOF_BYTES_MAX, PeerId, PeerRole};
 use smt_types::hash::{self, Domain};
 use smt_types::message::NodeId;
-use smt_types::{Canonical, Digest, Signature, Signer};
+use smt_types::{Canonical, Digest, Epoch, Signature, Signer};
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
 use tracing::warn;
@@ -32,13 +35,15 @@ pub(super) fn is_double(refusal: &HandshakeError) -> bool {
 enum Proof {
     Follower,
     Replica(NodeId, Signature),
+    Successor(NodeId, Epoch, Signature),
 }
 
 /// Performs a node's part of handshakes.
 pub struct Doorkeeper {
     node: NodeId,
     genesis_hash: Digest,
-    network: Arc<Network>,
+    roster: Roster,
+    trusted: Vec<PeerId>,
     places: Arc<Places>,
     // Signers need not be `Sync`.
     signer: Mutex<Box<dyn Signer>>,
@@ -61,7 +66,27 @@ impl Doorkeeper {
         network: Arc<Network>,
         places: Arc<Places>,
     ) -> Doorkeeper {
-        Doorkeeper { node, genesis_hash, network, places, signer: Mutex::new(signer) }
+        Doorkeeper {
+            node,
+            genesis_hash,
+            roster: Roster::new(&network),
+            trusted: Vec::new(),
+            places,
+            signer: Mutex::new(signer),
+        }
+    }
+
+    /// The same with the committees of `roster`.
+    #[must_use]
+    pub fn sharing(self, roster: Roster) -> Doorkeeper {
+        Doorkeeper { roster, ..self }
+    }
+
+    /// Lets these peers in if they claim a key that is not known here yet, to ask them for hand-overs. They count as no replica. Without this, a
+    /// node could not join through a replica whose seat is newer than all that it knows.
+    #[must_use]
+    pub fn trusting(self, trusted: Vec<PeerId>) -> Doorkeeper {
+        Doorkeeper { trusted, ..self }
     }
 
     fn digest(&self, node: NodeId, challenge: &Challenge) -> Digest {
@@ -69,13 +94,32 @@ impl Doorkeeper {
         hash::hash_of(Domain::Handshake, &(self.genesis_hash, node, speaker, listener, challenge.nonce))
     }
 
-    fn admit(&self, node: NodeId, challenge: &Challenge, signature: &Signature) -> Result<(), String> {
-        let committee = self.network.committee(node.shard);
-        let Some(keys) = committee.and_then(|committee| committee.keys(node.replica)) else {
+    /// The role of a peer that claims to have had seat `node` from epoch `since` on.
+    fn admit(
+        &self,
+        node: NodeId,
+        since: Epoch,
+        challenge: &Challenge,
+        signature: &Signature,
+    ) -> Result<PeerRole, String> {
+        let known = self.roster.of(node.shard);
+        let Some((known, keys)) = known.as_ref().and_then(|known| Some((known, known.at(since).keys(node.replica)?)))
+        else {
             return Err(format!("the genesis has no replica {node}"));
         };
+        if since > known.newest().since() {
+            return match self.trusted.contains(&challenge.speaker) {
+                true => Ok(PeerRole::Member(challenge.speaker.to_bytes())),
+                false => Err(format!(
+                    "it claims seat {node} from epoch {since} on, and that hand-over is not known here yet"
+                )),
+            };
+        }
         if !keys.ed25519.verify(self.digest(node, challenge).as_bytes(), signature) {
             return Err(format!("the proof is not signed by the consensus key of replica {node}"));
+        }
+        if !known.newest().seats(node.replica, &keys.ed25519) {
+            return Ok(PeerRole::Other);
         }
         if challenge.speaker == challenge.listener {
             return Err("it is this node itself".to_owned());
@@ -88,7 +132,7 @@ impl Doorkeeper {
             let seconds = left.as_secs();
             return Err(format!("replica {node} has sent invalid messages and is refused for {seconds} s"));
         }
-        Ok(())
+        Ok(PeerRole::Member(node.to_bytes()))
     }
 }
 
@@ -98,16 +142,22 @@ impl Admission for Doorkeeper {
             return Proof::Follower.to_bytes();
         }
         let digest = self.digest(self.node, challenge);
-        let signature = self.signer.lock().unwrap_or_else(PoisonError::into_inner).sign(&digest);
-        Proof::Replica(self.node, signature).to_bytes()
+        let signer = self.signer.lock().unwrap_or_else(PoisonError::into_inner);
+        let (key, signature) = (signer.key(), signer.sign(&digest));
+        let first = |known: Arc<smt_types::Succession>| {
+            known.committees().find(|committee| committee.seats(self.node.replica, &key)).map(|first| first.since())
+        };
+        match self.roster.of(self.node.shard).and_then(first).unwrap_or_default() {
+            Epoch(0) => Proof::Replica(self.node, signature).to_bytes(),
+            since => Proof::Successor(self.node, since, signature).to_bytes(),
+        }
     }
 
     /// Verifies a proof. A replica's takes one signature check, some 50 µs.
     fn judge(&self, challenge: &Challenge, proof: &[u8]) -> Result<PeerRole, String> {
         match Proof::from_bytes(proof, PROOF_BYTES_MAX) {
-            Ok(Proof::Replica(node, signature)) => {
-                self.admit(node, challenge, &signature).map(|()| PeerRole::Member(node.to_bytes()))
-            }
+            Ok(Proof::Replica(node, signature)) => self.admit(node, Epoch(0), challenge, &signature),
+            Ok(Proof::Successor(node, since, signature)) => self.admit(node, since, challenge, &signature),
             // Otherwise a stolen identity could take the replica's connection.
             Ok(Proof::Follower) => match self.places.node(&challenge.speaker) {
                 Some(node) => {
@@ -120,8 +170,8 @@ impl Admission for Doorkeeper {
     }
 
     fn enter(&self, member: &[u8], peer: PeerId) {
-        // `judge` has made these bytes.
-        let Ok(node) = NodeId::from_bytes(member, PROOF_BYTES_MAX) else { return };
+        // `judge` has made these bytes: a replica, or the id of a peer that has proven nothing.
+        let Ok(node) = NodeId::from_bytes(member, PROOF_BYTES_MAX) else { return self.places.unbind(&peer) };
         if let Some(before) = self.places.bind(node, peer) {
             warn!(%node, %peer, %before, "a replica has changed its peer id");
         }

@@ -11,11 +11,11 @@
 //! most [`ADDRESSES_MAX`], and failed connections are retried ever more rarely.
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use smt_consensus::Network;
+use smt_consensus::Roster;
 use smt_gossip::swarm::{Multiaddr, PeerId};
 use smt_types::hash::{self, Domain};
 use smt_types::message::NodeId;
-use smt_types::{Bounded, DecodeError, Digest, Signature, Signer};
+use smt_types::{Bounded, DecodeError, Digest, PublicKey, Signature, Signer};
 use std::net::{IpAddr, SocketAddr};
 
 /// Maximum number of addresses per replica.
@@ -60,6 +60,9 @@ pub enum RecordError {
     /// It has no address, or one that must not be dialled.
     #[error("the address record of replica {0} has no address that other machines can dial")]
     Address(NodeId),
+    /// It is signed by a key that has been replaced.
+    #[error("the address record of replica {0} is signed by an earlier key of that seat")]
+    Replaced(NodeId),
     /// The signature is invalid.
     #[error("the address record of replica {0} is not signed by its consensus key")]
     Signature(NodeId),
@@ -125,27 +128,34 @@ pub fn is_plain(addr: SocketAddr, loopback: bool) -> bool {
 }
 
 impl SignedRecord {
-    /// Verifies a record. `loopback`: whether this node itself uses its machine's loopback address.
+    /// Verifies a record and returns its key. `loopback`: whether this node itself uses its machine's loopback address.
     ///
     /// Takes one signature check, some 50 µs.
     ///
     /// # Errors
     /// [`RecordError`].
-    pub fn check(&self, genesis_hash: Digest, network: &Network, loopback: bool) -> Result<(), RecordError> {
+    pub fn check(&self, genesis_hash: Digest, roster: &Roster, loopback: bool) -> Result<PublicKey, RecordError> {
         let SignedRecord { record, signature } = self;
-        let committee = network.committee(record.node.shard);
-        let keys = committee.and_then(|committee| committee.keys(record.node.replica));
-        let keys = keys.ok_or(RecordError::NoSuchReplica(record.node))?;
+        let known = roster.of(record.node.shard).ok_or(RecordError::NoSuchReplica(record.node))?;
+        let seats = known.committees().filter_map(|committee| committee.keys(record.node.replica));
+        let mut keys: Vec<PublicKey> = seats.map(|keys| keys.ed25519).collect();
+        keys.dedup();
+        let key = keys.pop().ok_or(RecordError::NoSuchReplica(record.node))?;
         if record.peer().is_none() {
             return Err(RecordError::Peer(record.node));
         }
         if !record.is_plain(loopback) {
             return Err(RecordError::Address(record.node));
         }
-        if !keys.ed25519.verify(record.digest(genesis_hash).as_bytes(), signature) {
-            return Err(RecordError::Signature(record.node));
+        let digest = record.digest(genesis_hash);
+        let has_signed = |key: &PublicKey| key.verify(digest.as_bytes(), signature);
+        if has_signed(&key) {
+            Ok(key)
+        } else if keys.iter().any(has_signed) {
+            Err(RecordError::Replaced(record.node))
+        } else {
+            Err(RecordError::Signature(record.node))
         }
-        Ok(())
     }
 
     /// Whether this record replaces `other`, of the same replica.

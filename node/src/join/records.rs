@@ -5,10 +5,10 @@
 
 use super::record::{AddressRecord, RECORD_BYTES_MAX, RecordError, SignedRecord};
 use crate::durable;
-use smt_consensus::Network;
+use smt_consensus::{Network, Roster};
 use smt_gossip::swarm::PeerId;
 use smt_types::message::NodeId;
-use smt_types::{Bounded, Canonical as _, Digest, Signer};
+use smt_types::{Bounded, Canonical as _, Digest, PublicKey, Signer};
 use std::collections::BTreeMap;
 use std::io;
 use std::net::SocketAddr;
@@ -29,16 +29,23 @@ const FILE_BYTES_MAX: usize = FILE_RECORDS_MAX * RECORD_BYTES_MAX;
 #[derive(Debug)]
 pub struct Records {
     genesis_hash: Digest,
-    network: Arc<Network>,
+    roster: Roster,
     loopback: bool,
-    newest: RwLock<BTreeMap<NodeId, SignedRecord>>,
+    /// Each with its key. A record counts as long as that key has its seat.
+    newest: RwLock<BTreeMap<NodeId, (PublicKey, SignedRecord)>>,
 }
 
 impl Records {
     /// An empty table. `loopback`: whether this node uses its machine's loopback address.
     #[must_use]
     pub fn new(genesis_hash: Digest, network: Arc<Network>, loopback: bool) -> Records {
-        Records { genesis_hash, network, loopback, newest: RwLock::default() }
+        Records { genesis_hash, roster: Roster::new(&network), loopback, newest: RwLock::default() }
+    }
+
+    /// The same with the committees of `roster`.
+    #[must_use]
+    pub fn sharing(self, roster: Roster) -> Records {
+        Records { roster, ..self }
     }
 
     /// Verifies and adds a record from any source. Returns it if it is new.
@@ -58,9 +65,9 @@ impl Records {
             // Most records that peers send are already known.
             return Ok(None);
         }
-        signed.check(self.genesis_hash, &self.network, self.loopback)?;
+        let key = signed.check(self.genesis_hash, &self.roster, self.loopback)?;
         let record = signed.record.clone();
-        Ok(self.keep(signed).then_some(record))
+        Ok(self.keep(key, signed).then_some(record))
     }
 
     /// The record in `bytes`, if replica `node` has signed it with another identity than `peer`, even if it is not the
@@ -68,19 +75,29 @@ impl Records {
     pub(super) fn double(&self, node: NodeId, peer: PeerId, bytes: &[u8]) -> Option<AddressRecord> {
         let signed = SignedRecord::from_bytes(bytes, RECORD_BYTES_MAX).ok()?;
         let is_other = signed.record.node == node && signed.record.peer().is_some_and(|other| other != peer);
-        (is_other && signed.check(self.genesis_hash, &self.network, self.loopback).is_ok()).then_some(signed.record)
+        (is_other && signed.check(self.genesis_hash, &self.roster, self.loopback).is_ok()).then_some(signed.record)
     }
 
     fn known(&self, node: NodeId) -> Option<SignedRecord> {
-        self.newest.read().unwrap_or_else(PoisonError::into_inner).get(&node).cloned()
+        self.newest
+            .read()
+            .unwrap_or_else(PoisonError::into_inner)
+            .get(&node)
+            .and_then(|kept| self.current(kept))
+            .cloned()
     }
 
-    fn keep(&self, signed: SignedRecord) -> bool {
+    fn current<'a>(&self, (key, signed): &'a (PublicKey, SignedRecord)) -> Option<&'a SignedRecord> {
+        let NodeId { shard, replica } = signed.record.node;
+        self.roster.newest(shard)?.seats(replica, key).then_some(signed)
+    }
+
+    fn keep(&self, key: PublicKey, signed: SignedRecord) -> bool {
         let mut newest = self.newest.write().unwrap_or_else(PoisonError::into_inner);
-        let before = newest.get(&signed.record.node);
+        let before = newest.get(&signed.record.node).and_then(|kept| self.current(kept));
         let news = before.is_none_or(|before| signed.supersedes(before, self.genesis_hash));
         if news {
-            newest.insert(signed.record.node, signed);
+            newest.insert(signed.record.node, (key, signed));
         }
         news
     }
@@ -98,7 +115,7 @@ impl Records {
         let next = newest.as_ref().map_or(0, |record| record.sequence.saturating_add(1));
         let record = AddressRecord::new(node, peer, now.max(next), addresses);
         if !newest.is_some_and(|newest| newest.says(&record)) {
-            self.keep(record.sign(self.genesis_hash, signer));
+            self.keep(signer.key(), record.sign(self.genesis_hash, signer));
         }
     }
 
@@ -107,7 +124,8 @@ impl Records {
     pub fn page(&self, after: Option<NodeId>) -> Vec<Vec<u8>> {
         let newest = self.newest.read().unwrap_or_else(PoisonError::into_inner);
         let from = after.map_or(Bound::Unbounded, Bound::Excluded);
-        newest.range((from, Bound::Unbounded)).take(PAGE_MAX).map(|(_, signed)| signed.to_bytes()).collect()
+        let current = newest.range((from, Bound::Unbounded)).filter_map(|(_, kept)| self.current(kept));
+        current.take(PAGE_MAX).map(smt_types::Canonical::to_bytes).collect()
     }
 
     /// Reads the file. Returns the number of invalid records in it.
@@ -133,7 +151,8 @@ impl Records {
     /// An error of the file system. The old file is then unchanged.
     pub fn save(&self, dir: &Path) -> io::Result<()> {
         let newest = self.newest.read().unwrap_or_else(PoisonError::into_inner);
-        let all: Vec<Vec<u8>> = newest.values().map(smt_types::Canonical::to_bytes).collect();
+        let all: Vec<Vec<u8>> =
+            newest.values().filter_map(|kept| self.current(kept)).map(smt_types::Canonical::to_bytes).collect();
         drop(newest);
         durable::replace(&dir.join(FILE), &all.to_bytes())
     }

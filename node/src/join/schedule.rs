@@ -49,6 +49,11 @@ impl Schedule {
     /// A replica has connected: ask it, and soon another one, which may know more.
     pub(super) fn met(&mut self, node: NodeId, now: Instant, lot: u8) {
         self.want(node);
+        self.hurry(now, lot);
+    }
+
+    /// Asks a random replica soon.
+    pub(super) fn hurry(&mut self, now: Instant, lot: u8) {
         self.wait = MISSING_MIN;
         self.draw_at = self.draw_at.min(later(now, jitter(MISSING_MIN, lot)));
     }

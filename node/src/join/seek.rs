@@ -7,7 +7,7 @@
 //! | when | who is asked |
 //! | --- | --- |
 //! | a replica connects | that replica |
-//! | a partner is missing | a random replica, after half a second, then ever more rarely, at least every 15 s |
+//! | a partner is missing, or has new keys | a random replica, after half a second, then ever more rarely, at least every 15 s |
 //! | none is missing | a random replica, every minute |
 //!
 //! A partner is missing that is neither connected nor has been found in this run: what was kept of an earlier one may be out of date.
@@ -137,6 +137,10 @@ impl Seek {
                         if let Some(why) = self.refused(peer, refusal, &mut progress) {
                             return Some(why);
                         }
+                    }
+                    Ok(Contact::Replaced(node)) => {
+                        progress.found.remove(&node);
+                        schedule.hurry(Instant::now(), progress.random());
                     }
                     // The connected peers include those of missed events. Refused ones will be refused again.
                     Err(RecvError::Lagged(_)) => self.met(&self.swarm.connected(), &mut schedule, &mut progress),
@@ -318,7 +322,9 @@ fn take(records: &Records, peer: PeerId, page: &[String], news: &mut Vec<NodeId>
                 news.push(record.node);
             }
             Ok(None) => {}
-            Err(error @ RecordError::Address(_)) => debug!(%peer, %error, "ignoring an address record"),
+            Err(error @ (RecordError::Address(_) | RecordError::Replaced(_))) => {
+                debug!(%peer, %error, "ignoring an address record")
+            }
             Err(error) => {
                 warn!(%peer, %error, "refusing an address record");
                 return None;

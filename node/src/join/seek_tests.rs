@@ -35,6 +35,7 @@ fn view() -> Arc<NetworkView> {
         genesis_hash,
         places: Arc::new(Places::default()),
         records: Arc::new(Records::new(genesis_hash, network.clone(), true)),
+        roster: smt_consensus::Roster::new(&network),
         network,
         clock: Clock::start(),
     })

@@ -2,7 +2,7 @@
 
 use super::{Places, Records};
 use crate::clock::Clock;
-use smt_consensus::Network;
+use smt_consensus::{Network, Roster};
 use smt_types::address::Hrp;
 use smt_types::{Digest, Genesis};
 use std::sync::Arc;
@@ -13,8 +13,10 @@ pub struct NetworkView {
     pub genesis: Arc<Genesis>,
     /// The genesis hash.
     pub genesis_hash: Digest,
-    /// Shards and committees.
+    /// Shards, and the committees of genesis.
     pub network: Arc<Network>,
+    /// The committees since.
+    pub roster: Roster,
     /// Which peer is which replica.
     pub places: Arc<Places>,
     /// The replicas' address records.

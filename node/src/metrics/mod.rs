@@ -25,7 +25,7 @@ use smt_gossip::swarm::Stats;
 use std::fmt;
 
 /// Values that only the core's thread has.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct CoreSample {
     /// How long the query took, seconds.
     pub answer_s: f64,
@@ -39,6 +39,10 @@ pub struct CoreSample {
     pub convictions: usize,
     /// Entries of the log of operations that have run; the sequencer's index, and the patience with it.
     pub log: (u64, u8, u8),
+    /// First epoch of the committee.
+    pub committee_since: u64,
+    /// Each seat that has reported, with the number of changes that it approves.
+    pub approvals: Vec<(String, usize)>,
 }
 
 /// Another replica.
@@ -212,6 +216,10 @@ metrics! {
     Gauge "smt_committee_reachable": "Connected replicas of the own committee, including this one",
         |s| count(s.committee.0);
     Gauge "smt_committee_quorum": "Number of them that is needed", |s| count(s.committee.1);
+    Gauge "smt_committee_since": "First epoch of the own committee; it changes when a seat gets new keys",
+        |s| of_core(s, |core| float(core.committee_since));
+    Gauge "smt_approvals" by "replica": "Changes of seats or rules that a replica of the own shard approves in its newest report",
+        |s| by(s.core.iter().flat_map(|core| &core.approvals).map(|(seat, count)| (seat.as_str(), float(*count))));
     Gauge "smt_convictions": "Kinds of evidence of misbehaviour in the own shard; above 0, a replica has signed conflicting records",
         |s| of_core(s, |core| float(core.convictions));
     Gauge "smt_global_epoch": "Smallest shard epoch in the newest global cut", |s| known(s.cut.as_ref().map(|cut| float(cut.epoch.0)));

@@ -6,9 +6,10 @@
 //! 2. *log*: the marks of [`crate::store`] show whether synced writes are missing.
 //! 3. *tables*: reads each row once, with its block's checksum.
 //! 4. *state*: rebuilds the trie from the saved accounts and compares its root with the newest snapshot header.
-//! 5. *headers*: each names its predecessor, back to genesis or to the store's first epoch, and a quorum has signed the
+//! 5. *seats*: the hand-overs of each shard lead on from its committee of genesis. Left out if there are none.
+//! 6. *headers*: each names its predecessor, back to genesis or to the store's first epoch, and a quorum has signed the
 //!    newest certified one. So one signature check covers all headers.
-//! 6. *payments*: the batches of every cut in the kept epochs exist.
+//! 7. *payments*: the batches of every cut in the kept epochs exist.
 
 use crate::genesis::network_of;
 use crate::run::replica_files::read_genesis;
@@ -21,7 +22,7 @@ use smt_consensus::{Ledger as _, Network, archive};
 use smt_ledger::{LedgerError, ShardLedger};
 use smt_types::cut::Decision;
 use smt_types::message::{MAX_MESSAGE_BYTES, NodeId};
-use smt_types::{Canonical as _, Digest, Epoch, RealChecker, SnapshotHeader};
+use smt_types::{Canonical as _, Digest, Epoch, RealChecker, SnapshotHeader, Succession};
 use std::collections::BTreeSet;
 use std::io::Write as _;
 use std::ops::ControlFlow;
@@ -200,6 +201,9 @@ fn contents(store: Store, node: NodeId, network: &Network, batches: &Batches, fi
         Err(format!("the accounts have root {root}, the header of epoch {epoch} commits to {}", newest.state))
     };
     note(findings, "state", state);
+    if let Some(outcome) = seats(&disk, network) {
+        note(findings, "seats", outcome);
+    }
     note(findings, "headers", headers(&disk, node, network, newest, own));
     note(findings, "payments", payments(&disk, batches));
     if let Some(reason) = archive::retired(&disk) {
@@ -207,6 +211,23 @@ fn contents(store: Store, node: NodeId, network: &Network, batches: &Batches, fi
     }
     if let Some(error) = disk.failure() {
         note(findings, "tables", Err(chain(&error)));
+    }
+}
+
+/// Checks the hand-overs of all shards; `None` if the store has none.
+fn seats(disk: &Disk, network: &Network) -> Option<Outcome> {
+    let mut sound = 0usize;
+    for genesis in &network.committees {
+        let (shard, stored) = (genesis.shard(), archive::hand_overs(disk, genesis.shard()));
+        if let Err(error) = Succession::verify(genesis.clone(), &stored, &RealChecker) {
+            return Some(Err(format!("a hand-over of shard {shard} is invalid: {}", chain(&error))));
+        }
+        sound = sound.saturating_add(stored.len());
+    }
+    match archive::rows(disk, Column::HandOver, &[], &[]).count() {
+        0 => None,
+        rows if rows == sound => Some(Ok(format!("{rows} hand-overs, each signed by the committee that it closes"))),
+        rows => Some(Err(format!("only {sound} of {rows} hand-overs can be read"))),
     }
 }
 
@@ -239,7 +260,7 @@ fn headers(
     newest: SnapshotHeader,
     own: impl Fn(Epoch) -> Option<SnapshotHeader>,
 ) -> Outcome {
-    let committee = network.committee(node.shard).ok_or("no committee")?;
+    let succession = archive::succession(disk, network.committee(node.shard).ok_or("no committee")?);
     let top = newest.epoch;
     let first = archive::first_kept(disk);
     let (mut header, mut certified) = (newest, None);
@@ -252,7 +273,7 @@ fn headers(
             if found.header != header {
                 return Err(format!("epoch {epoch}: the committee has signed another header than this replica has"));
             }
-            found.verify(committee, &RealChecker).map_err(|error| format!("epoch {epoch}: {error}"))?;
+            found.verify(succession.at(epoch), &RealChecker).map_err(|error| format!("epoch {epoch}: {error}"))?;
             certified = Some(epoch);
         }
         let before = Epoch(epoch.0.saturating_sub(1));

@@ -3,6 +3,7 @@
 //! | module | command |
 //! | --- | --- |
 //! | [`status`] | `smt-node status`, `smt-node peers` |
+//! | [`seat`] | `smt-node seat`, `smt-node rules` |
 //! | [`config`] | `smt-node config show` |
 //! | [`check`] | `smt-node db check` |
 //! | [`snapshot`] | `smt-node snapshot export`, `smt-node snapshot import` |
@@ -15,6 +16,7 @@ pub mod config;
 mod db;
 pub mod log_level;
 mod prune;
+pub mod seat;
 pub mod snapshot;
 pub mod status;
 mod table;
@@ -22,5 +24,6 @@ mod table;
 pub use config::ConfigCommand;
 pub use db::DbCommand;
 pub use log_level::LogLevelCommand;
+pub use seat::{RulesCommand, SeatCommand};
 pub use snapshot::SnapshotCommand;
 pub use status::{PeersCommand, StatusCommand};

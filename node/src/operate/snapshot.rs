@@ -4,6 +4,7 @@ use crate::clock::Clock;
 use crate::join::{self, Doorkeeper, Names, Places};
 use crate::member::params;
 use crate::process;
+use crate::replica::hand_overs;
 use crate::replica::space::DISK_RESERVE_MIB;
 use crate::replica::start::{self, StartReplica};
 use crate::run::replica_files::ReplicaFiles;
@@ -15,11 +16,11 @@ use crate::sync::search::{Search, Step};
 use crate::sync::whole::Whole;
 use anyhow::{Context, bail, ensure};
 use clap::{Args, Subcommand};
-use smt_consensus::{Ledger as _, archive, links};
-use smt_gossip::swarm::{Multiaddr, PeerAddr, SwarmConfig, keypair_from_seed};
+use smt_consensus::{Ledger as _, Roster, archive, links};
+use smt_gossip::swarm::{Multiaddr, PeerAddr, SwarmConfig, SwarmHandle, keypair_from_seed};
 use smt_ledger::ShardLedger;
 use smt_ledger::snapshot::{Assembly, Unconsumed};
-use smt_types::{Epoch, RealChecker};
+use smt_types::{Epoch, RealChecker, Succession};
 use std::fs;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -34,7 +35,8 @@ const CACHE_BYTES: usize = 64 << 20;
 
 /// Export a shard's state to a file, or create a store from such a file.
 ///
-/// A snapshot holds the state of one cut: accounts, credits on their way to other shards, and history. Export and
+/// A snapshot holds the state of one cut: accounts, credits on their way to other shards, history, and the changes of the shard's
+/// committee since genesis. Export and
 /// import check all of it against a snapshot header that a quorum of the shard's committee has signed. It holds no
 /// keys, votes or locks. A replica that starts from a snapshot votes only when its peers confirm that it cannot
 /// contradict an earlier vote.
@@ -138,16 +140,18 @@ impl ExportCommand {
         let ReplicaFiles { network, genesis_hash, node, secrets, .. } = files;
         let (network, places) = (Arc::new(network), Arc::new(Places::default()));
         let signer = Box::new(secrets.clone());
+        let read = |text: &String| {
+            bootnode(text).with_context(|| format!("--from {text}: expected /ip4/ADDRESS/tcp/PORT/p2p/PEER"))
+        };
+        let from: Vec<PeerAddr> = self.from.iter().map(read).collect::<Result<_, _>>()?;
+        let roster = Roster::new(&network);
         let doorkeeper = Doorkeeper::new(node, signer, genesis_hash, network.clone(), places.clone());
+        let doorkeeper = doorkeeper.sharing(roster.clone()).trusting(from.iter().map(|entry| entry.peer).collect());
         let keypair = keypair_from_seed(&mut secrets.identity_seed()).context("making an identity")?;
         let tag = join::tag(network.id, genesis_hash);
         let mut config = SwarmConfig::loopback(keypair, tag, Arc::new(doorkeeper), &[]);
         config.ask_only = true;
         let (swarm, mut events) = smt_gossip::swarm::spawn(config).await?;
-        let read = |text: &String| {
-            bootnode(text).with_context(|| format!("--from {text}: expected /ip4/ADDRESS/tcp/PORT/p2p/PEER"))
-        };
-        let from: Vec<PeerAddr> = self.from.iter().map(read).collect::<Result<_, _>>()?;
         let names = Arc::new(Names::new(from.iter().map(|entry| &entry.addr)));
         names.clone().look_up().await;
         for entry in &from {
@@ -157,7 +161,7 @@ impl ExportCommand {
         tokio::spawn(async move { while events.recv().await.is_some() {} });
         let is_here = || swarm.connected().iter().filter_map(|peer| places.node(peer)).any(|at| at.shard == node.shard);
         let started = Instant::now();
-        while !is_here() {
+        while !(learn_committees(&swarm, &places, &roster).await && is_here()) {
             ensure!(
                 started.elapsed() < PATIENCE,
                 "no replica of shard {} answers at {}",
@@ -166,8 +170,7 @@ impl ExportCommand {
             );
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
-        let committee = network.committee(node.shard).cloned().context("the genesis has no such shard")?;
-        let search = Search { node, swarm: swarm.clone(), places: places.clone(), committee };
+        let search = Search { node, swarm: swarm.clone(), places: places.clone(), roster };
         let report = |step| {
             if let Step::Progress(accounts, percent) = step {
                 eprintln!("{accounts} accounts, {percent} %");
@@ -188,6 +191,22 @@ impl ExportCommand {
     }
 }
 
+/// Asks the connected peers for hand-overs. Returns whether there were such peers, and none had anything new.
+async fn learn_committees(swarm: &SwarmHandle, places: &Places, roster: &Roster) -> bool {
+    let (known, peers) = (roster.ask(), swarm.connected());
+    for peer in peers.iter().copied().filter(|peer| swarm.version(peer) >= Some(join::SEATS_VERSION)) {
+        for hand_over in hand_overs::ask(swarm, peer, roster.ask()).await.unwrap_or_default() {
+            // A false one changes nothing.
+            drop(roster.take(&hand_over, &smt_types::RealChecker));
+        }
+        if places.node(&peer).is_none() {
+            // The next handshake can check its key.
+            swarm.hang_up(peer);
+        }
+    }
+    !peers.is_empty() && roster.ask() == known
+}
+
 /// From the store of a stopped node.
 fn offline(files: ReplicaFiles, state: &Path, part: &Path) -> anyhow::Result<(String, u64, usize)> {
     ensure!(Store::exists(state), "there is no store in {}", state.display());
@@ -197,6 +216,9 @@ fn offline(files: ReplicaFiles, state: &Path, part: &Path) -> anyhow::Result<(St
     let replica = StartReplica {
         node,
         secrets,
+        next_secrets: None,
+        roster: Roster::new(&network),
+        bootnodes: Vec::new(),
         dir: state.to_owned(),
         network,
         params: params(genesis.epoch_ms),
@@ -207,6 +229,7 @@ fn offline(files: ReplicaFiles, state: &Path, part: &Path) -> anyhow::Result<(St
         places: Arc::new(Places::default()),
         clock: Clock::start(),
         disk_reserve_mib: DISK_RESERVE_MIB,
+        wire_version_max: join::PROTOCOL_VERSION,
     };
     let opened = start::open(replica, &StoreContext::new(CACHE_BYTES, CACHE_BYTES / 2));
     let (mut replica, disk) = opened.context("to export from a running node, use --from")?.into_parts();
@@ -218,8 +241,9 @@ fn offline(files: ReplicaFiles, state: &Path, part: &Path) -> anyhow::Result<(St
     })?;
     let ledger = replica.ledger();
     let head = ledger.held().context("no cut is held")?.head(header, decision);
-    let mut output = Writer::create(part)?;
-    output.append(&Part::Head(Box::new(head.clone())))?;
+    let hand_overs = archive::hand_overs(&disk, shard).into_iter().filter(|hand_over| hand_over.header.epoch <= epoch);
+    let succession = Succession::restore(committee, hand_overs);
+    let mut output = Writer::begin(part, succession.hand_overs(), &head)?;
     let mut assembly = Assembly::new(head);
     while let Some(path) = assembly.missing(&assembly.start()) {
         let bytes = ledger.held_chunk(&path).context("a held cut lacks accounts")?.encode();
@@ -237,7 +261,7 @@ fn offline(files: ReplicaFiles, state: &Path, part: &Path) -> anyhow::Result<(St
         while let Some(bundle) = next(&credits)
             && credits.take(assembly.head(), bundle)
         {}
-        match credits.verify(assembly.head(), &committee, &RealChecker) {
+        match credits.verify(assembly.head(), &succession, &RealChecker) {
             Ok(()) => output.append(&Part::Unconsumed(Box::new(credits)))?,
             Err(error) => eprintln!("left out: {error}"),
         }
@@ -264,14 +288,13 @@ impl ImportCommand {
         ensure!(!Store::exists(state), "{} already has a store, which is not overwritten", state.display());
         let files = files(&self.genesis, self.keys.as_deref(), self.follow.as_deref(), state)?;
         let ReplicaFiles { network, genesis_hash, node, .. } = files;
-        let Whole { head, ledger, unconsumed } = Whole::read(&self.file, &network, &RealChecker)?;
-        let found = ledger.shard();
+        let whole = Whole::read(&self.file, &network, &RealChecker)?;
+        let found = whole.ledger.shard();
         ensure!(
             found == node.shard,
             "{} is a snapshot of shard {found}, but {node} belongs to another shard",
             self.file.display()
         );
-        let whole = Whole { head, ledger, unconsumed };
         let context = StoreContext::new(CACHE_BYTES, CACHE_BYTES / 2);
         Store::create(state, &context, &start::identity(genesis_hash, node), |store| {
             let mut disk = Disk::new(store);
@@ -295,10 +318,8 @@ impl Writer {
     /// # Errors
     /// [`FileError`].
     fn behind(file: &Path) -> Result<Writer, FileError> {
-        let (mut reader, mut count) = (Reader::open(file)?, 0u32);
-        while reader.part()?.is_some() {
-            count = count.saturating_add(1);
-        }
-        Writer::resume(file, reader.at(), count)
+        let mut reader = Reader::open(file)?;
+        while reader.part()?.is_some() {}
+        Writer::resume(file, reader.at(), reader.count())
     }
 }

@@ -31,7 +31,7 @@ pub struct Asked {
 }
 
 impl Asked {
-    fn client(&self) -> anyhow::Result<Client> {
+    pub(super) fn client(&self) -> anyhow::Result<Client> {
         let url = match &self.state {
             Some(state) => Admin::read(state)?.rpc.clone(),
             None => find(self.rpc.as_deref())?,
@@ -129,8 +129,8 @@ impl PeersCommand {
     }
 }
 
-fn peer_rows(peers: &[Peer]) -> Vec<[String; 5]> {
-    let head = ["replica", "connected", "round trip", "waiting", "peer"].map(str::to_owned);
+fn peer_rows(peers: &[Peer]) -> Vec<[String; 6]> {
+    let head = ["replica", "connected", "wire version", "round trip", "waiting", "peer"].map(str::to_owned);
     let row = |peer: &Peer| {
         let name = match (&peer.shard, peer.replica) {
             (Some(shard), Some(replica)) => format!("{}/{replica}", shard.0),
@@ -141,7 +141,8 @@ fn peer_rows(peers: &[Peer]) -> Vec<[String; 5]> {
             Some(at) => format!("{at}/p2p/{}", peer.peer_id),
             None => peer.peer_id.clone(),
         };
-        [name, if peer.connected { "yes" } else { "no" }.to_owned(), time, peer.waiting.to_string(), id]
+        let version = peer.wire_version.map_or("-".to_owned(), |version| version.to_string());
+        [name, if peer.connected { "yes" } else { "no" }.to_owned(), version, time, peer.waiting.to_string(), id]
     };
     std::iter::once(head).chain(peers.iter().map(row)).collect()
 }

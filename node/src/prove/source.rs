@@ -1,18 +1,21 @@
 //! A prover's view of a node. The prover need not trust the node: false headers make a false statement, which has no
 //! proof.
+//!
+//! A proof may skip any header but a closing one: only that names the next committee. So the rounds in which committees have closed are
+//! proven first, the oldest first. Replicas keep their headers of those rounds for ever.
 
 use crate::genesis::plan::DEVELOPMENT_NUMBERS;
 use crate::rpc::Client;
-use crate::rpc::convert::{address_text, header_signatures};
+use crate::rpc::convert::{address_text, hand_overs, header_signatures};
 use crate::rpc::error::ErrorKind;
 use crate::rpc::schema::{
-    ByAddress, Empty, GenesisReply, GlobalCut, GlobalCutQuery, GlobalProofQuery, Snapshot, SnapshotQuery,
-    SubmitGlobalProof,
+    ByAddress, Empty, GenesisReply, GlobalCut, GlobalCutQuery, GlobalProofQuery, HandOversQuery, Snapshot,
+    SnapshotQuery, SubmitGlobalProof,
 };
 use crate::rpc::table;
 use crate::rpc::wire::{Decimal, HexBytes};
 use crate::zk::NetworkKey;
-use anyhow::{Context, ensure};
+use anyhow::{Context, bail, ensure};
 use smt_ledger::{AccountProof, MAX_ACCOUNT_PROOF_BYTES};
 use smt_types::address::Hrp;
 use smt_types::header::{CertifiedHeader, LinkChanges};
@@ -20,10 +23,11 @@ use smt_types::hierarchy::global_root;
 use smt_types::message::MAX_MESSAGE_BYTES;
 use smt_types::signer::RealChecker;
 use smt_types::{
-    Address, Amount, Bounded, Canonical as _, Committee, Digest, Domain, Epoch, NetworkId, ReplicaKeys, ShardAddress,
-    SnapshotHeader, hash,
+    Address, Amount, Bounded, Canonical as _, Committee, Digest, Domain, Epoch, HandOver, NetworkId, ReplicaKeys,
+    ShardAddress, SnapshotHeader, Succession, hash,
 };
-use smt_zk::{Origin, Proven, Statement};
+use smt_zk::{Origin, Proven, PublicState, Statement};
+use std::sync::Arc;
 
 /// A shard's accounts: the trie's root, and the first epoch that had it.
 type Accounts = (Digest, Epoch);
@@ -33,7 +37,7 @@ pub struct Source {
     client: Client,
     /// In shard order; empty until the first query.
     accounts: Vec<Accounts>,
-    /// In shard order.
+    /// Those of genesis, in shard order.
     committees: Vec<Committee>,
     /// The genesis state that the network's proofs start from.
     pub origin: Origin,
@@ -78,6 +82,13 @@ pub fn header(client: &Client, query: &SnapshotQuery) -> anyhow::Result<Certifie
         changes: LinkChanges::default(),
         signatures: Bounded::truncated(header_signatures(&signatures)?),
     })
+}
+
+/// The first closing header after the proven one, with the round whose cut has it.
+fn closing_after(proven: &SnapshotHeader, succession: &Succession, round_us: u64) -> Option<(u64, CertifiedHeader)> {
+    let HandOver { header, signatures, .. } = succession.hand_over_after(proven.epoch.next()?)?.clone();
+    let round = header.dense.time_us.div_ceil(round_us);
+    Some((round, CertifiedHeader { header, changes: LinkChanges::default(), signatures }))
 }
 
 impl Source {
@@ -131,14 +142,14 @@ impl Source {
         Ok(source)
     }
 
-    /// Whether accounts have changed since the newest proof. Cuts without payments need no proof.
+    /// Whether accounts have changed since the newest proof, or it has stopped at a closing header. Cuts without payments need no proof.
     ///
     /// # Errors
     /// The node does not answer, or its answer is no proof of an account.
     pub fn has_news(&mut self) -> anyhow::Result<bool> {
         let changed = self.changed()?;
         let Some((_, proven)) = self.newest()? else { return Ok(true) };
-        Ok(proven.iter().zip(changed).any(|(proven, changed)| proven.epoch < changed))
+        Ok(proven.iter().zip(changed).any(|(proven, changed)| proven.epoch < changed || proven.is_closing()))
     }
 
     /// For each shard, the first known epoch with its present accounts; 0 for a shard that does not answer.
@@ -190,31 +201,66 @@ impl Source {
             let statement = Statement::genesis(origin, headers, &self.committees, &RealChecker)?;
             return Ok(Some(Next { statement, previous: None }));
         };
+        let statement = self.after(previous.state.clone(), old)?;
+        Ok(statement.map(|statement| Next { statement, previous: Some(previous) }))
+    }
+
+    /// The statement after `state`, whose headers are `old`; `None` while there is no newer cut.
+    ///
+    /// # Errors
+    /// As [`Source::next`].
+    pub fn after(&self, state: PublicState, old: Vec<SnapshotHeader>) -> anyhow::Result<Option<Statement>> {
         let cut = self.cut()?;
-        let mut news = Vec::new();
-        for proven in &old {
-            let query = SnapshotQuery { shard: proven.shard.into(), epoch: None, round: Some(cut.round) };
-            let found = header(&self.client, &query);
-            match found {
-                Ok(found) if found.header.epoch > proven.epoch => news.push(found),
+        // Asked after the cut, so they lead to every committee in it.
+        let successions: Vec<Succession> =
+            self.committees.iter().map(|genesis| self.succession(genesis)).collect::<Result<_, _>>()?;
+        let round_us = cut.end_us.0.checked_div(cut.round.0).filter(|length| *length > 0);
+        let round_us = round_us.context("the node's global cut names no round")?;
+        let closings: Vec<_> =
+            old.iter().zip(&successions).map(|(proven, all)| closing_after(proven, all, round_us)).collect();
+        let round = closings.iter().flatten().map(|(round, _)| *round).fold(cut.round.0, u64::min);
+        // Of an earlier round nobody knows the root any more, or which shards were silent.
+        let is_whole = round == cut.round.0 && cut.open == 0;
+        let (mut news, mut committees, mut lacking) = (Vec::new(), Vec::new(), None);
+        for ((proven, succession), closing) in old.iter().zip(&successions).zip(closings) {
+            let query = SnapshotQuery { shard: proven.shard.into(), epoch: None, round: Some(Decimal(round)) };
+            let closing = closing.filter(|(closed, _)| *closed == round);
+            let mut epoch = proven.epoch;
+            match closing.map_or_else(|| header(&self.client, &query), |(_, closing)| Ok(closing)) {
+                Ok(found) if found.header.epoch > proven.epoch => {
+                    epoch = found.header.epoch;
+                    news.push(found);
+                }
                 Ok(_) => {}
+                Err(error) if is_whole => return Err(error),
                 // A silent shard of which nobody has news stands with its proven header.
-                Err(_) if cut.open > 0 => {}
-                Err(error) => return Err(error),
+                Err(error) => lacking = Some(format!("no header of shard {}: {error}", proven.shard)),
             }
+            committees.push(Committee::clone(succession.at(epoch)));
         }
         if news.is_empty() {
             return Ok(None);
         }
-        let (origin, state) = (self.origin.clone(), previous.state.clone());
-        let statement = match Statement::next(origin, state, old, &news, &self.committees, &RealChecker) {
+        let statement = match Statement::next(self.origin.clone(), state, old, &news, &committees, &RealChecker) {
+            Err(error) if round < cut.round.0 => {
+                let lacking = lacking.map(|text| format!(" ({text})")).unwrap_or_default();
+                bail!("a committee has closed in round {round}, which must be proven first: {error}{lacking}");
+            }
             // A silent shard has sent money that others have, and its header is not known. A later round may have it.
             Err(_) if cut.open > 0 => return Ok(None),
             statement => statement?,
         };
         let is_of_round = statement.current.global_root.as_bytes() == &cut.root.0;
-        ensure!(is_of_round || cut.open > 0, "the headers of round {} do not make its root", cut.round);
-        Ok(Some(Next { statement, previous: Some(previous) }))
+        ensure!(is_of_round || !is_whole, "the headers of round {} do not make its root", cut.round);
+        Ok(Some(statement))
+    }
+
+    /// The committees of a shard, from that of `genesis` on.
+    fn succession(&self, genesis: &Committee) -> anyhow::Result<Succession> {
+        let shard = genesis.shard();
+        let reply = self.client.call::<table::GetHandOvers>(&HandOversQuery { shard: shard.into() })?;
+        let succession = Succession::verify(Arc::new(genesis.clone()), &hand_overs(&reply)?, &RealChecker);
+        succession.with_context(|| format!("the node's hand-overs of shard {shard} are invalid"))
     }
 
     /// The newest round in which no shard is silent; without one in the last ten, the newest.

@@ -13,7 +13,7 @@ use super::operations::Waiting;
 use super::space::{Space, free_bytes};
 use super::verifier::{Replies, Room, SubmitError};
 use crate::clock::Clock;
-use crate::join::Places;
+use crate::join::{Contact, Places};
 use crate::keys::ReplicaSecrets;
 use crate::rpc::stage::{Stage, core_stage, end_stage};
 use crate::store::disk::Disk;
@@ -21,16 +21,16 @@ use crate::store::{Durability, StoreError};
 use crate::sync::{self, Show};
 use smt_consensus::hierarchy;
 use smt_consensus::replica::Voting;
-use smt_consensus::{Config, Effect, Effects, Event, Input, Ledger as _, Replica};
+use smt_consensus::{Config, Effect, Effects, Event, Input, Ledger as _, Replica, Roster};
 use smt_gossip::swarm::{Bytes, SwarmHandle};
 use smt_ledger::ShardLedger;
 use smt_ledger::objects::LiveObjects;
 use smt_types::message::{self, Message, NodeId};
-use smt_types::{Canonical, Committee};
+use smt_types::{Canonical, HandOver, PublicKey, RealChecker, Signer as _};
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
-use tokio::sync::{mpsc, oneshot, watch};
+use tokio::sync::{broadcast, mpsc, oneshot, watch};
 use tracing::{debug, error, info, warn};
 
 /// Maximum number of inputs per group commit. It limits how long the first one waits.
@@ -46,7 +46,12 @@ pub(crate) struct Core {
     pub(crate) jobs: Receiver<Job>,
     pub(crate) swarm: SwarmHandle,
     pub(crate) places: Arc<Places>,
-    pub(crate) committee: Arc<Committee>,
+    pub(crate) roster: Roster,
+    pub(crate) contacts: broadcast::Sender<Contact>,
+    /// What the replica was at its start. Swarm and endpoint are made for that.
+    pub(crate) started_as: NodeId,
+    /// The key that waits to replace the replica's own.
+    pub(crate) next_key: Option<PublicKey>,
     pub(crate) hub: Arc<Hub>,
     pub(crate) clock: Clock,
     pub(crate) status: Arc<Mutex<Status>>,
@@ -144,7 +149,7 @@ impl Core {
             None => {
                 warn!(%node, "there is enough disk space again: the replica continues");
                 // As after any absence, ask the others what they know about it and its peers.
-                let committee = self.committee.clone();
+                let committee = self.replica.committee().clone();
                 for replica in committee.indices().filter(|replica| *replica != node.replica) {
                     self.take_input(Input::Met(NodeId { replica, ..node }), effects);
                 }
@@ -156,7 +161,7 @@ impl Core {
     /// Drops jobs that would need writes while the replica is paused. Peers will repeat what it misses.
     fn leave(&mut self, job: Job) -> Option<Job> {
         match job {
-            Job::Message(..) | Job::Evidence(..) | Job::Met(_) | Job::Await(_) => None,
+            Job::Message(..) | Job::Evidence(..) | Job::Met(_) | Job::Await(_) | Job::Approve(_) => None,
             // Their clients are told that nobody answers here.
             Job::Operate(_) | Job::Confirm(_) => None,
             Job::Submit(calls) => {
@@ -197,6 +202,7 @@ impl Core {
                 let token = self.waiting.open(reply);
                 self.take_input(Input::Confirm(token), effects)
             }
+            Job::Approve(changes) => self.take_input(Input::Approve(changes), effects),
             Job::Await(position) => self.take_input(Input::Await(position), effects),
             Job::Evidence(evidence, replica) => {
                 self.replica.report_evidence(*evidence, replica, &self.disk, effects);
@@ -302,6 +308,9 @@ impl Core {
             self.carry_out(effect);
         }
         self.hub.flush();
+        if self.replica.me() != self.started_as {
+            self.with_status(|status| status.has_new_role = true);
+        }
         self.room.set(self.replica.room(), self.replica.batch_wait_us());
         self.operations_pace.set(self.replica.entry_wait_us());
         self.gauges.beat(self.clock.now(), self.replica.behind(), self.replica.cut_time_us());
@@ -324,7 +333,7 @@ impl Core {
             Effect::Send(to, message) => self.send(to, Bytes::from(message.to_bytes())),
             Effect::Broadcast(message) => {
                 let (me, body) = (self.replica.me(), Bytes::from(message.to_bytes()));
-                for replica in self.committee.indices().filter(|replica| *replica != me.replica) {
+                for replica in self.replica.committee().indices().filter(|replica| *replica != me.replica) {
                     self.send(NodeId { shard: me.shard, replica }, body.clone());
                 }
             }
@@ -379,12 +388,39 @@ impl Core {
             Event::Evidence(evidence, replica) => {
                 warn!(%node, kind = evidence.kind(), replica = replica.0, "evidence against a replica");
             }
+            Event::HandOver(hand_over) => self.handed_over(hand_over),
             Event::Stages { stage, payments, .. } => self.gauges.reached(core_stage(*stage), payments.len()),
             Event::GaveUp { reject, .. } => self.gauges.reached(end_stage(reject), 1),
             Event::Credited { .. } => self.gauges.reached(Stage::Credited, 1),
             _ => {}
         }
         self.hub.publish(event);
+    }
+
+    /// A hand-over is stored: whoever has proven the old key of its seat is that replica no more.
+    fn handed_over(&self, hand_over: &HandOver) {
+        let (me, shard, epoch) = (self.config.node, hand_over.header.shard, hand_over.header.epoch);
+        if let Err(refused) = self.roster.take(hand_over, &RealChecker) {
+            warn!(%shard, %refused, "a stored hand-over does not follow those that are known");
+        }
+        let Some(known) = self.roster.of(shard) else { return };
+        let old = known.at(epoch);
+        let is_replaced =
+            |seat: &smt_types::ReplicaIndex| old.keys(*seat) != hand_over.members.get(usize::from(seat.0));
+        for seat in old.indices().filter(is_replaced).map(|replica| NodeId { shard, replica }) {
+            info!(%seat, epoch = epoch.0, "a seat has new keys");
+            if let Some(peer) = self.places.peer(seat) {
+                self.places.unbind(&peer);
+                self.swarm.hang_up(peer);
+            }
+            // There may be no subscribers.
+            drop(self.contacts.send(Contact::Replaced(seat)));
+        }
+        let is_seated = |key: PublicKey| known.newest().seats(me.replica, &key);
+        let has_lost_seat = !self.started_as.is_follower() && !is_seated(self.secrets.key());
+        if shard == me.shard && (has_lost_seat || self.next_key.is_some_and(is_seated)) {
+            self.with_status(|status| status.has_new_role = true);
+        }
     }
 
     fn with_status(&self, change: impl FnOnce(&mut Status)) {

@@ -97,7 +97,7 @@ async fn request(handle: &ReplicaHandle, places: &Places, node: NodeId, ask: &As
         Ok(Answer::Messages(messages)) => {
             for message in messages {
                 match ingress::take(handle, node, message).await {
-                    Taken::Handed => {}
+                    Taken::Handed | Taken::Dropped => {}
                     Taken::Refused => ingress::blame(handle, places, node, peer),
                     Taken::Stopped => return false,
                 }

@@ -4,8 +4,7 @@ use super::handle::ReplicaHandle;
 use super::job::{Adoption, Job};
 use crate::join::Places;
 use crate::sync::search::{Search, SearchError, Step};
-use smt_consensus::Network;
-use smt_types::Epoch;
+use smt_types::{Epoch, RealChecker};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -25,7 +24,6 @@ const LOOK_MAX: Duration = Duration::from_secs(600);
 /// The replica and what fetching needs.
 pub(crate) struct Fetch {
     pub(crate) handle: Arc<ReplicaHandle>,
-    pub(crate) network: Arc<Network>,
     pub(crate) places: Arc<Places>,
     pub(crate) dir: PathBuf,
 }
@@ -34,9 +32,8 @@ impl Fetch {
     /// Runs until the replica ends.
     pub(crate) async fn run(self) {
         let node = self.handle.node();
-        let Some(committee) = self.network.committee(node.shard).cloned() else { return };
         let (swarm, places) = (self.handle.swarm().clone(), self.places.clone());
-        let search = Search { node, swarm, places, committee };
+        let search = Search { node, swarm, places, roster: self.handle.gate.roster().clone() };
         let mut pause = LOOK;
         // Its newest cut, if it was behind at the last check.
         let mut stood = None;
@@ -107,6 +104,10 @@ impl Fetch {
                 let writes = whole.writes(node.replica, own);
                 self.push(Job::Adopt(Box::new(Adoption { ledger: whole.ledger, writes, done }))).await?;
                 let is_taken = taken.await.map_err(|_| SearchError::Stopped)?;
+                // They are stored now. The roster refuses those that it has already.
+                for hand_over in whole.hand_overs.iter().filter(|_| is_taken) {
+                    drop(block_in_place(|| search.roster.take(hand_over, &RealChecker)));
+                }
                 info!(%node, is_taken, "fetched the state");
             }
             None => self.push(Job::Expect(false)).await?,

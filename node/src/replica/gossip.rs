@@ -5,10 +5,9 @@
 
 use super::handle::ReplicaHandle;
 use super::hierarchy::{BYTES_MAX, topic};
-use super::job::Job;
+use super::job::{Job, Taken};
 use crate::clock::Clock;
 use smt_consensus::hierarchy::{self, Said, is_in};
-use smt_consensus::verify::Refused;
 use smt_gossip::swarm::Verdict;
 use smt_types::message::{Message, NodeId};
 use smt_types::{Canonical, Digest, Epoch, ShardAddress};
@@ -73,11 +72,13 @@ impl Gossip {
         let check = || handle.gate.hierarchy(message);
         let checked = match if is_long { tokio::task::block_in_place(check) } else { check() } {
             Ok(checked) => checked,
-            // Perhaps of a committee that is not known here yet.
-            Err(Refused::Foreign(_)) => return Verdict::Ignore,
             Err(refused) => {
                 debug!(%refused, "gossiped snapshot refused");
-                return Verdict::Reject;
+                return if handle.refused(sender, &refused) == Taken::Refused {
+                    Verdict::Reject
+                } else {
+                    Verdict::Ignore
+                };
             }
         };
         handle.folded.count(triangle.level());

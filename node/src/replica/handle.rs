@@ -3,14 +3,14 @@
 use super::folded::{Folded, Heard};
 use super::gauges::{Gauges, Pulse};
 use super::hub::Hub;
-use super::job::{Job, Question, Unavailable};
+use super::job::{Job, Question, Taken, Unavailable};
 use super::operations::{Operations, Outcome};
 use super::verifier::{Admitted, Verifier};
 use crate::join::Contact;
 use crate::store::Store;
 use crate::store::disk::Disk;
 use smt_consensus::Replica;
-use smt_consensus::verify::{Gate, Submission};
+use smt_consensus::verify::{Gate, Refused, Submission};
 use smt_gossip::swarm::SwarmHandle;
 use smt_ledger::ShardLedger;
 use smt_ledger::objects::LiveObjects;
@@ -42,6 +42,10 @@ pub struct Status {
     pub false_sum: Option<String>,
     /// Progress of fetching the state.
     pub syncing: Option<String>,
+    /// It has got a seat, lost its seat, or its next keys have got it: it has to be started anew.
+    pub has_new_role: bool,
+    /// What has become of keys of this node that have no seat.
+    pub seat: Option<String>,
 }
 
 /// A running replica.
@@ -59,11 +63,13 @@ pub struct ReplicaHandle {
     pub(crate) objects: watch::Receiver<Option<LiveObjects>>,
     pub(crate) contacts: broadcast::Sender<Contact>,
     pub(crate) heard: mpsc::Sender<Heard>,
+    /// Takes replicas that name a committee which is not known here.
+    pub(crate) ahead: mpsc::Sender<NodeId>,
     pub(crate) folded: Folded,
 }
 
 impl ReplicaHandle {
-    /// The replica.
+    /// The replica; a follower if its key had no seat at its start.
     #[must_use]
     pub fn node(&self) -> NodeId {
         self.node
@@ -158,6 +164,19 @@ impl ReplicaHandle {
         });
         self.push(Job::Ask(boxed)).await?;
         answer.await.map_err(|_| Unavailable::Stopped)
+    }
+
+    /// What becomes of a message of `from` that the gate has refused. Honest replicas may know another committee than this one does.
+    pub(crate) fn refused(&self, from: NodeId, refused: &Refused) -> Taken {
+        match refused {
+            Refused::Unknown(_) => {
+                // If the queue is full, the next such message will do.
+                self.ahead.try_send(from).ok();
+                Taken::Dropped
+            }
+            Refused::Closed(_) => Taken::Dropped,
+            _ => Taken::Refused,
+        }
     }
 
     /// Changes its status.

@@ -51,7 +51,7 @@ pub(super) fn take(handle: &ReplicaHandle, from: NodeId, bytes: &[u8]) -> Taken 
         }
         refused => {
             debug!(%from, ?refused, "message of the hierarchy refused");
-            Taken::Refused
+            refused.and_then(Result::err).map_or(Taken::Refused, |refused| handle.refused(from, &refused))
         }
     }
 }

@@ -54,7 +54,7 @@ pub(crate) async fn run(
                     },
                 };
                 match taken {
-                    Taken::Handed => {}
+                    Taken::Handed | Taken::Dropped => {}
                     Taken::Refused => blame(&handle, &places, sender, from),
                     Taken::Stopped => return,
                 }
@@ -139,7 +139,7 @@ pub(crate) async fn take(handle: &ReplicaHandle, from: NodeId, message: Message)
         }
         Err(refused) => {
             debug!(%from, kind, %refused, "message refused");
-            return Taken::Refused;
+            return handle.refused(from, &refused);
         }
     };
     // Waiting here stops reading from the swarm, which slows down the senders: the queue stays bounded.

@@ -38,6 +38,8 @@ pub enum Job {
     Expect(bool),
     /// The fetched state.
     Adopt(Box<Adoption>),
+    /// The changes of seats and rules that this replica's reports name from now on.
+    Approve(Vec<smt_types::Reconfiguration>),
     /// Another running node uses this replica's key.
     StepBack(String),
     /// Commit and end.
@@ -59,6 +61,8 @@ pub struct Adoption {
 pub(crate) enum Taken {
     /// The core has received it.
     Handed,
+    /// It names a committee that has closed, or one that is not known here yet.
+    Dropped,
     /// It is invalid regardless of any state: no honest replica sends it.
     Refused,
     /// The core has ended.

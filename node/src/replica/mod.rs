@@ -10,6 +10,7 @@
 //! | [`job`] | what the core's thread takes |
 //! | `fetch` | takes a later cut's state from others when the replica is too far behind |
 //! | `delivery` | how a follower, to whom nobody speaks unasked, hears of what goes on |
+//! | `hand_overs` | learns which committees have followed those of genesis |
 //! | [`history`] | the account history, written with the cut it belongs to |
 //! | [`hub`] | who waits for which payment, who follows stages and epochs |
 //! | [`gauges`] | what the thread shows of itself, for health checks and `/metrics` |
@@ -30,6 +31,7 @@ pub mod folded;
 mod gather;
 pub mod gauges;
 mod gossip;
+pub(crate) mod hand_overs;
 pub mod handle;
 pub mod hierarchy;
 pub mod history;

@@ -5,6 +5,7 @@ use super::delivery::{self, Delivery};
 use super::fetch::Fetch;
 use super::folded::Folded;
 use super::gauges::Gauges;
+use super::hand_overs::{self, HandOvers};
 use super::handle::{ReplicaHandle, Status};
 use super::hierarchy::{self, Folding};
 use super::hub::Hub;
@@ -23,12 +24,12 @@ use crate::sync::Show;
 use smt_consensus::hierarchy::{self as folding, Hierarchy};
 use smt_consensus::replica::Voting;
 use smt_consensus::verify::Gate;
-use smt_consensus::{Config, Network, Params, Replica, archive};
-use smt_gossip::swarm::{Multiaddr, SpawnError, SwarmConfig, keypair_from_seed};
+use smt_consensus::{Config, Network, Params, Replica, Roster, archive};
+use smt_gossip::swarm::{Multiaddr, NetworkTag, PeerId, SpawnError, SwarmConfig, keypair_from_seed};
 use smt_ledger::ShardLedger;
 use smt_types::hierarchy::round_us;
 use smt_types::message::NodeId;
-use smt_types::{CachedChecker, Digest, Genesis};
+use smt_types::{CachedChecker, Committee, Digest, Epoch, Genesis, Signer as _};
 use std::path::PathBuf;
 use std::sync::mpsc::sync_channel;
 use std::sync::{Arc, Mutex};
@@ -86,6 +87,17 @@ pub enum StartError {
     /// The genesis has no such replica.
     #[error("the genesis has no replica {0}")]
     NoSuchReplica(NodeId),
+    /// The node is limited to a wire version without hand-overs, but its network has one.
+    #[error(
+        "wire_version_max is {max}, but a seat of shard {shard} has been replaced, which needs wire version {}: remove the setting",
+        join::SEATS_VERSION
+    )]
+    WireVersion {
+        /// The limit.
+        max: u16,
+        /// A shard with a hand-over.
+        shard: smt_types::ShardAddress,
+    },
     /// The swarm cannot start.
     #[error("cannot start the network of replica {node}")]
     Swarm {
@@ -123,10 +135,16 @@ pub(crate) fn requests_per_peer_max(is_follower: bool) -> usize {
 
 /// What a replica needs to start.
 pub struct StartReplica {
-    /// The replica.
+    /// The seat that its keys are meant for. It follows the shard while the committee has other keys there.
     pub node: NodeId,
     /// Its secrets.
     pub secrets: ReplicaSecrets,
+    /// Secrets that take their place once the committee has them.
+    pub next_secrets: Option<ReplicaSecrets>,
+    /// The committees known. It learns those in the store.
+    pub roster: Roster,
+    /// Peers that the operator has named, see [`Doorkeeper::trusting`].
+    pub bootnodes: Vec<PeerId>,
     /// The directory of its store.
     pub dir: PathBuf,
     /// Its network.
@@ -147,6 +165,8 @@ pub struct StartReplica {
     pub clock: Clock,
     /// MiB of disk space to keep free.
     pub disk_reserve_mib: u32,
+    /// The newest wire version to speak.
+    pub wire_version_max: u16,
 }
 
 /// An opened store and the core built from it; nothing is sent yet.
@@ -157,6 +177,26 @@ pub struct Opened {
 }
 
 impl Opened {
+    /// What it runs as: its seat, or a follower.
+    #[must_use]
+    pub fn node(&self) -> NodeId {
+        self.replica.me()
+    }
+
+    /// The secrets that it runs with.
+    #[must_use]
+    pub fn secrets(&self) -> &ReplicaSecrets {
+        &self.from.secrets
+    }
+
+    /// Secrets of this node that do not have their seat.
+    #[must_use]
+    pub fn candidate(&self) -> Option<(NodeId, ReplicaSecrets)> {
+        let StartReplica { node, secrets, next_secrets, .. } = &self.from;
+        let own = (self.node() != *node).then_some(secrets);
+        Some((*node, next_secrets.as_ref().or(own)?.clone()))
+    }
+
     /// The core and its disk, to inspect them without running the replica.
     pub(crate) fn into_parts(self) -> (Replica<ShardLedger>, Disk) {
         (self.replica, Disk::new(self.store))
@@ -174,15 +214,28 @@ pub(crate) fn identity(genesis_hash: Digest, node: NodeId) -> Vec<u8> {
 ///
 /// # Errors
 /// [`StartError`].
-pub fn open(from: StartReplica, context: &StoreContext) -> Result<Opened, StartError> {
+pub fn open(mut from: StartReplica, context: &StoreContext) -> Result<Opened, StartError> {
     let node = from.node;
     let identity = identity(from.genesis_hash, node);
     let store_error = |source| StartError::Store { node, source };
     let store = Arc::new(Store::open(&from.dir, context, &identity).map_err(store_error)?);
     let mut disk = Disk::new(store.clone());
+    from.roster.restore(&disk);
+    let newest = from.roster.newest(node.shard).ok_or(StartError::NoSuchReplica(node))?;
+    if let Some(next) = from.next_secrets.take_if(|next| newest.seats(node.replica, &next.key())) {
+        from.secrets = next;
+    }
+    // The address book knows the peers of genesis.
+    for (seat, peer) in from.places.all() {
+        let key = |committee: &Committee| committee.keys(seat.replica).map(|keys| keys.ed25519);
+        if from.roster.of(seat.shard).is_some_and(|known| key(known.newest()) != key(known.at(Epoch(0)))) {
+            from.places.unbind(&peer);
+        }
+    }
     let ledger_error = |source| StartError::Ledger { node, dir: from.dir.clone(), source };
     // An unreadable record looks like a missing one. So check for read errors before using the result.
     let readable = |disk: &Disk| disk.failure().map_or(Ok(()), |source| Err(store_error(source)));
+    check_wire_version(&from, &disk)?;
     let opened = ShardLedger::open(node.shard, &disk);
     readable(&disk)?;
     let ledger = match opened {
@@ -203,6 +256,17 @@ pub fn open(from: StartReplica, context: &StoreContext) -> Result<Opened, StartE
         .ok_or(StartError::NoSuchReplica(node))?;
     readable(&disk)?;
     Ok(Opened { from, store, replica })
+}
+
+/// With an older wire version, a node could neither fetch the next hand-over nor pass on those that it has.
+fn check_wire_version(from: &StartReplica, disk: &Disk) -> Result<(), StartError> {
+    let max = from.wire_version_max;
+    if max >= join::SEATS_VERSION {
+        return Ok(());
+    }
+    let mut shards = from.network.committees.iter().map(|committee| committee.shard());
+    let replaced = shards.find(|shard| !archive::hand_overs(disk, *shard).is_empty());
+    replaced.map_or(Ok(()), |shard| Err(StartError::WireVersion { max, shard }))
 }
 
 fn check_root(from: &StartReplica, ledger: &ShardLedger, disk: &Disk) -> Result<(), StartError> {
@@ -236,7 +300,7 @@ pub async fn start(
     answer: impl FnOnce(&Arc<ReplicaHandle>) -> Answerer,
 ) -> Result<Started, StartError> {
     let Opened { from, store, replica } = opened;
-    let node = from.node;
+    let (node, committee) = (replica.me(), replica.committee().clone());
     let keypair =
         keypair_from_seed(&mut from.secrets.identity_seed()).map_err(|source| StartError::Swarm { node, source })?;
     let doorkeeper = Doorkeeper::new(
@@ -245,8 +309,10 @@ pub async fn start(
         from.genesis_hash,
         from.network.clone(),
         from.places.clone(),
-    );
-    let network = join::tag(from.network.id, from.genesis_hash);
+    )
+    .sharing(from.roster.clone())
+    .trusting(from.bootnodes.clone());
+    let network = NetworkTag { newest: from.wire_version_max, ..join::tag(from.network.id, from.genesis_hash) };
     let above = (0..node.shard.level()).filter_map(|level| node.shard.prefix(level));
     let topics: Vec<String> = above.map(|triangle| hierarchy::topic(&triangle)).collect();
     let topics: Vec<&str> = topics.iter().map(String::as_str).collect();
@@ -266,7 +332,7 @@ pub async fn start(
     getrandom::fill(&mut secret).map_err(StartError::Random)?;
     let checker = Remembering::new(CachedChecker::default(), secret);
     let gate = Gate::new(node, from.network.clone(), Arc::new(checker)).ok_or(StartError::NoSuchReplica(node))?;
-    let committee = from.network.committee(node.shard).cloned().ok_or(StartError::NoSuchReplica(node))?;
+    let gate = gate.sharing(from.roster.clone());
     let (jobs, queue) = sync_channel(JOBS_MAX);
     let hub = Arc::new(Hub::default());
     // A replica that has stopped voting for good reports it from the start.
@@ -294,6 +360,7 @@ pub async fn start(
     let operations =
         Operations::start(node, gate.clone(), operate).map_err(|source| StartError::Thread { node, source })?;
     let (heard, to_fold) = mpsc::channel(hierarchy::WAITING_MAX);
+    let (ahead, to_ask) = mpsc::channel(hand_overs::WAITING_MAX);
     let handle = Arc::new(ReplicaHandle {
         node,
         jobs,
@@ -308,6 +375,7 @@ pub async fn start(
         objects: live_objects,
         contacts: tokio::sync::broadcast::channel(CONTACTS_MAX).0,
         heard,
+        ahead,
         folded: Folded::new(round_us(from.params.epoch_us)),
     });
     let (queries, asks) = mpsc::channel(delivery::WAITING_MAX);
@@ -317,7 +385,10 @@ pub async fn start(
         jobs: queue,
         swarm,
         places: from.places.clone(),
-        committee,
+        roster: from.roster.clone(),
+        contacts: handle.contacts.clone(),
+        started_as: node,
+        next_key: from.next_secrets.as_ref().map(ReplicaSecrets::key),
         hub,
         clock: from.clock,
         status,
@@ -331,7 +402,7 @@ pub async fn start(
         questions: Vec::new(),
         wishes: Vec::new(),
         show: Show::default(),
-        config: Config { node, network: from.network.clone(), params: from.params.clone() },
+        config: Config { node: from.node, network: from.network.clone(), params: from.params.clone() },
         secrets: from.secrets.clone(),
         adoption: None,
         queries: is_follower.then_some(queries),
@@ -340,21 +411,25 @@ pub async fn start(
         .name(format!("core {node}"))
         .spawn(move || core.run())
         .map_err(|source| StartError::Thread { node, source })?;
+    // Before any connection is told.
+    let contacts = handle.contacts();
+    let mut tasks = vec![tokio::spawn(
+        HandOvers { handle: handle.clone(), places: from.places.clone(), contacts, ahead: to_ask }.run(),
+    )];
     let answerer = answer(&handle);
     tokio::spawn(ingress::run(handle.clone(), events, from.places.clone(), from.clock, answerer));
     if is_follower {
         let pace = Duration::from_micros(from.params.epoch_us / 2).max(Duration::from_millis(50));
         tokio::spawn(Delivery { handle: handle.clone(), places: from.places.clone(), asks, pace }.run());
     }
-    let mut tasks = Vec::new();
     if !is_follower {
         let (clock, params) = (from.clock, folding::Params::new(from.params.epoch_us));
         let signer = Box::new(from.secrets.clone());
-        let hierarchy = Hierarchy::new(node, from.network.clone(), signer, params, clock.now());
+        let hierarchy = Hierarchy::new(node, from.network.clone(), signer, params, clock.now()).in_committee(committee);
         let (handle, places) = (handle.clone(), from.places.clone());
         tasks.push(tokio::spawn(Folding { handle, places, hierarchy, clock, heard: to_fold }.run()));
     }
-    let fetch = Fetch { handle: handle.clone(), network: from.network, places: from.places, dir: from.dir };
+    let fetch = Fetch { handle: handle.clone(), places: from.places, dir: from.dir };
     tasks.push(tokio::spawn(fetch.run()));
     Ok(Started { handle, thread, tasks })
 }

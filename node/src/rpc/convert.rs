@@ -5,9 +5,10 @@ use super::wire::{AddressText, Hex32, HexBytes, ShardWord};
 use smt_types::address::{AddressError, Hrp};
 use smt_types::header::HeaderSignature;
 use smt_types::payment::{FormError, MAX_MEMO_BYTES, MAX_PAYMENT_BYTES};
+use smt_types::seat::MAX_HAND_OVER_BYTES;
 use smt_types::{
-    Address, Canonical, DecodeError, Digest, JubSignature, NetworkId, PaymentId, ReplicaIndex, ShardAddress, Signature,
-    SignedPayment,
+    Address, Canonical, DecodeError, Digest, HandOver, JubSignature, NetworkId, PaymentId, ReplicaIndex, ShardAddress,
+    Signature, SignedPayment,
 };
 
 /// Offset of the memo's length in a payment, after network, payer key, seq, payee and amount.
@@ -45,6 +46,14 @@ pub fn header_signatures(signatures: &[super::schema::HeaderSignature]) -> Resul
         })
     });
     each.collect()
+}
+
+/// Decodes a reply of `smt_getHandOvers`. Nothing is verified.
+///
+/// # Errors
+/// [`DecodeError`].
+pub fn hand_overs(reply: &super::schema::HandOvers) -> Result<Vec<HandOver>, DecodeError> {
+    reply.hand_overs.iter().map(|bytes| HandOver::from_bytes(&bytes.0, MAX_HAND_OVER_BYTES)).collect()
 }
 
 /// Checks network, amount and payee, in this order; needs neither state nor signature. `payer`: the payer's address.

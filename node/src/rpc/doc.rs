@@ -24,6 +24,7 @@ use smt_types::committee::MAX_REPLICAS;
 use smt_types::operation::MAX_ARGUMENT_BYTES;
 use smt_types::payment::{MAX_MEMO_BYTES, MAX_PAYMENT_BYTES};
 use smt_types::receipt::MAX_RECEIPT_BYTES;
+use smt_types::seat::MAX_HAND_OVERS;
 use smt_types::{Canonical, Domain, ShardAddress};
 use std::collections::BTreeMap;
 
@@ -65,6 +66,7 @@ fn constants() -> Places {
         MAX_BATCH_PATH,
         MAX_BATCH_PAYMENTS,
         MAX_FUEL,
+        MAX_HAND_OVERS,
         MAX_KEY_BYTES,
         MAX_LEVEL,
         MAX_MEMO_BYTES,

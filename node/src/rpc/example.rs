@@ -12,7 +12,7 @@ use smt_types::receipt::AppliedPart;
 use smt_types::vote::Applied;
 use smt_types::{
     Amount, BatchHeader, BatchNumber, Bitmap, Canonical, Committee, DenseTime, Digest, Epoch, Genesis, Lamport,
-    NetworkId, Operation, Payment, Purpose, Receipt, ReplicaIndex, ReplicaKeys, Reserved, Rules, Seq, ShardAddress,
+    NetworkId, Operation, Payment, Purpose, Receipt, ReplicaIndex, ReplicaKeys, Rules, Seq, ShardAddress,
     SignedOperation, SignedPayment, Slot,
 };
 
@@ -121,7 +121,7 @@ pub fn receipt() -> Receipt {
         applied: Bounded::truncated(applied.collect()),
         header,
         payment,
-        hand_overs: Reserved,
+        hand_overs: smt_types::Bounded::default(),
     }
 }
 

@@ -8,16 +8,20 @@ mod bulk;
 mod global;
 mod objects;
 mod rules;
+mod seats;
 
 pub use admin::{LogFilter, LogFilterSet};
 pub use bulk::{ByIds, Counters, IDS_PER_CALL_MAX, RefusedCount, StagesEvent, StagesText, Transactions};
-pub use global::{GlobalProof, GlobalProofQuery, PaymentProof, SubmitGlobalProof, TakenGlobalProof};
+pub use global::{
+    GlobalProof, GlobalProofQuery, HandOvers, HandOversQuery, PaymentProof, SubmitGlobalProof, TakenGlobalProof,
+};
 pub use objects::{
     AnswerEvent, CallerQuery, CallerReply, OPERATIONS_LIMIT_MAX, ObjectAnswer, ObjectEvent, ObjectInfo,
     ObjectProofQuery, ObjectQuery, ObjectState, ObjectStateQuery, OperationQuery, OperationRecord, OperationResult,
     Operations, OperationsQuery, Origin, ProgramQuery, ProgramReply, ReadMode, ReadObject, ReplayQuery, Replayed, Sent,
     StateEntry, SubmitOperation, Touched,
 };
+pub use seats::{Change, OwnApproval, Seat, SeatCandidate, Seats};
 
 use super::describe::{Describe, Types, dto, words};
 use super::error::RpcError;
@@ -133,7 +137,8 @@ dto! {
         /// Epoch of the cut that has the payment or, before that cut, of the latest cut that can have it, as in the
         /// receipt. From `final` on, if the call waits for that.
         epoch: Decimal<u64>,
-        /// The canonical receipt. From `final` on, if the call waits for that. `smt_getReceipt` returns it too.
+        /// The canonical receipt. From `final` on, if the call waits for that. `smt_getReceipt` returns it too. Once the
+        /// hand-overs in the receipts of one call exceed 2 MiB, further receipts are left out.
         receipt: HexBytes,
     }
 }
@@ -594,6 +599,8 @@ dto! {
         replica: u8,
         /// Last measured round trip, microseconds.
         round_trip_us: Decimal<u64>,
+        /// The wire version of the connection: the newest that both nodes speak.
+        wire_version: u16,
     }
 }
 

@@ -252,6 +252,10 @@ macro_rules! for_each_method {
                     schema::SnapshotQuery => schema::Snapshot,
                     Read, 2, None, &[UnknownShard, NotYet, Pruned, NotAvailable, ShardUnavailable],
                     "A shard's certified snapshot header of one epoch.";
+                "smt_getHandOvers", GetHandOvers, get_hand_overs, Followers,
+                    schema::HandOversQuery => schema::HandOvers,
+                    Read, 2, None, &[UnknownShard],
+                    "The changes of a shard's committee since genesis. They can be verified offline, and show which keys sign now.";
                 "smt_getGlobalCut", GetGlobalCut, get_global_cut, Followers,
                     schema::GlobalCutQuery => schema::GlobalCut,
                     Read, 5, None, &[NotYet, UnknownShard, InvalidParams, ShardUnavailable],
@@ -269,6 +273,10 @@ macro_rules! for_each_method {
                     schema::Empty => schema::Evidence,
                     Read, 5, None, &[],
                     "The evidence of misbehaviour that this node has.";
+                "smt_getSeats", GetSeats, get_seats, Never,
+                    schema::Empty => schema::Seats,
+                    Read, 5, None, &[],
+                    "The seats and rules of this node's shard, and who approves which change of them.";
                 "smt_getPeers", GetPeers, get_peers, Never,
                     schema::Empty => schema::Peers,
                     Read, 1, None, &[],

@@ -16,12 +16,14 @@ use crate::replica::start::{self, StartReplica};
 use crate::rpc;
 use crate::rpc::admin::Admin;
 use crate::rpc::server;
+use crate::seat::Approvals;
 use crate::serve::FaucetKey;
 use crate::store::StoreContext;
 use anyhow::{Context, bail, ensure};
 use clap::Args;
 use figment::value::Value;
 use serde_json::json;
+use smt_consensus::Roster;
 use smt_gossip::swarm::{Multiaddr, PeerAddr, PeerId};
 use smt_types::message::NodeId;
 use smt_types::{Committee, Genesis, ShardAddress};
@@ -44,8 +46,11 @@ const CACHE_BYTES: usize = 128 << 20;
 /// Limit for unflushed writes, bytes.
 const WRITE_BUFFER_BYTES: usize = 128 << 20;
 
-/// Interval between checks that the replica still runs.
-const LOOK: Duration = Duration::from_millis(500);
+/// Interval between checks that the replica still runs, and in which role.
+const LOOK: Duration = Duration::from_millis(200);
+
+/// How long the tasks of a stopped member may take to let go of its store.
+const CLOSING: Duration = Duration::from_secs(30);
 
 /// Run one replica of a network made with `smt-node genesis`, or a follower of one shard.
 ///
@@ -84,6 +89,10 @@ pub struct RunCommand {
     /// This replica's key file.
     #[arg(long, value_name = "FILE")]
     keys: Option<PathBuf>,
+    /// New keys for this replica's seat, made by `smt-node seat request`. The node changes to them when the committee has
+    /// approved them.
+    #[arg(long, value_name = "FILE")]
+    next_keys: Option<PathBuf>,
     /// Follow this shard (0.2.1, or root) without keys and without voting: answer queries, serve proofs and forward
     /// payments.
     #[arg(long, value_name = "SHARD")]
@@ -105,6 +114,10 @@ pub struct RunCommand {
     /// there is space [default: 1024]
     #[arg(long, value_name = "N")]
     disk_reserve_mib: Option<u32>,
+    /// Speak no wire version newer than N. With 9, the node says only what the previous release says, so that an
+    /// upgrade can be undone; seats and rules cannot change meanwhile [default: 10]
+    #[arg(long, value_name = "N")]
+    wire_version_max: Option<u16>,
     /// Directory of compiled circuits (made by scripts/circuits). With it, a second process proves the network's state.
     /// One prover is enough for a network.
     #[arg(long, value_name = "DIR")]
@@ -123,6 +136,7 @@ impl RunCommand {
             ("--genesis", "genesis", path(&self.genesis)),
             ("--network", "network", path(&self.network)),
             ("--keys", "keys", path(&self.keys)),
+            ("--next-keys", "next_keys", path(&self.next_keys)),
             ("--follow", "follow", self.follow.clone().map(Value::from)),
             ("--bootnode", "bootnodes", texts(&self.bootnodes)),
             ("--announce", "announce", texts(&self.announce)),
@@ -131,6 +145,7 @@ impl RunCommand {
             ("--listen", "listen", self.listen.clone().map(Value::from)),
             ("--retain-epochs", "retain_epochs", self.retain_epochs.map(Value::from)),
             ("--disk-reserve-mib", "disk_reserve_mib", self.disk_reserve_mib.map(Value::from)),
+            ("--wire-version-max", "wire_version_max", self.wire_version_max.map(Value::from)),
             ("--circuits", "circuits", path(&self.circuits)),
             ("--log", "log", log.map(Value::from)),
         ];
@@ -152,13 +167,35 @@ impl RunCommand {
 async fn serve(settings: &RunSettings, started: Instant) -> anyhow::Result<ExitCode> {
     process::raise_open_files();
     let mut interrupts = Interrupts::new()?;
-    let (member, seek, genesis) = tokio::select! {
-        running = start(settings, started) => running?,
-        // Nothing has been signed yet.
-        () = interrupts.next() => return Ok(ExitCode::from(130)),
-    };
-    let prover = match child::provable(&genesis, settings.circuits.as_deref()) {
-        Ok((circuits, _)) => Some(child::spawn(circuits.to_owned(), format!("http://{}", member.rpc()))),
+    let (mut settings, mut started, mut prover) = (settings.clone(), started, None);
+    loop {
+        let (member, seek, genesis) = tokio::select! {
+            running = start(&settings, started) => running?,
+            // Nothing has been signed yet.
+            () = interrupts.next() => return Ok(ExitCode::from(130)),
+        };
+        prover = prover.or_else(|| start_prover(&settings, &genesis, member.rpc()));
+        let end = watch(&member, seek, &mut interrupts).await;
+        if let End::NewRole = end {
+            // Clients keep their endpoint, also if the system has chosen its port.
+            (settings.rpc_addr, started) = (Some(member.rpc()), Instant::now());
+            close(member).await?;
+            continue;
+        }
+        if let Some(prover) = prover {
+            prover.abort();
+        }
+        process::end(member.stop(), &mut interrupts).await;
+        return match end {
+            End::Failed(why) => bail!("{why}"),
+            End::Interrupted | End::NewRole => Ok(ExitCode::SUCCESS),
+        };
+    }
+}
+
+fn start_prover(settings: &RunSettings, genesis: &Genesis, rpc: SocketAddr) -> Option<JoinHandle<()>> {
+    match child::provable(genesis, settings.circuits.as_deref()) {
+        Ok((circuits, _)) => Some(child::spawn(circuits.to_owned(), format!("http://{rpc}"))),
         // Another node may prove; warn only if proofs were asked for here.
         Err(why) => {
             if settings.circuits.is_some() {
@@ -166,16 +203,32 @@ async fn serve(settings: &RunSettings, started: Instant) -> anyhow::Result<ExitC
             }
             None
         }
-    };
+    }
+}
+
+/// Why a member has to stop.
+enum End {
+    Interrupted,
+    Failed(String),
+    /// It has got its seat or lost it. Followers and replicas connect in different ways, so it starts anew.
+    NewRole,
+}
+
+/// Waits until the member has to stop, and ends its search for other replicas.
+async fn watch(member: &Member, seek: JoinHandle<Option<String>>, interrupts: &mut Interrupts) -> End {
     let mut seek = Some(seek);
     let mut look = tokio::time::interval(LOOK);
-    let failure = loop {
+    let end = loop {
         tokio::select! {
-            () = interrupts.next() => break None,
-            why = given_up(&mut seek) => break Some(why),
+            () = interrupts.next() => break End::Interrupted,
+            why = given_up(&mut seek) => break End::Failed(why),
             _ = look.tick() => {
-                if let Some(reason) = member.replica().status().stopped {
-                    break Some(format!("replica {} has stopped: {reason}", member.replica().node()));
+                let status = member.replica().status();
+                if let Some(reason) = status.stopped {
+                    break End::Failed(format!("replica {} has stopped: {reason}", member.replica().node()));
+                }
+                if status.has_new_role {
+                    break End::NewRole;
                 }
             }
         }
@@ -183,14 +236,19 @@ async fn serve(settings: &RunSettings, started: Instant) -> anyhow::Result<ExitC
     if let Some(seek) = &seek {
         seek.abort();
     }
-    if let Some(prover) = prover {
-        prover.abort();
+    end
+}
+
+/// Stops a member and waits until its store can be opened again.
+async fn close(member: Member) -> anyhow::Result<()> {
+    let (store, since) = (Arc::clone(member.replica().store()), Instant::now());
+    member.stop().await;
+    while Arc::strong_count(&store) > 1 {
+        ensure!(since.elapsed() < CLOSING, "the node has a new role, but its store is still in use: start it again");
+        tokio::time::sleep(Duration::from_millis(10)).await;
     }
-    process::end(member.stop(), &mut interrupts).await;
-    match failure {
-        None => Ok(ExitCode::SUCCESS),
-        Some(why) => bail!("{why}"),
-    }
+    tokio::task::block_in_place(|| drop(store));
+    Ok(())
 }
 
 /// Ends with the reason if the search for other replicas fails for good. Cancel-safe.
@@ -277,7 +335,10 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
         None => ReplicaFiles::read(&genesis, network.as_deref(), &keys, &dir),
     };
     let files = tokio::task::spawn_blocking(read).await??;
-    let ReplicaFiles { genesis, genesis_hash, network, book, node, place, secrets, faucet } = files;
+    let next_secrets = settings.next_keys.as_deref().map(|file| files.next_keys(file, &state)).transpose()?;
+    let ReplicaFiles { genesis, genesis_hash, network, book, node, place, secrets, is_successor, faucet } = files;
+    // New keys may run on another machine.
+    let place = place.filter(|_| !is_successor || settings.listen.is_none());
     let addresses = Addresses::of(settings, place.as_ref(), node)?;
     // Bind the port first, so that a busy port is reported before a store is created.
     let listener = server::bind(addresses.rpc)?;
@@ -296,17 +357,22 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
         addresses.found(&addresses.listen).iter().any(is_loopback)
     };
     let loopback = is_found_on_loopback || book.values().any(|entry| is_loopback(&entry.addr));
+    let roster = Roster::new(&network);
     let view = Arc::new(NetworkView {
         genesis: Arc::new(genesis),
         genesis_hash,
         network: network.clone(),
         places: places.clone(),
-        records: Arc::new(Records::new(genesis_hash, network.clone(), is_found_on_loopback)),
+        records: Arc::new(Records::new(genesis_hash, network.clone(), is_found_on_loopback).sharing(roster.clone())),
+        roster: roster.clone(),
         clock,
     });
     let replica = StartReplica {
         node,
-        secrets: secrets.clone(),
+        secrets,
+        next_secrets,
+        roster,
+        bootnodes: bootnodes.iter().map(|entry| entry.peer).collect(),
         dir: state.clone(),
         network: network.clone(),
         genesis: view.genesis.clone(),
@@ -317,9 +383,11 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
         places,
         clock,
         disk_reserve_mib: settings.disk_reserve_mib,
+        wire_version_max: settings.wire_version_max,
     };
     let context = StoreContext::new(CACHE_BYTES, WRITE_BUFFER_BYTES);
     let opened = tokio::task::spawn_blocking(move || start::open(replica, &context)).await??;
+    let (node, secrets, candidate) = (opened.node(), opened.secrets().clone(), opened.candidate());
     // Remove half-written files of a crashed run. We hold the store's lock, so nobody is writing.
     if let Err(error) = durable::sweep(&state) {
         tracing::warn!(%error, "cannot remove temporary files from {}", state.display());
@@ -329,7 +397,8 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
     let admin = Admin::create(&state, format!("http://{}", listener.local_addr()))?;
     let listener = listener.with_admin(admin);
     let front = Front { listener, config: settings.rpc.clone(), faucet };
-    let member = Member::start(opened, view.clone(), front, settings.retain_epochs).await?;
+    let mut member = Member::start(opened, view.clone(), front, settings.retain_epochs).await?;
+    member.attend(Approvals::of(&state), candidate);
     let swarm = member.replica().swarm().clone();
     match view.records.load(&state) {
         Ok(0) => {}

@@ -54,7 +54,7 @@ pub enum FilesError {
         genesis: PathBuf,
         /// Its hash.
         found: Digest,
-        /// The address book is invalid.
+        /// The address book.
         book: PathBuf,
         /// The hash in the address book.
         wanted: Digest,
@@ -68,7 +68,7 @@ pub enum FilesError {
     /// The genesis has no such replica.
     #[error("{} has the keys of replica {node}, which is not in the genesis {}", keys.display(), genesis.display())]
     NoSuchReplica {
-        /// The key file is invalid.
+        /// The key file.
         keys: PathBuf,
         /// The replica.
         node: NodeId,
@@ -78,7 +78,7 @@ pub enum FilesError {
     /// The keys differ from those in the genesis.
     #[error("{} belongs to another network: its {kind} key is {found}, but the genesis has {wanted} for replica {node}", keys.display())]
     OtherKey {
-        /// The key file is invalid.
+        /// The key file.
         keys: PathBuf,
         /// The kind of key.
         kind: &'static str,
@@ -89,6 +89,24 @@ pub enum FilesError {
         /// The replica.
         node: NodeId,
     },
+    /// The keys were made for a seat of another network.
+    #[error("{} has keys for the network with genesis hash {found}, but the genesis has hash {wanted}", keys.display())]
+    OtherNetwork {
+        /// The key file.
+        keys: PathBuf,
+        /// The hash in it.
+        found: Digest,
+        /// The hash of the genesis.
+        wanted: Digest,
+    },
+    /// The next keys are for another seat, or are those of genesis.
+    #[error("{} has no new keys for seat {node}: make them with `smt-node seat request`", keys.display())]
+    NextKeys {
+        /// The key file.
+        keys: PathBuf,
+        /// The replica.
+        node: NodeId,
+    },
     /// The identity differs from the one in the address book.
     #[error("{} has peer id {found}, but {} has {wanted} for replica {node}", keys.display(), book.display())]
     OtherPeer {
@@ -96,7 +114,7 @@ pub enum FilesError {
         keys: PathBuf,
         /// Its peer id.
         found: String,
-        /// The address book is invalid.
+        /// The address book.
         book: PathBuf,
         /// The peer id in the address book.
         wanted: String,
@@ -106,7 +124,7 @@ pub enum FilesError {
     /// Publicly known keys in a network of value.
     #[error("{} has development keys, which anybody can derive, but {} is no development network", keys.display(), genesis.display())]
     DevelopmentKeys {
-        /// The key file is invalid.
+        /// The key file.
         keys: PathBuf,
         /// The genesis.
         genesis: PathBuf,
@@ -148,6 +166,8 @@ pub struct ReplicaFiles {
     pub place: Option<Place>,
     /// Its secrets.
     pub secrets: ReplicaSecrets,
+    /// Whether they were made after the genesis. The address book then has the machine of an earlier key.
+    pub is_successor: bool,
     /// Its faucet account's key, if the genesis has such a faucet.
     pub faucet: Option<SecretKey>,
 }
@@ -181,11 +201,14 @@ impl ReplicaFiles {
         let other_key = |kind, found: String, wanted: String| {
             Err(FilesError::OtherKey { keys: key_file.to_owned(), kind, found, wanted, node })
         };
-        let own = secrets.public();
-        if own.ed25519 != seat.ed25519 {
+        let (own, is_successor) = (secrets.public(), keys.joins.is_some());
+        if let Some(found) = keys.joins.filter(|found| *found != genesis_hash) {
+            return Err(FilesError::OtherNetwork { keys: key_file.to_owned(), found, wanted: genesis_hash });
+        }
+        if !is_successor && own.ed25519 != seat.ed25519 {
             return other_key("ed25519", own.ed25519.to_string(), seat.ed25519.to_string());
         }
-        if own.jub != seat.jub {
+        if !is_successor && own.jub != seat.jub {
             return other_key("BabyJubJub", hex::encode(own.jub.as_bytes()), hex::encode(seat.jub.as_bytes()));
         }
         // Peers would expect another identity at our address.
@@ -196,13 +219,32 @@ impl ReplicaFiles {
         let peer = secrets.peer_id().map_err(|source| FilesError::Identity(node, source))?;
         if let (Some(place), Some(book_file)) = (&place, book_file)
             && peer != place.peer
+            && !is_successor
         {
             let (found, wanted) = (peer.to_string(), place.peer.to_string());
             return Err(FilesError::OtherPeer { keys: source, found, book: book_file.to_owned(), wanted, node });
         }
         let listed = |key: &SecretKey| genesis.faucets.contains(&key.public().address());
         let faucet = keys.faucet_key().filter(listed);
-        Ok(ReplicaFiles { genesis, genesis_hash, network, book, node, place, secrets, faucet })
+        Ok(ReplicaFiles { genesis, genesis_hash, network, book, node, place, secrets, is_successor, faucet })
+    }
+
+    /// Reads keys that wait to replace these.
+    ///
+    /// # Errors
+    /// [`FilesError`].
+    pub fn next_keys(&self, key_file: &Path, state: &Path) -> Result<ReplicaSecrets, FilesError> {
+        let (keys, wanted) = (KeyFile::read(key_file)?, self.genesis_hash);
+        match keys.joins {
+            Some(found) if found != wanted => {
+                Err(FilesError::OtherNetwork { keys: key_file.to_owned(), found, wanted })
+            }
+            Some(_) if keys.node == self.node => Ok(match Identity::read(state)? {
+                Some(identity) => keys.secrets().with_identity(identity.seed),
+                None => keys.secrets(),
+            }),
+            _ => Err(FilesError::NextKeys { keys: key_file.to_owned(), node: self.node }),
+        }
     }
 
     /// The same for a follower, which has no key file. Its identity is the one in `state`, or a new one at each start.
@@ -227,7 +269,17 @@ impl ReplicaFiles {
             return Err(FilesError::NoSuchShard { shard: shard.to_owned(), genesis: genesis_file.to_owned(), count });
         };
         let node = NodeId::follower(found);
-        Ok(ReplicaFiles { genesis, genesis_hash, network, book, node, place: None, secrets, faucet: None })
+        Ok(ReplicaFiles {
+            genesis,
+            genesis_hash,
+            network,
+            book,
+            node,
+            place: None,
+            secrets,
+            is_successor: false,
+            faucet: None,
+        })
     }
 }
 

@@ -4,6 +4,7 @@ use crate::config::{Broken, Settings};
 use crate::host::is_place;
 use crate::host::socket_addr;
 use crate::join::record::{ADDRESSES_MAX, is_plain};
+use crate::join::{PROTOCOL_VERSION, PROTOCOL_VERSION_MIN};
 use crate::replica::space::DISK_RESERVE_MIB;
 use crate::rpc::RpcConfig;
 use serde::{Deserialize, Serialize};
@@ -19,7 +20,7 @@ use std::path::PathBuf;
 pub struct RunSettings {
     /// The genesis.
     pub genesis: Option<PathBuf>,
-    /// The address book is invalid.
+    /// The address book.
     pub network: Option<PathBuf>,
     /// Replicas to start from, as multiaddrs that end in `/p2p/…`.
     pub bootnodes: Vec<String>,
@@ -27,6 +28,8 @@ pub struct RunSettings {
     pub announce: Vec<String>,
     /// The replica's key file.
     pub keys: Option<PathBuf>,
+    /// A key file of `smt-node seat request`, used in place of `keys` once the committee has taken it.
+    pub next_keys: Option<PathBuf>,
     /// The shard to follow, instead of a key file.
     pub follow: Option<String>,
     /// The state directory.
@@ -39,6 +42,8 @@ pub struct RunSettings {
     pub retain_epochs: u64,
     /// MiB of disk space to keep free.
     pub disk_reserve_mib: u32,
+    /// The newest wire version to speak.
+    pub wire_version_max: u16,
     /// Directory of compiled circuits. With it, a second process proves the network's state.
     pub circuits: Option<PathBuf>,
     /// The log filter.
@@ -55,12 +60,14 @@ impl Default for RunSettings {
             bootnodes: Vec::new(),
             announce: Vec::new(),
             keys: None,
+            next_keys: None,
             follow: None,
             state: None,
             rpc_addr: None,
             listen: None,
             retain_epochs: 0,
             disk_reserve_mib: DISK_RESERVE_MIB,
+            wire_version_max: PROTOCOL_VERSION,
             circuits: None,
             log: "warn".to_owned(),
             rpc: RpcConfig::default(),
@@ -71,6 +78,10 @@ impl Default for RunSettings {
 impl Settings for RunSettings {
     fn check(&self) -> Result<(), Broken> {
         check_retained(self.retain_epochs)?;
+        if !(PROTOCOL_VERSION_MIN..=PROTOCOL_VERSION).contains(&self.wire_version_max) {
+            let rule = format!("this release speaks wire versions {PROTOCOL_VERSION_MIN} to {PROTOCOL_VERSION}");
+            return Err(Broken::new("wire_version_max", self.wire_version_max, rule));
+        }
         const RULE: &str = "must be /ip4/ADDRESS/tcp/PORT or /ip6/ADDRESS/tcp/PORT with a port of 1 to 65535";
         const ADDRESS: &str =
             "must be /ip4/ADDRESS/tcp/PORT, /ip6/ADDRESS/tcp/PORT or /dns4/NAME/tcp/PORT with a port of 1 to 65535";
@@ -92,6 +103,9 @@ impl Settings for RunSettings {
         }
         if let (Some(shard), Some(_)) = (&self.follow, &self.keys) {
             return broken("follow", shard, "cannot be combined with keys: a follower has none");
+        }
+        if let (Some(shard), Some(_)) = (&self.follow, &self.next_keys) {
+            return broken("follow", shard, "cannot be combined with next_keys: a follower has no seat");
         }
         if self.announce.len() > ADDRESSES_MAX {
             let text = self.announce.join(",");
@@ -152,7 +166,10 @@ mod tests {
         };
         assert_eq!([0, 9400].map(with_book), [false, true]);
         assert!(load("SMT_LISTEN", "/ip4/0.0.0.0/tcp/0").is_ok());
+        assert_eq!(load("SMT_WIRE_VERSION_MAX", "9").unwrap().settings().wire_version_max, 9);
         for (name, text, word) in [
+            ("SMT_WIRE_VERSION_MAX", "8", "9 to 10"),
+            ("SMT_WIRE_VERSION_MAX", "11", "9 to 10"),
             ("SMT_RPC_ADDR", "localhost", "rpc_addr"),
             ("SMT_ANNOUNCE", "/ip4/10.0.0.1/tcp/0", "1 to 65535"),
             ("SMT_ANNOUNCE", "/ip4/0.0.0.0/tcp/9400", "others can dial"),

@@ -301,6 +301,10 @@ impl Backend for NodeBackend {
         self.snapshot(params).await
     }
 
+    async fn get_hand_overs(&self, params: schema::HandOversQuery) -> Result<schema::HandOvers, RpcError> {
+        self.hand_overs(params).await
+    }
+
     async fn get_global_cut(&self, params: schema::GlobalCutQuery) -> Result<schema::GlobalCut, RpcError> {
         self.global_cut(params).await
     }
@@ -322,6 +326,10 @@ impl Backend for NodeBackend {
         self.local.evidence()
     }
 
+    async fn get_seats(&self, _: schema::Empty) -> Result<schema::Seats, RpcError> {
+        self.local.seats().await
+    }
+
     async fn get_peers(&self, _: schema::Empty) -> Result<schema::Peers, RpcError> {
         let view = &self.local.view;
         let status = self.local.handle.swarm().peers();
@@ -330,6 +338,7 @@ impl Backend for NodeBackend {
             schema::Peer {
                 peer_id: peer.peer.to_string(),
                 connected: peer.connected,
+                wire_version: peer.version,
                 waiting: u32::try_from(peer.waiting).unwrap_or(u32::MAX),
                 multiaddr: peer.addr.as_ref().map(ToString::to_string),
                 shard: node.map(|node| node.shard.into()),

@@ -17,7 +17,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// Maximum number of payments in a forwarded request with receipts: a receipt has about 5 KiB, an answer at most 8 MiB.
+/// Maximum number of payments in a forwarded request with receipts: a receipt has about 5 KiB beside its hand-overs, an answer at most 8 MiB.
 const WITH_RECEIPTS_MAX: usize = 256;
 
 /// Maximum number of payments in a follower's request: each has half a kilobyte in hex, and replicas accept at most 64

@@ -11,7 +11,7 @@ use crate::replica::folded::Fold;
 use crate::rpc::convert::header_signatures;
 use crate::rpc::error::{ErrorKind, RpcError};
 use crate::rpc::schema;
-use crate::rpc::table::{GetGlobalCut, GetSnapshot};
+use crate::rpc::table::{GetGlobalCut, GetHandOvers, GetSnapshot, MethodDef as _};
 use crate::rpc::wire::{Decimal, Hex32, HexBytes};
 use futures::future::join_all;
 use smt_consensus::archive;
@@ -23,6 +23,9 @@ use std::time::Duration;
 
 /// Longest canonical summary: nine levels.
 const SUMMARY_BYTES_MAX: usize = 1024;
+
+/// A round that ended this long ago is *old*: a replica that has fetched its state since may lack its headers. Microseconds.
+const OLD_ROUND_US: u64 = 30_000_000;
 
 /// Shards of a triangle that are asked for its parts.
 const ASKED_MAX: usize = 3;
@@ -182,6 +185,9 @@ impl NodeBackend {
     /// have dealt with it. One honest answer is enough.
     pub(super) async fn snapshot(&self, params: schema::SnapshotQuery) -> Result<schema::Snapshot, RpcError> {
         let shard = crate::rpc::convert::shard(&params.shard, self.level())?;
+        if let Some(found) = self.of_old_round(shard, &params).await {
+            return Ok(found);
+        }
         if self.here(shard) {
             return self.local.get_snapshot(params).await;
         }
@@ -200,12 +206,40 @@ impl NodeBackend {
         for others in [near, far] {
             let asked = others.into_iter().map(|other| self.snapshot_from(other, &params));
             let shown = join_all(asked).await.into_iter().flatten();
-            let valid = shown.filter(|snapshot| self.is_certified(shard, snapshot));
+            let valid = shown.filter(|snapshot| self.certified_header(shard, snapshot).is_some());
             if let Some(newest) = valid.max_by_key(|snapshot| snapshot.epoch.0) {
                 return Ok(newest);
             }
         }
         Err(error)
+    }
+
+    /// A shard's header in an old round, which a prover needs if a committee has closed then: the newest that any of its replicas shows.
+    async fn of_old_round(&self, shard: ShardAddress, params: &schema::SnapshotQuery) -> Option<schema::Snapshot> {
+        let local = &self.local;
+        let end_us = local.handle.folded().end_us(params.round.filter(|_| params.epoch.is_none())?.0);
+        if local.view.clock.now() < end_us.saturating_add(OLD_ROUND_US) {
+            return None;
+        }
+        let replicas = local.view.places.all().into_iter().filter(|(node, _)| node.shard == shard);
+        let asked = replicas.map(|(node, _)| local.ask_replica(node, GetSnapshot::NAME, params, QUESTION));
+        let mut shown: Vec<schema::Snapshot> = join_all(asked).await.into_iter().flatten().collect();
+        shown.extend(local.get_snapshot(params.clone()).await.ok().filter(|_| self.here(shard)));
+        let is_of_round = |snapshot: &schema::Snapshot| {
+            self.certified_header(shard, snapshot).is_some_and(|header| header.dense.time_us <= end_us)
+        };
+        shown.into_iter().filter(is_of_round).max_by_key(|snapshot| snapshot.epoch.0)
+    }
+
+    /// A shard's hand-overs. Its own replicas hear of a new one first.
+    pub(super) async fn hand_overs(&self, params: schema::HandOversQuery) -> Result<schema::HandOvers, RpcError> {
+        let shard = crate::rpc::convert::shard(&params.shard, self.level())?;
+        let known = self.local.get_hand_overs(params.clone()).await?;
+        if self.here(shard) {
+            return Ok(known);
+        }
+        let shown = self.local.forward::<GetHandOvers>(shard, &params, QUESTION).await.ok();
+        Ok(shown.filter(|shown| shown.hand_overs.len() > known.hand_overs.len()).unwrap_or(known))
     }
 
     async fn snapshot_from(&self, other: ShardAddress, params: &schema::SnapshotQuery) -> Option<schema::Snapshot> {
@@ -216,16 +250,25 @@ impl NodeBackend {
         found.ok()
     }
 
-    fn is_certified(&self, shard: ShardAddress, snapshot: &schema::Snapshot) -> bool {
-        let Some(committee) = self.local.view.network.committee(shard) else { return false };
-        let Ok(header) = SnapshotHeader::from_bytes(&snapshot.header.0, MAX_MESSAGE_BYTES) else { return false };
+    /// The header of a reply, if the committee of its epoch has signed it.
+    fn certified_header(&self, shard: ShardAddress, snapshot: &schema::Snapshot) -> Option<SnapshotHeader> {
+        let succession = self.local.view.roster.of(shard)?;
+        let header = SnapshotHeader::from_bytes(&snapshot.header.0, MAX_MESSAGE_BYTES).ok()?;
         let signatures = header_signatures(&snapshot.signatures).unwrap_or_default();
         let is_named = (header.epoch.0, header.digest().0) == (snapshot.epoch.0, snapshot.digest.0);
-        is_named && header.check_quorum(&signatures, committee, &RealChecker).is_ok()
+        let is_signed = is_named && header.check_quorum(&signatures, succession.at(header.epoch), &RealChecker).is_ok();
+        is_signed.then_some(header)
     }
 }
 
 impl Local {
+    /// A shard's hand-overs as this node knows them.
+    pub(crate) async fn get_hand_overs(&self, params: schema::HandOversQuery) -> Result<schema::HandOvers, RpcError> {
+        let succession = self.view.roster.of(crate::rpc::convert::shard(&params.shard, self.view.genesis.level)?);
+        let hand_overs = succession.iter().flat_map(|succession| succession.hand_overs());
+        Ok(schema::HandOvers { hand_overs: hand_overs.map(|hand_over| HexBytes(hand_over.to_bytes())).collect() })
+    }
+
     /// A shard's header as this replica has it. Of other shards it has those of its triad, and those with whose credits it has dealt.
     pub(crate) async fn get_snapshot(&self, params: schema::SnapshotQuery) -> Result<schema::Snapshot, RpcError> {
         let shard = crate::rpc::convert::shard(&params.shard, self.view.genesis.level)?;

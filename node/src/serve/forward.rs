@@ -16,6 +16,7 @@ use crate::rpc::table::{
     self, Forwarding, MethodDef, ReadObject, SubmitOperation, SubmitTransactions, for_each_method,
 };
 use crate::rpc::wire::{Hex32, HexBytes};
+use crate::seat::candidates::Progress;
 use crate::sync;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -194,6 +195,12 @@ pub(crate) fn answerer(local: Arc<Local>) -> impl Fn(Forwarded) + Send + Sync {
         };
         let local = local.clone();
         tokio::spawn(async move {
+            if let Some(progress) = Progress::decode(&forwarded.body) {
+                local.desk.hear(progress);
+                // The candidate may be gone.
+                forwarded.reply.send(Bytes::new()).ok();
+                return;
+            }
             let patience = if forwarded.is_guest { OTHER_PEERS_PATIENCE } else { Duration::MAX };
             let answer = match serde_json::from_slice::<Call>(&forwarded.body) {
                 Ok(call) if forwarded.is_guest && !is_for_followers(&call.method) => Answer::Error(RpcError::new(

@@ -89,6 +89,7 @@ impl Signs {
         // Only reported, because this node still accepts payments. One shard must not be able to stop the others.
         note(Readiness::Ready, status.broken.clone());
         note(Readiness::Ready, status.false_sum.clone());
+        note(Readiness::Ready, status.seat.clone());
         let free = self.disk_free_bytes.filter(|free| *free < DISK_FREE_BYTES_MIN && status.resting.is_none());
         let why = |free: u64| format!("only {} MiB of disk space left: soon the replica will pause", free >> 20);
         note(Readiness::Ready, free.map(why));

@@ -6,20 +6,18 @@ use crate::rpc::openrpc::API_VERSION;
 use crate::rpc::schema;
 use crate::rpc::stage::Stage;
 use crate::rpc::wire::Decimal;
-use smt_types::{Address, ShardAddress};
+use smt_types::{Address, Lamport, ShardAddress};
 
 impl Local {
     /// What this node is, and how it does.
     pub(crate) async fn node_info(&self, _: schema::Empty) -> Result<schema::NodeInfo, RpcError> {
         let (view, node) = (&self.view, self.handle.node());
-        let lamport = self.handle.ask(|replica, _| replica.lamport()).await.unwrap_or_default();
+        let asked = self.handle.ask(|replica, _| (replica.lamport(), replica.rules())).await;
+        let (lamport, rules) = asked.unwrap_or((Lamport(0), view.genesis.rules));
         let health = self.signs().health();
         let committee = view.network.committee(node.shard);
         let built_in = |address: fn(ShardAddress) -> Address| {
-            view.genesis
-                .rules
-                .has_objects()
-                .then(|| crate::rpc::convert::address_text(&address(node.shard), view.hrp()))
+            rules.has_objects().then(|| crate::rpc::convert::address_text(&address(node.shard), view.hrp()))
         };
         Ok(schema::NodeInfo {
             network: view.genesis.network.0,

@@ -17,6 +17,7 @@ use crate::rpc::error::{ErrorKind, RpcError};
 use crate::rpc::schema::{self, Direction, WaitFor};
 use crate::rpc::stage::Stage;
 use crate::rpc::wire::{Decimal, HexBytes};
+use crate::seat::Desk;
 use crate::store::disk::Committed;
 use crate::store::{Column, KeyRange, Order};
 use smt_consensus::verify::Submission;
@@ -59,6 +60,7 @@ pub struct Local {
     pub(crate) watch: Watch,
     pub(crate) proven: Proven,
     pub(crate) queues: Queues,
+    pub(crate) desk: Arc<Desk>,
 }
 
 /// Maximum number of incoming payments in an answer.
@@ -70,7 +72,8 @@ impl Local {
     pub fn new(handle: Arc<ReplicaHandle>, view: Arc<NetworkView>, faucet: Option<FaucetKey>) -> Local {
         let faucet_lock = tokio::sync::Mutex::new(());
         let (tally, proven, watch) = (Tally::default(), Proven::default(), Watch::default());
-        Local { handle, view, faucet, faucet_lock, tally, watch, proven, queues: Queues::default() }
+        let desk = Arc::new(Desk::new(handle.clone(), view.clone()));
+        Local { handle, view, faucet, faucet_lock, tally, watch, proven, queues: Queues::default(), desk }
     }
 
     pub(crate) fn committed(&self) -> Committed<'_> {

@@ -77,13 +77,16 @@ impl Local {
     async fn measure_core(&self) -> Option<CoreSample> {
         let asked = Instant::now();
         let read = self.handle.ask(|replica, _| {
-            let log = replica.log_head();
+            let (log, shard) = (replica.log_head(), replica.me().shard);
+            let reports = replica.reported().iter();
             CoreSample {
                 queued: replica.queued(),
                 live: replica.live(),
                 contested: replica.contested(),
                 convictions: replica.misbehaviour(),
                 log: (replica.ledger().ran(), log.sequencer.0, log.patience),
+                committee_since: replica.committee().since().0,
+                approvals: reports.map(|(seat, (_, all))| (format!("{shard}/{seat}"), all.len())).collect(),
                 ..CoreSample::default()
             }
         });

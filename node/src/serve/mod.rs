@@ -9,7 +9,7 @@
 //! subscriptions. [`local::proven`] holds the newest proof of the network's state.
 //!
 //! For operators, [`health`] judges the node's state, [`measure`] collects metrics, [`local::watch`] checks disk and clock,
-//! and `prune` deletes old epochs.
+//! `seats` shows changes of the committee, and `prune` deletes old epochs.
 
 pub mod backend;
 pub mod bulk;
@@ -27,6 +27,7 @@ mod objects;
 pub(crate) mod prune;
 mod queues;
 pub mod receipts;
+mod seats;
 mod seq;
 mod state;
 pub mod submit;

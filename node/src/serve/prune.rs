@@ -23,7 +23,8 @@ const PACE: Duration = Duration::from_millis(5);
 /// payments.
 pub(crate) async fn run(local: Arc<Local>, retained: u64) {
     let (node, store) = (local.handle.node(), local.handle.store().clone());
-    let (mut disk, mut pruner) = (Disk::new(store), Pruner::new(node.shard));
+    let epoch_us = u64::from(local.view.genesis.epoch_ms).saturating_mul(1_000);
+    let (mut disk, mut pruner) = (Disk::new(store), Pruner::new(node.shard).for_provers(epoch_us));
     loop {
         tokio::time::sleep(LOOK).await;
         let status = local.handle.status();

@@ -1,4 +1,6 @@
 //! Receipts of final payments. For many payments of a batch, the batch and its applied records are read once.
+//!
+//! Within the node and between replicas a receipt has no hand-overs. It gets them when it leaves for a client ([`Local::for_client`]).
 
 use super::local::Local;
 use crate::rpc::error::{ErrorKind, RpcError};
@@ -18,6 +20,9 @@ const NEAR_WAIT: Duration = Duration::from_secs(1);
 
 /// Maximum number of ids per request to another replica, so that the receipts fit into one answer.
 const NEAR_MAX: usize = 256;
+
+/// Most bytes of hand-overs in the receipts of one call, so that its answer fits between replicas. The first receipt is exempt.
+pub(crate) const HAND_OVER_BYTES_MAX: usize = 2 << 20;
 
 /// A payment whose receipt is wanted. With its slot, it is found without searching all live batches.
 #[derive(Clone, Copy, Debug)]
@@ -66,7 +71,7 @@ impl BatchRecord {
             signature: applied.signature,
         });
         let applied = Bounded::truncated(parts.collect());
-        Some(Receipt { header: self.batch.header.clone(), payment, path, applied, hand_overs: smt_types::Reserved })
+        Some(Receipt { header: self.batch.header.clone(), payment, path, applied, hand_overs: Bounded::default() })
     }
 }
 
@@ -174,9 +179,21 @@ impl Local {
         receipts
     }
 
-    /// The receipt of one payment, from this or another replica of the shard.
+    /// A receipt with the hand-overs up to its committee, and the one that has closed that. `None` if its committee is not known here yet.
+    pub(crate) fn for_client(&self, receipt: &Receipt) -> Option<Receipt> {
+        let succession = self.view.roster.of(receipt.header.shard)?;
+        let before = succession.committees().position(|committee| committee.digest() == receipt.header.committee)?;
+        // A liar among the signers may have named an epoch after the closing. With that hand-over the receipt would be invalid.
+        let latest = receipt.applied.iter().map(|part| part.open_epoch).max()?;
+        let closing = succession.hand_overs().nth(before).filter(|last| Some(latest) <= last.header.epoch.next());
+        let hand_overs = succession.hand_overs().take(before).chain(closing).cloned().collect();
+        Some(Receipt { hand_overs: Bounded::truncated(hand_overs), ..receipt.clone() })
+    }
+
+    /// The receipt of one payment for a client, from this or another replica of the shard.
     pub(crate) async fn receipt_of(&self, id: &PaymentId) -> Result<Receipt, RpcError> {
         let receipts = self.receipts_here_or_near(&[Wanted { id: *id, slot: None }]).await;
-        receipts.into_iter().next().unwrap_or_else(|| Err(self.unknown(id)))
+        let receipt = receipts.into_iter().next().unwrap_or_else(|| Err(self.unknown(id)))?;
+        self.for_client(&receipt).ok_or_else(|| not_yet(id))
     }
 }

@@ -4,7 +4,7 @@
 use super::convert::{refusal, reject};
 use super::local::counters::Outcome;
 use super::local::{Local, past};
-use super::receipts::Wanted;
+use super::receipts::{HAND_OVER_BYTES_MAX, Wanted};
 use crate::replica::hub::{Progress, Watch};
 use crate::replica::verifier::Admitted;
 use crate::rpc::error::{ErrorKind, RpcError};
@@ -217,6 +217,7 @@ impl Local {
             }
         }
         let level = self.view.genesis.level;
+        let mut spent = 0usize;
         let each = named.iter().zip(reached).map(|((id, slot), reached)| {
             let Reached { stage, epoch } = reached?;
             if stage == Stage::Void {
@@ -238,7 +239,12 @@ impl Local {
                 let of_cut = epoch.filter(|_| rank(stage) >= rank(Stage::Snapshotted));
                 let latest = receipt.applied.iter().map(|part| part.open_epoch).max();
                 reply.epoch = of_cut.or(latest).map(|epoch| Decimal(epoch.0));
-                reply.receipt = Some(HexBytes(receipt.to_bytes()));
+                if spent <= HAND_OVER_BYTES_MAX
+                    && let Some(whole) = self.for_client(receipt)
+                {
+                    spent = spent.saturating_add(whole.hand_overs.to_bytes().len());
+                    reply.receipt = Some(HexBytes(whole.to_bytes()));
+                }
             }
             Ok(reply)
         });

@@ -7,17 +7,19 @@
 //!
 //! | tag | body |
 //! | --- | --- |
-//! | 1 | canonical [`Head`]: the first record, and the only one of its kind |
+//! | 1 | canonical [`Head`]: the first record after the hand-overs, and the only one of its kind |
 //! | 2 | an encoded chunk of accounts |
 //! | 3 | canonical [`Unconsumed`]: credits to one other shard |
 //! | 4 | number of the records before, u32 LE: the end |
 //! | 5 | states of shared objects in key order, and whether these are the last ones |
+//! | 6 | canonical [`HandOver`]: those of the shard from genesis to the head's committee stand first, oldest first |
 //!
 //! Records have no checksums: each is verified against the head, and the head by its committee's signatures. While a
 //! state is being fetched, the file has no end record, and a partial last record is removed after a crash.
 
 use smt_ledger::snapshot::{Head, MAX_HEAD_BYTES, Page, Unconsumed};
-use smt_types::{Canonical, DecodeError};
+use smt_types::seat::{MAX_HAND_OVER_BYTES, MAX_HAND_OVERS};
+use smt_types::{Canonical, DecodeError, HandOver};
 use std::fs::{File, OpenOptions};
 use std::io::{self, BufReader, BufWriter, Read, Seek as _, SeekFrom, Write as _};
 use std::path::{Path, PathBuf};
@@ -40,6 +42,8 @@ pub enum Part {
     End(u32),
     /// States of shared objects, and whether these are the last ones.
     Objects(Page, bool),
+    /// A change of the shard's committee.
+    HandOver(Box<HandOver>),
 }
 
 /// Why a snapshot cannot be read or written.
@@ -89,6 +93,7 @@ impl Part {
             Part::Unconsumed(credits) => (3, credits.to_bytes()),
             Part::End(count) => (4, count.to_le_bytes().to_vec()),
             Part::Objects(page, is_last) => (5, smt_types::codec::to_bytes(&(page, is_last))),
+            Part::HandOver(hand_over) => (6, hand_over.to_bytes()),
         }
     }
 
@@ -102,6 +107,7 @@ impl Part {
                 let (page, is_last) = <(Page, bool)>::from_bytes(&body, BODY_BYTES_MAX)?;
                 Ok(Part::Objects(page, is_last))
             }
+            6 => Ok(Part::HandOver(Box::new(HandOver::from_bytes(&body, MAX_HAND_OVER_BYTES)?))),
             _ => Err(None),
         }
     }
@@ -113,6 +119,7 @@ pub struct Reader {
     input: BufReader<File>,
     /// Position of the next record.
     at: u64,
+    count: u32,
 }
 
 impl Reader {
@@ -125,10 +132,31 @@ impl Reader {
         let mut input = BufReader::new(File::open(file).map_err(failed)?);
         let mut magic = [0; 16];
         match input.read_exact(&mut magic) {
-            Ok(()) if magic == *MAGIC => Ok(Reader { file: file.to_owned(), input, at: 16 }),
+            Ok(()) if magic == *MAGIC => Ok(Reader { file: file.to_owned(), input, at: 16, count: 0 }),
             Err(error) if error.kind() != io::ErrorKind::UnexpectedEof => Err(failed(error)),
             _ => Err(FileError::Magic(file.to_owned())),
         }
+    }
+
+    /// The first records: hand-overs and the head. `None` if the file begins otherwise.
+    ///
+    /// # Errors
+    /// [`FileError`].
+    pub fn beginning(&mut self) -> Result<Option<(Vec<HandOver>, Head)>, FileError> {
+        let mut hand_overs = Vec::new();
+        loop {
+            match self.part()? {
+                Some(Part::HandOver(hand_over)) if hand_overs.len() < MAX_HAND_OVERS => hand_overs.push(*hand_over),
+                Some(Part::Head(head)) => return Ok(Some((hand_overs, *head))),
+                _ => return Ok(None),
+            }
+        }
+    }
+
+    /// Number of the records that were read.
+    #[must_use]
+    pub fn count(&self) -> u32 {
+        self.count
     }
 
     /// The next record; `None` if the file ends after a complete one.
@@ -161,6 +189,7 @@ impl Reader {
         }
         let part = Part::decode(tag, body).map_err(damaged)?;
         self.at = self.at.saturating_add(5).saturating_add(u64::from(length));
+        self.count = self.count.saturating_add(1);
         Ok(Some(part))
     }
 
@@ -201,6 +230,23 @@ impl Writer {
         let mut output = BufWriter::new(File::create(file).map_err(failed)?);
         output.write_all(MAGIC).map_err(failed)?;
         Ok(Writer { file: file.to_owned(), output, count: 0 })
+    }
+
+    /// Creates a snapshot with its first records. `hand_overs`: those of the shard from genesis on; later ones than `head` are left out.
+    ///
+    /// # Errors
+    /// [`FileError::Io`].
+    pub fn begin<'a>(
+        file: &Path,
+        hand_overs: impl Iterator<Item = &'a HandOver>,
+        head: &Head,
+    ) -> Result<Writer, FileError> {
+        let mut writer = Writer::create(file)?;
+        for hand_over in hand_overs.filter(|hand_over| hand_over.header.epoch <= head.opening.certified.header.epoch) {
+            writer.append(&Part::HandOver(Box::new(hand_over.clone())))?;
+        }
+        writer.append(&Part::Head(Box::new(head.clone())))?;
+        Ok(writer)
     }
 
     /// Continues an unfinished snapshot with `count` records in `at` bytes. Removes the rest.

@@ -9,7 +9,7 @@
 //! | [`whole`] | a complete state from any source |
 //! | [`search`] | fetches a state and keeps its parts |
 //!
-//! All data is verified against a header signed by a quorum before it is kept ([`smt_ledger::snapshot`]), so it may
+//! All data is verified against a header signed by a quorum of the shard's committee before it is kept ([`smt_ledger::snapshot`]), so it may
 //! come from anybody. Afterwards the replica catches up with the later cuts as after a short absence, and asks its
 //! peers whether it may vote. A snapshot never includes votes.
 

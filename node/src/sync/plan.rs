@@ -9,14 +9,17 @@
 //! Replicas may lie about their progress. A claim counts only if more replicas support it than may be faulty. A replica
 //! stops voting only when a certified header proves that there is a later state.
 //!
+//! A head that names an unknown committee is no lie: its sender is asked for hand-overs. A state whose committee is known to have closed
+//! since is given up.
+//!
 //! Accounts are fetched in parallel *ranges* of the key space. Each range is read from left to right with one request
 //! at a time, and each answer tells where the next one starts. States of shared objects come in pages from one replica.
 
 use super::wire::{Answer, Ask, Standing};
-use smt_ledger::snapshot::Assembly;
+use smt_ledger::snapshot::{Assembly, SnapshotError};
 use smt_trie::KeyPath;
-use smt_types::message::NodeId;
-use smt_types::{Bounded, Checker, Committee, Epoch};
+use smt_types::message::{self, Message, NodeId};
+use smt_types::{Bounded, Checker, Epoch, Succession};
 use std::collections::BTreeMap;
 
 /// Up to this distance, the replica catches up cut by cut.
@@ -62,6 +65,8 @@ pub enum News {
     Whole,
     /// A replica has sent invalid data and is not asked again.
     Dropped(NodeId, String),
+    /// The state is certified, but this program cannot use it.
+    Unusable(SnapshotError),
 }
 
 #[derive(Debug, Default)]
@@ -74,6 +79,8 @@ struct Peer {
     failures: u32,
     rests_until: Time,
     is_false: bool,
+    /// It has named an unknown committee, and is to be asked for hand-overs.
+    knows_more: bool,
 }
 
 impl Peer {
@@ -116,7 +123,7 @@ pub struct Plan<'a> {
     own: Epoch,
     /// Whether to fetch any later state, however near.
     is_wanted: bool,
-    committee: &'a Committee,
+    succession: Succession,
     checker: &'a dyn Checker,
     peers: BTreeMap<NodeId, Peer>,
     stage: Stage,
@@ -134,12 +141,12 @@ impl<'a> Plan<'a> {
     pub fn new(
         own: Epoch,
         is_wanted: bool,
-        committee: &'a Committee,
+        succession: Succession,
         checker: &'a dyn Checker,
         assembly: Option<Assembly>,
     ) -> Plan<'a> {
         let (peers, ranges) = (BTreeMap::new(), BTreeMap::new());
-        Plan { own, is_wanted, committee, checker, peers, stage: Stage::Look(None), assembly, ranges, objects: None }
+        Plan { own, is_wanted, succession, checker, peers, stage: Stage::Look(None), assembly, ranges, objects: None }
     }
 
     /// Updates the connected replicas.
@@ -149,6 +156,35 @@ impl<'a> Plan<'a> {
         }
         for (node, peer) in &mut self.peers {
             peer.is_connected = nodes.contains(node);
+        }
+    }
+
+    /// The shard's committees, as far as they are known.
+    #[must_use]
+    pub fn succession(&self) -> &Succession {
+        &self.succession
+    }
+
+    /// Takes what the node has learned of the shard's committees meanwhile.
+    pub fn learn(&mut self, succession: &Succession) {
+        if succession.newest().since() > self.succession.newest().since() {
+            self.succession = succession.clone();
+            self.drop_closed();
+        }
+    }
+
+    /// Whether the state of `epoch` is by a committee that has closed later.
+    fn is_closed(&self, epoch: Epoch) -> bool {
+        self.succession.hand_over_after(epoch).is_some_and(|hand_over| hand_over.header.epoch > epoch)
+    }
+
+    fn drop_closed(&mut self) {
+        let is_void = |assembly: &Assembly| {
+            let header = &assembly.head().opening.certified.header;
+            self.succession.hand_over_after(header.epoch).is_some_and(|hand_over| hand_over.header != *header)
+        };
+        if self.assembly.as_ref().is_some_and(is_void) {
+            (self.assembly, self.stage) = (None, Stage::Look(None));
         }
     }
 
@@ -174,6 +210,12 @@ impl<'a> Plan<'a> {
 
     /// The requests to send now. Report the outcome of each with [`Plan::answered`].
     pub fn next(&mut self, now: Time) -> Vec<(NodeId, Ask)> {
+        if let Some((node, peer)) = self.peers.iter_mut().find(|(_, peer)| peer.knows_more) {
+            (peer.knows_more, peer.requests) = (false, peer.requests.saturating_add(1));
+            let newest = self.succession.newest();
+            let known = Bounded::truncated(vec![(newest.shard(), newest.since())]);
+            return vec![(*node, Ask::Follow(message::Ask::HandOvers(known)))];
+        }
         match self.stage {
             Stage::Done => Vec::new(),
             Stage::Look(_) => self.ask_all(now, &Ask::Standing),
@@ -300,7 +342,7 @@ impl<'a> Plan<'a> {
             }
             (Ask::Head(epoch), Answer::Head(head)) => {
                 let is_asked = head.opening.certified.header.epoch == *epoch;
-                match head.verify(self.committee, self.checker) {
+                match head.verify(&self.succession, self.checker) {
                     Ok(()) if is_asked => {
                         peer.failures = 0;
                         self.assembly = Some(Assembly::new(*head));
@@ -310,6 +352,12 @@ impl<'a> Plan<'a> {
                         news
                     }
                     Ok(()) => self.drop_peer(from, "a snapshot of another epoch than requested".to_owned()),
+                    Err(error @ (SnapshotError::Unknown(_) | SnapshotError::Closed(_))) => {
+                        peer.fail(now);
+                        peer.knows_more = matches!(error, SnapshotError::Unknown(_));
+                        Vec::new()
+                    }
+                    Err(error @ SnapshotError::Rules(_)) => vec![News::Unusable(error)],
                     Err(error) => self.drop_peer(from, error.to_string()),
                 }
             }
@@ -340,6 +388,19 @@ impl<'a> Plan<'a> {
                     }
                     Err(error) => self.drop_peer(from, error.to_string()),
                 }
+            }
+            (Ask::Follow(_), Answer::Messages(messages)) => {
+                for message in messages {
+                    if let Message::HandOver(hand_over) = message
+                        && hand_over.header.is_of(self.succession.newest())
+                        && let Err(error) = self.succession.push(&hand_over, self.checker)
+                    {
+                        self.drop_closed();
+                        return self.drop_peer(from, error.to_string());
+                    }
+                }
+                self.drop_closed();
+                Vec::new()
             }
             (Ask::Head(_), Answer::Gone) => {
                 // The header may still lack its quorum, or the replica has released the cut or never had it. Ask others
@@ -377,7 +438,7 @@ impl<'a> Plan<'a> {
         let known: Vec<Standing> = usable().filter_map(|peer| peer.stands(now)).collect();
         let (count, all) = (known.len(), usable().count());
         // Supported by more replicas than may be faulty.
-        let believed = |epochs: &[Epoch]| epochs.get(self.committee.liars()).or(epochs.last()).copied();
+        let believed = |epochs: &[Epoch]| epochs.get(self.succession.newest().liars()).or(epochs.last()).copied();
         let mut decided: Vec<Epoch> = known.iter().map(|standing| standing.decided).collect();
         decided.sort_unstable_by(|a, b| b.cmp(a));
         let mut oldest: Vec<Epoch> = known.iter().map(|standing| standing.oldest).collect();
@@ -423,7 +484,7 @@ impl<'a> Plan<'a> {
     /// Selects the cut that most replicas hold, if it is recent enough. A partly fetched one comes first.
     fn take_shown(&mut self, known: &[Standing], newest: Epoch) -> bool {
         let mut shown: BTreeMap<Epoch, usize> = BTreeMap::new();
-        for epoch in known.iter().filter_map(|standing| standing.held) {
+        for epoch in known.iter().filter_map(|standing| standing.held).filter(|epoch| !self.is_closed(*epoch)) {
             let count = shown.entry(epoch).or_default();
             *count = count.saturating_add(1);
         }

@@ -5,14 +5,16 @@ use super::*;
 use crate::genesis::Shape;
 use crate::genesis::network_of;
 use crate::keys::ReplicaSecrets;
+use crate::sync::file::{Part, Writer};
+use crate::sync::whole::{ImportError, Whole};
 use smt_consensus::{Ledger as _, Network};
 use smt_ledger::ShardLedger;
 use smt_ledger::snapshot::Head;
 use smt_types::cut::{CutVote, Decision, Phase, PhaseCertificate};
 use smt_types::header::{CertifiedHeader, LinkChanges};
 use smt_types::{
-    Bounded, CutValue, DenseTime, Digest, Lamport, RealChecker, ReplicaIndex, ShardAddress, Signature, Signer as _,
-    SnapshotHeader, View,
+    Bounded, CutValue, DenseTime, Digest, HandOver, Lamport, RealChecker, ReplicaIndex, SeatChange, ShardAddress,
+    Signature, Signer as _, SnapshotHeader, View,
 };
 use std::collections::BTreeSet;
 
@@ -23,6 +25,7 @@ fn node(replica: u8) -> NodeId {
 /// A shard that decides empty cuts.
 struct Shard {
     network: Network,
+    succession: Succession,
     ledger: ShardLedger,
     header: SnapshotHeader,
     heads: BTreeMap<Epoch, Head>,
@@ -36,11 +39,20 @@ impl Shard {
         let (network, _) = network_of(&genesis).unwrap();
         let ledger = ShardLedger::genesis(&genesis, ShardAddress::ROOT).unwrap().0;
         let header = network.genesis_headers[0].clone();
-        Shard { network, ledger, header, heads: BTreeMap::new(), held: BTreeMap::new() }
+        let succession = Succession::new(network.committees[0].clone());
+        Shard { network, succession, ledger, header, heads: BTreeMap::new(), held: BTreeMap::new() }
     }
 
-    fn committee(&self) -> &Committee {
-        &self.network.committees[0]
+    /// Makes the newest cut a closing one, which gives seat 2 new keys.
+    fn close(&mut self) {
+        let new = ReplicaSecrets::development(100 + self.header.epoch.0, node(2)).public();
+        let change = SeatChange { seat: ReplicaIndex(2), old: self.succession.newest().members()[2].ed25519, new };
+        let next = self.succession.after(&change, self.header.epoch.next().unwrap()).unwrap();
+        self.header.next = next.element();
+        let epoch = self.hold();
+        let CertifiedHeader { header, signatures, .. } = self.heads[&epoch].opening.certified.clone();
+        let members = Bounded::truncated(next.members().to_vec());
+        self.succession.push(&HandOver { header, signatures, members }, &RealChecker).unwrap();
     }
 
     fn value(&self, epoch: Epoch) -> CutValue {
@@ -56,7 +68,7 @@ impl Shard {
             lamport: Lamport(epoch.0),
             dense: DenseTime::ZERO,
             log: Default::default(),
-            order: smt_types::Reserved,
+            announced: None,
         }
     }
 
@@ -76,6 +88,7 @@ impl Shard {
             state: snapshot.state,
             supply: snapshot.supply,
             lamport: value.lamport,
+            committee: self.header.next,
             links: LinkChanges::default().digest(),
             ..self.header.clone()
         };
@@ -83,7 +96,7 @@ impl Shard {
 
     /// Signs and holds the newest cut.
     fn hold(&mut self) -> Epoch {
-        let (epoch, committee) = (self.ledger.epoch(), self.committee().digest());
+        let (epoch, committee) = (self.ledger.epoch(), self.succession.newest().digest());
         let secrets = |replica| ReplicaSecrets::development(1, node(replica));
         let signatures = [0, 1].map(|replica| self.header.sign(ReplicaIndex(replica), &secrets(replica)));
         let certified = CertifiedHeader {
@@ -117,6 +130,10 @@ impl Shard {
             Ask::Accounts(epoch, path) if is_shown(epoch) => {
                 let path = KeyPath::from_bytes(path).unwrap();
                 Answer::Accounts(self.held[epoch].held_chunk(&path).unwrap().encode())
+            }
+            Ask::Follow(_) => {
+                let hand_overs = self.succession.hand_overs().cloned();
+                Answer::Messages(hand_overs.map(|hand_over| Message::HandOver(Box::new(hand_over))).collect())
             }
             _ => Answer::Gone,
         }
@@ -167,12 +184,12 @@ fn who_is_near_goes_on_by_itself() {
     let mut shard = Shard::new(0);
     for (own, decided, is_near) in [(0, 0, true), (0, 8, true), (0, 9, false), (5, 69, true), (5, 70, false)] {
         shard.run_to(decided);
-        let mut plan = Plan::new(Epoch(own), false, shard.committee(), &RealChecker, None);
+        let mut plan = Plan::new(Epoch(own), false, shard.succession.clone(), &RealChecker, None);
         plan.connected(&[node(1), node(2)]);
         let standing = Standing { decided: Epoch(decided), oldest: Epoch(1), held: None };
         assert_eq!(self::is_near(&mut plan, |_| standing), is_near, "{own} of {decided}");
         // If nobody has the next cut any more, it must fetch a state.
-        let mut plan = Plan::new(Epoch(own), false, shard.committee(), &RealChecker, None);
+        let mut plan = Plan::new(Epoch(own), false, shard.succession.clone(), &RealChecker, None);
         plan.connected(&[node(1)]);
         let standing = Standing { oldest: Epoch(own + 2), ..standing };
         let is_near = self::is_near(&mut plan, |_| standing);
@@ -188,7 +205,7 @@ fn two_liars_of_nine_lead_nobody_astray() {
     for (own, decided, near) in [(5, 6, true), (5, 100, false)] {
         // They claim to be far ahead, or to have all old cuts.
         for lie in [(1 << 40, 1 << 40), (own, 0)] {
-            let mut plan = Plan::new(Epoch(own), false, &committee, &RealChecker, None);
+            let mut plan = Plan::new(Epoch(own), false, Succession::new(committee.clone()), &RealChecker, None);
             plan.connected(&peers);
             let answer = |from: NodeId| {
                 let (decided, oldest) = if from.replica.0 < 3 { lie } else { (decided, decided - 64.min(decided - 1)) };
@@ -208,8 +225,8 @@ fn who_shows_a_cut_and_then_does_not_is_left_alone() {
     let mut shard = Shard::new(100);
     shard.run_to(20);
     let first = shard.hold();
-    let (checker, committee) = (RealChecker, shard.committee().clone());
-    let mut plan = Plan::new(Epoch(0), false, &committee, &checker, None);
+    let (checker, genesis) = (RealChecker, shard.succession.clone());
+    let mut plan = Plan::new(Epoch(0), false, genesis.clone(), &checker, None);
     plan.connected(&[node(1), node(2)]);
     // The first claims to hold its newest cut. The second holds one when asked, since no other cut comes.
     let mut is_booked = false;
@@ -229,8 +246,8 @@ fn a_state_comes_from_all_who_are_honest_and_liars_are_named() {
     shard.run_to(20);
     let mut booked = None;
     let mut served: BTreeMap<NodeId, usize> = BTreeMap::new();
-    let (checker, committee) = (RealChecker, shard.committee().clone());
-    let mut plan = Plan::new(Epoch(0), false, &committee, &checker, None);
+    let (checker, genesis) = (RealChecker, shard.succession.clone());
+    let mut plan = Plan::new(Epoch(0), false, genesis.clone(), &checker, None);
     plan.connected(&[node(1), node(2), node(0)]);
     let (_, news) = drive(
         &mut plan,
@@ -276,8 +293,8 @@ fn what_is_there_is_used_again_and_a_cut_that_nobody_shows_is_given_up() {
     let mut shard = Shard::new(30_000);
     shard.run_to(30);
     let first = shard.hold();
-    let (checker, committee) = (RealChecker, shard.committee().clone());
-    let mut plan = Plan::new(Epoch(0), false, &committee, &checker, None);
+    let (checker, genesis) = (RealChecker, shard.succession.clone());
+    let mut plan = Plan::new(Epoch(0), false, genesis.clone(), &checker, None);
     plan.connected(&[node(1)]);
     let chunks = std::cell::Cell::new(0);
     let few = |news: &News| {
@@ -290,7 +307,7 @@ fn what_is_there_is_used_again_and_a_cut_that_nobody_shows_is_given_up() {
     assert!(have > 0);
 
     // After a restart, the same cut is still held, and only the rest is requested.
-    let mut plan = Plan::new(Epoch(0), false, &committee, &checker, Some(assembly));
+    let mut plan = Plan::new(Epoch(0), false, genesis.clone(), &checker, Some(assembly));
     plan.connected(&[node(1)]);
     let (mut paths, mut second) = (BTreeSet::new(), None);
     let answer = |_, _, ask: &Ask| {
@@ -308,4 +325,64 @@ fn what_is_there_is_used_again_and_a_cut_that_nobody_shows_is_given_up() {
     let (_, news) = drive(&mut plan, now, answer, |news| matches!(news, News::Whole));
     assert!(news.iter().any(|news| matches!(news, News::Began)), "another cut");
     assert_eq!(Some(plan.into_assembly().unwrap().finish().unwrap().1.epoch()), second);
+}
+
+#[test]
+fn a_state_of_an_unknown_committee_is_taken_with_its_hand_overs_and_kept_in_a_file() {
+    let mut shard = Shard::new(0);
+    let genesis = shard.succession.clone();
+    for epoch in [5, 10] {
+        shard.run_to(epoch);
+        shard.close();
+    }
+    shard.run_to(20);
+    let held = shard.hold();
+    let mut plan = Plan::new(Epoch(0), false, genesis, &RealChecker, None);
+    plan.connected(&[node(1)]);
+    let (_, news) =
+        drive(&mut plan, 0, |_, _, ask| Ok(shard.answer(ask, Some(held))), |news| matches!(news, News::Whole));
+    assert_eq!(plan.succession(), &shard.succession);
+
+    let dir = tempfile::tempdir().unwrap();
+    let read = |hand_overs: &[usize]| {
+        let (file, all) = (dir.path().join("snapshot"), shard.succession.hand_overs().collect::<Vec<_>>());
+        let mut writer = Writer::begin(&file, hand_overs.iter().map(|at| all[*at]), &shard.heads[&held]).unwrap();
+        for news in &news {
+            if let News::Chunk(bytes) = news {
+                writer.append(&Part::Accounts(bytes.clone())).unwrap();
+            }
+        }
+        if let Some((page, is_last)) = shard.ledger.held_objects(&[]) {
+            writer.append(&Part::Objects(page, is_last)).unwrap();
+        }
+        writer.finish().unwrap();
+        Whole::read(&file, &shard.network, &RealChecker)
+    };
+    let writes = read(&[0, 1]).unwrap().writes(ReplicaIndex(2), Epoch(0));
+    assert_eq!(writes.iter().filter(|write| write.column == smt_consensus::Column::HandOver).count(), 2);
+    assert!(matches!(read(&[0]), Err(ImportError::Refused { source: SnapshotError::Unknown(_), .. })));
+    assert!(matches!(read(&[1]), Err(ImportError::HandOver(..))));
+}
+
+#[test]
+fn a_state_is_given_up_when_its_committee_closes() {
+    let mut shard = Shard::new(0);
+    shard.run_to(20);
+    let first = shard.hold();
+    let mut plan = Plan::new(Epoch(0), false, shard.succession.clone(), &RealChecker, None);
+    plan.connected(&[node(1)]);
+    let (now, _) =
+        drive(&mut plan, 0, |_, _, ask| Ok(shard.answer(ask, Some(first))), |news| matches!(news, News::Began));
+    shard.run_to(22);
+    shard.close();
+    plan.learn(&shard.succession);
+    // The replica holds the old cut until another one is booked.
+    let mut shown = first;
+    let answer = |_, _, ask: &Ask| {
+        shown = if matches!(ask, Ask::Hold(_)) { Epoch(22) } else { shown };
+        assert!(!matches!(ask, Ask::Head(epoch) | Ask::Accounts(epoch, _) if *epoch == first));
+        Ok(shard.answer(ask, Some(shown)))
+    };
+    drive(&mut plan, now, answer, |news| matches!(news, News::Whole));
+    assert_eq!(plan.assembly().map(epoch_of), Some(Epoch(22)));
 }

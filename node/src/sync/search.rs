@@ -8,11 +8,12 @@ use super::plan::{News, Plan};
 use super::whole::Whole;
 use super::wire::{Answer, Ask};
 use crate::join::Places;
+use smt_consensus::Roster;
 use smt_gossip::swarm::SwarmHandle;
 use smt_ledger::ShardLedger;
 use smt_ledger::snapshot::{Assembly, Head, SnapshotError, Unconsumed};
 use smt_types::message::NodeId;
-use smt_types::{CachedChecker, Committee, Epoch, ShardAddress};
+use smt_types::{CachedChecker, Epoch, ShardAddress, Succession};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -35,7 +36,7 @@ pub enum SearchError {
     /// The received parts cannot be stored.
     #[error(transparent)]
     File(#[from] FileError),
-    /// Verified parts do not fit together: a bug, not a peer's fault.
+    /// The state needs a newer program, or verified parts do not fit together. No peer is at fault.
     #[error(transparent)]
     Snapshot(#[from] SnapshotError),
     /// The node has stopped.
@@ -60,8 +61,8 @@ pub struct Search {
     pub swarm: SwarmHandle,
     /// The known replicas.
     pub places: Arc<Places>,
-    /// The shard's committee.
-    pub committee: Arc<Committee>,
+    /// The committees that the node knows. The search adds nothing: what it learns is part of its result.
+    pub roster: Roster,
 }
 
 /// A request and its outcome.
@@ -81,18 +82,23 @@ impl Search {
         mut report: impl FnMut(Step),
     ) -> Result<Option<Whole>, SearchError> {
         let (node, checker) = (self.node, CachedChecker::default());
-        let kept = block_in_place(|| kept(file, own, &self.committee, &checker));
+        let Some(known) = self.roster.of(node.shard) else { return Ok(None) };
+        let mut succession = Succession::clone(&known);
+        let kept = block_in_place(|| kept(file, own, &mut succession, &checker));
         let (assembly, mut output) = kept.unzip();
         if let Some(assembly) = &assembly {
             info!(%node, accounts = assembly.accounts(), "continuing with the state that an earlier run has fetched in part");
         }
-        let mut plan = Plan::new(own, is_wanted, &self.committee, &checker, assembly);
+        let mut plan = Plan::new(own, is_wanted, succession, &checker, assembly);
         let started = Instant::now();
         let now = || u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX);
         let mut asked: JoinSet<Asked> = JoinSet::new();
         let mut reported = Instant::now();
         loop {
             plan.connected(&self.peers());
+            if let Some(known) = self.roster.of(node.shard) {
+                plan.learn(&known);
+            }
             for (to, ask) in plan.next(now()) {
                 asked.spawn(self.ask(to, ask));
             }
@@ -105,7 +111,7 @@ impl Search {
                 match news {
                     News::Near => return Ok(None),
                     News::Far => report(Step::Needed),
-                    News::Began => output = Some(self.begin(&plan, file)?),
+                    News::Began => output = self.begin(&plan, file)?,
                     News::Chunk(bytes) => {
                         if let Some(writer) = &mut output {
                             block_in_place(|| writer.append(&Part::Accounts(bytes)))?;
@@ -114,11 +120,12 @@ impl Search {
                     News::Dropped(peer, why) => {
                         warn!(%node, %peer, why, "a peer has sent invalid data of the state and is not asked again");
                     }
+                    News::Unusable(error) => return Err(error.into()),
                     News::Whole => {
-                        let sources = plan.sources();
+                        let (sources, succession) = (plan.sources(), plan.succession().clone());
                         let Some(assembly) = plan.into_assembly() else { return Ok(None) };
                         info!(%node, accounts = assembly.accounts(), ms = now(), "received all accounts");
-                        return self.whole(assembly, &sources, &checker).await.map(Some);
+                        return self.whole(assembly, &succession, &sources, &checker).await.map(Some);
                     }
                 }
             }
@@ -131,22 +138,19 @@ impl Search {
         }
     }
 
-    fn begin(&self, plan: &Plan<'_>, file: &Path) -> Result<Writer, SearchError> {
-        let mut writer = Writer::create(file)?;
-        if let Some(assembly) = plan.assembly() {
-            let head = assembly.head().clone();
-            let (node, epoch) = (self.node, head.opening.certified.header.epoch.0);
-            let from: Vec<String> = plan.sources().iter().map(ToString::to_string).collect();
-            info!(%node, epoch, ?from, "fetching the state of a certified cut");
-            writer.append(&Part::Head(Box::new(head)))?;
-        }
-        Ok(writer)
+    fn begin(&self, plan: &Plan<'_>, file: &Path) -> Result<Option<Writer>, SearchError> {
+        let Some(head) = plan.assembly().map(Assembly::head) else { return Ok(None) };
+        let (node, epoch) = (self.node, head.opening.certified.header.epoch.0);
+        let from: Vec<String> = plan.sources().iter().map(ToString::to_string).collect();
+        info!(%node, epoch, ?from, "fetching the state of a certified cut");
+        Ok(Some(Writer::begin(file, plan.succession().hand_overs(), head)?))
     }
 
     /// Builds the ledger and fetches the unconsumed credits.
     async fn whole(
         &self,
         assembly: Assembly,
+        succession: &Succession,
         sources: &[NodeId],
         checker: &CachedChecker,
     ) -> Result<Whole, SearchError> {
@@ -154,12 +158,12 @@ impl Search {
         let (head, ledger): (Head, ShardLedger) = built.map_err(|_| SearchError::Stopped)??;
         let mut unconsumed = Vec::new();
         for link in head.opening.links.0.iter().filter(|link| link.sent.count > 0) {
-            match self.unconsumed(&head, link.peer, link.sent.count, sources, checker).await {
+            match self.unconsumed(&head, succession, link.peer, link.sent.count, sources, checker).await {
                 Some(credits) => unconsumed.extend(credits),
                 None => warn!(shard = %link.peer, "credits to a shard are missing: other replicas must send them"),
             }
         }
-        Ok(Whole { head, ledger, unconsumed })
+        Ok(Whole { head, ledger, unconsumed, hand_overs: succession.hand_overs().cloned().collect() })
     }
 
     /// Credits that another shard has not consumed, from the first replica that has them all; `None` if it has consumed
@@ -167,6 +171,7 @@ impl Search {
     async fn unconsumed(
         &self,
         head: &Head,
+        succession: &Succession,
         destination: ShardAddress,
         sent: u64,
         sources: &[NodeId],
@@ -187,7 +192,7 @@ impl Search {
                 }
             }
             if let Some(credits) = credits {
-                match credits.verify(head, &self.committee, checker) {
+                match credits.verify(head, succession, checker) {
                     Ok(()) => return Some(Some(credits)),
                     Err(error) => info!(%source, %error, "a replica lacks some of the credits"),
                 }
@@ -219,20 +224,23 @@ impl Search {
 }
 
 /// The state that an earlier run has partly fetched, if it is ahead of ours, and the file, positioned after its last
-/// complete record.
-fn kept(file: &Path, own: Epoch, committee: &Committee, checker: &CachedChecker) -> Option<(Assembly, Writer)> {
+/// complete record. The file's hand-overs are added to `succession`.
+fn kept(file: &Path, own: Epoch, succession: &mut Succession, checker: &CachedChecker) -> Option<(Assembly, Writer)> {
     let mut reader = Reader::open(file).ok()?;
-    let Ok(Some(Part::Head(head))) = reader.part() else { return None };
-    if head.opening.certified.header.epoch <= own || head.verify(committee, checker).is_err() {
+    let (hand_overs, head) = reader.beginning().ok()??;
+    for hand_over in hand_overs.iter().skip(succession.hand_overs().count()) {
+        succession.push(hand_over, checker).ok()?;
+    }
+    if head.opening.certified.header.epoch <= own || head.verify(succession, checker).is_err() {
         return None;
     }
-    let mut assembly = Assembly::new(*head);
-    let (mut at, mut count) = (reader.at(), 1u32);
+    let mut assembly = Assembly::new(head);
+    let (mut at, mut count) = (reader.at(), reader.count());
     while let Ok(Some(Part::Accounts(bytes))) = reader.part() {
         if assembly.take(&bytes, None).is_err() {
             break;
         }
-        (at, count) = (reader.at(), count.saturating_add(1));
+        (at, count) = (reader.at(), reader.count());
     }
     let writer = Writer::resume(file, at, count).ok()?;
     Some((assembly, writer))

@@ -1,10 +1,11 @@
 //! A complete state, ready for a store, a core or a file.
 
 use super::file::{FileError, Part, Reader};
-use smt_consensus::{Network, Write, adopt};
+use smt_consensus::{Network, Write, adopt, archive};
 use smt_ledger::ShardLedger;
 use smt_ledger::snapshot::{Assembly, Head, SnapshotError, Unconsumed};
-use smt_types::{Checker, Epoch, ReplicaIndex, ShardAddress};
+use smt_types::seat::SeatError;
+use smt_types::{Checker, Epoch, HandOver, ReplicaIndex, ShardAddress, Succession};
 use std::path::{Path, PathBuf};
 
 /// A shard's verified state with its unconsumed credits.
@@ -15,6 +16,8 @@ pub struct Whole {
     pub ledger: ShardLedger,
     /// Credits on their way to other shards.
     pub unconsumed: Vec<Unconsumed>,
+    /// The shard's hand-overs from genesis on.
+    pub hand_overs: Vec<HandOver>,
 }
 
 /// Why a snapshot is refused.
@@ -43,7 +46,10 @@ pub enum ImportError {
         #[source]
         source: SnapshotError,
     },
-    /// Its first record is no head, or there are records after the end.
+    /// Its hand-overs do not follow from genesis.
+    #[error("a hand-over in the snapshot {} is invalid", .0.display())]
+    HandOver(PathBuf, #[source] SeatError),
+    /// It does not begin with hand-overs and a head, or there are records after the end.
     #[error("the records of the snapshot {} are in a wrong order", .0.display())]
     Order(PathBuf),
 }
@@ -55,6 +61,7 @@ impl Whole {
         let opening = &self.head.opening;
         let mut writes = adopt::cut(me, before, &opening.certified, &opening.links, &self.head.decision);
         writes.extend(self.unconsumed.iter().flat_map(Unconsumed::writes));
+        writes.extend(self.hand_overs.iter().map(archive::put_hand_over));
         writes
     }
 
@@ -68,14 +75,16 @@ impl Whole {
         let refused = |source| ImportError::Refused { file: file.to_owned(), source };
         let order = || ImportError::Order(file.to_owned());
         let mut reader = Reader::open(file)?;
-        let Some(Part::Head(head)) = reader.part()? else { return Err(order()) };
+        let (hand_overs, head) = reader.beginning()?.ok_or_else(order)?;
         let header = &head.opening.certified.header;
         let foreign = || ImportError::Foreign { file: file.to_owned(), shard: header.shard, network: header.network.0 };
         let committee = network.committee(header.shard).filter(|_| header.network == network.id).ok_or_else(foreign)?;
-        head.verify(committee, checker).map_err(refused)?;
-        let mut assembly = Assembly::new(*head);
-        let (mut unconsumed, mut count) = (Vec::new(), 1u32);
+        let succession = Succession::verify(committee.clone(), &hand_overs, checker);
+        let succession = succession.map_err(|error| ImportError::HandOver(file.to_owned(), error))?;
+        head.verify(&succession, checker).map_err(refused)?;
+        let (mut assembly, mut unconsumed) = (Assembly::new(head), Vec::new());
         loop {
+            let count = reader.count();
             let torn = FileError::Torn { file: file.to_owned(), bytes: reader.at() };
             match reader.part()?.ok_or(torn)? {
                 Part::Accounts(bytes) => {
@@ -83,15 +92,14 @@ impl Whole {
                 }
                 Part::Objects(page, is_last) => assembly.take_objects(page, is_last).map_err(refused)?,
                 Part::Unconsumed(credits) => {
-                    credits.verify(assembly.head(), committee, checker).map_err(refused)?;
+                    credits.verify(assembly.head(), &succession, checker).map_err(refused)?;
                     unconsumed.push(*credits);
                 }
                 Part::End(before) if before == count && reader.part()?.is_none() => break,
-                Part::End(_) | Part::Head(_) => return Err(order()),
+                Part::End(_) | Part::Head(_) | Part::HandOver(_) => return Err(order()),
             }
-            count = count.saturating_add(1);
         }
         let (head, ledger) = assembly.finish().map_err(refused)?;
-        Ok(Whole { head, ledger, unconsumed })
+        Ok(Whole { head, ledger, unconsumed, hand_overs })
     }
 }

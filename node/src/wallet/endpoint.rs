@@ -1,8 +1,8 @@
 //! The wallet's interface to a node: a JSON-RPC client in the program, a script in tests.
 
 use crate::rpc::error::RpcError;
-use crate::rpc::schema::{Account, GenesisReply, History, NodeInfo, Proof, SeqProof, Submitted, WaitFor};
-use smt_types::{PaymentId, SignedPayment};
+use crate::rpc::schema::{Account, GenesisReply, HandOvers, History, NodeInfo, Proof, SeqProof, Submitted, WaitFor};
+use smt_types::{PaymentId, ShardAddress, SignedPayment};
 use std::time::Duration;
 
 /// Why a call failed.
@@ -60,6 +60,8 @@ pub trait Endpoint {
     fn proof(&self, address: &str) -> Result<Proof, CallError>;
     /// `smt_getSeqProof`.
     fn seq_proof(&self, id: PaymentId) -> Result<SeqProof, CallError>;
+    /// `smt_getHandOvers`.
+    fn hand_overs(&self, shard: ShardAddress) -> Result<HandOvers, CallError>;
     /// `smt_getReceipt`: the receipt's bytes, not yet verified.
     fn receipt(&self, id: PaymentId) -> Result<Vec<u8>, CallError>;
 }

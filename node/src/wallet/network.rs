@@ -3,7 +3,7 @@
 //! A payment names its network by a 32-bit number, and so does the journal. The first contact pins this number to a
 //! genesis hash and stores the genesis file. Later, an endpoint with the same number but another genesis is refused: a
 //! payment signed for it would be valid in both networks. Receipts are verified against the committees of the pinned
-//! genesis.
+//! genesis and the hand-overs that lead on from them.
 
 use super::endpoint::{CallError, Endpoint};
 use crate::durable;
@@ -18,7 +18,7 @@ use smt_types::genesis::{GenesisError, MAX_GENESIS_BYTES};
 use smt_types::header::HeaderError;
 use smt_types::receipt::{FinalPayment, MAX_RECEIPT_BYTES, ReceiptError};
 use smt_types::{
-    Address, Canonical, Committee, DecodeError, Digest, Genesis, NetworkId, RealChecker, Receipt, ShardAddress,
+    Address, Canonical, Committee, DecodeError, Digest, Epoch, Genesis, NetworkId, RealChecker, Receipt, ShardAddress,
 };
 use std::io;
 use std::path::{Path, PathBuf};
@@ -162,6 +162,9 @@ pub enum ProofError {
     /// The committee has not signed the snapshot header.
     #[error("the committee has not signed the state: {0}")]
     Header(#[from] HeaderError),
+    /// The committee that signed has closed since.
+    #[error("the state is signed by a committee that has closed with epoch {0}")]
+    Closed(Epoch),
     /// The signed state does not prove the account.
     #[error("the signed state does not prove the account: {0}")]
     Account(#[from] Box<AccountProofError>),
@@ -195,7 +198,7 @@ pub fn read_genesis(bytes: &[u8], wanted: Option<Digest>) -> Result<(Genesis, Di
 }
 
 /// Verifies a receipt against the committee of its shard in `genesis`, offline. Takes about 1 ms per replica of the
-/// committee and q + 1 signature checks.
+/// committee and q + 1 signature checks, and as much again for each hand-over.
 ///
 /// # Errors
 /// [`ProofError`].
@@ -363,12 +366,16 @@ impl Network {
         address.to_bech32(self.hrp())
     }
 
-    /// Checks a receipt against the pinned genesis.
+    /// Checks a receipt against the pinned genesis, and remembers its hand-overs.
     ///
     /// # Errors
     /// [`ProofError`].
     pub fn verify(&self, receipt: &[u8]) -> Result<(Receipt, FinalPayment), ProofError> {
-        verify_receipt(&self.genesis, receipt)
+        let (receipt, shown) = verify_receipt(&self.genesis, receipt)?;
+        if !receipt.hand_overs.is_empty() {
+            self.learn(&mut self.succession(receipt.header.shard)?, &receipt.hand_overs);
+        }
+        Ok((receipt, shown))
     }
 
     /// The committee of a shard in the pinned genesis.

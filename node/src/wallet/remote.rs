@@ -2,13 +2,13 @@
 
 use super::endpoint::{CallError, Endpoint};
 use crate::rpc::schema::{
-    Account, AccountHistory, ByAddress, ById, Empty, GenesisReply, History, NodeInfo, Proof, SeqProof, Stage,
-    SubmitTransaction, Submitted, TIMEOUT_MS_MAX, WaitFor,
+    Account, AccountHistory, ByAddress, ById, Empty, GenesisReply, HandOvers, HandOversQuery, History, NodeInfo, Proof,
+    SeqProof, Stage, SubmitTransaction, Submitted, TIMEOUT_MS_MAX, WaitFor,
 };
 use crate::rpc::table::{self, MethodDef};
 use crate::rpc::wire::{Hex32, HexBytes};
 use crate::rpc::{Client, ClientError, client};
-use smt_types::{Canonical, PaymentId, SignedPayment};
+use smt_types::{Canonical, PaymentId, ShardAddress, SignedPayment};
 use std::sync::OnceLock;
 use std::time::Duration;
 
@@ -96,6 +96,10 @@ impl Endpoint for Remote {
 
     fn seq_proof(&self, id: PaymentId) -> Result<SeqProof, CallError> {
         self.call::<table::GetSeqProof>(&ById { id: id.into() })
+    }
+
+    fn hand_overs(&self, shard: ShardAddress) -> Result<HandOvers, CallError> {
+        self.call::<table::GetHandOvers>(&HandOversQuery { shard: shard.into() })
     }
 
     fn receipt(&self, id: PaymentId) -> Result<Vec<u8>, CallError> {

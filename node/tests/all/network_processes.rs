@@ -27,7 +27,7 @@ fn smt(arguments: &[&str]) -> Command {
 }
 
 /// The first of `count` ports in a row that nobody uses now.
-fn free_ports(count: u16) -> u16 {
+pub fn free_ports(count: u16) -> u16 {
     let free = |port: u16| TcpListener::bind(("127.0.0.1", port)).is_ok();
     // Below the ports that the system gives out by itself, and each test process somewhere else.
     let first = 10_000 + (std::process::id() % 200) as u16 * 100;

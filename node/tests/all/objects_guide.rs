@@ -53,7 +53,7 @@ fn read() -> Guide {
 }
 
 /// Whether a text is as expected, where `…` stands for anything.
-fn is_as(expected: &str, found: &str) -> bool {
+pub fn is_as(expected: &str, found: &str) -> bool {
     let mut parts = expected.trim_end().split('…');
     let Some(mut rest) = found.trim_end().strip_prefix(parts.next().unwrap()) else { return false };
     let parts: Vec<&str> = parts.collect();

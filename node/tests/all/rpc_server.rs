@@ -137,6 +137,9 @@ impl Backend for Examples {
     async fn get_global_cut(&self, _: schema::GlobalCutQuery) -> Result<schema::GlobalCut, RpcError> {
         example()
     }
+    async fn get_hand_overs(&self, _: schema::HandOversQuery) -> Result<schema::HandOvers, RpcError> {
+        example()
+    }
     async fn get_global_proof(&self, _: schema::GlobalProofQuery) -> Result<schema::GlobalProof, RpcError> {
         example()
     }
@@ -144,6 +147,9 @@ impl Backend for Examples {
         example()
     }
     async fn get_evidence(&self, _: schema::Empty) -> Result<schema::Evidence, RpcError> {
+        example()
+    }
+    async fn get_seats(&self, _: schema::Empty) -> Result<schema::Seats, RpcError> {
         example()
     }
     async fn get_peers(&self, _: schema::Empty) -> Result<schema::Peers, RpcError> {

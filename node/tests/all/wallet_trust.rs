@@ -8,9 +8,9 @@ use smt_node::rpc::wire::Decimal;
 use smt_node::rpc::{ErrorKind, RpcError};
 use smt_node::wallet::endpoint::{CallError, Endpoint};
 use smt_node::wallet::journal::Journal;
-use smt_node::wallet::network::{Network, NetworkError};
+use smt_node::wallet::network::{Network, NetworkError, ProofError};
 use smt_node::wallet::send::{Patience, Request, SendError, Sender, Sent};
-use smt_types::{Address, Amount, Canonical, NetworkId, PaymentId, Purpose, Seq, SignedPayment};
+use smt_types::{Address, Amount, Canonical, NetworkId, PaymentId, Purpose, Seq, ShardAddress, SignedPayment};
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -88,6 +88,9 @@ impl Endpoint for Liar<'_> {
         let forged = || self.forger.signed_state().seq(&self.forger.applied()[0].payment.slot());
         if self.lies() { Ok(forged()) } else { self.node.seq_proof(id) }
     }
+    fn hand_overs(&self, shard: ShardAddress) -> Result<schema::HandOvers, CallError> {
+        if self.lies() { self.forger.hand_overs(shard) } else { self.node.hand_overs(shard) }
+    }
     fn receipt(&self, id: PaymentId) -> Result<Vec<u8>, CallError> {
         if self.lies() {
             return Err(RpcError::new(ErrorKind::UnknownTransaction, "not here").into());
@@ -163,6 +166,28 @@ fn next_seq_counts_once_the_committee_has_signed_it() {
 }
 
 #[test]
+fn a_committee_that_is_known_to_have_closed_is_not_believed() {
+    // The thief has the keys of genesis.
+    let (dir, node, thief) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0), PayNode::new(7, 0));
+    let elsewhere = send(tempfile::tempdir().unwrap().path(), &thief, &request(1), WaitFor::Final).unwrap();
+    let slot = elsewhere.payment.payment.slot();
+    let fate =
+        || Network::contact(dir.path(), &thief, None).unwrap().fate(&thief, &slot, &thief.signed_state().seq(&slot));
+    fate().unwrap();
+    // A hand-over of another genesis teaches nothing.
+    let forger = PayNode::new(7, 1);
+    forger.replace_seat();
+    let network = Network::contact(dir.path(), &node, None).unwrap();
+    network.next_seq(&forger, &slot.payer, &forger.signed_state().account(&slot.payer)).unwrap_err();
+    fate().unwrap();
+    // The key was used elsewhere, so the wallet needs a state of the new committee.
+    send(tempfile::tempdir().unwrap().path(), &node, &request(2), WaitFor::Final).unwrap();
+    node.replace_seat();
+    assert_eq!(send(dir.path(), &node, &request(5), WaitFor::Final).unwrap().payment.payment.seq, Seq(1));
+    assert!(matches!(fate(), Err(ProofError::Closed(smt_types::Epoch(5)))));
+}
+
+#[test]
 fn seq_of_ones_own_choice_is_no_way_round_an_equal_payment() {
     let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
     let liar = Liar::new(&node, Lie::Error(ErrorKind::Overloaded), true);
@@ -206,6 +231,9 @@ fn seq_that_is_passed_without_a_trace_has_a_way_out() {
         }
         fn proof(&self, address: &str) -> Result<Proof, CallError> {
             self.0.node.proof(address)
+        }
+        fn hand_overs(&self, shard: ShardAddress) -> Result<schema::HandOvers, CallError> {
+            self.0.node.hand_overs(shard)
         }
         fn seq_proof(&self, _: PaymentId) -> Result<schema::SeqProof, CallError> {
             Err(RpcError::new(ErrorKind::Pruned, "not kept").into())

@@ -18,6 +18,8 @@ pub struct Sent {
     pub signed: SignedPayment,
     /// The receipt, once somebody was told that it is final.
     pub receipt: Option<Vec<u8>>,
+    /// When that was.
+    pub final_at: Option<Instant>,
 }
 
 impl Sent {
@@ -108,6 +110,7 @@ fn send_open(net: &Net, payer: &mut Payer, entry: &Endpoint, timeout_ms: u32) ->
                     continue;
                 }
                 sent.receipt = Some(net.check_final(&sent.signed, &submitted));
+                sent.final_at = Some(Instant::now());
                 done += 1;
             }
             (None, Some(error)) if error.retryable => {}
@@ -166,7 +169,7 @@ impl Load {
                                 let seq = payer.sent.len() as u64;
                                 let amount = 1 + rng.below(1000) as u64;
                                 let signed = net.sign(&payer.person, seq, payee, amount);
-                                payer.sent.push(Sent { signed, receipt: None });
+                                payer.sent.push(Sent { signed, receipt: None, final_at: None });
                             }
                             let entry = &net.endpoints[rng.below(net.endpoints.len())];
                             if send_open(net, payer, entry, 5_000)? == 0 {

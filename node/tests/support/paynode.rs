@@ -21,9 +21,9 @@ use smt_types::receipt::AppliedPart;
 use smt_types::signer::Signer;
 use smt_types::vote::Applied;
 use smt_types::{
-    Address, Amount, BatchNumber, Bitmap, Bounded, Canonical, Committee, DenseTime, Digest, Epoch, Genesis,
-    JubSignature, Lamport, NetworkId, Payment, PaymentId, Receipt, ReplicaIndex, ReplicaKeys, Reserved, Seq,
-    ShardAddress, Signature, SignedPayment, Slot, SnapshotHeader,
+    Address, Amount, BatchNumber, Bitmap, Bounded, Canonical, Committee, DenseTime, Digest, Epoch, Genesis, HandOver,
+    JubSignature, Lamport, NetworkId, Payment, PaymentId, Receipt, ReplicaIndex, ReplicaKeys, Seq, ShardAddress,
+    Signature, SignedPayment, Slot, SnapshotHeader,
 };
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io::{Read, Write};
@@ -61,6 +61,8 @@ struct State {
     next_seq_claimed: Option<u64>,
     /// Seqs of the funded account that were passed without a payment: what stands there has no effect.
     void: BTreeSet<Seq>,
+    /// What has closed the committee of genesis, for states; receipts stay those of that committee.
+    hand_over: Option<HandOver>,
 }
 
 /// The node.
@@ -169,7 +171,7 @@ impl PayNode {
             path: BatchPath::of(&leaves, 1).unwrap(),
             payment: signed.clone(),
             header,
-            hand_overs: Reserved,
+            hand_overs: smt_types::Bounded::default(),
         };
         receipt.to_bytes()
     }
@@ -223,6 +225,10 @@ fn example<T: Describe + serde::de::DeserializeOwned>() -> T {
 struct Replica<'a>(&'a SecretKey, JubSecretKey);
 
 impl Signer for Replica<'_> {
+    fn key(&self) -> smt_types::PublicKey {
+        self.0.public()
+    }
+
     fn sign(&self, digest: &Digest) -> Signature {
         self.0.sign(digest.as_bytes())
     }
@@ -242,6 +248,18 @@ pub struct Signed {
 }
 
 impl PayNode {
+    /// Gives seat 2 new keys with epoch 5.
+    pub fn replace_seat(&self) {
+        let (new, old) = (SecretKey::from_seed([99; 32]), self.keys[2].public());
+        let change = smt_types::SeatChange { seat: ReplicaIndex(2), old, new: ReplicaKeys::prove(&new, &jub(&new)) };
+        let next = smt_types::Succession::new(self.committee.clone().into()).after(&change, Epoch(6)).unwrap();
+        let header = SnapshotHeader { epoch: Epoch(5), next: next.element(), ..self.signed_state().header };
+        let sign = |(key, seat)| header.sign(ReplicaIndex(seat), &Replica(key, jub(key)));
+        let signatures = Bounded::truncated(self.keys.iter().zip(0..2).map(sign).collect());
+        let members = Bounded::truncated(next.members().to_vec());
+        self.state().hand_over = Some(HandOver { header, signatures, members });
+    }
+
     /// The present state as its committee signs it: all payments are of epoch 1.
     pub fn signed_state(&self) -> Signed {
         let state = self.state();
@@ -268,8 +286,9 @@ impl PayNode {
             objects: Digest::default(),
             log: Default::default(),
         };
-        let header = SnapshotHeader::genesis(&self.committee, parts.digest(), parts.supply);
-        let header = SnapshotHeader { epoch: Epoch(1), lamport: Lamport(9), ..header };
+        let committee = state.hand_over.as_ref().map_or(self.committee.clone(), |last| last.successor().unwrap());
+        let header = SnapshotHeader::genesis(&committee, parts.digest(), parts.supply);
+        let header = SnapshotHeader { epoch: Epoch(committee.since().0 + 1), lamport: Lamport(9), ..header };
         let signatures = self.keys.iter().zip(0..2).map(|(key, replica)| {
             let signed = header.sign(ReplicaIndex(replica), &Replica(key, jub(key)));
             schema::HeaderSignature {
@@ -382,6 +401,12 @@ impl Endpoint for PayNode {
         let slot = self.applied().iter().find(|signed| signed.payment.id() == id).map(|signed| signed.payment.slot());
         let slot = slot.ok_or_else(|| RpcError::new(ErrorKind::UnknownTransaction, "not here"))?;
         Ok(self.signed_state().seq(&slot))
+    }
+
+    fn hand_overs(&self, _: ShardAddress) -> Result<schema::HandOvers, CallError> {
+        Ok(schema::HandOvers {
+            hand_overs: self.state().hand_over.iter().map(|last| HexBytes(last.to_bytes())).collect(),
+        })
     }
 
     fn receipt(&self, id: PaymentId) -> Result<Vec<u8>, CallError> {

@@ -33,6 +33,10 @@ impl Keys {
 }
 
 impl Signer for Keys {
+    fn key(&self) -> smt_types::PublicKey {
+        self.0.public()
+    }
+
     fn sign(&self, digest: &Digest) -> Signature {
         self.0.sign(digest.as_bytes())
     }
@@ -213,7 +217,7 @@ impl Network {
                 counter: 40 - u32::try_from(last.epoch.0).unwrap(),
             },
             log: Default::default(),
-            order: smt_types::Reserved,
+            announced: None,
         };
         let known: Vec<Known<'_>> = payments.iter().map(Known::from).collect();
         let mut writes = Vec::new();

@@ -118,6 +118,11 @@ impl LiveObjects {
         LiveObjects { shard, table: built_in(shard), registry: registry_of(shard), states, modules, ran }
     }
 
+    /// Which modules are valid depends on the rules, so all are compiled again.
+    pub(crate) fn change_rules(&mut self, rules: Rules) {
+        self.modules = Arc::new(Modules::new(rules.has_floats()));
+    }
+
     /// The same objects in another state, whose last entry is number `ran`.
     pub(crate) fn at(&self, states: States, ran: u64) -> LiveObjects {
         LiveObjects { states, ran, ..self.clone() }

@@ -186,6 +186,12 @@ impl Objects {
         self.rules
     }
 
+    /// Entries from the next one on are run by `rules`.
+    pub(crate) fn change_rules(&mut self, rules: Rules) {
+        self.rules = rules;
+        self.live.change_rules(rules);
+    }
+
     /// The live state.
     pub(crate) fn live(&self) -> &LiveObjects {
         &self.live

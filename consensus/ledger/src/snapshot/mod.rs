@@ -1,4 +1,4 @@
-//! A shard's whole state at one cut, for replicas that have none. They need to trust only its committee.
+//! A shard's whole state at one cut, for replicas that have none. They need to trust only its committees.
 //!
 //! | part | shown by |
 //! | --- | --- |
@@ -10,6 +10,8 @@
 //!
 //! So every part is checked when it comes, whoever sends it; only objects' pages are checked together, and come from one sender.
 //! [`Assembly`] puts the parts together and knows what is missing. Locks, votes and keys are not part of the state.
+//!
+//! Of a committee that is known to have closed only the closing header counts: its old keys may have leaked since.
 //!
 //! [`ShardLedger::hold`] keeps a cut readable while later ones are executed, until [`ShardLedger::release`]. Cost: see
 //! [`smt_trie::Trie::retain`].
@@ -32,7 +34,7 @@ use smt_trie::History;
 use smt_types::cut::Decision;
 use smt_types::header::{CertifiedHeader, HeaderError, LinkChange, LinkChanges};
 use smt_types::message::MAX_MESSAGE_BYTES;
-use smt_types::{Checker, Committee, Digest, ShardAddress};
+use smt_types::{Checker, Digest, Epoch, Rules, ShardAddress, Succession};
 use std::collections::BTreeMap;
 
 #[cfg(doc)]
@@ -70,6 +72,17 @@ pub enum SnapshotError {
     /// The header is not certified.
     #[error("the header is not certified")]
     Header(#[from] HeaderError),
+    /// The header names a committee that no known hand-over leads to. Its sender may be honest.
+    #[error("the header of epoch {0} names a committee that no known hand-over leads to")]
+    Unknown(Epoch),
+    /// The header is by a committee that has closed, and is not its last one. Its sender may be honest.
+    #[error("the committee that signed the state has closed with epoch {0}; only that state and later ones are taken")]
+    Closed(Epoch),
+    /// The state follows rules that this program does not know.
+    #[error(
+        "the state follows rules {}, and this release knows rules up to {}: install a newer release", .0.0, Rules::NEWEST.0
+    )]
+    Rules(Rules),
     /// A part is not what the header commits to.
     #[error("the {part} of the snapshot are {got}, its header commits to {want}")]
     Part {
@@ -113,14 +126,33 @@ fn same(part: &'static str, got: Digest, want: Digest) -> Result<(), SnapshotErr
     if got == want { Ok(()) } else { Err(SnapshotError::Part { part, got, want }) }
 }
 
+/// Checks a header under the committee of its epoch.
+fn verify_header(
+    certified: &CertifiedHeader,
+    succession: &Succession,
+    checker: &dyn Checker,
+) -> Result<(), SnapshotError> {
+    let header = &certified.header;
+    let committee = succession.at(header.epoch);
+    match succession.hand_over_after(header.epoch) {
+        Some(hand_over) if hand_over.header != *header => Err(SnapshotError::Closed(hand_over.header.epoch)),
+        None if header.committee != committee.element() => Err(SnapshotError::Unknown(header.epoch)),
+        _ => Ok(certified.verify(committee, checker)?),
+    }
+}
+
 impl Opening {
     /// Checks the header's signatures and that everything is what it commits to. Cost: q double signatures, and the hashes of two
     /// tries over the channels.
     ///
     /// # Errors
     /// [`SnapshotError`] naming the first fault.
-    pub fn verify(&self, committee: &Committee, checker: &dyn Checker) -> Result<(), SnapshotError> {
-        self.certified.verify(committee, checker)?;
+    pub fn verify(&self, succession: &Succession, checker: &dyn Checker) -> Result<(), SnapshotError> {
+        verify_header(&self.certified, succession, checker)?;
+        let rules = self.certified.header.rules;
+        if rules > Rules::NEWEST {
+            return Err(SnapshotError::Rules(rules));
+        }
         self.check()
     }
 
@@ -146,13 +178,14 @@ impl Head {
     ///
     /// # Errors
     /// [`SnapshotError`] naming the first fault.
-    pub fn verify(&self, committee: &Committee, checker: &dyn Checker) -> Result<(), SnapshotError> {
-        self.opening.verify(committee, checker)?;
+    pub fn verify(&self, succession: &Succession, checker: &dyn Checker) -> Result<(), SnapshotError> {
+        self.opening.verify(succession, checker)?;
         same("history", history::commitment(&self.history), self.opening.parts.history)?;
         let (header, value) = (&self.opening.certified.header, &self.decision.value);
         let is_of_header = (value.network, value.shard, value.epoch) == (header.network, header.shard, header.epoch)
             && (value.lamport, value.dense) == (header.lamport, header.dense)
             && self.history.size() == header.epoch.0;
+        let committee = succession.at(header.epoch);
         let is_decided = self.decision.is_well_formed(committee.quorum());
         if is_of_header && is_decided && self.decision.commits.is_signed(committee, checker) {
             Ok(())

@@ -7,7 +7,7 @@ use smt_consensus::ports::Write;
 use smt_types::codec::Bounded;
 use smt_types::credit::{Channel, Credit, CreditBundle};
 use smt_types::header::CertifiedHeader;
-use smt_types::{Checker, Committee, ShardAddress};
+use smt_types::{Checker, ShardAddress, Succession};
 
 /// Most credits to one shard that travel with a state. If more are on their way, it has been silent for long, and who comes anew
 /// leaves them to the others.
@@ -21,7 +21,7 @@ pub struct Unconsumed {
     /// As far as it has been consumed.
     start: Channel,
     credits: Bounded<Credit, CREDITS_MAX>,
-    /// The newest header that changed this outbox, if it is known.
+    /// The newest header that lists this outbox, if it is known: it may be the closing header of the committee before.
     shown_by: Option<CertifiedHeader>,
 }
 
@@ -62,12 +62,12 @@ impl Unconsumed {
     ///
     /// # Errors
     /// [`SnapshotError`].
-    pub fn verify(&self, head: &Head, committee: &Committee, checker: &dyn Checker) -> Result<(), SnapshotError> {
+    pub fn verify(&self, head: &Head, succession: &Succession, checker: &dyn Checker) -> Result<(), SnapshotError> {
         let sent = self.sent(head);
         let end = self.credits.iter().try_fold(self.start, |channel, credit| channel.extend(credit));
         let mut is_right = end == Some(sent);
         if let Some(header) = &self.shown_by {
-            header.verify(committee, checker)?;
+            super::verify_header(header, succession, checker)?;
             let changed = header.changes.0.iter().find(|change| change.peer == self.destination);
             is_right &= changed.is_some_and(|change| change.sent == sent);
         }

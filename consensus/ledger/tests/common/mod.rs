@@ -141,7 +141,7 @@ pub fn value(shard: ShardAddress, epoch: u64, voids: &[Slot], consumed: &[(Shard
         lamport: Lamport(epoch),
         dense: DenseTime::ZERO,
         log: Default::default(),
-        order: smt_types::Reserved,
+        announced: None,
     }
 }
 

@@ -24,8 +24,8 @@ pub struct Cuts {
     pub(super) headers: BTreeMap<ShardAddress, Vec<SnapshotHeader>>,
     /// Every stamp ever given, and the record that it is on.
     dense: BTreeMap<DenseTime, Digest>,
-    /// Newest stamp per gateway.
-    gateways: BTreeMap<(ShardAddress, ReplicaIndex), (BatchNumber, Lamport, DenseTime)>,
+    /// Newest stamp per committee and gateway.
+    gateways: BTreeMap<(Digest, ReplicaIndex), (BatchNumber, Lamport, DenseTime)>,
 }
 
 impl Cuts {
@@ -49,7 +49,7 @@ impl Cuts {
     pub(super) fn batch(&mut self, shard: ShardAddress, header: &BatchHeader) -> Check {
         self.stamp(header.dense, header.digest())?;
         let now = (header.number, header.lamport, header.dense);
-        if let Some(before) = self.gateways.insert((shard, header.gateway), now) {
+        if let Some(before) = self.gateways.insert((header.committee, header.gateway), now) {
             let later = before.0 >= header.number || (before.1 < header.lamport && before.2 < header.dense);
             hold!(
                 CLOCKS,
@@ -76,6 +76,7 @@ impl Watch {
         }
         hold!("agreement", values.len() == index, "{node} executes cut {epoch} after {}", values.len() - 1);
         hold!("agreement", values.last() == Some(&value.base), "{node} executes cut {epoch} upon another base");
+        self.committee_of(decision)?;
         for entry in value.bits.iter() {
             let Some((lamport, dense)) = self.stamps.get(&entry.header) else { continue };
             let later = *lamport < value.lamport && *dense < value.dense;
@@ -117,7 +118,7 @@ impl Watch {
         if let Some(values) = self.cuts.values.get_mut(&node.shard) {
             values.push(digest);
         }
-        self.finals_of(node.shard, epoch)
+        Ok(())
     }
 
     /// A replica has computed a header.
@@ -154,6 +155,8 @@ impl Watch {
             header.supply.0,
             header.epoch
         );
+        self.succeeds(&before.clone(), header)?;
+        self.finals_of(node.shard, header.epoch)?;
         if let Some(headers) = self.cuts.headers.get_mut(&node.shard) {
             headers.push(header.clone());
         }

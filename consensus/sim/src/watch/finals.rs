@@ -18,8 +18,8 @@ const NAME: &str = "13 a final payment is in its epoch's cut";
 pub struct Finals {
     /// Bits already counted.
     seen: BTreeMap<(NodeId, Digest), Bitmap>,
-    /// Per payment the smallest open epoch each replica has signed it under.
-    signed: BTreeMap<PaymentId, BTreeMap<ReplicaIndex, Epoch>>,
+    /// Per payment and committee the smallest open epoch each replica has signed it under.
+    signed: BTreeMap<(PaymentId, Digest), BTreeMap<ReplicaIndex, Epoch>>,
     /// Payments whose epoch's cut is not agreed yet.
     due: BTreeMap<(ShardAddress, Epoch), Vec<PaymentId>>,
 }
@@ -27,7 +27,7 @@ pub struct Finals {
 impl Finals {
     /// The epoch in whose cut a payment must be, if this record makes it final.
     fn sign(&mut self, id: PaymentId, applied: &Applied, quorum: usize) -> Option<Epoch> {
-        let signers = self.signed.entry(id).or_default();
+        let signers = self.signed.entry((id, applied.committee)).or_default();
         let open = signers.entry(applied.replica).or_insert(applied.open_epoch);
         *open = (*open).min(applied.open_epoch);
         let mut epochs: Vec<Epoch> = signers.values().copied().collect();
@@ -46,6 +46,7 @@ impl Watch {
             if let Some(epoch) = self.applied.sign(id, applied, quorum)
                 && self.finals.insert(id)
             {
+                self.final_under(&applied.header, id)?;
                 self.final_event(liar, id, epoch)?;
             }
         }
@@ -64,6 +65,7 @@ impl Watch {
             self.is_not_frozen(from, id, applied.open_epoch)?;
             let Some(epoch) = self.applied.sign(id, applied, quorum) else { continue };
             self.finals.insert(id);
+            self.final_under(&applied.header, id)?;
             if self.model.epoch(from.shard) >= epoch {
                 self.is_joined(from.shard, id, epoch)?;
             } else {
@@ -90,11 +92,12 @@ impl Watch {
 
     fn is_joined(&self, shard: ShardAddress, id: PaymentId, epoch: Epoch) -> Check {
         let joined = self.model.joined.get(&id).copied();
-        let signers = self.applied.signed.get(&id);
+        let signers = self.applied.signed.iter().filter(|((other, _), _)| *other == id).map(|(_, signers)| signers);
         hold!(
             NAME,
             joined.is_some_and(|at| at <= epoch),
-            "{id} of {shard} is final for {epoch} by {signers:?} and in cut {joined:?}"
+            "{id} of {shard} is final for {epoch} by {:?} and in cut {joined:?}",
+            signers.collect::<Vec<_>>()
         );
         Ok(())
     }

@@ -9,6 +9,7 @@
 //! | [`unlock`] | contested slots: the rule of the cut, the freeze, nothing final is void |
 //! | [`order`] | 15 one log, 16 doubts hold until their cut; 17 is checked where callers hear ([`crate::world`]) |
 //! | [`objects`] | 18: payments and messages reach programs once and in order |
+//! | [`seats`] | 19 to 21: what a closing cut holds, who signs before and after it, and that a global cut shows it |
 //! | [`states`] | 2 (equal applied set, equal live balances), 7 trie root independent of order |
 //!
 //! For honest replicas any evidence, fork, divergence or loss of the right to vote is a failure too.
@@ -19,6 +20,7 @@ pub mod model;
 pub mod objects;
 pub mod order;
 pub mod records;
+pub mod seats;
 pub mod states;
 pub mod unlock;
 
@@ -30,7 +32,7 @@ use smt_consensus::{Effect, Effects, Event, Stage};
 use smt_types::batch::Batch;
 use smt_types::cut::Decision;
 use smt_types::message::{Message, NodeId};
-use smt_types::{Bitmap, Canonical, Digest, PaymentId, ReplicaIndex, ShardAddress, SignedPayment, Slot};
+use smt_types::{Bitmap, Canonical, Digest, PaymentId, ReplicaIndex, SignedPayment, Slot};
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -109,7 +111,7 @@ pub struct Watch {
     pub(crate) stamps: BTreeMap<Digest, (smt_types::Lamport, smt_types::DenseTime)>,
     /// Votes that are durable, by batch.
     votes: BTreeMap<Digest, BTreeMap<ReplicaIndex, Bitmap>>,
-    /// Payments certified anywhere, by slot.
+    /// Payments certified anywhere, by slot. A closing cut takes out those that are in no cut.
     pub certified: BTreeMap<Slot, PaymentId>,
     /// Payments final by anyone's count.
     pub finals: BTreeSet<PaymentId>,
@@ -121,6 +123,8 @@ pub struct Watch {
     pub(crate) listings: unlock::Listings,
     /// What the ordered logs have done.
     pub ordered: order::Ordered,
+    /// What committees have done.
+    pub seats: seats::Seats,
     /// Byzantine replicas: nothing is expected of them, and there may be evidence against them.
     pub liars: BTreeSet<NodeId>,
 }
@@ -142,6 +146,7 @@ impl Watch {
             applied: finals::Finals::default(),
             listings: unlock::Listings::default(),
             ordered: order::Ordered::default(),
+            seats: seats::Seats::default(),
             liars: BTreeSet::new(),
             shape,
         }
@@ -158,6 +163,7 @@ impl Watch {
         let Entry::Vacant(entry) = self.batches.entry(digest) else { return false };
         let items = batch.payments.iter().map(|p| (p.payment.slot(), p.payment.id())).collect();
         entry.insert(Rc::new(items));
+        self.seats.batches.insert(digest, batch.header.committee);
         self.stamps.insert(digest, (batch.header.lamport, batch.header.dense));
         true
     }
@@ -187,7 +193,10 @@ impl Watch {
         {
             self.cuts.batch(from.shard, &batch.header)?;
         }
-        self.records.leaves(from, message, store)?;
+        if !self.seats.is_inherited(from, message) {
+            self.records.leaves(from, message, store)?;
+        }
+        self.names(from, message, store)?;
         match message {
             Message::Vote(vote, _) | Message::Batch(_, Some(vote)) if vote.replica == from.replica => {
                 self.votes.entry(vote.header).or_default().insert(vote.replica, vote.bits.clone());
@@ -221,12 +230,11 @@ impl Watch {
         }
     }
 
-    /// A whole step whose writes are durable and whose messages leave at once.
+    /// A step whose writes have been seen ([`Watch::writes`]) and are durable, and whose messages leave at once.
     ///
     /// # Errors
     /// The first invariant it breaks.
     pub fn step(&mut self, node: NodeId, effects: &Effects, store: &Store) -> Check {
-        self.writes(node, &effects.writes)?;
         facts(&effects.writes).iter().try_for_each(|fact| self.fact(node, fact, store))?;
         effects.out.iter().try_for_each(|effect| match effect {
             Effect::Send(_, message) | Effect::Broadcast(message) => self.leaves(node, message, store),
@@ -255,6 +263,7 @@ impl Watch {
                     Stage::Certified => self.certified(node, *id, batch, *index, store),
                     Stage::Final => {
                         self.finals.insert(*id);
+                        self.final_under(batch, *id)?;
                         self.final_event(node, *id, *epoch)
                     }
                     Stage::Snapshotted => {
@@ -296,6 +305,7 @@ impl Watch {
                 Ok(())
             }
             Event::Evidence(evidence, replica) => Err(accused(node, evidence.kind(), *replica)),
+            Event::NotVoting(reason) if self.seats.renewed.contains(&node) && reason.contains("was replaced") => Ok(()),
             Event::NotVoting(reason) => Err(("honest replicas go on", format!("{node}: {reason}"))),
             Event::Forked(reason) => Err(("1 uniqueness", format!("{node} stops its cuts: {reason}"))),
             Event::OtherForked(shard, epoch) => {
@@ -325,15 +335,13 @@ impl Watch {
             count >= quorum,
             "{node} holds {id} for certified, {count} replicas voted for it"
         );
+        if self.seats.is_closed(batch) && !self.model.joined.contains_key(&id) {
+            // The certificate is void, and this replica has not heard so yet.
+            return Ok(());
+        }
         let first = *self.certified.entry(slot).or_insert(id);
         hold!("1 uniqueness", first == id, "{first} and {id} are certified at seq {} of {:?}", slot.seq, slot.payer);
         Ok(())
-    }
-
-    /// The index of a shard.
-    #[must_use]
-    pub fn index_of(&self, shard: ShardAddress) -> usize {
-        usize::try_from(shard.index()).unwrap_or(0)
     }
 }
 

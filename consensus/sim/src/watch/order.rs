@@ -6,14 +6,15 @@
 use crate::hold;
 use crate::store::Store;
 use crate::watch::{Check, Watch};
-use smt_consensus::archive;
 use smt_consensus::ports::{Column, Write};
+use smt_consensus::{Replica, archive};
+use smt_ledger::ShardLedger;
 use smt_types::cut::Proposal;
-use smt_types::log::Entry;
+use smt_types::log::{Entry, LogVote};
 use smt_types::message::NodeId;
 use smt_types::operation::{Notes, Outcome};
 use smt_types::report::Report;
-use smt_types::{Canonical, CutValue, Epoch, LogHead, ShardAddress};
+use smt_types::{Canonical, CutValue, Digest, Epoch, LogHead, ShardAddress};
 use std::collections::BTreeMap;
 
 const NAME: &str = "15 one log";
@@ -26,8 +27,8 @@ pub struct Ordered {
     ran: BTreeMap<(ShardAddress, u64), (Vec<u8>, Outcome)>,
     /// Ordinals by operation.
     ordinals: BTreeMap<Vec<u8>, u64>,
-    /// Epoch of the newest doubting report of each replica, until it has executed that cut.
-    doubting: BTreeMap<NodeId, Epoch>,
+    /// Epoch of the newest doubting report of each replica, until it has executed that cut; with the committee, since a seat may pass on.
+    doubting: BTreeMap<(NodeId, Digest), Epoch>,
     /// The newest agreed cut's log.
     heads: BTreeMap<ShardAddress, LogHead>,
 }
@@ -48,8 +49,8 @@ impl Ordered {
 
 impl Watch {
     /// A replica starts from its store.
-    pub fn starts(&mut self, node: NodeId, decided: Epoch, store: &Store) {
-        let current = Epoch(decided.0 + 1);
+    pub fn starts(&mut self, replica: &Replica<ShardLedger>, store: &Store) {
+        let (node, current) = ((replica.me(), replica.committee().digest()), Epoch(replica.decided().0 + 1));
         let doubts = archive::reports(store, current).iter().any(|report| report.doubt);
         self.ordered.doubting.remove(&node);
         if doubts {
@@ -57,33 +58,36 @@ impl Watch {
         }
     }
 
-    /// A replica writes the records of a step.
+    /// A replica is about to write the records of a step into `store`.
     ///
     /// # Errors
     /// The first invariant they break.
-    pub fn writes(&mut self, node: NodeId, writes: &[Write]) -> Check {
+    pub fn writes(&mut self, node: NodeId, writes: &[Write], store: &Store) -> Check {
         if self.liars.contains(&node) {
             return Ok(());
         }
         for write in writes {
+            self.after_closing(node, write, store)?;
             let Some(value) = &write.value else { continue };
-            let doubts = self.ordered.doubting.get(&node).copied();
+            let doubts = |committee: Digest| self.ordered.doubting.get(&(node, committee)).copied();
             match write.column {
                 Column::Report => {
                     if let Some(report) = Report::from_bytes(value, usize::MAX).ok().filter(|report| report.doubt) {
-                        self.ordered.doubting.insert(node, report.epoch);
+                        self.ordered.doubting.insert((node, report.committee), report.epoch);
                     }
                 }
-                Column::Cut if doubts.is_some_and(|epoch| write.key >= archive::epoch_key(epoch)) => {
-                    self.ordered.doubting.remove(&node);
+                Column::Cut => {
+                    let stays = |epoch: Epoch| write.key < archive::epoch_key(epoch);
+                    self.ordered.doubting.retain(|(other, _), epoch| *other != node || stays(*epoch));
                 }
                 Column::LogVote if !write.key.is_empty() => {
+                    let doubts = doubts(LogVote::from_bytes(value, usize::MAX).unwrap().committee);
                     hold!(DOUBT, doubts.is_none(), "{node} votes for the log after a doubting report for {doubts:?}");
                 }
-                Column::Entry if doubts.is_some() => {
-                    let own =
-                        Entry::from_bytes(value, usize::MAX).is_ok_and(|e| e.signed.header.sequencer == node.replica);
-                    hold!(DOUBT, !own, "{node} makes an entry after a doubting report for {doubts:?}");
+                Column::Entry if !self.ordered.doubting.is_empty() => {
+                    let header = Entry::from_bytes(value, usize::MAX).unwrap().signed.header;
+                    let doubts = doubts(header.committee).filter(|_| header.sequencer == node.replica);
+                    hold!(DOUBT, doubts.is_none(), "{node} makes an entry after a doubting report for {doubts:?}");
                 }
                 _ => {}
             }

@@ -1,6 +1,6 @@
 //! Invariant 5: nothing signed leaves before its record is durable, and after any crash the same slot is answered with the
-//! same bytes. Slots: vote (gateway, number), applied (header, bits), report (epoch, view), cut vote (epoch, view, phase),
-//! view change (epoch, view), header (epoch), batch (number), log vote (term, position, phase), log entry (term, position).
+//! same bytes. Slots: vote (committee, gateway, number), applied (header, bits), report (epoch, view), cut vote (epoch, view, phase),
+//! view change (epoch, view), header (epoch), batch (committee, number), log vote (term, position, phase), log entry (term, position).
 
 use crate::hold;
 use crate::store::Store;
@@ -16,13 +16,13 @@ use std::collections::BTreeMap;
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Slot {
-    Vote(ReplicaIndex, BatchNumber),
+    Vote(Digest, ReplicaIndex, BatchNumber),
     Applied(Digest, Bitmap),
     Report(Epoch, View),
     CutVote(Epoch, View, Phase),
     ViewChange(Epoch, View),
     Header(Epoch),
-    Batch(BatchNumber),
+    Batch(Digest, BatchNumber),
     LogVote(Epoch, u64, Phase),
     Entry(Epoch, u64),
 }
@@ -47,7 +47,7 @@ impl Records {
         let stored = store.durable(Column::Batch, &vote.header.0);
         let held = stored.is_some_and(|bytes| bytes.ends_with(&vote.to_bytes()));
         hold!(NAME, held, "{from} sends a vote on batch {}/{} that a crash would lose", vote.gateway, vote.number);
-        self.once(from, Slot::Vote(vote.gateway, vote.number), vote.digest())
+        self.once(from, Slot::Vote(vote.committee, vote.gateway, vote.number), vote.digest())
     }
 
     fn log_vote(&mut self, from: NodeId, vote: &LogVote, store: &Store) -> Check {
@@ -68,7 +68,7 @@ impl Records {
                     store.durable(Column::Batch, &digest.0).is_some_and(|bytes| bytes.starts_with(&batch.to_bytes()));
                 let header = &batch.header;
                 hold!(NAME, held, "{from} sends its batch {} that a crash would lose", header.number);
-                self.once(from, Slot::Batch(header.number), digest)?;
+                self.once(from, Slot::Batch(header.committee, header.number), digest)?;
                 vote.as_ref().map_or(Ok(()), |vote| self.vote(from, vote, store))
             }
             Message::Vote(vote, _) if vote.replica == me => self.vote(from, vote, store),

@@ -17,7 +17,7 @@ pub struct Listings {
     /// Slots that each replica's reports list, by epoch, with the payments applied there that the first such report named.
     listed: BTreeMap<(NodeId, Epoch), BTreeMap<Slot, BTreeSet<PaymentId>>>,
     /// Slots that a cut has settled, and for which payment.
-    settled: BTreeMap<Slot, PaymentId>,
+    pub(super) settled: BTreeMap<Slot, PaymentId>,
 }
 
 impl Watch {
@@ -77,7 +77,7 @@ impl Watch {
         Ok(())
     }
 
-    /// Invariant: a final payment is never void, and a slot that a cut has settled is its payment's for ever.
+    /// Invariant: a final payment is never void, and a slot that a cut has settled is its payment's until the committee closes.
     pub(super) fn voids_nothing_final(&mut self, value: &CutValue) -> Check {
         for (slot, id) in value.settled.iter() {
             let first = *self.listings.settled.entry(*slot).or_insert(*id);

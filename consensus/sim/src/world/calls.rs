@@ -29,7 +29,7 @@ impl World {
             self.tokens.push(Call::Operation(caller, seq));
             let token = self.tokens.len() as u64;
             let signed = self.callers[caller].called[seq].signed.clone();
-            match self.nodes[to].gate.operations(vec![signed]).remove(0) {
+            match self.nodes[to].machine.gate.operations(vec![signed]).remove(0) {
                 Ok(operation) => self.step(to, Input::Operate(token, operation))?,
                 Err(error) => return Err(("an honest message is accepted", format!("an operation: {error}"))),
             }

@@ -1,6 +1,7 @@
 //! Byzantine replicas among the others: their messages are altered on the way out.
 
 use super::*;
+use crate::liars::Lie;
 
 impl World {
     /// Makes liars of some replicas of the only shard.
@@ -11,6 +12,14 @@ impl World {
         self.random.shuffle(&mut chosen);
         for (nth, node) in chosen.into_iter().take(liars).enumerate() {
             self.nodes[node].liar = Some(Liar::draw(node, nth >= bearable, &mut self.random));
+            self.watch.liars.insert(self.nodes[node].id);
+        }
+    }
+
+    /// The first sequencer signs two entries at each position, and the one after it withholds.
+    pub(super) fn corrupt_sequencer(&mut self) {
+        for (node, lie) in [Lie::Equivocate, Lie::Withhold].into_iter().enumerate() {
+            self.nodes[node].liar = Some(Liar::new(node, vec![lie]));
             self.watch.liars.insert(self.nodes[node].id);
         }
     }

@@ -20,6 +20,9 @@ impl World {
                 self.watch.ledger(node.id, replica.ledger())?;
             }
         }
+        for node in self.nodes.iter().filter(|node| !node.is_gone) {
+            self.watch.receipts(&node.store);
+        }
         let node = self.random.index(self.nodes.len());
         let host = &self.nodes[node];
         if let Some(replica) = &host.replica {
@@ -36,11 +39,8 @@ impl World {
                 return Some(format!("shard {shard} stands at epoch {epoch}"));
             }
         }
-        for node in self.nodes.iter().filter(|node| !self.watch.liars.contains(&node.id)) {
+        for node in self.nodes.iter().filter(|node| !node.is_gone && !self.watch.liars.contains(&node.id)) {
             let Some(replica) = &node.replica else { return Some(format!("{} is down", node.id)) };
-            if *replica.voting() != smt_consensus::replica::Voting::Yes {
-                return Some(format!("{} does not vote: {:?}", node.id, replica.voting()));
-            }
             let epoch = self.watch.model.epoch(node.id.shard);
             if replica.decided().0 + 2 < epoch.0 {
                 return Some(format!("{} has executed cut {} of {epoch}", node.id, replica.decided()));
@@ -49,7 +49,7 @@ impl World {
         if let Some((from, to)) = self.watch.model.in_flight().first() {
             return Some(format!("credits from {from} to {to} are in flight"));
         }
-        if let Some(open) = self.open_calls().or_else(|| self.open_tasks()) {
+        if let Some(open) = self.open_seats().or_else(|| self.open_calls()).or_else(|| self.open_tasks()) {
             return Some(open);
         }
         for client in &self.clients {
@@ -92,6 +92,7 @@ impl World {
         (self.counts.operations, self.counts.handed_over) =
             (self.watch.ordered.count() as u64, self.watch.ordered.terms() as u64);
         self.counts.delivered = self.watch.model.objects.delivered;
+        (self.counts.replaced, self.counts.upgraded) = (self.watch.seats.replaced(), self.watch.seats.upgrades);
         self.counts_agree()?;
         self.traders_agree()?;
         for node in 0..self.nodes.len() {

@@ -11,7 +11,7 @@ impl World {
     pub(super) fn prune(&mut self) {
         let Some(retained) = self.faults.retained else { return };
         let replicas: Vec<&Replica<ShardLedger>> = self.nodes.iter().filter_map(|node| node.replica.as_ref()).collect();
-        if replicas.len() < self.nodes.len() {
+        if replicas.len() < self.machines(|node| !node.is_gone).len() || self.expects_newcomers() {
             return;
         }
         // By shard: the newest cut of its slowest replica.

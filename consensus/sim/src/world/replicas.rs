@@ -13,7 +13,7 @@ impl World {
     }
 
     pub(super) fn restart(&mut self, node: usize, life: u64) -> Result<(), Broken> {
-        if self.nodes[node].life != life || self.nodes[node].replica.is_some() {
+        if self.nodes[node].life != life || self.nodes[node].replica.is_some() || self.nodes[node].is_gone {
             return Ok(());
         }
         let (now, params) = (self.local(node), self.params());
@@ -25,18 +25,18 @@ impl World {
             }
         }
         let host = &mut self.nodes[node];
-        let config = Config { node: host.id, network: self.shape.network.clone(), params };
-        let ledger = ShardLedger::open(host.id.shard, &host.store)
+        let replica = host
+            .machine
+            .start(&self.shape, &host.store, params, now)
             .map_err(|error| ("7 trie root independent of order", format!("{} does not open: {error}", host.id)))?;
-        let signer = Box::new(StandIn::new(host.number));
-        host.replica = Replica::recover(config, signer, ledger, &host.store, now);
-        let decided = host.replica.as_ref().map_or(Epoch(0), Replica::decided);
-        self.watch.starts(host.id, decided, &host.store);
+        self.watch.starts(&replica, &host.store);
+        host.replica = Some(replica);
         host.tick_at = u64::MAX;
         host.doom = None;
         self.note(|w| format!("{} starts", w.nodes[node].id));
+        self.take_role(node);
         self.arm(node);
-        Ok(())
+        self.approve(node)
     }
 
     pub(super) fn stop(&mut self, node: usize, down: u64) {
@@ -47,6 +47,7 @@ impl World {
         host.life += 1;
         host.overtaken.extend(host.waiting.drain(..).flat_map(|group| group.facts));
         host.flushing = false;
+        host.answers.clear();
         host.doom = None;
         host.pruner = Pruner::new(host.id.shard);
         let lost = host.store.crash(&mut self.random);
@@ -68,33 +69,37 @@ impl World {
         let Some(replica) = &mut host.replica else { return Ok(()) };
         let mut effects = Effects::default();
         replica.step(now, input, &host.store, &mut effects);
-        self.watch.writes(host.id, &effects.writes)?;
-        self.done(node, effects);
+        self.watch.writes(host.me, &effects.writes, &host.store)?;
+        let was = host.me;
+        self.take_role(node);
+        self.done(node, was, effects);
         self.arm(node);
         Ok(())
     }
 
     /// The one rule of the driver, with group commit: writes now, and everything waits for the same sync.
-    pub(super) fn done(&mut self, node: usize, effects: Effects) {
+    pub(super) fn done(&mut self, node: usize, was: NodeId, effects: Effects) {
         self.counts.steps += 1;
         self.digest_effects(node, &effects);
         let Effects { writes, sync, out, ignored } = effects;
         if self.log.is_some() {
             if let Some(reason) = ignored {
-                self.note(|w| format!("{} ignores it: {reason}", w.nodes[node].id));
+                self.note(|w| format!("{} ignores it: {reason}", w.nodes[node].me));
             }
             for effect in &out {
                 let text = describe(effect);
-                self.note(|w| format!("{} {text}", w.nodes[node].id));
+                self.note(|w| format!("{} {text}", w.nodes[node].me));
             }
         }
         let host = &mut self.nodes[node];
         host.store.write(&writes);
+        // The step that gives or takes a seat speaks as a member.
+        let by = if was.is_follower() { host.me } else { was };
         let facts = watch::facts(&writes);
         if !sync && out.is_empty() && facts.is_empty() {
             return;
         }
-        host.waiting.push_back(Waiting { sync, facts, out });
+        host.waiting.push_back(Waiting { sync, facts, out, by });
         let (doomed, life) = (host.doom.is_some() && sync, host.life);
         let flushing = std::mem::replace(&mut host.flushing, true);
         if doomed && host.doom == Some(Doom::Before) {
@@ -135,9 +140,13 @@ impl World {
                     break;
                 }
                 left -= 1;
+                // What leaves is sent by whom the replica took itself for then.
+                let me = std::mem::replace(&mut self.nodes[node].me, group.by);
                 self.leave(node, effect)?;
+                self.nodes[node].me = me;
             }
         }
+        self.send_answers(node)?;
         if left < usize::MAX && self.nodes[node].doom == Some(Doom::After) {
             let down = self.random.below(self.faults.down);
             self.count("crash while sending");
@@ -148,31 +157,46 @@ impl World {
 
     pub(super) fn leave(&mut self, node: usize, effect: Effect) -> Result<(), Broken> {
         let id = self.nodes[node].id;
+        let follows = self.nodes[node].me.is_follower();
         match effect {
+            Effect::Send(to, ask @ Message::Ask(_)) if follows => self.ask_member(node, to, &Rc::new(ask)),
+            Effect::Send(..) | Effect::Broadcast(_) | Effect::Publish(_) if follows => {}
             Effect::Send(to, message) => {
                 self.watch.leaves(id, &message, &self.nodes[node].store)?;
-                let to = self.index_of(to);
-                self.speak(node, to, &Rc::new(message))?;
+                self.speak_to(node, message, |member| member == to)?;
             }
             Effect::Broadcast(message) => {
                 self.watch.leaves(id, &message, &self.nodes[node].store)?;
-                let message = Rc::new(message);
-                let first = self.watch.index_of(id.shard) * self.shape.replicas;
-                for to in (first..first + self.shape.replicas).filter(|to| *to != node) {
-                    self.speak(node, to, &message)?;
-                }
+                self.speak_to(node, message, |member| member.shard == id.shard && member != id)?;
             }
             Effect::Publish(header) => {
-                let message = Rc::new(Message::Header(header));
-                for to in (0..self.nodes.len()).filter(|to| *to != node) {
-                    if self.nodes[to].id.shard.parent() == id.shard.parent() {
-                        self.speak(node, to, &message)?;
-                    }
-                }
+                let is_near = |member: NodeId| member.shard.parent() == id.shard.parent() && member != id;
+                self.speak_to(node, Message::Header(header), is_near)?;
             }
-            Effect::Event(event) => self.watch.event(id, &event, &self.nodes[node].store)?,
+            Effect::Event(event) => {
+                self.nodes[node].machine.hear(&event);
+                match &event {
+                    smt_consensus::Event::Voting => self.votes(node),
+                    smt_consensus::Event::Evidence(evidence, _) if !self.watch.liars.contains(&id) => {
+                        self.counts.evidence.insert(evidence.kind());
+                    }
+                    _ => {}
+                }
+                self.watch.event(id, &event, &self.nodes[node].store)?;
+            }
             Effect::Done(token, answer) => self.answered(node, token, &answer)?,
             Effect::Reply(..) => {}
+        }
+        Ok(())
+    }
+
+    /// A message goes to each machine that takes itself for a member that `fits`. For a while two may do so for one seat.
+    fn speak_to(&mut self, from: usize, message: Message, fits: impl Fn(NodeId) -> bool) -> Result<(), Broken> {
+        let message = Rc::new(message);
+        for to in 0..self.nodes.len() {
+            if self.nodes[to].me == self.nodes[to].id && fits(self.nodes[to].id) {
+                self.speak(from, to, &message)?;
+            }
         }
         Ok(())
     }
@@ -201,7 +225,8 @@ impl World {
         Ok(())
     }
 
+    /// The machine that clients of a seat reach.
     pub(super) fn index_of(&self, id: NodeId) -> usize {
-        self.watch.index_of(id.shard) * self.shape.replicas + usize::from(id.replica.0)
+        self.nodes.iter().rposition(|node| node.me == id).unwrap_or_else(|| self.newest_at(id))
     }
 }

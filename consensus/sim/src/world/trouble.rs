@@ -12,8 +12,8 @@ impl World {
             (0..self.nodes.len()).collect()
         } else if self.random.chance(self.faults.shard_crash) {
             self.count("crash of a shard");
-            let first = self.random.index(self.shape.shards.len()) * self.shape.replicas;
-            (first..first + self.shape.replicas).collect()
+            let shard = self.random.pick(&self.shape.shards);
+            self.machines(|node| node.id.shard == shard)
         } else {
             vec![self.random.index(self.nodes.len())]
         };
@@ -43,8 +43,8 @@ impl World {
             }
             // One shard from the others.
             1 if self.shape.shards.len() > 1 => {
-                let shard = self.random.index(self.shape.shards.len());
-                (0..all).map(|n| n / self.shape.replicas == shard).collect()
+                let shard = self.random.pick(&self.shape.shards);
+                self.nodes.iter().map(|node| node.id.shard == shard).collect()
             }
             _ => (0..all).map(|_| self.random.chance(500)).collect(),
         };

@@ -30,7 +30,7 @@ impl World {
         };
         for _ in 0..copies {
             let delay = wait + self.delay(from, to);
-            let event = Event::Deliver { to, from: self.nodes[from].id, message: message.clone() };
+            let event = Event::Deliver { to, from, sender: self.nodes[from].me, message: message.clone() };
             self.at(delay, event);
         }
     }
@@ -57,9 +57,18 @@ impl World {
         delay
     }
 
-    pub(super) fn deliver(&mut self, to: usize, from: NodeId, message: Rc<Message>) -> Result<(), Broken> {
+    pub(super) fn deliver(
+        &mut self,
+        to: usize,
+        machine: usize,
+        from: NodeId,
+        message: Rc<Message>,
+    ) -> Result<(), Broken> {
         if self.nodes[to].replica.is_none() {
             return Ok(());
+        }
+        if from.is_follower() {
+            return self.answer(to, machine, &message);
         }
         let (kind, text) = (message.kind(), self.log.is_some().then(|| brief(&message)));
         let heard = match &mut self.nodes[to].liar {
@@ -68,10 +77,19 @@ impl World {
         };
         let Some(heard) = heard else { return Ok(()) };
         let is_liar = self.watch.liars.contains(&from);
-        match self.nodes[to].gate.message(from, heard) {
+        match self.nodes[to].machine.gate.message(from, heard) {
             Ok(verified) => {
-                self.note(|w| format!("{} <- {from}: {}", w.nodes[to].id, text.unwrap_or_default()));
+                self.note(|w| format!("{} <- {from}: {}", w.nodes[to].me, text.unwrap_or_default()));
                 self.step(to, Input::Message(from, verified))
+            }
+            Err(Refused::Unknown(_)) => {
+                self.note(|w| format!("{} does not know the committee of {kind} from {from}", w.nodes[to].me));
+                self.send(0, to, machine, &Rc::new(self.nodes[to].machine.ask_for_hand_overs()));
+                Ok(())
+            }
+            Err(Refused::Closed(_)) => {
+                self.note(|w| format!("{} drops {} from {from}: closed", w.nodes[to].me, text.unwrap_or_default()));
+                Ok(())
             }
             // A replayed message may be an honest one that was meant for somebody else.
             Err(_) if is_liar => {
@@ -90,7 +108,7 @@ impl World {
     }
 
     pub(super) fn submit(&mut self, to: usize, payment: SignedPayment) -> Result<(), Broken> {
-        let verified = self.nodes[to].gate.payment(payment);
+        let verified = self.nodes[to].machine.gate.payment(payment);
         match verified {
             Ok(payment) => self.step(to, Input::Submit(0, payment)),
             Err(error) => Err(("an honest message is accepted", format!("a payment: {error}"))),

@@ -158,6 +158,8 @@ domains! {
     ObjectPayment = "smt 2026-12-22 object payment";
     /// An object and the ordinal at which a call from its queue has run: the id of that operation.
     DueCall = "smt 2026-12-22 due call";
+    /// How far a node is whose keys wait for a seat.
+    Candidate = "smt 2026-12-22 seat candidate";
     /// A replica's signed addresses.
     AddressRecord = "smt 2026-11-20 address record";
 }

@@ -48,7 +48,8 @@ impl Driver {
             Happened::ConnectionEstablished { peer_id, connection_id, .. }
                 if swarm.behaviour().talk.is_member(connection_id) =>
             {
-                self.on_connection(peer_id, swarm.behaviour().talk.connections(peer_id));
+                let talk = &swarm.behaviour().talk;
+                self.on_connection(peer_id, talk.connections(peer_id), talk.version(peer_id));
             }
             Happened::ConnectionClosed { peer_id, cause, .. } => {
                 tracing::debug!(peer = %peer_id, ?cause, "connection closed");
@@ -79,15 +80,15 @@ impl Driver {
         }
     }
 
-    fn on_connection(&mut self, peer: PeerId, connections: usize) {
+    fn on_connection(&mut self, peer: PeerId, connections: usize, version: Option<u16>) {
+        let mut book = self.shared.book();
+        let entry = book.peers.entry(peer);
+        entry.or_insert_with(|| Peer::new(&self.config.limits)).version = version;
+        drop(book);
         let link = self.links.entry(peer).or_default();
         if std::mem::replace(&mut link.connections, connections) > 0 {
             return;
         }
-        let mut book = self.shared.book();
-        let entry = book.peers.entry(peer);
-        entry.or_insert_with(|| Peer::new(&self.config.limits)).connected = true;
-        drop(book);
         self.notify(SwarmEvent::Connected(peer));
         self.unschedule(peer);
     }
@@ -96,7 +97,7 @@ impl Driver {
     pub(super) fn on_disconnected(&mut self, peer: PeerId) {
         let mut carried = false;
         self.with_peer(peer, |entry| {
-            entry.connected = false;
+            entry.version = None;
             entry.round_trip = None;
             entry.topics.clear();
             carried = entry.queue.has_carried();

@@ -44,7 +44,7 @@ pub async fn spawn(mut config: SwarmConfig) -> Result<(SwarmHandle, EventReceive
     let (commands, command_queue) = mpsc::channel(COMMANDS_MAX);
     let (answers, answer_queue) = mpsc::unbounded_channel();
     let (alive, done) = watch::channel(());
-    let limits = config.limits.clone();
+    let (limits, newest_version) = (config.limits.clone(), config.network.newest);
     let mut inbox = Inbox::new(delivery);
     inbox.push(SwarmEvent::Listening(listen), None);
     let driver = Driver {
@@ -67,7 +67,7 @@ pub async fn spawn(mut config: SwarmConfig) -> Result<(SwarmHandle, EventReceive
         supervise(driver, swarm).await;
         drop(alive);
     });
-    let handle = SwarmHandle { shared, commands, answers, done };
+    let handle = SwarmHandle { shared, commands, answers, done, newest_version };
     Ok((handle, events))
 }
 

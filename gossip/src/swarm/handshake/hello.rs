@@ -14,7 +14,7 @@ use std::io;
 use futures::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use libp2p::PeerId;
 
-use super::{Admission, Challenge, HandshakeError, NONCE_BYTES, NetworkTag, PROOF_BYTES_MAX, PeerRole};
+use super::{Admission, Challenge, Greeted, HandshakeError, NONCE_BYTES, NetworkTag, PROOF_BYTES_MAX};
 
 /// Bytes of a hello.
 const HELLO_BYTES: usize = 2 + 4 + 32 + NONCE_BYTES + 2;
@@ -30,52 +30,49 @@ pub(crate) enum HelloError {
 
 fn encode(tag: &NetworkTag, nonce: &[u8; NONCE_BYTES]) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(HELLO_BYTES);
-    bytes.extend_from_slice(&tag.version.to_le_bytes());
+    bytes.extend_from_slice(&tag.newest.to_le_bytes());
     bytes.extend_from_slice(&tag.network.to_le_bytes());
     bytes.extend_from_slice(&tag.genesis);
     bytes.extend_from_slice(nonce);
-    // This program speaks one version alone.
-    bytes.extend_from_slice(&tag.version.to_le_bytes());
+    bytes.extend_from_slice(&tag.oldest.to_le_bytes());
     bytes
 }
 
-/// The peer's network with its newest version, its nonce, and its oldest version.
-fn decode(bytes: &[u8; HELLO_BYTES]) -> (NetworkTag, [u8; NONCE_BYTES], u16) {
+/// The peer's network and versions, and its nonce.
+fn decode(bytes: &[u8; HELLO_BYTES]) -> (NetworkTag, [u8; NONCE_BYTES]) {
     // Fixed sizes that add up: each part is there.
     fn part<const N: usize>(bytes: &[u8], at: usize) -> [u8; N] {
         bytes.get(at..).and_then(|rest| rest.first_chunk()).copied().unwrap_or([0; N])
     }
     let tag = NetworkTag {
-        version: u16::from_le_bytes(part(bytes, 0)),
+        oldest: u16::from_le_bytes(part(bytes, 38 + NONCE_BYTES)),
+        newest: u16::from_le_bytes(part(bytes, 0)),
         network: u32::from_le_bytes(part(bytes, 2)),
         genesis: part(bytes, 6),
     };
-    (tag, part(bytes, 38), u16::from_le_bytes(part(bytes, 38 + NONCE_BYTES)))
+    (tag, part(bytes, 38))
 }
 
-/// Exchanges hellos and proofs on `io`, from `local` to `peer`; returns the peer's role.
+/// Exchanges hellos and proofs on `io`, from `local` to `peer`.
 pub(crate) async fn exchange<T: AsyncRead + AsyncWrite + Unpin>(
     io: &mut T,
     ours: &NetworkTag,
     admission: &dyn Admission,
     local: PeerId,
     peer: PeerId,
-) -> Result<PeerRole, HelloError> {
+) -> Result<Greeted, HelloError> {
     let mut nonce = [0; NONCE_BYTES];
     getrandom::fill(&mut nonce).map_err(|error| io::Error::other(error.to_string()))?;
     io.write_all(&encode(ours, &nonce)).await?;
     io.flush().await?;
     let mut bytes = [0; HELLO_BYTES];
     io.read_exact(&mut bytes).await?;
-    let (theirs, their_nonce, oldest) = decode(&bytes);
+    let (theirs, their_nonce) = decode(&bytes);
     let ours = *ours;
     if (theirs.network, theirs.genesis) != (ours.network, ours.genesis) {
         return Err(HandshakeError::OtherNetwork { theirs, ours }.into());
     }
-    // A peer that speaks newer versions too will speak ours.
-    if !(oldest..=theirs.version).contains(&ours.version) {
-        return Err(HandshakeError::OtherVersion { theirs, oldest, ours }.into());
-    }
+    let version = ours.common_version(&theirs).ok_or(HandshakeError::OtherVersion { theirs, ours })?;
     let proof = admission.introduce(&Challenge { speaker: local, listener: peer, nonce: their_nonce });
     let length = u16::try_from(proof.len()).ok().filter(|_| proof.len() <= PROOF_BYTES_MAX);
     let length = length.ok_or_else(|| io::Error::other("our own proof is too long"))?;
@@ -90,5 +87,6 @@ pub(crate) async fn exchange<T: AsyncRead + AsyncWrite + Unpin>(
     let mut proof = vec![0; length];
     io.read_exact(&mut proof).await?;
     let challenge = Challenge { speaker: peer, listener: local, nonce };
-    Ok(admission.judge(&challenge, &proof).map_err(HandshakeError::Proof)?)
+    let role = admission.judge(&challenge, &proof).map_err(HandshakeError::Proof)?;
+    Ok(Greeted { role, version })
 }

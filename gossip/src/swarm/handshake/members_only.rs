@@ -18,7 +18,7 @@ use libp2p::{
 };
 
 use super::{
-    Admission, HandshakeResults, PeerRole,
+    Admission, Greeted, HandshakeResults, PeerRole,
     pending::{self, Pending},
 };
 use crate::swarm::handle::Shared;
@@ -46,6 +46,7 @@ struct Member {
     connection: ConnectionId,
     peer: PeerId,
     key: Vec<u8>,
+    version: u16,
     leaving: bool,
 }
 
@@ -115,6 +116,11 @@ impl<B> MembersOnly<B> {
         self.members.iter().filter(|member| member.peer == peer).count()
     }
 
+    /// The wire version of a member's newest connection. Older ones may be left from before its restart.
+    pub(crate) fn version(&self, peer: PeerId) -> Option<u16> {
+        self.members.iter().rfind(|member| member.peer == peer).map(|member| member.version)
+    }
+
     fn handshakes(&self) -> &HandshakeResults {
         &self.shared.handshakes
     }
@@ -128,7 +134,7 @@ impl<B> MembersOnly<B> {
 
     /// A member's connection is open. Its connections under other peer ids are closed: one key could otherwise appear as any number of
     /// peers. So are other peers with its peer id, which may use a copy of its identity.
-    fn enter(&mut self, connection: ConnectionId, peer: PeerId, key: Vec<u8>) {
+    fn enter(&mut self, connection: ConnectionId, peer: PeerId, key: Vec<u8>, version: u16) {
         self.admission.enter(&key, peer);
         let mut staying = 1usize;
         for member in self.members.iter_mut().rev().filter(|member| member.key == key && !member.leaving) {
@@ -139,7 +145,7 @@ impl<B> MembersOnly<B> {
                 self.leaving.push_back((member.connection, member.peer));
             }
         }
-        self.members.push(Member { connection, peer, key, leaving: false });
+        self.members.push(Member { connection, peer, key, version, leaving: false });
         let left = self.others.extract_if(.., |other| other.peer == peer);
         self.leaving.extend(left.map(|other| (other.connection, other.peer)));
     }
@@ -180,18 +186,20 @@ impl<B: NetworkBehaviour> NetworkBehaviour for MembersOnly<B> {
     ) -> Result<THandler<Self>, ConnectionDenied> {
         self.pending.leave(connection);
         match self.handshakes().take(peer, remote) {
-            Some(PeerRole::Member(key)) => {
+            Some(Greeted { role: PeerRole::Member(key), version }) => {
                 self.room_for(&key)?;
                 if self.ask_only {
-                    self.enter(connection, peer, key);
+                    self.enter(connection, peer, key, version);
                     return Ok(Either::Right(dummy::ConnectionHandler));
                 }
                 let handler = self.inner.handle_established_inbound_connection(connection, peer, local, remote)?;
-                self.enter(connection, peer, key);
+                self.enter(connection, peer, key, version);
                 Ok(Either::Left(handler))
             }
-            Some(PeerRole::Other) if self.connections(peer) > 0 => Err(ConnectionDenied::new(Denied::InTheWay)),
-            Some(PeerRole::Other) => {
+            Some(Greeted { role: PeerRole::Other, .. }) if self.connections(peer) > 0 => {
+                Err(ConnectionDenied::new(Denied::InTheWay))
+            }
+            Some(Greeted { role: PeerRole::Other, .. }) => {
                 self.others.push(OtherPeer { connection, peer, from: pending::ip(remote).map(pending::origin) });
                 let left = make_room(&mut self.others, self.others_max);
                 self.leaving.extend(left.map(|other| (other.connection, other.peer)));
@@ -220,18 +228,18 @@ impl<B: NetworkBehaviour> NetworkBehaviour for MembersOnly<B> {
         port: PortUse,
     ) -> Result<THandler<Self>, ConnectionDenied> {
         match self.handshakes().take(peer, addr) {
-            Some(PeerRole::Member(key)) => {
+            Some(Greeted { role: PeerRole::Member(key), version }) => {
                 self.room_for(&key)?;
                 if self.ask_only {
-                    self.enter(connection, peer, key);
+                    self.enter(connection, peer, key, version);
                     return Ok(Either::Right(dummy::ConnectionHandler));
                 }
                 let handler = self.inner.handle_established_outbound_connection(connection, peer, addr, role, port)?;
-                self.enter(connection, peer, key);
+                self.enter(connection, peer, key, version);
                 Ok(Either::Left(handler))
             }
             // We dial only members. Another peer at a member's address does not count as found.
-            Some(PeerRole::Other) => Err(ConnectionDenied::new(Denied::NoMember)),
+            Some(Greeted { role: PeerRole::Other, .. }) => Err(ConnectionDenied::new(Denied::NoMember)),
             None => Err(ConnectionDenied::new(Denied::NoHello)),
         }
     }

@@ -5,8 +5,9 @@
 //! ```
 //!
 //! Both sides send a hello (protocol versions, network, genesis and a fresh nonce, see [`hello`]) and compare. Then each proves its role over
-//! the other's nonce. A peer of another network is disconnected. A committee member may send messages, requests and gossip; another peer may
-//! not ([`members_only::MembersOnly`]). [`Admission`] makes and checks the proofs: here they are bytes.
+//! the other's nonce. A connection uses the newest version that both sides speak; a peer without one, or of another network, is disconnected.
+//! A committee member may send messages, requests and gossip; another peer may not ([`members_only::MembersOnly`]). [`Admission`] makes and
+//! checks the proofs: here they are bytes.
 //!
 //! libp2p's identify does not do: it runs when the connection is open already, so frames of unknown peers would be read before its answer
 //! is there, and it proves no key but the connection's own. Here a connection has no streams before the hello is done. It can make us hold
@@ -39,11 +40,13 @@ const ADMITTED_MAX: usize = 1_024;
 /// Failed handshakes that wait to be reported.
 const REFUSALS_MAX: usize = 16;
 
-/// Which network a node belongs to, and which version of the protocol it speaks.
+/// Which network a node belongs to, and which wire versions it speaks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct NetworkTag {
-    /// Version of everything that is said on a connection. Of a peer: the newest that it speaks.
-    pub version: u16,
+    /// The oldest wire version that it speaks. A version covers everything that is said on a connection.
+    pub oldest: u16,
+    /// The newest one. The node speaks all versions in between.
+    pub newest: u16,
     /// The network's number.
     pub network: u32,
     /// Its genesis hash.
@@ -58,11 +61,23 @@ impl NetworkTag {
         let short: String = genesis.chars().take(16).collect();
         format!("/smt/{}/{short}", self.network)
     }
+
+    /// The newest version that both nodes speak.
+    fn common_version(&self, other: &NetworkTag) -> Option<u16> {
+        let newest = self.newest.min(other.newest);
+        (newest >= self.oldest.max(other.oldest)).then_some(newest)
+    }
+
+    /// `wire version 9` or `wire versions 9 to 10`.
+    fn versions(&self) -> String {
+        let NetworkTag { oldest, newest, .. } = self;
+        if oldest == newest { format!("wire version {newest}") } else { format!("wire versions {oldest} to {newest}") }
+    }
 }
 
 impl fmt::Display for NetworkTag {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "genesis {} (network {}, protocol {})", Hex(&self.genesis), self.network, self.version)
+        write!(f, "genesis {} (network {}, {})", Hex(&self.genesis), self.network, self.versions())
     }
 }
 
@@ -126,22 +141,25 @@ pub enum HandshakeError {
         /// Our network.
         ours: NetworkTag,
     },
-    /// The same network, spoken in another version.
-    #[error(
-        "the peer speaks protocol {oldest} to {}, we speak {} (genesis {})",
-        theirs.version, ours.version, Hex(&ours.genesis)
-    )]
+    /// It is of our network, but speaks none of our versions.
+    #[error("the peer speaks {}, we speak {} (genesis {})", theirs.versions(), ours.versions(), Hex(&ours.genesis))]
     OtherVersion {
-        /// The peer's network, with the newest version that it speaks.
+        /// The peer's network and versions.
         theirs: NetworkTag,
-        /// The oldest version that it speaks.
-        oldest: u16,
-        /// Our network.
+        /// Our network and versions.
         ours: NetworkTag,
     },
     /// It does not prove the role that it claims.
     #[error("the peer's proof is refused: {0}")]
     Proof(String),
+}
+
+/// The result of a handshake.
+#[derive(Debug)]
+pub(crate) struct Greeted {
+    pub(crate) role: PeerRole,
+    /// The wire version of the connection.
+    pub(crate) version: u16,
 }
 
 /// Results of handshakes, from the connections' tasks to the swarm's.
@@ -151,7 +169,7 @@ pub(crate) struct HandshakeResults(Mutex<Waiting>);
 #[derive(Debug, Default)]
 struct Waiting {
     /// The hello is done, and the swarm does not know the connection yet.
-    admitted: VecDeque<(PeerId, Multiaddr, PeerRole)>,
+    admitted: VecDeque<(PeerId, Multiaddr, Greeted)>,
     refusals: Vec<(PeerId, HandshakeError)>,
 }
 
@@ -161,22 +179,22 @@ impl HandshakeResults {
     }
 
     /// A hello is done. Kept by peer and address: the transport does not know the connection's number.
-    fn admit(&self, peer: PeerId, addr: &Multiaddr, role: PeerRole) {
+    fn admit(&self, peer: PeerId, addr: &Multiaddr, greeted: Greeted) {
         self.with(|waiting| {
             // Left over from dials that another peer answered.
             while waiting.admitted.len() >= ADMITTED_MAX {
                 waiting.admitted.pop_front();
             }
-            waiting.admitted.push_back((peer, bare(addr), role));
+            waiting.admitted.push_back((peer, bare(addr), greeted));
         });
     }
 
-    /// The role on a connection that is being established; each hello serves one connection.
-    fn take(&self, peer: PeerId, addr: &Multiaddr) -> Option<PeerRole> {
+    /// The result for a connection that is being established; each hello serves one connection.
+    fn take(&self, peer: PeerId, addr: &Multiaddr) -> Option<Greeted> {
         let addr = bare(addr);
         self.with(|waiting| {
             let found = waiting.admitted.iter().position(|(who, at, _)| *who == peer && *at == addr)?;
-            waiting.admitted.remove(found).map(|(.., role)| role)
+            waiting.admitted.remove(found).map(|(.., greeted)| greeted)
         })
     }
 

@@ -66,7 +66,7 @@ impl Admission for Echo {
 }
 
 /// What one side makes of a peer that sends `bytes` and then no more.
-async fn answer_to(bytes: &[u8]) -> Result<PeerRole, HelloError> {
+async fn answer_to(bytes: &[u8]) -> Result<Greeted, HelloError> {
     let (mut ours, mut theirs) = sockets().await;
     theirs.write_all(bytes).await.unwrap();
     theirs.close().await.unwrap();
@@ -89,7 +89,7 @@ async fn each_side_proves_over_the_others_nonce_and_both_ids() {
         let one = hello::exchange(&mut left, &tag, &Echo, says, b);
         let two = hello::exchange(&mut right, &tag, &Echo, b, believes);
         let (one, two) = tokio::join!(one, two);
-        assert_eq!(matches!(one, Ok(PeerRole::Member(_))) && matches!(two, Ok(PeerRole::Member(_))), fits);
+        assert_eq!([&one, &two].iter().all(|end| matches!(end, Ok(Greeted { role: PeerRole::Member(_), .. }))), fits);
         if !fits {
             // It proved to be another than the connection says.
             assert!(matches!(two, Err(HelloError::Refused(HandshakeError::Proof(_)))));
@@ -100,15 +100,15 @@ async fn each_side_proves_over_the_others_nonce_and_both_ids() {
 #[tokio::test]
 async fn every_cut_and_every_false_part_of_a_hello_is_refused() {
     let tag = network();
-    let mut good = tag.version.to_le_bytes().to_vec();
+    let mut good = tag.newest.to_le_bytes().to_vec();
     good.extend(tag.network.to_le_bytes());
     good.extend(tag.genesis);
     good.extend([9; NONCE_BYTES]);
-    good.extend(tag.version.to_le_bytes());
+    good.extend(tag.oldest.to_le_bytes());
     let hello = good.len();
     good.extend(6u16.to_le_bytes());
     good.extend(b"member");
-    assert!(matches!(answer_to(&good).await, Ok(PeerRole::Member(_))));
+    assert!(matches!(answer_to(&good).await, Ok(Greeted { role: PeerRole::Member(_), .. })));
     for end in 0..good.len() {
         let error = answer_to(&good[..end]).await.unwrap_err();
         assert!(
@@ -133,7 +133,7 @@ async fn every_cut_and_every_false_part_of_a_hello_is_refused() {
         other[..2].copy_from_slice(&u16::to_le_bytes(newest));
         other[hello - 2..hello].copy_from_slice(&u16::to_le_bytes(oldest));
         match answer_to(&other).await {
-            Ok(_) => assert!(fits, "{oldest} to {newest}"),
+            Ok(greeted) => assert!(fits && greeted.version == 1, "{oldest} to {newest}"),
             Err(HelloError::Refused(HandshakeError::OtherVersion { .. })) => assert!(!fits, "{oldest} to {newest}"),
             other => panic!("{oldest} to {newest}: {other:?}"),
         }

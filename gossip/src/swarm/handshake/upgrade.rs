@@ -59,12 +59,12 @@ impl Hello {
     {
         let Handshake { tag, admission, shared, mux, mux_other } = &*self.handshake;
         match hello::exchange(&mut io, tag, admission.as_ref(), shared.local, self.peer).await {
-            Ok(role) => {
-                let (mux, allowance) = match role {
+            Ok(greeted) => {
+                let (mux, allowance) = match greeted.role {
                     PeerRole::Member(_) => (mux, MEMBER),
                     PeerRole::Other => (mux_other, OTHER_PEER),
                 };
-                shared.handshakes.admit(self.peer, &self.addr, role);
+                shared.handshakes.admit(self.peer, &self.addr, greeted);
                 Ok((Guarded::new(io, allowance), mux.clone()))
             }
             Err(error) => {

@@ -111,6 +111,10 @@ pub(crate) fn hierarchy(bytes: &[u8]) -> Answer {
 }
 
 pub(crate) fn sync_ask(bytes: &[u8]) -> Answer {
+    if let Some(progress) = smt_node::seat::candidates::Progress::decode(bytes) {
+        assert!(progress.encode() == bytes, "one word of a candidate has two byte forms");
+        return Ok("Progress".into());
+    }
     let ask = sync::Ask::decode(bytes).ok_or("no question")?;
     assert!(ask.encode() == bytes, "one question has two byte forms");
     Ok(variant(&ask))
@@ -121,7 +125,7 @@ pub(crate) fn sync_answer(bytes: &[u8]) -> Answer {
     assert!(answer.to_bytes() == bytes, "one answer has two byte forms");
     let committee = shape().network.committee(shape().shards[0]).unwrap();
     if let sync::Answer::Head(head) = &answer {
-        head.verify(committee, &CHECKER).map_err(text)?;
+        head.verify(&smt_types::Succession::new(committee.clone()), &CHECKER).map_err(text)?;
     }
     Ok(variant(&answer))
 }

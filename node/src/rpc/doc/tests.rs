@@ -50,6 +50,21 @@ fn payment_table_is_the_encoding() {
 }
 
 #[test]
+fn hand_over_table_is_the_encoding() {
+    let committee = example::committee();
+    let header = SnapshotHeader::genesis(&committee, Digest([1; 32]), smt_types::Amount(5));
+    let signature = [&[2][..], &[3; 64], &[4; 64]].concat();
+    let signatures =
+        Bounded::truncated(vec![smt_types::header::HeaderSignature::from_bytes(&signature, 129).unwrap(); 2]);
+    let members = Bounded::truncated(committee.members().to_vec());
+    let hand_over = smt_types::HandOver { header: header.clone(), signatures, members };
+    let parts = cut("### Hand-over\n", &hand_over.to_bytes(), &[header.to_bytes().len(), 4 + 129 * 2, 4 + 192 * 3]);
+    assert_eq!(parts["header"], header.to_bytes());
+    assert_eq!(parts["signatures"], [&2u32.to_le_bytes()[..], &signature, &signature].concat());
+    assert_eq!(parts["members"], hand_over.members.to_bytes());
+}
+
+#[test]
 fn receipt_tables_are_the_encoding() {
     let receipt = example::receipt();
     let header = receipt.header.to_bytes();
@@ -184,7 +199,7 @@ fn evidence_tables_are_the_encoding() {
         dense: header.dense,
         log: smt_types::LogPoint { position: 13, entry: Digest([6; 32]) },
         doubt: true,
-        orders: smt_types::Reserved,
+        approvals: Bounded::truncated(vec![smt_types::Reconfiguration::Rules(smt_types::Rules(2))]),
         signature: Signature([6; 64]),
     };
     let one = 1u32.to_le_bytes();
@@ -220,7 +235,8 @@ fn evidence_tables_are_the_encoding() {
         &13u64.to_le_bytes(),
         &[6; 32],
         &[1],
-        &0u32.to_le_bytes(),
+        &one,
+        &[1, 2, 0],
     ]
     .concat();
     assert_eq!(report.to_bytes(), [&report_fields[..], &[6; 64]].concat());

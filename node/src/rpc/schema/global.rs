@@ -1,7 +1,7 @@
-//! Proofs of the global state.
+//! Proofs of the global state, and of changes of committees.
 
 use crate::rpc::describe::dto;
-use crate::rpc::wire::{Decimal, HexBytes};
+use crate::rpc::wire::{Decimal, HexBytes, ShardWord};
 
 dto! {
     /// Request of `smt_getGlobalProof`.
@@ -54,5 +54,21 @@ dto! {
         epoch: Decimal<u64>,
         /// The newest global proof with this payment's path from the proven root, at most 4 KB: a file for `smt-node light verify`.
         light: HexBytes,
+    }
+}
+
+dto! {
+    /// Request of `smt_getHandOvers`.
+    params HandOversQuery {
+        /// The shard.
+        shard: ShardWord,
+    }
+}
+
+dto! {
+    /// Reply of `smt_getHandOvers`.
+    reply HandOvers {
+        /// The canonical hand-overs from genesis on, oldest first; none if the committee of genesis still serves.
+        hand_overs: Vec<HexBytes>,
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! Proofs come from a prover (`smt_submitGlobalProof`) or from other replicas: every two seconds a node asks another
 //! one for a newer proof. A proof travels with the headers that it proves. It is accepted if it is valid and *newer*: by
-//! the smallest shard epoch, then by the newest header's time. Its number does not count: a fast prover could make many
+//! the smallest shard epoch, then by the newest header's time, then by the sum of all epochs. Its number does not count: a fast prover could make many
 //! proofs of old headers and so keep everybody at an old cut.
 
 use super::Local;
@@ -52,6 +52,12 @@ impl ProvenCut {
     /// Orders proofs by age.
     fn age(&self) -> (u64, u64) {
         (self.state.epoch, self.state.time_us)
+    }
+
+    /// The sum decides where a proof only takes a shard that was silent to its closing header. No prover can skip that proof.
+    fn is_newer_than(&self, other: &ProvenCut) -> bool {
+        let sum = |cut: &ProvenCut| cut.headers.iter().map(|header| u128::from(header.epoch.0)).sum::<u128>();
+        (self.age(), sum(self)) > (other.age(), sum(other))
     }
 
     fn reply(&self, with_headers: bool) -> GlobalProof {
@@ -131,7 +137,7 @@ impl Local {
         let headers = headers.iter().map(read).collect::<Result<Vec<_>, _>>();
         let headers = headers.map_err(|error| RpcError::new(ErrorKind::InvalidParams, format!("headers: {error}")))?;
         let cut = ProvenCut { bundle: bundle.0, state, headers };
-        if self.proven().is_some_and(|newest| newest.age() >= cut.age()) {
+        if self.proven().is_some_and(|newest| !cut.is_newer_than(&newest)) {
             return Ok(false);
         }
         if &state.vk_hash != key.vk_hash.as_bytes() {
@@ -147,7 +153,7 @@ impl Local {
         let cut = Arc::new(cut);
         {
             let mut newest = lock(&self.proven.newest);
-            if newest.as_ref().is_some_and(|newest| newest.age() >= cut.age()) {
+            if newest.as_ref().is_some_and(|newest| !cut.is_newer_than(newest)) {
                 return Ok(false);
             }
             *newest = Some(cut.clone());
@@ -165,7 +171,7 @@ impl Local {
     /// this node has seen. Otherwise a dishonest quorum of one shard could prove a header from which no further proof can start.
     fn check_seen(&self, headers: &[SnapshotHeader]) -> Result<(), RpcError> {
         let (network, reader) = (&self.view.network, self.committed());
-        for ((header, genesis), committee) in headers.iter().zip(&network.genesis_headers).zip(&network.committees) {
+        for (header, genesis) in headers.iter().zip(&network.genesis_headers) {
             let SnapshotHeader { shard, epoch, .. } = header;
             // The next one kept, if that of this epoch has been deleted.
             let seen = match epoch {
@@ -178,7 +184,17 @@ impl Local {
                     format!("this node has no header of shard {shard} from epoch {epoch} on yet"),
                 )
             })?;
-            if !header.is_of(committee) || (seen.epoch == *epoch && seen != *header) {
+            let Some(succession) = self.view.roster.of(genesis.shard) else { continue };
+            let last = succession.hand_over_after(*epoch).map(|hand_over| &hand_over.header);
+            let is_known = header.is_of(succession.at(*epoch))
+                && last.filter(|last| last.epoch == *epoch) == header.is_closing().then_some(header);
+            if !is_known && last.is_none() && seen.epoch > *epoch {
+                let text =
+                    format!("this node does not know the committees that shard {shard} names in epoch {epoch} yet");
+                return Err(RpcError::new(ErrorKind::NotYet, text));
+            }
+            let is_other = if seen.epoch == *epoch { seen != *header } else { !is_known };
+            if is_other {
                 let text = format!("headers: shard {shard} has signed another header of epoch {epoch}");
                 return Err(RpcError::new(ErrorKind::InvalidParams, text));
             }

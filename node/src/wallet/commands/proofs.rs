@@ -51,8 +51,17 @@ pub(super) fn verified(genesis: &Genesis, hash: Digest, shown: &FinalPayment, by
     let hrp = genesis.hrp();
     let payment = &shown.payment().payment;
     let (payer, payee) = (payment.payer.address().to_bech32(hrp), payment.payee.to_bech32(hrp));
+    let (since, until) = shown.served();
+    let served = match until {
+        Some(until) => format!(
+            "\nsigned by the committee of epochs {since} to {until}. It has closed, and its keys may have leaked since: \
+             `smt-node light fetch --payment ID` proves the payment without them"
+        ),
+        None if since.0 > 0 => format!("\nsigned by the committee that serves from epoch {since} on"),
+        None => String::new(),
+    };
     let human = format!(
-        "verified: {payer} paid {} to {payee}{}\nfinal in epoch {}, seq {}\npayment {}\nnetwork {}, genesis {hash}",
+        "verified: {payer} paid {} to {payee}{}\nfinal in epoch {}, seq {}{served}\npayment {}\nnetwork {}, genesis {hash}",
         payment.amount,
         memo_text(&payment.memo),
         shown.epoch(),
@@ -64,6 +73,7 @@ pub(super) fn verified(genesis: &Genesis, hash: Digest, shown: &FinalPayment, by
         "id": shown.id().to_string(), "stage": Stage::Final.word(), "paid": true, "epoch": shown.epoch().to_string(),
         "payer": payer, "payee": payee, "amount": payment.amount.to_string(), "seq": payment.seq.to_string(),
         "memo": hex::encode(&*payment.memo), "network": payment.network.0, "genesis_hash": hash.to_hex(),
+        "committee_since": since.to_string(), "committee_until": until.map(|until| until.to_string()),
         "receipt": hex::encode(bytes),
     });
     Report::new(human, json)

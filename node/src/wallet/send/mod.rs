@@ -159,7 +159,7 @@ impl Sender<'_> {
     /// The account's next seq in a state signed by its committee.
     fn shown_next(&self, payer: &Address) -> Option<NextSeq> {
         let reply = self.endpoint.proof(&self.network.show(payer)).ok()?;
-        self.network.next_seq(payer, &reply).ok()
+        self.network.next_seq(self.endpoint, payer, &reply).ok()
     }
 
     /// Records and sends a payment that was signed earlier, here or elsewhere.
@@ -381,7 +381,7 @@ impl Sender<'_> {
         let used_by = error.details.get("used_by").and_then(|text| Digest::from_hex(text)).map(PaymentId);
         for known in [Some(id), used_by].into_iter().flatten() {
             let Ok(reply) = self.endpoint.seq_proof(known) else { continue };
-            match self.network.fate(&signed.payment.slot(), &reply) {
+            match self.network.fate(self.endpoint, &signed.payment.slot(), &reply) {
                 // Paid; its receipt will follow.
                 Ok(Fate::Payment(kept)) if kept == id => return Ok(None),
                 Ok(fate) => {

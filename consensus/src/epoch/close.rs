@@ -1,0 +1,246 @@
+//! New keys for a seat, and new rules: one cut announces them, and they hold after the next (README 10).
+
+use super::EpochState;
+use crate::archive;
+use crate::context::{Cx, Identity, Timer};
+use crate::effect::{Event, Ignored};
+use crate::parts::Parts;
+use crate::planted::{Bug, planted};
+use smt_types::cut::{PhaseCertificate, ViewChange};
+use smt_types::header::CertifiedHeader;
+use smt_types::hierarchy::round_us;
+use smt_types::message::{Message, NodeId};
+use smt_types::report::Report;
+use smt_types::{
+    Bounded, Canonical, Committee, Epoch, HandOver, LogPoint, Reconfiguration, ReplicaIndex, Rules, Succession, View,
+};
+
+/// How far the cut after a closing one may lift its stamp above the wall clock, microseconds.
+const LIFT_US: u64 = 1_000_000;
+
+impl EpochState {
+    // --- approvals ------------------------------------------------------------------------------------------------
+
+    /// Whether a reconfiguration can be announced now: none is under way, and this one has not been made.
+    fn applies(&self, id: &Identity, approval: &Reconfiguration) -> bool {
+        if self.announced.is_some() && !planted(Bug::AnnounceTwice) {
+            return false;
+        }
+        match approval {
+            Reconfiguration::Seat(change) => id.succession.after(change, self.current()).is_ok(),
+            Reconfiguration::Rules(rules) => *rules > self.header.rules,
+        }
+    }
+
+    /// What this replica's next report approves, ascending.
+    pub(super) fn approvals(&self, id: &Identity) -> Vec<Reconfiguration> {
+        let open = self.approved.iter().filter(|approval| self.applies(id, approval));
+        let mut approvals: Vec<Reconfiguration> = open.cloned().collect();
+        approvals.sort_by_key(Canonical::to_bytes);
+        approvals.dedup();
+        approvals
+    }
+
+    /// What the cut that joins `reports` announces: the smallest reconfiguration that q of them approve.
+    pub(super) fn announcement<'a>(
+        &self,
+        id: &Identity,
+        reports: impl Iterator<Item = &'a Report> + Clone,
+    ) -> Option<Reconfiguration> {
+        let has_quorum = |approval: &&Reconfiguration| {
+            let left_out = approval.left_out(&id.committee);
+            let approves = |report: &&Report| Some(report.replica) != left_out && report.approvals.contains(approval);
+            reports.clone().filter(approves).count() >= id.committee.quorum()
+        };
+        let named = reports.clone().flat_map(|report| report.approvals.iter());
+        let passed = named.filter(has_quorum).filter(|approval| self.applies(id, approval));
+        passed.min_by_key(|approval| approval.to_bytes()).cloned()
+    }
+
+    // --- the epoch after an announcement --------------------------------------------------------------------------
+
+    /// The seat that is being replaced, from the announcement until the next committee takes over.
+    pub(super) fn replaced(&self) -> Option<ReplicaIndex> {
+        self.announced.as_ref()?.seat()
+    }
+
+    /// The seat of which nothing counts in this epoch.
+    pub(super) fn left_out(&self, id: &Identity) -> Option<ReplicaIndex> {
+        if planted(Bug::LeaveOutOfNine) { self.replaced() } else { self.announced.as_ref()?.left_out(&id.committee) }
+    }
+
+    /// Whether this replica's committee has made its last cut.
+    pub(crate) fn is_closed(&self, id: &Identity) -> bool {
+        self.header.next != id.committee.element()
+    }
+
+    /// The proposer of a view of this epoch. A seat that is being replaced gives its turn to the next one.
+    pub(super) fn proposer(&self, id: &Identity, view: View) -> ReplicaIndex {
+        let usual = id.committee.proposer(self.current(), view);
+        let next = || id.committee.proposer(self.current(), View(view.0.saturating_add(1)));
+        if Some(usual) == self.replaced() { next() } else { usual }
+    }
+
+    /// Whether a report can join this epoch's cut. After an announcement all doubt the sequencer, so that no entry is final beyond that cut.
+    pub(super) fn admits(&self, id: &Identity, report: &Report) -> bool {
+        let fits_log = if self.header.rules.has_objects() {
+            report.doubt || self.announced.is_none()
+        } else {
+            report.log == LogPoint::default() && !report.doubt
+        };
+        fits_log && (Some(report.replica) != self.left_out(id) || planted(Bug::JoinForgetfulReport))
+    }
+
+    /// Whether a message has a vote or a view change for this epoch of the seat that is left out.
+    pub(crate) fn rests_on_left_out(&self, id: &Identity, message: &Message) -> bool {
+        let (Some(seat), epoch) = (self.left_out(id), self.current()) else { return false };
+        let in_quorum = |quorum: &PhaseCertificate| quorum.votes.iter().any(|(voter, _)| *voter == seat);
+        let in_change = |change: &ViewChange| change.replica == seat || change.prepared.as_ref().is_some_and(in_quorum);
+        match message {
+            Message::CutVote(vote) => vote.epoch == epoch && vote.replica == seat,
+            Message::ViewChange(change, _) => change.epoch == epoch && in_change(change),
+            Message::Proposal(proposal) => proposal.epoch == epoch && proposal.view_changes.iter().any(in_change),
+            Message::Decision(decision) => decision.value.epoch == epoch && in_quorum(&decision.commits),
+            _ => false,
+        }
+    }
+
+    /// The announced rules, if this program does not know them.
+    pub(super) fn unknown_rules(&self) -> Option<Rules> {
+        match self.announced {
+            Some(Reconfiguration::Rules(rules)) if rules > Rules::NEWEST => Some(rules),
+            _ => None,
+        }
+    }
+
+    /// Works out what this replica may still sign. Called after a start, a report and a cut.
+    pub(super) fn limit_signing(&self, cx: &mut Cx<'_>) {
+        let me = cx.me().replica;
+        cx.right.is_left_out = self.left_out(cx.id) == Some(me);
+        cx.right.is_closing = self.is_closed(cx.id) || (self.replaced().is_some() && self.reports.contains_key(&me));
+        if let Some(rules) = self.unknown_rules() {
+            let (release, newest) = (env!("CARGO_PKG_VERSION"), Rules::NEWEST);
+            cx.step_back(format!(
+                "the shard moves to rules {rules}, and release {release} knows rules up to {newest}: install a release that knows rules {rules}"
+            ));
+        }
+    }
+
+    /// The committee that follows if this epoch's cut is a closing one.
+    pub(super) fn successor(&self, id: &Identity, closing: Epoch) -> Option<Committee> {
+        let Some(Reconfiguration::Seat(change)) = &self.announced else { return None };
+        id.succession.after(change, closing.next()?).ok()
+    }
+
+    // --- the first epoch of a new committee -----------------------------------------------------------------------
+
+    /// After a closing header: the end of its round. The next header is stamped later, so that a global cut has the closing one.
+    pub(super) fn closing_round_end(&self, id: &Identity) -> Option<u64> {
+        let round = round_us(id.params.epoch_us);
+        let is_closing = self.header.is_closing() && !planted(Bug::SkipClosingHeader);
+        is_closing.then(|| self.header.dense.time_us.div_ceil(round).saturating_mul(round))
+    }
+
+    /// Whether this replica may sign its first report of this epoch now.
+    pub(super) fn may_report(&self, cx: &Cx<'_>) -> bool {
+        // Earlier, no stamp would be both in the next round and near the wall clock, and views would run up.
+        let now = cx.now.max(self.header.dense.time_us);
+        let is_due = self.closing_round_end(cx.id).is_none_or(|end| end <= now.saturating_add(LIFT_US));
+        cx.is_voting()
+            && !self.forked
+            && !self.is_closed(cx.id)
+            && !self.reports.contains_key(&cx.me().replica)
+            && is_due
+    }
+}
+
+impl Parts {
+    /// A hand-over of any shard.
+    pub(crate) fn on_hand_over(&mut self, cx: &mut Cx<'_>, from: NodeId, hand_over: HandOver) {
+        let (me, shard, epoch) = (cx.me(), hand_over.header.shard, hand_over.header.epoch);
+        if archive::has_hand_over(cx.reader, shard, epoch) {
+            cx.ignore(Ignored::Known);
+            return;
+        }
+        if shard == me.shard {
+            self.epoch.shown = self.epoch.shown.max(epoch);
+            self.epoch.fell_behind(cx, epoch);
+            // The next step finds it in the store.
+            cx.arm(1, Timer::Certify(epoch));
+            let seat = hand_over.members.get(usize::from(me.replica.0));
+            if epoch > self.epoch.decided && seat.is_some_and(|keys| keys.ed25519 != cx.id.signer.key()) {
+                cx.step_back(replaced_with(epoch));
+            }
+        } else if from.shard != me.shard {
+            // The replaced seat tells nobody, so one replica here does not hear of it otherwise.
+            cx.broadcast(Message::HandOver(Box::new(hand_over.clone())));
+        }
+        keep(cx, hand_over);
+    }
+
+    /// This replica's committee has made its last cut. Returns the committees up to the next one, once the closing header is certified.
+    pub(crate) fn hand_over(&mut self, cx: &mut Cx<'_>) -> Option<Succession> {
+        let (here, closing) = (cx.me().shard, self.epoch.decided);
+        let mut hand_overs = archive::hand_overs(cx.reader, here);
+        hand_overs.retain(|hand_over| hand_over.header.epoch <= closing);
+        let certified = archive::header(cx.reader, here, closing);
+        match (hand_overs.last().filter(|last| last.header.epoch == closing), certified) {
+            (Some(HandOver { header, signatures, .. }), None) => {
+                let changes = archive::own_header(cx.reader, closing)?.changes;
+                let certified = CertifiedHeader { header: header.clone(), changes, signatures: signatures.clone() };
+                self.header_is_certified(cx, certified);
+            }
+            (None, Some(CertifiedHeader { header, signatures, .. })) => {
+                // A replica that has fetched this state does not know the new keys. It asks for the hand-over.
+                if let Some(next) = self.epoch.successor(cx.id, closing) {
+                    let members = Bounded::truncated(next.members().to_vec());
+                    let hand_over = HandOver { header, signatures, members };
+                    keep(cx, hand_over.clone());
+                    hand_overs.push(hand_over);
+                }
+            }
+            _ => {}
+        }
+        let succession = Succession::restore(cx.id.succession.at(Epoch(0)).clone(), hand_overs);
+        if succession.newest().since() <= cx.id.committee.since() {
+            return None;
+        }
+        spread(cx, succession.hand_overs().next_back()?);
+        Some(succession)
+    }
+
+    /// The next committee has taken over: nothing that the old one has voted for or locked counts any more. Waiting payments and operations stay.
+    pub(crate) fn open_committee(&mut self, cx: &mut Cx<'_>) {
+        cx.ledger.drop_live();
+        cx.restore_misbehaviour();
+        self.epoch.begin_committee(cx);
+        self.certify.begin_committee(cx, self.epoch.current());
+        self.order.begin_committee(cx);
+        self.questions = Default::default();
+        cx.ask_within(0);
+    }
+}
+
+/// Why a replica whose key has been replaced does not vote.
+pub(crate) fn replaced_with(closing: Epoch) -> String {
+    format!("its key was replaced after epoch {closing}; it follows the shard")
+}
+
+/// Stores a hand-over for ever.
+fn keep(cx: &mut Cx<'_>, hand_over: HandOver) {
+    cx.write(archive::put_hand_over(&hand_over));
+    cx.sync();
+    cx.event(Event::HandOver(Box::new(hand_over)));
+}
+
+/// Sends the own shard's hand-over to its committee, and to one replica of each other shard.
+fn spread(cx: &mut Cx<'_>, hand_over: &HandOver) {
+    let (id, message) = (cx.id, Message::HandOver(Box::new(hand_over.clone())));
+    if id.node.is_follower() {
+        return;
+    }
+    for committee in id.network.committees.iter().filter(|committee| committee.shard() != id.node.shard) {
+        cx.send(id.counterpart(committee), message.clone());
+    }
+    cx.broadcast(message);
+}

@@ -1,0 +1,112 @@
+//! The committees of all shards, as far as hand-overs have shown them (README 10.3).
+
+use crate::archive;
+use crate::config::Network;
+use crate::ports::Reader;
+use crate::verify::verified::Refused;
+use smt_types::message::Ask;
+use smt_types::{Bounded, Checker, Committee, Epoch, HandOver, ShardAddress, SnapshotHeader, Succession};
+use std::collections::BTreeMap;
+use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
+
+type Shards = BTreeMap<ShardAddress, Arc<Succession>>;
+
+/// Whose keys count. Clones share what they learn, and nothing is ever taken back.
+///
+/// It belongs to the driver and its gate. A replica's core reads its own committee from its store.
+#[derive(Clone, Debug)]
+pub struct Roster(Arc<RwLock<Shards>>);
+
+impl Roster {
+    /// The committees of genesis.
+    #[must_use]
+    pub fn new(network: &Network) -> Roster {
+        let genesis = |committee: &Arc<Committee>| (committee.shard(), Arc::new(Succession::new(committee.clone())));
+        Roster(Arc::new(RwLock::new(network.committees.iter().map(genesis).collect())))
+    }
+
+    /// One that knows the same, and learns by itself.
+    #[must_use]
+    pub fn copy(&self) -> Roster {
+        Roster(Arc::new(RwLock::new(self.read().clone())))
+    }
+
+    /// Each change is complete before the lock is released.
+    fn read(&self) -> RwLockReadGuard<'_, Shards> {
+        self.0.read().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Replaces what is known of a shard, unless that is more already.
+    fn learn(&self, later: Succession) {
+        let mut shards = self.0.write().unwrap_or_else(PoisonError::into_inner);
+        if let Some(known) = shards.get_mut(&later.newest().shard())
+            && known.newest().since() < later.newest().since()
+        {
+            *known = Arc::new(later);
+        }
+    }
+
+    /// Learns the hand-overs in a store.
+    pub fn restore(&self, reader: &dyn Reader) {
+        let genesis: Vec<Arc<Committee>> = self.read().values().map(|known| known.at(Epoch(0)).clone()).collect();
+        genesis.iter().for_each(|genesis| self.learn(archive::succession(reader, genesis)));
+    }
+
+    /// The committees of a shard.
+    #[must_use]
+    pub fn of(&self, shard: ShardAddress) -> Option<Arc<Succession>> {
+        self.read().get(&shard).cloned()
+    }
+
+    /// The newest committee of a shard.
+    #[must_use]
+    pub fn newest(&self, shard: ShardAddress) -> Option<Arc<Committee>> {
+        self.read().get(&shard).map(|known| known.newest().clone())
+    }
+
+    /// The committee that signs `header`, and whether that committee has closed with a later header or another one.
+    ///
+    /// # Errors
+    /// [`Refused::Closed`] if it names a committee whose time this epoch is not, [`Refused::Unknown`] if it names none that is known.
+    pub fn signer_of(&self, header: &SnapshotHeader) -> Result<(Arc<Committee>, bool), Refused> {
+        let known = self.of(header.shard).ok_or(Refused::Foreign("header"))?;
+        let committee = known.at(header.epoch);
+        if committee.element() == header.committee {
+            let last = known.hand_over_after(header.epoch);
+            Ok((committee.clone(), last.is_some_and(|last| last.header != *header)))
+        } else if known.committees().any(|other| other.element() == header.committee) {
+            Err(Refused::Closed("header"))
+        } else {
+            Err(Refused::Unknown("header"))
+        }
+    }
+
+    /// Checks a hand-over and learns it. Returns it as it is known here: of a known one, the signatures are not checked again.
+    ///
+    /// # Errors
+    /// [`Refused`]; [`Refused::Unknown`] if earlier ones are missing.
+    pub fn take(&self, hand_over: &HandOver, checker: &dyn Checker) -> Result<HandOver, Refused> {
+        let header = &hand_over.header;
+        let known = self.of(header.shard).ok_or(Refused::Foreign("hand-over"))?;
+        self.signer_of(header)?;
+        if let Some(first) = known.hand_over_after(header.epoch) {
+            return if first.header == *header { Ok(first.clone()) } else { Err(Refused::Closed("hand-over")) };
+        }
+        if known.newest().element() != header.committee {
+            // Another thread has learnt the one before just now.
+            return Err(Refused::Unknown("hand-over"));
+        }
+        let mut later = Succession::clone(&known);
+        later.push(hand_over, checker).map_err(|_| Refused::Signature("hand-over"))?;
+        self.learn(later);
+        Ok(hand_over.clone())
+    }
+
+    /// The question for all hand-overs that are not known here.
+    #[must_use]
+    pub fn ask(&self) -> Ask {
+        let shards = self.read();
+        let known = shards.iter().map(|(shard, known)| (*shard, known.newest().since()));
+        Ask::HandOvers(Bounded::truncated(known.filter(|(_, since)| *since > Epoch(0)).collect()))
+    }
+}

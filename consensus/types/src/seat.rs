@@ -1,0 +1,240 @@
+//! Changes of a shard's committee and rules, and the records by which anybody can follow them from genesis on.
+//!
+//! A *seat* is an index of a committee. Its keys can be replaced; the number of seats stays.
+
+use crate::codec::Bounded;
+use crate::committee::{Committee, CommitteeError, MAX_REPLICAS};
+use crate::header::{HeaderError, HeaderSignature};
+use crate::signer::Checker;
+use crate::{Epoch, PublicKey, ReplicaIndex, ReplicaKeys, Rules, SnapshotHeader};
+use borsh::{BorshDeserialize, BorshSerialize};
+use std::sync::Arc;
+
+/// Most reconfigurations that a report approves.
+pub const MAX_APPROVALS: usize = 4;
+
+/// Most hand-overs in the life of a shard. A receipt has room for all of them.
+pub const MAX_HAND_OVERS: usize = 256;
+
+/// Longest hand-over, in bytes.
+pub const MAX_HAND_OVER_BYTES: usize = 10 << 10;
+
+/// New keys for a seat.
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct SeatChange {
+    /// The seat.
+    pub seat: ReplicaIndex,
+    /// Its ed25519 key until now.
+    pub old: PublicKey,
+    /// Its new keys. Whoever approves them checks their proof of possession.
+    pub new: ReplicaKeys,
+}
+
+/// What the operators of a quorum can change. One cut announces it, and it holds after the next cut.
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub enum Reconfiguration {
+    /// The keys of a seat.
+    Seat(Box<SeatChange>),
+    /// The rules of the ledger. Their number only rises.
+    Rules(Rules),
+}
+
+impl Reconfiguration {
+    /// The seat that gets new keys.
+    #[must_use]
+    pub fn seat(&self) -> Option<ReplicaIndex> {
+        match self {
+            Reconfiguration::Seat(change) => Some(change.seat),
+            Reconfiguration::Rules(_) => None,
+        }
+    }
+
+    /// The seat that has no say in it. In a committee of three that is the replaced one: a thief of its key and an absent replica would be a
+    /// quorum. Larger committees bear a thief as one of their liars.
+    #[must_use]
+    pub fn left_out(&self, committee: &Committee) -> Option<ReplicaIndex> {
+        self.seat().filter(|_| committee.liars() == 0)
+    }
+}
+
+/// Proof that a committee has closed, and who follows it. About 1.2 KB for three members, 3 KB for nine.
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct HandOver {
+    /// The last header of the old committee. Its `next` names the new one.
+    pub header: SnapshotHeader,
+    /// q signatures of the old committee.
+    pub signatures: Bounded<HeaderSignature, MAX_REPLICAS>,
+    /// The keys of all seats from the next epoch on.
+    pub members: Bounded<ReplicaKeys, MAX_REPLICAS>,
+}
+
+/// Why a hand-over, or a change of a seat, is refused.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum SeatError {
+    /// The header is not certified by the committee that it closes.
+    #[error("the closing header is not certified by the committee before it")]
+    Header(#[from] HeaderError),
+    /// The members are no committee.
+    #[error("the new members are no committee")]
+    Members(#[from] CommitteeError),
+    /// The members are not those that the header names, or differ from the old ones in more than one seat.
+    #[error("the new members are not the old ones with one seat replaced, as the closing header names them")]
+    Next,
+    /// A committee of three has closed with the signature of the replaced seat.
+    #[error("seat {0} has signed its own replacement; in a committee of three both others must")]
+    LeftOut(ReplicaIndex),
+    /// The seat does not exist, or has another key than the change replaces.
+    #[error("seat {0} does not have the key that is to be replaced")]
+    OtherKey(ReplicaIndex),
+    /// A key never returns: stored approvals of its replacement would count again.
+    #[error("a new key has served in this shard before; make a new one")]
+    Served,
+    /// The shard has had [`MAX_HAND_OVERS`].
+    #[error("the shard has replaced {MAX_HAND_OVERS} seats, which is the limit")]
+    TooMany,
+}
+
+impl HandOver {
+    /// The committee that it names. No signature is checked.
+    ///
+    /// # Errors
+    /// [`SeatError`] if the members are not those of the header.
+    pub fn successor(&self) -> Result<Committee, SeatError> {
+        let header = &self.header;
+        let since = header.epoch.next().ok_or(SeatError::Next)?;
+        let next = Committee::from_epoch(header.network, header.shard, since, self.members.to_vec())?;
+        if next.element() == header.next { Ok(next) } else { Err(SeatError::Next) }
+    }
+
+    /// Checks that it closes `old`, and returns the next committee.
+    ///
+    /// # Errors
+    /// [`SeatError`]. Cost: q ed25519 and q BabyJubJub verifications.
+    pub fn verify(&self, old: &Committee, checker: &dyn Checker) -> Result<Committee, SeatError> {
+        self.header.check_quorum(&self.signatures, old, checker)?;
+        let next = self.successor()?;
+        let mut replaced = old.indices().filter(|seat| old.keys(*seat) != next.keys(*seat));
+        let (Some(seat), None, true) = (replaced.next(), replaced.next(), next.size() == old.size()) else {
+            return Err(SeatError::Next);
+        };
+        if old.liars() == 0 && self.signatures.iter().any(|signature| signature.replica == seat) {
+            return Err(SeatError::LeftOut(seat));
+        }
+        Ok(next)
+    }
+}
+
+/// The committees of one shard from genesis on, with the hand-overs between them.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Succession {
+    /// Each closed committee, oldest first, with the hand-over that has closed it.
+    closed: Vec<(Arc<Committee>, HandOver)>,
+    newest: Arc<Committee>,
+}
+
+impl Succession {
+    /// The committee of genesis alone.
+    #[must_use]
+    pub fn new(genesis: Arc<Committee>) -> Succession {
+        Succession { closed: Vec::new(), newest: genesis }
+    }
+
+    /// Follows `hand_overs` from the committee of genesis on.
+    ///
+    /// # Errors
+    /// [`SeatError`] for the first one that does not close the committee before it.
+    pub fn verify<'a>(
+        genesis: Arc<Committee>,
+        hand_overs: impl IntoIterator<Item = &'a HandOver>,
+        checker: &dyn Checker,
+    ) -> Result<Succession, SeatError> {
+        let mut succession = Succession::new(genesis);
+        hand_overs.into_iter().try_for_each(|hand_over| succession.push(hand_over, checker))?;
+        Ok(succession)
+    }
+
+    /// The same for hand-overs that were verified before they were stored. Stops where one is missing.
+    #[must_use]
+    pub fn restore(genesis: Arc<Committee>, hand_overs: impl IntoIterator<Item = HandOver>) -> Succession {
+        let mut succession = Succession::new(genesis);
+        for hand_over in hand_overs {
+            match hand_over.successor() {
+                Ok(next) if hand_over.header.is_of(&succession.newest) => succession.close(hand_over, next),
+                _ => break,
+            }
+        }
+        succession
+    }
+
+    /// Adds the hand-over that closes the newest committee.
+    ///
+    /// # Errors
+    /// [`SeatError`]; nothing is changed then.
+    pub fn push(&mut self, hand_over: &HandOver, checker: &dyn Checker) -> Result<(), SeatError> {
+        if self.closed.len() >= MAX_HAND_OVERS {
+            return Err(SeatError::TooMany);
+        }
+        let next = hand_over.verify(&self.newest, checker)?;
+        self.close(hand_over.clone(), next);
+        Ok(())
+    }
+
+    fn close(&mut self, hand_over: HandOver, next: Committee) {
+        self.closed.push((std::mem::replace(&mut self.newest, Arc::new(next)), hand_over));
+    }
+
+    /// The newest committee known.
+    #[must_use]
+    pub fn newest(&self) -> &Arc<Committee> {
+        &self.newest
+    }
+
+    /// All committees, oldest first.
+    pub fn committees(&self) -> impl DoubleEndedIterator<Item = &Arc<Committee>> {
+        self.closed.iter().map(|(committee, _)| committee).chain([&self.newest])
+    }
+
+    /// All hand-overs, oldest first.
+    pub fn hand_overs(&self) -> impl DoubleEndedIterator<Item = &HandOver> {
+        self.closed.iter().map(|(_, hand_over)| hand_over)
+    }
+
+    /// The committee that signs the header of `epoch`, as far as is known.
+    #[must_use]
+    pub fn at(&self, epoch: Epoch) -> &Arc<Committee> {
+        self.closing(epoch).map_or(&self.newest, |(committee, _)| committee)
+    }
+
+    /// The hand-over that has closed the committee of `epoch`.
+    #[must_use]
+    pub fn hand_over_after(&self, epoch: Epoch) -> Option<&HandOver> {
+        self.closing(epoch).map(|(_, hand_over)| hand_over)
+    }
+
+    fn closing(&self, epoch: Epoch) -> Option<&(Arc<Committee>, HandOver)> {
+        self.closed.iter().find(|(_, hand_over)| hand_over.header.epoch >= epoch)
+    }
+
+    /// The committee that follows the newest one from epoch `since` on, if `change` is made.
+    ///
+    /// # Errors
+    /// [`SeatError`] if the change cannot be made.
+    pub fn after(&self, change: &SeatChange, since: Epoch) -> Result<Committee, SeatError> {
+        let SeatChange { seat, old, new } = change;
+        let mut served = self.committees().flat_map(|committee| committee.members());
+        if served.any(|keys| keys.ed25519 == new.ed25519 || keys.jub == new.jub) {
+            return Err(SeatError::Served);
+        }
+        if self.closed.len() >= MAX_HAND_OVERS {
+            return Err(SeatError::TooMany);
+        }
+        let mut members = self.newest.members().to_vec();
+        let keys = members.get_mut(usize::from(seat.0)).filter(|keys| keys.ed25519 == *old);
+        *keys.ok_or(SeatError::OtherKey(*seat))? = new.clone();
+        Ok(Committee::from_epoch(self.newest.network(), self.newest.shard(), since, members)?)
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,225 @@
+//! `smt-node seat` and `smt-node rules`: how operators change their shard's keys and rules.
+//!
+//! Each operator asks only the own node. An approval is a file in its state directory ([`crate::seat::approvals`]).
+
+mod node;
+mod shard;
+
+use super::status::Asked;
+use crate::genesis::{KeyFile, network_of};
+use crate::keys::ReplicaSeeds;
+use crate::run::replica_files::read_genesis;
+use crate::seat::approvals::Name;
+use crate::seat::{Fingerprint, Request};
+use anyhow::{Context as _, anyhow, ensure};
+use clap::{Args, Subcommand};
+use node::OwnNode;
+use shard::Shard;
+use smt_types::message::NodeId;
+use smt_types::{Reconfiguration, ReplicaIndex, Rules};
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
+
+/// On networks of value, a seat that has reported within so many epochs is replaced only on the operator's explicit word.
+const VOTES_EPOCHS: u64 = 60;
+
+/// Give a seat of a committee new keys: after a lost disk, or as a planned change.
+///
+/// The newcomer makes a request and runs a node with the new keys. The operators of a quorum of the shard approve; in a
+/// shard of three, both others. Payments pause for a moment, and the old key never votes again.
+#[derive(Debug, Args)]
+pub struct SeatCommand {
+    #[command(subcommand)]
+    action: SeatAction,
+}
+
+#[derive(Debug, Subcommand)]
+enum SeatAction {
+    /// Make new keys for a seat, and a public request for the other operators.
+    Request {
+        /// The network's genesis file
+        #[arg(long, value_name = "FILE")]
+        genesis: PathBuf,
+        /// The seat as SHARD-REPLICA, like the name of its first key file: 0-2
+        #[arg(long, value_parser = seat)]
+        seat: NodeId,
+        /// The key file to create. The request gets the same name, ending in .request
+        #[arg(long, value_name = "FILE")]
+        out: PathBuf,
+    },
+    /// Show what a request would change. With --confirm, approve it for a day.
+    Approve(Approve),
+    /// Show the shard's seats and rules, and who has approved which change.
+    Status(Asked),
+    /// Take an approval back. That is too late once a cut has announced the change.
+    Withdraw {
+        /// The fingerprint of the new key
+        fingerprint: Fingerprint,
+        #[command(flatten)]
+        own: Own,
+    },
+}
+
+#[derive(Debug, Args)]
+struct Own {
+    /// The state directory of your running replica
+    #[arg(long, value_name = "DIR")]
+    state: PathBuf,
+}
+
+#[derive(Debug, Args)]
+struct Approve {
+    /// The newcomer's request file
+    request: PathBuf,
+    #[command(flatten)]
+    own: Own,
+    /// Approve. Give the fingerprint that the newcomer has told you on another way than the file, such as by telephone
+    #[arg(long, value_name = "FINGERPRINT")]
+    confirm: Option<Fingerprint>,
+    /// Approve without a fingerprint. For development networks only
+    #[arg(long, conflicts_with = "confirm")]
+    yes: bool,
+    /// Replace a seat that has reported in the last 60 epochs. Networks of value need this for a planned change of keys
+    #[arg(long)]
+    although_it_votes: bool,
+}
+
+/// Change the rules of a shard's ledger.
+///
+/// Upgrade all replicas and followers first: a program that does not know the new rules stops. Then the operators of a
+/// quorum approve. Each shard changes by itself, and never back. `smt-node seat status` shows who has approved.
+#[derive(Debug, Args)]
+pub struct RulesCommand {
+    #[command(subcommand)]
+    action: RulesAction,
+}
+
+#[derive(Debug, Subcommand)]
+enum RulesAction {
+    /// Show what new rules would change. With --confirm, approve them for a day.
+    Approve {
+        /// The number of the rules: 1 has shared objects, 2 also floating-point numbers in their programs
+        rules: u16,
+        #[command(flatten)]
+        own: Own,
+        /// Approve
+        #[arg(long)]
+        confirm: bool,
+    },
+    /// Take an approval back. That is too late once a cut has announced the change.
+    Withdraw {
+        /// The number of the rules
+        rules: u16,
+        #[command(flatten)]
+        own: Own,
+    },
+}
+
+impl SeatCommand {
+    /// Runs the command.
+    ///
+    /// # Errors
+    /// A file cannot be used, the node does not answer, or the change is refused.
+    pub fn run(&self) -> anyhow::Result<()> {
+        match &self.action {
+            SeatAction::Request { genesis, seat, out } => request(genesis, *seat, out),
+            SeatAction::Approve(approve) => approve.run(),
+            SeatAction::Status(asked) => {
+                let shard = Shard::ask(&asked.client()?)?;
+                print(&if asked.json { serde_json::to_string(&shard.seats)? } else { shard.status() })
+            }
+            SeatAction::Withdraw { fingerprint, own } => {
+                print(&OwnNode::find(&own.state)?.withdraw(Name::Seat(*fingerprint))?)
+            }
+        }
+    }
+}
+
+impl RulesCommand {
+    /// Runs the command.
+    ///
+    /// # Errors
+    /// The node does not answer, or the change is refused.
+    pub fn run(&self) -> anyhow::Result<()> {
+        match &self.action {
+            RulesAction::Approve { rules, own, confirm } => {
+                let (node, rules) = (OwnNode::find(&own.state)?, Rules(*rules));
+                node.shard.check_rules(rules)?;
+                let change = Reconfiguration::Rules(rules);
+                print(&node.shard.forecast(&change))?;
+                print(&if *confirm { node.approve(change)? } else { format!("{UNCHANGED} add --confirm.") })
+            }
+            RulesAction::Withdraw { rules, own } => {
+                print(&OwnNode::find(&own.state)?.withdraw(Name::Rules(Rules(*rules)))?)
+            }
+        }
+    }
+}
+
+/// How a dry run ends.
+const UNCHANGED: &str = "Nothing was changed. To approve,";
+
+impl Approve {
+    fn run(&self) -> anyhow::Result<()> {
+        let (request, node) = (Request::read(&self.request)?, OwnNode::find(&self.own.state)?);
+        let (shard, file) = (&node.shard, self.request.display());
+        let change = Reconfiguration::Seat(Box::new(shard.check_request(&request)?));
+        print(&shard.forecast(&change))?;
+        let silence = shard.silence(request.node.replica.0);
+        let lacks_word =
+            !shard.is_development() && !self.although_it_votes && silence.is_some_and(|epochs| epochs <= VOTES_EPOCHS);
+        if self.confirm.is_none() && !self.yes {
+            let more = if lacks_word { ", and --although-it-votes" } else { "" };
+            return print(&format!(
+                "{UNCHANGED} add --confirm with the fingerprint that the newcomer has told you{more}."
+            ));
+        }
+        ensure!(!self.yes || shard.is_development(), "--yes is for development networks: use --confirm FINGERPRINT");
+        ensure!(
+            self.confirm.is_none_or(|told| told == request.fingerprint()),
+            "{file} has another fingerprint than you were told: somebody may have exchanged the file"
+        );
+        ensure!(
+            !lacks_word,
+            "seat {} has reported in the last {VOTES_EPOCHS} epochs. If its operator wants the change, or its key is stolen, add --although-it-votes",
+            request.node
+        );
+        print(&node.approve(change)?)
+    }
+}
+
+/// Writes new keys and their request.
+fn request(genesis_file: &Path, node: NodeId, out: &Path) -> anyhow::Result<()> {
+    let (network, genesis_hash) = network_of(&read_genesis(genesis_file)?)?;
+    let has_seat = network.committee(node.shard).is_some_and(|committee| committee.has(node.replica));
+    ensure!(has_seat, "the network of {} has no seat {node}", genesis_file.display());
+    let file = out.with_extension("request");
+    ensure!(file != out, "--out names the secret key file; the request is written beside it");
+    for path in [out, &file] {
+        ensure!(!path.exists(), "{} already exists and is not overwritten", path.display());
+    }
+    let seeds =
+        ReplicaSeeds::generate().map_err(|error| anyhow!("cannot get random bytes from the system: {error}"))?;
+    let keys = KeyFile { node, development: false, joins: Some(genesis_hash), seeds, faucet: None };
+    let request = Request { genesis_hash, node, keys: keys.secrets().public() };
+    keys.create(out)?;
+    request.create(&file)?;
+    print(&format!(
+        "fingerprint {}\n{} has the secret keys for seat {node}. Run a node with them: --keys, or --next-keys beside the old ones.\n\
+         {} is public. Send it to the shard's other operators, and tell them the fingerprint on another way.",
+        request.fingerprint(),
+        out.display(),
+        file.display()
+    ))
+}
+
+/// Reads `0-2`, or `0/2` as nodes print it.
+fn seat(text: &str) -> Result<NodeId, String> {
+    let (shard, replica) = text.rsplit_once(['-', '/']).ok_or("a seat is SHARD-REPLICA, such as 0-2")?;
+    let shard = shard.parse().map_err(|error| format!("shard: {error}"))?;
+    Ok(NodeId { shard, replica: ReplicaIndex(replica.parse().map_err(|error| format!("replica: {error}"))?) })
+}
+
+fn print(text: &str) -> anyhow::Result<()> {
+    writeln!(std::io::stdout().lock(), "{}", text.trim_end()).context("writing to standard output")
+}

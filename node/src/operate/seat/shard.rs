@@ -1,0 +1,225 @@
+//! A shard as one node sees it: which changes it can take, and its description for people.
+
+use crate::join::SEATS_VERSION;
+use crate::operate::table::columns;
+use crate::output::duration;
+use crate::rpc::client::Client;
+use crate::rpc::schema::{Change, Empty, NodeInfo, OwnApproval, Seat, Seats};
+use crate::rpc::table::{GetNodeInfo, GetSeats};
+use crate::rpc::wire::Hex32;
+use crate::seat::approvals::Name;
+use crate::seat::{Fingerprint, Request};
+use anyhow::{Context as _, ensure};
+use smt_types::address::Hrp;
+use smt_types::{PublicKey, Reconfiguration, Rules, SeatChange};
+use std::time::Duration;
+
+/// The node's answers.
+pub(super) struct Shard {
+    pub(super) info: NodeInfo,
+    pub(super) seats: Seats,
+}
+
+fn print(key: Hex32) -> Fingerprint {
+    Fingerprint::of(&key.0)
+}
+
+fn name_of(change: &Change) -> Option<Name> {
+    change.key.map(|key| Name::Seat(print(key))).or(change.rules.map(|rules| Name::Rules(Rules(rules))))
+}
+
+pub(super) fn is_named(change: &Change, name: Name) -> bool {
+    name_of(change) == Some(name)
+}
+
+impl Shard {
+    pub(super) fn ask(client: &Client) -> anyhow::Result<Shard> {
+        Ok(Shard { info: client.call::<GetNodeInfo>(&Empty {})?, seats: client.call::<GetSeats>(&Empty {})? })
+    }
+
+    pub(super) fn is_development(&self) -> bool {
+        self.info.address_prefix == Hrp::Dev.as_str()
+    }
+
+    fn seat(&self, replica: u8) -> Option<&Seat> {
+        self.seats.seats.iter().find(|seat| seat.replica == replica)
+    }
+
+    /// The node's own seat.
+    pub(super) fn own(&self) -> Option<&Seat> {
+        self.seat(self.info.replica)
+    }
+
+    /// The operator's approval of a change.
+    pub(super) fn approval(&self, name: Name) -> Option<&OwnApproval> {
+        self.seats.approvals.iter().find(|approval| is_named(&approval.change, name))
+    }
+
+    /// Epochs since a seat's newest report.
+    pub(super) fn silence(&self, replica: u8) -> Option<u64> {
+        Some(self.seats.epoch.0.saturating_sub(self.seat(replica)?.reported?.0))
+    }
+
+    /// Whether a change is announced or made.
+    pub(super) fn is_decided(&self, name: Name) -> bool {
+        let is_made = match name {
+            Name::Seat(key) => self.seats.seats.iter().any(|seat| print(seat.key) == key),
+            Name::Rules(rules) => rules.0 <= self.seats.rules,
+        };
+        is_made || self.seats.announced.as_ref().is_some_and(|change| is_named(change, name))
+    }
+
+    /// Whether a seat's approval counts when `replaced` gets new keys.
+    fn has_say(&self, replica: u8, replaced: Option<u8>) -> bool {
+        self.seats.seats.len() > 3 || replaced != Some(replica)
+    }
+
+    /// The change that a request asks for, unless this node cannot approve it.
+    pub(super) fn check_request(&self, request: &Request) -> anyhow::Result<SeatChange> {
+        let (node, own) = (request.node, &self.info);
+        let (key, fingerprint) = (Hex32(*request.keys.ed25519.as_bytes()), request.fingerprint());
+        let (wanted, genesis) = (Hex32::from(request.genesis_hash), own.genesis_hash);
+        ensure!(wanted == genesis, "the request is for the network with genesis {wanted}, but your node has {genesis}");
+        ensure!(
+            node.shard.to_string() == own.shard.0,
+            "the request is for seat {node}, but your node belongs to shard {}: only a shard's own operators approve",
+            own.shard.0
+        );
+        let seat = self.seat(node.replica.0).with_context(|| format!("there is no seat {node}"))?;
+        ensure!(
+            seat.key != key,
+            "key {fingerprint} has had seat {node} since epoch {}: nothing is left to approve",
+            seat.since
+        );
+        ensure!(
+            !self.seats.seats.iter().any(|other| other.key == key || other.former.contains(&key)),
+            "key {fingerprint} has served in this shard before, and a key never returns; make a new one with `smt-node seat request`"
+        );
+        ensure!(
+            self.has_say(own.replica, Some(seat.replica)),
+            "seat {node} is your own. In a shard of three it has no say in its replacement: both others approve"
+        );
+        let old = PublicKey::from_bytes(seat.key.0).context("the node shows an invalid key")?;
+        Ok(SeatChange { seat: node.replica, old, new: request.keys.clone() })
+    }
+
+    /// Refuses rules that the shard cannot change to.
+    pub(super) fn check_rules(&self, new: Rules) -> anyhow::Result<()> {
+        let Seats { rules, rules_known, .. } = self.seats;
+        ensure!(new.0 > rules, "shard {} has rules {rules}, and their number only rises", self.info.shard.0);
+        ensure!(
+            new.0 <= rules_known,
+            "your node runs release {}, which knows rules up to {rules_known}: upgrade it before you approve rules {new}",
+            self.info.version
+        );
+        Ok(())
+    }
+
+    /// The dry run: the shard as it is, and what a change would do.
+    pub(super) fn forecast(&self, change: &Reconfiguration) -> String {
+        let effect = match change {
+            Reconfiguration::Seat(change) => {
+                let (seat, old) = (self.place(change.seat.0), Fingerprint::from(&change.old));
+                let others = if self.has_say(change.seat.0, Some(change.seat.0)) {
+                    ""
+                } else {
+                    "\nBoth other replicas must stay up meanwhile: payments wait for them."
+                };
+                format!(
+                    "Payments will pause for a moment. Key {old} will lose seat {seat} and never vote again.{others}"
+                )
+            }
+            Reconfiguration::Rules(rules) => {
+                let what = match *rules {
+                    Rules::OBJECTS => "allow shared objects",
+                    Rules::FLOATS => "allow shared objects whose programs have floating-point numbers",
+                    _ => "be as the release notes say",
+                };
+                format!(
+                    "Rules {rules} will {what}. There is no way back.\nA replica or follower whose release does not know them will stop."
+                )
+            }
+        };
+        format!("{}{}{effect}", self.table(), self.progress(Name::from(change), change.seat().map(|seat| seat.0)))
+    }
+
+    /// The seats, the changes that somebody approves or waits for, and the outcome of the last one.
+    pub(super) fn status(&self) -> String {
+        let Seats { seats, approvals, candidates, announced, since, .. } = &self.seats;
+        let approved = seats.iter().flat_map(|seat| &seat.approves).chain(approvals.iter().map(|own| &own.change));
+        let approved = announced.iter().chain(approved).filter_map(|change| Some((name_of(change)?, change.replica)));
+        let waiting = candidates.iter().map(|candidate| (Name::Seat(print(candidate.key)), Some(candidate.replica)));
+        let mut open: Vec<(Name, Option<u8>)> = Vec::new();
+        for (name, replica) in approved.chain(waiting.filter(|(name, _)| !self.is_decided(*name))) {
+            if !open.contains(&(name, replica)) {
+                open.push((name, replica));
+            }
+        }
+        let newest = seats.iter().find(|seat| since.0 > 0 && seat.since == *since && self.own().is_some());
+        let outcome = newest.map(|seat| {
+            let (place, key) = (self.place(seat.replica), print(seat.key));
+            match seat.reported {
+                Some(_) => format!("done: seat {place} votes with key {key}. Destroy its old key and all copies.\n"),
+                None => format!("not done yet: seat {place} has key {key}, but has not reported with it.\n"),
+            }
+        });
+        let open = open.into_iter().map(|(name, replica)| self.progress(name, replica));
+        std::iter::once(self.table()).chain(outcome).chain(open).collect()
+    }
+
+    fn place(&self, replica: u8) -> String {
+        format!("{}/{replica}", self.info.shard.0)
+    }
+
+    fn table(&self) -> String {
+        let Seats { shard, epoch, since, rules, seats, outdated, .. } = &self.seats;
+        let row = |seat: &Seat| {
+            let report = match self.silence(seat.replica) {
+                None if self.own().is_none() => "a follower sees no reports".to_owned(),
+                None => "no report seen".to_owned(),
+                Some(0..=2) => "votes".to_owned(),
+                Some(epochs) => {
+                    let time = Duration::from_millis(epochs.saturating_mul(self.info.epoch_ms.into()));
+                    format!("last report {epochs} epochs ago ({})", duration(time))
+                }
+            };
+            let own = (seat.replica == self.info.replica).then(|| "your node".to_owned());
+            let evidence = (!seat.evidence.is_empty()).then(|| format!("evidence: {}", seat.evidence.join(", ")));
+            let notes: Vec<String> = [Some(report), own, evidence].into_iter().flatten().collect();
+            [format!("seat {}", self.place(seat.replica)), format!("key {}", print(seat.key)), notes.join("; ")]
+        };
+        let rows = columns(&seats.iter().map(row).collect::<Vec<_>>());
+        let outdated = (!outdated.is_empty()).then(|| {
+            let who = outdated.join(", ");
+            format!("Changes wait: the connections with {who} have a wire version below {SEATS_VERSION}. Upgrade both ends.\n")
+        });
+        let head = format!("shard {}: epoch {epoch}, rules {rules}, committee since epoch {since}", shard.0);
+        format!("{head}\n{rows}{}", outdated.unwrap_or_default())
+    }
+
+    /// How far a change is. `replaced`: the seat that gets new keys.
+    fn progress(&self, name: Name, replaced: Option<u8>) -> String {
+        let title = replaced.map_or(name.to_string(), |replica| format!("{name} for seat {}", self.place(replica)));
+        if self.is_decided(name) {
+            return format!("{title}: decided\n");
+        }
+        let voters = self.seats.seats.iter().filter(|seat| self.has_say(seat.replica, replaced));
+        let (have, lack): (Vec<&Seat>, Vec<&Seat>) =
+            voters.partition(|seat| seat.approves.iter().any(|change| is_named(change, name)));
+        let lack: Vec<String> = lack.iter().map(|seat| self.place(seat.replica)).collect();
+        let missing = if lack.is_empty() { String::new() } else { format!("; missing: {}", lack.join(", ")) };
+        let head = format!("{title}: approved by {} of {}{missing}\n", have.len(), self.info.quorum);
+        let newcomer = replaced.map(|replica| {
+            let mut heard = self.seats.candidates.iter().filter(|candidate| candidate.replica == replica);
+            match heard.find(|candidate| Name::Seat(print(candidate.key)) == name) {
+                Some(candidate) => format!("  its node follows at epoch {}\n", candidate.epoch),
+                None => "  its node is not heard; approvals count only while it follows\n".to_owned(),
+            }
+        });
+        let own = self.approval(name).map(|OwnApproval { lapses, waits, .. }| match waits {
+            Some(why) => format!("  your approval holds until epoch {lapses}, but waits: {why}\n"),
+            None => format!("  your approval holds until epoch {lapses}\n"),
+        });
+        [Some(head), newcomer, own].into_iter().flatten().collect()
+    }
+}

@@ -1,0 +1,111 @@
+//! The operator's approvals: `STATE/approvals/seat-FINGERPRINT` and `rules-N`, each an [`Approval`] in canonical bytes.
+//!
+//! Commands write and delete these files, and the running node reads them. So an approval survives a restart, and only who can write the
+//! state directory can approve.
+
+use super::request::Fingerprint;
+use crate::durable;
+use borsh::{BorshDeserialize, BorshSerialize};
+use smt_types::{Canonical as _, Epoch, Reconfiguration, Rules};
+use std::os::unix::fs::{MetadataExt as _, lchown};
+use std::path::{Path, PathBuf};
+use std::{fmt, fs, io};
+
+/// Longest file, bytes.
+const BYTES_MAX: usize = 1024;
+
+/// What the operator has approved, and for how long.
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Approval {
+    /// The change.
+    pub change: Reconfiguration,
+    /// The first epoch in which the approval does not hold.
+    pub lapses: Epoch,
+}
+
+/// How commands and files name a change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Name {
+    /// New keys for a seat.
+    Seat(Fingerprint),
+    /// New rules.
+    Rules(Rules),
+}
+
+impl From<&Reconfiguration> for Name {
+    fn from(change: &Reconfiguration) -> Name {
+        match change {
+            Reconfiguration::Seat(change) => Name::Seat(Fingerprint::from(&change.new.ed25519)),
+            Reconfiguration::Rules(rules) => Name::Rules(*rules),
+        }
+    }
+}
+
+impl fmt::Display for Name {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Name::Seat(key) => write!(f, "key {key}"),
+            Name::Rules(rules) => write!(f, "rules {rules}"),
+        }
+    }
+}
+
+/// The folder of approvals.
+#[derive(Clone, Debug)]
+pub struct Approvals {
+    state: PathBuf,
+    dir: PathBuf,
+}
+
+impl Approvals {
+    /// The folder in a state directory. It need not exist.
+    #[must_use]
+    pub fn of(state: &Path) -> Approvals {
+        Approvals { state: state.to_owned(), dir: state.join("approvals") }
+    }
+
+    /// The file of an approval.
+    #[must_use]
+    pub fn file(&self, name: Name) -> PathBuf {
+        self.dir.join(match name {
+            Name::Seat(key) => format!("seat-{key}"),
+            Name::Rules(rules) => format!("rules-{rules}"),
+        })
+    }
+
+    /// Writes an approval durably, or renews it.
+    ///
+    /// # Errors
+    /// An error of the file system.
+    pub fn write(&self, approval: &Approval) -> io::Result<()> {
+        let file = self.file(Name::from(&approval.change));
+        durable::make_dir(&self.dir)?;
+        durable::replace(&file, &approval.to_bytes())?;
+        // Operators often work as root, and the node as a user of its own.
+        let owner = fs::metadata(&self.state)?.uid();
+        [&file, &self.dir].into_iter().try_for_each(|path| lchown(path, Some(owner), None))
+    }
+
+    /// Deletes an approval durably. Returns whether there was one.
+    ///
+    /// # Errors
+    /// An error of the file system.
+    pub fn remove(&self, name: Name) -> io::Result<bool> {
+        match fs::remove_file(self.file(name)) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(false),
+            removed => removed.and_then(|()| durable::sync_dir(&self.dir)).map(|()| true),
+        }
+    }
+
+    /// All approvals, the oldest first. Files that cannot be read, or have another name than their content, are left out.
+    #[must_use]
+    pub fn read(&self) -> Vec<Approval> {
+        let read = |entry: fs::DirEntry| {
+            let approval = Approval::from_bytes(&durable::read(&entry.path(), BYTES_MAX).ok()?, BYTES_MAX).ok()?;
+            (entry.path() == self.file(Name::from(&approval.change))).then_some(approval)
+        };
+        let mut all: Vec<Approval> = fs::read_dir(&self.dir).into_iter().flatten().flatten().filter_map(read).collect();
+        all.sort_by_key(|approval| (approval.lapses, approval.to_bytes()));
+        all
+    }
+}

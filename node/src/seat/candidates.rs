@@ -1,0 +1,140 @@
+//! Nodes whose keys wait for a seat. Each tells the members of its shard how far it is, signed with its new key.
+//!
+//! ```text
+//! request = 2 · seat · ed25519 key · decided epoch · signature
+//! signed  = BLAKE3 in the domain `Candidate` of (genesis hash, seat, decided epoch)
+//! ```
+//!
+//! So a shard never gives a seat to keys that nobody runs. A recorded request is useless: its epoch falls behind.
+
+use borsh::{BorshDeserialize, BorshSerialize};
+use smt_gossip::swarm::Bytes;
+use smt_types::hash::{self, Domain};
+use smt_types::message::NodeId;
+use smt_types::{Canonical as _, Digest, Epoch, PublicKey, Signature, Signer};
+
+/// First byte of the request. Other requests begin with [`crate::sync::wire::MARK`] or are JSON.
+const MARK: u8 = 2;
+
+/// Longest request, bytes.
+const BYTES_MAX: usize = 256;
+
+/// Most candidates that a member remembers.
+const CANDIDATES_MAX: usize = 16;
+
+/// A candidate counts as gone after this silence, microseconds.
+const SILENCE_MAX_US: u64 = 3_000_000;
+
+/// A candidate's signed word.
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Progress {
+    /// The seat that it waits for.
+    pub node: NodeId,
+    /// Its new key.
+    pub key: PublicKey,
+    /// Its newest cut.
+    pub decided: Epoch,
+    signature: Signature,
+}
+
+fn digest(genesis_hash: Digest, node: NodeId, decided: Epoch) -> Digest {
+    hash::hash_of(Domain::Candidate, &(genesis_hash, node, decided))
+}
+
+impl Progress {
+    /// Signs with the new key.
+    #[must_use]
+    pub fn sign(genesis_hash: Digest, node: NodeId, decided: Epoch, signer: &dyn Signer) -> Progress {
+        Progress { node, key: signer.key(), decided, signature: signer.sign(&digest(genesis_hash, node, decided)) }
+    }
+
+    pub(super) fn is_signed(&self, genesis_hash: Digest) -> bool {
+        self.key.verify(digest(genesis_hash, self.node, self.decided).as_bytes(), &self.signature)
+    }
+
+    /// Encodes the request.
+    #[must_use]
+    pub fn encode(&self) -> Bytes {
+        Bytes::from([vec![MARK], self.to_bytes()].concat())
+    }
+
+    /// Decodes a request; `None` for anything else.
+    #[must_use]
+    pub fn decode(bytes: &[u8]) -> Option<Progress> {
+        Progress::from_bytes(bytes.strip_prefix(&[MARK])?, BYTES_MAX).ok()
+    }
+}
+
+/// What a member knows of a candidate.
+#[derive(Clone, Debug)]
+pub struct Candidate {
+    /// Its newest word.
+    pub progress: Progress,
+    /// How many epochs it was behind this node then.
+    pub behind: u64,
+    /// When that came, microseconds.
+    pub heard_us: u64,
+}
+
+/// The candidates that were heard lately, the most recent last.
+#[derive(Debug, Default)]
+pub(super) struct Candidates(Vec<Candidate>);
+
+impl Candidates {
+    /// Anybody can make keys and fill the table. So the keys that the operator has approved are never pushed out.
+    pub(super) fn note(&mut self, new: Candidate, is_approved: impl Fn(&PublicKey) -> bool) {
+        let is_same = |old: &Candidate| (old.progress.node, old.progress.key) == (new.progress.node, new.progress.key);
+        self.0.retain(|old| is_fresh(old, new.heard_us));
+        // Somebody who repeats an old word must not make the candidate look slow.
+        if self.0.iter().any(|old| is_same(old) && old.progress.decided > new.progress.decided) {
+            return;
+        }
+        self.0.retain(|old| !is_same(old));
+        self.0.push(new);
+        if self.0.len() > CANDIDATES_MAX {
+            self.0.remove(self.0.iter().position(|old| !is_approved(&old.progress.key)).unwrap_or(0));
+        }
+    }
+
+    pub(super) fn fresh(&self, now_us: u64) -> Vec<Candidate> {
+        self.0.iter().filter(|candidate| is_fresh(candidate, now_us)).cloned().collect()
+    }
+}
+
+fn is_fresh(candidate: &Candidate, now_us: u64) -> bool {
+    now_us.saturating_sub(candidate.heard_us) <= SILENCE_MAX_US
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::keys::ReplicaSecrets;
+    use smt_types::{ReplicaIndex, ShardAddress};
+
+    const GENESIS: Digest = Digest([7; 32]);
+
+    fn heard(seed: u64, decided: u64) -> Candidate {
+        let node = NodeId { shard: ShardAddress::ROOT, replica: ReplicaIndex(2) };
+        let progress = Progress::sign(GENESIS, node, Epoch(decided), &ReplicaSecrets::development(seed, node));
+        Candidate { progress, behind: 0, heard_us: 0 }
+    }
+
+    #[test]
+    fn a_word_holds_for_its_network_and_epoch_alone() {
+        let word = heard(1, 9).progress;
+        assert_eq!(Progress::decode(&word.encode()).as_ref(), Some(&word));
+        assert!(word.is_signed(GENESIS) && !word.is_signed(Digest([8; 32])));
+        assert!(!Progress { decided: Epoch(10), ..word }.is_signed(GENESIS));
+    }
+
+    #[test]
+    fn an_approved_candidate_outlasts_strangers_and_old_words_but_not_silence() {
+        let (approved, mut table) = (heard(0, 9).progress, Candidates::default());
+        for candidate in [heard(0, 9), heard(0, 3)].into_iter().chain((1..40).map(|seed| heard(seed, 9))) {
+            table.note(candidate, |key| *key == approved.key);
+        }
+        let fresh = table.fresh(SILENCE_MAX_US);
+        assert_eq!((fresh.len(), &fresh[0].progress), (CANDIDATES_MAX, &approved));
+        assert!(table.fresh(SILENCE_MAX_US + 1).is_empty());
+    }
+}

@@ -1,0 +1,156 @@
+//! A request for a seat: a public TOML file with the genesis hash, the seat, and the new public keys with their proof of possession.
+
+use crate::durable;
+use serde::Deserialize;
+use smt_types::message::NodeId;
+use smt_types::{Canonical as _, Digest, PublicKey, ReplicaIndex, ReplicaKeys};
+use std::path::{Path, PathBuf};
+use std::str::FromStr;
+use std::{fmt, io};
+
+/// Version of the format.
+const VERSION: u32 = 1;
+
+/// Longest file, bytes.
+const BYTES_MAX: usize = 4096;
+
+/// The first 80 bits of an ed25519 key, for people to compare. That key signs the other one in the proof of possession.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Fingerprint([u8; 10]);
+
+impl Fingerprint {
+    /// The fingerprint of a key's bytes.
+    #[must_use]
+    pub fn of(key: &[u8; 32]) -> Fingerprint {
+        Fingerprint(key.first_chunk().copied().unwrap_or_default())
+    }
+}
+
+impl From<&PublicKey> for Fingerprint {
+    fn from(key: &PublicKey) -> Fingerprint {
+        Fingerprint::of(key.as_bytes())
+    }
+}
+
+impl fmt::Display for Fingerprint {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0.chunks(2).map(hex::encode).collect::<Vec<_>>().join("-"))
+    }
+}
+
+impl FromStr for Fingerprint {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Fingerprint, Self::Err> {
+        let mut bytes = [0; 10];
+        hex::decode_to_slice(text.replace(['-', ' '], ""), &mut bytes)
+            .map_err(|_| "a fingerprint has 20 hex digits, such as 7f3a-91c2-04be-d815-60aa")?;
+        Ok(Fingerprint(bytes))
+    }
+}
+
+/// A request for a seat.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Request {
+    /// The network.
+    pub genesis_hash: Digest,
+    /// The seat.
+    pub node: NodeId,
+    /// The new keys.
+    pub keys: ReplicaKeys,
+}
+
+/// Why a request cannot be used.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum RequestError {
+    /// An error of the file system.
+    #[error("{0} the request {file}", file = .1.display())]
+    Io(&'static str, PathBuf, #[source] io::Error),
+    /// Its content is invalid.
+    #[error("{file} is no request for a seat: {1}", file = .0.display())]
+    Malformed(PathBuf, String),
+    /// Whoever made it may lack the secrets.
+    #[error("{} does not prove possession of its keys: it is damaged or forged", .0.display())]
+    NotPossessed(PathBuf),
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Fields {
+    version: u32,
+    genesis: String,
+    shard: String,
+    replica: u8,
+    keys: String,
+}
+
+impl Request {
+    /// The fingerprint of the new keys.
+    #[must_use]
+    pub fn fingerprint(&self) -> Fingerprint {
+        Fingerprint::from(&self.keys.ed25519)
+    }
+
+    /// Writes a new file.
+    ///
+    /// # Errors
+    /// [`RequestError::Io`], also if the file exists.
+    pub fn create(&self, file: &Path) -> Result<(), RequestError> {
+        let Request { genesis_hash, node: NodeId { shard, replica }, keys } = self;
+        let (genesis, keys) = (genesis_hash.to_hex(), hex::encode(keys.to_bytes()));
+        let text = format!(
+            "# A request for a seat, for `smt-node seat approve`. It holds no secret.\n\
+             version = {VERSION}\ngenesis = \"{genesis}\"\nshard = \"{shard}\"\nreplica = {replica}\nkeys = \"{keys}\"\n"
+        );
+        durable::create(file, text.as_bytes()).map_err(|source| RequestError::Io("writing", file.to_owned(), source))
+    }
+
+    /// Reads a file and checks its proof of possession.
+    ///
+    /// # Errors
+    /// [`RequestError`].
+    pub fn read(file: &Path) -> Result<Request, RequestError> {
+        let bytes =
+            durable::read(file, BYTES_MAX).map_err(|source| RequestError::Io("reading", file.to_owned(), source))?;
+        let request = Request::parse(&bytes).map_err(|detail| RequestError::Malformed(file.to_owned(), detail))?;
+        if request.keys.are_possessed() { Ok(request) } else { Err(RequestError::NotPossessed(file.to_owned())) }
+    }
+
+    fn parse(bytes: &[u8]) -> Result<Request, String> {
+        let text = std::str::from_utf8(bytes).map_err(|_| "it is not text")?;
+        // Only the message: the whole error quotes a line, and the file may be a key file by mistake.
+        let fields: Fields = toml::from_str(text).map_err(|error| error.message().to_owned())?;
+        if fields.version != VERSION {
+            return Err(format!("it has version {}, but this program reads version {VERSION}", fields.version));
+        }
+        let mut genesis_hash = Digest([0; 32]);
+        hex::decode_to_slice(&fields.genesis, &mut genesis_hash.0).map_err(|_| "genesis is not 64 hex digits")?;
+        let shard = fields.shard.parse().map_err(|error| format!("shard: {error}"))?;
+        let keys = hex::decode(&fields.keys).map_err(|error| format!("keys: {error}"))?;
+        let keys = ReplicaKeys::from_bytes(&keys, BYTES_MAX).map_err(|error| format!("keys: {error}"))?;
+        Ok(Request { genesis_hash, node: NodeId { shard, replica: ReplicaIndex(fields.replica) }, keys })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::keys::ReplicaSecrets;
+    use smt_types::ShardAddress;
+
+    #[test]
+    fn a_request_reads_back_unless_its_keys_are_not_possessed() {
+        let dir = tempfile::tempdir().unwrap();
+        let node = NodeId { shard: ShardAddress::ROOT, replica: ReplicaIndex(2) };
+        let [keys, other] = [1, 2].map(|seed| ReplicaSecrets::development(seed, node).public());
+        let request = Request { genesis_hash: Digest([7; 32]), node, keys };
+        let (good, forged) = (dir.path().join("good"), dir.path().join("forged"));
+        request.create(&good).unwrap();
+        assert_eq!(Request::read(&good).unwrap(), request);
+        assert_eq!(request.fingerprint().to_string().parse(), Ok(request.fingerprint()));
+        // The same fingerprint, with another second key.
+        Request { keys: ReplicaKeys { ed25519: request.keys.ed25519, ..other }, ..request }.create(&forged).unwrap();
+        assert!(matches!(Request::read(&forged), Err(RequestError::NotPossessed(_))));
+    }
+}

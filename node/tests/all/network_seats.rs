@@ -1,0 +1,478 @@
+//! Seats get new keys and shards new rules, in networks of processes. The procedures are the commands that `OPERATING.md` prints.
+//!
+//! In its blocks, `who$ command` is a command, and the lines below it are its output, where `…` stands for anything.
+
+use crate::join::{Home, Network, Running, SEED, get, smt};
+use crate::load::Load;
+use crate::net::{Caller, Endpoint, LONG, Net, Person, Rng, eventually, node, seed, turn};
+use crate::network_processes::free_ports;
+use crate::objects_guide::is_as;
+use serde_json::json;
+use smt_node::genesis::{KeyFile, load_account};
+use smt_node::rpc::admin::Admin;
+use smt_node::rpc::schema::{Empty, Readiness, Seats, WaitFor};
+use smt_node::rpc::table::{GetEvidence, GetSeats};
+use smt_node::seat::approvals::Name;
+use smt_node::seat::{Approvals, Fingerprint, Request};
+use smt_types::address::Hrp;
+use smt_types::crypto::SecretKey;
+use smt_types::message::NodeId;
+use smt_types::{Digest, ShardAddress};
+use std::collections::BTreeMap;
+use std::fs;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+const GUIDE: &str = include_str!("../../OPERATING.md");
+const BALANCE: u64 = 1_000_000_000;
+
+/// A network whose operators share one working directory. Machines go by the names of their state directories.
+struct Site {
+    machines: BTreeMap<String, Running>,
+    /// The network as it was at the start.
+    net: Net,
+    /// The first replica, which no test removes before it has named another bootnode.
+    bootnode: String,
+    home: Home,
+}
+
+fn name(node: NodeId) -> String {
+    format!("{}-{}", node.shard, node.replica)
+}
+
+impl Site {
+    fn start(shards: &str, epoch_ms: &str, more: &[&str], people: Vec<SecretKey>) -> Site {
+        let home = Home { dir: tempfile::tempdir().unwrap(), level: u8::from(shards != "1"), replicas: 3 };
+        let mut genesis = smt(&["genesis", "--out", "net", "--shards", shards, "--epoch-ms", epoch_ms]);
+        let made = genesis.args(more).current_dir(&home.dir).output().unwrap();
+        assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
+        fs::copy(home.path("net/genesis.bin"), home.path("genesis.bin")).unwrap();
+        let mut machines = BTreeMap::new();
+        let mut bootnode = None;
+        for node in home.nodes() {
+            let key = KeyFile::name(node);
+            fs::rename(home.path("net/keys").join(&key), home.path(&key)).unwrap();
+            let mut command = smt(&["run", "--genesis", "genesis.bin", "--keys", &key, "--state", &name(node)]);
+            command.args(bootnode.iter().flat_map(|peer| ["--bootnode", String::as_str(peer)]));
+            let running = launch(command, &home);
+            bootnode.get_or_insert(running.peer.clone());
+            machines.insert(node, running);
+        }
+        let network = Network { running: machines };
+        network.wait_meshed();
+        let endpoints = network.running.iter().map(|(node, running)| Endpoint::new(*node, running.rpc.clone()));
+        let net = Net::attach(endpoints.collect(), people, BALANCE);
+        net.wait_ready();
+        let machines = network.running.into_iter().map(|(node, running)| (name(node), running)).collect();
+        Site { machines, net, bootnode: bootnode.unwrap(), home }
+    }
+
+    fn development(shards: &str, epoch_ms: &str, more: &[&str]) -> Site {
+        let all = ShardAddress::all(u8::from(shards != "1"));
+        let people = all.flat_map(|shard| (0..4).map(move |index| load_account(SEED, shard, index))).collect();
+        Site::start(shards, epoch_ms, &[&["--seed", &SEED.to_string(), "--accounts", "10"], more].concat(), people)
+    }
+
+    /// A line for the shell of a machine's operator.
+    fn shell(&self, machine: &str, line: &str) -> Command {
+        let programs = Path::new(env!("CARGO_BIN_EXE_smt-node")).parent().unwrap().display();
+        let mut bash = Command::new("bash");
+        bash.args(["-c", &format!("exec {line}")]).current_dir(&self.home.dir);
+        bash.env("PATH", format!("{programs}:{}", std::env::var("PATH").unwrap()));
+        bash.env("state", machine).env("bootnode", &self.bootnode);
+        bash
+    }
+
+    /// What a command prints: its output if it succeeds, and else its error.
+    fn try_at(&self, machine: &str, line: &str) -> Result<String, String> {
+        let output = self.shell(machine, line).output().unwrap();
+        let [out, error] = [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
+        if output.status.success() { Ok(out) } else { Err(error + &out) }
+    }
+
+    fn at(&self, machine: &str, line: &str) -> String {
+        self.try_at(machine, line).unwrap_or_else(|error| panic!("{machine}$ {line}\n{error}"))
+    }
+
+    /// Repeats a command that changes nothing until it prints this.
+    fn until(&self, machine: &str, line: &str, expected: &str) -> String {
+        eventually(&format!("{machine}$ {line}\n{expected}\n"), LONG, || {
+            self.try_at(machine, line).and_then(|out| if is_as(expected, &out) { Ok(out) } else { Err(out) })
+        })
+    }
+
+    fn until_status(&self, machine: &str, expected: &str) {
+        self.until(machine, "smt-node seat status --state $state", &format!("…{expected}…"));
+    }
+
+    fn refuses(&self, machine: &str, words: &str, why: &str) {
+        let error = self.try_at(machine, &format!("smt-node {words} --state $state")).expect_err(words);
+        assert!(error.lines().next().unwrap().contains(why), "{words}: {error}");
+    }
+
+    /// Writes `FILE.key` and `FILE.request`; returns the fingerprint.
+    fn request(&self, seat: &str, file: &str) -> Fingerprint {
+        self.at("", &format!("smt-node seat request --genesis genesis.bin --seat {seat} --out {file}.key"));
+        Request::read(&self.home.path(&format!("{file}.request"))).unwrap().fingerprint()
+    }
+
+    /// Writes a request for the keys in a file.
+    fn request_again(&self, keys: &str, file: &str) {
+        let keys = KeyFile::read(&self.home.path(keys)).unwrap();
+        let genesis_hash = Digest(self.endpoint(self.machines.keys().next().unwrap()).info().unwrap().genesis_hash.0);
+        Request { genesis_hash, node: keys.node, keys: keys.secrets().public() }.create(&self.home.path(file)).unwrap();
+    }
+
+    fn approve(&self, machines: &[&str], file: &str) {
+        for machine in machines {
+            self.at(machine, &format!("smt-node seat approve {file}.request --state $state --yes"));
+        }
+    }
+
+    fn run(&mut self, machine: &str, line: &str) {
+        self.kill(machine);
+        self.machines.insert(machine.to_owned(), launch(self.shell(machine, line), &self.home));
+    }
+
+    /// Starts a machine with the key file of its name.
+    fn run_own(&mut self, machine: &str) {
+        self.run(machine, "smt-node run --genesis genesis.bin --keys $state.key --state $state --bootnode $bootnode");
+    }
+
+    fn kill(&mut self, machine: &str) {
+        self.machines.remove(machine);
+    }
+
+    fn endpoint(&self, machine: &str) -> Endpoint {
+        let rpc = Admin::read(&self.home.path(machine)).unwrap().rpc.clone();
+        let info = eventually(machine, LONG, || Endpoint::new(self.net.endpoints[0].node, rpc.clone()).info());
+        Endpoint::new(node(info.shard.0.parse().unwrap(), info.replica), rpc)
+    }
+
+    fn seats(&self, machine: &str) -> Seats {
+        eventually(machine, LONG, || self.endpoint(machine).client.call::<GetSeats>(&Empty {}))
+    }
+
+    /// Runs the commands of a section of the guide. `who` has the machines for each word before `$`; `shard` takes the place of shard 0.
+    fn follow_guide(&mut self, section: &str, shard: &str, who: &[(&str, &[&str])]) {
+        let block = GUIDE.split_once(&format!("### {section}\n")).unwrap().1.split_once("```sh\n").unwrap().1;
+        let block = block.split_once("```").unwrap().0;
+        let block = block.replace(" 0-", &format!(" {shard}-")).replace(" 0/", &format!(" {shard}/"));
+        assert!(block.lines().count() <= 10, "{block}");
+        let (mut lines, mut fingerprint) = (block.lines().peekable(), String::new());
+        while let Some(line) = lines.next() {
+            let (role, command) = line.split_once("$ ").unwrap();
+            let command = command.replace("$fingerprint", &fingerprint);
+            let expected = lines.next_if(|line| !line.contains("$ ")).unwrap_or("…");
+            for machine in who.iter().find(|(word, _)| *word == role).unwrap().1 {
+                println!("{machine}$ {command}");
+                if command.starts_with("smt-node run ") {
+                    self.run(machine, &command);
+                    continue;
+                }
+                let out = if command.contains(" status ") {
+                    self.until(machine, &command, expected)
+                } else {
+                    self.at(machine, &command)
+                };
+                println!("{out}");
+                assert!(is_as(expected, &out), "instead of\n{expected}");
+                if let Some(told) = out.lines().find_map(|line| line.strip_prefix("fingerprint ")) {
+                    fingerprint = told.to_owned();
+                }
+            }
+        }
+    }
+
+    /// Pays through a machine until the payee has the money; checks the receipt as a stranger would, with the genesis alone.
+    fn pay(&self, machine: &str, payer: &Person, seq: u64, payee: &Person) -> PathBuf {
+        let signed = self.net.sign(payer, seq, payee, 5);
+        let endpoint = self.endpoint(machine);
+        let receipt = self.net.check_final(&signed, &endpoint.pay(&signed, WaitFor::Final));
+        endpoint.pay(&signed, WaitFor::Credited);
+        let file = self.home.path(&format!("{}.receipt", signed.payment.id()));
+        fs::write(&file, receipt).unwrap();
+        self.verify(&file);
+        file
+    }
+
+    fn verify(&self, receipt: &Path) {
+        self.at("", &format!("smt-node receipt verify {} --genesis genesis.bin", receipt.display()));
+    }
+
+    fn metrics(&self, machine: &str, name: &str) -> Vec<f64> {
+        let (_, text) = get(self.endpoint(machine).client.url(), "/metrics").unwrap();
+        let lines = text.lines().filter(|line| line.starts_with(name));
+        lines.map(|line| line.rsplit(' ').next().unwrap().parse().unwrap()).collect()
+    }
+
+    fn check_nobody_is_blamed(&self) {
+        for machine in self.machines.keys() {
+            let faults = self.metrics(machine, "smt_peer_faults_total{");
+            assert!(!faults.is_empty() && faults.iter().all(|count| *count == 0.0), "{machine}: {faults:?}");
+            let evidence = self.endpoint(machine).client.call::<GetEvidence>(&Empty {}).unwrap();
+            assert_eq!(evidence.records, [], "{machine}");
+        }
+    }
+}
+
+/// Starts a node on ports of its own, which it keeps when its role changes.
+fn launch(mut command: Command, home: &Home) -> Running {
+    let port = free_ports(2);
+    command.current_dir(&home.dir).env("SMT_RPC_ADDR", format!("127.0.0.1:{port}"));
+    command.env("SMT_LISTEN", format!("/ip4/127.0.0.1/tcp/{}", port + 1));
+    Running::start(command)
+}
+
+#[test]
+fn a_lost_disk_is_replaced_under_load_and_the_shard_bears_the_next_failure() {
+    let _turn = turn();
+    let mut site = Site::development("3", "300", &[]);
+    let mut rng = Rng(seed("a_lost_disk_is_replaced", 28));
+    let mut net = site.net.clone();
+    let (home, far) = (net.shards()[0], net.shards()[2]);
+    // These two pay by hand, all others are the load.
+    let [near_payer, far_payer] = [home, far].map(|shard| net.person(shard, 0).clone());
+    net.people.retain(|person| ![near_payer.address, far_payer.address].contains(&person.address));
+    let mut caller = Caller::new(&site.endpoint("0-0"), rng.key());
+    let (mut load, stop, mut outcome) = (Load::new(&net, rng), AtomicBool::new(false), Ok(()));
+    load.run(&net, 2, &stop, || {
+        // The clients must stop after a failure too.
+        outcome = catch_unwind(AssertUnwindSafe(|| {
+            let before = site.pay("0-2", &near_payer, 0, &far_payer);
+            assert_eq!(caller.call(&site.endpoint("0-2"), "add", &json!(["n", 1])).0, 1);
+            site.kill("0-2");
+            fs::remove_dir_all(site.home.path("0-2")).unwrap();
+            site.follow_guide("A lost disk", "0", &[("new", &["new"]), ("others", &["0-0", "0-1"])]);
+            site.check_nobody_is_blamed();
+
+            // The sequencer, and the bootnode of all.
+            site.kill("0-0");
+            site.pay("new", &near_payer, 1, &far_payer);
+            site.pay("2-1", &far_payer, 0, &near_payer);
+            site.pay("1-0", &near_payer, 2, &far_payer);
+            assert_eq!(caller.call(&site.endpoint("new"), "add", &json!(["n", 1])).0, 2);
+            site.verify(&before);
+        }));
+        stop.store(true, Ordering::Release);
+    });
+    outcome.unwrap_or_else(|panic| resume_unwind(panic));
+    net.endpoints = site.machines.keys().map(|machine| site.endpoint(machine)).collect();
+    assert!(load.finals() > 20, "hardly any load");
+    load.check_kept(&net, 5);
+    load.finish(&net);
+    load.check_settled(&net);
+    let since = site.seats("new").since.0;
+    assert!(since > 0 && site.metrics("0-1", "smt_committee_since") == [since as f64]);
+
+    // The genesis does not know the key of this bootnode.
+    site.bootnode = site.machines["new"].peer.clone();
+    site.run("late", "smt-node run --genesis genesis.bin --follow 0 --state $state --bootnode $bootnode");
+    site.endpoint("late").wait_epoch(site.seats("new").epoch.0);
+    site.pay("late", &near_payer, 3, &far_payer);
+    site.check_nobody_is_blamed();
+}
+
+#[test]
+fn a_network_of_value_changes_keys_and_rules_only_as_its_operators_confirm() {
+    let _turn = turn();
+    let [alice, bob] = [1, 2].map(|seed| Person::new(SecretKey::from_seed([seed; 32]), 0));
+    let account = format!("{}={BALANCE}", alice.address.to_bech32(Hrp::Main));
+    let mut site = Site::start("1", "200", &["--account", &account], Vec::new());
+    let first = site.pay("root-1", &alice, 0, &bob);
+
+    let key = site.request("root-2", "spare");
+    let approve = "seat approve spare.request";
+    site.refuses("root-0", &format!("{approve} --yes"), "for development networks");
+    site.refuses("root-0", &format!("{approve} --confirm {key}"), "add --although-it-votes");
+    let other = Fingerprint::of(&[7; 32]);
+    site.refuses("root-0", &format!("{approve} --although-it-votes --confirm {other}"), "another fingerprint");
+    site.refuses("root-2", approve, "has no say");
+    let request = Request::read(&site.home.path("spare.request")).unwrap();
+    Request { genesis_hash: Digest([7; 32]), ..request }.create(&site.home.path("foreign.request")).unwrap();
+    site.refuses("root-0", "seat approve foreign.request", "is for the network with genesis 0707");
+    site.refuses("root-0", "rules approve 1 --confirm", "only rises");
+    site.refuses("root-0", "rules approve 60000 --confirm", "knows rules up to");
+    site.refuses("root-0", &format!("seat withdraw {key}"), "no approval");
+    assert_eq!(site.seats("root-0").approvals, []);
+
+    // Nobody runs these keys, so a quorum of approvals changes nothing.
+    for machine in ["root-0", "root-1"] {
+        site.at(machine, &format!("smt-node {approve} --state $state --although-it-votes --confirm {key}"));
+    }
+    site.endpoint("root-0").wait_epoch(site.seats("root-0").epoch.0 + 4);
+    site.until_status("root-0", "committee since epoch 0\n…approved by 0 of 2…but waits: no node with the new key");
+    site.at("root-0", &format!("smt-node seat withdraw {key} --state $state"));
+    // Now somebody does, and one approval is left.
+    site.run_own("spare");
+    site.until("spare", "smt-node status --state $state", &format!("…key {key} waits for seat root/2…"));
+    site.until_status("root-0", "approved by 1 of 2; missing: root/0\n  its node follows");
+    assert_eq!(site.metrics("root-0", "smt_approvals{"), [0.0, 1.0, 0.0]);
+    site.kill("spare");
+
+    site.request_again("root-1.key", "back.request");
+    site.follow_guide("A planned change of keys", "root", &[("own", &["root-1"]), ("others", &["root-0", "root-2"])]);
+    site.refuses("root-0", "seat approve back.request", "has served in this shard before");
+    site.refuses("root-0", "seat approve root-1b.request", "nothing is left to approve");
+    let seated = Fingerprint::of(&site.seats("root-0").seats[1].key.0);
+    site.refuses("root-0", &format!("seat withdraw {seated}"), "too late");
+    site.check_nobody_is_blamed();
+    site.run_own("root-1");
+
+    let all = ["root-0", "root-1", "root-2"];
+    site.follow_guide("New rules", "root", &[("all", &all), ("quorum", &all[..2])]);
+    site.refuses("root-0", "rules withdraw 2", "too late");
+    site.kill("root-2");
+    site.pay("root-1", &alice, 1, &bob);
+    site.verify(&first);
+    site.check_nobody_is_blamed();
+}
+
+#[test]
+fn rival_requests_old_approvals_and_removed_replicas_do_no_harm() {
+    let _turn = turn();
+    let mut site = Site::development("1", "200", &[]);
+    let [alice, bob] = site.net.pair(ShardAddress::ROOT);
+    site.pay("root-2", &alice, 0, &bob);
+
+    // Two requests for one seat, both approved: one gets it, and the approvals of the other are void.
+    site.kill("root-2");
+    let rivals = ["a", "b"].map(|file| (file, site.request("root-2", file)));
+    rivals.iter().for_each(|(file, _)| site.approve(&["root-0", "root-1"], file));
+    let folders = ["root-0", "root-1"].map(|machine| Approvals::of(&site.home.path(machine)));
+    let approved = folders[0].read();
+    assert_eq!(approved.len(), 2);
+    rivals.iter().for_each(|(file, _)| site.run_own(file));
+    site.until_status("root-0", "done: seat root/2 votes");
+    let once = site.seats("root-0");
+    let won = usize::from(Fingerprint::of(&once.seats[2].key.0) == rivals[1].1);
+    let (winner, loser) = (rivals[won].0, rivals[1 - won].0);
+    let wait_void = || {
+        eventually("void approvals are deleted", LONG, || {
+            match folders.iter().map(|folder| folder.read().len()).sum() {
+                0usize => Ok(()),
+                left => Err(left),
+            }
+        })
+    };
+    wait_void();
+    // The same approvals again, as from a backup, while the loser still follows.
+    folders.iter().for_each(|folder| approved.iter().for_each(|approval| folder.write(approval).unwrap()));
+    wait_void();
+
+    // The removed replica returns with its store, and follows. It cannot help to a quorum.
+    site.run_own("root-2");
+    site.until("root-2", "smt-node status --state $state", "follower of…has lost seat root/2 and never votes again…");
+    site.pay("root-2", &alice, 1, &bob);
+    assert_eq!(site.metrics("root-2", "smt_voting"), [0.0]);
+    site.refuses("root-2", "rules approve 2", "has no seat");
+    assert_eq!(site.seats("root-0").since, once.since);
+    site.check_nobody_is_blamed();
+    site.kill(loser);
+    site.kill("root-2");
+    // A store with a hand-over cannot go back to a wire version without them.
+    let limited =
+        "smt-node run --genesis genesis.bin --keys $state.key --state $state --rpc 127.0.0.1:0 --wire-version-max 9";
+    crate::net::Process::spawn(site.shell("root-2", limited)).wait_error("a seat of shard root has been replaced");
+
+    // Requests for two seats at once, whose replicas run. One comes first; the other needs the word of the new member then.
+    let both = [("c", "root-1", winner), ("d", winner, "root-1")];
+    let keys = [site.request("root-1", "c"), site.request("root-2", "d")];
+    both.iter().for_each(|(file, _, other)| site.approve(&["root-0", other], file));
+    both.iter().for_each(|(file, ..)| site.run_own(file));
+    let first = eventually("one of the two has its seat", LONG, || {
+        let seats = site.seats("root-0").seats;
+        (0..2).find(|at| Fingerprint::of(&seats[at + 1].key.0) == keys[*at]).ok_or("neither")
+    });
+    let ((early, ..), (late, late_seat, _)) = (both[first], both[1 - first]);
+    site.until_status(early, &format!("done: seat root/{}…approved by 1 of 2; missing: root/{}", first + 1, first + 1));
+    assert!(folders[0].file(Name::Seat(keys[1 - first])).exists());
+    site.approve(&[early], late);
+    site.until_status(late, &format!("done: seat root/{}", 2 - first));
+    site.until(late_seat, "smt-node status --state $state", "follower of…has lost seat…");
+    site.check_nobody_is_blamed();
+    site.kill("root-0");
+    site.pay(late, &alice, 2, &bob);
+    assert_eq!(site.endpoint(early).info().unwrap().readiness, Readiness::Ready);
+}
+
+#[test]
+fn a_network_for_payments_gets_shared_objects_with_rules_1() {
+    let _turn = turn();
+    let site = Site::development("1", "200", &["--payments-only"]);
+    assert_eq!(site.endpoint("root-2").info().unwrap().object, None);
+    for machine in ["root-0", "root-1"] {
+        site.at(machine, "smt-node rules approve 1 --state $state --confirm");
+    }
+    site.until_status("root-2", "rules 1,");
+    let endpoint = site.endpoint("root-2");
+    assert_eq!(Caller::new(&endpoint, Rng(1).key()).call(&endpoint, "add", &json!(["n", 7])).0, 7);
+    site.check_nobody_is_blamed();
+}
+
+#[test]
+fn provers_snapshots_and_checks_that_come_late_follow_all_hand_overs() {
+    let _turn = turn();
+    let mut site = Site::development("3", "300", &[]);
+    let [near, far] = [0, 2].map(|shard| site.net.person(site.net.shards()[shard], 0).clone());
+    let first = site.pay("0-0", &near, 0, &far);
+    let changes = [("0-2", "a", ["0-0", "0-1"]), ("2-2", "b", ["2-0", "2-1"]), ("0-1", "c", ["0-0", "a"])];
+    for (seq, (seat, machine, others)) in (1..).zip(changes) {
+        site.kill(seat);
+        site.request(seat, machine);
+        site.run_own(machine);
+        site.approve(&others, machine);
+        eventually(machine, LONG, || match site.endpoint(machine).info() {
+            Ok(info) if format!("{}-{}", info.shard.0, info.replica) == seat && info.readiness == Readiness::Ready => {
+                Ok(())
+            }
+            other => Err(format!("{other:?}")),
+        });
+        site.pay("1-0", &near, seq, &far);
+    }
+    let id = first.file_stem().unwrap().display();
+    let told = site
+        .at("", &format!("smt-node wallet receipt {id} --wallet-dir wallet --rpc {}", site.endpoint("c").client.url()));
+    assert!(told.contains("signed by the committee of epochs 0 to"), "{told}");
+
+    // A prover that starts only now, at a newcomer. Statements are checked as the circuit checks them.
+    let source = smt_node::prove::source::Source::contact(site.endpoint("c").client.url()).unwrap();
+    let genesis = source.next().unwrap().unwrap().statement;
+    let prove_all = || {
+        let (mut last, mut closed) = (genesis.clone(), Vec::new());
+        for _ in 0..4 {
+            let old = || last.steps.iter().map(|step| step.new.clone()).collect();
+            last = eventually("a statement", LONG, || {
+                source
+                    .after(last.current.clone(), old())
+                    .map_err(|error| format!("{error:#}"))?
+                    .ok_or("no news".to_owned())
+            });
+            let closing = last.steps.iter().filter(|step| step.new != step.old && step.new.is_closing());
+            closed.extend(closing.map(|step| step.new.shard.index()));
+        }
+        assert_eq!(closed, [0, 2, 0]);
+        last
+    };
+    prove_all();
+
+    let export = "smt-node snapshot export --genesis genesis.bin";
+    site.at("", &format!("{export} running.snapshot --shard 0 --from {}", site.machines["c"].peer));
+    site.at("", "smt-node snapshot import running.snapshot --genesis genesis.bin --follow 0 --state copy");
+    site.at("", &format!("{export} stopped.snapshot --shard 0 --state copy"));
+    site.at("", "smt-node snapshot import stopped.snapshot --genesis genesis.bin --follow 0 --state late");
+    site.run("late", "smt-node run --genesis genesis.bin --follow 0 --state $state --bootnode $bootnode");
+    site.endpoint("late").wait_epoch(site.seats("c").epoch.0);
+    site.pay("late", &near, 4, &far);
+    // Half a minute later, headers of a round are asked of all replicas.
+    site.endpoint("c").wait_epoch(site.seats("c").since.0 + 100);
+    prove_all();
+    site.check_nobody_is_blamed();
+    for (machine, hand_overs) in [("copy", 2), ("a", 3), ("1-0", 3)] {
+        site.kill(machine);
+        let found = site.at(machine, "smt-node db check --genesis genesis.bin --state $state");
+        assert!(found.contains(&format!("{hand_overs} hand-overs")), "{machine}: {found}");
+    }
+}
