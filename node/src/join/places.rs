@@ -2,6 +2,7 @@
 
 use super::faults::Faults;
 use smt_gossip::swarm::PeerId;
+use smt_types::PublicKey;
 use smt_types::message::NodeId;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{PoisonError, RwLock, RwLockReadGuard};
@@ -13,6 +14,8 @@ use std::time::{Duration, Instant};
 pub struct Places {
     tables: RwLock<Tables>,
     faults: Faults,
+    /// The key that a cut of the own shard has announced for a seat.
+    announced: RwLock<Option<PublicKey>>,
 }
 
 #[derive(Debug, Default)]
@@ -73,6 +76,16 @@ impl Places {
     #[must_use]
     pub fn all(&self) -> Vec<(NodeId, PeerId)> {
         self.read().peers.iter().map(|(node, peer)| (*node, *peer)).collect()
+    }
+
+    /// The key that a cut of the own shard has announced for a seat, until its committee takes over here.
+    pub(super) fn announced(&self) -> Option<PublicKey> {
+        *self.announced.read().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Sets that key.
+    pub(crate) fn announce(&self, key: Option<PublicKey>) {
+        *self.announced.write().unwrap_or_else(PoisonError::into_inner) = key;
     }
 
     /// Forgets which replica `peer` is.

@@ -18,7 +18,7 @@ use smt_consensus::{Network, Roster};
 use smt_gossip::swarm::{Admission, Challenge, HandshakeError, PROOF_BYTES_MAX, PeerId, PeerRole};
 use smt_types::hash::{self, Domain};
 use smt_types::message::NodeId;
-use smt_types::{Canonical, Digest, Epoch, Signature, Signer};
+use smt_types::{Canonical, Digest, Epoch, PublicKey, Signature, Signer};
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
 use tracing::warn;
@@ -107,15 +107,22 @@ impl Doorkeeper {
         else {
             return Err(format!("the genesis has no replica {node}"));
         };
+        let is_signed_by = |key: &PublicKey| key.verify(self.digest(node, challenge).as_bytes(), signature);
         if since > known.newest().since() {
-            return match self.trusted.contains(&challenge.speaker) {
+            // A replica that has missed the last signature of the closing header may have nobody else to get it from.
+            let is_announced = self.places.announced().is_some_and(|key| is_signed_by(&key));
+            // A stolen identity must not take the place of a replica.
+            let is_named = self.trusted.contains(&challenge.speaker) && self.places.node(&challenge.speaker).is_none();
+            return match is_announced || is_named {
+                // One name for all who hold the announced key: they cannot be many peers.
+                true if is_announced => Ok(PeerRole::Member(Vec::new())),
                 true => Ok(PeerRole::Member(challenge.speaker.to_bytes())),
                 false => Err(format!(
                     "it claims seat {node} from epoch {since} on, and that hand-over is not known here yet"
                 )),
             };
         }
-        if !keys.ed25519.verify(self.digest(node, challenge).as_bytes(), signature) {
+        if !is_signed_by(&keys.ed25519) {
             return Err(format!("the proof is not signed by the consensus key of replica {node}"));
         }
         if !known.newest().seats(node.replica, &keys.ed25519) {
@@ -170,7 +177,7 @@ impl Admission for Doorkeeper {
     }
 
     fn enter(&self, member: &[u8], peer: PeerId) {
-        // `judge` has made these bytes: a replica, or the id of a peer that has proven nothing.
+        // `judge` has made these bytes: a replica, or a peer that is let in to be asked for hand-overs.
         let Ok(node) = NodeId::from_bytes(member, PROOF_BYTES_MAX) else { return self.places.unbind(&peer) };
         if let Some(before) = self.places.bind(node, peer) {
             warn!(%node, %peer, %before, "a replica has changed its peer id");
@@ -267,6 +274,26 @@ mod tests {
         while !places.blame(node(1)) {}
         refused(&net.keeper(node(1), node(1), &places), "is refused for");
         assert!(places.all().is_empty());
+    }
+
+    #[test]
+    fn a_key_of_an_unknown_committee_is_let_in_as_no_replica_if_it_is_announced_or_a_bootnode() {
+        let (net, places, now) = (Both::new(1), Arc::new(Places::default()), challenge(1));
+        let two = net.keeper(node(2), node(2), &places);
+        let new = ReplicaSecrets::development(2, node(1));
+        let proof = Proof::Successor(node(1), Epoch(9), new.sign(&two.digest(node(1), &now))).to_bytes();
+        assert!(two.judge(&now, &proof).unwrap_err().contains("not known here"));
+        places.announce(Some(ReplicaSecrets::development(3, node(1)).key()));
+        assert!(two.judge(&now, &proof).is_err(), "another key is announced");
+        places.announce(Some(new.key()));
+        enter(&two, &now, &proof);
+        places.announce(None);
+        let two = two.trusting(vec![now.speaker]);
+        enter(&two, &now, &proof);
+        assert!(places.all().is_empty());
+
+        enter(&two, &now, &net.keeper(node(1), node(1), &places).introduce(&now));
+        assert!(two.judge(&now, &proof).is_err(), "a thief of a bootnode's identity");
     }
 
     #[test]

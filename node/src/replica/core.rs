@@ -26,7 +26,8 @@ use smt_gossip::swarm::{Bytes, SwarmHandle};
 use smt_ledger::ShardLedger;
 use smt_ledger::objects::LiveObjects;
 use smt_types::message::{self, Message, NodeId};
-use smt_types::{Canonical, HandOver, PublicKey, RealChecker, Signer as _};
+use smt_types::{Canonical, Epoch, HandOver, PublicKey, RealChecker, Reconfiguration, ShardAddress, Signer as _};
+use std::collections::BTreeMap;
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -64,6 +65,10 @@ pub(crate) struct Core {
     pub(crate) room: Room,
     pub(crate) operations_pace: Arc<Pace>,
     pub(crate) space: Space,
+    /// Hand-overs that have come during a pause. The roster knows them, so nobody would be asked for them again.
+    pub(crate) deferred: BTreeMap<(ShardAddress, Epoch), Job>,
+    /// Dropped when the thread ends.
+    pub(crate) _alive: watch::Sender<()>,
     pub(crate) questions: Vec<Question>,
     /// Pending requests for the state.
     pub(crate) wishes: Vec<(sync::Ask, oneshot::Sender<sync::Answer>)>,
@@ -148,6 +153,9 @@ impl Core {
             Some(reason) => error!(%node, %reason, "the replica pauses"),
             None => {
                 warn!(%node, "there is enough disk space again: the replica continues");
+                for job in std::mem::take(&mut self.deferred).into_values() {
+                    self.take(job, effects);
+                }
                 // As after any absence, ask the others what they know about it and its peers.
                 let committee = self.replica.committee().clone();
                 for replica in committee.indices().filter(|replica| *replica != node.replica) {
@@ -160,6 +168,12 @@ impl Core {
 
     /// Drops jobs that would need writes while the replica is paused. Peers will repeat what it misses.
     fn leave(&mut self, job: Job) -> Option<Job> {
+        if let Job::Message(_, message) = &job
+            && let Message::HandOver(hand_over) = &***message
+        {
+            self.deferred.insert((hand_over.header.shard, hand_over.header.epoch), job);
+            return None;
+        }
         match job {
             Job::Message(..) | Job::Evidence(..) | Job::Met(_) | Job::Await(_) | Job::Approve(_) => None,
             // Their clients are told that nobody answers here.
@@ -308,6 +322,10 @@ impl Core {
             self.carry_out(effect);
         }
         self.hub.flush();
+        self.places.announce(match self.replica.announced() {
+            Some(Reconfiguration::Seat(change)) => Some(change.new.ed25519),
+            _ => None,
+        });
         if self.replica.me() != self.started_as {
             self.with_status(|status| status.has_new_role = true);
         }

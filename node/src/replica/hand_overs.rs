@@ -59,8 +59,11 @@ impl HandOvers {
                 }
             };
             for peer in peers {
+                let is_replica = self.places.node(&peer).is_some();
                 if self.handle.swarm().version(&peer) >= Some(SEATS_VERSION) && asked.insert(peer) {
-                    answers.spawn(pull(self.handle.clone(), self.places.clone(), peer));
+                    answers.spawn(pull(self.handle.clone(), peer, is_replica));
+                } else if !is_replica {
+                    self.handle.swarm().hang_up(peer);
                 }
             }
         }
@@ -68,7 +71,7 @@ impl HandOvers {
 }
 
 /// Asks one peer until it has nothing new.
-async fn pull(handle: Arc<ReplicaHandle>, places: Arc<Places>, peer: PeerId) -> PeerId {
+async fn pull(handle: Arc<ReplicaHandle>, peer: PeerId, is_replica: bool) -> PeerId {
     let mut tries = 0..TRIES;
     loop {
         let known = handle.gate.roster().ask();
@@ -88,7 +91,7 @@ async fn pull(handle: Arc<ReplicaHandle>, places: Arc<Places>, peer: PeerId) -> 
             break;
         }
     }
-    if places.node(&peer).is_none() {
+    if !is_replica {
         // It was let in to answer this question. The next handshake can check its key.
         handle.swarm().hang_up(peer);
     } else {

@@ -65,6 +65,8 @@ pub struct ReplicaHandle {
     pub(crate) heard: mpsc::Sender<Heard>,
     /// Takes replicas that name a committee which is not known here.
     pub(crate) ahead: mpsc::Sender<NodeId>,
+    /// Its sender is dropped when the core's thread ends.
+    pub(crate) ended: watch::Receiver<()>,
     pub(crate) folded: Folded,
 }
 
@@ -177,6 +179,18 @@ impl ReplicaHandle {
             Refused::Closed(_) => Taken::Dropped,
             _ => Taken::Refused,
         }
+    }
+
+    /// Runs `task`, but not beyond the end of the core's thread. A task that waits for a payment would keep the store open until its time is up.
+    pub(crate) fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
+        let mut ended = self.ended.clone();
+        tokio::spawn(async move {
+            tokio::select! {
+                biased;
+                () = task => {}
+                _ = ended.changed() => {}
+            }
+        });
     }
 
     /// Changes its status.

@@ -361,6 +361,7 @@ pub async fn start(
         Operations::start(node, gate.clone(), operate).map_err(|source| StartError::Thread { node, source })?;
     let (heard, to_fold) = mpsc::channel(hierarchy::WAITING_MAX);
     let (ahead, to_ask) = mpsc::channel(hand_overs::WAITING_MAX);
+    let (alive, ended) = tokio::sync::watch::channel(());
     let handle = Arc::new(ReplicaHandle {
         node,
         jobs,
@@ -376,6 +377,7 @@ pub async fn start(
         contacts: tokio::sync::broadcast::channel(CONTACTS_MAX).0,
         heard,
         ahead,
+        ended,
         folded: Folded::new(round_us(from.params.epoch_us)),
     });
     let (queries, asks) = mpsc::channel(delivery::WAITING_MAX);
@@ -399,6 +401,8 @@ pub async fn start(
         room: handle.verifier.room(),
         operations_pace: handle.operations.pace(),
         space: Space::new(from.disk_reserve_mib),
+        deferred: Default::default(),
+        _alive: alive,
         questions: Vec::new(),
         wishes: Vec::new(),
         show: Show::default(),

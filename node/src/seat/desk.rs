@@ -1,7 +1,7 @@
 //! A running node's part: a member passes its operator's approvals to the core, and a candidate tells the members how far it is.
 //!
-//! A member holds an approval back while the change would hurt: while the newcomer does not follow closely, or while a connected replica
-//! could not read a report that names it.
+//! A member holds an approval back while the change would hurt: while the newcomer does not follow closely, while a connected replica
+//! could not read a report that names it, or while another shard is very far behind with this shard's credits.
 
 use super::approvals::{Approval, Approvals, Name};
 use super::candidates::{Candidate, Candidates, Progress};
@@ -11,9 +11,10 @@ use crate::keys::ReplicaSecrets;
 use crate::replica::ReplicaHandle;
 use crate::replica::job::Job;
 use smt_gossip::swarm::PeerId;
+use smt_ledger::Link;
 use smt_types::message::NodeId;
 use smt_types::seat::MAX_APPROVALS;
-use smt_types::{Epoch, PublicKey, Reconfiguration, Rules, Signer as _, Succession};
+use smt_types::{Epoch, PublicKey, Reconfiguration, Rules, ShardAddress, Signer as _, Succession};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tracing::{info, warn};
@@ -24,8 +25,15 @@ const LOOK: Duration = Duration::from_millis(500);
 /// A candidate follows closely if it is at most this many epochs behind, and those of a second.
 const BEHIND_MAX: u64 = 2;
 
+/// Most credits to one shard that may wait when a committee closes. All are then shown under its last header, and a shard takes some four
+/// million under one header.
+const BACKLOG_MAX: u64 = 1 << 20;
+
 /// An approval, with the reason if this node holds it back.
 pub type Standing = (Approval, Option<String>);
+
+/// More than [`BACKLOG_MAX`] credits, and the shard that has not consumed them.
+type Backlog = (u64, ShardAddress);
 
 /// What a node knows of candidates and of its operator's approvals.
 pub struct Desk {
@@ -91,11 +99,16 @@ impl Desk {
     /// Runs until the task is aborted. `candidate`: keys of this node that do not have their seat.
     pub async fn run(self: Arc<Self>, folder: Approvals, candidate: Option<(NodeId, ReplicaSecrets)>) {
         loop {
-            let asked =
-                self.handle.ask(|replica, _| (replica.succession().clone(), replica.rules(), replica.decided()));
-            if let Ok((succession, rules, decided)) = asked.await {
+            let asked = self.handle.ask(|replica, _| {
+                let waiting = |(peer, link): (ShardAddress, Link)| {
+                    (link.sent.count.saturating_sub(replica.consumed_by(peer).count), peer)
+                };
+                let backlog = replica.ledger().links().map(waiting).max().filter(|(credits, _)| *credits > BACKLOG_MAX);
+                (replica.succession().clone(), replica.rules(), replica.decided(), backlog)
+            });
+            if let Ok((succession, rules, decided, backlog)) = asked.await {
                 if !self.handle.node().is_follower() {
-                    self.pass_on(&folder, &succession, rules, decided).await;
+                    self.pass_on(&folder, &succession, rules, decided, backlog).await;
                 }
                 if let Some((node, secrets)) = &candidate {
                     self.apply(*node, secrets, &succession, decided).await;
@@ -106,7 +119,14 @@ impl Desk {
     }
 
     /// Deletes the approvals that are over, and gives the core those that need not wait.
-    async fn pass_on(&self, folder: &Approvals, succession: &Succession, rules: Rules, decided: Epoch) {
+    async fn pass_on(
+        &self,
+        folder: &Approvals,
+        succession: &Succession,
+        rules: Rules,
+        decided: Epoch,
+        backlog: Option<Backlog>,
+    ) {
         let mut standing: Vec<Standing> = Vec::new();
         for approval in folder.read() {
             let name = Name::from(&approval.change);
@@ -116,7 +136,7 @@ impl Desk {
                     Err(error) => warn!(%name, reason, %error, "cannot delete an approval"),
                 }
             } else if standing.len() < MAX_APPROVALS {
-                let waits = self.obstacle(&approval.change);
+                let waits = self.obstacle(&approval.change, backlog);
                 standing.push((approval, waits));
             }
         }
@@ -128,11 +148,14 @@ impl Desk {
     }
 
     /// Why a change has to wait.
-    fn obstacle(&self, change: &Reconfiguration) -> Option<String> {
+    fn obstacle(&self, change: &Reconfiguration, backlog: Option<Backlog>) -> Option<String> {
         if let Some(node) = self.outdated().first() {
             return Some(format!("the connection with replica {node} has a wire version below {SEATS_VERSION}"));
         }
         let Reconfiguration::Seat(change) = change else { return None };
+        if let Some((credits, shard)) = backlog {
+            return Some(format!("shard {shard} has to consume {credits} credits of this shard first"));
+        }
         let is_it =
             |found: &Candidate| (found.progress.node.replica, found.progress.key) == (change.seat, change.new.ed25519);
         let of_a_second = 1000u64.checked_div(self.view.genesis.epoch_ms.into()).unwrap_or(0);

@@ -193,8 +193,8 @@ pub(crate) fn answerer(local: Arc<Local>) -> impl Fn(Forwarded) + Send + Sync {
             // Dropping the slot tells the sender at once.
             return;
         };
-        let local = local.clone();
-        tokio::spawn(async move {
+        let (handle, local) = (&local.handle, local.clone());
+        handle.spawn(async move {
             if let Some(progress) = Progress::decode(&forwarded.body) {
                 local.desk.hear(progress);
                 // The candidate may be gone.
