@@ -71,7 +71,9 @@ impl World {
             _ if self.watch.liars.contains(&seat) => Reason::Wiped,
             _ => Reason::Rotated,
         };
-        if !awaited.contains_key(&seat.shard) {
+        // Beyond what the committee bears, the shard goes on only if liars become honest again. One without a store cannot.
+        let is_needed = reason == Reason::Wiped && self.watch.liars.len() > self.shape.network.committees[0].liars();
+        if !awaited.contains_key(&seat.shard) && !is_needed {
             self.begin_change(seat, reason);
         }
         self.at(wait, Event::Replace);
