@@ -42,6 +42,10 @@ fn seeds_that_failed_once_pass() {
         let outcome = simulate(seed, options);
         assert_eq!(outcome.verdict, Verdict::Passed, "seed {seed}");
     }
+    // After a change of seats and a restart, a gateway gave the stamp of its last batch in the old committee again.
+    for seed in [2482, 2507] {
+        assert_eq!(simulate(seed, Options::default()).verdict, Verdict::Passed, "seed {seed}");
+    }
     // Votes that a crash kept from leaving, behind certificates that a report spoke for: the watch did not count them.
     let nine_shards = Options { level: Some(2), ..options };
     assert_eq!(simulate(2334, nine_shards).verdict, Verdict::Passed);

@@ -40,6 +40,10 @@ impl Certify {
     /// Queues the payments of a closed committee's batch that no cut holds: at its gateway at once, elsewhere if that gateway seems gone.
     pub(super) fn restore_closed(&mut self, cx: &mut Cx<'_>, digest: Digest, batch: Batch) {
         let Batch { header, payments, .. } = batch;
+        if header.gateway == cx.me().replica {
+            // No cut may be stamped above it, and a seat gives no stamp twice.
+            cx.clocks.raise(header.lamport, &header.dense);
+        }
         let wait = if header.gateway == cx.me().replica { 0 } else { cx.id.jitter(&digest, cx.id.params.relock_us) };
         let mut passed = Bitmap::zeros(header.count);
         for (index, payment) in (0..header.count).zip(payments.into_inner()) {
