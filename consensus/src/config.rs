@@ -57,7 +57,7 @@ pub struct Params {
     pub retry_us: u64,
     /// How long a lock may be without a certificate before the replica batches the payment itself.
     pub relock_us: u64,
-    /// Accounts and payments of a cut that are hashed at a time: some two milliseconds' work.
+    /// Accounts and payments of a cut that are hashed at a time: some three milliseconds' work.
     pub cut_slice: usize,
     /// How long an unanswered question waits before it is asked again.
     pub ask_us: u64,
@@ -76,7 +76,7 @@ impl Default for Params {
             expire_us: 20_000_000,
             retry_us: 50_000,
             relock_us: 1_000_000,
-            cut_slice: 2_048,
+            cut_slice: 4_096,
             ask_us: 200_000,
         }
     }

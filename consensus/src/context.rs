@@ -143,6 +143,16 @@ pub(crate) enum Timer {
     Tasks,
 }
 
+/// How late a timer may be that nearly always finds nothing to do, microseconds.
+const SLACK_US: u64 = 20_000;
+
+impl Timer {
+    /// Each batch arms some timers at each replica. With slack they run with the next message, and wake nobody.
+    fn has_slack(self) -> bool {
+        matches!(self, Timer::Batch(_) | Timer::Waits | Timer::Locks(_))
+    }
+}
+
 /// All timers of a replica.
 #[derive(Clone, Debug)]
 pub(crate) struct Timers {
@@ -158,14 +168,16 @@ impl Default for Timers {
 }
 
 impl Timers {
-    /// When the next one is due.
+    /// When the next step is needed at the latest.
     pub(crate) fn next_at(&self) -> Option<u64> {
-        self.armed.first().map(|(at, _)| *at)
+        let latest = self.armed.first()?.0.saturating_add(SLACK_US);
+        let strict = self.armed.iter().take_while(|(at, _)| *at < latest).find(|(_, timer)| !timer.has_slack());
+        Some(strict.map_or(latest, |(at, _)| *at))
     }
 
     /// Takes the next one that is due.
     pub(crate) fn pop_due(&mut self, now: u64) -> Option<Timer> {
-        if self.next_at()? > now {
+        if self.armed.first()?.0 > now {
             return None;
         }
         self.armed.pop_first().map(|(_, timer)| timer)

@@ -2,6 +2,7 @@
 //!
 //! **The one rule of the driver**: the writes of a step are done first, in one atomic batch, synced if `sync` says so; only
 //! then may anything in `out` leave. Several steps may share one batch (group commit) if everything they send waits for it.
+//! Only rows of the index may follow later ([`crate::index::is_deferrable`]): nothing that is sent depends on them.
 
 use crate::ports::Write;
 use crate::verify::verified::{Submission, Verified};

@@ -2,7 +2,8 @@
 //!
 //! Only queries need them, and there are three or more for each payment: written with the cut they would hold up everything behind it. So a
 //! cut writes one row that says which payments it owes rows for ([`Owed`]). A timer writes those rows afterwards, in slices, and then files
-//! the debt as paid. Until then look-ups by id are answered from memory. Paid debts are kept: by them the rows are found again when an epoch
+//! the debt as paid. These writes need no order with others, so a driver may commit them later ([`is_deferrable`]). Until the store shows
+//! the debt as paid, look-ups by id are answered from memory. Paid debts are kept: by them the rows are found again when an epoch
 //! is deleted ([`crate::prune`]).
 
 use crate::archive::{self, HistoryRow};
@@ -43,7 +44,31 @@ pub(crate) struct JoinedPayment {
     pub(crate) position: (u16, u16),
 }
 
-/// A cut whose rows are not all written.
+/// Whether a write of a step belongs to the index. A driver may commit such writes after later steps, but in their own order.
+#[must_use]
+pub fn is_deferrable(write: &Write) -> bool {
+    match write.column {
+        Column::Payment | Column::History | Column::Credited | Column::Indexed => true,
+        Column::Unindexed => write.value.is_none(),
+        _ => false,
+    }
+}
+
+/// A row of the index: its kind, and the number of what it is about among the cut's payments, credits, or payments of objects.
+#[derive(Clone, Copy, Debug)]
+enum Row {
+    Payment(u32),
+    Payer(u32),
+    Payee(u32),
+    Credit(u32),
+    /// With its number among all that accounts have received in the cut.
+    CreditPayee(u32, u32),
+    ObjectPayer(u32),
+    /// The same.
+    ObjectPayee(u32, u32),
+}
+
+/// A cut whose rows are not all in the store.
 #[derive(Clone, Debug)]
 pub(crate) struct Owed {
     epoch: Epoch,
@@ -54,9 +79,8 @@ pub(crate) struct Owed {
     paid: Vec<Credit>,
     by_id: Table<PaymentId, u32>,
     credited: Table<PaymentId, ()>,
-    /// The key space has so many slices, a power of two up to 256, and so many are written.
-    slices: u16,
-    written: u16,
+    /// The rows that are not written, each with the beginning of its key; the smallest last. `None` before the first slice.
+    unwritten: Option<Vec<(u64, Row)>>,
 }
 
 impl Owed {
@@ -67,9 +91,6 @@ impl Owed {
         credits: Vec<(ShardAddress, u64, Credit)>,
         paid: Vec<Credit>,
     ) -> Owed {
-        let rows =
-            payments.len().saturating_mul(3).saturating_add(credits.len().saturating_add(paid.len()).saturating_mul(2));
-        let slices = (rows / SLICE_ROWS).clamp(1, 256).next_power_of_two();
         let mut by_id = Table::new();
         by_id.reserve(payments.len());
         for (payment, number) in payments.iter().zip(0u32..) {
@@ -80,8 +101,7 @@ impl Owed {
         for (_, _, credit) in &credits {
             credited.insert(credit.payment, ());
         }
-        let slices = u16::try_from(slices).unwrap_or(256);
-        Owed { epoch, batches, payments, credits, paid, by_id, credited, slices, written: 0 }
+        Owed { epoch, batches, payments, credits, paid, by_id, credited, unwritten: None }
     }
 
     /// The debt as one row: open in [`Column::Unindexed`], paid in [`Column::Indexed`].
@@ -142,14 +162,16 @@ impl Owed {
         Some((*self.batches.get(usize::from(batch))?, index))
     }
 
-    /// Writes the next slice of rows. With the last one it files the debt as paid and returns true.
-    fn pay(&mut self, shard: ShardAddress, mut write: impl FnMut(Write)) -> bool {
-        let is_last = self.slice(shard, &mut write);
-        if is_last {
+    /// Writes the next slice of rows. With the last one it files the debt as paid.
+    fn pay(&mut self, shard: ShardAddress, mut write: impl FnMut(Write)) {
+        if self.slice(shard, &mut write) {
             write(archive::delete(Column::Unindexed, archive::epoch_key(self.epoch)));
             write(self.write(Column::Indexed));
         }
-        is_last
+    }
+
+    fn is_paid(&self) -> bool {
+        self.unwritten.as_ref().is_some_and(Vec::is_empty)
     }
 
     /// Deletes the next slice of rows. With the last one it deletes the debt and the credits that nothing refers to any more, and returns true.
@@ -165,54 +187,92 @@ impl Owed {
     }
 
     /// Writes the next slice of rows. Returns whether it was the last.
-    fn slice(&mut self, shard: ShardAddress, mut write: impl FnMut(Write)) -> bool {
-        // Addresses of a shard share their first bits, so a network of several shards is sliced by the second byte.
-        let byte = usize::from(shard.level() > 0);
-        let (slices, now) = (self.slices, self.written);
-        let due = |key: &[u8; 32]| {
-            let slice = u16::from(key.get(byte).copied().unwrap_or_default()).saturating_mul(slices) >> 8;
-            slice == now
+    fn slice(&mut self, shard: ShardAddress, write: impl FnMut(Write)) -> bool {
+        let mut rows = self.unwritten.take().unwrap_or_else(|| self.rows(shard));
+        // The rows of one account stay together: its history must not show a part of a cut.
+        let last = rows.get(rows.len().saturating_sub(SLICE_ROWS)).map(|(key, _)| *key);
+        let left = rows.partition_point(|(key, _)| Some(*key) > last);
+        // The payments are in another order. See `Table::prefetch` for why this is faster.
+        let touch = |row: &Row| match row {
+            Row::Payment(number) | Row::Payee(number) => self.payments.get(*number as usize).copied(),
+            _ => None,
         };
-        for (payment, number) in self.payments.iter().zip(0u64..) {
-            let Some((batch, index)) = self.position_of(payment) else { continue };
-            let row = HistoryRow::Payment(batch, index);
-            if due(&payment.id.0.0) {
-                write(archive::put(Column::Payment, payment.id.0.0.to_vec(), &(batch, index, self.epoch)));
-            }
-            if due(&payment.slot.payer.0) {
-                let key = archive::paid_key(&payment.slot.payer, self.epoch, payment.slot.seq);
-                write(archive::put(Column::History, key, &row));
-            }
-            if shard.contains(&payment.payee) && due(&payment.payee.0) {
-                write(archive::put(Column::History, archive::received_key(&payment.payee, self.epoch, number), &row));
-            }
-        }
-        let mut numbers = u64::try_from(self.payments.len()).unwrap_or(u64::MAX)..;
-        for ((source, number, credit), nth) in self.credits().zip(&mut numbers) {
-            if due(&credit.payment.0.0) {
-                let row = (*source, *number, self.epoch);
-                write(archive::put(Column::Credited, credit.payment.0.0.to_vec(), &row));
-            }
-            if due(&credit.payee.0) {
-                let row = HistoryRow::Credit(*source, *number);
-                write(archive::put(Column::History, archive::received_key(&credit.payee, self.epoch, nth), &row));
+        rows.iter().skip(left).for_each(|(_, row)| _ = std::hint::black_box(touch(row)));
+        rows.drain(left..).rev().filter_map(|(_, row)| self.row(row)).for_each(write);
+        self.unwritten = Some(rows);
+        left == 0
+    }
+
+    /// All rows, descending by column and the first bytes of their keys: a store takes sorted keys much faster.
+    fn rows(&self, shard: ShardAddress) -> Vec<(u64, Row)> {
+        let mut rows = Vec::with_capacity(self.payments.len().saturating_mul(3));
+        let mut add = |column: Column, [a, b, c, d, e, f, g, ..]: [u8; 32], row: Row| {
+            rows.push((u64::from_be_bytes([column as u8, a, b, c, d, e, f, g]), row));
+        };
+        let mut received = 0u32..;
+        for (payment, number) in self.payments.iter().zip(&mut received) {
+            add(Column::Payment, payment.id.0.0, Row::Payment(number));
+            add(Column::History, payment.slot.payer.0, Row::Payer(number));
+            if shard.contains(&payment.payee) {
+                add(Column::History, payment.payee.0, Row::Payee(number));
             }
         }
-        for (credit, nth) in self.paid.iter().zip(numbers) {
-            let row = |key| archive::put(Column::History, key, &HistoryRow::Paid(credit.clone()));
-            if due(&credit.payer.0) {
-                write(row(archive::paid_key(&credit.payer, self.epoch, credit.seq)));
-            }
-            if shard.contains(&credit.payee) && due(&credit.payee.0) {
-                write(row(archive::received_key(&credit.payee, self.epoch, nth)));
+        let credits = self.credits.iter().zip(0u32..).filter(|((_, _, credit), _)| credit.is_payment());
+        for (((_, _, credit), number), nth) in credits.zip(&mut received) {
+            add(Column::Credited, credit.payment.0.0, Row::Credit(number));
+            add(Column::History, credit.payee.0, Row::CreditPayee(number, nth));
+        }
+        for ((credit, number), nth) in self.paid.iter().zip(0u32..).zip(received) {
+            add(Column::History, credit.payer.0, Row::ObjectPayer(number));
+            if shard.contains(&credit.payee) {
+                add(Column::History, credit.payee.0, Row::ObjectPayee(number, nth));
             }
         }
-        self.written = now.saturating_add(1);
-        self.written >= slices
+        rows.sort_unstable_by_key(|(key, _)| std::cmp::Reverse(*key));
+        rows
+    }
+
+    fn row(&self, row: Row) -> Option<Write> {
+        let epoch = self.epoch;
+        let history = |key, row: HistoryRow| archive::put(Column::History, key, &row);
+        let payment = |number: u32| {
+            let payment = self.payments.get(number as usize)?;
+            Some((payment, self.position_of(payment)?))
+        };
+        Some(match row {
+            Row::Payment(number) => {
+                let (payment, (batch, index)) = payment(number)?;
+                archive::put(Column::Payment, payment.id.0.0.to_vec(), &(batch, index, epoch))
+            }
+            Row::Payer(number) => {
+                let (JoinedPayment { slot, .. }, (batch, index)) = payment(number)?;
+                history(archive::paid_key(&slot.payer, epoch, slot.seq), HistoryRow::Payment(batch, index))
+            }
+            Row::Payee(number) => {
+                let (payment, (batch, index)) = payment(number)?;
+                history(archive::received_key(&payment.payee, epoch, number.into()), HistoryRow::Payment(batch, index))
+            }
+            Row::Credit(number) => {
+                let (source, number, credit) = self.credits.get(number as usize)?;
+                archive::put(Column::Credited, credit.payment.0.0.to_vec(), &(source, number, epoch))
+            }
+            Row::CreditPayee(number, nth) => {
+                let (source, number, credit) = self.credits.get(number as usize)?;
+                history(archive::received_key(&credit.payee, epoch, nth.into()), HistoryRow::Credit(*source, *number))
+            }
+            Row::ObjectPayer(number) => {
+                let credit = self.paid.get(number as usize)?;
+                history(archive::paid_key(&credit.payer, epoch, credit.seq), HistoryRow::Paid(credit.clone()))
+            }
+            Row::ObjectPayee(number, nth) => {
+                let credit = self.paid.get(number as usize)?;
+                history(archive::received_key(&credit.payee, epoch, nth.into()), HistoryRow::Paid(credit.clone()))
+            }
+        })
     }
 }
 
-/// The cuts whose rows are not all written, oldest first.
+/// The cuts whose rows are not all in the store, oldest first.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Index {
     owed: VecDeque<Owed>,
@@ -237,11 +297,13 @@ impl Index {
 
     /// Writes the next slice. If several cuts wait, one slice for each.
     pub(crate) fn on_timer(&mut self, cx: &mut Cx<'_>) {
+        let is_stored = |owed: &mut Owed| {
+            owed.is_paid() && cx.reader.get(Column::Unindexed, &archive::epoch_key(owed.epoch)).is_none()
+        };
+        while self.owed.pop_front_if(is_stored).is_some() {}
         for _ in 0..self.owed.len() {
-            let Some(owed) = self.owed.front_mut() else { break };
-            if owed.pay(cx.me().shard, |write| cx.write(write)) {
-                self.owed.pop_front();
-            }
+            let Some(owed) = self.owed.iter_mut().find(|owed| !owed.is_paid()) else { break };
+            owed.pay(cx.me().shard, |write| cx.write(write));
         }
         if !self.owed.is_empty() {
             cx.arm(PACE_US, Timer::Index);
@@ -299,4 +361,38 @@ pub fn joined(reader: &dyn Reader, epoch: Epoch) -> Option<Vec<(Slot, PaymentId)
     let debt = [Column::Unindexed, Column::Indexed].into_iter().find_map(|column| reader.get(column, &key))?;
     let owed = Owed::read(&key, &debt, reader)?;
     Some(owed.payments().iter().map(|payment| (payment.slot, payment.id)).collect())
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "tests")]
+    use super::*;
+    use smt_types::{Domain, Seq, hash};
+    use std::collections::{BTreeMap, BTreeSet};
+
+    #[test]
+    fn slices_have_each_row_once_and_split_no_account() {
+        let digest = |n: u16, kind: u8| hash::hash_of(Domain::Payment, &(n, kind));
+        let payment = |n: u16| JoinedPayment {
+            slot: Slot { payer: Address(digest(n, 0).0), seq: Seq(0) },
+            id: PaymentId(digest(n, 1)),
+            payee: Address(digest(n % 7, 2).0),
+            position: (0, n),
+        };
+        let payments = (0..5_000).map(payment).collect();
+        let mut owed = Owed::new(Epoch(1), vec![Digest::ZERO], payments, Vec::new(), Vec::new());
+        let (mut keys, mut slice_of, mut slices) = (BTreeSet::new(), BTreeMap::new(), 0);
+        while !owed.is_paid() {
+            owed.pay(Address::default().shard(0), |write| {
+                assert!(is_deferrable(&write));
+                if write.column == Column::History {
+                    assert_eq!(*slice_of.entry(write.key[..32].to_vec()).or_insert(slices), slices);
+                }
+                assert!(keys.insert((write.column, write.key)));
+            });
+            slices += 1;
+        }
+        assert_eq!(keys.len(), 3 * 5_000 + 2);
+        assert!(slices > 9 && !is_deferrable(&owed.write(Column::Unindexed)));
+    }
 }

@@ -283,6 +283,9 @@ pub trait Ledger {
     /// The live account, or `None` if the address has never been paid.
     fn account(&self, address: &Address) -> Option<LiveAccount>;
 
+    /// A hint that these accounts are about to be used, see [`Table::prefetch`](crate::table::Table::prefetch). Changes nothing.
+    fn prefetch(&self, addresses: &[Address]);
+
     /// Applies a certified payment to the live state: debits the payer. The payee is credited by [`Ledger::credit`].
     ///
     /// # Errors

@@ -7,6 +7,9 @@ use std::collections::HashMap;
 use std::collections::hash_map::Entry;
 use std::hash::Hash;
 
+/// Number of keys to prefetch at a time: their places stay in the processor's cache until they are used.
+pub const PREFETCH_MAX: usize = 512;
+
 /// Keys to values, by look-up alone. Seeded per process: whoever chooses keys cannot make them collide, and since
 /// nothing can see the order, runs stay equal.
 #[derive(Clone, Debug)]
@@ -47,6 +50,23 @@ impl<K: Eq + Hash, V> Table<K, V> {
         K: Borrow<Q>,
     {
         self.0.contains_key(key)
+    }
+
+    /// Loads the places of `keys` into the processor's cache. In so short a loop the processor waits for several of them at once; a
+    /// look-up between other work waits alone, and that is most of its cost in a large table.
+    pub fn prefetch<'a>(&self, keys: impl IntoIterator<Item = &'a K>)
+    where
+        K: 'a,
+    {
+        std::hint::black_box(keys.into_iter().filter(|key| self.0.contains_key(*key)).count());
+    }
+
+    /// The same for values that are longer than a line of the cache. `touch` reads their parts.
+    pub fn prefetch_values<'a>(&self, keys: impl IntoIterator<Item = &'a K>, touch: impl Fn(&V) -> bool)
+    where
+        K: 'a,
+    {
+        std::hint::black_box(keys.into_iter().filter(|key| self.0.get(*key).is_some_and(&touch)).count());
     }
 
     /// The entry of `key`, with or without a value.

@@ -160,6 +160,21 @@ impl Gate {
         Ok(Verified(message))
     }
 
+    /// Checks the signatures of several batches and lists of operations as one batch, which costs less. This decides nothing: it only serves a
+    /// checker that remembers valid signatures for [`Gate::message`].
+    pub fn check_ahead<'a>(&self, messages: impl Iterator<Item = &'a Message>) {
+        let Some(committee) = self.roster.newest(self.node.shard) else { return };
+        let under = self.under(&committee);
+        let signatures = |message: &Message| match message {
+            Message::Batch(batch, vote) => under.signatures(batch, vote.as_deref()),
+            Message::Operations(operations) => Some(operations.iter().map(|signed| caller(signed).1).collect()),
+            _ => None,
+        };
+        // Nobody is blamed for messages of an unknown committee, so they must cost nothing.
+        let ours = messages.filter(|message| message.is_of(&committee));
+        self.checker.check_all(&ours.filter_map(signatures).flatten().collect::<Vec<_>>());
+    }
+
     /// Checks a certified header. Of a closed committee only the last one counts, unless `takes_old`: its keys may have leaked since.
     fn header(&self, certified: &CertifiedHeader, takes_old: bool) -> Result<(), Refused> {
         let (committee, is_old) = self.roster.signer_of(&certified.header)?;
@@ -304,6 +319,14 @@ impl Under<'_> {
         if *committee == self.committee.digest() { Ok(()) } else { Err(Refused::Foreign(what)) }
     }
 
+    /// The gateway's own signatures of a batch and its vote, then those of payers. `None` if the gateway is no member.
+    fn signatures(&self, batch: &Batch, vote: Option<&Vote>) -> Option<Vec<Signed>> {
+        let mut items = vec![self.item(batch.header.gateway, batch.header.digest(), batch.signature)?];
+        items.extend(vote.and_then(|vote| self.item(vote.replica, vote.digest(), vote.signature)));
+        items.extend(batch.payments.iter().map(|p| (p.payment.payer, p.payment.id().0, p.signature)));
+        Some(items)
+    }
+
     /// A batch and its gateway's vote. All signatures are checked together. Only if that fails is each checked alone.
     fn batch(&self, batch: &Batch, vote: Option<&Vote>) -> Result<(), Refused> {
         let header = &batch.header;
@@ -318,12 +341,8 @@ impl Under<'_> {
         if vote.is_some_and(|vote| (vote.replica, vote.header) != (header.gateway, digest)) {
             return Err(Refused::Malformed("vote of a gateway"));
         }
-        // The gateway's own signatures, then those of payers.
-        let mut items: Vec<Signed> =
-            vec![self.item(header.gateway, digest, batch.signature).ok_or(Refused::Foreign("batch"))?];
-        items.extend(vote.and_then(|vote| self.item(vote.replica, vote.digest(), vote.signature)));
-        let own = items.len();
-        items.extend(batch.payments.iter().map(|p| (p.payment.payer, p.payment.id().0, p.signature)));
+        let items = self.signatures(batch, vote).ok_or(Refused::Foreign("batch"))?;
+        let own = items.len().saturating_sub(batch.payments.len());
         if vote.is_none_or(|vote| vote.committee == header.committee) && self.checker.check_all(&items) {
             return Ok(());
         }

@@ -17,9 +17,23 @@ use smt_node::wallet::{ReceiptCommand, WalletCommand};
 use smt_node::zk::ZkCommand;
 use std::process::ExitCode;
 
-/// The system's allocator does not return the memory that requests have used, and takes more each time.
+/// The system's allocator does not return the memory that requests have used, and takes more each time. RocksDB uses this one too.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
+/// Lets the allocator keep unused memory for five seconds instead of one. Each epoch needs again what the last one has freed, and memory
+/// from the kernel costs page faults. The allocator's own variable still counts.
+fn keep_unused_memory() {
+    /// `mi_option_purge_delay` of `mimalloc.h`, in milliseconds. The crate has no name for it.
+    const PURGE_DELAY: libmimalloc_sys::mi_option_t = 15;
+    if std::env::var_os("MIMALLOC_PURGE_DELAY").is_none() {
+        // SAFETY: it sets a number, and no other thread runs yet.
+        #[allow(unsafe_code, reason = "a function of a C library")]
+        unsafe {
+            libmimalloc_sys::mi_option_set(PURGE_DELAY, 5_000);
+        }
+    }
+}
 
 /// A sharded ledger node.
 #[derive(Parser)]
@@ -79,6 +93,7 @@ fn main() -> ExitCode {
     if let Err(error) = smt_types::crypto::cpu::check() {
         return wrong(&error.to_string());
     }
+    keep_unused_memory();
     let matches = without_empty_variables(Cli::command()).get_matches();
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     let log = cli.log.as_deref();

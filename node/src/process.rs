@@ -12,13 +12,16 @@ const STOP: Duration = Duration::from_secs(5);
 /// Extra time before the process is ended by force.
 const LAST_RESORT: Duration = Duration::from_secs(2);
 
-/// Runs `serve` on a new runtime and abandons tasks that are still running afterwards.
+/// Runs `serve` on a new runtime and abandons tasks that are still running afterwards. `workers`: its threads; by default one for each core.
 ///
 /// # Errors
 /// Those of `serve`, or the runtime cannot start.
-pub(crate) fn block_on<T>(serve: impl Future<Output = anyhow::Result<T>>) -> anyhow::Result<T> {
-    let runtime =
-        tokio::runtime::Builder::new_multi_thread().enable_all().build().context("cannot start the async runtime")?;
+pub(crate) fn block_on<T>(workers: Option<usize>, serve: impl Future<Output = anyhow::Result<T>>) -> anyhow::Result<T> {
+    let mut builder = tokio::runtime::Builder::new_multi_thread();
+    if let Some(workers) = workers {
+        builder.worker_threads(workers);
+    }
+    let runtime = builder.enable_all().build().context("cannot start the async runtime")?;
     let result = runtime.block_on(serve);
     // Tasks that wait for a peer or a client have nothing to save.
     runtime.shutdown_timeout(Duration::from_millis(200));

@@ -5,10 +5,11 @@ use std::time::Duration;
 
 /// Heads of thread names and their stage, first match first. A name that is not here is its own stage: it shows rather than hides
 /// in a rest.
-const STAGES: [(&str, &str); 14] = [
+const STAGES: [(&str, &str); 15] = [
     ("core", "core"),
     ("verif", "verify"),
     ("rayon", "verify"),
+    ("index", "index of payments"),
     ("commit", "store"),
     ("store", "store"),
     ("rocksdb", "rocksdb background"),

@@ -12,7 +12,7 @@ use crate::snapshot::{Held, link_changes};
 use crate::store;
 use crate::{AccountProof, ObjectProof, history};
 use smt_consensus::ports::{ApplyError, Arrivals, CutError, Known, Ledger, LiveAccount, Ran, Snapshot, Task, Write};
-use smt_consensus::table::Table;
+use smt_consensus::table::{PREFETCH_MAX, Table};
 use smt_trie::{History, Root, Settings, Trie};
 use smt_types::clock::SierpinskiClock;
 use smt_types::credit::{Channel, Credit};
@@ -271,8 +271,12 @@ impl ShardLedger {
         let Execution { epoch, plan, objects, rules, transactions, .. } = execution;
         let parts = self.parts();
         self.saved.save(epoch, &plan.accounts, &self.trie, writes);
-        let enter = |(address, account)| (address, self.accounts.insert(address, account));
-        let before = plan.accounts.into_iter().map(enter).collect();
+        let mut before = Vec::with_capacity(plan.accounts.len());
+        for changed in plan.accounts.chunks(PREFETCH_MAX) {
+            self.accounts.prefetch(changed.iter().map(|(address, _)| address));
+            before
+                .extend(changed.iter().map(|(address, account)| (*address, self.accounts.insert(*address, *account))));
+        }
         self.past.push(self.epoch, parts, before);
         (self.epoch, self.root, self.levels) = (epoch, self.trie.root(), plan.levels);
         put_links(&mut self.outboxes, &mut self.cursors, &plan.links).expect("channels are short and without a sum");
@@ -301,6 +305,11 @@ impl ShardLedger {
 impl Ledger for ShardLedger {
     fn account(&self, address: &Address) -> Option<LiveAccount> {
         self.live.account(&self.accounts, address)
+    }
+
+    fn prefetch(&self, addresses: &[Address]) {
+        self.accounts.prefetch(addresses);
+        self.live.prefetch(addresses);
     }
 
     fn apply(&mut self, payment: Known<'_>) -> Result<(), ApplyError> {

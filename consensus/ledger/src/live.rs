@@ -50,6 +50,10 @@ impl Live {
         sorted(&self.credited)
     }
 
+    pub(crate) fn prefetch(&self, addresses: &[Address]) {
+        self.overlay.prefetch(addresses);
+    }
+
     pub(crate) fn account(&self, cut: &Table<Address, Account>, address: &Address) -> Option<LiveAccount> {
         self.overlay.get(address).copied().or_else(|| cut.get(address).map(|account| (*account).into()))
     }
@@ -97,16 +101,23 @@ impl Live {
     /// those that their payer can no longer fund. Cost: a few look-ups for each payment ahead.
     pub(crate) fn rebase(&mut self, cut: &Table<Address, Account>, passed: &[Entry]) -> Vec<(Slot, PaymentId)> {
         self.overlay.clear();
+        // The first bytes of payers fit into the processor's cache, and nearly always decide the search.
+        let head = |slot: &Slot| slot.payer.0.first_chunk().map_or(0, |head| u64::from_be_bytes(*head));
+        let heads: Vec<u64> = passed.iter().map(|entry| head(&entry.slot)).collect();
+        let find = |slot: &Slot| {
+            let first = passed.get(heads.partition_point(|other| *other < head(slot)));
+            let search = || passed.get(passed.binary_search_by_key(slot, |entry| entry.slot).ok()?);
+            first.filter(|entry| entry.slot == *slot).or_else(search)
+        };
         // Credits first: in the order they were applied in, debits then find their predecessors and their funds.
         for (slot, transfer) in std::mem::take(&mut self.credited) {
-            if cut.get(&slot.payer).is_none_or(|account| slot.seq >= account.next_seq) {
+            if find(&slot).is_none() && cut.get(&slot.payer).is_none_or(|account| slot.seq >= account.next_seq) {
                 self.credit(cut, slot, transfer);
             }
         }
         let mut displaced = Vec::new();
         for (slot, transfer) in std::mem::take(&mut self.ahead) {
-            let entry = passed.binary_search_by_key(&slot, |entry| entry.slot).ok().and_then(|index| passed.get(index));
-            let stays = match entry {
+            let stays = match find(&slot) {
                 Some(entry) => entry.fate == Fate::Payment(transfer.id),
                 None => self.apply(cut, slot, transfer).is_ok(),
             };

@@ -3,10 +3,13 @@
 use crate::account::{Account, Link};
 use crate::history::{Entry, Fate};
 use smt_consensus::ports::{CutError, Joined, Known};
-use smt_consensus::table::Table;
+use smt_consensus::table::{PREFETCH_MAX, Table};
 use smt_types::clock::SierpinskiClock;
 use smt_types::credit::{Channel, Content, Credit};
-use smt_types::{Address, Amount, CutValue, Digest, Domain, Payment, PaymentId, Seq, ShardAddress, Slot, hash};
+use smt_types::payment::MAX_MEMO_BYTES;
+use smt_types::{
+    Address, Amount, Bounded, CutValue, Digest, Domain, Payment, PaymentId, Seq, ShardAddress, Slot, hash,
+};
 use std::collections::BTreeMap;
 use std::mem::take;
 
@@ -122,14 +125,20 @@ impl Base<'_> {
     /// The slots this cut passes, ascending, each with its payment or none where it is void.
     fn slots<'p>(&self, value: &CutValue, payments: &[Known<'p>]) -> Result<Vec<Passed<'p>>, CutError> {
         let mut slots: Vec<Passed<'p>> = Vec::with_capacity(payments.len());
-        for (Known { slot, id, payment }, index) in payments.iter().copied().zip(0u32..) {
+        let prefetched = payments.chunks(PREFETCH_MAX).flat_map(|payments| {
+            self.accounts.prefetch(payments.iter().map(|known| &known.slot.payer));
+            payments
+        });
+        for (Known { slot, id, payment }, index) in prefetched.copied().zip(0u32..) {
             if !self.shard.contains(&slot.payer) {
                 // Accounts of other shards hold nothing here.
                 return Err(CutError::Negative(slot.payer));
             }
             let payer = self.account(&slot.payer);
             if slot.seq >= payer.next_seq {
-                slots.push(Passed { slot, payment: Some(Joining { id, index, payment }), payer });
+                let Payment { payee, amount, memo, .. } = payment;
+                let joining = Joining { id, index, payee: *payee, amount: *amount, memo };
+                slots.push(Passed { slot, payment: Some(joining), payer });
             }
         }
         let rest = |passed: &Passed<'_>| passed.payment.map(|joining| (joining.id, joining.index));
@@ -158,12 +167,15 @@ impl Base<'_> {
     }
 }
 
-/// A payment that joins, and its index among those given.
+/// A payment that joins, and its index among those given. Payee and amount are copies: once sorted, payments would be read from all over the
+/// memory.
 #[derive(Clone, Copy)]
 struct Joining<'p> {
     id: PaymentId,
     index: u32,
-    payment: &'p Payment,
+    payee: Address,
+    amount: Amount,
+    memo: &'p Bounded<u8, MAX_MEMO_BYTES>,
 }
 
 /// A slot that a cut passes.
@@ -214,10 +226,13 @@ impl Planner<'_> {
                 return Err(CutError::Gap { slot, next });
             }
             next = next.next().ok_or(CutError::Overflow)?;
-            let debit = payment.map_or(0, |joining| i128::from(joining.payment.amount.0));
+            let debit = payment.map_or(0, |joining| i128::from(joining.amount.0));
             let amount = i128::from(take(&mut balance).0).saturating_sub(debit);
             self.changes.push(Change { address: slot.payer, amount, next_seq: next });
-            if let Some(Joining { id, payment: &Payment { payee, amount, ref memo, .. }, .. }) = payment {
+            let Some(Joining { id, payee, amount, memo, .. }) = payment else { continue };
+            if self.base.shard.contains(&payee) && !payee.is_object() {
+                self.add(payee, amount.0.into());
+            } else {
                 let content = Content::Memo(memo.clone());
                 self.send(Credit { payer: slot.payer, seq: slot.seq, payment: id, payee, amount, content })?;
             }
@@ -298,6 +313,8 @@ impl Planner<'_> {
     fn accounts(&mut self) -> Result<Vec<(Address, Account)>, CutError> {
         // The first fault in this order is the one named, whatever the order of the payments was.
         self.changes.sort_unstable_by_key(|change| change.address);
+        let payees = self.changes.iter().filter(|change| change.next_seq == Seq(0));
+        self.base.accounts.prefetch(payees.map(|change| &change.address));
         let after = |changes: &[Change]| {
             let address = changes.first().map(|change| change.address).unwrap_or_default();
             let next_seq = changes.iter().map(|change| change.next_seq).max().unwrap_or_default();
@@ -307,7 +324,11 @@ impl Planner<'_> {
             let balance = u64::try_from(left).map(Amount).map_err(|_| fault)?;
             Ok((address, Account { balance, next_seq: next_seq.max(before.next_seq) }))
         };
-        self.changes.chunk_by(|change, later| change.address == later.address).map(after).collect()
+        let mut accounts = Vec::with_capacity(self.changes.len());
+        for changes in self.changes.chunk_by(|change, later| change.address == later.address) {
+            accounts.push(after(changes)?);
+        }
+        Ok(accounts)
     }
 
     /// The sum of all balances, which still fits 64 bits. Only forged credits of a lost source shard can break this.

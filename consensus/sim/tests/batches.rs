@@ -72,3 +72,42 @@ fn slow_voters_are_reminded_late() {
     lab.pass(350_000);
     assert_eq!(sent(&lab, 16), 2);
 }
+
+/// Keeps the signatures that it is asked about, and takes them all for true.
+#[derive(Default)]
+struct Asked(std::sync::Mutex<Vec<smt_types::Signature>>);
+
+impl smt_types::Checker for Asked {
+    fn check(&self, _: &smt_types::PublicKey, _: &smt_types::Digest, signature: &smt_types::Signature) -> bool {
+        self.0.lock().unwrap().push(*signature);
+        true
+    }
+
+    fn check_jub(
+        &self,
+        _: &smt_types::JubPublicKey,
+        _: &smt_types::crypto::Field,
+        _: &smt_types::JubSignature,
+    ) -> bool {
+        true
+    }
+}
+
+#[test]
+fn checking_ahead_covers_what_the_gate_checks_and_no_batch_of_an_unknown_committee() {
+    let (lab, asked) = (Lab::new(0), std::sync::Arc::new(Asked::default()));
+    let gate = smt_consensus::verify::Gate::new(lab.places[0].id, lab.shape.network.clone(), asked.clone()).unwrap();
+    let message = |gateway: usize, is_known: bool| {
+        let payment = pay(&lab.owner(0, gateway), 0, lab.owner(0, 3).address, 1);
+        let mut batch = smt_sim::forge::batch(&lab, gateway, 0, vec![payment]);
+        batch.header.committee.0[0] ^= u8::from(!is_known);
+        let vote = smt_sim::forge::vote(gateway, &batch, |_| true);
+        Message::Batch(Box::new(batch), Some(Box::new(vote)))
+    };
+    let messages = [(1, message(1, true)), (1, message(1, false)), (2, message(2, true))];
+    gate.check_ahead(messages.iter().map(|(_, message)| message));
+    let ahead = std::mem::take(&mut *asked.0.lock().unwrap());
+    let passed = messages.map(|(from, message)| gate.message(lab.places[from].id, message).is_ok());
+    assert_eq!((passed, ahead.len()), ([true, false, true], 6));
+    assert_eq!(ahead, *asked.0.lock().unwrap());
+}

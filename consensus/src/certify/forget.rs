@@ -1,6 +1,6 @@
 //! How batches leave the live window, come back into it, and are read at a start (README 5.6).
 
-use super::{BatchState, Certify};
+use super::{BatchState, Certify, SlotState};
 use crate::archive;
 use crate::context::Cx;
 use crate::planted::{Bug, planted};
@@ -66,6 +66,7 @@ impl Certify {
         cx.write(archive::delete(Column::Live, digest.0.to_vec()));
         let note = archive::forgotten_key(decided, &digest);
         cx.write(archive::put(Column::Forgotten, note, &(header.gateway, header.number)));
+        self.slots.prefetch_values(&state.slots, SlotState::touch);
         for (index, (slot, id)) in state.slots.iter().zip(&state.ids).enumerate() {
             let Some(entry) = self.slots.get_mut(slot) else { continue };
             let position = (*id, digest, u16::try_from(index).unwrap_or(u16::MAX));

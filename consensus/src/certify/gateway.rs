@@ -384,8 +384,8 @@ impl Certify {
     /// A queued payment has waited: batch it again, or give it up. Time spent behind earlier payments of its payer does not count: the one that
     /// keeps the others waiting is given up first, and they after it.
     pub(crate) fn on_pending_timer(&mut self, cx: &mut Cx<'_>, slot: Slot) {
-        let live = cx.ledger.account(&slot.payer).unwrap_or_default();
         let Some(pending) = self.pool.get(&slot) else { return };
+        let live = cx.ledger.account(&slot.payer).unwrap_or_default();
         let (amount, tried) = (pending.payment.payment.amount, pending.tries > 0 || pending.in_batch);
         let (is_next, held) = (slot.seq == live.next_seq, self.is_held(cx, &pending.payment, &slot));
         let is_behind = !is_next && !held && !tried;

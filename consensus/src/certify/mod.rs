@@ -23,8 +23,9 @@ pub(crate) mod voter;
 use crate::archive;
 use crate::index::Index;
 use crate::planted::{Bug, planted};
-use crate::ports::{Known, Reader};
+use crate::ports::{Known, Ledger, Reader};
 use crate::table::Table;
+use smallvec::SmallVec;
 use smt_types::batch::Batch;
 use smt_types::report::BatchBits;
 use smt_types::vote::{Applied, Certificate, Vote, VotePart};
@@ -139,6 +140,14 @@ impl BatchState {
         Some((self.batch.payments.get(index)?, *self.ids.get(index)?, *self.slots.get(index)?))
     }
 
+    /// Loads the slots and accounts of its payments into the processor's cache.
+    pub(crate) fn prefetch(&self, slots: &Table<Slot, SlotState>, ledger: &dyn Ledger) {
+        slots.prefetch_values(&self.slots, SlotState::touch);
+        let both = self.slots.iter().zip(self.batch.payments.iter());
+        let accounts: Vec<[Address; 2]> = both.map(|(slot, signed)| [slot.payer, signed.payment.payee]).collect();
+        ledger.prefetch(accounts.as_flattened());
+    }
+
     /// A replica's vote on this batch as a record of its own.
     pub(crate) fn vote_of(&self, digest: Digest, part: &VotePart) -> Vote {
         let header = &self.batch.header;
@@ -163,10 +172,15 @@ pub(crate) struct SlotState {
     /// Two different payments are certified: beyond the fault bound. Nothing is voted or applied here any more.
     pub(crate) forked: bool,
     /// Every payment at this slot in a live batch: (payment, batch, index), ascending. Mostly one.
-    pub(crate) positions: Vec<(PaymentId, Digest, u16)>,
+    pub(crate) positions: SmallVec<[(PaymentId, Digest, u16); 1]>,
 }
 
 impl SlotState {
+    /// Reads all parts, for [`Table::prefetch_values`].
+    pub(crate) fn touch(&self) -> bool {
+        self.lock.is_some() ^ self.certified.is_some() ^ self.applied.is_some() ^ self.positions.is_empty()
+    }
+
     pub(crate) fn add_position(&mut self, position: (PaymentId, Digest, u16)) {
         if let Err(at) = self.positions.binary_search(&position) {
             self.positions.insert(at, position);

@@ -1,6 +1,7 @@
 //! The gateway's queue: payments by payer and seq, and the payers that may have something to batch.
 
 use crate::table::Table;
+use smallvec::SmallVec;
 use smt_types::{Address, PaymentId, Seq, SignedPayment, Slot};
 use std::collections::VecDeque;
 
@@ -23,7 +24,7 @@ pub(crate) struct Pending {
 /// One payer's payments, ascending by seq; few, and mostly added at the end.
 #[derive(Clone, Debug, Default)]
 struct Queue {
-    waiting: Vec<(Seq, Pending)>,
+    waiting: SmallVec<[(Seq, Pending); 1]>,
     /// Its payer is in the line.
     in_line: bool,
 }

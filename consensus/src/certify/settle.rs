@@ -1,12 +1,13 @@
 //! Certificates, applying payments, applied records and finality (README 3.1, 5.1).
 
-use super::{BatchState, Certify};
+use super::{BatchState, Certify, SlotState};
 use crate::archive;
 use crate::context::Cx;
 use crate::effect::{Event, Ignored, Stage};
 use crate::planted::{Bug, planted};
 use crate::ports::{ApplyError, Column};
 use crate::questions::Questions;
+use smallvec::SmallVec;
 use smt_types::batch::Batch;
 use smt_types::evidence::Evidence;
 use smt_types::message::{Message, NodeId};
@@ -179,7 +180,10 @@ impl Certify {
     fn on_certified(&mut self, cx: &mut Cx<'_>, digest: Digest, fresh: &Bitmap) {
         let Certify { batches, slots, work, .. } = self;
         let Some(state) = batches.get(&digest) else { return };
-        let (mut payments, mut forks) = (Vec::new(), Vec::new());
+        if state.since < cx.now {
+            state.prefetch(slots, cx.ledger);
+        }
+        let (mut payments, mut forks) = (Vec::with_capacity(state.slots.len()), Vec::new());
         for index in fresh.iter() {
             let Some((_, id, slot)) = state.item(index) else { continue };
             let entry = slots.entry(slot).or_default();
@@ -378,6 +382,10 @@ impl Certify {
         let fresh = finals.without(&state.finals);
         state.finals.join(&fresh);
         let credited = fresh.both(&state.applied_here);
+        if !credited.is_empty() {
+            self.slots.prefetch_values(&state.slots, SlotState::touch);
+            cx.ledger.prefetch(&state.batch.payments.iter().map(|signed| signed.payment.payee).collect::<Vec<_>>());
+        }
         let mut by_epoch: BTreeMap<Epoch, Vec<(PaymentId, u16)>> = BTreeMap::new();
         for index in fresh.iter() {
             let Some((_, id, _)) = state.item(index) else { continue };
@@ -487,7 +495,8 @@ fn extends(applied: &Applied, before: &Applied) -> bool {
 
 /// The epoch in whose cut a final payment must be: the largest open epoch among the q smallest. A receipt is made of those records.
 fn final_epoch<'a>(records: impl Iterator<Item = &'a Applied>, index: u16, quorum: usize) -> Epoch {
-    let mut epochs: Vec<Epoch> = records.filter(|record| record.bits.get(index)).map(|r| r.open_epoch).collect();
+    let mut epochs: SmallVec<[Epoch; 9]> =
+        records.filter(|record| record.bits.get(index)).map(|r| r.open_epoch).collect();
     epochs.sort_unstable();
     quorum.checked_sub(1).and_then(|nth| epochs.get(nth).copied()).unwrap_or_default()
 }

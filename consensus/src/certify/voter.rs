@@ -104,6 +104,7 @@ impl Certify {
         load.batches = load.batches.saturating_add(1);
         load.payments = load.payments.saturating_add(usize::from(header.count));
         let mut state = BatchState::new(cx.now, batch);
+        state.prefetch(&self.slots, cx.ledger);
         let mut contested = Vec::new();
         for index in 0..state.count() {
             let Some((_, id, slot)) = state.item(index) else { continue };
@@ -203,6 +204,7 @@ impl Certify {
         let mut advice = Vec::new();
         // Per payer: next seq and money left, as far as this batch has been accepted.
         let mut runs: Table<Address, (Seq, Amount)> = Table::new();
+        runs.reserve(state.slots.len());
         let network = &cx.id.network;
         for index in 0..state.count() {
             let Some((payment, id, slot)) = state.item(index) else { continue };

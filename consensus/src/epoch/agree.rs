@@ -164,7 +164,7 @@ impl Parts {
     fn try_prepare(&mut self, cx: &mut Cx<'_>) {
         let Parts { certify, epoch, links, order, .. } = self;
         let (number, view) = (epoch.current(), epoch.keeper.view());
-        if !cx.is_voting() || epoch.forked || archive::cut_vote(cx.reader, number, view, Phase::Prepare).is_some() {
+        if !cx.is_voting() || epoch.forked {
             return;
         }
         let voted = epoch.keeper.has_cast(view, Phase::Prepare);
@@ -174,6 +174,9 @@ impl Parts {
             && *of == view
             && !certify.holds_entry(lacking)
         {
+            return;
+        }
+        if archive::cut_vote(cx.reader, number, view, Phase::Prepare).is_some() {
             return;
         }
         let lacking = proposal.value.bits.iter().find(|entry| !certify.holds_entry(entry));

@@ -2,13 +2,14 @@
 
 use super::OpenHeader;
 use crate::archive;
-use crate::certify::{Certify, Position};
+use crate::certify::{Certify, Position, SlotState};
 use crate::context::{Cx, Timer};
 use crate::effect::{Event, Ignored};
 use crate::index::{JoinedPayment, Owed};
 use crate::parts::Parts;
 use crate::planted::{Bug, planted};
 use crate::ports::{Arrivals, Column, Joined, Known};
+use crate::table::PREFETCH_MAX;
 use smt_types::cut::Decision;
 use smt_types::hash::{self, Domain};
 use smt_types::{CutValue, Digest, Reconfiguration, SnapshotHeader};
@@ -28,7 +29,9 @@ pub(super) struct Named<'a> {
 impl<'a> Named<'a> {
     /// `None` if a batch is not held.
     pub(super) fn of(certify: &'a Certify, value: &CutValue) -> Option<Named<'a>> {
-        let mut named = Named::default();
+        let count = value.bits.iter().map(|entry| entry.bits.ones() as usize).sum();
+        let mut named =
+            Named { payments: Vec::with_capacity(count), positions: Vec::with_capacity(count), batches: Vec::new() };
         let by_counts = planted(Bug::UnionByCounts).then(|| certify.bits_up_to_counts(&value.bits));
         for (entry, batch) in by_counts.as_deref().unwrap_or(&value.bits).iter().zip(0u16..) {
             let state = certify.batches.get(&entry.header)?;
@@ -213,15 +216,18 @@ impl Parts {
 impl Certify {
     /// The payments of a cut hold their slots.
     fn close_slots(&mut self, cx: &mut Cx<'_>, owed: &Owed) {
-        for JoinedPayment { slot, id, .. } in owed.payments() {
-            let entry = self.slots.entry(*slot).or_default();
-            entry.certified.get_or_insert(*id);
-            entry.credited = true;
-            // Mostly this replica has applied it: then only the ledger needs the cut.
-            if entry.applied != Some(*id) {
-                self.mark_applied(slot, *id);
-                self.done_in_pool(cx, slot, id);
-                self.look_at(slot.payer);
+        for payments in owed.payments().chunks(PREFETCH_MAX) {
+            self.slots.prefetch_values(payments.iter().map(|payment| &payment.slot), SlotState::touch);
+            for JoinedPayment { slot, id, .. } in payments {
+                let entry = self.slots.entry(*slot).or_default();
+                entry.certified.get_or_insert(*id);
+                entry.credited = true;
+                // Mostly this replica has applied it: then only the ledger needs the cut.
+                if entry.applied != Some(*id) {
+                    self.mark_applied(slot, *id);
+                    self.done_in_pool(cx, slot, id);
+                    self.look_at(slot.payer);
+                }
             }
         }
     }

@@ -176,7 +176,9 @@ impl Certify {
             let applied = state.applied.get(&report.replica).filter(|a| a.open_epoch <= report.epoch)?;
             // As the evidence is judged: a liar may list a batch twice.
             let lists = |batch: &Digest, index| report.bits.iter().any(|e| e.header == *batch && e.bits.get(index));
-            applied.bits.iter().find_map(|index| {
+            let listed = report.bits.iter().filter(|entry| entry.header == *digest);
+            let open = listed.fold(applied.bits.without(&state.passed), |open, entry| open.without(&entry.bits));
+            open.iter().find_map(|index| {
                 let (payment, id, slot) = state.item(index)?;
                 if slot.seq < cx.ledger.cut_seq(&slot.payer) || lists(digest, index) {
                     return None;

@@ -39,11 +39,13 @@ impl Bitmap {
 
     /// Bit `index`; false beyond the end.
     #[must_use]
+    #[inline]
     pub fn get(&self, index: u16) -> bool {
         index < self.count && self.bytes.get(usize::from(index / 8)).is_some_and(|byte| byte >> (index % 8) & 1 == 1)
     }
 
     /// Sets bit `index`; beyond the end nothing happens.
+    #[inline]
     pub fn set(&mut self, index: u16) {
         if index < self.count
             && let Some(byte) = self.bytes.get_mut(usize::from(index / 8))

@@ -277,16 +277,24 @@ impl SwarmHandle {
     /// # Errors
     /// [`SendError`].
     pub fn send(&self, peer: PeerId, body: Bytes) -> Result<(), SendError> {
+        self.send_all(peer, vec![body])
+    }
+
+    /// [`Self::send`] for several messages. They wake the connection once and share a packet.
+    ///
+    /// # Errors
+    /// [`SendError`]. If a message is too large, the others are queued all the same.
+    pub fn send_all(&self, peer: PeerId, mut bodies: Vec<Bytes>) -> Result<(), SendError> {
         let max = MESSAGE_BYTES_MAX.min(self.shared.limits.outbox_bytes_max);
-        if body.len() > max {
-            let got = body.len();
-            return Err(SendError::TooLarge { got, max });
-        }
+        let too_large = bodies.iter().map(Bytes::len).find(|got| *got > max);
+        bodies.retain(|body| body.len() <= max);
         let queue = self.shared.book().peers.get(&peer).map(|entry| Arc::clone(&entry.queue));
-        let queue = queue.ok_or(SendError::UnknownPeer(peer))?;
-        let dropped = queue.push(Instant::now(), body);
-        count(&self.shared.counters.messages_overflowed, dropped);
-        Ok(())
+        let dropped = queue.map(|queue| queue.push_all(Instant::now(), bodies));
+        count(&self.shared.counters.messages_overflowed, dropped.unwrap_or(0));
+        match too_large {
+            Some(got) => Err(SendError::TooLarge { got, max }),
+            None => dropped.map(drop).ok_or(SendError::UnknownPeer(peer)),
+        }
     }
 
     /// Asks a peer and waits for the answer, at most `timeout` and at most [`Limits::stream_timeout`].

@@ -132,7 +132,7 @@ impl DevCommand {
             !self.fresh || settings.state.is_some(),
             "--fresh needs --state: it deletes the network in that directory"
         );
-        let ended = process::block_on(self.serve(settings, started));
+        let ended = process::block_on(None, self.serve(settings, started));
         rpc::end();
         ended
     }

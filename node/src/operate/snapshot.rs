@@ -128,7 +128,7 @@ impl ExportCommand {
         let files = files(&self.genesis, self.keys.as_deref(), self.shard.as_deref(), &state)?;
         let (shard, epoch, accounts) = match &self.state {
             Some(_) => offline(files, &state, &part)?,
-            None => process::block_on(self.fetch(files, &part))?,
+            None => process::block_on(None, self.fetch(files, &part))?,
         };
         fs::rename(&part, &self.file).with_context(|| format!("naming {}", self.file.display()))?;
         let (bytes, file) = (fs::metadata(&self.file)?.len(), self.file.display());

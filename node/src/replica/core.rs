@@ -1,17 +1,19 @@
 //! The core's thread, which alone executes a replica's effects, in the one safe order.
 //!
 //! Group commit: the thread steps through all queued inputs, writes their results as one atomic set, and syncs it if a
-//! step asked for that. Only then does it send messages. So one sync serves all of them.
+//! step asked for that. Only then does it send messages. So one sync serves all of them. Rows of the index go to another thread
+//! afterwards ([`indexer`](super::indexer)).
 
 use super::gather::Pace;
 use super::gauges::Gauges;
 use super::handle::Status;
 use super::hierarchy::topic;
 use super::hub::Hub;
+use super::indexer::Indexer;
 use super::job::{Adoption, Job, Question};
 use super::operations::Waiting;
 use super::space::{Space, free_bytes};
-use super::verifier::{Replies, Room, SubmitError};
+use super::verifier::{Checked, Replies, Room, SubmitError};
 use crate::clock::Clock;
 use crate::join::{Contact, Places};
 use crate::keys::ReplicaSecrets;
@@ -19,9 +21,9 @@ use crate::rpc::stage::{Stage, core_stage, end_stage};
 use crate::store::disk::Disk;
 use crate::store::{Durability, StoreError};
 use crate::sync::{self, Show};
-use smt_consensus::hierarchy;
 use smt_consensus::replica::Voting;
 use smt_consensus::{Config, Effect, Effects, Event, Input, Ledger as _, Replica, Roster};
+use smt_consensus::{hierarchy, index};
 use smt_gossip::swarm::{Bytes, SwarmHandle};
 use smt_ledger::ShardLedger;
 use smt_ledger::objects::LiveObjects;
@@ -34,7 +36,7 @@ use std::time::Duration;
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 use tracing::{debug, error, info, warn};
 
-/// Maximum number of inputs per group commit. It limits how long the first one waits.
+/// Number of inputs after which a group commit takes no further job. It limits how long the first one waits.
 const BURST_MAX: usize = 256;
 
 /// Longest sleep, so that a stop is noticed soon.
@@ -44,6 +46,7 @@ const NAP_MAX: Duration = Duration::from_millis(500);
 pub(crate) struct Core {
     pub(crate) replica: Replica<ShardLedger>,
     pub(crate) disk: Disk,
+    pub(crate) indexer: Indexer,
     pub(crate) jobs: Receiver<Job>,
     pub(crate) swarm: SwarmHandle,
     pub(crate) places: Arc<Places>,
@@ -102,17 +105,18 @@ impl Core {
             self.look_at_space(&mut effects);
             let now = self.clock.now();
             let wait = self.deadline().map_or(NAP_MAX, |at| Duration::from_micros(at.saturating_sub(now)));
-            let mut going = match self.jobs.recv_timeout(wait.min(NAP_MAX)) {
+            let first = self.jobs.recv_timeout(wait.min(NAP_MAX));
+            let mut taken = first.as_ref().map_or(1, Job::inputs);
+            let mut going = match first {
                 Ok(job) => self.take(job, &mut effects),
                 Err(RecvTimeoutError::Timeout) if self.space.is_short() => true,
                 Err(RecvTimeoutError::Timeout) => self.take_input(Input::Tick, &mut effects),
                 Err(RecvTimeoutError::Disconnected) => false,
             };
-            let mut taken = 1usize;
             while going && taken < BURST_MAX {
                 let Ok(job) = self.jobs.try_recv() else { break };
+                taken = taken.saturating_add(job.inputs());
                 going = self.take(job, &mut effects);
-                taken = taken.saturating_add(1);
             }
             // Needed even if the queue never empties.
             if self.deadline().is_some_and(|at| at <= self.clock.now()) {
@@ -132,6 +136,7 @@ impl Core {
             }
             if !going {
                 // Sync everything that was written without a sync.
+                self.indexer.flush()?;
                 return self.disk.commit(Durability::Synced);
             }
         }
@@ -168,14 +173,17 @@ impl Core {
 
     /// Drops jobs that would need writes while the replica is paused. Peers will repeat what it misses.
     fn leave(&mut self, job: Job) -> Option<Job> {
-        if let Job::Message(_, message) = &job
-            && let Message::HandOver(hand_over) = &***message
-        {
-            self.deferred.insert((hand_over.header.shard, hand_over.header.epoch), job);
-            return None;
-        }
         match job {
-            Job::Message(..) | Job::Evidence(..) | Job::Met(_) | Job::Await(_) | Job::Approve(_) => None,
+            Job::Messages(messages, _) => {
+                for (from, message) in messages {
+                    if let Message::HandOver(hand_over) = &*message {
+                        let key = (hand_over.header.shard, hand_over.header.epoch);
+                        self.deferred.insert(key, Job::Messages(vec![(from, message)], None));
+                    }
+                }
+                None
+            }
+            Job::Evidence(..) | Job::Met(_) | Job::Await(_) | Job::Approve(_) => None,
             // Their clients are told that nobody answers here.
             Job::Operate(_) | Job::Confirm(_) => None,
             Job::Submit(calls) => {
@@ -196,8 +204,11 @@ impl Core {
         let job = if self.space.is_short() { self.leave(job) } else { Some(job) };
         let Some(job) = job else { return true };
         match job {
-            Job::Message(from, message) => self.take_input(Input::Message(from, *message), effects),
+            Job::Messages(messages, _) => {
+                messages.into_iter().all(|(from, message)| self.take_input(Input::Message(from, message), effects))
+            }
             Job::Submit(calls) => {
+                self.replica.ledger().prefetch(&calls.iter().flat_map(Checked::payers).collect::<Vec<_>>());
                 for call in calls {
                     for (token, payment) in self.replies.open(call) {
                         self.take_input(Input::Submit(token, payment), effects);
@@ -219,7 +230,9 @@ impl Core {
             Job::Approve(changes) => self.take_input(Input::Approve(changes), effects),
             Job::Await(position) => self.take_input(Input::Await(position), effects),
             Job::Evidence(evidence, replica) => {
-                self.replica.report_evidence(*evidence, replica, &self.disk, effects);
+                let mut step = Effects::default();
+                self.replica.report_evidence(*evidence, replica, &self.disk, &mut step);
+                self.add_step(step, effects);
                 true
             }
             Job::Ask(question) => {
@@ -253,6 +266,7 @@ impl Core {
         let Adoption { ledger, writes, done } = adoption;
         let is_news = ledger.epoch() > self.replica.decided();
         if is_news {
+            self.indexer.flush()?;
             self.disk.push(ledger.replacing(&self.disk));
             self.disk.push(writes);
             if let Some(failure) = self.disk.failure() {
@@ -297,10 +311,17 @@ impl Core {
             debug!(node = %self.replica.me(), %from, kind, %reason, "message ignored");
         }
         self.show.look(&mut self.replica, now);
+        self.add_step(step, effects);
+        true
+    }
+
+    /// Adds a step's effects to those of its group.
+    fn add_step(&mut self, mut step: Effects, effects: &mut Effects) {
+        // The group keeps the rows of the index. All other writes are read by the next steps.
+        effects.writes.extend(step.writes.extract_if(.., |write| index::is_deferrable(write)));
         self.disk.push(step.writes);
         effects.sync |= step.sync;
         effects.out.append(&mut step.out);
-        true
     }
 
     /// Commits the group's writes, then sends its messages.
@@ -318,9 +339,17 @@ impl Core {
             }
             is_new
         });
+        // Peers first: the shard waits for them, and nobody waits for clients.
+        self.send_messages(&effects.out);
         for effect in effects.out {
-            self.carry_out(effect);
+            match effect {
+                Effect::Send(..) | Effect::Broadcast(_) | Effect::Publish(_) => {}
+                Effect::Reply(token, _, answer) => self.replies.answer(token, answer),
+                Effect::Done(token, answer) => self.waiting.answer(token, answer),
+                Effect::Event(event) => self.handle_event(&event),
+            }
         }
+        self.indexer.write(effects.writes.iter().collect())?;
         self.hub.flush();
         self.places.announce(match self.replica.announced() {
             Some(Reconfiguration::Seat(change)) => Some(change.new.ed25519),
@@ -335,44 +364,37 @@ impl Core {
         Ok(())
     }
 
-    fn carry_out(&mut self, effect: Effect) {
-        if let Some(queries) = &self.queries {
-            match effect {
-                Effect::Send(to, Message::Ask(ask)) => {
-                    // If the queue is full, the core will ask again.
-                    drop(queries.try_send((to, ask)));
-                    return;
+    /// Sends the messages among `effects`. Those for one replica leave together.
+    fn send_messages(&self, effects: &[Effect]) {
+        let me = self.replica.me();
+        let mut outgoing: BTreeMap<NodeId, Vec<Bytes>> = BTreeMap::new();
+        for effect in effects {
+            match (effect, &self.queries) {
+                // If the queue is full, the core will ask again.
+                (Effect::Send(to, Message::Ask(ask)), Some(queries)) => drop(queries.try_send((*to, ask.clone()))),
+                (Effect::Send(to, message), None) => outgoing.entry(*to).or_default().push(message.to_bytes().into()),
+                (Effect::Broadcast(message), None) => {
+                    let body = Bytes::from(message.to_bytes());
+                    for replica in self.replica.committee().indices().filter(|replica| *replica != me.replica) {
+                        outgoing.entry(NodeId { replica, ..me }).or_default().push(body.clone());
+                    }
                 }
-                Effect::Send(..) | Effect::Broadcast(_) | Effect::Publish(_) => return,
-                Effect::Reply(..) | Effect::Done(..) | Effect::Event(_) => {}
+                (Effect::Publish(header), None) => {
+                    // A network of one shard has nobody to tell.
+                    let Some(triad) = header.header.shard.parent() else { continue };
+                    let body = Bytes::from(hierarchy::Message::Header(header.clone()).to_bytes());
+                    if let Err(refused) = self.swarm.publish(&topic(&triad), body) {
+                        debug!(node = %me, %refused, "header not gossiped");
+                    }
+                }
+                _ => {}
             }
         }
-        match effect {
-            Effect::Send(to, message) => self.send(to, Bytes::from(message.to_bytes())),
-            Effect::Broadcast(message) => {
-                let (me, body) = (self.replica.me(), Bytes::from(message.to_bytes()));
-                for replica in self.replica.committee().indices().filter(|replica| *replica != me.replica) {
-                    self.send(NodeId { shard: me.shard, replica }, body.clone());
-                }
+        for (to, bodies) in outgoing {
+            let Some(peer) = self.places.peer(to) else { continue };
+            if let Err(refused) = self.swarm.send_all(peer, bodies) {
+                debug!(node = %me, %to, %refused, "message not sent");
             }
-            Effect::Publish(header) => {
-                // A network of one shard has nobody to tell.
-                let Some(triad) = header.header.shard.parent() else { return };
-                let body = Bytes::from(hierarchy::Message::Header(header).to_bytes());
-                if let Err(refused) = self.swarm.publish(&topic(&triad), body) {
-                    debug!(node = %self.replica.me(), %refused, "header not gossiped");
-                }
-            }
-            Effect::Reply(token, _, answer) => self.replies.answer(token, answer),
-            Effect::Done(token, answer) => self.waiting.answer(token, answer),
-            Effect::Event(event) => self.handle_event(&event),
-        }
-    }
-
-    fn send(&self, to: NodeId, body: Bytes) {
-        let Some(peer) = self.places.peer(to) else { return };
-        if let Err(refused) = self.swarm.send(peer, body) {
-            debug!(node = %self.replica.me(), %to, %refused, "message not sent");
         }
     }
 

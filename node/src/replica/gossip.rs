@@ -92,7 +92,7 @@ impl Gossip {
                 }
                 // The core stores it. Its signatures are not checked again: the results are remembered.
                 if let Ok(message) = handle.gate.message(sender, Message::Header(certified.clone()))
-                    && handle.push(Job::Message(sender, Box::new(message))).await.is_err()
+                    && handle.push(Job::Messages(vec![(sender, message)], None)).await.is_err()
                 {
                     return Verdict::Ignore;
                 }

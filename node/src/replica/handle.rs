@@ -19,7 +19,7 @@ use smt_types::message::NodeId;
 use std::sync::mpsc::{SyncSender, TrySendError};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
-use tokio::sync::{broadcast, mpsc, oneshot, watch};
+use tokio::sync::{Semaphore, broadcast, mpsc, oneshot, watch};
 
 /// A replica's status, written by its thread.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -52,6 +52,8 @@ pub struct Status {
 pub struct ReplicaHandle {
     pub(crate) node: NodeId,
     pub(crate) jobs: SyncSender<Job>,
+    /// One permit for each message that may wait among the jobs.
+    pub(crate) messages: Arc<Semaphore>,
     pub(crate) swarm: SwarmHandle,
     pub(crate) store: Arc<Store>,
     pub(crate) gate: Gate,

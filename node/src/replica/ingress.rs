@@ -1,4 +1,7 @@
 //! Turns swarm events into verified inputs. Signatures are verified here, not on the core's thread.
+//!
+//! Messages that have arrived together are verified together. So the busier a replica is, the fuller its batches of signatures are, whatever
+//! the size of its peers' batches. Large ones are shared by all cores ([`remember`](super::remember)).
 
 use super::gossip::Gossip;
 use super::handle::ReplicaHandle;
@@ -6,16 +9,27 @@ use super::hierarchy;
 use super::job::{Job, Taken, Unavailable};
 use crate::clock::Clock;
 use crate::join::{Contact, Places};
-use smt_consensus::verify::Refused;
+use smt_consensus::verify::{Refused, Verified};
 use smt_gossip::swarm::{Bytes, EventReceiver, PeerId, ReplySlot, SwarmEvent, Verdict};
 use smt_types::Canonical;
+use smt_types::evidence::Evidence;
 use smt_types::message::{MAX_MESSAGE_BYTES, Message, NodeId};
 use std::sync::Arc;
+use std::sync::mpsc::TrySendError;
 use std::time::Duration;
 use tracing::{debug, warn};
 
-/// Number of payments from which verifying a batch blocks a runtime worker long enough to move its other tasks.
-const MANY: usize = 64;
+/// Number of clients' signatures from which another thread verifies them, so that the runtime's worker goes on with the sockets.
+const MANY: usize = 96;
+
+/// Checking a message without clients' signatures takes about as long as so many of those.
+const PER_MESSAGE: usize = 8;
+
+/// Most messages in one group. A peer is blamed for false ones only after the whole group.
+const GROUP_MAX: usize = 32;
+
+/// Bytes of messages after which no more are taken into one group: some 1,500 payments.
+const GROUP_BYTES: usize = 256 << 10;
 
 /// A client's request that another replica has forwarded.
 pub struct Forwarded {
@@ -39,27 +53,32 @@ pub(crate) async fn run(
     answer: Answerer,
 ) {
     let mut gossip = Gossip::default();
-    while let Some(event) = events.recv().await {
+    let mut next = None;
+    loop {
+        let event = if next.is_some() { next.take() } else { events.recv().await };
         match event {
-            SwarmEvent::Message { from, body } => {
-                let Some(sender) = places.speaker(&from) else {
-                    debug!(%from, "message of an unknown or disconnected peer");
-                    continue;
-                };
-                let taken = match hierarchy::unmarked(&body) {
-                    Some(bytes) => hierarchy::take(&handle, sender, bytes),
-                    None => match decode(sender, &body) {
-                        Some(message) => take(&handle, sender, message).await,
-                        None => Taken::Refused,
-                    },
-                };
-                match taken {
-                    Taken::Handed | Taken::Dropped => {}
-                    Taken::Refused => blame(&handle, &places, sender, from),
-                    Taken::Stopped => return,
+            None => return,
+            Some(SwarmEvent::Message { from, body }) => {
+                let mut bytes = body.len();
+                let mut group = Vec::from_iter(open(&handle, &places, from, &body));
+                for _ in 1..GROUP_MAX {
+                    next = events.try_recv();
+                    let fits =
+                        |event: &mut SwarmEvent| bytes < GROUP_BYTES && matches!(event, SwarmEvent::Message { .. });
+                    let Some(SwarmEvent::Message { from, body }) = next.take_if(fits) else { break };
+                    bytes = bytes.saturating_add(body.len());
+                    group.extend(open(&handle, &places, from, &body));
+                }
+                let (peers, messages): (Vec<_>, Vec<_>) = group.into_iter().unzip();
+                let senders: Vec<NodeId> = messages.iter().map(|(sender, _)| *sender).collect();
+                let Some(taken) = take_all(&handle, messages).await else { return };
+                for ((peer, sender), taken) in peers.into_iter().zip(senders).zip(taken) {
+                    if taken == Taken::Refused {
+                        blame(&handle, &places, sender, peer);
+                    }
                 }
             }
-            SwarmEvent::Gossip { from, topic, id, body } => {
+            Some(SwarmEvent::Gossip { from, topic, id, body }) => {
                 let sender = places.speaker(&from);
                 let verdict = gossip.take(&handle, &clock, sender, &topic, &body).await;
                 handle.swarm.report(id, verdict);
@@ -68,16 +87,16 @@ pub(crate) async fn run(
                 }
             }
             // Only replicas may forward requests.
-            SwarmEvent::Request { from, body, reply } if places.speaker(&from).is_some() => {
+            Some(SwarmEvent::Request { from, body, reply }) if places.speaker(&from).is_some() => {
                 answer(Forwarded { body, reply, is_guest: false })
             }
-            SwarmEvent::OtherRequest { body, reply, .. } => answer(Forwarded { body, reply, is_guest: true }),
-            SwarmEvent::Refused { peer, refusal } => {
+            Some(SwarmEvent::OtherRequest { body, reply, .. }) => answer(Forwarded { body, reply, is_guest: true }),
+            Some(SwarmEvent::Refused { peer, refusal }) => {
                 warn!(%peer, %refusal, "disconnected from a peer");
                 // There may be no subscribers.
                 drop(handle.contacts.send(Contact::Refused(peer, refusal)));
             }
-            SwarmEvent::Connected(peer) => {
+            Some(SwarmEvent::Connected(peer)) => {
                 if let Some(node) = places.node(&peer)
                     && handle.push(Job::Met(node)).await == Err(Unavailable::Stopped)
                 {
@@ -91,14 +110,26 @@ pub(crate) async fn run(
     }
 }
 
-fn decode(from: NodeId, body: &[u8]) -> Option<Message> {
-    match Message::from_bytes(body, MAX_MESSAGE_BYTES) {
-        Ok(message) => Some(message),
-        Err(error) => {
-            debug!(%from, %error, "message does not decode");
-            None
-        }
+/// Decodes a message for the core. One for the hierarchy goes there at once.
+fn open(handle: &ReplicaHandle, places: &Places, peer: PeerId, body: &[u8]) -> Option<(PeerId, (NodeId, Message))> {
+    let Some(sender) = places.speaker(&peer) else {
+        debug!(from = %peer, "message of an unknown or disconnected peer");
+        return None;
+    };
+    let is_refused = match hierarchy::unmarked(body) {
+        Some(bytes) => hierarchy::take(handle, sender, bytes) == Taken::Refused,
+        None => match Message::from_bytes(body, MAX_MESSAGE_BYTES) {
+            Ok(message) => return Some((peer, (sender, message))),
+            Err(error) => {
+                debug!(from = %sender, %error, "message does not decode");
+                true
+            }
+        },
+    };
+    if is_refused {
+        blame(handle, places, sender, peer);
     }
+    None
 }
 
 /// Counts a message that no honest replica sends. After too many, disconnects the sender and refuses it for a while.
@@ -111,48 +142,87 @@ pub(crate) fn blame(handle: &ReplicaHandle, places: &Places, sender: NodeId, pee
 
 /// Verifies a message and passes it to the core.
 pub(crate) async fn take(handle: &ReplicaHandle, from: NodeId, message: Message) -> Taken {
-    let kind = message.kind();
-    // Moving this worker's other tasks to another thread costs more than verifying the few signatures of most messages.
-    let checked = match &message {
-        Message::Batch(batch, _) if batch.payments.len() >= MANY => {
-            tokio::task::block_in_place(|| handle.gate.message(from, message))
-        }
-        _ => handle.gate.message(from, message),
-    };
-    let mut taken = Taken::Handed;
-    let job = match checked {
-        Ok(message) => {
-            match &*message {
-                Message::Header(certified) => hierarchy::overhear(handle, from, certified),
-                Message::Credits(credits) => hierarchy::overhear(handle, from, &credits.header),
-                _ => {}
+    take_all(handle, vec![(from, message)]).await.and_then(|mut taken| taken.pop()).unwrap_or(Taken::Stopped)
+}
+
+/// Verifies messages and passes the valid ones to the core as one job. Returns what became of each; `None` if the core has ended.
+async fn take_all(handle: &ReplicaHandle, messages: Vec<(NodeId, Message)>) -> Option<Vec<Taken>> {
+    let named: Vec<_> = messages.iter().map(|(from, message)| (*from, message.kind())).collect();
+    let (mut taken, mut valid) = (Vec::new(), Vec::new());
+    for ((from, kind), checked) in named.into_iter().zip(verify(handle, messages).await?) {
+        taken.push(match checked {
+            Ok(message) => {
+                match &*message {
+                    Message::Header(certified) => hierarchy::overhear(handle, from, certified),
+                    Message::Credits(credits) => hierarchy::overhear(handle, from, &credits.header),
+                    _ => {}
+                }
+                valid.push((from, message));
+                Taken::Handed
             }
-            Job::Message(from, Box::new(message))
-        }
-        Err(Refused::Misbehaviour(evidence)) => {
-            warn!(%from, kind, "a gateway signed an invalid payment");
-            let smt_types::evidence::Evidence::BadPayment(bad) = evidence.as_ref() else { return Taken::Refused };
-            let gateway = bad.batch.header.gateway;
-            // No honest replica keeps or forwards such a batch.
-            taken = Taken::Refused;
-            Job::Evidence(evidence, gateway)
-        }
-        Err(refused) => {
-            debug!(%from, kind, %refused, "message refused");
-            return handle.refused(from, &refused);
-        }
-    };
-    // Waiting here stops reading from the swarm, which slows down the senders: the queue stays bounded.
-    let mut job = Some(job);
-    while let Some(next) = job.take() {
-        match handle.jobs.try_send(next) {
-            Ok(()) => {}
-            Err(std::sync::mpsc::TrySendError::Full(back)) => {
-                job = Some(back);
-                tokio::time::sleep(Duration::from_millis(1)).await;
+            Err(Refused::Misbehaviour(evidence)) => {
+                warn!(%from, kind, "a gateway signed an invalid payment");
+                if let Evidence::BadPayment(bad) = evidence.as_ref() {
+                    let gateway = bad.batch.header.gateway;
+                    hand_on(handle, Job::Evidence(evidence, gateway)).await?;
+                }
+                // No honest replica keeps or forwards such a batch.
+                Taken::Refused
             }
-            Err(std::sync::mpsc::TrySendError::Disconnected(_)) => return Taken::Stopped,
-        }
+            Err(refused) => {
+                debug!(%from, kind, %refused, "message refused");
+                handle.refused(from, &refused)
+            }
+        });
     }
-    taken
+    if !valid.is_empty() {
+        let permits = handle.messages.clone().acquire_many_owned(u32::try_from(valid.len()).ok()?).await.ok()?;
+        hand_on(handle, Job::Messages(valid, Some(permits))).await?;
+    }
+    Some(taken)
+}
+
+/// Number of clients' signatures in a message.
+fn signatures(message: &Message) -> usize {
+    match message {
+        Message::Batch(batch, _) => batch.payments.len(),
+        Message::Operations(operations) => operations.len(),
+        Message::Entry(entry, _) => entry.items.len(),
+        _ => 0,
+    }
+}
+
+/// Verifies messages, in order. `None` if the runtime ends.
+async fn verify(
+    handle: &ReplicaHandle,
+    messages: Vec<(NodeId, Message)>,
+) -> Option<Vec<Result<Verified<Message>, Refused>>> {
+    let (gate, here) = (handle.gate.clone(), handle.node.shard);
+    let count: usize = messages.iter().map(|(_, message)| signatures(message).max(PER_MESSAGE)).sum();
+    let work = move || {
+        let signed = messages.iter().filter(|(from, message)| from.shard == here && signatures(message) > 0);
+        if signed.clone().count() > 1 {
+            gate.check_ahead(signed.map(|(_, message)| message));
+        }
+        messages.into_iter().map(|(from, message)| gate.message(from, message)).collect()
+    };
+    if count < MANY {
+        return Some(work());
+    }
+    match tokio::task::spawn_blocking(work).await {
+        Ok(checked) => Some(checked),
+        Err(error) => std::panic::resume_unwind(error.try_into_panic().ok()?),
+    }
+}
+
+/// Queues a job; `None` if the core has ended. Waiting here stops reading from the swarm, which slows down the senders.
+async fn hand_on(handle: &ReplicaHandle, mut job: Job) -> Option<()> {
+    loop {
+        job = match handle.jobs.try_send(job) {
+            Ok(()) => return Some(()),
+            Err(TrySendError::Full(job)) => job,
+            Err(TrySendError::Disconnected(_)) => return None,
+        };
+        tokio::time::sleep(Duration::from_millis(1)).await;
+    }
 }

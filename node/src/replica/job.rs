@@ -9,15 +9,15 @@ use smt_ledger::ShardLedger;
 use smt_types::ReplicaIndex;
 use smt_types::evidence::Evidence;
 use smt_types::message::{Message, NodeId};
-use tokio::sync::oneshot;
+use tokio::sync::{OwnedSemaphorePermit, oneshot};
 
 /// A query that runs on the core's thread.
 pub type Question = Box<dyn FnOnce(&Replica<ShardLedger>, &Disk) + Send>;
 
 /// A job for the core's thread.
 pub enum Job {
-    /// A verified message of a replica.
-    Message(NodeId, Box<Verified<Message>>),
+    /// Verified messages of replicas. They share a commit. Several hold a permit each, so that waiting messages are bounded as jobs are.
+    Messages(Vec<(NodeId, Verified<Message>)>, Option<OwnedSemaphorePermit>),
     /// Clients' payments, in calls.
     Submit(Vec<Checked>),
     /// Clients' operations on shared objects.
@@ -44,6 +44,13 @@ pub enum Job {
     StepBack(String),
     /// Commit and end.
     Stop,
+}
+
+impl Job {
+    /// Its weight in a group commit.
+    pub(crate) fn inputs(&self) -> usize {
+        if let Job::Messages(messages, _) = self { messages.len() } else { 1 }
+    }
 }
 
 /// A verified state of a later cut, fetched from others.

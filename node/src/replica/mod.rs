@@ -12,6 +12,7 @@
 //! | `delivery` | how a follower, to whom nobody speaks unasked, hears of what goes on |
 //! | `hand_overs` | learns which committees have followed those of genesis |
 //! | [`history`] | the account history, written with the cut it belongs to |
+//! | `indexer` | the thread that writes the index of payments |
 //! | [`hub`] | who waits for which payment, who follows stages and epochs |
 //! | [`gauges`] | what the thread shows of itself, for health checks and `/metrics` |
 //! | `gather` | lets clients' calls wait for each other |
@@ -36,6 +37,7 @@ pub mod handle;
 pub mod hierarchy;
 pub mod history;
 pub mod hub;
+mod indexer;
 pub mod ingress;
 pub mod job;
 pub mod operations;

@@ -13,7 +13,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 const CACHED: usize = 1 << 18;
 
 /// Least number of signatures that a core checks at a time, where several cores share a batch. In smaller parts each would cost more.
-const PART_MIN: usize = 256;
+const PART_MIN: usize = 384;
 
 type Item = (PublicKey, Digest, Signature);
 
@@ -26,7 +26,8 @@ enum Scheme {
 /// A checker that verifies each signature once with `C`. The cache holds 128 bits of a hash with a secret key.
 pub(crate) struct Remembering<C> {
     inner: C,
-    key: [u8; 32],
+    /// One for each scheme.
+    keys: [[u8; 32]; 2],
     /// The newest signature for each index; 0 if empty.
     valid: Mutex<Box<[u128]>>,
 }
@@ -34,17 +35,18 @@ pub(crate) struct Remembering<C> {
 impl<C: Checker> Remembering<C> {
     /// The caller provides a random key.
     pub(crate) fn new(inner: C, key: [u8; 32]) -> Remembering<C> {
-        Remembering { inner, key, valid: Mutex::new(vec![0; CACHED].into_boxed_slice()) }
+        let keys = [0, 1].map(|scheme| *blake3::keyed_hash(&key, &[scheme]).as_bytes());
+        Remembering { inner, keys, valid: Mutex::new(vec![0; CACHED].into_boxed_slice()) }
     }
 
     /// The cache entry for a signature, its key and the signed digest.
     fn mark(&self, scheme: Scheme, key: &[u8; 32], signed: &[u8; 32], signature: &[u8; 64]) -> u128 {
-        let mut hasher = blake3::Hasher::new_keyed(&self.key);
-        hasher.update(key).update(signed).update(signature).update(&[scheme as u8]);
-        let mut mark = [0; 16];
-        hasher.finalize_xof().fill(&mut mark);
+        let secret = match (scheme, &self.keys) {
+            (Scheme::Ed25519, [secret, _]) | (Scheme::BabyJubJub, [_, secret]) => secret,
+        };
+        let hash = blake3::keyed_hash(secret, &[&key[..], signed, signature].concat());
         // 0 means empty.
-        u128::from_le_bytes(mark).max(1)
+        hash.as_bytes().first_chunk().map_or(1, |mark| u128::from_le_bytes(*mark).max(1))
     }
 
     fn known(&self) -> MutexGuard<'_, Box<[u128]>> {
@@ -168,7 +170,7 @@ mod tests {
     #[test]
     fn a_batch_that_cores_share_has_its_answers_in_order() {
         let good: Vec<Item> = (1..=200).map(signed).cycle().take(1_000).collect();
-        for bad in [0, 333, 334, 999] {
+        for bad in [0, 499, 500, 999] {
             let mut items = good.clone();
             items[bad].1 = Digest::ZERO;
             let checker = || Remembering::new(RealChecker, [7; 32]);

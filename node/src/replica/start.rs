@@ -9,6 +9,7 @@ use super::hand_overs::{self, HandOvers};
 use super::handle::{ReplicaHandle, Status};
 use super::hierarchy::{self, Folding};
 use super::hub::Hub;
+use super::indexer::Indexer;
 use super::ingress::{self, Answerer};
 use super::job::Job;
 use super::operations::{Operations, Waiting};
@@ -365,6 +366,7 @@ pub async fn start(
     let handle = Arc::new(ReplicaHandle {
         node,
         jobs,
+        messages: Arc::new(tokio::sync::Semaphore::new(JOBS_MAX)),
         swarm: swarm.clone(),
         store: store.clone(),
         gate,
@@ -383,6 +385,7 @@ pub async fn start(
     let (queries, asks) = mpsc::channel(delivery::WAITING_MAX);
     let core = Core {
         replica,
+        indexer: Indexer::start(node, store.clone()).map_err(|source| StartError::Thread { node, source })?,
         disk: Disk::new(store),
         jobs: queue,
         swarm,

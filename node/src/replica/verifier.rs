@@ -10,6 +10,7 @@
 use super::gather::{Gatherer, Pace};
 use smt_consensus::verify::{Gate, Submission};
 use smt_consensus::{ROOM_MIN, Reject, Stage, Verified};
+use smt_types::Address;
 use smt_types::message::NodeId;
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -241,6 +242,10 @@ fn check(gate: &Gate, calls: Vec<Call>) -> Vec<Checked> {
 }
 
 impl Checked {
+    pub(crate) fn payers(&self) -> impl Iterator<Item = Address> {
+        self.payments.iter().map(|(_, payment)| payment.slot().payer)
+    }
+
     /// Refuses all payments that have no result yet.
     pub(crate) fn refuse(mut self, refusal: &SubmitError) {
         for (index, _) in &self.payments {

@@ -50,7 +50,7 @@ pub mod stage;
 mod stall;
 mod subscriptions;
 pub mod table;
-mod threads;
+pub(crate) mod threads;
 pub mod traffic;
 #[doc(hidden)]
 pub mod untrusted;

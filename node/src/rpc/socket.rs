@@ -74,12 +74,13 @@ async fn write(mut sink: SplitSink<WebSocket, Message>, mut queue: mpsc::Receive
     let bytes = |charges: &[Charge]| charges.iter().map(Charge::bytes).sum::<usize>();
     while let Some(Outgoing { message, charges }) = queue.recv().await {
         let last = matches!(message, Message::Close(_));
+        // Answers come in bursts, and each write to the socket wakes the client. Let the other calls queue theirs first. Not within the time
+        // limit below: it would have to set its timer then.
+        if queue.is_empty() {
+            tokio::task::yield_now().await;
+        }
         let written = async {
             sink.feed(message).await?;
-            // Answers come in bursts, and each write to the socket wakes the client. Let the other calls queue theirs first.
-            if queue.is_empty() {
-                tokio::task::yield_now().await;
-            }
             if last || queue.is_empty() { sink.flush().await } else { Ok(()) }
         };
         match tokio::time::timeout(limit, written).await {

@@ -18,6 +18,12 @@ const LAST_READS: Duration = Duration::from_secs(1);
 /// One runtime for all endpoints of the process. It starts with the first one and ends with the process.
 static RUNTIME: Mutex<Option<Runtime>> = Mutex::new(None);
 
+/// Threads of a runtime that shares the machine with a replica's other threads. A second one is woken for nearly every task of the first,
+/// only to look for work.
+pub(crate) fn half_of_cores() -> usize {
+    std::thread::available_parallelism().map_or(1, |cores| cores.get().div_ceil(2))
+}
+
 /// The runtime for clients.
 ///
 /// # Errors
@@ -33,7 +39,12 @@ pub(super) fn handle() -> io::Result<Handle> {
             tracing::debug!(%error, "cannot lower the priority of client threads");
         }
     };
-    let new = Builder::new_multi_thread().enable_all().thread_name("rpc").on_thread_start(give_way).build()?;
+    let new = Builder::new_multi_thread()
+        .worker_threads(half_of_cores())
+        .enable_all()
+        .thread_name("rpc")
+        .on_thread_start(give_way)
+        .build()?;
     Ok(runtime.insert(new).handle().clone())
 }
 

@@ -75,7 +75,7 @@ impl From<Vec<u8>> for HexBytes {
 
 impl Serialize for HexBytes {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_str(&hex::encode(&self.0))
+        serializer.serialize_str(&const_hex::encode(&self.0))
     }
 }
 
@@ -97,7 +97,9 @@ impl<T, F: FnOnce(&str) -> Result<T, String>> Visitor<'_> for Text<F> {
 impl<'de> Deserialize<'de> for HexBytes {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         deserializer.deserialize_str(Text(|text: &str| {
-            let decoded = hex::decode(text).map(HexBytes);
+            // The fast library would skip a prefix `0x`. The other one refuses it, and words all errors.
+            let fast = const_hex::decode(text).ok().filter(|bytes| bytes.len() == text.len() / 2);
+            let decoded = fast.map_or_else(|| hex::decode(text), Ok).map(HexBytes);
             decoded.map_err(|error| format!("{BAD_ENCODING}{} characters are not hex: {error}", text.len()))
         }))
     }
@@ -133,9 +135,7 @@ impl fmt::Debug for Hex32 {
 
 impl Serialize for Hex32 {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let mut text = [0u8; 64];
-        hex::encode_to_slice(self.0, &mut text).map_err(serde::ser::Error::custom)?;
-        serializer.serialize_str(std::str::from_utf8(&text).map_err(serde::ser::Error::custom)?)
+        serializer.serialize_str(const_hex::Buffer::<32>::new().format(&self.0))
     }
 }
 

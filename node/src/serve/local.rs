@@ -195,7 +195,8 @@ impl Local {
             }
             range = range.before(&cursor);
         }
-        let rows = self.handle.store().scan(Column::History, &range, Order::Descending, limit).map_err(store_error)?;
+        let scan = || self.handle.store().scan(Column::History, &range, Order::Descending, limit);
+        let rows = tokio::task::block_in_place(scan).map_err(store_error)?;
         let hrp = self.view.hrp();
         let committed = self.committed();
         let mut reader = HistoryReader::new(&committed);
@@ -205,7 +206,8 @@ impl Local {
             true => Stage::Snapshotted,
             false => Stage::Credited,
         };
-        let entries: Vec<HistoryEntry> = rows.iter().filter_map(|(key, value)| reader.entry(key, value)).collect();
+        let entries: Vec<HistoryEntry> =
+            tokio::task::block_in_place(|| rows.iter().filter_map(|(key, value)| reader.entry(key, value)).collect());
         // Some may have been deleted while they were read.
         let pruned = self.pruned();
         let is_kept = |key: &[u8]| archive::read_history_key(key).is_some_and(|(epoch, _, _)| epoch >= pruned);
@@ -286,13 +288,9 @@ impl Local {
         });
         let Ok((ids, mut found)) = asked.await else { return BTreeMap::new() };
         let reader = self.committed();
-        for id in ids {
-            if !found.contains_key(&id)
-                && let Some((_, _, epoch)) = archive::credited(&reader, &id)
-            {
-                found.insert(id, epoch);
-            }
-        }
+        let open: Vec<PaymentId> = ids.into_iter().filter(|id| !found.contains_key(id)).collect();
+        let stored = open.iter().filter_map(|id| Some((*id, archive::credited(&reader, id)?.2)));
+        reading(open.len(), || found.extend(stored));
         found
     }
 
@@ -396,4 +394,9 @@ impl Local {
 /// The error for a store that cannot be read.
 pub(crate) fn store_error(error: crate::store::StoreError) -> RpcError {
     RpcError::new(ErrorKind::Internal, format!("cannot read the store: {error}"))
+}
+
+/// Runs `read`, which reads so many small rows. For more than a few, the runtime's other tasks move to another thread meanwhile.
+pub(super) fn reading<T>(rows: usize, read: impl FnOnce() -> T) -> T {
+    if rows > 16 { tokio::task::block_in_place(read) } else { read() }
 }

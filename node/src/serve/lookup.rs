@@ -37,13 +37,11 @@ impl Local {
     /// Looks up payments of this shard. Returns them in the order of `ids`, `None` for unknown ones.
     pub(crate) async fn transactions(&self, ids: &[PaymentId]) -> Result<Vec<Option<schema::Transaction>>, RpcError> {
         let reader = self.committed();
-        let mut known: BTreeMap<PaymentId, Known> = ids
-            .iter()
-            .filter_map(|id| {
-                let joined = archive::payment(&reader, id).map(Known::Joined);
-                Some((*id, joined.or_else(|| archive::void(&reader, id).map(Known::Void))?))
-            })
-            .collect();
+        let stored = ids.iter().filter_map(|id| {
+            let joined = archive::payment(&reader, id).map(Known::Joined);
+            Some((*id, joined.or_else(|| archive::void(&reader, id).map(Known::Void))?))
+        });
+        let mut known: BTreeMap<PaymentId, Known> = super::local::reading(ids.len(), || stored.collect());
         let open: BTreeSet<PaymentId> = ids.iter().filter(|id| !known.contains_key(id)).copied().collect();
         if !open.is_empty() {
             let found = self.handle.ask(move |replica, disk| {

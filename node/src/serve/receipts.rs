@@ -101,10 +101,11 @@ impl Local {
     /// The positions of payments in batches, in a cut or live. The outer `Option` tells whether the payment is known.
     async fn positions_of(&self, wanted: &[Wanted]) -> Result<Vec<Option<Option<(Digest, u16)>>>, RpcError> {
         let reader = self.committed();
-        let mut positions: Vec<Option<Option<(Digest, u16)>>> = wanted
+        let stored = wanted
             .iter()
-            .map(|wish| archive::payment(&reader, &wish.id).map(|(digest, index, _)| Some((digest, index))))
-            .collect();
+            .map(|wish| archive::payment(&reader, &wish.id).map(|(digest, index, _)| Some((digest, index))));
+        let mut positions: Vec<Option<Option<(Digest, u16)>>> =
+            super::local::reading(wanted.len(), || stored.collect());
         let open: Vec<Wanted> = positions.iter().zip(wanted).filter(|(p, _)| p.is_none()).map(|(_, w)| *w).collect();
         if open.is_empty() {
             return Ok(positions);

@@ -5,9 +5,9 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 use rocksdb::{DB, WriteBatch, WriteOptions};
+use smt_consensus::Write;
 
-use super::column::key_of;
-use super::wal::Mark;
+use super::wal::{MARK_PREFIX, Mark};
 use super::{Column, StoreError};
 
 /// Largest write set, in bytes of keys and values. RocksDB accepts up to 4 GiB. The largest cut is smaller: the core
@@ -26,9 +26,19 @@ pub enum Durability {
 /// Writes and deletions that become visible and durable together, applied in order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct WriteSet {
-    /// Key on disk; `None` deletes.
-    writes: Vec<(Vec<u8>, Option<Vec<u8>>)>,
+    /// As in a write batch of RocksDB (`db/write_batch.cc`): 1, key, value for a put; 0, key for a deletion. Keys and values have their
+    /// length before them, seven bits a byte.
+    records: Vec<u8>,
+    count: usize,
     bytes: usize,
+}
+
+impl<'a> FromIterator<&'a Write> for WriteSet {
+    fn from_iter<I: IntoIterator<Item = &'a Write>>(writes: I) -> WriteSet {
+        let mut set = WriteSet::new();
+        writes.into_iter().for_each(|write| set.push(write.column, &write.key, write.value.as_deref()));
+        set
+    }
 }
 
 impl WriteSet {
@@ -39,31 +49,32 @@ impl WriteSet {
     }
 
     /// Sets `key` to `value`.
-    pub fn put(&mut self, column: Column, key: &[u8], value: impl Into<Vec<u8>>) {
-        self.push(key_of(column, key), Some(value.into()));
+    pub fn put(&mut self, column: Column, key: &[u8], value: impl AsRef<[u8]>) {
+        self.push(column, key, Some(value.as_ref()));
     }
 
     /// Removes `key`, which need not exist.
     pub fn delete(&mut self, column: Column, key: &[u8]) {
-        self.push(key_of(column, key), None);
+        self.push(column, key, None);
     }
 
     /// Appends the writes of `later`.
     pub fn append(&mut self, later: WriteSet) {
         self.bytes = self.bytes.saturating_add(later.bytes);
-        self.writes.extend(later.writes);
+        self.count = self.count.saturating_add(later.count);
+        self.records.extend(later.records);
     }
 
     /// Number of puts and deletes.
     #[must_use]
     pub fn len(&self) -> usize {
-        self.writes.len()
+        self.count
     }
 
     /// Whether there is nothing to write.
     #[must_use]
     pub fn is_empty(&self) -> bool {
-        self.writes.is_empty()
+        self.count == 0
     }
 
     /// Bytes of keys and values.
@@ -72,10 +83,32 @@ impl WriteSet {
         self.bytes
     }
 
-    fn push(&mut self, key: Vec<u8>, value: Option<Vec<u8>>) {
-        let bytes = key.len().saturating_add(value.as_ref().map_or(0, Vec::len));
-        self.bytes = self.bytes.saturating_add(bytes);
-        self.writes.push((key, value));
+    pub(super) fn push(&mut self, column: Column, key: &[u8], value: Option<&[u8]>) {
+        self.count = self.count.saturating_add(1);
+        self.records.push(u8::from(value.is_some()));
+        self.push_length(key.len().saturating_add(1));
+        self.records.push(column as u8);
+        self.records.extend_from_slice(key);
+        if let Some(value) = value {
+            self.push_length(value.len());
+            self.records.extend_from_slice(value);
+        }
+    }
+
+    fn push_length(&mut self, mut length: usize) {
+        self.bytes = self.bytes.saturating_add(length);
+        while length >= 0x80 {
+            self.records.push(length.to_le_bytes()[0] | 0x80);
+            length >>= 7;
+        }
+        self.records.push(length.to_le_bytes()[0]);
+    }
+
+    /// The set as a write batch. Its mark comes first, where the check of the log expects it.
+    fn batch(&self, mark: &Mark) -> WriteBatch {
+        // Each record has a byte of key, so `MAX_WRITE_SET_BYTES` bounds the count too. RocksDB fills in the sequence number.
+        let count = u32::try_from(self.count).unwrap_or(u32::MAX).to_le_bytes();
+        WriteBatch::from_data(&[&[0; 8][..], &count, &MARK_PREFIX, &mark.encode(), &self.records].concat())
     }
 }
 
@@ -136,17 +169,7 @@ impl Writer {
         let (written, result) = if set.is_empty() {
             (0, db.flush_wal(true))
         } else {
-            let mut batch = WriteBatch::with_capacity_bytes(
-                set.bytes.saturating_add(set.len().saturating_mul(8)).saturating_add(64),
-            );
-            // First in the batch, where the log check expects it.
-            batch.put_log_data(state.mark.encode());
-            for (key, value) in set.writes {
-                match value {
-                    Some(value) => batch.put(key, value),
-                    None => batch.delete(key),
-                }
-            }
+            let batch = set.batch(&state.mark);
             let mut options = WriteOptions::default();
             options.set_sync(synced);
             (batch.size_in_bytes(), db.write_opt(batch, &options))

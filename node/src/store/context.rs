@@ -70,7 +70,8 @@ impl StoreContext {
         table.set_bloom_filter(10.0, false);
         table.set_optimize_filters_for_memory(true);
 
-        let mut options = Options::default();
+        let mut options =
+            Options::default().get_options_from_string(TEXT_OPTIONS).expect("RocksDB knows these options");
         options.set_block_based_table_factory(&table);
         options.set_write_buffer_manager(&self.write_buffers);
         options.create_if_missing(create);
@@ -118,6 +119,11 @@ impl StoreContext {
         options
     }
 }
+
+/// Options that RocksDB's C interface takes only as text.
+///
+/// The write buffer looks for the place of a key from that of the last key of its column, not from the top. Sorted rows then cost half.
+const TEXT_OPTIONS: &str = "memtable_insert_with_hint_prefix_extractor=rocksdb.FixedPrefix.1";
 
 /// Options that RocksDB's C interface can only set in an open database.
 ///

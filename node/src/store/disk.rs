@@ -3,72 +3,18 @@
 use super::{Durability, KeyRange, Order, Store, StoreError, WriteSet};
 use smt_consensus::{Column, Reader, Write};
 use std::cell::RefCell;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 type Rows = BTreeMap<Vec<u8>, Option<Vec<u8>>>;
-type Points = HashMap<Vec<u8>, Option<Vec<u8>>, foldhash::fast::RandomState>;
-
-/// Uncommitted writes, by how the core may read them.
-#[derive(Debug, Default)]
-struct Pending {
-    /// Read by key and by range.
-    ordered: BTreeMap<Column, Rows>,
-    /// Read by key alone. There are one or more per payment, and sorting them would be expensive.
-    points: BTreeMap<Column, Points>,
-    /// Never read by the core, but by queries and at the next start.
-    blind: Vec<Write>,
-    any: bool,
-}
-
-impl Pending {
-    fn push(&mut self, write: Write) {
-        self.any = true;
-        match write.column {
-            Column::History | Column::Account | Column::AccountDelta => self.blind.push(write),
-            Column::Payment | Column::Credited => {
-                self.points.entry(write.column).or_default().insert(write.key, write.value);
-            }
-            column => {
-                self.ordered.entry(column).or_default().insert(write.key, write.value);
-            }
-        }
-    }
-
-    fn get(&self, column: Column, key: &[u8]) -> Option<&Option<Vec<u8>>> {
-        let ordered = self.ordered.get(&column).and_then(|rows| rows.get(key));
-        ordered.or_else(|| self.points.get(&column).and_then(|rows| rows.get(key)))
-    }
-
-    /// All writes as one set.
-    fn into_set(self) -> WriteSet {
-        let mut set = WriteSet::new();
-        let ordered =
-            self.ordered.into_iter().flat_map(|(column, rows)| rows.into_iter().map(move |row| (column, row)));
-        let points = self.points.into_iter().flat_map(|(column, rows)| {
-            let mut rows: Vec<_> = rows.into_iter().collect();
-            rows.sort_unstable_by(|a, b| a.0.cmp(&b.0));
-            rows.into_iter().map(move |row| (column, row))
-        });
-        let mut blind: Vec<Write> = self.blind;
-        blind.sort_by(|a, b| (a.column, &a.key).cmp(&(b.column, &b.key)));
-        let blind = blind.into_iter().map(|write| (write.column, (write.key, write.value)));
-        for (column, (key, value)) in ordered.chain(points).chain(blind) {
-            match value {
-                Some(value) => set.put(column, &key, value),
-                None => set.delete(column, &key),
-            }
-        }
-        set
-    }
-}
 
 /// A [`Reader`] that sees uncommitted writes. A failed read returns nothing and is remembered. The group must then be
 /// discarded, because "no record" may be wrong.
 #[derive(Debug)]
 pub struct Disk {
     store: Arc<Store>,
-    pending: Pending,
+    /// Uncommitted writes.
+    pending: BTreeMap<Column, Rows>,
     failed: RefCell<Option<StoreError>>,
 }
 
@@ -76,7 +22,7 @@ impl Disk {
     /// A reader over `store`.
     #[must_use]
     pub fn new(store: Arc<Store>) -> Disk {
-        Disk { store, pending: Pending::default(), failed: RefCell::new(None) }
+        Disk { store, pending: BTreeMap::new(), failed: RefCell::new(None) }
     }
 
     /// The underlying store.
@@ -88,7 +34,7 @@ impl Disk {
     /// Adds the writes of a step.
     pub fn push(&mut self, writes: impl IntoIterator<Item = Write>) {
         for write in writes {
-            self.pending.push(write);
+            self.pending.entry(write.column).or_default().insert(write.key, write.value);
         }
     }
 
@@ -102,11 +48,15 @@ impl Disk {
     /// # Errors
     /// [`StoreError`]. The store accepts no further commits then.
     pub fn commit(&mut self, durability: Durability) -> Result<(), StoreError> {
-        if !self.pending.any && matches!(durability, Durability::Buffered) {
+        if self.pending.is_empty() && matches!(durability, Durability::Buffered) {
             return Ok(());
         }
         // After a failed commit the store accepts no other, so the pending writes can go.
-        self.store.commit(std::mem::take(&mut self.pending).into_set(), durability)
+        let mut set = WriteSet::new();
+        for (column, rows) in std::mem::take(&mut self.pending) {
+            rows.iter().for_each(|(key, value)| set.push(column, key, value.as_deref()));
+        }
+        self.store.commit(set, durability)
     }
 
     fn remember(&self, error: StoreError) {
@@ -116,7 +66,7 @@ impl Disk {
 
 impl Reader for Disk {
     fn get(&self, column: Column, key: &[u8]) -> Option<Vec<u8>> {
-        if let Some(value) = self.pending.get(column, key) {
+        if let Some(value) = self.pending.get(&column).and_then(|rows| rows.get(key)) {
             return value.clone();
         }
         self.store.get(column, key).unwrap_or_else(|error| {
@@ -129,7 +79,6 @@ impl Reader for Disk {
         let lower = if from < prefix { prefix } else { from };
         let fresh: Vec<(&Vec<u8>, &Option<Vec<u8>>)> = self
             .pending
-            .ordered
             .get(&column)
             .into_iter()
             .flat_map(|rows| rows.range(lower.to_vec()..))

@@ -7,7 +7,6 @@ use crate::codec::invalid;
 use bech32::primitives::decode::{CheckedHrpstring, CheckedHrpstringError};
 use bech32::{Bech32m, Hrp as Prefix};
 use borsh::{BorshDeserialize, BorshSerialize};
-use std::cmp::Ordering;
 use std::fmt;
 use std::io::Read;
 use std::str::FromStr;
@@ -68,24 +67,10 @@ impl Hrp {
 const DATA_CHARACTERS: usize = 52;
 
 /// An account: the hash of its owner's key, or the address of a shared object.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Default, BorshSerialize, BorshDeserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Default, BorshSerialize, BorshDeserialize)]
 pub struct Address(pub [u8; 32]);
 
-impl Ord for Address {
-    /// The order of the bytes. Nearly always the first eight decide, and comparing them as a number is twice as fast.
-    #[inline]
-    fn cmp(&self, other: &Self) -> Ordering {
-        let head = |address: &Address| address.0.first_chunk().copied().map(u64::from_be_bytes);
-        head(self).cmp(&head(other)).then_with(|| self.0.cmp(&other.0))
-    }
-}
-
-impl PartialOrd for Address {
-    #[inline]
-    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
-        Some(self.cmp(other))
-    }
-}
+crate::hash::map_key!(Address);
 
 impl Address {
     /// The address of an object: the first 16 bytes of a hash, then their complement. Finding a key with such an address takes 2¹²⁸ hashes, so no
@@ -147,7 +132,11 @@ impl Address {
 
     /// The shard of `level` (at most 9) that holds this account: the first `level` trits of its key path.
     #[must_use]
+    #[inline]
     pub fn shard(&self, level: u8) -> ShardAddress {
+        if level == 0 {
+            return ShardAddress { level, index: 0 };
+        }
         let level = level.min(ShardAddress::MAX_LEVEL);
         let count = ShardAddress::count(level);
         // key · 3^level, 64 bits at a time from the low end; what is carried out of the top is the whole part.
@@ -272,6 +261,7 @@ impl ShardAddress {
 
     /// Whether `address` lives here: whether this word is a prefix of its key path.
     #[must_use]
+    #[inline]
     pub fn contains(&self, address: &Address) -> bool {
         address.shard(self.level) == *self
     }

@@ -59,8 +59,8 @@ impl<T: BorshSerialize + BorshDeserialize> Canonical for T {}
 /// The canonical bytes of anything that can be written, borrowed tuples included.
 #[must_use]
 pub fn to_bytes<T: BorshSerialize + ?Sized>(value: &T) -> Vec<u8> {
-    // Most values, a signed payment among them, fit; growing from nothing would take several moves.
-    let mut bytes = Vec::with_capacity(256);
+    // Counting costs less than moving a growing vector, or filling the caches with unused room.
+    let mut bytes = Vec::with_capacity(borsh::object_length(value).unwrap_or(0));
     // Writing to a vector fails only for a list over 2^32 items, which no bounded type can hold.
     if value.serialize(&mut bytes).is_err() {
         unreachable!("a bounded value encodes into memory");

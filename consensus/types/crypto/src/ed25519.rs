@@ -26,9 +26,10 @@ use curve25519_dalek::edwards::{CompressedEdwardsY, EdwardsPoint};
 use curve25519_dalek::scalar::Scalar;
 use curve25519_dalek::traits::{Identity, IsIdentity};
 use ed25519_zebra::{SigningKey, VerificationKey};
+use std::collections::BTreeMap;
 use std::fmt;
 use std::io::Read;
-use std::sync::{Arc, LazyLock};
+use std::sync::{Arc, LazyLock, Mutex, PoisonError};
 use zeroize::Zeroize;
 
 use batch::Engine;
@@ -111,37 +112,54 @@ impl PublicKey {
     /// [`PublicKey::verify`] with a key that `cache` knows or will know. Cost: about 33 µs then.
     #[must_use]
     pub fn verify_cached(&self, message: &[u8], signature: &Signature, cache: &KeyCache) -> bool {
-        let sum = |minus_k: Scalar, s: Scalar| {
-            let key = cache.point(self)?;
-            Some(EdwardsPoint::vartime_double_scalar_mul_basepoint(&minus_k, &key, &s))
-        };
-        self.holds(message, signature, sum)
+        self.equation(message, signature).is_some_and(|(minus_k, s, r)| {
+            let sum = |key| EdwardsPoint::vartime_double_scalar_mul_basepoint(&minus_k, &key, &s);
+            cache.point(self).is_some_and(|key| is_nonce(sum(key), r))
+        })
     }
 
-    /// [`PublicKey::verify`] for a committee member, with cached multiples of its key: 40 KiB a key, for about 1,000 keys. Cost: two thirds of
-    /// [`PublicKey::verify_cached`]. Not for keys that others choose freely.
+    /// [`PublicKey::verify`] for a committee member, with cached multiples of its key: 40 to 72 KiB a key, for about 1,000 keys. Cost: two
+    /// thirds of [`PublicKey::verify_cached`], a third with AVX-512 IFMA. Not for keys that others choose freely.
     #[must_use]
     pub fn verify_member(&self, message: &[u8], signature: &Signature) -> bool {
-        let sum = |minus_k: Scalar, s: Scalar| {
-            let key = MEMBERS.get(&self.0, || self.decompress().map(|key| Arc::new(Comb::new(key))))?;
-            Some(multiples([(&key, minus_k.to_bytes()), (&BASE, s.to_bytes())]))
-        };
-        self.holds(message, signature, sum)
+        self.multiples().is_some_and(|key| self.verify_with(&key, &BASE, message, signature))
     }
 
-    /// Whether 8·(S·B − k·A − R) = 0, where `sum` gives S·B − k·A for −k and S; `None` if A is no point.
-    fn holds(
-        &self,
-        message: &[u8],
-        signature: &Signature,
-        sum: impl FnOnce(Scalar, Scalar) -> Option<EdwardsPoint>,
-    ) -> bool {
+    /// The multiples of a member's key; `None` if it is no point.
+    fn multiples(&self) -> Option<Arc<Multiples>> {
+        let members = || MEMBERS.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(known) = members().get(self) {
+            return Some(known.clone());
+        }
+        let multiples = Arc::new(Multiples::new(self.decompress()?));
+        let mut members = members();
+        if members.len() >= MEMBERS_MAX {
+            members.clear();
+        }
+        members.insert(*self, multiples.clone());
+        Some(multiples)
+    }
+
+    /// The same with these multiples of the key and of B, which must be of one kind.
+    fn verify_with(&self, key: &Multiples, base: &Multiples, message: &[u8], signature: &Signature) -> bool {
+        let Some((minus_k, s, r)) = self.equation(message, signature) else { return false };
+        match (key, base) {
+            (Multiples::Comb(key), Multiples::Comb(base)) => {
+                is_nonce(multiples([(key, minus_k.to_bytes()), (base, s.to_bytes())]), r)
+            }
+            #[cfg(target_arch = "x86_64")]
+            (Multiples::Lanes(key), Multiples::Lanes(base)) => lanes::is_small_fixed([(key, minus_k), (base, s)], &r),
+            #[cfg(target_arch = "x86_64")]
+            _ => self.verify(message, signature),
+        }
+    }
+
+    /// −k, S and R of the equation 8·(S·B − k·A − R) = 0. `None` if S is not below the group order.
+    #[allow(clippy::arithmetic_side_effects, reason = "scalars: no result is out of range")]
+    fn equation(&self, message: &[u8], signature: &Signature) -> Option<(Scalar, Scalar, [u8; 32])> {
         let (r, s) = signature.halves();
-        let Some(s) = Option::<Scalar>::from(Scalar::from_canonical_bytes(s)) else { return false };
-        let Some(nonce) = CompressedEdwardsY(r).decompress() else { return false };
-        #[allow(clippy::arithmetic_side_effects, reason = "points and scalars: no result is out of range")]
-        let rest = sum(-batch::challenge(&r, self, message), s).map(|sum| sum - nonce);
-        rest.is_some_and(|rest| rest.mul_by_cofactor().is_identity())
+        let s = Option::<Scalar>::from(Scalar::from_canonical_bytes(s))?;
+        Some((-batch::challenge(&r, self, message), s, r))
     }
 
     fn decompress(&self) -> Option<EdwardsPoint> {
@@ -193,11 +211,38 @@ impl Point for EdwardsPoint {
     }
 }
 
-/// Multiples of B.
-static BASE: LazyLock<Comb<EdwardsPoint>> = LazyLock::new(|| Comb::new(ED25519_BASEPOINT_POINT));
+/// Whether `r` is a point R with 8·(sum − R) = 0.
+#[allow(clippy::arithmetic_side_effects, reason = "points: no result is out of range")]
+fn is_nonce(sum: EdwardsPoint, r: [u8; 32]) -> bool {
+    CompressedEdwardsY(r).decompress().is_some_and(|nonce| (sum - nonce).mul_by_cofactor().is_identity())
+}
 
-/// Multiples of committees' keys; `None` for one that is no point.
-static MEMBERS: LazyLock<Cache<Option<Arc<Comb<EdwardsPoint>>>>> = LazyLock::new(|| Cache::new(1024));
+/// Multiples of a point that is used again and again.
+enum Multiples {
+    Comb(Comb<EdwardsPoint>),
+    #[cfg(target_arch = "x86_64")]
+    Lanes(lanes::Table),
+}
+
+impl Multiples {
+    /// The fastest kind on this processor.
+    fn new(point: EdwardsPoint) -> Multiples {
+        #[cfg(target_arch = "x86_64")]
+        if let Some(table) = lanes::table(point) {
+            return Multiples::Lanes(table);
+        }
+        Multiples::Comb(Comb::new(point))
+    }
+}
+
+/// Multiples of B.
+static BASE: LazyLock<Multiples> = LazyLock::new(|| Multiples::new(ED25519_BASEPOINT_POINT));
+
+/// Multiples of committees' keys. Not a [`Cache`]: two keys in one of its slots would cost milliseconds for each signature.
+static MEMBERS: Mutex<BTreeMap<PublicKey, Arc<Multiples>>> = Mutex::new(BTreeMap::new());
+
+/// Most keys in [`MEMBERS`].
+const MEMBERS_MAX: usize = 1024;
 
 /// A bounded cache of decompressed keys, about 220 bytes each. It saves 4 of the 37 µs of a single check.
 #[derive(Debug)]

@@ -140,6 +140,11 @@ proptest! {
         prop_assert!(!single[at]);
         let member: Vec<bool> = items.iter().map(|(key, digest, signature)| key.verify_member(&digest.0, signature)).collect();
         prop_assert_eq!(&single, &member);
+        // The way of processors without lanes, on all processors.
+        let comb = |point| Multiples::Comb(Comb::new(point));
+        let base = comb(ED25519_BASEPOINT_POINT);
+        let by_comb = |(key, digest, signature): &Item| key.verify_with(&comb(key.decompress().unwrap()), &base, &digest.0, signature);
+        prop_assert_eq!(&single, &items.iter().map(by_comb).collect::<Vec<_>>());
         prop_assert_eq!(verify_each(&items), single);
     }
 

@@ -3,12 +3,49 @@
 //! Every hash outside the trie is BLAKE3 in derive-key mode with a context of its own, so that no byte string means
 //! two things. The trie hashes fixed 128-byte nodes with tags of its own (see `smt-trie`).
 
+use blake3::hazmat::{ContextKey, HasherExt as _, hash_derive_key_context};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::fmt;
+use std::sync::LazyLock;
 
 /// A 32-byte BLAKE3 digest.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, BorshSerialize, BorshDeserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Default, BorshSerialize, BorshDeserialize)]
 pub struct Digest(pub [u8; 32]);
+
+/// Makes a type of 32 bytes a fast key for maps: its halves are compared and hashed as numbers. The order is that of the bytes.
+macro_rules! map_key {
+    ($name:ty) => {
+        impl Ord for $name {
+            #[inline]
+            fn cmp(&self, other: &Self) -> std::cmp::Ordering {
+                $crate::hash::halves(&self.0).cmp(&$crate::hash::halves(&other.0))
+            }
+        }
+
+        impl PartialOrd for $name {
+            #[inline]
+            fn partial_cmp(&self, other: &Self) -> Option<std::cmp::Ordering> {
+                Some(self.cmp(other))
+            }
+        }
+
+        impl std::hash::Hash for $name {
+            #[inline]
+            fn hash<H: std::hash::Hasher>(&self, state: &mut H) {
+                $crate::hash::halves(&self.0).hash(state);
+            }
+        }
+    };
+}
+pub(crate) use map_key;
+
+map_key!(Digest);
+
+#[inline]
+pub(crate) fn halves(bytes: &[u8; 32]) -> (u128, u128) {
+    let half = |bytes: Option<&[u8; 16]>| bytes.map_or(0, |bytes| u128::from_be_bytes(*bytes));
+    (half(bytes.first_chunk()), half(bytes.last_chunk()))
+}
 
 impl Digest {
     /// Thirty-two zero bytes: the predecessor of what has none.
@@ -174,15 +211,13 @@ pub fn hash(domain: Domain, bytes: &[u8]) -> Digest {
 
 /// A hasher in `domain`, for input in pieces.
 #[must_use]
+#[inline]
 pub fn hasher(domain: Domain) -> blake3::Hasher {
-    use std::sync::OnceLock;
     // Deriving a context key costs two compressions; a payment path hashes many small strings in few domains.
-    static KEYED: OnceLock<Vec<blake3::Hasher>> = OnceLock::new();
-    let table = KEYED.get_or_init(|| Domain::ALL.iter().map(|d| blake3::Hasher::new_derive_key(d.context())).collect());
-    match table.get(domain as usize) {
-        Some(hasher) => hasher.clone(),
-        None => blake3::Hasher::new_derive_key(domain.context()),
-    }
+    static KEYS: LazyLock<Vec<ContextKey>> =
+        LazyLock::new(|| Domain::ALL.iter().map(|domain| hash_derive_key_context(domain.context())).collect());
+    let key = KEYS.get(domain as usize).copied().unwrap_or_else(|| hash_derive_key_context(domain.context()));
+    blake3::Hasher::new_from_context_key(&key)
 }
 
 /// Hashes the canonical form of `value` in `domain`.
@@ -195,6 +230,13 @@ pub fn hash_of<T: BorshSerialize + ?Sized>(domain: Domain, value: &T) -> Digest 
 mod tests {
     use super::*;
     use std::collections::BTreeSet;
+
+    #[test]
+    fn digests_have_the_order_of_their_bytes() {
+        let with = |at: usize, byte: u8| Digest(std::array::from_fn(|index| if index == at { byte } else { 1 }));
+        let all: Vec<Digest> = (0..32).flat_map(|at| [0, 1, 2, 255].map(|byte| with(at, byte))).collect();
+        assert!(all.iter().all(|one| all.iter().all(|other| one.cmp(other) == one.0.cmp(&other.0))));
+    }
 
     #[test]
     fn contexts_are_unique() {

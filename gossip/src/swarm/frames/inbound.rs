@@ -27,7 +27,8 @@ use super::{
     wire::Reader,
 };
 
-/// Unacknowledged frames after which an acknowledgement is sent at once, so that the sender need not stop.
+/// Unacknowledged frames after which an acknowledgement is sent at once, so that the sender need not stop. Must stay below 8, the window of
+/// earlier releases.
 const OWED_FRAMES_MAX: usize = WINDOW_FRAMES / 2;
 /// The same for bytes.
 const OWED_BYTES_MAX: usize = WINDOW_BYTES / 2;

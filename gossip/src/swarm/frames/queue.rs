@@ -19,7 +19,7 @@ use super::super::{
 };
 
 /// Frames under way without an acknowledgement. More would only make frames smaller.
-pub(crate) const WINDOW_FRAMES: usize = 8;
+pub(crate) const WINDOW_FRAMES: usize = 14;
 /// Bytes of such frames after which no further frame starts.
 pub(crate) const WINDOW_BYTES: usize = 512 << 10;
 
@@ -70,12 +70,17 @@ impl SendQueue {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Adds a message and wakes the carrier; returns how many older messages were dropped for it.
+    #[cfg(test)]
     pub(crate) fn push(&self, now: Instant, message: Bytes) -> u64 {
+        self.push_all(now, vec![message])
+    }
+
+    /// Adds messages and wakes the carrier; returns how many older messages were dropped for them.
+    pub(crate) fn push_all(&self, now: Instant, messages: Vec<Bytes>) -> u64 {
         let mut state = self.state();
-        let dropped = state.outbox.push(now, message);
-        // If messages waited before this one, the carrier has been woken or waits for an acknowledgement.
-        let wake = if state.outbox.len() > 1 { Vec::new() } else { state.wakers() };
+        // If messages wait already, the carrier has been woken or waits for an acknowledgement.
+        let wake = if state.outbox.len() > 0 { Vec::new() } else { state.wakers() };
+        let dropped = messages.into_iter().map(|message| state.outbox.push(now, message)).sum();
         drop(state);
         wake.iter().for_each(Waker::wake_by_ref);
         dropped
@@ -258,9 +263,9 @@ mod tests {
         assert_eq!(t.push_and_take(1, &all), all[..WINDOW_FRAMES]);
         assert_eq!(t.queue.waiting(), 100 - WINDOW_FRAMES);
         assert_eq!(t.queue.acknowledged(connection(1), 2), Some(2));
-        assert_eq!(t.take(1), [8]);
+        assert_eq!(t.take(1), [14]);
         assert_eq!(t.queue.waiting(), 0);
-        assert_eq!(t.queue.acknowledged(connection(1), 7), Some(6 + 92));
+        assert_eq!(t.queue.acknowledged(connection(1), 13), Some(12 + 86));
         assert!(t.queue.has_carried() && !t.queue.has_carried());
 
         let t = Fixture::new();

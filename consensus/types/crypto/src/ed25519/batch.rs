@@ -85,12 +85,14 @@ impl Sum {
     /// `None` if an S is not below ℓ: that signature is false.
     #[allow(clippy::arithmetic_side_effects, reason = "scalars mod ℓ: no result is out of range")]
     fn of(items: &[Item], bias: u128) -> Option<Sum> {
-        let mut seed = blake3::Hasher::new_derive_key(CONTEXT_BATCH_CHECK);
+        // Fixed width, so the items cannot be cut differently. In one piece, which is hashed several times faster.
+        let mut bytes = Vec::with_capacity(size_of_val(items));
         for (key, digest, signature) in items {
-            // Fixed width, so the items cannot be cut differently.
-            seed.update(&key.0).update(&digest.0).update(&signature.0);
+            bytes.extend_from_slice(&key.0);
+            bytes.extend_from_slice(&digest.0);
+            bytes.extend_from_slice(&signature.0);
         }
-        let mut random = ChaCha20Rng::from_seed(*seed.finalize().as_bytes());
+        let mut random = ChaCha20Rng::from_seed(blake3::derive_key(CONTEXT_BATCH_CHECK, &bytes));
         let bias = Scalar::from(bias);
 
         // Sorted, so that the signatures of one key follow each other.

@@ -8,9 +8,13 @@
 )]
 
 mod field;
+mod fixed;
 mod point;
 mod sum;
 
+use curve25519_dalek::{edwards::EdwardsPoint, scalar::Scalar, traits::Identity as _};
+
+pub(super) use fixed::Table;
 pub(super) use sum::{Term, bias};
 
 /// Whether this processor can.
@@ -24,6 +28,33 @@ pub(super) fn is_small(width: u32, long: &[Term<4>], short: &[Term<2>]) -> bool 
     assert!(available(), "asked for on a processor that cannot");
     // SAFETY: the processor has what the functions are compiled for, as just seen.
     unsafe { if width == 8 { sum::is_small::<8>(long, short) } else { sum::is_small::<4>(long, short) } }
+}
+
+/// The multiples of a point for [`is_small_fixed`]; `None` if this processor cannot. Cost: about 2 ms.
+#[allow(unsafe_code, reason = "a function compiled for more than the baseline may only run where that exists")]
+pub(super) fn table(mut point: EdwardsPoint) -> Option<Table> {
+    if !available() {
+        return None;
+    }
+    let mut multiples = [[[0; 32]; 9]; 64];
+    for digit in &mut multiples {
+        let mut multiple = EdwardsPoint::identity();
+        for encoding in digit {
+            *encoding = multiple.compress().0;
+            multiple += point;
+        }
+        (0..4).for_each(|_| point += point);
+    }
+    // SAFETY: the processor has what the function is compiled for, as just seen.
+    unsafe { fixed::table(|digit, times| multiples[digit][times]) }
+}
+
+/// Whether 8·(Σ scalar·point − R) is the neutral point.
+#[allow(unsafe_code, reason = "a function compiled for more than the baseline may only run where that exists")]
+pub(super) fn is_small_fixed(terms: [(&Table, Scalar); 2], r: &[u8; 32]) -> bool {
+    let terms = terms.map(|(table, scalar)| (table, biased(scalar.as_bytes(), 4)));
+    // SAFETY: tables exist only where the processor has what the function is compiled for.
+    unsafe { fixed::is_small(terms, r) }
 }
 
 /// A number of 128 bits as a coefficient.

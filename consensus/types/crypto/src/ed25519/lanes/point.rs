@@ -109,6 +109,25 @@ impl Affine {
         Affine { plus: Field::splat(&plus), minus: Field::splat(&minus), product: Field::splat(&product) }
     }
 
+    /// The points `points[at[i]]`, one a lane.
+    #[inline]
+    #[target_feature(enable = "avx512f")]
+    pub(super) fn gather(points: &[Stored], at: &[usize; 8]) -> Affine {
+        let mut words = [[load(&[0; 8]); 8]; 2];
+        for (half, words) in words.iter_mut().enumerate() {
+            for lane in 0..8 {
+                words[lane] = load(&points[at[lane]].as_chunks().0[half]);
+            }
+            *words = transpose(*words);
+        }
+        let [a, b] = words;
+        Affine {
+            plus: Field::from_limbs([a[0], a[1], a[2], a[3], a[4]]),
+            minus: Field::from_limbs([a[5], a[6], a[7], b[0], b[1]]),
+            product: Field::from_limbs([b[2], b[3], b[4], b[5], b[6]]),
+        }
+    }
+
     /// One point for each lane's index in memory.
     #[inline]
     #[target_feature(enable = "avx512f")]
@@ -202,18 +221,20 @@ impl Extended {
         Extended::from_efgh(&b.sub(&a), &d.sub(&c), &d.add(&c), &b.add(&a))
     }
 
-    /// 2^`times` times the point. Cost: 4 multiplications and 4 squarings each.
+    /// 2^`times` times the point. Cost: 3 multiplications and 4 squarings each, and one multiplication more.
     #[inline]
     #[target_feature(enable = "avx512f,avx512ifma")]
     pub(super) fn double(&self, times: usize) -> Extended {
         let mut point = *self;
-        for _ in 0..times {
+        for left in (0..times).rev() {
             let (a, b, c) = (point.x.square(), point.y.square(), point.z.square());
             let h = a.add(&b);
             let e = h.sub(&point.x.add(&point.y).square());
             let g = a.sub(&b);
             let f = c.add(&c).add(&g);
-            point = Extended::from_efgh(&e, &f, &g, &h);
+            // Doubling does not read T.
+            let t = if left == 0 { e.mul(&h) } else { point.t };
+            point = Extended { x: e.mul(&f), y: g.mul(&h), z: f.mul(&g), t };
         }
         point
     }

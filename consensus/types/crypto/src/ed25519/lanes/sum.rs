@@ -18,7 +18,7 @@ pub(in super::super) const fn bias(width: u32) -> u64 {
 
 /// All points, in order; `None` if any of the encodings is none.
 #[target_feature(enable = "avx512f,avx512ifma")]
-fn decompress_all(encodings: &[[u8; 32]]) -> Option<Vec<Stored>> {
+pub(super) fn decompress_all(encodings: &[[u8; 32]]) -> Option<Vec<Stored>> {
     let mut points = Vec::with_capacity(encodings.len());
     for group in encodings.chunks(8) {
         // The neutral point fills the last group.
@@ -33,7 +33,7 @@ fn decompress_all(encodings: &[[u8; 32]]) -> Option<Vec<Stored>> {
     Some(points)
 }
 
-const NEUTRAL_ENCODING: [u8; 32] = {
+pub(super) const NEUTRAL_ENCODING: [u8; 32] = {
     let mut bytes = [0; 32];
     bytes[0] = 1;
     bytes
@@ -42,7 +42,7 @@ const NEUTRAL_ENCODING: [u8; 32] = {
 /// The indices of a point in the buckets of the eight lanes, and in which lanes the digit is negative. `digits`: eight of
 /// them, in the low bits.
 #[inline]
-fn bucket_indices<const WIDTH: u32>(digits: u64) -> ([usize; 8], u8) {
+pub(super) fn bucket_indices<const WIDTH: u32>(digits: u64) -> ([usize; 8], u8) {
     let half = 1i64 << (WIDTH - 1);
     let (mut at, mut negative) = ([0; 8], 0);
     for lane in 0..8u32 {
@@ -103,7 +103,13 @@ pub(in super::super) fn is_small<const WIDTH: u32>(long: &[Term<4>], short: &[Te
         add_terms::<WIDTH, 2>(&mut buckets, short, short_points, group);
         sum = sum.double(8 * WIDTH as usize).add(&add_buckets(&buckets));
     }
-    // Lane i stands for 2^(WIDTH·i): fold lanes 4 to 7 onto 0 to 3, and so on.
+    add_lanes(sum, WIDTH as usize).double(3).is_neutral() & 1 == 1
+}
+
+/// Σ 2^(width·i)·lane i, in lane 0.
+#[target_feature(enable = "avx512f,avx512ifma")]
+pub(super) fn add_lanes(mut sum: Extended, width: usize) -> Extended {
+    // Fold lanes 4 to 7 onto 0 to 3, and so on.
     for step in [4usize, 2, 1] {
         let mut lanes = [NEUTRAL; 8];
         sum.scatter(&mut lanes, &[0, 1, 2, 3, 4, 5, 6, 7]);
@@ -111,9 +117,9 @@ pub(in super::super) fn is_small<const WIDTH: u32>(long: &[Term<4>], short: &[Te
         for (lane, at) in at.iter_mut().enumerate() {
             *at = (lane + step) % 8;
         }
-        sum = sum.add(&Extended::gather(&lanes, &at).double(step * WIDTH as usize));
+        sum = sum.add(&Extended::gather(&lanes, &at).double(step * width));
     }
-    sum.double(3).is_neutral() & 1 == 1
+    sum
 }
 
 #[cfg(test)]

@@ -1,0 +1,80 @@
+//! The thread that writes the index of payments ([`smt_consensus::index`]).
+//!
+//! The index has three rows for each payment, most of all that a replica writes. Nothing waits for them and a start writes missing ones
+//! again, so the core's thread only hands them over.
+
+use crate::store::{Durability, Store, StoreError, WriteSet};
+use smt_types::message::NodeId;
+use std::sync::Arc;
+use std::sync::mpsc::{SyncSender, sync_channel};
+use std::thread::JoinHandle;
+
+/// Maximum number of waiting write sets. Beyond it the core waits.
+const WAITING_MAX: usize = 64;
+
+enum Order {
+    Write(WriteSet),
+    /// Dropped when everything before it is written.
+    Mark(#[expect(dead_code, reason = "only its end matters")] SyncSender<()>),
+    Stop,
+}
+
+/// The core's end of the thread. Dropping it waits until everything is written.
+pub(crate) struct Indexer {
+    orders: SyncSender<Order>,
+    thread: Option<JoinHandle<Result<(), StoreError>>>,
+}
+
+impl Indexer {
+    /// # Errors
+    /// The thread cannot be started.
+    pub(crate) fn start(node: NodeId, store: Arc<Store>) -> std::io::Result<Indexer> {
+        let (orders, queue) = sync_channel(WAITING_MAX);
+        let run = move || {
+            for order in queue {
+                match order {
+                    Order::Write(writes) => store.commit(writes, Durability::Buffered)?,
+                    Order::Mark(_) => {}
+                    Order::Stop => break,
+                }
+            }
+            Ok(())
+        };
+        let thread = std::thread::Builder::new().name(format!("index {node}")).spawn(run)?;
+        Ok(Indexer { orders, thread: Some(thread) })
+    }
+
+    /// Queues writes as one atomic set.
+    ///
+    /// # Errors
+    /// That of an earlier set. The store accepts no further commits then.
+    pub(crate) fn write(&mut self, writes: WriteSet) -> Result<(), StoreError> {
+        if writes.is_empty() || self.orders.send(Order::Write(writes)).is_ok() { Ok(()) } else { self.join() }
+    }
+
+    /// Waits until all queued sets are written.
+    ///
+    /// # Errors
+    /// As [`Self::write`].
+    pub(crate) fn flush(&mut self) -> Result<(), StoreError> {
+        let (mark, reached) = sync_channel(0);
+        if self.orders.send(Order::Mark(mark)).is_err() {
+            return self.join();
+        }
+        reached.recv().ok();
+        Ok(())
+    }
+
+    fn join(&mut self) -> Result<(), StoreError> {
+        let ended = self.thread.take().map_or(Ok(Ok(())), JoinHandle::join);
+        ended.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+    }
+}
+
+impl Drop for Indexer {
+    fn drop(&mut self) {
+        // The thread holds the store open. If it has failed, the core's own commits have reported that.
+        self.orders.send(Order::Stop).ok();
+        drop(self.thread.take().map(JoinHandle::join));
+    }
+}
