@@ -122,7 +122,7 @@ impl StoreContext {
 
 /// Options that RocksDB's C interface takes only as text.
 ///
-/// The write buffer looks for the place of a key from that of the last key of its column, not from the top. Sorted rows then cost half.
+/// The write buffer looks for the place of a key from that of the last key of its column, not from the top. Sorted rows then cost less.
 const TEXT_OPTIONS: &str = "memtable_insert_with_hint_prefix_extractor=rocksdb.FixedPrefix.1";
 
 /// Options that RocksDB's C interface can only set in an open database.

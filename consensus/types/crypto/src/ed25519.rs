@@ -119,7 +119,7 @@ impl PublicKey {
     }
 
     /// [`PublicKey::verify`] for a committee member, with cached multiples of its key: 40 to 72 KiB a key, for about 1,000 keys. Cost: two
-    /// thirds of [`PublicKey::verify_cached`], a third with AVX-512 IFMA. Not for keys that others choose freely.
+    /// thirds of [`PublicKey::verify_cached`], less with AVX-512 IFMA. Not for keys that others choose freely.
     #[must_use]
     pub fn verify_member(&self, message: &[u8], signature: &Signature) -> bool {
         self.multiples().is_some_and(|key| self.verify_with(&key, &BASE, message, signature))
