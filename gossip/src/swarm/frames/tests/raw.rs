@@ -12,7 +12,7 @@ use bytes::Bytes;
 use futures::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, StreamExt};
 use libp2p::{
     Multiaddr, PeerId, StreamProtocol, Swarm, request_response as exchange,
-    swarm::{self, SwarmEvent as Happened},
+    swarm::{self, SwarmEvent as Happened, dial_opts::DialOpts},
 };
 use tokio::sync::{mpsc, oneshot};
 
@@ -155,8 +155,15 @@ impl Raw {
             }
         };
         if let Some(to) = to {
-            swarm.dial(to.addr.clone()).unwrap();
-            while !matches!(swarm.select_next_some().await, Happened::ConnectionEstablished { .. }) {}
+            // Not from the listening port: a socket of another test may hold that number on another loopback address.
+            swarm.dial(DialOpts::unknown_peer_id().address(to.addr.clone()).allocate_new_port().build()).unwrap();
+            loop {
+                match swarm.select_next_some().await {
+                    Happened::ConnectionEstablished { .. } => break,
+                    Happened::OutgoingConnectionError { error, .. } => panic!("cannot connect: {error:?}"),
+                    _ => {}
+                }
+            }
         }
         let (scripts, queue) = mpsc::unbounded_channel();
         tokio::spawn(serve(swarm, to.map(|to| to.peer), queue));
