@@ -58,7 +58,7 @@ impl<K: Eq + Hash, V> Table<K, V> {
     where
         K: 'a,
     {
-        std::hint::black_box(keys.into_iter().filter(|key| self.0.contains_key(*key)).count());
+        self.prefetch_values(keys, |_| true);
     }
 
     /// The same for values that are longer than a line of the cache. `touch` reads their parts.

@@ -12,6 +12,12 @@ const STOP: Duration = Duration::from_secs(5);
 /// Extra time before the process is ended by force.
 const LAST_RESORT: Duration = Duration::from_secs(2);
 
+/// Threads of a runtime that shares the machine with a replica's other threads. A second one is woken for nearly every task of the first,
+/// only to look for work.
+pub(crate) fn half_of_cores() -> usize {
+    std::thread::available_parallelism().map_or(1, |cores| cores.get().div_ceil(2))
+}
+
 /// Runs `serve` on a new runtime and abandons tasks that are still running afterwards. `workers`: its threads; by default one for each core.
 ///
 /// # Errors

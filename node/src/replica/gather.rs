@@ -81,7 +81,7 @@ impl<T> Queue<T> {
     fn push(&mut self, call: T, signatures: usize, now: Instant, patience: Duration) -> bool {
         let gap = self.last_call.replace(now).map_or(Duration::MAX, |last| now.saturating_duration_since(last));
         // A long silence counts for little, so that a few calls are enough to show that others come.
-        self.gap = self.gap.saturating_mul(3).saturating_add(gap.min(patience.saturating_mul(2))) / 4;
+        self.gap = self.gap.saturating_mul(3).saturating_add(gap.min(patience.saturating_mul(2))).div_f32(4.0);
         self.calls.push_back((call, signatures));
         self.signatures = self.signatures.saturating_add(signatures);
         let deadline = self.due.or(now.checked_add(patience)).unwrap_or(now);

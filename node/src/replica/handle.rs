@@ -201,8 +201,13 @@ impl ReplicaHandle {
     }
 
     /// Queues a job. If the queue stays full, fails after a short wait, so that clients do not pile up.
-    pub(crate) async fn push(&self, mut job: Job) -> Result<(), Unavailable> {
-        for _ in 0..2_000 {
+    pub(crate) async fn push(&self, job: Job) -> Result<(), Unavailable> {
+        tokio::time::timeout(Duration::from_secs(4), self.hand_on(job)).await.unwrap_or(Err(Unavailable::Busy))
+    }
+
+    /// Queues a job, and waits as long as the queue is full.
+    pub(crate) async fn hand_on(&self, mut job: Job) -> Result<(), Unavailable> {
+        loop {
             match self.jobs.try_send(job) {
                 Ok(()) => return Ok(()),
                 Err(TrySendError::Disconnected(_)) => return Err(Unavailable::Stopped),
@@ -210,7 +215,6 @@ impl ReplicaHandle {
             }
             tokio::time::sleep(Duration::from_millis(1)).await;
         }
-        Err(Unavailable::Busy)
     }
 
     /// Stops the replica's voting until the process ends.

@@ -14,8 +14,8 @@ const WAITING_MAX: usize = 64;
 
 enum Order {
     Write(WriteSet),
-    /// Dropped when everything before it is written.
-    Mark(#[expect(dead_code, reason = "only its end matters")] SyncSender<()>),
+    /// Answered when everything before it is written.
+    Mark(SyncSender<()>),
     Stop,
 }
 
@@ -34,7 +34,7 @@ impl Indexer {
             for order in queue {
                 match order {
                     Order::Write(writes) => store.commit(writes, Durability::Buffered)?,
-                    Order::Mark(_) => {}
+                    Order::Mark(reached) => reached.send(()).unwrap_or_default(),
                     Order::Stop => break,
                 }
             }
@@ -58,11 +58,7 @@ impl Indexer {
     /// As [`Self::write`].
     pub(crate) fn flush(&mut self) -> Result<(), StoreError> {
         let (mark, reached) = sync_channel(0);
-        if self.orders.send(Order::Mark(mark)).is_err() {
-            return self.join();
-        }
-        reached.recv().ok();
-        Ok(())
+        if self.orders.send(Order::Mark(mark)).is_ok() && reached.recv().is_ok() { Ok(()) } else { self.join() }
     }
 
     fn join(&mut self) -> Result<(), StoreError> {

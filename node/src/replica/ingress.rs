@@ -15,8 +15,6 @@ use smt_types::Canonical;
 use smt_types::evidence::Evidence;
 use smt_types::message::{MAX_MESSAGE_BYTES, Message, NodeId};
 use std::sync::Arc;
-use std::sync::mpsc::TrySendError;
-use std::time::Duration;
 use tracing::{debug, warn};
 
 /// Number of clients' signatures from which another thread verifies them, so that the runtime's worker goes on with the sockets.
@@ -164,7 +162,7 @@ async fn take_all(handle: &ReplicaHandle, messages: Vec<(NodeId, Message)>) -> O
                 warn!(%from, kind, "a gateway signed an invalid payment");
                 if let Evidence::BadPayment(bad) = evidence.as_ref() {
                     let gateway = bad.batch.header.gateway;
-                    hand_on(handle, Job::Evidence(evidence, gateway)).await?;
+                    handle.hand_on(Job::Evidence(evidence, gateway)).await.ok()?;
                 }
                 // No honest replica keeps or forwards such a batch.
                 Taken::Refused
@@ -176,8 +174,9 @@ async fn take_all(handle: &ReplicaHandle, messages: Vec<(NodeId, Message)>) -> O
         });
     }
     if !valid.is_empty() {
+        // Waiting here stops reading from the swarm, which slows down the senders.
         let permits = handle.messages.clone().acquire_many_owned(u32::try_from(valid.len()).ok()?).await.ok()?;
-        hand_on(handle, Job::Messages(valid, Some(permits))).await?;
+        handle.hand_on(Job::Messages(valid, Some(permits))).await.ok()?;
     }
     Some(taken)
 }
@@ -212,17 +211,5 @@ async fn verify(
     match tokio::task::spawn_blocking(work).await {
         Ok(checked) => Some(checked),
         Err(error) => std::panic::resume_unwind(error.try_into_panic().ok()?),
-    }
-}
-
-/// Queues a job; `None` if the core has ended. Waiting here stops reading from the swarm, which slows down the senders.
-async fn hand_on(handle: &ReplicaHandle, mut job: Job) -> Option<()> {
-    loop {
-        job = match handle.jobs.try_send(job) {
-            Ok(()) => return Some(()),
-            Err(TrySendError::Full(job)) => job,
-            Err(TrySendError::Disconnected(_)) => return None,
-        };
-        tokio::time::sleep(Duration::from_millis(1)).await;
     }
 }

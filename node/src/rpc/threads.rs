@@ -18,12 +18,6 @@ const LAST_READS: Duration = Duration::from_secs(1);
 /// One runtime for all endpoints of the process. It starts with the first one and ends with the process.
 static RUNTIME: Mutex<Option<Runtime>> = Mutex::new(None);
 
-/// Threads of a runtime that shares the machine with a replica's other threads. A second one is woken for nearly every task of the first,
-/// only to look for work.
-pub(crate) fn half_of_cores() -> usize {
-    std::thread::available_parallelism().map_or(1, |cores| cores.get().div_ceil(2))
-}
-
 /// The runtime for clients.
 ///
 /// # Errors
@@ -40,7 +34,7 @@ pub(super) fn handle() -> io::Result<Handle> {
         }
     };
     let new = Builder::new_multi_thread()
-        .worker_threads(half_of_cores())
+        .worker_threads(crate::process::half_of_cores())
         .enable_all()
         .thread_name("rpc")
         .on_thread_start(give_way)

@@ -97,9 +97,11 @@ impl<T, F: FnOnce(&str) -> Result<T, String>> Visitor<'_> for Text<F> {
 impl<'de> Deserialize<'de> for HexBytes {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         deserializer.deserialize_str(Text(|text: &str| {
-            // The fast library would skip a prefix `0x`. The other one refuses it, and words all errors.
-            let fast = const_hex::decode(text).ok().filter(|bytes| bytes.len() == text.len() / 2);
-            let decoded = fast.map_or_else(|| hex::decode(text), Ok).map(HexBytes);
+            // The library would skip a prefix.
+            if text.starts_with("0x") || text.starts_with("0X") {
+                return Err(format!("{BAD_ENCODING}{} characters are not hex: leave out the prefix 0x", text.len()));
+            }
+            let decoded = const_hex::decode(text).map(HexBytes);
             decoded.map_err(|error| format!("{BAD_ENCODING}{} characters are not hex: {error}", text.len()))
         }))
     }

@@ -158,8 +158,7 @@ impl RunCommand {
     /// # Errors
     /// Anything that prevents the start, or a store that fails later.
     pub fn run(self, layered: &Layered<RunSettings>) -> anyhow::Result<ExitCode> {
-        let ended =
-            process::block_on(Some(crate::rpc::threads::half_of_cores()), serve(layered.settings(), Instant::now()));
+        let ended = process::block_on(Some(process::half_of_cores()), serve(layered.settings(), Instant::now()));
         rpc::end();
         ended
     }
