@@ -110,13 +110,13 @@ impl Live {
             first.filter(|entry| entry.slot == *slot).or_else(search)
         };
         // Credits first: in the order they were applied in, debits then find their predecessors and their funds.
-        for (slot, transfer) in std::mem::take(&mut self.credited) {
+        for (slot, transfer) in take_items(&mut self.credited) {
             if find(&slot).is_none() && cut.get(&slot.payer).is_none_or(|account| slot.seq >= account.next_seq) {
                 self.credit(cut, slot, transfer);
             }
         }
         let mut displaced = Vec::new();
-        for (slot, transfer) in std::mem::take(&mut self.ahead) {
+        for (slot, transfer) in take_items(&mut self.ahead) {
             let stays = match find(&slot) {
                 Some(entry) => entry.fate == Fate::Payment(transfer.id),
                 None => self.apply(cut, slot, transfer).is_ok(),
@@ -128,6 +128,11 @@ impl Live {
         displaced.sort_unstable();
         displaced
     }
+}
+
+/// Takes the items, and leaves room for as many: the next epoch is mostly like the last one.
+fn take_items<T>(list: &mut Vec<T>) -> Vec<T> {
+    std::mem::replace(list, Vec::with_capacity(list.len()))
 }
 
 fn sorted(payments: &[(Slot, Transfer)]) -> std::vec::IntoIter<(Slot, PaymentId)> {

@@ -349,7 +349,7 @@ impl Core {
                 Effect::Event(event) => self.handle_event(&event),
             }
         }
-        self.indexer.write(effects.writes.iter().collect())?;
+        self.indexer.write(effects.writes.as_slice().into())?;
         self.hub.flush();
         self.places.announce(match self.replica.announced() {
             Some(Reconfiguration::Seat(change)) => Some(change.new.ed25519),

@@ -33,11 +33,9 @@ pub struct WriteSet {
     bytes: usize,
 }
 
-impl<'a> FromIterator<&'a Write> for WriteSet {
-    fn from_iter<I: IntoIterator<Item = &'a Write>>(writes: I) -> WriteSet {
-        let mut set = WriteSet::new();
-        writes.into_iter().for_each(|write| set.push(write.column, &write.key, write.value.as_deref()));
-        set
+impl From<&[Write]> for WriteSet {
+    fn from(writes: &[Write]) -> WriteSet {
+        WriteSet::of(writes.iter().map(|write| (write.column, write.key.as_slice(), write.value.as_deref())))
     }
 }
 
@@ -46,6 +44,17 @@ impl WriteSet {
     #[must_use]
     pub fn new() -> Self {
         Self::default()
+    }
+
+    /// These puts and deletions. Their memory is taken at once: a growing set of a megabyte would be copied again and again.
+    pub(super) fn of<'a>(writes: impl Iterator<Item = (Column, &'a [u8], Option<&'a [u8]>)> + Clone) -> WriteSet {
+        // Kind, column and two lengths take 8 bytes, or a few more for values of megabytes.
+        let bytes = |(_, key, value): (_, &[u8], Option<&[u8]>)| {
+            key.len().saturating_add(value.map_or(0, <[u8]>::len)).saturating_add(8)
+        };
+        let mut set = WriteSet { records: Vec::with_capacity(writes.clone().map(bytes).sum()), ..WriteSet::new() };
+        writes.for_each(|(column, key, value)| set.push(column, key, value));
+        set
     }
 
     /// Sets `key` to `value`.
@@ -83,7 +92,7 @@ impl WriteSet {
         self.bytes
     }
 
-    pub(super) fn push(&mut self, column: Column, key: &[u8], value: Option<&[u8]>) {
+    fn push(&mut self, column: Column, key: &[u8], value: Option<&[u8]>) {
         self.count = self.count.saturating_add(1);
         self.records.push(u8::from(value.is_some()));
         self.push_length(key.len().saturating_add(1));

@@ -52,11 +52,11 @@ impl Disk {
             return Ok(());
         }
         // After a failed commit the store accepts no other, so the pending writes can go.
-        let mut set = WriteSet::new();
-        for (column, rows) in std::mem::take(&mut self.pending) {
-            rows.iter().for_each(|(key, value)| set.push(column, key, value.as_deref()));
-        }
-        self.store.commit(set, durability)
+        let pending = std::mem::take(&mut self.pending);
+        let writes = pending
+            .iter()
+            .flat_map(|(column, rows)| rows.iter().map(|(key, value)| (*column, key.as_slice(), value.as_deref())));
+        self.store.commit(WriteSet::of(writes), durability)
     }
 
     fn remember(&self, error: StoreError) {

@@ -277,3 +277,26 @@ fn a_replica_that_sends_anything_but_the_truth_harms_nobody_and_is_named() {
         assert!(!running.process.errors().contains("panicked"), "{}", running.process.errors());
     }
 }
+
+/// The gate finds this evidence, not the core. The replica is alone, so it cannot have the evidence from a peer.
+#[test]
+fn a_gateway_that_batches_a_false_signature_is_named() {
+    let _turn = turn();
+    let home = Home::new("1", SEED);
+    let nodes = home.nodes();
+    let running = Running::start(home.run(nodes[0], &[]));
+    let endpoint = Endpoint::new(nodes[0], running.rpc.clone());
+    let [payer, payee] = [0, 1].map(|n| load_account(SEED, ShardAddress::ROOT, n));
+    let net = Net::attach(vec![endpoint.clone()], vec![payer.clone(), payee.clone()], BALANCE);
+    let mut forged = net.sign(&payer, 0, &payee, 1);
+    forged.signature.0[0] ^= 1;
+
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    let attacker = runtime.block_on(Attacker::start(&home, nodes[2], &[running.peer.parse().unwrap()]));
+    attacker.send(&Message::Batch(Box::new(attacker.batch(0, forged)), None).to_bytes());
+    eventually("the gateway is named", LONG, || {
+        let records = endpoint.client.call::<GetEvidence>(&Empty {}).map_err(|error| error.to_string())?.records;
+        let named: Vec<_> = records.iter().map(|record| record.replica).collect();
+        if named == [2] { Ok(()) } else { Err(format!("named: {named:?}")) }
+    });
+}

@@ -96,12 +96,13 @@ pub(in super::super) fn is_small<const WIDTH: u32>(long: &[Term<4>], short: &[Te
     let (long_points, short_points) = points.split_at(long.len());
 
     let mut buckets = vec![NEUTRAL; 8 * ((1 << (WIDTH - 1)) + 1)];
-    let mut sum = Extended::neutral();
+    let (mut sum, mut shift) = (Extended::neutral(), 0);
     for group in (0..(256 / (8 * WIDTH)) as usize).rev() {
         buckets.fill(NEUTRAL);
         add_terms::<WIDTH, 4>(&mut buckets, long, long_points, group);
         add_terms::<WIDTH, 2>(&mut buckets, short, short_points, group);
-        sum = sum.double(8 * WIDTH as usize).add(&add_buckets(&buckets));
+        sum = sum.double(shift).add(&add_buckets(&buckets));
+        shift = 8 * WIDTH as usize;
     }
     add_lanes(sum, WIDTH as usize).double(3).is_neutral() & 1 == 1
 }
