@@ -76,7 +76,7 @@ impl Default for Params {
             expire_us: 20_000_000,
             retry_us: 50_000,
             relock_us: 1_000_000,
-            cut_slice: 4_096,
+            cut_slice: 2_048,
             ask_us: 200_000,
         }
     }

@@ -21,8 +21,8 @@ const MAX_DEBT_BYTES: usize = 512 << 20;
 /// Rows of one slice, about: as many as a commit takes in a millisecond or two.
 const SLICE_ROWS: usize = 1024;
 
-/// Wait between slices.
-const PACE_US: u64 = 5_000;
+/// Wait between slices. It spreads the rows of 30,000 payments over a second.
+const PACE_US: u64 = 10_000;
 
 /// The debt of a cut as it is stored: batches; payments as (number of the batch among those, index), by slot; consumed credits as (source,
 /// first number, how many); payments of objects.

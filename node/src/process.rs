@@ -1,4 +1,4 @@
-//! Shared by all commands that run until they are stopped: file limit, signals, shutdown.
+//! Shared by all commands that run until they are stopped: threads, file limit, signals, shutdown.
 
 use anyhow::Context;
 use std::future::Future;
@@ -16,6 +16,14 @@ const LAST_RESORT: Duration = Duration::from_secs(2);
 /// only to look for work.
 pub(crate) fn half_of_cores() -> usize {
     std::thread::available_parallelism().map_or(1, |cores| cores.get().div_ceil(2))
+}
+
+/// Lowers the priority of this thread and of those that it starts. If the CPU is busy, each gets a third of another thread's share.
+pub(crate) fn lower_priority() {
+    // Applies to this thread alone, on Linux. If the system refuses, the shares are equal.
+    if let Err(error) = rustix::process::nice(5) {
+        tracing::debug!(%error, "cannot lower the priority of a thread");
+    }
 }
 
 /// Runs `serve` on a new runtime and abandons tasks that are still running afterwards. `workers`: its threads; by default one for each core.

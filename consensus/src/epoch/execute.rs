@@ -14,8 +14,12 @@ use smt_types::cut::Decision;
 use smt_types::hash::{self, Domain};
 use smt_types::{CutValue, Digest, Reconfiguration, SnapshotHeader};
 
-/// Wait between two slices of a cut, microseconds: about as long as one takes, so that payments get half of the time.
+/// Shortest wait between two steps of a cut, microseconds.
 pub(super) const PACE_US: u64 = 2_000;
+
+/// Wait after a slice of a cut, in microseconds for each of its accounts. It is longer than the slice takes: all replicas execute a cut at the
+/// same time, and payments would queue up behind it.
+const REST_US: u64 = 4;
 
 /// The payments that a value names.
 #[derive(Default)]
@@ -122,7 +126,9 @@ impl Parts {
         let mut writes = Vec::new();
         let Some(snapshot) = cx.ledger.continue_cut(&mut writes) else {
             epoch.executing = Some(owed);
-            cx.arm(PACE_US, Timer::Execute);
+            // A replica that is behind hurries.
+            let slice = if epoch.claimed > epoch.current() { 0 } else { cx.id.params.cut_slice as u64 };
+            cx.arm(slice.saturating_mul(REST_US).max(PACE_US), Timer::Execute);
             return;
         };
         let Some(decision) = epoch.decision.take() else { return };

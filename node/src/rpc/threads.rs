@@ -4,13 +4,11 @@
 //! a thousand payments would receive its peers' messages seconds late. Then nothing would be certified, and the
 //! overload would never end.
 
+use crate::process::{half_of_cores, lower_priority};
 use std::io;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 use tokio::runtime::{Builder, Handle, Runtime};
-
-/// If the CPU is busy, consensus gets three times the share of clients.
-const NICE: i32 = 5;
 
 /// How long reads may take at the end.
 const LAST_READS: Duration = Duration::from_secs(1);
@@ -27,17 +25,12 @@ pub(super) fn handle() -> io::Result<Handle> {
     if let Some(runtime) = &*runtime {
         return Ok(runtime.handle().clone());
     }
-    let give_way = || {
-        // Applies to this thread alone, on Linux. If the system refuses, the shares are equal.
-        if let Err(error) = rustix::process::nice(NICE) {
-            tracing::debug!(%error, "cannot lower the priority of client threads");
-        }
-    };
+
     let new = Builder::new_multi_thread()
-        .worker_threads(crate::process::half_of_cores())
+        .worker_threads(half_of_cores())
         .enable_all()
         .thread_name("rpc")
-        .on_thread_start(give_way)
+        .on_thread_start(lower_priority)
         .build()?;
     Ok(runtime.insert(new).handle().clone())
 }

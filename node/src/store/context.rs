@@ -1,6 +1,11 @@
 //! Resources shared by all stores of a process, and the RocksDB options.
 
-use rocksdb::{BlockBasedOptions, Cache, DBCompressionType, DBRecoveryMode, LogLevel, Options, WriteBufferManager};
+use std::sync::Once;
+use std::thread::JoinHandle;
+
+use rocksdb::{
+    BlockBasedOptions, Cache, DBCompressionType, DBRecoveryMode, Env, LogLevel, Options, WriteBufferManager,
+};
 
 const MIB: usize = 1024 * 1024;
 
@@ -27,6 +32,21 @@ const READ_AHEAD_BYTES: usize = 256 * 1024;
 /// Size of level 1 in write buffers; each further level is ten times as large.
 const LEVEL_BUFFERS: u64 = 8;
 
+static BACKGROUND: Once = Once::new();
+
+/// Starts RocksDB's threads for flushes and compactions with a lower priority, so that payments go first. RocksDB's own setting is the lowest
+/// priority: on a busy machine, writes would stall. If this fails, RocksDB starts the threads itself.
+fn start_background_threads() {
+    let start = || {
+        crate::process::lower_priority();
+        if let Ok(mut env) = Env::new() {
+            env.set_high_priority_background_threads(1);
+            env.set_low_priority_background_threads(1);
+        }
+    };
+    drop(std::thread::Builder::new().spawn(start).map(JoinHandle::join));
+}
+
 /// The block cache and the write-buffer budget of all stores of a process. Write buffers count as part of the cache, so
 /// `cache_bytes` limits both. RocksDB also shares its background threads.
 #[derive(Clone)]
@@ -41,6 +61,7 @@ impl StoreContext {
     /// all stores may use. Above it, the writing store flushes first.
     #[must_use]
     pub fn new(cache_bytes: usize, write_buffer_bytes: usize) -> Self {
+        BACKGROUND.call_once(start_background_threads);
         let cache = Cache::new_lru_cache(cache_bytes);
         let write_buffers =
             WriteBufferManager::new_write_buffer_manager_with_cache(write_buffer_bytes, false, cache.clone());
@@ -98,6 +119,8 @@ impl StoreContext {
         options.set_max_open_files(32);
         options.set_table_cache_num_shard_bits(1);
         options.set_max_background_jobs(2);
+        // A table goes to the disk while it is written. One large sync at its end would hold up those of the log.
+        options.set_bytes_per_sync(MIB as u64);
         options.set_skip_stats_update_on_db_open(true);
         // New data is mostly hashes, keys and signatures, and is soon rewritten: compress only settled data.
         let none = DBCompressionType::None;
