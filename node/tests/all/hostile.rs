@@ -286,9 +286,9 @@ fn a_gateway_that_batches_a_false_signature_is_named() {
     let nodes = home.nodes();
     let running = Running::start(home.run(nodes[0], &[]));
     let endpoint = Endpoint::new(nodes[0], running.rpc.clone());
-    let [payer, payee] = [0, 1].map(|n| load_account(SEED, ShardAddress::ROOT, n));
-    let net = Net::attach(vec![endpoint.clone()], vec![payer.clone(), payee.clone()], BALANCE);
-    let mut forged = net.sign(&payer, 0, &payee, 1);
+    let people = (0..2).map(|n| load_account(SEED, ShardAddress::ROOT, n)).collect();
+    let net = Net::attach(vec![endpoint.clone()], people, BALANCE);
+    let mut forged = net.sign(net.person(ShardAddress::ROOT, 0), 0, net.person(ShardAddress::ROOT, 1), 1);
     forged.signature.0[0] ^= 1;
 
     let runtime = tokio::runtime::Runtime::new().unwrap();
