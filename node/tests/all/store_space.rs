@@ -64,7 +64,7 @@ fn a_copy_changes_alone_and_takes_the_place_of_its_store_or_goes() {
     let open = || Store::open(dir.path(), &context, b"copy").unwrap();
     let set = |store: &Store, value: &[u8]| {
         let mut set = WriteSet::new();
-        set.put(Column::Payment, b"key", value.to_vec());
+        set.put(Column::Payment, b"key", value);
         store.commit(set, Durability::Synced).unwrap();
     };
     let get = |store: &Store| store.get(Column::Payment, b"key").unwrap().unwrap();
