@@ -109,6 +109,8 @@ pub(crate) enum Timer {
     Flush,
     /// Voters may not have answered a batch of ours.
     Batch(Digest),
+    /// The one voter that was asked has not made a batch of ours final.
+    Spared(Digest),
     /// A queued payment has waited.
     Pending(Slot),
     /// The first wait of some queued payments is over.
@@ -260,10 +262,15 @@ impl Cx<'_> {
         self.timers.armed.insert((self.now.saturating_add(wait), timer));
     }
 
+    /// Removes a timer that is armed for `due`, so that it wakes nobody.
+    pub(crate) fn disarm(&mut self, due: u64, timer: Timer) {
+        self.timers.armed.remove(&(due, timer));
+    }
+
     /// Moves a timer to now, if it is armed for `due`.
     pub(crate) fn hasten(&mut self, due: &mut Option<u64>, timer: Timer) {
         let Some(due) = due else { return };
-        self.timers.armed.remove(&(*due, timer));
+        self.disarm(*due, timer);
         *due = self.now;
         self.arm(0, timer);
     }

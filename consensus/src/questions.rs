@@ -6,7 +6,7 @@
 use crate::context::{Cx, Identity};
 use crate::planted::{Bug, planted};
 use smt_types::message::{Ask, Message, NodeId};
-use smt_types::vote::Certificate;
+use smt_types::vote::{Applied, Certificate};
 use smt_types::{Digest, ReplicaIndex};
 use std::collections::BTreeMap;
 
@@ -42,8 +42,22 @@ struct Question {
 struct Hint {
     by: ReplicaIndex,
     until: u64,
-    /// Came before the batch.
-    certificate: Option<Certificate>,
+    early: Early,
+}
+
+/// Records of a batch that came before it.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Early {
+    pub(crate) certificate: Option<Certificate>,
+    pub(crate) applied: BTreeMap<ReplicaIndex, Applied>,
+}
+
+impl Early {
+    /// Whether they show that all of a batch of `count` payments is certified and final.
+    pub(crate) fn is_final(&self, count: u16, quorum: usize) -> bool {
+        self.applied.values().filter(|record| record.bits.count() == count && record.bits.is_full()).count() >= quorum
+            && self.certificate.as_ref().is_some_and(|votes| votes.certified(count, quorum).is_full())
+    }
 }
 
 /// All open questions.
@@ -56,27 +70,32 @@ pub(crate) struct Questions {
 }
 
 impl Questions {
-    /// `by` knows more of a batch than this replica does.
-    pub(crate) fn hint(&mut self, cx: &mut Cx<'_>, by: ReplicaIndex, batch: Digest, certificate: Option<Certificate>) {
-        if let Some(known) = self.hints.get_mut(&batch) {
-            known.certificate = certificate.or(known.certificate.take());
-        } else if self.hints.values().filter(|hint| hint.by == by).count() < HINTS_OF_EACH {
-            self.hints.insert(batch, Hint { by, until: cx.now.saturating_add(HINT_US), certificate });
+    /// `by` knows more of a batch than this replica does. Returns the place for its records, if there is room for the hint.
+    pub(crate) fn hint(&mut self, cx: &mut Cx<'_>, by: ReplicaIndex, batch: Digest) -> Option<&mut Early> {
+        if !self.hints.contains_key(&batch) && self.hints.values().filter(|hint| hint.by == by).count() < HINTS_OF_EACH
+        {
+            self.hints.insert(batch, Hint { by, until: cx.now.saturating_add(HINT_US), early: Early::default() });
         }
         cx.ask_soon();
+        self.hints.get_mut(&batch).map(|hint| &mut hint.early)
     }
 
     /// Whether a batch was asked for because the cut names it, or because of a certificate that `proves` it needed.
     pub(crate) fn needs(&self, batch: &Digest, proves: impl Fn(&Certificate) -> bool) -> bool {
         match self.hints.get(batch) {
-            Some(hint) => hint.certificate.as_ref().is_some_and(proves),
+            Some(hint) => hint.early.certificate.as_ref().is_some_and(proves),
             None => self.open.contains_key(&Ask::Batch(*batch)),
         }
     }
 
-    /// The certificate that came before a batch.
-    pub(crate) fn take_certificate(&mut self, batch: &Digest) -> Option<Certificate> {
-        self.hints.get_mut(batch)?.certificate.take()
+    /// The records that came before a batch.
+    pub(crate) fn take_early(&mut self, batch: &Digest) -> Early {
+        self.hints.get_mut(batch).map(|hint| std::mem::take(&mut hint.early)).unwrap_or_default()
+    }
+
+    /// Nothing is missing of a batch any more. Its hint makes room at once: a backlog brings many between two rounds.
+    pub(crate) fn drop_hint(&mut self, batch: &Digest) {
+        self.hints.remove(batch);
     }
 
     /// Whether `node` is the last who was asked for something.

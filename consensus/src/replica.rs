@@ -288,6 +288,7 @@ fn on_timer(parts: &mut Parts, cx: &mut Cx<'_>, timer: Timer) {
     match timer {
         Timer::Flush => certify.on_flush_timer(cx),
         Timer::Batch(digest) => certify.on_batch_timer(cx, digest),
+        Timer::Spared(digest) => certify.ask_spared(cx, digest),
         Timer::Pending(slot) => certify.on_pending_timer(cx, slot),
         Timer::Waits => certify.on_waits_timer(cx),
         Timer::Locks(digest) => certify.on_locks_timer(cx, questions, digest),

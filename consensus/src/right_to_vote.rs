@@ -78,7 +78,7 @@ impl Parts {
         for digest in open {
             let Some(state) = self.certify.batches.get(&digest) else { continue };
             let gateway = cx.id.peer(state.batch.header.gateway);
-            if !state.voted && cx.is_working() {
+            if !state.voted && !state.is_final_without_us(cx.id) && cx.is_working() {
                 self.certify.vote_on(cx, digest, gateway);
             }
             if gateway.replica == me {

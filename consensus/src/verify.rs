@@ -160,13 +160,17 @@ impl Gate {
         Ok(Verified(message))
     }
 
-    /// Checks the signatures of several batches and lists of operations as one batch, which costs less. This decides nothing: it only serves a
+    /// Checks the signatures of batches, their records and lists of operations as one batch, which costs less. This decides nothing: it only serves a
     /// checker that remembers valid signatures for [`Gate::message`].
     pub fn check_ahead<'a>(&self, messages: impl Iterator<Item = &'a Message>) {
         let Some(committee) = self.roster.newest(self.node.shard) else { return };
         let under = self.under(&committee);
         let signatures = |message: &Message| match message {
             Message::Batch(batch, vote) => under.signatures(batch, vote.as_deref()),
+            Message::Certificate(votes) => under.votes(votes),
+            Message::Applied(applied) => {
+                Some(vec![under.item(applied.replica, applied.digest(), applied.signature)?])
+            }
             Message::Operations(operations) => Some(operations.iter().map(|signed| caller(signed).1).collect()),
             _ => None,
         };
@@ -414,9 +418,12 @@ impl Under<'_> {
         if !certificate.is_well_formed(self.committee, count) {
             return Err(Refused::Malformed("certificate"));
         }
-        let items: Option<Vec<Signed>> =
-            certificate.votes().map(|v| self.item(v.replica, v.digest(), v.signature)).collect();
-        self.all(&items.ok_or(Refused::Foreign("certificate"))?, "certificate")
+        self.all(&self.votes(certificate).ok_or(Refused::Foreign("certificate"))?, "certificate")
+    }
+
+    /// The signatures in a certificate. `None` if a voter is no member.
+    fn votes(&self, certificate: &Certificate) -> Option<Vec<Signed>> {
+        certificate.votes().map(|vote| self.item(vote.replica, vote.digest(), vote.signature)).collect()
     }
 
     fn applied(&self, applied: &Applied) -> Result<(), Refused> {

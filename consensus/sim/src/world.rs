@@ -173,6 +173,8 @@ pub struct Counts {
     pub messages: u64,
     /// Payments certified.
     pub certified: u64,
+    /// Batches that a replica of a triad was told of without being asked.
+    pub told: u64,
     /// Payments in cuts.
     pub joined: u64,
     /// Payments credited in another shard.

@@ -21,7 +21,7 @@ impl Certify {
     pub(crate) fn note_passed(&mut self, cx: &Cx<'_>) {
         let is_passed = |slot: &Slot| slot.seq < cx.ledger.cut_seq(&slot.payer);
         for state in self.batches.values_mut() {
-            if state.decided.ones() == u32::from(state.count()) {
+            if state.decided.is_full() {
                 state.passed.join(&state.decided);
             } else {
                 state.passed =
@@ -35,9 +35,8 @@ impl Certify {
     /// Drops batches that no cut needs any more, and slots that no live batch names. `decided`: the newest cut.
     pub(crate) fn forget(&mut self, cx: &mut Cx<'_>, decided: Epoch) {
         let is_done = |state: &BatchState| {
-            let all = u32::from(state.count());
             let kept_long = decided.0.saturating_sub(state.decided_at.0) >= KEEP_FOR_RECEIPTS;
-            (state.passed.ones() == all || cx.now >= state.since.saturating_add(KEEP_OPEN_US))
+            (state.passed.is_full() || cx.now >= state.since.saturating_add(KEEP_OPEN_US))
                 && (kept_long || state.certified.is_subset(&state.finals))
                 && state.certified.is_subset(&state.passed)
                 && state.locked.is_subset(&state.passed)

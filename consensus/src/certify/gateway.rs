@@ -1,6 +1,7 @@
 //! The gateway: admits payments, batches them, and batches again what missed its quorum (README 3.1 to 3.3).
 
 use super::pool::Pending;
+use super::thrifty::Spared;
 use super::{Certify, SlotState};
 use crate::archive;
 use crate::context::{Cx, Identity, Timer, Voting};
@@ -233,7 +234,7 @@ impl Certify {
         self.take_in(cx, batch, digest);
         self.vote_on(cx, digest, me);
         if let Some(opening) = self.opening(cx, &digest) {
-            cx.broadcast(opening);
+            self.ask_voters(cx, digest, opening);
         }
         if let Some(state) = self.batches.get_mut(&digest) {
             state.opened_at = cx.now;
@@ -248,7 +249,7 @@ impl Certify {
     }
 
     /// A batch of ours as voters get it.
-    fn opening(&self, cx: &Cx<'_>, digest: &Digest) -> Option<Message> {
+    pub(super) fn opening(&self, cx: &Cx<'_>, digest: &Digest) -> Option<Message> {
         let state = self.batches.get(digest)?;
         let own = state.votes.get(&cx.me().replica).filter(|_| cx.id.is_pair_enough());
         let vote = own.map(|part| Box::new(state.vote_of(*digest, part)));
@@ -266,8 +267,12 @@ impl Certify {
             let took = cx.now.saturating_sub(state.opened_at);
             self.answer_us = self.answer_us.saturating_mul(7).saturating_add(took) / 8;
         }
+        let was_open = !state.certified.is_full();
         self.merge_vote(cx, vote);
         self.recount(cx, digest);
+        if was_open && voter != cx.me().replica {
+            self.note_answer(cx, digest, voter);
+        }
         for (index, refusal) in advice {
             let item = self.batches.get(&digest).and_then(|state| state.item(index));
             let Some((_, _, slot)) = item else { continue };
@@ -340,7 +345,8 @@ impl Certify {
     pub(crate) fn on_batch_timer(&mut self, cx: &mut Cx<'_>, digest: Digest) {
         let (me, committee) = (cx.me().replica, &cx.id.committee);
         let Some(state) = self.batches.get_mut(&digest) else { return };
-        let done = state.finals.ones() == u32::from(state.count()) && state.applied.len() >= committee.size();
+        let is_told = matches!(state.spared, Some(Spared::Told(_)));
+        let done = state.finals.is_full() && (is_told || state.applied.len() >= committee.size());
         if done || state.resent >= RESENDS {
             let slots = state.slots.clone();
             self.return_uncertified(cx, &digest);
@@ -357,8 +363,9 @@ impl Certify {
             .filter(|r| *r != me && !state.certified.is_empty())
             .filter(|r| state.applied.get(r).is_none_or(|a| !state.certified.is_subset(&a.bits)))
             .collect();
-        let complete = state.certified.ones() == u32::from(state.count());
-        if !complete && let Some(batch) = self.opening(cx, &digest) {
+        if !state.certified.is_full()
+            && let Some(batch) = self.opening(cx, &digest)
+        {
             for replica in unanswered {
                 cx.send(cx.id.peer(replica), batch.clone());
             }
@@ -437,7 +444,7 @@ impl Certify {
             self.settle(cx);
         } else {
             let me = cx.me().replica;
-            questions.hint(cx, me, digest, None);
+            questions.hint(cx, me, digest);
         }
         cx.arm(relock_wait(cx, &digest, relocks), Timer::Locks(digest));
     }

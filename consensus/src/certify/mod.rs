@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | [`pool`] | the gateway's queue |
 //! | [`gateway`] | admission, making batches, sending them again |
+//! | [`thrifty`] | asking one voter of a triad alone |
 //! | [`voter`] | the answer to a batch, and locks |
 //! | [`settle`] | certificates, applying, applied records, finality |
 //! | [`contest`] | slots at which a payer signed two payments; the cut decides them ([`crate::epoch`]) |
@@ -18,6 +19,7 @@ pub(crate) mod forget;
 pub(crate) mod gateway;
 pub(crate) mod pool;
 pub(crate) mod settle;
+pub(crate) mod thrifty;
 pub(crate) mod voter;
 
 use crate::archive;
@@ -77,6 +79,8 @@ pub(crate) struct BatchState {
     pub(crate) since: u64,
     /// When it was first sent, if it is ours.
     pub(crate) opened_at: u64,
+    /// If it is ours: who was not asked to vote on it.
+    pub(crate) spared: Option<thrifty::Spared>,
     /// How often it was sent again.
     pub(crate) resent: u32,
     /// When its gateway was last sent the certificates that are the reason for refusals.
@@ -109,6 +113,7 @@ impl BatchState {
             returned: false,
             since: now,
             opened_at: 0,
+            spared: None,
             resent: 0,
             reasons_at: 0,
         }
@@ -222,6 +227,8 @@ pub(crate) struct Certify {
     pub(crate) flush_at: Option<u64>,
     /// How long a quorum takes to answer a batch of ours, smoothed.
     pub(crate) answer_us: u64,
+    /// The voter whose answer last completed a certificate of ours. `None` once a voter was late or has refused a payment.
+    pub(crate) fastest: Option<ReplicaIndex>,
     /// Payers whose next payment is certified and was not funded here when last looked at.
     pub(crate) unfunded: BTreeSet<Address>,
     /// Payers whose next certified payment may be applicable.

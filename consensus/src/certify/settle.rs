@@ -64,8 +64,10 @@ impl Certify {
             Recalled::Missing => {
                 cx.ignore(Ignored::NoBatch);
                 // Never asked for at once: the answer to the answer would go round as fast as the network carries it.
-                if !certified.is_empty() {
-                    questions.hint(cx, from.replica, digest, Some(certificate));
+                if !certified.is_empty()
+                    && let Some(early) = questions.hint(cx, from.replica, digest)
+                {
+                    early.certificate = Some(certificate);
                 }
             }
         }
@@ -286,7 +288,7 @@ impl Certify {
             bits = bits.both(&state.passed);
         }
         let grown = state.applied.get(&me).is_none_or(|before| !bits.is_subset(&before.bits));
-        if bits.is_empty() || !grown || !cx.is_voting() {
+        if bits.is_empty() || !grown || state.is_final_without_us(cx.id) || !cx.is_voting() {
             return;
         }
         // What was signed stays signed, also where a cut has voided the slot since.
@@ -339,8 +341,9 @@ impl Certify {
             Recalled::Live => {
                 if self.batches.get(&applied.header).is_some_and(|state| state.lacks(&applied.bits)) {
                     // Certified elsewhere, and neither certified nor applied here.
-                    questions.hint(cx, applied.replica, applied.header, None);
+                    questions.hint(cx, applied.replica, applied.header);
                 }
+                self.answer_told(cx, &applied);
                 self.merge_applied(cx, applied);
                 if !self.work.is_empty() {
                     self.settle(cx);
@@ -353,14 +356,16 @@ impl Certify {
             Recalled::Closed => cx.ignore(Ignored::Unfit),
             Recalled::Missing => {
                 cx.ignore(Ignored::NoBatch);
-                if applied.open_epoch > archive::pruned(cx.reader) {
-                    questions.hint(cx, applied.replica, applied.header, None);
+                if applied.open_epoch > archive::pruned(cx.reader)
+                    && let Some(early) = questions.hint(cx, applied.replica, applied.header)
+                {
+                    early.applied.insert(applied.replica, applied);
                 }
             }
         }
     }
 
-    fn merge_applied(&mut self, cx: &mut Cx<'_>, applied: Applied) {
+    pub(super) fn merge_applied(&mut self, cx: &mut Cx<'_>, applied: Applied) {
         let quorum = cx.id.committee.quorum();
         let digest = applied.header;
         let Some(state) = self.batches.get_mut(&digest) else { return };
@@ -398,6 +403,7 @@ impl Certify {
         for index in credited.iter() {
             self.credit(cx, &digest, index);
         }
+        self.tell_spared(cx, digest);
     }
 
     /// All votes known for a live batch.

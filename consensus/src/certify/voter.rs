@@ -7,9 +7,9 @@ use crate::context::{Cx, Timer};
 use crate::effect::Ignored;
 use crate::planted::{Bug, planted};
 use crate::ports::Column;
-use crate::questions::Questions;
+use crate::questions::{Early, Questions};
 use crate::table::Table;
-use smt_types::batch::Batch;
+use smt_types::batch::{Batch, BatchHeader};
 use smt_types::evidence::{Evidence, SignedBatchHeader};
 use smt_types::message::{Message, NodeId, VoteRefusal};
 use smt_types::vote::{Vote, VotePart};
@@ -27,6 +27,7 @@ impl Certify {
     ) -> bool {
         let header = &batch.header;
         let digest = header.digest();
+        let BatchHeader { count, lamport, dense, .. } = *header;
         let number = (header.gateway, header.number);
         let gateway = NodeId { shard: from.shard, replica: header.gateway };
         let live = self.batches.get(&digest).map(|state| state.voted);
@@ -37,7 +38,7 @@ impl Certify {
         if known.is_some() && live.is_none() && self.is_needed(cx, questions, &batch, &digest) {
             // Forgotten, or another one has its number. It gets no vote, but what a quorum has certified or decided must be executed here too.
             self.take_back(cx, digest, batch);
-            self.meet_certificate(cx, questions, &digest);
+            self.merge_early(cx, questions.take_early(&digest));
             return true;
         }
         if known.is_some() && (live != Some(false) || known != Some(digest)) && !planted(Bug::RecomputeVote) {
@@ -71,20 +72,29 @@ impl Certify {
             // Counted with ours.
             self.merge_vote(cx, first);
         }
-        if cx.is_working() {
+        let early = questions.take_early(&digest);
+        if known.is_none() && cx.id.is_pair_enough() && early.is_final(count, cx.id.committee.quorum()) {
+            // Nobody waits for this replica's vote (README 3.4).
+            questions.drop_hint(&digest);
+            cx.clocks.merge(cx.now, lamport, &dense);
+            self.store_batch(cx, &digest, None);
+        } else if cx.is_working() {
             self.vote_on(cx, digest, gateway);
+            // A batch that was final when it first came has no applied record of ours yet.
+            self.dirty.insert(digest);
         } else if known.is_none() {
             self.store_batch(cx, &digest, None);
         }
-        self.meet_certificate(cx, questions, &digest);
+        self.merge_early(cx, early);
         true
     }
 
-    /// A batch has come: the certificate that came before it counts now.
-    fn meet_certificate(&mut self, cx: &mut Cx<'_>, questions: &mut Questions, digest: &Digest) {
-        if let Some(certificate) = questions.take_certificate(digest) {
+    /// A batch has come: the records that came before it count now.
+    fn merge_early(&mut self, cx: &mut Cx<'_>, early: Early) {
+        if let Some(certificate) = early.certificate {
             self.merge_certificate(cx, certificate);
         }
+        early.applied.into_values().for_each(|applied| self.merge_applied(cx, applied));
         self.settle(cx);
     }
 

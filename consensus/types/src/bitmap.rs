@@ -151,6 +151,12 @@ impl Bitmap {
         self.bytes.iter().all(|byte| *byte == 0)
     }
 
+    /// Whether every bit is set.
+    #[must_use]
+    pub fn is_full(&self) -> bool {
+        self.ones() == u32::from(self.count())
+    }
+
     /// The set bits, ascending.
     pub fn iter(&self) -> impl Iterator<Item = u16> + '_ {
         let bits = self.bytes.iter().zip(0u16..).filter(|(byte, _)| **byte != 0);

@@ -199,9 +199,11 @@ async fn verify(
     let (gate, here) = (handle.gate.clone(), handle.node.shard);
     let count: usize = messages.iter().map(|(_, message)| signatures(message).max(PER_MESSAGE)).sum();
     let work = move || {
-        let signed = messages.iter().filter(|(from, message)| from.shard == here && signatures(message) > 0);
-        if signed.clone().count() > 1 {
-            gate.check_ahead(signed.map(|(_, message)| message));
+        let ours = messages.iter().filter(|(from, _)| from.shard == here).map(|(_, message)| message);
+        let large = ours.clone().filter(|message| signatures(message) > 0).count();
+        // In a triad a final batch comes with its proof of four signatures. For fewer, it does not pay to hash a batch twice.
+        if large > 1 || (large == 1 && ours.clone().any(|message| matches!(message, Message::Certificate(_)))) {
+            gate.check_ahead(ours);
         }
         messages.into_iter().map(|(from, message)| gate.message(from, message)).collect()
     };

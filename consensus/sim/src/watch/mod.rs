@@ -115,6 +115,8 @@ pub struct Watch {
     pub certified: BTreeMap<Slot, PaymentId>,
     /// Payments final by anyone's count.
     pub finals: BTreeSet<PaymentId>,
+    /// Applied records that gateways have passed on to a replica that they did not ask.
+    pub passed_on: u64,
     pub(crate) records: records::Records,
     /// The plain ledger that follows the agreed cuts.
     pub model: model::Model,
@@ -140,6 +142,7 @@ impl Watch {
             votes: BTreeMap::new(),
             certified: BTreeMap::new(),
             finals: BTreeSet::new(),
+            passed_on: 0,
             records: records::Records::default(),
             model: model::Model::new(&shape),
             cuts: cuts::Cuts::new(&shape),
@@ -209,6 +212,10 @@ impl Watch {
                 Ok(())
             }
             Message::Applied(applied) if applied.replica == from.replica => self.applied_leaves(from, applied, store),
+            Message::Applied(applied) => {
+                self.passed_on += u64::from(!self.seats.is_closed(&applied.header));
+                Ok(())
+            }
             Message::Report(report) if report.replica == from.replica => {
                 // It speaks for certificates, and its replica's votes are behind them.
                 report.bits.iter().for_each(|entry| self.own_vote(from, &entry.header, store));

@@ -1,0 +1,223 @@
+//! A gateway of a triad asks one voter alone (README 3.4).
+#![allow(
+    missing_docs,
+    clippy::arithmetic_side_effects,
+    clippy::indexing_slicing,
+    clippy::unwrap_used,
+    reason = "tests"
+)]
+
+use smt_consensus::Stage;
+use smt_consensus::replica::Voting;
+use smt_sim::describe::brief;
+use smt_sim::lab::{Lab, Mail, pay};
+use smt_sim::watch::Watch;
+use smt_types::PaymentId;
+use smt_types::message::Message;
+use std::collections::BTreeSet;
+
+/// Longer than gateway 0 waits for its one voter, and shorter than any other timer.
+const LATE_US: u64 = 8_000;
+
+/// Gateway 0 makes a batch of `count` payments of `payer`, from seq `first` on.
+fn open(lab: &mut Lab, payer: usize, first: u64, count: u64) -> Vec<PaymentId> {
+    let (payer, payee) = (lab.owner(0, payer), lab.owner(0, 3).address);
+    let payments: Vec<_> = (first..first + count).map(|seq| pay(&payer, seq, payee, 1)).collect();
+    // The later ones wait for the first, so that all get into one batch.
+    for payment in payments.iter().rev() {
+        lab.watch.as_mut().unwrap().signed(payment);
+        lab.submit(0, payment);
+    }
+    while asked(lab).is_empty() {
+        lab.pass(500);
+    }
+    payments.iter().map(|payment| payment.payment.id()).collect()
+}
+
+/// A triad in which replica 1 has been the first to answer gateway 0.
+fn warm() -> Lab {
+    let mut lab = Lab::new(0);
+    lab.watch = Some(Watch::new(lab.shape.clone()));
+    open(&mut lab, 0, 0, 2);
+    lab.deliver(|_| true);
+    lab.events.clear();
+    lab
+}
+
+/// Who is sent a batch now.
+fn asked(lab: &Lab) -> Vec<usize> {
+    lab.mail.iter().filter(|mail| matches!(mail.message, Message::Batch(..))).map(|mail| mail.to).collect()
+}
+
+#[test]
+fn the_third_replica_learns_that_a_batch_is_final_and_signs_nothing() {
+    let mut lab = warm();
+    let (ids, payee) = (open(&mut lab, 1, 0, 2), lab.owner(0, 3).address);
+    assert_eq!(asked(&lab), [1]);
+    lab.deliver(|mail| mail.from != 2);
+    assert!((0..3).all(|node| lab.stages(node, Stage::Final) == ids && lab.balance(node, &payee) == 404));
+    // Nobody is reminded either.
+    lab.pass(500_000);
+    let is_of_batch = |mail: &&Mail| ["batch", "vote", "certificate", "applied"].contains(&mail.message.kind());
+    assert_eq!(lab.mail.iter().filter(is_of_batch).count(), 0, "{:?}", lab.mail);
+    assert_eq!(lab.broken, None);
+}
+
+#[test]
+fn a_lone_payment_and_every_64th_batch_go_to_both() {
+    let mut lab = warm();
+    open(&mut lab, 0, 2, 1);
+    assert_eq!(asked(&lab), [1, 2]);
+    lab.deliver(|_| true);
+    for number in 2..66 {
+        open(&mut lab, 1, 2 * (number - 2), 2);
+        let expected: &[usize] = [&[1][..], &[1, 2], &[2]][usize::from(number >= 64) + usize::from(number > 64)];
+        assert_eq!(asked(&lab), expected, "batch {number}");
+        // Replica 2 answers first, if it is asked.
+        lab.deliver(|mail| mail.to != 1);
+        lab.deliver(|_| true);
+    }
+}
+
+#[test]
+fn a_late_voter_is_replaced() {
+    let mut lab = warm();
+    lab.stop(1);
+    let ids = open(&mut lab, 1, 0, 2);
+    lab.pass(LATE_US);
+    lab.deliver(|_| true);
+    assert_eq!(lab.stages(0, Stage::Final), ids);
+    open(&mut lab, 1, 2, 2);
+    assert_eq!(asked(&lab), [2]);
+}
+
+#[test]
+fn after_a_refusal_the_other_replica_is_asked_at_once() {
+    let mut lab = warm();
+    // Replica 1 votes for a payment, and never learns that it is certified. So it refuses the next ones.
+    open(&mut lab, 1, 0, 2);
+    lab.part_votes();
+    lab.deliver(|mail| mail.to != 1 || matches!(mail.message, Message::Batch(..)));
+    lab.lose(|_| true);
+    lab.pass(LATE_US);
+    lab.deliver(|mail| mail.to != 1);
+    lab.lose(|_| true);
+    // Its answer to a lone payment makes it the fastest again.
+    open(&mut lab, 2, 0, 1);
+    lab.deliver(|_| true);
+    let ids = open(&mut lab, 1, 2, 2);
+    assert_eq!(asked(&lab), [1]);
+    lab.deliver(|_| true);
+    assert!(lab.stages(0, Stage::Final).ends_with(&ids));
+}
+
+#[test]
+fn a_replica_that_gets_the_batch_without_its_proof_votes_and_gets_receipts() {
+    for lost in [&["applied"][..], &["certificate"], &["applied", "certificate"]] {
+        let mut lab = warm();
+        let ids = open(&mut lab, 1, 0, 2);
+        lab.deliver(|mail| mail.to != 2);
+        lab.lose(|mail| lost.contains(&mail.message.kind()));
+        lab.deliver(|_| true);
+        assert_eq!(lab.stages(2, Stage::Final), ids, "{lost:?}");
+    }
+}
+
+/// More batches than a replica keeps hints for.
+#[test]
+fn a_backlog_is_taken_in_without_votes_and_a_restart_adds_none() {
+    let (mut lab, mut backlog, mut ids) = (warm(), Vec::new(), Vec::new());
+    for number in 0..50 {
+        ids.extend(open(&mut lab, 1, 2 * number, 2));
+        lab.deliver(|mail| mail.to != 2);
+        backlog.append(&mut lab.mail);
+    }
+    lab.mail = backlog;
+    let is_vote = |mail: &Mail| matches!(mail.message, Message::Vote(..));
+    lab.deliver(|mail| !is_vote(mail));
+    assert_eq!(lab.stages(2, Stage::Final), ids);
+    lab.places[2].store.sync();
+    lab.restart(2);
+    lab.live(50_000, |mail| !is_vote(mail));
+    assert_eq!(lab.replica(2).voting(), &Voting::Yes);
+    assert!(!lab.mail.iter().any(is_vote));
+}
+
+/// What is on its way is lost. Then a replica stops for good, or restarts, or none does. Those that are up must agree, and must keep every
+/// payment that one of them has seen certified, or that was final anywhere.
+fn end(mut lab: Lab, seen: &Lab, trouble: Option<(usize, bool)>) -> Result<(), String> {
+    lab.lose(|_| true);
+    if let Some((node, returns)) = trouble {
+        if returns { lab.restart(node) } else { lab.stop(node) }
+    }
+    for _ in 0..160 {
+        lab.pass(25_000);
+        lab.deliver(|_| true);
+    }
+    let up: Vec<usize> = (0..3).filter(|node| lab.places[*node].replica.is_some()).collect();
+    let (payer, payee) = (lab.owner(0, 1).address, lab.owner(0, 3).address);
+    let balances: BTreeSet<_> =
+        up.iter().map(|node| (lab.balance(*node, &payer), lab.balance(*node, &payee))).collect();
+    let is_owed = up.contains(&0) || up.iter().any(|node| !seen.stages(*node, Stage::Certified).is_empty());
+    let has_receipts = |node: &usize| [seen, &lab].iter().any(|lab| !lab.stages(*node, Stage::Final).is_empty());
+    match Vec::from_iter(balances).as_slice() {
+        _ if lab.broken.is_some() => Err(format!("{:?}", lab.broken)),
+        [(398, 404)] if up.iter().any(has_receipts) => Ok(()),
+        [(400, 402)] if !is_owed => Ok(()),
+        balances => Err(format!("balances {balances:?}, or no receipts")),
+    }
+}
+
+fn copy(lab: &Lab) -> Lab {
+    Lab { events: lab.events.clone(), ..lab.copy() }
+}
+
+/// Every order in which the messages of one batch arrive, with the gateway's timer at every point, and all endings of every `stride`-th state.
+fn search(stride: usize) {
+    let mut start = warm();
+    open(&mut start, 1, 0, 2);
+    let (mut seen, mut todo) = (BTreeSet::new(), vec![(start, false, Vec::new())]);
+    let troubles = (0..3).flat_map(|node| [Some((node, true)), Some((node, false))]).chain([None]);
+    while let Some((lab, has_waited, steps)) = todo.pop() {
+        if !seen.insert(lab.digest()) {
+            continue;
+        }
+        assert_eq!(lab.broken, None, "after {steps:#?}");
+        for trouble in troubles.clone().filter(|_| seen.len().is_multiple_of(stride)) {
+            assert_eq!(end(lab.copy(), &lab, trouble), Ok(()), "{trouble:?} after {steps:#?}");
+        }
+        let with = |step: String| steps.iter().cloned().chain([step]).collect::<Vec<_>>();
+        for at in 0..lab.mail.len() {
+            let mut next = copy(&lab);
+            let Mail { from, to, message } = next.mail.remove(at);
+            let step = format!("{from} to {to}: {}", brief(&message));
+            next.hand(from, to, message);
+            todo.push((next, has_waited, with(step)));
+        }
+        if !has_waited {
+            let mut next = copy(&lab);
+            next.pass(LATE_US);
+            todo.push((next, true, with("the voter is late".to_owned())));
+        }
+    }
+    assert!(seen.len() > 10_000, "{} states", seen.len());
+}
+
+#[test]
+fn schedules_of_one_batch_end_well() {
+    search(23);
+}
+
+#[test]
+#[ignore = "takes two minutes"]
+fn every_schedule_of_one_batch_ends_well() {
+    search(1);
+}
+
+/// The seeded runs are worth something for these rules only if they get there.
+#[test]
+fn seeds_have_thrifty_batches() {
+    let run = |seed| smt_sim::simulate(seed, smt_sim::Options { level: Some(0), ..Default::default() }).counts.told;
+    let told: Vec<u64> = (0..8).map(run).collect();
+    assert!(told.iter().sum::<u64>() > 100, "{told:?}");
+}
