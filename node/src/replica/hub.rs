@@ -9,7 +9,7 @@ use crate::rpc::stage::{GIVEN_UP_KEPT, GIVEN_UP_MAX, STAGES_FOLLOWED, Stage, cor
 use crate::rpc::wire::Decimal;
 use smt_consensus::{Event, Reject};
 use smt_types::header::CertifiedHeader;
-use smt_types::{Epoch, PaymentId, SignedPayment};
+use smt_types::{Digest, Epoch, PaymentId, SignedPayment};
 use std::collections::{HashMap, VecDeque};
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -28,6 +28,8 @@ pub enum Progress {
         stage: Stage,
         /// The epoch, from stage `final` on.
         epoch: Option<Epoch>,
+        /// The batch by which it reached the stage, and its index there.
+        position: Option<(Digest, u16)>,
     },
     /// This replica has given it up.
     GaveUp(Reject),
@@ -184,9 +186,10 @@ impl Hub {
     /// Publishes an event. Steps of payments with the same stage and epoch are collected until [`Self::flush`].
     pub fn publish(&self, event: &Event) {
         match event {
-            Event::Stages { stage, epoch, payments, .. } if self.is_wanted(core_stage(*stage)) => {
-                let ids: Vec<PaymentId> = payments.iter().map(|(id, _)| *id).collect();
-                self.publish_stages(*stage, *epoch, &ids);
+            Event::Stages { stage, epoch, payments, batch } if self.is_wanted(core_stage(*stage)) => {
+                self.flush();
+                let placed = payments.iter().map(|(id, index)| (*id, Some((*batch, *index))));
+                self.publish_run(core_stage(*stage), epoch_of(*stage, *epoch), placed);
             }
             Event::Credited { id, epoch, .. } => self.gather(Stage::Credited, Some(*epoch), *id),
             Event::Incoming { id, .. } => self.gather(Stage::Incoming, None, *id),
@@ -206,12 +209,6 @@ impl Hub {
             Event::Header(header) => self.publish_header(header),
             _ => {}
         }
-    }
-
-    /// Publishes that payments have reached a stage.
-    pub fn publish_stages(&self, stage: smt_consensus::Stage, epoch: Epoch, ids: &[PaymentId]) {
-        self.flush();
-        self.publish_run(core_stage(stage), epoch_of(stage, epoch), ids);
     }
 
     /// Publishes a certified header of the own shard.
@@ -249,18 +246,26 @@ impl Hub {
 
     fn tell_run(&self, run: &mut Run) {
         if let Some((stage, epoch)) = run.head.take() {
-            self.publish_run(stage, epoch, &run.ids);
-            run.ids.clear();
+            self.publish_run(stage, epoch, run.ids.drain(..).map(|id| (id, None)));
         }
     }
 
-    fn publish_run(&self, stage: Stage, epoch: Option<Epoch>, ids: &[PaymentId]) {
-        if self.watched.load(Ordering::Acquire) > 0 {
-            let watchers = lock(&self.watchers);
-            let progress = Progress::Reached { stage, epoch };
-            ids.iter().for_each(|id| send(&watchers, id, &progress));
+    fn publish_run(
+        &self,
+        stage: Stage,
+        epoch: Option<Epoch>,
+        payments: impl Iterator<Item = (PaymentId, Option<(Digest, u16)>)>,
+    ) {
+        let watchers = (self.watched.load(Ordering::Acquire) > 0).then(|| lock(&self.watchers));
+        let mut ids = Vec::with_capacity(payments.size_hint().0);
+        for (id, position) in payments {
+            if let Some(watchers) = &watchers {
+                send(watchers, &id, &Progress::Reached { stage, epoch, position });
+            }
+            ids.push(id);
         }
-        self.tell_followers(stage, epoch, ids);
+        drop(watchers);
+        self.tell_followers(stage, epoch, &ids);
     }
 
     /// A recently abandoned payment and the reason.

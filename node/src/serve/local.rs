@@ -7,6 +7,7 @@ pub(crate) mod watch;
 
 use super::convert;
 use super::queues::Queues;
+use super::receipts::{BatchRecord, FRESH_BATCHES};
 use crate::join::NetworkView;
 use crate::replica::ReplicaHandle;
 use crate::replica::history::{HistoryEntry, HistoryReader};
@@ -23,7 +24,7 @@ use crate::store::{Column, KeyRange, Order};
 use smt_consensus::verify::Submission;
 use smt_consensus::{Ledger as _, Reader as _, Replica, archive};
 use smt_ledger::ShardLedger;
-use smt_types::crypto::SecretKey;
+use smt_types::crypto::{Cache, SecretKey};
 use smt_types::evidence::Evidence;
 use smt_types::header::CertifiedHeader;
 use smt_types::{
@@ -57,6 +58,8 @@ pub struct Local {
     /// One faucet payment at a time: the next seq is free only when the previous payment is certified.
     faucet_lock: tokio::sync::Mutex<()>,
     pub(crate) tally: Tally,
+    /// Batches that have become final lately.
+    pub(super) fresh: Cache<Arc<BatchRecord>>,
     pub(crate) watch: Watch,
     pub(crate) proven: Proven,
     pub(crate) queues: Queues,
@@ -73,7 +76,8 @@ impl Local {
         let faucet_lock = tokio::sync::Mutex::new(());
         let (tally, proven, watch) = (Tally::default(), Proven::default(), Watch::default());
         let desk = Arc::new(Desk::new(handle.clone(), view.clone()));
-        Local { handle, view, faucet, faucet_lock, tally, watch, proven, queues: Queues::default(), desk }
+        let fresh = Cache::new(FRESH_BATCHES);
+        Local { handle, view, faucet, faucet_lock, tally, fresh, watch, proven, queues: Queues::default(), desk }
     }
 
     pub(crate) fn committed(&self) -> Committed<'_> {

@@ -13,6 +13,7 @@ use smt_types::receipt::{AppliedPart, MAX_RECEIPT_BYTES, Receipt};
 use smt_types::vote::Applied;
 use smt_types::{Bounded, Canonical, Digest, Epoch, PaymentId, SignedPayment, Slot};
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 /// Time limit for another replica's receipts.
@@ -20,6 +21,9 @@ const NEAR_WAIT: Duration = Duration::from_secs(1);
 
 /// Maximum number of ids per request to another replica, so that the receipts fit into one answer.
 const NEAR_MAX: usize = 256;
+
+/// Batches that are kept for [`Local::fresh_receipt`], of at most 300 KiB each.
+pub(super) const FRESH_BATCHES: usize = 16;
 
 /// Most bytes of hand-overs in the receipts of one call, so that its answer fits between replicas. The first receipt is exempt.
 pub(crate) const HAND_OVER_BYTES_MAX: usize = 2 << 20;
@@ -36,10 +40,18 @@ pub(crate) struct BatchRecord {
     pub(crate) batch: Batch,
     applied: Vec<Applied>,
     /// Computed when the first receipt needs it.
-    tree: Option<BatchTree>,
+    tree: OnceLock<Option<BatchTree>>,
 }
 
 impl BatchRecord {
+    fn read(local: &Local, digest: &Digest) -> Option<BatchRecord> {
+        let reader = local.committed();
+        // Applied records are deleted together with their batch.
+        let applied = archive::applied(&reader, digest);
+        let (batch, _) = archive::batch(&reader, digest)?;
+        Some(BatchRecord { batch, applied, tree: OnceLock::new() })
+    }
+
     /// The records of payment `index` that result in the earliest epoch, by replica; `None` without a quorum.
     fn parts(&self, index: u16, quorum: usize) -> Option<Vec<&Applied>> {
         let mut parts: Vec<&Applied> = self.applied.iter().filter(|applied| applied.bits.get(index)).collect();
@@ -58,12 +70,11 @@ impl BatchRecord {
         self.parts(index, quorum)?.iter().map(|part| part.open_epoch).max()
     }
 
-    fn receipt(&mut self, index: u16, quorum: usize) -> Option<Receipt> {
+    fn receipt(&self, index: u16, quorum: usize) -> Option<Receipt> {
         let payment = self.batch.payments.get(usize::from(index))?.clone();
-        if self.tree.is_none() {
-            self.tree = BatchTree::of(self.batch.payments.iter().map(SignedPayment::leaf).collect());
-        }
-        let path = self.tree.as_ref()?.path(index)?;
+        let tree =
+            self.tree.get_or_init(|| BatchTree::of(self.batch.payments.iter().map(SignedPayment::leaf).collect()));
+        let path = tree.as_ref()?.path(index)?;
         let parts = self.parts(index, quorum)?.into_iter().map(|applied| AppliedPart {
             replica: applied.replica,
             bits: applied.bits.clone(),
@@ -81,15 +92,8 @@ pub(crate) struct Batches(BTreeMap<Digest, Option<BatchRecord>>);
 
 impl Batches {
     /// A stored batch, if this replica has it.
-    pub(crate) fn get(&mut self, local: &Local, digest: &Digest) -> Option<&mut BatchRecord> {
-        let read = || {
-            let reader = local.committed();
-            // Applied records are deleted together with their batch.
-            let applied = archive::applied(&reader, digest);
-            let (batch, _) = archive::batch(&reader, digest)?;
-            Some(BatchRecord { batch, applied, tree: None })
-        };
-        self.0.entry(*digest).or_insert_with(read).as_mut()
+    pub(crate) fn get(&mut self, local: &Local, digest: &Digest) -> Option<&BatchRecord> {
+        self.0.entry(*digest).or_insert_with(|| BatchRecord::read(local, digest)).as_ref()
     }
 }
 
@@ -98,6 +102,16 @@ fn not_yet(id: &PaymentId) -> RpcError {
 }
 
 impl Local {
+    /// The receipt of a payment that has just become final at this position. The calls that wait for one batch share one reading of it.
+    pub(crate) fn fresh_receipt(&self, (digest, index): (Digest, u16)) -> Option<Receipt> {
+        let quorum = self.quorum();
+        self.fresh.held(&digest.0).and_then(|record| record.receipt(index, quorum)).or_else(|| {
+            let record = Arc::new(BatchRecord::read(self, &digest)?);
+            self.fresh.hold(&digest.0, record.clone());
+            record.receipt(index, quorum)
+        })
+    }
+
     /// The positions of payments in batches, in a cut or live. The outer `Option` tells whether the payment is known.
     async fn positions_of(&self, wanted: &[Wanted]) -> Result<Vec<Option<Option<(Digest, u16)>>>, RpcError> {
         let reader = self.committed();

@@ -14,7 +14,7 @@ use crate::rpc::stage::{Stage, core_stage, rank};
 use crate::rpc::wire::{Decimal, HexBytes};
 use smt_consensus::Reject;
 use smt_consensus::verify::Submission;
-use smt_types::{Canonical, Epoch, PaymentId, SignedPayment, Slot};
+use smt_types::{Canonical, Digest, Epoch, PaymentId, SignedPayment, Slot};
 use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
@@ -33,6 +33,8 @@ pub(crate) use super::convert::stage_of as stage_of_wait;
 struct Reached {
     stage: Stage,
     epoch: Option<Epoch>,
+    /// Where it is final, if the replica has just said so.
+    final_at: Option<(Digest, u16)>,
 }
 
 impl Local {
@@ -101,8 +103,9 @@ impl Local {
                 let Some(entry @ Ok(_)) = reached.get_mut(*index) else { continue };
                 let Ok(before) = entry else { continue };
                 match &progress {
-                    Progress::Reached { stage, epoch } if rank(*stage) > rank(before.stage) => {
-                        *before = Reached { stage: *stage, epoch: epoch.or(before.epoch) };
+                    Progress::Reached { stage, epoch, position } if rank(*stage) > rank(before.stage) => {
+                        let final_at = position.filter(|_| *stage == Stage::Final);
+                        *before = Reached { stage: *stage, epoch: epoch.or(before.epoch), final_at };
                         done = rank(*stage) >= wanted;
                     }
                     Progress::Reached { .. } => {}
@@ -187,17 +190,20 @@ impl Local {
         shown: bool,
         deadline: Instant,
     ) -> Vec<Outcome> {
-        let is_final = |reached: &Result<Reached, RpcError>| {
-            let is_final =
-                |reached: &Reached| rank(reached.stage) >= rank(Stage::Final) && reached.stage != Stage::Void;
-            shown && reached.as_ref().is_ok_and(is_final)
-        };
-        let pairs = named.iter().zip(&reached).filter(|(_, reached)| is_final(reached));
-        let wanted: Vec<Wanted> = pairs.map(|((id, slot), _)| Wanted { id: *id, slot: Some(*slot) }).collect();
+        let is_final =
+            |reached: &&Reached| shown && rank(reached.stage) >= rank(Stage::Final) && reached.stage != Stage::Void;
+        let (mut receipts, mut lacking) = (HashMap::new(), Vec::new());
+        super::local::reading(if shown { named.len() } else { 0 }, || {
+            for ((id, slot), reached) in named.iter().zip(&reached) {
+                let Some(reached) = reached.as_ref().ok().filter(is_final) else { continue };
+                match reached.final_at.and_then(|position| self.fresh_receipt(position)) {
+                    Some(receipt) => drop(receipts.insert(*id, receipt)),
+                    None => lacking.push(Wanted { id: *id, slot: Some(*slot) }),
+                }
+            }
+        });
         // A cut may be decided before the last signature of a receipt has arrived.
         let enough = deadline.min(after(RECEIPT_WAIT));
-        let mut receipts = HashMap::new();
-        let mut lacking = wanted;
         while !lacking.is_empty() {
             let found = self.receipts_here_or_near(&lacking).await;
             let mut left = Vec::new();
@@ -219,7 +225,7 @@ impl Local {
         let level = self.view.genesis.level;
         let mut spent = 0usize;
         let each = named.iter().zip(reached).map(|((id, slot), reached)| {
-            let Reached { stage, epoch } = reached?;
+            let Reached { stage, epoch, .. } = reached?;
             if stage == Stage::Void {
                 let text = format!(
                     "seq {} is void: two payments were signed with it, and neither will be applied; sign the payment again with the next seq",
@@ -281,7 +287,7 @@ impl Local {
 /// Converts the core's answer.
 fn explain(admitted: Admitted) -> Result<Reached, RpcError> {
     match admitted {
-        Ok(stage) => Ok(Reached { stage: core_stage(stage), epoch: None }),
+        Ok(stage) => Ok(Reached { stage: core_stage(stage), epoch: None, final_at: None }),
         Err(refused) => Err(refusal(&refused)),
     }
 }
