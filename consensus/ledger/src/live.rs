@@ -8,6 +8,7 @@ use crate::history::{Entry, Fate};
 use smt_consensus::ports::{ApplyError, Known, LiveAccount};
 use smt_consensus::table::Table;
 use smt_types::{Address, Amount, PaymentId, Slot};
+use std::mem::take;
 
 /// The part of a payment that moves money.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -110,13 +111,14 @@ impl Live {
             first.filter(|entry| entry.slot == *slot).or_else(search)
         };
         // Credits first: in the order they were applied in, debits then find their predecessors and their funds.
-        for (slot, transfer) in take_items(&mut self.credited) {
+        let (mut credited, mut ahead) = (take(&mut self.credited), take(&mut self.ahead));
+        for (slot, transfer) in credited.drain(..) {
             if find(&slot).is_none() && cut.get(&slot.payer).is_none_or(|account| slot.seq >= account.next_seq) {
                 self.credit(cut, slot, transfer);
             }
         }
         let mut displaced = Vec::new();
-        for (slot, transfer) in take_items(&mut self.ahead) {
+        for (slot, transfer) in ahead.drain(..) {
             let stays = match find(&slot) {
                 Some(entry) => entry.fate == Fate::Payment(transfer.id),
                 None => self.apply(cut, slot, transfer).is_ok(),
@@ -125,14 +127,13 @@ impl Live {
                 displaced.push((slot, transfer.id));
             }
         }
+        // The old lists keep their memory: the next epoch is mostly like the last one.
+        credited.append(&mut self.credited);
+        ahead.append(&mut self.ahead);
+        (self.credited, self.ahead) = (credited, ahead);
         displaced.sort_unstable();
         displaced
     }
-}
-
-/// Takes the items, and leaves room for as many: the next epoch is mostly like the last one.
-fn take_items<T>(list: &mut Vec<T>) -> Vec<T> {
-    std::mem::replace(list, Vec::with_capacity(list.len()))
 }
 
 fn sorted(payments: &[(Slot, Transfer)]) -> std::vec::IntoIter<(Slot, PaymentId)> {

@@ -114,10 +114,10 @@ impl Base<'_> {
             let fate = passed.payment.map_or(Fate::Void, |joining| Fate::Payment(joining.id));
             Entry { slot: passed.slot, fate }
         };
-        let joined = |passed: &Passed<'_>| {
+        let mut joined = Vec::with_capacity(slots.len());
+        joined.extend(slots.iter().filter_map(|passed| {
             passed.payment.map(|Joining { id, index, .. }| Joined { slot: passed.slot, id, index })
-        };
-        let joined = slots.iter().filter_map(joined).collect();
+        }));
         let entries = slots.iter().map(entry).collect();
         Ok(Plan { joined, entries, accounts, links, outgoing, credited, for_objects, levels, supply })
     }

@@ -103,7 +103,8 @@ impl Parts {
         }
         match cx.ledger.begin_cut(value, &named.payments, &credits, cx.id.params.cut_slice) {
             Ok(Arrivals { joined, credited, paid }) => {
-                let payments = joined.iter().filter_map(|joined| named.joined(joined)).collect();
+                let mut payments = Vec::with_capacity(joined.len());
+                payments.extend(joined.iter().filter_map(|joined| named.joined(joined)));
                 epoch.executing = Some(Owed::new(value.epoch, named.batches, payments, credited, paid));
                 if let Some(Reconfiguration::Rules(rules)) = epoch.announced {
                     cx.ledger.change_rules(rules);
@@ -162,7 +163,8 @@ impl Parts {
             links: changes.digest(),
             ..epoch.header.clone()
         };
-        let joined = owed.positions().collect::<Vec<(_, Position)>>();
+        let mut joined: Vec<(_, Position)> = Vec::with_capacity(owed.payments().len());
+        joined.extend(owed.positions());
         certify.close_slots(cx, &owed);
         certify.unlock(cx, value, &snapshot.displaced);
         for (_, _, credit) in owed.credits() {

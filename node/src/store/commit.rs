@@ -14,6 +14,9 @@ use super::{Column, StoreError};
 /// holds at most 262,144 payments of some 700 bytes outside of cuts.
 pub const MAX_WRITE_SET_BYTES: usize = 1024 * 1024 * 1024;
 
+/// What [`WriteSet::batch`] puts before the records: RocksDB's header and the mark.
+const HEAD_BYTES: usize = 12 + MARK_PREFIX.len() + 32;
+
 /// When a commit returns.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Durability {
@@ -52,7 +55,8 @@ impl WriteSet {
         let bytes = |(_, key, value): (_, &[u8], Option<&[u8]>)| {
             key.len().saturating_add(value.map_or(0, <[u8]>::len)).saturating_add(8)
         };
-        let mut set = WriteSet { records: Vec::with_capacity(writes.clone().map(bytes).sum()), ..WriteSet::new() };
+        let room = writes.clone().map(bytes).sum::<usize>().saturating_add(HEAD_BYTES);
+        let mut set = WriteSet { records: Vec::with_capacity(room), ..WriteSet::new() };
         writes.for_each(|(column, key, value)| set.push(column, key, value));
         set
     }
@@ -114,10 +118,11 @@ impl WriteSet {
     }
 
     /// The set as a write batch. Its mark comes first, where the check of the log expects it.
-    fn batch(&self, mark: &Mark) -> WriteBatch {
+    fn batch(mut self, mark: &Mark) -> WriteBatch {
         // Each record has a byte of key, so `MAX_WRITE_SET_BYTES` bounds the count too. RocksDB fills in the sequence number.
         let count = u32::try_from(self.count).unwrap_or(u32::MAX).to_le_bytes();
-        WriteBatch::from_data(&[&[0; 8][..], &count, &MARK_PREFIX, &mark.encode(), &self.records].concat())
+        self.records.splice(..0, [&[0; 8][..], &count, &MARK_PREFIX, &mark.encode()].concat());
+        WriteBatch::from_data(&self.records)
     }
 }
 
