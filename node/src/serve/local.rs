@@ -5,9 +5,9 @@ pub(crate) mod past;
 pub(crate) mod proven;
 pub(crate) mod watch;
 
+use super::batches::Fresh;
 use super::convert;
 use super::queues::Queues;
-use super::receipts::{BatchRecord, FRESH_BATCHES};
 use crate::join::NetworkView;
 use crate::replica::ReplicaHandle;
 use crate::replica::history::{HistoryEntry, HistoryReader};
@@ -24,7 +24,7 @@ use crate::store::{Column, KeyRange, Order};
 use smt_consensus::verify::Submission;
 use smt_consensus::{Ledger as _, Reader as _, Replica, archive};
 use smt_ledger::ShardLedger;
-use smt_types::crypto::{Cache, SecretKey};
+use smt_types::crypto::SecretKey;
 use smt_types::evidence::Evidence;
 use smt_types::header::CertifiedHeader;
 use smt_types::{
@@ -58,8 +58,7 @@ pub struct Local {
     /// One faucet payment at a time: the next seq is free only when the previous payment is certified.
     faucet_lock: tokio::sync::Mutex<()>,
     pub(crate) tally: Tally,
-    /// Batches that have become final lately.
-    pub(super) fresh: Cache<Arc<BatchRecord>>,
+    pub(super) fresh: Fresh,
     pub(crate) watch: Watch,
     pub(crate) proven: Proven,
     pub(crate) queues: Queues,
@@ -76,7 +75,7 @@ impl Local {
         let faucet_lock = tokio::sync::Mutex::new(());
         let (tally, proven, watch) = (Tally::default(), Proven::default(), Watch::default());
         let desk = Arc::new(Desk::new(handle.clone(), view.clone()));
-        let fresh = Cache::new(FRESH_BATCHES);
+        let fresh = Fresh::new();
         Local { handle, view, faucet, faucet_lock, tally, fresh, watch, proven, queues: Queues::default(), desk }
     }
 

@@ -1,8 +1,8 @@
 //! Looks up payments of this shard by id, with one query to the core and one read per batch.
 
+use super::batches::Batches;
 use super::convert::{self, hex32};
 use super::local::Local;
-use super::receipts::Batches;
 use crate::rpc::error::{ErrorKind, RpcError};
 use crate::rpc::schema;
 use crate::rpc::stage::{Stage, core_stage, end_stage, rank};
@@ -92,11 +92,11 @@ impl Local {
             Known::Live(signed, position, stage) => (signed.as_ref().clone(), *position, *stage, None),
             Known::GivenUp(signed, reject) => (signed.as_ref().clone(), None, end_stage(reject), None),
             Known::Void((digest, index, epoch)) => {
-                let signed = batches.get(self, digest)?.batch.payments.get(usize::from(*index))?.clone();
+                let signed = batches.get(&self.committed(), digest)?.batch.payments.get(usize::from(*index))?.clone();
                 (signed, Some((*digest, *index)), Stage::Void, Some(*epoch))
             }
             Known::Joined((digest, index, epoch)) => {
-                let batch = &batches.get(self, digest)?.batch;
+                let batch = &batches.get(&self.committed(), digest)?.batch;
                 let signed = batch.payments.get(usize::from(*index))?.clone();
                 let here = self.handle.node().shard;
                 // Old headers are deleted. Later headers build on them, so they were certified.
@@ -111,7 +111,8 @@ impl Local {
                 (signed, Some((*digest, *index)), stage, Some(*epoch))
             }
         };
-        let record = position.and_then(|(digest, index)| Some((digest, index, batches.get(self, &digest)?)));
+        let record =
+            position.and_then(|(digest, index)| Some((digest, index, batches.get(&self.committed(), &digest)?)));
         let is_void = stage == Stage::Void;
         let reason = match known {
             // If the seq of a waiting payment is used, another payment has used it.

@@ -5,13 +5,14 @@
 //! forwards again.
 //!
 //! Payments go through [`bulk`] (sorts them by shard) and [`submit`] (in their home shard). [`lookup`] and [`receipts`]
-//! read them; `past` reports deleted data. `objects` answers for shared objects, `cuts` for the hierarchy. `epochs` and `follow` serve
+//! read them from `batches`; `past` reports deleted data. `objects` answers for shared objects, `cuts` for the hierarchy. `epochs` and `follow` serve
 //! subscriptions. [`local::proven`] holds the newest proof of the network's state.
 //!
 //! For operators, [`health`] judges the node's state, [`measure`] collects metrics, [`local::watch`] checks disk and clock,
 //! `seats` shows changes of the committee, and `prune` deletes old epochs.
 
 pub mod backend;
+mod batches;
 pub mod bulk;
 pub mod convert;
 mod cuts;

@@ -2,18 +2,16 @@
 //!
 //! Within the node and between replicas a receipt has no hand-overs. It gets them when it leaves for a client ([`Local::for_client`]).
 
+use super::batches::Batches;
 use super::local::Local;
 use crate::rpc::error::{ErrorKind, RpcError};
 use crate::rpc::forwarded::RECEIPTS;
 use crate::rpc::schema::ByIds;
 use crate::rpc::wire::HexBytes;
 use smt_consensus::archive;
-use smt_types::batch::{Batch, BatchTree};
-use smt_types::receipt::{AppliedPart, MAX_RECEIPT_BYTES, Receipt};
-use smt_types::vote::Applied;
-use smt_types::{Bounded, Canonical, Digest, Epoch, PaymentId, SignedPayment, Slot};
+use smt_types::receipt::{MAX_RECEIPT_BYTES, Receipt};
+use smt_types::{Bounded, Canonical, Digest, Epoch, PaymentId, Slot};
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 /// Time limit for another replica's receipts.
@@ -21,9 +19,6 @@ const NEAR_WAIT: Duration = Duration::from_secs(1);
 
 /// Maximum number of ids per request to another replica, so that the receipts fit into one answer.
 const NEAR_MAX: usize = 256;
-
-/// Batches that are kept for [`Local::fresh_receipt`], of at most 300 KiB each.
-pub(super) const FRESH_BATCHES: usize = 16;
 
 /// Most bytes of hand-overs in the receipts of one call, so that its answer fits between replicas. The first receipt is exempt.
 pub(crate) const HAND_OVER_BYTES_MAX: usize = 2 << 20;
@@ -35,83 +30,11 @@ pub(crate) struct Wanted {
     pub(crate) slot: Option<Slot>,
 }
 
-/// A stored batch with its applied records.
-pub(crate) struct BatchRecord {
-    pub(crate) batch: Batch,
-    applied: Vec<Applied>,
-    /// Computed when the first receipt needs it.
-    tree: OnceLock<Option<BatchTree>>,
-}
-
-impl BatchRecord {
-    fn read(local: &Local, digest: &Digest) -> Option<BatchRecord> {
-        let reader = local.committed();
-        // Applied records are deleted together with their batch.
-        let applied = archive::applied(&reader, digest);
-        let (batch, _) = archive::batch(&reader, digest)?;
-        Some(BatchRecord { batch, applied, tree: OnceLock::new() })
-    }
-
-    /// The records of payment `index` that result in the earliest epoch, by replica; `None` without a quorum.
-    fn parts(&self, index: u16, quorum: usize) -> Option<Vec<&Applied>> {
-        let mut parts: Vec<&Applied> = self.applied.iter().filter(|applied| applied.bits.get(index)).collect();
-        // With more signatures than needed, use those with the earliest epochs.
-        parts.sort_by_key(|part| (part.open_epoch, part.replica));
-        parts.truncate(quorum);
-        if parts.len() < quorum {
-            return None;
-        }
-        parts.sort_by_key(|part| part.replica);
-        Some(parts)
-    }
-
-    /// The epoch in which the payment at `index` is final.
-    pub(crate) fn final_epoch(&self, index: u16, quorum: usize) -> Option<Epoch> {
-        self.parts(index, quorum)?.iter().map(|part| part.open_epoch).max()
-    }
-
-    fn receipt(&self, index: u16, quorum: usize) -> Option<Receipt> {
-        let payment = self.batch.payments.get(usize::from(index))?.clone();
-        let tree =
-            self.tree.get_or_init(|| BatchTree::of(self.batch.payments.iter().map(SignedPayment::leaf).collect()));
-        let path = tree.as_ref()?.path(index)?;
-        let parts = self.parts(index, quorum)?.into_iter().map(|applied| AppliedPart {
-            replica: applied.replica,
-            bits: applied.bits.clone(),
-            open_epoch: applied.open_epoch,
-            signature: applied.signature,
-        });
-        let applied = Bounded::truncated(parts.collect());
-        Some(Receipt { header: self.batch.header.clone(), payment, path, applied, hand_overs: Bounded::default() })
-    }
-}
-
-/// The batches of one call, each read once.
-#[derive(Default)]
-pub(crate) struct Batches(BTreeMap<Digest, Option<BatchRecord>>);
-
-impl Batches {
-    /// A stored batch, if this replica has it.
-    pub(crate) fn get(&mut self, local: &Local, digest: &Digest) -> Option<&BatchRecord> {
-        self.0.entry(*digest).or_insert_with(|| BatchRecord::read(local, digest)).as_ref()
-    }
-}
-
 fn not_yet(id: &PaymentId) -> RpcError {
     RpcError::new(ErrorKind::NotYet, format!("payment {id} is not final yet"))
 }
 
 impl Local {
-    /// The receipt of a payment that has just become final at this position. The calls that wait for one batch share one reading of it.
-    pub(crate) fn fresh_receipt(&self, (digest, index): (Digest, u16)) -> Option<Receipt> {
-        let quorum = self.quorum();
-        self.fresh.held(&digest.0).and_then(|record| record.receipt(index, quorum)).or_else(|| {
-            let record = Arc::new(BatchRecord::read(self, &digest)?);
-            self.fresh.hold(&digest.0, record.clone());
-            record.receipt(index, quorum)
-        })
-    }
-
     /// The positions of payments in batches, in a cut or live. The outer `Option` tells whether the payment is known.
     async fn positions_of(&self, wanted: &[Wanted]) -> Result<Vec<Option<Option<(Digest, u16)>>>, RpcError> {
         let reader = self.committed();
@@ -156,7 +79,7 @@ impl Local {
         let each = wanted.iter().zip(positions).map(|(Wanted { id, .. }, position)| {
             let (digest, index) = position.ok_or_else(|| self.unknown(id))?.ok_or_else(|| not_yet(id))?;
             let missing = || if self.first_kept() == Epoch(0) { not_yet(id) } else { self.unknown(id) };
-            let record = batches.get(self, &digest).ok_or_else(missing)?;
+            let record = batches.get(&self.committed(), &digest).ok_or_else(missing)?;
             record.receipt(index, quorum).ok_or_else(|| not_yet(id))
         });
         // A thousand receipts take some milliseconds of reading and hashing.

@@ -196,7 +196,10 @@ impl Local {
         super::local::reading(if shown { named.len() } else { 0 }, || {
             for ((id, slot), reached) in named.iter().zip(&reached) {
                 let Some(reached) = reached.as_ref().ok().filter(is_final) else { continue };
-                match reached.final_at.and_then(|position| self.fresh_receipt(position)) {
+                match reached
+                    .final_at
+                    .and_then(|position| self.fresh.receipt(&self.committed(), position, self.quorum()))
+                {
                     Some(receipt) => drop(receipts.insert(*id, receipt)),
                     None => lacking.push(Wanted { id: *id, slot: Some(*slot) }),
                 }
