@@ -209,7 +209,7 @@ fn schedules_of_one_batch_end_well() {
 }
 
 #[test]
-#[ignore = "takes two minutes"]
+#[ignore = "takes some minutes"]
 fn every_schedule_of_one_batch_ends_well() {
     search(1);
 }
