@@ -7,15 +7,12 @@ use std::sync::{Mutex, PoisonError};
 use rocksdb::{DB, WriteBatch, WriteOptions};
 use smt_consensus::Write;
 
-use super::wal::{MARK_PREFIX, Mark};
+use super::wal::{BATCH_HEAD, MARK_PREFIX, Mark};
 use super::{Column, StoreError};
 
 /// Largest write set, in bytes of keys and values. RocksDB accepts up to 4 GiB. The largest cut is smaller: the core
 /// holds at most 262,144 payments of some 700 bytes outside of cuts.
 pub const MAX_WRITE_SET_BYTES: usize = 1024 * 1024 * 1024;
-
-/// What [`WriteSet::batch`] puts before the records: RocksDB's header and the mark.
-const HEAD_BYTES: usize = 12 + MARK_PREFIX.len() + 32;
 
 /// When a commit returns.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -55,7 +52,7 @@ impl WriteSet {
         let bytes = |(_, key, value): (_, &[u8], Option<&[u8]>)| {
             key.len().saturating_add(value.map_or(0, <[u8]>::len)).saturating_add(8)
         };
-        let room = writes.clone().map(bytes).sum::<usize>().saturating_add(HEAD_BYTES);
+        let room = writes.clone().map(bytes).sum::<usize>().saturating_add(BATCH_HEAD);
         let mut set = WriteSet { records: Vec::with_capacity(room), ..WriteSet::new() };
         writes.for_each(|(column, key, value)| set.push(column, key, value));
         set

@@ -25,7 +25,7 @@ const BATCH_HEADER: usize = 12;
 /// Tag of a log-only operation and the length of its payload.
 pub(super) const MARK_PREFIX: [u8; 2] = [3, 32];
 /// Length of the batch header and the mark.
-const BATCH_HEAD: usize = BATCH_HEADER + 2 + 32;
+pub(super) const BATCH_HEAD: usize = BATCH_HEADER + 2 + 32;
 /// Number of bytes of a manifest edit to read for its last sequence number: id and comparator have less than 128 bytes
 /// each.
 const EDIT_HEAD: usize = 512;
