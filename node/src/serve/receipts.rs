@@ -31,7 +31,8 @@ pub(crate) struct Wanted {
 }
 
 fn not_yet(id: &PaymentId) -> RpcError {
-    RpcError::new(ErrorKind::NotYet, format!("payment {id} is not final yet"))
+    let text = format!("payment {id} is not final yet, or no replica that is connected here has its receipt");
+    RpcError::new(ErrorKind::NotYet, text)
 }
 
 impl Local {

@@ -433,9 +433,9 @@ fn provers_snapshots_and_checks_that_come_late_follow_all_hand_overs() {
         site.pay("1-0", &near, seq, &far);
     }
     let id = first.file_stem().unwrap().display();
-    let told = site
-        .at("", &format!("smt-node wallet receipt {id} --wallet-dir wallet --rpc {}", site.endpoint("c").client.url()));
-    assert!(told.contains("signed by the committee of epochs 0 to"), "{told}");
+    // Only 0-0 has this receipt, and a newcomer is ready as soon as it is connected to one of the others.
+    let fetch = format!("smt-node wallet receipt {id} --wallet-dir wallet --rpc {}", site.endpoint("c").client.url());
+    site.until("", &fetch, "…signed by the committee of epochs 0 to…");
 
     // A prover that starts only now, at a newcomer. Statements are checked as the circuit checks them.
     let source = smt_node::prove::source::Source::contact(site.endpoint("c").client.url()).unwrap();
