@@ -66,7 +66,7 @@ impl NodeBackend {
     }
 
     /// A payment's record, from whichever shard has it.
-    async fn find(&self, id: &PaymentId) -> Result<schema::Transaction, RpcError> {
+    pub(super) async fn find(&self, id: &PaymentId) -> Result<schema::Transaction, RpcError> {
         let (mut unavailable, mut pruned) = (None, None);
         let mut note = |error: RpcError| {
             if error.kind == ErrorKind::Pruned {
@@ -77,8 +77,7 @@ impl NodeBackend {
             Err(error) if is_missing(&error) => note(error),
             answer => return answer,
         }
-        // This includes the other replicas of this shard: they may keep more, and a replica with a fetched state lacks
-        // older payments.
+        // One replica of each shard answers. Another one of our own shard may know more than this node.
         for shard in ShardAddress::all(self.level()) {
             let params = schema::ById { id: (*id).into() };
             match self.local.forward::<GetTransaction>(shard, &params, QUESTION).await {
@@ -93,6 +92,25 @@ impl NodeBackend {
             .unwrap_or_else(|| RpcError::new(ErrorKind::UnknownTransaction, format!("no shard knows payment {id}"))))
     }
 
+    /// The same for payments of any age. If the replicas asked first have deleted old payments or never had them, all others are asked.
+    async fn find_old(&self, id: &PaymentId) -> Result<schema::Transaction, RpcError> {
+        let mut error = match self.find(id).await {
+            Err(error) if error.kind == ErrorKind::Pruned => error,
+            answer => return answer,
+        };
+        let params = schema::ById { id: (*id).into() };
+        let connected = self.local.handle.swarm().connected();
+        for (node, _) in self.local.view.places.all().into_iter().filter(|(_, peer)| connected.contains(peer)) {
+            match self.local.ask_replica(node, GetTransaction::NAME, &params, QUESTION).await {
+                Ok(found) => return Ok(found),
+                Err(failure) if is_missing(&failure) => {}
+                // That replica may have the payment.
+                Err(failure) => error = failure,
+            }
+        }
+        Err(error)
+    }
+
     async fn credited(&self, shard: ShardAddress, id: &PaymentId) -> Result<Option<u64>, RpcError> {
         if self.here(shard) {
             return Ok(self.local.credited_epoch(id).await.map(|epoch| epoch.0));
@@ -100,13 +118,12 @@ impl NodeBackend {
         self.local.ask_shard(shard, CREDITED, &Hex32::from(*id), QUESTION).await
     }
 
-    /// A payment's record, completed with the epoch of its credit.
-    pub(super) async fn whole(&self, id: &PaymentId) -> Result<schema::Transaction, RpcError> {
-        let mut found = self.find(id).await?;
+    /// Completes a payment's record with the epoch of its credit.
+    pub(super) async fn whole(&self, mut found: schema::Transaction) -> Result<schema::Transaction, RpcError> {
         if found.credited_epoch.is_none() && rank(found.stage) >= rank(Stage::Final) {
             let payee_shard = crate::rpc::convert::shard(&found.payee_shard, self.level())?;
             // The payer's side is known even if the payee's shard does not answer.
-            if let Ok(Some(epoch)) = self.credited(payee_shard, id).await {
+            if let Ok(Some(epoch)) = self.credited(payee_shard, &found.id.into()).await {
                 found.credited_epoch = Some(Decimal(epoch));
             }
         }
@@ -158,7 +175,7 @@ impl Backend for NodeBackend {
     }
 
     async fn get_transaction(&self, params: schema::ById) -> Result<schema::Transaction, RpcError> {
-        self.whole(&params.id.into()).await
+        self.whole(self.find_old(&params.id.into()).await?).await
     }
 
     async fn get_transactions(&self, params: schema::ByIds) -> Result<schema::Transactions, RpcError> {
@@ -172,7 +189,7 @@ impl Backend for NodeBackend {
 
     async fn get_receipt(&self, params: schema::ById) -> Result<schema::ReceiptReply, RpcError> {
         let id: PaymentId = params.id.into();
-        let home = crate::rpc::convert::shard(&self.find(&id).await?.shard, self.level())?;
+        let home = crate::rpc::convert::shard(&self.find_old(&id).await?.shard, self.level())?;
         if self.takes_part(home) {
             return self.local.get_receipt(params).await;
         }

@@ -21,7 +21,9 @@ impl NodeBackend {
         const WAY: [Stage; 5] = [Stage::Received, Stage::Certified, Stage::Final, Stage::Snapshotted, Stage::Credited];
         let (mut sent, mut is_proven) = (0, false);
         while !sink.is_closed() {
-            if let Ok(found) = self.whole(&id).await {
+            if let Ok(found) = self.find(&id).await
+                && let Ok(found) = self.whole(found).await
+            {
                 let event = |stage: Stage| schema::TransactionEvent {
                     id: id.into(),
                     stage,

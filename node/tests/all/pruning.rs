@@ -141,8 +141,19 @@ fn kills_while_epochs_are_deleted_leave_a_whole_store() {
         assert!(text(&sound).contains("all kept from epoch "), "{}", text(&sound));
         network.running.insert(nodes[0], start(&home, nodes[0], &[&bootnode]));
     }
-    // It votes: without the second one it is needed for a quorum. Had only that one known where it is now, the third would look in vain.
+    // The third replica must know the first one's new address before the second goes.
     network.wait_meshed();
+
+    // The first replica asks the second for an old payment, and must go on to the third.
+    let (net, oldest) = (network.net(), net.sign(&alice, 0, &bob, 5).payment.id());
+    let epoch = net.at(nodes[2]).transaction(oldest).unwrap().epoch.unwrap();
+    for node in &nodes[..2] {
+        wait_pruned(net.at(*node), epoch.0);
+    }
+    assert_eq!(eventually("the oldest payment", LONG, || net.at(nodes[0]).transaction(oldest)).epoch, Some(epoch));
+    eventually("its receipt", LONG, || net.at(nodes[0]).receipt(oldest));
+
+    // The first replica still votes: without the second, a quorum needs it.
     drop(network.running.remove(&nodes[1]));
     pay(&network.net(), nodes[0], &alice, seq, &bob);
 
