@@ -20,7 +20,8 @@ use smt_trie_proof::{
 use std::collections::VecDeque;
 use std::ops::Range;
 
-/// Batches from this size on are worth the hand-over to other threads. The slices of a cut are smaller: waking threads for each costs more than it saves.
+/// Batches from this size on are worth the hand-over to other threads. The slices of a cut are smaller.
+/// Waking threads for each of them costs more than it saves.
 const PARALLEL_FROM: usize = 4_096;
 /// From this size on, sorting is as well.
 const PARALLEL_SORT_FROM: usize = 50_000;
