@@ -170,8 +170,8 @@ has_cpu() {
 
 # choose_cpu [DEFAULT]: which build SMT_CPU asks for (DEFAULT if it is unset), and cargo's environment for it. Builds other than
 # generic get a folder of their own below the target folder, since other flags mean that everything is compiled again.
-#   generic  starts on every x86-64; batches of signatures use AVX-512 IFMA where the processor has it
-#   ifma     the same, and single signatures use it too (1.7 times as fast); starts everywhere as well
+#   generic  starts on every x86-64; batches of signatures use AVX-512 and its IFMA where the processor has them
+#   ifma     the same, and single signatures use IFMA too (1.7 times as fast); starts everywhere as well
 #   native   compiled for this very processor; elsewhere the program says what is missing and exits
 #   auto     ifma where this processor has AVX-512 IFMA, generic otherwise
 choose_cpu() {

@@ -83,7 +83,7 @@ pub fn build() -> &'static str {
     }
 }
 
-/// How batches of signatures are checked on this processor: "8 lanes" (AVX-512 IFMA) or "portable".
+/// How batches of signatures are checked on this processor: "8 lanes" (AVX-512) or "portable".
 #[must_use]
 pub fn signatures() -> &'static str {
     if super::ed25519::has_lanes() { "8 lanes" } else { "portable" }

@@ -343,7 +343,7 @@ impl fmt::Debug for SecretKey {
 }
 
 /// Whether **all** signatures are valid: what single checks say of each, with chance 2⁻¹²⁸ of being wrong. An empty
-/// batch is valid. Cost: a signature of 1,024 about 4 µs with AVX-512 IFMA, 16 µs without.
+/// batch is valid. Cost: a signature of 1,024 about 4 µs with AVX-512 IFMA, 8 µs with plain AVX-512, 16 µs with AVX2.
 #[must_use]
 pub fn verify_batch(items: &[Item]) -> bool {
     match items {
@@ -353,8 +353,8 @@ pub fn verify_batch(items: &[Item]) -> bool {
     }
 }
 
-/// [`verify_batch`] that looks keys up in `cache` where that is faster than computing: 12 µs a signature without AVX-512
-/// IFMA. With it, eight keys take their roots in the time of one and are not looked up.
+/// [`verify_batch`] that looks keys up in `cache` where that is faster than computing: 12 µs a signature without AVX-512.
+/// With it, only small batches use the cache: in others, eight keys take their roots at once.
 #[must_use]
 pub fn verify_batch_cached(items: &[Item], cache: &KeyCache) -> bool {
     match items {

@@ -6,8 +6,8 @@
 //!
 //! **Why our own and not the library's.** `ed25519-zebra` has the same equation over `curve25519-dalek`, which works on
 //! one point at a time. The two square roots of a signature are then more than half of its cost, and the additions use
-//! half the multiplier. With eight points side by side a batch of 1,024 takes a quarter of the time
-//! ([`super::lanes`]). Where the processor has no AVX-512 IFMA, dalek's arithmetic does the same sum; keys
+//! half the multiplier. With eight points side by side a batch of 1,024 takes a quarter of the time with AVX-512 IFMA,
+//! and half with plain AVX-512 ([`super::lanes`]). The same code gains too little with AVX2. Without AVX-512, dalek does the sum; keys
 //! that a [`KeyCache`] knows are then spared one root. `benches/signatures.rs` has them all beside each other.
 //!
 //! **Why it is sound.** Let Eᵢ = 8·(Sᵢ·B − kᵢ·Aᵢ − Rᵢ); the factor 8 puts it into the group of prime order ℓ, whatever
@@ -41,6 +41,9 @@ pub(super) enum Engine {
 /// From here on eight lanes are faster than dalek, whose sums have less to set up; measured in both builds.
 #[cfg(target_arch = "x86_64")]
 const LANES_FROM: usize = if cfg!(curve25519_dalek_backend = "avx512") { 16 } else { 8 };
+/// The same without IFMA, where a product takes twice the instructions.
+#[cfg(target_arch = "x86_64")]
+const NARROW_LANES_FROM: usize = 24;
 /// From here on fewer additions a point pay for more buckets.
 #[cfg(target_arch = "x86_64")]
 const WIDE_FROM: usize = 144;
@@ -49,7 +52,7 @@ impl Engine {
     /// The fastest for `count` signatures on this processor.
     pub(super) fn for_batch(count: usize) -> Engine {
         #[cfg(target_arch = "x86_64")]
-        if count >= LANES_FROM && lanes::available() {
+        if lanes::available() && count >= if lanes::has_ifma() { LANES_FROM } else { NARROW_LANES_FROM } {
             return Engine::Lanes(if count < WIDE_FROM { 4 } else { 8 });
         }
         Engine::Portable

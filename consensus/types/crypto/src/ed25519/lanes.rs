@@ -1,4 +1,4 @@
-//! The batch equation on processors with AVX-512 IFMA.
+//! The batch equation on processors with AVX-512.
 #![allow(
     clippy::indexing_slicing,
     clippy::arithmetic_side_effects,
@@ -19,7 +19,13 @@ pub(super) use sum::{Term, bias};
 
 /// Whether this processor can.
 pub(super) fn available() -> bool {
-    std::arch::is_x86_feature_detected!("avx512f") && std::arch::is_x86_feature_detected!("avx512ifma")
+    is_x86_feature_detected!("avx512f")
+}
+
+/// Whether it also has the multiply-add of 52 bits, which makes products faster.
+#[inline]
+pub(super) fn has_ifma() -> bool {
+    is_x86_feature_detected!("avx512ifma")
 }
 
 /// Whether 8·(Σ long + Σ short) is the neutral point.
@@ -30,10 +36,10 @@ pub(super) fn is_small(width: u32, long: &[Term<4>], short: &[Term<2>]) -> bool 
     unsafe { if width == 8 { sum::is_small::<8>(long, short) } else { sum::is_small::<4>(long, short) } }
 }
 
-/// The multiples of a point for [`is_small_fixed`]; `None` if this processor cannot. Cost: about 2 ms.
+/// The multiples of a point for [`is_small_fixed`]; `None` without IFMA, where they would gain little. Cost: about 2 ms.
 #[allow(unsafe_code, reason = "a function compiled for more than the baseline may only run where that exists")]
 pub(super) fn table(mut point: EdwardsPoint) -> Option<Table> {
-    if !available() {
+    if !available() || !has_ifma() {
         return None;
     }
     let mut multiples = [[[0; 32]; 9]; 64];

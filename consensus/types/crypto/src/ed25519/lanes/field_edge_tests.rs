@@ -85,7 +85,7 @@ fn canonical_limbs(value: Slow) -> Limbs {
 }
 
 /// A result that must be within the invariant, and what must come out of it.
-#[target_feature(enable = "avx512f,avx512ifma")]
+#[target_feature(enable = "avx512f")]
 fn assert_is(what: &str, got: &Field, want: &[Slow; 8]) {
     let (loose, strict) = (to_lanes(got.limbs()), to_lanes(got.canonical()));
     let (zero, odd) = (got.is_zero(), got.is_odd());
@@ -98,7 +98,7 @@ fn assert_is(what: &str, got: &Field, want: &[Slow; 8]) {
     }
 }
 
-#[target_feature(enable = "avx512f,avx512ifma")]
+#[target_feature(enable = "avx512f")]
 fn agrees(a: &[Limbs; 8], b: &[Limbs; 8], mask: u8) {
     let (x, y) = (of_lanes(a), of_lanes(b));
     let (u, v) = (a.map(|limbs| value(&limbs)), b.map(|limbs| value(&limbs)));
@@ -108,6 +108,9 @@ fn agrees(a: &[Limbs; 8], b: &[Limbs; 8], mask: u8) {
     assert_is("sub", &x.sub(&y), &each(|u, v| u - v));
     assert_is("mul", &x.mul(&y), &each(|u, v| u * v));
     assert_is("square", &x.square(), &each(|u, _| u * u));
+    // The way of processors without IFMA, on all processors.
+    assert_is("narrow mul", &narrow::mul(&x, &y), &each(|u, v| u * v));
+    assert_is("narrow square", &narrow::square_times(&x, 1), &each(|u, _| u * u));
     let chosen = std::array::from_fn(|lane| if mask >> lane & 1 == 1 { v[lane] } else { u[lane] });
     assert_is("select", &x.select(&y, mask), &chosen);
 }
@@ -147,7 +150,7 @@ fn every_corner_of_what_is_reduced() {
     }
 }
 
-#[target_feature(enable = "avx512f,avx512ifma")]
+#[target_feature(enable = "avx512f")]
 fn of_wide(lanes: &[Limbs; 8]) -> [__m512i; 5] {
     std::array::from_fn(|k| load(&std::array::from_fn(|lane| lanes[lane][k])))
 }
@@ -168,7 +171,7 @@ fn the_fullest_columns_fold() {
         }
         // SAFETY: the processor can, as just seen.
         unsafe {
-            let got = fold(pairs.map(|pairs| splat(low * pairs)), pairs.map(|pairs| splat(high * pairs)));
+            let got = ifma::fold(pairs.map(|pairs| splat(low * pairs)), pairs.map(|pairs| splat(high * pairs)));
             assert_is("fold", &got, &[want; 8]);
         }
     }

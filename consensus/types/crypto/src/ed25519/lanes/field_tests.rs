@@ -54,7 +54,7 @@ fn value(limbs: &Limbs) -> Wide {
     modulo(value)
 }
 
-#[target_feature(enable = "avx512f,avx512ifma")]
+#[target_feature(enable = "avx512f")]
 pub(in super::super) fn of_lanes(lanes: &[Limbs; 8]) -> Field {
     let mut rows = [[0; 8]; 5];
     for (lane, limbs) in lanes.iter().enumerate() {
@@ -65,7 +65,7 @@ pub(in super::super) fn of_lanes(lanes: &[Limbs; 8]) -> Field {
     Field([load(&rows[0]), load(&rows[1]), load(&rows[2]), load(&rows[3]), load(&rows[4])])
 }
 
-#[target_feature(enable = "avx512f,avx512ifma")]
+#[target_feature(enable = "avx512f")]
 pub(in super::super) fn to_lanes(limbs: [__m512i; 5]) -> [Limbs; 8] {
     let mut lanes = [[0; 5]; 8];
     for k in 0..5 {
@@ -78,7 +78,7 @@ pub(in super::super) fn to_lanes(limbs: [__m512i; 5]) -> [Limbs; 8] {
     lanes
 }
 
-#[target_feature(enable = "avx512f,avx512ifma")]
+#[target_feature(enable = "avx512f")]
 fn agrees(a: &[Limbs; 8], b: &[Limbs; 8]) {
     let (x, y) = (of_lanes(a), of_lanes(b));
     let results = [x.add(&y), x.sub(&y), x.mul(&y), x.square()];

@@ -13,14 +13,14 @@ const GROUP_POINTS: usize = 9 * 8;
 pub(in super::super) struct Table(Vec<Stored>);
 
 /// The table whose encodings `multiple(i, m)` gives: that of m·16ⁱ·P, for i < 64 and m ≤ 8. `None` if one is no point.
-#[target_feature(enable = "avx512f,avx512ifma")]
+#[target_feature(enable = "avx512f")]
 pub(super) fn table(multiple: impl Fn(usize, usize) -> [u8; 32]) -> Option<Table> {
     let at = |index: usize| multiple(index / GROUP_POINTS * 8 + index % 8, index % GROUP_POINTS / 8);
     decompress_all(&(0..8 * GROUP_POINTS).map(at).collect::<Vec<_>>()).map(Table)
 }
 
 /// Whether 8·(Σ coefficient·P − R) is the neutral point. Coefficients have the bias of 4 bits. `false` too if `r` is no point.
-#[target_feature(enable = "avx512f,avx512ifma")]
+#[target_feature(enable = "avx512f")]
 pub(super) fn is_small(terms: [(&Table, [u64; 4]); 2], r: &[u8; 32]) -> bool {
     let mut encodings = [NEUTRAL_ENCODING; 8];
     encodings[0] = *r;

@@ -75,7 +75,7 @@ fn transpose(rows: [__m512i; 8]) -> [__m512i; 8] {
 ///
 /// Cost: the square root, 254 squarings in a row. They keep the multiplier busy: two roots at once are no faster.
 #[inline]
-#[target_feature(enable = "avx512f,avx512ifma")]
+#[target_feature(enable = "avx512f")]
 pub(super) fn decompress(bytes: &[[u8; 32]; 8]) -> (Affine, __mmask8) {
     let one = Field::splat(&ONE);
     let y = Field::from_bytes(bytes);
@@ -198,7 +198,7 @@ impl Extended {
 
     /// Adds `point`, or takes it off in the lanes of `negative`. Cost: 7 multiplications.
     #[inline]
-    #[target_feature(enable = "avx512f,avx512ifma")]
+    #[target_feature(enable = "avx512f")]
     pub(super) fn add_affine(&self, point: &Affine, negative: __mmask8) -> Extended {
         // −(x, y) = (−x, y): y + x and y − x are swapped, and 2·d·x·y changes its sign.
         let a = self.y.sub(&self.x).mul(&point.minus.select(&point.plus, negative));
@@ -211,7 +211,7 @@ impl Extended {
 
     /// Cost: 9 multiplications.
     #[inline]
-    #[target_feature(enable = "avx512f,avx512ifma")]
+    #[target_feature(enable = "avx512f")]
     pub(super) fn add(&self, other: &Extended) -> Extended {
         let a = self.y.sub(&self.x).mul(&other.y.sub(&other.x));
         let b = self.y.add(&self.x).mul(&other.y.add(&other.x));
@@ -223,7 +223,7 @@ impl Extended {
 
     /// 2^`times` times the point. Cost: 3 multiplications and 4 squarings each, and one multiplication more.
     #[inline]
-    #[target_feature(enable = "avx512f,avx512ifma")]
+    #[target_feature(enable = "avx512f")]
     pub(super) fn double(&self, times: usize) -> Extended {
         let mut point = *self;
         for left in (0..times).rev() {
@@ -240,7 +240,7 @@ impl Extended {
     }
 
     #[inline]
-    #[target_feature(enable = "avx512f,avx512ifma")]
+    #[target_feature(enable = "avx512f")]
     fn from_efgh(e: &Field, f: &Field, g: &Field, h: &Field) -> Extended {
         Extended { x: e.mul(f), y: g.mul(h), z: f.mul(g), t: e.mul(h) }
     }
@@ -250,7 +250,7 @@ impl Extended {
     /// Z = 0 is no point, and no sum of points leads to it. Four zeros would stay zeros through every formula above and
     /// pass here in the end, so they are refused: arithmetic gone wrong is to say no.
     #[inline]
-    #[target_feature(enable = "avx512f,avx512ifma")]
+    #[target_feature(enable = "avx512f")]
     pub(super) fn is_neutral(&self) -> __mmask8 {
         self.x.is_zero() & self.y.sub(&self.z).is_zero() & !self.z.is_zero()
     }

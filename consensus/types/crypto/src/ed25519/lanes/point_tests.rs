@@ -25,7 +25,7 @@ fn points() -> Vec<EdwardsPoint> {
     scalars.iter().flat_map(|scalar| EIGHT_TORSION.map(|small| EdwardsPoint::mul_base(scalar) + small)).collect()
 }
 
-#[target_feature(enable = "avx512f,avx512ifma")]
+#[target_feature(enable = "avx512f")]
 fn affine(points: &[EdwardsPoint; 8]) -> Affine {
     let (affine, valid) = decompress(&points.map(|point| point.compress().0));
     assert_eq!(valid, 0xff);
@@ -33,7 +33,7 @@ fn affine(points: &[EdwardsPoint; 8]) -> Affine {
 }
 
 /// The points with Z drawn at random, in limbs that reach the bounds.
-#[target_feature(enable = "avx512f,avx512ifma")]
+#[target_feature(enable = "avx512f")]
 fn extended(points: &[EdwardsPoint; 8], draws: &mut Draws) -> Extended {
     let sum = Extended::neutral().add_affine(&affine(points), 0);
     let mut z = draws_lanes(draws);
@@ -43,13 +43,13 @@ fn extended(points: &[EdwardsPoint; 8], draws: &mut Draws) -> Extended {
     Extended { x: sum.x.mul(&z), y: sum.y.mul(&z), z: sum.z.mul(&z), t: sum.t.mul(&z) }
 }
 
-#[target_feature(enable = "avx512f,avx512ifma")]
+#[target_feature(enable = "avx512f")]
 fn draws_lanes(draws: &mut Draws) -> Field {
     of_lanes(&std::array::from_fn(|_| draws.limbs()))
 }
 
 /// Z ≠ 0, X·Y = Z·T, and the point is dalek's.
-#[target_feature(enable = "avx512f,avx512ifma")]
+#[target_feature(enable = "avx512f")]
 fn assert_are(got: &Extended, want: &[EdwardsPoint; 8]) {
     let [x, y, z, t] = [got.x, got.y, got.z, got.t].map(|field| to_lanes(field.limbs()).map(|limbs| value(&limbs)));
     for lane in 0..8 {

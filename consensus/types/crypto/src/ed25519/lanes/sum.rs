@@ -17,7 +17,7 @@ pub(in super::super) const fn bias(width: u32) -> u64 {
 }
 
 /// All points, in order; `None` if any of the encodings is none.
-#[target_feature(enable = "avx512f,avx512ifma")]
+#[target_feature(enable = "avx512f")]
 pub(super) fn decompress_all(encodings: &[[u8; 32]]) -> Option<Vec<Stored>> {
     let mut points = Vec::with_capacity(encodings.len());
     for group in encodings.chunks(8) {
@@ -54,7 +54,7 @@ pub(super) fn bucket_indices<const WIDTH: u32>(digits: u64) -> ([usize; 8], u8) 
     (at, negative)
 }
 
-#[target_feature(enable = "avx512f,avx512ifma")]
+#[target_feature(enable = "avx512f")]
 fn add_terms<const WIDTH: u32, const WORDS: usize>(
     buckets: &mut [Bucket],
     terms: &[Term<WORDS>],
@@ -73,7 +73,7 @@ fn add_terms<const WIDTH: u32, const WORDS: usize>(
 }
 
 /// Σ i·bucketᵢ in each lane, by a sum of running sums.
-#[target_feature(enable = "avx512f,avx512ifma")]
+#[target_feature(enable = "avx512f")]
 fn add_buckets(buckets: &[Bucket]) -> Extended {
     let (mut running, mut total) = (Extended::neutral(), Extended::neutral());
     for digit in (1..buckets.len() / 8).rev() {
@@ -88,7 +88,7 @@ fn add_buckets(buckets: &[Bucket]) -> Extended {
 }
 
 /// Whether 8·(Σ long + Σ short) is the neutral point. `false` too if bytes are no point.
-#[target_feature(enable = "avx512f,avx512ifma")]
+#[target_feature(enable = "avx512f")]
 pub(in super::super) fn is_small<const WIDTH: u32>(long: &[Term<4>], short: &[Term<2>]) -> bool {
     let encodings: Vec<[u8; 32]> =
         long.iter().map(|(point, _)| *point).chain(short.iter().map(|(point, _)| *point)).collect();
@@ -108,7 +108,7 @@ pub(in super::super) fn is_small<const WIDTH: u32>(long: &[Term<4>], short: &[Te
 }
 
 /// Σ 2^(width·i)·lane i, in lane 0.
-#[target_feature(enable = "avx512f,avx512ifma")]
+#[target_feature(enable = "avx512f")]
 pub(super) fn add_lanes(mut sum: Extended, width: usize) -> Extended {
     // Fold lanes 4 to 7 onto 0 to 3, and so on.
     for step in [4usize, 2, 1] {
