@@ -14,11 +14,12 @@ use crate::seat::{Approvals, Desk};
 use crate::serve::local::proven::keep_up;
 use crate::serve::local::watch;
 use crate::serve::{FaucetKey, Local, NodeBackend, forward, prune};
+use crate::store::Store;
 use smt_consensus::Params;
 use smt_types::message::NodeId;
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// Up to this many replicas, all connect to each other. In larger networks, a replica connects to its committee and to
 /// the replica with its own index in each shard.
@@ -26,6 +27,9 @@ const FULL_MESH_MAX: usize = 27;
 
 /// Time for requests in progress when the member stops.
 const LAST_REQUESTS: Duration = Duration::from_millis(500);
+
+/// Longest wait for tasks that still use the store of a stopped member.
+const CLOSING: Duration = Duration::from_secs(30);
 
 /// The core's parameters for this epoch length.
 #[must_use]
@@ -127,9 +131,9 @@ impl Member {
         self.server.local_addr()
     }
 
-    /// Stops endpoint, replica and swarm, in this order. The replica's last commit is synced.
+    /// Stops endpoint, replica and swarm, in this order, and closes the store. The replica's last commit is synced.
     pub async fn stop(self) {
-        let Member { handle, thread, tasks, server, desk: _ } = self;
+        let Member { handle, thread, tasks, server, desk } = self;
         for task in tasks {
             task.abort();
             drop(task.await);
@@ -145,5 +149,20 @@ impl Member {
             tracing::error!(node = %handle.node(), "the replica's thread panicked");
         }
         handle.swarm().shutdown().await;
+        let (node, store) = (handle.node(), handle.store().clone());
+        drop((handle, desk));
+        close(node, store).await;
     }
+}
+
+/// Closes a store once no task uses it. Left to the last task, that could happen while the process exits, and RocksDB would abort.
+async fn close(node: NodeId, store: Arc<Store>) {
+    let since = Instant::now();
+    while Arc::strong_count(&store) > 1 {
+        if since.elapsed() >= CLOSING {
+            return tracing::warn!(%node, "the replica has stopped, but its store is still in use");
+        }
+        tokio::time::sleep(Duration::from_millis(10)).await;
+    }
+    drop(tokio::task::spawn_blocking(move || drop(store)).await);
 }

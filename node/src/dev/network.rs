@@ -13,7 +13,7 @@ use crate::replica::start::{self, Opened, StartError, StartReplica};
 use crate::rpc::config::RpcConfig;
 use crate::rpc::server::{self, BindError, Listener};
 use crate::serve::FaucetKey;
-use crate::store::{StoreContext, StoreError};
+use crate::store::StoreContext;
 use smt_gossip::swarm::{Multiaddr, PeerAddr};
 use smt_types::message::NodeId;
 use smt_types::{Digest, Genesis};
@@ -22,9 +22,6 @@ use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
-
-/// How long a stopped replica's store may stay in use: longer than any forwarded request.
-const RELEASE: Duration = Duration::from_secs(10);
 
 /// Block cache of all stores together, bytes.
 const CACHE_BYTES: usize = 64 << 20;
@@ -328,20 +325,7 @@ impl DevNetwork {
     pub async fn start_replica(&mut self, node: NodeId) -> Result<(), DevError> {
         let Some(member) = self.members.get(&node).filter(|member| member.running.is_none()) else { return Ok(()) };
         let (listen, rpc) = (member.listen.clone(), member.rpc);
-        let context = self.context.clone();
-        let started = Instant::now();
-        let opened = loop {
-            let plan = self.plan(node, listen.clone());
-            match tokio::task::block_in_place(|| start::open(plan, &context)) {
-                // An interrupted request may still use the store for a moment.
-                Err(StartError::Store { source: StoreError::Locked { pid, .. }, .. })
-                    if pid == Some(std::process::id()) && started.elapsed() < RELEASE =>
-                {
-                    tokio::time::sleep(Duration::from_millis(20)).await;
-                }
-                result => break result?,
-            }
-        };
+        let opened = tokio::task::block_in_place(|| start::open(self.plan(node, listen), &self.context))?;
         let listener = server::bind(rpc)?;
         self.launch(node, opened, listener).await?;
         self.connect(node);

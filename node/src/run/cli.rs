@@ -49,9 +49,6 @@ const WRITE_BUFFER_BYTES: usize = 128 << 20;
 /// Interval between checks that the replica still runs, and in which role.
 const LOOK: Duration = Duration::from_millis(200);
 
-/// How long the tasks of a stopped member may take to let go of its store.
-const CLOSING: Duration = Duration::from_secs(30);
-
 /// Run one replica of a network made with `smt-node genesis`, or a follower of one shard.
 ///
 /// A replica finds the others through the address book of --network, or through any running replica given with
@@ -179,7 +176,7 @@ async fn serve(settings: &RunSettings, started: Instant) -> anyhow::Result<ExitC
         if let End::NewRole = end {
             // Clients keep their endpoint, also if the system has chosen its port.
             (settings.rpc_addr, started) = (Some(member.rpc()), Instant::now());
-            close(member).await?;
+            member.stop().await;
             continue;
         }
         if let Some(prover) = prover {
@@ -237,18 +234,6 @@ async fn watch(member: &Member, seek: JoinHandle<Option<String>>, interrupts: &m
         seek.abort();
     }
     end
-}
-
-/// Stops a member and waits until its store can be opened again.
-async fn close(member: Member) -> anyhow::Result<()> {
-    let (store, since) = (Arc::clone(member.replica().store()), Instant::now());
-    member.stop().await;
-    while Arc::strong_count(&store) > 1 {
-        ensure!(since.elapsed() < CLOSING, "the node has a new role, but its store is still in use: start it again");
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
-    tokio::task::block_in_place(|| drop(store));
-    Ok(())
 }
 
 /// Ends with the reason if the search for other replicas fails for good. Cancel-safe.
