@@ -2,7 +2,7 @@
 //!
 //! A follower's core is that of a replica, but only its queries are sent, each as a request to one replica. The answers
 //! are messages, which are verified and handled as usual. Replicas are told of new cuts; a follower asks for them twice
-//! per epoch.
+//! per epoch. It turns to the next replica when one has no news, because that one may be cut off from its shard.
 
 use super::handle::ReplicaHandle;
 use super::ingress;
@@ -13,7 +13,7 @@ use smt_types::message::{self, NodeId};
 use smt_types::{Canonical as _, Epoch};
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tracing::debug;
@@ -26,6 +26,9 @@ const ASKED_MAX: usize = 8;
 
 /// Time limit for an answer.
 const PATIENCE: Duration = Duration::from_secs(5);
+
+/// After so many intervals without a new cut, the next replica is asked for news.
+const PACES_PER_SOURCE: u32 = 3;
 
 /// Sends a follower's queries.
 pub(crate) struct Delivery {
@@ -45,6 +48,7 @@ impl Delivery {
         // Running requests by their bytes, so that none is sent twice.
         let mut asked: BTreeSet<Vec<u8>> = BTreeSet::new();
         let mut answers: JoinSet<(Vec<u8>, bool)> = JoinSet::new();
+        let (mut source, mut newest, mut since) = (self.handle.node(), Epoch(0), Instant::now());
         loop {
             let (to, ask) = tokio::select! {
                 next = self.asks.recv(), if asked.len() < ASKED_MAX => match next {
@@ -61,7 +65,13 @@ impl Delivery {
                 }
                 _ = pace.tick() => {
                     let decided = Epoch(self.handle.status().epoch);
-                    (self.handle.node(), Ask::Follow(message::Ask::Headers(Epoch(decided.0.saturating_add(1)))))
+                    let ask = Ask::Follow(message::Ask::Headers(Epoch(decided.0.saturating_add(1))));
+                    if decided > newest {
+                        (newest, since) = (decided, Instant::now());
+                    } else if since.elapsed() > self.pace.saturating_mul(PACES_PER_SOURCE) && !asked.contains(&ask.to_bytes()) {
+                        source.replica.0 = source.replica.0.wrapping_add(1);
+                    }
+                    (source, ask)
                 }
             };
             let bytes = ask.to_bytes();
