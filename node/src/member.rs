@@ -10,7 +10,7 @@ use crate::replica::ingress::Answerer;
 use crate::replica::start::{self, Opened, StartError, Started};
 use crate::rpc::config::RpcConfig;
 use crate::rpc::server::{Listener, Server};
-use crate::seat::{Approvals, Desk};
+use crate::seat::Approvals;
 use crate::serve::local::proven::keep_up;
 use crate::serve::local::watch;
 use crate::serve::{FaucetKey, Local, NodeBackend, forward, prune};
@@ -78,7 +78,7 @@ pub struct Member {
     /// Background tasks that use the store: they fold cuts, fetch states, watch disk and clock, and delete old epochs.
     tasks: Vec<tokio::task::JoinHandle<()>>,
     server: Server,
-    desk: Arc<Desk>,
+    local: Arc<Local>,
 }
 
 impl Member {
@@ -108,21 +108,26 @@ impl Member {
         tokio::spawn(keep_up(Arc::downgrade(&local)));
         tasks.push(tokio::spawn(watch::run(local.clone())));
         tasks.push(tokio::spawn(prune::run(local.clone(), retained)));
-        let desk = local.desk.clone();
-        let backend = Arc::new(NodeBackend::new(local));
+        let backend = Arc::new(NodeBackend::new(local.clone()));
         let server = listener.serve(backend, config).map_err(|error| MemberError::Serve(rpc, error))?;
-        Ok(Member { handle, thread, tasks, server, desk })
+        Ok(Member { handle, thread, tasks, server, local })
     }
 
     /// Lets it act on its operator's approvals until it stops. `candidate`: keys of this node that do not have their seat.
     pub fn attend(&mut self, approvals: Approvals, candidate: Option<(NodeId, ReplicaSecrets)>) {
-        self.tasks.push(tokio::spawn(self.desk.clone().run(approvals, candidate)));
+        self.tasks.push(tokio::spawn(self.local.desk.clone().run(approvals, candidate)));
     }
 
     /// Its replica.
     #[must_use]
     pub fn replica(&self) -> &Arc<ReplicaHandle> {
         &self.handle
+    }
+
+    /// Whether it refuses reads because its state may be old.
+    #[must_use]
+    pub fn is_behind(&self) -> bool {
+        self.local.behind().is_some()
     }
 
     /// The endpoint's address.
@@ -133,7 +138,7 @@ impl Member {
 
     /// Stops endpoint, replica and swarm, in this order, and closes the store. The replica's last commit is synced.
     pub async fn stop(self) {
-        let Member { handle, thread, tasks, server, desk } = self;
+        let Member { handle, thread, tasks, server, local } = self;
         for task in tasks {
             task.abort();
             drop(task.await);
@@ -150,7 +155,7 @@ impl Member {
         }
         handle.swarm().shutdown().await;
         let (node, store) = (handle.node(), handle.store().clone());
-        drop((handle, desk));
+        drop((handle, local));
         close(node, store).await;
     }
 }

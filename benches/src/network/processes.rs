@@ -15,6 +15,9 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, bail, ensure};
 use serde::Deserialize;
 use smt_node::genesis::Shape;
+use smt_node::rpc::client::Client;
+use smt_node::rpc::schema::{Empty, Readiness};
+use smt_node::rpc::table::GetNodeInfo;
 use smt_types::{Canonical, Genesis, NetworkId, ShardAddress};
 
 use super::child::Running;
@@ -107,7 +110,7 @@ struct DevEndpoint {
 }
 
 impl Processes {
-    /// Makes a network in `dir` and starts it; answers when every replica serves.
+    /// Makes a network in `dir` and starts it; answers when every replica is ready.
     ///
     /// # Errors
     /// What `smt-node` or `scripts/shaper` say, a replica that ends or is not ready in time.
@@ -132,6 +135,9 @@ impl Processes {
                 // No other network uses it.
                 running.start_each(spec, &namespaces::hosts(nodes)?, PORTS.start, wrap, deadline)?;
             }
+        }
+        for endpoint in &running.endpoints {
+            wait_until_ready(endpoint.rpc, deadline)?;
         }
         Ok(running)
     }
@@ -283,6 +289,20 @@ fn shape_flags(spec: &Spec) -> Vec<OsString> {
 fn shard<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<ShardAddress, D::Error> {
     let text = String::deserialize(deserializer)?;
     text.parse().map_err(|_| serde::de::Error::custom(format!("{text:?} is no shard")))
+}
+
+/// A replica refuses reads and subscriptions until it has caught up with its shard.
+fn wait_until_ready(rpc: SocketAddr, deadline: Instant) -> Result<()> {
+    let client = Client::new(format!("http://{rpc}"));
+    loop {
+        let info =
+            client.call::<GetNodeInfo>(&Empty {}).with_context(|| format!("asking {rpc} whether it is ready"))?;
+        if info.readiness == Readiness::Ready {
+            return Ok(());
+        }
+        ensure!(Instant::now() < deadline, "{rpc} was not ready in time: {}", info.readiness_reasons.join("; "));
+        std::thread::sleep(Duration::from_millis(50));
+    }
 }
 
 fn ready_at(line: &str) -> Option<SocketAddr> {

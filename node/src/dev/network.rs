@@ -260,14 +260,16 @@ impl DevNetwork {
         }
     }
 
-    /// Waits until each running replica that may vote does so and is connected to its running committee and its gossip
+    /// Waits until each running replica that may vote does so, answers reads, and is connected to its running committee and its gossip
     /// partners. Replicas that have stopped voting for good only follow; their shard works while a quorum of the others
     /// votes.
     ///
     /// # Errors
-    /// [`DevError::NotReady`] after `patience`, or at once if too few replicas of a shard may vote.
+    /// [`DevError::NotReady`] after `patience` and one epoch, or at once if too few replicas of a shard may vote.
     pub async fn wait_ready(&self, patience: Duration) -> Result<(), DevError> {
-        let deadline = after(patience);
+        // The first cut comes when an epoch ends.
+        let epoch = Duration::from_millis(u64::from(self.view.genesis.epoch_ms));
+        let deadline = after(patience.saturating_add(epoch));
         loop {
             if let Some(reason) = self.hopeless() {
                 return Err(DevError::NotReady(patience, reason));
@@ -282,9 +284,15 @@ impl DevNetwork {
                 let connected = running.replica().swarm().connected().len();
                 let wanted = self.partners(*node).iter().filter(|other| self.is_running(**other)).count();
                 let ready = (status.voting || status.not_voting.is_some()) && connected >= wanted;
-                (!ready).then(|| {
-                    format!("replica {node} has {connected} of {wanted} connections, votes: {}", status.voting)
-                })
+                if !ready {
+                    return Some(format!(
+                        "replica {node} has {connected} of {wanted} connections, votes: {}",
+                        status.voting
+                    ));
+                }
+                // A shard that has forked makes no more cuts.
+                let waits_for_cut = status.voting && status.forked.is_none() && running.is_behind();
+                waits_for_cut.then(|| format!("replica {node} has no recent cut"))
             });
             match waiting {
                 None => return Ok(()),

@@ -211,7 +211,7 @@ metrics! {
     Gauge "smt_epoch": "Newest epoch that this replica has decided", |s| count(s.status.epoch);
     Gauge "smt_epochs_behind": "Epochs that the shard has decided, but not this replica",
         |s| count(s.pulse.behind);
-    Gauge "smt_cut_age_seconds": "Time since the newest cut of the shard, or since the start of the process",
+    Gauge "smt_cut_age_seconds": "Time since this node executed its newest cut, or since its start",
         |s| one(s.cut_age_s);
     Gauge "smt_committee_reachable": "Connected replicas of the own committee, including this one",
         |s| count(s.committee.0);

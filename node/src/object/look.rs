@@ -3,7 +3,7 @@
 use super::cli::{Logs, Replay, Watch};
 use super::session::{Known, Session, usage};
 use super::{method, text, values};
-use crate::output::{Failure, Report};
+use crate::output::{Failure, Report, say};
 use crate::rpc::schema::{OperationRecord, OperationsQuery, ReplayQuery, Touched};
 use crate::rpc::table;
 use crate::rpc::wire::{AddressText, Decimal};
@@ -23,6 +23,24 @@ fn print(line: &str) -> Result<(), Failure> {
         .map_err(|error| Failure::file("standard output".as_ref(), &error))
 }
 
+/// Tells the user once for each outage that the output is out of date.
+#[derive(Default)]
+struct Outage(bool);
+
+impl Outage {
+    fn begin(&mut self, why: &str) {
+        if !std::mem::replace(&mut self.0, true) {
+            say(&format!("waiting for the node: {why}"));
+        }
+    }
+
+    fn end(&mut self) {
+        if std::mem::take(&mut self.0) {
+            say("the node answers again");
+        }
+    }
+}
+
 pub(super) fn watch(session: &Session, flags: &Watch, as_json: bool) -> Result<Report, Failure> {
     let object = session.find(&flags.object)?;
     let method = method(&object.description, &flags.method)?;
@@ -30,15 +48,17 @@ pub(super) fn watch(session: &Session, flags: &Watch, as_json: bool) -> Result<R
         return Err(usage(format!("{} changes the object: only methods that read can be watched", method.name)));
     }
     let arguments = values::arguments(method, &flags.arguments, session.hrp).map_err(usage)?;
-    let mut last = None;
+    let (mut last, mut outage) = (None, Outage::default());
     loop {
         match session.ask(&object, method, arguments.clone(), false) {
-            Ok(answer) if last.as_ref() != Some(&answer) => {
-                print(&if as_json { answer.to_string() } else { text(&answer) })?;
-                last = Some(answer);
+            Ok(answer) => {
+                outage.end();
+                if last.as_ref() != Some(&answer) {
+                    print(&if as_json { answer.to_string() } else { text(&answer) })?;
+                    last = Some(answer);
+                }
             }
-            Ok(_) => {}
-            Err(failure) if failure.exit == crate::output::Exit::Unfinished => {}
+            Err(failure) if failure.exit == crate::output::Exit::Unfinished => outage.begin(&failure.message),
             Err(failure) => return Err(failure),
         }
         std::thread::sleep(LOOK);
@@ -88,9 +108,11 @@ pub(super) fn logs(session: &Session, flags: &Logs, as_json: bool) -> Result<Rep
         from: Some(Decimal(flags.since.unwrap_or(newest))),
         limit: None,
     };
+    let mut outage = Outage::default();
     loop {
         match session.remote.call::<table::GetOperations>(&query) {
             Ok(page) => {
+                outage.end();
                 for record in &page.operations {
                     print(&if as_json { json!(record).to_string() } else { line(session, &object, record) })?;
                 }
@@ -101,7 +123,7 @@ pub(super) fn logs(session: &Session, flags: &Logs, as_json: bool) -> Result<Rep
                     return Ok(Report::new("", json!({})));
                 }
             }
-            Err(error) if error.retryable() => {}
+            Err(error) if error.retryable() => outage.begin(&error.to_string()),
             Err(error) => return Err(error.into()),
         }
         std::thread::sleep(LOOK);

@@ -403,6 +403,7 @@ impl Core {
         match event {
             Event::Decided(epoch) => {
                 debug!(%node, epoch = epoch.0, "cut decided");
+                self.gauges.executed();
                 self.with_status(|status| status.epoch = epoch.0);
             }
             Event::Voting => {

@@ -3,10 +3,15 @@
 
 use crate::rpc::stage::{STAGES_FOLLOWED, Stage};
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Instant;
 
 /// Written only by the core's thread. Times are microseconds of the process's clock.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub struct Gauges {
+    /// When the replica started.
+    started: Instant,
+    /// Time from then until it executed its newest cut; `u64::MAX` before the first.
+    executed_us: AtomicU64,
     /// When the thread last finished a group of inputs. When idle, it does so twice a second.
     beat_us: AtomicU64,
     /// Number of epochs that have a certified header but are not decided here.
@@ -20,6 +25,10 @@ pub struct Gauges {
 /// A copy of [`Gauges`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Pulse {
+    /// Time since the replica started, by the monotonic clock.
+    pub uptime_us: u64,
+    /// Time since it executed its newest cut, by that clock; `None` if it has executed none since its start.
+    pub since_cut_us: Option<u64>,
     /// See [`Gauges`].
     pub beat_us: u64,
     /// See [`Gauges`].
@@ -31,6 +40,11 @@ pub struct Pulse {
 }
 
 impl Pulse {
+    /// Time without a cut, at most since the start.
+    pub(crate) fn idle_us(&self) -> u64 {
+        self.since_cut_us.unwrap_or(self.uptime_us)
+    }
+
     /// Payments that have reached a stage.
     pub(crate) fn reached(&self, stage: Stage) -> u64 {
         let counts = STAGES_FOLLOWED.iter().zip(self.stages);
@@ -39,6 +53,27 @@ impl Pulse {
 }
 
 impl Gauges {
+    /// For a replica that starts now.
+    pub(crate) fn start() -> Gauges {
+        Gauges {
+            started: Instant::now(),
+            executed_us: AtomicU64::new(u64::MAX),
+            beat_us: AtomicU64::default(),
+            behind: AtomicU64::default(),
+            cut_us: AtomicU64::default(),
+            stages: Default::default(),
+        }
+    }
+
+    fn uptime_us(&self) -> u64 {
+        u64::try_from(self.started.elapsed().as_micros()).unwrap_or(0)
+    }
+
+    /// Called after each cut.
+    pub(crate) fn executed(&self) {
+        self.executed_us.store(self.uptime_us(), Ordering::Relaxed);
+    }
+
     /// Called after each group of inputs.
     pub(crate) fn beat(&self, now_us: u64, behind: u64, cut_us: u64) {
         self.beat_us.store(now_us, Ordering::Relaxed);
@@ -58,7 +93,11 @@ impl Gauges {
     #[must_use]
     pub fn read(&self) -> Pulse {
         let read = |gauge: &AtomicU64| gauge.load(Ordering::Relaxed);
+        // In this order: a cut in between would seem to lie in the future.
+        let (executed_us, uptime_us) = (read(&self.executed_us), self.uptime_us());
         Pulse {
+            uptime_us,
+            since_cut_us: uptime_us.checked_sub(executed_us),
             beat_us: read(&self.beat_us),
             behind: read(&self.behind),
             cut_us: read(&self.cut_us),

@@ -349,7 +349,7 @@ pub async fn start(
     let syncing = Some("asking how far the shard is".to_owned());
     let status = Status { epoch: replica.decided().0, not_voting, syncing, ..Status::default() };
     let status = Arc::new(Mutex::new(status));
-    let gauges = Arc::new(Gauges::default());
+    let gauges = Arc::new(Gauges::start());
     gauges.beat(from.clock.now(), replica.behind(), replica.cut_time_us());
     let (objects, live_objects) = tokio::sync::watch::channel(replica.ledger().live_objects().cloned());
     let to_core = jobs.clone();

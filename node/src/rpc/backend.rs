@@ -6,9 +6,9 @@ use super::schema::{self, Event, Readiness, Subscribe};
 use super::table::for_each_method;
 use super::traffic::TrafficSample;
 use std::future::Future;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
 use tokio::sync::mpsc;
+use tokio_util::sync::CancellationToken;
 
 /// The node's health.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -24,7 +24,7 @@ pub struct Health {
 macro_rules! backend_trait {
     (
         backend {
-            $($name:literal, $def:ident, $call:ident, $forwarding:ident, $params:ty => $reply:ty,
+            $($name:literal, $def:ident, $call:ident, $forwarding:ident, $needs:ident, $params:ty => $reply:ty,
               $permission:ident, $cost:literal, $per_item:expr, $errors:expr, $summary:literal;)*
         }
         server { $($ignored:tt)* }
@@ -61,7 +61,15 @@ for_each_method!(backend_trait);
 pub struct EventSink {
     events: mpsc::Sender<Queued>,
     memory: Share,
-    lagged: Arc<AtomicBool>,
+    end: Arc<End>,
+}
+
+/// The end of a subscription that still has a sink.
+#[derive(Debug, Default)]
+struct End {
+    /// The word for the subscriber.
+    reason: OnceLock<&'static str>,
+    signal: CancellationToken,
 }
 
 /// A waiting event with the memory held for it.
@@ -71,15 +79,15 @@ type Queued = (Event, Charge);
 #[derive(Debug)]
 pub(crate) struct EventSource {
     events: mpsc::Receiver<Queued>,
-    lagged: Arc<AtomicBool>,
+    end: Arc<End>,
 }
 
 impl EventSink {
     /// A queue for at most `capacity` events, and as many bytes as `memory` permits.
     pub(crate) fn new(capacity: usize, memory: Share) -> (EventSink, EventSource) {
         let (sender, receiver) = mpsc::channel(capacity.max(1));
-        let lagged = Arc::new(AtomicBool::new(false));
-        (EventSink { events: sender, memory, lagged: lagged.clone() }, EventSource { events: receiver, lagged })
+        let end = Arc::new(End::default());
+        (EventSink { events: sender, memory, end: end.clone() }, EventSource { events: receiver, end })
     }
 
     /// Queues an event. Returns `false` if the subscription has ended (unsubscribed, disconnected or queue full): then
@@ -90,13 +98,13 @@ impl EventSink {
             return false;
         }
         let Ok(charge) = self.memory.take(event.bytes()) else {
-            self.lagged.store(true, Ordering::Release);
+            self.end("slow_reader");
             return false;
         };
         match self.events.try_send((event, charge)) {
             Ok(()) => true,
             Err(mpsc::error::TrySendError::Full(_)) => {
-                self.lagged.store(true, Ordering::Release);
+                self.end("slow_reader");
                 false
             }
             Err(mpsc::error::TrySendError::Closed(_)) => false,
@@ -111,32 +119,30 @@ impl EventSink {
         self.send(event)
     }
 
+    /// Ends the subscription after the queued events. The first reason counts.
+    pub fn end(&self, reason: &'static str) {
+        self.end.reason.get_or_init(|| reason);
+        self.end.signal.cancel();
+    }
+
     /// Returns when the subscription has ended.
     pub async fn closed(&self) {
-        self.events.closed().await;
+        self.end.signal.run_until_cancelled(self.events.closed()).await;
     }
 
     /// Whether the subscription has ended.
     #[must_use]
     pub fn is_closed(&self) -> bool {
-        self.lagged.load(Ordering::Acquire) || self.events.is_closed()
+        self.end.reason.get().is_some() || self.events.is_closed()
     }
 }
 
 impl EventSource {
-    /// The next event, or why there is none: `slow_reader` after all events before the gap, `finished` if the back end
-    /// has dropped its sink.
+    /// The next event, or why there is none: the reason of [`EventSink::end`] after all queued events, `finished` if the
+    /// back end has dropped its sink.
     pub(crate) async fn next(&mut self) -> Result<Queued, &'static str> {
-        let next = if self.lagged.load(Ordering::Acquire) {
-            // Queued events are in order and precede the gap.
-            self.events.try_recv().ok()
-        } else {
-            self.events.recv().await
-        };
-        match next {
-            Some(event) => Ok(event),
-            None if self.lagged.load(Ordering::Acquire) => Err("slow_reader"),
-            None => Err("finished"),
-        }
+        let next = self.end.signal.run_until_cancelled(self.events.recv()).await;
+        let next = next.unwrap_or_else(|| self.events.try_recv().ok());
+        next.ok_or_else(|| self.end.reason.get().copied().unwrap_or("finished"))
     }
 }

@@ -52,7 +52,7 @@ struct Erased<B>(Arc<B>);
 macro_rules! handler {
     (
         backend {
-            $($name:literal, $def:ident, $call:ident, $forwarding:ident, $params:ty => $reply:ty,
+            $($name:literal, $def:ident, $call:ident, $forwarding:ident, $needs:ident, $params:ty => $reply:ty,
               $permission:ident, $cost:literal, $per_item:expr, $errors:expr, $summary:literal;)*
         }
         server { $($ignored:tt)* }

@@ -9,7 +9,7 @@ use super::example;
 use super::openrpc::{self, API_VERSION};
 use super::schema::{HISTORY_LIMIT_MAX, IDS_PER_CALL_MAX, PAYMENTS_PER_CALL_MAX, TIMEOUT_MS_DEFAULT, TIMEOUT_MS_MAX};
 use super::stage::{GIVEN_UP_KEPT, GIVEN_UP_MAX, Stage};
-use super::table::{COMMON_ERRORS, METHODS, MethodRow};
+use super::table::{COMMON_ERRORS, CUT_AGE_EPOCHS, CUT_AGE_SECONDS, METHODS, MethodRow, Needs};
 use serde_json::{Value, json};
 use smt_consensus::{BURST_MAX, Params, ROOM_MIN};
 use smt_ledger::history::MAX_SEQ_PROOF_BYTES;
@@ -58,6 +58,8 @@ fn constants() -> Places {
     constants!(
         API_VERSION,
         BURST_MAX,
+        CUT_AGE_EPOCHS,
+        CUT_AGE_SECONDS,
         GIVEN_UP_MAX,
         HISTORY_LIMIT_MAX,
         IDS_PER_CALL_MAX,
@@ -123,10 +125,10 @@ fn limits(config: &RpcConfig) -> Places {
 fn tables() -> Places {
     let types = openrpc::types();
     let error = json!({ "jsonrpc": "2.0", "id": 1, "error": RpcError::example() });
-    let method = |method: &MethodRow| {
-        let name = format!("[`{0}`](#{1})", method.name, anchor(method.name));
-        row(&[&name, method.permission.word(), &cost(method), method.summary])
-    };
+    let name = |method: &MethodRow| format!("[`{0}`](#{1})", method.name, anchor(method.name));
+    let method = |method: &MethodRow| row(&[&name(method), method.permission.word(), &cost(method), method.summary]);
+    let needing =
+        |needs| METHODS.iter().filter(|method| method.needs == needs).map(name).collect::<Vec<_>>().join(", ");
     let kind = |kind: &ErrorKind| {
         let retryable = if kind.retryable() { "yes" } else { "no" };
         row(&[&format!("`{kind}`"), &kind.code().to_string(), retryable, &kind.meaning()])
@@ -140,6 +142,8 @@ fn tables() -> Places {
         ("errors", lines(ErrorKind::ALL.iter().map(kind))),
         ("common_errors", kinds(COMMON_ERRORS)),
         ("error_example", format!("{error:#}")),
+        ("needs_present", needing(Needs::Present)),
+        ("needs_past", needing(Needs::Past)),
         ("method_table", lines(METHODS.iter().map(method))),
         ("methods", METHODS.iter().map(|method| method_section(method, &types)).collect::<Vec<_>>().join("\n\n")),
         ("types", sections.map(|(name, doc)| type_section(name, doc)).collect::<Vec<_>>().join("\n\n")),

@@ -144,7 +144,8 @@ kinds! {
     Upgrading = "upgrading", -32003, false;
     /// The program was not published in this shard.
     UnknownProgram = "unknown_program", -32001, false;
-    /// This replica has not run the operation that the read names in `after`. Ask again, or ask another one.
+    /// This node is [behind its shard](#how-new-an-answer-is), or has not run the operation that the read names in `after`. Ask another one, or
+    /// ask again.
     Behind = "behind", -32002, true;
     /// This network has no such shard.
     UnknownShard = "unknown_shard", -32001, false;

@@ -84,7 +84,7 @@ words! {
     Readiness {
         /// It accepts payments and queries.
         Ready = "ready",
-        /// It is catching up after a start, and answers queries from the data it has.
+        /// It is catching up with its shard, after a start or an outage.
         CatchingUp = "catching_up",
         /// Too few replicas of its shard answer.
         NoQuorum = "no_quorum",
@@ -933,7 +933,8 @@ dto! {
         /// The event.
         event: Event,
         /// Why the server has ended the subscription: `slow_reader` (events were dropped: subscribe again and read the
-        /// state again), `finished` (no more events can come) or `stopping`.
+        /// state again), `behind` (this node has no recent state of the shard: subscribe at another one), `finished` (no
+        /// more events can come) or `stopping`.
         closed: String,
     }
 }

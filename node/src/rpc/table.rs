@@ -50,10 +50,29 @@ pub enum Forwarding {
     Followers,
 }
 
+/// A node is behind if its newest cut is older than this many epochs. A view change takes a few.
+pub const CUT_AGE_EPOCHS: u64 = 5;
+
+/// It must also be older than this many seconds, because a busy machine misses many short epochs.
+pub const CUT_AGE_SECONDS: u64 = 10;
+
+/// What a method needs of its shard's state. That decides what a node answers while it is behind.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Needs {
+    /// The state as it is now. The node answers `behind`.
+    Present,
+    /// Something that stays true, or that carries its date. The node answers if it has that, and `behind` if not.
+    Past,
+    /// Nothing that could be out of date. The node answers as always.
+    Nothing,
+}
+
 /// A method as a type: called by the typed client, implemented by the back end.
 pub trait MethodDef {
     /// Name in requests.
     const NAME: &'static str;
+    /// What it needs of its shard's state.
+    const NEEDS: Needs;
     /// Request.
     type Params: Describe + Check + Serialize + DeserializeOwned + Send;
     /// Reply.
@@ -69,6 +88,8 @@ pub struct MethodRow {
     pub summary: &'static str,
     /// For whom a replica of the shard answers it.
     pub forwarding: Forwarding,
+    /// What it needs of its shard's state.
+    pub needs: Needs,
     /// Who may call it.
     pub permission: Permission,
     /// Cost of a call, in units of the rate limit.
@@ -130,6 +151,7 @@ pub const COMMON_ERRORS: &[ErrorKind] = &[
     BadEncoding,
     Overloaded,
     Timeout,
+    Behind,
     Internal,
 ];
 
@@ -160,146 +182,146 @@ macro_rules! for_each_method {
     ($callback:path) => {
         $callback! {
             backend {
-                "smt_submitTransaction", SubmitTransaction, submit_transaction, Never,
+                "smt_submitTransaction", SubmitTransaction, submit_transaction, Never, Nothing,
                     schema::SubmitTransaction => schema::Submitted,
                     Write, 10, None, PAYMENT_ERRORS,
                     "Submits a signed payment and answers when it has reached the wanted stage. Any endpoint accepts payments \
              of all shards. Sending the same bytes again is always safe: the answer is the stage that the payment has reached.";
-                "smt_submitTransactions", SubmitTransactions, submit_transactions, Followers,
+                "smt_submitTransactions", SubmitTransactions, submit_transactions, Followers, Nothing,
                     schema::SubmitTransactions => schema::SubmittedAll,
                     Write, 10, Some("payments"), PAYMENT_ERRORS,
                     "Submits many signed payments and answers with one result for each.";
-                "smt_getAccount", GetAccount, get_account, Followers,
+                "smt_getAccount", GetAccount, get_account, Followers, Present,
                     schema::ByAddress => schema::Account,
                     Read, 1, None, ACCOUNT_ERRORS,
                     "An account: its spendable balance, next seq, incoming payments, and its state in the newest cut.";
-                "smt_getAccountHistory", GetAccountHistory, get_account_history, Followers,
+                "smt_getAccountHistory", GetAccountHistory, get_account_history, Followers, Present,
                     schema::AccountHistory => schema::History,
                     Read, 5, None, &[BadAddress, WrongPrefix, Pruned, ShardUnavailable],
                     "An account's payments that are in a cut, newest first, in pages: a payment appears a second or two after it is final. Empty for an address that has never received a payment.";
-                "smt_getTransaction", GetTransaction, get_transaction, Followers,
+                "smt_getTransaction", GetTransaction, get_transaction, Followers, Past,
                     schema::ById => schema::Transaction,
                     Read, 1, None, &[UnknownTransaction, Pruned, ShardUnavailable],
                     "A payment and the stage it has reached.";
-                "smt_getTransactions", GetTransactions, get_transactions, Never,
+                "smt_getTransactions", GetTransactions, get_transactions, Never, Present,
                     schema::ByIds => schema::Transactions,
                     Read, 1, Some("ids"), &[ShardUnavailable],
                     "Many payments and the stages they have reached. The node answers only from its own shard, so ask a replica \
              of the payers' shard.";
-                "smt_getReceipt", GetReceipt, get_receipt, Followers,
+                "smt_getReceipt", GetReceipt, get_receipt, Followers, Past,
                     schema::ById => schema::ReceiptReply,
                     Read, 2, None, &[UnknownTransaction, Pruned, NotYet, SlotVoid, ShardUnavailable],
                     "The receipt of a final payment. It can be verified offline with the committee in the genesis.";
-                "smt_getProof", GetProof, get_proof, Followers,
+                "smt_getProof", GetProof, get_proof, Followers, Past,
                     schema::ByAddress => schema::Proof,
                     Read, 5, None, &[BadAddress, WrongPrefix, NotYet, ShardUnavailable],
                     "Proves an account's state with the newest certified header of its shard, or proves that an address has no account.";
-                "smt_submitOperation", SubmitOperation, submit_operation, Followers,
+                "smt_submitOperation", SubmitOperation, submit_operation, Followers, Past,
                     schema::SubmitOperation => schema::OperationResult,
                     Write, 10, None, &[WrongNetwork, BadSignature, WeakKey, OperationTooLong, NoObjects, UnknownObject, SeqUsed, SeqConflict,
                                        SeqTooHigh, Pruned, Refused, NoSuchMethod, InvalidArguments, OutOfFuel, Panicked, Trapped, Upgrading, Expired, ShardUnavailable],
                     "Submits a signed operation on a shared object and answers when it has run. All replicas run the same operations in the \
              same order. Sending the same bytes again is always safe: the answer is the same.";
-                "smt_getOperation", GetOperation, get_operation, Followers,
+                "smt_getOperation", GetOperation, get_operation, Followers, Past,
                     schema::OperationQuery => schema::OperationRecord,
                     Read, 2, None, &[BadAddress, WrongPrefix, NoObjects, UnknownObject, UnknownOperation, ShardUnavailable],
                     "An operation that has run, and what came of it.";
-                "smt_getOperations", GetOperations, get_operations, Followers,
+                "smt_getOperations", GetOperations, get_operations, Followers, Present,
                     schema::OperationsQuery => schema::Operations,
                     Read, 10, None, &[BadAddress, WrongPrefix, NoObjects, UnknownObject, Pruned, ShardUnavailable],
                     "The operations of a shared object in order, in pages. A page may be short or empty although more follow: the node looks through \
              a limited part of the log per call. The end is reached when `next` is the `from` of the call.";
-                "smt_readObject", ReadObject, read_object, Followers,
+                "smt_readObject", ReadObject, read_object, Followers, Present,
                     schema::ReadObject => schema::ObjectAnswer,
                     Read, 5, None, &[BadAddress, WrongPrefix, NoObjects, UnknownObject, Refused, NoSuchMethod, InvalidArguments, OutOfFuel, Panicked, Trapped,
-                                     Behind, Expired, ShardUnavailable],
+                                     Expired, ShardUnavailable],
                     "Calls a method of a shared object that only reads. It needs no key and takes no place in the log.";
-                "smt_getObject", GetObject, get_object, Followers,
+                "smt_getObject", GetObject, get_object, Followers, Present,
                     schema::ObjectQuery => schema::ObjectInfo,
                     Read, 2, None, &[BadAddress, WrongPrefix, NoObjects, UnknownObject, ShardUnavailable],
                     "What a shared object offers, and who owns it.";
-                "smt_getProgram", GetProgram, get_program, Followers,
+                "smt_getProgram", GetProgram, get_program, Followers, Past,
                     schema::ProgramQuery => schema::ProgramReply,
                     Read, 10, None, &[NoObjects, UnknownProgram, ShardUnavailable],
                     "A program that was published in the node's shard.";
-                "smt_getObjectState", GetObjectState, get_object_state, Followers,
+                "smt_getObjectState", GetObjectState, get_object_state, Followers, Present,
                     schema::ObjectStateQuery => schema::ObjectState,
                     Read, 20, None, &[BadAddress, WrongPrefix, NoObjects, UnknownObject, ShardUnavailable],
                     "The state of a shared object, in pages. Operations may run between two pages.";
-                "smt_replayOperation", ReplayOperation, replay_operation, Followers,
+                "smt_replayOperation", ReplayOperation, replay_operation, Followers, Past,
                     schema::ReplayQuery => schema::Replayed,
                     Read, 50, None, &[BadAddress, WrongPrefix, NoObjects, UnknownObject, UnknownOperation, Pruned, ShardUnavailable],
                     "Runs an operation of the last minutes again, and shows what it has read and changed.";
-                "smt_getCaller", GetCaller, get_caller, Followers,
+                "smt_getCaller", GetCaller, get_caller, Followers, Present,
                     schema::CallerQuery => schema::CallerReply,
                     Read, 1, None, &[BadAddress, WrongPrefix, WeakKey, NoObjects, UnknownObject, ShardUnavailable],
                     "The seq for a caller's next operation at a shared object.";
-                "smt_getObjectProof", GetObjectProof, get_object_proof, Followers,
+                "smt_getObjectProof", GetObjectProof, get_object_proof, Followers, Past,
                     schema::ObjectProofQuery => schema::Proof,
                     Read, 5, None, &[BadAddress, WrongPrefix, NoObjects, UnknownObject, NotYet, ShardUnavailable],
                     "Proves a value in a shared object's state with the newest certified header of its shard, or proves that there is none.";
-                "smt_getPaymentProof", GetPaymentProof, get_payment_proof, Replicas,
+                "smt_getPaymentProof", GetPaymentProof, get_payment_proof, Replicas, Past,
                     schema::ById => schema::PaymentProof,
                     Read, 20, None, &[UnknownTransaction, Pruned, NotYet, SlotVoid, NotAvailable, ShardUnavailable],
                     "Proves a payment with the newest proven state: the payer has signed it, and its shard has applied it. The proof can be \
              verified offline with the genesis hash.";
-                "smt_getSeqProof", GetSeqProof, get_seq_proof, Replicas,
+                "smt_getSeqProof", GetSeqProof, get_seq_proof, Replicas, Past,
                     schema::ById => schema::SeqProof,
                     Read, 20, None, &[UnknownTransaction, Pruned, NotYet, ShardUnavailable],
                     "Proves what took the seq of a payment (the payment itself, another one, or nothing) with the newest certified header \
              of the payer's shard. A wallet signs a payment again only if this proves that the first one will never be applied.";
-                "smt_getSnapshot", GetSnapshot, get_snapshot, Followers,
+                "smt_getSnapshot", GetSnapshot, get_snapshot, Followers, Past,
                     schema::SnapshotQuery => schema::Snapshot,
                     Read, 2, None, &[UnknownShard, NotYet, Pruned, NotAvailable, ShardUnavailable],
                     "A shard's certified snapshot header of one epoch.";
-                "smt_getHandOvers", GetHandOvers, get_hand_overs, Followers,
+                "smt_getHandOvers", GetHandOvers, get_hand_overs, Followers, Nothing,
                     schema::HandOversQuery => schema::HandOvers,
                     Read, 2, None, &[UnknownShard],
                     "The changes of a shard's committee since genesis. They can be verified offline, and show which keys sign now.";
-                "smt_getGlobalCut", GetGlobalCut, get_global_cut, Followers,
+                "smt_getGlobalCut", GetGlobalCut, get_global_cut, Followers, Nothing,
                     schema::GlobalCutQuery => schema::GlobalCut,
                     Read, 5, None, &[NotYet, UnknownShard, InvalidParams, ShardUnavailable],
                     "The state of the whole network, or of a triangle of shards, in one round of about a second: its root, its parts, and its \
              totals, which show that no money has appeared or vanished.";
-                "smt_getGlobalProof", GetGlobalProof, get_global_proof, Never,
+                "smt_getGlobalProof", GetGlobalProof, get_global_proof, Never, Nothing,
                     schema::GlobalProofQuery => schema::GlobalProof,
                     Read, 1, None, &[NotYet, NotAvailable],
                     "The newest recursive proof of the whole network's state. It can be verified offline with the genesis hash.";
-                "smt_submitGlobalProof", SubmitGlobalProof, submit_global_proof, Never,
+                "smt_submitGlobalProof", SubmitGlobalProof, submit_global_proof, Never, Nothing,
                     schema::SubmitGlobalProof => schema::TakenGlobalProof,
                     Write, 50, None, &[NotYet, NotAvailable],
                     "Submits a proof of a newer cut, made by `smt-node prove`. Anybody may do so, because the node verifies it.";
-                "smt_getEvidence", GetEvidence, get_evidence, Never,
+                "smt_getEvidence", GetEvidence, get_evidence, Never, Nothing,
                     schema::Empty => schema::Evidence,
                     Read, 5, None, &[],
                     "The evidence of misbehaviour that this node has.";
-                "smt_getSeats", GetSeats, get_seats, Never,
+                "smt_getSeats", GetSeats, get_seats, Never, Nothing,
                     schema::Empty => schema::Seats,
                     Read, 5, None, &[],
                     "The seats and rules of this node's shard, and who approves which change of them.";
-                "smt_getPeers", GetPeers, get_peers, Never,
+                "smt_getPeers", GetPeers, get_peers, Never, Nothing,
                     schema::Empty => schema::Peers,
                     Read, 1, None, &[],
                     "The peers of this node.";
-                "smt_faucet", CallFaucet, faucet, Replicas,
+                "smt_faucet", CallFaucet, faucet, Replicas, Nothing,
                     schema::Faucet => schema::Submitted,
                     Write, 50, None, &[BadAddress, WrongPrefix, FaucetLimit, NotAvailable, AmountZero, InsufficientFunds,
                                        SelfPayment, ShardUnavailable, Expired],
                     "Pays an address from an account funded in the genesis. It creates no money.";
-                "smt_getReplica", GetReplica, get_replica, Never,
+                "smt_getReplica", GetReplica, get_replica, Never, Nothing,
                     schema::ReplicaQuery => schema::NodeInfo,
                     Read, 2, None, &[UnknownShard, ShardUnavailable],
                     "What another replica answers to `smt_nodeInfo`. A node of a network with more than 27 replicas reaches only its own committee \
              and the replicas of its own index in other shards.";
-                "smt_nodeInfo", GetNodeInfo, node_info, Followers,
+                "smt_nodeInfo", GetNodeInfo, node_info, Followers, Nothing,
                     schema::Empty => schema::NodeInfo,
                     Read, 1, None, &[],
                     "The network, this node's shard and index, and whether it is ready.";
-                "smt_getCounters", GetCounters, get_counters, Never,
+                "smt_getCounters", GetCounters, get_counters, Never, Nothing,
                     schema::Empty => schema::Counters,
                     Read, 1, None, &[ShardUnavailable],
                     "Totals and gauges of this node, for load tests and monitoring.";
-                "smt_getGenesis", GetGenesis, get_genesis, Never,
+                "smt_getGenesis", GetGenesis, get_genesis, Never, Nothing,
                     schema::Empty => schema::GenesisReply,
                     Read, 5, None, &[],
                     "The network's initial state: committees with their keys, supply, and the genesis file.";
@@ -307,7 +329,7 @@ macro_rules! for_each_method {
             server {
                 "smt_subscribe", CallSubscribe,
                     schema::Subscribe => schema::Subscribed,
-                    Read, 5, true, &[NotAvailable, TooManySubscriptions, BadAddress, WrongPrefix, NoObjects, UnknownObject],
+                    Read, 5, true, &[NotAvailable, TooManySubscriptions, BadAddress, WrongPrefix, NoObjects, UnknownObject, ShardUnavailable],
                     "Starts a stream of `smt_subscription` notifications. WebSocket only.";
                 "smt_unsubscribe", CallUnsubscribe,
                     schema::Unsubscribe => schema::Unsubscribed,
@@ -330,7 +352,7 @@ pub(crate) use for_each_method;
 macro_rules! define {
     (
         backend {
-            $($name:literal, $def:ident, $call:ident, $forwarding:ident, $params:ty => $reply:ty,
+            $($name:literal, $def:ident, $call:ident, $forwarding:ident, $needs:ident, $params:ty => $reply:ty,
               $permission:ident, $cost:literal, $per_item:expr, $errors:expr, $summary:literal;)*
         }
         server {
@@ -344,6 +366,7 @@ macro_rules! define {
             pub struct $def;
             impl MethodDef for $def {
                 const NAME: &'static str = $name;
+                const NEEDS: Needs = Needs::$needs;
                 type Params = $params;
                 type Reply = $reply;
             }
@@ -354,6 +377,7 @@ macro_rules! define {
             pub struct $sdef;
             impl MethodDef for $sdef {
                 const NAME: &'static str = $sname;
+                const NEEDS: Needs = Needs::Nothing;
                 type Params = $sparams;
                 type Reply = $sreply;
             }
@@ -365,6 +389,7 @@ macro_rules! define {
                 name: $name,
                 summary: $summary,
                 forwarding: Forwarding::$forwarding,
+                needs: Needs::$needs,
                 permission: Permission::$permission,
                 cost: $cost,
                 cost_per_item: $per_item,
@@ -377,6 +402,7 @@ macro_rules! define {
                 name: $sname,
                 summary: $ssummary,
                 forwarding: Forwarding::Never,
+                needs: Needs::Nothing,
                 permission: Permission::$spermission,
                 cost: $scost,
                 cost_per_item: None,

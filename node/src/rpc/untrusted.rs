@@ -12,7 +12,7 @@ use serde_json::value::RawValue;
 macro_rules! readers {
     (
         backend {
-            $($name:literal, $def:ident, $call:ident, $forwarding:ident, $params:ty => $reply:ty,
+            $($name:literal, $def:ident, $call:ident, $forwarding:ident, $needs:ident, $params:ty => $reply:ty,
               $permission:ident, $cost:literal, $per_item:expr, $errors:expr, $summary:literal;)*
         }
         server { $($ignored:tt)* }

@@ -1,6 +1,7 @@
 //! The back end of the JSON-RPC interface: decides which shard a request belongs to, and answers or forwards it.
 
 use super::convert;
+use super::forward::OfShard;
 use super::local::Local;
 use super::local::past::is_missing;
 use super::objects::signed_operation;
@@ -8,13 +9,13 @@ use crate::metrics::{self, Sample};
 use crate::rpc::backend::{Backend, EventSink, Health};
 use crate::rpc::error::{ErrorKind, RpcError};
 use crate::rpc::forwarded::CREDITED;
-use crate::rpc::schema::{self, Topic};
+use crate::rpc::schema;
 use crate::rpc::stage::{Stage, rank};
 use crate::rpc::table::MethodDef as _;
 use crate::rpc::table::{
     CallFaucet, GetAccount, GetAccountHistory, GetCaller, GetNodeInfo, GetObject, GetObjectProof, GetObjectState,
-    GetOperation, GetOperations, GetPaymentProof, GetProof, GetReceipt, GetSeqProof, GetTransaction, ReadObject,
-    ReplayOperation, SubmitOperation,
+    GetOperation, GetOperations, GetPaymentProof, GetProgram, GetProof, GetReceipt, GetSeqProof, GetTransaction,
+    GetTransactions, ReadObject, ReplayOperation, SubmitOperation,
 };
 use crate::rpc::traffic::TrafficSample;
 use crate::rpc::wire::{AddressText, Decimal, Hex32, HexBytes};
@@ -55,7 +56,7 @@ impl NodeBackend {
         self.here(shard) && !self.local.handle.node().is_follower()
     }
 
-    fn address(&self, text: &AddressText) -> Result<Address, RpcError> {
+    pub(super) fn address(&self, text: &AddressText) -> Result<Address, RpcError> {
         crate::rpc::convert::address(text, self.local.view.hrp())
     }
 
@@ -63,6 +64,18 @@ impl NodeBackend {
     pub(super) fn elsewhere(&self, object: &AddressText) -> Result<Option<ShardAddress>, RpcError> {
         let shard = self.address(object)?.shard(self.level());
         Ok(Some(shard).filter(|shard| !self.takes_part(*shard)))
+    }
+
+    /// Answers a method here, or has a replica of the shard `elsewhere` answer it.
+    async fn answer<M: OfShard>(
+        &self,
+        elsewhere: Option<ShardAddress>,
+        params: M::Params,
+    ) -> Result<M::Reply, RpcError> {
+        match elsewhere {
+            None => self.local.answer_here::<M>(params).await,
+            Some(shard) => self.local.forward::<M>(shard, &params, QUESTION).await,
+        }
     }
 
     /// A payment's record, from whichever shard has it.
@@ -73,13 +86,14 @@ impl NodeBackend {
                 pruned.get_or_insert(error);
             }
         };
-        match self.local.transaction(id).await {
+        let params = schema::ById { id: (*id).into() };
+        match self.local.answer_here::<GetTransaction>(params.clone()).await {
             Err(error) if is_missing(&error) => note(error),
+            Err(error) if error.kind == ErrorKind::Behind => {}
             answer => return answer,
         }
         // One replica of each shard answers. Another one of our own shard may know more than this node.
         for shard in ShardAddress::all(self.level()) {
-            let params = schema::ById { id: (*id).into() };
             match self.local.forward::<GetTransaction>(shard, &params, QUESTION).await {
                 Ok(found) => return Ok(found),
                 Err(error) if is_missing(&error) => note(error),
@@ -155,12 +169,12 @@ impl Backend for NodeBackend {
     async fn get_account(&self, params: schema::ByAddress) -> Result<schema::Account, RpcError> {
         let shard = self.address(&params.address)?.shard(self.level());
         if self.takes_part(shard) {
-            return self.local.get_account(params).await;
+            return self.local.answer_here::<GetAccount>(params).await;
         }
         match self.local.forward::<GetAccount>(shard, &params, QUESTION).await {
             // The state of the newest cut is better than nothing.
             Err(error) if self.here(shard) && error.kind == ErrorKind::ShardUnavailable => {
-                self.local.get_account(params).await
+                self.local.answer_here::<GetAccount>(params).await
             }
             answer => answer,
         }
@@ -168,10 +182,7 @@ impl Backend for NodeBackend {
 
     async fn get_account_history(&self, params: schema::AccountHistory) -> Result<schema::History, RpcError> {
         let shard = self.address(&params.address)?.shard(self.level());
-        if self.here(shard) {
-            return self.local.get_account_history(params).await;
-        }
-        self.local.forward::<GetAccountHistory>(shard, &params, QUESTION).await
+        self.answer::<GetAccountHistory>((!self.here(shard)).then_some(shard), params).await
     }
 
     async fn get_transaction(&self, params: schema::ById) -> Result<schema::Transaction, RpcError> {
@@ -180,7 +191,8 @@ impl Backend for NodeBackend {
 
     async fn get_transactions(&self, params: schema::ByIds) -> Result<schema::Transactions, RpcError> {
         let ids: Vec<PaymentId> = params.ids.into_iter().map(PaymentId::from).collect();
-        Ok(schema::Transactions { transactions: self.local.transactions(&ids).await? })
+        let found = async { Ok(schema::Transactions { transactions: self.local.transactions(&ids).await? }) };
+        self.local.guard::<GetTransactions>(found).await
     }
 
     async fn get_counters(&self, _: schema::Empty) -> Result<schema::Counters, RpcError> {
@@ -190,24 +202,18 @@ impl Backend for NodeBackend {
     async fn get_receipt(&self, params: schema::ById) -> Result<schema::ReceiptReply, RpcError> {
         let id: PaymentId = params.id.into();
         let home = crate::rpc::convert::shard(&self.find_old(&id).await?.shard, self.level())?;
-        if self.takes_part(home) {
-            return self.local.get_receipt(params).await;
-        }
-        self.local.forward::<GetReceipt>(home, &params, QUESTION).await
+        self.answer::<GetReceipt>((!self.takes_part(home)).then_some(home), params).await
     }
 
     async fn get_proof(&self, params: schema::ByAddress) -> Result<schema::Proof, RpcError> {
         let shard = self.address(&params.address)?.shard(self.level());
-        if self.here(shard) {
-            return self.local.get_proof(params).await;
-        }
-        self.local.forward::<GetProof>(shard, &params, QUESTION).await
+        self.answer::<GetProof>((!self.here(shard)).then_some(shard), params).await
     }
 
     async fn submit_operation(&self, params: schema::SubmitOperation) -> Result<schema::OperationResult, RpcError> {
         let shard = signed_operation(&params.operation)?.operation.object.shard(self.level());
         if self.takes_part(shard) {
-            return self.local.submit_operation(params).await;
+            return self.local.answer_here::<SubmitOperation>(params).await;
         }
         let started = Instant::now();
         loop {
@@ -224,12 +230,7 @@ impl Backend for NodeBackend {
         let home = params.object.as_ref().map(|object| self.address(object)).transpose()?;
         let mut failure = RpcError::new(ErrorKind::UnknownOperation, "no operation with this id has run");
         for shard in ShardAddress::all(self.level()).filter(|shard| home.is_none_or(|home| shard.contains(&home))) {
-            let found = if self.takes_part(shard) {
-                self.local.get_operation(params.clone()).await
-            } else {
-                self.local.forward::<GetOperation>(shard, &params, QUESTION).await
-            };
-            match found {
+            match self.answer::<GetOperation>((!self.takes_part(shard)).then_some(shard), params.clone()).await {
                 Ok(found) => return Ok(found),
                 Err(error) if error.kind == ErrorKind::UnknownOperation => {}
                 // A shard that does not answer may have it.
@@ -240,56 +241,35 @@ impl Backend for NodeBackend {
     }
 
     async fn get_operations(&self, params: schema::OperationsQuery) -> Result<schema::Operations, RpcError> {
-        match self.elsewhere(&params.object)? {
-            None => self.local.get_operations(params).await,
-            Some(shard) => self.local.forward::<GetOperations>(shard, &params, QUESTION).await,
-        }
+        self.answer::<GetOperations>(self.elsewhere(&params.object)?, params).await
     }
 
     async fn read_object(&self, params: schema::ReadObject) -> Result<schema::ObjectAnswer, RpcError> {
-        match self.elsewhere(&params.object)? {
-            None => self.local.read_object(params).await,
-            Some(shard) => self.local.forward::<ReadObject>(shard, &params, QUESTION).await,
-        }
+        self.answer::<ReadObject>(self.elsewhere(&params.object)?, params).await
     }
 
     async fn get_object(&self, params: schema::ObjectQuery) -> Result<schema::ObjectInfo, RpcError> {
-        match self.elsewhere(&params.object)? {
-            None => self.local.get_object(params).await,
-            Some(shard) => self.local.forward::<GetObject>(shard, &params, QUESTION).await,
-        }
+        self.answer::<GetObject>(self.elsewhere(&params.object)?, params).await
     }
 
     async fn get_program(&self, params: schema::ProgramQuery) -> Result<schema::ProgramReply, RpcError> {
-        self.local.get_program(params).await
+        self.local.answer_here::<GetProgram>(params).await
     }
 
     async fn get_object_state(&self, params: schema::ObjectStateQuery) -> Result<schema::ObjectState, RpcError> {
-        match self.elsewhere(&params.object)? {
-            None => self.local.get_object_state(params).await,
-            Some(shard) => self.local.forward::<GetObjectState>(shard, &params, QUESTION).await,
-        }
+        self.answer::<GetObjectState>(self.elsewhere(&params.object)?, params).await
     }
 
     async fn replay_operation(&self, params: schema::ReplayQuery) -> Result<schema::Replayed, RpcError> {
-        match self.elsewhere(&params.object)? {
-            None => self.local.replay_operation(params).await,
-            Some(shard) => self.local.forward::<ReplayOperation>(shard, &params, QUESTION).await,
-        }
+        self.answer::<ReplayOperation>(self.elsewhere(&params.object)?, params).await
     }
 
     async fn get_caller(&self, params: schema::CallerQuery) -> Result<schema::CallerReply, RpcError> {
-        match self.elsewhere(&params.object)? {
-            None => self.local.get_caller(params).await,
-            Some(shard) => self.local.forward::<GetCaller>(shard, &params, QUESTION).await,
-        }
+        self.answer::<GetCaller>(self.elsewhere(&params.object)?, params).await
     }
 
     async fn get_object_proof(&self, params: schema::ObjectProofQuery) -> Result<schema::Proof, RpcError> {
-        match self.elsewhere(&params.object)? {
-            None => self.local.get_object_proof(params).await,
-            Some(shard) => self.local.forward::<GetObjectProof>(shard, &params, QUESTION).await,
-        }
+        self.answer::<GetObjectProof>(self.elsewhere(&params.object)?, params).await
     }
 
     async fn get_payment_proof(&self, params: schema::ById) -> Result<schema::PaymentProof, RpcError> {
@@ -299,19 +279,13 @@ impl Backend for NodeBackend {
             return Err(RpcError::new(ErrorKind::SlotVoid, "the payment's slot is void: it will never be applied"));
         }
         let home = crate::rpc::convert::shard(&found.shard, self.level())?;
-        if self.here(home) {
-            return self.local.get_payment_proof(params).await;
-        }
-        self.local.forward::<GetPaymentProof>(home, &params, QUESTION).await
+        self.answer::<GetPaymentProof>((!self.here(home)).then_some(home), params).await
     }
 
     async fn get_seq_proof(&self, params: schema::ById) -> Result<schema::SeqProof, RpcError> {
         let id: PaymentId = params.id.into();
         let home = crate::rpc::convert::shard(&self.find(&id).await?.shard, self.level())?;
-        if self.here(home) {
-            return self.local.get_seq_proof(params).await;
-        }
-        self.local.forward::<GetSeqProof>(home, &params, QUESTION).await
+        self.answer::<GetSeqProof>((!self.here(home)).then_some(home), params).await
     }
 
     async fn get_snapshot(&self, params: schema::SnapshotQuery) -> Result<schema::Snapshot, RpcError> {
@@ -434,51 +408,7 @@ impl Backend for NodeBackend {
     }
 
     async fn subscribe(&self, request: schema::Subscribe, sink: EventSink) -> Result<(), RpcError> {
-        let backend = NodeBackend::new(self.local.clone());
-        match request.topic {
-            Topic::Epochs => {
-                let shard = request.shard.map(|shard| crate::rpc::convert::shard(&shard, self.level())).transpose()?;
-                let shard = shard.unwrap_or(self.local.handle.node().shard);
-                let from = request.from.map(|from| from.0);
-                tokio::spawn(async move { backend.follow_epochs(shard, from, sink).await });
-            }
-            Topic::Stages => self.local.handle.hub.follow(request.stages.unwrap_or_default(), sink),
-            Topic::Transaction => {
-                let id = request
-                    .id
-                    .ok_or_else(|| RpcError::new(ErrorKind::InvalidParams, "topic transaction needs `id`"))?;
-                tokio::spawn(async move { backend.follow_payment(id.into(), &sink).await });
-            }
-            Topic::Account => {
-                let missing = || RpcError::new(ErrorKind::InvalidParams, "topic account needs `address`");
-                let address = request.address.ok_or_else(missing)?;
-                self.address(&address)?;
-                tokio::spawn(async move { backend.follow_account(address, &sink).await });
-            }
-            Topic::Object => {
-                let missing = || RpcError::new(ErrorKind::InvalidParams, "topic object needs `address`");
-                let object = request.address.ok_or_else(missing)?;
-                // Unknown objects, and networks without any, are refused at once.
-                let query =
-                    schema::OperationsQuery { object, from: request.from.or(Some(Decimal(u64::MAX))), limit: Some(1) };
-                let next = match request.from {
-                    Some(from) => from,
-                    None => self.get_operations(query.clone()).await?.next,
-                };
-                tokio::spawn(async move { backend.follow_object(query.object, next, &sink).await });
-            }
-            Topic::Answer => {
-                let missing = || {
-                    RpcError::new(ErrorKind::InvalidParams, "topic answer needs `address`, `method` and `arguments`")
-                };
-                let (object, method) = request.address.zip(request.method).ok_or_else(missing)?;
-                let arguments = request.arguments.ok_or_else(missing)?;
-                let read = schema::ReadObject { object, method, arguments, read: None, after: None };
-                self.get_object(schema::ObjectQuery { object: read.object.clone() }).await?;
-                tokio::spawn(async move { backend.follow_answer(read, &sink).await });
-            }
-        }
-        Ok(())
+        self.start_subscription(request, sink).await
     }
 
     fn health(&self) -> Health {

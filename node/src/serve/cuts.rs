@@ -189,7 +189,7 @@ impl NodeBackend {
             return Ok(found);
         }
         if self.here(shard) {
-            return self.local.get_snapshot(params).await;
+            return self.local.answer_here::<GetSnapshot>(params).await;
         }
         // Genesis headers are known everywhere, and others may have been seen here.
         if let Some(seen) = params.epoch.and_then(|epoch| self.local.certified(shard, Epoch(epoch.0))) {

@@ -5,9 +5,10 @@
 //! headers, a gap is reported as soon as two newer headers are known. Those of another shard are requested one by one.
 
 use super::backend::{NodeBackend, QUESTION};
+use super::follow::unless_behind;
 use super::local::Local;
 use crate::rpc::backend::EventSink;
-use crate::rpc::error::ErrorKind;
+use crate::rpc::error::{ErrorKind, RpcError};
 use crate::rpc::schema::{EpochEvent, Event, GapEvent, Snapshot, SnapshotQuery};
 use crate::rpc::table::GetSnapshot;
 use crate::rpc::wire::Decimal;
@@ -22,9 +23,6 @@ const PAGE: usize = 64;
 
 /// Shortest pause before asking another shard for its next header.
 const PAUSE_MIN: Duration = Duration::from_millis(50);
-
-/// Pause while no replica of the shard answers.
-const PAUSE_MAX: Duration = Duration::from_secs(2);
 
 /// The event for a header.
 fn event_of(certified: &CertifiedHeader) -> EpochEvent {
@@ -62,9 +60,15 @@ async fn follow(local: &Local, from: Option<u64>, sink: EventSink) {
 
 impl NodeBackend {
     /// Sends headers of a shard until the subscription or the replica ends. `from`: the first wanted epoch.
-    pub(super) async fn follow_epochs(&self, shard: ShardAddress, from: Option<u64>, sink: EventSink) {
+    pub(super) async fn follow_epochs(
+        &self,
+        shard: ShardAddress,
+        from: Option<u64>,
+        sink: EventSink,
+    ) -> Result<(), RpcError> {
         if self.here(shard) {
-            follow(&self.local, from, sink).await
+            follow(&self.local, from, sink).await;
+            Ok(())
         } else {
             follow_elsewhere(self, shard, from, sink).await
         }
@@ -72,7 +76,12 @@ impl NodeBackend {
 }
 
 /// Sends headers of another shard until the subscription ends.
-async fn follow_elsewhere(backend: &NodeBackend, shard: ShardAddress, from: Option<u64>, sink: EventSink) {
+async fn follow_elsewhere(
+    backend: &NodeBackend,
+    shard: ShardAddress,
+    from: Option<u64>,
+    sink: EventSink,
+) -> Result<(), RpcError> {
     let pause = Duration::from_millis(u64::from(backend.local.view.genesis.epoch_ms) / 4).max(PAUSE_MIN);
     // Of the shard alone: others have no history of it.
     let get = async |epoch: Option<u64>| {
@@ -86,21 +95,20 @@ async fn follow_elsewhere(backend: &NodeBackend, shard: ShardAddress, from: Opti
         supply: snapshot.supply,
     };
     let mut next = from.map(|from| from.max(1));
-    while !sink.is_closed() {
+    loop {
         let found = match get(next).await {
             // It was deleted: the next one is the newest.
             Err(error) if error.kind == ErrorKind::Pruned => get(None).await,
             found => found,
         };
-        match found {
+        match unless_behind(found)? {
             Ok(snapshot) => {
                 for event in due(next.get_or_insert(snapshot.epoch.0), vec![event(snapshot)], true) {
                     if !sink.send_in_turn(event).await {
-                        return;
+                        return Ok(());
                     }
                 }
             }
-            Err(error) if error.kind == ErrorKind::ShardUnavailable => tokio::time::sleep(PAUSE_MAX).await,
             Err(_) => tokio::time::sleep(pause).await,
         }
     }

@@ -47,10 +47,21 @@ const ANSWERS_MAX: usize = 4096;
 /// Requests that wait at another replica.
 const WAITING: [&str; 3] = [SubmitTransactions::NAME, SubmitOperation::NAME, WAIT_CREDITED];
 
-/// Requests that go to the next replica if one is not ready for them: it has accepted nothing.
+/// Requests that go to the next replica if one is not ready for them: it has accepted nothing. All do if it is behind.
 const PASSED_ON: [&str; 3] = [SubmitTransactions::NAME, SubmitOperation::NAME, ReadObject::NAME];
 
+/// A method that a node answers about its own shard, for its clients and for other nodes.
+pub(super) trait OfShard: MethodDef {
+    /// Calls the function of [`Local`] with its name.
+    fn answer(local: &Local, params: Self::Params) -> impl Future<Output = Result<Self::Reply, RpcError>> + Send;
+}
+
 impl Local {
+    /// Answers a method from the local replica, unless that is too far behind for it.
+    pub(super) async fn answer_here<M: OfShard>(&self, params: M::Params) -> Result<M::Reply, RpcError> {
+        self.guard::<M>(M::answer(self, params)).await
+    }
+
     /// Has a replica of `shard` answer a method.
     pub(crate) async fn forward<M: MethodDef>(
         &self,
@@ -127,8 +138,8 @@ impl Local {
                 match self.handle.swarm().request(peer, body.clone(), patience.saturating_add(MARGIN)).await {
                     Ok(answer) => match decode(&answer) {
                         Err(error)
-                            if [ErrorKind::ShardUnavailable, ErrorKind::Behind].contains(&error.kind)
-                                && PASSED_ON.contains(&method) =>
+                            if error.kind == ErrorKind::Behind
+                                || (error.kind == ErrorKind::ShardUnavailable && PASSED_ON.contains(&method)) =>
                         {
                             last = Some(error.message);
                         }
@@ -248,27 +259,40 @@ fn not_answered(method: &str) -> RpcError {
     RpcError::new(ErrorKind::UnknownMethod, format!("{method} is not answered for other replicas"))
 }
 
-/// Answers a method of the table by the function of [`Local`] with its name, if it is one that is forwarded.
-macro_rules! answer_method {
-    (Never, $local:ident, $call:ident, $name:literal, $params:expr) => {
-        Err(not_answered($name))
+macro_rules! of_shard {
+    (Never, $def:ident, $call:ident) => {};
+    ($forwarding:ident, $def:ident, $call:ident) => {
+        impl OfShard for table::$def {
+            async fn answer(local: &Local, params: Self::Params) -> Result<Self::Reply, RpcError> {
+                local.$call(params).await
+            }
+        }
     };
-    ($forwarding:ident, $local:ident, $call:ident, $name:literal, $params:expr) => {
-        reply(&$local.$call(params($params)?).await?)
+}
+
+/// Answers a method of the table, if it is one that is forwarded.
+macro_rules! answer_method {
+    (Never, $local:ident, $def:ident, $params:expr) => {
+        Err(not_answered(table::$def::NAME))
+    };
+    ($forwarding:ident, $local:ident, $def:ident, $params:expr) => {
+        reply(&$local.answer_here::<table::$def>(params($params)?).await?)
     };
 }
 
 macro_rules! answer_methods {
     (
         backend {
-            $($name:literal, $def:ident, $call:ident, $forwarding:ident, $params:ty => $reply:ty,
+            $($name:literal, $def:ident, $call:ident, $forwarding:ident, $needs:ident, $params:ty => $reply:ty,
               $permission:ident, $cost:literal, $per_item:expr, $errors:expr, $summary:literal;)*
         }
         server { $($ignored:tt)* }
     ) => {
+        $(of_shard!($forwarding, $def, $call);)*
+
         async fn answer_method(local: &Local, call: &Call) -> Result<Box<RawValue>, RpcError> {
             match call.method.as_str() {
-                $($name => answer_method!($forwarding, local, $call, $name, &call.params),)*
+                $($name => answer_method!($forwarding, local, $def, &call.params),)*
                 other => Err(not_answered(other)),
             }
         }
@@ -284,8 +308,11 @@ impl Local {
             CLOCK => reply(&self.view.clock.now()),
             PROVEN => reply(&self.newer(&params(&call.params)?)),
             CREDITED => {
-                let id = params::<Hex32>(&call.params)?.into();
-                reply(&self.credited_epoch(&id).await.map(|epoch| epoch.0))
+                let epoch = self.credited_epoch(&params::<Hex32>(&call.params)?.into()).await;
+                if epoch.is_none() {
+                    self.check_fresh()?;
+                }
+                reply(&epoch.map(|epoch| epoch.0))
             }
             RECEIPTS => {
                 let asked = params::<schema::ByIds>(&call.params)?;
@@ -300,6 +327,7 @@ impl Local {
                 if wish.ids.len() > IDS_PER_CALL_MAX {
                     return Err(invalid("too many ids"));
                 }
+                self.check_fresh()?;
                 reply(&self.wait_credited(&wish).await)
             }
             _ => answer_method(self, call).await,

@@ -1,5 +1,6 @@
 //! Judges from a node's state whether it does its work, with all reasons why not.
 
+use super::freshness::Behind;
 use crate::replica::Status;
 use crate::replica::gauges::Pulse;
 use crate::rpc::backend::Health;
@@ -12,10 +13,6 @@ pub const DISK_FREE_BYTES_MIN: u64 = 2048 << 20;
 /// From this number of epochs behind its peers, a replica counts as catching up. One or two behind are normal.
 const BEHIND_MAX: u64 = 3;
 
-/// Without a cut for this many epochs and seconds, a shard counts as stuck. A view change takes some epochs.
-const STANDSTILL_EPOCHS: u64 = 10;
-const STANDSTILL_US: u64 = 10_000_000;
-
 /// The core's thread updates its gauges twice per second, but committing a large cut to a slow disk may take seconds.
 const SILENCE_MAX_US: u64 = 30_000_000;
 
@@ -25,9 +22,8 @@ pub(crate) struct Signs {
     pub(crate) status: Status,
     pub(crate) pulse: Pulse,
     pub(crate) now_us: u64,
-    /// When the process started.
-    pub(crate) started_us: u64,
-    pub(crate) epoch_us: u64,
+    /// Why reads are refused.
+    pub(crate) behind: Option<Behind>,
     /// Number of connected replicas of the committee, including this one.
     pub(crate) reachable: usize,
     pub(crate) quorum: usize,
@@ -39,11 +35,6 @@ pub(crate) struct Signs {
 }
 
 impl Signs {
-    /// Time without a cut, at most since the process started.
-    pub(crate) fn cut_age_us(&self) -> u64 {
-        self.now_us.saturating_sub(self.pulse.cut_us.max(self.started_us))
-    }
-
     /// Time since the core's thread last updated its gauges.
     pub(crate) fn silence_us(&self) -> u64 {
         self.now_us.saturating_sub(self.pulse.beat_us)
@@ -79,13 +70,12 @@ impl Signs {
         let live = silence <= SILENCE_MAX_US;
         let why = || format!("the core's thread has not answered for {} s", silence / 1_000_000);
         note(Readiness::Impaired, (!live).then(why));
-        let age = self.cut_age_us();
-        let epochs = age.checked_div(self.epoch_us).unwrap_or(0);
-        let stands = epochs >= STANDSTILL_EPOCHS && age >= STANDSTILL_US && !few && !is_behind;
-        note(Readiness::Impaired, stands.then(|| format!("the shard has decided no cut for {epochs} epochs")));
         note(Readiness::Impaired, status.resting.clone());
         let ahead = self.clock_ahead_us.filter(|ahead| ahead.unsigned_abs() > MAX_DRIFT_US);
         note(Readiness::Impaired, ahead.map(|ahead| format!("{}: peers refuse its timestamps", clock_text(ahead))));
+        let is_stuck = matches!(self.behind, Some(Behind::NoCuts { .. }));
+        let state = if is_stuck { Readiness::Impaired } else { Readiness::CatchingUp };
+        note(state, self.behind.map(|why| format!("reads are refused: {why}")));
         // Only reported, because this node still accepts payments. One shard must not be able to stop the others.
         note(Readiness::Ready, status.broken.clone());
         note(Readiness::Ready, status.false_sum.clone());
@@ -112,10 +102,9 @@ mod tests {
         let now_us = 100_000_000;
         Signs {
             status: Status { voting: true, epoch: 90, ..Status::default() },
-            pulse: Pulse { beat_us: now_us, cut_us: 99_100_000, ..Pulse::default() },
+            pulse: Pulse { beat_us: now_us, ..Pulse::default() },
             now_us,
-            started_us: 1_000_000,
-            epoch_us: 1_000_000,
+            behind: None,
             reachable: 3,
             quorum: 2,
             follows: false,
@@ -142,7 +131,7 @@ mod tests {
             (|s| (s.follows, s.status.voting) = (true, false), Readiness::Ready, ""),
             (|s| s.pulse.behind = 4, Readiness::CatchingUp, "at least 4 epochs behind"),
             (|s| s.pulse.beat_us = 60_000_000, Readiness::Impaired, "has not answered for 40 s"),
-            (|s| s.pulse.cut_us = 70_000_000, Readiness::Impaired, "no cut for 30 epochs"),
+            (|s| s.behind = Some(Behind::NoCuts { seconds: 30 }), Readiness::Impaired, "no cut of its shard for 30 s"),
             (|s| s.disk_free_bytes = Some(1500 << 20), Readiness::Ready, "1500 MiB of disk space left"),
             (
                 |s| (s.disk_free_bytes, s.status.resting) = (Some(1 << 20), Some("1 MiB of disk space left".into())),
@@ -151,8 +140,7 @@ mod tests {
             ),
             (|s| s.clock_ahead_us = Some(6_000_000), Readiness::Impaired, "6000 ms ahead of its peers"),
             (|s| s.clock_ahead_us = Some(-6_000_000), Readiness::Impaired, "6000 ms behind its peers"),
-            // A new process has missed nothing, however old the stored cut is.
-            (|s| (s.pulse.cut_us, s.started_us) = (0, 95_000_000), Readiness::Ready, ""),
+            (|s| s.behind = Some(Behind::Starting), Readiness::CatchingUp, "since its start"),
             (|s| s.pulse.behind = 3, Readiness::Ready, ""),
         ];
         for (change, state, reason) in cases {
@@ -162,7 +150,7 @@ mod tests {
             assert_eq!(health.readiness, state, "{reason}: {health:?}");
             assert_eq!(health.live, !reason.contains("not answered"), "{health:?}");
             assert_eq!(health.reasons.len(), usize::from(!reason.is_empty()), "{health:?}");
-            assert!(health.reasons.iter().all(|reason| reason.contains(reason)), "{reason}: {health:?}");
+            assert!(health.reasons.iter().all(|said| said.contains(reason)), "{reason}: {health:?}");
         }
     }
 

@@ -25,7 +25,12 @@ enum Known {
 
 impl Local {
     pub(crate) async fn get_transaction(&self, params: schema::ById) -> Result<schema::Transaction, RpcError> {
-        self.transaction(&params.id.into()).await
+        let found = self.transaction(&params.id.into()).await?;
+        // Only what is settled stays true. Any other payment may have become final elsewhere.
+        if rank(found.stage) < rank(Stage::Final) || found.stage == Stage::Expired {
+            self.check_fresh()?;
+        }
+        Ok(found)
     }
 
     /// Looks up one payment of this shard.

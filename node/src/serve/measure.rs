@@ -16,15 +16,12 @@ fn seconds(us: u64) -> f64 {
 impl Local {
     /// The facts for health checks. Reads only existing values and never waits.
     pub(crate) fn signs(&self) -> Signs {
-        let clock = &self.view.clock;
-        let now_us = clock.now();
         let follows = self.handle.node().is_follower();
         Signs {
             status: self.handle.status(),
             pulse: self.handle.pulse(),
-            now_us,
-            started_us: now_us.saturating_sub(clock.uptime_ms().saturating_mul(1000)),
-            epoch_us: u64::from(self.view.genesis.epoch_ms).saturating_mul(1000),
+            now_us: self.view.clock.now(),
+            behind: self.behind(),
             reachable: self.reachable(),
             // A follower needs one replica of its shard.
             quorum: if follows { 1 } else { self.quorum() },
@@ -43,7 +40,7 @@ impl Local {
         let store = self.handle.store();
         Sample {
             health: Some(signs.health()),
-            cut_age_s: seconds(signs.cut_age_us()),
+            cut_age_s: seconds(signs.pulse.idle_us()),
             committee: (signs.reachable, signs.quorum),
             status: signs.status,
             pulse: signs.pulse,

@@ -2,7 +2,7 @@
 //!
 //! Each endpoint answers for all shards. [`backend`] answers a request from the local replica ([`local`]) or forwards
 //! it as the same JSON to a replica of the right shard ([`forward`]), which answers from its own data and never
-//! forwards again.
+//! forwards again. `freshness` keeps a node that is behind from answering with its old state.
 //!
 //! Payments go through [`bulk`] (sorts them by shard) and [`submit`] (in their home shard). [`lookup`] and [`receipts`]
 //! read them from `batches`; `past` reports deleted data. `objects` answers for shared objects, `cuts` for the hierarchy. `epochs` and `follow` serve
@@ -19,6 +19,7 @@ mod cuts;
 mod epochs;
 mod follow;
 pub mod forward;
+mod freshness;
 pub mod health;
 mod info;
 pub mod local;

@@ -229,7 +229,7 @@ impl Local {
     ) -> Result<(), RpcError> {
         let mut news = self.handle.objects.clone();
         let mut last: Option<(LiveObjects, Queried)> = None;
-        while !sink.is_closed() {
+        loop {
             news.mark_unchanged();
             let live = self.objects_with(&object).await?;
             let mut pause = WATCH_PAUSE;
@@ -247,22 +247,15 @@ impl Local {
                     let (answer, error) = answer_or_error(queried.outcome.clone(), newest);
                     let event = schema::AnswerEvent { ordinal: Decimal(newest), answer, error };
                     if !sink.send_in_turn(Event::Answer(Box::new(event))).await {
-                        break;
+                        return Ok(());
                     }
                 }
                 last = Some((live, queried));
             }
-            let next = async {
-                tokio::time::sleep(pause).await;
-                // Closed when the replica stops: the next turn says so.
-                drop(news.changed().await);
-            };
-            tokio::select! {
-                () = next => {}
-                () = sink.closed() => break,
-            }
+            tokio::time::sleep(pause).await;
+            // Closed when the replica stops: the next turn says so.
+            drop(news.changed().await);
         }
-        Ok(())
     }
 
     pub(crate) async fn get_object(&self, params: schema::ObjectQuery) -> Result<schema::ObjectInfo, RpcError> {

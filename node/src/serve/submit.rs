@@ -67,6 +67,10 @@ impl Local {
             self.follow(watch, &named, &mut reached, wanted, deadline).await;
         }
         self.name_users(&named, &mut reached).await;
+        // A payment needs no cut, so a node that is behind takes it. But it may have missed the payer's funds or seqs.
+        for refusal in reached.iter_mut().filter_map(|reached| reached.as_mut().err()) {
+            self.doubt(refusal);
+        }
         // Receipts must be read from the store, so a call that does not wait for `final` gets none.
         let outcomes = self.submitted(&named, reached, wanted >= rank(Stage::Final), deadline).await;
         self.tally.count(&outcomes);

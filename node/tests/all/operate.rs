@@ -1,11 +1,12 @@
 //! The operator's tools on a network of processes: `/metrics`, `/readyz` and the commands beside `smt-node run`.
 
 use crate::join::{BALANCE, HERE, Home, Network, Running, SEED, get, pay, smt};
-use crate::net::{LONG, Process, eventually, turn};
+use crate::net::{LONG, Process, eventually, is_final, turn};
 use crate::preload;
 use futures::{SinkExt as _, StreamExt as _};
 use serde_json::{Value, json};
 use smt_node::rpc::schema::WaitFor;
+use smt_node::rpc::{ClientError, ErrorKind};
 use smt_types::ShardAddress;
 use std::collections::BTreeMap;
 use std::fs;
@@ -145,7 +146,7 @@ fn a_full_disk_is_waited_out() {
     let (full, rpc) = (net.at(nodes[2]), &network.running[&nodes[2]].rpc);
     pay(&net, nodes[2], &alice, 0, &bob);
 
-    // Somebody else fills the disk: the replica says so, answers, and takes nothing; the others go on.
+    // Somebody else fills the disk: the replica says so and takes nothing; the others go on.
     let big = fs::File::create(home.path("big")).unwrap();
     rustix::fs::fallocate(&big, rustix::fs::FallocateFlags::empty(), 0, 2 * spare).unwrap();
     drop(big);
@@ -156,12 +157,23 @@ fn a_full_disk_is_waited_out() {
     let signed = net.sign(&alice, 1, &bob, 5);
     let refused = full.submit(&signed, WaitFor::Final, 5_000).unwrap_err();
     assert!(refused.retryable() && refused.to_string().contains("disk is full"), "{refused}");
-    full.expect_account(&alice, BALANCE - 5, 1);
     assert_eq!(get(rpc, "/livez").unwrap().0, 200);
     pay(&net, nodes[0], &alice, 1, &bob);
     // This one asks the replica of its own number first.
     pay(&net, nodes[5], &alice, 2, &bob);
-    full.expect_account(&alice, BALANCE - 5, 1);
+
+    // Soon its state is too old. It keeps serving what stays true, and other shards; their replicas ask another one in its place.
+    let kind = |error: ClientError| error.kind();
+    eventually("the replica is behind", LONG, || match full.account(&alice).map_err(kind) {
+        Err(Some(ErrorKind::Behind)) => Ok(()),
+        other => Err(format!("{other:?}")),
+    });
+    net.verify(&full.receipt(net.sign(&alice, 0, &bob, 5).payment.id()).unwrap()).unwrap();
+    full.snapshot(nodes[2].shard, Some(1)).unwrap();
+    assert_eq!(full.snapshot(nodes[2].shard, Some(1 << 40)).map_err(kind).unwrap_err(), Some(ErrorKind::Behind));
+    full.expect_account(net.person(nodes[5].shard, 0), BALANCE, 0);
+    assert!(is_final(full.transaction(signed.payment.id()).unwrap().stage));
+    assert_eq!(net.at(nodes[5]).account(&alice).unwrap().next_seq.0, 3);
 
     // There is room again: it catches up by itself.
     fs::remove_file(home.path("big")).unwrap();

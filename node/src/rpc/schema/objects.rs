@@ -153,9 +153,10 @@ dto! {
 words! {
     /// How new the state must be that a read answers from.
     ReadMode {
-        /// What this replica has run. It may lack operations that others have answered in the last moments.
+        /// What this replica has run. Not linearizable: it may lack operations that others have answered, for
+        /// [some seconds at most](#how-new-an-answer-is).
         Live = "live",
-        /// Everything that was answered to anybody before this call. Costs as much as an operation.
+        /// Linearizable: everything that was answered to anybody before this call. Costs as much as an operation.
         Confirmed = "confirmed",
     }
 }

@@ -75,9 +75,9 @@ pub(crate) async fn run(local: Arc<Local>) {
     let mut due = 0u32;
     loop {
         local.watch.look_at_disk(&dir);
-        // Peers may not be connected yet.
+        // Peers may not be connected yet. And a fast clock makes every cut look old.
         due = due.saturating_sub(1);
-        if due == 0
+        if (due == 0 || local.behind().is_some())
             && let Some(ahead) = clock_ahead(&local).await
         {
             local.watch.note_clock(node, ahead);
