@@ -28,6 +28,8 @@ interface Network {
         amount_max: string;
     };
 }
+/** These errors say that an endpoint has no recent state of the shard. */
+declare const OUT_OF_DATE: string[];
 declare const sleep: (ms: number) => Promise<void>;
 /**
  * A WebSocket to one of several endpoints of a network. If it is lost, or a call gets no answer, the next endpoint is tried. Calls that
@@ -44,10 +46,11 @@ declare class Connection {
     /** The network behind the endpoints. */
     network(): Promise<Network>;
     /**
-     * Follows a topic across lost connections. `request` gives the parameters of `smt_subscribe` for each new start. `ended` is called if the
-     * node ends the subscription for good. Returns what ends it.
+     * Follows a topic across lost connections. `request` gives the parameters of `smt_subscribe` for each new start. `failed` is called if the
+     * node ends the subscription for good. It also gets a retryable error for each half minute in which no endpoint has a recent state; the
+     * subscription goes on then. Returns what ends it.
      */
-    subscribe(request: () => object, event: (event: any) => unknown, ended: (error: SmtError) => void): () => void;
+    subscribe(request: () => object, event: (event: any) => unknown, failed: (error: SmtError) => void): () => void;
     close(): void;
 }
 /** The element of the committee with this digest and these records of replicas. */
@@ -153,8 +156,8 @@ interface Answer<T> extends PromiseLike<T> {
     /** The answer after everything that was answered to anybody before. Costs as much as an operation. */
     confirmed(): Promise<T>;
     /**
-     * Calls `show` with the answer now and whenever it changes, across lost connections. `failed` gets the program's errors, after which the
-     * answer may come back, and whatever else prevents watching. Returns what ends it.
+     * Calls `show` with the answer now and whenever it changes, across lost connections. `failed` gets the program's errors and retryable
+     * ones, after which the answer may come back, and whatever else prevents watching. Returns what ends it.
      */
     watch(show: (value: T) => void, failed?: (error: SmtError) => void): () => void;
 }

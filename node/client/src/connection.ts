@@ -31,7 +31,9 @@ interface Subscription {
   request: () => object;
   /** May return `"again"`: the subscription then starts anew, a little later. */
   event: (event: any) => unknown;
-  ended: (error: SmtError) => void;
+  failed: (error: SmtError) => void;
+  /** When `failed` is told that the endpoints are behind, unless one takes the subscription before. */
+  reportAt?: number;
   /** Counts starts, so that what belongs to an earlier one is ignored. */
   start: number;
   id?: string;
@@ -41,6 +43,11 @@ const OPEN_MS = 5_000;
 const ANSWER_MS = 10_000;
 const SILENCE_MS = 15_000;
 const PAUSE_MS_MAX = 2_000;
+const PATIENCE_MS = 30_000;
+/** These errors say that an endpoint has no recent state of the shard. */
+export const OUT_OF_DATE = ["behind", "shard_unavailable"];
+/** After these errors another endpoint may do better. */
+const ELSEWHERE = [...OUT_OF_DATE, "internal", "pruned", "timeout"];
 /** Enough for a few endpoints. */
 const PRUNED_MAX = 8;
 
@@ -97,7 +104,7 @@ export class Connection {
   }
 
   /** Calls a function until it throws no retryable error, or `patienceMs` are over. @internal */
-  async repeat<T>(attempt: () => Promise<T>, patienceMs = 30_000): Promise<T> {
+  async repeat<T>(attempt: () => Promise<T>, patienceMs = PATIENCE_MS): Promise<T> {
     const end = Date.now() + patienceMs;
     for (let pause = 50; ; pause = Math.min(2 * pause, PAUSE_MS_MAX)) {
       try {
@@ -106,7 +113,7 @@ export class Connection {
         if (!(error instanceof SmtError) || !error.retryable || Date.now() > end) throw error;
         // The next connection has had its own pause.
         if (error.kind === "disconnected") continue;
-        if (["behind", "internal", "pruned", "shard_unavailable", "timeout"].includes(error.kind)) this.#leave();
+        if (ELSEWHERE.includes(error.kind)) this.#leave();
         await sleep(Number(error.details.retry_after_ms ?? pause * (0.5 + Math.random())));
       }
     }
@@ -121,11 +128,12 @@ export class Connection {
   }
 
   /**
-   * Follows a topic across lost connections. `request` gives the parameters of `smt_subscribe` for each new start. `ended` is called if the
-   * node ends the subscription for good. Returns what ends it.
+   * Follows a topic across lost connections. `request` gives the parameters of `smt_subscribe` for each new start. `failed` is called if the
+   * node ends the subscription for good. It also gets a retryable error for each half minute in which no endpoint has a recent state; the
+   * subscription goes on then. Returns what ends it.
    */
-  subscribe(request: () => object, event: (event: any) => unknown, ended: (error: SmtError) => void): () => void {
-    const subscription: Subscription = { request, event, ended, start: 0 };
+  subscribe(request: () => object, event: (event: any) => unknown, failed: (error: SmtError) => void): () => void {
+    const subscription: Subscription = { request, event, failed, start: 0 };
     this.#subscriptions.add(subscription);
     this.#start(subscription);
     return () => {
@@ -142,7 +150,7 @@ export class Connection {
   #end(error: SmtError): void {
     this.#ended = error;
     for (const id of [...this.#calls.keys()]) this.#take(id)?.failed(error);
-    for (const { ended } of this.#subscriptions) ended(error);
+    for (const { failed } of this.#subscriptions) failed(error);
     this.#subscriptions.clear();
     if (this.#socket) this.#lose(this.#socket);
   }
@@ -243,12 +251,12 @@ export class Connection {
     }
     const subscription = [...this.#subscriptions].find(({ id }) => id === params.subscription);
     if (!subscription) return;
-    // An answer has no end: its replica has stopped.
-    if (params.closed === "finished" && params.topic !== "answer") {
+    if (params.closed === "finished") {
       this.#subscriptions.delete(subscription);
-      subscription.ended(new SmtError("pruned", "the node no longer has what comes next"));
+      subscription.failed(new SmtError("pruned", "the node no longer has what comes next"));
     } else if (params.closed !== undefined) {
       this.#startLater(subscription);
+      if (params.closed === "behind") this.#leave();
     } else if (subscription.event(params.event) === "again") {
       this.#stop(subscription.id);
       this.#startLater(subscription);
@@ -262,14 +270,21 @@ export class Connection {
     if (this.#opened === 0) return;
     const current = () => this.#subscriptions.has(subscription) && subscription.start === start;
     const done = ({ subscription: id }: { subscription: string }) => {
-      if (current()) subscription.id = id;
+      if (current()) [subscription.id, subscription.reportAt] = [id, undefined];
       else this.#stop(id);
     };
     const failed = (error: SmtError) => {
       if (!current() || error.kind === "disconnected") return;
-      if (error.retryable) return this.#startLater(subscription);
-      this.#subscriptions.delete(subscription);
-      subscription.ended(error);
+      if (!error.retryable) {
+        this.#subscriptions.delete(subscription);
+        return subscription.failed(error);
+      }
+      this.#startLater(subscription);
+      if (ELSEWHERE.includes(error.kind)) this.#leave();
+      if (OUT_OF_DATE.includes(error.kind) && Date.now() > (subscription.reportAt ??= Date.now() + PATIENCE_MS)) {
+        subscription.reportAt = undefined;
+        subscription.failed(error);
+      }
     };
     this.#call("smt_subscribe", subscription.request(), done, failed);
   }

@@ -10,8 +10,8 @@ export interface Answer<T> extends PromiseLike<T> {
   /** The answer after everything that was answered to anybody before. Costs as much as an operation. */
   confirmed(): Promise<T>;
   /**
-   * Calls `show` with the answer now and whenever it changes, across lost connections. `failed` gets the program's errors, after which the
-   * answer may come back, and whatever else prevents watching. Returns what ends it.
+   * Calls `show` with the answer now and whenever it changes, across lost connections. `failed` gets the program's errors and retryable
+   * ones, after which the answer may come back, and whatever else prevents watching. Returns what ends it.
    */
   watch(show: (value: T) => void, failed?: (error: SmtError) => void): () => void;
 }
@@ -290,7 +290,8 @@ export class SharedObject {
       }
       show(value);
     };
-    return this.#connection.subscribe(start, event, failed);
+    // The same answer is shown again when it is back.
+    return this.#connection.subscribe(start, event, (error) => ((last = undefined), failed(error)));
   }
 
   async #answer<T>(form: Form<T>, result: Promise<{ answer: string; ordinal: string }>): Promise<T> {

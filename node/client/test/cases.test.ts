@@ -63,11 +63,12 @@ function change(value: any, changes: object) {
 /** The path of a URL is the number of a replica. */
 async function proxy(language: string) {
   const faults: Fault[] = [];
-  let [read, changed] = [{ arguments: "", after: "" }, Infinity];
+  let [read, changed] = [{ arguments: "", after: "", read: "" }, Infinity];
   const steer: Record<string, (params: any) => object> = {
     test_fault: (fault) => ({ result: faults.push(fault) }),
     test_meet: ({ at }) => (meet(language, at) ? { result: true } : { error: refuse("not_yet", true, { retry_after_ms: "100" }) }),
     test_arguments: () => ({ result: read.arguments }),
+    test_readMode: () => ({ result: read.read }),
     test_readWasAfter: () => ({ result: Number(read.after) >= changed }),
   };
   const server = createServer({ cert: readFileSync(`${TLS}/server.pem`), key: readFileSync(`${TLS}/server.key`) });

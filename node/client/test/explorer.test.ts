@@ -51,6 +51,9 @@ async function network(): Promise<Map<string, Running>> {
     } };
     running.set(file, replica);
   }
+  for (const { rpc } of running.values()) {
+    while (!(await fetch(`${rpc}/readyz`)).ok) await new Promise((wake) => setTimeout(wake, 100));
+  }
   return running;
 }
 
@@ -190,6 +193,18 @@ test("a killed replica and a lost connection are seen, and the page goes on with
     await shows(tab, "status", "Replica 0/0");
     await says(tab, "9 of 9 are ready");
     assert.equal(await tab.evaluate(() => (window as unknown as { same?: boolean }).same), true);
+  });
+});
+
+test("a replica that has lost its shard shows no old balance", { skip: skip || skipBrowser }, async () => {
+  const [first, ...others] = [...replicas.values()].slice(0, 3);
+  const { faucet } = await call(first!.rpc, "smt_nodeInfo");
+  await open(`${first!.rpc}#/account/${faucet.address}`, async (tab) => {
+    await says(tab, "Balance");
+    others.forEach(({ node }) => node.kill("SIGKILL"));
+    tab.setDefaultTimeout(60_000);
+    await says(tab, "This account: This node has fallen behind");
+    assert.doesNotMatch(await tab.innerText("main"), /Balance/);
   });
 });
 

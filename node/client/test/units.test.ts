@@ -276,7 +276,7 @@ test("errors of a watched getter, and of the subscription, are reported", async 
     if (starts++ > 0) throw refuse("unknown_object");
     notify({ ordinal: "1", error: refuse("refused", false, { refusal: "empty", ordinal: "1" }) });
     notify({ ordinal: "2", answer: "05" });
-    notify(undefined, "finished");
+    notify(undefined, "behind");
   });
   const connection = connect(server);
   const heard: unknown[] = [];
@@ -285,6 +285,34 @@ test("errors of a watched getter, and of the subscription, are reported", async 
   assert.deepEqual(heard, ["empty", 5, "unknown_object"]);
   connection.close();
   server.close();
+});
+
+test("a watch leaves an endpoint that is behind, and reports it if there is no other", async (context) => {
+  let [isBehind, end] = [false, () => {}];
+  const cutOff = await serve((method, _, notify) => {
+    if (method !== "smt_subscribe") return { network: 7, address_prefix: "smtdev" };
+    if (isBehind) throw refuse("behind", true);
+    notify({ ordinal: "0", answer: "05" });
+    const earlier = end;
+    end = () => (earlier(), notify(undefined, "behind"));
+  });
+  const other = await serve(new Counter().answer);
+  const [connections, heard] = [[connect(cutOff, other), connect(cutOff)], [[], []] as unknown[][]];
+  connections.forEach((connection, at) => {
+    total(new SharedObject(connection, TABLE)).watch((total) => heard[at]!.push(total), (error) => heard[at]!.push(error.kind));
+  });
+  await until(() => heard.every(({ length }) => length === 1));
+  const [start, now] = [Date.now(), Date.now];
+  context.mock.method(Date, "now", () => start + 50 * (now() - start));
+  isBehind = true;
+  end();
+  await until(() => heard.every(({ length }) => length >= 2));
+  isBehind = false;
+  context.mock.restoreAll();
+  await until(() => heard[1]!.at(-1) === 5);
+  assert.deepEqual([heard[0], heard[1]![1]], [[5, 0], "behind"]);
+  connections.forEach((connection) => connection.close());
+  [cutOff, other].forEach((server) => server.close());
 });
 
 test("another network at the same endpoint ends the connection", async () => {

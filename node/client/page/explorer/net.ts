@@ -1,4 +1,5 @@
 import { useEffect, useState } from "preact/hooks";
+import { OUT_OF_DATE } from "../../src/connection.js";
 import { Connection, SmtError } from "../../src/index.js";
 import type { Cut, NodeInfo, Part } from "./rpc.js";
 
@@ -61,7 +62,8 @@ function useAsked<T>(ask: (before?: T) => Promise<T>, inputs: string, everyMs?: 
       const found: Reply<T> = await ask(known).then((reply) => ({ reply }), (error) => ({ error: asError(error) }));
       // The answer to an old question would replace that to a newer one.
       if (over) return;
-      known = found.reply ?? known;
+      // The page says when its connection is lost. Nothing would say that an answer is old.
+      known = OUT_OF_DATE.includes(found.error?.kind ?? "") ? undefined : (found.reply ?? known);
       setState({ reply: known, error: found.error });
       over = everyMs === undefined && !found.error?.retryable;
       clearTimeout(timer);

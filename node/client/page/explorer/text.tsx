@@ -37,6 +37,7 @@ export const Facts = ({ of }: { of: [string, ComponentChildren][] }) => (
 
 const WORDS: Record<string, string> = {
   not_yet: "There is nothing yet. This page looks again.",
+  behind: "This node has fallen behind its shard. This page tries again, and another node may know more.",
   disconnected: "The node does not answer. This page tries again.",
   no_answer: "The node does not answer. This page tries again.",
   shard_unavailable: "The shard does not answer. This page tries again.",

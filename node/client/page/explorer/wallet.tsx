@@ -3,7 +3,7 @@ import { Key, SmtError, Wallet } from "../../src/index.js";
 import { Payments } from "./account.js";
 import { connection, kept, useReply } from "./net.js";
 import { type Account, type NodeInfo } from "./rpc.js";
-import { Amount, foreign } from "./text.js";
+import { Amount, foreign, Trouble } from "./text.js";
 
 const PLACE = "smt development key";
 
@@ -88,7 +88,7 @@ function Open({ keep }: { keep: (key: Key) => void }) {
 }
 
 function Opened({ wallet, address, info, secret, forget }: { wallet: Wallet; address: string; info: NodeInfo; secret: string; forget: () => void }) {
-  const { reply: account } = useReply<Account>("smt_getAccount", { address }, 1000);
+  const { reply: account, error } = useReply<Account>("smt_getAccount", { address }, 1000);
   const [said, setSaid] = useState("");
   const take = async () => {
     setSaid("Asking the faucet …");
@@ -97,7 +97,7 @@ function Opened({ wallet, address, info, secret, forget }: { wallet: Wallet; add
   return (
     <>
       <p>Your address: <a href={`#/account/${address}`} id="address">{address}</a></p>
-      <p>You have <output id="balance"><Amount of={account?.balance ?? 0n} /></output>.</p>
+      {error?.retryable && !account ? <Trouble of={error} what="Your balance" /> : <p>You have <output id="balance"><Amount of={account?.balance ?? 0n} /></output>.</p>}
       {info.faucet && <p><button onClick={() => void take()}>Get money from the faucet</button> <span role="status">{said}</span></p>}
       <Pay wallet={wallet} prefix={info.address_prefix} />
       <Payments address={address} />

@@ -16,8 +16,11 @@ ANSWER_SECONDS = 10
 PAUSE_SECONDS_MAX = 2
 #: A node pings every 20 seconds, and closes a socket that has not answered for 40.
 SILENCE_SECONDS = 30
+PATIENCE_SECONDS = 30
+#: These errors say that an endpoint has no recent state of the shard.
+OUT_OF_DATE = {"behind", "shard_unavailable"}
 #: After these errors another endpoint may do better.
-ELSEWHERE = {"behind", "disconnected", "internal", "no_answer", "pruned", "shard_unavailable", "timeout"}
+ELSEWHERE = OUT_OF_DATE | {"disconnected", "internal", "no_answer", "pruned", "timeout"}
 
 
 class Connection:
@@ -79,7 +82,7 @@ class Connection:
 
         return self.repeat(attempt, seconds)
 
-    def repeat(self, attempt, seconds: float = 30):
+    def repeat(self, attempt, seconds: float = PATIENCE_SECONDS):
         """Calls a function until it raises no retryable error, or the time is over."""
         end, pauses = time.monotonic() + seconds, _pauses()
         while True:
@@ -91,23 +94,24 @@ class Connection:
                     raise
                 self._rest(error, turn, pauses)
 
-    def subscribe(self, request, check=lambda event: None):
+    def subscribe(self, request, check=lambda event: None, failed=None):
         """Yields the events of a topic across lost connections, until `close`.
 
         `request()` gives the parameters of `smt_subscribe` for each start. If `check(event)` raises a retryable error, it starts anew.
+        `failed` gets an error for each half minute in which no endpoint has a recent state; without it, the first one is raised.
         """
-        pauses = _pauses()
+        pauses, report_at = _pauses(), None
         while True:
             turn, params = self._turn, request()
             try:
                 with self._socket(reuse=False) as socket:
                     _result(self._exchange(socket, "smt_subscribe", params))
+                    report_at = None
                     while "event" in (news := self._receive(socket, SILENCE_SECONDS)["params"]):
                         check(news["event"])
                         pauses = _pauses()
                         yield news["event"]
-                # An answer has no end: its replica has stopped.
-                if news["closed"] == "finished" and params["topic"] != "answer":
+                if news["closed"] == "finished":
                     raise SmtError("pruned", "the node no longer has what comes next")
                 raise SmtError("disconnected", "the node has ended the subscription", True)
             except SmtError as error:
@@ -115,6 +119,13 @@ class Connection:
                     return
                 if not error.retryable:
                     raise
+                if error.kind in OUT_OF_DATE:
+                    report_at = report_at or time.monotonic() + PATIENCE_SECONDS
+                    if time.monotonic() > report_at:
+                        if failed is None:
+                            raise
+                        report_at = None
+                        failed(error)
                 self._rest(error, turn, pauses)
 
     def _rest(self, error, turn, pauses):

@@ -150,12 +150,22 @@ class Answer(Generic[T]):
 
     def get(self) -> T:
         """Returns the answer. It is never older than one that this connection has seen."""
+        return self._read("live")
+
+    def confirmed(self) -> T:
+        """Returns the answer after everything that was answered to anybody before. Costs as much as an operation."""
+        return self._read("confirmed")
+
+    def _read(self, read):
         of = self._of
-        params = {**self._request, "object": of._address, "after": str(of._shared.newest)}
+        params = {**self._request, "object": of._address, "after": str(of._shared.newest), "read": read}
         return of._answer(self._form, lambda: of._connection.insist("smt_readObject", params))
 
     def watch(self, failed: Callable[[SmtError], object] | None = None) -> Iterator[T]:
-        """Yields the answer now and whenever it changes. `failed` gets the program's errors; without it, the first one is raised."""
+        """Yields the answer now and whenever it changes.
+
+        `failed` gets the program's errors, and one for each half minute in which no endpoint has a recent state. Without it, the first is raised.
+        """
         of, last, oldest = self._of, None, 0
 
         def request():
@@ -167,7 +177,13 @@ class Answer(Generic[T]):
             if int(event["ordinal"]) < oldest:
                 raise SmtError("behind", "this replica is behind an earlier answer", True)
 
-        for event in of._connection.subscribe(request, check):
+        def report(error):
+            # The same answer is yielded again when it is back.
+            nonlocal last
+            last = None
+            failed(error)
+
+        for event in of._connection.subscribe(request, check, failed and report):
             before, last = last, str(node_error(event["error"])) if "error" in event else event["answer"]
             if before == last:
                 continue

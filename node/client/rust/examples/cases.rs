@@ -74,6 +74,7 @@ impl Runner {
                 sampler.note(&text(1).repeat(number(2) as usize)).get().map(|note| json!([note.text, note.likes]))?
             }
             "total" => json!(sampler.total().get()?),
+            "confirmed total" => json!(sampler.total().confirmed()?),
             "add" => json!(sampler.add(step[1].as_i64().unwrap() as i32)?),
             "add without key" => json!(Sampler::new(connection, *address, None).add(1)?),
             "add together" => {

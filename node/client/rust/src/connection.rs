@@ -15,6 +15,8 @@ pub(crate) const PATIENCE: Duration = Duration::from_secs(30);
 /// A node pings every 20 seconds, and closes a socket that has not answered for 40.
 const SILENCE: Duration = Duration::from_secs(30);
 const PAUSE_MS_MAX: u64 = 2_000;
+/// These errors say that an endpoint has no recent state of the shard.
+const OUT_OF_DATE: &[&str] = &["behind", "shard_unavailable"];
 /// After these errors another endpoint may do better.
 const ELSEWHERE: &[&str] =
     &["behind", "disconnected", "internal", "no_answer", "pruned", "shard_unavailable", "timeout"];
@@ -129,7 +131,8 @@ impl Connection {
         }
     }
 
-    /// The events of a topic with their ordinals, across lost connections. An error is the last item.
+    /// The events of a topic with their ordinals, across lost connections. A retryable error comes for each half minute in which no
+    /// endpoint has a recent state. Any other error is the last item.
     ///
     /// `request` gets the last event's ordinal. It gives the parameters for a new start, and the lowest ordinal that may come.
     pub(crate) fn subscribe(
@@ -141,13 +144,24 @@ impl Connection {
             if has_ended {
                 return None;
             }
+            let mut refused_since = None;
             let next = self.repeat(Duration::MAX, || {
-                let mut subscription = open.take().map_or_else(|| self.start(request(last)), Ok)?;
+                let mut subscription = match open.take().map_or_else(|| self.start(request(last)), Ok) {
+                    Err(error)
+                        if error.is(OUT_OF_DATE)
+                            && refused_since.get_or_insert_with(Instant::now).elapsed() > PATIENCE =>
+                    {
+                        return Ok(Err(error));
+                    }
+                    started => started?,
+                };
+                refused_since = None;
                 let (ordinal, event) = subscription.next(&self.0.ended)?;
                 (open, last) = (Some(subscription), Some(ordinal));
-                Ok((ordinal, event))
+                Ok(Ok((ordinal, event)))
             });
             has_ended = next.is_err();
+            let next = next.and_then(|next| next);
             Some(next).filter(|next| !next.as_ref().is_err_and(|error| error.is(&["closed"])))
         })
     }
@@ -204,8 +218,7 @@ struct Subscription {
 impl Subscription {
     fn next(&mut self, ended: &OnceLock<Error>) -> Result<(u64, Value)> {
         let news = &self.socket.receive(|heard| heard + SILENCE, ended)?["params"];
-        // An answer has no end: its replica has stopped.
-        if news["closed"] == "finished" && news["topic"] != "answer" {
+        if news["closed"] == "finished" {
             return Err(Error::new("pruned", "the node no longer has what comes next"));
         }
         let event =

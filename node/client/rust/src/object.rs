@@ -63,7 +63,8 @@ impl SharedObject {
         self.decode(self.operate(key, method, &arguments))
     }
 
-    /// The operations on this object in order and without omissions, from an ordinal or from now on. An error is the last item.
+    /// The operations on this object in order and without omissions, from an ordinal or from now on. An error is the last item, unless it is
+    /// retryable: then no endpoint has had a recent state for half a minute.
     pub fn operations(&self, from: Option<u64>) -> Result<impl Iterator<Item = Result<Operation>> + use<>> {
         let (address, shared) = (self.address.to_string(), self.shared.clone());
         let end = json!({ "object": address, "from": u64::MAX.to_string() });
@@ -160,13 +161,23 @@ pub struct Answer<T> {
 impl<T: Data> Answer<T> {
     /// The answer. It is never older than one that this connection has seen.
     pub fn get(self) -> Result<T> {
+        self.read("live")
+    }
+
+    /// The answer after everything that was answered to anybody before. Costs as much as an operation.
+    pub fn confirmed(self) -> Result<T> {
+        self.read("confirmed")
+    }
+
+    fn read(self, read: &str) -> Result<T> {
         let Answer { of, method, arguments, .. } = self;
         let (object, after) = (of.address.to_string(), of.shared.newest.load(SeqCst).to_string());
-        let params = json!({ "object": object, "method": method, "arguments": arguments?, "after": after });
+        let params =
+            json!({ "object": object, "method": method, "arguments": arguments?, "after": after, "read": read });
         of.decode(of.connection.insist("smt_readObject", &params))
     }
 
-    /// The answer now and whenever it changes. It goes on after an error of the program, and ends after others.
+    /// The answer now and whenever it changes. It goes on after an error of the program and after a retryable one, and ends after others.
     pub fn watch(self) -> Result<impl Iterator<Item = Result<T>>> {
         let Answer { of, method, arguments, .. } = self;
         let (address, shared, mut last) = (of.address.to_string(), of.shared.clone(), None);

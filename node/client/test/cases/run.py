@@ -37,6 +37,8 @@ def do(step):
             return [note.text, note.likes]
         case ["total"]:
             return sampler.total().get()
+        case ["confirmed total"]:
+            return sampler.total().confirmed()
         case "add", by:
             return sampler.add(by)
         case ["add without key"]:

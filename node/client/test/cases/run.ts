@@ -34,6 +34,7 @@ const verbs: Record<string, (...values: any[]) => unknown> = {
   },
   note: (text, times) => sampler.note(text.repeat(times)).then(({ text, likes }) => [text, likes]),
   total: () => sampler.total(),
+  "confirmed total": () => sampler.total().confirmed(),
   add: (by) => sampler.add(by),
   "add without key": () => new Sampler(connection, address).add(1),
   "add together": async (count) => {
