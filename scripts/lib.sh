@@ -82,6 +82,30 @@ target_dir() {
   (cd "$root" && cargo metadata --locked --no-deps --format-version 1) | sed -n 's/.*"target_directory":"\([^"]*\)".*/\1/p'
 }
 
+# apt_install PACKAGE: fails without root or without apt-get.
+apt_install() {
+  if ((EUID != 0)) || ! command -v apt-get >/dev/null; then return 1; fi
+  say "Installing with apt-get: $1"
+  export DEBIAN_FRONTEND=noninteractive
+  { apt-get update -q && apt-get install -q -y --no-install-recommends "$1"; } </dev/null >&2
+}
+
+# Whether Python is new enough for the client.
+has_python() { python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))'; }
+
+# Names in CLIENT_PYTHON a Python with the libraries of the client. Needs `has_python`.
+need_python() {
+  local venv requirements=$root/node/client/python/smt_client/requirements.txt
+  venv=$(target_dir)/venv
+  if [[ ! -x "$venv/bin/python" ]] || ! cmp -s "$requirements" "$venv/requirements.txt"; then
+    python3 -c 'import ensurepip' 2>/dev/null || apt_install python3-venv || die "Python cannot make a virtual environment: install python3-venv"
+    python3 -m venv --clear "$venv"
+    "$venv/bin/python" -m pip install --quiet --disable-pip-version-check -r "$requirements" </dev/null
+    cp "$requirements" "$venv"
+  fi
+  export CLIENT_PYTHON=$venv/bin/python
+}
+
 # --- WebAssembly --------------------------------------------------------------------------------------------------
 
 wasm=wasm32-unknown-unknown
