@@ -10,29 +10,10 @@
 //! | length of the later epochs that a quorum has certified | nobody has sent their headers |
 //!
 //! Only the stamp can make a cut look too old: if this clock is fast, until it has been compared with the peers'
-//! ([`watch`](super::local::watch)). After a start, a node also needs a cut that was made since, because its store may be of any age.
+//! (`local::watch`). After a start, a node also needs a cut that was made since, because its store may be of any age.
 
-use super::local::Local;
 use crate::replica::gauges::Pulse;
-use crate::rpc::error::{ErrorKind, RpcError};
-use crate::rpc::table::{CUT_AGE_EPOCHS, CUT_AGE_SECONDS, MethodDef, Needs};
-use std::time::Duration;
-
-/// Interval between checks for a subscription.
-const LOOK: Duration = Duration::from_millis(500);
-
-/// Errors that may only mean that this node has missed something.
-const MAYBE_MISSED: [ErrorKind; 9] = [
-    ErrorKind::UnknownAccount,
-    ErrorKind::UnknownTransaction,
-    ErrorKind::UnknownObject,
-    ErrorKind::UnknownOperation,
-    ErrorKind::UnknownProgram,
-    ErrorKind::InsufficientFunds,
-    ErrorKind::SeqTooHigh,
-    ErrorKind::NotYet,
-    ErrorKind::Pruned,
-];
+use crate::rpc::table::{CUT_AGE_EPOCHS, CUT_AGE_SECONDS};
 
 /// Why a node is behind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -47,7 +28,7 @@ pub(crate) enum Behind {
 
 impl Behind {
     /// `now_us`: the time by the peers' clocks, as far as it is known.
-    fn judge(pulse: &Pulse, now_us: u64, epoch_us: u64) -> Option<Behind> {
+    pub(super) fn judge(pulse: &Pulse, now_us: u64, epoch_us: u64) -> Option<Behind> {
         let age_max_us = epoch_us.saturating_mul(CUT_AGE_EPOCHS).max(CUT_AGE_SECONDS.saturating_mul(1_000_000));
         let stamp_age_us = now_us.saturating_sub(pulse.cut_us);
         let age_us = stamp_age_us.max(pulse.behind.saturating_mul(epoch_us));
@@ -58,59 +39,6 @@ impl Behind {
         } else {
             (age_us > age_max_us).then_some(Behind::Replaying { seconds: age_us / 1_000_000 })
         }
-    }
-}
-
-impl Local {
-    /// Why this node is behind, if it is. Never waits.
-    pub(crate) fn behind(&self) -> Option<Behind> {
-        let ahead_us = self.watch.clock_ahead_us().unwrap_or(0);
-        let now_us = self.view.clock.now().saturating_add_signed(ahead_us.saturating_neg());
-        Behind::judge(&self.handle.pulse(), now_us, u64::from(self.view.genesis.epoch_ms).saturating_mul(1000))
-    }
-
-    /// # Errors
-    /// [`ErrorKind::Behind`].
-    pub(crate) fn check_fresh(&self) -> Result<(), RpcError> {
-        let Some(why) = self.behind() else { return Ok(()) };
-        let text = format!("node {} is behind: {why}; try again, or use another endpoint", self.handle.node());
-        Err(RpcError::new(ErrorKind::Behind, text))
-    }
-
-    /// Returns the error as soon as this node is behind.
-    pub(super) async fn until_behind(&self) -> RpcError {
-        loop {
-            if let Err(behind) = self.check_fresh() {
-                return behind;
-            }
-            tokio::time::sleep(LOOK).await;
-        }
-    }
-
-    /// Replaces an error that an old state may have caused, if this node is behind.
-    pub(super) fn doubt(&self, error: &mut RpcError) {
-        if MAYBE_MISSED.contains(&error.kind)
-            && let Err(behind) = self.check_fresh()
-        {
-            *error = behind;
-        }
-    }
-
-    /// Runs `answer`, which reads the local state, as far as the method's row in the table allows it.
-    pub(super) async fn guard<M: MethodDef>(
-        &self,
-        answer: impl Future<Output = Result<M::Reply, RpcError>>,
-    ) -> Result<M::Reply, RpcError> {
-        if M::NEEDS == Needs::Present {
-            self.check_fresh()?;
-        }
-        let mut answer = answer.await;
-        if let Err(error) = &mut answer
-            && M::NEEDS == Needs::Past
-        {
-            self.doubt(error);
-        }
-        answer
     }
 }
 

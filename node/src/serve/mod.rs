@@ -2,7 +2,7 @@
 //!
 //! Each endpoint answers for all shards. [`backend`] answers a request from the local replica ([`local`]) or forwards
 //! it as the same JSON to a replica of the right shard ([`forward`]), which answers from its own data and never
-//! forwards again. `freshness` keeps a node that is behind from answering with its old state.
+//! forwards again. `freshness` judges whether this node is behind, and `guard` then keeps it from answering with its old state.
 //!
 //! Payments go through [`bulk`] (sorts them by shard) and [`submit`] (in their home shard). [`lookup`] and [`receipts`]
 //! read them from `batches`; `past` reports deleted data. `objects` answers for shared objects, `cuts` for the hierarchy. `epochs` and `follow` serve
@@ -20,6 +20,7 @@ mod epochs;
 mod follow;
 pub mod forward;
 mod freshness;
+mod guard;
 pub mod health;
 mod info;
 pub mod local;

@@ -168,7 +168,8 @@ fn a_full_disk_is_waited_out() {
         Err(Some(ErrorKind::Behind)) => Ok(()),
         other => Err(format!("{other:?}")),
     });
-    net.verify(&full.receipt(net.sign(&alice, 0, &bob, 5).payment.id()).unwrap()).unwrap();
+    let first = net.sign(&alice, 0, &bob, 5);
+    assert_eq!(net.verify(&full.receipt(first.payment.id()).unwrap()).unwrap().payment(), &first);
     full.snapshot(nodes[2].shard, Some(1)).unwrap();
     assert_eq!(full.snapshot(nodes[2].shard, Some(1 << 40)).map_err(kind).unwrap_err(), Some(ErrorKind::Behind));
     full.expect_account(net.person(nodes[5].shard, 0), BALANCE, 0);

@@ -1,0 +1,76 @@
+//! Keeps a node that is [`Behind`] from answering with its old state. Each row of the method table says what its method [`Needs`].
+
+use super::freshness::Behind;
+use super::local::Local;
+use crate::rpc::error::{ErrorKind, RpcError};
+use crate::rpc::table::{MethodDef, Needs};
+use std::time::Duration;
+
+/// Interval between checks for a subscription.
+const LOOK: Duration = Duration::from_millis(500);
+
+/// Errors that may only mean that this node has missed something.
+const MAYBE_MISSED: [ErrorKind; 9] = [
+    ErrorKind::UnknownAccount,
+    ErrorKind::UnknownTransaction,
+    ErrorKind::UnknownObject,
+    ErrorKind::UnknownOperation,
+    ErrorKind::UnknownProgram,
+    ErrorKind::InsufficientFunds,
+    ErrorKind::SeqTooHigh,
+    ErrorKind::NotYet,
+    ErrorKind::Pruned,
+];
+
+impl Local {
+    /// Why this node is behind, if it is. Never waits.
+    pub(crate) fn behind(&self) -> Option<Behind> {
+        let ahead_us = self.watch.clock_ahead_us().unwrap_or(0);
+        let now_us = self.view.clock.now().saturating_add_signed(ahead_us.saturating_neg());
+        Behind::judge(&self.handle.pulse(), now_us, u64::from(self.view.genesis.epoch_ms).saturating_mul(1000))
+    }
+
+    /// # Errors
+    /// [`ErrorKind::Behind`].
+    pub(crate) fn check_fresh(&self) -> Result<(), RpcError> {
+        let Some(why) = self.behind() else { return Ok(()) };
+        let text = format!("node {} is behind: {why}; try again, or use another endpoint", self.handle.node());
+        Err(RpcError::new(ErrorKind::Behind, text))
+    }
+
+    /// Returns the error as soon as this node is behind.
+    pub(super) async fn until_behind(&self) -> RpcError {
+        loop {
+            if let Err(behind) = self.check_fresh() {
+                return behind;
+            }
+            tokio::time::sleep(LOOK).await;
+        }
+    }
+
+    /// Replaces an error that an old state may have caused, if this node is behind.
+    pub(super) fn doubt(&self, error: &mut RpcError) {
+        if MAYBE_MISSED.contains(&error.kind)
+            && let Err(behind) = self.check_fresh()
+        {
+            *error = behind;
+        }
+    }
+
+    /// Runs `answer`, which reads the local state, as far as the method's row in the table allows it.
+    pub(super) async fn guard<M: MethodDef>(
+        &self,
+        answer: impl Future<Output = Result<M::Reply, RpcError>>,
+    ) -> Result<M::Reply, RpcError> {
+        if M::NEEDS == Needs::Present {
+            self.check_fresh()?;
+        }
+        let mut answer = answer.await;
+        if let Err(error) = &mut answer
+            && M::NEEDS == Needs::Past
+        {
+            self.doubt(error);
+        }
+        answer
+    }
+}
