@@ -425,7 +425,8 @@ fn payments_in_order_outlast_a_process_that_stands_still() {
     let mut ends: BTreeMap<String, usize> = BTreeMap::new();
     for part in ids.chunks(1_000) {
         let stages = eventually("every payment has an end", LONG, || {
-            let found = entry.client.call::<GetTransactions>(&ByIds { ids: part.to_vec() }).unwrap().transactions;
+            let found = entry.client.call::<GetTransactions>(&ByIds { ids: part.to_vec() });
+            let found = found.map_err(|error| error.to_string())?.transactions;
             let ended = |record: &Transaction| net::is_final(record.stage) || record.reason.is_some();
             match found.iter().filter(|record| !record.as_ref().is_some_and(ended)).count() {
                 0 => Ok(found.into_iter().flatten().map(|record| record.stage.word().to_owned()).collect::<Vec<_>>()),

@@ -123,8 +123,10 @@ fn two_stopped_stall_with_a_retryable_error_until_one_is_back() {
     net.endpoints[0].pay(&into, WaitFor::Snapshotted);
     let elsewhere = net.sign(net.person(shards[0], 0), 1, net.person(shards[1], 0), 60);
     net.endpoints[4].pay(&elsewhere, WaitFor::Credited);
-    // What was known before is still answered.
-    net.at(left).expect_account(payee, net.start_balance + 3, 0);
+    // What was final before is still answered, however long the shard stalls.
+    for endpoint in [net.at(left), &net.endpoints[0]] {
+        assert_eq!(net.verify(&endpoint.receipt(before.payment.id()).unwrap()).unwrap().payment(), &before);
+    }
     local.resume(first);
     let submitted = net.at(left).pay(&signed, WaitFor::Final);
     net.check_final(&signed, &submitted);

@@ -124,6 +124,23 @@ fn a_running_replica_shows_how_it_does_and_takes_orders_with_its_token_alone() {
     assert_eq!(run(&["status", "--state", &state]).status.code(), Some(1));
 }
 
+/// By its own clock, every cut is an hour old.
+#[test]
+fn a_follower_with_a_fast_clock_is_not_behind_for_long() {
+    let _turn = turn();
+    let home = Home::new("1", SEED);
+    let network = Network::start(&home);
+    let mut command = smt(&["run", "--rpc", "127.0.0.1:0", "--follow", "root"]);
+    command.arg("--genesis").arg(home.path("net/genesis.bin")).arg("--state").arg(home.path("follower"));
+    command.args(network.running.values().flat_map(|running| ["--bootnode", &running.peer]));
+    command.env("LD_PRELOAD", preload::compile("wrongclock")).env("WRONGCLOCK_S", "3600");
+    let follower = Running::start(command);
+    eventually("the follower judges cuts by its peers' clocks", LONG, || {
+        let (_, said) = get(&follower.rpc, "/readyz").unwrap();
+        if said.contains("ahead of its peers") && !said.contains("reads are refused") { Ok(()) } else { Err(said) }
+    });
+}
+
 #[test]
 fn a_full_disk_is_waited_out() {
     const MIB: u64 = 1 << 20;
