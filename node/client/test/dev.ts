@@ -69,6 +69,11 @@ export function random(seed: number): (below: number) => number {
   };
 }
 
+/** Waits until the node at this endpoint has caught up with its shard. Until then it refuses reads. */
+export async function caughtUp(url: string) {
+  while (!(await fetch(new URL("readyz", url.replace("ws", "http")))).ok) await new Promise((wake) => setTimeout(wake, 100));
+}
+
 /** Runs `smt-node dev`, and waits until it is ready. */
 export async function launch(...flags: string[]) {
   const node = start(["dev", "--json", "--rpc-port", "0", ...flags], { stdio: ["ignore", "pipe", "inherit"] });

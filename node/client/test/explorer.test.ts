@@ -10,7 +10,7 @@ import { gzipSync } from "node:zlib";
 import { type Page, type Route } from "playwright-core";
 import { addressBytes, Key } from "../src/index.js";
 import { open, openWallet, shows, skipBrowser } from "./browser.js";
-import { command, launch, proxy, skip, start } from "./dev.js";
+import { caughtUp, command, launch, proxy, skip, start } from "./dev.js";
 
 const folder = mkdtempSync(join(tmpdir(), "smt-explorer-"));
 after(() => rmSync(folder, { recursive: true, force: true }));
@@ -51,9 +51,7 @@ async function network(): Promise<Map<string, Running>> {
     } };
     running.set(file, replica);
   }
-  for (const { rpc } of running.values()) {
-    while (!(await fetch(`${rpc}/readyz`)).ok) await new Promise((wake) => setTimeout(wake, 100));
-  }
+  for (const { rpc } of running.values()) await caughtUp(rpc);
   return running;
 }
 

@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { createInterface } from "node:readline";
 import { WebSocket } from "ws";
 import { Connection, decode, Key, type Operation, SharedObject, t } from "../src/index.js";
-import { binary, command, publish, random, skip, skipCompiler, start } from "./dev.js";
+import { binary, caughtUp, command, publish, random, skip, skipCompiler, start } from "./dev.js";
 
 const SECONDS = Number(process.env.KILL_SECONDS ?? 12);
 const SEED = Number(process.env.KILL_SEED ?? Date.now() % 100_000);
@@ -63,6 +63,7 @@ const options = { skip: skip || skipCompiler, timeout: 1000 * SECONDS + 90_000 }
 test("calls take effect exactly once and in order while replicas are killed", options, async (context) => {
   context.diagnostic(`logs are in ${FOLDER}; to repeat: KILL_SEED=${SEED} KILL_SECONDS=${SECONDS} SMT_NODE=${binary} node --test --test-force-exit out/killed.test.js`);
   const { endpoints, kill, restart } = await network();
+  await caughtUp(endpoints[0]!);
   const address = await publish("counter", endpoints[0]!);
 
   const connect = (...endpoints: string[]) => new Connection(endpoints, { WebSocket: WebSocket as unknown as typeof globalThis.WebSocket });
