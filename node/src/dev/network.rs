@@ -12,6 +12,7 @@ use crate::replica::space::free_bytes;
 use crate::replica::start::{self, Opened, StartError, StartReplica};
 use crate::rpc::config::RpcConfig;
 use crate::rpc::server::{self, BindError, Listener};
+use crate::rpc::table::CUT_AGE_SECONDS;
 use crate::serve::FaucetKey;
 use crate::store::StoreContext;
 use smt_gossip::swarm::{Multiaddr, PeerAddr};
@@ -260,16 +261,14 @@ impl DevNetwork {
         }
     }
 
-    /// Waits until each running replica that may vote does so, answers reads, and is connected to its running committee and its gossip
+    /// Waits until each running replica that may vote does so and is connected to its running committee and its gossip
     /// partners. Replicas that have stopped voting for good only follow; their shard works while a quorum of the others
-    /// votes.
+    /// votes. Then waits for the cuts after which replicas answer reads.
     ///
     /// # Errors
-    /// [`DevError::NotReady`] after `patience` and one epoch, or at once if too few replicas of a shard may vote.
+    /// [`DevError::NotReady`] after `patience`, or at once if too few replicas of a shard may vote.
     pub async fn wait_ready(&self, patience: Duration) -> Result<(), DevError> {
-        // The first cut comes when an epoch ends.
-        let epoch = Duration::from_millis(u64::from(self.view.genesis.epoch_ms));
-        let deadline = after(patience.saturating_add(epoch));
+        let deadline = after(patience);
         loop {
             if let Some(reason) = self.hopeless() {
                 return Err(DevError::NotReady(patience, reason));
@@ -284,21 +283,28 @@ impl DevNetwork {
                 let connected = running.replica().swarm().connected().len();
                 let wanted = self.partners(*node).iter().filter(|other| self.is_running(**other)).count();
                 let ready = (status.voting || status.not_voting.is_some()) && connected >= wanted;
-                if !ready {
-                    return Some(format!(
-                        "replica {node} has {connected} of {wanted} connections, votes: {}",
-                        status.voting
-                    ));
-                }
-                // A shard that has forked makes no more cuts.
-                let waits_for_cut = status.voting && status.forked.is_none() && running.is_behind();
-                waits_for_cut.then(|| format!("replica {node} has no recent cut"))
+                (!ready).then(|| {
+                    format!("replica {node} has {connected} of {wanted} connections, votes: {}", status.voting)
+                })
             });
             match waiting {
-                None => return Ok(()),
+                None => break,
                 Some(reason) if Instant::now() >= deadline => return Err(DevError::NotReady(patience, reason)),
                 Some(_) => tokio::time::sleep(Duration::from_millis(10)).await,
             }
+        }
+        self.wait_for_cuts().await;
+        Ok(())
+    }
+
+    /// Waits until no replica is behind, but only as long as a working shard needs for a cut. One that has forked, or a machine that cannot
+    /// keep up with so many replicas, is no reason to end the network: its nodes tell clients that they are behind.
+    async fn wait_for_cuts(&self) {
+        let two_epochs = Duration::from_millis(u64::from(self.view.genesis.epoch_ms).saturating_mul(2));
+        let deadline = after(two_epochs.max(Duration::from_secs(CUT_AGE_SECONDS)));
+        let running = || self.members.values().filter_map(|member| member.running.as_ref());
+        while running().any(Member::is_behind) && Instant::now() < deadline {
+            tokio::time::sleep(Duration::from_millis(10)).await;
         }
     }
 
