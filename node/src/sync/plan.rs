@@ -410,6 +410,7 @@ impl<'a> Plan<'a> {
             }
             (Ask::Accounts(..) | Ask::Objects(..), Answer::Gone) => {
                 peer.standing = None;
+                peer.fail(now);
                 Vec::new()
             }
             _ => self.drop_peer(from, "an answer to another request".to_owned()),
@@ -458,7 +459,7 @@ impl<'a> Plan<'a> {
                     self.stage = Stage::Done;
                     return vec![News::Near];
                 }
-                if !self.take_shown(&known, newest) {
+                if !self.take_shown(&known, newest, false) {
                     self.stage = Stage::Book(Epoch(newest.0.saturating_add(BOOKED_AHEAD)), now, None);
                 }
             }
@@ -471,8 +472,9 @@ impl<'a> Plan<'a> {
                 self.stage = Stage::Book(epoch, since, shown);
                 let has_waited = shown.is_some_and(|at| now >= at.saturating_add(GRACE));
                 // A cut that another reader has booked may be held instead.
-                if showing >= all || has_waited || now >= since.saturating_add(BOOKED_MAX / 2) {
-                    self.take_shown(&known, newest);
+                let is_late = now >= since.saturating_add(BOOKED_MAX / 2);
+                if showing >= all || has_waited || is_late {
+                    self.take_shown(&known, newest, is_late);
                 }
             }
             _ => return Vec::new(),
@@ -481,12 +483,17 @@ impl<'a> Plan<'a> {
         if matches!(self.stage, Stage::Fetch) { vec![News::Far] } else { Vec::new() }
     }
 
-    /// Selects the cut that most replicas hold, if it is recent enough. A partly fetched one comes first.
-    fn take_shown(&mut self, known: &[Standing], newest: Epoch) -> bool {
+    /// Selects the cut that most replicas hold, if it is recent enough. A partly fetched one comes first. A cut that only liars may hold
+    /// is the last resort, when it `is_late`: they could withhold the rest of it for ever.
+    fn take_shown(&mut self, known: &[Standing], newest: Epoch, is_late: bool) -> bool {
         let mut shown: BTreeMap<Epoch, usize> = BTreeMap::new();
         for epoch in known.iter().filter_map(|standing| standing.held).filter(|epoch| !self.is_closed(*epoch)) {
             let count = shown.entry(epoch).or_default();
             *count = count.saturating_add(1);
+        }
+        let liars = self.succession.newest().liars();
+        if !is_late || shown.values().any(|count| *count > liars) {
+            shown.retain(|_, count| *count > liars);
         }
         if let Some(begun) = self.assembly.as_ref().map(epoch_of)
             && shown.contains_key(&begun)

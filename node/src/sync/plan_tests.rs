@@ -131,6 +131,9 @@ impl Shard {
                 let path = KeyPath::from_bytes(path).unwrap();
                 Answer::Accounts(self.held[epoch].held_chunk(&path).unwrap().encode())
             }
+            Ask::Objects(epoch, from) if is_shown(epoch) => self.held[epoch]
+                .held_objects(from)
+                .map_or(Answer::Gone, |(page, is_last)| Answer::Objects(page, is_last)),
             Ask::Follow(_) => {
                 let hand_overs = self.succession.hand_overs().cloned();
                 Answer::Messages(hand_overs.map(|hand_over| Message::HandOver(Box::new(hand_over))).collect())
@@ -221,23 +224,29 @@ fn two_liars_of_nine_lead_nobody_astray() {
 }
 
 #[test]
-fn who_shows_a_cut_and_then_does_not_is_left_alone() {
+fn a_replica_that_withholds_a_part_of_its_cut_is_left_alone() {
+    type Lie = fn(&Ask) -> Option<Answer>;
+    let lies: [Lie; 3] = [
+        |ask| matches!(ask, Ask::Head(_)).then_some(Answer::Gone),
+        |ask| matches!(ask, Ask::Accounts(..) | Ask::Objects(..)).then_some(Answer::Gone),
+        |ask| matches!(ask, Ask::Objects(..)).then(|| Answer::Objects(vec![(vec![1], vec![1])], false)),
+    ];
     let mut shard = Shard::new(100);
     shard.run_to(20);
     let first = shard.hold();
-    let (checker, genesis) = (RealChecker, shard.succession.clone());
-    let mut plan = Plan::new(Epoch(0), false, genesis.clone(), &checker, None);
-    plan.connected(&[node(1), node(2)]);
-    // The first claims to hold its newest cut. The second holds one when asked, since no other cut comes.
-    let mut is_booked = false;
-    let answer = |_, to, ask: &Ask| {
-        is_booked |= to == node(2) && matches!(ask, Ask::Hold(_));
-        let shown = Some(first).filter(|_| to == node(1) || is_booked);
-        let answer = shard.answer(ask, shown);
-        Ok(if to == node(1) && !matches!(answer, Answer::Standing(_)) { Answer::Gone } else { answer })
-    };
-    let (now, _) = drive(&mut plan, 0, answer, |news| matches!(news, News::Whole));
-    assert!(now < 10_000, "{now} ms");
+    for lie in lies {
+        let mut plan = Plan::new(Epoch(0), false, shard.succession.clone(), &RealChecker, None);
+        plan.connected(&[node(1), node(2)]);
+        // The first claims to hold its newest cut. The second holds one when asked, since no other cut comes.
+        let mut is_booked = false;
+        let answer = |_, to, ask: &Ask| {
+            is_booked |= to == node(2) && matches!(ask, Ask::Hold(_));
+            let shown = Some(first).filter(|_| to == node(1) || is_booked);
+            Ok(lie(ask).filter(|_| to == node(1)).unwrap_or_else(|| shard.answer(ask, shown)))
+        };
+        let (now, _) = drive(&mut plan, 0, answer, |news| matches!(news, News::Whole));
+        assert!(now < 10_000, "{now} ms");
+    }
 }
 
 #[test]

@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 const CHUNK_ACCOUNTS: usize = 4096;
 
 /// Bytes of a page of objects' states, about.
-const OBJECT_BYTES: usize = 1 << 20;
+pub(super) const OBJECT_BYTES: usize = 1 << 20;
 
 /// What is kept of a held cut beside its accounts.
 #[derive(Clone, Debug)]
