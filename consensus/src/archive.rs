@@ -1,5 +1,6 @@
 //! Keys and values of stored records, and reading them back.
 
+use crate::planted::{Bug, planted};
 use crate::ports::{Column, Reader, Write};
 use smt_types::batch::{Batch, MAX_BATCH_PAYMENTS};
 use smt_types::credit::{Credit, MAX_CREDIT_BYTES};
@@ -369,29 +370,32 @@ pub fn decision(reader: &dyn Reader, epoch: Epoch) -> Option<Decision> {
     if epoch < pruned(reader) { None } else { get(reader, Column::Cut, &epoch_key(epoch)) }
 }
 
-/// Entries of the log that are read at once: some are a megabyte long.
-const PAGE_ENTRIES: usize = 16;
+/// All entries of a term from a position on.
+pub fn entries_from(reader: &dyn Reader, term: Epoch, position: u64) -> impl Iterator<Item = Entry> {
+    let rows = rows(reader, Column::Entry, &[], &position.to_be_bytes());
+    let rows = rows.filter(move |(key, _)| number_of(key) == Some(term.0));
+    rows.filter_map(|(_, value)| Entry::from_bytes(&value, MAX_MESSAGE_BYTES).ok())
+}
 
-/// Entries of a term from a position on. Reads about `bytes` bytes, those of other terms' entries there included.
+/// Consecutive entries of a term from a position on, until they have `bytes` bytes. Dropped entries of other terms are not read, so they
+/// neither use up the answer nor cost time.
 #[must_use]
-pub fn entries(reader: &dyn Reader, term: Epoch, position: u64, bytes: usize) -> Vec<Entry> {
-    let (mut found, mut length, mut from) = (Vec::new(), 0usize, position.to_be_bytes().to_vec());
-    loop {
-        let page = reader.range(Column::Entry, &[], &from, PAGE_ENTRIES);
-        for (key, value) in &page {
-            if number_of(key) == Some(term.0) {
-                found.extend(Entry::from_bytes(value, MAX_MESSAGE_BYTES).ok());
-            }
-            length = length.saturating_add(value.len());
-            if length >= bytes {
-                return found;
-            }
+pub fn answer_entries(reader: &dyn Reader, term: Epoch, position: u64, bytes: usize) -> Vec<Entry> {
+    let (mut found, mut length) = (Vec::new(), 0usize);
+    for position in position..=u64::MAX {
+        if planted(Bug::CountDroppedEntries) {
+            let prefix = position.to_be_bytes();
+            let dropped = rows(reader, Column::Entry, &prefix, &[]).filter(|(key, _)| number_of(key) < Some(term.0));
+            length = dropped.fold(length, |length, (_, value)| length.saturating_add(value.len()));
         }
-        match page.last().filter(|_| page.len() >= PAGE_ENTRIES) {
-            Some((last, _)) => from = [last.as_slice(), &[0]].concat(),
-            None => return found,
-        }
+        let Some(value) = (length < bytes).then(|| reader.get(Column::Entry, &log_key(position, term))).flatten()
+        else {
+            break;
+        };
+        length = length.saturating_add(value.len());
+        found.extend(Entry::from_bytes(&value, MAX_MESSAGE_BYTES).ok());
     }
+    found
 }
 
 /// The entry at a position of a term.

@@ -33,12 +33,15 @@ impl Network {
     }
 }
 
+/// Bytes of entries after which an answer ends, unless [`Params::answer_bytes`] says otherwise.
+pub(crate) const ANSWER_BYTES: usize = 1 << 20;
+
 /// Parameters; all times in microseconds.
 #[derive(Clone, Debug)]
 pub struct Params {
     /// Length of an epoch.
     pub epoch_us: u64,
-    /// How long the first view of a cut may take; doubles per view.
+    /// How long the first view of a cut may take; later views take longer.
     pub view_timeout_us: u64,
     /// Most payments in a batch.
     pub batch_max: u16,
@@ -61,6 +64,8 @@ pub struct Params {
     pub cut_slice: usize,
     /// How long an unanswered question waits before it is asked again.
     pub ask_us: u64,
+    /// Bytes of log entries after which an answer ends.
+    pub answer_bytes: usize,
 }
 
 impl Default for Params {
@@ -78,6 +83,7 @@ impl Default for Params {
             relock_us: 1_000_000,
             cut_slice: 2_048,
             ask_us: 200_000,
+            answer_bytes: ANSWER_BYTES,
         }
     }
 }

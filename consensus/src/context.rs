@@ -5,6 +5,7 @@ use crate::archive;
 use crate::clocks::Clocks;
 use crate::config::{Network, Params};
 use crate::effect::{Effect, Effects, Event, Ignored};
+use crate::peer_clocks::{ClockStatus, PeerClocks};
 use crate::ports::{Column, Ledger, Reader, Write};
 use smt_types::evidence::Evidence;
 use smt_types::message::{Ask, Message, NodeId};
@@ -83,6 +84,8 @@ pub enum Voting {
 #[derive(Clone, Debug)]
 pub(crate) struct RightToVote {
     pub(crate) voting: Voting,
+    /// Nothing is signed while the wall clock may be wrong.
+    pub(crate) clock: PeerClocks,
     /// The whole state is being fetched from others; until it is here, nothing is signed.
     pub(crate) is_replaced: bool,
     /// Its seat gets new keys and has no say in that: nothing is signed.
@@ -121,7 +124,7 @@ pub(crate) enum Timer {
     Epoch,
     /// A cut has announced a reconfiguration: the next one follows at once.
     Report,
-    /// A view has taken long.
+    /// A view may have taken too long, or its messages are due to be repeated.
     View(Epoch, View),
     /// More than q reports may have come.
     Propose,
@@ -293,7 +296,17 @@ impl Cx<'_> {
     // --- the right to vote ----------------------------------------------------------------------------------------
 
     pub(crate) fn is_voting(&self) -> bool {
-        self.right.voting == Voting::Yes && !self.right.is_replaced && !self.right.is_left_out
+        let right = &self.right;
+        right.voting == Voting::Yes && right.clock.allows_signing() && !right.is_replaced && !right.is_left_out
+    }
+
+    /// Why clients should go to another replica rather than wait for this one.
+    pub(crate) fn why_not_voting(&self) -> Option<String> {
+        match &self.right.voting {
+            Voting::No(reason) => Some(reason.clone()),
+            _ if self.right.clock.allows_signing() => None,
+            _ => Some(self.right.clock.status()).filter(ClockStatus::is_wrong)?.difference(),
+        }
     }
 
     /// Whether this replica may sign batches, votes and entries (rule close).

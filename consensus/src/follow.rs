@@ -6,10 +6,10 @@
 //! They are answered from stored records alone and take no time of the replica's thread.
 
 use crate::archive;
+use crate::config::ANSWER_BYTES;
 use crate::links;
-use crate::order::ANSWER_BYTES;
 use crate::ports::Reader;
-use smt_types::message::{Ask, Message};
+use smt_types::message::{Ask, Message, Time};
 use smt_types::{Epoch, ShardAddress};
 
 /// Headers in one answer.
@@ -19,10 +19,11 @@ const HEADERS_MAX: usize = 16;
 const BATCH_BYTES_MAX: usize = 5 << 20;
 
 /// Answers a follower's question to a replica of shard `here`. Empty where there is nothing to say, and for questions that only replicas
-/// ask.
+/// ask. `now_us`: the wall clock.
 #[must_use]
-pub fn answer(reader: &dyn Reader, here: ShardAddress, ask: &Ask) -> Vec<Message> {
+pub fn answer(reader: &dyn Reader, here: ShardAddress, now_us: u64, ask: &Ask) -> Vec<Message> {
     match ask {
+        Ask::Time(asked_us) => vec![Message::Time(Time { asked_us: *asked_us, now_us })],
         Ask::Headers(epoch) => {
             let headers = archive::headers(reader, here, *epoch, HEADERS_MAX);
             headers.into_iter().map(|header| Message::Header(Box::new(header))).collect()
@@ -43,7 +44,7 @@ pub fn answer(reader: &dyn Reader, here: ShardAddress, ask: &Ask) -> Vec<Message
             batch.into_iter().chain(certificates.map(|votes| Message::Certificate(Box::new(votes)))).collect()
         }
         Ask::Log(term, position) => {
-            let entries = archive::entries(reader, *term, *position, ANSWER_BYTES).into_iter();
+            let entries = archive::answer_entries(reader, *term, *position, ANSWER_BYTES).into_iter();
             entries.map(|entry| Message::Entry(Box::new(entry), None)).collect()
         }
         _ => Vec::new(),

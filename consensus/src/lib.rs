@@ -37,6 +37,7 @@ pub mod links;
 pub mod order;
 mod others;
 mod parts;
+mod peer_clocks;
 pub mod planted;
 pub mod ports;
 pub mod prune;

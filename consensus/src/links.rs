@@ -9,6 +9,7 @@
 //! credit, the next one begins anew.
 
 use crate::archive;
+use crate::clocks::{Limit, Stamp};
 use crate::context::Cx;
 use crate::effect::{Event, Ignored};
 use crate::others::Others;
@@ -65,6 +66,8 @@ pub(crate) struct Inbox {
     shown_by: (Epoch, Digest),
     /// Verified and not consumed, by number.
     credits: BTreeMap<u64, Credit>,
+    /// Stamps of the headers under which those came, by the count that each showed. A cut that consumes credits is stamped above.
+    stamps: BTreeMap<u64, Stamp>,
     staged: Option<Staged>,
     /// The largest count any certified header has shown.
     promised: u64,
@@ -170,6 +173,12 @@ impl Links {
         source.count <= cursor || self.inboxes.get(&source.source).is_some_and(|inbox| inbox.tip.count >= source.count)
     }
 
+    /// The stamp of the first header here that has shown all credits up to a named count.
+    pub(crate) fn stamp(&self, source: &SourceCount) -> Option<Stamp> {
+        let inbox = self.inboxes.get(&source.source).filter(|_| !planted(Bug::ForgetSourceClocks))?;
+        inbox.stamps.range(source.count..).next().map(|(_, stamp)| *stamp)
+    }
+
     /// The credits that a value consumes, per source in number order. `None` if some are not held.
     pub(crate) fn credits_of(&self, cx: &Cx<'_>, value: &CutValue) -> Option<Vec<(ShardAddress, Vec<Credit>)>> {
         let mut all = Vec::new();
@@ -198,6 +207,7 @@ impl Links {
                 && !planted(Bug::CreditTwice)
             {
                 inbox.credits = inbox.credits.split_off(&source.count);
+                inbox.stamps.retain(|count, _| *count > source.count);
             }
         }
     }
@@ -225,7 +235,8 @@ impl Links {
         self.others.take(cx, &batch.header, true);
         self.on_header(cx, &batch.header);
         // Our cut will be stamped above this header. A source whose clock is ahead waits until ours has come near.
-        if batch.header.header.dense.time_us > cx.clocks.latest(cx.now) {
+        let stamp = Stamp::new(header.lamport, header.dense);
+        if cx.clocks.check(cx.now, Limit::Credits, stamp).is_none() {
             cx.ignore(Ignored::ClockAhead);
             return false;
         }
@@ -260,6 +271,7 @@ impl Links {
         if shown_by.0 >= inbox.shown_by.0 {
             inbox.shown_by = shown_by;
         }
+        inbox.stamps.insert(inbox.tip.count, stamp);
         let tip = (inbox.tip, inbox.shown_by);
         for (number, credit) in (first..).zip(credits) {
             cx.write(archive::put(Column::Inbox, archive::shard_number_key(source, number), &credit));
@@ -398,6 +410,9 @@ impl Links {
             let Ok((tip, shown_by)) = <(Channel, (Epoch, Digest))>::from_bytes(&bytes, 1024) else { continue };
             let cursor = cx.ledger.cursor(shard);
             let mut inbox = Inbox { tip, shown_by, promised: tip.count, ..Inbox::default() };
+            if let Some(CertifiedHeader { header, .. }) = archive::header(cx.reader, shard, shown_by.0) {
+                inbox.stamps.insert(tip.count, Stamp::new(header.lamport, header.dense));
+            }
             let from = archive::shard_number_key(shard, cursor.count);
             for (key, value) in archive::rows(cx.reader, Column::Inbox, &prefix, &from) {
                 if let (Some(number), Ok(credit)) =

@@ -24,7 +24,6 @@ impl Others {
     /// anybody could fill the disk with history.
     pub(crate) fn take(&mut self, cx: &mut Cx<'_>, certified: &CertifiedHeader, credits: bool) -> bool {
         let (shard, epoch) = (certified.header.shard, certified.header.epoch);
-        cx.clocks.agreed = cx.clocks.agreed.max(certified.header.lamport);
         if let Some(known) = archive::header(cx.reader, shard, epoch) {
             // More of its replicas are faulty than its committee bears. Nothing here can mend that.
             if known.header != certified.header && self.forked.insert(shard) {
@@ -64,12 +63,7 @@ impl Others {
     }
 
     /// After a start.
-    pub(crate) fn restore(&mut self, cx: &mut Cx<'_>) {
+    pub(crate) fn restore(&mut self, cx: &Cx<'_>) {
         self.known = archive::others(cx.reader);
-        for (shard, other) in &self.known {
-            if let Some(newest) = archive::header(cx.reader, *shard, other.newest) {
-                cx.clocks.agreed = cx.clocks.agreed.max(newest.header.lamport);
-            }
-        }
     }
 }

@@ -7,9 +7,10 @@ use crate::effect::Ignored;
 use crate::epoch::{EpochState, schedule};
 use crate::links::Links;
 use crate::order::Order;
+use crate::peer_clocks::compare_clocks;
 use crate::questions::{Missing, Questions};
 use smt_types::evidence::Evidence;
-use smt_types::message::{Ask, Message, NodeId};
+use smt_types::message::{Ask, Message, NodeId, Time};
 use std::collections::BTreeSet;
 
 /// Headers in one answer.
@@ -54,6 +55,7 @@ impl Parts {
     /// One round of questions.
     pub(crate) fn on_ask_timer(&mut self, cx: &mut Cx<'_>) {
         if cx.timers.take_ask(cx.now) {
+            compare_clocks(cx);
             let (reader, certify) = (cx.reader, &self.certify);
             self.questions.drop_hints(cx.now, |digest| certify.lacks(reader, digest));
             let missing = self.missing(cx);
@@ -72,6 +74,11 @@ impl Parts {
             self.order.missing(cx, self.epoch.named_entries(cx), &mut missing);
         }
         self.links.missing(cx, self.epoch.named_sources(cx), &mut missing);
+        if let Some(holder) = self.epoch.holder() {
+            let named =
+                |ask: &Ask| matches!(ask, Ask::Batch(_) | Ask::Payment(..) | Ask::Log(..) | Ask::Credits { .. });
+            missing.iter_mut().filter(|(ask, _)| named(ask)).for_each(|(_, by)| *by = Some(holder));
+        }
         missing.extend(self.questions.hinted());
         missing.extend(self.certify.missing_receipts());
         missing
@@ -94,6 +101,7 @@ impl Parts {
                 archive::hand_overs_for(cx.reader, &known).into_iter().for_each(|message| cx.send(from, message));
             }
             _ if from.shard != here => {}
+            Ask::Time(asked_us) => cx.send(from, Message::Time(Time { asked_us, now_us: cx.now })),
             Ask::Headers(epoch) => {
                 let headers = archive::headers(cx.reader, here, epoch, HEADERS_MAX);
                 if headers.first().is_none_or(|first| first.header.epoch != epoch) {

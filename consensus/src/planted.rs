@@ -76,6 +76,22 @@ pub enum Bug {
     KeepRefusedPayment,
     /// Hierarchy: what one replica says of a triangle counts.
     BelieveOneReplica,
+    /// Progress: a report joins a cut whatever its stamp is.
+    JoinUncheckedStamp,
+    /// Progress: a replica signs without having compared its clock with its peers'.
+    SignWithWrongClock,
+    /// Progress: a stamp may be seconds above the newest cut, however far ahead that is.
+    MovingClockLimit,
+    /// Progress: the proposer takes the first q reports, although later ones would make a quorum of doubts.
+    FirstQuorumDecides,
+    /// Progress: a replica prepares a cut without storing the proof that its log is fixed.
+    PrepareWithoutProof,
+    /// Progress: entries of other terms use up the size of an answer.
+    CountDroppedEntries,
+    /// Progress: an operation behind an expired one counts as waiting, and doubts bring about cuts without a pace.
+    StormOfCuts,
+    /// Progress: a replica waits out every view in silence.
+    LongBackOff,
     /// Seats: the cut that announces a change closes the committee.
     CloseAtOnce,
     /// Seats: a replica signs any payment as applied after its closing report.
@@ -122,6 +138,18 @@ impl Bug {
         Bug::PayDespiteFailure,
         Bug::KeepRefusedPayment,
         Bug::BelieveOneReplica,
+    ];
+
+    /// Those that stop or slow a shard and break nothing else. Simulated networks catch them too, some only after many seeds.
+    pub const PROGRESS: [Bug; 8] = [
+        Bug::JoinUncheckedStamp,
+        Bug::SignWithWrongClock,
+        Bug::MovingClockLimit,
+        Bug::FirstQuorumDecides,
+        Bug::PrepareWithoutProof,
+        Bug::CountDroppedEntries,
+        Bug::StormOfCuts,
+        Bug::LongBackOff,
     ];
 
     /// Those of the ordered log, which has a search of its own.

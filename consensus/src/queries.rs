@@ -3,6 +3,7 @@
 use crate::certify::Position;
 use crate::context::Voting;
 use crate::effect::Stage;
+use crate::peer_clocks::ClockStatus;
 use crate::ports::{Ledger, Reader};
 use crate::replica::Replica;
 use smt_types::credit::{Channel, Credit};
@@ -60,6 +61,12 @@ impl<L: Ledger> Replica<L> {
         &self.right.voting
     }
 
+    /// How this replica's wall clock compares with those of its committee.
+    #[must_use]
+    pub fn clock(&self) -> ClockStatus {
+        self.right.clock.status()
+    }
+
     /// The ledger, for queries.
     #[must_use]
     pub fn ledger(&self) -> &L {
@@ -86,7 +93,7 @@ impl<L: Ledger> Replica<L> {
     /// Wall time of the newest decided cut, microseconds since 1970; that of the genesis header before the first.
     #[must_use]
     pub fn cut_time_us(&self) -> u64 {
-        self.clocks.cut_us
+        self.clocks.cut_us()
     }
 
     /// Time from one cut to the next, microseconds.
@@ -154,7 +161,7 @@ impl<L: Ledger> Replica<L> {
     /// This replica's Lamport clock.
     #[must_use]
     pub fn lamport(&self) -> Lamport {
-        self.clocks.lamport
+        self.clocks.last().lamport
     }
 
     /// The log at the newest cut: who puts operations in order, and since when.

@@ -8,13 +8,16 @@ use crate::planted::{Bug, planted};
 use smt_types::message::{Ask, Message, NodeId};
 use smt_types::vote::{Applied, Certificate};
 use smt_types::{Digest, ReplicaIndex};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Questions to one replica in one round: an answer may be a whole batch.
 const ASKED_OF_EACH: usize = 16;
 
 /// Times that everybody has been asked before the wait stops to double.
 const DOUBLINGS: usize = 5;
+
+/// Longest time until everybody has been asked once more, in `ask_us`. Only one may have it, and a long outage must not delay the answer.
+const ROUND_MAX: u64 = 32;
 
 /// Batches that one replica may make this one look for at a time by naming them.
 const HINTS_OF_EACH: usize = 32;
@@ -30,6 +33,8 @@ pub(crate) type Missing = (Ask, Option<ReplicaIndex>);
 struct Question {
     /// The next to be asked, among those who may have it.
     next: usize,
+    /// Who has last claimed to have it.
+    claimant: Option<ReplicaIndex>,
     /// The last who was asked, and how many were.
     to: Option<NodeId>,
     asked: usize,
@@ -121,6 +126,8 @@ impl Questions {
     pub(crate) fn ask(&mut self, cx: &mut Cx<'_>, mut missing: Vec<Missing>) {
         let mut before = std::mem::take(&mut self.open);
         let mut shares: BTreeMap<NodeId, usize> = BTreeMap::new();
+        let mut known = BTreeSet::new();
+        missing.retain(|(ask, _)| known.insert(ask.clone()));
         // One of each claimant in turn: whoever names much that does not exist keeps nobody else waiting.
         let mut turns: BTreeMap<Option<ReplicaIndex>, usize> = BTreeMap::new();
         missing.sort_by_cached_key(|(_, hint)| {
@@ -129,18 +136,33 @@ impl Questions {
             *turn
         });
         for (ask, hint) in missing {
-            if self.open.contains_key(&ask) {
-                continue;
+            let mut question = before.remove(&ask);
+            // A new claimant is asked at once, and the turns of the others go on: a liar's earlier claim must not have used up the time.
+            if let Some((known, claimant)) = question.as_mut().zip(hint.map(|replica| cx.id.peer(replica)))
+                && known.claimant != hint
+                && claimant != cx.me()
+                && take_share(&mut shares, claimant)
+            {
+                known.claimant = hint;
+                cx.send(claimant, Message::Ask(ask.clone()));
             }
-            let question = match before.remove(&ask) {
+            let question = match question {
                 Some(question) if question.due > cx.now => question,
-                known => put(cx, &ask, known, hint.or(self.heard), &mut shares),
+                Some(question) => put(cx, &ask, Some(question), None, &mut shares),
+                None => Question { claimant: hint, ..put(cx, &ask, None, hint.or(self.heard), &mut shares) },
             };
             self.open.insert(ask, question);
         }
         let ask_us = cx.id.params.ask_us;
         cx.ask_within(if self.open.is_empty() { ask_us } else { ask_us / 4 });
     }
+}
+
+/// Counts a question to `holder`, unless it has been asked enough in this round.
+fn take_share(shares: &mut BTreeMap<NodeId, usize>, holder: NodeId) -> bool {
+    let share = shares.entry(holder).or_default();
+    *share = share.saturating_add(1);
+    *share <= ASKED_OF_EACH
 }
 
 /// Asks the next who may have it and has not been asked too much in this round. A new question goes to `first`.
@@ -165,15 +187,13 @@ fn put(
     });
     let mut in_turn = (question.next..question.next.saturating_add(holders.len()))
         .filter_map(|turn| Some((turn, *holders.get(turn.checked_rem(holders.len())?)?)));
-    let free = |(_, holder): &(usize, NodeId)| shares.get(holder).is_none_or(|asked| *asked < ASKED_OF_EACH);
-    let Some((turn, holder)) = in_turn.find(free) else { return question };
-    let share = shares.entry(holder).or_default();
-    *share = share.saturating_add(1);
+    let Some((turn, holder)) = in_turn.find(|(_, holder)| take_share(shares, *holder)) else { return question };
     question.next = turn.saturating_add(usize::from(!planted(Bug::AskOneOnly)));
     (question.to, question.asked) = (Some(holder), question.asked.saturating_add(1));
     cx.send(holder, Message::Ask(ask.clone()));
     let rounds = question.asked.saturating_sub(1).checked_div(holders.len()).unwrap_or(0).min(DOUBLINGS);
-    question.due = cx.now.saturating_add((ask_us / 2).saturating_mul(1 << rounds));
+    let longest = ask_us.saturating_mul(ROUND_MAX).checked_div(holders.len() as u64).unwrap_or(ask_us);
+    question.due = cx.now.saturating_add((ask_us / 2).saturating_mul(1 << rounds).min(longest));
     question
 }
 

@@ -20,10 +20,12 @@
 //! | `Entry`, `LogVote`, `LogCertificate` | `Order::on_entry`, `on_vote`, `on_certificate` | `order/member.rs` |
 //! | `Ask`, `Evidence` | `Parts::on_ask`, `on_evidence` | `parts.rs` |
 //! | `Records` | `Parts::on_records` | `right_to_vote.rs` |
+//! | `Time` | `Parts::on_time` | `peer_clocks.rs` |
 //!
 //! A payment's messages may also let the cut go on: then [`Parts::poll_epoch`] follows.
 
 pub use crate::context::Voting;
+pub use crate::peer_clocks::ClockStatus;
 
 use crate::archive;
 use crate::certify::Certify;
@@ -37,12 +39,13 @@ use crate::epoch::vote_keeper::VoteKeeper;
 use crate::links::Links;
 use crate::order::Order;
 use crate::parts::Parts;
+use crate::peer_clocks::PeerClocks;
 use crate::ports::{Ledger, Reader};
 use crate::questions::Questions;
 use crate::right_to_vote::on_met;
 use smt_types::evidence::Evidence;
 use smt_types::message::{Message, NodeId};
-use smt_types::{Committee, HybridClock, PublicKey, ReplicaIndex, Signer, Succession};
+use smt_types::{Committee, PublicKey, ReplicaIndex, Signer, Succession};
 use std::collections::BTreeSet;
 
 /// One replica. Not shared: whoever drives it owns it.
@@ -75,13 +78,13 @@ impl<L: Ledger> Replica<L> {
         let succession = Succession::restore(first, passed.cloned());
         let committee = succession.newest().clone();
         let (node, voting) = role(seat, &signer.key(), &committee, &known);
-        let hybrid = HybridClock::new(node.shard.index(), node.replica.0);
+        let clock = PeerClocks::new(now);
         let id = Identity { seat, node, network, committee, succession, params, signer };
         let mut replica = Replica {
             ledger,
-            clocks: Clocks::new(hybrid, id.params.epoch_us, genesis.dense.time_us),
+            clocks: Clocks::new(node, genesis.dense.time_us),
             timers: Timers::default(),
-            right: RightToVote { voting, is_replaced: false, is_left_out: false, is_closing: false },
+            right: RightToVote { voting, clock, is_replaced: false, is_left_out: false, is_closing: false },
             misbehaviour: BTreeSet::new(),
             parts: Parts {
                 certify: Certify::default(),
@@ -132,7 +135,10 @@ impl<L: Ledger> Replica<L> {
     }
 
     /// One transition. Equal state and equal input give equal effects.
+    ///
+    /// `now`: the wall clock in microseconds since 1970. It may jump ahead. To set it back, start the replica again.
     pub fn step(&mut self, now: u64, input: Input, reader: &dyn Reader, effects: &mut Effects) {
+        self.right.clock.step(now);
         if self.parts.epoch.is_closed(&self.id) {
             self.change_committee(now, reader, effects);
         }
@@ -172,9 +178,7 @@ impl<L: Ledger> Replica<L> {
             voting => self.right.voting = voting,
         }
         (self.id.node, self.id.committee, self.id.succession) = (node, committee, succession);
-        let last = self.clocks.hybrid.last();
-        self.clocks.hybrid = HybridClock::new(node.shard.index(), node.replica.0);
-        self.clocks.hybrid.resume(&last);
+        self.clocks.move_to(node);
         let (parts, mut cx) = self.split(now, reader, effects);
         parts.open_committee(&mut cx);
     }
@@ -266,6 +270,7 @@ fn on_message(parts: &mut Parts, cx: &mut Cx<'_>, from: NodeId, message: Message
         Message::Evidence(evidence) => return parts.on_evidence(cx, *evidence),
         Message::Ask(ask) => return parts.on_ask(cx, from, ask),
         Message::Records(records) => return parts.on_records(cx, from, *records),
+        Message::Time(time) => return parts.on_time(cx, from, time),
         Message::Operations(operations) => return order.on_operations(cx, from, operations.into_inner()),
         // The cut may wait for an entry.
         Message::Entry(entry, vote) => {

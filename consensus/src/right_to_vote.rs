@@ -8,7 +8,7 @@ use crate::effect::Event;
 use crate::parts::Parts;
 use smt_types::cut::Phase;
 use smt_types::evidence::SignedBatchHeader;
-use smt_types::message::{Message, NodeId, Records};
+use smt_types::message::{Ask, Message, NodeId, Records};
 use smt_types::vote::Vote;
 use smt_types::{Batch, Bounded, Digest, ReplicaIndex};
 use std::collections::BTreeMap;
@@ -16,6 +16,7 @@ use std::collections::BTreeMap;
 /// There is a new connection to a peer. Whoever uses this replica's address may also sign with its key, so the peer is asked what it holds.
 pub(crate) fn on_met(cx: &mut Cx<'_>, peer: NodeId) {
     if peer.shard == cx.me().shard && peer != cx.me() && !matches!(cx.right.voting, Voting::No(_)) {
+        cx.send(peer, Message::Ask(Ask::Time(cx.now)));
         cx.send(peer, Message::Ask(cx.id.ask_records()));
     }
 }
@@ -72,7 +73,7 @@ impl Parts {
     }
 
     /// Does what was left undone while this replica could not sign.
-    fn begin_voting(&mut self, cx: &mut Cx<'_>) {
+    pub(crate) fn begin_voting(&mut self, cx: &mut Cx<'_>) {
         let me = cx.me().replica;
         let open: Vec<Digest> = self.certify.batches.keys().copied().collect();
         for digest in open {

@@ -240,7 +240,7 @@ struct Under<'a> {
 impl Under<'_> {
     fn message(&self, message: &Message) -> Result<(), Refused> {
         match message {
-            Message::Header(_) | Message::Credits(_) | Message::HandOver(_) | Message::Ask(_) => {}
+            Message::Header(_) | Message::Credits(_) | Message::HandOver(_) | Message::Ask(_) | Message::Time(_) => {}
             Message::Batch(batch, vote) => self.batch(batch, vote.as_deref())?,
             Message::Vote(vote, advice) => {
                 self.vote(vote)?;

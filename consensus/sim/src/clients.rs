@@ -79,7 +79,7 @@ impl Client {
         let mut sent = Vec::new();
         let gateway = self.gateway(shape, random);
         let scattered = random.chance(200);
-        for _ in 0..random.between(1, 5) {
+        for _ in 0..random.between(1, faults.burst_max) {
             if self.signed.len() >= next + OPEN_MAX {
                 break;
             }
@@ -88,9 +88,11 @@ impl Client {
                 // Nearly all the cut shows, and more than some replica may have applied yet.
                 watch.spendable(&self.owner.address).1.0.max(20) * random.between(60, 100) / 100
             } else if random.chance(faults.overdraft) {
-                random.between(300, 3_000)
+                // One shard has too little money for several large ones: they would wait for each other for ever.
+                let most = if shape.shards.len() > 1 { 3_000 } else { 500 };
+                random.between(300, most)
             } else {
-                random.between(1, 60)
+                random.between(1, faults.amount_max)
             };
             let payee = self.payee(shape, random);
             let payment = self.sign(seq, payee, amount, random);

@@ -1,5 +1,6 @@
 //! Which faults a run uses, and how strongly: drawn per run (swarm testing), so that runs differ in kind.
 
+use crate::liars::Lie;
 use crate::random::Random;
 use smt_types::ShardAddress;
 
@@ -18,6 +19,15 @@ const KINDS: [&str; 12] = [
     "entry",
     "log_vote",
 ];
+
+/// A fault that lasts longer than every timeout and back-off. It ends a run's faults.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Outage {
+    /// All replicas of a shard but one are down.
+    Quorum,
+    /// All messages of these kinds are lost.
+    Kinds(&'static [&'static str]),
+}
 
 /// Times in microseconds, chances in permille.
 #[derive(Clone, Debug, Default)]
@@ -68,6 +78,10 @@ pub struct Faults {
     pub batch_delay: u64,
     /// Mean time between an owner's bursts.
     pub burst_every: u64,
+    /// Most payments of a burst.
+    pub burst_max: u64,
+    /// Largest amount of an ordinary payment.
+    pub amount_max: u64,
     /// Payments that are sent to several gateways at once, permille.
     pub everywhere: u64,
     /// Mean time between calls of an object by one caller; 0 for none.
@@ -78,6 +92,20 @@ pub struct Faults {
     pub cut_slice: usize,
     /// Epochs that are kept beyond those that are still needed; older ones are deleted.
     pub retained: Option<u64>,
+    /// Each link has a delay of its own, from 1 ms up to this; 0 for none.
+    pub link_max: u64,
+    /// Whether the links of liars have no such delay.
+    pub quick_liars: bool,
+    /// Lies that the liars tell together, one of them as the first sequencer.
+    pub plot: Option<&'static [Lie]>,
+    /// Mean time between two clocks that go wrong; 0 for none.
+    pub wrong_clock: u64,
+    /// A long fault, and its length.
+    pub outage: Option<(Outage, u64)>,
+    /// Whether as many replicas as each committee bears die at some time and never come back.
+    pub deaths: bool,
+    /// Bytes of entries in one answer.
+    pub answer_bytes: usize,
 }
 
 impl Faults {
@@ -96,6 +124,8 @@ impl Faults {
             batch_max: random.pick(&[2, 4, 16, 64]),
             batch_delay: random.pick(&[2_000, 10_000, 40_000]),
             burst_every: if level == 0 { 350_000 } else { 1_600_000 },
+            burst_max: 5,
+            amount_max: 60,
             everywhere: random.pick(&[0, 50, 300]),
             ..Faults::default()
         };
@@ -166,7 +196,11 @@ impl Faults {
             };
             *self = kept;
         }
-        (self.level, self.replicas, self.burst_every) = (0, 9, 350_000);
+        // Liars slow the shard down, and each batch costs some hundred messages. So bursts are longer, and seldom lack funds.
+        (self.level, self.replicas, self.burst_every, self.burst_max, self.amount_max) = (0, 9, 700_000, 10, 20);
+        (self.tight, self.overdraft) = (self.tight / 8, self.overdraft / 3);
+        // Beside the liars, each further fault takes the quorum away. The shard needs time in between to get anything done.
+        (self.crash, self.partition, self.loss) = (self.crash * 4, self.partition * 3, self.loss / 2);
     }
 
     /// Draws what is kept of old epochs, and how cuts are executed. From numbers of its own, so that all else of a run is
@@ -176,6 +210,31 @@ impl Faults {
         self.cut_slice = random.pick(&[1, 3, 2_048]);
         self.call_every = random.pick(&[0, 30_000, 300_000, 300_000, 2_000_000]);
         self.traders = self.call_every > 0 && random.chance(500);
+    }
+
+    /// Draws what slows a shard down, and what lasts long.
+    pub fn draw_lasting(&mut self, has_liars: bool, random: &mut Random) {
+        self.link_max = random.pick(&[0, 0, 0, 40_000, 150_000]);
+        self.quick_liars = random.chance(600);
+        self.wrong_clock = random.pick(&[0, 0, 0, 6_000_000]);
+        let outages = [
+            Outage::Quorum,
+            Outage::Quorum,
+            Outage::Kinds(&["proposal", "entry"]),
+            Outage::Kinds(&["cut_vote", "log_vote"]),
+            Outage::Kinds(&["report", "operations"]),
+        ];
+        self.outage = random.chance(150).then(|| (random.pick(&outages), random.between(21_000_000, 45_000_000)));
+        self.deaths = random.chance(if self.outage.is_some() { 600 } else { 200 });
+        self.answer_bytes = random.pick(&[1, 2_000, 1 << 20]);
+        if has_liars && self.call_every > 0 {
+            // An entry costs nine replicas some hundred and fifty messages.
+            self.call_every = self.call_every.max(100_000);
+        }
+        if has_liars && random.chance(300) {
+            self.plot = Some(random.pick(&Lie::PLOTS));
+            (self.quick_liars, self.link_max) = (true, random.pick(&[10_000, 40_000, 150_000]));
+        }
     }
 
     /// Whether messages or replicas suffer at all.

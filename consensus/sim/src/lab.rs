@@ -29,6 +29,8 @@ pub struct Node {
     pub replica: Option<Replica<ShardLedger>>,
     /// Its keys and its gate.
     pub machine: Machine,
+    /// How far its clock is ahead, microseconds. To set it back, restart the replica.
+    pub ahead_us: i64,
     /// What its operator has approved.
     approved: Vec<Reconfiguration>,
     /// When it asks for news next, if it follows.
@@ -125,6 +127,7 @@ impl Lab {
             store: Store::genesis(&self.shape, id.shard),
             replica: None,
             machine: Machine::new(&self.shape, id, node as u64),
+            ahead_us: 0,
             approved: Vec::new(),
             follows_at: 0,
             trail: Digest::ZERO,
@@ -159,6 +162,7 @@ impl Lab {
             store: node.store.clone(),
             replica: node.replica.as_ref().map(|replica| replica.copy(Box::new(StandIn::new(node.machine.keys)))),
             machine: node.machine.copy(),
+            ahead_us: node.ahead_us,
             approved: node.approved.clone(),
             follows_at: node.follows_at,
             trail: node.trail,
@@ -216,7 +220,8 @@ impl Lab {
         let cut_slice = self.cut_slice;
         let params = Params { batch_delay_us: 1_000, cut_slice, ..Params::default() };
         let at = &mut self.places[node];
-        at.replica = Some(at.machine.start(&self.shape, &at.store, params, self.now).unwrap());
+        let now = self.now.saturating_add_signed(at.ahead_us);
+        at.replica = Some(at.machine.start(&self.shape, &at.store, params, now).unwrap());
         if !at.approved.is_empty() {
             let approved = at.approved.clone();
             self.step(node, Input::Approve(approved));
@@ -249,7 +254,7 @@ impl Lab {
         let Some(replica) = &mut at.replica else { return };
         let mut effects = Effects::default();
         let was = replica.me();
-        replica.step(self.now, input, &at.store, &mut effects);
+        replica.step(self.now.saturating_add_signed(at.ahead_us), input, &at.store, &mut effects);
         let (follows, is_rotated) =
             (was.is_follower() && replica.me() == was, at.machine.is_rotated(replica.committee()));
         if let Some(watch) = self.watch.as_mut().filter(|_| self.broken.is_none()) {
@@ -313,7 +318,7 @@ impl Lab {
         let sender = self.places[from].id;
         let at = &self.places[to];
         if let (Message::Ask(ask), true) = (&message, self.places[from].follows()) {
-            let answers = follow::answer(&at.store, at.id.shard, ask);
+            let answers = follow::answer(&at.store, at.id.shard, self.now.saturating_add_signed(at.ahead_us), ask);
             return self.mail.extend(answers.into_iter().map(|message| Mail { from: to, to: from, message }));
         }
         match at.machine.gate.message(sender, message) {
@@ -376,7 +381,8 @@ impl Lab {
         let end = self.now + us;
         loop {
             let places = || self.places.iter().enumerate();
-            let ticks = places().filter_map(|(node, at)| Some((at.replica.as_ref()?.deadline()?, node, false)));
+            let due = |at: &Node| Some(at.replica.as_ref()?.deadline()?.saturating_add_signed(-at.ahead_us));
+            let ticks = places().filter_map(|(node, at)| Some((due(at)?, node, false)));
             let news = places().filter(|(_, at)| at.follows()).map(|(node, at)| (at.follows_at, node, true));
             let Some((at, node, asks)) = ticks.chain(news).min().filter(|(at, ..)| *at <= end) else { break };
             self.now = self.now.max(at);

@@ -29,7 +29,7 @@ const USAGE: &str = "smt-sim: seeded simulation of whole networks, with faults, 
   --lying-sequencer a committee of nine whose first sequencer signs two entries at each position, while another member withholds
   --planted NAME    with a known bug (built with --features planted); succeeds if a seed catches it
 
-Vacuous seeds (no fault injected, or fewer than 500 payments certified) do not count and are replaced by further ones.
+Vacuous seeds (no fault injected, or fewer than 500 payments certified in 30 s) do not count and are replaced by further ones.
 A failure prints the seed, the invariant, what was seen, and the command that runs it again. Exit code 1 on failure.";
 
 struct Arguments {
@@ -163,6 +163,7 @@ fn summary(totals: &Totals, started: Instant) {
         totals.standstill.0,
         totals.standstill.1
     );
+    println!("recovered within {} s after the end of faults (seed {})", totals.recovery.0, totals.recovery.1);
     println!(
         "{} payments certified, {} credited in another shard, {} contested slots voided, {} cuts, {} steps",
         totals.certified, totals.credited, totals.voided, totals.cuts, totals.steps
@@ -179,8 +180,9 @@ fn summary(totals: &Totals, started: Instant) {
 #[cfg(feature = "planted")]
 fn planted(name: &str, arguments: &Arguments) -> ExitCode {
     use smt_consensus::planted::{Bug, plant};
-    let Some(bug) = Bug::ALL.into_iter().find(|bug| format!("{bug:?}") == name) else {
-        eprintln!("smt-sim: no planted bug {name}; there are {:?}", Bug::ALL);
+    let known = [&Bug::ALL[..], &Bug::PROGRESS].concat();
+    let Some(&bug) = known.iter().find(|bug| format!("{bug:?}") == name) else {
+        eprintln!("smt-sim: no planted bug {name}; there are {known:?}");
         return ExitCode::from(2);
     };
     plant(Some(bug));

@@ -8,8 +8,10 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// Payments a run must certify to count.
-pub const CERTIFIED_MIN: u64 = 500;
+/// Payments that a run must certify to count: 500, and fewer in proportion if its faults are to last less than 30 s.
+pub(crate) fn certified_min(seconds: u64) -> u64 {
+    500 * seconds.min(30) / 30
+}
 
 /// How to run a seed.
 #[derive(Clone, Copy, Debug)]
@@ -82,7 +84,9 @@ pub fn simulate(seed: u64, options: Options) -> Outcome {
     let mut world = World::new(seed, options);
     let verdict = match guarded(|| world.run()) {
         Err((name, what)) => Verdict::Failed(name, what),
-        Ok(()) if world.counts.faults.is_empty() || world.counts.certified < CERTIFIED_MIN => Verdict::Vacuous,
+        Ok(()) if world.counts.faults.is_empty() || world.counts.certified < certified_min(options.seconds) => {
+            Verdict::Vacuous
+        }
         Ok(()) if options.seats == Some(true) && world.counts.replaced == 0 => Verdict::Vacuous,
         Ok(()) => Verdict::Passed,
     };
@@ -133,6 +137,8 @@ pub struct Totals {
     pub seconds: f64,
     /// The longest time in which a shard agreed on no cut, seconds, and the seed.
     pub standstill: (u64, u64),
+    /// The longest recovery after the end of faults, seconds, and the seed.
+    pub recovery: (u64, u64),
 }
 
 impl Totals {
@@ -158,6 +164,7 @@ impl Totals {
         self.steps += outcome.counts.steps;
         self.seconds += outcome.seconds;
         self.standstill = self.standstill.max((outcome.counts.standstill_s, outcome.seed));
+        self.recovery = self.recovery.max((outcome.counts.recovery_s, outcome.seed));
     }
 }
 

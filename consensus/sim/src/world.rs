@@ -3,7 +3,7 @@
 use crate::callers::{self, Caller};
 use crate::clients::{self, Client};
 use crate::describe::{brief, describe, describe_event};
-use crate::faults::Faults;
+use crate::faults::{Faults, Outage};
 use crate::hold;
 use crate::liars::Liar;
 use crate::machine::Machine;
@@ -28,7 +28,9 @@ use std::sync::Arc;
 
 mod calls;
 mod corrupt;
+mod lasting;
 mod looking;
+mod pace;
 mod pruning;
 mod replicas;
 mod seats;
@@ -39,7 +41,7 @@ mod wire;
 pub const START_US: u64 = 1_800_000_000_000_000;
 
 /// Longest time after the end of faults until everything must be done.
-const PROGRESS_US: u64 = 120_000_000;
+const PROGRESS_US: u64 = 60_000_000;
 
 /// Lines of the event log that a failure shows.
 const LOG_LINES: usize = 20_000;
@@ -60,7 +62,11 @@ enum Event {
     Crash,
     Partition,
     Heal { pairs: Vec<(usize, usize)> },
+    SpoilClock,
+    CorrectClock { node: usize },
+    Stray { shard: ShardAddress, every: u64, seq: u64 },
     Look,
+    Outage,
     End,
 }
 
@@ -126,6 +132,8 @@ struct Node {
     life: u64,
     /// Clock offset: microseconds ahead of true time, minus the largest offset.
     offset: u64,
+    /// How far its clock is wrong beyond that, microseconds.
+    wrong_us: i64,
     waiting: VecDeque<Waiting>,
     /// Facts that a crash overtook on their way to the disk: some may be there.
     overtaken: Vec<Fact>,
@@ -151,6 +159,7 @@ impl Node {
             replica: None,
             life: 0,
             offset,
+            wrong_us: 0,
             waiting: VecDeque::new(),
             overtaken: Vec::new(),
             flushing: false,
@@ -201,6 +210,8 @@ pub struct Counts {
     pub settled_s: u64,
     /// Longest time in which a shard agreed on no cut, seconds.
     pub standstill_s: u64,
+    /// Seconds from the end of faults until all shards cut again and all operations were answered.
+    pub recovery_s: u64,
 }
 
 /// One simulated network.
@@ -211,10 +222,19 @@ pub struct World {
     random: Random,
     /// Draws what is deleted when.
     pruning: Random,
+    /// Draws wrong clocks, deaths and outages.
+    lasting: Random,
+    /// The delays of links, by sender and receiver; machines beyond its size share those of earlier ones.
+    links: Vec<Vec<u64>>,
+    /// Kinds of messages that an outage loses now.
+    lost_kinds: &'static [&'static str],
+    pace: pace::Pace,
     queue: BinaryHeap<Reverse<Entry>>,
     order: u64,
     now: u64,
     end: u64,
+    /// No crash, partition or wrong clock begins any more.
+    is_ending: bool,
     calm: bool,
     nodes: Vec<Node>,
     blocked: BTreeMap<(usize, usize), u32>,
@@ -235,8 +255,6 @@ pub struct World {
     digest: Option<Digest>,
     log: Option<VecDeque<String>>,
     calm_epochs: Vec<Epoch>,
-    /// The newest cut of each shard, and when it was first seen.
-    moved: Vec<(Epoch, u64)>,
 }
 
 impl World {
@@ -254,6 +272,8 @@ impl World {
         }
         let mut pruning = Random::new(!seed);
         faults.draw_kept(&mut pruning);
+        let mut lasting = Random::new(seed.rotate_left(48) ^ 0x1a57);
+        faults.draw_lasting(liars > 0, &mut lasting);
         if lying_sequencer {
             faults.call_every = 300_000;
         }
@@ -270,14 +290,19 @@ impl World {
         let callers = if faults.call_every > 0 { callers::callers(&shape, faults.traders) } else { Vec::new() };
         let mut world = World {
             watch: Watch::new(shape.clone()),
+            links: lasting::links(nodes.len(), faults.link_max, &mut lasting),
+            pace: pace::Pace::new(&shape),
             shape,
             faults,
             random,
             pruning,
+            lasting,
+            lost_kinds: &[],
             queue: BinaryHeap::new(),
             order: 0,
             now: START_US,
             end: START_US + seconds * 1_000_000,
+            is_ending: false,
             calm: false,
             nodes,
             blocked: BTreeMap::new(),
@@ -292,9 +317,7 @@ impl World {
             digest: digest.then_some(Digest::ZERO),
             log: trace.then(VecDeque::new),
             calm_epochs: Vec::new(),
-            moved: Vec::new(),
         };
-        world.moved = vec![(Epoch(0), START_US); world.shape.shards.len()];
         if lying_sequencer {
             world.corrupt_sequencer();
         } else if liars > 0 {
@@ -326,8 +349,9 @@ impl World {
             self.at(delay, Event::Partition);
         }
         self.at(1_000_000, Event::Look);
-        self.at(self.end - self.now, Event::End);
+        self.at(self.end - self.now, Event::Outage);
         self.plan_changes();
+        self.plan_lasting();
     }
 
     /// The machines that fit.
@@ -404,14 +428,20 @@ impl World {
                 Event::Crash => self.crashes(),
                 Event::Partition => self.partition(),
                 Event::Heal { pairs } => self.heal(&pairs),
+                Event::SpoilClock => self.spoil_clock(),
+                Event::CorrectClock { node } => self.correct_clock(node),
+                Event::Stray { shard, every, seq } => self.stray(shard, every, seq)?,
+                Event::Outage => self.outage(),
                 Event::Look => {
                     self.look()?;
+                    self.keeps_pace()?;
                     self.prune();
                     if self.calm {
                         let open = self.open();
                         // Twice in a row: what is on its way in the first look must have nothing to say in the second.
                         settled = if open.is_none() { settled + 1 } else { 0 };
-                        if settled >= 2 {
+                        // What an outage leaves behind may show only after some seconds.
+                        if settled >= if self.faults.outage.is_some() { 6 } else { 2 } {
                             self.counts.settled_s = (self.now - self.end) / 1_000_000;
                             return self.finish();
                         }

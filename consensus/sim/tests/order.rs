@@ -1,7 +1,7 @@
 //! The ordered log: every schedule within small bounds, and what the search does not reach. `smt-sim order` goes deeper.
 #![allow(missing_docs, clippy::arithmetic_side_effects, clippy::indexing_slicing, reason = "tests")]
 
-use smt_consensus::order::doubt::{NoCut, Progress, WAIT_US, doubts_from, next_cut};
+use smt_consensus::order::doubt::{NoCut, PATIENCE_MAX, Progress, WAIT_US, doubts_from, next_cut};
 use smt_consensus::order::log::{Counted, Link, Log, LogReport, OPEN_MAX, Taken};
 use smt_sim::order::{Bounds, search};
 use smt_sim::shape::shape;
@@ -169,7 +169,9 @@ fn doubts_come_in_time() {
     ];
     for (name, progress, expected) in cases {
         assert_eq!(doubts_from(&log(3, 1, LogHead::default()), &progress), expected, "{name}");
-        assert_eq!(doubts_from(&log(3, 0, LogHead::default()), &progress), None, "{name}: the sequencer itself");
+        let own = doubts_from(&log(3, 0, LogHead::default()), &progress);
+        assert_eq!(own.is_some(), progress.waiting_since.is_some(), "{name}: the sequencer itself");
+        assert!(own.is_none_or(|own| own > P + (P << PATIENCE_MAX)), "{name}: the sequencer is the last");
         let patient = LogHead { patience: 1, ..LogHead::default() };
         assert!(doubts_from(&log(3, 1, patient), &progress) >= expected, "{name}: more patience");
     }

@@ -6,10 +6,13 @@ mod closings;
 use smt_consensus::planted::{Bug, plant};
 use smt_ledger::objects::built_in;
 use smt_sim::callers::{COUNT, add};
+use smt_sim::faults::{Faults, Outage};
 use smt_sim::hierarchy::{self, print::troubles};
 use smt_sim::keys;
 use smt_sim::lab::{Lab, Mail};
+use smt_sim::liars::Lie;
 use smt_sim::order::{Bounds, search};
+use smt_sim::world::World;
 use smt_sim::{Options, Verdict, simulate, slots, survivors};
 use smt_types::message::Message;
 use smt_types::{Epoch, ShardAddress};
@@ -95,6 +98,42 @@ fn every_planted_bug_is_caught() {
     });
     let missed = missed.into_inner().unwrap();
     assert!(missed.is_empty(), "not caught: {missed:?}");
+}
+
+/// Whether a run has the faults that a bug of progress needs. Trying these seeds alone saves minutes; `smt-sim --planted` tries all.
+fn is_promising(bug: Bug, faults: &Faults) -> bool {
+    let plots = |lie: Lie| faults.plot.is_some_and(|lies| lies.contains(&lie));
+    let is_quiet = !faults.any() && faults.call_every > 0 && faults.wrong_clock == 0;
+    match bug {
+        Bug::JoinUncheckedStamp => plots(Lie::Extreme),
+        Bug::MovingClockLimit => plots(Lie::Hurry),
+        Bug::FirstQuorumDecides => plots(Lie::Idle) && is_quiet && faults.outage.is_none(),
+        Bug::PrepareWithoutProof => plots(Lie::Split) && is_quiet,
+        Bug::SignWithWrongClock => faults.wrong_clock > 0,
+        Bug::CountDroppedEntries => faults.answer_bytes == 1 && faults.call_every > 0 && faults.crash > 0,
+        Bug::StormOfCuts => matches!(faults.outage, Some((Outage::Quorum, _))) && faults.link_max == 0,
+        _ => matches!(faults.outage, Some((Outage::Kinds(_), _))) && faults.deaths,
+    }
+}
+
+#[test]
+fn seeds_catch_every_planted_bug_of_progress() {
+    for bug in Bug::PROGRESS {
+        let needs_liars =
+            [Bug::JoinUncheckedStamp, Bug::MovingClockLimit, Bug::FirstQuorumDecides, Bug::PrepareWithoutProof];
+        let options = Options { liars: if needs_liars.contains(&bug) { 2 } else { 0 }, ..Options::default() };
+        let mut promising = (0..2_000).filter(|seed| is_promising(bug, World::new(*seed, options).faults()));
+        plant(Some(bug));
+        let caught = promising.find_map(|seed| match simulate(seed, options).verdict {
+            Verdict::Failed(name, what) => Some((seed, name, what)),
+            _ => None,
+        });
+        plant(None);
+        let Some((seed, name, what)) = caught else { panic!("{bug:?} is not caught") };
+        println!("{bug:?}: {}: {name}: {what}", options.command(seed));
+        let control = simulate(seed, options).verdict;
+        assert!(!matches!(control, Verdict::Failed(..)), "without {bug:?}: {control:?}");
+    }
 }
 
 #[test]

@@ -4,6 +4,7 @@
 use super::Certify;
 use super::settle::keep_applied;
 use crate::archive;
+use crate::clocks::{Limit, Stamp};
 use crate::context::{Cx, Timer};
 use crate::effect::Ignored;
 use crate::ports::Column;
@@ -42,7 +43,7 @@ impl Certify {
         let Batch { header, payments, .. } = batch;
         if header.gateway == cx.me().replica {
             // No cut may be stamped above it, and a seat gives no stamp twice.
-            cx.clocks.raise(header.lamport, &header.dense);
+            cx.clocks.merge_within(cx.now, Limit::Own, Stamp::new(header.lamport, header.dense));
         }
         let wait = if header.gateway == cx.me().replica { 0 } else { cx.id.jitter(&digest, cx.id.params.relock_us) };
         let mut passed = Bitmap::zeros(header.count);

@@ -152,7 +152,7 @@ impl Certify {
 
     /// Sends a peer both payments of slots that its report does not list: a slot is freed when all reports list it.
     pub(crate) fn send_unlisted(&self, cx: &mut Cx<'_>, report: &Report) {
-        let is_listed = |slot: &Slot| report.contested.binary_search_by_key(slot, |entry| entry.slot).is_ok();
+        let is_listed = |slot: &Slot| report.lists(slot);
         let unlisted = self.contested.iter().filter(|slot| is_open(cx, slot) && !is_listed(slot));
         let pairs: Vec<_> = unlisted.take(SENT_AGAIN_MAX).filter_map(|slot| self.contested_pair(slot)).collect();
         for pair in pairs {

@@ -2,6 +2,7 @@
 
 use super::{BatchState, Certify, SlotState};
 use crate::archive;
+use crate::clocks::{Limit, Stamp};
 use crate::context::Cx;
 use crate::planted::{Bug, planted};
 use crate::ports::Column;
@@ -113,7 +114,7 @@ impl Certify {
         // So do own stamps: the newest own batch may be forgotten without a cut above it, if its payments joined by other batches.
         let newest = newest.and_then(|number| cx.numbered(me, number));
         if let Some((batch, _)) = newest.and_then(|digest| archive::batch(cx.reader, &digest)) {
-            cx.clocks.raise(batch.header.lamport, &batch.header.dense);
+            cx.clocks.merge_within(cx.now, Limit::Own, Stamp::new(batch.header.lamport, batch.header.dense));
         }
     }
 
@@ -122,10 +123,8 @@ impl Certify {
         let header = batch.header.clone();
         // Of several batches with one number, only that one is ever voted on.
         let is_first = cx.numbered(header.gateway, header.number) == Some(digest);
-        // Stamps of batches that were accepted need no drift bound. Those refused for their clock are left out.
-        if header.gateway == me || vote.as_ref().is_some_and(|vote| !vote.bits.is_empty()) {
-            cx.clocks.raise(header.lamport, &header.dense);
-        }
+        let limit = if header.gateway == me { Limit::Own } else { Limit::Merge };
+        cx.clocks.merge_within(cx.now, limit, Stamp::new(header.lamport, header.dense));
         self.take_in(cx, batch, digest);
         if is_first {
             self.numbers.insert((header.gateway, header.number), digest);

@@ -4,7 +4,8 @@ use super::pool::Pending;
 use super::thrifty::Spared;
 use super::{Certify, SlotState};
 use crate::archive;
-use crate::context::{Cx, Identity, Timer, Voting};
+use crate::clocks::Stamp;
+use crate::context::{Cx, Identity, Timer};
 use crate::effect::{Effect, Event, Ignored, Reject, Stage, Token};
 use crate::ports::{Ledger, Reader};
 use crate::questions::Questions;
@@ -65,8 +66,8 @@ impl Certify {
     /// The rules of admission that depend on state.
     pub(super) fn admit(&self, cx: &Cx<'_>, payment: &SignedPayment, id: &PaymentId, slot: Slot) -> Result<(), Reject> {
         let (body, network) = (&payment.payment, &cx.id.network);
-        if let Voting::No(reason) = &cx.right.voting {
-            return Err(Reject::NotVoting(reason.clone()));
+        if let Some(reason) = cx.why_not_voting() {
+            return Err(Reject::NotVoting(reason));
         }
         if body.network != network.id {
             return Err(Reject::WrongNetwork { got: body.network.0, want: network.id.0 });
@@ -213,7 +214,7 @@ impl Certify {
     /// Signs a batch over `payments`, votes on it, and sends it out. Header, payments and own vote are one synced record.
     fn open_batch(&mut self, cx: &mut Cx<'_>, payments: Vec<SignedPayment>) {
         let (Ok(count), Some(after)) = (u16::try_from(payments.len()), self.next_number.next()) else { return };
-        let Some((lamport, dense)) = cx.clocks.stamp(cx.now) else { return };
+        let Some(Stamp { lamport, dense }) = cx.clocks.stamp(cx.now) else { return };
         let leaves: Vec<Digest> = payments.iter().map(SignedPayment::leaf).collect();
         let me = cx.me();
         let header = BatchHeader {
@@ -471,6 +472,6 @@ impl Certify {
 /// Wait before the certificates of a batch's locks are sought again.
 pub(super) fn relock_wait(cx: &Cx<'_>, digest: &Digest, relocks: u32) -> u64 {
     let relock_us = cx.id.params.relock_us;
-    let wait = if relocks == 0 { relock_us } else { relock_us.saturating_mul(1 << relocks.min(6)) / 4 };
+    let wait = if relocks == 0 { relock_us } else { relock_us.saturating_mul(1 << relocks.min(4)) / 4 };
     cx.id.jitter(digest, wait)
 }

@@ -3,6 +3,7 @@
 use super::gateway::relock_wait;
 use super::{BatchState, Certify, Position};
 use crate::archive;
+use crate::clocks::{Limit, Stamp};
 use crate::context::{Cx, Timer};
 use crate::effect::Ignored;
 use crate::planted::{Bug, planted};
@@ -76,7 +77,7 @@ impl Certify {
         if known.is_none() && cx.id.is_pair_enough() && early.is_final(count, cx.id.committee.quorum()) {
             // Nobody waits for this replica's vote (README 3.4).
             questions.drop_hint(&digest);
-            cx.clocks.merge(cx.now, lamport, &dense);
+            cx.clocks.merge_within(cx.now, Limit::Merge, Stamp::new(lamport, dense));
             self.store_batch(cx, &digest, None);
         } else if cx.is_working() {
             self.vote_on(cx, digest, gateway);
@@ -174,10 +175,11 @@ impl Certify {
     pub(crate) fn vote_on(&mut self, cx: &mut Cx<'_>, digest: Digest, gateway: NodeId) {
         let Some(state) = self.batches.get(&digest) else { return };
         let header = state.batch.header.clone();
-        let (bits, advice) = if cx.clocks.is_ahead(cx.now, 1, header.lamport, &header.dense) {
+        let stamp = Stamp::new(header.lamport, header.dense);
+        let (bits, advice) = if cx.clocks.check(cx.now, Limit::Vote, stamp).is_none() {
             (Bitmap::zeros(header.count), vec![(0, VoteRefusal::Clock)])
         } else {
-            cx.clocks.merge(cx.now, header.lamport, &header.dense);
+            cx.clocks.merge_within(cx.now, Limit::Merge, stamp);
             self.judge(cx, &digest)
         };
         let mut vote = Vote {

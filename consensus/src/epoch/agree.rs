@@ -1,24 +1,58 @@
-//! Agreement on the value of a cut: proposal, two phases, view changes (README 4.2 to 4.4). [`super::vote_keeper`] says which votes and views
+//! Agreement on the value of a cut: proposal and two phases (README 4.2, 4.3). [`super::vote_keeper`] says which votes and views
 //! allow what; here values are judged, and records signed, stored and sent.
 
-use super::value::check;
+use super::EpochState;
+use super::value::{Held, check};
 use super::vote_keeper::{Counted, Opening};
 use crate::archive;
+use crate::clocks::Stamp;
 use crate::context::{Cx, Timer};
 use crate::effect::Ignored;
+use crate::order::doubt::PATIENCE_MAX;
 use crate::parts::Parts;
+use crate::planted::{Bug, planted};
 use crate::ports::Column;
-use smt_types::cut::{CutVote, Decision, Phase, PhaseCertificate, Proposal, ViewChange};
+use smt_types::cut::{CutVote, Decision, Phase, PhaseCertificate, Proposal};
 use smt_types::evidence::Evidence;
 use smt_types::message::{Message, NodeId};
 use smt_types::report::Report;
-use smt_types::{Bounded, CutValue, DenseTime, Digest, Epoch, Signature, View};
+use smt_types::{Bounded, CutValue, Digest, LogHead, ReplicaIndex, Signature, View};
 
 /// How long a proposer waits for more than q reports, microseconds.
 const REPORT_GRACE_US: u64 = 10_000;
 
-/// The same while it approves a reconfiguration for which it lacks reports.
-const APPROVAL_GRACE_US: u64 = 80_000;
+/// The same while missing reports could complete a quorum for something that its own report asks for.
+const QUORUM_GRACE_US: u64 = 2_000_000;
+
+/// A replica counts as up if it has reported within this time before the last epoch, microseconds.
+const UP_US: u64 = 5_000_000;
+
+impl EpochState {
+    /// Whether the proposer's report asks for something that takes q reports, and those still missing could complete them: another
+    /// sequencer, a reconfiguration, or a void slot. Liars may be the fastest, so the first q reports must not decide that.
+    fn awaits_quorum(&self, cx: &Cx<'_>, backed: &[&Report], log: &LogHead) -> bool {
+        let Some(own) = self.reports.get(&cx.me().replica) else { return false };
+        let committee = &cx.id.committee;
+        let is_up = |replica| {
+            let reported_at = self.reported_at.get(&replica).filter(|_| Some(replica) != self.left_out(cx.id));
+            reported_at.is_some_and(|at| cx.now.saturating_sub(*at) <= UP_US.saturating_add(cx.id.params.epoch_us))
+        };
+        let awaits = |agrees: &dyn Fn(&Report) -> bool, unlikely: Option<ReplicaIndex>| {
+            let may_agree = |replica: &ReplicaIndex| match self.reports.get(replica) {
+                Some(report) => agrees(report),
+                None => Some(*replica) != unlikely && is_up(*replica),
+            };
+            backed.iter().filter(|report| agrees(report)).count() < committee.quorum()
+                && committee.indices().filter(may_agree).count() >= committee.quorum()
+        };
+        // A sequencer that has just died must not hold up the cut. It is the last to doubt anyway.
+        let sequencer = Some(log.sequencer).filter(|_| self.announced.is_none() && log.patience < PATIENCE_MAX);
+        let lists_all = |report: &Report| own.contested.iter().all(|entry| report.lists(&entry.slot));
+        (own.doubt && awaits(&|report| report.doubt, sequencer))
+            || (!own.contested.is_empty() && awaits(&lists_all, None))
+            || own.approvals.iter().any(|one| awaits(&|report| report.approvals.contains(one), one.left_out(committee)))
+    }
+}
 
 impl Parts {
     /// Takes whatever step of the cut has become possible.
@@ -30,6 +64,7 @@ impl Parts {
             self.try_execute(cx);
             return;
         }
+        self.epoch.time_view(cx);
         self.try_propose(cx);
         self.try_prepare(cx);
     }
@@ -46,7 +81,7 @@ impl Parts {
         {
             return;
         }
-        let view_changes = self.epoch.keeper.changes(view);
+        let view_changes = self.epoch.keeper.changes(view, |value| self.epoch.values.contains_key(value));
         let (value, reports) = match self.epoch.keeper.opening(view, &view_changes) {
             None => return,
             Some(Opening::Bound(prepared)) => {
@@ -86,12 +121,11 @@ impl Parts {
         if epoch.reports.len() < quorum || (epoch.propose_armed && cx.now < epoch.propose_at) {
             return None;
         }
-        let is_backed = |report: &&Report| order.log.proves(report.log) && certify.backs(cx, links, report);
-        let backed: Vec<&Report> = epoch.reports.values().filter(is_backed).collect();
+        let held = Held { certify, links, order };
+        let backed: Vec<&Report> = epoch.reports.values().filter(|report| held.backs(cx, report)).collect();
         let all = backed.len().saturating_add(usize::from(epoch.left_out(cx.id).is_some())) >= cx.id.committee.size();
-        let approves = epoch.reports.get(&cx.me().replica).is_some_and(|own| !own.approvals.is_empty());
-        let lacks_approvals = approves && epoch.announcement(cx.id, backed.iter().copied()).is_none();
-        let grace = if lacks_approvals { APPROVAL_GRACE_US } else { REPORT_GRACE_US };
+        let awaits = epoch.awaits_quorum(cx, &backed, order.log.cut()) && !planted(Bug::FirstQuorumDecides);
+        let grace = if awaits { QUORUM_GRACE_US } else { REPORT_GRACE_US };
         let waited = cx.now.saturating_sub(epoch.last_report_at) >= grace;
         if backed.len() < quorum || (!all && !waited) {
             // Looked at again then, or when another report is here, and not with every payment.
@@ -114,13 +148,8 @@ impl Parts {
             }
             return None;
         };
-        // Both clocks of every report were found near when it came.
-        cx.clocks.raise(value.lamport, &value.dense);
-        cx.clocks.hybrid.resume(&epoch.header.dense);
-        if let Some(end) = epoch.closing_round_end(cx.id) {
-            cx.clocks.hybrid.resume(&DenseTime { time_us: end.saturating_add(1), ..DenseTime::ZERO });
-        }
-        (value.lamport, value.dense) = cx.clocks.stamp(cx.now)?;
+        let causes = epoch.causes(cx, held, &value).join(Stamp::new(value.lamport, value.dense));
+        Stamp { lamport: value.lamport, dense: value.dense } = cx.clocks.stamp_above(cx.now, causes)?;
         Some((value, chosen))
     }
 
@@ -142,9 +171,9 @@ impl Parts {
             self.take_view_change(change.clone());
         }
         self.follow_views(cx);
-        let Parts { certify, epoch, order, .. } = self;
+        let Parts { certify, epoch, links, order, .. } = self;
         let known = epoch.proposals.get(&proposal.view);
-        if known.is_none_or(|known| !epoch.is_valid(cx, certify, &order.log, known)) {
+        if known.is_none_or(|known| !epoch.is_valid(cx, Held { certify, links, order }, known)) {
             if let Some(old) = known.map(|old| old.value.digest())
                 && !epoch.keeper.is_voted(&old)
             {
@@ -186,7 +215,7 @@ impl Parts {
             || !certify.holds_settled(&proposal.value)
             // Also one that is proposed again, without reports. All that is held here is stored before the vote leaves.
             || order.log.missing(proposal.value.log.end).is_some()
-            || !epoch.is_valid(cx, certify, &order.log, proposal)
+            || !epoch.is_valid(cx, Held { certify, links, order }, proposal)
         {
             return;
         }
@@ -194,6 +223,10 @@ impl Parts {
         if let Err(error) = check(cx, certify, links, &proposal.value) {
             epoch.note_fork(cx, &error);
             return;
+        }
+        // The value may have to be proposed again. Who then holds other entries takes these only with the proof that they are fixed.
+        if proposal.value.log.end != order.log.cut().end && !planted(Bug::PrepareWithoutProof) {
+            order.store_proof(cx);
         }
         self.cast(cx, view, Phase::Prepare, value);
     }
@@ -261,7 +294,7 @@ impl Parts {
             cx.sync();
         }
         if prepared.has_moved {
-            self.epoch.arm_view_timer(cx);
+            self.epoch.begin_view(cx);
         }
         if prepared.may_commit && cx.is_voting() && archive::cut_vote(cx.reader, epoch, view, Phase::Commit).is_none() {
             self.cast(cx, view, Phase::Commit, value);
@@ -277,89 +310,6 @@ impl Parts {
         };
         if self.epoch.decision.is_none() {
             self.decide(cx, Decision { value, commits });
-        }
-    }
-
-    // --- view change ----------------------------------------------------------------------------------------------
-
-    /// A view has taken long.
-    pub(crate) fn on_view_timer(&mut self, cx: &mut Cx<'_>, epoch: Epoch, view: View) {
-        if epoch != self.epoch.current() || view != self.epoch.keeper.view() || self.epoch.decision.is_some() {
-            return;
-        }
-        if !cx.is_voting() || self.epoch.forked {
-            self.epoch.arm_view_timer(cx);
-            return;
-        }
-        // A sequencer is being replaced, and its cut began early: the others may not have reported yet.
-        let is_early = self.order.log.doubts() && self.epoch.reports.len() < cx.id.committee.quorum();
-        match self.epoch.keeper.next_view().filter(|_| !is_early) {
-            Some(next) => self.enter_view(cx, next),
-            None => {
-                self.epoch.repeat(cx);
-                self.epoch.arm_view_timer(cx);
-            }
-        }
-    }
-
-    /// Leaves all lower views: a durable promise that carries the highest prepared value known.
-    fn enter_view(&mut self, cx: &mut Cx<'_>, view: View) {
-        let epoch = self.epoch.current();
-        let mut change = ViewChange {
-            committee: cx.id.committee.digest(),
-            epoch,
-            view,
-            prepared: self.epoch.keeper.enter(view),
-            replica: cx.me().replica,
-            signature: Signature([0; 64]),
-        };
-        change.signature = cx.id.signer.sign(&change.digest());
-        cx.write(archive::put(Column::ViewChange, archive::view_key(epoch, view), &change));
-        cx.sync();
-        cx.broadcast(self.epoch.view_change_message(change.clone()));
-        self.take_view_change(change);
-        self.sign_report(cx);
-        self.epoch.arm_view_timer(cx);
-        self.poll_epoch(cx);
-    }
-
-    /// A peer has left lower views.
-    pub(crate) fn on_view_change(
-        &mut self,
-        cx: &mut Cx<'_>,
-        from: NodeId,
-        change: ViewChange,
-        value: Option<CutValue>,
-    ) {
-        if change.replica == cx.me().replica {
-            cx.ignore(Ignored::Own);
-            let is_missing = !archive::view_changes(cx.reader, change.epoch).iter().any(|c| c.view == change.view);
-            if is_missing && !archive::was_deleted(cx.reader, change.epoch) {
-                cx.lost_record("a view change");
-            }
-            return;
-        }
-        if !self.epoch.is_current(cx, from, change.epoch) {
-            return;
-        }
-        if let Some(value) = value {
-            self.epoch.values.insert(value.digest(), value);
-        }
-        self.take_view_change(change);
-        self.follow_views(cx);
-        self.poll_epoch(cx);
-    }
-
-    fn take_view_change(&mut self, change: ViewChange) {
-        if change.epoch == self.epoch.current() {
-            self.epoch.keeper.take(change);
-        }
-    }
-
-    /// Enough replicas are in higher views: follow, so that views meet again.
-    fn follow_views(&mut self, cx: &mut Cx<'_>) {
-        if let Some(view) = self.epoch.keeper.ahead().filter(|_| cx.is_voting()) {
-            self.enter_view(cx, view);
         }
     }
 }

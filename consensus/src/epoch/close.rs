@@ -6,6 +6,7 @@ use crate::context::{Cx, Identity, Timer};
 use crate::effect::{Event, Ignored};
 use crate::parts::Parts;
 use crate::planted::{Bug, planted};
+use smt_types::clock::MAX_DRIFT_US;
 use smt_types::cut::{PhaseCertificate, ViewChange};
 use smt_types::header::CertifiedHeader;
 use smt_types::hierarchy::round_us;
@@ -143,9 +144,10 @@ impl EpochState {
 
     /// Whether this replica may sign its first report of this epoch now.
     pub(super) fn may_report(&self, cx: &Cx<'_>) -> bool {
-        // Earlier, no stamp would be both in the next round and near the wall clock, and views would run up.
-        let now = cx.now.max(self.header.dense.time_us);
-        let is_due = self.closing_round_end(cx.id).is_none_or(|end| end <= now.saturating_add(LIFT_US));
+        // Earlier, a stamp in the next round would be far from the wall clock. If that was set back, waiting does not help.
+        let is_set_back = self.header.dense.time_us > cx.now.saturating_add(2 * MAX_DRIFT_US);
+        let is_due =
+            is_set_back || self.closing_round_end(cx.id).is_none_or(|end| end <= cx.now.saturating_add(LIFT_US));
         cx.is_voting()
             && !self.forked
             && !self.is_closed(cx.id)

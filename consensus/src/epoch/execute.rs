@@ -86,6 +86,7 @@ impl Parts {
                 self.certify.take_back(cx, entry.header, batch);
             }
         }
+        cx.clocks.see_decision(&decision);
         self.epoch.decision = Some(decision);
         self.try_execute(cx);
         cx.ask_within(0);
@@ -176,7 +177,7 @@ impl Parts {
         certify.index.owe(cx, owed);
         certify.close_batches(cx, value);
         certify.note_passed(cx);
-        cx.clocks.raise_to_cut(value.lamport, &value.dense);
+        cx.clocks.execute(&decision);
         links.consume(value);
         order.execute(cx, value);
         epoch.decided = value.epoch;

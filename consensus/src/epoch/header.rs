@@ -179,6 +179,7 @@ impl Parts {
         }
         self.epoch.unpublished.remove(&header.epoch);
         self.epoch.shown = self.epoch.shown.max(header.epoch);
+        cx.clocks.see_header(&certified);
         if header.epoch > self.epoch.decided {
             cx.ignore(Ignored::Early);
             self.epoch.fell_behind(cx, header.epoch);

@@ -5,7 +5,8 @@
 //! | [`report`] | what each replica has applied |
 //! | [`union`], [`value`] | the value that reports give, and whether a proposed one is valid |
 //! | [`vote_keeper`] | votes and views |
-//! | [`agree`] | proposals, the two phases, view changes |
+//! | [`agree`] | proposals and the two phases |
+//! | [`views`] | when a view has taken too long, and view changes |
 //! | [`unlock`] | contested slots |
 //! | [`execute`] | a decided cut moves the ledger |
 //! | [`header`] | the snapshot header that follows from it |
@@ -19,10 +20,12 @@ pub(crate) mod report;
 pub mod union;
 pub(crate) mod unlock;
 pub(crate) mod value;
+pub(crate) mod views;
 pub mod vote_keeper;
 
 use crate::archive;
 use crate::certify::Certify;
+use crate::clocks::{Limit, Stamp};
 use crate::context::{Cx, Identity, Timer};
 use crate::effect::{Event, Ignored};
 use crate::index::Owed;
@@ -30,13 +33,14 @@ use crate::links::is_source;
 use crate::planted::{Bug, planted};
 use crate::ports::CutError;
 use crate::questions::Missing;
-use smt_types::cut::{CutVote, Decision, Phase, Proposal, ViewChange};
+use smt_types::cut::{CutVote, Decision, Phase, Proposal};
 use smt_types::evidence::SignedHeader;
 use smt_types::header::LinkChanges;
 use smt_types::message::{Ask, Message, NodeId};
 use smt_types::report::{BatchBits, Report, SourceCount};
 use smt_types::{CutValue, Digest, Epoch, LogPoint, PaymentId, Reconfiguration, ReplicaIndex, SnapshotHeader, View};
 use std::collections::{BTreeMap, BTreeSet};
+use views::ViewTimer;
 use vote_keeper::VoteKeeper;
 
 /// Own headers without a quorum that are kept and repeated. A shard that far behind has lost its quorum anyway.
@@ -77,6 +81,9 @@ pub(crate) struct EpochState {
     pub(crate) header: SnapshotHeader,
     /// When the last first report was signed, or the replica started.
     pub(crate) last_report_at: u64,
+    /// When the early cuts so far no longer count against further ones.
+    early_cuts_paid_at: u64,
+    view_timer: ViewTimer,
     /// Votes and views of epoch `decided` + 1.
     pub(crate) keeper: VoteKeeper,
     /// Newest report per replica for epoch `decided` + 1.
@@ -109,6 +116,8 @@ pub(crate) struct EpochState {
     pub(crate) approved: Vec<Reconfiguration>,
     /// Epoch and approvals of each member's newest report. Only operators read this.
     pub(crate) reported: BTreeMap<ReplicaIndex, (Epoch, Vec<Reconfiguration>)>,
+    /// When each member last sent a report here, in time for its cut or not.
+    reported_at: BTreeMap<ReplicaIndex, u64>,
     /// What a cut has announced and does not hold yet.
     pub(crate) announced: Option<Reconfiguration>,
     /// The shard's cuts have stopped.
@@ -124,6 +133,8 @@ impl EpochState {
             base: Digest::ZERO,
             header,
             last_report_at: now,
+            early_cuts_paid_at: 0,
+            view_timer: ViewTimer::default(),
             keeper,
             reports: BTreeMap::new(),
             early: BTreeMap::new(),
@@ -141,6 +152,7 @@ impl EpochState {
             unpublished: BTreeSet::new(),
             approved: Vec::new(),
             reported: BTreeMap::new(),
+            reported_at: BTreeMap::new(),
             announced: None,
             forked: false,
             diverged: false,
@@ -161,6 +173,7 @@ impl EpochState {
     /// Forgets everything about the epoch that has just been decided.
     fn begin_next(&mut self, id: &Identity) {
         self.keeper.clear();
+        self.view_timer = ViewTimer::default();
         let mut reports = std::mem::take(&mut self.early);
         // A report that cannot join would spoil a proposal.
         reports.retain(|_, report| report.base == self.base && self.admits(id, report) && !self.is_closed(id));
@@ -186,6 +199,11 @@ impl EpochState {
     fn take_report(&mut self, report: Report) {
         self.reported.insert(report.replica, (report.epoch, report.approvals.to_vec()));
         self.reports.insert(report.replica, report);
+    }
+
+    /// The stamp of the newest cut.
+    fn stamp(&self) -> Stamp {
+        Stamp::new(self.header.lamport, self.header.dense)
     }
 
     pub(crate) fn newest_vote(&self, id: &Identity, replica: ReplicaIndex, phase: Phase) -> Option<CutVote> {
@@ -221,12 +239,6 @@ impl EpochState {
         }
     }
 
-    fn arm_view_timer(&self, cx: &mut Cx<'_>) {
-        let view = self.keeper.view();
-        let wait = cx.id.params.view_timeout_us.saturating_mul(1 << view.0.min(6));
-        cx.arm(wait, Timer::View(self.current(), view));
-    }
-
     fn is_proposer(&self, id: &Identity, view: View) -> bool {
         self.proposer(id, view) == id.node.replica
     }
@@ -243,6 +255,11 @@ impl EpochState {
             let proposes = self.is_proposer(id, view);
             (None, self.reports.values().filter(|_| proposes).collect())
         }
+    }
+
+    /// The proposer of the value under way. It holds all that the value names, so it is asked first, whoever has reported that.
+    pub(crate) fn holder(&self) -> Option<ReplicaIndex> {
+        self.proposals.get(&self.keeper.view()).filter(|_| self.decision.is_none()).map(|proposal| proposal.replica)
     }
 
     /// Whether the cut under way may wait for entries of the log.
@@ -304,30 +321,6 @@ impl EpochState {
         }
     }
 
-    /// Sends again what this replica has signed for the open epoch and its newest view: earlier messages may never have left.
-    pub(crate) fn repeat(&self, cx: &mut Cx<'_>) {
-        let (epoch, view, me) = (self.current(), self.keeper.view(), cx.me().replica);
-        if let Some(change) = self.keeper.own_change() {
-            cx.broadcast(self.view_change_message(change.clone()));
-        }
-        if let Some(report) = self.reports.get(&me) {
-            cx.broadcast(Message::Report(Box::new(report.clone())));
-        }
-        if let Some(proposal) = self.proposals.get(&view).filter(|proposal| proposal.replica == me) {
-            cx.broadcast(Message::Proposal(Box::new(proposal.clone())));
-        }
-        for vote in archive::cut_votes(cx.reader, epoch).into_iter().filter(|vote| vote.view == view) {
-            cx.broadcast(Message::CutVote(Box::new(vote)));
-        }
-    }
-
-    /// A view change with the value that it names, if that is known.
-    fn view_change_message(&self, change: ViewChange) -> Message {
-        let value = change.prepared.as_ref().and_then(|prepared| self.values.get(&prepared.value));
-        let value = value.cloned().map(Box::new);
-        Message::ViewChange(Box::new(change), value)
-    }
-
     /// A union with two payments at one slot: the shard's cuts stop.
     fn note_fork(&mut self, cx: &mut Cx<'_>, error: &CutError) {
         if matches!(error, CutError::TwoAtSlot { .. }) {
@@ -359,7 +352,7 @@ impl EpochState {
         {
             self.decided = decided;
             self.base = decision.value.digest();
-            cx.clocks.raise_to_cut(decision.value.lamport, &decision.value.dense);
+            cx.clocks.restore(&decision);
             self.header = stored.header.clone();
             certify.settled = decision.value.settled.iter().copied().collect();
             // After a closing cut, the announcement before it holds until the next committee takes over.
@@ -384,7 +377,6 @@ impl EpochState {
         }
         let current = self.current();
         if let Some(report) = archive::reports(cx.reader, current).pop() {
-            cx.clocks.raise(report.lamport, &report.dense);
             self.take_report(report);
         }
         self.limit_signing(cx);
@@ -396,14 +388,14 @@ impl EpochState {
         });
         self.keeper.restore(changes, votes, prepared);
         if let Some(proposal) = archive::proposal(cx.reader) {
-            cx.clocks.raise(proposal.value.lamport, &proposal.value.dense);
+            cx.clocks.merge_within(cx.now, Limit::Own, Stamp::new(proposal.value.lamport, proposal.value.dense));
             if proposal.epoch == current {
                 self.values.insert(proposal.value.digest(), proposal.value.clone());
                 self.proposals.insert(proposal.view, proposal);
             }
         }
         if self.reports.contains_key(&me) {
-            self.arm_view_timer(cx);
+            self.begin_view(cx);
         }
     }
 }

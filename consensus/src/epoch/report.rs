@@ -1,9 +1,11 @@
 //! Reports: what each replica has applied that is in no cut (README 4.1).
 
 use super::execute::PACE_US;
-use super::schedule;
+use super::value::Held;
+use super::{EpochState, schedule};
 use crate::archive;
 use crate::certify::Certify;
+use crate::clocks::Stamp;
 use crate::context::{Cx, Timer};
 use crate::effect::Ignored;
 use crate::order::log::LogReport;
@@ -11,11 +13,30 @@ use crate::parts::Parts;
 use crate::planted::{Bug, planted};
 use crate::ports::Column;
 use smt_types::batch::BatchPath;
+use smt_types::clock::MAX_DRIFT_US;
 use smt_types::evidence::{Evidence, Omission};
-use smt_types::header::CertifiedHeader;
 use smt_types::message::{Message, NodeId};
 use smt_types::report::{CONTESTED_BYTES, Report};
 use smt_types::{Bounded, Canonical as _, Digest, Signature, SignedPayment};
+
+/// Early cuts that doubts may bring about in a row: enough to get past several dead sequencers.
+const EARLY_CUTS: u64 = 4;
+
+/// Time in which one more early cut becomes possible, microseconds.
+const EARLY_CUT_US: u64 = 2_000_000;
+
+impl EpochState {
+    /// Whether a doubt may bring the next cut forward now; if so, that is counted. Much is kept for a number of epochs, so a doubt that
+    /// lasts must not make them pass many times faster.
+    fn take_early_cut(&mut self, now: u64) -> bool {
+        let paid_at = self.early_cuts_paid_at.max(now).saturating_add(EARLY_CUT_US);
+        let is_allowed = paid_at <= now.saturating_add(EARLY_CUTS * EARLY_CUT_US);
+        if is_allowed {
+            self.early_cuts_paid_at = paid_at;
+        }
+        is_allowed || planted(Bug::StormOfCuts)
+    }
+}
 
 impl Parts {
     pub(crate) fn on_epoch_timer(&mut self, cx: &mut Cx<'_>) {
@@ -47,25 +68,14 @@ impl Parts {
         }
         // Never too many while gateways and voters hold back. Signing less than the truth would be worse than waiting.
         let Ok(bits) = Bounded::new(certify.unjoined_bits()) else { return };
-        // A report is not stamped below the batches in it, nor below the headers whose credits it names. A crash may have taken the merges of
-        // their clocks. A quorum has signed them, so they need no drift bound.
-        for state in bits.iter().filter_map(|entry| certify.batches.get(&entry.header)) {
-            cx.clocks.raise(state.batch.header.lamport, &state.batch.header.dense);
-        }
         let sources = links.source_counts(cx);
-        for source in &sources {
-            if let Some(CertifiedHeader { header, .. }) = archive::header(cx.reader, source.source, source.epoch)
-                && !planted(Bug::ForgetSourceClocks)
-            {
-                cx.clocks.raise(header.lamport, &header.dense);
-            }
-        }
         // From a doubt on, this replica signs nothing for the log until the cut has been executed.
         let doubts = order.doubts(cx, epoch);
         let LogReport { log, doubt } = order.log.report(doubts);
-        if let Some((lamport, dense)) = order.stamps(log) {
-            cx.clocks.raise(lamport, &dense);
-        }
+        // The value will be stamped above this report. So a lying proposer cannot hold the time back by more than clocks may differ.
+        let recent = Stamp::at(cx.now.saturating_sub(MAX_DRIFT_US));
+        let causes = Held { certify, links, order }.causes(&bits, &sources, log);
+        let Stamp { lamport, dense } = causes.join(epoch.stamp()).join(recent);
         let committee = &cx.id.committee;
         let mut report = Report {
             network: cx.id.network.id,
@@ -78,8 +88,8 @@ impl Parts {
             bits,
             contested: Bounded::default(),
             sources: Bounded::truncated(sources),
-            lamport: cx.clocks.lamport,
-            dense: cx.clocks.hybrid.last(),
+            lamport,
+            dense,
             log,
             doubt,
             approvals: Bounded::truncated(epoch.approvals(cx.id)),
@@ -96,7 +106,7 @@ impl Parts {
         cx.broadcast(Message::Report(Box::new(report.clone())));
         if !epoch.reports.contains_key(&me) {
             epoch.last_report_at = cx.now;
-            epoch.arm_view_timer(cx);
+            epoch.begin_view(cx);
         }
         epoch.take_report(report);
         epoch.limit_signing(cx);
@@ -107,7 +117,8 @@ impl Parts {
     /// another.
     pub(crate) fn report_early(&mut self, cx: &mut Cx<'_>) {
         let may_report = self.epoch.may_report(cx) && self.epoch.decision.is_none();
-        if may_report && (self.epoch.announced.is_some() || self.order.doubts(cx, &self.epoch)) {
+        let doubts = |parts: &mut Parts| parts.order.doubts(cx, &parts.epoch) && parts.epoch.take_early_cut(cx.now);
+        if may_report && (self.epoch.announced.is_some() || doubts(self)) {
             self.sign_report(cx);
             self.poll_epoch(cx);
         }
@@ -124,6 +135,7 @@ impl Parts {
             }
             return;
         }
+        epoch.reported_at.insert(from.replica, cx.now);
         if report.epoch.0 == epoch.current().0.saturating_add(1) {
             epoch.early.insert(report.replica, report.clone());
         }
@@ -142,10 +154,6 @@ impl Parts {
             cx.ignore(if Some(report.replica) == epoch.left_out(cx.id) { Ignored::LeftOut } else { Ignored::Unfit });
             return;
         }
-        if cx.clocks.is_ahead(cx.now, 2, report.lamport, &report.dense) {
-            cx.ignore(Ignored::ClockAhead);
-            return;
-        }
         certify.check_omission(cx, &report);
         if !certify.contested.is_empty() {
             certify.send_unlisted(cx, &report);
@@ -157,12 +165,13 @@ impl Parts {
         } else {
             cx.ignore(Ignored::Known);
         }
-        // A peer's clock may be a little ahead: report with it rather than make it wait, but never half an epoch early.
-        // More doubt the sequencer than may lie: then the cut comes at once.
-        let doubting = epoch.reports.values().filter(|report| report.doubt).count();
-        let due = cx.now.saturating_sub(epoch.last_report_at) >= cx.id.params.epoch_us / 2
-            || (doubting > cx.id.committee.liars() && epoch.decision.is_none());
-        if due && epoch.may_report(cx) {
+        // The clocks of peers may be a little ahead: report with them rather than make them wait, but never half an epoch early.
+        // If they doubt the sequencer, the cut comes at once. Both take more peers than may lie.
+        let liars = cx.id.committee.liars();
+        let is_near = cx.now.saturating_sub(epoch.last_report_at) >= cx.id.params.epoch_us / 2;
+        let joins = is_near && epoch.reports.len() > liars;
+        let doubts = epoch.reports.values().filter(|report| report.doubt).count() > liars && epoch.decision.is_none();
+        if epoch.may_report(cx) && (joins || (doubts && epoch.take_early_cut(cx.now))) {
             self.sign_report(cx);
         }
         self.poll_epoch(cx);

@@ -7,15 +7,17 @@ use super::unlock::Ruling;
 use super::vote_keeper::Opening;
 use crate::archive;
 use crate::certify::Certify;
+use crate::clocks::{Limit, Stamp};
 use crate::context::Cx;
 use crate::links::{Links, is_source};
+use crate::order::Order;
 use crate::order::doubt::{last_cut, next_cut};
 use crate::order::log::{Log, LogReport};
 use crate::planted::{Bug, planted};
 use crate::ports::CutError;
 use smt_types::cut::Proposal;
-use smt_types::report::{BatchBits, Report};
-use smt_types::{Bounded, CutValue, LogHead, ReplicaIndex, Slot};
+use smt_types::report::{BatchBits, Report, SourceCount};
+use smt_types::{Bounded, CutValue, LogHead, LogPoint, ReplicaIndex, Slot};
 use std::collections::BTreeMap;
 
 impl Certify {
@@ -39,12 +41,37 @@ impl Certify {
             slots.map(|signed| signed.payment.slot()).any(|slot| slot.seq < cx.ledger.cut_seq(&slot.payer))
         })
     }
+}
 
-    /// Whether every certificate and credit that a report needs is held here.
-    pub(super) fn backs(&self, cx: &Cx<'_>, links: &Links, report: &Report) -> bool {
-        report.bits.iter().all(|entry| self.holds_entry(entry))
-            && self.lacking_claims(report).next().is_none()
-            && report.sources.iter().all(|source| is_source(cx, source) && links.holds(cx, source))
+/// The records here that reports and values can name.
+#[derive(Clone, Copy)]
+pub(super) struct Held<'a> {
+    pub(super) certify: &'a Certify,
+    pub(super) links: &'a Links,
+    pub(super) order: &'a Order,
+}
+
+impl Held<'_> {
+    /// Whether a report can join a cut: all that it names is held here, and explains its stamp. Every report passes here before it is used,
+    /// however it came.
+    pub(super) fn backs(self, cx: &Cx<'_>, report: &Report) -> bool {
+        let is_near = || {
+            let limit = Limit::Report(self.causes(&report.bits, &report.sources, report.log));
+            cx.clocks.check(cx.now, limit, Stamp::new(report.lamport, report.dense)).is_some()
+        };
+        self.order.log.proves(report.log)
+            && report.bits.iter().all(|entry| self.certify.holds_entry(entry))
+            && self.certify.lacking_claims(report).next().is_none()
+            && report.sources.iter().all(|source| is_source(cx, source) && self.links.holds(cx, source))
+            && (is_near() || planted(Bug::JoinUncheckedStamp))
+    }
+
+    /// The highest stamp among certified batches, the headers over credits, and a fixed entry. Quorums have accepted all of them.
+    pub(super) fn causes(self, bits: &[BatchBits], sources: &[SourceCount], log: LogPoint) -> Stamp {
+        let batches = bits.iter().filter_map(|entry| self.certify.batches.get(&entry.header));
+        let batches = batches.map(|state| Stamp::new(state.batch.header.lamport, state.batch.header.dense));
+        let headers = sources.iter().filter_map(|source| self.links.stamp(source));
+        batches.chain(headers).chain(self.order.stamp_at(log.position)).fold(Stamp::default(), Stamp::join)
     }
 }
 
@@ -154,18 +181,22 @@ impl EpochState {
         if listing.is_empty() {
             return None;
         }
-        let lists = |report: &Report, slot: &Slot| report.contested.binary_search_by_key(slot, |e| e.slot).is_ok();
         let fewer: Vec<Report> =
-            reports.iter().filter(|report| listing.keys().all(|slot| lists(report, slot))).cloned().collect();
+            reports.iter().filter(|report| listing.keys().all(|slot| report.lists(slot))).cloned().collect();
         let freed = |reports: &[Report]| self.value_of(cx, certify, log, reports).map_or(0, |value| value.voids.len());
         (fewer.len() >= quorum && freed(&fewer) > freed(reports)).then_some(fewer)
     }
 
+    /// What a value has to be stamped above, as far as this replica knows.
+    pub(super) fn causes(&self, cx: &Cx<'_>, held: Held<'_>, value: &CutValue) -> Stamp {
+        let round = Stamp::at(self.closing_round_end(cx.id).map_or(0, |end| end.saturating_add(1)));
+        held.causes(&value.bits, &value.consumed, value.log.end).join(self.stamp()).join(round)
+    }
+
     /// Whether a proposal follows from what it carries. The gate has checked its signatures.
-    pub(super) fn is_valid(&self, cx: &Cx<'_>, certify: &Certify, log: &Log, proposal: &Proposal) -> bool {
-        let value = &proposal.value;
-        if cx.clocks.is_ahead(cx.now, 3, value.lamport, &value.dense)
-            || !value.consumed.iter().all(|source| is_source(cx, source))
+    pub(super) fn is_valid(&self, cx: &Cx<'_>, held: Held<'_>, proposal: &Proposal) -> bool {
+        let (value, certify, log) = (&proposal.value, held.certify, &held.order.log);
+        if !value.consumed.iter().all(|source| is_source(cx, source))
             || value.base != self.base
             || !proposal.view_changes.iter().all(|change| change.epoch == proposal.epoch)
         {
@@ -173,6 +204,7 @@ impl EpochState {
         }
         match self.keeper.opening(proposal.view, &proposal.view_changes) {
             None => return false,
+            // A quorum has checked it, stamp included.
             Some(Opening::Bound(prepared)) => return value.digest() == prepared,
             Some(Opening::Free) => {}
         }
@@ -184,15 +216,15 @@ impl EpochState {
         }
         let Some(union) = union(proposal.reports.iter()) else { return false };
         let ruling = self.ruling(cx, certify, &proposal.reports, &union.bits);
+        let stamp = Stamp::new(value.lamport, value.dense);
+        let causes = self.causes(cx, held, value);
         *value.bits == *union.bits
             && *value.voids == *ruling.voids
             && *value.settled == *ruling.settled
             && *value.consumed == *union.consumed
             && self.log_of(log, &proposal.reports) == Some(value.log)
-            && value.lamport > union.lamport
-            && value.dense > union.dense
-            && value.dense > self.header.dense
-            && self.closing_round_end(cx.id).is_none_or(|end| value.dense.time_us > end)
+            && stamp.is_above(causes.join(Stamp::new(union.lamport, union.dense)))
+            && cx.clocks.check(cx.now, Limit::Value(causes), stamp).is_some()
             && value.announced == self.announcement(cx.id, proposal.reports.iter())
     }
 }

@@ -166,22 +166,32 @@ impl VoteKeeper {
     /// that come back can follow.
     #[must_use]
     pub fn next_view(&self) -> Option<View> {
-        let seen = self.seen();
-        if self.view > View(0) && seen.len().saturating_add(1) < self.quorum {
-            return None;
-        }
-        let next = self.view.next();
-        // Of three, the one that is ahead may be the only one left to make a quorum with, so go to its view. Larger committees may have
-        // Byzantine members: there only enough replicas together are followed ([`VoteKeeper::ahead`]).
-        let highest = seen.into_values().max().filter(|_| self.size == 3);
-        next.max(highest)
+        // Of three, the one that is ahead may be the only one left to make a quorum with, so go to its view.
+        self.has_quorum().then(|| self.view.next().max(self.peer_ahead())).flatten()
     }
 
-    /// The highest view, from this one on, in which each other replica has been seen.
-    fn seen(&self) -> BTreeMap<ReplicaIndex, View> {
-        let changed = self.view_changes.range(self.view..);
+    /// Whether q replicas have reached this view, this one included.
+    #[must_use]
+    pub fn has_quorum(&self) -> bool {
+        self.view == View(0) || self.seen(self.view).len().saturating_add(1) >= self.quorum
+    }
+
+    /// In a committee of three: a higher view that a peer is in. Larger committees may have Byzantine members, so there only enough replicas
+    /// together are followed ([`VoteKeeper::ahead`]).
+    pub(crate) fn peer_ahead(&self) -> Option<View> {
+        self.seen(self.view).into_values().max().filter(|view| self.size == 3 && *view > self.view)
+    }
+
+    /// Whether a replica has taken part in this view or the one before.
+    pub(crate) fn is_present(&self, replica: ReplicaIndex) -> bool {
+        replica == self.me || self.seen(View(self.view.0.saturating_sub(1))).contains_key(&replica)
+    }
+
+    /// The highest view, from `lowest` on, in which each other replica has been seen.
+    fn seen(&self, lowest: View) -> BTreeMap<ReplicaIndex, View> {
+        let changed = self.view_changes.range(lowest..);
         let changed = changed.flat_map(|(view, changes)| changes.keys().map(|replica| (*replica, *view)));
-        let voted = self.votes.iter().filter(|((view, _, _), _)| *view >= self.view);
+        let voted = self.votes.iter().filter(|((view, _, _), _)| *view >= lowest);
         let voted = voted.flat_map(|((view, _, _), votes)| votes.keys().map(|replica| (*replica, *view)));
         let mut seen = BTreeMap::new();
         for (replica, view) in changed.chain(voted).filter(|(replica, _)| *replica != self.me) {
@@ -214,16 +224,18 @@ impl VoteKeeper {
     /// A higher view with so many replicas that an honest one is among them: to be followed.
     #[must_use]
     pub fn ahead(&self) -> Option<View> {
-        let mut views: Vec<View> = self.seen().into_values().collect();
+        let mut views: Vec<View> = self.seen(self.view).into_values().collect();
         views.sort_unstable_by(|a, b| b.cmp(a));
         views.get(self.size.saturating_sub(self.quorum)).copied().filter(|view| *view > self.view)
     }
 
-    /// q view changes that open a view to its proposer; none are needed in view 0.
+    /// q view changes that open a view to its proposer; none are needed in view 0. Those are left out that name a prepared value which
+    /// `is_known` denies: an honest replica sends the value along, and a liar must not bind the proposer to one that nobody has.
     #[must_use]
-    pub fn changes(&self, view: View) -> Vec<ViewChange> {
-        let known = self.view_changes.get(&view).filter(|_| view > View(0));
-        known.map(|changes| changes.values().take(self.quorum).cloned().collect()).unwrap_or_default()
+    pub fn changes(&self, view: View, is_known: impl Fn(&Digest) -> bool) -> Vec<ViewChange> {
+        let all = self.view_changes.get(&view).filter(|_| view > View(0)).into_iter().flat_map(BTreeMap::values);
+        let usable = all.filter(|change| change.prepared.as_ref().is_none_or(|prepared| is_known(&prepared.value)));
+        usable.take(self.quorum).cloned().collect()
     }
 
     /// What may be proposed in `view` by these view changes; `None` if they do not open it.

@@ -14,6 +14,9 @@ pub const PATIENCE_MAX: u8 = 4;
 /// Longest time that an operation may wait while others become final, in µs.
 const STARVED_US: u64 = 10_000_000;
 
+/// Time without a final entry after which the sequencer doubts itself, in µs. It is longer than the others wait at any patience.
+const RESIGN_US: u64 = 5_000_000;
+
 /// Epochs after which patience falls by one.
 const CALM_EPOCHS: u64 = 8;
 
@@ -34,7 +37,9 @@ pub struct Progress {
 #[must_use]
 pub fn doubts_from(log: &Log, progress: &Progress) -> Option<u64> {
     if log.is_sequencer() {
-        return None;
+        // Its entries may be too old to get votes, after a long outage. If only a quorum is up, a hand-over takes its own doubt too.
+        let idle_since = progress.waiting_since?.max(progress.final_at).max(progress.appointed_at);
+        return Some(idle_since.saturating_add(RESIGN_US));
     }
     let (_, liars) = log.committee();
     // An honest replica doubts already. Half the time is enough to follow it, or the cut would keep a dead sequencer.

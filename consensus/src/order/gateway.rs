@@ -3,7 +3,7 @@
 use super::Order;
 use super::pool::{Waiting, key_of};
 use crate::archive;
-use crate::context::{Cx, Identity, Timer, Voting};
+use crate::context::{Cx, Identity, Timer};
 use crate::effect::{Done, Effect, Ignored, Token, Unordered};
 use crate::verify::Verified;
 use smt_types::message::{MAX_OPERATIONS, Message, NodeId};
@@ -47,8 +47,8 @@ impl Order {
         if !cx.ledger.rules().has_objects() {
             return Err(Unordered::NoObjects);
         }
-        if let Voting::No(reason) = &cx.right.voting {
-            return Err(Unordered::NotVoting(reason.clone()));
+        if let Some(reason) = cx.why_not_voting() {
+            return Err(Unordered::NotVoting(reason));
         }
         if operation.network != network.id {
             return Err(Unordered::WrongNetwork { got: operation.network.0, want: network.id.0 });
@@ -86,13 +86,10 @@ impl Order {
 
     /// A client wants to see what was answered before now. One empty operation does for all who ask before it is signed.
     pub(crate) fn on_confirm(&mut self, cx: &mut Cx<'_>, token: Token) {
-        match &cx.right.voting {
+        match cx.why_not_voting() {
             _ if !cx.ledger.rules().has_objects() => cx.out(Effect::Done(token, Err(Unordered::NoObjects))),
-            Voting::No(reason) => {
-                let refused = Unordered::NotVoting(reason.clone());
-                cx.out(Effect::Done(token, Err(refused)));
-            }
-            _ => {
+            Some(reason) => cx.out(Effect::Done(token, Err(Unordered::NotVoting(reason)))),
+            None => {
                 self.confirming.push(token);
                 self.arrivals.count(cx.now);
                 self.flush_soon(cx);

@@ -171,20 +171,15 @@ impl Log {
         (self.held_at(lowest.position) != Some(lowest.entry)).then_some(lowest)
     }
 
-    /// From which position on to ask for entries. Answers are short, so each question has to begin where the last answer has ended: at the first
-    /// gap, or at an entry that is held and is not the one known to be fixed there.
+    /// From which position on to ask for entries. Answers are short, so each question has to begin with an entry that can be taken in: at the
+    /// first gap, or where a held entry is not the one known to be fixed. That knowledge spreads downwards, one entry at a time.
     #[must_use]
     pub fn first_missing(&self) -> u64 {
-        let mut end = self.ready;
-        for link in self.entries.range(self.ready.position.saturating_add(1)..).map(|(_, link)| link) {
-            if link.previous() != end {
-                break;
-            }
-            end = link.point;
-        }
+        let gap =
+            (self.ready.position.saturating_add(1)..u64::MAX).find(|position| !self.entries.contains_key(position));
         let known = [Some(self.last), self.fixed.as_ref().map(|certificate| certificate.point)];
         let replaced = known.into_iter().flatten().filter_map(|point| self.missing(point));
-        replaced.map(|point| point.position).chain([end.position.saturating_add(1)]).min().unwrap_or_default()
+        replaced.map(|point| point.position).chain(gap).min().unwrap_or_default()
     }
 
     /// Whether the log up to `point` is held and known to be fixed. Only such a point counts in a report.

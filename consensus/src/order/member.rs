@@ -5,6 +5,7 @@ use super::log::{Counted, Link, Taken};
 use super::pool::{Waiting, key_of};
 use super::{Order, entry_row};
 use crate::archive;
+use crate::clocks::{Limit, Stamp};
 use crate::context::Cx;
 use crate::effect::{Done, Effect, Ignored, Unordered};
 use crate::planted::{Bug, planted};
@@ -20,7 +21,7 @@ use std::sync::Arc;
 /// Bytes of an entry's operations, about.
 const ENTRY_BYTES: usize = 1 << 20;
 
-/// First wait before open entries are sent again, microseconds. Doubles.
+/// First wait before open entries are sent again, microseconds. Doubles up to two seconds.
 const AGAIN_US: u64 = 125_000;
 
 /// How far an entry's time may lie before the epoch of the newest cut, microseconds.
@@ -62,7 +63,7 @@ impl Order {
         let room = usize::from(MAX_ENTRY_ITEMS).saturating_sub(items.len());
         items.extend(self.pool.take_ready(room, ENTRY_BYTES, next).into_iter().map(Item::Operation));
         let Ok(count @ 1..) = u16::try_from(items.len()) else { return false };
-        let Some((lamport, dense)) = cx.clocks.stamp(cx.now) else { return false };
+        let Some(Stamp { lamport, dense }) = cx.clocks.stamp(cx.now) else { return false };
         let me = cx.me();
         let header = EntryHeader {
             network: cx.id.network.id,
@@ -100,7 +101,7 @@ impl Order {
         if cx.now < due || !cx.is_working() {
             return;
         }
-        self.again = (cx.now.saturating_add(AGAIN_US << tries.min(5)), tries.saturating_add(1));
+        self.again = (cx.now.saturating_add(AGAIN_US << tries.min(4)), tries.saturating_add(1));
         for entry in self.entries.range(last.saturating_add(1)..).map(|(_, entry)| entry.clone()).collect::<Vec<_>>() {
             let point = Link::of(&entry.signed.header).point;
             let vote = self.stored_votes(cx, point).into_iter().next();
@@ -147,13 +148,15 @@ impl Order {
                 cx.lost_record("an entry of the log");
                 return;
             }
-            // What is final is needed, whatever its clock says.
-            let is_needed = point.position <= self.log.last_final().position;
-            if !is_needed && cx.clocks.is_ahead(cx.now, 1, header.lamport, &header.dense) {
+            // What a quorum has voted for is needed, whatever its stamp says.
+            let fixed = self.log.fixed().map_or(0, |fixed| fixed.point.position);
+            let is_needed = point.position <= self.log.last_final().position.max(fixed);
+            let stamp = Stamp::new(header.lamport, header.dense);
+            if !is_needed && cx.clocks.check(cx.now, Limit::Vote, stamp).is_none() {
                 cx.ignore(Ignored::ClockAhead);
                 return;
             }
-            cx.clocks.merge(cx.now, header.lamport, &header.dense);
+            cx.clocks.merge_within(cx.now, Limit::Merge, stamp);
             if !self.hold(cx, &entry) {
                 cx.ignore(if is_open { Ignored::Full } else { Ignored::Decided });
                 return;
@@ -176,10 +179,8 @@ impl Order {
         let mut vote = LogVote { committee, term, point, phase, replica, signature: UNSIGNED };
         vote.signature = cx.id.signer.sign(&vote.digest());
         cx.write(archive::put(Column::LogVote, archive::log_vote_key(point.position, term, phase), &vote));
-        if phase == Phase::Commit
-            && let Some(fixed) = self.log.fixed().filter(|_| !planted(Bug::ForgetPrepareVotes))
-        {
-            cx.write(archive::put(Column::LogVote, Vec::new(), fixed));
+        if phase == Phase::Commit && !planted(Bug::ForgetPrepareVotes) {
+            self.store_proof(cx);
         }
         if !planted(Bug::SkipLogSync) {
             cx.sync();
@@ -188,16 +189,17 @@ impl Order {
         Some(vote)
     }
 
+    /// Stores the newest quorum of prepare votes. Every vote that rests on it does so, since liars need not repeat theirs after a restart.
+    pub(crate) fn store_proof(&self, cx: &mut Cx<'_>) {
+        if let Some(fixed) = self.log.fixed() {
+            cx.write(archive::put(Column::LogVote, Vec::new(), fixed));
+        }
+    }
+
     /// Stamps ascend along the log. A sequencer that breaks this gets no votes.
     fn is_stamped(&self, position: u64) -> bool {
-        let stamps = |position| {
-            self.entries.get(&position).map(|entry: &Arc<Entry>| {
-                let header = &entry.signed.header;
-                (header.lamport, header.dense)
-            })
-        };
-        let before = position.checked_sub(1).and_then(stamps);
-        before.zip(stamps(position)).is_none_or(|(before, after)| before.0 < after.0 && before.1 < after.1)
+        let before = position.checked_sub(1).and_then(|before| self.stamp_at(before));
+        before.zip(self.stamp_at(position)).is_none_or(|(before, after)| after.is_above(before))
     }
 
     /// Where one more vote is a quorum, only the sequencer needs it: each voter has the sequencer's with the entry.
@@ -376,10 +378,10 @@ impl Order {
         self.flush_soon(cx);
     }
 
-    /// Stamps of the newest entry that this replica has committed to, for its reports.
-    pub(crate) fn stamps(&self, point: LogPoint) -> Option<(smt_types::Lamport, smt_types::DenseTime)> {
-        let entry = self.entries.get(&point.position)?;
-        Some((entry.signed.header.lamport, entry.signed.header.dense))
+    /// The stamp of the entry held at a position beyond the newest cut.
+    pub(crate) fn stamp_at(&self, position: u64) -> Option<Stamp> {
+        let header = &self.entries.get(&position)?.signed.header;
+        Some(Stamp::new(header.lamport, header.dense))
     }
 }
 
@@ -395,5 +397,5 @@ fn waits_for_cut(cx: &Cx<'_>, entry: &Entry) -> bool {
 
 /// Whether an entry is stamped long before the newest cut. A lying sequencer must not keep deadlines from passing (rule recent).
 fn is_old(cx: &Cx<'_>, entry: &Entry) -> bool {
-    cx.clocks.cut_us.saturating_sub(entry.signed.header.dense.time_us) > OLD_US.saturating_add(cx.id.params.epoch_us)
+    cx.clocks.cut_us().saturating_sub(entry.signed.header.dense.time_us) > OLD_US.saturating_add(cx.id.params.epoch_us)
 }

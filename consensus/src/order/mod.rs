@@ -18,6 +18,7 @@ mod tasks;
 
 use crate::archive;
 use crate::certify::pool::Rate;
+use crate::clocks::{Limit, Stamp};
 use crate::context::{Cx, Identity, Timer};
 use crate::effect::Token;
 use crate::epoch::EpochState;
@@ -41,9 +42,6 @@ const STALLED_US: u64 = 125_000;
 
 /// How long a position is looked for that only a client names, microseconds.
 const AWAIT_US: u64 = 1_000_000;
-
-/// Bytes of entries in one answer, about.
-pub(crate) const ANSWER_BYTES: usize = 1 << 20;
 
 /// All that one replica knows of the log and of operations on their way into it.
 #[derive(Clone, Debug)]
@@ -102,11 +100,13 @@ impl Order {
             self.log.prove(fixed);
         }
         // An own vote makes room for the entries behind it.
-        for entry in archive::entries(cx.reader, cut.term, cut.end.position.saturating_add(1), usize::MAX) {
+        for entry in archive::entries_from(cx.reader, cut.term, cut.end.position.saturating_add(1)) {
             let link = Link::of(&entry.signed.header);
             self.log.take(link);
             if self.log.holds(link.point) {
-                cx.clocks.raise(entry.signed.header.lamport, &entry.signed.header.dense);
+                let header = &entry.signed.header;
+                let limit = if self.log.is_sequencer() { Limit::Own } else { Limit::Merge };
+                cx.clocks.merge_within(cx.now, limit, Stamp::new(header.lamport, header.dense));
                 self.entries.insert(link.point.position, Arc::new(entry));
             }
             for vote in archive::log_votes(cx.reader, cut.term, link.point.position) {
@@ -166,7 +166,7 @@ impl Order {
         for certificate in known.cloned().collect::<Vec<_>>() {
             cx.send(from, Message::LogCertificate(Box::new(certificate)));
         }
-        for entry in archive::entries(cx.reader, term, position, ANSWER_BYTES) {
+        for entry in archive::answer_entries(cx.reader, term, position, cx.id.params.answer_bytes) {
             // This replica's vote may be what the asker lacks.
             let point = Link::of(&entry.signed.header).point;
             let votes = archive::log_votes(cx.reader, term, point.position);
@@ -200,7 +200,7 @@ impl Order {
     }
 }
 
-/// The row of an entry, as [`archive::entries`] reads it.
+/// The row of an entry, as [`archive::entry`] reads it.
 fn entry_row(entry: &Entry) -> crate::ports::Write {
     let header = &entry.signed.header;
     archive::put(Column::Entry, archive::log_key(header.position, header.term), entry)

@@ -1,6 +1,7 @@
 //! Operations that wait to be run. Every member keeps them: the next sequencer has them already.
 
 use crate::effect::Token;
+use crate::planted::{Bug, planted};
 use smt_types::{Address, OperationId, PublicKey, ReplicaIndex, Seq, SignedOperation};
 use std::collections::BTreeMap;
 
@@ -13,7 +14,7 @@ const EARLY_PART: usize = 4;
 /// How long an operation is kept, microseconds.
 const KEEP_US: u64 = 20_000_000;
 
-/// First wait before an operation is sent again, microseconds. Doubles.
+/// First wait before an operation is sent again, microseconds. Doubles up to two seconds.
 const AGAIN_US: u64 = 125_000;
 
 /// A caller's operations at one object are run in their order.
@@ -251,7 +252,7 @@ impl Pool {
         for waiting in self.callers.values_mut().flat_map(|caller| caller.operations.values_mut()) {
             if waiting.due <= now {
                 waiting.tries = waiting.tries.saturating_add(1);
-                waiting.due = now.saturating_add(AGAIN_US << waiting.tries.min(7));
+                waiting.due = now.saturating_add(AGAIN_US << waiting.tries.min(4));
                 if waiting.from == me {
                     own.push(waiting.signed.clone());
                 } else if waiting.is_in_turn {
@@ -269,6 +270,25 @@ impl Pool {
             self.callers.iter().flat_map(|(key, caller)| caller.operations.iter().map(move |entry| (*key, entry)));
         let old: Vec<(CallerKey, Seq)> =
             all.filter(|(_, (_, waiting))| is_old(waiting)).map(|(key, (seq, _))| (key, *seq)).collect();
-        old.into_iter().filter_map(|(key, seq)| self.remove(&key, seq)).collect()
+        let remove = |(key, seq)| {
+            self.stall(&key, seq);
+            self.remove(&key, seq)
+        };
+        old.into_iter().filter_map(remove).collect()
+    }
+
+    /// The operation at `seq` leaves without having run. Those behind it cannot run now, so the sequencer is not to blame for their wait.
+    fn stall(&mut self, key: &CallerKey, seq: Seq) {
+        let caller = self.callers.get_mut(key).filter(|caller| !caller.is_member && !planted(Bug::StormOfCuts));
+        let Some(caller) = caller else { return };
+        for (_, waiting) in caller.operations.range_mut(seq..).take_while(|(_, waiting)| waiting.is_in_turn) {
+            waiting.is_in_turn = false;
+            if let Some(share) = self.shares.get_mut(&waiting.from) {
+                share.early = share.early.saturating_add(1);
+            }
+        }
+        if caller.operations.values().next().is_none_or(|first| !first.is_in_turn) {
+            caller.ready_since = None;
+        }
     }
 }

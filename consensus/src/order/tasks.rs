@@ -32,7 +32,7 @@ pub(super) struct Tasks {
 
 /// The earliest time that this replica's next entry can have.
 fn entry_time(cx: &Cx<'_>) -> u64 {
-    cx.now.max(cx.clocks.hybrid.last().time_us)
+    cx.now.max(cx.clocks.last().dense.time_us)
 }
 
 impl Tasks {
@@ -74,7 +74,7 @@ impl Tasks {
 
     /// Notes which tasks are overdue. The time of the newest cut decides: a member whose own clock is ahead must not depose sequencers.
     pub(super) fn watch(&mut self, cx: &Cx<'_>) {
-        let tasks = if cx.is_voting() { cx.ledger.tasks(cx.clocks.cut_us, WATCHED) } else { Vec::new() };
+        let tasks = if cx.is_voting() { cx.ledger.tasks(cx.clocks.cut_us(), WATCHED) } else { Vec::new() };
         // Not by the number of a call: its object could cancel it, and that is no progress.
         let mark = |task: &Task| (task.item.object(), task.time_us, task.step);
         let with_time = |task: Task| {

@@ -8,10 +8,7 @@ use crate::codec::invalid;
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::io::Read;
 
-/// How far ahead of our own a Lamport value may be and still be accepted.
-pub const MAX_LAMPORT_AHEAD: u64 = 1 << 32;
-
-/// How far ahead of the wall clock a dense timestamp may be and still be accepted, in microseconds.
+/// How far ahead of the wall clock a stamp may be and still be accepted, and how far the clocks of two replicas may differ, in microseconds.
 pub const MAX_DRIFT_US: u64 = 5_000_000;
 
 /// The latest time of a dense timestamp, in microseconds: the year 294,000 or so. Above it there is room to count further.

@@ -116,6 +116,17 @@ pub enum Ask {
     HandOvers(Bounded<(ShardAddress, Epoch), MAX_SOURCES>),
     /// As `Records`, in the later committee with this digest.
     RecordsIn(Digest),
+    /// The peer's wall clock; the number is the asker's own, in microseconds since 1970. Answer: `Time`, from a member of its committee.
+    Time(u64),
+}
+
+/// A reading of a replica's wall clock. Nobody signs it: it counts only for the member that sends it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Time {
+    /// The number in the request.
+    pub asked_us: u64,
+    /// The answering replica's clock, in microseconds since 1970.
+    pub now_us: u64,
 }
 
 /// The newest records a peer holds that the asker has signed, signatures included.
@@ -201,6 +212,8 @@ pub enum Message {
     LogCertificate(Box<LogCertificate>),
     /// A committee of any shard has closed.
     HandOver(Box<HandOver>),
+    /// Answer to [`Ask::Time`].
+    Time(Time),
 }
 
 impl Message {
@@ -229,6 +242,7 @@ impl Message {
             Message::LogVote(_) => "log_vote",
             Message::LogCertificate(_) => "log_certificate",
             Message::HandOver(_) => "hand_over",
+            Message::Time(_) => "time",
         }
     }
 
@@ -256,6 +270,7 @@ impl Message {
             | Message::Credits(_)
             | Message::Contested(_)
             | Message::Ask(_)
+            | Message::Time(_)
             | Message::Operations(_) => None,
         };
         named.is_none_or(|named| named == committee.digest())

@@ -93,9 +93,9 @@ pub struct Report {
     pub contested: Bounded<ContestedSlot, MAX_CONTESTED>,
     /// Newest source headers held, ascending by source; only those above the base's cursors.
     pub sources: Bounded<SourceCount, MAX_SOURCES>,
-    /// The reporter's Lamport clock.
+    /// The highest Lamport time among the base and the batches, source headers and entry named here.
     pub lamport: Lamport,
-    /// The reporter's newest dense time.
+    /// The highest dense time among them, and at least five seconds before the reporter's wall clock.
     pub dense: DenseTime,
     /// The newest log entry that the reporter has signed a commit vote for.
     pub log: LogPoint,
@@ -128,6 +128,12 @@ impl Report {
                 (self.log, self.doubt, &self.approvals),
             ),
         )
+    }
+
+    /// Whether it lists a slot as contested.
+    #[must_use]
+    pub fn lists(&self, slot: &Slot) -> bool {
+        self.contested.binary_search_by_key(slot, |entry| entry.slot).is_ok()
     }
 
     /// Lists ascend strictly, bitmaps are not empty, and no index exceeds a batch.

@@ -101,8 +101,6 @@ pub struct Sample {
     pub snapshots: Vec<(String, u64)>,
     /// Time since the end of the newest round of the hierarchy with a cut, seconds.
     pub hierarchy_age_s: Option<f64>,
-    /// How far this clock is ahead of the peers' clocks, seconds.
-    pub clock_ahead_s: Option<f64>,
     /// Time since the start of the process, seconds.
     pub uptime_s: f64,
     /// The process.
@@ -207,7 +205,7 @@ macro_rules! metrics {
 
 metrics! {
     Gauge "smt_readiness" by "state": "1 for the state that `/readyz` shows, 0 for all others", readiness;
-    Gauge "smt_voting": "1 if this replica votes", |s| one(flag(s.status.voting));
+    Gauge "smt_voting": "1 if this replica votes", |s| one(flag(s.status.voting && s.status.clock.is_confirmed));
     Gauge "smt_epoch": "Newest epoch that this replica has decided", |s| count(s.status.epoch);
     Gauge "smt_epochs_behind": "Epochs that the shard has decided, but not this replica",
         |s| count(s.pulse.behind);
@@ -270,7 +268,7 @@ metrics! {
         |s| by([("ignored", float(s.swarm.gossip_ignored)), ("unsent", float(s.swarm.gossip_unsent))]);
     Counter "smt_connections_refused_total": "Connections of peers that failed in the handshake", |s| count(s.swarm.hellos_refused);
     Gauge "smt_hierarchy_age_seconds": "Time since the newest cut of the hierarchy; normally one or two rounds of a second or an epoch", |s| known(s.hierarchy_age_s);
-    Gauge "smt_clock_ahead_seconds": "How far this clock is ahead of the peers' clocks; negative if it is behind", |s| known(s.clock_ahead_s);
+    Gauge "smt_clock_ahead_seconds": "How far this clock is ahead of the peers' clocks; negative if it is behind", |s| known(s.status.clock.ahead_us.map(|ahead| ahead as f64 / 1e6));
     Gauge "smt_rpc_connections": "Open connections of clients", |s| count(s.traffic.connections);
     Gauge "smt_rpc_held_bytes": "Memory held for running requests and unsent replies and events; at most `memory_bytes_max`", |s| count(s.traffic.held);
     Counter "smt_rpc_calls_total" by "method": "Calls of clients", |s| counts(&s.traffic.calls);

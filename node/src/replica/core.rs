@@ -21,7 +21,7 @@ use crate::rpc::stage::{Stage, core_stage, end_stage};
 use crate::store::disk::Disk;
 use crate::store::{Durability, StoreError};
 use crate::sync::{self, Show};
-use smt_consensus::replica::Voting;
+use smt_consensus::replica::{ClockStatus, Voting};
 use smt_consensus::{Config, Effect, Effects, Event, Input, Ledger as _, Replica, Roster};
 use smt_consensus::{hierarchy, index};
 use smt_gossip::swarm::{Bytes, SwarmHandle};
@@ -41,6 +41,9 @@ const BURST_MAX: usize = 256;
 
 /// Longest sleep, so that a stop is noticed soon.
 const NAP_MAX: Duration = Duration::from_millis(500);
+
+/// Difference from the peers' clocks that causes a warning: half an epoch by default, far below the 5 s from which the replica pauses.
+const CLOCK_WARNED_US: u64 = 500_000;
 
 /// The state of the thread.
 pub(crate) struct Core {
@@ -358,10 +361,25 @@ impl Core {
         if self.replica.me() != self.started_as {
             self.with_status(|status| status.has_new_role = true);
         }
+        self.note_clock();
         self.room.set(self.replica.room(), self.replica.batch_wait_us());
         self.operations_pace.set(self.replica.entry_wait_us());
         self.gauges.beat(self.clock.now(), self.replica.behind(), self.replica.cut_time_us());
         Ok(())
+    }
+
+    /// Publishes how the clock compares with the peers', and warns when it has become wrong.
+    fn note_clock(&self) {
+        let now = self.replica.clock();
+        let mut before = now;
+        self.with_status(|status| before = std::mem::replace(&mut status.clock, now));
+        let is_off = |clock: ClockStatus| clock.ahead_us.is_some_and(|ahead| ahead.unsigned_abs() > CLOCK_WARNED_US);
+        let is_worse = (is_off(now) && !is_off(before)) || (now.is_wrong() && !before.is_wrong());
+        if is_worse && let Some(text) = now.difference() {
+            let node = self.replica.me();
+            let effect = if now.is_wrong() && !node.is_follower() { ", so the replica signs nothing" } else { "" };
+            warn!(%node, "{text}{effect}; correct the clock and restart the node, which ignores changes of the clock while it runs");
+        }
     }
 
     /// Sends the messages among `effects`. Those for one replica leave together.

@@ -10,6 +10,7 @@ use crate::join::Contact;
 use crate::store::Store;
 use crate::store::disk::Disk;
 use smt_consensus::Replica;
+use smt_consensus::replica::ClockStatus;
 use smt_consensus::verify::{Gate, Refused, Submission};
 use smt_gossip::swarm::SwarmHandle;
 use smt_ledger::ShardLedger;
@@ -28,6 +29,8 @@ pub struct Status {
     pub epoch: u64,
     /// Whether it votes.
     pub voting: bool,
+    /// How its clock compares with its peers'. It signs nothing while that is not confirmed.
+    pub clock: ClockStatus,
     /// Why it has stopped voting for good.
     pub not_voting: Option<String>,
     /// Why the shard's cuts have stopped.
@@ -83,6 +86,11 @@ impl ReplicaHandle {
     #[must_use]
     pub fn status(&self) -> Status {
         self.status.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// How its clock compares with its peers'.
+    pub(crate) fn clock(&self) -> ClockStatus {
+        self.status.lock().unwrap_or_else(PoisonError::into_inner).clock
     }
 
     /// Its gauges. They can be read even if the thread is stuck.

@@ -9,8 +9,6 @@ use smt_gossip::swarm::Bytes;
 
 /// A page of address records.
 pub(crate) const ADDRESSES: &str = "addresses";
-/// The time, microseconds since 1970.
-pub(crate) const CLOCK: &str = "clock";
 /// Has this payment been credited?
 pub(crate) const CREDITED: &str = "credited";
 /// Wait until these payments are credited ([`WaitCredited`]); the epochs, in order, null for what was not in time.
@@ -21,7 +19,7 @@ pub(crate) const PROVEN: &str = "proven";
 pub(crate) const RECEIPTS: &str = "receipts";
 
 /// Those of the questions above that followers may ask.
-pub(crate) const FOR_FOLLOWERS: [&str; 4] = [ADDRESSES, CLOCK, CREDITED, WAIT_CREDITED];
+pub(crate) const FOR_FOLLOWERS: [&str; 3] = [ADDRESSES, CREDITED, WAIT_CREDITED];
 
 /// Parameters of [`WAIT_CREDITED`].
 #[derive(Clone, Debug, Serialize, Deserialize)]

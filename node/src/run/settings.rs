@@ -166,10 +166,10 @@ mod tests {
         };
         assert_eq!([0, 9400].map(with_book), [false, true]);
         assert!(load("SMT_LISTEN", "/ip4/0.0.0.0/tcp/0").is_ok());
-        assert_eq!(load("SMT_WIRE_VERSION_MAX", "9").unwrap().settings().wire_version_max, 9);
+        assert_eq!(load("SMT_WIRE_VERSION_MAX", "11").unwrap().settings().wire_version_max, 11);
         for (name, text, word) in [
-            ("SMT_WIRE_VERSION_MAX", "8", "9 to 10"),
-            ("SMT_WIRE_VERSION_MAX", "11", "9 to 10"),
+            ("SMT_WIRE_VERSION_MAX", "10", "11 to 12"),
+            ("SMT_WIRE_VERSION_MAX", "13", "11 to 12"),
             ("SMT_RPC_ADDR", "localhost", "rpc_addr"),
             ("SMT_ANNOUNCE", "/ip4/10.0.0.1/tcp/0", "1 to 65535"),
             ("SMT_ANNOUNCE", "/ip4/0.0.0.0/tcp/9400", "others can dial"),

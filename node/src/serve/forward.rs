@@ -8,8 +8,7 @@ use crate::replica::ingress::Forwarded;
 use crate::rpc::check::Check as _;
 use crate::rpc::error::{ErrorKind, RpcError};
 use crate::rpc::forwarded::{
-    ADDRESSES, Answer, CLOCK, CREDITED, Call, FOR_FOLLOWERS, PROVEN, RECEIPTS, WAIT_CREDITED, WaitCredited, decode,
-    encode,
+    ADDRESSES, Answer, CREDITED, Call, FOR_FOLLOWERS, PROVEN, RECEIPTS, WAIT_CREDITED, WaitCredited, decode, encode,
 };
 use crate::rpc::schema::{self, IDS_PER_CALL_MAX};
 use crate::rpc::table::{
@@ -196,7 +195,7 @@ pub(crate) fn answerer(local: Arc<Local>) -> impl Fn(Forwarded) + Send + Sync {
             let permits = if forwarded.is_guest { &for_other_peers } else { &for_replicas };
             // Answers are large, so their number is limited. Refused nodes ask again.
             if let Ok(permit) = permits.clone().try_acquire_owned() {
-                tokio::spawn(state::answer(local.handle.clone(), ask, forwarded.reply, permit));
+                tokio::spawn(state::answer(local.handle.clone(), local.view.clock, ask, forwarded.reply, permit));
             }
             return;
         }
@@ -305,7 +304,6 @@ impl Local {
     async fn answer(&self, call: &Call) -> Result<Box<RawValue>, RpcError> {
         match call.method.as_str() {
             ADDRESSES => reply(&params::<Ask>(&call.params)?.answer(&self.view.records).map_err(invalid)?),
-            CLOCK => reply(&self.view.clock.now()),
             PROVEN => reply(&self.newer(&params(&call.params)?)),
             CREDITED => {
                 let epoch = self.credited_epoch(&params::<Hex32>(&call.params)?.into()).await;

@@ -9,8 +9,8 @@
 //! | time since the cut's stamp, by the median of the peers' clocks | that median is slow or not known yet, or stamps run ahead |
 //! | length of the later epochs that a quorum has certified | nobody has sent their headers |
 //!
-//! Only the stamp can make a cut look too old: if this clock is fast, until it has been compared with the peers'
-//! (`local::watch`). After a start, a node also needs a cut that was made since, because its store may be of any age.
+//! Only the stamp can make a cut look too old: if this clock is fast, until it has been compared with the peers'.
+//! After a start, a node also needs a cut that was made since, because its store may be of any age.
 
 use crate::replica::gauges::Pulse;
 use crate::rpc::table::{CUT_AGE_EPOCHS, CUT_AGE_SECONDS};

@@ -25,7 +25,7 @@ const MAYBE_MISSED: [ErrorKind; 9] = [
 impl Local {
     /// Why this node is behind, if it is. Never waits.
     pub(crate) fn behind(&self) -> Option<Behind> {
-        let ahead_us = self.watch.clock_ahead_us().unwrap_or(0);
+        let ahead_us = self.handle.clock().ahead_us.unwrap_or(0);
         let now_us = self.view.clock.now().saturating_add_signed(ahead_us.saturating_neg());
         Behind::judge(&self.handle.pulse(), now_us, u64::from(self.view.genesis.epoch_ms).saturating_mul(1000))
     }

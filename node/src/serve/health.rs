@@ -5,7 +5,6 @@ use crate::replica::Status;
 use crate::replica::gauges::Pulse;
 use crate::rpc::backend::Health;
 use crate::rpc::schema::Readiness;
-use smt_types::clock::MAX_DRIFT_US;
 
 /// A node warns when less disk space is free: soon its replica will pause.
 pub const DISK_FREE_BYTES_MIN: u64 = 2048 << 20;
@@ -30,8 +29,6 @@ pub(crate) struct Signs {
     /// Whether it is a follower, without a vote.
     pub(crate) follows: bool,
     pub(crate) disk_free_bytes: Option<u64>,
-    /// How far this clock is ahead of the peers' clocks.
-    pub(crate) clock_ahead_us: Option<i64>,
 }
 
 impl Signs {
@@ -58,6 +55,14 @@ impl Signs {
         let (reachable, quorum) = (self.reachable, self.quorum);
         let few = reachable < quorum;
         note(Readiness::NoQuorum, few.then(|| format!("{reachable} of the {quorum} needed replicas are reachable")));
+        let effect = if self.follows { "" } else { ", so the replica signs nothing" };
+        let wrong = status.clock.difference().filter(|_| status.clock.is_wrong());
+        note(
+            Readiness::Impaired,
+            wrong.map(|text| format!("{text}{effect}: correct the clock that is wrong, and restart its node")),
+        );
+        let is_comparing = status.voting && !status.clock.is_confirmed && !status.clock.is_wrong() && !few;
+        note(Readiness::CatchingUp, is_comparing.then(|| "waiting for peers to confirm this clock".to_owned()));
         note(Readiness::CatchingUp, status.syncing.clone().filter(|_| !few));
         let starting = !self.follows && !status.voting && status.not_voting.is_none() && !few;
         let why = "waiting for peers to confirm which votes of this replica they know";
@@ -71,8 +76,6 @@ impl Signs {
         let why = || format!("the core's thread has not answered for {} s", silence / 1_000_000);
         note(Readiness::Impaired, (!live).then(why));
         note(Readiness::Impaired, status.resting.clone());
-        let ahead = self.clock_ahead_us.filter(|ahead| ahead.unsigned_abs() > MAX_DRIFT_US);
-        note(Readiness::Impaired, ahead.map(|ahead| format!("{}: peers refuse its timestamps", clock_text(ahead))));
         let is_stuck = matches!(self.behind, Some(Behind::NoCuts { .. }));
         let state = if is_stuck { Readiness::Impaired } else { Readiness::CatchingUp };
         note(state, self.behind.map(|why| format!("reads are refused: {why}")));
@@ -88,20 +91,19 @@ impl Signs {
     }
 }
 
-/// Describes the clock's difference for people.
-pub(crate) fn clock_text(ahead_us: i64) -> String {
-    let side = if ahead_us > 0 { "ahead of" } else { "behind" };
-    format!("this clock is {} ms {side} its peers'", ahead_us.unsigned_abs() / 1000)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use smt_consensus::replica::ClockStatus;
+
+    fn clock(is_confirmed: bool, ahead_us: i64) -> ClockStatus {
+        ClockStatus { is_confirmed, ahead_us: Some(ahead_us) }
+    }
 
     fn good() -> Signs {
         let now_us = 100_000_000;
         Signs {
-            status: Status { voting: true, epoch: 90, ..Status::default() },
+            status: Status { voting: true, epoch: 90, clock: clock(true, 1_000), ..Status::default() },
             pulse: Pulse { beat_us: now_us, ..Pulse::default() },
             now_us,
             behind: None,
@@ -109,7 +111,6 @@ mod tests {
             quorum: 2,
             follows: false,
             disk_free_bytes: Some(1 << 40),
-            clock_ahead_us: Some(1000),
         }
     }
 
@@ -117,7 +118,7 @@ mod tests {
     fn every_sign_has_its_state_and_its_words() {
         assert_eq!(good().health(), Health { readiness: Readiness::Ready, reasons: Vec::new(), live: true });
         type Change = fn(&mut Signs);
-        let cases: [(Change, Readiness, &str); 16] = [
+        let cases: [(Change, Readiness, &str); 17] = [
             (|s| s.status.stopped = Some("store x: write failed".into()), Readiness::Stopped, "store x: write failed"),
             (|s| s.status.forked = Some("two payments".into()), Readiness::Forked, "two payments"),
             (
@@ -138,8 +139,9 @@ mod tests {
                 Readiness::Impaired,
                 "1 MiB of disk space left",
             ),
-            (|s| s.clock_ahead_us = Some(6_000_000), Readiness::Impaired, "6000 ms ahead of its peers"),
-            (|s| s.clock_ahead_us = Some(-6_000_000), Readiness::Impaired, "6000 ms behind its peers"),
+            (|s| s.status.clock = clock(false, 6_000_000), Readiness::Impaired, "6000 ms ahead of its peers"),
+            (|s| s.status.clock = clock(false, 0), Readiness::CatchingUp, "to confirm this clock"),
+            (|s| s.status.clock = clock(false, -6_000_000), Readiness::Impaired, "6000 ms behind its peers"),
             (|s| s.behind = Some(Behind::Starting), Readiness::CatchingUp, "since its start"),
             (|s| s.pulse.behind = 3, Readiness::Ready, ""),
         ];

@@ -27,7 +27,6 @@ impl Local {
             quorum: if follows { 1 } else { self.quorum() },
             follows,
             disk_free_bytes: self.watch.disk_free_bytes(),
-            clock_ahead_us: self.watch.clock_ahead_us(),
         }
     }
 
@@ -58,7 +57,6 @@ impl Local {
             cut: self.handle.folded().cut(),
             snapshots: self.handle.folded().heard().map(|(level, count)| (level.to_string(), count)).collect(),
             hierarchy_age_s: self.hierarchy_age_s(),
-            clock_ahead_s: signs.clock_ahead_us.map(|ahead| ahead as f64 / 1e6),
             uptime_s: self.view.clock.uptime_ms() as f64 / 1e3,
             process: Process::read(),
             ..Sample::default()

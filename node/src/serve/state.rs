@@ -1,5 +1,6 @@
 //! Answers other nodes' questions about the shard's state.
 
+use crate::clock::Clock;
 use crate::replica::ReplicaHandle;
 use crate::replica::job::Job;
 use crate::store::disk::Committed;
@@ -16,10 +17,16 @@ use tracing::debug;
 pub(crate) const SHOWN_MAX: [usize; 2] = [16, 4];
 
 /// Answers a request of another node. Those of followers are answered from committed records alone.
-pub(crate) async fn answer(handle: Arc<ReplicaHandle>, ask: Ask, reply: ReplySlot, permit: OwnedSemaphorePermit) {
+pub(crate) async fn answer(
+    handle: Arc<ReplicaHandle>,
+    clock: Clock,
+    ask: Ask,
+    reply: ReplySlot,
+    permit: OwnedSemaphorePermit,
+) {
     let here = handle.node().shard;
     let answer = match &ask {
-        Ask::Follow(ask) => block_in_place(|| follow::answer(&Committed(handle.store()), here, ask)),
+        Ask::Follow(ask) => block_in_place(|| follow::answer(&Committed(handle.store()), here, clock.now(), ask)),
         _ => {
             let (sender, answered) = oneshot::channel();
             // Dropping the slot means that there is no answer.

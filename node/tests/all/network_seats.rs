@@ -374,7 +374,7 @@ fn rival_requests_old_approvals_and_removed_replicas_do_no_harm() {
     site.kill("root-2");
     // A store with a hand-over cannot go back to a wire version without them.
     let limited =
-        "smt-node run --genesis genesis.bin --keys $state.key --state $state --rpc 127.0.0.1:0 --wire-version-max 9";
+        "smt-node run --genesis genesis.bin --keys $state.key --state $state --rpc 127.0.0.1:0 --wire-version-max 11";
     crate::net::Process::spawn(site.shell("root-2", limited)).wait_error("a seat of shard root has been replaced");
 
     // Requests for two seats at once, whose replicas run. One comes first; the other needs the word of the new member then.

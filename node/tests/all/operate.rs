@@ -326,6 +326,31 @@ fn a_wrong_clock_is_told_by_comparing_it_with_the_peers() {
     assert!(!second.process.errors().contains("its peers'"), "{}", second.process.errors());
 }
 
+#[test]
+fn a_replica_whose_clock_is_a_day_ahead_pauses_until_that_is_corrected() {
+    let _turn = turn();
+    let home = Home::new("1", SEED);
+    let nodes = home.nodes();
+    let first = Running::start(home.run(nodes[0], &[]));
+    let second = Running::start(home.run(nodes[1], &[&first.peer]));
+    let mut command = home.run(nodes[2], &[&first.peer]);
+    command.env("LD_PRELOAD", preload::compile("wrongclock")).env("WRONGCLOCK_S", "86400");
+    let wrong = Running::start(command);
+    // Its turns as the proposer come and go.
+    expect(&wrong.rpc, "smt_epoch", |epoch| epoch >= 6.0);
+    let (status, said) = get(&wrong.rpc, "/readyz").unwrap();
+    assert!(status == 503 && said.contains("ahead of its peers', so the replica signs nothing"), "{said}");
+    expect(&wrong.rpc, "smt_voting", |voting| voting == 0.0);
+    drop((wrong, second));
+
+    // The shard needs it now.
+    let corrected = Running::start(home.run(nodes[2], &[&first.peer]));
+    eventually("the two cut again", LONG, || {
+        let (status, said) = get(&corrected.rpc, "/readyz").unwrap();
+        if status == 200 { Ok(()) } else { Err(said) }
+    });
+}
+
 type Socket = tokio_tungstenite::WebSocketStream<tokio_tungstenite::MaybeTlsStream<tokio::net::TcpStream>>;
 
 /// The next events of topic `epochs` as (first, last) epoch, both the same but for a gap.

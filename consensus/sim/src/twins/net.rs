@@ -253,7 +253,7 @@ impl Net {
         if self.cast.committee.proposer(self.cast.epoch, view) != self.cast.keys[at] || node.proposed >= Some(view) {
             return;
         }
-        let changes = node.keeper.changes(view);
+        let changes = node.keeper.changes(view, |_| true);
         let value = match node.keeper.opening(view, &changes) {
             None => return,
             Some(Opening::Bound(value)) if node.known.contains(&value) => value,

@@ -12,6 +12,8 @@
 //! | [`seats`] | 19 to 21: what a closing cut holds, who signs before and after it, and that a global cut shows it |
 //! | [`states`] | 2 (equal applied set, equal live balances), 7 trie root independent of order |
 //!
+//! 22 to 24 need the true time, and are checked in [`crate::world`].
+//!
 //! For honest replicas any evidence, fork, divergence or loss of the right to vote is a failure too.
 
 pub mod cuts;
@@ -177,7 +179,7 @@ impl Watch {
     /// A payment that it makes final and that is not in its cut.
     pub fn hears(&mut self, liar: NodeId, message: &Message) -> Check {
         match message {
-            Message::Batch(batch, _) => {
+            Message::Batch(batch, _) if batch.is_consistent() => {
                 self.learn(batch);
                 Ok(())
             }

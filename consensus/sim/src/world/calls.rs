@@ -4,6 +4,7 @@ use super::*;
 use crate::trader;
 use smt_consensus::{Done, Unordered};
 use smt_ledger::objects::LiveObjects;
+use smt_types::SignedOperation;
 use smt_types::log::position_of;
 
 /// Mean time between two calls of a trader or of the registry.
@@ -16,6 +17,8 @@ pub(super) enum Call {
     Operation(usize, usize),
     /// A confirmation, which must show all up to this ordinal.
     Confirmation(u64),
+    /// An operation for whose answer nobody waits.
+    Stray,
 }
 
 impl World {
@@ -25,14 +28,8 @@ impl World {
         let new = self.callers[caller].draw(&self.traders, &self.shape, self.now, &mut self.calling);
         let sent = self.callers[caller].call(new.filter(|_| !self.calm), floor, &self.shape, &mut self.calling);
         for (gateway, seq) in sent {
-            let to = self.index_of(gateway);
-            self.tokens.push(Call::Operation(caller, seq));
-            let token = self.tokens.len() as u64;
             let signed = self.callers[caller].called[seq].signed.clone();
-            match self.nodes[to].machine.gate.operations(vec![signed]).remove(0) {
-                Ok(operation) => self.step(to, Input::Operate(token, operation))?,
-                Err(error) => return Err(("an honest message is accepted", format!("an operation: {error}"))),
-            }
+            self.operate(self.index_of(gateway), Call::Operation(caller, seq), signed)?;
         }
         if self.calling.chance(150) {
             let shard = self.callers[caller].shard;
@@ -43,9 +40,17 @@ impl World {
             self.step(to, Input::Confirm(token))?;
         }
         let every = if self.callers[caller].is_counting() { self.faults.call_every } else { TRADE_EVERY_US };
-        let wait = self.calling.wait(if self.calm { 900_000 } else { every });
+        let wait = self.calling.wait(self.client_pause(every));
         self.at(wait, Event::Call { caller });
         Ok(())
+    }
+
+    pub(super) fn operate(&mut self, node: usize, call: Call, signed: SignedOperation) -> Result<(), Broken> {
+        self.tokens.push(call);
+        match self.nodes[node].machine.gate.operations(vec![signed]).remove(0) {
+            Ok(operation) => self.step(node, Input::Operate(self.tokens.len() as u64, operation)),
+            Err(error) => Err(("an honest message is accepted", format!("an operation: {error}"))),
+        }
     }
 
     /// An answer has left a replica.
@@ -80,7 +85,7 @@ impl World {
             Call::Confirmation(floor) if answer.is_ok() => {
                 hold!(NAME, ran >= position_of(floor).0, "{id} confirms a read at {ran}, {floor} was answered before");
             }
-            Call::Confirmation(_) => {}
+            Call::Confirmation(_) | Call::Stray => {}
         }
         Ok(())
     }

@@ -10,9 +10,26 @@ impl World {
         let bearable = committee.size() - committee.quorum();
         let mut chosen: Vec<usize> = (0..self.nodes.len()).collect();
         self.random.shuffle(&mut chosen);
+        let plot = self.faults.plot;
+        // Only the first sequencer is certain to be one.
+        if let Some(first) = chosen.iter().position(|node| *node == 0).filter(|_| plot.is_some()) {
+            chosen.swap(0, first);
+        }
         for (nth, node) in chosen.into_iter().take(liars).enumerate() {
-            self.nodes[node].liar = Some(Liar::draw(node, nth >= bearable, &mut self.random));
+            let own = Liar::draw(node, nth >= bearable, &mut self.random);
+            let plotting = plot.filter(|_| nth < bearable).map(|lies| Liar::new(node, lies.to_vec()));
+            self.nodes[node].liar = Some(plotting.unwrap_or(own));
             self.watch.liars.insert(self.nodes[node].id);
+        }
+    }
+
+    /// A liar has received a message, and may send something to all that no honest replica could send yet.
+    pub(super) fn run_ahead(&mut self, from: usize, heard: &Message) {
+        let Some(liar) = &self.nodes[from].liar else { return };
+        let Some((wait, message)) = liar.run_ahead(heard, self.now, &mut self.random) else { return };
+        self.count(Lie::Early.name());
+        for to in self.machines(|node| node.me == node.id).into_iter().filter(|to| *to != from) {
+            self.send(wait, from, to, &message);
         }
     }
 
@@ -26,7 +43,7 @@ impl World {
 
     /// A message leaves for one receiver, as it is or altered.
     pub(super) fn speak(&mut self, from: usize, to: usize, message: &Rc<Message>) -> Result<(), Broken> {
-        let Some(liar) = &self.nodes[from].liar else {
+        let Some(liar) = &mut self.nodes[from].liar else {
             let id = self.nodes[from].id;
             if self.watch.liars.contains(&id) {
                 // It is honest again, but its messages still count as a liar's.

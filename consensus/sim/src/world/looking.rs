@@ -4,13 +4,6 @@ use super::*;
 
 impl World {
     pub(super) fn look(&mut self) -> Result<(), Broken> {
-        for (number, shard) in self.shape.shards.iter().enumerate() {
-            let epoch = self.watch.model.epoch(*shard);
-            if epoch != self.moved[number].0 {
-                self.moved[number] = (epoch, self.now);
-            }
-            self.counts.standstill_s = self.counts.standstill_s.max((self.now - self.moved[number].1) / 1_000_000);
-        }
         let ledgers: Vec<(NodeId, &ShardLedger)> =
             self.nodes.iter().filter_map(|node| Some((node.id, node.replica.as_ref()?.ledger()))).collect();
         self.watch.live_states(&ledgers)?;

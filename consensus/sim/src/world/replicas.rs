@@ -4,12 +4,12 @@ use super::*;
 
 impl World {
     pub(super) fn local(&self, node: usize) -> u64 {
-        self.now + self.nodes[node].offset - self.faults.skew
+        (self.now + self.nodes[node].offset - self.faults.skew).saturating_add_signed(self.nodes[node].wrong_us)
     }
 
     pub(super) fn params(&self) -> Params {
-        let Faults { batch_max, batch_delay: batch_delay_us, cut_slice, .. } = self.faults;
-        Params { batch_max, batch_delay_us, cut_slice, ..Params::default() }
+        let Faults { batch_max, batch_delay: batch_delay_us, cut_slice, answer_bytes, .. } = self.faults;
+        Params { batch_max, batch_delay_us, cut_slice, answer_bytes, ..Params::default() }
     }
 
     pub(super) fn restart(&mut self, node: usize, life: u64) -> Result<(), Broken> {
@@ -192,6 +192,7 @@ impl World {
 
     /// A message goes to each machine that takes itself for a member that `fits`. For a while two may do so for one seat.
     fn speak_to(&mut self, from: usize, message: Message, fits: impl Fn(NodeId) -> bool) -> Result<(), Broken> {
+        self.may_leave(from, &message)?;
         let message = Rc::new(message);
         for to in 0..self.nodes.len() {
             if self.nodes[to].me == self.nodes[to].id && fits(self.nodes[to].id) {
@@ -204,7 +205,7 @@ impl World {
     pub(super) fn arm(&mut self, node: usize) {
         let Some(deadline) = self.nodes[node].replica.as_ref().and_then(Replica::deadline) else { return };
         // The node's clock runs as fast as ours, only from another start.
-        let at = (deadline + self.faults.skew).saturating_sub(self.nodes[node].offset).max(self.now);
+        let at = self.now + deadline.saturating_sub(self.local(node));
         if at < self.nodes[node].tick_at {
             self.nodes[node].tick_at = at;
             self.at(at - self.now, Event::Tick { node });

@@ -51,6 +51,11 @@ impl World {
         }
     }
 
+    /// Whether any seat has been replaced in this run, or will be.
+    pub(super) fn changes_seats(&self) -> bool {
+        self.operators.left > 0 || !self.operators.approved.is_empty()
+    }
+
     /// Whether a newcomer may yet start, which needs every epoch.
     pub(super) fn expects_newcomers(&self) -> bool {
         self.operators.left > 0 && !self.calm
@@ -172,8 +177,9 @@ impl World {
 
     /// Answers a follower from the store, once all that is in it is durable.
     pub(super) fn answer(&mut self, node: usize, follower: usize, message: &Message) -> Result<(), Broken> {
+        let now = self.local(node);
         let (host, Message::Ask(ask)) = (&mut self.nodes[node], message) else { return Ok(()) };
-        let answers = follow::answer(&host.store, host.id.shard, ask);
+        let answers = follow::answer(&host.store, host.id.shard, now, ask);
         host.answers.extend(answers.into_iter().map(|answer| (follower, answer)));
         if host.flushing { Ok(()) } else { self.send_answers(node) }
     }

@@ -4,7 +4,7 @@ use super::*;
 
 impl World {
     pub(super) fn crashes(&mut self) {
-        if self.calm {
+        if self.is_ending {
             return;
         }
         let victims: Vec<usize> = if self.random.chance(self.faults.all_crash) {
@@ -30,7 +30,7 @@ impl World {
     }
 
     pub(super) fn partition(&mut self) {
-        if self.calm {
+        if self.is_ending {
             return;
         }
         self.count("partition");
@@ -82,11 +82,12 @@ impl World {
     }
 
     pub(super) fn calm_down(&mut self) {
-        self.calm = true;
+        (self.calm, self.end, self.lost_kinds) = (true, self.now, &[]);
         self.repent();
         self.blocked.clear();
         for node in 0..self.nodes.len() {
             self.nodes[node].doom = None;
+            self.correct_clock(node);
             if self.nodes[node].replica.is_none() {
                 let life = self.nodes[node].life;
                 self.at(1_000, Event::Restart { node, life });

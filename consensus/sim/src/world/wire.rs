@@ -10,6 +10,9 @@ impl World {
             self.count("message into a partition");
             return;
         }
+        if self.lost_kinds.contains(&message.kind()) {
+            return;
+        }
         if !self.calm && self.random.chance(self.faults.loss) {
             self.count("loss");
             return;
@@ -37,7 +40,7 @@ impl World {
 
     pub(super) fn delay(&mut self, from: usize, to: usize) -> u64 {
         let (base, spread) = self.faults.delay;
-        let mut delay = base + self.random.below(spread);
+        let mut delay = base + self.random.below(spread) + self.link_delay(from, to);
         if self.nodes[from].id.shard != self.nodes[to].id.shard {
             delay += self.faults.far;
         }
@@ -71,6 +74,7 @@ impl World {
             return self.answer(to, machine, &message);
         }
         let (kind, text) = (message.kind(), self.log.is_some().then(|| brief(&message)));
+        self.run_ahead(to, &message);
         let heard = match &mut self.nodes[to].liar {
             Some(liar) => liar.hear(&message),
             None => Some(Rc::unwrap_or_clone(message)),
@@ -116,7 +120,7 @@ impl World {
     }
 
     pub(super) fn burst(&mut self, client: usize) {
-        let sent = if self.calm {
+        let sent = if self.is_ending {
             self.clients[client].again(&self.shape, &self.watch, &mut self.random, 4)
         } else {
             self.clients[client].burst(&self.shape, &self.faults, &mut self.watch, &mut self.random)
@@ -126,7 +130,7 @@ impl World {
             let delay = self.random.between(100, 5_000);
             self.at(delay, Event::Submit { to, payment: Box::new(payment) });
         }
-        let wait = self.random.wait(if self.calm { 900_000 } else { self.faults.burst_every });
+        let wait = self.random.wait(self.client_pause(self.faults.burst_every));
         self.at(wait, Event::Burst { client });
     }
 }

@@ -9,7 +9,13 @@
     reason = "tests"
 )]
 
+mod clocks;
+mod liars;
+mod recovery;
+
 use smt_consensus::{Event, Ledger as _, Stage, archive};
+use smt_ledger::objects::built_in;
+use smt_sim::callers::{COUNT, add};
 use smt_sim::keys::{StandIn, public_key};
 use smt_sim::lab::{Lab, pay};
 use smt_sim::shape::Owner;
@@ -20,7 +26,7 @@ use smt_types::header::{CertifiedHeader, LinkChange, LinkChanges};
 use smt_types::message::{Ask, MAX_MESSAGE_BYTES, Message};
 use smt_types::report::{BatchBits, MAX_CUT_BATCHES};
 use smt_types::{
-    Amount, Bounded, Canonical, Digest, Epoch, Lamport, PaymentId, ReplicaIndex, Seq, Signature, Signer, View,
+    Amount, Bounded, Canonical, Digest, Epoch, PaymentId, ReplicaIndex, Seq, Signature, SignedOperation, Signer, View,
 };
 
 fn epoch(lab: &Lab, node: usize) -> u64 {
@@ -29,6 +35,37 @@ fn epoch(lab: &Lab, node: usize) -> u64 {
 
 fn credited(lab: &Lab, node: usize) -> usize {
     lab.events.iter().filter(|(at, event)| *at == node && matches!(event, Event::Credited { .. })).count()
+}
+
+const SECOND: u64 = 1_000_000;
+
+/// An operation on the table of the first shard.
+fn call(lab: &Lab, caller: u64, seq: u64) -> SignedOperation {
+    add(public_key(4, caller), built_in(lab.places[0].id.shard), seq, COUNT, 1)
+}
+
+fn is_answered(lab: &Lab, token: u64) -> bool {
+    lab.done.iter().any(|(_, other, answer)| *other == token && answer.is_ok())
+}
+
+/// Within five seconds the first shard cuts, makes a new payment final at each of `gateways`, and runs a new operation.
+#[track_caller]
+fn assert_works(lab: &mut Lab, gateways: &[usize]) {
+    let (before, payee) = (epoch(lab, gateways[0]), lab.owner(0, 9).address);
+    let payment = |lab: &Lab, node: usize| {
+        let owner = lab.owner(0, node);
+        pay(&owner, lab.replica(node).ledger().account(&owner.address).unwrap().next_seq.0, payee, 1)
+    };
+    let payments: Vec<_> = gateways.iter().map(|node| (*node, payment(lab, *node))).collect();
+    payments.iter().for_each(|(node, payment)| lab.submit(*node, payment));
+    let token = lab.now;
+    lab.operate(gateways[0], token, &call(lab, token, 0));
+    lab.live(5 * SECOND, |_| true);
+    assert!(epoch(lab, gateways[0]) >= before + 3, "cuts go on");
+    assert!(is_answered(lab, token), "operations go on");
+    for (node, payment) in payments {
+        assert!(lab.stages(node, Stage::Final).contains(&payment.payment.id()), "payments go on at {node}");
+    }
 }
 
 #[test]
@@ -120,34 +157,6 @@ fn credits_need_no_gossip() {
     }
 }
 
-/// Reports push a shard's Lamport time three epochs long. Other shards still take its credits.
-#[test]
-fn a_pushed_clock_shuts_nobody_out() {
-    const LIAR: usize = 4;
-    let mut lab = Lab::with(1, 9);
-    let run = |lab: &mut Lab, seconds: u64| {
-        for _ in 0..seconds * 100 {
-            lab.pass(10_000);
-            let near = Lamport(lab.places[LIAR].replica.as_ref().map_or(0, |r| r.lamport().0) + (1 << 32) - 1_000);
-            for mail in lab.mail.iter_mut().filter(|mail| mail.from == LIAR) {
-                if let Message::Report(report) = &mut mail.message
-                    && report.epoch.0 <= 3
-                {
-                    report.lamport = near;
-                    report.signature = StandIn::new(LIAR as u64).sign(&report.digest());
-                }
-            }
-            lab.deliver(|mail| mail.to != LIAR || mail.from / 9 == 0);
-        }
-    };
-    run(&mut lab, 5);
-    assert!(lab.replica(0).lamport().0 > 1 << 32, "it was pushed");
-    lab.stop(LIAR);
-    lab.submit(0, &pay(&lab.owner(0, 0), 0, lab.owner(9, 0).address, 5));
-    run(&mut lab, 8);
-    assert_eq!(credited(&lab, 9), 1);
-}
-
 /// A stranger sends one made-up credit under a true header, again and again, before the true ones.
 #[test]
 fn a_false_credit_keeps_no_true_one_from_arriving() {
@@ -186,7 +195,7 @@ fn a_false_credit_keeps_no_true_one_from_arriving() {
 /// A million credits come up under one header, in a hundred messages. No cut consumes them all at once.
 #[test]
 fn a_million_credits_arrive() {
-    const COUNT: u64 = (1 << 20) + 1;
+    const CREDITS: u64 = (1 << 20) + 1;
     let mut lab = Lab::new(1);
     let (payer, payee, here) = (lab.owner(0, 0), lab.owner(3, 0), lab.places[3].id.shard);
     let credit = |number: u64| {
@@ -202,7 +211,7 @@ fn a_million_credits_arrive() {
             content: Default::default(),
         }
     };
-    let sent = (0..COUNT).fold(Channel::default(), |channel, number| channel.extend(&credit(number)).unwrap());
+    let sent = (0..CREDITS).fold(Channel::default(), |channel, number| channel.extend(&credit(number)).unwrap());
     let changes = LinkChanges(Bounded::truncated(vec![LinkChange { peer: here, sent, received: Channel::default() }]));
     let mut header = lab.shape.network.genesis_headers[0].clone();
     (header.epoch, header.links, header.dense.time_us) = (Epoch(1), changes.digest(), lab.now);
@@ -210,7 +219,7 @@ fn a_million_credits_arrive() {
     let header = CertifiedHeader { header, changes, signatures: Bounded::truncated(signatures) };
     let mut first = Some(0);
     while let Some(from) = first {
-        let credits = (from..COUNT).take(MAX_BUNDLE_CREDITS).map(credit).collect();
+        let credits = (from..CREDITS).take(MAX_BUNDLE_CREDITS).map(credit).collect();
         let (destination, credits) = (here, Bounded::truncated(credits));
         let batch = CreditBundle { header: header.clone(), destination, first: from, credits };
         (3..5).for_each(|to| lab.hand(0, to, Message::Credits(Box::new(batch.clone()))));
@@ -221,7 +230,7 @@ fn a_million_credits_arrive() {
         lab.mail.clear();
     }
     let arrived = lab.events.iter().filter(|(at, event)| *at == 3 && matches!(event, Event::Incoming { .. })).count();
-    assert_eq!(arrived as u64, COUNT);
+    assert_eq!(arrived as u64, CREDITS);
     lab.stop(5);
     let mut consumed = vec![0];
     while consumed.len() < 3 {
@@ -230,7 +239,7 @@ fn a_million_credits_arrive() {
         consumed.push(lab.replica(3).ledger().cursor(lab.places[0].id.shard).count);
         consumed.dedup();
     }
-    assert!(consumed[2] == 2 * consumed[1] && consumed[2] < COUNT / 4, "{consumed:?}");
+    assert!(consumed[2] == 2 * consumed[1] && consumed[2] < CREDITS / 4, "{consumed:?}");
 }
 
 /// One of nine lists payments of an earlier cut, which others have forgotten. No cut takes them in again.

@@ -1,0 +1,76 @@
+//! After a long fault a shard is soon at its usual pace: no slower, and no faster.
+
+use super::*;
+use smt_sim::lab::Mail;
+
+#[test]
+fn no_back_off_outlasts_a_bad_link() {
+    let faults: [&[&str]; 3] =
+        [&["proposal", "entry"], &["cut_vote", "log_vote"], &["report", "view_change", "operations"]];
+    for (replicas, dead) in [(3, &[1][..]), (3, &[2]), (9, &[3, 4])] {
+        for (lost, seconds) in faults.into_iter().flat_map(|lost| [10, 35, 70].map(|seconds| (lost, seconds))) {
+            let mut lab = Lab::with(0, replicas);
+            dead.iter().for_each(|node| lab.stop(*node));
+            let gateway = (1..).find(|node| !dead.contains(node)).unwrap();
+            for _ in 0..seconds {
+                lab.operate(gateway, 1, &call(&lab, 0, 0));
+                lab.live(SECOND, |mail| !lost.contains(&mail.message.kind()));
+                lab.lose(|_| true);
+            }
+            lab.live(2 * SECOND, |_| true);
+            println!("{replicas} replicas, {dead:?} dead, {lost:?} lost for {seconds} s");
+            assert_works(&mut lab, &[gateway, 0]);
+        }
+    }
+}
+
+/// Views have run up, and then the one that is open cannot succeed any more.
+#[test]
+fn a_crash_at_the_end_of_a_long_fault_costs_one_view_at_most() {
+    for dead in 0..3 {
+        let mut lab = Lab::new(0);
+        for _ in 0..100 {
+            lab.live(SECOND, |mail| mail.message.kind() != "proposal");
+            lab.lose(|_| true);
+        }
+        lab.stop(dead);
+        lab.live(9 * SECOND, |_| true);
+        assert_works(&mut lab, &[(dead + 1) % 3]);
+    }
+}
+
+/// During an outage a caller's first operation expires. Its later ones can never run, and that is not the sequencer's fault.
+#[test]
+fn operations_behind_an_expired_one_raise_no_doubt() {
+    let mut lab = Lab::new(0);
+    [0, 2].into_iter().for_each(|node| lab.stop(node));
+    for seq in 0..3 {
+        lab.operate(1, 0, &call(&lab, 0, seq));
+        lab.live(7_500_000, |_| true);
+    }
+    [0, 2].into_iter().for_each(|node| lab.start(node));
+    lab.live(2 * SECOND, |_| true);
+    let is_calm = |mail: &Mail| !matches!(&mail.message, Message::Report(report) if report.doubt);
+    lab.live(8 * SECOND, is_calm);
+    assert!(lab.mail.is_empty(), "{:?}", lab.mail);
+    // Sent again, the first one takes the others along.
+    lab.operate(1, 1, &call(&lab, 0, 3));
+    (0..2).for_each(|seq| lab.operate(1, 0, &call(&lab, 0, seq)));
+    lab.live(SECOND, |_| true);
+    assert!(is_answered(&lab, 1));
+}
+
+/// The sequencer serves one caller, and never receives the operations of another from the one replica that has them.
+#[test]
+fn a_lasting_doubt_brings_few_early_cuts() {
+    let mut lab = Lab::new(0);
+    for tick in 0..1_200 {
+        if tick % 200 == 0 {
+            lab.operate(1, 0, &call(&lab, 1 + tick, 0));
+        }
+        lab.operate(0, 1, &call(&lab, 0, tick));
+        lab.live(50_000, |mail| mail.message.kind() != "operations");
+        lab.lose(|_| true);
+    }
+    assert!((65..=95).contains(&epoch(&lab, 0)), "{} cuts in 60 s", epoch(&lab, 0));
+}

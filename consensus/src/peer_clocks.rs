@@ -1,0 +1,153 @@
+//! Compares this replica's wall clock with those of its committee (README 5.5, rule clock-first).
+//!
+//! A replica with a wrong clock would sign stamps that the others refuse, and could not take them back. So it signs nothing until q − 1 peers
+//! have a clock near its own. It compares again every ten seconds, and at once if its clock may have jumped.
+
+use crate::context::{Cx, Identity};
+use crate::effect::Ignored;
+use crate::parts::Parts;
+use crate::planted::{Bug, planted};
+use smt_types::ReplicaIndex;
+use smt_types::clock::MAX_DRIFT_US;
+use smt_types::message::{Ask, Message, NodeId, Time};
+use std::collections::BTreeMap;
+
+/// Time between two comparisons while the clock is confirmed, microseconds.
+const COMPARE_US: u64 = 10_000_000;
+
+/// The same for a follower that has too few answers.
+const FOLLOWER_RETRY_US: u64 = 2_000_000;
+
+/// A replica takes several steps a second. After a longer gap than this it was paused or its clock has jumped, and only peers can tell which.
+const GAP_US: u64 = MAX_DRIFT_US / 2;
+
+/// Longest round trip of an answer that still says something about a clock, microseconds.
+const ROUND_TRIP_US: u64 = 2 * MAX_DRIFT_US;
+
+/// What a replica knows about its wall clock.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct ClockStatus {
+    /// Whether enough peers have a clock near this one. If not, the replica signs nothing.
+    pub is_confirmed: bool,
+    /// How far this clock is ahead of most others at least, in microseconds; negative if it is behind. `None` until a peer has answered.
+    pub ahead_us: Option<i64>,
+}
+
+impl ClockStatus {
+    /// Whether the replica signs nothing because its peers disagree with its clock, rather than because they have not answered yet.
+    #[must_use]
+    pub fn is_wrong(&self) -> bool {
+        !self.is_confirmed && self.ahead_us.is_some_and(|ahead| !is_near(ahead))
+    }
+
+    /// The difference in words, such as "this clock is 6000 ms ahead of its peers'".
+    #[must_use]
+    pub fn difference(&self) -> Option<String> {
+        let side = if self.ahead_us? > 0 { "ahead of" } else { "behind" };
+        Some(format!("this clock is {} ms {side} its peers'", self.ahead_us?.unsigned_abs() / 1000))
+    }
+}
+
+/// The comparisons since the start, or since the last gap.
+#[derive(Clone, Debug)]
+pub(crate) struct PeerClocks {
+    /// How far this clock was ahead of each peer's at least, in microseconds.
+    ahead_us: BTreeMap<ReplicaIndex, i64>,
+    status: ClockStatus,
+    /// Answers to earlier requests do not count.
+    since: u64,
+    stepped_at: u64,
+    asked_at: Option<u64>,
+}
+
+fn is_near(ahead_us: i64) -> bool {
+    ahead_us.unsigned_abs() <= MAX_DRIFT_US
+}
+
+impl PeerClocks {
+    pub(crate) fn new(now: u64) -> PeerClocks {
+        PeerClocks {
+            ahead_us: BTreeMap::new(),
+            status: ClockStatus::default(),
+            since: now,
+            stepped_at: now,
+            asked_at: None,
+        }
+    }
+
+    pub(crate) fn allows_signing(&self) -> bool {
+        self.status.is_confirmed || planted(Bug::SignWithWrongClock)
+    }
+
+    /// A step begins.
+    pub(crate) fn step(&mut self, now: u64) {
+        if now.abs_diff(self.stepped_at) > GAP_US {
+            *self = PeerClocks::new(now);
+        }
+        self.stepped_at = now;
+    }
+
+    pub(crate) fn status(&self) -> ClockStatus {
+        self.status
+    }
+
+    /// The median difference; of two, the smaller one.
+    fn median(&self, with_own: bool) -> Option<i64> {
+        let mut all: Vec<i64> = self.ahead_us.values().copied().chain(with_own.then_some(0)).collect();
+        all.sort_unstable();
+        let middle = [all.get(all.len().saturating_sub(1) / 2), all.get(all.len() / 2)];
+        middle.into_iter().flatten().copied().min_by_key(|ahead| ahead.unsigned_abs())
+    }
+
+    /// Counts an answer. Returns whether it was of use.
+    fn take(&mut self, now: u64, id: &Identity, from: ReplicaIndex, Time { asked_us, now_us }: Time) -> bool {
+        if !(self.since.max(now.saturating_sub(ROUND_TRIP_US))..=now).contains(&asked_us) || !id.committee.has(from) {
+            return false;
+        }
+        // The peer read its clock between our request and now. Taking the nearest such moment, no delay makes a clock look wrong.
+        let ours = now_us.clamp(asked_us, now);
+        let distance = i64::try_from(ours.abs_diff(now_us)).unwrap_or(i64::MAX);
+        self.ahead_us.insert(from, if ours > now_us { distance } else { distance.saturating_neg() });
+        let near = self.ahead_us.values().filter(|ahead| is_near(**ahead)).count();
+        let committee = &id.committee;
+        if near.saturating_add(1) >= committee.quorum() {
+            self.status.is_confirmed = true;
+        } else if self.ahead_us.len().saturating_sub(near) > committee.size().saturating_sub(committee.quorum()) {
+            // More than the faulty replicas: they alone cannot make a replica pause.
+            self.status.is_confirmed = false;
+        }
+        // One wrong peer must not make this clock look wrong. Only a member that waits for its peers leaves out its own say.
+        self.status.ahead_us = self.median(self.status.is_confirmed || id.node.is_follower());
+        true
+    }
+}
+
+/// Requests the time of all members if a comparison is due.
+pub(crate) fn compare_clocks(cx: &mut Cx<'_>) {
+    let (now, id, clocks) = (cx.now, cx.id, &mut cx.right.clock);
+    // A follower signs nothing. It needs the time only to judge the age of cuts, and may reach few members.
+    let pause = match id.node.is_follower() {
+        true if clocks.ahead_us.len() > 1 => COMPARE_US,
+        true => FOLLOWER_RETRY_US,
+        false if clocks.status.is_confirmed => COMPARE_US,
+        false => id.params.ask_us,
+    };
+    if clocks.asked_at.is_none_or(|at| now.abs_diff(at) >= pause) {
+        clocks.asked_at = Some(now);
+        for replica in id.committee.indices().filter(|replica| *replica != id.node.replica) {
+            cx.send(id.peer(replica), Message::Ask(Ask::Time(now)));
+        }
+    }
+}
+
+impl Parts {
+    /// A peer's answer to [`Ask::Time`].
+    pub(crate) fn on_time(&mut self, cx: &mut Cx<'_>, from: NodeId, time: Time) {
+        let was_voting = cx.is_voting();
+        if from == cx.me() || !cx.right.clock.take(cx.now, cx.id, from.replica, time) {
+            cx.ignore(Ignored::Unfit);
+        } else if cx.is_voting() && !was_voting {
+            self.begin_voting(cx);
+        }
+    }
+}
