@@ -50,7 +50,10 @@ impl EpochState {
         let lists_all = |report: &Report| own.contested.iter().all(|entry| report.lists(&entry.slot));
         (own.doubt && awaits(&|report| report.doubt, sequencer))
             || (!own.contested.is_empty() && awaits(&lists_all, None))
-            || own.approvals.iter().any(|one| awaits(&|report| report.approvals.contains(one), one.left_out(committee)))
+            || own.approvals.iter().any(|approval| {
+                let left_out = approval.left_out(committee);
+                awaits(&|report| Some(report.replica) != left_out && report.approvals.contains(approval), left_out)
+            })
     }
 }
 

@@ -39,6 +39,20 @@ fn a_crash_at_the_end_of_a_long_fault_costs_one_view_at_most() {
     }
 }
 
+/// In a triad the seat that is replaced has no say. Its report must not complete the quorum that the proposer waits for.
+#[test]
+fn two_distant_replicas_replace_the_seat_between_them() {
+    let mut lab = Lab::new(0);
+    let (new, change) = lab.newcomer(1);
+    (0..3).for_each(|node| lab.approve(node, std::slice::from_ref(&change)));
+    lab.live(50_000, |_| true);
+    for _ in 0..100 {
+        lab.live(5_000, |_| true);
+        lab.live(95_000, |mail| !matches!((mail.from, mail.to), (0, 2) | (2, 0)));
+    }
+    assert!(!lab.replica(new).me().is_follower());
+}
+
 /// During an outage a caller's first operation expires. Its later ones can never run, and that is not the sequencer's fault.
 #[test]
 fn operations_behind_an_expired_one_raise_no_doubt() {
