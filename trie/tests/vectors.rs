@@ -7,8 +7,8 @@ use std::path::PathBuf;
 
 use serde::Deserialize;
 use smt_trie::{
-    ConsistencyProof, HistoryLog, InclusionProof, Key, KeyPath, Leaf, MultiProof, PATH_TRITS, Proof, Root, Settings,
-    Trie,
+    ConsistencyProof, HistoryLog, HistoryNodes as _, InclusionProof, Key, KeyPath, Leaf, MultiProof, PATH_TRITS, Proof,
+    Root, Settings, Trie,
 };
 
 #[derive(Deserialize)]

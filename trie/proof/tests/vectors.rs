@@ -9,8 +9,8 @@ use std::collections::BTreeMap;
 use reference::Reference;
 use serde::Deserialize;
 use smt_trie_proof::{
-    Chunk, ChunkId, ConsistencyProof, HistoryLog, InclusionProof, Key, MultiProof, Root, SnapshotIndex, chunks,
-    import_snapshot, prove_many,
+    Chunk, ChunkId, ConsistencyProof, HistoryLog, HistoryNodes as _, InclusionProof, Key, MultiProof, Root,
+    SnapshotIndex, chunks, import_snapshot, prove_many,
 };
 
 #[derive(Deserialize)]

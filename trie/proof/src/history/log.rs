@@ -14,6 +14,14 @@ pub trait HistoryNodes {
 
     /// Hash of the complete subtree over entries `index << height .. (index + 1) << height`, if it is kept.
     fn node(&self, height: u8, index: u64) -> Option<Hash>;
+
+    /// The commitment to the first `size` entries; `None` if there are fewer, or if a node is not kept.
+    fn root_at(&self, size: u64) -> Option<HistoryRoot> {
+        if size > self.size() {
+            return None;
+        }
+        Some(HistoryRoot { size, hash: range_hash(self, 0, size).ok()? })
+    }
 }
 
 /// A node that is needed but not kept.
@@ -63,14 +71,6 @@ impl HistoryLog {
         self.history.root()
     }
 
-    /// The commitment to the first `size` entries; `None` if there are fewer.
-    pub fn root_at(&self, size: u64) -> Option<HistoryRoot> {
-        if size > self.size() {
-            return None;
-        }
-        Some(HistoryRoot { size, hash: range_hash(self, 0, size).ok()? })
-    }
-
     /// The appender of this history.
     pub fn history(&self) -> &History {
         &self.history
@@ -88,7 +88,7 @@ impl HistoryNodes for HistoryLog {
 }
 
 /// Hash of the tree over `len` entries from `start` on, where `start` is a multiple of the largest power of two up to `len`.
-pub(super) fn range_hash<N: HistoryNodes>(nodes: &N, start: u64, len: u64) -> Result<Hash, MissingNode> {
+pub(super) fn range_hash<N: HistoryNodes + ?Sized>(nodes: &N, start: u64, len: u64) -> Result<Hash, MissingNode> {
     let mut peaks = Vec::new();
     let mut from = start;
     for height in (0..64u8).rev().filter(|height| len >> height & 1 == 1) {

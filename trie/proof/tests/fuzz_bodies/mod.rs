@@ -17,8 +17,8 @@ use std::collections::BTreeSet;
 use std::sync::OnceLock;
 
 use smt_trie_proof::{
-    Chunk, ChunkEntry, ChunkId, ConsistencyProof, Hash, HistoryLog, HistoryRoot, InclusionProof, Key, MultiProof,
-    Nodes, Proof, Root, SnapshotIndex, chunks, import_snapshot, prove, prove_many, verify_batch,
+    Chunk, ChunkEntry, ChunkId, ConsistencyProof, Hash, HistoryLog, HistoryNodes as _, HistoryRoot, InclusionProof,
+    Key, MultiProof, Nodes, Proof, Root, SnapshotIndex, chunks, import_snapshot, prove, prove_many, verify_batch,
 };
 
 use crate::reference::{self, Reference};
