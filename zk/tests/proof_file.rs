@@ -11,15 +11,20 @@ use ark_groth16::{Groth16, Proof, ProvingKey, VerifyingKey};
 use ark_relations::gr1cs::{ConstraintSynthesizer, ConstraintSystemRef, SynthesisError};
 use ark_serialize::CanonicalSerialize as _;
 use ark_std::rand::rngs::mock::StepRng;
-use common::Network;
+use common::{Keys, Network};
 use smt_ledger::history::{Entry, Fate, StoredHistory, Transactions};
 use smt_ledger::{AccountProof, light};
 use smt_types::crypto::Field;
 use smt_types::hierarchy::global_root;
 use smt_types::payment::{MAX_MEMO_BYTES, check_form};
-use smt_types::{Address, Amount, Bounded, Canonical as _, Epoch, ShardAddress, SignedPayment, SnapshotHeader};
-use smt_verify::{Account, KeyError, PathError, Payment, Refused, Shown, Turnover, audit};
+use smt_types::seat::SeatChange;
+use smt_types::{
+    Address, Amount, Bounded, Canonical as _, Epoch, HandOver, RealChecker, ReplicaIndex, SignedPayment,
+    SnapshotHeader, Succession,
+};
+use smt_verify::{Account, KeyError, LinkError, Path, PathError, Payment, Refused, Turnover, audit};
 use smt_zk::{Origin, Proven, PublicState, Statement};
+use std::sync::Arc;
 
 /// Shows that somebody knows the public input, which everybody does.
 struct Known(Fr);
@@ -127,7 +132,7 @@ fn an_account_is_shown_under_the_proven_root_and_nothing_else_is() {
         let trie = network.shards[0].ledger.accounts_at(Epoch(1)).unwrap().build().unwrap();
         with(&trie.account_proof(address), address, &trie.sums(address))
     };
-    let account = |file: &[u8]| check(file).unwrap().shown.unwrap().account().unwrap();
+    let account = |file: &[u8]| check(file).unwrap().path.unwrap().shown.account().unwrap();
     let file = shown(&network, &address);
     let Account { address: whose, epoch, entry } = account(&file);
     assert_eq!((whose, epoch, entry), (address.0, 1, Some((985, 2))));
@@ -159,7 +164,7 @@ fn an_account_is_shown_under_the_proven_root_and_nothing_else_is() {
 }
 
 /// The first shard's newest cut: what a path under the root over all headers shows.
-fn follow(network: &Network, path: &[u8]) -> Result<Shown, PathError> {
+fn follow(network: &Network, path: &[u8]) -> Result<Path, PathError> {
     let leaves: Vec<Field> = network.headers().iter().map(SnapshotHeader::poseidon).collect();
     smt_verify::verify_path(path, global_root(1, &leaves).unwrap().as_bytes())
 }
@@ -174,32 +179,136 @@ fn payment_path(network: &Network, paid: &SignedPayment, epoch: u64, kept: &[Sig
     light::payment(&network.headers(), shard.header.shard, &parts, paid, &proof).unwrap()
 }
 
+/// The path to the first shard's account.
+fn account_path(network: &Network) -> Vec<u8> {
+    let (shard, address) = (&network.shards[0], network.owner(0));
+    let trie = shard.ledger.accounts_at(shard.header.epoch).unwrap().build().unwrap();
+    let (proof, sums) = (trie.account_proof(&address), trie.sums(&address));
+    light::account(&network.headers(), shard.header.shard, &address, &proof, &sums).unwrap()
+}
+
+/// The same with a link to the state of an earlier epoch.
+fn linked_path(network: &Network, succession: &Succession, from: u64) -> Vec<u8> {
+    let history = StoredHistory::new(&network.shards[0].rows, network.shards[0].header.epoch);
+    [light::link(&history, succession, Epoch(from)).unwrap(), account_path(network)].concat()
+}
+
+/// A network, and the committees of its first shard.
+fn with_succession(replicas: u8) -> (Network, Succession) {
+    let network = Network::new(1, replicas, 1000);
+    let succession = Succession::new(Arc::new(network.committees[0].clone()));
+    (network, succession)
+}
+
+/// A cut of the first shard that closes its committee: seat 0 gets the keys of `seed`. Returns the account in that cut.
+fn replace_seat(network: &mut Network, succession: &mut Succession, seed: u8, from: u64) -> Path {
+    network.cut(0, &[], &[]);
+    let (keys, old, shard) = (Keys::of([seed; 32]), &network.committees[0], &mut network.shards[0]);
+    let change = SeatChange { seat: ReplicaIndex(0), old: old.members()[0].ed25519, new: keys.prove() };
+    let next = succession.after(&change, Epoch(shard.header.epoch.0 + 1)).unwrap();
+    shard.header.next = next.element();
+    let signatures = Bounded::truncated(common::sign(&shard.header, old, &shard.keys));
+    let members = Bounded::truncated(next.members().to_vec());
+    succession.push(&HandOver { header: shard.header.clone(), signatures, members }, &RealChecker).unwrap();
+    let closing = follow(network, &linked_path(network, succession, from)).unwrap();
+    network.shards[0].header.committee = next.element();
+    (network.shards[0].keys[0], network.committees[0]) = (keys, next);
+    closing
+}
+
+#[test]
+fn a_link_is_refused_unless_the_history_begins_with_the_earlier_one() {
+    let [(mut network, succession), (mut fork, _)] = [3; 2].map(with_succession);
+    let mut states = vec![follow(&network, &account_path(&network)).unwrap()];
+    for epoch in 1..=9 {
+        network.cut(0, &[(1, 10)], &[]);
+        // The fork lacks the payment of epoch 4, and nothing else.
+        fork.cut(0, if epoch == 4 { &[] } else { &[(1, 10)] }, &[]);
+        states.push(follow(&network, &account_path(&network)).unwrap());
+        for (from, earlier) in (0..).zip(&states) {
+            let [kept, lost] =
+                [&network, &fork].map(|network| follow(network, &linked_path(network, &succession, from)).unwrap());
+            assert_eq!(kept.follows(earlier), Ok(()));
+            let expected = match from {
+                0..4 => Ok(()),
+                _ if from == epoch => Err(LinkError::Header(from)),
+                _ => Err(LinkError::History(from)),
+            };
+            assert_eq!(lost.follows(earlier), expected, "{from} to {epoch}");
+        }
+    }
+    assert_eq!(states[9].follows(&states[4]), Err(LinkError::Missing(4)));
+    assert_eq!(states[4].follows(&states[9]), Err(LinkError::Older { earlier: 9, epoch: 4 }));
+    // The true history's link does not fit the fork's state.
+    let history = StoredHistory::new(&network.shards[0].rows, Epoch(9));
+    let borrowed = [light::link(&history, &succession, Epoch(5)).unwrap(), account_path(&fork)].concat();
+    assert_eq!(follow(&fork, &borrowed), Err(PathError::Consistency));
+    let mut elsewhere = states[4].clone();
+    elsewhere.header.index = 1;
+    assert_eq!(states[9].follows(&elsewhere), Err(LinkError::Shard));
+}
+
+#[test]
+fn a_link_is_refused_unless_hand_overs_lead_to_the_later_committee() {
+    for replicas in [3, 9] {
+        let (mut network, mut succession) = with_succession(replicas);
+        network.cut(0, &[(1, 10)], &[]);
+        let first = follow(&network, &account_path(&network)).unwrap();
+        let closing = replace_seat(&mut network, &mut succession, 50, 1);
+        assert_eq!(closing.follows(&first), Ok(()));
+        assert_eq!(replace_seat(&mut network, &mut succession, 51, 2).follows(&closing), Ok(()));
+        network.cut(0, &[], &[]);
+        let path = linked_path(&network, &succession, 1);
+        let last = follow(&network, &path).unwrap();
+        assert_eq!(last.follows(&first), Ok(()));
+        let genesis = Succession::new(succession.at(Epoch(0)).clone());
+        let without = follow(&network, &linked_path(&network, &genesis, 1)).unwrap();
+        assert_eq!(without.follows(&first), Err(LinkError::Committee));
+        for byte in (0..path.len() - account_path(&network).len()).step_by(usize::from(replicas) * 4 + 1) {
+            let mut altered = path.clone();
+            altered[byte] ^= 1 << (byte % 8);
+            assert!(!follow(&network, &altered).is_ok_and(|path| path.follows(&first).is_ok()), "byte {byte}");
+        }
+        // One member signs in place of two.
+        let signatures = &succession.hand_overs().next().unwrap().signatures;
+        let [one, other] = [0, 1].map(|at| (signatures[at].replica, signatures[at].ed25519).to_bytes());
+        let at = path.windows(other.len()).position(|bytes| bytes == other).unwrap();
+        assert_eq!(follow(&network, &[&path[..at], &one, &path[at + one.len()..]].concat()), Err(PathError::HandOver));
+
+        // The keys of genesis have leaked. The thief keeps the true history, and goes on with them or hands over to keys of his own.
+        let (mut stolen, mut forged) = with_succession(replicas);
+        stolen.cut(0, &[(1, 10)], &[]);
+        (2..=5).for_each(|_| drop(stolen.cut(0, &[], &[])));
+        let signed = follow(&stolen, &linked_path(&stolen, &forged, 4)).unwrap();
+        assert_eq!(signed.follows(&last), Err(LinkError::Committee));
+        assert_eq!(follow(&stolen, &linked_path(&stolen, &succession, 1)), Err(PathError::HandOver));
+        assert_eq!(replace_seat(&mut stolen, &mut forged, 60, 4).follows(&last), Err(LinkError::Committee));
+        stolen.cut(0, &[], &[]);
+        let handed = follow(&stolen, &linked_path(&stolen, &forged, 4)).unwrap();
+        assert_eq!(handed.follows(&last), Err(LinkError::Committee));
+    }
+}
+
 #[test]
 fn payments_are_shown_in_every_later_state_and_balances_follow_from_them() {
-    let mut network = Network::new(1, 3, 1000);
-    let (address, here) = (network.owner(0), ShardAddress::all(1).next().unwrap());
-    let account = |network: &Network| {
-        let ledger = &network.shards[0].ledger;
-        let trie = ledger.accounts_at(network.shards[0].header.epoch).unwrap().build().unwrap();
-        let (proof, sums) = (trie.account_proof(&address), trie.sums(&address));
-        let path = light::account(&network.headers(), here, &address, &proof, &sums).unwrap();
-        follow(network, &path).unwrap().account().unwrap()
-    };
+    let (mut network, succession) = with_succession(3);
+    let address = network.owner(0);
     network.cut(0, &[(1, 10), (2, 5)], &[]);
-    let before = account(&network);
+    let before = follow(&network, &account_path(&network)).unwrap();
     network.cut(1, &[(0, 7)], &[]);
     for (payments, sources) in [(&[(1, 20)][..], &[][..]), (&[], &[1]), (&[(2, 30), (1, 1)], &[])] {
         network.cut(0, payments, sources);
     }
     let paid = network.shards[0].paid.clone();
     let paths = [payment_path(&network, &paid[2], 2, &paid[2..3]), payment_path(&network, &paid[3], 4, &paid[3..])];
-    let shown = paths.each_ref().map(|path| follow(&network, path).unwrap().payment().unwrap());
-    let Payment { id, payer, seq, payee, amount, epoch } = shown[1];
+    let shown = paths.each_ref().map(|path| follow(&network, path).unwrap());
+    let Payment { id, payer, seq, payee, amount, epoch } = shown[1].shown.clone().payment().unwrap();
     assert_eq!((id, payer, payee), (paid[3].payment.id().0.0, address.0, network.owner(2).0));
     assert_eq!((seq, amount, epoch), (3, 30, 4));
-    let last = follow(&network, &payment_path(&network, &paid[4], 4, &paid[3..])).unwrap().payment().unwrap();
-    let all = [shown[0], shown[1], last];
-    assert_eq!(audit(&before, &account(&network), &all), Ok(Turnover { paid: 51, received: 7 }));
+    let last = follow(&network, &payment_path(&network, &paid[4], 4, &paid[3..])).unwrap();
+    let all = [&shown[..], &[last]].concat();
+    let after = follow(&network, &linked_path(&network, &succession, 1)).unwrap();
+    assert_eq!(audit(&before, &after, &all), Ok(Turnover { paid: 51, received: 7 }));
 
     for byte in (0..paths[1].len()).step_by(3) {
         let mut altered = paths[1].clone();

@@ -1,11 +1,13 @@
 //! Paths from a proven global root to an account, a payment or a value in an object's state, in the bytes that light clients read.
+//! Also the headers that date a proof, and links between two states of a shard.
 //! `smt-verify` reads them and shares no code with this module, so two programs have to agree.
 
 use crate::account::StateParts;
 use crate::{AccountProof, ObjectProof, history::SlotProof};
+use smt_trie::{ConsistencyProof, HistoryNodes};
 use smt_types::crypto::Field;
 use smt_types::hierarchy::GlobalPath;
-use smt_types::{Address, Canonical as _, ShardAddress, SignedPayment, SnapshotHeader};
+use smt_types::{Address, Canonical as _, Epoch, ReplicaKeys, ShardAddress, SignedPayment, SnapshotHeader, Succession};
 
 /// First byte of a path to an account.
 const ACCOUNT: u8 = 1;
@@ -13,6 +15,10 @@ const ACCOUNT: u8 = 1;
 const PAYMENT: u8 = 2;
 /// First byte of a path to a value in an object's state.
 const OBJECT: u8 = 3;
+/// First byte of the headers of all shards.
+const HEADERS: u8 = 4;
+/// First byte of a link.
+const LINK: u8 = 5;
 
 /// From the root over `headers`, one a shard and in shard order, to the parts of one shard's state.
 fn state(kind: u8, headers: &[SnapshotHeader], shard: ShardAddress, parts: &StateParts) -> Option<Vec<u8>> {
@@ -83,4 +89,40 @@ pub fn payment(
     path.extend(proof.history.iter());
     path.extend(proof.trie.iter());
     Some(path)
+}
+
+/// The headers of a proven cut, in shard order. They take the place of a path, and date the proof.
+#[must_use]
+pub fn headers(headers: &[SnapshotHeader]) -> Vec<u8> {
+    [HEADERS].into_iter().chain(headers.iter().flat_map(SnapshotHeader::to_bytes)).collect()
+}
+
+/// Shows that a shard's state at the end of `history` continues its state of the earlier epoch `from`. It stands between a proof and a
+/// path. Empty if both epochs are the same; `None` if nodes of the history are missing.
+#[must_use]
+pub fn link(history: &impl HistoryNodes, succession: &Succession, from: Epoch) -> Option<Vec<u8>> {
+    let to = Epoch(history.size());
+    if from == to {
+        return Some(Vec::new());
+    }
+    let proof = ConsistencyProof::new(history, from.0, to.0).ok()?.encode();
+    let mut link = [history.root_at(from.0)?.hash, history.root_at(to.0)?.hash].concat();
+    link.extend(u16::try_from(proof.len()).ok()?.to_le_bytes());
+    link.extend(proof);
+    let closed = succession.committees().zip(succession.hand_overs());
+    // A closing header of epoch `from` or `to` is in the reader's files already.
+    for (committee, hand_over) in closed.filter(|(_, last)| from < last.header.epoch && last.header.epoch < to) {
+        link.extend(hand_over.header.to_bytes());
+        link.extend(committee.since().to_bytes());
+        link.extend(u32::try_from(committee.size()).ok()?.to_le_bytes());
+        link.extend(committee.members().iter().flat_map(ReplicaKeys::to_bytes));
+        for keys in committee.members() {
+            let (x, y) = keys.jub.coordinates().unwrap_or_default();
+            link.extend(x.as_bytes().iter().chain(y.as_bytes()));
+        }
+        link.extend(
+            hand_over.signatures.iter().flat_map(|signature| (signature.replica, signature.ed25519).to_bytes()),
+        );
+    }
+    Some([&[LINK][..], &u32::try_from(link.len()).ok()?.to_le_bytes(), &link].concat())
 }

@@ -219,6 +219,7 @@ test("the page checks the newest proof, and a false one turns it red", { skip: s
   await open(await underPath(rpc[0].url), async (tab) => {
     await tab.click("text=Proof 0 checked");
     await says(tab, /Checked in \d+ ms/);
+    await says(tab, "genesis (old: it may have changed since)");
     await tab.click("text=I have compared it: pin it");
     await tab.click("text=Proof 0 checked");
     await says(tab, "Forget the pinned hash");

@@ -30,7 +30,7 @@ use smt_types::message::{self, Message, NodeId};
 use smt_types::receipt::{AppliedPart, Receipt};
 use smt_types::{
     Address, Bounded, Canonical, Digest, Epoch, NetworkId, ReplicaIndex, Seq, ShardAddress, SignedPayment, Signer as _,
-    SnapshotHeader,
+    SnapshotHeader, Succession,
 };
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -125,7 +125,7 @@ fn build() -> State {
     }
 }
 
-/// The global root, and under it a payment of the first shard, its payer, and the number in its shared object.
+/// The global root, and under it a payment of the first shard, its payer (also with a link), and the number in its shared object.
 fn paths(lab: &Lab, paid: &SignedPayment) -> Vec<Vec<u8>> {
     let (replica, store) = (lab.replica(0), &lab.places[0].store);
     let (ledger, shard, slot) = (replica.ledger(), replica.me().shard, paid.payment.slot());
@@ -144,7 +144,9 @@ fn paths(lab: &Lab, paid: &SignedPayment) -> Vec<Vec<u8>> {
     let payment = light::payment(&headers, shard, &ledger.parts_at(epoch).unwrap(), paid, &shown);
     let (object, key) = (built_in(shard), COUNT.as_bytes());
     let value = light::object(&headers, shard, &object, key, &ledger.object_proof(epoch, &object, key).unwrap());
-    [account, payment, value].into_iter().flatten().map(|path| [&root.as_bytes()[..], &path].concat()).collect()
+    let link = light::link(&history, &Succession::new(lab.shape.network.committees[0].clone()), Epoch(1));
+    let linked = link.zip(account.clone()).map(|(link, account)| [link, account].concat());
+    [account, payment, value, linked].into_iter().flatten().map(|path| [&root.as_bytes()[..], &path].concat()).collect()
 }
 
 /// The seeds of a target.

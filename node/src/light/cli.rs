@@ -1,12 +1,10 @@
 //! The command line of `smt-node light`.
 
+use super::fetch::{Fetch, fetch};
+use super::file::{parse_digest, path_of, read, refused};
 use super::snarkjs;
 use crate::durable;
-use crate::output::{Exit, Failure, Report, duration, finish};
-use crate::rpc::client::find;
-use crate::rpc::schema::{ByAddress, ById, GlobalProofQuery, ObjectProofQuery};
-use crate::rpc::wire::Hex32;
-use crate::rpc::{Client, ClientError, table};
+use crate::output::{Failure, Report, duration, finish};
 use crate::zk::key::checked;
 use ark_serialize::CanonicalDeserialize as _;
 use clap::{Args, Subcommand};
@@ -15,14 +13,11 @@ use smt_types::address::Hrp;
 use smt_types::crypto::Field;
 use smt_types::genesis::VERIFYING_KEY_BYTES;
 use smt_types::{Address, Digest};
-use smt_verify::{Account, ObjectEntry, Payment, Shown, Turnover, Verified, VerifyingKey};
+use smt_verify::{Account, ObjectEntry, Payment, Refused, Shown, Turnover, Verified, VerifyingKey};
 use smt_zk::Proven;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
-
-/// Longest file: a proof file with the deepest path and the longest value.
-const FILE_BYTES_MAX: usize = 160 << 10;
 
 /// Fetch proofs of a network's state and check them offline.
 ///
@@ -44,7 +39,7 @@ enum Action {
     /// Fetch a node's newest proof, on request with an account, a payment or a value in a shared object
     Fetch(Fetch),
     /// Check that an account's payments explain its change of balance between two proofs. Works offline with two files
-    /// of the account and one of each payment
+    /// of the account and one of each payment. Fetch the later file --after the earlier one, and the payments --after the later one
     Audit(Audit),
     /// Convert a proof to proof.json, public.json and verification_key.json for snarkjs
     Export(Export),
@@ -55,6 +50,10 @@ struct Verify {
     /// The proof file
     #[arg(value_name = "FILE")]
     file: PathBuf,
+    /// Also demand that the file continues this earlier file of the same shard: no payment or operation of the earlier state is missing,
+    /// and the committee descends from the earlier one. Fetch the file with the same flag
+    #[arg(long, value_name = "OLD")]
+    after: Option<PathBuf>,
     /// The genesis hash, from a source you trust
     #[arg(long, value_name = "HASH", value_parser = parse_digest)]
     genesis: Digest,
@@ -74,28 +73,6 @@ struct Audit {
     /// Which key proofs are checked with.
     #[command(flatten)]
     kind: Kind,
-}
-
-#[derive(Debug, Args)]
-struct Fetch {
-    /// URL of the node, http:// or https:// [default: the node last started on this machine at port 9100 or 9401]
-    #[arg(long, value_name = "URL", env = "SMT_RPC")]
-    rpc: Option<String>,
-    /// Include this account in the proof file
-    #[arg(long, value_name = "ADDRESS")]
-    account: Option<String>,
-    /// Include this payment in the proof file
-    #[arg(long, value_name = "ID", value_parser = parse_digest, conflicts_with = "account")]
-    payment: Option<Digest>,
-    /// Include a value in the state of this shared object in the proof file
-    #[arg(long, value_name = "ADDRESS", requires = "key", conflicts_with_all = ["account", "payment"])]
-    object: Option<String>,
-    /// The key of that value, a text
-    #[arg(long, value_name = "TEXT", requires = "object")]
-    key: Option<String>,
-    /// File to write
-    #[arg(long, value_name = "FILE")]
-    out: PathBuf,
 }
 
 #[derive(Debug, Args)]
@@ -129,9 +106,8 @@ const FORGEABLE: &str = "development network: anybody can forge such a proof";
 /// Age from which a state is called old, seconds. Proofs normally follow each other within minutes.
 const OLD_S: u64 = 3600;
 
-fn parse_digest(text: &str) -> Result<Digest, String> {
-    Digest::from_hex(text).ok_or_else(|| "expected 64 hex digits".into())
-}
+/// The end of the year 9999, microseconds. Later dates cannot be formatted.
+const DATE_US_MAX: u64 = 253_402_300_799_000_000;
 
 impl LightCommand {
     /// Runs the command and prints its outcome.
@@ -145,14 +121,6 @@ impl LightCommand {
         };
         finish(outcome, self.json).into()
     }
-}
-
-fn refused(error: impl std::fmt::Display) -> Failure {
-    Failure::text(Exit::Failed, "proof_refused", error.to_string())
-}
-
-fn read(file: &Path) -> Result<Vec<u8>, Failure> {
-    durable::read(file, FILE_BYTES_MAX).map_err(|error| Failure::file(file, &error))
 }
 
 /// Reads a network's own verifying key.
@@ -174,12 +142,17 @@ impl Checker {
         Ok(Checker { genesis, key: kind.key.as_ref().map(read).transpose()? })
     }
 
-    fn check(&self, bytes: &[u8]) -> Result<Verified, Failure> {
+    fn verify(&self, bytes: &[u8]) -> Result<Verified, Refused> {
         match &self.key {
             None => smt_verify::verify_development(bytes, &self.genesis.0),
             Some((key, vk_hash)) => smt_verify::verify_under(key, vk_hash.as_bytes(), bytes, &self.genesis.0),
         }
-        .map_err(refused)
+    }
+
+    /// Checks a file that must have a path.
+    fn path(&self, file: &Path) -> Result<smt_verify::Path, Failure> {
+        let verified = self.verify(&read(file)?).map_err(|error| refused(format!("{}: {error}", file.display())))?;
+        path_of(file, verified.path)
     }
 
     /// Builds a report and adds the warning about development keys.
@@ -250,45 +223,71 @@ fn text(bytes: &[u8]) -> String {
 fn verify(flags: &Verify) -> Result<Report, Failure> {
     let bytes = read(&flags.file)?;
     let checker = Checker::new(flags.genesis, &flags.kind)?;
-    let Verified { state, shown } = checker.check(&bytes)?;
-    let (time, is_old) = time(state.time_us);
-    let mut human = format!(
-        "verified: state {} of genesis {}\n{time}, epoch {}\nsupply {}, global root {}",
-        state.number,
-        flags.genesis,
-        state.epoch,
-        state.supply,
-        Digest(state.global_root),
-    );
+    let Verified { state, time_us, path } = checker.verify(&bytes).map_err(refused)?;
+    let date = Date::of(time_us);
+    let epoch = path.as_ref().map_or(state.epoch, |path| path.header.epoch);
+    let mut lines = vec![
+        format!("verified: state {} of genesis {}", state.number, flags.genesis),
+        format!("{}, epoch {epoch}", date.text),
+        format!("supply {}, global root {}", state.supply, Digest(state.global_root)),
+    ];
     let mut json = json!({
-        "number": state.number.to_string(), "epoch": state.epoch.to_string(), "time_us": state.time_us.to_string(),
+        "number": state.number.to_string(), "epoch": state.epoch.to_string(), "time_us": time_us.map(|time| time.to_string()),
         "supply": state.supply.to_string(), "global_root": Digest(state.global_root).to_hex(),
-        "genesis_hash": flags.genesis.to_hex(), "bytes": bytes.len(), "old": is_old, "forgeable": flags.kind.development,
+        "genesis_hash": flags.genesis.to_hex(), "bytes": bytes.len(), "old": date.warning.is_some(), "forgeable": flags.kind.development,
     });
-    if let Some(shown) = &shown {
-        let (text, name, fields) = checker.describe(shown);
-        human.push('\n');
-        human.push_str(&text);
+    let mut add = |text: String, name: &str, fields: Value| {
+        lines.push(text);
         if let Some(json) = json.as_object_mut() {
             json.insert(name.to_owned(), fields);
         }
+    };
+    if let Some(path) = &path {
+        let (text, name, fields) = checker.describe(&path.shown);
+        add(text, name, fields);
     }
-    if is_old {
-        human.push_str("\nthis state is old and may have changed since");
+    if let Some(old) = &flags.after {
+        let earlier = checker.path(old)?;
+        let [name, old] = [&flags.file, old].map(|file| file.display());
+        let unlinked = |error| refused(format!("{name} does not continue {old}: {error}"));
+        path_of(&flags.file, path)?.follows(&earlier).map_err(unlinked)?;
+        let epoch = earlier.header.epoch;
+        add(format!("continues {old}, of epoch {epoch}"), "after", json!({ "epoch": epoch.to_string() }));
     }
-    Ok(checker.report(human, json))
+    lines.extend(date.warning.map(str::to_owned));
+    Ok(checker.report(lines.join("\n"), json))
 }
 
-/// Formats a state's time and age by this machine's clock. Also returns whether it is old.
-fn time(time_us: u64) -> (String, bool) {
-    if time_us == 0 {
-        return ("at genesis".to_owned(), true);
-    }
-    let at = UNIX_EPOCH.checked_add(Duration::from_micros(time_us)).unwrap_or(UNIX_EPOCH);
-    let date = humantime::format_rfc3339_seconds(at);
-    match SystemTime::now().duration_since(at) {
-        Ok(age) => (format!("{date}, {} ago", duration(age)), age.as_secs() >= OLD_S),
-        Err(ahead) => (format!("{date}, {} ahead of this machine's clock", duration(ahead.duration())), false),
+/// The date of a file, by this machine's clock.
+struct Date {
+    text: String,
+    /// Set unless the state is known to be recent.
+    warning: Option<&'static str>,
+}
+
+impl Date {
+    fn of(time_us: Option<u64>) -> Date {
+        let old = "this state is old and may have changed since";
+        let Some(time_us) = time_us else {
+            let warning =
+                "this state may be old: the file lacks the headers that date it, which smt-node light fetch adds";
+            return Date { text: "date unknown".to_owned(), warning: Some(warning) };
+        };
+        if time_us == 0 {
+            return Date { text: "at genesis".to_owned(), warning: Some(old) };
+        }
+        let at = UNIX_EPOCH.checked_add(Duration::from_micros(time_us.min(DATE_US_MAX))).unwrap_or(UNIX_EPOCH);
+        let date = humantime::format_rfc3339_seconds(at);
+        match SystemTime::now().duration_since(at) {
+            Ok(age) => Date {
+                text: format!("{date}, {} ago", duration(age)),
+                warning: (age.as_secs() >= OLD_S).then_some(old),
+            },
+            Err(ahead) => Date {
+                text: format!("{date}, {} ahead of this machine's clock", duration(ahead.duration())),
+                warning: None,
+            },
+        }
     }
 }
 
@@ -296,58 +295,40 @@ fn audit(flags: &Audit) -> Result<Report, Failure> {
     let checker = Checker::new(flags.genesis, &flags.kind)?;
     let (mut accounts, mut payments) = (Vec::new(), Vec::new());
     for file in &flags.files {
-        match checker.check(&read(file)?)?.shown {
-            Some(Shown::Account(account)) => accounts.push(account),
-            Some(Shown::Payment(payment)) => payments.push(payment),
-            None | Some(Shown::Object(_)) => {
+        let path = checker.path(file)?;
+        match path.shown {
+            Shown::Account(account) => accounts.push((account, path)),
+            Shown::Payment(payment) => payments.push((payment.seq, path)),
+            Shown::Object(_) => {
                 return Err(refused(format!("{} proves neither an account nor a payment", file.display())));
             }
         }
     }
-    accounts.sort_by_key(|account| account.epoch);
-    payments.sort_by_key(|payment| payment.seq);
+    accounts.sort_by_key(|(account, _)| account.epoch);
+    payments.sort_by_key(|(seq, _)| *seq);
+    let payments: Vec<_> = payments.into_iter().map(|(_, path)| path).collect();
     let [before, after] = accounts.as_slice() else {
         return Err(refused(format!("expected two files of the account, got {}", accounts.len())));
     };
-    let Turnover { paid, received } = smt_verify::audit(before, after, &payments).map_err(refused)?;
-    let [start, end] = [before, after].map(|account| account.entry.unwrap_or_default().0);
-    let (address, count) = (checker.address(&after.address), payments.len());
-    let human = format!(
-        "{address} had {start} in epoch {} of its shard and has {end} in epoch {}:\n{count} payments took {paid}, and {received} came in",
-        before.epoch, after.epoch
-    );
+    let Turnover { paid, received } = smt_verify::audit(&before.1, &after.1, &payments).map_err(refused)?;
+    let (address, count) = (checker.address(&after.0.address), payments.len());
+    let warning = Date::of(Some(after.1.header.time_us)).warning;
+    let [(start, before), (end, after)] = [before, after].map(|(account, path)| {
+        let (balance, epoch, time_us) = (account.entry.unwrap_or_default().0, account.epoch, path.header.time_us);
+        let text = format!("{balance} in epoch {epoch} of its shard ({})", Date::of(Some(time_us)).text);
+        (text, json!({ "epoch": epoch.to_string(), "balance": balance.to_string(), "time_us": time_us.to_string() }))
+    });
+    let mut lines = vec![
+        format!("{address} had {start}"),
+        format!("and {end}:"),
+        format!("{count} payments took {paid}, and {received} came in"),
+    ];
+    lines.extend(warning.map(str::to_owned));
     let json = json!({
         "address": address, "payments": count, "paid": paid.to_string(), "received": received.to_string(),
-        "before": { "epoch": before.epoch.to_string(), "balance": start.to_string() },
-        "after": { "epoch": after.epoch.to_string(), "balance": end.to_string() }, "forgeable": flags.kind.development,
+        "before": before, "after": after, "old": warning.is_some(), "forgeable": flags.kind.development,
     });
-    Ok(checker.report(human, json))
-}
-
-fn fetch(flags: &Fetch) -> Result<Report, Failure> {
-    let url = find(flags.rpc.as_deref()).map_err(|none| Failure::new(Exit::Unfinished, "unreachable", &none))?;
-    let client = Client::new(url);
-    let failed = |error: ClientError| Failure::new(Exit::Failed, "not_fetched", &error);
-    let newest = client.call::<table::GetGlobalProof>(&GlobalProofQuery { headers: None }).map_err(failed)?;
-    let none = || Failure::text(Exit::Unfinished, "not_yet", "the node cannot prove this yet; try again later");
-    let bytes = if let Some(id) = &flags.payment {
-        client.call::<table::GetPaymentProof>(&ById { id: Hex32(id.0) }).map_err(failed)?.light.0
-    } else if let Some(address) = &flags.account {
-        let reply = client.call::<table::GetProof>(&ByAddress { address: address.clone().into() });
-        reply.map_err(failed)?.light.ok_or_else(none)?.0
-    } else if let (Some(object), Some(key)) = (&flags.object, &flags.key) {
-        let query = ObjectProofQuery { object: object.clone().into(), key: key.clone().into_bytes().into() };
-        client.call::<table::GetObjectProof>(&query).map_err(failed)?.light.ok_or_else(none)?.0
-    } else {
-        newest.bundle.0
-    };
-    durable::replace(&flags.out, &bytes).map_err(|error| Failure::file(&flags.out, &error))?;
-    let human = format!(
-        "wrote {} bytes to {}, not yet checked; check them with smt-node light verify",
-        bytes.len(),
-        flags.out.display()
-    );
-    Ok(Report::new(human, json!({ "number": newest.number, "epoch": newest.epoch, "bytes": bytes.len() })))
+    Ok(checker.report(lines.join("\n"), json))
 }
 
 fn export(flags: &Export) -> Result<Report, Failure> {

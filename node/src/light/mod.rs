@@ -3,6 +3,8 @@
 //! `smt-verify` checks the proofs. This module has the command line, the files and the export to snarkjs.
 
 mod cli;
+mod fetch;
+mod file;
 mod snarkjs;
 
 pub use cli::LightCommand;

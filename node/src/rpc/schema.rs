@@ -13,7 +13,8 @@ mod seats;
 pub use admin::{LogFilter, LogFilterSet};
 pub use bulk::{ByIds, Counters, IDS_PER_CALL_MAX, RefusedCount, StagesEvent, StagesText, Transactions};
 pub use global::{
-    GlobalProof, GlobalProofQuery, HandOvers, HandOversQuery, PaymentProof, SubmitGlobalProof, TakenGlobalProof,
+    GlobalProof, GlobalProofQuery, HandOvers, HandOversQuery, Link, LinkQuery, PaymentProof, SubmitGlobalProof,
+    TakenGlobalProof,
 };
 pub use objects::{
     AnswerEvent, CallerQuery, CallerReply, OPERATIONS_LIMIT_MAX, ObjectAnswer, ObjectEvent, ObjectInfo,

@@ -270,6 +270,11 @@ macro_rules! for_each_method {
                     Read, 20, None, &[UnknownTransaction, Pruned, NotYet, ShardUnavailable],
                     "Proves what took the seq of a payment (the payment itself, another one, or nothing) with the newest certified header \
              of the payer's shard. A wallet signs a payment again only if this proves that the first one will never be applied.";
+                "smt_getLink", GetLink, get_link, Followers, Past,
+                    schema::LinkQuery => schema::Link,
+                    Read, 20, None, &[UnknownShard, NotYet, Pruned, ShardUnavailable],
+                    "Proves that a shard's state of one epoch continues that of an earlier epoch: its history begins with the earlier history, \
+             and hand-overs lead from the earlier committee to its own.";
                 "smt_getSnapshot", GetSnapshot, get_snapshot, Followers, Past,
                     schema::SnapshotQuery => schema::Snapshot,
                     Read, 2, None, &[UnknownShard, NotYet, Pruned, NotAvailable, ShardUnavailable],

@@ -288,6 +288,10 @@ impl Backend for NodeBackend {
         self.answer::<GetSeqProof>((!self.here(home)).then_some(home), params).await
     }
 
+    async fn get_link(&self, params: schema::LinkQuery) -> Result<schema::Link, RpcError> {
+        self.link(params).await
+    }
+
     async fn get_snapshot(&self, params: schema::SnapshotQuery) -> Result<schema::Snapshot, RpcError> {
         self.snapshot(params).await
     }

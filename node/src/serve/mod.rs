@@ -6,7 +6,7 @@
 //!
 //! Payments go through [`bulk`] (sorts them by shard) and [`submit`] (in their home shard). [`lookup`] and [`receipts`]
 //! read them from `batches`; `past` reports deleted data. `objects` answers for shared objects, `cuts` for the hierarchy. `epochs` and `follow` serve
-//! subscriptions. [`local::proven`] holds the newest proof of the network's state.
+//! subscriptions. [`local::proven`] holds the newest proof of the network's state, and `link` connects two such states.
 //!
 //! For operators, [`health`] judges the node's state, [`measure`] collects metrics, [`local::watch`] checks disk and clock,
 //! `seats` shows changes of the committee, and `prune` deletes old epochs.
@@ -23,6 +23,7 @@ mod freshness;
 mod guard;
 pub mod health;
 mod info;
+mod link;
 pub mod local;
 pub mod lookup;
 pub mod measure;

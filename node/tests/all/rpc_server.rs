@@ -128,6 +128,9 @@ impl Backend for Examples {
     async fn get_seq_proof(&self, _: schema::ById) -> Result<schema::SeqProof, RpcError> {
         example()
     }
+    async fn get_link(&self, _: schema::LinkQuery) -> Result<schema::Link, RpcError> {
+        example()
+    }
     async fn get_snapshot(&self, _: schema::SnapshotQuery) -> Result<schema::Snapshot, RpcError> {
         example()
     }

@@ -26,7 +26,7 @@ impl Account {
         if !state.contains(&address) {
             return Err(PathError::Shard);
         }
-        let root = Root { hash: state.accounts, sum: state.supply };
+        let root = Root { hash: state.accounts, sum: state.header.supply };
         let length = usize::from(rest.u16()?);
         let proof = Proof::decode(rest.take(length)?).map_err(|_| Malformed("no trie proof"))?;
         let shown = proof.verify(&root, &address).map_err(|_| PathError::Trie)?;
@@ -43,6 +43,6 @@ impl Account {
             }
             _ => None,
         };
-        Ok(Account { address, epoch: state.epoch, entry })
+        Ok(Account { address, epoch: state.header.epoch, entry })
     }
 }

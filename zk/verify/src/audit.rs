@@ -2,8 +2,12 @@
 //!
 //! An account's seq counts its payments, so two states say how many it has made between them, and each can be proven. Incoming payments have no
 //! numbers. Their sum follows from the balances, and it cannot be negative.
+//!
+//! All files must belong to one history. So the later state needs a [link](mod@crate::link) to the earlier one, and each payment's file one to the
+//! later state.
 
-use crate::{Account, Payment};
+use crate::{Account, LinkError, Path, Payment, Shown};
+use alloc::vec::Vec;
 
 /// What has moved between two states of an account.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -19,9 +23,15 @@ pub struct Turnover {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum AuditError {
-    /// Two accounts, or the second state is the older one.
-    #[error("these are not an account's earlier and later state")]
-    States,
+    /// Not two states of one account, and payments.
+    #[error("expected two files of one account, and one file of each payment between them")]
+    Files,
+    /// The later state may be of another history.
+    #[error("the account's later file does not continue the earlier one: {0}")]
+    Link(LinkError),
+    /// A payment may be of another history.
+    #[error("the file of payment {0} does not continue the account's later file: {1}")]
+    PaymentLink(u64, LinkError),
     /// An account never goes.
     #[error("the later state does not have the account, which the earlier one has")]
     Gone,
@@ -33,9 +43,6 @@ pub enum AuditError {
         /// In the later one.
         after: u64,
     },
-    /// There is one state of an epoch.
-    #[error("two states of epoch {0} of the account's shard differ: its committee has signed both")]
-    Epoch(u64),
     /// Not the payments between the two states, each once and in order.
     #[error("payment {0} of the account, which lies between the two states, is missing or out of order")]
     Payment(u64),
@@ -47,18 +54,28 @@ pub enum AuditError {
     Balance,
 }
 
-/// Compares two states of an account, the earlier first, with all its payments between them in order of their seq. Each part has been
-/// shown by a file of its own, under the same genesis hash.
+/// Compares two states of an account, the earlier first, with all its payments between them in order of their seq. All paths must have
+/// been verified under one genesis hash.
 ///
 /// # Errors
 /// [`AuditError`].
-pub fn audit(before: &Account, after: &Account, payments: &[Payment]) -> Result<Turnover, AuditError> {
-    if before.address != after.address || before.epoch > after.epoch {
-        return Err(AuditError::States);
+pub fn audit(before: &Path, after: &Path, payments: &[Path]) -> Result<Turnover, AuditError> {
+    let (Shown::Account(first), Shown::Account(last)) = (&before.shown, &after.shown) else {
+        return Err(AuditError::Files);
+    };
+    if first.address != last.address {
+        return Err(AuditError::Files);
     }
-    if before.epoch == after.epoch && before.entry != after.entry {
-        return Err(AuditError::Epoch(after.epoch));
-    }
+    after.follows(before).map_err(AuditError::Link)?;
+    let linked = |path: &Path| {
+        let Shown::Payment(payment) = path.shown else { return Err(AuditError::Files) };
+        path.follows(after).map_err(|error| AuditError::PaymentLink(payment.seq, error))?;
+        Ok(payment)
+    };
+    turnover(first, last, &payments.iter().map(linked).collect::<Result<Vec<_>, _>>()?)
+}
+
+fn turnover(before: &Account, after: &Account, payments: &[Payment]) -> Result<Turnover, AuditError> {
     if before.entry.is_some() && after.entry.is_none() {
         return Err(AuditError::Gone);
     }
@@ -98,33 +115,30 @@ mod tests {
     fn what_is_left_over_came_in() {
         let (before, after) = (account(3, Some((100, 2))), account(9, Some((95, 4))));
         let both = [payment(2, 4), payment(3, 9)];
-        assert_eq!(audit(&before, &after, &both), Ok(Turnover { paid: 20, received: 15 }));
-        assert_eq!(audit(&before, &before, &[]), Ok(Turnover { paid: 0, received: 0 }));
-        assert_eq!(audit(&account(1, None), &account(2, Some((5, 0))), &[]), Ok(Turnover { paid: 0, received: 5 }));
+        assert_eq!(turnover(&before, &after, &both), Ok(Turnover { paid: 20, received: 15 }));
+        assert_eq!(turnover(&before, &before, &[]), Ok(Turnover { paid: 0, received: 0 }));
+        assert_eq!(turnover(&account(1, None), &account(2, Some((5, 0))), &[]), Ok(Turnover { paid: 0, received: 5 }));
     }
 
     #[test]
     fn histories_that_cannot_be_are_refused() {
-        let refused = |before, after| audit(&before, &after, &[]).unwrap_err();
+        let refused = |before, after| turnover(&before, &after, &[]).unwrap_err();
         let back = refused(account(3, Some((100, 5))), account(9, Some((100, 3))));
         assert_eq!(back, AuditError::Seq { before: 5, after: 3 });
         assert_eq!(refused(account(3, Some((0, 5))), account(9, None)), AuditError::Gone);
         assert_eq!(refused(account(3, Some((0, 0))), account(9, None)), AuditError::Gone);
-        assert_eq!(refused(account(3, Some((100, 5))), account(3, Some((170, 5)))), AuditError::Epoch(3));
-        assert_eq!(refused(account(3, None), account(3, Some((0, 0)))), AuditError::Epoch(3));
     }
 
     #[test]
     fn missing_and_foreign_payments_are_refused() {
         let (before, after) = (account(3, Some((100, 2))), account(9, Some((95, 4))));
         let [second, third] = [payment(2, 4), payment(3, 9)];
-        let refused = |payments: &[Payment]| audit(&before, &after, payments).unwrap_err();
+        let refused = |payments: &[Payment]| turnover(&before, &after, payments).unwrap_err();
         assert_eq!(refused(&[second]), AuditError::Payment(3));
         assert_eq!(refused(&[third, second]), AuditError::Payment(2));
         assert_eq!(refused(&[Payment { payer: [8; 32], ..second }, third]), AuditError::Payment(2));
         assert_eq!(refused(&[payment(2, 3), third]), AuditError::Payment(2), "the earlier state has it already");
         assert_eq!(refused(&[second, third, payment(4, 9)]), AuditError::Foreign(4));
-        assert_eq!(audit(&after, &before, &[]), Err(AuditError::States));
-        assert_eq!(audit(&account(3, Some((116, 2))), &after, &[second, third]), Err(AuditError::Balance));
+        assert_eq!(turnover(&account(3, Some((116, 2))), &after, &[second, third]), Err(AuditError::Balance));
     }
 }

@@ -1,9 +1,10 @@
 //! The light client: with a genesis hash alone it checks a network's state, and an account, a payment or a shared object in it.
 //!
-//! A **file** is a [`ProofFile`] (325 bytes: version, state, proof, opening), alone or with the path of an account, a
-//! payment or a value in a shared object's state after it ([`path`] has its bytes). [`verify_under`] checks that the
+//! A **file** is a [`ProofFile`] (325 bytes: version, state, proof, opening). It may be followed by the headers of all shards, or by the path of
+//! an account, a payment or a value in a shared object's state ([`path`] has the bytes). [`verify_under`] checks that the
 //! genesis hash commits to the key and that the proof holds under it, and follows the path from the proven root. So the
-//! key may come from anybody. [`audit()`] compares what several files have shown of one account.
+//! key may come from anybody. [`Path::follows`] checks that a file continues an earlier one, and [`audit()`]
+//! compares what several files have shown of one account.
 //!
 //! **Development networks** are proven under built-in keys, see [`verify_development`]. Anybody can run their set-up again and prove anything, so
 //! these proofs protect nobody.
@@ -13,9 +14,9 @@
 //! shard's supply on the way to each account shown, so accounts shown never have more together than there is. What it does
 //! not show:
 //!
-//! - that the state is recent, or the only one. Between two proofs nothing links a shard's header to the one proven before: a committee that
-//!   signs two histories (among three, one replica that signs both is enough) can leave out in a later proof what an earlier one had. Who
-//!   keeps files finds it by [`audit()`].
+//! - that the state is recent, or the only one. Anybody can start a proof from any earlier proof, and keep the old header of any shard. So a
+//!   higher number means nothing, and a file is only as recent as [`Verified::time_us`] says. A committee that signs two histories (among
+//!   three, one replica that signs both is enough) can have both proven. A reader who keeps files detects that with a [link].
 //! - that payers signed their payments, which is what the committees vouch for, and what a payment's path shows of that one.
 //!
 //! It shares only the trie's format (smt-trie-proof) with the node, so it is an independent implementation.
@@ -35,6 +36,8 @@ pub mod account;
 mod audit;
 mod circuits;
 mod groth16;
+pub mod header;
+pub mod link;
 pub mod object;
 pub mod path;
 pub mod payment;
@@ -47,8 +50,10 @@ pub use account::Account;
 pub use audit::{AuditError, Turnover, audit};
 pub use circuits::{CIRCUITS, Circuit, circuit};
 pub use groth16::{KEY_BYTES, KeyError, PROOF_BYTES, VerifyingKey};
+pub use header::Header;
+pub use link::LinkError;
 pub use object::ObjectEntry;
-pub use path::{PathError, Shown};
+pub use path::{Path, PathError, Shown};
 pub use payment::Payment;
 pub use read::Malformed;
 pub use state::{OPENING_BYTES, Opening, PROOF_FILE_BYTES, PROOF_FILE_VERSION, ProofFile, STATE_BYTES, State};
@@ -58,14 +63,20 @@ use path::Levels;
 use poseidon::Poseidon;
 use read::Rest;
 
+/// Longest file: the deepest path and the longest value, with a link over all hand-overs that a shard of nine replicas can have.
+pub const FILE_BYTES_MAX: usize = 1 << 20;
+
 /// What a valid file proves.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use]
 pub struct Verified {
     /// The network's state.
     pub state: State,
-    /// What is at the end of the file's path, if it has one.
-    pub shown: Option<Shown>,
+    /// The date of the file, microseconds since the Unix epoch; 0 for genesis. It is the time of the header in the path, or else of the oldest
+    /// header. `None` if the file lacks the headers to tell.
+    pub time_us: Option<u64>,
+    /// The file's path, if it has one.
+    pub path: Option<Path>,
 }
 
 /// Why a file is refused.
@@ -102,15 +113,15 @@ pub fn verify_development(file: &[u8], genesis: &[u8; 32]) -> Result<Verified, R
     let circuit = CIRCUITS.iter().find(|circuit| circuit.vk_hash == state.vk_hash).ok_or(Refused::OtherKey)?;
     // Built-in keys are checked by a test.
     let key = VerifyingKey::read_built_in(circuit.key).map_err(|_| Refused::OtherKey)?;
-    check(&key, &circuit.vk_hash, file, genesis, circuit.level..=circuit.level)
+    check(&key, &circuit.vk_hash, file, genesis, &(circuit.level..=circuit.level))
 }
 
 /// Checks a path, the part of a file behind its proof file, against the global root of a state that has been proven.
 ///
 /// # Errors
 /// [`PathError`].
-pub fn verify_path(path: &[u8], global_root: &[u8; 32]) -> Result<Shown, PathError> {
-    path::verify(Rest(path), global_root, LEVELS, &mut Poseidon::default())
+pub fn verify_path(path: &[u8], global_root: &[u8; 32]) -> Result<Path, PathError> {
+    path::verify(Rest(path), global_root, &LEVELS, &mut Poseidon::default())
 }
 
 /// Checks a file for the network with this genesis hash, under a key with this hash. The caller computes the hash from the key.
@@ -124,7 +135,7 @@ pub fn verify_under(
     file: &[u8],
     genesis: &[u8; 32],
 ) -> Result<Verified, Refused> {
-    check(key, vk_hash, file, genesis, LEVELS)
+    check(key, vk_hash, file, genesis, &LEVELS)
 }
 
 fn check(
@@ -132,7 +143,7 @@ fn check(
     vk_hash: &[u8; 32],
     file: &[u8],
     genesis: &[u8; 32],
-    levels: Levels,
+    levels: &Levels,
 ) -> Result<Verified, Refused> {
     let (mut rest, mut poseidon) = (Rest(file), Poseidon::default());
     let ProofFile { state, proof, opening } = ProofFile::read(&mut rest)?;
@@ -148,9 +159,16 @@ fn check(
     if !key.verify(&proof, state.hash(&mut poseidon)?) {
         return Err(Refused::Proof);
     }
-    let shown = match rest.0 {
-        [] => None,
-        _ => Some(path::verify(rest, &state.global_root, levels, &mut poseidon)?),
+    let (time_us, path) = match rest.0 {
+        // The state names its smallest epoch, and only epoch 0 has a known time.
+        [] => ((state.epoch == 0).then_some(0), None),
+        [path::HEADERS, headers @ ..] => {
+            (Some(path::oldest_time(Rest(headers), &state.global_root, levels, &mut poseidon)?), None)
+        }
+        _ => {
+            let path = path::verify(rest, &state.global_root, levels, &mut poseidon)?;
+            (Some(path.header.time_us), Some(path))
+        }
     };
-    Ok(Verified { state, shown })
+    Ok(Verified { state, time_us, path })
 }

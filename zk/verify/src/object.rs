@@ -3,8 +3,8 @@
 //! Bytes: object (32), key (length u16, then the key), value (0, or 1, length u32 and the value), and to the end the object trie's proof in its own
 //! encoding (smt-trie-proof).
 
-use crate::path::{PathError, State, hash};
-use crate::read::{Malformed, Rest};
+use crate::path::{PathError, State};
+use crate::read::{Malformed, Rest, hash};
 use alloc::vec::Vec;
 use smt_trie_proof::{Proof, Root};
 
@@ -49,6 +49,6 @@ impl ObjectEntry {
         if shown.value() != value.map(|value| hash(VALUE_CONTEXT, &[value])).as_ref().map(|digest| &digest[..]) {
             return Err(PathError::Trie);
         }
-        Ok(ObjectEntry { object, epoch: state.epoch, key: key.to_vec(), value: value.map(<[u8]>::to_vec) })
+        Ok(ObjectEntry { object, epoch: state.header.epoch, key: key.to_vec(), value: value.map(<[u8]>::to_vec) })
     }
 }

@@ -1,31 +1,48 @@
 //! Paths from a proven global root to a header, from there to its shard's state, and on to an account, a payment or a shared object.
 //!
 //! Bytes: kind (1: an [account](mod@crate::account), 2: a [payment](mod@crate::payment), 3: a value in an
-//! [object](mod@crate::object)'s state), header, siblings of the header's leaf (two of 32 bytes a level, the leaf's
+//! [object](mod@crate::object)'s state), [header](mod@crate::header), siblings of the header's leaf (two of 32 bytes a level, the leaf's
 //! level first), what S is the hash of beside the account trie's sum, which is the header's supply (roots of accounts,
 //! outbox, cursors, history and objects, 32 each; end of the log: position u64, entry 32), and then what the kind has.
 //!
-//! A header: network (u32), shard (level u8, index u32), epoch (u64), predecessor (32), S (32), supply (u64), vector (32),
-//! Lamport (u64), dense time (u64, u32, u8, u32), committee (32), next committee (32), rules (u16), more (32), number of levels
-//! (u32), a level's two entries (u128, u128, u64 each), links (32). Numbers are little endian; committee, next committee and more are field
-//! elements, big endian.
+//! A [link](mod@crate::link) may stand before the path: the byte 5, its length (u32) and its bytes.
+//!
+//! In place of a path, a file may have the byte 4 and the headers of all shards, in shard order. They give the proof its date.
 
 use crate::account::Account;
+use crate::header::Header;
+use crate::link::Link;
 use crate::object::ObjectEntry;
 use crate::payment::Payment;
 use crate::poseidon::Poseidon;
-use crate::read::{Malformed, Rest, element, halves};
+use crate::read::{Malformed, Rest, element, hash};
 use alloc::vec::Vec;
 use ark_bn254::Fr;
 use core::ops::RangeInclusive;
-use smt_trie_proof::leading_trits;
+use smt_trie_proof::{HistoryRoot, leading_trits};
 
-/// BLAKE3 derive-key context of S.
+/// First byte of the headers of all shards.
+pub(crate) const HEADERS: u8 = 4;
+/// First byte of a link.
+const LINK: u8 = 5;
+/// BLAKE3 derive-key contexts of S and of a history's root.
 const STATE_CONTEXT: &str = "smt 2026-11-20 shard state";
-/// Deepest hierarchy.
-const LEVEL_MAX: u8 = 9;
+const HISTORY_CONTEXT: &str = "smt 2026-11-20 history root";
 /// Trits of [`leading_trits`].
 const LEADING: u32 = 40;
+
+/// A valid path.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[must_use]
+pub struct Path {
+    /// The header that it goes through. Its time is the date of what is shown; other shards' headers in the proof may be much newer.
+    pub header: Header,
+    /// What is at its end.
+    pub shown: Shown,
+    /// The history's commitment.
+    pub(crate) history: [u8; 32],
+    pub(crate) link: Option<Link>,
+}
 
 /// What a path has shown.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -90,24 +107,22 @@ pub enum PathError {
     /// The payment is not among those of its epoch, or these are not in the shard's history.
     #[error("the payment is not in the shard's history")]
     History,
+    /// The link's consistency proof does not end at the shard's history.
+    #[error("the link does not lead to the shard's history")]
+    Consistency,
+    /// A hand-over in the link lacks a quorum, or the hand-overs do not lead to the header's committee.
+    #[error("the link's hand-overs are not signed by their committees, or do not lead to the header's committee")]
+    HandOver,
 }
 
-/// BLAKE3 of several parts, one after another, under a derive-key context.
-pub(crate) fn hash(context: &str, parts: &[&[u8]]) -> [u8; 32] {
-    let mut hasher = blake3::Hasher::new_derive_key(context);
-    for part in parts {
-        hasher.update(part);
-    }
-    *hasher.finalize().as_bytes()
+/// What a shard's state holds of its history.
+pub(crate) fn history_commitment(root: &HistoryRoot) -> [u8; 32] {
+    hash(HISTORY_CONTEXT, &[&root.size.to_le_bytes(), &root.hash])
 }
 
 /// A shard's state under a proven root.
 pub(crate) struct State {
-    pub(crate) network: u32,
-    level: u8,
-    index: u32,
-    pub(crate) epoch: u64,
-    pub(crate) supply: u64,
+    pub(crate) header: Header,
     /// Root hash of the account trie.
     pub(crate) accounts: [u8; 32],
     /// The history's commitment.
@@ -120,14 +135,11 @@ impl State {
     fn open(
         rest: &mut Rest<'_>,
         global_root: &[u8; 32],
-        levels: Levels,
+        levels: &Levels,
         poseidon: &mut Poseidon,
     ) -> Result<State, PathError> {
-        let Header { network, level, index, epoch, state, supply, digest } = Header::read(rest, poseidon)?;
-        if !levels.contains(&level) {
-            return Err(PathError::Level(level));
-        }
-        if climb(digest, level, index, rest, poseidon)? != element(global_root)? {
+        let (header, leaf) = header_and_leaf(rest, levels, poseidon)?;
+        if climb(leaf, header.level, header.index, rest, poseidon)? != element(global_root)? {
             return Err(PathError::Root);
         }
         let accounts: [u8; 32] = rest.array()?;
@@ -135,61 +147,25 @@ impl State {
         let history: [u8; 32] = rest.array()?;
         let objects: [u8; 32] = rest.array()?;
         let log = rest.take(8 + 32)?;
-        if hash(STATE_CONTEXT, &[&accounts, &supply.to_le_bytes(), links, &history, &objects, log]) != state {
+        let supply = header.supply.to_le_bytes();
+        if hash(STATE_CONTEXT, &[&accounts, &supply, links, &history, &objects, log]) != header.state {
             return Err(PathError::State);
         }
-        Ok(State { network, level, index, epoch, supply, accounts, history, objects })
+        Ok(State { header, accounts, history, objects })
     }
 
     /// Whether an address lives in this shard.
     pub(crate) fn contains(&self, address: &[u8; 32]) -> bool {
-        leading_trits(address) / 3u64.pow(LEADING - u32::from(self.level)) == u64::from(self.index)
+        leading_trits(address) / 3u64.pow(LEADING - u32::from(self.header.level)) == u64::from(self.header.index)
     }
 }
 
-/// What is used of a header, and its digest.
-struct Header {
-    network: u32,
-    level: u8,
-    index: u32,
-    epoch: u64,
-    state: [u8; 32],
-    supply: u64,
-    digest: Fr,
-}
-
-impl Header {
-    fn read(rest: &mut Rest<'_>, poseidon: &mut Poseidon) -> Result<Header, Malformed> {
-        let mut fields = Vec::with_capacity(22 + 6 * usize::from(LEVEL_MAX));
-        let network = rest.u32()?;
-        let (level, index, epoch) = (rest.u8()?, rest.u32()?, rest.u64()?);
-        if level > LEVEL_MAX || index >= 3u32.pow(u32::from(level)) {
-            return Err(Malformed("no such shard"));
-        }
-        fields.extend([Fr::from(network), Fr::from(level), Fr::from(index), Fr::from(epoch)]);
-        fields.extend(halves(&rest.array()?));
-        let state = rest.array()?;
-        fields.extend(halves(&state));
-        let supply = rest.u64()?;
-        fields.push(Fr::from(supply));
-        fields.extend(halves(&rest.array()?));
-        fields.push(Fr::from(rest.u64()?));
-        fields.extend([Fr::from(rest.u64()?), Fr::from(rest.u32()?), Fr::from(rest.u8()?), Fr::from(rest.u32()?)]);
-        fields.extend([
-            element(&rest.array()?)?,
-            element(&rest.array()?)?,
-            Fr::from(rest.u16()?),
-            element(&rest.array()?)?,
-        ]);
-        if rest.u32()? != u32::from(level) {
-            return Err(Malformed("a header with other levels than its shard"));
-        }
-        for _ in 0..2 * level {
-            fields.extend([Fr::from(rest.u128()?), Fr::from(rest.u128()?), Fr::from(rest.u64()?)]);
-        }
-        fields.extend(halves(&rest.array()?));
-        Ok(Header { network, level, index, epoch, state, supply, digest: poseidon.hash_many(&fields) })
+fn header_and_leaf(rest: &mut Rest<'_>, levels: &Levels, poseidon: &mut Poseidon) -> Result<(Header, Fr), PathError> {
+    let (header, leaf) = Header::read(rest)?;
+    if !levels.contains(&header.level) {
+        return Err(PathError::Level(header.level));
     }
+    Ok((header, leaf.hash(poseidon)))
 }
 
 /// The root above a leaf with the siblings that follow in `rest`.
@@ -211,19 +187,48 @@ fn climb(leaf: Fr, level: u8, mut index: u32, rest: &mut Rest<'_>, poseidon: &mu
 /// them passes for a header, and no header for one of another level.
 pub(crate) type Levels = RangeInclusive<u8>;
 
-/// Checks a path against a global root.
+/// Checks a path, and its link if it has one, against a global root.
 pub(crate) fn verify(
     mut rest: Rest<'_>,
     global_root: &[u8; 32],
-    levels: Levels,
+    levels: &Levels,
     poseidon: &mut Poseidon,
-) -> Result<Shown, PathError> {
-    let kind = rest.u8()?;
-    let state = State::open(&mut rest, global_root, levels, poseidon)?;
-    match kind {
-        1 => Account::verify(&state, rest).map(Shown::Account),
-        2 => Payment::verify(&state, rest).map(Shown::Payment),
-        3 => ObjectEntry::verify(&state, rest).map(Shown::Object),
-        _ => Err(Malformed("of an unknown kind").into()),
+) -> Result<Path, PathError> {
+    let (mut kind, mut link) = (rest.u8()?, None);
+    if kind == LINK {
+        let length = usize::try_from(rest.u32()?).map_err(|_| Malformed("it ends early"))?;
+        link = Some(Rest(rest.take(length)?));
+        kind = rest.u8()?;
     }
+    let state = State::open(&mut rest, global_root, levels, poseidon)?;
+    let shown = match kind {
+        1 => Shown::Account(Account::verify(&state, rest)?),
+        2 => Shown::Payment(Payment::verify(&state, rest)?),
+        3 => Shown::Object(ObjectEntry::verify(&state, rest)?),
+        _ => return Err(Malformed("of an unknown kind").into()),
+    };
+    let State { header, history, .. } = state;
+    let link = link.map(|link| Link::verify(link, &header, &history, poseidon)).transpose()?;
+    Ok(Path { header, shown, history, link })
+}
+
+/// Checks the headers of all shards against a global root. Returns the time of the oldest one.
+pub(crate) fn oldest_time(
+    mut rest: Rest<'_>,
+    global_root: &[u8; 32],
+    levels: &Levels,
+    poseidon: &mut Poseidon,
+) -> Result<u64, PathError> {
+    let (first, leaf) = header_and_leaf(&mut rest, levels, poseidon)?;
+    let (mut nodes, mut oldest) = (Vec::from([leaf]), first.time_us);
+    for _ in 1..3u32.pow(u32::from(first.level)) {
+        let (header, leaf) = header_and_leaf(&mut rest, &(first.level..=first.level), poseidon)?;
+        nodes.push(leaf);
+        oldest = oldest.min(header.time_us);
+    }
+    rest.end()?;
+    while nodes.len() > 1 {
+        nodes = nodes.chunks(3).map(|children| poseidon.hash(children)).collect();
+    }
+    if nodes == [element(global_root)?] { Ok(oldest) } else { Err(PathError::Root) }
 }

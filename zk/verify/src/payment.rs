@@ -6,8 +6,8 @@
 //! A signed payment: network (u32), payer's key (32), seq (u64), payee (32), amount (u64), memo (length u32, at most 64 bytes), after (u64),
 //! signature (64). Numbers are little endian.
 
-use crate::path::{PathError, State, hash};
-use crate::read::{Malformed, Rest};
+use crate::path::{PathError, State, history_commitment};
+use crate::read::{Malformed, Rest, hash};
 use crate::signature::is_signed;
 use smt_trie_proof::{InclusionProof, Proof, Root};
 
@@ -16,7 +16,6 @@ const ADDRESS: &str = "smt 2026-11-20 account address";
 const PAYMENT: &str = "smt 2026-11-20 payment";
 const TRANSACTION_KEY: &str = "smt 2026-11-20 transaction key";
 const EPOCH_TRANSACTIONS: &str = "smt 2026-11-20 epoch transactions";
-const HISTORY: &str = "smt 2026-11-20 history root";
 
 /// Longest memo.
 const MEMO_MAX: usize = 64;
@@ -41,14 +40,14 @@ pub struct Payment {
 
 impl Payment {
     pub(crate) fn verify(state: &State, mut rest: Rest<'_>) -> Result<Payment, PathError> {
-        let signed = rest.0;
+        let start = rest;
         let (network, key) = (rest.u32()?, rest.array()?);
         let (seq, payee, amount) = (rest.u64()?, rest.array()?, rest.u64()?);
         let memo = usize::try_from(rest.u32()?).ok().filter(|length| *length <= MEMO_MAX);
         rest.take(memo.ok_or(Malformed("a memo is too long"))?)?;
         rest.u64()?;
-        let id = hash(PAYMENT, &[&signed[..signed.len() - rest.0.len()]]);
-        if network != state.network || !is_signed(&key, &id, &rest.array()?) {
+        let id = hash(PAYMENT, &[rest.since(start)]);
+        if network != state.header.network || !is_signed(&key, &id, &rest.array()?) {
             return Err(PathError::Signature);
         }
         let payer = hash(ADDRESS, &[&key]);
@@ -64,9 +63,8 @@ impl Payment {
         let history = InclusionProof::decode(rest.take(length)?).map_err(|_| Malformed("no proof of a history"))?;
         let entry = hash(EPOCH_TRANSACTIONS, &[&epoch.to_le_bytes(), &transactions, &count.to_le_bytes()]);
         // The first epoch is entry 0, and each has one.
-        let is_its_place = history.index().checked_add(1) == Some(epoch) && history.size() == state.epoch;
-        let root = history.root(&entry);
-        if !is_its_place || hash(HISTORY, &[&root.size.to_le_bytes(), &root.hash]) != state.history {
+        let is_its_place = history.index().checked_add(1) == Some(epoch) && history.size() == state.header.epoch;
+        if !is_its_place || history_commitment(&history.root(&entry)) != state.history {
             return Err(PathError::History);
         }
         let slot = hash(TRANSACTION_KEY, &[&payer, &seq.to_le_bytes()]);

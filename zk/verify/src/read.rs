@@ -1,4 +1,4 @@
-//! Reading bytes in their one form.
+//! Reading bytes in their one form, and hashing them.
 
 use ark_bn254::Fr;
 use ark_ff::{BigInt, PrimeField as _};
@@ -43,9 +43,23 @@ impl<'a> Rest<'a> {
         Ok(u128::from_le_bytes(self.array()?))
     }
 
+    /// The bytes that have been read since `start`.
+    pub(crate) fn since(&self, start: Rest<'a>) -> &'a [u8] {
+        &start.0[..start.0.len() - self.0.len()]
+    }
+
     pub(crate) fn end(&self) -> Result<(), Malformed> {
         if self.0.is_empty() { Ok(()) } else { Err(Malformed("bytes after the end")) }
     }
+}
+
+/// BLAKE3 of several parts, one after another, under a derive-key context.
+pub(crate) fn hash(context: &str, parts: &[&[u8]]) -> [u8; 32] {
+    let mut hasher = blake3::Hasher::new_derive_key(context);
+    for part in parts {
+        hasher.update(part);
+    }
+    *hasher.finalize().as_bytes()
 }
 
 /// An element of the scalar field, big endian and below the modulus.

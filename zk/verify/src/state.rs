@@ -33,8 +33,9 @@ pub struct State {
     pub supply: u64,
     /// The smallest shard epoch of the cut.
     pub epoch: u64,
-    /// Time of the newest header, microseconds since the Unix epoch; 0 at genesis.
-    pub time_us: u64,
+    /// Time of the newest header, microseconds since the Unix epoch; 0 at genesis. It does not date the state, because any other
+    /// header may be much older: see [`Verified::time_us`](crate::Verified::time_us).
+    pub newest_us: u64,
 }
 
 impl State {
@@ -46,7 +47,7 @@ impl State {
             global_root: rest.array()?,
             supply: rest.u64()?,
             epoch: rest.u64()?,
-            time_us: rest.u64()?,
+            newest_us: rest.u64()?,
         })
     }
 
@@ -63,7 +64,7 @@ impl State {
             element(&self.global_root)?,
             Fr::from(self.supply),
             Fr::from(self.epoch),
-            Fr::from(self.time_us),
+            Fr::from(self.newest_us),
         ]))
     }
 }

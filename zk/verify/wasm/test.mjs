@@ -14,7 +14,7 @@ const shown = verifyDevelopment(file, genesis);
 assert.deepEqual([shown.number, shown.epoch, shown.global_root.length], ["0", "0", 64]);
 assert.throws(() => verifyDevelopment(file, "11".repeat(32)), /another genesis/);
 assert.throws(() => verifyDevelopment(file.subarray(1), genesis), /malformed/);
-assert.throws(() => verifyDevelopment(Buffer.alloc(160 << 10), genesis), /too long/);
+assert.throws(() => verifyDevelopment(Buffer.alloc((1 << 20) + 1), genesis), /too long/);
 assert.throws(() => verifyDevelopment(file, "11"), /64 hex digits/);
 for (let byte = 0; byte < file.length; byte += 7) {
   const flipped = Buffer.from(file);

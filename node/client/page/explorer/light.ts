@@ -3,12 +3,14 @@ import { useEffect, useState } from "preact/hooks";
 import { lightClient } from "../../../../zk/verify/wasm/light.mjs";
 import { addressBytes } from "../../src/index.js";
 import { home } from "./net.js";
+import { type GlobalProof } from "./rpc.js";
 
 /** What a proof shows. Amounts and numbers are texts. */
 export interface Shown {
   number: string;
   epoch: string;
-  time_us: string;
+  /** The time of the header in the file's path, or else of its oldest header; null if the file has no header. */
+  time_us: string | null;
   supply: string;
   global_root: string;
   account?: { address: string; epoch: string; exists: boolean; balance: string; next_seq: string };
@@ -34,6 +36,9 @@ async function load(): Promise<(file: Uint8Array, genesis: string) => Shown> {
 
 /** An address as proofs have it. */
 export const keyOf = (address: string) => bytesToHex(addressBytes(address));
+
+/** A proof with the headers that date it, as a file. */
+export const dated = ({ bundle, headers }: GlobalProof) => `${bundle}04${headers.join("")}`;
 
 /** Checks a proof file in this page. */
 export async function check(file: string, genesis: string): Promise<Checked> {

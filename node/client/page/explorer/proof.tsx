@@ -1,6 +1,6 @@
 import { type ComponentChildren } from "preact";
 import { useEffect } from "preact/hooks";
-import { type Checked, type Shown, useCheck } from "./light.js";
+import { type Checked, dated, type Shown, useCheck } from "./light.js";
 import { kept, type Reply, useReply } from "./net.js";
 import { type GlobalProof, type NodeInfo } from "./rpc.js";
 import { Amount, Facts, grouped, Name, Trouble } from "./text.js";
@@ -13,6 +13,17 @@ const pinned = () => kept(PLACE);
 /** What proofs are checked against: nothing if another network is pinned, or if this page does not know the network's keys. */
 const genesisToCheck = ({ address_prefix, genesis_hash }: NodeInfo) =>
   address_prefix === "smtdev" && (pinned() ?? genesis_hash) === genesis_hash ? genesis_hash : undefined;
+
+/** Age from which a state is called old, as in `smt-node light verify`. */
+const OLD_MS = 3_600_000;
+
+/** The date of what a proof shows, with a warning if that is long ago. */
+function dateOf({ time_us }: Shown): string {
+  if (time_us === null) return "an unknown date";
+  const ms = Number(time_us) / 1000;
+  const date = ms === 0 ? "genesis" : new Date(ms).toLocaleString();
+  return Date.now() - ms >= OLD_MS ? `${date} (old: it may have changed since)` : date;
+}
 
 interface EvidenceOf {
   of: Reply<{ light?: string }>;
@@ -32,7 +43,7 @@ export function Evidence({ of: { reply, error }, info, what, shows, then }: Evid
   useEffect(() => void (text && then?.()), [!text]);
   if (unable) return <p class="trouble" role="status">This browser cannot check the proof: {unable}.</p>;
   if (refused) return <p class="trouble" role="alert">The node's proof of this {what} is FALSE: {refused}.</p>;
-  if (text) return <p class="good">This browser has checked the proof: {text}.</p>;
+  if (text) return <p class="good">This browser has checked the proof: {text}. Its state is from {dateOf(shown!)}.</p>;
   if (shown) return <p class="trouble" role="alert">The node's proof is about another {what}.</p>;
   return genesis ? <Trouble of={error} what="Its proof" /> : null;
 }
@@ -46,9 +57,9 @@ export interface Proven {
 
 /** The newest proof, checked in this page. A false one turns the page red. */
 export function useProof(info: NodeInfo | undefined): Proven {
-  const { reply: proof, error } = useReply<GlobalProof>("smt_getGlobalProof", {}, 5000);
+  const { reply: proof, error } = useReply<GlobalProof>("smt_getGlobalProof", { headers: true }, 5000);
   const foreign = info !== undefined && pinned() !== undefined && pinned() !== info.genesis_hash;
-  const checked = useCheck(proof?.bundle, info && genesisToCheck(info));
+  const checked = useCheck(proof && dated(proof), info && genesisToCheck(info));
   const isFalse = checked?.refused !== undefined;
   useEffect(() => void document.documentElement.classList.toggle("false", isFalse), [isFalse]);
   const none = info && info.address_prefix !== "smtdev" ? "This page knows the keys of development networks only. 'smt-node light verify' checks others." : undefined;
@@ -76,7 +87,7 @@ export function ProofPage({ info, proven }: { info?: NodeInfo; proven: Proven })
     <main>
       <h1>Proof</h1>
       <p>
-        One proof of 325 bytes stands for the whole history of the network. This page checks it, and so finds a node that errs. A node that
+        One proof of 325 bytes stands for the state of the whole network. This page checks it, and so finds a node that errs. A node that
         cheats could also serve another page: against that, check proofs with <code>smt-node light verify</code> on your machine.
       </p>
       {shown ? (
@@ -84,11 +95,11 @@ export function ProofPage({ info, proven }: { info?: NodeInfo; proven: Proven })
           <p class="good">Checked in {Math.ceil(checked!.ms)} ms.</p>
           <Facts
             of={[
-              ["It says", <>Quorums of all shards have signed the states up to epoch {grouped(shown.epoch)}, each of which follows from the one before, back to genesis. All accounts and all money on its way hold <Amount of={shown.supply} />, as at genesis.</>],
+              ["It says", <>Every shard has reached epoch {grouped(shown.epoch)} or a later one, in a state signed by a committee that descends from genesis. All accounts and all money on its way hold <Amount of={shown.supply} />, as at genesis.</>],
               ["It does not say", "That this is the newest state, or that no quorum has signed another one. On a development network anybody can forge a proof: its keys are public."],
               ["Proof", grouped(shown.number)],
               ["Root", <Name of={shown.global_root} />],
-              ["Time of the state", new Date(Number(shown.time_us) / 1000).toLocaleString()],
+              ["Oldest shard state", dateOf(shown)],
             ]}
           />
         </section>

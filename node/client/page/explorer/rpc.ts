@@ -94,4 +94,5 @@ export interface GlobalProof {
   number: string;
   epoch: string;
   bundle: string;
+  headers: string[];
 }

@@ -26,7 +26,7 @@ pub(crate) fn proof_file(bytes: &[u8]) -> Answer {
 /// A proven global root, then the path under it.
 pub(crate) fn path(bytes: &[u8]) -> Answer {
     let (root, path) = bytes.split_first_chunk::<32>().ok_or("no root")?;
-    let shown = smt_verify::verify_path(path, root).map_err(text)?;
+    let shown = smt_verify::verify_path(path, root).map_err(text)?.shown;
     Ok(shown.account().map_or("a payment".to_owned(), |account| format!("{}", account.entry.is_some())))
 }
 

@@ -19,7 +19,8 @@ dto! {
         number: Decimal<u64>,
         /// Smallest shard epoch of the proven cut.
         epoch: Decimal<u64>,
-        /// A proof file of 325 bytes. `smt-node light verify` needs only this and the genesis hash.
+        /// A proof file of 325 bytes. `smt-node light verify` needs only this and the genesis hash. It can tell the proof's date only if the
+        /// byte 4 and all `headers` are appended.
         bundle: HexBytes,
     } optional {
         /// The headers of the proven cut, in shard order, without signatures. The next proof starts from them.
@@ -40,7 +41,7 @@ dto! {
 dto! {
     /// Reply of `smt_submitGlobalProof`.
     reply TakenGlobalProof {
-        /// Whether this is now the node's newest proof. If not, it already has a newer one.
+        /// Whether this is now the node's newest proof. If not, it takes no shard forward from the node's proof, or takes one back.
         newest: bool,
     }
 }
@@ -54,6 +55,27 @@ dto! {
         epoch: Decimal<u64>,
         /// The newest global proof with this payment's path from the proven root, at most 4 KB: a file for `smt-node light verify`.
         light: HexBytes,
+    }
+}
+
+dto! {
+    /// Request of `smt_getLink`.
+    checked LinkQuery {
+        /// The shard.
+        shard: ShardWord,
+        /// The shard's epoch in the earlier proof file.
+        from: Decimal<u64>,
+        /// Its epoch in the later one; at least `from`.
+        to: Decimal<u64>,
+    }
+}
+
+dto! {
+    /// Reply of `smt_getLink`.
+    reply Link {
+        /// The link. Insert it into the later file after the first 325 bytes, for `smt-node light verify --after`. Empty if
+        /// both epochs are the same.
+        link: HexBytes,
     }
 }
 

@@ -117,6 +117,13 @@ impl Default for schema::GlobalCutQuery {
     }
 }
 
+impl Check for schema::LinkQuery {
+    fn check(&self) -> Result<(), String> {
+        let (from, to) = (self.from.0, self.to.0);
+        if from <= to { Ok(()) } else { Err(format!("to is {to}; it must be at least from, which is {from}")) }
+    }
+}
+
 impl Check for schema::Subscribe {
     fn check(&self) -> Result<(), String> {
         let given = (self.id.is_some(), self.address.is_some(), self.stages.as_deref());

@@ -10,15 +10,15 @@
 //! The module asks its host for nothing: it has no imports, no clock and no randomness.
 #![allow(unsafe_code, reason = "names of exported functions count as unsafe; there is no other unsafe code")]
 
-use smt_verify::{Account, ObjectEntry, Payment, Shown, Verified};
+use smt_verify::{Account, ObjectEntry, Payment, Shown, State, Verified};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// Question, then answer.
 static INPUT: Mutex<Vec<u8>> = Mutex::new(Vec::new());
 static OUTPUT: Mutex<String> = Mutex::new(String::new());
 
-/// Longest question: a proof file with the deepest path and the longest value.
-const INPUT_MAX: usize = 160 << 10;
+/// Longest question.
+const INPUT_MAX: usize = 32 + smt_verify::FILE_BYTES_MAX;
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
@@ -28,8 +28,9 @@ fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// What was shown. Numbers are texts: JavaScript's end at 2^53.
-fn json(Verified { state, shown }: &Verified) -> String {
+/// What was shown. Numbers are texts: JavaScript's end at 2^53. `time_us` is the file's date, or null if it has none.
+fn json(state: &State, time_us: Option<u64>, shown: Option<&Shown>) -> String {
+    let time_us = time_us.map_or("null".to_owned(), |time_us| format!(r#""{time_us}""#));
     let path = match shown {
         None => String::new(),
         Some(Shown::Account(Account { address, epoch, entry })) => {
@@ -52,10 +53,9 @@ fn json(Verified { state, shown }: &Verified) -> String {
         }
     };
     format!(
-        r#"{{"number":"{}","epoch":"{}","time_us":"{}","supply":"{}","global_root":"{}"{path}}}"#,
+        r#"{{"number":"{}","epoch":"{}","time_us":{time_us},"supply":"{}","global_root":"{}"{path}}}"#,
         state.number,
         state.epoch,
-        state.time_us,
         state.supply,
         hex(&state.global_root)
     )
@@ -63,10 +63,12 @@ fn json(Verified { state, shown }: &Verified) -> String {
 
 fn answer(question: &[u8]) -> Result<String, String> {
     let (genesis, file) = question.split_first_chunk::<32>().ok_or("the question has no genesis hash")?;
-    smt_verify::verify_development(file, genesis).map(|shown| json(&shown)).map_err(|refused| refused.to_string())
+    let Verified { state, time_us, path } =
+        smt_verify::verify_development(file, genesis).map_err(|refused| refused.to_string())?;
+    Ok(json(&state, time_us, path.as_ref().map(|path| &path.shown)))
 }
 
-/// Makes room for a question of `length` bytes; its address, or 0 beyond 160 KiB.
+/// Makes room for a question of `length` bytes; its address, or 0 if the file is longer than 1 MiB.
 #[unsafe(no_mangle)]
 pub extern "C" fn smt_input(length: usize) -> usize {
     if length > INPUT_MAX {
@@ -112,7 +114,7 @@ mod tests {
     fn a_question_is_answered_with_what_was_shown_or_why_nothing_was() {
         let genesis = &PROOF_FILE[41..73];
         let shown = answer(&[genesis, PROOF_FILE].concat()).unwrap();
-        assert!(shown.starts_with(r#"{"number":"0","epoch":"0","#), "{shown}");
+        assert!(shown.starts_with(r#"{"number":"0","epoch":"0","time_us":"0","#), "{shown}");
         assert_eq!(
             answer(&[&[1; 32], PROOF_FILE.as_slice()].concat()),
             Err("the proof is about another genesis".to_owned())
@@ -120,7 +122,8 @@ mod tests {
         assert!(answer(&genesis[..31]).is_err() && answer(genesis).is_err());
         let account = Account { address: [0xab; 32], epoch: 7, entry: Some((5, 2)) };
         let state = smt_verify::ProofFile::from_bytes(PROOF_FILE).unwrap().state;
-        let text = json(&Verified { state, shown: Some(Shown::Account(account)) });
+        let text = json(&state, None, Some(&Shown::Account(account)));
+        assert!(text.contains(r#""time_us":null,"#), "{text}");
         let end = r#"","epoch":"7","exists":true,"balance":"5","next_seq":"2"}}"#;
         assert!(text.ends_with(&format!(r#","account":{{"address":"{}{end}"#, "ab".repeat(32))), "{text}");
     }

@@ -1,0 +1,161 @@
+//! `smt-node light fetch`: assembles a proof file from a node's answers. It trusts them; `light verify` does not.
+
+use super::file::{parse_digest, path_of, read, refused};
+use crate::durable;
+use crate::output::{Exit, Failure, Report};
+use crate::rpc::client::find;
+use crate::rpc::convert::address_text;
+use crate::rpc::schema::{ByAddress, ById, Empty, GlobalProofQuery, LinkQuery, ObjectProofQuery};
+use crate::rpc::wire::{AddressText, Decimal, Hex32};
+use crate::rpc::{Client, ClientError, table};
+use clap::Args;
+use serde_json::json;
+use smt_ledger::light;
+use smt_types::address::Hrp;
+use smt_types::message::MAX_MESSAGE_BYTES;
+use smt_types::{Address, Canonical as _, Digest, ShardAddress, SnapshotHeader};
+use smt_verify::{Header, PROOF_FILE_BYTES, ProofFile, Shown, State};
+use std::path::{Path, PathBuf};
+
+#[derive(Debug, Args)]
+pub(super) struct Fetch {
+    /// URL of the node, http:// or https:// [default: the node last started on this machine at port 9100 or 9401]
+    #[arg(long, value_name = "URL", env = "SMT_RPC")]
+    rpc: Option<String>,
+    /// Include this account in the proof file
+    #[arg(long, value_name = "ADDRESS")]
+    account: Option<String>,
+    /// Include this payment in the proof file
+    #[arg(long, value_name = "ID", value_parser = parse_digest, conflicts_with = "account")]
+    payment: Option<Digest>,
+    /// Include a value in the state of this shared object in the proof file
+    #[arg(long, value_name = "ADDRESS", requires = "key", conflicts_with_all = ["account", "payment"])]
+    object: Option<String>,
+    /// The key of that value, a text
+    #[arg(long, value_name = "TEXT", requires = "object")]
+    key: Option<String>,
+    /// Include a link to this earlier file of the same shard, for `light verify --after` and `light audit`. Unless told otherwise, fetch the
+    /// account, payment or value that it shows
+    #[arg(long, value_name = "OLD")]
+    after: Option<PathBuf>,
+    /// File to write
+    #[arg(long, value_name = "FILE")]
+    out: PathBuf,
+}
+
+/// What a file's path leads to.
+enum Subject {
+    Account(AddressText),
+    Payment(Hex32),
+    Value(ObjectProofQuery),
+}
+
+fn failed(error: ClientError) -> Failure {
+    Failure::new(Exit::Failed, "not_fetched", &error)
+}
+
+fn invalid(error: impl std::fmt::Display) -> Failure {
+    Failure::text(Exit::Failed, "not_fetched", format!("the node's answer is invalid: {error}"))
+}
+
+impl Subject {
+    fn of_flags(flags: &Fetch) -> Option<Subject> {
+        let value = flags.object.clone().zip(flags.key.clone());
+        let value = value.map(|(object, key)| ObjectProofQuery { object: object.into(), key: key.into_bytes().into() });
+        let account = flags.account.clone().map(|address| Subject::Account(address.into()));
+        account.or(flags.payment.map(|id| Subject::Payment(Hex32(id.0)))).or(value.map(Subject::Value))
+    }
+
+    fn of_file(shown: &Shown, client: &Client) -> Result<Subject, Failure> {
+        let prefix = client.call::<table::GetNodeInfo>(&Empty {}).map_err(failed)?.address_prefix;
+        let hrp = if prefix == Hrp::Dev.as_str() { Hrp::Dev } else { Hrp::Main };
+        Ok(match shown {
+            Shown::Account(account) => Subject::Account(address_text(&Address(account.address), hrp)),
+            Shown::Payment(payment) => Subject::Payment(Hex32(payment.id)),
+            Shown::Object(entry) => Subject::Value(ObjectProofQuery {
+                object: address_text(&Address(entry.object), hrp),
+                key: entry.key.clone().into(),
+            }),
+        })
+    }
+
+    /// The newest proof with the path to it.
+    fn fetch(self, client: &Client) -> Result<Vec<u8>, Failure> {
+        let light = match self {
+            Subject::Account(address) => {
+                client.call::<table::GetProof>(&ByAddress { address }).map(|reply| reply.light)
+            }
+            Subject::Payment(id) => client.call::<table::GetPaymentProof>(&ById { id }).map(|reply| Some(reply.light)),
+            Subject::Value(query) => client.call::<table::GetObjectProof>(&query).map(|reply| reply.light),
+        };
+        let none = || Failure::text(Exit::Unfinished, "not_yet", "the node cannot prove this yet; try again later");
+        Ok(light.map_err(failed)?.ok_or_else(none)?.0)
+    }
+}
+
+pub(super) fn fetch(flags: &Fetch) -> Result<Report, Failure> {
+    let earlier = flags.after.as_deref().map(earlier).transpose()?;
+    let url = find(flags.rpc.as_deref()).map_err(|none| Failure::new(Exit::Unfinished, "unreachable", &none))?;
+    let client = Client::new(url);
+    // Asked first in any case: its errors say why a network has no proof.
+    let newest = client.call::<table::GetGlobalProof>(&GlobalProofQuery { headers: Some(true) }).map_err(failed)?;
+    let subject = match (Subject::of_flags(flags), &earlier) {
+        (None, Some(earlier)) => Some(Subject::of_file(&earlier.shown, &client)?),
+        (subject, _) => subject,
+    };
+    let mut bytes = if let Some(subject) = subject {
+        subject.fetch(&client)?
+    } else {
+        let headers =
+            newest.headers.iter().flatten().map(|header| SnapshotHeader::from_bytes(&header.0, MAX_MESSAGE_BYTES));
+        let headers = light::headers(&headers.collect::<Result<Vec<_>, _>>().map_err(invalid)?);
+        [newest.bundle.0, headers].concat()
+    };
+    // A path comes from a replica of its shard, whose proof may be another than this node's.
+    let (state, path) = split(&bytes).map_err(invalid)?;
+    if let Some(earlier) = earlier {
+        let later = smt_verify::verify_path(path, &state.global_root).map_err(invalid)?;
+        bytes.splice(PROOF_FILE_BYTES..PROOF_FILE_BYTES, link(&client, &earlier.header, &later.header)?);
+    }
+    durable::replace(&flags.out, &bytes).map_err(|error| Failure::file(&flags.out, &error))?;
+    let human = format!(
+        "wrote {} bytes to {}, not yet checked; check them with smt-node light verify",
+        bytes.len(),
+        flags.out.display()
+    );
+    Ok(Report::new(
+        human,
+        json!({ "number": state.number.to_string(), "epoch": state.epoch.to_string(), "bytes": bytes.len() }),
+    ))
+}
+
+/// The state that a file claims, and the bytes after its proof.
+fn split(file: &[u8]) -> Result<(State, &[u8]), smt_verify::Malformed> {
+    let (proof, path) = file.split_at_checked(PROOF_FILE_BYTES).unwrap_or((file, &[]));
+    Ok((ProofFile::from_bytes(proof)?.state, path))
+}
+
+/// The path of the file that `--after` names. Its proof is not checked.
+fn earlier(file: &Path) -> Result<smt_verify::Path, Failure> {
+    let bytes = read(file)?;
+    let (state, path) = split(&bytes).map_err(|error| refused(format!("{} is {error}", file.display())))?;
+    path_of(file, smt_verify::verify_path(path, &state.global_root).ok())
+}
+
+/// The link between two headers.
+fn link(client: &Client, earlier: &Header, later: &Header) -> Result<Vec<u8>, Failure> {
+    if !earlier.is_of_same_shard(later) {
+        let text = "the earlier file is about another shard or network; only states of one shard can be linked";
+        return Err(Failure::text(Exit::Failed, "not_fetched", text));
+    }
+    let (from, to) = (earlier.epoch, later.epoch);
+    if to < from {
+        let text = format!(
+            "the node's proof has epoch {to} of the shard, and the earlier file has epoch {from}; try again later"
+        );
+        return Err(Failure::text(Exit::Unfinished, "not_yet", text));
+    }
+    let shard = ShardAddress::new(later.level, later.index).ok_or_else(|| invalid("no such shard"))?;
+    let query = LinkQuery { shard: shard.into(), from: Decimal(from), to: Decimal(to) };
+    Ok(client.call::<table::GetLink>(&query).map_err(failed)?.link.0)
+}

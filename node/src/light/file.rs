@@ -1,0 +1,28 @@
+//! What the commands share: reading proof files and hashes, and refusing them.
+
+use crate::durable;
+use crate::output::{Exit, Failure};
+use smt_types::Digest;
+use std::path::Path;
+
+pub(super) fn parse_digest(text: &str) -> Result<Digest, String> {
+    Digest::from_hex(text).ok_or_else(|| "expected 64 hex digits".into())
+}
+
+pub(super) fn refused(error: impl std::fmt::Display) -> Failure {
+    Failure::text(Exit::Failed, "proof_refused", error.to_string())
+}
+
+pub(super) fn read(file: &Path) -> Result<Vec<u8>, Failure> {
+    durable::read(file, smt_verify::FILE_BYTES_MAX).map_err(|error| Failure::file(file, &error))
+}
+
+/// Demands that `file` has a path: only then does it show the state of a shard.
+pub(super) fn path_of(file: &Path, path: Option<smt_verify::Path>) -> Result<smt_verify::Path, Failure> {
+    path.ok_or_else(|| {
+        refused(format!(
+            "{} shows no account, payment or object; fetch it with --account, --payment or --object",
+            file.display()
+        ))
+    })
+}
