@@ -19,7 +19,7 @@ pub(crate) const PROVEN: &str = "proven";
 pub(crate) const RECEIPTS: &str = "receipts";
 
 /// Those of the questions above that followers may ask.
-pub(crate) const FOR_FOLLOWERS: [&str; 3] = [ADDRESSES, CREDITED, WAIT_CREDITED];
+pub(crate) const FOR_FOLLOWERS: [&str; 4] = [ADDRESSES, CREDITED, PROVEN, WAIT_CREDITED];
 
 /// Parameters of [`WAIT_CREDITED`].
 #[derive(Clone, Debug, Serialize, Deserialize)]

@@ -1,9 +1,11 @@
 //! The newest proven cut: verified, stored in a file, and exchanged between replicas.
 //!
-//! Proofs come from a prover (`smt_submitGlobalProof`) or from other replicas: every two seconds a node asks another
-//! one for a newer proof. A proof travels with the headers that it proves. It is accepted if it is valid and *newer*: by
-//! the smallest shard epoch, then by the newest header's time, then by the sum of all epochs. Its number does not count: a fast prover could make many
-//! proofs of old headers and so keep everybody at an old cut.
+//! Proofs come from a prover (`smt_submitGlobalProof`) or from other replicas: every two seconds a node asks a random one
+//! for a newer proof. A proof travels with the headers that it proves. A node accepts it if
+//!
+//! - it is valid;
+//! - it is *newer*: it takes some shard forward and none back. Its number does not count, because anybody can make many proofs of old headers;
+//! - no header in it contradicts what the node knows ([`Local::check_header`]).
 
 use super::Local;
 use crate::durable;
@@ -14,6 +16,7 @@ use crate::rpc::wire::{Decimal, HexBytes};
 use crate::zk::NetworkKey;
 use serde::{Deserialize, Serialize};
 use smt_consensus::archive;
+use smt_consensus::verify::Refused;
 use smt_ledger::history::{StoredHistory, Transactions};
 use smt_ledger::{CutTrie, light};
 use smt_types::crypto::Field;
@@ -37,6 +40,10 @@ const ASK: Duration = Duration::from_secs(2);
 /// Time limit for an answer.
 const ANSWER: Duration = Duration::from_secs(3);
 
+/// A shard of the own triad counts as silent when its newest header is this many epochs old, and at least [`SILENCE_US_MIN`].
+const SILENT_EPOCHS: u64 = 10;
+const SILENCE_US_MIN: u64 = 10_000_000;
+
 /// A proven cut.
 #[derive(Debug)]
 pub(crate) struct ProvenCut {
@@ -49,15 +56,14 @@ pub(crate) struct ProvenCut {
 }
 
 impl ProvenCut {
-    /// Orders proofs by age.
-    fn age(&self) -> (u64, u64) {
-        (self.state.epoch, self.state.time_us)
+    /// The sum of all shards' epochs. A newer cut has a higher one.
+    fn epochs(&self) -> u64 {
+        self.headers.iter().fold(0, |sum, header| sum.saturating_add(header.epoch.0))
     }
 
-    /// The sum decides where a proof only takes a shard that was silent to its closing header. No prover can skip that proof.
     fn is_newer_than(&self, other: &ProvenCut) -> bool {
-        let sum = |cut: &ProvenCut| cut.headers.iter().map(|header| u128::from(header.epoch.0)).sum::<u128>();
-        (self.age(), sum(self)) > (other.age(), sum(other))
+        let mut pairs = self.headers.iter().zip(&other.headers);
+        self.headers != other.headers && pairs.all(|(new, old)| new.epoch > old.epoch || new == old)
     }
 
     fn reply(&self, with_headers: bool) -> GlobalProof {
@@ -73,8 +79,8 @@ impl ProvenCut {
 /// A request of another replica.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct Newer {
-    /// Epoch and time of the sender's proof.
-    than: Option<(u64, u64)>,
+    /// [`ProvenCut::epochs`] of the sender's proof.
+    epochs: Option<u64>,
 }
 
 /// The shard's accounts in the proven cut, with its epoch.
@@ -122,8 +128,8 @@ impl Local {
     /// millisecond per shard.
     ///
     /// # Errors
-    /// [`ErrorKind::InvalidParams`] if it is invalid, or `headers` are not those that it proves; [`ErrorKind::NotYet`] if this node has not
-    /// seen them yet.
+    /// [`ErrorKind::InvalidParams`] if it is invalid, if `headers` are not those that it proves, or if they contradict what this node knows;
+    /// [`ErrorKind::NotYet`] if this node is still waiting for one of them.
     pub(crate) fn take_proof(&self, bundle: HexBytes, headers: &[HexBytes]) -> Result<bool, RpcError> {
         let key = self.key()?;
         let refused = |why: String| RpcError::new(ErrorKind::InvalidParams, format!("bundle: {why}"));
@@ -149,7 +155,8 @@ impl Local {
         if global_root(self.view.genesis.level, &leaves).map(|root| *root.as_bytes()) != Some(state.global_root) {
             return Err(RpcError::new(ErrorKind::InvalidParams, "headers: the proof is of other headers"));
         }
-        self.check_seen(&cut.headers)?;
+        let mut shards = cut.headers.iter().zip(ShardAddress::all(self.view.genesis.level));
+        shards.try_for_each(|(header, shard)| self.check_header(shard, header))?;
         let cut = Arc::new(cut);
         {
             let mut newest = lock(&self.proven.newest);
@@ -167,39 +174,63 @@ impl Local {
         Ok(true)
     }
 
-    /// Headers are proven by the signatures that circuits check, which are half of what makes them valid. So they also have to be those that
-    /// this node has seen. Otherwise a dishonest quorum of one shard could prove a header from which no further proof can start.
-    fn check_seen(&self, headers: &[SnapshotHeader]) -> Result<(), RpcError> {
-        let (network, reader) = (&self.view.network, self.committed());
-        for (header, genesis) in headers.iter().zip(&network.genesis_headers) {
-            let SnapshotHeader { shard, epoch, .. } = header;
-            // The next one kept, if that of this epoch has been deleted.
-            let seen = match epoch {
-                Epoch(0) => Some(genesis.clone()),
-                epoch => archive::headers(&reader, *shard, *epoch, 1).pop().map(|certified| certified.header),
-            };
-            let seen = seen.ok_or_else(|| {
-                RpcError::new(
-                    ErrorKind::NotYet,
-                    format!("this node has no header of shard {shard} from epoch {epoch} on yet"),
-                )
-            })?;
-            let Some(succession) = self.view.roster.of(genesis.shard) else { continue };
-            let last = succession.hand_over_after(*epoch).map(|hand_over| &hand_over.header);
-            let is_known = header.is_of(succession.at(*epoch))
-                && last.filter(|last| last.epoch == *epoch) == header.is_closing().then_some(header);
-            if !is_known && last.is_none() && seen.epoch > *epoch {
-                let text =
-                    format!("this node does not know the committees that shard {shard} names in epoch {epoch} yet");
+    /// Compares a proven header with what this node knows of its shard. The circuit does not know which committees have closed, or what else
+    /// a committee has signed. So leaked or dishonest keys could prove a header from which no further proof can start.
+    ///
+    /// A node knows the committees of all shards, but stores only some headers of shards outside its triad. A header that it has no reason
+    /// to expect is accepted on the strength of the proof.
+    fn check_header(&self, shard: ShardAddress, header: &SnapshotHeader) -> Result<(), RpcError> {
+        let epoch = header.epoch;
+        let contradicts = || {
+            let text = format!(
+                "headers: that of shard {shard}, epoch {epoch}, contradicts what this node has seen of the shard"
+            );
+            Err(RpcError::new(ErrorKind::InvalidParams, text))
+        };
+        if let Some(seen) = self.certified(shard, epoch) {
+            return if seen.header == *header { Ok(()) } else { contradicts() };
+        }
+        match archive::headers(&self.committed(), shard, epoch, 1).pop().map(|certified| certified.header) {
+            Some(later)
+                if header.lamport > later.lamport || header.dense > later.dense || !header.levels.le(&later.levels) =>
+            {
+                return contradicts();
+            }
+            None if self.expects_headers(shard) => {
+                let text = format!("this node has no header of shard {shard} from epoch {epoch} on yet");
                 return Err(RpcError::new(ErrorKind::NotYet, text));
             }
-            let is_other = if seen.epoch == *epoch { seen != *header } else { !is_known };
-            if is_other {
-                let text = format!("headers: shard {shard} has signed another header of epoch {epoch}");
-                return Err(RpcError::new(ErrorKind::InvalidParams, text));
-            }
+            _ => {}
         }
-        Ok(())
+        let Some(succession) = self.view.roster.of(shard) else { return contradicts() };
+        let last = succession.hand_over_after(epoch).map(|hand_over| &hand_over.header);
+        if header.is_of(succession.at(epoch))
+            && last.filter(|last| last.epoch == epoch) == header.is_closing().then_some(header)
+        {
+            return Ok(());
+        }
+        if last.is_some() || matches!(self.view.roster.signer_of(header), Err(Refused::Closed(_))) {
+            return contradicts();
+        }
+        // This makes the node ask the shard's replicas for their hand-overs.
+        for (node, _) in self.view.places.all().into_iter().filter(|(node, _)| node.shard == shard) {
+            self.handle.refused(node, &Refused::Unknown("header"));
+        }
+        let text = format!("this node does not know the committees that shard {shard} names in epoch {epoch} yet");
+        Err(RpcError::new(ErrorKind::NotYet, text))
+    }
+
+    /// Whether the newest headers of a shard reach this node: those of its own shard, and for a replica those of its triad. A silent shard is
+    /// not waited for, because nobody repeats its last header for a replica that has missed it.
+    fn expects_headers(&self, shard: ShardAddress) -> bool {
+        let node = self.handle.node();
+        if shard == node.shard || node.is_follower() || shard.parent() != node.shard.parent() {
+            return shard == node.shard;
+        }
+        let epoch_us = u64::from(self.view.genesis.epoch_ms).saturating_mul(1_000);
+        let silence_us = epoch_us.saturating_mul(SILENT_EPOCHS).max(SILENCE_US_MIN);
+        let newest = archive::newest_of(&self.committed(), shard).and_then(|epoch| self.certified(shard, epoch));
+        newest.is_some_and(|newest| self.view.clock.now() < newest.header.dense.time_us.saturating_add(silence_us))
     }
 
     fn proven_file(&self) -> PathBuf {
@@ -226,17 +257,18 @@ impl Local {
     /// Answers another replica's request.
     pub(crate) fn newer(&self, asked: &Newer) -> Option<GlobalProof> {
         let newest = self.proven()?;
-        asked.than.is_none_or(|than| newest.age() > than).then(|| newest.reply(true))
+        asked.epochs.is_none_or(|epochs| newest.epochs() > epochs).then(|| newest.reply(true))
     }
 
-    /// Asks the next connected replica.
-    async fn ask_newer(&self, attempt: usize) {
+    /// Asks a random connected replica. If all nodes asked in the same order, a proof would not spread until its holder's turn came.
+    async fn ask_newer(&self) {
         let connected = self.handle.swarm().connected();
         let peers = self.view.places.all();
         let others: Vec<NodeId> =
             peers.into_iter().filter(|(_, peer)| connected.contains(peer)).map(|(node, _)| node).collect();
-        let Some(other) = attempt.checked_rem(others.len()).and_then(|index| others.get(index)) else { return };
-        let asked = Newer { than: self.proven().map(|newest| newest.age()) };
+        let draw = getrandom::u32().ok().and_then(|draw| usize::try_from(draw).ok()).unwrap_or_default();
+        let Some(other) = draw.checked_rem(others.len()).and_then(|index| others.get(index)) else { return };
+        let asked = Newer { epochs: self.proven().map(|newest| newest.epochs()) };
         match self.ask_replica::<_, Option<GlobalProof>>(*other, PROVEN, &asked, ANSWER).await {
             Ok(Some(offered)) => {
                 let taken = tokio::task::block_in_place(|| self.take_offered(offered));
@@ -339,10 +371,10 @@ pub(crate) async fn keep_up(local: Weak<Local>) {
     if local.upgrade().is_none_or(|local| local.key().is_err()) {
         return;
     }
-    for attempt in 0.. {
+    loop {
         tokio::time::sleep(ASK).await;
         // Hold it only during one request: a stopping replica waits until its store is free.
         let Some(local) = local.upgrade().filter(|local| local.handle.status().stopped.is_none()) else { return };
-        local.ask_newer(attempt).await;
+        local.ask_newer().await;
     }
 }
