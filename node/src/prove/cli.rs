@@ -18,13 +18,13 @@ pub(super) const HOPELESS: u8 = 2;
 const NICE: i32 = 19;
 /// Pause when there is nothing to prove, or no node.
 const PAUSE: Duration = Duration::from_secs(1);
-/// Longest time between two proofs while nobody pays, so that the newest proof does not look abandoned.
+/// Longest time between two proofs while nothing changes, so that the newest proof does not look abandoned.
 const REST: Duration = Duration::from_secs(600);
 /// Interval between progress reports, on a terminal and elsewhere.
 const REPORT: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(10)];
 
-/// Prove the state of a network, cut after cut. Each proof covers all earlier ones and goes to the node, which passes
-/// it on. While nobody pays, there is one proof every ten minutes.
+/// Prove the state of a network, cut after cut. Each proof verifies the one before and goes to the node, which passes
+/// it on. While nothing changes, there is one proof every ten minutes.
 ///
 /// One prover per network is enough. It keeps no state and can be killed at any time: it continues from the node's
 /// newest proof. `smt-node dev` and `smt-node run` start a prover themselves with --circuits.
@@ -40,7 +40,7 @@ pub struct ProveCommand {
     /// Number of threads [default: number of cores minus one]
     #[arg(long, value_name = "N")]
     threads: Option<usize>,
-    /// Exit after N proofs, made without pauses even if nobody pays.
+    /// Exit after N proofs, made without pauses even if nothing changes.
     #[arg(long, value_name = "N")]
     count: Option<u64>,
     /// Print a JSON line on standard output at the start and for each proof, with time, CPU time and memory.

@@ -16,27 +16,35 @@ use crate::rpc::table;
 use crate::rpc::wire::{Decimal, HexBytes};
 use crate::zk::NetworkKey;
 use anyhow::{Context, bail, ensure};
-use smt_ledger::{AccountProof, MAX_ACCOUNT_PROOF_BYTES};
+use smt_ledger::{AccountProof, MAX_ACCOUNT_PROOF_BYTES, StateParts};
 use smt_types::address::Hrp;
+use smt_types::crypto::Field;
 use smt_types::header::{CertifiedHeader, LinkChanges};
 use smt_types::hierarchy::global_root;
 use smt_types::message::MAX_MESSAGE_BYTES;
 use smt_types::signer::RealChecker;
 use smt_types::{
     Address, Amount, Bounded, Canonical as _, Committee, Digest, Domain, Epoch, HandOver, NetworkId, ReplicaKeys,
-    ShardAddress, SnapshotHeader, Succession, hash,
+    Rules, ShardAddress, SnapshotHeader, Succession, hash,
 };
 use smt_zk::{Origin, Proven, PublicState, Statement};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// A shard's accounts: the trie's root, and the first epoch that had it.
-type Accounts = (Digest, Epoch);
+/// A shard's state without what changes in every epoch: its clocks, and the history, which also has entries for empty epochs.
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct Content {
+    parts: StateParts,
+    rules: Rules,
+    /// The committee of the next epoch.
+    next: Field,
+}
 
 /// A node and its network.
 pub struct Source {
     client: Client,
-    /// In shard order; empty until the first query.
-    accounts: Vec<Accounts>,
+    /// The newest known content of each shard that has answered, and the first epoch in which it was seen.
+    contents: BTreeMap<ShardAddress, (Content, Epoch)>,
     /// Those of genesis, in shard order.
     committees: Vec<Committee>,
     /// The genesis state that the network's proofs start from.
@@ -113,7 +121,7 @@ impl Source {
         };
         let mut source = Source {
             client,
-            accounts: Vec::new(),
+            contents: BTreeMap::new(),
             committees,
             origin: Origin {
                 network,
@@ -142,40 +150,37 @@ impl Source {
         Ok(source)
     }
 
-    /// Whether accounts have changed since the newest proof, or it has stopped at a closing header. Cuts without payments need no proof.
+    /// Whether a shard has changed since the newest proof, or that proof has stopped at a closing header. Empty cuts need no proof.
     ///
     /// # Errors
-    /// The node does not answer, or its answer is no proof of an account.
+    /// The node does not answer.
     pub fn has_news(&mut self) -> anyhow::Result<bool> {
-        let changed = self.changed()?;
         let Some((_, proven)) = self.newest()? else { return Ok(true) };
-        Ok(proven.iter().zip(changed).any(|(proven, changed)| proven.epoch < changed || proven.is_closing()))
+        for shard in self.committees.iter().map(Committee::shard) {
+            match self.content(shard) {
+                Ok((content, _)) if self.contents.get(&shard).is_some_and(|(known, _)| *known == content) => {}
+                Ok(changed) => {
+                    self.contents.insert(shard, changed);
+                }
+                // A shard that is down or stalled must not hide the changes of the others.
+                Err(error) => tracing::debug!(%shard, %error, "cannot see whether the shard has changed"),
+            }
+        }
+        let has_changed =
+            |proven: &SnapshotHeader| self.contents.get(&proven.shard).is_some_and(|(_, since)| proven.epoch < *since);
+        Ok(proven.iter().any(|proven| has_changed(proven) || proven.is_closing()))
     }
 
-    /// For each shard, the first known epoch with its present accounts; 0 for a shard that does not answer.
-    ///
-    /// # Errors
-    /// As [`Source::has_news`].
-    pub fn changed(&mut self) -> anyhow::Result<Vec<Epoch>> {
-        let mut accounts = Vec::new();
-        for (index, shard) in self.committees.iter().map(Committee::shard).enumerate() {
-            // An address without an account: the proof of its absence has the root too.
-            let mut addresses = (0u64..).map(|number| Address(hash::hash_of(Domain::Address, &number).0));
-            let address = addresses.find(|address| shard.contains(address)).context("every shard has addresses")?;
-            let hrp = if self.origin.network.0 >= DEVELOPMENT_NUMBERS { Hrp::Dev } else { Hrp::Main };
-            let known = self.accounts.get(index).copied();
-            let found = match self.client.call::<table::GetProof>(&ByAddress { address: address_text(&address, hrp) }) {
-                Ok(reply) => {
-                    let root = AccountProof::from_bytes(&reply.proof.0, MAX_ACCOUNT_PROOF_BYTES)?.parts.accounts;
-                    known.filter(|(known, _)| *known == root).unwrap_or((root, Epoch(reply.epoch.0)))
-                }
-                Err(error) if error.kind() == Some(ErrorKind::ShardUnavailable) => known.unwrap_or_default(),
-                Err(error) => return Err(error.into()),
-            };
-            accounts.push(found);
-        }
-        self.accounts = accounts;
-        Ok(self.accounts.iter().map(|(_, epoch)| *epoch).collect())
+    /// A shard's content at its newest cut, and the epoch of that cut.
+    fn content(&self, shard: ShardAddress) -> anyhow::Result<(Content, Epoch)> {
+        // An address without an account: the proof of its absence has all parts of the state too.
+        let mut addresses = (0u64..).map(|number| Address(hash::hash_of(Domain::Address, &number).0));
+        let address = addresses.find(|address| shard.contains(address)).context("every shard has addresses")?;
+        let hrp = if self.origin.network.0 >= DEVELOPMENT_NUMBERS { Hrp::Dev } else { Hrp::Main };
+        let reply = self.client.call::<table::GetProof>(&ByAddress { address: address_text(&address, hrp) })?;
+        let SnapshotHeader { epoch, rules, next, .. } = SnapshotHeader::from_bytes(&reply.header.0, MAX_MESSAGE_BYTES)?;
+        let parts = AccountProof::from_bytes(&reply.proof.0, MAX_ACCOUNT_PROOF_BYTES)?.parts;
+        Ok((Content { parts: StateParts { history: Digest::ZERO, ..parts }, rules, next }, epoch))
     }
 
     /// The newest proof of the node, and the headers that it proves.
