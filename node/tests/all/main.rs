@@ -27,6 +27,8 @@ mod net;
 mod paynode;
 #[path = "../support/preload.rs"]
 mod preload;
+#[path = "../support/prover.rs"]
+mod prover;
 #[path = "../../../zk/tests/common/trapdoor.rs"]
 mod trapdoor;
 
@@ -35,6 +37,7 @@ mod crash_power_loss;
 mod crash_restart;
 mod deploy;
 mod hostile;
+mod light_client;
 mod network_bank;
 mod network_bulk;
 mod network_faults;

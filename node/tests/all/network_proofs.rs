@@ -1,15 +1,22 @@
 //! A proof is submitted once, reaches every replica, proves accounts, and survives a restart. It is a real proof of
-//! this network's genesis, made with `scripts/proofs --vector`.
+//! this network's genesis, made with `scripts/proofs --vector`. Later proofs are made from the development keys' secrets.
 
-use crate::net::{self, LONG, Local, eventually, turn};
+use crate::join::{Home, Network, Running, SEED, smt};
+use crate::net::{self, Caller, Endpoint, LONG, Local, Net, Person, Rng, eventually, turn};
+use crate::prover::{Prover, Reader, wait_proven};
+use serde_json::json;
 use smt_node::prove::child::provable;
 use smt_node::prove::source::Source;
 use smt_node::rpc::ClientError;
 use smt_node::rpc::error::ErrorKind;
 use smt_node::rpc::schema::{ByAddress, GlobalProof, GlobalProofQuery, SubmitGlobalProof, TakenGlobalProof, WaitFor};
+use smt_node::rpc::stage::Stage;
 use smt_node::rpc::table;
 use smt_node::rpc::wire::HexBytes;
-use smt_types::{Purpose, ShardAddress};
+use smt_types::crypto::Field;
+use smt_types::message::NodeId;
+use smt_types::{Purpose, ShardAddress, SnapshotHeader};
+use std::time::Duration;
 
 const GENESIS: &[u8; smt_verify::PROOF_FILE_BYTES] = include_bytes!("../vectors/genesis.bundle");
 
@@ -55,21 +62,9 @@ fn a_proof_reaches_every_replica_and_shows_accounts() {
         let params = ByAddress { address: person.text() };
         let file = last.client.call::<table::GetProof>(&params).unwrap().light.unwrap().0;
         assert!(file.len() <= 4096, "{} bytes", file.len());
-        let account = smt_verify::verify_development(&file, &genesis).unwrap().shown.unwrap().account().unwrap();
+        let account = smt_verify::verify_development(&file, &genesis).unwrap().path.unwrap().shown.account().unwrap();
         assert_eq!((account.address, account.entry), (person.address.0, Some((net.start_balance, 0))));
     }
-    // A prover rests while accounts stay as they are, however many cuts there are.
-    let mut source = Source::contact(first.client.url()).unwrap();
-    let before = source.changed().unwrap();
-    first.wait_epoch(first.info().unwrap().epoch.0 + 2);
-    assert_eq!(source.changed().unwrap(), before);
-    let [alice, bob] = net.pair(first.node.shard);
-    first.pay(&net.sign(&alice, 0, &bob, 1), WaitFor::Snapshotted);
-    eventually("the payment is news", LONG, || match source.changed() {
-        Ok(after) if after[0] > before[0] && after[1..] == before[1..] => Ok(()),
-        other => Err(format!("{other:?} after {before:?}")),
-    });
-    assert!(source.has_news().unwrap());
 
     local.stop(last.node);
     local.resume(last.node);
@@ -86,6 +81,166 @@ fn a_proof_reaches_every_replica_and_shows_accounts() {
     assert!(source.has_news().unwrap());
     let next = source.next().unwrap().unwrap();
     assert!(next.statement.steps[0].new.epoch > next.statement.steps[0].old.epoch);
+}
+
+/// Somebody of the last shard that has accounts, and somebody of the first.
+fn distant_pair(net: &Net) -> [&Person; 2] {
+    let shard = |person: &&Person| person.shard;
+    [net.people.iter().max_by_key(shard).unwrap(), net.people.iter().min_by_key(shard).unwrap()]
+}
+
+/// Every node accepts a proof after number 0, and that proof shows a payment between distant shards.
+fn is_proven(shards: u16, replicas: u8, epoch_ms: u32) -> (Local, Prover, Vec<SnapshotHeader>) {
+    let local = Local::start(shards, replicas, epoch_ms);
+    let (net, first) = (&local.net, &local.net.endpoints[0]);
+    let [payer, payee] = distant_pair(net);
+    let home = net.of(payer.shard).next().unwrap();
+    let prover = Prover::at(first);
+    let signed = net.sign(payer, 0, payee, 5);
+    home.pay(&signed, WaitFor::Snapshotted);
+    let epoch = home.info().unwrap().epoch.0;
+    prover.prove();
+    let headers = prover.prove_until(payer.shard.index() as usize, epoch);
+    for endpoint in &net.endpoints {
+        eventually(&format!("{} accepts the proof", endpoint.node), LONG, || prover.offer(endpoint, &headers));
+    }
+    wait_proven(&net.endpoints, &headers);
+
+    let (reader, id) = (Reader::new(&prover), signed.payment.id());
+    assert_eq!(first.transaction(id).unwrap().stage, Stage::Proven);
+    reader.fetch(first, &format!("--account {} --out account", payer.text()));
+    assert_eq!(reader.check("verify account").unwrap()["account"]["next_seq"], "1");
+    reader.fetch(first, &format!("--payment {id} --after account --out payment"));
+    assert_eq!(reader.check("verify payment --after account").unwrap()["payment"]["amount"], "5");
+    reader.fetch(first, &format!("--object {} --key none --out value", home.info().unwrap().object.unwrap()));
+    assert_eq!(reader.check("verify value").unwrap()["object"]["value"], json!(null));
+    reader.fetch(first, "--out whole");
+    let oldest = headers.iter().map(|header| header.dense.time_us).min().unwrap();
+    assert_eq!(reader.check("verify whole").unwrap()["time_us"], oldest.to_string());
+    (local, prover, headers)
+}
+
+#[test]
+fn twenty_seven_shards_are_proven() {
+    let _turn = turn();
+    // Shorter epochs of 81 replicas overload two busy cores.
+    is_proven(27, 3, 16_000);
+}
+
+#[test]
+fn shards_of_nine_replicas_are_proven() {
+    let _turn = turn();
+    is_proven(3, 9, 1500);
+}
+
+#[test]
+fn nine_shards_are_proven_and_a_node_refuses_what_contradicts_or_rolls_back_what_it_knows() {
+    let _turn = turn();
+    let (mut local, prover, old) = is_proven(9, 3, 1000);
+    let net = local.net.clone();
+    let first = &net.endpoints[0];
+    let has_moved_on = |headers: &Vec<SnapshotHeader>| headers.iter().zip(&old).all(|(new, old)| new != old);
+    let held = std::iter::repeat_with(|| prover.prove()).find(has_moved_on).unwrap();
+    let next = eventually("a cut in which all shards have moved on", LONG, || {
+        let steps = prover.source.next().map_err(|error| format!("{error:#}"))?.ok_or("none")?.statement.steps;
+        let headers: Vec<_> = steps.iter().map(|step| step.new.clone()).collect();
+        if steps.iter().all(|step| step.new != step.old) { Ok(headers) } else { Err("some have not".to_owned()) }
+    });
+    let offer = |shard: usize, change: &dyn Fn(&mut SnapshotHeader)| {
+        let mut headers = next.clone();
+        change(&mut headers[shard]);
+        prover.offer(first, &headers).map_err(|error| error.kind().unwrap())
+    };
+    // The own shard, one of the own triad, and one of which this node hears nothing.
+    for shard in [0, 1, 4] {
+        assert_eq!(offer(shard, &|header| *header = old[shard].clone()), Ok(false), "{shard} goes back");
+        let other = SnapshotHeader { state: Default::default(), ..held[shard].clone() };
+        assert_eq!(offer(shard, &|header| *header = other.clone()), Ok(false), "{shard} has another proven header");
+    }
+    for shard in [0, 1] {
+        assert_eq!(offer(shard, &|header| header.state = Default::default()), Err(ErrorKind::InvalidParams));
+        assert_eq!(offer(shard, &|header| header.epoch.0 += 1000), Err(ErrorKind::NotYet));
+    }
+    assert_eq!(offer(4, &|header| header.committee = Field::from_u64(1)), Err(ErrorKind::NotYet));
+    assert_eq!(offer(4, &|header| header.next = Field::from_u64(1)), Err(ErrorKind::NotYet));
+    // A credit brings a later header of a distant shard, and no clock of an earlier one can be ahead of it.
+    let [payer, payee] = distant_pair(&net);
+    first.pay(&net.sign(payer, 1, payee, 5), WaitFor::Credited);
+    first.expect_account(payee, net.start_balance + 10, 0);
+    let ahead = offer(payer.shard.index() as usize, &|header| header.lamport.0 += 1 << 40);
+    assert_eq!(ahead, Err(ErrorKind::InvalidParams));
+    wait_proven([first], &held);
+    assert_eq!(offer(4, &|_| {}), Ok(true));
+
+    // Proofs go on without a shard of another triad, and a restarted node keeps its proof.
+    net.of(net.shards()[4]).for_each(|endpoint| local.stop(endpoint.node));
+    let headers = prover.prove_until(0, first.info().unwrap().epoch.0 + 2);
+    local.stop(first.node);
+    local.resume(first.node);
+    wait_proven(net.endpoints.iter().filter(|endpoint| endpoint.node.shard.index() != 4), &headers);
+}
+
+#[test]
+fn a_prover_rests_until_anything_changes() {
+    let _turn = turn();
+    let mut local = Local::start(3, 3, 300);
+    let net = local.net.clone();
+    let first = &net.endpoints[0];
+    let mut prover = Prover::at(first);
+    let mut settle = |what: &str| {
+        eventually(what, LONG, || if prover.source.has_news().unwrap() { Ok(()) } else { Err("no news") });
+        eventually("rest", LONG, || {
+            prover.prove();
+            if prover.source.has_news().unwrap() { Err("news") } else { Ok(()) }
+        });
+        first.wait_epoch(first.info().unwrap().epoch.0 + 3);
+        assert!(!prover.source.has_news().unwrap(), "empty cuts after {what}");
+    };
+    settle("the start");
+    let [alice, bob] = net.pair(first.node.shard);
+    first.pay(&net.sign(&alice, 0, &bob, 1), WaitFor::Snapshotted);
+    settle("a payment");
+    let mut caller = Caller::new(first, Rng(1).key());
+    caller.call(first, "add", &json!(["n", 7]));
+    settle("an operation");
+    // The last shard has no quorum.
+    net.endpoints[7..].iter().for_each(|endpoint| local.stop(endpoint.node));
+    caller.call(first, "add", &json!(["n", 1]));
+    settle("an operation beside a stalled shard");
+}
+
+#[test]
+fn a_follower_gets_proofs_and_a_late_replica_does_not_wait_for_a_dead_shard() {
+    let _turn = turn();
+    let home = Home::new("3", SEED);
+    let mut network = Network::start(&home);
+    let (net, nodes) = (network.net(), home.nodes());
+    let (first, bootnode) = (&net.endpoints[0], network.running[&nodes[0]].peer.clone());
+    let prover = Prover::at(first);
+    prover.prove();
+    // This replica misses the last headers of the last shard.
+    drop(network.running.remove(&nodes[3]));
+    net.endpoints[8].wait_epoch(net.endpoints[8].info().unwrap().epoch.0 + 4);
+    prover.prove_until(2, net.endpoints[8].info().unwrap().epoch.0);
+    nodes[6..].iter().for_each(|node| drop(network.running.remove(node)));
+    // Gossip repeats messages for some seconds.
+    std::thread::sleep(Duration::from_secs(6));
+    let restarted = Running::start(home.run(nodes[3], &[&bootnode]));
+    let mut follow = smt(&["run", "--rpc", "127.0.0.1:0", "--follow", "0", "--bootnode", &bootnode]);
+    follow.arg("--genesis").arg(home.path("net/genesis.bin")).arg("--state").arg(home.path("follower"));
+    let following = Running::start(follow);
+    let late = Endpoint::new(nodes[3], restarted.rpc.clone());
+    let follower = Endpoint::new(NodeId::follower(first.node.shard), following.rpc.clone());
+    follower.wait_epoch(first.info().unwrap().epoch.0);
+
+    let [alice, bob] = net.pair(first.node.shard);
+    let signed = net.sign(&alice, 0, &bob, 5);
+    first.pay(&signed, WaitFor::Snapshotted);
+    wait_proven([&late, &follower], &prover.prove_until(0, first.info().unwrap().epoch.0));
+    assert_eq!(follower.transaction(signed.payment.id()).unwrap().stage, Stage::Proven);
+    let reader = Reader::new(&prover);
+    reader.fetch(&follower, &format!("--account {} --out account", alice.text()));
+    assert_eq!(reader.check("verify account").unwrap()["account"]["next_seq"], "1");
 }
 
 #[test]

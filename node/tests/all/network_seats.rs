@@ -7,9 +7,11 @@ use crate::load::Load;
 use crate::net::{Caller, Endpoint, LONG, Net, Person, Rng, eventually, node, seed, turn};
 use crate::network_processes::free_ports;
 use crate::objects_guide::is_as;
+use crate::prover::{Prover, Reader, wait_proven};
 use serde_json::json;
 use smt_node::genesis::{KeyFile, load_account};
 use smt_node::rpc::admin::Admin;
+use smt_node::rpc::error::ErrorKind;
 use smt_node::rpc::schema::{Empty, Readiness, Seats, WaitFor};
 use smt_node::rpc::table::{GetEvidence, GetSeats};
 use smt_node::seat::approvals::Name;
@@ -418,6 +420,11 @@ fn provers_snapshots_and_checks_that_come_late_follow_all_hand_overs() {
     let mut site = Site::development("3", "300", &[]);
     let [near, far] = [0, 2].map(|shard| site.net.person(site.net.shards()[shard], 0).clone());
     let first = site.pay("0-0", &near, 0, &far);
+    let prover = Prover::at(&site.endpoint("0-0"));
+    let reader = Reader::new(&prover);
+    let genesis = prover.source.next().unwrap().unwrap().statement;
+    prover.prove_until(0, 3);
+    reader.fetch(&site.endpoint("0-0"), &format!("--account {} --out old", near.text()));
     let changes = [("0-2", "a", ["0-0", "0-1"]), ("2-2", "b", ["2-0", "2-1"]), ("0-1", "c", ["0-0", "a"])];
     for (seq, (seat, machine, others)) in (1..).zip(changes) {
         site.kill(seat);
@@ -439,7 +446,6 @@ fn provers_snapshots_and_checks_that_come_late_follow_all_hand_overs() {
 
     // A prover that starts only now, at a newcomer. Statements are checked as the circuit checks them.
     let source = smt_node::prove::source::Source::contact(site.endpoint("c").client.url()).unwrap();
-    let genesis = source.next().unwrap().unwrap().statement;
     let prove_all = || {
         let (mut last, mut closed) = (genesis.clone(), Vec::new());
         for _ in 0..4 {
@@ -457,6 +463,15 @@ fn provers_snapshots_and_checks_that_come_late_follow_all_hand_overs() {
         last
     };
     prove_all();
+    // Every node follows the proofs through the hand-overs, and so does a reader. The newcomer has to ask another replica for the link.
+    let proven = prover.prove_until(0, site.endpoint("c").info().unwrap().epoch.0);
+    wait_proven(&site.machines.keys().map(|machine| site.endpoint(machine)).collect::<Vec<_>>(), &proven);
+    reader.fetch(&site.endpoint("c"), "--after old --out new");
+    assert_eq!(reader.check("verify new --after old").unwrap()["account"]["next_seq"], "4");
+    let mut leaked = proven.clone();
+    let old_keys = genesis.steps[2].new.committee;
+    (leaked[2].epoch.0, leaked[2].committee, leaked[2].next) = (leaked[2].epoch.0 + 1, old_keys, old_keys);
+    assert_eq!(prover.offer(&site.endpoint("c"), &leaked).unwrap_err().kind(), Some(ErrorKind::InvalidParams));
 
     let export = "smt-node snapshot export --genesis genesis.bin";
     site.at("", &format!("{export} running.snapshot --shard 0 --from {}", site.machines["c"].peer));

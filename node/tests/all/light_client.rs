@@ -1,0 +1,125 @@
+//! `smt-node light` with files of running networks: their dates, and links between them.
+
+use crate::net::{Local, Net, turn};
+use crate::prover::{Prover, Reader, wait_proven};
+use serde_json::{Value, json};
+use smt_node::rpc::schema::WaitFor;
+use smt_types::{Canonical as _, PaymentId, SnapshotHeader};
+use smt_verify::PROOF_FILE_BYTES;
+use std::fs;
+
+/// The first account of the first shard pays. Returns once every replica of the shard has a proof of that.
+fn pay_and_prove(net: &Net, prover: &Prover, seq: u64, amount: u64) -> (PaymentId, Vec<SnapshotHeader>) {
+    let first = &net.endpoints[0];
+    let [alice, bob] = net.pair(first.node.shard);
+    let signed = net.sign(&alice, seq, &bob, amount);
+    first.pay(&signed, WaitFor::Snapshotted);
+    (signed.payment.id(), prover.prove_until(0, first.info().unwrap().epoch.0))
+}
+
+fn time(header: &SnapshotHeader) -> Value {
+    json!(header.dense.time_us.to_string())
+}
+
+#[test]
+fn spent_money_cannot_be_shown_under_a_later_date() {
+    let _turn = turn();
+    let local = Local::start(3, 3, 300);
+    let (net, first) = (&local.net, &local.net.endpoints[0]);
+    let (prover, alice) = (Prover::at(first), net.person(first.node.shard, 0).text());
+    let reader = Reader::new(&prover);
+    let file = |name: &str| reader.folder.path().join(name);
+    prover.prove();
+    let before = prover.prove_until(0, 2);
+    reader.fetch(first, &format!("--account {alice} --out before"));
+    let (_, after) = pay_and_prove(net, &prover, 0, net.start_balance);
+    reader.fetch(first, &format!("--account {alice} --out honest"));
+    let honest = reader.check("verify honest").unwrap();
+    assert_eq!(
+        (&honest["account"]["balance"], &honest["time_us"], &honest["old"]),
+        (&json!("0"), &time(&after[0]), &json!(false))
+    );
+
+    // The payer proves a cut in which only another shard has moved on, and keeps the old path.
+    let mixed = [before[0].clone(), after[1].clone(), before[2].clone()];
+    let mut made = [&prover.of_headers(&mixed), &fs::read(file("before")).unwrap()[PROOF_FILE_BYTES..]].concat();
+    let sibling = PROOF_FILE_BYTES + 1 + before[0].to_bytes().len();
+    made[sibling..sibling + 32].copy_from_slice(after[1].poseidon().as_bytes());
+    fs::write(file("made"), made).unwrap();
+    let shown = reader.check("verify made").unwrap();
+    assert_eq!(shown["account"]["balance"], net.start_balance.to_string());
+    assert_eq!(shown["time_us"], time(&before[0]));
+    reader.refuses("verify made --after honest", "the earlier file already shows epoch");
+
+    // Without a path, the oldest header dates a proof. Without headers nothing does.
+    reader.fetch(first, "--out whole");
+    let oldest = after.iter().min_by_key(|header| header.dense.time_us).unwrap();
+    let shown = reader.check("verify whole").unwrap();
+    assert_eq!((&shown["time_us"], &shown["old"]), (&time(oldest), &json!(false)));
+    let mut stale = after.clone();
+    stale[2].dense.time_us -= 2 * 3_600_000_000;
+    let dated = |headers: &[SnapshotHeader]| [prover.of_headers(&stale), smt_ledger::light::headers(headers)].concat();
+    fs::write(file("stale"), dated(&stale)).unwrap();
+    let shown = reader.check("verify stale").unwrap();
+    assert_eq!((&shown["time_us"], &shown["old"]), (&time(&stale[2]), &json!(true)));
+    fs::write(file("redated"), dated(&after)).unwrap();
+    reader.refuses("verify redated", "does not lead to the proven root");
+    stale[2].epoch.0 += 1;
+    fs::write(file("bare"), prover.of_headers(&stale)).unwrap();
+    let shown = reader.check("verify bare").unwrap();
+    assert_eq!((&shown["time_us"], &shown["old"]), (&Value::Null, &json!(true)));
+    reader.refuses("verify honest --after whole", "whole shows no account, payment or object");
+}
+
+/// The replicas run twice from one genesis, so their keys sign two histories.
+#[test]
+fn a_later_state_that_lacks_a_payment_of_the_earlier_one_is_refused() {
+    let _turn = turn();
+    let local = Local::start(3, 3, 300);
+    let (net, first) = (&local.net, &local.net.endpoints[0]);
+    let (prover, alice) = (Prover::at(first), net.person(first.node.shard, 0).text());
+    let reader = Reader::new(&prover);
+    prover.prove();
+    reader.fetch(first, &format!("--account {alice} --out genesis"));
+    let (_, paid) = pay_and_prove(net, &prover, 0, 25);
+    reader.fetch(first, "--after genesis --out old");
+    reader.check("verify old --after genesis").unwrap();
+
+    // The true history goes on. A node of another shard serves it too.
+    let (id, later) = pay_and_prove(net, &prover, 1, 7);
+    wait_proven(&net.endpoints, &later);
+    let far = net.endpoints.last().unwrap();
+    reader.fetch(far, "--after old --out new");
+    let shown = reader.check("verify new --after old").unwrap();
+    assert_eq!(
+        (&shown["account"]["next_seq"], &shown["after"]["epoch"]),
+        (&json!("2"), &json!(paid[0].epoch.0.to_string()))
+    );
+    reader.refuses("verify new --after genesis", "has no link to epoch 0");
+    reader.fetch(first, &format!("--account {alice} --out unlinked"));
+    reader.refuses("verify unlinked --after old", "has no link");
+    let stranger = net.person(far.node.shard, 0).text();
+    let refused = reader.try_fetch(far, &format!("--account {stranger} --after old --out none")).unwrap_err();
+    assert!(refused.contains("another shard"), "{refused}");
+
+    prover.prove_until(0, later[0].epoch.0 + 1);
+    reader.fetch(first, &format!("--payment {id} --after new --out payment"));
+    reader.fetch(first, &format!("--payment {id} --out unlinked-payment"));
+    let audited = reader.check("audit payment new old").unwrap();
+    assert_eq!((&audited["paid"], &audited["after"]["time_us"]), (&json!("7"), &time(&later[0])));
+    reader.refuses("audit old unlinked payment", "later file does not continue the earlier one");
+    reader.refuses("audit old new unlinked-payment", "the file of payment 1 does not continue");
+    drop(local);
+
+    // In the other history the payer has paid less with the same seq, so the account alone looks like a continuation.
+    let fork = Local::start(3, 3, 300);
+    let (net, first) = (&fork.net, &fork.net.endpoints[0]);
+    let prover = Prover::at(first);
+    prover.prove();
+    pay_and_prove(net, &prover, 0, 1);
+    prover.prove_until(0, paid[0].epoch.0 + 1);
+    reader.fetch(first, "--after old --out forked");
+    assert_eq!(reader.check("verify forked").unwrap()["account"]["next_seq"], "1");
+    reader.refuses("verify forked --after old", "differs from that of the earlier file: the shard has forked");
+    reader.refuses("audit old forked", "the shard has forked");
+}
