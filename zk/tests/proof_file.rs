@@ -249,6 +249,21 @@ fn a_link_is_refused_unless_the_history_begins_with_the_earlier_one() {
 }
 
 #[test]
+fn a_link_is_refused_if_money_from_another_shard_is_missing() {
+    let [(mut network, succession), (mut fork, _)] = [3; 2].map(with_succession);
+    for (network, sources) in [(&mut network, &[1][..]), (&mut fork, &[])] {
+        network.cut(1, &[(0, 10)], &[]);
+        network.cut(0, &[], sources);
+    }
+    let earlier = follow(&network, &account_path(&network)).unwrap();
+    let [kept, lost] = [&mut network, &mut fork].map(|network| {
+        network.cut(0, &[], &[]);
+        follow(network, &linked_path(network, &succession, 1)).unwrap()
+    });
+    assert_eq!((kept.follows(&earlier), lost.follows(&earlier)), (Ok(()), Err(LinkError::Credits(1))));
+}
+
+#[test]
 fn a_link_is_refused_unless_hand_overs_lead_to_the_later_committee() {
     for replicas in [3, 9] {
         let (mut network, mut succession) = with_succession(replicas);

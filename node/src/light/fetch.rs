@@ -116,6 +116,7 @@ pub(super) fn fetch(flags: &Fetch) -> Result<Report, Failure> {
     if let Some(earlier) = earlier {
         let later = smt_verify::verify_path(path, &state.global_root).map_err(invalid)?;
         bytes.splice(PROOF_FILE_BYTES..PROOF_FILE_BYTES, link(&client, &earlier.header, &later.header)?);
+        drop(smt_verify::verify_path(split(&bytes).map_err(invalid)?.1, &state.global_root).map_err(invalid)?);
     }
     durable::replace(&flags.out, &bytes).map_err(|error| Failure::file(&flags.out, &error))?;
     let human = format!(

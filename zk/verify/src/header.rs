@@ -30,6 +30,8 @@ pub struct Header {
     pub time_us: u64,
     pub(crate) state: [u8; 32],
     pub(crate) supply: u64,
+    /// Money received since genesis from each of the two sibling triangles at each level.
+    pub(crate) received: [u128; 2 * LEVEL_MAX as usize],
     /// The committee that signs this header.
     pub(crate) committee: Fr,
     /// The committee that signs the next one.
@@ -63,12 +65,18 @@ impl Header {
         if rest.u32()? != u32::from(level) {
             return Err(Malformed("a header with other levels than its shard"));
         }
-        for _ in 0..2 * level {
-            fields.extend([Fr::from(rest.u128()?), Fr::from(rest.u128()?), Fr::from(rest.u64()?)]);
+        let mut received = [0; 2 * LEVEL_MAX as usize];
+        for sum in received.iter_mut().take(2 * usize::from(level)) {
+            let sent = rest.u128()?;
+            *sum = rest.u128()?;
+            fields.extend([Fr::from(sent), Fr::from(*sum), Fr::from(rest.u64()?)]);
         }
         fields.extend(halves(&rest.array()?));
         let digest = hash(CONTEXT, &[rest.since(start)]);
-        Ok((Header { network, level, index, epoch, time_us, state, supply, committee, next, digest }, Leaf(fields)))
+        Ok((
+            Header { network, level, index, epoch, time_us, state, supply, received, committee, next, digest },
+            Leaf(fields),
+        ))
     }
 
     /// Whether both headers name the same network and shard.

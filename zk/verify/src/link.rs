@@ -3,7 +3,8 @@
 //! A proof cannot show this, because anybody can start a proof from any earlier proof. So a reader keeps a file, and asks that the next
 //! file has a link to it. A link shows two things:
 //!
-//! - The later history begins with the earlier one. So no payment or operation of the earlier state is missing.
+//! - The later history begins with the earlier one. So no payment or operation of the earlier state is missing. Payments from other shards
+//!   are in their payers' histories; here the headers show only that no sum of money received has fallen.
 //! - The later committee descends from the earlier one by signed hand-overs. So keys that were replaced before the earlier state are useless,
 //!   even though they can sign headers that have a valid proof.
 //!
@@ -56,6 +57,9 @@ pub enum LinkError {
     /// There is one history up to an epoch.
     #[error("its history up to epoch {0} differs from that of the earlier file: the shard has forked")]
     History(u64),
+    /// Money that has arrived stays counted.
+    #[error("it lacks money that the shard had received from others by epoch {0}: the shard has forked")]
+    Credits(u64),
     /// The keys that signed the later state are not those that the earlier one has appointed.
     #[error("no hand-overs lead from the committee of the earlier file to the committee that signed this one")]
     Committee,
@@ -156,6 +160,10 @@ impl Path {
         let link = self.link.filter(|link| link.epoch == old.epoch).ok_or(LinkError::Missing(old.epoch))?;
         if link.history != earlier.history {
             return Err(LinkError::History(old.epoch));
+        }
+        // The history has no entries for credits.
+        if new.received.iter().zip(&old.received).any(|(new, old)| new < old) {
+            return Err(LinkError::Credits(old.epoch));
         }
         if link.next != old.next {
             return Err(LinkError::Committee);
