@@ -34,6 +34,9 @@ pub(crate) struct WaitCredited {
 pub(crate) struct Call {
     pub(crate) method: String,
     pub(crate) params: Box<RawValue>,
+    /// Whether a replica that is behind should refuse, whatever the method is, because the asker has others to turn to.
+    #[serde(default)]
+    pub(crate) only_if_fresh: bool,
 }
 
 /// Its answer.
@@ -45,9 +48,9 @@ pub(crate) enum Answer {
 }
 
 /// Encodes a call.
-pub(crate) fn encode<P: Serialize>(method: &str, params: &P) -> Result<Bytes, RpcError> {
+pub(crate) fn encode<P: Serialize>(method: &str, params: &P, only_if_fresh: bool) -> Result<Bytes, RpcError> {
     let strange = |error: serde_json::Error| RpcError::new(ErrorKind::Internal, format!("encoding a call: {error}"));
-    let call = Call { method: method.to_owned(), params: to_raw_value(params).map_err(strange)? };
+    let call = Call { method: method.to_owned(), params: to_raw_value(params).map_err(strange)?, only_if_fresh };
     Ok(Bytes::from(serde_json::to_vec(&call).map_err(strange)?))
 }
 

@@ -283,7 +283,7 @@ macro_rules! for_each_method {
                     schema::HandOversQuery => schema::HandOvers,
                     Read, 2, None, &[UnknownShard],
                     "The changes of a shard's committee since genesis. They can be verified offline, and show which keys sign now.";
-                "smt_getGlobalCut", GetGlobalCut, get_global_cut, Followers, Nothing,
+                "smt_getGlobalCut", GetGlobalCut, get_global_cut, Followers, Present,
                     schema::GlobalCutQuery => schema::GlobalCut,
                     Read, 5, None, &[NotYet, UnknownShard, InvalidParams, ShardUnavailable],
                     "The state of the whole network, or of a triangle of shards, in one round of about a second: its root, its parts, and its \

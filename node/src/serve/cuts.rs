@@ -91,7 +91,7 @@ impl Local {
     }
 
     /// The newest certified header of a shard here that was stamped before a round ended. Of the own shard, `None` while
-    /// another one may be on its way. A shard that has stopped stands with its last one.
+    /// another one may be on its way, or this node may have missed it. A shard that has stopped stands with its last one.
     pub(super) fn snapshot_of_round(&self, shard: ShardAddress, round: u64) -> Option<CertifiedHeader> {
         let reader = self.committed();
         let from = |epoch: u64| archive::headers(&reader, shard, Epoch(epoch), 1).pop();
@@ -110,7 +110,8 @@ impl Local {
         }
         let patience_us = u64::from(self.view.genesis.epoch_ms).saturating_mul(2_000).max(1_000_000);
         // Others are asked only when the shard itself does not answer.
-        let is_settled = !is_own || from(first).is_some() || self.view.clock.now() > end_us.saturating_add(patience_us);
+        let has_waited = || self.view.clock.now() > end_us.saturating_add(patience_us) && self.behind().is_none();
+        let is_settled = !is_own || from(first).is_some() || has_waited();
         found.filter(|_| is_settled)
     }
 }
@@ -139,6 +140,8 @@ impl NodeBackend {
                 _ => return Ok(reply),
             }
         } else {
+            // A replica that is cut off goes on folding rounds, with its old header in them.
+            self.local.check_fresh()?;
             self.local.known(&params, start)?
         };
         while fold.0.triangle != wanted {

@@ -4,11 +4,12 @@
 //! A subscription must not fall silent while its shard goes on. So it ends with `behind` if it is fed by this node and that is behind, or by
 //! another shard of which no replica can answer.
 
-use super::backend::NodeBackend;
+use super::backend::{NodeBackend, QUESTION};
 use crate::rpc::backend::{Backend as _, EventSink};
 use crate::rpc::error::{ErrorKind, RpcError};
 use crate::rpc::schema::{self, Event, Topic};
 use crate::rpc::stage::{Stage, rank};
+use crate::rpc::table::GetSnapshot;
 use crate::rpc::wire::{AddressText, Decimal};
 use futures::FutureExt as _;
 use smt_types::PaymentId;
@@ -39,6 +40,12 @@ impl NodeBackend {
                 let shard = request.shard.map(|shard| crate::rpc::convert::shard(&shard, self.level())).transpose()?;
                 let shard = shard.unwrap_or(self.local.handle.node().shard);
                 let from = request.from.map(|from| from.0);
+                if !self.here(shard) {
+                    // No shard has reached this epoch, but only a replica that is not behind says so.
+                    let probe =
+                        schema::SnapshotQuery { shard: shard.into(), epoch: Some(Decimal(u64::MAX)), round: None };
+                    drop(unless_behind(self.local.forward::<GetSnapshot>(shard, &probe, QUESTION).await)?);
+                }
                 (self.here(shard), async move { backend.follow_epochs(shard, from, events).await }.boxed())
             }
             Topic::Stages => {
@@ -53,6 +60,8 @@ impl NodeBackend {
             Topic::Account => {
                 let address = request.address.ok_or_else(|| needs("`address`"))?;
                 let is_here = self.takes_part(self.address(&address)?.shard(self.level()));
+                // Clients take a subscription that starts as a sign that the shard answers.
+                drop(unless_behind(self.get_account(schema::ByAddress { address: address.clone() }).await)?);
                 (is_here, async move { backend.follow_account(address, &events).await }.boxed())
             }
             Topic::Object => {

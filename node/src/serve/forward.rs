@@ -49,6 +49,14 @@ const WAITING: [&str; 3] = [SubmitTransactions::NAME, SubmitOperation::NAME, WAI
 /// Requests that go to the next replica if one is not ready for them: it has accepted nothing. All do if it is behind.
 const PASSED_ON: [&str; 3] = [SubmitTransactions::NAME, SubmitOperation::NAME, ReadObject::NAME];
 
+/// The same nodes, from a random one on. Then no node is always the first to be asked.
+pub(super) fn shuffled(mut nodes: Vec<NodeId>) -> impl Iterator<Item = NodeId> {
+    let draw = getrandom::u32().ok().and_then(|draw| usize::try_from(draw).ok()).unwrap_or_default();
+    let first = draw.checked_rem(nodes.len()).unwrap_or_default();
+    nodes.rotate_left(first);
+    nodes.into_iter()
+}
+
 /// A method that a node answers about its own shard, for its clients and for other nodes.
 pub(super) trait OfShard: MethodDef {
     /// Calls the function of [`Local`] with its name.
@@ -86,7 +94,8 @@ impl Local {
         drop(handed.await);
     }
 
-    /// Asks the replicas of `shard` one after another until one answers.
+    /// Asks the replicas of `shard` one after another until one answers. Those that are behind are the last resort: what they have may be
+    /// true, and still old.
     pub(crate) async fn ask_shard<P: Serialize, R: DeserializeOwned>(
         &self,
         shard: ShardAddress,
@@ -105,7 +114,7 @@ impl Local {
         patience: Duration,
         is_waiting: bool,
     ) -> Result<R, RpcError> {
-        let body = encode(method, params)?;
+        let mut body = encode(method, params, true)?;
         let Some(committee) = self.view.network.committee(shard) else {
             return Err(RpcError::new(ErrorKind::UnknownShard, format!("there is no shard {shard}")));
         };
@@ -115,7 +124,15 @@ impl Local {
         let started = Instant::now();
         // Followers are often refused, so a follower repeats the round until its client gives up.
         let rounds = if self.handle.node().is_follower() { FOLLOWER_ROUNDS } else { 1 };
-        'replicas: for attempt in (0..rounds).flat_map(|_| 0..size) {
+        let mut is_any_behind = false;
+        'replicas: for (round, attempt) in (0..=rounds).flat_map(|round| (0..size).map(move |attempt| (round, attempt)))
+        {
+            if round == rounds && !is_any_behind {
+                break;
+            }
+            if round > 0 && attempt == 0 && is_any_behind {
+                body = encode(method, params, false)?;
+            }
             let replica =
                 ReplicaIndex(self.handle.node().replica.0.wrapping_add(attempt).checked_rem(size).unwrap_or(0));
             let node = NodeId { shard, replica };
@@ -140,6 +157,7 @@ impl Local {
                             if error.kind == ErrorKind::Behind
                                 || (error.kind == ErrorKind::ShardUnavailable && PASSED_ON.contains(&method)) =>
                         {
+                            is_any_behind |= error.kind == ErrorKind::Behind;
                             last = Some(error.message);
                         }
                         answered => return answered,
@@ -180,7 +198,7 @@ impl Local {
         let unavailable = |why: String| RpcError::new(ErrorKind::ShardUnavailable, format!("replica {node}: {why}"));
         let peer = self.view.places.peer(node).filter(|peer| self.handle.swarm().connected().contains(peer));
         let peer = peer.ok_or_else(|| unavailable("not connected".to_owned()))?;
-        let body = encode(method, params)?;
+        let body = encode(method, params, false)?;
         let answer = self.handle.swarm().request(peer, body, patience).await;
         decode(&answer.map_err(|error| unavailable(error.to_string()))?)
     }
@@ -302,6 +320,9 @@ for_each_method!(answer_methods);
 impl Local {
     /// Answers a forwarded call.
     async fn answer(&self, call: &Call) -> Result<Box<RawValue>, RpcError> {
+        if call.only_if_fresh {
+            self.check_fresh()?;
+        }
         match call.method.as_str() {
             ADDRESSES => reply(&params::<Ask>(&call.params)?.answer(&self.view.records).map_err(invalid)?),
             PROVEN => reply(&self.newer(&params(&call.params)?)),

@@ -1,6 +1,7 @@
 //! Links between two states of a shard, which light clients use to check that a proof file continues an earlier one.
 
 use super::backend::{NodeBackend, QUESTION};
+use super::forward::shuffled;
 use super::local::Local;
 use crate::rpc::convert;
 use crate::rpc::error::{ErrorKind, RpcError};
@@ -19,7 +20,10 @@ impl NodeBackend {
             true => self.local.get_link(params.clone()).await,
             false => Err(RpcError::new(ErrorKind::ShardUnavailable, format!("no replica of shard {shard} answers"))),
         };
-        for (node, _) in self.local.view.places.all().into_iter().filter(|(node, _)| node.shard == shard) {
+        // Only the reader can check a link. If a replica lies, the reader's next request reaches another one.
+        let replicas =
+            self.local.view.places.all().into_iter().map(|(node, _)| node).filter(|node| node.shard == shard);
+        for node in shuffled(replicas.collect()) {
             if answer.is_ok() {
                 break;
             }

@@ -8,7 +8,7 @@
 //! read them from `batches`; `past` reports deleted data. `objects` answers for shared objects, `cuts` for the hierarchy. `epochs` and `follow` serve
 //! subscriptions. [`local::proven`] holds the newest proof of the network's state, and `link` connects two such states.
 //!
-//! For operators, [`health`] judges the node's state, [`measure`] collects metrics, [`local::watch`] checks disk and clock,
+//! For operators, [`health`] judges the node's state, [`measure`] collects metrics, [`local::watch`] checks the disk,
 //! `seats` shows changes of the committee, and `prune` deletes old epochs.
 
 pub mod backend;

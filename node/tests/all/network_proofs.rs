@@ -15,7 +15,7 @@ use smt_node::rpc::table;
 use smt_node::rpc::wire::HexBytes;
 use smt_types::crypto::Field;
 use smt_types::message::NodeId;
-use smt_types::{Purpose, ShardAddress, SnapshotHeader};
+use smt_types::{Canonical as _, Purpose, ShardAddress, SnapshotHeader};
 use std::time::Duration;
 
 const GENESIS: &[u8; smt_verify::PROOF_FILE_BYTES] = include_bytes!("../vectors/genesis.bundle");
@@ -170,6 +170,13 @@ fn nine_shards_are_proven_and_a_node_refuses_what_contradicts_or_rolls_back_what
     let ahead = offer(payer.shard.index() as usize, &|header| header.lamport.0 += 1 << 40);
     assert_eq!(ahead, Err(ErrorKind::InvalidParams));
     wait_proven([first], &held);
+    // A stranger's proof that is ahead in one shard alone does not keep out the proof of a whole cut.
+    let ahead = eventually("a later header", LONG, || {
+        let header = first.snapshot(first.node.shard, None).map_err(|error| error.to_string())?.header.0;
+        let header = SnapshotHeader::from_bytes(&header, usize::MAX).unwrap();
+        if header.epoch > next[0].epoch { Ok(header) } else { Err("none yet".to_owned()) }
+    });
+    assert!(prover.offer(first, &[&[ahead], &held[1..]].concat()).unwrap());
     assert_eq!(offer(4, &|_| {}), Ok(true));
 
     // Proofs go on without a shard of another triad, and a restarted node keeps its proof.

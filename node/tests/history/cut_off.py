@@ -55,6 +55,7 @@ def cut_off(net, check):
         "smt_getAccount": {"address": account},
         "smt_getAccountHistory": {"address": account},
         "smt_getTransactions": {"ids": ["00" * 32]},
+        "smt_getGlobalCut": {},
         "smt_getOperation": {"object": table, "id": "00" * 32},
     }
     topics = {
@@ -93,6 +94,8 @@ def cut_off(net, check):
     epoch = net.epoch(OTHERS[0])
     until("the follower gets cuts from another replica", lambda: net.epoch(FOLLOWER) > epoch)
     check("the follower forwards reads to another replica", at_follower.get() == "green")
+    proof = net.call(FOLLOWER, "smt_getObjectProof", {"object": table, "key": "00"})
+    check("it does so for proofs too, although an old one would be true", int(proof["epoch"]) >= epoch, proof)
 
     net.kill(LONELY)
     epoch = net.epoch(OTHERS[0])

@@ -4,7 +4,8 @@
 //! for a newer proof. A proof travels with the headers that it proves. A node accepts it if
 //!
 //! - it is valid;
-//! - it is *newer*: it takes some shard forward and none back. Its number does not count, because anybody can make many proofs of old headers;
+//! - it is *newer*: its oldest header is, or else the second oldest, and so on. Neither its number nor its newest header counts, because
+//!   anybody can make many proofs that leave most shards behind;
 //! - no header in it contradicts what the node knows ([`Local::check_header`]).
 
 use super::Local;
@@ -13,6 +14,7 @@ use crate::rpc::error::{ErrorKind, RpcError};
 use crate::rpc::forwarded::PROVEN;
 use crate::rpc::schema::{self, GlobalProof};
 use crate::rpc::wire::{Decimal, HexBytes};
+use crate::serve::forward::shuffled;
 use crate::zk::NetworkKey;
 use serde::{Deserialize, Serialize};
 use smt_consensus::archive;
@@ -56,14 +58,16 @@ pub(crate) struct ProvenCut {
 }
 
 impl ProvenCut {
-    /// The sum of all shards' epochs. A newer cut has a higher one.
-    fn epochs(&self) -> u64 {
-        self.headers.iter().fold(0, |sum, header| sum.saturating_add(header.epoch.0))
+    /// The times of all headers, oldest first. A newer cut has the greater list.
+    fn times(&self) -> Vec<u64> {
+        let mut times: Vec<u64> = self.headers.iter().map(|header| header.dense.time_us).collect();
+        times.sort_unstable();
+        times
     }
 
     fn is_newer_than(&self, other: &ProvenCut) -> bool {
         let mut pairs = self.headers.iter().zip(&other.headers);
-        self.headers != other.headers && pairs.all(|(new, old)| new.epoch > old.epoch || new == old)
+        self.times() > other.times() && pairs.all(|(new, old)| new.epoch != old.epoch || new == old)
     }
 
     fn reply(&self, with_headers: bool) -> GlobalProof {
@@ -79,8 +83,8 @@ impl ProvenCut {
 /// A request of another replica.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct Newer {
-    /// [`ProvenCut::epochs`] of the sender's proof.
-    epochs: Option<u64>,
+    /// [`ProvenCut::times`] of the sender's proof; empty without one.
+    times: Vec<u64>,
 }
 
 /// The shard's accounts in the proven cut, with its epoch.
@@ -257,7 +261,7 @@ impl Local {
     /// Answers another replica's request.
     pub(crate) fn newer(&self, asked: &Newer) -> Option<GlobalProof> {
         let newest = self.proven()?;
-        asked.epochs.is_none_or(|epochs| newest.epochs() > epochs).then(|| newest.reply(true))
+        (newest.times() > asked.times).then(|| newest.reply(true))
     }
 
     /// Asks a random connected replica. If all nodes asked in the same order, a proof would not spread until its holder's turn came.
@@ -266,10 +270,9 @@ impl Local {
         let peers = self.view.places.all();
         let others: Vec<NodeId> =
             peers.into_iter().filter(|(_, peer)| connected.contains(peer)).map(|(node, _)| node).collect();
-        let draw = getrandom::u32().ok().and_then(|draw| usize::try_from(draw).ok()).unwrap_or_default();
-        let Some(other) = draw.checked_rem(others.len()).and_then(|index| others.get(index)) else { return };
-        let asked = Newer { epochs: self.proven().map(|newest| newest.epochs()) };
-        match self.ask_replica::<_, Option<GlobalProof>>(*other, PROVEN, &asked, ANSWER).await {
+        let Some(other) = shuffled(others).next() else { return };
+        let asked = Newer { times: self.proven().map(|newest| newest.times()).unwrap_or_default() };
+        match self.ask_replica::<_, Option<GlobalProof>>(other, PROVEN, &asked, ANSWER).await {
             Ok(Some(offered)) => {
                 let taken = tokio::task::block_in_place(|| self.take_offered(offered));
                 if let Err(error) = taken {
