@@ -116,8 +116,10 @@ impl PeerClocks {
             // More than the faulty replicas: they alone cannot make a replica pause.
             self.status.is_confirmed = false;
         }
-        // One wrong peer must not make this clock look wrong. Only a member that waits for its peers leaves out its own say.
-        self.status.ahead_us = self.median(self.status.is_confirmed || id.node.is_follower());
+        // One wrong peer must not make this clock look wrong. But a member that waits for its peers has no say itself, nor has a follower
+        // that reaches only one.
+        let has_say = self.status.is_confirmed || (id.node.is_follower() && self.ahead_us.len() > 1);
+        self.status.ahead_us = self.median(has_say);
         true
     }
 }

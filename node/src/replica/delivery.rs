@@ -2,7 +2,7 @@
 //!
 //! A follower's core is that of a replica, but only its queries are sent, each as a request to one replica. The answers
 //! are messages, which are verified and handled as usual. Replicas are told of new cuts; a follower asks for them twice
-//! per epoch. It turns to the next replica when one has no news, because that one may be cut off from its shard.
+//! per epoch. It turns to the next replica when one falls short of the shard's pace, because that one may be cut off or lying.
 
 use super::handle::ReplicaHandle;
 use super::ingress;
@@ -27,8 +27,8 @@ const ASKED_MAX: usize = 8;
 /// Time limit for an answer.
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// After so many intervals without a new cut, the next replica is asked for news.
-const PACES_PER_SOURCE: u32 = 3;
+/// Cuts that a replica may fall short of the shard's pace before the next one is asked for news.
+const SHORTFALL_MAX: u64 = 2;
 
 /// Sends a follower's queries.
 pub(crate) struct Delivery {
@@ -66,15 +66,20 @@ impl Delivery {
                 _ = pace.tick() => {
                     let decided = Epoch(self.handle.status().epoch);
                     let ask = Ask::Follow(message::Ask::Headers(Epoch(decided.0.saturating_add(1))));
-                    if decided > newest {
-                        (newest, since) = (decided, Instant::now());
-                    } else if since.elapsed() > self.pace.saturating_mul(PACES_PER_SOURCE) && !asked.contains(&ask.to_bytes()) {
+                    let due = since.elapsed().as_micros().checked_div(self.pace.saturating_mul(2).as_micros());
+                    let due = newest.0.saturating_add(due.and_then(|due| u64::try_from(due).ok()).unwrap_or(0));
+                    let is_slow = due >= decided.0.saturating_add(SHORTFALL_MAX) && !asked.contains(&ask.to_bytes());
+                    if is_slow {
                         source.replica.0 = source.replica.0.wrapping_add(1);
+                    }
+                    if is_slow || decided.0 > due {
+                        (newest, since) = (decided, Instant::now());
                     }
                     (source, ask)
                 }
             };
-            let bytes = ask.to_bytes();
+            // Any replica has the same answer, except for its time.
+            let bytes = if matches!(ask, Ask::Follow(message::Ask::Time(_))) { to.to_bytes() } else { ask.to_bytes() };
             if asked.contains(&bytes) {
                 continue;
             }
