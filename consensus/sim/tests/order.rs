@@ -94,7 +94,8 @@ fn what_is_missing_is_asked_for_from_the_first_gap_on() {
     // A liar's entry fits the one before. That it is not the right one shows when all behind it are here.
     log.take(link(4, 1));
     log.take(Link { before: point(4, 1).entry, ..link(5, 2) });
-    assert_eq!(log.first_missing(), 6);
+    // An answer that begins with an entry held here could be used up by it.
+    assert_eq!(log.first_missing(), 7);
     (6..10).for_each(|position| _ = log.take(link(position, 1)));
     assert_eq!(log.first_missing(), 5);
     log.take(link(5, 1));

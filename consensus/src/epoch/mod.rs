@@ -191,6 +191,7 @@ impl EpochState {
         self.keeper = VoteKeeper::new(&cx.id.committee, cx.me().replica);
         self.early.clear();
         self.reported.clear();
+        self.reported_at.clear();
         // A fetched state may be later than the closing cut, and have an announcement of its own.
         self.announced = archive::decision(cx.reader, self.decided).and_then(|decision| decision.value.announced);
         self.limit_signing(cx);

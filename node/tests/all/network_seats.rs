@@ -471,6 +471,7 @@ fn provers_snapshots_and_checks_that_come_late_follow_all_hand_overs() {
     let mut leaked = proven.clone();
     let old_keys = genesis.steps[2].new.committee;
     (leaked[2].epoch.0, leaked[2].committee, leaked[2].next) = (leaked[2].epoch.0 + 1, old_keys, old_keys);
+    leaked[2].dense.time_us += 1;
     assert_eq!(prover.offer(&site.endpoint("c"), &leaked).unwrap_err().kind(), Some(ErrorKind::InvalidParams));
 
     let export = "smt-node snapshot export --genesis genesis.bin";
