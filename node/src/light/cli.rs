@@ -13,7 +13,7 @@ use smt_types::address::Hrp;
 use smt_types::crypto::Field;
 use smt_types::genesis::VERIFYING_KEY_BYTES;
 use smt_types::{Address, Digest};
-use smt_verify::{Account, ObjectEntry, Payment, Refused, Shown, Turnover, Verified, VerifyingKey};
+use smt_verify::{Account, LinkError, ObjectEntry, Payment, Refused, Shown, Turnover, Verified, VerifyingKey};
 use smt_zk::Proven;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -38,8 +38,8 @@ enum Action {
     Verify(Verify),
     /// Fetch a node's newest proof, on request with an account, a payment or a value in a shared object
     Fetch(Fetch),
-    /// Check that an account's payments explain its change of balance between two proofs. Works offline with two files
-    /// of the account and one of each payment. Fetch the later file --after the earlier one, and the payments --after the later one
+    /// Check that an account has lost no more between two proofs than it has paid. Works offline with two files of the account and
+    /// one of each payment that it has made. Fetch the later file --after the earlier one, and the payments --after the later one
     Audit(Audit),
     /// Convert a proof to proof.json, public.json and verification_key.json for snarkjs
     Export(Export),
@@ -64,7 +64,7 @@ struct Verify {
 
 #[derive(Debug, Args)]
 struct Audit {
-    /// The account's earlier and later proof files and those of its payments in between, in any order
+    /// The account's earlier and later proof files and those of the payments that it has made in between, in any order
     #[arg(value_name = "FILE", num_args = 2..)]
     files: Vec<PathBuf>,
     /// The genesis hash, from a source you trust
@@ -298,18 +298,29 @@ fn audit(flags: &Audit) -> Result<Report, Failure> {
         let path = checker.path(file)?;
         match path.shown {
             Shown::Account(account) => accounts.push((account, path)),
-            Shown::Payment(payment) => payments.push((payment.seq, path)),
+            Shown::Payment(payment) => payments.push((payment, file, path)),
             Shown::Object(_) => {
                 return Err(refused(format!("{} proves neither an account nor a payment", file.display())));
             }
         }
     }
     accounts.sort_by_key(|(account, _)| account.epoch);
-    payments.sort_by_key(|(seq, _)| *seq);
-    let payments: Vec<_> = payments.into_iter().map(|(_, path)| path).collect();
     let [before, after] = accounts.as_slice() else {
         return Err(refused(format!("expected two files of the account, got {}", accounts.len())));
     };
+    for (payment, file, path) in &payments {
+        let (name, seq) = (file.display(), payment.seq);
+        if payment.payer != after.0.address {
+            return Err(refused(format!("{name} shows a payment that this account has not made; leave it out")));
+        }
+        if let Err(LinkError::Missing(_) | LinkError::Older { .. }) = path.follows(&after.1) {
+            let advice = "fetch it again with --after and that file";
+            return Err(refused(format!("{name}, of seq {seq}, is not linked to the account's later file; {advice}")));
+        }
+    }
+    payments.sort_by_key(|(payment, ..)| payment.seq);
+    payments.dedup_by(|(one, _, path), (other, ..)| one == other && path.follows(&after.1).is_ok());
+    let payments: Vec<_> = payments.into_iter().map(|(.., path)| path).collect();
     let Turnover { paid, received } = smt_verify::audit(&before.1, &after.1, &payments).map_err(refused)?;
     let (address, count) = (checker.address(&after.0.address), payments.len());
     let warning = Date::of(Some(after.1.header.time_us)).warning;
@@ -319,9 +330,11 @@ fn audit(flags: &Audit) -> Result<Report, Failure> {
         (text, json!({ "epoch": epoch.to_string(), "balance": balance.to_string(), "time_us": time_us.to_string() }))
     });
     let mut lines = vec![
-        format!("{address} had {start}"),
+        format!("verified: {address} had {start}"),
         format!("and {end}:"),
-        format!("{count} payments took {paid}, and {received} came in"),
+        format!(
+            "it paid {paid} in {count} of its own payments, so it must have received {received}; no file shows from whom"
+        ),
     ];
     lines.extend(warning.map(str::to_owned));
     let json = json!({

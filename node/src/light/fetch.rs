@@ -95,6 +95,10 @@ impl Subject {
 
 pub(super) fn fetch(flags: &Fetch) -> Result<Report, Failure> {
     let earlier = flags.after.as_deref().map(earlier).transpose()?;
+    if flags.after.as_ref().is_some_and(|after| after.canonicalize().ok() == flags.out.canonicalize().ok()) {
+        let text = "--out names the earlier file, which is needed to verify the link; write to another file";
+        return Err(Failure::text(Exit::Failed, "not_fetched", text));
+    }
     let url = find(flags.rpc.as_deref()).map_err(|none| Failure::new(Exit::Unfinished, "unreachable", &none))?;
     let client = Client::new(url);
     // Asked first in any case: its errors say why a network has no proof.

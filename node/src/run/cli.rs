@@ -112,7 +112,7 @@ pub struct RunCommand {
     #[arg(long, value_name = "N")]
     disk_reserve_mib: Option<u32>,
     /// Speak no wire version newer than N. With 11, the node says only what the previous release says, so that an
-    /// upgrade can be undone; seats and rules cannot change meanwhile [default: 10]
+    /// upgrade can be undone; seats and rules cannot change meanwhile [default: 12]
     #[arg(long, value_name = "N")]
     wire_version_max: Option<u16>,
     /// Directory of compiled circuits (made by scripts/circuits). With it, a second process proves the network's state.

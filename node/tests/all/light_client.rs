@@ -108,7 +108,11 @@ fn a_later_state_that_lacks_a_payment_of_the_earlier_one_is_refused() {
     let audited = reader.check("audit payment new old").unwrap();
     assert_eq!((&audited["paid"], &audited["after"]["time_us"]), (&json!("7"), &time(&later[0])));
     reader.refuses("audit old unlinked payment", "later file does not continue the earlier one");
-    reader.refuses("audit old new unlinked-payment", "the file of payment 1 does not continue");
+    reader.refuses(
+        "audit old new unlinked-payment",
+        "unlinked-payment, of seq 1, is not linked to the account's later file",
+    );
+    assert_eq!(reader.check("audit old new payment payment").unwrap()["paid"], "7");
     drop(local);
 
     // In the other history the payer has paid less with the same seq, so the account alone looks like a continuation.
