@@ -237,6 +237,12 @@ impl Faults {
         }
     }
 
+    /// Whether many entries meet tiny answers. A replica that has missed hundreds of entries then takes as long as it otherwise would
+    /// for hundreds of megabytes.
+    pub fn fetches_slowly(&self) -> bool {
+        self.answer_bytes < 1 << 20 && (1..300_000).contains(&self.call_every)
+    }
+
     /// Whether messages or replicas suffer at all.
     #[must_use]
     pub fn any(&self) -> bool {

@@ -445,7 +445,8 @@ impl World {
                             self.counts.settled_s = (self.now - self.end) / 1_000_000;
                             return self.finish();
                         }
-                        if let Some(what) = open.filter(|_| self.now > self.end + PROGRESS_US) {
+                        let allowed = if self.faults.fetches_slowly() { 4 * PROGRESS_US } else { PROGRESS_US };
+                        if let Some(what) = open.filter(|_| self.now > self.end + allowed) {
                             return Err(("progress", what));
                         }
                     }

@@ -64,6 +64,11 @@ impl Cuts {
 }
 
 impl Watch {
+    /// Another machine has taken over a seat. It cannot know the stamps of its predecessor's last batches, which are void.
+    pub(crate) fn forget_stamps(&mut self, seat: NodeId) {
+        self.cuts.dense.retain(|dense, _| (dense.shard, dense.replica) != (seat.shard.index(), seat.replica.0));
+    }
+
     /// A replica has executed a cut.
     pub(super) fn cut(&mut self, node: NodeId, decision: &Decision, store: &Store) -> Check {
         let value = &decision.value;

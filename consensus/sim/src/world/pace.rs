@@ -56,9 +56,8 @@ impl World {
         if let Some((seconds, what)) = calm_s.zip(waiting) {
             self.counts.recovery_s = seconds;
             let allowed = RECOVERY_S + LIAR_S * self.watch.liars.len().min(2) as u64;
-            // With tiny answers, a replica that has missed hundreds of entries takes as long as others would for hundreds of megabytes.
-            let is_fetching = self.faults.answer_bytes < 1 << 20 && (1..300_000).contains(&self.faults.call_every);
-            hold!(RECOVERY, seconds < allowed || is_fetching, "{seconds} s after the end of faults, {what}");
+            let is_in_time = seconds < allowed || self.faults.fetches_slowly();
+            hold!(RECOVERY, is_in_time, "{seconds} s after the end of faults, {what}");
         }
         Ok(())
     }

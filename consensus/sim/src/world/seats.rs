@@ -136,6 +136,9 @@ impl World {
         let Node { id, machine, .. } = &self.nodes[node];
         if self.operators.awaited.get(&id.shard) == Some(&machine.keys) {
             self.operators.awaited.remove(&id.shard);
+            if self.nodes.iter().take(node).any(|earlier| earlier.id == *id) {
+                self.watch.forget_stamps(*id);
+            }
         }
     }
 
