@@ -47,6 +47,7 @@ pub mod replica;
 mod right_to_vote;
 pub mod roster;
 pub mod table;
+mod time_exchange;
 pub mod verify;
 
 pub use certify::pool::{BURST_MAX, ROOM_MIN};

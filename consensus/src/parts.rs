@@ -7,7 +7,6 @@ use crate::effect::Ignored;
 use crate::epoch::{EpochState, schedule};
 use crate::links::Links;
 use crate::order::Order;
-use crate::peer_clocks::compare_clocks;
 use crate::questions::{Missing, Questions};
 use smt_types::evidence::Evidence;
 use smt_types::message::{Ask, Message, NodeId, Time};
@@ -55,7 +54,7 @@ impl Parts {
     /// One round of questions.
     pub(crate) fn on_ask_timer(&mut self, cx: &mut Cx<'_>) {
         if cx.timers.take_ask(cx.now) {
-            compare_clocks(cx);
+            Parts::compare_clocks(cx);
             let (reader, certify) = (cx.reader, &self.certify);
             self.questions.drop_hints(cx.now, |digest| certify.lacks(reader, digest));
             let missing = self.missing(cx);

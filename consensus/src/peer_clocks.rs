@@ -3,13 +3,10 @@
 //! A replica with a wrong clock would sign stamps that the others refuse, and could not take them back. So it signs nothing until q − 1 peers
 //! have a clock near its own. It compares again every ten seconds, and at once if its clock may have jumped.
 
-use crate::context::{Cx, Identity};
-use crate::effect::Ignored;
-use crate::parts::Parts;
 use crate::planted::{Bug, planted};
-use smt_types::ReplicaIndex;
 use smt_types::clock::MAX_DRIFT_US;
-use smt_types::message::{Ask, Message, NodeId, Time};
+use smt_types::message::{NodeId, Time};
+use smt_types::{Committee, ReplicaIndex};
 use std::collections::BTreeMap;
 
 /// Time between two comparisons while the clock is confirmed, microseconds.
@@ -100,8 +97,9 @@ impl PeerClocks {
     }
 
     /// Counts an answer. Returns whether it was of use.
-    fn take(&mut self, now: u64, id: &Identity, from: ReplicaIndex, Time { asked_us, now_us }: Time) -> bool {
-        if !(self.since.max(now.saturating_sub(ROUND_TRIP_US))..=now).contains(&asked_us) || !id.committee.has(from) {
+    pub(crate) fn take(&mut self, now: u64, me: NodeId, committee: &Committee, from: ReplicaIndex, time: Time) -> bool {
+        let Time { asked_us, now_us } = time;
+        if !(self.since.max(now.saturating_sub(ROUND_TRIP_US))..=now).contains(&asked_us) || !committee.has(from) {
             return false;
         }
         // The peer read its clock between our request and now. Taking the nearest such moment, no delay makes a clock look wrong.
@@ -109,7 +107,6 @@ impl PeerClocks {
         let distance = i64::try_from(ours.abs_diff(now_us)).unwrap_or(i64::MAX);
         self.ahead_us.insert(from, if ours > now_us { distance } else { distance.saturating_neg() });
         let near = self.ahead_us.values().filter(|ahead| is_near(**ahead)).count();
-        let committee = &id.committee;
         if near.saturating_add(1) >= committee.quorum() {
             self.status.is_confirmed = true;
         } else if self.ahead_us.len().saturating_sub(near) > committee.size().saturating_sub(committee.quorum()) {
@@ -118,38 +115,24 @@ impl PeerClocks {
         }
         // One wrong peer must not make this clock look wrong. But a member that waits for its peers has no say itself, nor has a follower
         // that reaches only one.
-        let has_say = self.status.is_confirmed || (id.node.is_follower() && self.ahead_us.len() > 1);
+        let has_say = self.status.is_confirmed || (me.is_follower() && self.ahead_us.len() > 1);
         self.status.ahead_us = self.median(has_say);
         true
     }
-}
 
-/// Requests the time of all members if a comparison is due.
-pub(crate) fn compare_clocks(cx: &mut Cx<'_>) {
-    let (now, id, clocks) = (cx.now, cx.id, &mut cx.right.clock);
-    // A follower signs nothing. It needs the time only to judge the age of cuts, and may reach few members.
-    let pause = match id.node.is_follower() {
-        true if clocks.ahead_us.len() > 1 => COMPARE_US,
-        true => FOLLOWER_RETRY_US,
-        false if clocks.status.is_confirmed => COMPARE_US,
-        false => id.params.ask_us,
-    };
-    if clocks.asked_at.is_none_or(|at| now.abs_diff(at) >= pause) {
-        clocks.asked_at = Some(now);
-        for replica in id.committee.indices().filter(|replica| *replica != id.node.replica) {
-            cx.send(id.peer(replica), Message::Ask(Ask::Time(now)));
+    /// Whether to compare again now. `retry_us` is the pause of a member whose clock is not confirmed.
+    pub(crate) fn begin_comparison(&mut self, now: u64, me: NodeId, retry_us: u64) -> bool {
+        // A follower signs nothing. It needs the time only to judge the age of cuts, and may reach few members.
+        let pause = match me.is_follower() {
+            true if self.ahead_us.len() > 1 => COMPARE_US,
+            true => FOLLOWER_RETRY_US,
+            false if self.status.is_confirmed => COMPARE_US,
+            false => retry_us,
+        };
+        let is_due = self.asked_at.is_none_or(|at| now.abs_diff(at) >= pause);
+        if is_due {
+            self.asked_at = Some(now);
         }
-    }
-}
-
-impl Parts {
-    /// A peer's answer to [`Ask::Time`].
-    pub(crate) fn on_time(&mut self, cx: &mut Cx<'_>, from: NodeId, time: Time) {
-        let was_voting = cx.is_voting();
-        if from == cx.me() || !cx.right.clock.take(cx.now, cx.id, from.replica, time) {
-            cx.ignore(Ignored::Unfit);
-        } else if cx.is_voting() && !was_voting {
-            self.begin_voting(cx);
-        }
+        is_due
     }
 }

@@ -20,7 +20,7 @@
 //! | `Entry`, `LogVote`, `LogCertificate` | `Order::on_entry`, `on_vote`, `on_certificate` | `order/member.rs` |
 //! | `Ask`, `Evidence` | `Parts::on_ask`, `on_evidence` | `parts.rs` |
 //! | `Records` | `Parts::on_records` | `right_to_vote.rs` |
-//! | `Time` | `Parts::on_time` | `peer_clocks.rs` |
+//! | `Time` | `Parts::on_time` | `time_exchange.rs` |
 //!
 //! A payment's messages may also let the cut go on: then [`Parts::poll_epoch`] follows.
 

@@ -40,11 +40,21 @@ use smt_types::message::{Ask, Message, NodeId};
 use smt_types::report::{BatchBits, Report, SourceCount};
 use smt_types::{CutValue, Digest, Epoch, LogPoint, PaymentId, Reconfiguration, ReplicaIndex, SnapshotHeader, View};
 use std::collections::{BTreeMap, BTreeSet};
-use views::ViewTimer;
 use vote_keeper::VoteKeeper;
 
 /// Own headers without a quorum that are kept and repeated. A shard that far behind has lost its quorum anyway.
 const OPEN_HEADERS_MAX: usize = 256;
+
+/// The times of the current view.
+#[derive(Clone, Copy, Debug, Default)]
+struct ViewTimer {
+    /// Since when a quorum has been in the view. Until then nobody could have proposed.
+    quorum_at: Option<u64>,
+    /// When this replica last sent its messages for the view.
+    sent_at: u64,
+    /// When [`Timer::View`] is due. Earlier ones are stale.
+    due: u64,
+}
 
 /// A header of ours that has no quorum yet.
 #[derive(Clone, Debug)]

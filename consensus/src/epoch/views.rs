@@ -3,7 +3,7 @@
 //! Later views get more time, because the network may be slow. But that back-off must not outlast a fault. So it has a limit, a replica repeats its messages
 //! at a steady pace within a view, and does not wait long for a proposer that is absent.
 
-use super::EpochState;
+use super::{EpochState, ViewTimer};
 use crate::archive;
 use crate::context::{Cx, Timer};
 use crate::effect::Ignored;
@@ -22,17 +22,6 @@ const LONGEST_US_MIN: u64 = 8_000_000;
 
 /// Microseconds between two repetitions for each byte of them: they take at most a megabit a second of each link.
 const REPEAT_US_PER_BYTE: u64 = 8;
-
-/// The times of the current view.
-#[derive(Clone, Copy, Debug, Default)]
-pub(super) struct ViewTimer {
-    /// Since when a quorum has been in the view. Until then nobody could have proposed.
-    quorum_at: Option<u64>,
-    /// When this replica last sent its messages for the view.
-    sent_at: u64,
-    /// When [`Timer::View`] is due. Earlier ones are stale.
-    due: u64,
-}
 
 impl EpochState {
     /// This replica has entered a view, or has started in it.

@@ -49,14 +49,6 @@ const WAITING: [&str; 3] = [SubmitTransactions::NAME, SubmitOperation::NAME, WAI
 /// Requests that go to the next replica if one is not ready for them: it has accepted nothing. All do if it is behind.
 const PASSED_ON: [&str; 3] = [SubmitTransactions::NAME, SubmitOperation::NAME, ReadObject::NAME];
 
-/// The same nodes, from a random one on. Then no node is always the first to be asked.
-pub(super) fn shuffled(mut nodes: Vec<NodeId>) -> impl Iterator<Item = NodeId> {
-    let draw = getrandom::u32().ok().and_then(|draw| usize::try_from(draw).ok()).unwrap_or_default();
-    let first = draw.checked_rem(nodes.len()).unwrap_or_default();
-    nodes.rotate_left(first);
-    nodes.into_iter()
-}
-
 /// A method that a node answers about its own shard, for its clients and for other nodes.
 pub(super) trait OfShard: MethodDef {
     /// Calls the function of [`Local`] with its name.

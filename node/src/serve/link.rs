@@ -1,8 +1,8 @@
 //! Links between two states of a shard, which light clients use to check that a proof file continues an earlier one.
 
 use super::backend::{NodeBackend, QUESTION};
-use super::forward::shuffled;
 use super::local::Local;
+use super::shuffle::shuffled;
 use crate::rpc::convert;
 use crate::rpc::error::{ErrorKind, RpcError};
 use crate::rpc::schema::{Link, LinkQuery};

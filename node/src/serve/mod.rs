@@ -33,6 +33,7 @@ mod queues;
 pub mod receipts;
 mod seats;
 mod seq;
+mod shuffle;
 mod state;
 pub mod submit;
 

@@ -14,7 +14,7 @@ use crate::rpc::error::{ErrorKind, RpcError};
 use crate::rpc::forwarded::PROVEN;
 use crate::rpc::schema::{self, GlobalProof};
 use crate::rpc::wire::{Decimal, HexBytes};
-use crate::serve::forward::shuffled;
+use crate::serve::shuffle::shuffled;
 use crate::zk::NetworkKey;
 use serde::{Deserialize, Serialize};
 use smt_consensus::archive;

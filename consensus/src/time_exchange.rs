@@ -1,0 +1,28 @@
+//! Requests the time of the committee's members, and counts their answers. `peer_clocks.rs` judges them.
+
+use crate::context::Cx;
+use crate::effect::Ignored;
+use crate::parts::Parts;
+use smt_types::message::{Ask, Message, NodeId, Time};
+
+impl Parts {
+    /// Requests the time of all members if a comparison is due.
+    pub(crate) fn compare_clocks(cx: &mut Cx<'_>) {
+        let (now, id) = (cx.now, cx.id);
+        if cx.right.clock.begin_comparison(now, id.node, id.params.ask_us) {
+            for replica in id.committee.indices().filter(|replica| *replica != id.node.replica) {
+                cx.send(id.peer(replica), Message::Ask(Ask::Time(now)));
+            }
+        }
+    }
+
+    /// A peer's answer to [`Ask::Time`].
+    pub(crate) fn on_time(&mut self, cx: &mut Cx<'_>, from: NodeId, time: Time) {
+        let (was_voting, id) = (cx.is_voting(), cx.id);
+        if from == cx.me() || !cx.right.clock.take(cx.now, id.node, &id.committee, from.replica, time) {
+            cx.ignore(Ignored::Unfit);
+        } else if cx.is_voting() && !was_voting {
+            self.begin_voting(cx);
+        }
+    }
+}
