@@ -1,5 +1,47 @@
-//! Networking: the connections between replicas.
+//! The libp2p swarm: sockets, retries and bounds. It does not know what the bytes mean.
 //!
-//! [`swarm`] runs libp2p and carries opaque bytes. It knows nothing of payments, votes or headers.
+//! One task per swarm owns libp2p, and one task per connection its bytes. [`SwarmHandle`]s talk to them over bounded queues, and
+//! [`EventReceiver`] returns what arrived. There are three ways to send:
+//!
+//! * [`SwarmHandle::send`]: one-way messages to one peer, in order. A message leaves at once while few frames are under way, and otherwise
+//!   with others in the next frame. A frame without an acknowledgement is sent again until it is [`Limits::frame_age_max`] old, so a message
+//!   may be lost or arrive twice.
+//! * [`SwarmHandle::request`]: a request and its response, for what is large or needs a reply.
+//! * [`SwarmHandle::publish`]: gossip to all subscribers of a topic. Gossip is passed on only after the application's [`Verdict::Accept`].
+//!
+//! All memory is bounded: outboxes, frames under way, bodies being read, events waiting for the application. When the application is slow,
+//! each connection holds one frame and stops reading; requests are refused and gossip is dropped. Pings and responses go on.
+//!
+//! Each connection begins with a handshake ([`Admission`]). Peers of another network are disconnected. Committee members may do all of the
+//! above; other peers may only send a few small requests ([`SwarmEvent::OtherRequest`]) and receive nothing else.
+//!
+//! If libp2p panics, the swarm is built again on the same port and dials the address book again.
 
-pub mod swarm;
+mod behaviour;
+mod codec;
+mod config;
+mod driver;
+mod event;
+mod frames;
+mod handle;
+mod handshake;
+mod inbox;
+mod outbox;
+mod traffic;
+#[doc(hidden)]
+pub mod untrusted;
+
+#[cfg(test)]
+mod tests;
+
+pub use bytes::Bytes;
+pub use config::{
+    GOSSIP_BODY_BYTES_MAX, Limits, MESSAGE_BYTES_MAX, OTHER_REQUEST_BYTES_MAX, PeerAddr, PeerAddrError,
+    REQUEST_BYTES_MAX, RESPONSE_BYTES_MAX, SpawnError, SwarmConfig, TOPICS_MAX, keypair_from_seed,
+};
+pub use driver::spawn;
+pub use event::{GossipId, PublishError, ReplyError, ReplySlot, RequestError, SendError, SwarmEvent, Verdict};
+pub use handle::{PeerStatus, Stats, SwarmHandle};
+pub use handshake::{Admission, Challenge, HandshakeError, NONCE_BYTES, NetworkTag, PROOF_BYTES_MAX, PeerRole};
+pub use inbox::EventReceiver;
+pub use libp2p::{Multiaddr, PeerId, identity::Keypair};
