@@ -95,7 +95,7 @@ has_python() { python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))'; }
 
 # Names in CLIENT_PYTHON a Python with the libraries of the client. Needs `has_python`.
 need_python() {
-  local venv requirements=$root/node/client/python/smt_client/requirements.txt
+  local venv requirements=$root/sdk/python/smt_client/requirements.txt
   venv=$(target_dir)/venv
   if [[ ! -x "$venv/bin/python" ]] || ! cmp -s "$requirements" "$venv/requirements.txt"; then
     python3 -c 'import ensurepip' 2>/dev/null || apt_install python3-venv || die "Python cannot make a virtual environment: install python3-venv"
@@ -275,6 +275,6 @@ check_vectors() {
   PYTHONDONTWRITEBYTECODE=1 python3 scripts/blake3.py
   PYTHONDONTWRITEBYTECODE=1 python3 scripts/vectors_trie.py --check
   PYTHONDONTWRITEBYTECODE=1 python3 scripts/vectors_types.py --check
-  PYTHONDONTWRITEBYTECODE=1 python3 scripts/vectors_rpc.py node/RPC.md
+  PYTHONDONTWRITEBYTECODE=1 python3 scripts/vectors_rpc.py docs/reference/rpc.md
   PYTHONDONTWRITEBYTECODE=1 python3 scripts/circuit_constants.py --check
 }

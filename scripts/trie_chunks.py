@@ -1,6 +1,6 @@
 """Snapshot chunks of the trie in Python, cut and verified by the written rules.
 
-The rules are those in the header of `trie/proof/src/chunk/mod.rs`; nothing here comes from its
+The rules are those in the header of `trie/proof/src/chunk.rs`; nothing here comes from its
 code. Used by `vectors_trie.py`.
 """
 

@@ -1,6 +1,6 @@
 """The history accumulator in Python: roots and proofs, from the written rules.
 
-The rules are those in the header of `trie/proof/src/history/mod.rs`; nothing here comes from its
+The rules are those in the header of `trie/proof/src/history.rs`; nothing here comes from its
 code. Everything is the recursion of RFC 6962, section 2.1. Used by `vectors_trie.py`.
 """
 

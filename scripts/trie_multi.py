@@ -1,6 +1,6 @@
 """Multi-proofs of the trie in Python, built and verified from the written rules.
 
-The rules are those in the header of `trie/proof/src/multi/mod.rs`; nothing here comes from its
+The rules are those in the header of `trie/proof/src/multi.rs`; nothing here comes from its
 code. Verifying shows that an encoding says all a verifier needs. Used by `vectors_trie.py`.
 """
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""The worked example of node/RPC.md, computed a second time from the rules written there.
+"""The worked example of docs/reference/rpc.md, computed a second time from the rules written there.
 
-    scripts/vectors_rpc.py [FILE]   compares with FILE (default node/RPC.md); exits 1 on the first difference
+    scripts/vectors_rpc.py [FILE]   compares with FILE (default docs/reference/rpc.md); exits 1 on the first difference
 
 Recomputed: keys, addresses, the payment, the operation and their signatures, the receipt byte by byte. Verified as a
 client would, offline, by the steps of RPC.md: the receipt, proofs that an account is and is not
@@ -20,7 +20,7 @@ sys.dont_write_bytecode = True
 from blake3 import blake3, last_block  # noqa: E402
 from vectors_types import FIELD, halves, jub_unpack, jub_verify, poseidon, poseidon_many  # noqa: E402
 
-FILE = pathlib.Path(__file__).resolve().parent.parent / "node" / "RPC.md"
+FILE = pathlib.Path(__file__).resolve().parent.parent / "docs" / "reference" / "rpc.md"
 
 
 # ---- ed25519 (RFC 8032; checked by the rules of ZIP-215), in extended coordinates ------------------------------------

@@ -14,12 +14,12 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, bail, ensure};
 use futures::{SinkExt as _, StreamExt as _};
 use serde_json::{Value, json};
+use smt_api::error::RpcError;
+use smt_api::methods;
+use smt_api::schema::{Empty, OperationsQuery, ReadMode, ReadObject, Readiness};
+use smt_api::wire::{AddressText, Decimal, HexBytes};
+use smt_genesis::{Shape, load_account};
 use smt_ledger::objects::{KeyValue, MAX_FUEL};
-use smt_node::genesis::{Shape, load_account};
-use smt_node::rpc::error::RpcError;
-use smt_node::rpc::schema::{Empty, OperationsQuery, ReadMode, ReadObject, Readiness};
-use smt_node::rpc::table;
-use smt_node::rpc::wire::{AddressText, Decimal, HexBytes};
 use smt_types::crypto::SecretKey;
 use smt_types::{Address, Amount, Bounded, Canonical as _, Lamport, NetworkId, Operation, Payment, Seq, ShardAddress};
 use tokio_tungstenite::tungstenite::Message;
@@ -277,7 +277,7 @@ impl Bench {
         let shape = Shape { accounts: 3 * CLIENTS + 1, balance: 1 << 40, ..Shape::new(1, 3, 1, 1_000) };
         let processes = Processes::start(&Spec { node, shape, layout: Layout::Processes }, dir, &|_, words| words)?;
         let first = processes.endpoints().first().context("no endpoints")?.rpc;
-        let info = client(first).call::<table::GetNodeInfo>(&Empty {})?;
+        let info = client(first).call::<methods::GetNodeInfo>(&Empty {})?;
         let object = info.object.context("the network has no shared objects")?;
         let (_, address) = Address::parse(&object.0).context("the object's address")?;
         let key = |number| load_account(shape.seed, ShardAddress::ROOT, number);
@@ -320,7 +320,7 @@ impl Bench {
         let began = Instant::now();
         loop {
             let is_ready = |(index, rpc): (usize, &SocketAddr)| {
-                let info = client(*rpc).call::<table::GetNodeInfo>(&Empty {}).ok()?;
+                let info = client(*rpc).call::<methods::GetNodeInfo>(&Empty {}).ok()?;
                 let patience = self.metric(index, "smt_log_patience").ok()?;
                 (info.readiness == Readiness::Ready && patience == 0.0).then_some(())
             };
@@ -517,13 +517,13 @@ impl Bench {
                 read: Some(ReadMode::Confirmed),
                 after: None,
             };
-            let value = client.call::<table::ReadObject>(&query)?.answer;
+            let value = client.call::<methods::ReadObject>(&query)?.answer;
             let value: String = ciborium::from_reader(value.0.as_slice()).context("the value is no text")?;
             ensure!(value == self.sums.len().to_string(), "{rpc} has {value} instead of {}", self.sums.len());
             let (mut hasher, mut next) = (blake3::Hasher::new(), Decimal(0));
             loop {
                 let query = OperationsQuery { object: self.object.clone(), from: Some(next), limit: None };
-                let page = client.call::<table::GetOperations>(&query)?;
+                let page = client.call::<methods::GetOperations>(&query)?;
                 for operation in &page.operations {
                     hasher.update(&operation.id.0);
                     hasher.update(&operation.ordinal.0.to_le_bytes());

@@ -34,7 +34,7 @@ function agrees(signature, what) {
 }
 
 test("EdDSAPoseidon: signatures and verdicts of circomlibjs", () => {
-  const vectors = JSON.parse(readFileSync(join(home, "../consensus/types/crypto/vectors/babyjub.json"), "utf8"));
+  const vectors = JSON.parse(readFileSync(join(home, "../consensus/crypto/vectors/babyjub.json"), "utf8"));
   let [valid, invalid] = [0, 0];
   const signed = vectors.signatures.map((row) => ({ ...row, what: "signed", valid: true }));
   for (const row of [...signed, ...vectors.verdicts]) {

@@ -1,5 +1,5 @@
 // The circuits against vectors/native.json: what the node's own code makes of records, and what it says about them. The
-// Rust test zk/tests/vectors.rs keeps that file equal to the code. Then the templates above signatures for themselves.
+// Rust test zk/tests/all/vectors.rs keeps that file equal to the code. Then the templates above signatures for themselves.
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

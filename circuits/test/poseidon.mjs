@@ -6,7 +6,7 @@ import { P } from "./field.mjs";
 import { build, check, elements, home, load, modules, same, test } from "./harness.mjs";
 import { circom } from "../circom.mjs";
 
-const types = (name) => JSON.parse(readFileSync(join(home, "../consensus/types/crypto/vectors", name), "utf8"));
+const types = (name) => JSON.parse(readFileSync(join(home, "../consensus/crypto/vectors", name), "utf8"));
 const COMPILED = [1, 2, 3, 4, 5, 6, 12];
 
 // circomlib's template, compiled into the build folder.

@@ -1,4 +1,4 @@
-// Whole recursive statements: what zk/tests/recursion.rs writes, against the compiled circuit. Called by
+// Whole recursive statements: what zk/tests/all/recursion.rs writes, against the compiled circuit. Called by
 // scripts/circuits --recursive: node --max-old-space-size=… recursive.mjs BUILD MODULES CASES
 //
 // A false one is given to the same program without its `===`, so that every signal has a value; then some constraint must be

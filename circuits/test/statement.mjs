@@ -1,4 +1,4 @@
-// Whole statements against vectors/statement.json, which the Rust test zk/tests/statement.rs keeps equal to the native
+// Whole statements against vectors/statement.json, which the Rust test zk/tests/all/statement.rs keeps equal to the native
 // check. parts.mjs tests the templates below for themselves.
 
 import { readFileSync } from "node:fs";

@@ -21,18 +21,14 @@ use libp2p::{
 };
 use tokio::sync::Notify;
 
-use super::{
-    codec::{Codec, Reading},
-    config::{OTHER_REQUEST_BYTES_MAX, REQUEST_BYTES_MAX, SpawnError, SwarmConfig, TOPICS_MAX},
-    frames::{self, Parts},
-    handle::Shared,
-    handshake::{
-        members_only::MembersOnly,
-        upgrade::{Handshake, Hello},
-    },
-    inbox::Delivery,
-    traffic::Counted,
-};
+use crate::codec::{Codec, Reading};
+use crate::config::{OTHER_REQUEST_BYTES_MAX, REQUEST_BYTES_MAX, SpawnError, SwarmConfig, TOPICS_MAX};
+use crate::frames::{self, Parts};
+use crate::handle::Shared;
+use crate::handshake::members_only::MembersOnly;
+use crate::handshake::upgrade::{Handshake, Hello};
+use crate::inbox::Delivery;
+use crate::traffic::Counted;
 
 type TopicFilter = gossipsub::MaxCountSubscriptionFilter<gossipsub::WhitelistSubscriptionFilter>;
 type Gossip = gossipsub::Behaviour<gossipsub::IdentityTransform, TopicFilter>;

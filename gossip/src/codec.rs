@@ -14,7 +14,7 @@ use futures::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use libp2p::{StreamProtocol, request_response};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-use super::config::RESPONSE_BYTES_MAX;
+use crate::config::RESPONSE_BYTES_MAX;
 
 /// Bodies up to this size need no budget.
 const FREE_BYTES: usize = 64 << 10;
@@ -159,7 +159,7 @@ pub(crate) fn invalid(what: &'static str) -> io::Error {
 mod tests {
     #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "tests")]
     use super::*;
-    use crate::swarm::config::REQUEST_BYTES_MAX;
+    use crate::config::REQUEST_BYTES_MAX;
     use futures::{executor::block_on, io::Cursor};
     use request_response::Codec as _;
 

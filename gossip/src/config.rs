@@ -4,7 +4,7 @@ use std::{fmt, io, net::IpAddr, str::FromStr, sync::Arc, time::Duration};
 
 use libp2p::{Multiaddr, PeerId, identity::Keypair, multiaddr::Protocol};
 
-use super::handshake::{Admission, NetworkTag};
+use crate::handshake::{Admission, NetworkTag};
 
 /// Most bytes of a request's body, and of a frame of one-way messages.
 pub const REQUEST_BYTES_MAX: usize = 4 << 20;
@@ -30,7 +30,7 @@ pub struct SwarmConfig {
     pub network: NetworkTag,
     /// Proves our role and checks that of peers.
     pub admission: Arc<dyn Admission>,
-    /// We are no committee member: we can only send requests ([`super::SwarmHandle::request`]).
+    /// We are no committee member: we can only send requests ([`crate::SwarmHandle::request`]).
     pub ask_only: bool,
     /// All peers may sit on the loopback address (development networks): quick first heartbeat.
     pub loopback: bool,

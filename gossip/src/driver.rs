@@ -16,14 +16,12 @@ use libp2p::{
 };
 use tokio::sync::{Notify, Semaphore, mpsc, oneshot};
 
-use super::{
-    behaviour::Behaviour,
-    codec::Request,
-    config::SwarmConfig,
-    event::RequestError,
-    handle::{Answer, Command, Peer, Shared, count},
-    inbox::Inbox,
-};
+use crate::behaviour::Behaviour;
+use crate::codec::Request;
+use crate::config::SwarmConfig;
+use crate::event::RequestError;
+use crate::handle::{Answer, Command, Peer, Shared, count};
+use crate::inbox::Inbox;
 
 mod events;
 mod start;

@@ -4,7 +4,9 @@ use bytes::Bytes;
 use libp2p::{Multiaddr, PeerId, gossipsub, request_response::ResponseChannel};
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
 
-use super::{config::RESPONSE_BYTES_MAX, handle::Answer, handshake::HandshakeError};
+use crate::config::RESPONSE_BYTES_MAX;
+use crate::handle::Answer;
+use crate::handshake::HandshakeError;
 
 /// Something arrived or changed.
 #[derive(Debug)]
@@ -26,20 +28,20 @@ pub enum SwarmEvent {
         /// For the response. Dropping it unused tells the sender at once.
         reply: ReplySlot,
     },
-    /// A request of a peer that is no committee member, at most [`super::Limits::other_requests_max`] at a time.
+    /// A request of a peer that is no committee member, at most [`crate::Limits::other_requests_max`] at a time.
     OtherRequest {
         /// The sender; the connection proves it.
         from: PeerId,
-        /// The request, at most [`super::OTHER_REQUEST_BYTES_MAX`] bytes.
+        /// The request, at most [`crate::OTHER_REQUEST_BYTES_MAX`] bytes.
         body: Bytes,
         /// For the response. Dropping it unused tells the sender at once.
         reply: ReplySlot,
     },
-    /// A gossiped message. It is passed on after [`super::SwarmHandle::report`] accepts it. Our own messages do not come back.
+    /// A gossiped message. It is passed on after [`crate::SwarmHandle::report`] accepts it. Our own messages do not come back.
     Gossip {
         /// The peer that passed it on, not the author.
         from: PeerId,
-        /// One of [`super::SwarmConfig::topics`].
+        /// One of [`crate::SwarmConfig::topics`].
         topic: String,
         /// Names it in the report.
         id: GossipId,
@@ -149,7 +151,7 @@ pub enum SendError {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum RequestError {
-    /// Larger than [`super::REQUEST_BYTES_MAX`], or [`super::OTHER_REQUEST_BYTES_MAX`] if we are no committee member.
+    /// Larger than [`crate::REQUEST_BYTES_MAX`], or [`crate::OTHER_REQUEST_BYTES_MAX`] if we are no committee member.
     #[error("request of {got} bytes, at most {max} can be sent")]
     TooLarge {
         /// Bytes given.
@@ -181,7 +183,7 @@ pub enum RequestError {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum PublishError {
-    /// Larger than [`super::GOSSIP_BODY_BYTES_MAX`].
+    /// Larger than [`crate::GOSSIP_BODY_BYTES_MAX`].
     #[error("gossip of {got} bytes, at most {max} can be published")]
     TooLarge {
         /// Bytes given.

@@ -18,7 +18,9 @@ use libp2p::{
     },
 };
 
-use super::{codec::Reading, handle::Shared, inbox::Delivery};
+use crate::codec::Reading;
+use crate::handle::Shared;
+use crate::inbox::Delivery;
 
 mod handler;
 mod inbound;

@@ -13,12 +13,12 @@ use bytes::Bytes;
 use libp2p::{Multiaddr, PeerId, request_response::ResponseChannel};
 use tokio::sync::{Notify, mpsc, oneshot, watch};
 
-use super::{
-    config::{GOSSIP_BODY_BYTES_MAX, Limits, MESSAGE_BYTES_MAX, OTHER_REQUEST_BYTES_MAX, PeerAddr, REQUEST_BYTES_MAX},
-    event::{GossipId, PublishError, RequestError, SendError, Verdict},
-    frames::queue::SendQueue,
-    handshake::HandshakeResults,
+use crate::config::{
+    GOSSIP_BODY_BYTES_MAX, Limits, MESSAGE_BYTES_MAX, OTHER_REQUEST_BYTES_MAX, PeerAddr, REQUEST_BYTES_MAX,
 };
+use crate::event::{GossipId, PublishError, RequestError, SendError, Verdict};
+use crate::frames::queue::SendQueue;
+use crate::handshake::HandshakeResults;
 
 /// What is known of a peer.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -110,7 +110,7 @@ pub(crate) enum Command {
 }
 
 #[cfg(test)]
-pub(crate) type Swarm = libp2p::Swarm<super::behaviour::Behaviour>;
+pub(crate) type Swarm = libp2p::Swarm<crate::behaviour::Behaviour>;
 
 #[cfg(test)]
 pub(crate) struct Deed(pub(crate) Box<dyn FnOnce(&mut Swarm) + Send>);
@@ -212,7 +212,7 @@ impl Shared {
     }
 }
 
-/// Controls a running swarm; clones are cheap. The swarm stops when all clones or its [`super::EventReceiver`] are gone.
+/// Controls a running swarm; clones are cheap. The swarm stops when all clones or its [`crate::EventReceiver`] are gone.
 #[derive(Debug, Clone)]
 pub struct SwarmHandle {
     pub(crate) shared: Arc<Shared>,
@@ -358,7 +358,7 @@ impl SwarmHandle {
     }
 
     /// The wire version that we speak with a connected peer: the newest that both sides know. It is set before the peer's
-    /// [`super::SwarmEvent::Connected`].
+    /// [`crate::SwarmEvent::Connected`].
     #[must_use]
     pub fn version(&self, peer: &PeerId) -> Option<u16> {
         self.shared.book().peers.get(peer)?.version

@@ -12,7 +12,7 @@
 //! libp2p's identify does not do: it runs when the connection is open already, so frames of unknown peers would be read before its answer
 //! is there, and it proves no key but the connection's own. Here a connection has no streams before the hello is done. It can make us hold
 //! the buffers of Noise and of [`hello`] until the transport's time limit, and the number of such connections is bounded
-//! ([`super::Limits::pending_max`]).
+//! ([`crate::Limits::pending_max`]).
 
 use std::{
     collections::VecDeque,

@@ -17,7 +17,9 @@ use std::{
 
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
-use super::{codec::Budget, config::Limits, event::SwarmEvent};
+use crate::codec::Budget;
+use crate::config::Limits;
+use crate::event::SwarmEvent;
 
 /// Bookkeeping of an event, counted as bytes so that empty messages are not free.
 const EVENT_BYTES: usize = 128;

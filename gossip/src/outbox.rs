@@ -7,7 +7,7 @@ use std::{
 
 use bytes::Bytes;
 
-use super::frames::wire::{MESSAGES_MAX, PREFIX_BYTES, encode_message, seal};
+use crate::frames::wire::{MESSAGES_MAX, PREFIX_BYTES, encode_message, seal};
 
 /// Most bytes of a frame with several messages; larger frames only delay the acknowledgement. A larger message gets its own frame.
 const FRAME_BYTES: usize = 256 << 10;
@@ -24,7 +24,7 @@ pub(crate) struct Outbox {
 /// Messages on their way, encoded.
 #[derive(Debug, Clone)]
 pub(crate) struct Frame {
-    /// Prefix and body, see [`super::frames::wire`].
+    /// Prefix and body, see [`crate::frames::wire`].
     pub(crate) bytes: Bytes,
     pub(crate) count: u64,
     /// When it was first sent: bounds how long it is sent again.
@@ -102,7 +102,7 @@ impl Outbox {
 mod tests {
     #![allow(clippy::unwrap_used, clippy::arithmetic_side_effects, reason = "tests")]
     use super::*;
-    use crate::swarm::frames::wire::decode_messages;
+    use crate::frames::wire::decode_messages;
 
     const LONG: Duration = Duration::from_secs(60);
 

@@ -12,11 +12,9 @@ use std::{
     time::{Duration, Instant},
 };
 
-use super::{
-    behaviour::Behaviour,
-    handle::{Command, Deed},
-    *,
-};
+use super::*;
+use crate::behaviour::Behaviour;
+use crate::handle::{Command, Deed};
 
 /// The network of all these swarms.
 pub(super) fn network() -> NetworkTag {

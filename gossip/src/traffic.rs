@@ -9,7 +9,7 @@ use std::{
 
 use futures::{AsyncRead, AsyncWrite};
 
-use super::handle::{Shared, count};
+use crate::handle::{Shared, count};
 
 /// A socket whose bytes are counted.
 pub(crate) struct Counted<S> {

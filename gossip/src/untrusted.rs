@@ -10,12 +10,9 @@ use std::{
 use futures::{AsyncRead, AsyncWrite};
 use libp2p::PeerId;
 
-use super::{
-    Admission, NetworkTag, PeerRole,
-    codec::Reading,
-    frames::wire::{Acknowledgements, Reader},
-    handshake,
-};
+use crate::codec::Reading;
+use crate::frames::wire::{Acknowledgements, Reader};
+use crate::{Admission, NetworkTag, PeerRole, handshake};
 
 /// Protocol name of the hello.
 pub const HELLO: &str = handshake::upgrade::NAME;

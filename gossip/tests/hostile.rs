@@ -9,7 +9,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use smt_gossip::swarm::{
+use smt_gossip::{
     Admission, Bytes, Challenge, EventReceiver, NetworkTag, PeerAddr, PeerRole, SwarmConfig, SwarmEvent, SwarmHandle,
     keypair_from_seed, spawn,
 };

@@ -9,7 +9,7 @@
 //! | [`snapshot`] | `smt-node snapshot export`, `smt-node snapshot import` |
 //! | `prune` | `smt-node db prune` |
 //!
-//! The operator's guide is `node/OPERATING.md`.
+//! The guides for node operators are in `docs/operate`.
 
 pub mod check;
 pub mod config;

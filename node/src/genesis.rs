@@ -1,13 +1,13 @@
 //! The command line of `smt-node genesis`.
 
-use super::book::{AddressBook, Place};
-use super::plan::{DEVELOPMENT_NUMBERS, LOAD_ACCOUNTS_MAX, Made, Origin, Plan};
-use super::shape::check_size;
-use super::{GENESIS_FILE, KEYS_DIR, KeyFile, LIGHT_KEY_FILE, NETWORK_FILE};
-use crate::durable;
-use crate::host::is_place;
 use anyhow::{Context, bail, ensure};
 use clap::Args;
+use smt_base::durable;
+use smt_base::host::is_place;
+use smt_genesis::address_book::{AddressBook, Place};
+use smt_genesis::plan::{DEVELOPMENT_NUMBERS, LOAD_ACCOUNTS_MAX, Made, Origin, Plan};
+use smt_genesis::shape::check_size;
+use smt_genesis::{GENESIS_FILE, KEYS_DIR, KeyFile, LIGHT_KEY_FILE, NETWORK_FILE};
 use smt_types::address::Hrp;
 use smt_types::genesis::VERIFYING_KEY_BYTES;
 use smt_types::{Address, Amount, Canonical, NetworkId, Purpose, Rules};
@@ -177,7 +177,7 @@ impl GenesisCommand {
         let mut places = BTreeMap::new();
         let mut port = self.base_port;
         for ((node, member), host) in made.members.iter().zip(self.host.iter().cycle()) {
-            let secrets = crate::keys::ReplicaSecrets::new(&member.seeds);
+            let secrets = smt_genesis::keys::ReplicaSecrets::new(&member.seeds);
             let peer = secrets.peer_id().with_context(|| format!("making the identity of replica {node}"))?;
             let ip = host.parse::<IpAddr>().ok();
             let text = match ip {

@@ -1,16 +1,16 @@
 //! The command line: parses it, sets up logging and runs the command.
 
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
-use smt_node::config::{ConfigError, Layered, Settings};
-use smt_node::dev::DevCommand;
-use smt_node::genesis::GenesisCommand;
-use smt_node::join::InitCommand;
-use smt_node::light::LightCommand;
-use smt_node::logging;
-use smt_node::object::ObjectCommand;
-use smt_node::operate::{
+use smt_base::config::{ConfigError, Layered, Settings};
+use smt_base::logging;
+use smt_node::admin::{
     ConfigCommand, DbCommand, LogLevelCommand, PeersCommand, RulesCommand, SeatCommand, SnapshotCommand, StatusCommand,
 };
+use smt_node::dev::DevCommand;
+use smt_node::genesis::GenesisCommand;
+use smt_node::init::InitCommand;
+use smt_node::light::LightCommand;
+use smt_node::object::ObjectCommand;
 use smt_node::prove::ProveCommand;
 use smt_node::run::RunCommand;
 use smt_node::wallet::{ReceiptCommand, WalletCommand};
@@ -121,7 +121,7 @@ fn main() -> ExitCode {
         Command::Wallet(wallet) => with_logging(log, || wallet.run()),
         Command::Receipt(receipt) => with_logging(log, || receipt.run()),
         Command::RpcDoc => {
-            print!("{}", smt_node::rpc::doc::markdown());
+            print!("{}", smt_node::reference::rpc::markdown());
             ExitCode::SUCCESS
         }
     }

@@ -15,7 +15,6 @@
 
 mod build;
 pub mod cli;
-mod client;
 mod dev;
 mod look;
 mod operate;
@@ -26,18 +25,19 @@ mod values;
 
 pub use cli::ObjectCommand;
 
-use crate::output::{Exit, Failure, Report, finish, say};
 use crate::wallet::cli::Common;
 use crate::wallet::commands::{signing_key, wallet_dir};
-use crate::wallet::remote::Remote;
-use crate::wallet::secret::{Seed, read_seed};
-use crate::{durable, rpc::error::ErrorKind};
 use cli::{Action, Build, Call, Client, Signer};
 use operate::Signing;
 use serde_json::json;
 use session::{Known, Session, usage};
+use smt_api::error::ErrorKind;
+use smt_base::durable;
+use smt_base::output::{Exit, Failure, Report, finish, say};
 use smt_ledger::objects::{Description, Method, MethodKind, Type, UPGRADE, program_hash};
 use smt_types::crypto::SecretKey;
+use smt_wallet::remote::Remote;
+use smt_wallet::secret::{Seed, read_seed};
 use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;

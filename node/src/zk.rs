@@ -7,7 +7,5 @@ mod ceremony;
 mod cli;
 mod exchange;
 mod files;
-pub(crate) mod key;
 
 pub use cli::ZkCommand;
-pub use key::{NetworkKey, NetworkKeyError};

@@ -1,4 +1,4 @@
-"""Runs cases.json with the client for Python. cases.test.ts starts this."""
+"""Runs cases.json with the client for Python. sdk/typescript/test/cases.test.ts starts this."""
 
 import json
 import queue

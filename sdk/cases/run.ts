@@ -1,4 +1,4 @@
-// Runs cases.json with the client for TypeScript. cases.test.ts starts this.
+// Runs cases.json with the client for TypeScript. sdk/typescript/test/cases.test.ts starts this.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";

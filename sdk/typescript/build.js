@@ -1,15 +1,14 @@
-// Makes dist: the whole client as one module, and its types. With --check it only says whether dist is what the sources give.
+// Builds dist: the whole client as one module, and its types. With --check it only verifies that dist is what the sources give.
 import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { build } from "esbuild";
-import { isCurrent } from "./light.js";
 
 process.chdir(import.meta.dirname);
 
 async function script(source) {
-  const options = { bundle: true, minify: true, format: "esm", target: "es2022", jsx: "automatic", jsxImportSource: "preact", write: false };
+  const options = { bundle: true, minify: true, format: "esm", target: "es2022", write: false };
   const { outputFiles } = await build({ entryPoints: [source], ...options });
   return outputFiles[0].text;
 }
@@ -19,7 +18,7 @@ function types() {
   const out = mkdtempSync(join(tmpdir(), "smt-client-"));
   try {
     const flags = ["--noEmit", "false", "--declaration", "--emitDeclarationOnly", "--rootDir", "src", "--outDir", out];
-    execFileSync("npx", ["tsc", "-p", "src", ...flags], { stdio: ["ignore", "inherit", "inherit"] });
+    execFileSync("node_modules/.bin/tsc", ["-p", "src", ...flags], { stdio: ["ignore", "inherit", "inherit"] });
     const read = (name) => readFileSync(join(out, name), "utf8");
     const modules = readdirSync(out).filter((name) => name !== "index.d.ts").sort();
     const declared = modules.map((name) => read(name).replace(/^(import .*|export \{\};)\n/gm, "").replace(/^export /gm, ""));
@@ -32,13 +31,8 @@ function types() {
 const made = {
   "dist/smt-client.js": await script("src/index.ts"),
   "dist/smt-client.d.ts": types(),
-  "dist/explorer.js": await script("page/explorer/app.tsx"),
 };
 if (process.argv.includes("--check")) {
-  if (!isCurrent()) {
-    console.error("dist/light.wasm is not of the sources here: run 'scripts/wasm --embed'");
-    process.exit(1);
-  }
   const old = Object.keys(made).filter((path) => readFileSync(path, "utf8") !== made[path]);
   if (old.length > 0) {
     console.error(`${old.join(" and ")} is not what the sources give: run 'npm run build'`);

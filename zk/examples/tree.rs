@@ -5,7 +5,7 @@
 //! but their proofs. The last word has the light client, which knows the genesis hash and the root's key.
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "a demonstration")]
 
-#[path = "../tests/common/mod.rs"]
+#[path = "../tests/all/common.rs"]
 mod common;
 
 use anyhow::{Context, ensure};

@@ -9,9 +9,9 @@ use super::store::Store;
 use anyhow::{Context, Result};
 use smt_consensus::verify::Gate;
 use smt_consensus::{Config, Network, Params, Replica};
+use smt_genesis::keys::ReplicaSecrets;
+use smt_genesis::load_account;
 use smt_ledger::{GenesisState, ShardLedger};
-use smt_node::genesis::load_account;
-use smt_node::keys::ReplicaSecrets;
 use smt_types::crypto::SecretKey;
 use smt_types::message::{Message, NodeId};
 use smt_types::{

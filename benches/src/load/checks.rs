@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
-use smt_node::rpc::client::Client;
-use smt_node::rpc::schema::{ById, GlobalCutQuery, SnapshotQuery};
-use smt_node::rpc::table::{GetGlobalCut, GetReceipt, GetSnapshot};
-use smt_node::rpc::wire::{Decimal, ShardWord};
+use smt_api::client::Client;
+use smt_api::methods::{GetGlobalCut, GetReceipt, GetSnapshot};
+use smt_api::schema::{ById, GlobalCutQuery, SnapshotQuery};
+use smt_api::wire::{Decimal, ShardWord};
 use smt_types::receipt::MAX_RECEIPT_BYTES;
 use smt_types::{Canonical, RealChecker, Receipt, ShardAddress};
 

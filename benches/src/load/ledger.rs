@@ -476,5 +476,4 @@ fn add_one(count: &mut u64) {
 }
 
 #[cfg(test)]
-#[path = "ledger_tests.rs"]
 mod tests;

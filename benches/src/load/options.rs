@@ -8,7 +8,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use clap::{Args, ValueEnum};
 use serde::Serialize;
-use smt_node::genesis::Shape;
+use smt_genesis::Shape;
 
 use crate::network::namespaces::Links;
 use crate::network::processes::Layout;

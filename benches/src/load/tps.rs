@@ -197,7 +197,7 @@ fn accounts(options: &Options, target: &Target, own: bool) -> Result<(Accounts, 
         hot_accounts: options.hot_accounts,
     };
     let (seed, level) = (options.seed, target.genesis.level);
-    let keys = |i| smt_node::genesis::load_accounts(seed, level, i);
+    let keys = |i| smt_genesis::load_accounts(seed, level, i);
     let mut accounts = Accounts::derive(target.genesis.network, level, options.accounts(), plan, keys);
     let initial = if own {
         Initial::Same(options.balance)

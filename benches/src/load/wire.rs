@@ -5,12 +5,12 @@
 
 use serde::Deserialize;
 use serde::de::IgnoredAny;
-use smt_node::rpc::error::ErrorKind;
+use smt_api::error::ErrorKind;
 
 use super::ids::Prefix;
 
 /// Most payments in one call, as the node allows.
-pub const CALL_MAX: usize = smt_node::rpc::schema::PAYMENTS_PER_CALL_MAX;
+pub const CALL_MAX: usize = smt_api::schema::PAYMENTS_PER_CALL_MAX;
 
 const HEX: &[u8; 16] = b"0123456789abcdef";
 const HEAD: &[u8] = br#"{"jsonrpc":"2.0","method":"smt_submitTransactions","params":{"wait":"received","timeout_ms":10000,"payments":["#;
@@ -251,8 +251,8 @@ mod tests {
         assert_eq!(value["id"], 9);
         assert_eq!(value["params"]["payments"], serde_json::json!(["00ff", "1a"]));
         let params = value["params"].clone();
-        let decoded: smt_node::rpc::schema::SubmitTransactions = serde_json::from_value(params).unwrap();
-        assert_eq!(decoded.wait, Some(smt_node::rpc::schema::WaitFor::Received));
+        let decoded: smt_api::schema::SubmitTransactions = serde_json::from_value(params).unwrap();
+        assert_eq!(decoded.wait, Some(smt_api::schema::WaitFor::Received));
         let empty: serde_json::Value = serde_json::from_str(&CallText::new(0).finish(1)).unwrap();
         assert_eq!(empty["params"]["payments"], serde_json::json!([]));
     }

@@ -11,12 +11,12 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use clap::Args;
-use smt_gossip::swarm::{PeerAddr, keypair_from_seed};
+use smt_genesis::AddressBook;
+use smt_genesis::keys::ReplicaSecrets;
+use smt_genesis::network_of;
+use smt_gossip::{PeerAddr, keypair_from_seed};
 use smt_hostile::{ATTACKS, Attack, Ground, Hostile, Material, Tally};
-use smt_node::genesis::AddressBook;
-use smt_node::genesis::network_of;
-use smt_node::join::{Doorkeeper, Places, tag};
-use smt_node::keys::ReplicaSecrets;
+use smt_replica::peers::{Authenticator, PeerBook, tag};
 use smt_types::ShardAddress;
 use smt_types::message::NodeId;
 
@@ -54,7 +54,7 @@ pub fn run(options: &Options) -> Result<Tally> {
     let hostile = Hostile {
         keypair: keypair_from_seed(&mut [66; 32]).context("making an identity")?,
         network: tag(id, hash),
-        admission: Arc::new(Doorkeeper::new(nobody, signer, hash, Arc::new(network), Arc::new(Places::default()))),
+        admission: Arc::new(Authenticator::new(nobody, signer, hash, Arc::new(network), Arc::new(PeerBook::default()))),
         material: Material::default(),
     };
     let victims: Vec<PeerAddr> = book.places.values().map(|place| place.peer_addr()).collect();

@@ -14,10 +14,10 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
 use serde::Deserialize;
-use smt_node::genesis::Shape;
-use smt_node::rpc::client::Client;
-use smt_node::rpc::schema::{Empty, Readiness};
-use smt_node::rpc::table::GetNodeInfo;
+use smt_api::client::Client;
+use smt_api::methods::GetNodeInfo;
+use smt_api::schema::{Empty, Readiness};
+use smt_genesis::Shape;
 use smt_types::{Canonical, Genesis, NetworkId, ShardAddress};
 
 use super::child::Running;
@@ -153,7 +153,7 @@ impl Processes {
         let process = self.replicas.last().context("no process")?;
         let ready = process.wait_for(deadline, |line| serde_json::from_str::<DevReady>(line).ok())?;
         let genesis = Genesis { network: NetworkId(ready.network), ..spec.shape.genesis() };
-        let (_, hash) = smt_node::genesis::network_of(&genesis).context("the network asked for")?;
+        let (_, hash) = smt_genesis::network_of(&genesis).context("the network asked for")?;
         fs::write(self.genesis_file(), genesis.to_bytes()).context("writing the genesis file")?;
         ensure!(ready.genesis == hash.to_hex(), "smt-node dev made another network than this program: build both anew");
         for DevEndpoint { shard, replica, url } in ready.rpc {

@@ -5,9 +5,9 @@ use std::net::SocketAddr;
 use std::path::Path;
 
 use anyhow::{Context, Result, bail, ensure};
-use smt_node::rpc::client::Client;
-use smt_node::rpc::schema::{ByAddress, Empty};
-use smt_node::rpc::table::{GetAccount, GetGenesis, GetNodeInfo};
+use smt_api::client::Client;
+use smt_api::methods::{GetAccount, GetGenesis, GetNodeInfo};
+use smt_api::schema::{ByAddress, Empty};
 use smt_types::address::Hrp;
 use smt_types::{Address, Committee, Genesis, ShardAddress};
 
@@ -112,7 +112,7 @@ impl Target {
     /// # Errors
     /// No endpoint, or none that answers.
     pub fn account(&self, client: &Client, address: &Address) -> Result<(u64, u64)> {
-        let request = ByAddress { address: smt_node::rpc::convert::address_text(address, self.hrp()) };
+        let request = ByAddress { address: smt_api::convert::address_text(address, self.hrp()) };
         let account = client.call::<GetAccount>(&request)?;
         Ok((account.balance.0, account.next_seq.0))
     }

@@ -1,8 +1,8 @@
 //! A network whose committees sign one cut after another, and the statements that follow.
 
 use anyhow::{Context, Result};
+use smt_genesis::keys::ReplicaSecrets;
 use smt_ledger::GenesisState;
-use smt_node::keys::ReplicaSecrets;
 use smt_types::crypto::Field;
 use smt_types::header::CertifiedHeader;
 use smt_types::message::NodeId;

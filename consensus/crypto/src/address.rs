@@ -316,5 +316,4 @@ impl FromStr for ShardAddress {
 }
 
 #[cfg(test)]
-#[path = "address_tests.rs"]
 mod tests;

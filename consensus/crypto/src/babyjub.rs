@@ -326,5 +326,4 @@ impl fmt::Debug for JubSecretKey {
 }
 
 #[cfg(test)]
-#[path = "babyjub_tests.rs"]
 mod tests;

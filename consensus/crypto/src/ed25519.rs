@@ -409,5 +409,4 @@ fn each(items: &[Item], holds: impl Fn(&[Item]) -> bool) -> Vec<bool> {
 }
 
 #[cfg(test)]
-#[path = "ed25519_tests.rs"]
 mod tests;

@@ -191,5 +191,4 @@ pub(crate) fn permute(elements: &[Fr]) -> Fr {
 }
 
 #[cfg(test)]
-#[path = "poseidon_tests.rs"]
 mod tests;

@@ -20,7 +20,7 @@
 //!
 //! # A cut
 //! `plan.rs` computes and checks everything before anything changes, so a refused cut leaves no trace.
-//! `execution.rs` hashes it in slices. The rules: `consensus/README.md`, 4.5.
+//! `execution.rs` hashes it in slices. The rules: `docs/internals/protocol.md`, 4.5.
 //!
 //! # Invariants
 //! Σ account balances = trie sum = header supply, in 64 bits · supply changes by Σ consumed − Σ sent alone · per-level sums

@@ -11,11 +11,11 @@
 //! | --- | --- |
 //! | `live` | the live state: operations, queries |
 //! | `call` | one call: context, reads and writes, fuel |
-//! | `reach` | what a call does beyond its object: payments, messages, other calls, schedules |
+//! | `outbound` | what a call does beyond its object: payments, messages, other calls, schedules |
 //! | `queue` | what waits for each object, and its balance |
 //! | `size` | the bound on an object's state |
-//! | `due` | deliveries, and calls that nobody has signed |
-//! | `module` | programs in WebAssembly; `modules` keeps them compiled |
+//! | `scheduled` | deliveries, and calls that nobody has signed |
+//! | `engine` | programs in WebAssembly; `engine_cache` keeps them compiled |
 //! | `registry` | the built-in object where programs are published and objects created |
 //! | `upgrade` | another program for an object, with its state converted |
 //! | `rehearsal` | an upgrade tried out on a copy |
@@ -25,16 +25,16 @@
 mod built_in;
 mod call;
 mod description;
-mod due;
+mod engine;
+mod engine_cache;
 mod key_value;
 mod live;
-mod module;
-mod modules;
+mod outbound;
 mod program;
 mod queue;
-mod reach;
 mod registry;
 mod rehearsal;
+mod scheduled;
 mod size;
 #[cfg(test)]
 mod tests;
@@ -44,9 +44,9 @@ pub use call::{
     Call, Context, MAX_FUEL, MAX_KEY_BYTES, MAX_VALUE_BYTES, StateEntry, invalid_arguments, refuse, unknown_method,
 };
 pub use description::{Description, Field, FieldKind, Method, MethodKind, Named, Plain, Type, UPGRADE};
+pub use engine::{MAX_MODULE_BYTES, call_once, describe};
 pub use key_value::KeyValue;
 pub use live::{LiveObjects, Queried, Replay, Touched, built_in, registry_of};
-pub use module::{MAX_MODULE_BYTES, call_once, describe};
 pub use program::Program;
 pub use registry::{Instance, MAX_REGISTRY_FUEL, PART_BYTES, RegistryMethod};
 pub use rehearsal::{Rehearsal, program_hash, rehearse};

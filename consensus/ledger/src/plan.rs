@@ -1,4 +1,4 @@
-//! What a cut would change (`consensus/README.md`, 4.5). Everything is computed and checked here, and nothing is changed.
+//! What a cut would change (`docs/internals/protocol.md`, 4.5). Everything is computed and checked here, and nothing is changed.
 
 use crate::account::{Account, Link};
 use crate::history::{Entry, Fate};

@@ -1,4 +1,4 @@
-//! Payments on their way from `received` to `final` (README 3).
+//! Payments on their way from `received` to `final` (protocol.md 3).
 //!
 //! | file | holds |
 //! | --- | --- |

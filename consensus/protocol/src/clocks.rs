@@ -1,4 +1,4 @@
-//! A replica's Lamport clock and hybrid clock, and which stamps may move them (README 5.5).
+//! A replica's Lamport clock and hybrid clock, and which stamps may move them (protocol.md 5.5).
 //!
 //! There is one way in, [`Clocks::merge`], and it takes only a [`Checked`] stamp. So no message and no stored record can move a clock further
 //! ahead than the other replicas accept.

@@ -1,4 +1,4 @@
-//! The epoch cut: which payments are in, agreed on once per epoch, off the payment path (README 4).
+//! The epoch cut: which payments are in, agreed on once per epoch, off the payment path (protocol.md 4).
 //!
 //! | file | holds |
 //! | --- | --- |
@@ -28,11 +28,11 @@ use crate::certify::Certify;
 use crate::clocks::{Limit, Stamp};
 use crate::context::{Cx, Identity, Timer};
 use crate::effect::{Event, Ignored};
+use crate::fetch::Missing;
 use crate::index::Owed;
 use crate::links::is_source;
 use crate::planted::{Bug, planted};
 use crate::ports::CutError;
-use crate::questions::Missing;
 use smt_types::cut::{CutVote, Decision, Phase, Proposal};
 use smt_types::evidence::SignedHeader;
 use smt_types::header::LinkChanges;

@@ -1,4 +1,4 @@
-//! What this replica lacks, and whom it asks for it (README 5.4).
+//! What this replica lacks, and whom it asks for it (protocol.md 5.4).
 //!
 //! Each round of questions works out from the state what is missing ([`Parts::missing`](crate::parts::Parts::missing)). So nothing can be
 //! forgotten, and nothing that has come is asked for again. Answers are ordinary messages, checked as if they had come unasked.
@@ -67,14 +67,14 @@ impl Early {
 
 /// All open questions.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Questions {
+pub(crate) struct Fetcher {
     open: BTreeMap<Ask, Question>,
     hints: BTreeMap<Digest, Hint>,
     /// The replica of the own shard that was heard last: it is up.
     heard: Option<ReplicaIndex>,
 }
 
-impl Questions {
+impl Fetcher {
     /// `by` knows more of a batch than this replica does. Returns the place for its records, if there is room for the hint.
     pub(crate) fn hint(&mut self, cx: &mut Cx<'_>, by: ReplicaIndex, batch: Digest) -> Option<&mut Early> {
         if !self.hints.contains_key(&batch) && self.hints.values().filter(|hint| hint.by == by).count() < HINTS_OF_EACH

@@ -1,4 +1,4 @@
-//! The hierarchy that folds the snapshots of all shards into one cut per round (README 4.8).
+//! The hierarchy that folds the snapshots of all shards into one cut per round (protocol.md 4.8).
 //!
 //! **A cut is a number.** Cut n has, of every shard, the newest header stamped up to n times a round's length. A header is stamped above those
 //! whose credits it consumes, so a cut with the receiver's header has the sender's too.
@@ -7,7 +7,7 @@
 //! [`Summary`] and signs it on the topic of the triangle above. There, whoever has the summaries of all three parts folds those; and so on
 //! up to the root. So a replica hears of three parts for each level, however many shards there are.
 //!
-//! **Two replicas decide.** A triangle's summary is settled if at least two of its replicas say it, and more than say any other ([`Said`]).
+//! **Two replicas decide.** A triangle's summary is settled if at least two of its replicas say it, and more than say any other ([`Claims`]).
 //! Nobody signs a fold as a committee. Payments, credits and proofs never rest on summaries, only on certified headers.
 //!
 //! **Nobody is waited for without end.** A shard that is silent stands in the cut with its newest header, a silent triangle with its newest
@@ -17,13 +17,13 @@
 //!
 //! Cost for a replica and round: some five messages a level.
 
+mod claims;
 mod fold;
-mod said;
 mod summary;
 mod triad;
 
+pub use claims::{Claims, SAID_MAX, Settled, summary_of};
 pub use fold::{Hierarchy, Params};
-pub use said::{SAID_MAX, Said, Settled, summary_of};
 pub use summary::{SignedSummary, Summary};
 
 use crate::verify::verified::Verified;

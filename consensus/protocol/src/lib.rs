@@ -1,4 +1,4 @@
-//! The protocol: certification, epoch cut, global cut, evidence. `consensus/README.md` specifies it; "README 4.2" in comments is a section of it.
+//! The protocol: certification, epoch cut, global cut, evidence. `docs/internals/protocol.md` specifies it; "protocol.md 4.2" in comments is a section of it.
 //!
 //! Everything here is `(state, now, input) → effects`: no clock, no sockets, no disk, no unseeded randomness, no
 //! iteration order that differs between runs. The daemon and the simulator drive the same [`Replica`].
@@ -15,7 +15,7 @@
 //! | [`effect`] | what goes into a step and comes out of it |
 //! | [`archive`] | keys and values of stored records |
 //! | `clocks`, `context` | what all parts of a replica share |
-//! | `others`, `questions`, [`index`] | headers of other shards; what is asked of others; look-ups of old payments |
+//! | `remote_headers`, `fetch`, [`index`] | headers of other shards; what is asked of others; look-ups of old payments |
 //! | [`links`], [`certify`], [`epoch`] | credits between shards; payments until they are final; the cut |
 //! | [`order`] | the ordered log of operations on shared objects |
 //! | `parts`, `right_to_vote` | what needs several parts |
@@ -30,19 +30,19 @@ pub mod config;
 mod context;
 pub mod effect;
 pub mod epoch;
+mod fetch;
 pub mod follow;
 pub mod hierarchy;
 pub mod index;
 pub mod links;
 pub mod order;
-mod others;
 mod parts;
 mod peer_clocks;
 pub mod planted;
 pub mod ports;
 pub mod prune;
 mod queries;
-mod questions;
+mod remote_headers;
 pub mod replica;
 mod right_to_vote;
 pub mod roster;

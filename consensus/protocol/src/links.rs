@@ -1,4 +1,4 @@
-//! Credits between shards: received, checked, and consumed at cuts (README 4.7).
+//! Credits between shards: received, checked, and consumed at cuts (protocol.md 4.7).
 //!
 //! A source's credits for us are numbered, and its certified header commits to their count, sum and hash chain. They are checked against that
 //! chain once per header and kept until a cut of ours consumes them. A header goes directly to each shard with which it changed a channel, so
@@ -12,10 +12,10 @@ use crate::archive;
 use crate::clocks::{Limit, Stamp};
 use crate::context::Cx;
 use crate::effect::{Event, Ignored};
-use crate::others::Others;
+use crate::fetch::{Fetcher, Missing};
 use crate::planted::{Bug, planted};
 use crate::ports::{Column, Reader};
-use crate::questions::{Missing, Questions};
+use crate::remote_headers::RemoteHeaders;
 use smt_types::batch::MAX_BATCH_PAYMENTS;
 use smt_types::credit::{Channel, Credit, CreditBundle, MAX_BUNDLE_CREDITS, MAX_CREDIT_BYTES};
 use smt_types::header::CertifiedHeader;
@@ -126,7 +126,7 @@ pub(crate) struct Links {
     /// By peer: our newest certified header that changed a channel with it.
     shown: BTreeMap<ShardAddress, Shown>,
     /// The headers that other shards have shown.
-    pub(crate) others: Others,
+    pub(crate) others: RemoteHeaders,
 }
 
 /// How many credits of one source a cut consumes at most.
@@ -216,7 +216,7 @@ impl Links {
     pub(crate) fn on_credits(
         &mut self,
         cx: &mut Cx<'_>,
-        questions: &Questions,
+        questions: &Fetcher,
         from: NodeId,
         batch: CreditBundle,
     ) -> bool {

@@ -1,15 +1,15 @@
-//! The ordered log of operations on shared objects: one sequencer per shard, replaced by the epoch cut (README 9).
+//! The ordered log of operations on shared objects: one sequencer per shard, replaced by the epoch cut (protocol.md 9).
 //!
 //! | file | holds |
 //! | --- | --- |
 //! | [`log`] | entries and votes: what this replica may sign, what is final |
-//! | [`doubt`] | when to doubt the sequencer, and what a cut decides about the log |
+//! | [`failover`] | when to doubt the sequencer, and what a cut decides about the log |
 //! | [`pool`] | operations that wait |
 //! | [`tasks`] | work that no client asks for: deliveries, scheduled calls, upgrades |
 //! | [`gateway`] | clients' operations, and sending them again |
 //! | [`member`] | making entries, voting, running what is final |
 
-pub mod doubt;
+pub mod failover;
 pub(crate) mod gateway;
 pub mod log;
 pub(crate) mod member;
@@ -22,9 +22,9 @@ use crate::clocks::{Limit, Stamp};
 use crate::context::{Cx, Identity, Timer};
 use crate::effect::Token;
 use crate::epoch::EpochState;
+use crate::fetch::Missing;
 use crate::ports::Column;
-use crate::questions::Missing;
-use doubt::{Progress, doubts_from};
+use failover::{Progress, doubts_from};
 use log::{Link, Log, LogReport};
 use pool::Pool;
 use smt_types::log::{Entry, LogCertificate, LogVote};

@@ -5,9 +5,9 @@ use crate::certify::Certify;
 use crate::context::{Cx, Voting};
 use crate::effect::Ignored;
 use crate::epoch::{EpochState, schedule};
+use crate::fetch::{Fetcher, Missing};
 use crate::links::Links;
 use crate::order::Order;
-use crate::questions::{Missing, Questions};
 use smt_types::evidence::Evidence;
 use smt_types::message::{Ask, Message, NodeId, Time};
 use std::collections::BTreeSet;
@@ -27,7 +27,7 @@ pub(crate) struct Parts {
     /// Operations on shared objects.
     pub(crate) order: Order,
     /// What is asked of others.
-    pub(crate) questions: Questions,
+    pub(crate) questions: Fetcher,
 }
 
 impl Parts {

@@ -1,4 +1,4 @@
-//! Compares this replica's wall clock with those of its committee (README 5.5, rule clock-first).
+//! Compares this replica's wall clock with those of its committee (protocol.md 5.5, rule clock-first).
 //!
 //! A replica with a wrong clock would sign stamps that the others refuse, and could not take them back. So it signs nothing until q − 1 peers
 //! have a clock near its own. It compares again every ten seconds, and at once if its clock may have jumped.

@@ -1,5 +1,5 @@
 //! Other shards, as far as their certified headers reach this replica: those of its own triad by gossip, all others when they change a channel
-//! between that shard and this one (README 4.7).
+//! between that shard and this one (protocol.md 4.7).
 
 use crate::archive::{self, Other};
 use crate::context::Cx;
@@ -13,13 +13,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// All other shards.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Others {
+pub(crate) struct RemoteHeaders {
     known: BTreeMap<ShardAddress, Other>,
     /// Those of which two headers of one epoch are certified.
     forked: BTreeSet<ShardAddress>,
 }
 
-impl Others {
+impl RemoteHeaders {
     /// Stores a certified header of another shard. Returns whether it was new. Very old ones are stored only if they have `credits`: or
     /// anybody could fill the disk with history.
     pub(crate) fn take(&mut self, cx: &mut Cx<'_>, certified: &CertifiedHeader, credits: bool) -> bool {

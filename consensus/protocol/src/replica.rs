@@ -36,12 +36,12 @@ use crate::effect::{Effect, Effects, Event, Ignored, Input};
 use crate::epoch::EpochState;
 use crate::epoch::close::replaced_with;
 use crate::epoch::vote_keeper::VoteKeeper;
+use crate::fetch::Fetcher;
 use crate::links::Links;
 use crate::order::Order;
 use crate::parts::Parts;
 use crate::peer_clocks::PeerClocks;
 use crate::ports::{Ledger, Reader};
-use crate::questions::Questions;
 use crate::right_to_vote::on_met;
 use smt_types::evidence::Evidence;
 use smt_types::message::{Message, NodeId};
@@ -91,7 +91,7 @@ impl<L: Ledger> Replica<L> {
                 epoch: EpochState::genesis(genesis, VoteKeeper::new(&id.committee, node.replica), now),
                 links: Links::default(),
                 order: Order::new(&id, now),
-                questions: Questions::default(),
+                questions: Fetcher::default(),
             },
             id,
         };

@@ -1,4 +1,4 @@
-//! The right to vote (README 5.3). After a start a replica asks its peers which of its own records they hold. If its store lacks one, the store
+//! The right to vote (protocol.md 5.3). After a start a replica asks its peers which of its own records they hold. If its store lacks one, the store
 //! was lost or restored from a copy, or the key runs twice, and the replica never votes again.
 
 use crate::archive;

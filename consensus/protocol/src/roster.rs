@@ -1,4 +1,4 @@
-//! The committees of all shards, as far as hand-overs have shown them (README 10.3).
+//! The committees of all shards, as far as hand-overs have shown them (protocol.md 10.3).
 
 use crate::archive;
 use crate::config::Network;

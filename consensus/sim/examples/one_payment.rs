@@ -2,7 +2,7 @@
 //!
 //! `cargo run --release --example one_payment -p smt-sim`
 //!
-//! `consensus/README.md` explains the messages: section 3.1 the payment, section 4 the cut that follows.
+//! `docs/internals/protocol.md` explains the messages: section 3.1 the payment, section 4 the cut that follows.
 
 #![allow(
     clippy::arithmetic_side_effects,

@@ -134,7 +134,7 @@ fn all_twins() -> ExitCode {
 }
 
 /// Partitions cut both ways: whoever helps a node to decide hears of it, decides too, and signs the header. With loss in one direction that
-/// need not be, and the evidence does not name everybody (`consensus/README.md`, 7).
+/// need not be, and the evidence does not name everybody (`docs/internals/protocol.md`, 7).
 fn one_way() -> ExitCode {
     let started = Instant::now();
     let mut net = Net::new(3, 1);

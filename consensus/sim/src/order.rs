@@ -13,7 +13,7 @@
 //! After some of the states each quorum must go on alone: with nothing but what it holds it must make a new entry final.
 
 use crate::shape::shape;
-use smt_consensus::order::doubt::next_cut;
+use smt_consensus::order::failover::next_cut;
 use smt_consensus::order::log::{Link, Log, LogReport};
 use smt_consensus::planted::{Bug, planted};
 use smt_consensus::table::Table;

@@ -1,4 +1,4 @@
-//! The invariants, each in a module of its own. `consensus/README.md` has their numbers.
+//! The invariants, each in a module of its own. `docs/internals/protocol.md` has their numbers.
 //!
 //! | module | checks |
 //! | --- | --- |

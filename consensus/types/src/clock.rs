@@ -234,5 +234,4 @@ impl BorshDeserialize for SierpinskiClock {
 }
 
 #[cfg(test)]
-#[path = "clock_tests.rs"]
 mod tests;

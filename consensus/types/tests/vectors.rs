@@ -2,7 +2,7 @@
 //! from the written rules.
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "tests")]
 
-#[path = "../crypto/tests/values/mod.rs"]
+#[path = "../../crypto/tests/vectors/values.rs"]
 mod values;
 
 use serde_json::Value;

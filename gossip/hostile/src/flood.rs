@@ -13,7 +13,7 @@ use std::{
 
 use libp2p::identity::Keypair;
 use serde::{Deserialize, Serialize};
-use smt_gossip::swarm::{Admission, NetworkTag, PeerAddr};
+use smt_gossip::{Admission, NetworkTag, PeerAddr};
 use tokio::{io::AsyncWriteExt as _, net::TcpStream, time::timeout};
 
 use crate::{

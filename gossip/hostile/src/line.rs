@@ -15,7 +15,7 @@ use futures::{
 };
 use libp2p::{Multiaddr, core::upgrade::OutboundConnectionUpgrade, multiaddr::Protocol, noise, tcp::tokio::TcpStream};
 use multistream_select::{Version, dialer_select_proto};
-use smt_gossip::swarm::{PeerAddr, untrusted};
+use smt_gossip::{PeerAddr, untrusted};
 use tokio::task::JoinHandle;
 
 use crate::{

@@ -11,14 +11,12 @@ use libp2p::{
     swarm::SwarmEvent as Happened,
 };
 
-use super::super::{
-    behaviour::{Behaviour, BehaviourEvent, TalkEvent},
-    codec::Request,
-    event::{GossipId, ReplySlot, RequestError, SwarmEvent, Verdict},
-    handle::{Peer, count},
-    handshake::HandshakeError,
-};
 use super::{Bytes, Driver, Question};
+use crate::behaviour::{Behaviour, BehaviourEvent, TalkEvent};
+use crate::codec::Request;
+use crate::event::{GossipId, ReplySlot, RequestError, SwarmEvent, Verdict};
+use crate::handle::{Peer, count};
+use crate::handshake::HandshakeError;
 
 /// Time between two reported failures of peers outside the address book.
 const REFUSALS_APART: Duration = Duration::from_secs(1);

@@ -12,14 +12,12 @@ use futures::{FutureExt, StreamExt};
 use libp2p::{Multiaddr, Swarm, core::transport::TransportError, swarm::SwarmEvent as Happened};
 use tokio::sync::{Notify, Semaphore, mpsc, watch};
 
-use super::super::{
-    behaviour::{self, Behaviour},
-    config::{SpawnError, SwarmConfig},
-    event::SwarmEvent,
-    handle::{Shared, SwarmHandle, count},
-    inbox::{Delivery, EventReceiver, Inbox},
-};
 use super::{Driver, Exit};
+use crate::behaviour::{self, Behaviour};
+use crate::config::{SpawnError, SwarmConfig};
+use crate::event::SwarmEvent;
+use crate::handle::{Shared, SwarmHandle, count};
+use crate::inbox::{Delivery, EventReceiver, Inbox};
 
 /// Commands waiting for the task.
 const COMMANDS_MAX: usize = 1_024;

@@ -14,18 +14,16 @@ use bytes::Bytes;
 use futures::{AsyncRead, AsyncWrite};
 use libp2p::PeerId;
 
-use super::super::{
-    codec::Budget,
-    event::SwarmEvent,
-    handle::count,
-    inbox::{Holding, Waiting},
-};
 use super::{
     Parts,
     queue::{WINDOW_BYTES, WINDOW_FRAMES},
     timer::{Timer, Watchdog},
     wire::Reader,
 };
+use crate::codec::Budget;
+use crate::event::SwarmEvent;
+use crate::handle::count;
+use crate::inbox::{Holding, Waiting};
 
 /// Unacknowledged frames after which an acknowledgement is sent at once, so that the sender need not stop. Must stay below 8, the window of
 /// earlier releases.
@@ -108,7 +106,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Inbound<S> {
 
     fn receive(&mut self, cx: &mut Context<'_>, parts: &Parts) -> io::Result<()> {
         let mut frames = 0usize;
-        while self.hand_over(cx, parts).is_ready() {
+        while self.deliver(cx, parts).is_ready() {
             if frames >= FRAMES_PER_POLL {
                 cx.waker().wake_by_ref();
                 break;
@@ -139,7 +137,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Inbound<S> {
     }
 
     /// Moves the held frame to the application; ready when nothing is left of it.
-    fn hand_over(&mut self, cx: &mut Context<'_>, parts: &Parts) -> Poll<()> {
+    fn deliver(&mut self, cx: &mut Context<'_>, parts: &Parts) -> Poll<()> {
         let Some((held, owed)) = &mut self.held else {
             return Poll::Ready(());
         };

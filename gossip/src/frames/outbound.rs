@@ -12,13 +12,15 @@ use bytes::Bytes;
 use futures::{AsyncRead, AsyncWrite};
 use libp2p::{PeerId, swarm::ConnectionId};
 
-use super::super::{codec::invalid, config::Limits, handle::count};
 use super::{
     Parts,
     queue::SendQueue,
     timer::{Timer, Watchdog},
     wire::Acknowledgements,
 };
+use crate::codec::invalid;
+use crate::config::Limits;
+use crate::handle::count;
 
 enum State<S> {
     /// No stream: nothing to send, or another connection is the carrier.
@@ -26,7 +28,7 @@ enum State<S> {
     Opening,
     Open(Open<S>),
     /// The last stream failed; the next one waits for the timer.
-    Resting,
+    BackingOff,
 }
 
 struct Open<S> {
@@ -49,7 +51,7 @@ pub(super) struct Outbound<S> {
     state: State<S>,
     /// Failures since the last acknowledgement.
     failures: u32,
-    rest: Timer,
+    backoff: Timer,
 }
 
 impl<S> fmt::Debug for Outbound<S> {
@@ -61,7 +63,7 @@ impl<S> fmt::Debug for Outbound<S> {
 impl<S> Outbound<S> {
     pub(super) fn new(connection: ConnectionId, to: PeerId, queue: Arc<SendQueue>) -> Self {
         let state = State::Idle;
-        Self { connection, to, queue, state, failures: 0, rest: Timer::default() }
+        Self { connection, to, queue, state, failures: 0, backoff: Timer::default() }
     }
 
     /// The stream is open. Only the carrier asks for one.
@@ -81,14 +83,14 @@ impl<S> Outbound<S> {
         tracing::debug!(peer = %self.to, %error, "stream of frames failed");
         let doubled = 1u32.checked_shl(self.failures.min(20)).unwrap_or(u32::MAX);
         self.failures = self.failures.saturating_add(1);
-        self.rest.set(limits.backoff_min.saturating_mul(doubled).min(limits.backoff_max));
-        self.state = State::Resting;
+        self.backoff.set(limits.backoff_min.saturating_mul(doubled).min(limits.backoff_max));
+        self.state = State::BackingOff;
         self.queue.release(self.connection);
     }
 
     /// The connection ends.
     pub(super) fn leave(&mut self) {
-        self.state = State::Resting;
+        self.state = State::BackingOff;
         self.queue.leave(self.connection);
     }
 }
@@ -105,7 +107,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Outbound<S> {
         if let Err(error) = self.exchange(cx, parts) {
             self.failed(&parts.shared.limits, &error);
         }
-        if matches!(self.state, State::Resting) && self.rest.poll(cx).is_ready() {
+        if matches!(self.state, State::BackingOff) && self.backoff.poll(cx).is_ready() {
             self.state = State::Idle;
         }
         let wanted = matches!(self.state, State::Idle) && self.queue.claim(self.connection, cx.waker());
@@ -136,13 +138,13 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Outbound<S> {
         }
         loop {
             while let Some((frame, written)) = &mut open.writing {
-                let rest = frame.get(*written..).unwrap_or_default();
-                if rest.is_empty() {
+                let backoff = frame.get(*written..).unwrap_or_default();
+                if backoff.is_empty() {
                     open.writing = None;
                     open.flushed = false;
                     break;
                 }
-                match Pin::new(&mut open.stream).poll_write(cx, rest)? {
+                match Pin::new(&mut open.stream).poll_write(cx, backoff)? {
                     Poll::Pending => break,
                     Poll::Ready(0) => return Err(io::ErrorKind::WriteZero.into()),
                     Poll::Ready(more) => *written = written.saturating_add(more),

@@ -13,10 +13,8 @@ use std::{
 use bytes::Bytes;
 use libp2p::swarm::ConnectionId;
 
-use super::super::{
-    config::Limits,
-    outbox::{Frame, Outbox},
-};
+use crate::config::Limits;
+use crate::outbox::{Frame, Outbox};
 
 /// Frames under way without an acknowledgement. More would only make frames smaller.
 pub(crate) const WINDOW_FRAMES: usize = 14;
@@ -208,7 +206,7 @@ mod tests {
     };
 
     use super::*;
-    use crate::swarm::frames::wire::{PREFIX_BYTES, decode_messages};
+    use crate::frames::wire::{PREFIX_BYTES, decode_messages};
 
     #[derive(Default)]
     struct Task(AtomicUsize);

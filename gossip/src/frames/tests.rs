@@ -24,22 +24,18 @@ use libp2p::{
 };
 use tokio::sync::oneshot;
 
-use super::{
-    super::{
-        codec::Reading,
-        config::Limits,
-        event::SwarmEvent,
-        handle::Shared,
-        inbox::Delivery,
-        tests::{Node, config, pair, start, until},
-    },
-    Parts,
-    inbound::Inbound,
-    queue::WINDOW_BYTES,
-    wire::{MESSAGES_MAX, PREFIX_BYTES, encode_message, seal},
-};
+use super::Parts;
+use super::inbound::Inbound;
+use super::queue::WINDOW_BYTES;
+use super::wire::{MESSAGES_MAX, PREFIX_BYTES, encode_message, seal};
+use crate::codec::Reading;
+use crate::config::Limits;
+use crate::event::SwarmEvent;
+use crate::handle::Shared;
+use crate::inbox::Delivery;
+use crate::tests::{Node, config, pair, start, until};
 
-pub(in super::super) mod raw;
+pub(crate) mod raw;
 
 use raw::{Raw, Receive};
 
@@ -54,7 +50,7 @@ fn number(body: &[u8]) -> u32 {
     u32::from_le_bytes(body[..4].try_into().unwrap())
 }
 
-pub(in super::super) fn frame(messages: &[&[u8]]) -> Vec<u8> {
+pub(crate) fn frame(messages: &[&[u8]]) -> Vec<u8> {
     let mut out = vec![0; PREFIX_BYTES];
     assert!(messages.iter().all(|message| encode_message(&mut out, message)));
     assert!(seal(&mut out));

@@ -5,7 +5,7 @@
 //! receiver → sender: acknowledgement*   how many more frames, oldest first, the application has: u32 LE, not 0
 //! ```
 //!
-//! Buffers grow with the bytes that arrive, see [`super::super::codec`].
+//! Buffers grow with the bytes that arrive, see [`crate::codec`].
 
 use std::{
     io,
@@ -16,10 +16,8 @@ use std::{
 use bytes::Bytes;
 use futures::AsyncRead;
 
-use super::super::{
-    codec::{Budget, CHUNK_BYTES, Reading, checked_length, invalid},
-    config::REQUEST_BYTES_MAX,
-};
+use crate::codec::{Budget, CHUNK_BYTES, Reading, checked_length, invalid};
+use crate::config::REQUEST_BYTES_MAX;
 
 /// Messages of a frame: bounds the memory that empty messages take.
 pub(crate) const MESSAGES_MAX: usize = 4_096;

@@ -21,7 +21,7 @@ use super::{
     Admission, Greeted, HandshakeResults, PeerRole,
     pending::{self, Pending},
 };
-use crate::swarm::handle::Shared;
+use crate::handle::Shared;
 
 /// Connections that a member keeps: both sides may dial at once, and one more may be dead and not yet noticed.
 const STAYING_MAX: usize = 3;

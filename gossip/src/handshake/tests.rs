@@ -21,12 +21,11 @@ use libp2p::{
 };
 
 use super::{super::tests::*, hello::HelloError, *};
-use crate::swarm::{
-    PeerAddr, SwarmConfig, SwarmEvent,
-    behaviour::transport,
-    frames::tests::{frame, raw::Raw},
-    handle::Shared,
-};
+use crate::behaviour::transport;
+use crate::frames::tests::frame;
+use crate::frames::tests::raw::Raw;
+use crate::handle::Shared;
+use crate::{PeerAddr, SwarmConfig, SwarmEvent};
 
 mod members;
 mod other_peers;
@@ -248,7 +247,7 @@ async fn the_oldest_other_peer_is_disconnected_and_no_member() {
     until("members are in", || b.handle.connected().len() == 5).await;
     let connections = || async {
         let (tell, told) = tokio::sync::oneshot::channel();
-        let count = move |swarm: &mut crate::swarm::handle::Swarm| {
+        let count = move |swarm: &mut crate::handle::Swarm| {
             tell.send(swarm.network_info().connection_counters().num_established()).unwrap();
         };
         b.swarm(count).await;

@@ -17,7 +17,7 @@ use super::{
     guard::{Allowance, Guarded},
     hello::{self, HelloError},
 };
-use crate::swarm::handle::{Shared, count};
+use crate::handle::{Shared, count};
 
 /// One name for all networks and versions, so that peers of different ones still exchange hellos and learn of the difference.
 pub(crate) const NAME: &str = "/smt/hello/1";

@@ -3,8 +3,8 @@
 //! Each start writes a new token. Only the owner can read the file (mode 0600), so whoever can read the state directory
 //! controls the node. The token travels in the header `Authorization: Bearer …`, never on a command line.
 
-use crate::durable;
 use serde::Deserialize;
+use smt_base::durable;
 use std::fmt;
 use std::io;
 use std::path::{Path, PathBuf};

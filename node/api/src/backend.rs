@@ -1,10 +1,10 @@
 //! The interface that the node implements: an async method per row of the table, and subscriptions.
 
-use super::error::RpcError;
-use super::memory::{Charge, Share};
-use super::schema::{self, Event, Readiness, Subscribe};
-use super::table::for_each_method;
-use super::traffic::TrafficSample;
+use crate::error::RpcError;
+use crate::for_each_method;
+use crate::memory::{Charge, Share};
+use crate::schema::{self, Event, Readiness, Subscribe};
+use crate::traffic::TrafficSample;
 use std::future::Future;
 use std::sync::{Arc, OnceLock};
 use tokio::sync::mpsc;
@@ -77,14 +77,14 @@ type Queued = (Event, Charge);
 
 /// The receiving end.
 #[derive(Debug)]
-pub(crate) struct EventSource {
+pub struct EventSource {
     events: mpsc::Receiver<Queued>,
     end: Arc<End>,
 }
 
 impl EventSink {
     /// A queue for at most `capacity` events, and as many bytes as `memory` permits.
-    pub(crate) fn new(capacity: usize, memory: Share) -> (EventSink, EventSource) {
+    pub fn new(capacity: usize, memory: Share) -> (EventSink, EventSource) {
         let (sender, receiver) = mpsc::channel(capacity.max(1));
         let end = Arc::new(End::default());
         (EventSink { events: sender, memory, end: end.clone() }, EventSource { events: receiver, end })
@@ -140,7 +140,7 @@ impl EventSink {
 impl EventSource {
     /// The next event, or why there is none: the reason of [`EventSink::end`] after all queued events, `finished` if the
     /// back end has dropped its sink.
-    pub(crate) async fn next(&mut self) -> Result<Queued, &'static str> {
+    pub async fn next(&mut self) -> Result<Queued, &'static str> {
         let next = self.end.signal.run_until_cancelled(self.events.recv()).await;
         let next = next.unwrap_or_else(|| self.events.try_recv().ok());
         next.ok_or_else(|| self.end.reason.get().copied().unwrap_or("finished"))

@@ -3,9 +3,9 @@
 //! For HTTPS, the endpoint's certificate must come from an authority that this system trusts, or from one in the file
 //! SSL_CERT_FILE. Control characters in answers are escaped, since they could manipulate the user's terminal.
 
-use super::error::{ErrorKind, RpcError};
-use super::schema::Empty;
-use super::table::{GetNodeInfo, MethodDef};
+use crate::error::{ErrorKind, RpcError};
+use crate::methods::{GetNodeInfo, MethodDef};
+use crate::schema::Empty;
 use serde_json::{Value, json};
 use std::fmt;
 use std::ops::RangeInclusive;
@@ -160,8 +160,8 @@ impl Client {
         let wait = params
             .get("timeout_ms")
             .and_then(Value::as_u64)
-            .unwrap_or(u64::from(super::schema::TIMEOUT_MS_DEFAULT))
-            .min(u64::from(super::schema::TIMEOUT_MS_MAX));
+            .unwrap_or(u64::from(crate::schema::TIMEOUT_MS_DEFAULT))
+            .min(u64::from(crate::schema::TIMEOUT_MS_MAX));
         let id = self.next_id.fetch_add(1, Ordering::Relaxed);
         let request = json!({ "jsonrpc": "2.0", "id": id, "method": method, "params": params });
         let mut call = self

@@ -1,7 +1,7 @@
 //! Converts the values of requests to the network's types, with proper errors.
 
-use super::error::{ErrorKind, RpcError};
-use super::wire::{AddressText, Hex32, HexBytes, ShardWord};
+use crate::error::{ErrorKind, RpcError};
+use crate::wire::{AddressText, Hex32, HexBytes, ShardWord};
 use smt_types::address::{AddressError, Hrp};
 use smt_types::header::HeaderSignature;
 use smt_types::payment::{FormError, MAX_MEMO_BYTES, MAX_PAYMENT_BYTES};
@@ -12,7 +12,7 @@ use smt_types::{
 };
 
 /// Offset of the memo's length in a payment, after network, payer key, seq, payee and amount.
-pub(crate) const MEMO_LENGTH_OFFSET: usize = 4 + 32 + 8 + 32 + 8;
+pub const MEMO_LENGTH_OFFSET: usize = 4 + 32 + 8 + 32 + 8;
 
 /// Decodes a signed payment.
 ///
@@ -37,7 +37,7 @@ pub fn signed_payment(bytes: &HexBytes) -> Result<SignedPayment, RpcError> {
 ///
 /// # Errors
 /// [`DecodeError`] for a signature of another length.
-pub fn header_signatures(signatures: &[super::schema::HeaderSignature]) -> Result<Vec<HeaderSignature>, DecodeError> {
+pub fn header_signatures(signatures: &[crate::schema::HeaderSignature]) -> Result<Vec<HeaderSignature>, DecodeError> {
     let each = signatures.iter().map(|signature| {
         Ok(HeaderSignature {
             replica: ReplicaIndex(signature.replica),
@@ -52,7 +52,7 @@ pub fn header_signatures(signatures: &[super::schema::HeaderSignature]) -> Resul
 ///
 /// # Errors
 /// [`DecodeError`].
-pub fn hand_overs(reply: &super::schema::HandOvers) -> Result<Vec<HandOver>, DecodeError> {
+pub fn hand_overs(reply: &crate::schema::HandOvers) -> Result<Vec<HandOver>, DecodeError> {
     reply.hand_overs.iter().map(|bytes| HandOver::from_bytes(&bytes.0, MAX_HAND_OVER_BYTES)).collect()
 }
 
@@ -146,7 +146,7 @@ impl From<Hex32> for PaymentId {
 mod tests {
     #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "tests")]
     use super::*;
-    use crate::rpc::example as vector;
+    use crate::example as vector;
     use smt_types::Amount;
 
     fn kind_of(bytes: Vec<u8>) -> ErrorKind {

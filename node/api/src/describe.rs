@@ -141,7 +141,7 @@ describe_number!(u8, u16, u32);
 /// ignored, so that an older client reads a newer server).
 macro_rules! dto {
     ($(#[doc = $doc:literal])* params $name:ident $($rest:tt)*) => {
-        impl $crate::rpc::check::Check for $name {}
+        impl $crate::check::Check for $name {}
         dto! { @build [#[serde(deny_unknown_fields)]] [$($doc),*] $name $($rest)* }
     };
     ($(#[doc = $doc:literal])* checked $($rest:tt)*) => {
@@ -167,18 +167,18 @@ macro_rules! dto {
             )*)?
         }
 
-        impl $crate::rpc::describe::Describe for $name {
+        impl $crate::describe::Describe for $name {
             fn label() -> String {
                 stringify!($name).into()
             }
             fn schema() -> ::serde_json::Value {
-                $crate::rpc::describe::reference(stringify!($name))
+                $crate::describe::reference(stringify!($name))
             }
             fn example() -> ::serde_json::Value {
                 #[allow(unused_mut, reason = "a struct may have no field")]
                 let mut map = ::serde_json::Map::new();
-                $(map.insert(stringify!($field).into(), <$ty as $crate::rpc::describe::Describe>::example());)*
-                $($(map.insert(stringify!($ofield).into(), <$oty as $crate::rpc::describe::Describe>::example());)*)?
+                $(map.insert(stringify!($field).into(), <$ty as $crate::describe::Describe>::example());)*
+                $($(map.insert(stringify!($ofield).into(), <$oty as $crate::describe::Describe>::example());)*)?
                 ::serde_json::Value::Object(map)
             }
             fn culprit(_value: &::serde_json::Value) -> Option<&'static str> {
@@ -194,23 +194,23 @@ macro_rules! dto {
                 })*)?
                 None
             }
-            fn fields() -> Vec<$crate::rpc::describe::FieldDoc> {
+            fn fields() -> Vec<$crate::describe::FieldDoc> {
                 vec![
-                    $($crate::rpc::describe::FieldDoc {
+                    $($crate::describe::FieldDoc {
                         name: stringify!($field),
-                        label: <$ty as $crate::rpc::describe::Describe>::label(),
+                        label: <$ty as $crate::describe::Describe>::label(),
                         optional: false,
-                        doc: $crate::rpc::describe::join_doc(&[$($fdoc),*]),
+                        doc: $crate::describe::join_doc(&[$($fdoc),*]),
                     },)*
-                    $($($crate::rpc::describe::FieldDoc {
+                    $($($crate::describe::FieldDoc {
                         name: stringify!($ofield),
-                        label: <$oty as $crate::rpc::describe::Describe>::label(),
+                        label: <$oty as $crate::describe::Describe>::label(),
                         optional: true,
-                        doc: $crate::rpc::describe::join_doc(&[$($odoc),*]),
+                        doc: $crate::describe::join_doc(&[$($odoc),*]),
                     },)*)?
                 ]
             }
-            fn collect(into: &mut $crate::rpc::describe::Types) {
+            fn collect(into: &mut $crate::describe::Types) {
                 if into.contains_key(stringify!($name)) {
                     return;
                 }
@@ -221,30 +221,30 @@ macro_rules! dto {
                 $(
                     properties.insert(
                         stringify!($field).into(),
-                        $crate::rpc::describe::with_description(
-                            <$ty as $crate::rpc::describe::Describe>::schema(), &[$($fdoc),*]),
+                        $crate::describe::with_description(
+                            <$ty as $crate::describe::Describe>::schema(), &[$($fdoc),*]),
                     );
                     required.push(stringify!($field));
                 )*
                 $($(properties.insert(
                     stringify!($ofield).into(),
-                    $crate::rpc::describe::with_description(
-                        <$oty as $crate::rpc::describe::Describe>::schema(), &[$($odoc),*]),
+                    $crate::describe::with_description(
+                        <$oty as $crate::describe::Describe>::schema(), &[$($odoc),*]),
                 );)*)?
                 let schema = ::serde_json::json!({
                     "type": "object",
-                    "description": $crate::rpc::describe::join_doc(&[$($doc),*]),
+                    "description": $crate::describe::join_doc(&[$($doc),*]),
                     "properties": properties,
                     "required": required,
                 });
-                into.insert(stringify!($name), $crate::rpc::describe::TypeDoc {
-                    doc: $crate::rpc::describe::join_doc(&[$($doc),*]),
-                    fields: <Self as $crate::rpc::describe::Describe>::fields(),
+                into.insert(stringify!($name), $crate::describe::TypeDoc {
+                    doc: $crate::describe::join_doc(&[$($doc),*]),
+                    fields: <Self as $crate::describe::Describe>::fields(),
                     words: Vec::new(),
                     schema,
                 });
-                $(<$ty as $crate::rpc::describe::Describe>::collect(into);)*
-                $($(<$oty as $crate::rpc::describe::Describe>::collect(into);)*)?
+                $(<$ty as $crate::describe::Describe>::collect(into);)*
+                $($(<$oty as $crate::describe::Describe>::collect(into);)*)?
             }
         }
     };
@@ -283,7 +283,7 @@ macro_rules! words {
             /// The meaning of the value.
             #[must_use]
             pub fn meaning(self) -> String {
-                match self { $($name::$variant => $crate::rpc::describe::join_doc(&[$($vdoc),*]),)* }
+                match self { $($name::$variant => $crate::describe::join_doc(&[$($vdoc),*]),)* }
             }
         }
 
@@ -293,19 +293,19 @@ macro_rules! words {
             }
         }
 
-        impl $crate::rpc::describe::Describe for $name {
+        impl $crate::describe::Describe for $name {
             fn label() -> String {
                 stringify!($name).into()
             }
             fn schema() -> ::serde_json::Value {
-                $crate::rpc::describe::reference(stringify!($name))
+                $crate::describe::reference(stringify!($name))
             }
             fn example() -> ::serde_json::Value {
                 Self::ALL.first().map_or(::serde_json::Value::Null, |first| first.word().into())
             }
-            fn collect(into: &mut $crate::rpc::describe::Types) {
-                let doc = $crate::rpc::describe::join_doc(&[$($doc),*]);
-                into.entry(stringify!($name)).or_insert_with(|| $crate::rpc::describe::TypeDoc {
+            fn collect(into: &mut $crate::describe::Types) {
+                let doc = $crate::describe::join_doc(&[$($doc),*]);
+                into.entry(stringify!($name)).or_insert_with(|| $crate::describe::TypeDoc {
                     doc: doc.clone(),
                     fields: Vec::new(),
                     words: Self::ALL.iter().map(|v| (v.word(), v.meaning())).collect(),

@@ -4,8 +4,8 @@
 //! Codes are those of JSON-RPC 2.0 if it has one. The others are those of EIP-1474: −32000 invalid input, −32001 not
 //! found, −32002 unavailable, −32003 rejected, −32004 not supported, −32005 limit exceeded.
 
-use super::describe::{Describe, TypeDoc, Types, join_doc, reference};
-use super::stage::Stage;
+use crate::describe::{Describe, TypeDoc, Types, join_doc, reference};
+use crate::stage::Stage;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::{Value, json};

@@ -3,7 +3,7 @@
 //! One half is divided equally among connections. Of the other half, a connection may use a quarter of what is free at
 //! that moment. Requests beyond that are refused; nothing waits for memory.
 
-use super::error::{ErrorKind, RpcError};
+use crate::error::{ErrorKind, RpcError};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -12,7 +12,7 @@ const SHARE: usize = 4;
 
 /// The memory account of an endpoint.
 #[derive(Debug)]
-pub(crate) struct Memory {
+pub struct Memory {
     used: Mutex<Used>,
     max: usize,
     /// Each connection's own part.
@@ -28,7 +28,7 @@ struct Used {
 
 /// The memory account of a connection.
 #[derive(Clone, Debug)]
-pub(crate) struct Share(Arc<Held>);
+pub struct Share(Arc<Held>);
 
 #[derive(Debug)]
 struct Held {
@@ -39,19 +39,19 @@ struct Held {
 
 /// Held memory. Dropping it frees the memory.
 #[derive(Debug)]
-pub(crate) struct Charge {
+pub struct Charge {
     share: Share,
     bytes: usize,
 }
 
 impl Memory {
     /// An account of `max` bytes for at most `connections` connections.
-    pub(crate) fn new(max: usize, connections: usize) -> Arc<Memory> {
+    pub fn new(max: usize, connections: usize) -> Arc<Memory> {
         Arc::new(Memory { used: Mutex::default(), max, part: (max / 2).checked_div(connections).unwrap_or(0) })
     }
 
     /// Bytes used now.
-    pub(crate) fn used(&self) -> usize {
+    pub fn used(&self) -> usize {
         self.lock().all
     }
 
@@ -67,7 +67,7 @@ impl Memory {
 
 impl Share {
     /// An empty account for a new connection.
-    pub(crate) fn of(memory: &Arc<Memory>) -> Share {
+    pub fn of(memory: &Arc<Memory>) -> Share {
         Share(Arc::new(Held { of: memory.clone(), bytes: AtomicUsize::new(0) }))
     }
 
@@ -75,7 +75,7 @@ impl Share {
     ///
     /// # Errors
     /// `overloaded`, with the memory used by the connection and by all.
-    pub(crate) fn take(&self, bytes: usize) -> Result<Charge, RpcError> {
+    pub fn take(&self, bytes: usize) -> Result<Charge, RpcError> {
         let Held { of, bytes: own } = &*self.0;
         let mut used = of.lock();
         let held = own.load(Ordering::Relaxed);
@@ -97,12 +97,12 @@ impl Share {
 
 impl Charge {
     /// The number of bytes.
-    pub(crate) fn bytes(&self) -> usize {
+    pub fn bytes(&self) -> usize {
         self.bytes
     }
 
     /// Frees all but `bytes`.
-    pub(crate) fn shrink(&mut self, bytes: usize) {
+    pub fn shrink(&mut self, bytes: usize) {
         let Held { of, bytes: own } = &*self.share.0;
         let less = self.bytes.saturating_sub(bytes);
         let mut used = of.lock();

@@ -4,10 +4,11 @@
 //! that is forwarded to the shard it is about has two functions there: one of the back end, which forwards, and one of `Local` with the same
 //! name, which answers.
 
-use super::check::Check;
-use super::describe::{Describe, Types};
-use super::error::ErrorKind::{self, *};
-use super::schema;
+use super::error::ErrorKind::*;
+use crate::check::Check;
+use crate::describe::{Describe, Types};
+use crate::error::ErrorKind;
+use crate::schema;
 use serde::de::{DeserializeOwned, IgnoredAny, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
@@ -116,7 +117,7 @@ pub struct TypeRow {
     /// An example value.
     pub example: fn() -> Value,
     /// Fields.
-    pub fields: fn() -> Vec<super::describe::FieldDoc>,
+    pub fields: fn() -> Vec<crate::describe::FieldDoc>,
     /// Adds the named types it contains.
     pub collect: fn(&mut Types),
     /// Whether a JSON value can be decoded, for tests of the examples.
@@ -178,6 +179,7 @@ const PAYMENT_ERRORS: &[ErrorKind] = &[
 const ACCOUNT_ERRORS: &[ErrorKind] = &[BadAddress, WrongPrefix, UnknownAccount, ShardUnavailable];
 
 /// Passes the rows to a macro: first the methods of the back end, then those of the server itself.
+#[macro_export]
 macro_rules! for_each_method {
     ($callback:path) => {
         $callback! {
@@ -352,7 +354,6 @@ macro_rules! for_each_method {
         }
     };
 }
-pub(crate) use for_each_method;
 
 macro_rules! define {
     (

@@ -1,9 +1,9 @@
 //! The interface as an OpenRPC document, for `rpc.discover` and `GET /openrpc.json`.
 
-use super::describe::{Describe, Types};
-use super::error::RpcError;
-use super::schema::{Notification, OPENRPC_VERSION};
-use super::table::{COMMON_ERRORS, METHODS, MethodRow};
+use crate::describe::{Describe, Types};
+use crate::error::RpcError;
+use crate::methods::{COMMON_ERRORS, METHODS, MethodRow};
+use crate::schema::{Notification, OPENRPC_VERSION};
 use serde_json::{Value, json};
 use std::sync::OnceLock;
 

@@ -24,10 +24,10 @@ pub use objects::{
 };
 pub use seats::{Change, OwnApproval, Seat, SeatCandidate, Seats};
 
-use super::describe::{Describe, Types, dto, words};
-use super::error::RpcError;
-pub use super::stage::{STAGES_FOLLOWED, Stage};
-use super::wire::{AddressText, Decimal, Hex32, HexBytes, ShardWord};
+use crate::describe::{Describe, Types, dto, words};
+use crate::error::RpcError;
+pub use crate::stage::{STAGES_FOLLOWED, Stage};
+use crate::wire::{AddressText, Decimal, Hex32, HexBytes, ShardWord};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -184,7 +184,7 @@ impl SubmitOutcome {
     /// Why the payment has not reached the wanted stage.
     pub fn into_result(self) -> Result<Submitted, RpcError> {
         let neither =
-            || RpcError::new(super::error::ErrorKind::Internal, "an outcome with neither a result nor an error");
+            || RpcError::new(crate::error::ErrorKind::Internal, "an outcome with neither a result nor an error");
         self.result.ok_or_else(|| self.error.unwrap_or_else(neither))
     }
 }

@@ -1,6 +1,6 @@
 //! How far a payment has come, in the interface's words.
 
-use super::describe::words;
+use crate::describe::words;
 use smt_consensus::Reject;
 use std::time::Duration;
 

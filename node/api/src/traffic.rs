@@ -1,7 +1,7 @@
 //! Counts calls by method and errors by kind for `/metrics`.
 
-use super::error::ErrorKind;
-use super::table::{METHODS, MethodRow};
+use crate::error::ErrorKind;
+use crate::methods::{METHODS, MethodRow};
 use std::sync::atomic::{AtomicU64, Ordering};
 
 /// The endpoint's own counters.
@@ -19,7 +19,7 @@ pub struct TrafficSample {
 
 /// Counters since the endpoint's start.
 #[derive(Debug)]
-pub(crate) struct Traffic {
+pub struct Traffic {
     /// In the order of [`METHODS`].
     calls: Vec<AtomicU64>,
     /// In the order of [`ErrorKind::ALL`].
@@ -34,21 +34,23 @@ impl Default for Traffic {
 }
 
 impl Traffic {
-    pub(crate) fn called(&self, row: &'static MethodRow) {
+    /// Counts a call of a method.
+    pub fn called(&self, row: &'static MethodRow) {
         add(&self.calls, METHODS.iter().position(|other| std::ptr::eq(other, row)));
     }
 
-    pub(crate) fn failed(&self, kind: ErrorKind) {
+    /// Counts an error.
+    pub fn failed(&self, kind: ErrorKind) {
         add(&self.errors, ErrorKind::ALL.iter().position(|other| *other == kind));
     }
 
     /// Methods that were called, with the number of calls.
-    pub(crate) fn calls(&self) -> Vec<(&'static str, u64)> {
+    pub fn calls(&self) -> Vec<(&'static str, u64)> {
         read(METHODS.iter().map(|row| row.name), &self.calls)
     }
 
     /// Kinds of errors that have occurred, with their number.
-    pub(crate) fn errors(&self) -> Vec<(&'static str, u64)> {
+    pub fn errors(&self) -> Vec<(&'static str, u64)> {
         read(ErrorKind::ALL.iter().map(|kind| kind.word()), &self.errors)
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! Numbers of 64 bits and more are decimal strings, because common JSON parsers round above 2^53.
 
-use super::describe::Describe;
+use crate::describe::Describe;
 use serde::de::{Error as _, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::{Value, json};
@@ -10,7 +10,7 @@ use std::fmt;
 use std::str::FromStr;
 
 /// Prefix of decoding errors that are reported as `bad_encoding` instead of `invalid_params`.
-pub(crate) const BAD_ENCODING: &str = "bad encoding: ";
+pub const BAD_ENCODING: &str = "bad encoding: ";
 
 /// An unsigned number as a decimal string without sign, spaces or leading zeros.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
@@ -207,7 +207,7 @@ macro_rules! text {
 text! {
     /// An account address in bech32m. It is checked later with the network's prefix, so that a mistyped address and an
     /// address of another network result in different errors.
-    AddressText, "address (bech32m)", super::example::address()
+    AddressText, "address (bech32m)", crate::example::address()
 }
 text! {
     /// A shard: its trits joined by dots (`0.2`), or `root` for the only shard of a network without levels.

@@ -6,9 +6,7 @@
 //! as unset. Variables that an orchestrator sets for a service named `smt…` are ignored.
 
 use crate::durable::MOUNTED_SECRETS;
-use crate::host::is_host;
-use crate::rpc::caller::network;
-use crate::rpc::origin;
+use crate::host::{is_host, is_origin, network};
 use figment::providers::Serialized;
 use figment::value::{Dict, Map, Value};
 use figment::{Figment, Metadata, Profile, Provider};
@@ -230,7 +228,7 @@ const ENDPOINT_LISTS: [(&str, IsRight, &str); 3] = [
     ),
     (
         "rpc.allowed_origins",
-        origin::is_origin,
+        is_origin,
         "expected origins as browsers send them, without a path or a default port, such as https://wallet.example.com",
     ),
     ("rpc.proxies", |text| network(text).is_some(), "expected addresses or networks, such as 10.0.0.1 or 10.0.0.0/8"),
@@ -254,7 +252,8 @@ fn check_endpoint<S: Settings>(settings: &S) -> Result<(), Broken> {
 }
 
 /// All settings by key path.
-fn flat<S: Serialize>(settings: &S) -> Vec<(String, serde_json::Value)> {
+#[must_use]
+pub fn flat<S: Serialize>(settings: &S) -> Vec<(String, serde_json::Value)> {
     let mut found = Vec::new();
     // Writing numbers, strings and lists as JSON cannot fail.
     if let serde_json::Value::Object(fields) = serde_json::to_value(settings).unwrap_or_default() {
@@ -388,7 +387,3 @@ fn refused(error: figment::Error) -> ConfigError {
     };
     ConfigError::Value { key, value, origin, rule }
 }
-
-#[cfg(test)]
-#[path = "config_tests.rs"]
-mod tests;

@@ -4,13 +4,14 @@
 //! [`create`] uses a hard link, which fails if the name exists, so two processes never overwrite each other.
 //! [`replace`] uses a rename. A crash leaves at most a temporary file, which [`sweep`] removes.
 
+use crash::step;
 use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::io::{self, ErrorKind, Read, Write};
 use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
 /// Prefix of temporary files.
-pub(crate) const TEMPORARY: &str = ".tmp-";
+pub const TEMPORARY: &str = ".tmp-";
 
 /// Mode of written files: only the owner can read and write.
 const FILE_MODE: u32 = 0o600;
@@ -162,20 +163,9 @@ pub(crate) enum Step {
     Synced,
 }
 
-#[cfg(not(test))]
-#[expect(clippy::unnecessary_wraps, reason = "under test a step can fail")]
-fn step(_: Step) -> io::Result<()> {
-    Ok(())
-}
-
-#[cfg(test)]
-fn step(at: Step) -> io::Result<()> {
-    crash::step(at)
-}
-
-/// Crashes to order, for tests.
-#[cfg(test)]
-pub(crate) mod crash {
+/// Simulated crashes, for the tests of this crate and of those above it.
+#[doc(hidden)]
+pub mod crash {
     use super::Step;
     use std::cell::Cell;
     use std::io;
@@ -185,11 +175,11 @@ pub(crate) mod crash {
     }
 
     /// Makes this thread's file operations fail from the `steps`-th one on.
-    pub(crate) fn after(steps: Option<u32>) {
+    pub fn after(steps: Option<u32>) {
         COUNTDOWN.set(steps);
     }
 
-    pub(crate) fn step(at: Step) -> io::Result<()> {
+    pub(super) fn step(at: Step) -> io::Result<()> {
         match COUNTDOWN.get() {
             Some(0) => Err(io::Error::other(format!("crash at {at:?}"))),
             Some(left) => {

@@ -1,12 +1,46 @@
 //! Machines by name or address, as texts and as multiaddrs.
 
-use smt_gossip::swarm::Multiaddr;
+use ipnet::IpNet;
+use smt_gossip::Multiaddr;
 use std::net::{IpAddr, SocketAddr};
 
 /// Whether a text is a possible name in `Host`.
 #[must_use]
 pub fn is_host(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._".contains(&byte))
+}
+
+/// Whether a text is a possible `Origin`, such as `https://wallet.example`. It has a port only if that is not the
+/// scheme's default.
+#[must_use]
+pub fn is_origin(text: &str) -> bool {
+    let Some((scheme, host)) = text.split_once("://") else { return text == "null" };
+    let usual = match scheme {
+        "http" => ":80",
+        "https" => ":443",
+        _ => "/",
+    };
+    let port = host.rsplit_once(':').map_or("1", |(_, port)| port);
+    !host.ends_with(usual)
+        && !port.is_empty()
+        && port.bytes().all(|byte| byte.is_ascii_digit())
+        && is_host(without_port(host))
+}
+
+/// Removes the port from `name:80` or `[::1]:80`.
+#[must_use]
+pub fn without_port(host: &str) -> &str {
+    match host.rsplit_once(':') {
+        Some((name, port)) if port.bytes().all(|byte| byte.is_ascii_digit()) && !name.contains(':') => name,
+        Some((name, port)) if port.bytes().all(|byte| byte.is_ascii_digit()) && name.ends_with(']') => name,
+        _ => host,
+    }
+}
+
+/// Parses `10.0.0.1` or `10.0.0.0/8`.
+#[must_use]
+pub fn network(text: &str) -> Option<IpNet> {
+    text.parse::<IpNet>().ok().or_else(|| text.parse::<IpAddr>().ok().map(IpNet::from))
 }
 
 /// `/ip4/…/tcp/…` of an address.
@@ -28,16 +62,18 @@ pub fn socket_addr(multiaddr: &str) -> Option<SocketAddr> {
 }
 
 /// A host name and port.
-pub(crate) struct Named<'a> {
-    pub(crate) host: &'a str,
-    pub(crate) port: u16,
+pub struct Named<'a> {
+    /// The name to resolve.
+    pub host: &'a str,
+    /// The TCP port.
+    pub port: u16,
     /// Selects the wanted kind of address.
-    pub(crate) fits: fn(&SocketAddr) -> bool,
+    pub fits: fn(&SocketAddr) -> bool,
 }
 
 impl Named<'_> {
     /// Parses `/dns/NAME/tcp/PORT`; `dns4` and `dns6` select one kind of address.
-    pub(crate) fn read(text: &str) -> Option<Named<'_>> {
+    pub fn read(text: &str) -> Option<Named<'_>> {
         let mut parts = text.split('/');
         let (before, kind, host, tcp, port) =
             (parts.next()?, parts.next()?, parts.next()?, parts.next()?, parts.next()?);

@@ -118,7 +118,7 @@ impl Failure {
 }
 
 /// An error and its causes, without repetitions.
-pub(crate) fn chain(error: &dyn std::error::Error) -> String {
+pub fn chain(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
     let mut cause = error.source();
     while let Some(error) = cause {
@@ -192,7 +192,7 @@ fn write_line(to: &mut dyn Write, text: &str) -> io::Result<()> {
 }
 
 /// A time in its two largest units.
-pub(crate) fn duration(time: Duration) -> String {
+pub fn duration(time: Duration) -> String {
     let s = time.as_secs();
     match s {
         0..60 => format!("{s} s"),

@@ -14,12 +14,12 @@ const LAST_RESORT: Duration = Duration::from_secs(2);
 
 /// Threads of a runtime that shares the machine with a replica's other threads. A second one is woken for nearly every task of the first,
 /// only to look for work.
-pub(crate) fn half_of_cores() -> usize {
+pub fn half_of_cores() -> usize {
     std::thread::available_parallelism().map_or(1, |cores| cores.get().div_ceil(2))
 }
 
 /// Lowers the priority of this thread and of those that it starts. If the CPU is busy, each gets a third of another thread's share.
-pub(crate) fn lower_priority() {
+pub fn lower_priority() {
     // Applies to this thread alone, on Linux. If the system refuses, the shares are equal.
     if let Err(error) = rustix::process::nice(5) {
         tracing::debug!(%error, "cannot lower the priority of a thread");
@@ -30,7 +30,7 @@ pub(crate) fn lower_priority() {
 ///
 /// # Errors
 /// Those of `serve`, or the runtime cannot start.
-pub(crate) fn block_on<T>(workers: Option<usize>, serve: impl Future<Output = anyhow::Result<T>>) -> anyhow::Result<T> {
+pub fn block_on<T>(workers: Option<usize>, serve: impl Future<Output = anyhow::Result<T>>) -> anyhow::Result<T> {
     let mut builder = tokio::runtime::Builder::new_multi_thread();
     if let Some(workers) = workers {
         builder.worker_threads(workers);
@@ -44,14 +44,14 @@ pub(crate) fn block_on<T>(workers: Option<usize>, serve: impl Future<Output = an
 
 /// Raises the limit for open files. A replica needs about 25, so the usual limit of 1,024 ends at 40 replicas or a few
 /// hundred clients.
-pub(crate) fn raise_open_files() {
+pub fn raise_open_files() {
     if let Err(error) = rlimit::increase_nofile_limit(OPEN_FILES_WANTED) {
         tracing::warn!(%error, "cannot raise the limit for open files");
     }
 }
 
 /// Runs `stop` with a time limit. A second interrupt aborts at once, which is as safe as a power cut.
-pub(crate) async fn end(stop: impl Future<Output = ()>, interrupts: &mut Interrupts) {
+pub async fn end(stop: impl Future<Output = ()>, interrupts: &mut Interrupts) {
     // End the process even if something blocks the regular shutdown.
     std::thread::spawn(|| {
         std::thread::sleep(STOP.saturating_add(LAST_RESORT));
@@ -73,7 +73,7 @@ pub(crate) async fn end(stop: impl Future<Output = ()>, interrupts: &mut Interru
 }
 
 /// Ctrl-C, SIGTERM and the end of the terminal. Signals are collected from the start, so none is lost.
-pub(crate) struct Interrupts {
+pub struct Interrupts {
     #[cfg(unix)]
     interrupt: tokio::signal::unix::Signal,
     #[cfg(unix)]
@@ -92,8 +92,9 @@ fn ignores_hangup() -> bool {
 }
 
 impl Interrupts {
+    /// Starts listening.
     #[cfg(unix)]
-    pub(crate) fn new() -> anyhow::Result<Interrupts> {
+    pub fn new() -> anyhow::Result<Interrupts> {
         use tokio::signal::unix::{SignalKind, signal};
         let listen = |kind| signal(kind).context("cannot listen for signals");
         Ok(Interrupts {
@@ -103,12 +104,14 @@ impl Interrupts {
         })
     }
 
+    /// Starts listening.
     #[cfg(not(unix))]
-    pub(crate) fn new() -> anyhow::Result<Interrupts> {
+    pub fn new() -> anyhow::Result<Interrupts> {
         Ok(Interrupts {})
     }
 
-    pub(crate) async fn next(&mut self) {
+    /// Waits for the next signal.
+    pub async fn next(&mut self) {
         #[cfg(unix)]
         tokio::select! {
             _ = self.interrupt.recv() => {}

@@ -1,6 +1,6 @@
 import { render } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { addressBytes, SmtError } from "../../src/index.js";
+import { addressBytes, SmtError } from "../../../sdk/typescript/src/index.js";
 import { AccountPage } from "./account.js";
 import { connection, useConnected, useReply } from "./net.js";
 import { Network } from "./network.js";

@@ -1,7 +1,7 @@
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { useEffect, useState } from "preact/hooks";
-import { lightClient } from "../../../../zk/verify/wasm/light.mjs";
-import { addressBytes } from "../../src/index.js";
+import { lightClient } from "../../../zk/verify/wasm/light.mjs";
+import { addressBytes } from "../../../sdk/typescript/src/index.js";
 import { home } from "./net.js";
 import { type GlobalProof } from "./rpc.js";
 

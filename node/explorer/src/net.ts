@@ -1,6 +1,6 @@
 import { useEffect, useState } from "preact/hooks";
-import { OUT_OF_DATE } from "../../src/connection.js";
-import { Connection, SmtError } from "../../src/index.js";
+import { OUT_OF_DATE } from "../../../sdk/typescript/src/connection.js";
+import { Connection, SmtError } from "../../../sdk/typescript/src/index.js";
 import type { Cut, NodeInfo, Part } from "./rpc.js";
 
 /** Where this page comes from, also behind a proxy and under a path. The node's endpoint is there too. */

@@ -1,5 +1,5 @@
 import { hexToBytes } from "@noble/hashes/utils.js";
-import { addressPrefix, decode, formOf, textOf, type Type } from "../../src/index.js";
+import { addressPrefix, decode, formOf, textOf, type Type } from "../../../sdk/typescript/src/index.js";
 import { home, useReply } from "./net.js";
 import { type Operation } from "./rpc.js";
 import { Amount, Facts, foreign, grouped, Name, Trouble } from "./text.js";

@@ -1,6 +1,6 @@
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { useEffect, useMemo, useState } from "preact/hooks";
-import { type Committees, verifyReceipt } from "../../src/index.js";
+import { type Committees, verifyReceipt } from "../../../sdk/typescript/src/index.js";
 import { keyOf, type Shown } from "./light.js";
 import { connection, useReply } from "./net.js";
 import { Evidence } from "./proof.js";

@@ -1,4 +1,4 @@
-// Replies of the public interface, as far as this page reads them. `RPC.md` explains them.
+// Replies of the public interface, as far as this page reads them. `docs/reference/rpc-types.md` explains them.
 
 export interface NodeInfo {
   network: number;

@@ -1,6 +1,6 @@
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { type ComponentChildren } from "preact";
-import { addressBytes, foreign, type SmtError } from "../../src/index.js";
+import { addressBytes, foreign, type SmtError } from "../../../sdk/typescript/src/index.js";
 
 /** A number with its digits in groups. */
 export const grouped = (number: string | number | bigint) => String(number).replace(/\B(?=(\d{3})+$)/g, "\u202f");

@@ -1,5 +1,5 @@
 import { useMemo, useState } from "preact/hooks";
-import { Key, SmtError, Wallet } from "../../src/index.js";
+import { Key, SmtError, Wallet } from "../../../sdk/typescript/src/index.js";
 import { Payments } from "./account.js";
 import { connection, kept, useReply } from "./net.js";
 import { type Account, type NodeInfo } from "./rpc.js";

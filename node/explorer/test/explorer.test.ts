@@ -1,40 +1,21 @@
+// The explorer in one network of nine processes. The last two tests kill some of them.
 import assert from "node:assert/strict";
 import { type ChildProcess } from "node:child_process";
-import { once } from "node:events";
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { createInterface } from "node:readline";
-import { after, before, test } from "node:test";
-import { gzipSync } from "node:zlib";
-import { type Page, type Route } from "playwright-core";
-import { addressBytes, Key } from "../src/index.js";
-import { open, openWallet, shows, skipBrowser } from "./browser.js";
-import { caughtUp, command, launch, proxy, skip, start } from "./dev.js";
-
-const folder = mkdtempSync(join(tmpdir(), "smt-explorer-"));
-after(() => rmSync(folder, { recursive: true, force: true }));
-
-/** The first JSON that a process of `smt-node` prints. */
-async function ready(node: ChildProcess) {
-  const ended = once(node, "exit").then(([code]) => Promise.reject(new Error(`smt-node has ended with code ${code}`)));
-  ended.catch(() => undefined);
-  for await (const line of createInterface(node.stdout!)) if (line.includes("{")) return JSON.parse(line.slice(line.indexOf("{")));
-  return ended;
-}
+import { before, test } from "node:test";
+import { type Page } from "playwright-core";
+import { addressBytes, Key } from "../../../sdk/typescript/src/index.js";
+import { shows, skipBrowser } from "../../../sdk/typescript/test/browser.js";
+import { caughtUp, command, skip } from "../../../sdk/typescript/test/dev.js";
+import { call, folder, run, underPath } from "./nodes.js";
+import { open, openWallet, says } from "./tab.js";
 
 interface Running {
   node: ChildProcess;
   rpc: string;
   peer: string;
   again: () => Promise<void>;
-}
-
-/** Runs the replica of a key file. */
-async function run(net: string, file: string, port = "0", bootnode: string[] = []) {
-  const place = ["--genesis", join(net, "genesis.bin"), "--keys", join(net, "keys", file), "--state", join(net, file)];
-  const node = start(["run", ...place, "--rpc", `127.0.0.1:${port}`, "--listen", "/ip4/127.0.0.1/tcp/0", ...bootnode], { stdio: ["ignore", "pipe", "inherit"] });
-  return { node, ...(await ready(node)) };
 }
 
 /** Nine processes in three shards, by their key files. */
@@ -63,13 +44,6 @@ before(async () => {
 /** Shard of an address in a network of three: its third of all numbers. */
 const shardOf = (address: string) => Math.floor((addressBytes(address)[0]! * 256 + addressBytes(address)[1]!) * 3 / 65536);
 const go = (tab: Page, name: string) => tab.click(`nav >> text=${name}`);
-const says = (tab: Page, text: string | RegExp) => tab.locator("main", { hasText: text }).waitFor();
-const underPath = async (url: string) => `${(await proxy(Number(new URL(url).port), "/some/path")).url.replace("ws", "http")}/`;
-
-async function call(url: string, method: string, params = {}) {
-  const answer = await fetch(url, { method: "POST", body: JSON.stringify({ jsonrpc: "2.0", id: 1, method, params }) });
-  return (await answer.json()).result;
-}
 
 const HOSTILE = `<img src=x onerror=alert(1)>\u202eno\u0007${"W".repeat(28)}`;
 
@@ -204,78 +178,4 @@ test("a replica that has lost its shard shows no old balance", { skip: skip || s
     await says(tab, "This account: This node has fallen behind");
     assert.doesNotMatch(await tab.innerText("main"), /Balance/);
   });
-});
-
-test("the page checks the newest proof, and a false one turns it red", { skip: skip || skipBrowser }, async () => {
-  // The network of the committed proof.
-  const state = join(folder, "proven");
-  mkdirSync(state);
-  writeFileSync(join(state, "dev-network.json"), JSON.stringify({ shards: 3, replicas: 3, seed: 7, epoch_ms: 1000 }));
-  const node = start(["dev", "--json", "--seed", "7", "--state", state, "--rpc-port", "0"], { stdio: ["ignore", "pipe", "inherit"] });
-  const { rpc } = await ready(node);
-  const bundle = readFileSync("../tests/vectors/genesis.bundle").toString("hex");
-  const headers = await Promise.all(["0", "1", "2"].map(async (shard) => (await call(rpc[0].url, "smt_getSnapshot", { shard, epoch: "0" })).header));
-  assert.deepEqual(await call(rpc[0].url, "smt_submitGlobalProof", { bundle, headers }), { newest: true });
-  await open(await underPath(rpc[0].url), async (tab) => {
-    await tab.click("text=Proof 0 checked");
-    await says(tab, /Checked in \d+ ms/);
-    await says(tab, "genesis (old: it may have changed since)");
-    await tab.click("text=I have compared it: pin it");
-    await tab.click("text=Proof 0 checked");
-    await says(tab, "Forget the pinned hash");
-  });
-  await open(rpc[0].url, async (tab) => {
-    await tab.locator("[role=alert]", { hasText: "FALSE" }).waitFor();
-    assert.equal(await tab.getAttribute("html", "class"), "false");
-  }, (message) => message.replace(bundle, `${bundle.slice(0, -2)}00`));
-  node.kill();
-  await once(node, "exit");
-});
-
-test("the first view needs three requests in a row, and a click goes into a triangle and a shard", { skip: skip || skipBrowser }, async () => {
-  const { node, urls: [url] } = await launch("--shards", "9");
-  while (!(await call(url!, "smt_getGlobalCut"))) await new Promise((wake) => setTimeout(wake, 100));
-  await open("about:blank", async (tab) => {
-    // The requests of a step go on when all of them are there, so none can depend on another. Nothing else is answered, nor is the socket.
-    const steps = [["/"], ["/explorer.css", "/explorer.js"], ["smt_nodeInfo", "smt_getGlobalCut"]];
-    const held = new Map<string, Route>();
-    await tab.routeWebSocket(/./, () => {});
-    await tab.route(/./, (route) => {
-      held.set(route.request().postDataJSON()?.method ?? new URL(route.request().url()).pathname, route);
-      if (steps[0]?.every((name) => held.has(name))) steps.shift()!.forEach((name) => held.get(name)!.continue());
-    });
-    await tab.goto(url!);
-    await says(tab, /Round\d/);
-    assert.equal(await tab.locator(".cell").count(), 9);
-
-    const other = await tab.context().browser()!.newPage({ reducedMotion: "reduce" });
-    await tab.close();
-    await other.goto(url!);
-    await other.click('[aria-label="Triangle 1"]');
-    await says(other, "triangle 1");
-    assert.deepEqual(await other.locator(".cell text").allTextContents(), ["1.0", "1.1", "1.2"]);
-    await other.click('[aria-label^="Shard 1.2: in epoch"]');
-    await says(other, "Signed by replicas");
-  });
-  node.kill();
-  await once(node, "exit");
-});
-
-test("on a network of value the page asks for no secrets", { skip: skip || skipBrowser }, async () => {
-  const net = join(folder, "value");
-  await command("genesis", "--out", net, "--shards", "1", "--account", `${Key.make().address("smt")}=1`);
-  rmSync(join(net, "network.toml"));
-  const { node, rpc } = await run(net, readdirSync(join(net, "keys"))[0]!);
-  await open(`${rpc}#/wallet`, async (tab) => {
-    await says(tab, "This is a network of value");
-    assert.equal(await tab.locator("main :is(input, textarea, button)").count(), 0);
-  });
-  node.kill();
-  await once(node, "exit");
-});
-
-test("the page is small once a proxy compresses it", () => {
-  const files = ["page/explorer/index.html", "page/explorer/explorer.css", "dist/explorer.js", "dist/light.wasm"];
-  const bytes = files.reduce((sum, file) => sum + gzipSync(readFileSync(file)).length, 0);
-  assert.ok(bytes < 500_000, `${bytes} bytes compressed`);
 });

@@ -4,10 +4,10 @@ import { createServer } from "node:http";
 import { test } from "node:test";
 import { type Page } from "playwright-core";
 import { WebSocket } from "ws";
-import { Connection } from "../src/index.js";
-import { shows, skipBrowser, tabs } from "./browser.js";
-import { command, dev, develop, skip, skipCompiler } from "./dev.js";
-import { Counter, serve } from "./stand-in.js";
+import { Connection } from "../../../sdk/typescript/src/index.js";
+import { shows, skipBrowser, tabs } from "../../../sdk/typescript/test/browser.js";
+import { command, dev, develop, skip, skipCompiler } from "../../../sdk/typescript/test/dev.js";
+import { Counter, serve } from "../../../sdk/typescript/test/stand-in.js";
 
 const TABLE = "smtdev1rhz7wmqew6laj2e2q8euvs8vszjg9282ker2egyh69njjwg5n7uqfvw94p";
 const method = (id: number, name: string, kind: string, types: object, returns: unknown) => ({
@@ -22,11 +22,11 @@ const COUNTER = {
 async function pages(config: () => object) {
   const type = { html: "text/html", js: "text/javascript", css: "text/css", json: "application/json" };
   const files = (path: string) =>
-    path === "/" ? ["html", readFileSync("page/object.html")] as const
+    path === "/" ? ["html", readFileSync("object/object.html")] as const
     : path === "/object.json" ? ["json", JSON.stringify(config())] as const
-    : path === "/smt-client.js" ? ["js", readFileSync("dist/smt-client.js")] as const
-    : path === "/object.css" ? ["css", readFileSync("page/object.css")] as const
-    : ["js", readFileSync("page/object.js")] as const;
+    : path === "/smt-client.js" ? ["js", readFileSync("../../sdk/typescript/dist/smt-client.js")] as const
+    : path === "/object.css" ? ["css", readFileSync("object/object.css")] as const
+    : ["js", readFileSync("object/object.js")] as const;
   const server = createServer((request, response) => {
     const [kind, body] = files(request.url!);
     response.setHeader("content-type", type[kind]).end(body);
@@ -114,7 +114,8 @@ test("two tabs share a program, which is edited meanwhile", { skip: skipBrowser 
     const source = readFileSync(`${folder}/src/lib.rs`, "utf8");
     const method = "\n    #[mutator(3)]\n    pub fn double(&mut self) {\n        self.total *= 2;\n    }\n";
     writeFileSync(`${folder}/src/lib.rs`, source.replace("impl Counter {", `$&${method}`));
-    await Promise.all([ann, bob].map((tab) => tab.waitForSelector("#call-double")));
+    // Cargo may have to wait for its lock while other tests compile their programs.
+    await Promise.all([ann, bob].map((tab) => tab.waitForSelector("#call-double", { timeout: 120_000 })));
     await both("42");
     await call(bob, "double", {});
     await both("84");

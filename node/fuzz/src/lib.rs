@@ -31,9 +31,9 @@ pub mod session;
 mod targets;
 
 // The trie's proofs have targets with a reference trie behind them, which the tests beside them run too.
-#[path = "../../../trie/proof/tests/fuzz_bodies/mod.rs"]
+#[path = "../../../trie/proof/tests/all/fuzz_bodies.rs"]
 mod fuzz_bodies;
-#[path = "../../../trie/proof/tests/reference/mod.rs"]
+#[path = "../../../trie/proof/tests/all/reference.rs"]
 mod reference;
 
 pub use targets::{Answer, TARGETS, Target};

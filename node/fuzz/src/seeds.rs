@@ -3,25 +3,22 @@
 use crate::targets::files::with_file;
 use crate::targets::wire::{SEED, dev};
 use smt_consensus::{Ledger as _, Write, archive, hierarchy};
+use smt_genesis::address_book::Place;
+use smt_genesis::keys::{ReplicaSecrets, ReplicaSeeds};
+use smt_genesis::{AddressBook, KeyFile};
 use smt_ledger::history::{StoredHistory, Transactions};
 use smt_ledger::light;
 use smt_ledger::objects::built_in;
 use smt_ledger::snapshot::{Head, Page};
-use smt_node::genesis::book::Place;
-use smt_node::genesis::{AddressBook, KeyFile};
-use smt_node::join::Records;
-use smt_node::keys::{ReplicaSecrets, ReplicaSeeds};
-use smt_node::store::{Column, Durability, Store as Database, StoreContext, WriteSet};
-use smt_node::sync;
-use smt_node::sync::file::{Part, Writer};
-use smt_node::wallet::journal::{Journal, Progress};
-use smt_node::wallet::keystore::{Cost, Keystore};
-use smt_node::wallet::secret::{Passphrase, Seed};
+use smt_replica::peers::Records;
+use smt_replica::sync;
+use smt_replica::sync::file::{Part, Writer};
 use smt_sim::callers::{COUNT, add};
 use smt_sim::keys::{StandIn, StandInChecker, public_key};
 use smt_sim::lab::{Lab, Mail, pay};
 use smt_sim::shape::Shape;
 use smt_sim::store::Store;
+use smt_store::{Column, Durability, Store as Database, StoreContext, WriteSet};
 use smt_types::batch::BatchPath;
 use smt_types::crypto::Field;
 use smt_types::evidence::{Evidence, SignedBatchHeader};
@@ -32,6 +29,9 @@ use smt_types::{
     Address, Bounded, Canonical, Digest, Epoch, NetworkId, ReplicaIndex, Seq, ShardAddress, SignedPayment, Signer as _,
     SnapshotHeader, Succession,
 };
+use smt_wallet::journal::{Journal, Progress};
+use smt_wallet::keystore::{Cost, Keystore};
+use smt_wallet::secret::{Passphrase, Seed};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -194,7 +194,7 @@ pub fn of(target: &str) -> Vec<Vec<u8>> {
         "proof-file" => vec![proof_file()],
         "path" => state.paths.clone(),
         "seq-proof" => {
-            let (_, paid, void) = smt_node::rpc::example::seq_proofs();
+            let (_, paid, void) = smt_api::example::seq_proofs();
             vec![paid.to_bytes(), void.to_bytes()]
         }
         "verifying-key" => smt_verify::CIRCUITS.iter().map(|circuit| circuit.key.to_vec()).collect(),
@@ -271,7 +271,7 @@ fn words() -> Vec<hierarchy::Message> {
 fn candidate() -> Vec<u8> {
     let (node, hash) = (state().node, smt_types::Digest([7; 32]));
     let secrets = ReplicaSecrets::development(SEED, node);
-    smt_node::seat::candidates::Progress::sign(hash, node, Epoch(9), &secrets).encode().to_vec()
+    smt_replica::seat::candidates::Progress::sign(hash, node, Epoch(9), &secrets).encode().to_vec()
 }
 
 fn asks() -> Vec<sync::Ask> {

@@ -3,9 +3,9 @@
 //! It has no secrets and need not be trusted: peers prove their identity, and the genesis has the committee's keys. It
 //! has one entry per replica.
 
-use crate::host::is_place;
 use serde::{Deserialize, Serialize};
-use smt_gossip::swarm::{Multiaddr, PeerAddr, PeerId};
+use smt_base::host::is_place;
+use smt_gossip::{Multiaddr, PeerAddr, PeerId};
 use smt_types::message::NodeId;
 use smt_types::{Digest, Genesis, ReplicaIndex, ShardAddress};
 use std::collections::{BTreeMap, BTreeSet};
@@ -133,7 +133,7 @@ impl AddressBook {
     pub fn read(file: &Path) -> Result<AddressBook, BookError> {
         let failed = |source| BookError::Read { file: file.to_owned(), source };
         let malformed = |detail: String| BookError::Malformed { file: file.to_owned(), detail };
-        let bytes = crate::durable::read(file, BYTES_MAX).map_err(failed)?;
+        let bytes = smt_base::durable::read(file, BYTES_MAX).map_err(failed)?;
         let text = String::from_utf8(bytes).map_err(|_| malformed("it is not text".to_owned()))?;
         let table: toml::Table = toml::from_str(&text).map_err(|error| malformed(error.to_string()))?;
         // Check the version first: later versions may have other fields.
@@ -195,9 +195,9 @@ impl AddressBook {
 mod tests {
     #![allow(clippy::arithmetic_side_effects, reason = "tests")]
     use super::*;
-    use crate::genesis::Shape;
-    use crate::host::{multiaddr, socket_addr};
+    use crate::Shape;
     use crate::keys::ReplicaSecrets;
+    use smt_base::host::{multiaddr, socket_addr};
 
     fn book() -> (AddressBook, Genesis) {
         let shape = Shape::new(3, 3, 1, 500);

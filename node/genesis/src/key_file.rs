@@ -4,9 +4,9 @@
 //! unattended, so a passphrase would have to be stored beside it. The three seeds are independent, so losing one key
 //! does not compromise the others.
 
-use crate::durable::{self, MOUNTED_SECRETS};
 use crate::keys::{ReplicaSecrets, ReplicaSeeds};
 use serde::Deserialize;
+use smt_base::durable::{self, MOUNTED_SECRETS};
 use smt_types::crypto::SecretKey;
 use smt_types::message::NodeId;
 use smt_types::{Digest, ReplicaIndex, ShardAddress};

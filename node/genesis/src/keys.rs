@@ -3,7 +3,7 @@
 //! The identity authenticates connections, and the consensus keys sign votes. They are independent: losing one does not
 //! compromise the other.
 
-use smt_gossip::swarm::{PeerId, SpawnError, keypair_from_seed};
+use smt_gossip::{PeerId, SpawnError, keypair_from_seed};
 use smt_types::committee::ReplicaKeys;
 use smt_types::crypto::{Field, JubSecretKey, SecretKey};
 use smt_types::hash::{self, Domain};

@@ -5,25 +5,27 @@
 //! | [`plan`] | creates a genesis and the replicas' secrets |
 //! | [`accounts`] | funded accounts for load tests |
 //! | [`key_file`] | a replica's secrets as a file |
-//! | [`book`] | the address book `network.toml` |
-//! | [`cli`] | `smt-node genesis` |
+//! | [`address_book`] | the address book `network.toml` |
+//! | [`keys`] | a replica's secrets |
+//! | [`NetworkKey`] | the key that verifies a network's proofs |
 //!
-//! These files are all that a replica needs. `smt-node run` ([`crate::run`]) checks them against each other. The
+//! These files are all that a replica needs. `smt-node run` checks them against each other. The
 //! address book has the genesis hash, by which users can verify that they mean the same network.
 
 pub mod accounts;
-pub mod book;
-pub mod cli;
+pub mod address_book;
 pub mod key_file;
+pub mod keys;
 pub mod network;
+pub mod network_key;
 pub mod plan;
 pub mod shape;
 
 pub use accounts::{load_account, load_accounts};
-pub use book::AddressBook;
-pub use cli::GenesisCommand;
+pub use address_book::AddressBook;
 pub use key_file::KeyFile;
 pub use network::{NetworkError, network_of};
+pub use network_key::{NetworkKey, NetworkKeyError};
 pub use plan::{LOAD_ACCOUNTS_MAX, Origin, Plan};
 pub use shape::Shape;
 

@@ -1,6 +1,6 @@
 //! From a genesis to the network that every replica computes from it.
 
-use crate::zk::{NetworkKey, NetworkKeyError};
+use crate::{NetworkKey, NetworkKeyError};
 use smt_consensus::Network;
 use smt_ledger::{GenesisState, LedgerError};
 use smt_types::genesis::GenesisError;

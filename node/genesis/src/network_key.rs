@@ -113,7 +113,7 @@ impl NetworkKey {
 ///
 /// # Errors
 /// [`NetworkKeyError`] for keys that allow forgery, development keys included.
-pub(crate) fn checked(bytes: &[u8; VERIFYING_KEY_BYTES]) -> Result<(VerifyingKey, Field), NetworkKeyError> {
+pub fn checked(bytes: &[u8; VERIFYING_KEY_BYTES]) -> Result<(VerifyingKey, Field), NetworkKeyError> {
     let key = VerifyingKey::read(bytes)?;
     let points = ark_groth16::VerifyingKey::<Bn254>::deserialize_compressed(bytes.as_slice());
     let points = points.map_err(|_| smt_verify::KeyError::Malformed)?;

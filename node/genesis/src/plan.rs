@@ -1,9 +1,9 @@
 //! Creates a genesis and the replicas' secrets.
 
-use super::Shape;
-use super::accounts;
-use super::{NetworkError, network_of};
+use crate::Shape;
+use crate::accounts;
 use crate::keys::{ReplicaSecrets, ReplicaSeeds};
+use crate::{NetworkError, network_of};
 use smt_types::genesis::{MAX_GENESIS_ACCOUNTS, VERIFYING_KEY_BYTES};
 use smt_types::hash::{self, Domain};
 use smt_types::message::NodeId;
@@ -128,7 +128,7 @@ impl Plan {
                     let account = shape.faucet(*node);
                     let address = account.key.public().address();
                     faucets.push(address);
-                    money.push((address, Amount(super::shape::FAUCET_AMOUNT)));
+                    money.push((address, Amount(crate::shape::FAUCET_AMOUNT)));
                     let seeds = ReplicaSeeds::development(seed, *node);
                     MemberKeys { seeds, faucet: Some(Zeroizing::new(account.seed)) }
                 }

@@ -1,9 +1,9 @@
 //! The shape of a development network, and its genesis.
 
-use super::accounts::addresses as load_addresses;
-use crate::config::Broken;
+use crate::accounts::addresses as load_addresses;
 use crate::keys::{ReplicaSecrets, development_seed};
 use serde::{Deserialize, Serialize};
+use smt_base::config::Broken;
 use smt_types::crypto::SecretKey;
 use smt_types::hash::{self, Domain};
 use smt_types::message::NodeId;
@@ -32,7 +32,7 @@ pub struct Shape {
     pub seed: u64,
     /// Length of an epoch, milliseconds.
     pub epoch_ms: u32,
-    /// Number of load accounts per shard, see [`load_account`](crate::genesis::load_account).
+    /// Number of load accounts per shard, see [`load_account`](crate::load_account).
     #[serde(default)]
     pub accounts: u32,
     /// Balance of each, in base units.
@@ -175,7 +175,7 @@ impl Shape {
 ///
 /// # Errors
 /// The first violated rule.
-pub(crate) fn check_size(shards: u16, replicas: u8, epoch_ms: u32) -> Result<(), Broken> {
+pub fn check_size(shards: u16, replicas: u8, epoch_ms: u32) -> Result<(), Broken> {
     if !Shape::SHARDS.contains(&shards) {
         return Err(Broken::new("shards", shards, "must be 1, 3, 9 or 27"));
     }
@@ -205,7 +205,7 @@ mod tests {
         let (before, after) = (kept.genesis(), load.genesis());
         assert_eq!(after.accounts.len(), before.accounts.len() + 12);
         for shard in ShardAddress::all(1) {
-            let address = crate::genesis::load_account(1, shard, 3).public().address();
+            let address = crate::load_account(1, shard, 3).public().address();
             assert!(after.accounts.contains(&(address, Amount(77))), "{shard}");
         }
     }

@@ -149,20 +149,20 @@ impl<T> Drop for Open<T> {
 
 /// The entry of a queue with a thread behind it. Callers bound its length.
 #[derive(Debug)]
-pub(crate) struct Gatherer<T> {
+pub(crate) struct Batcher<T> {
     shared: Open<T>,
     pub(crate) pace: Arc<Pace>,
 }
 
-impl<T: Send + 'static> Gatherer<T> {
+impl<T: Send + 'static> Batcher<T> {
     /// Starts a thread that gives groups of calls to `work`. It ends when that returns false, or when this is dropped.
     ///
     /// # Errors
     /// The thread cannot be started.
     pub(crate) fn start(name: String, work: impl Fn(Vec<T>) -> bool + Send + 'static) -> std::io::Result<Self> {
         let shared = Arc::new(Shared { queue: Mutex::new(Queue::new()), changed: Condvar::new() });
-        let gatherer = Gatherer { shared: Open(shared.clone()), pace: Arc::default() };
-        let pace = gatherer.pace.clone();
+        let batcher = Batcher { shared: Open(shared.clone()), pace: Arc::default() };
+        let pace = batcher.pace.clone();
         std::thread::Builder::new().name(name).spawn(move || {
             let open = Open(shared);
             while let Some((calls, signatures)) = open.0.next(pace.patience())
@@ -171,7 +171,7 @@ impl<T: Send + 'static> Gatherer<T> {
                 pace.queued.fetch_sub(signatures, Ordering::Relaxed);
             }
         })?;
-        Ok(gatherer)
+        Ok(batcher)
     }
 
     /// Queues a call with so many signatures. `None` if the thread has ended.
@@ -242,11 +242,11 @@ mod tests {
     fn the_thread_keeps_deadlines_and_its_end_refuses_calls() {
         let (done, left) = std::sync::mpsc::channel();
         let work = move |calls: Vec<u8>| calls.iter().all(|call| done.send(*call).is_ok() && *call < 19);
-        let gatherer = Gatherer::start("test".into(), work).unwrap();
-        gatherer.pace.set(10_000);
-        (0..20).for_each(|call| gatherer.push(call, 1).unwrap());
+        let batcher = Batcher::start("test".into(), work).unwrap();
+        batcher.pace.set(10_000);
+        (0..20).for_each(|call| batcher.push(call, 1).unwrap());
         assert!(left.iter().eq(0..20));
-        while gatherer.push(0, 1).is_some() {
+        while batcher.push(0, 1).is_some() {
             std::thread::yield_now();
         }
     }

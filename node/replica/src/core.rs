@@ -2,31 +2,31 @@
 //!
 //! Group commit: the thread steps through all queued inputs, writes their results as one atomic set, and syncs it if a
 //! step asked for that. Only then does it send messages. So one sync serves all of them. Rows of the index go to another thread
-//! afterwards ([`indexer`](super::indexer)).
+//! afterwards ([`indexer`](crate::indexer)).
 
-use super::gather::Pace;
-use super::gauges::Gauges;
-use super::handle::Status;
-use super::hierarchy::topic;
-use super::hub::Hub;
-use super::indexer::Indexer;
-use super::job::{Adoption, Job, Question};
-use super::operations::Waiting;
-use super::space::{Space, free_bytes};
-use super::verifier::{Checked, Replies, Room, SubmitError};
-use crate::clock::Clock;
-use crate::join::{Contact, Places};
-use crate::keys::ReplicaSecrets;
-use crate::rpc::stage::{Stage, core_stage, end_stage};
-use crate::store::disk::Disk;
-use crate::store::{Durability, StoreError};
-use crate::sync::{self, Show};
+use crate::batcher::Pace;
+use crate::disk_space::{DiskSpace, free_bytes};
+use crate::events::Events;
+use crate::gauges::Gauges;
+use crate::handle::Status;
+use crate::hierarchy::topic;
+use crate::indexer::Indexer;
+use crate::job::{Adoption, Job, Question};
+use crate::operations::Waiting;
+use crate::payments::{Checked, Replies, Room, SubmitError};
+use crate::peers::{Contact, PeerBook};
+use crate::sync::{self, StateServer};
+use smt_api::stage::{Stage, core_stage, end_stage};
+use smt_base::clock::Clock;
 use smt_consensus::replica::{ClockStatus, Voting};
 use smt_consensus::{Config, Effect, Effects, Event, Input, Ledger as _, Replica, Roster};
 use smt_consensus::{hierarchy, index};
-use smt_gossip::swarm::{Bytes, SwarmHandle};
+use smt_genesis::keys::ReplicaSecrets;
+use smt_gossip::{Bytes, SwarmHandle};
 use smt_ledger::ShardLedger;
 use smt_ledger::objects::LiveObjects;
+use smt_store::disk::Disk;
+use smt_store::{Durability, StoreError};
 use smt_types::message::{self, Message, NodeId};
 use smt_types::{Canonical, Epoch, HandOver, PublicKey, RealChecker, Reconfiguration, ShardAddress, Signer as _};
 use std::collections::BTreeMap;
@@ -52,14 +52,14 @@ pub(crate) struct Core {
     pub(crate) indexer: Indexer,
     pub(crate) jobs: Receiver<Job>,
     pub(crate) swarm: SwarmHandle,
-    pub(crate) places: Arc<Places>,
+    pub(crate) places: Arc<PeerBook>,
     pub(crate) roster: Roster,
     pub(crate) contacts: broadcast::Sender<Contact>,
     /// What the replica was at its start. Swarm and endpoint are made for that.
     pub(crate) started_as: NodeId,
     /// The key that waits to replace the replica's own.
     pub(crate) next_key: Option<PublicKey>,
-    pub(crate) hub: Arc<Hub>,
+    pub(crate) hub: Arc<Events>,
     pub(crate) clock: Clock,
     pub(crate) status: Arc<Mutex<Status>>,
     pub(crate) gauges: Arc<Gauges>,
@@ -70,15 +70,15 @@ pub(crate) struct Core {
     pub(crate) waiting: Waiting,
     pub(crate) room: Room,
     pub(crate) operations_pace: Arc<Pace>,
-    pub(crate) space: Space,
+    pub(crate) space: DiskSpace,
     /// Hand-overs that have come during a pause. The roster knows them, so nobody would be asked for them again.
     pub(crate) deferred: BTreeMap<(ShardAddress, Epoch), Job>,
     /// Dropped when the thread ends.
     pub(crate) _alive: watch::Sender<()>,
     pub(crate) questions: Vec<Question>,
     /// Pending requests for the state.
-    pub(crate) wishes: Vec<(sync::Ask, oneshot::Sender<sync::Answer>)>,
-    pub(crate) show: Show,
+    pub(crate) sync_requests: Vec<(sync::Ask, oneshot::Sender<sync::Answer>)>,
+    pub(crate) show: StateServer,
     /// The replica's configuration, needed again when its state is replaced.
     pub(crate) config: Config,
     pub(crate) secrets: ReplicaSecrets,
@@ -130,7 +130,7 @@ impl Core {
             for question in std::mem::take(&mut self.questions) {
                 question(&self.replica, &self.disk);
             }
-            for (ask, reply) in std::mem::take(&mut self.wishes) {
+            for (ask, reply) in std::mem::take(&mut self.sync_requests) {
                 // The requester may be gone.
                 drop(reply.send(self.show.answer(&mut self.replica, &self.disk, self.clock.now(), &ask)));
             }
@@ -156,8 +156,8 @@ impl Core {
         if !self.space.look(self.clock.now(), || free_bytes(dir)) {
             return;
         }
-        let (node, resting) = (self.replica.me(), self.space.reason());
-        match &resting {
+        let (node, paused) = (self.replica.me(), self.space.reason());
+        match &paused {
             Some(reason) => error!(%node, %reason, "the replica pauses"),
             None => {
                 warn!(%node, "there is enough disk space again: the replica continues");
@@ -171,7 +171,7 @@ impl Core {
                 }
             }
         }
-        self.with_status(|status| status.resting = resting);
+        self.with_status(|status| status.paused = paused);
     }
 
     /// Drops jobs that would need writes while the replica is paused. Peers will repeat what it misses.
@@ -199,7 +199,7 @@ impl Core {
                 adoption.done.send(false).ok();
                 None
             }
-            Job::Ask(_) | Job::Show(..) | Job::Expect(_) | Job::StepBack(_) | Job::Stop => Some(job),
+            Job::Ask(_) | Job::Sync(..) | Job::Expect(_) | Job::StepBack(_) | Job::Stop => Some(job),
         }
     }
 
@@ -243,8 +243,8 @@ impl Core {
                 true
             }
             Job::Met(node) => self.take_input(Input::Met(node), effects),
-            Job::Show(ask, reply) => {
-                self.wishes.push((ask, reply));
+            Job::Sync(ask, reply) => {
+                self.sync_requests.push((ask, reply));
                 true
             }
             Job::Expect(is_expected) => {

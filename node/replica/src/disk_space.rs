@@ -16,7 +16,7 @@ const MARGIN_BYTES: u64 = 64 << 20;
 
 /// The known disk space.
 #[derive(Debug)]
-pub(crate) struct Space {
+pub(crate) struct DiskSpace {
     reserve: u64,
     /// When to check next.
     due: u64,
@@ -24,9 +24,9 @@ pub(crate) struct Space {
     short: Option<u64>,
 }
 
-impl Space {
-    pub(crate) fn new(reserve_mib: u32) -> Space {
-        Space { reserve: u64::from(reserve_mib) << 20, due: 0, short: None }
+impl DiskSpace {
+    pub(crate) fn new(reserve_mib: u32) -> DiskSpace {
+        DiskSpace { reserve: u64::from(reserve_mib) << 20, due: 0, short: None }
     }
 
     /// Checks the free space if it is time. Returns whether the replica must pause or can continue now.
@@ -62,7 +62,7 @@ impl Space {
 }
 
 /// Bytes available to an unprivileged process.
-pub(crate) fn free_bytes(dir: &Path) -> Option<u64> {
+pub fn free_bytes(dir: &Path) -> Option<u64> {
     let found = rustix::fs::statvfs(dir).ok()?;
     found.f_bavail.checked_mul(found.f_frsize)
 }
@@ -73,7 +73,7 @@ mod tests {
 
     #[test]
     fn rests_below_the_reserve_and_goes_on_a_margin_above() {
-        let mut space = Space::new(100);
+        let mut space = DiskSpace::new(100);
         let steps =
             [(100, false, false), (99, true, true), (120, false, true), (164, true, false), (100, false, false)];
         for (step, (free_mib, is_news, is_short)) in (1u64..).zip(steps) {

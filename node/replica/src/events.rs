@@ -3,10 +3,10 @@
 //! The core's thread calls it. A payment without a waiting client costs two atomic loads. An event for many payments is
 //! encoded once for all subscribers.
 
-use crate::rpc::backend::EventSink;
-use crate::rpc::schema::{self, StagesEvent, StagesText};
-use crate::rpc::stage::{GIVEN_UP_KEPT, GIVEN_UP_MAX, STAGES_FOLLOWED, Stage, core_stage, end_stage};
-use crate::rpc::wire::Decimal;
+use smt_api::backend::EventSink;
+use smt_api::schema::{self, StagesEvent, StagesText};
+use smt_api::stage::{GIVEN_UP_KEPT, GIVEN_UP_MAX, STAGES_FOLLOWED, Stage, core_stage, end_stage};
+use smt_api::wire::Decimal;
 use smt_consensus::{Event, Reject};
 use smt_types::header::CertifiedHeader;
 use smt_types::{Digest, Epoch, PaymentId, SignedPayment};
@@ -71,7 +71,7 @@ impl GivenUp {
 }
 
 #[derive(Debug)]
-struct Follower {
+struct Subscriber {
     stages: Vec<Stage>,
     sink: EventSink,
 }
@@ -79,12 +79,12 @@ struct Follower {
 /// Distributes a replica's events to waiting clients. Its lists are bounded: requests by the interface's limits, with
 /// at most six events per payment, and subscribers' queues by their sinks.
 #[derive(Debug)]
-pub struct Hub {
+pub struct Events {
     watchers: Mutex<HashMap<PaymentId, Vec<Watcher>>>,
     /// Number of ids in `watchers`.
     watched: AtomicUsize,
     next_watch: AtomicU64,
-    followers: Mutex<Vec<Follower>>,
+    followers: Mutex<Vec<Subscriber>>,
     /// One bit for each stage with subscribers.
     followed: AtomicUsize,
     run: Mutex<Run>,
@@ -95,7 +95,7 @@ pub struct Hub {
 /// A client's watched payments. Dropping it ends the watch.
 #[derive(Debug)]
 pub struct Watch {
-    hub: Arc<Hub>,
+    hub: Arc<Events>,
     number: u64,
     ids: Vec<PaymentId>,
     progress: mpsc::UnboundedReceiver<(PaymentId, Progress)>,
@@ -119,9 +119,9 @@ impl Drop for Watch {
     }
 }
 
-impl Default for Hub {
+impl Default for Events {
     fn default() -> Self {
-        Hub {
+        Events {
             watchers: Mutex::default(),
             watched: AtomicUsize::new(0),
             next_watch: AtomicU64::new(0),
@@ -144,7 +144,7 @@ fn bit(stage: Stage) -> usize {
     STAGES_FOLLOWED.iter().position(|other| *other == stage).map_or(0, |index| 1 << index)
 }
 
-impl Hub {
+impl Events {
     /// Watches payments until the result is dropped.
     pub fn watch(self: &Arc<Self>, ids: Vec<PaymentId>) -> Watch {
         let (sender, progress) = mpsc::unbounded_channel();
@@ -174,11 +174,11 @@ impl Hub {
     pub fn follow(&self, stages: Vec<Stage>, sink: EventSink) {
         let mut followers = lock(&self.followers);
         followers.retain(|follower| !follower.sink.is_closed());
-        followers.push(Follower { stages, sink });
+        followers.push(Subscriber { stages, sink });
         self.note_followed(&followers);
     }
 
-    fn note_followed(&self, followers: &[Follower]) {
+    fn note_followed(&self, followers: &[Subscriber]) {
         let stages = followers.iter().flat_map(|follower| &follower.stages);
         self.followed.store(stages.fold(0, |bits, stage| bits | bit(*stage)), Ordering::Release);
     }
@@ -218,7 +218,7 @@ impl Hub {
     }
 
     /// Subscribes to certified headers of the own shard.
-    pub(crate) fn headers(&self) -> broadcast::Receiver<Arc<CertifiedHeader>> {
+    pub fn headers(&self) -> broadcast::Receiver<Arc<CertifiedHeader>> {
         self.headers.subscribe()
     }
 

@@ -1,8 +1,8 @@
 //! Fetches the shard's state for a running replica that is too far behind to catch up by itself.
 
-use super::handle::ReplicaHandle;
-use super::job::{Adoption, Job};
-use crate::join::Places;
+use crate::handle::ReplicaHandle;
+use crate::job::{Adoption, Job};
+use crate::peers::PeerBook;
 use crate::sync::search::{Search, SearchError, Step};
 use smt_types::{Epoch, RealChecker};
 use std::path::PathBuf;
@@ -24,7 +24,7 @@ const LOOK_MAX: Duration = Duration::from_secs(600);
 /// The replica and what fetching needs.
 pub(crate) struct Fetch {
     pub(crate) handle: Arc<ReplicaHandle>,
-    pub(crate) places: Arc<Places>,
+    pub(crate) places: Arc<PeerBook>,
     pub(crate) dir: PathBuf,
 }
 
@@ -52,7 +52,7 @@ impl Fetch {
                 }
                 done = self.fetch(&search, is_stuck) => {
                     pause = match &done {
-                        Ok(()) if self.handle.status().resting.is_some() => longer,
+                        Ok(()) if self.handle.status().paused.is_some() => longer,
                         Ok(()) => LOOK,
                         Err(_) => pause,
                     };
@@ -76,7 +76,7 @@ impl Fetch {
 
     /// Ends when the replica pauses for lack of disk space.
     async fn rests(&self) {
-        while self.handle.status().resting.is_none() {
+        while self.handle.status().paused.is_none() {
             tokio::time::sleep(Duration::from_millis(200)).await;
         }
     }

@@ -15,7 +15,7 @@ const ROUNDS_MAX: u64 = 64;
 pub(crate) type Heard = (NodeId, Verified<Message>);
 
 /// A triangle and its three parts.
-pub(crate) type Fold = (Summary, Vec<Summary>);
+pub type Fold = (Summary, Vec<Summary>);
 
 /// The results of the hierarchy.
 #[derive(Debug)]
@@ -33,7 +33,7 @@ impl Folded {
     }
 
     /// A triangle in a round.
-    pub(crate) fn triangle(&self, round: u64, triangle: ShardAddress) -> Option<Fold> {
+    pub fn triangle(&self, round: u64, triangle: ShardAddress) -> Option<Fold> {
         let folds = self.folds.lock().unwrap_or_else(PoisonError::into_inner);
         folds.get(&(round, triangle)).cloned()
     }
@@ -57,7 +57,8 @@ impl Folded {
         now_us.checked_div(self.round_us).unwrap_or(0)
     }
 
-    pub(crate) fn keep(&self, whole: Summary, parts: Vec<Summary>) {
+    /// Keeps the summary of a triangle with those of its parts.
+    pub fn keep(&self, whole: Summary, parts: Vec<Summary>) {
         let mut folds = self.folds.lock().unwrap_or_else(PoisonError::into_inner);
         folds.insert((whole.round, whole.triangle), (whole, parts));
         let newest = folds.last_key_value().map_or(0, |((round, _), _)| *round);
@@ -72,7 +73,7 @@ impl Folded {
     }
 
     /// Snapshots heard by gossip, by the level of their triangles; that of shards is the highest.
-    pub(crate) fn heard(&self) -> impl Iterator<Item = (usize, u64)> + '_ {
+    pub fn heard(&self) -> impl Iterator<Item = (usize, u64)> + '_ {
         self.heard.iter().map(|count| count.load(Ordering::Relaxed)).enumerate().filter(|(_, count)| *count > 0)
     }
 }
@@ -85,8 +86,8 @@ mod tests {
     fn the_newest_rounds_are_kept() {
         let folded = Folded::new(1_000_000);
         assert_eq!(folded.cut(), None);
-        let shape = crate::genesis::Shape::new(1, 3, 1, 500);
-        let (network, _) = crate::genesis::network_of(&shape.genesis()).expect("a network");
+        let shape = smt_genesis::Shape::new(1, 3, 1, 500);
+        let (network, _) = smt_genesis::network_of(&shape.genesis()).expect("a network");
         let header = network.genesis_headers.first().expect("one shard");
         (1..=100).for_each(|round| folded.keep(Summary::of(round, header), Vec::new()));
         assert_eq!(folded.cut().map(|cut| cut.round), Some(100));

@@ -4,10 +4,10 @@
 //! are messages, which are verified and handled as usual. Replicas are told of new cuts; a follower asks for them twice
 //! per epoch. It turns to the next replica when one falls short of the shard's pace, because that one may be cut off or lying.
 
-use super::handle::ReplicaHandle;
-use super::ingress;
-use super::job::Taken;
-use crate::join::Places;
+use crate::handle::ReplicaHandle;
+use crate::ingress;
+use crate::job::Taken;
+use crate::peers::PeerBook;
 use crate::sync::{Answer, Ask};
 use smt_types::message::{self, NodeId};
 use smt_types::{Canonical as _, Epoch};
@@ -31,16 +31,16 @@ const PATIENCE: Duration = Duration::from_secs(5);
 const SHORTFALL_MAX: u64 = 2;
 
 /// Sends a follower's queries.
-pub(crate) struct Delivery {
+pub(crate) struct Follower {
     pub(crate) handle: Arc<ReplicaHandle>,
-    pub(crate) places: Arc<Places>,
+    pub(crate) places: Arc<PeerBook>,
     /// The core's queries.
     pub(crate) asks: mpsc::Receiver<(NodeId, message::Ask)>,
     /// Time between two requests for news.
     pub(crate) pace: Duration,
 }
 
-impl Delivery {
+impl Follower {
     /// Runs until the follower's core ends.
     pub(crate) async fn run(mut self) {
         let mut pace = tokio::time::interval(self.pace);
@@ -102,7 +102,7 @@ impl Delivery {
 }
 
 /// Sends a request and handles the answer. Returns `false` if the core has ended.
-async fn request(handle: &ReplicaHandle, places: &Places, node: NodeId, ask: &Ask) -> bool {
+async fn request(handle: &ReplicaHandle, places: &PeerBook, node: NodeId, ask: &Ask) -> bool {
     let Some(peer) = places.peer(node) else { return true };
     let answer = match handle.swarm().request(peer, ask.encode(), PATIENCE).await {
         Ok(answer) => Answer::decode(&answer).map_err(|error| error.to_string()),

@@ -1,7 +1,7 @@
 //! Gauges of the core's thread. Health checks and `/metrics` read them without asking the thread, so they work even if
 //! it is stuck.
 
-use crate::rpc::stage::{STAGES_FOLLOWED, Stage};
+use smt_api::stage::{STAGES_FOLLOWED, Stage};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 
@@ -41,12 +41,12 @@ pub struct Pulse {
 
 impl Pulse {
     /// Time without a cut, at most since the start.
-    pub(crate) fn idle_us(&self) -> u64 {
+    pub fn idle_us(&self) -> u64 {
         self.since_cut_us.unwrap_or(self.uptime_us)
     }
 
     /// Payments that have reached a stage.
-    pub(crate) fn reached(&self, stage: Stage) -> u64 {
+    pub fn reached(&self, stage: Stage) -> u64 {
         let counts = STAGES_FOLLOWED.iter().zip(self.stages);
         counts.into_iter().find(|(followed, _)| **followed == stage).map_or(0, |(_, count)| count)
     }

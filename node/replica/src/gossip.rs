@@ -3,12 +3,12 @@
 //! A decision depends on the message and the clock alone, not on what this replica believes: or its doubts would make
 //! holes in the gossip.
 
-use super::handle::ReplicaHandle;
-use super::hierarchy::{BYTES_MAX, topic};
-use super::job::{Job, Taken};
-use crate::clock::Clock;
-use smt_consensus::hierarchy::{self, Said, is_in};
-use smt_gossip::swarm::Verdict;
+use crate::handle::ReplicaHandle;
+use crate::hierarchy::{BYTES_MAX, topic};
+use crate::job::{Job, Taken};
+use smt_base::clock::Clock;
+use smt_consensus::hierarchy::{self, Claims, is_in};
+use smt_gossip::Verdict;
 use smt_types::message::{Message, NodeId};
 use smt_types::{Canonical, Digest, Epoch, ShardAddress};
 use std::collections::{BTreeMap, BTreeSet};
@@ -27,7 +27,7 @@ const MANY_SIGNERS: usize = 4;
 #[derive(Debug, Default)]
 pub(super) struct Gossip {
     headers: BTreeMap<ShardAddress, BTreeSet<(Epoch, Digest)>>,
-    said: BTreeMap<(u64, ShardAddress), Said>,
+    said: BTreeMap<(u64, ShardAddress), Claims>,
 }
 
 impl Gossip {

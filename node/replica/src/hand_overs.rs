@@ -2,12 +2,12 @@
 //!
 //! The question is a request, not a message: a node whose key has been replaced is a guest at its peers, and has to learn that too.
 
-use super::handle::ReplicaHandle;
-use super::ingress;
-use super::job::Taken;
-use crate::join::{Contact, Places, SEATS_VERSION};
+use crate::handle::ReplicaHandle;
+use crate::ingress;
+use crate::job::Taken;
+use crate::peers::{Contact, PeerBook, SEATS_VERSION};
 use crate::sync::{Answer, Ask};
-use smt_gossip::swarm::{PeerId, SwarmHandle};
+use smt_gossip::{PeerId, SwarmHandle};
 use smt_types::HandOver;
 use smt_types::message::{self, Message, NodeId};
 use std::collections::BTreeSet;
@@ -33,7 +33,7 @@ const TRIES: usize = 4;
 /// What the task needs.
 pub(super) struct HandOvers {
     pub(super) handle: Arc<ReplicaHandle>,
-    pub(super) places: Arc<Places>,
+    pub(super) places: Arc<PeerBook>,
     pub(super) contacts: broadcast::Receiver<Contact>,
     /// Replicas that have named a committee which is not known here.
     pub(super) ahead: mpsc::Receiver<NodeId>,
@@ -101,7 +101,7 @@ async fn pull(handle: Arc<ReplicaHandle>, peer: PeerId, is_replica: bool) -> Pee
 }
 
 /// Puts a roster's question to a peer. Nothing in the answer is verified.
-pub(crate) async fn ask(swarm: &SwarmHandle, peer: PeerId, known: message::Ask) -> Option<Vec<HandOver>> {
+pub async fn ask(swarm: &SwarmHandle, peer: PeerId, known: message::Ask) -> Option<Vec<HandOver>> {
     let body = Ask::Follow(known).encode();
     let answer = match swarm.request(peer, body.clone(), PATIENCE).await {
         Ok(answer) => answer,

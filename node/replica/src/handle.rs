@@ -1,20 +1,20 @@
 //! The interface of a running replica for the rest of the process.
 
-use super::folded::{Folded, Heard};
-use super::gauges::{Gauges, Pulse};
-use super::hub::Hub;
-use super::job::{Job, Question, Taken, Unavailable};
-use super::operations::{Operations, Outcome};
-use super::verifier::{Admitted, Verifier};
-use crate::join::Contact;
-use crate::store::Store;
-use crate::store::disk::Disk;
+use crate::events::Events;
+use crate::folded::{Folded, Heard};
+use crate::gauges::{Gauges, Pulse};
+use crate::job::{Job, Question, Taken, Unavailable};
+use crate::operations::{Operations, Outcome};
+use crate::payments::{Admitted, Payments};
+use crate::peers::Contact;
 use smt_consensus::Replica;
 use smt_consensus::replica::ClockStatus;
 use smt_consensus::verify::{Gate, Refused, Submission};
-use smt_gossip::swarm::SwarmHandle;
+use smt_gossip::SwarmHandle;
 use smt_ledger::ShardLedger;
 use smt_ledger::objects::LiveObjects;
+use smt_store::Store;
+use smt_store::disk::Disk;
 use smt_types::SignedOperation;
 use smt_types::message::NodeId;
 use std::sync::mpsc::{SyncSender, TrySendError};
@@ -38,7 +38,7 @@ pub struct Status {
     /// Why the thread has ended.
     pub stopped: Option<String>,
     /// Why it is paused: too little disk space.
-    pub resting: Option<String>,
+    pub paused: Option<String>,
     /// A violation of a network invariant: a forked shard.
     pub broken: Option<String>,
     /// Money that does not add up in the last global cut that is complete.
@@ -60,18 +60,20 @@ pub struct ReplicaHandle {
     pub(crate) swarm: SwarmHandle,
     pub(crate) store: Arc<Store>,
     pub(crate) gate: Gate,
-    pub(crate) verifier: Verifier,
+    pub(crate) verifier: Payments,
     pub(crate) operations: Operations,
-    pub(crate) hub: Arc<Hub>,
+    /// Distributes events to waiting clients.
+    pub hub: Arc<Events>,
     pub(crate) status: Arc<Mutex<Status>>,
     pub(crate) gauges: Arc<Gauges>,
-    pub(crate) objects: watch::Receiver<Option<LiveObjects>>,
+    /// The newest state of the shared objects, if the shard has any.
+    pub objects: watch::Receiver<Option<LiveObjects>>,
     pub(crate) contacts: broadcast::Sender<Contact>,
     pub(crate) heard: mpsc::Sender<Heard>,
     /// Takes replicas that name a committee which is not known here.
     pub(crate) ahead: mpsc::Sender<NodeId>,
     /// Its sender is dropped when the core's thread ends.
-    pub(crate) ended: watch::Receiver<()>,
+    pub ended: watch::Receiver<()>,
     pub(crate) folded: Folded,
 }
 
@@ -89,7 +91,7 @@ impl ReplicaHandle {
     }
 
     /// How its clock compares with its peers'.
-    pub(crate) fn clock(&self) -> ClockStatus {
+    pub fn clock(&self) -> ClockStatus {
         self.status.lock().unwrap_or_else(PoisonError::into_inner).clock
     }
 
@@ -124,7 +126,7 @@ impl ReplicaHandle {
     }
 
     /// Submits one call's payments and returns the core's answers in the same order. Payments in excess are refused at
-    /// once ([`Busy`](super::verifier::SubmitError::Busy)).
+    /// once ([`Busy`](crate::payments::SubmitError::Busy)).
     ///
     /// # Errors
     /// [`Unavailable::Stopped`].
@@ -134,12 +136,12 @@ impl ReplicaHandle {
 
     /// The queue of client payments.
     #[must_use]
-    pub fn verifier(&self) -> &Verifier {
+    pub fn verifier(&self) -> &Payments {
         &self.verifier
     }
 
     /// Submits an operation on a shared object and waits until it has run. `None` if the replica stops or pauses.
-    pub(crate) async fn operate(&self, operation: SignedOperation) -> Option<Outcome> {
+    pub async fn operate(&self, operation: SignedOperation) -> Option<Outcome> {
         self.operations.submit(operation).await
     }
 
@@ -147,7 +149,7 @@ impl ReplicaHandle {
     ///
     /// # Errors
     /// [`Unavailable::Stopped`].
-    pub(crate) fn live_objects(&self) -> Result<Option<LiveObjects>, Unavailable> {
+    pub fn live_objects(&self) -> Result<Option<LiveObjects>, Unavailable> {
         match self.objects.has_changed() {
             Ok(_) => Ok(self.objects.borrow().clone()),
             Err(_) => Err(Unavailable::Stopped),
@@ -155,7 +157,7 @@ impl ReplicaHandle {
     }
 
     /// Waits until this replica has run everything that was answered to anybody before now. `None` if it stops or pauses.
-    pub(crate) async fn confirm(&self) -> Option<Outcome> {
+    pub async fn confirm(&self) -> Option<Outcome> {
         let (reply, answer) = oneshot::channel();
         self.push(Job::Confirm(reply)).await.ok()?;
         answer.await.ok()
@@ -179,7 +181,7 @@ impl ReplicaHandle {
     }
 
     /// What becomes of a message of `from` that the gate has refused. Honest replicas may know another committee than this one does.
-    pub(crate) fn refused(&self, from: NodeId, refused: &Refused) -> Taken {
+    pub fn refused(&self, from: NodeId, refused: &Refused) -> Taken {
         match refused {
             Refused::Unknown(_) => {
                 // If the queue is full, the next such message will do.
@@ -192,7 +194,7 @@ impl ReplicaHandle {
     }
 
     /// Runs `task`, but not beyond the end of the core's thread. A task that waits for a payment would keep the store open until its time is up.
-    pub(crate) fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
+    pub fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
         let mut ended = self.ended.clone();
         tokio::spawn(async move {
             tokio::select! {
@@ -209,7 +211,7 @@ impl ReplicaHandle {
     }
 
     /// Queues a job. If the queue stays full, fails after a short wait, so that clients do not pile up.
-    pub(crate) async fn push(&self, job: Job) -> Result<(), Unavailable> {
+    pub async fn push(&self, job: Job) -> Result<(), Unavailable> {
         tokio::time::timeout(Duration::from_secs(4), self.hand_on(job)).await.unwrap_or(Err(Unavailable::Busy))
     }
 

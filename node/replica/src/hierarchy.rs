@@ -3,15 +3,15 @@
 //! [`smt_consensus::hierarchy`] has the rules; this module adds gossip, messages and time. Payments and credits do not
 //! depend on it.
 
-use super::folded::Heard;
-use super::handle::ReplicaHandle;
-use super::job::Taken;
-use crate::clock::Clock;
-use crate::join::Places;
-use crate::store::disk::Committed;
+use crate::folded::Heard;
+use crate::handle::ReplicaHandle;
+use crate::job::Taken;
+use crate::peers::PeerBook;
+use smt_base::clock::Clock;
 use smt_consensus::archive;
 use smt_consensus::hierarchy::{Effect, Hierarchy, Input, Message};
-use smt_gossip::swarm::Bytes;
+use smt_gossip::Bytes;
+use smt_store::disk::Committed;
 use smt_types::header::CertifiedHeader;
 use smt_types::message::NodeId;
 use smt_types::{Canonical, Epoch, ShardAddress};
@@ -70,7 +70,7 @@ pub(super) fn overhear(handle: &ReplicaHandle, from: NodeId, certified: &Certifi
 /// Runs this replica's part of the hierarchy.
 pub(super) struct Folding {
     pub(super) handle: Arc<ReplicaHandle>,
-    pub(super) places: Arc<Places>,
+    pub(super) places: Arc<PeerBook>,
     pub(super) hierarchy: Hierarchy,
     pub(super) clock: Clock,
     pub(super) heard: mpsc::Receiver<Heard>,

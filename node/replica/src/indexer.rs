@@ -3,7 +3,7 @@
 //! The index has three rows for each payment, most of all that a replica writes. Nothing waits for them and a start writes missing ones
 //! again, so the core's thread only hands them over.
 
-use crate::store::{Durability, Store, StoreError, WriteSet};
+use smt_store::{Durability, Store, StoreError, WriteSet};
 use smt_types::message::NodeId;
 use std::sync::Arc;
 use std::sync::mpsc::{SyncSender, sync_channel};

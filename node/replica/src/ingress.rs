@@ -1,16 +1,16 @@
 //! Turns swarm events into verified inputs. Signatures are verified here, not on the core's thread.
 //!
 //! Messages that have arrived together are verified together. So the busier a replica is, the fuller its batches of signatures are, whatever
-//! the size of its peers' batches. Large ones are shared by all cores ([`remember`](super::remember)).
+//! the size of its peers' batches. Large ones are shared by all cores ([`remember`](crate::signature_cache)).
 
-use super::gossip::Gossip;
-use super::handle::ReplicaHandle;
-use super::hierarchy;
-use super::job::{Job, Taken, Unavailable};
-use crate::clock::Clock;
-use crate::join::{Contact, Places};
+use crate::gossip::Gossip;
+use crate::handle::ReplicaHandle;
+use crate::hierarchy;
+use crate::job::{Job, Taken, Unavailable};
+use crate::peers::{Contact, PeerBook};
+use smt_base::clock::Clock;
 use smt_consensus::verify::{Refused, Verified};
-use smt_gossip::swarm::{Bytes, EventReceiver, PeerId, ReplySlot, SwarmEvent, Verdict};
+use smt_gossip::{Bytes, EventReceiver, PeerId, ReplySlot, SwarmEvent, Verdict};
 use smt_types::Canonical;
 use smt_types::evidence::Evidence;
 use smt_types::message::{MAX_MESSAGE_BYTES, Message, NodeId};
@@ -40,13 +40,13 @@ pub struct Forwarded {
 }
 
 /// Answers clients' requests that other replicas forward.
-pub(crate) type Answerer = Arc<dyn Fn(Forwarded) + Send + Sync>;
+pub type Answerer = Arc<dyn Fn(Forwarded) + Send + Sync>;
 
 /// Handles the swarm's events until it ends.
 pub(crate) async fn run(
     handle: Arc<ReplicaHandle>,
     mut events: EventReceiver,
-    places: Arc<Places>,
+    places: Arc<PeerBook>,
     clock: Clock,
     answer: Answerer,
 ) {
@@ -109,7 +109,7 @@ pub(crate) async fn run(
 }
 
 /// Decodes a message for the core. One for the hierarchy goes there at once.
-fn open(handle: &ReplicaHandle, places: &Places, peer: PeerId, body: &[u8]) -> Option<(PeerId, (NodeId, Message))> {
+fn open(handle: &ReplicaHandle, places: &PeerBook, peer: PeerId, body: &[u8]) -> Option<(PeerId, (NodeId, Message))> {
     let Some(sender) = places.speaker(&peer) else {
         debug!(from = %peer, "message of an unknown or disconnected peer");
         return None;
@@ -131,7 +131,7 @@ fn open(handle: &ReplicaHandle, places: &Places, peer: PeerId, body: &[u8]) -> O
 }
 
 /// Counts a message that no honest replica sends. After too many, disconnects the sender and refuses it for a while.
-pub(crate) fn blame(handle: &ReplicaHandle, places: &Places, sender: NodeId, peer: PeerId) {
+pub(crate) fn blame(handle: &ReplicaHandle, places: &PeerBook, sender: NodeId, peer: PeerId) {
     if places.blame(sender) {
         warn!(node = %sender, %peer, "sent invalid messages: disconnected and refused for a minute");
         handle.swarm.hang_up(peer);

@@ -1,11 +1,12 @@
 //! What the core's thread takes.
 
-use super::operations::{Call, Outcome};
-use super::verifier::Checked;
-use crate::store::disk::Disk;
+use crate::operations::{Call, Outcome};
+use crate::payments::Checked;
 use crate::sync;
+use smt_api::{ErrorKind, RpcError};
 use smt_consensus::{Replica, Verified, Write};
 use smt_ledger::ShardLedger;
+use smt_store::disk::Disk;
 use smt_types::ReplicaIndex;
 use smt_types::evidence::Evidence;
 use smt_types::message::{Message, NodeId};
@@ -33,7 +34,7 @@ pub enum Job {
     /// A replica has connected.
     Met(NodeId),
     /// A request for the state.
-    Show(sync::Ask, oneshot::Sender<sync::Answer>),
+    Sync(sync::Ask, oneshot::Sender<sync::Answer>),
     /// Whether a fetched state is about to replace the present one.
     Expect(bool),
     /// The fetched state.
@@ -65,7 +66,7 @@ pub struct Adoption {
 
 /// What happened to a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Taken {
+pub enum Taken {
     /// The core has received it.
     Handed,
     /// It names a committee that has closed, or one that is not known here yet.
@@ -85,4 +86,15 @@ pub enum Unavailable {
     /// Its queue is full.
     #[error("the replica's queue is full")]
     Busy,
+}
+
+impl From<Unavailable> for RpcError {
+    fn from(error: Unavailable) -> RpcError {
+        match error {
+            Unavailable::Stopped => {
+                RpcError::new(ErrorKind::ShardUnavailable, "the replica behind this endpoint has stopped")
+            }
+            Unavailable::Busy => RpcError::new(ErrorKind::Overloaded, "the replica's queue is full"),
+        }
+    }
 }

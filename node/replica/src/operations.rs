@@ -1,6 +1,6 @@
 //! Clients' operations on objects, on their way to the core: a thread verifies all that wait in one batch.
 
-use super::gather::{Gatherer, Pace};
+use crate::batcher::{Batcher, Pace};
 use smt_consensus::verify::Gate;
 use smt_consensus::{Done, Unordered, Verified};
 use smt_types::SignedOperation;
@@ -26,7 +26,7 @@ pub type Call = (Verified<SignedOperation>, oneshot::Sender<Outcome>);
 
 /// The entry of the queue.
 #[derive(Debug)]
-pub struct Operations(Gatherer<(SignedOperation, oneshot::Sender<Outcome>)>);
+pub struct Operations(Batcher<(SignedOperation, oneshot::Sender<Outcome>)>);
 
 impl Operations {
     /// Starts the thread. `hand_on` gives operations to the core; false if that has ended. Then the thread ends, or when this is dropped.
@@ -42,7 +42,7 @@ impl Operations {
             let checked = check(&gate, calls);
             checked.is_empty() || hand_on(checked)
         };
-        Gatherer::start(format!("objects {node}"), work).map(Operations)
+        Batcher::start(format!("objects {node}"), work).map(Operations)
     }
 
     /// Where the core says how long operations wait for each other.
@@ -51,7 +51,7 @@ impl Operations {
     }
 
     /// Submits an operation and waits until it has run. `None` if the replica stops or pauses.
-    pub(crate) async fn submit(&self, operation: SignedOperation) -> Option<Outcome> {
+    pub async fn submit(&self, operation: SignedOperation) -> Option<Outcome> {
         let (reply, answer) = oneshot::channel();
         self.0.push((operation, reply), 1)?;
         answer.await.ok()

@@ -1,13 +1,13 @@
 //! A bounded queue of client payments whose signatures are verified in batches.
 //!
-//! One thread takes a group of calls ([`gather`](super::gather)), verifies them together and passes the valid
+//! One thread takes a group of calls ([`gather`](crate::batcher)), verifies them together and passes the valid
 //! payments to the core as one job. At low load, a payment is verified at once. Messages of peers are verified
-//! elsewhere ([`ingress`](super::ingress)), so neither side waits for the other.
+//! elsewhere ([`ingress`](crate::ingress)), so neither side waits for the other.
 //!
 //! A payment holds one of [`WAITING_MAX`] permits from its submission to the core's answer. If verification or the core
 //! is stuck, clients are refused and nothing grows.
 
-use super::gather::{Gatherer, Pace};
+use crate::batcher::{Batcher, Pace};
 use smt_consensus::verify::{Gate, Submission};
 use smt_consensus::{ROOM_MIN, Reject, Stage, Verified};
 use smt_types::Address;
@@ -135,12 +135,12 @@ pub struct Checked {
 
 /// The queue's entry, owned by the replica's handle.
 #[derive(Debug)]
-pub struct Verifier {
-    calls: Gatherer<Call>,
+pub struct Payments {
+    calls: Batcher<Call>,
     gauge: Arc<Gauge>,
 }
 
-impl Verifier {
+impl Payments {
     /// Starts the thread. `hand_on` gives checked calls to the core, waiting for it; false if the core has ended. The thread ends then, or when
     /// the verifier is dropped.
     ///
@@ -151,14 +151,14 @@ impl Verifier {
         gate: Gate,
         room: usize,
         hand_on: impl Fn(Vec<Checked>) -> bool + Send + 'static,
-    ) -> std::io::Result<Verifier> {
+    ) -> std::io::Result<Payments> {
         let gauge = Arc::new(Gauge { room: AtomicUsize::new(room), ..Gauge::default() });
-        let calls = Gatherer::start(format!("verify {node}"), move |calls| {
+        let calls = Batcher::start(format!("verify {node}"), move |calls| {
             let checked = check(&gate, calls);
             // Waiting for the core is right: the permits stay taken, so clients are refused meanwhile.
             checked.is_empty() || hand_on(checked)
         })?;
-        Ok(Verifier { calls, gauge })
+        Ok(Payments { calls, gauge })
     }
 
     /// Queues payments in order as far as there are permits; the rest is refused. Returns `None` when the thread has

@@ -2,11 +2,11 @@
 //!
 //! | module | purpose |
 //! | --- | --- |
-//! | [`places`] | which peer is which replica, as far as it is known now; `faults`: to whom the door is shut |
-//! | [`proof`] | what is proven at the door of each connection |
+//! | [`peer_book`] | which peer is which replica, as far as it is known now; `faults`: to whom the door is shut |
+//! | [`handshake`] | what is proven at the door of each connection |
 //! | [`identity`] | `smt-node init`: an identity apart from the consensus keys |
 //! | [`record`], [`records`] | where replicas say they are, signed; the newest of each |
-//! | [`seek`] | asking for records, and dialling whom they name; `schedule`: when, `claims`: where |
+//! | [`discovery`] | asking for records, and dialling whom they name; `schedule`: when, `claims`: where |
 //! | [`names`] | host names in place of addresses |
 //!
 //! A replica has two keys: its *identity* (the libp2p peer id, which the connection proves) and its *consensus key*
@@ -15,27 +15,28 @@
 //! its identity at any time, and a stolen identity is useless.
 
 mod claims;
-mod faults;
+pub mod discovery;
+pub mod faults;
+pub mod forwarded;
+pub mod handshake;
 pub mod identity;
 pub mod names;
-pub mod places;
-pub mod proof;
+pub mod peer_book;
 pub mod record;
 pub mod records;
 mod schedule;
-pub mod seek;
 mod view;
 
-pub use identity::{Identity, InitCommand};
+pub use discovery::Discovery;
+pub use handshake::Authenticator;
+pub use identity::Identity;
 pub use names::Names;
-pub use places::Places;
-pub use proof::Doorkeeper;
+pub use peer_book::PeerBook;
 pub use record::{AddressRecord, SignedRecord};
 pub use records::Records;
-pub use seek::Seek;
 pub use view::NetworkView;
 
-use smt_gossip::swarm::{HandshakeError, NetworkTag, PeerId};
+use smt_gossip::{HandshakeError, NetworkTag, PeerId};
 use smt_types::{Digest, NetworkId};
 
 /// A connection event.

@@ -24,7 +24,7 @@ enum Scheme {
 }
 
 /// A checker that verifies each signature once with `C`. The cache holds 128 bits of a hash with a secret key.
-pub(crate) struct Remembering<C> {
+pub(crate) struct SignatureCache<C> {
     inner: C,
     /// One for each scheme.
     keys: [[u8; 32]; 2],
@@ -32,11 +32,11 @@ pub(crate) struct Remembering<C> {
     valid: Mutex<Box<[u128]>>,
 }
 
-impl<C: Checker> Remembering<C> {
+impl<C: Checker> SignatureCache<C> {
     /// The caller provides a random key.
-    pub(crate) fn new(inner: C, key: [u8; 32]) -> Remembering<C> {
+    pub(crate) fn new(inner: C, key: [u8; 32]) -> SignatureCache<C> {
         let keys = [0, 1].map(|scheme| *blake3::keyed_hash(&key, &[scheme]).as_bytes());
-        Remembering { inner, keys, valid: Mutex::new(vec![0; CACHED].into_boxed_slice()) }
+        SignatureCache { inner, keys, valid: Mutex::new(vec![0; CACHED].into_boxed_slice()) }
     }
 
     /// The cache entry for a signature, its key and the signed digest.
@@ -118,7 +118,7 @@ fn keep(known: &mut [u128], mark: u128) {
     }
 }
 
-impl<C: Checker> Checker for Remembering<C> {
+impl<C: Checker> Checker for SignatureCache<C> {
     fn check(&self, key: &PublicKey, digest: &Digest, signature: &Signature) -> bool {
         self.ed25519(C::check, (key, digest, signature))
     }
@@ -173,7 +173,7 @@ mod tests {
         for bad in [0, 499, 500, 999] {
             let mut items = good.clone();
             items[bad].1 = Digest::ZERO;
-            let checker = || Remembering::new(RealChecker, [7; 32]);
+            let checker = || SignatureCache::new(RealChecker, [7; 32]);
             assert!(!checker().check_all(&items));
             assert_eq!(checker().check_each(&items), (0..1_000).map(|at| at != bad).collect::<Vec<_>>());
         }
@@ -181,7 +181,7 @@ mod tests {
 
     #[test]
     fn a_valid_signature_is_checked_once_and_a_false_one_each_time() {
-        let checker = Remembering::new(Counting(AtomicUsize::new(0)), [7; 32]);
+        let checker = SignatureCache::new(Counting(AtomicUsize::new(0)), [7; 32]);
         let asked = || checker.inner.0.swap(0, Ordering::Relaxed);
         let good: Vec<Item> = (1..=20).map(signed).collect();
         let mut mixed = good.clone();

@@ -1,33 +1,33 @@
 //! Opens a store and starts a replica from it.
 
-use super::core::Core;
-use super::delivery::{self, Delivery};
-use super::fetch::Fetch;
-use super::folded::Folded;
-use super::gauges::Gauges;
-use super::hand_overs::{self, HandOvers};
-use super::handle::{ReplicaHandle, Status};
-use super::hierarchy::{self, Folding};
-use super::hub::Hub;
-use super::indexer::Indexer;
-use super::ingress::{self, Answerer};
-use super::job::Job;
-use super::operations::{Operations, Waiting};
-use super::remember::Remembering;
-use super::space::Space;
-use super::verifier::{Replies, Verifier};
-use crate::clock::Clock;
-use crate::join::{self, Doorkeeper, Places};
-use crate::keys::ReplicaSecrets;
-use crate::store::disk::Disk;
-use crate::store::{Durability, Store, StoreContext, StoreError};
-use crate::sync::Show;
+use crate::core::Core;
+use crate::disk_space::DiskSpace;
+use crate::events::Events;
+use crate::fetch::Fetch;
+use crate::folded::Folded;
+use crate::follower::{self, Follower};
+use crate::gauges::Gauges;
+use crate::hand_overs::{self, HandOvers};
+use crate::handle::{ReplicaHandle, Status};
+use crate::hierarchy::{self, Folding};
+use crate::indexer::Indexer;
+use crate::ingress::{self, Answerer};
+use crate::job::Job;
+use crate::operations::{Operations, Waiting};
+use crate::payments::{Payments, Replies};
+use crate::peers::{self, Authenticator, PeerBook};
+use crate::signature_cache::SignatureCache;
+use crate::sync::StateServer;
+use smt_base::clock::Clock;
 use smt_consensus::hierarchy::{self as folding, Hierarchy};
 use smt_consensus::replica::Voting;
 use smt_consensus::verify::Gate;
 use smt_consensus::{Config, Network, Params, Replica, Roster, archive};
-use smt_gossip::swarm::{Multiaddr, NetworkTag, PeerId, SpawnError, SwarmConfig, keypair_from_seed};
+use smt_genesis::keys::ReplicaSecrets;
+use smt_gossip::{Multiaddr, NetworkTag, PeerId, SpawnError, SwarmConfig, keypair_from_seed};
 use smt_ledger::ShardLedger;
+use smt_store::disk::Disk;
+use smt_store::{Durability, Store, StoreContext, StoreError};
 use smt_types::hierarchy::round_us;
 use smt_types::message::NodeId;
 use smt_types::{CachedChecker, Committee, Digest, Epoch, Genesis, Signer as _};
@@ -91,7 +91,7 @@ pub enum StartError {
     /// The node is limited to a wire version without hand-overs, but its network has one.
     #[error(
         "wire_version_max is {max}, but a seat of shard {shard} has been replaced, which needs wire version {}: remove the setting",
-        join::SEATS_VERSION
+        peers::SEATS_VERSION
     )]
     WireVersion {
         /// The limit.
@@ -130,7 +130,7 @@ const FORWARDED_PATIENCE: Duration = Duration::from_secs(70);
 
 /// Maximum number of open requests of one node to another.
 #[must_use]
-pub(crate) fn requests_per_peer_max(is_follower: bool) -> usize {
+pub fn requests_per_peer_max(is_follower: bool) -> usize {
     if is_follower { ASKED_AS_GUEST_MAX } else { FORWARDED_PER_PEER_MAX }
 }
 
@@ -144,7 +144,7 @@ pub struct StartReplica {
     pub next_secrets: Option<ReplicaSecrets>,
     /// The committees known. It learns those in the store.
     pub roster: Roster,
-    /// Peers that the operator has named, see [`Doorkeeper::trusting`].
+    /// Peers that the operator has named, see [`Authenticator::trusting`].
     pub bootnodes: Vec<PeerId>,
     /// The directory of its store.
     pub dir: PathBuf,
@@ -161,7 +161,7 @@ pub struct StartReplica {
     /// Whether peers may use this machine's loopback address.
     pub loopback: bool,
     /// Known peers and their replicas.
-    pub places: Arc<Places>,
+    pub places: Arc<PeerBook>,
     /// The process's clock.
     pub clock: Clock,
     /// MiB of disk space to keep free.
@@ -199,13 +199,13 @@ impl Opened {
     }
 
     /// The core and its disk, to inspect them without running the replica.
-    pub(crate) fn into_parts(self) -> (Replica<ShardLedger>, Disk) {
+    pub fn into_parts(self) -> (Replica<ShardLedger>, Disk) {
         (self.replica, Disk::new(self.store))
     }
 }
 
 /// The identity of a replica's store.
-pub(crate) fn identity(genesis_hash: Digest, node: NodeId) -> Vec<u8> {
+pub fn identity(genesis_hash: Digest, node: NodeId) -> Vec<u8> {
     let mut identity = genesis_hash.0.to_vec();
     identity.extend(borsh::to_vec(&node).unwrap_or_default());
     identity
@@ -262,7 +262,7 @@ pub fn open(mut from: StartReplica, context: &StoreContext) -> Result<Opened, St
 /// With an older wire version, a node could neither fetch the next hand-over nor pass on those that it has.
 fn check_wire_version(from: &StartReplica, disk: &Disk) -> Result<(), StartError> {
     let max = from.wire_version_max;
-    if max >= join::SEATS_VERSION {
+    if max >= peers::SEATS_VERSION {
         return Ok(());
     }
     let mut shards = from.network.committees.iter().map(|committee| committee.shard());
@@ -304,7 +304,7 @@ pub async fn start(
     let (node, committee) = (replica.me(), replica.committee().clone());
     let keypair =
         keypair_from_seed(&mut from.secrets.identity_seed()).map_err(|source| StartError::Swarm { node, source })?;
-    let doorkeeper = Doorkeeper::new(
+    let authenticator = Authenticator::new(
         node,
         Box::new(from.secrets.clone()),
         from.genesis_hash,
@@ -313,29 +313,28 @@ pub async fn start(
     )
     .sharing(from.roster.clone())
     .trusting(from.bootnodes.clone());
-    let network = NetworkTag { newest: from.wire_version_max, ..join::tag(from.network.id, from.genesis_hash) };
+    let network = NetworkTag { newest: from.wire_version_max, ..peers::tag(from.network.id, from.genesis_hash) };
     let above = (0..node.shard.level()).filter_map(|level| node.shard.prefix(level));
     let topics: Vec<String> = above.map(|triangle| hierarchy::topic(&triangle)).collect();
     let topics: Vec<&str> = topics.iter().map(String::as_str).collect();
     let is_follower = node.is_follower();
     // Peers outside the committees take no part in gossip.
     let topics = topics.get(..if is_follower { 0 } else { topics.len() }).unwrap_or_default();
-    let mut config = SwarmConfig::loopback(keypair, network, Arc::new(doorkeeper), topics);
+    let mut config = SwarmConfig::loopback(keypair, network, Arc::new(authenticator), topics);
     config.listen = from.listen.clone();
     config.loopback = from.loopback;
     config.ask_only = is_follower;
     // Forwarded submissions wait for a stage as long as a client may, so many are open at a time.
     config.limits.requests_per_peer_max = requests_per_peer_max(is_follower);
     config.limits.stream_timeout = FORWARDED_PATIENCE;
-    let (swarm, events) =
-        smt_gossip::swarm::spawn(config).await.map_err(|source| StartError::Swarm { node, source })?;
+    let (swarm, events) = smt_gossip::spawn(config).await.map_err(|source| StartError::Swarm { node, source })?;
     let mut secret = [0; 32];
     getrandom::fill(&mut secret).map_err(StartError::Random)?;
-    let checker = Remembering::new(CachedChecker::default(), secret);
+    let checker = SignatureCache::new(CachedChecker::default(), secret);
     let gate = Gate::new(node, from.network.clone(), Arc::new(checker)).ok_or(StartError::NoSuchReplica(node))?;
     let gate = gate.sharing(from.roster.clone());
     let (jobs, queue) = sync_channel(JOBS_MAX);
-    let hub = Arc::new(Hub::default());
+    let hub = Arc::new(Events::default());
     // A replica that has stopped voting for good reports it from the start.
     let not_voting = match replica.voting() {
         Voting::No(reason) => {
@@ -354,7 +353,7 @@ pub async fn start(
     let (objects, live_objects) = tokio::sync::watch::channel(replica.ledger().live_objects().cloned());
     let to_core = jobs.clone();
     let hand_on = move |checked| to_core.send(Job::Submit(checked)).is_ok();
-    let verifier = Verifier::start(node, gate.clone(), from.params.hold_max, hand_on)
+    let verifier = Payments::start(node, gate.clone(), from.params.hold_max, hand_on)
         .map_err(|source| StartError::Thread { node, source })?;
     let to_core = jobs.clone();
     let operate = move |calls| to_core.send(Job::Operate(calls)).is_ok();
@@ -382,7 +381,7 @@ pub async fn start(
         ended,
         folded: Folded::new(round_us(from.params.epoch_us)),
     });
-    let (queries, asks) = mpsc::channel(delivery::WAITING_MAX);
+    let (queries, asks) = mpsc::channel(follower::WAITING_MAX);
     let core = Core {
         replica,
         indexer: Indexer::start(node, store.clone()).map_err(|source| StartError::Thread { node, source })?,
@@ -403,12 +402,12 @@ pub async fn start(
         waiting: Waiting::default(),
         room: handle.verifier.room(),
         operations_pace: handle.operations.pace(),
-        space: Space::new(from.disk_reserve_mib),
+        space: DiskSpace::new(from.disk_reserve_mib),
         deferred: Default::default(),
         _alive: alive,
         questions: Vec::new(),
-        wishes: Vec::new(),
-        show: Show::default(),
+        sync_requests: Vec::new(),
+        show: StateServer::default(),
         config: Config { node: from.node, network: from.network.clone(), params: from.params.clone() },
         secrets: from.secrets.clone(),
         adoption: None,
@@ -427,7 +426,7 @@ pub async fn start(
     tokio::spawn(ingress::run(handle.clone(), events, from.places.clone(), from.clock, answerer));
     if is_follower {
         let pace = Duration::from_micros(from.params.epoch_us / 2).max(Duration::from_millis(50));
-        tokio::spawn(Delivery { handle: handle.clone(), places: from.places.clone(), asks, pace }.run());
+        tokio::spawn(Follower { handle: handle.clone(), places: from.places.clone(), asks, pace }.run());
     }
     if !is_follower {
         let (clock, params) = (from.clock, folding::Params::new(from.params.epoch_us));

@@ -3,10 +3,10 @@
 //! | module | does |
 //! | --- | --- |
 //! | [`wire`] | requests and answers |
-//! | [`show`] | serves the state of one cut while later ones are executed |
+//! | [`serve`] | serves the state of one cut while later ones are executed |
 //! | [`plan`] | decides what to ask of whom; pure |
 //! | [`file`](mod@file) | the file format of snapshots |
-//! | [`whole`] | a complete state from any source |
+//! | [`state`] | a complete state from any source |
 //! | [`search`] | fetches a state and keeps its parts |
 //!
 //! All data is verified against a header signed by a quorum of the shard's committee before it is kept ([`smt_ledger::snapshot`]), so it may
@@ -16,9 +16,9 @@
 pub mod file;
 pub mod plan;
 pub mod search;
-pub(crate) mod show;
-pub mod whole;
+pub(crate) mod serve;
+pub mod state;
 pub mod wire;
 
-pub(crate) use show::Show;
+pub(crate) use serve::StateServer;
 pub use wire::{Answer, Ask, Standing};

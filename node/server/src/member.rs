@@ -1,21 +1,21 @@
 //! One replica or follower in this process: its store, core, swarm and endpoint.
 //!
-//! [`replica::start::open`](crate::replica::start::open) opens the store before any port is used. [`Member::start`]
+//! [`replica::start::open`](smt_replica::start::open) opens the store before any port is used. [`Member::start`]
 //! starts the rest, and [`Member::stop`] stops everything in an order that loses nothing.
 
-use crate::join::NetworkView;
-use crate::keys::ReplicaSecrets;
-use crate::replica::ReplicaHandle;
-use crate::replica::ingress::Answerer;
-use crate::replica::start::{self, Opened, StartError, Started};
-use crate::rpc::config::RpcConfig;
-use crate::rpc::server::{Listener, Server};
-use crate::seat::Approvals;
-use crate::serve::local::proven::keep_up;
-use crate::serve::local::watch;
-use crate::serve::{FaucetKey, Local, NodeBackend, forward, prune};
-use crate::store::Store;
+use crate::http::server::{Listener, Server};
+use crate::methods::local::proven::keep_up;
+use crate::methods::local::watch;
+use crate::methods::{FaucetKey, Local, NodeBackend, forward, prune};
+use smt_api::config::RpcConfig;
 use smt_consensus::Params;
+use smt_genesis::keys::ReplicaSecrets;
+use smt_replica::ReplicaHandle;
+use smt_replica::ingress::Answerer;
+use smt_replica::peers::NetworkView;
+use smt_replica::seat::Approvals;
+use smt_replica::start::{self, Opened, StartError, Started};
+use smt_store::Store;
 use smt_types::message::NodeId;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -115,7 +115,7 @@ impl Member {
 
     /// Lets it act on its operator's approvals until it stops. `candidate`: keys of this node that do not have their seat.
     pub fn attend(&mut self, approvals: Approvals, candidate: Option<(NodeId, ReplicaSecrets)>) {
-        self.tasks.push(tokio::spawn(self.local.desk.clone().run(approvals, candidate)));
+        self.tasks.push(tokio::spawn(self.local.seat_service.clone().run(approvals, candidate)));
     }
 
     /// Its replica.

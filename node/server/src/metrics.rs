@@ -8,20 +8,20 @@ mod process;
 
 pub use process::Process;
 
-use crate::replica::Status;
-use crate::replica::gauges::Pulse;
-use crate::rpc::backend::Health;
-use crate::rpc::schema::Readiness;
-use crate::rpc::stage::STAGES_FOLLOWED;
-use crate::rpc::traffic::TrafficSample;
-use crate::store::StoreCounters;
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::{DescriptorEncoder, MetricEncoder};
 use prometheus_client::metrics::MetricType;
 use prometheus_client::metrics::exemplar::Exemplar;
 use prometheus_client::registry::Registry;
+use smt_api::backend::Health;
+use smt_api::schema::Readiness;
+use smt_api::stage::STAGES_FOLLOWED;
+use smt_api::traffic::TrafficSample;
 use smt_consensus::hierarchy::Summary;
-use smt_gossip::swarm::Stats;
+use smt_gossip::Stats;
+use smt_replica::Status;
+use smt_replica::gauges::Pulse;
+use smt_store::StoreCounters;
 use std::fmt;
 
 /// Values that only the core's thread has.

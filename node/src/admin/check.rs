@@ -3,7 +3,7 @@
 //! The steps, in this order; a step is left out if an earlier failure makes it pointless:
 //!
 //! 1. *store*: the version file, and which replica the store belongs to.
-//! 2. *log*: the marks of [`crate::store`] show whether synced writes are missing.
+//! 2. *log*: the marks of [`smt_store`] show whether synced writes are missing.
 //! 3. *tables*: reads each row once, with its block's checksum.
 //! 4. *state*: rebuilds the trie from the saved accounts and compares its root with the newest snapshot header.
 //! 5. *seats*: the hand-overs of each shard lead on from its committee of genesis. Left out if there are none.
@@ -11,15 +11,15 @@
 //!    newest certified one. So one signature check covers all headers.
 //! 7. *payments*: the batches of every cut in the kept epochs exist.
 
-use crate::genesis::network_of;
 use crate::run::replica_files::read_genesis;
-use crate::store::disk::Disk;
-use crate::store::{Column, Examined, KeyRange, Order, Store, StoreContext, StoreError};
 use anyhow::Context;
 use clap::Args;
 use serde_json::json;
 use smt_consensus::{Ledger as _, Network, archive};
+use smt_genesis::network_of;
 use smt_ledger::{LedgerError, ShardLedger};
+use smt_store::disk::Disk;
+use smt_store::{Column, Examined, KeyRange, Order, Store, StoreContext, StoreError};
 use smt_types::cut::Decision;
 use smt_types::message::{MAX_MESSAGE_BYTES, NodeId};
 use smt_types::{Canonical as _, Digest, Epoch, RealChecker, SnapshotHeader, Succession};

@@ -1,8 +1,8 @@
 //! `smt-node config show`: the settings of `smt-node run` and their sources.
 
-use crate::config::ConfigError;
 use crate::run::RunCommand;
 use clap::{Args, Subcommand};
+use smt_base::config::ConfigError;
 use std::io::Write as _;
 use std::process::ExitCode;
 

@@ -1,10 +1,10 @@
 //! `smt-node log-level`: changes the log filter of a running node.
 
-use crate::rpc::admin::Admin;
-use crate::rpc::client::Client;
-use crate::rpc::schema::LogFilter;
-use crate::rpc::table::SetLogLevel;
 use clap::Args;
+use smt_api::admin::Admin;
+use smt_api::client::Client;
+use smt_api::methods::SetLogLevel;
+use smt_api::schema::LogFilter;
 use std::io::Write as _;
 use std::path::PathBuf;
 use std::process::ExitCode;

@@ -5,17 +5,17 @@
 //! state. If anything fails before, the store is unchanged.
 
 use super::check::{check, owner};
-use crate::genesis::network_of;
 use crate::run::replica_files::read_genesis;
 use crate::run::settings::check_retained;
-use crate::serve::prune::slice;
-use crate::store::disk::Disk;
-use crate::store::{Durability, Examined, Store, StoreContext};
 use anyhow::{Context, anyhow, bail, ensure};
 use clap::Args;
 use smt_consensus::prune::{Horizon, Pruner};
 use smt_consensus::{Ledger as _, archive};
+use smt_genesis::network_of;
 use smt_ledger::ShardLedger;
+use smt_server::methods::prune::slice;
+use smt_store::disk::Disk;
+use smt_store::{Durability, Examined, Store, StoreContext};
 use smt_types::message::NodeId;
 use smt_types::{Digest, Epoch};
 use std::io::Write as _;

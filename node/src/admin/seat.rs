@@ -1,20 +1,20 @@
 //! `smt-node seat` and `smt-node rules`: how operators change their shard's keys and rules.
 //!
-//! Each operator asks only the own node. An approval is a file in its state directory ([`crate::seat::approvals`]).
+//! Each operator asks only the own node. An approval is a file in its state directory ([`smt_replica::seat::approvals`]).
 
 mod node;
 mod shard;
 
 use super::status::Asked;
-use crate::genesis::{KeyFile, network_of};
-use crate::keys::ReplicaSeeds;
 use crate::run::replica_files::read_genesis;
-use crate::seat::approvals::Name;
-use crate::seat::{Fingerprint, Request};
 use anyhow::{Context as _, anyhow, ensure};
 use clap::{Args, Subcommand};
 use node::OwnNode;
 use shard::Shard;
+use smt_genesis::keys::ReplicaSeeds;
+use smt_genesis::{KeyFile, network_of};
+use smt_replica::seat::approvals::Name;
+use smt_replica::seat::{Fingerprint, Request};
 use smt_types::message::NodeId;
 use smt_types::{Reconfiguration, ReplicaIndex, Rules};
 use std::io::Write as _;

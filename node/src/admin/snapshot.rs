@@ -1,25 +1,25 @@
 //! `smt-node snapshot`: exports a shard's state to a file and creates a store from one.
 
-use crate::clock::Clock;
-use crate::join::{self, Doorkeeper, Names, Places};
-use crate::member::params;
-use crate::process;
-use crate::replica::hand_overs;
-use crate::replica::space::DISK_RESERVE_MIB;
-use crate::replica::start::{self, StartReplica};
 use crate::run::replica_files::ReplicaFiles;
 use crate::run::settings::bootnode;
-use crate::store::disk::Disk;
-use crate::store::{Durability, Store, StoreContext};
-use crate::sync::file::{FileError, Part, Reader, Writer};
-use crate::sync::search::{Search, Step};
-use crate::sync::whole::Whole;
 use anyhow::{Context, bail, ensure};
 use clap::{Args, Subcommand};
+use smt_base::clock::Clock;
+use smt_base::process;
 use smt_consensus::{Ledger as _, Roster, archive, links};
-use smt_gossip::swarm::{Multiaddr, PeerAddr, SwarmConfig, SwarmHandle, keypair_from_seed};
+use smt_gossip::{Multiaddr, PeerAddr, SwarmConfig, SwarmHandle, keypair_from_seed};
 use smt_ledger::ShardLedger;
 use smt_ledger::snapshot::{Assembly, Unconsumed};
+use smt_replica::disk_space::DISK_RESERVE_MIB;
+use smt_replica::hand_overs;
+use smt_replica::peers::{self, Authenticator, Names, PeerBook};
+use smt_replica::start::{self, StartReplica};
+use smt_replica::sync::file::{FileError, Part, Reader, Writer};
+use smt_replica::sync::search::{Search, Step};
+use smt_replica::sync::state::ShardState;
+use smt_server::member::params;
+use smt_store::disk::Disk;
+use smt_store::{Durability, Store, StoreContext};
 use smt_types::{Epoch, RealChecker, Succession};
 use std::fs;
 use std::io::Write as _;
@@ -138,20 +138,21 @@ impl ExportCommand {
     /// From running replicas.
     async fn fetch(&self, files: ReplicaFiles, part: &Path) -> anyhow::Result<(String, u64, usize)> {
         let ReplicaFiles { network, genesis_hash, node, secrets, .. } = files;
-        let (network, places) = (Arc::new(network), Arc::new(Places::default()));
+        let (network, places) = (Arc::new(network), Arc::new(PeerBook::default()));
         let signer = Box::new(secrets.clone());
         let read = |text: &String| {
             bootnode(text).with_context(|| format!("--from {text}: expected /ip4/ADDRESS/tcp/PORT/p2p/PEER"))
         };
         let from: Vec<PeerAddr> = self.from.iter().map(read).collect::<Result<_, _>>()?;
         let roster = Roster::new(&network);
-        let doorkeeper = Doorkeeper::new(node, signer, genesis_hash, network.clone(), places.clone());
-        let doorkeeper = doorkeeper.sharing(roster.clone()).trusting(from.iter().map(|entry| entry.peer).collect());
+        let authenticator = Authenticator::new(node, signer, genesis_hash, network.clone(), places.clone());
+        let authenticator =
+            authenticator.sharing(roster.clone()).trusting(from.iter().map(|entry| entry.peer).collect());
         let keypair = keypair_from_seed(&mut secrets.identity_seed()).context("making an identity")?;
-        let tag = join::tag(network.id, genesis_hash);
-        let mut config = SwarmConfig::loopback(keypair, tag, Arc::new(doorkeeper), &[]);
+        let tag = peers::tag(network.id, genesis_hash);
+        let mut config = SwarmConfig::loopback(keypair, tag, Arc::new(authenticator), &[]);
         config.ask_only = true;
-        let (swarm, mut events) = smt_gossip::swarm::spawn(config).await?;
+        let (swarm, mut events) = smt_gossip::spawn(config).await?;
         let names = Arc::new(Names::new(from.iter().map(|entry| &entry.addr)));
         names.clone().look_up().await;
         for entry in &from {
@@ -180,7 +181,7 @@ impl ExportCommand {
         swarm.shutdown().await;
         let Some(mut whole) = found else { bail!("the shard has no certified cut yet") };
         // The accounts are in the file already.
-        let mut output = Writer::behind(part)?;
+        let mut output = writer_behind(part)?;
         whole.ledger.hold();
         write_objects(&whole.ledger, &mut output)?;
         for credits in &whole.unconsumed {
@@ -192,9 +193,9 @@ impl ExportCommand {
 }
 
 /// Asks the connected peers for hand-overs. Returns whether there were such peers, and none had anything new.
-async fn learn_committees(swarm: &SwarmHandle, places: &Places, roster: &Roster) -> bool {
+async fn learn_committees(swarm: &SwarmHandle, places: &PeerBook, roster: &Roster) -> bool {
     let (known, peers) = (roster.ask(), swarm.connected());
-    for peer in peers.iter().copied().filter(|peer| swarm.version(peer) >= Some(join::SEATS_VERSION)) {
+    for peer in peers.iter().copied().filter(|peer| swarm.version(peer) >= Some(peers::SEATS_VERSION)) {
         for hand_over in hand_overs::ask(swarm, peer, roster.ask()).await.unwrap_or_default() {
             // A false one changes nothing.
             drop(roster.take(&hand_over, &smt_types::RealChecker));
@@ -226,10 +227,10 @@ fn offline(files: ReplicaFiles, state: &Path, part: &Path) -> anyhow::Result<(St
         genesis_hash,
         listen: Multiaddr::empty(),
         loopback: false,
-        places: Arc::new(Places::default()),
+        places: Arc::new(PeerBook::default()),
         clock: Clock::start(),
         disk_reserve_mib: DISK_RESERVE_MIB,
-        wire_version_max: join::PROTOCOL_VERSION,
+        wire_version_max: peers::PROTOCOL_VERSION,
     };
     let opened = start::open(replica, &StoreContext::new(CACHE_BYTES, CACHE_BYTES / 2));
     let (mut replica, disk) = opened.context("to export from a running node, use --from")?.into_parts();
@@ -288,7 +289,7 @@ impl ImportCommand {
         ensure!(!Store::exists(state), "{} already has a store, which is not overwritten", state.display());
         let files = files(&self.genesis, self.keys.as_deref(), self.follow.as_deref(), state)?;
         let ReplicaFiles { network, genesis_hash, node, .. } = files;
-        let whole = Whole::read(&self.file, &network, &RealChecker)?;
+        let whole = ShardState::read(&self.file, &network, &RealChecker)?;
         let found = whole.ledger.shard();
         ensure!(
             found == node.shard,
@@ -312,14 +313,12 @@ fn print(text: &str) -> anyhow::Result<()> {
     writeln!(out, "{text}").and_then(|()| out.flush()).context("writing to standard output")
 }
 
-impl Writer {
-    /// Continues an unfinished snapshot file after its last complete record.
-    ///
-    /// # Errors
-    /// [`FileError`].
-    fn behind(file: &Path) -> Result<Writer, FileError> {
-        let mut reader = Reader::open(file)?;
-        while reader.part()?.is_some() {}
-        Writer::resume(file, reader.at(), reader.count())
-    }
+/// Continues an unfinished snapshot file after its last complete record.
+///
+/// # Errors
+/// [`FileError`].
+fn writer_behind(file: &Path) -> Result<Writer, FileError> {
+    let mut reader = Reader::open(file)?;
+    while reader.part()?.is_some() {}
+    Writer::resume(file, reader.at(), reader.count())
 }

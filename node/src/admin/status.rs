@@ -1,13 +1,13 @@
 //! `smt-node status` and `smt-node peers`: a running node's health, progress and peers, as text or JSON.
 
 use super::table::columns;
-use crate::output::duration;
-use crate::rpc::admin::Admin;
-use crate::rpc::client::{Client, find};
-use crate::rpc::schema::{Counters, Empty, GlobalCut, GlobalCutQuery, NodeInfo, Peer, Peers, Readiness};
-use crate::rpc::table::{GetCounters, GetGlobalCut, GetNodeInfo, GetPeers};
 use clap::Args;
 use serde_json::json;
+use smt_api::admin::Admin;
+use smt_api::client::{Client, find};
+use smt_api::methods::{GetCounters, GetGlobalCut, GetNodeInfo, GetPeers};
+use smt_api::schema::{Counters, Empty, GlobalCut, GlobalCutQuery, NodeInfo, Peer, Peers, Readiness};
+use smt_base::output::duration;
 use std::io::Write as _;
 use std::path::PathBuf;
 use std::process::ExitCode;

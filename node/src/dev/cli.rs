@@ -3,11 +3,11 @@
 use super::network::{DevNetwork, DevOptions};
 use super::settings::DevSettings;
 use super::state::StateDir;
-use crate::config::{ConfigError, Layered};
-use crate::genesis::shape::{ACCOUNT_AMOUNT, Shape};
-use crate::process::{self, Interrupts};
 use crate::prove::child;
-use crate::rpc;
+use smt_base::config::{ConfigError, Layered};
+use smt_base::process::{self, Interrupts};
+use smt_genesis::shape::{ACCOUNT_AMOUNT, Shape};
+
 use anyhow::Context;
 use clap::Args;
 use figment::value::Value;
@@ -133,7 +133,7 @@ impl DevCommand {
             "--fresh needs --state: it deletes the network in that directory"
         );
         let ended = process::block_on(None, self.serve(settings, started));
-        rpc::end();
+        smt_server::http::end();
         ended
     }
 

@@ -1,21 +1,21 @@
 //! A running development network.
 
 use super::state::StateDir;
-use crate::clock::Clock;
-use crate::genesis::shape::{FAUCET_DEFAULT, FAUCET_MAX, Shape};
-use crate::genesis::{NetworkError, network_of};
-use crate::join::{NetworkView, Places, Records};
-use crate::keys::ReplicaSecrets;
-use crate::member::{Front, Member, MemberError, params, partners};
-use crate::replica::ReplicaHandle;
-use crate::replica::space::free_bytes;
-use crate::replica::start::{self, Opened, StartError, StartReplica};
-use crate::rpc::config::RpcConfig;
-use crate::rpc::server::{self, BindError, Listener};
-use crate::rpc::table::CUT_AGE_SECONDS;
-use crate::serve::FaucetKey;
-use crate::store::StoreContext;
-use smt_gossip::swarm::{Multiaddr, PeerAddr};
+use smt_api::config::RpcConfig;
+use smt_api::methods::CUT_AGE_SECONDS;
+use smt_base::clock::Clock;
+use smt_genesis::keys::ReplicaSecrets;
+use smt_genesis::shape::{FAUCET_DEFAULT, FAUCET_MAX, Shape};
+use smt_genesis::{NetworkError, network_of};
+use smt_gossip::{Multiaddr, PeerAddr};
+use smt_replica::ReplicaHandle;
+use smt_replica::disk_space::free_bytes;
+use smt_replica::peers::{NetworkView, PeerBook, Records};
+use smt_replica::start::{self, Opened, StartError, StartReplica};
+use smt_server::http::server::{self, BindError, Listener};
+use smt_server::member::{Front, Member, MemberError, params, partners};
+use smt_server::methods::FaucetKey;
+use smt_store::StoreContext;
 use smt_types::message::NodeId;
 use smt_types::{Digest, Genesis};
 use std::collections::BTreeMap;
@@ -88,7 +88,7 @@ pub enum DevError {
     Bind(#[from] BindError),
     /// libp2p refuses an identity key.
     #[error("cannot use the identity key of replica {0}")]
-    Identity(NodeId, #[source] smt_gossip::swarm::SpawnError),
+    Identity(NodeId, #[source] smt_gossip::SpawnError),
     /// A thread panicked.
     #[error("a thread that opened a store panicked")]
     Panicked,
@@ -138,7 +138,7 @@ impl DevNetwork {
             let secrets = ReplicaSecrets::development(shape.seed, node);
             peers.insert(node, secrets.peer_id().map_err(|source| DevError::Identity(node, source))?);
         }
-        let places = Arc::new(Places::new(peers));
+        let places = Arc::new(PeerBook::new(peers));
         // Replicas in one process get each other's addresses directly.
         let records = Arc::new(Records::new(genesis_hash, network.clone(), true));
         let roster = smt_consensus::Roster::new(&network);
@@ -204,7 +204,7 @@ impl DevNetwork {
             places: self.view.places.clone(),
             clock: self.view.clock,
             disk_reserve_mib: self.disk_reserve_mib,
-            wire_version_max: crate::join::PROTOCOL_VERSION,
+            wire_version_max: smt_replica::peers::PROTOCOL_VERSION,
         }
     }
 
@@ -277,7 +277,7 @@ impl DevNetwork {
                 let running = member.running.as_ref()?;
                 let status = running.replica().status();
                 // The reason why it does not vote, if there is one.
-                if let Some(reason) = status.stopped.or(status.resting) {
+                if let Some(reason) = status.stopped.or(status.paused) {
                     return Some(format!("replica {node}: {reason}"));
                 }
                 let connected = running.replica().swarm().connected().len();

@@ -1,12 +1,12 @@
 //! Settings of `smt-node dev`.
 
-use crate::config::{Broken, Settings};
-use crate::genesis::LOAD_ACCOUNTS_MAX;
-use crate::genesis::shape::check_size;
-use crate::replica::space::DISK_RESERVE_MIB;
-use crate::rpc::RpcConfig;
 use crate::run::settings::check_retained;
 use serde::{Deserialize, Serialize};
+use smt_api::RpcConfig;
+use smt_base::config::{Broken, Settings};
+use smt_genesis::LOAD_ACCOUNTS_MAX;
+use smt_genesis::shape::check_size;
+use smt_replica::disk_space::DISK_RESERVE_MIB;
 use smt_types::genesis::MAX_GENESIS_ACCOUNTS;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::PathBuf;

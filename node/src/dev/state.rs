@@ -1,7 +1,7 @@
 //! The state directory of a development network.
 
-use crate::genesis::shape::Shape;
-use crate::store::{LOCK_FILE, LockFile, StoreError};
+use smt_genesis::shape::Shape;
+use smt_store::{LOCK_FILE, LockFile, StoreError};
 use std::fs;
 use std::io;
 use std::os::unix::fs::PermissionsExt as _;
@@ -224,7 +224,7 @@ fn lock(dir: &Path) -> Result<LockFile, StateError> {
 fn is_foreign(dir: &Path) -> bool {
     let Ok(entries) = fs::read_dir(dir) else { return false };
     let names: Vec<_> = entries.filter_map(Result::ok).map(|entry| entry.file_name()).collect();
-    let ours = |name: &str| name == LOCK_FILE || name.starts_with(crate::durable::TEMPORARY);
+    let ours = |name: &str| name == LOCK_FILE || name.starts_with(smt_base::durable::TEMPORARY);
     let shape = names.iter().any(|name| name == SHAPE_FILE || name == DELETED_FILE);
     !shape && !names.iter().all(|name| name.to_str().is_some_and(ours))
 }
@@ -243,7 +243,11 @@ fn read_shape(dir: &Path, name: &str) -> Result<Option<Shape>, StateError> {
 fn write_shape(dir: &Path, shape: &Shape) -> Result<(), StateError> {
     let file = dir.join(SHAPE_FILE);
     let text = serde_json::to_vec_pretty(shape).unwrap_or_default();
-    crate::durable::replace(&file, &text).map_err(|source| StateError::Io { operation: "writing", path: file, source })
+    smt_base::durable::replace(&file, &text).map_err(|source| StateError::Io {
+        operation: "writing",
+        path: file,
+        source,
+    })
 }
 
 #[cfg(test)]

@@ -3,12 +3,12 @@
 use super::fetch::{Fetch, fetch};
 use super::file::{parse_digest, path_of, read, refused};
 use super::snarkjs;
-use crate::durable;
-use crate::output::{Failure, Report, duration, finish};
-use crate::zk::key::checked;
 use ark_serialize::CanonicalDeserialize as _;
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
+use smt_base::durable;
+use smt_base::output::{Failure, Report, duration, finish};
+use smt_genesis::network_key::checked;
 use smt_types::address::Hrp;
 use smt_types::crypto::Field;
 use smt_types::genesis::VERIFYING_KEY_BYTES;

@@ -1,15 +1,15 @@
 //! `smt-node light fetch`: assembles a proof file from a node's answers. It trusts them; `light verify` does not.
 
 use super::file::{parse_digest, path_of, read, refused};
-use crate::durable;
-use crate::output::{Exit, Failure, Report};
-use crate::rpc::client::find;
-use crate::rpc::convert::address_text;
-use crate::rpc::schema::{ByAddress, ById, Empty, GlobalProofQuery, LinkQuery, ObjectProofQuery};
-use crate::rpc::wire::{AddressText, Decimal, Hex32};
-use crate::rpc::{Client, ClientError, table};
 use clap::Args;
 use serde_json::json;
+use smt_api::client::find;
+use smt_api::convert::address_text;
+use smt_api::schema::{ByAddress, ById, Empty, GlobalProofQuery, LinkQuery, ObjectProofQuery};
+use smt_api::wire::{AddressText, Decimal, Hex32};
+use smt_api::{Client, ClientError, methods};
+use smt_base::durable;
+use smt_base::output::{Exit, Failure, Report};
 use smt_ledger::light;
 use smt_types::address::Hrp;
 use smt_types::message::MAX_MESSAGE_BYTES;
@@ -67,7 +67,7 @@ impl Subject {
     }
 
     fn of_file(shown: &Shown, client: &Client) -> Result<Subject, Failure> {
-        let prefix = client.call::<table::GetNodeInfo>(&Empty {}).map_err(failed)?.address_prefix;
+        let prefix = client.call::<methods::GetNodeInfo>(&Empty {}).map_err(failed)?.address_prefix;
         let hrp = if prefix == Hrp::Dev.as_str() { Hrp::Dev } else { Hrp::Main };
         Ok(match shown {
             Shown::Account(account) => Subject::Account(address_text(&Address(account.address), hrp)),
@@ -83,10 +83,12 @@ impl Subject {
     fn fetch(self, client: &Client) -> Result<Vec<u8>, Failure> {
         let light = match self {
             Subject::Account(address) => {
-                client.call::<table::GetProof>(&ByAddress { address }).map(|reply| reply.light)
+                client.call::<methods::GetProof>(&ByAddress { address }).map(|reply| reply.light)
             }
-            Subject::Payment(id) => client.call::<table::GetPaymentProof>(&ById { id }).map(|reply| Some(reply.light)),
-            Subject::Value(query) => client.call::<table::GetObjectProof>(&query).map(|reply| reply.light),
+            Subject::Payment(id) => {
+                client.call::<methods::GetPaymentProof>(&ById { id }).map(|reply| Some(reply.light))
+            }
+            Subject::Value(query) => client.call::<methods::GetObjectProof>(&query).map(|reply| reply.light),
         };
         let none = || Failure::text(Exit::Unfinished, "not_yet", "the node cannot prove this yet; try again later");
         Ok(light.map_err(failed)?.ok_or_else(none)?.0)
@@ -102,7 +104,7 @@ pub(super) fn fetch(flags: &Fetch) -> Result<Report, Failure> {
     let url = find(flags.rpc.as_deref()).map_err(|none| Failure::new(Exit::Unfinished, "unreachable", &none))?;
     let client = Client::new(url);
     // Asked first in any case: its errors say why a network has no proof.
-    let newest = client.call::<table::GetGlobalProof>(&GlobalProofQuery { headers: Some(true) }).map_err(failed)?;
+    let newest = client.call::<methods::GetGlobalProof>(&GlobalProofQuery { headers: Some(true) }).map_err(failed)?;
     let subject = match (Subject::of_flags(flags), &earlier) {
         (None, Some(earlier)) => Some(Subject::of_file(&earlier.shown, &client)?),
         (subject, _) => subject,
@@ -162,5 +164,5 @@ fn link(client: &Client, earlier: &Header, later: &Header) -> Result<Vec<u8>, Fa
     }
     let shard = ShardAddress::new(later.level, later.index).ok_or_else(|| invalid("no such shard"))?;
     let query = LinkQuery { shard: shard.into(), from: Decimal(from), to: Decimal(to) };
-    Ok(client.call::<table::GetLink>(&query).map_err(failed)?.link.0)
+    Ok(client.call::<methods::GetLink>(&query).map_err(failed)?.link.0)
 }

@@ -1,7 +1,7 @@
 //! What the commands share: reading proof files and hashes, and refusing them.
 
-use crate::durable;
-use crate::output::{Exit, Failure};
+use smt_base::durable;
+use smt_base::output::{Exit, Failure};
 use smt_types::Digest;
 use std::path::Path;
 

@@ -1,14 +1,15 @@
 //! The command line of `smt-node object …`.
 
 use crate::wallet::cli::Common;
-use crate::wallet::keystore::KeyName;
-use crate::wallet::secret::PassphraseSource;
-use clap::{Args, Subcommand, ValueEnum};
+use clap::{Args, Subcommand};
+use smt_codegen::Language;
+use smt_wallet::keystore::KeyName;
+use smt_wallet::secret::PassphraseSource;
 use std::path::PathBuf;
 
 /// Write programs, and use the shared objects that run them.
 ///
-/// An object is named by its address, or by `table` or `registry` for the built-in ones of the node's shard. OBJECTS.md is the guide.
+/// An object is named by its address, or by `table` or `registry` for the built-in ones of the node's shard. See docs/build/programs.md.
 ///
 /// Exit codes: 0 done; 1 refused or failed; 2 wrong command line; 3 unfinished: repeat the same command to continue.
 #[derive(Debug, Args)]
@@ -188,17 +189,6 @@ pub struct Client {
     /// Language of the client
     #[arg(long, value_name = "LANGUAGE", default_value = "typescript")]
     pub language: Language,
-}
-
-/// The languages that clients are written in.
-#[derive(Clone, Copy, Debug, ValueEnum)]
-pub enum Language {
-    /// For browsers and Node
-    Typescript,
-    /// For Python 3.11 or newer
-    Python,
-    /// A module, and the crate that it needs
-    Rust,
 }
 
 /// Flags of `object replay`.

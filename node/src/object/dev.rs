@@ -5,19 +5,19 @@ use super::cli::Dev;
 use super::operate::Signing;
 use super::session::Session;
 use super::{described, look, publish};
-use crate::output::{Exit, Failure, Report, say};
-use crate::rpc::schema::OperationsQuery;
-use crate::rpc::table;
-use crate::rpc::wire::{AddressText, Decimal};
-use crate::wallet::remote::Remote;
 use axum::Router;
 use axum::extract::State;
 use axum::http::{StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use smt_api::methods;
+use smt_api::schema::OperationsQuery;
+use smt_api::wire::{AddressText, Decimal};
+use smt_base::output::{Exit, Failure, Report, say};
 use smt_ledger::objects::program_hash;
 use smt_types::{Address, Digest};
+use smt_wallet::remote::Remote;
 use std::path::{Component, Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -33,10 +33,10 @@ const READY: Duration = Duration::from_secs(90);
 const PORTS: u16 = 100;
 
 /// The page for any object, and what it stands on.
-const PAGE: &str = include_str!("../../client/page/object.html");
-const SCRIPT: &str = include_str!("../../client/page/object.js");
-const STYLE: &str = include_str!("../../client/page/object.css");
-const LIBRARY: &str = include_str!("../../client/dist/smt-client.js");
+const PAGE: &str = include_str!("../../explorer/object/object.html");
+const SCRIPT: &str = include_str!("../../explorer/object/object.js");
+const STYLE: &str = include_str!("../../explorer/object/object.css");
+const LIBRARY: &str = include_str!("../../../sdk/typescript/dist/smt-client.js");
 
 /// A network that was started for the program, stopped with it.
 struct Network(Child);
@@ -119,7 +119,7 @@ pub(super) fn run(flags: &Dev, rpc: Option<String>, signer: &Signing) -> Result<
 /// Prints what has happened to the object since the last look.
 fn log(session: &Session, object: &Address, query: &mut OperationsQuery) {
     // What fails now is printed at the next look.
-    let Ok(page) = session.remote.call::<table::GetOperations>(query) else { return };
+    let Ok(page) = session.remote.call::<methods::GetOperations>(query) else { return };
     query.from = Some(page.next);
     if page.operations.is_empty() {
         return;

@@ -3,11 +3,11 @@
 use super::cli::{Logs, Replay, Watch};
 use super::session::{Known, Session, usage};
 use super::{method, text, values};
-use crate::output::{Failure, Report, say};
-use crate::rpc::schema::{OperationRecord, OperationsQuery, ReplayQuery, Touched};
-use crate::rpc::table;
-use crate::rpc::wire::{AddressText, Decimal};
 use serde_json::{Value, json};
+use smt_api::methods;
+use smt_api::schema::{OperationRecord, OperationsQuery, ReplayQuery, Touched};
+use smt_api::wire::{AddressText, Decimal};
+use smt_base::output::{Failure, Report, say};
 use smt_ledger::objects::{FieldKind, MethodKind, Plain, Type};
 use std::io::Write;
 use std::time::Duration;
@@ -58,7 +58,7 @@ pub(super) fn watch(session: &Session, flags: &Watch, as_json: bool) -> Result<R
                     last = Some(answer);
                 }
             }
-            Err(failure) if failure.exit == crate::output::Exit::Unfinished => outage.begin(&failure.message),
+            Err(failure) if failure.exit == smt_base::output::Exit::Unfinished => outage.begin(&failure.message),
             Err(failure) => return Err(failure),
         }
         std::thread::sleep(LOOK);
@@ -110,7 +110,7 @@ pub(super) fn logs(session: &Session, flags: &Logs, as_json: bool) -> Result<Rep
     };
     let mut outage = Outage::default();
     loop {
-        match session.remote.call::<table::GetOperations>(&query) {
+        match session.remote.call::<methods::GetOperations>(&query) {
             Ok(page) => {
                 outage.end();
                 for record in &page.operations {
@@ -149,7 +149,7 @@ fn entry(session: &Session, object: &Known, touched: &Touched) -> String {
             (format!("{}[{key}]", field.name), Some(&field.of))
         }
     };
-    let value = |bytes: &Option<crate::rpc::wire::HexBytes>| match (bytes, of) {
+    let value = |bytes: &Option<smt_api::wire::HexBytes>| match (bytes, of) {
         (None, _) => "nothing".to_owned(),
         (Some(bytes), Some(of)) => values::read(of, &bytes.0, session.hrp).to_string(),
         (Some(bytes), None) => String::from_utf8_lossy(&bytes.0).into_owned(),
@@ -165,7 +165,7 @@ fn entry(session: &Session, object: &Known, touched: &Touched) -> String {
 pub(super) fn replay(session: &Session, flags: &Replay) -> Result<Report, Failure> {
     let object = session.find(&flags.object)?;
     let query = ReplayQuery { object: AddressText(session.show(&object.address)), ordinal: Decimal(flags.ordinal) };
-    let found = session.remote.call::<table::ReplayOperation>(&query)?;
+    let found = session.remote.call::<methods::ReplayOperation>(&query)?;
     let first = line(session, &object, &found.operation);
     let touched = found.touched.iter().map(|touched| entry(session, &object, touched));
     let lines: Vec<String> =

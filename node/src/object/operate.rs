@@ -4,11 +4,11 @@
 //! with the same bytes, which run at most once. `fuel` has a random part above its maximum: otherwise two equal calls at one seq would be one.
 
 use super::session::{Session, failed, usage};
-use crate::output::{Exit, Failure, chain, say};
-use crate::rpc::error::ErrorKind;
-use crate::rpc::schema::{CallerQuery, OperationResult, SubmitOperation, TIMEOUT_MS_MAX};
-use crate::rpc::table;
-use crate::rpc::wire::{AddressText, Hex32, HexBytes};
+use smt_api::error::ErrorKind;
+use smt_api::methods;
+use smt_api::schema::{CallerQuery, OperationResult, SubmitOperation, TIMEOUT_MS_MAX};
+use smt_api::wire::{AddressText, Hex32, HexBytes};
+use smt_base::output::{Exit, Failure, chain, say};
 use smt_ledger::objects::MAX_REGISTRY_FUEL;
 use smt_types::crypto::SecretKey;
 use smt_types::operation::{MAX_ARGUMENT_BYTES, MAX_OPERATION_BYTES};
@@ -120,7 +120,7 @@ impl Session {
     fn sign(&self, signer: &Signing, wanted: &Operation) -> Result<SignedOperation, Failure> {
         let caller = Hex32(*wanted.caller.as_bytes());
         let query = CallerQuery { object: AddressText(self.show(&wanted.object)), caller };
-        let seq = smt_types::Seq(self.remote.call::<table::GetCaller>(&query)?.next_seq.0);
+        let seq = smt_types::Seq(self.remote.call::<methods::GetCaller>(&query)?.next_seq.0);
         let random = getrandom::u32().map_err(|error| Failure::text(Exit::Failed, "random", error.to_string()))?;
         let fuel = MAX_REGISTRY_FUEL.saturating_add(random.into());
         Ok(Operation { seq, fuel, ..wanted.clone() }.sign(&signer.key))
@@ -132,7 +132,7 @@ impl Session {
             let left = deadline.map_or(Duration::MAX, |deadline| deadline.saturating_duration_since(Instant::now()));
             let timeout_ms = u32::try_from(left.as_millis()).unwrap_or(TIMEOUT_MS_MAX).clamp(1, TIMEOUT_MS_MAX);
             let params = SubmitOperation { operation: HexBytes(signed.to_bytes()), timeout_ms: Some(timeout_ms) };
-            match self.remote.call::<table::SubmitOperation>(&params) {
+            match self.remote.call::<methods::SubmitOperation>(&params) {
                 Ok(done) => return Ok(done),
                 Err(error) if error.retryable() && !left.is_zero() => std::thread::sleep(PAUSE),
                 Err(error) if error.retryable() => {

@@ -4,13 +4,13 @@ use super::cli::Publish;
 use super::operate::{PATIENCE, Signing};
 use super::session::{Known, Session, usage};
 use super::{described, values};
-use crate::durable;
-use crate::output::{Exit, Failure, Report, say};
-use crate::rpc::error::ErrorKind;
-use crate::rpc::schema::{ObjectStateQuery, ProgramQuery};
-use crate::rpc::table;
-use crate::rpc::wire::{AddressText, Hex32, HexBytes};
 use serde_json::json;
+use smt_api::error::ErrorKind;
+use smt_api::methods;
+use smt_api::schema::{ObjectStateQuery, ProgramQuery};
+use smt_api::wire::{AddressText, Hex32, HexBytes};
+use smt_base::durable;
+use smt_base::output::{Exit, Failure, Report, say};
 use smt_ledger::objects::{
     Description, Field, FieldKind, MAX_MODULE_BYTES, PART_BYTES, Plain, RegistryMethod, Rehearsal, StateEntry, Type,
     describe, program_hash, rehearse,
@@ -85,7 +85,7 @@ fn bytes(bytes: &[u8]) -> ciborium::Value {
 /// Publishes a program, unless it is published already.
 pub(super) fn upload(session: &Session, signer: &Signing, module: &[u8]) -> Result<Digest, Failure> {
     let program = program_hash(module);
-    if session.remote.call::<table::GetProgram>(&ProgramQuery { program: program.into() }).is_ok() {
+    if session.remote.call::<methods::GetProgram>(&ProgramQuery { program: program.into() }).is_ok() {
         return Ok(program);
     }
     let parts: Vec<&[u8]> = module.chunks(PART_BYTES).collect();
@@ -134,12 +134,12 @@ pub(super) fn upgrade(session: &Session, signer: &Signing, object: &Address, pro
 /// Upgrades a copy of an object's state. Returns what that changes, for people.
 fn try_out(session: &Session, object: &Known, module: &[u8]) -> Result<String, Failure> {
     let program = object.info.program.ok_or_else(|| usage("a built-in object cannot be upgraded"))?;
-    let old = session.remote.call::<table::GetProgram>(&ProgramQuery { program: Hex32(program.0) })?.module.0;
+    let old = session.remote.call::<methods::GetProgram>(&ProgramQuery { program: Hex32(program.0) })?.module.0;
     let mut state: Vec<StateEntry> = Vec::new();
     loop {
         let after = state.last().map(|(key, _)| HexBytes(key.clone()));
         let query = ObjectStateQuery { object: AddressText(session.show(&object.address)), after };
-        let page = session.remote.call::<table::GetObjectState>(&query)?.entries;
+        let page = session.remote.call::<methods::GetObjectState>(&query)?.entries;
         if page.is_empty() {
             break;
         }

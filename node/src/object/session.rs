@@ -1,17 +1,17 @@
 //! A node, and the objects that it shows.
 
 use super::values;
-use crate::output::{Exit, Failure};
-use crate::rpc::error::ErrorKind;
-use crate::rpc::schema::{Empty, NodeInfo, ObjectInfo, ObjectQuery, ReadMode, ReadObject};
-use crate::rpc::table;
-use crate::rpc::wire::{AddressText, HexBytes};
-use crate::wallet::endpoint::CallError;
-use crate::wallet::remote::Remote;
 use serde_json::Value;
+use smt_api::error::ErrorKind;
+use smt_api::methods;
+use smt_api::schema::{Empty, NodeInfo, ObjectInfo, ObjectQuery, ReadMode, ReadObject};
+use smt_api::wire::{AddressText, HexBytes};
+use smt_base::output::{Exit, Failure};
 use smt_ledger::objects::{Description, Method};
 use smt_types::Address;
 use smt_types::address::Hrp;
+use smt_wallet::endpoint::CallError;
+use smt_wallet::remote::Remote;
 
 /// The node of a network.
 #[derive(Debug)]
@@ -45,7 +45,7 @@ pub(super) fn failed(error: CallError) -> Failure {
 impl Session {
     /// Asks the node which network it belongs to.
     pub(super) fn open(remote: Remote) -> Result<Session, Failure> {
-        let info = remote.call::<table::GetNodeInfo>(&Empty {})?;
+        let info = remote.call::<methods::GetNodeInfo>(&Empty {})?;
         let hrp = [Hrp::Main, Hrp::Dev].into_iter().find(|hrp| hrp.as_str() == info.address_prefix);
         let hrp =
             hrp.ok_or_else(|| Failure::text(Exit::Failed, "protocol", "the node has an unknown address prefix"))?;
@@ -80,7 +80,7 @@ impl Session {
         };
         let address = self.parse(built_in.as_ref().map_or(name, |text| &text.0))?;
         let query = ObjectQuery { object: AddressText(self.show(&address)) };
-        let info = self.remote.call::<table::GetObject>(&query).map_err(|error| match error.kind() {
+        let info = self.remote.call::<methods::GetObject>(&query).map_err(|error| match error.kind() {
             kind if kind == ErrorKind::UnknownObject.word() => {
                 let text = format!(
                     "the network has no object {name}. One that was started without --state forgets its objects"
@@ -109,7 +109,7 @@ impl Session {
             read: confirmed.then_some(ReadMode::Confirmed),
             after: None,
         };
-        let found = self.remote.call::<table::ReadObject>(&params).map_err(failed)?;
+        let found = self.remote.call::<methods::ReadObject>(&params).map_err(failed)?;
         Ok(values::read(&method.returns, &found.answer.0, self.hrp))
     }
 }

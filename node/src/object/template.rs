@@ -1,11 +1,11 @@
 //! Files that `smt-node object` writes: the folder of a new program, and clients. The SDK and the client library come with them, so that they work
 //! without this project's sources.
 
-use super::cli::Language;
-use super::client::{self, Client};
 use super::session::usage;
-use crate::output::{Failure, Report};
 use serde_json::json;
+use smt_base::output::{Failure, Report};
+use smt_codegen::Client;
+use smt_codegen::Language;
 use smt_ledger::objects::Description;
 use std::path::Path;
 
@@ -15,13 +15,13 @@ macro_rules! files {
 }
 
 /// The SDK for programs.
-const SDK: [(&str, &str); 14] = files!("../../programs/sdk/", "sdk/":
+const SDK: [(&str, &str); 14] = files!("../../../sdk/object/", "sdk/":
     "Cargo.toml" "macros/Cargo.toml" "macros/src/lib.rs" "src/allocator.rs" "src/call.rs" "src/cbor.rs" "src/context.rs" "src/data.rs"
     "src/description.rs" "src/host.rs" "src/lib.rs" "src/reach.rs" "src/state.rs" "src/test.rs"
 );
 
 /// The first program.
-const PROGRAM: &str = include_str!("../../programs/counter/src/lib.rs");
+const PROGRAM: &str = include_str!("../../../sdk/examples/counter/src/lib.rs");
 
 const MANIFEST: &str = r#"[package]
 name = "NAME"
@@ -35,15 +35,15 @@ smt-object = { path = "sdk" }
 "#;
 
 /// The libraries that clients stand on.
-const PYTHON: [(&str, &str); 8] = files!("../../client/python/smt_client/", "smt_client/":
+const PYTHON: [(&str, &str); 8] = files!("../../../sdk/python/smt_client/", "smt_client/":
     "__init__.py" "connection.py" "error.py" "form.py" "key.py" "object.py" "requirements.txt" "wallet.py"
 );
-const RUST: [(&str, &str); 9] = files!("../../client/rust/", "smt-client/":
+const RUST: [(&str, &str); 9] = files!("../../../sdk/rust/", "smt-client/":
     "Cargo.toml" "src/connection.rs" "src/data.rs" "src/error.rs" "src/key.rs" "src/lib.rs" "src/object.rs" "src/socket.rs" "src/wallet.rs"
 );
 const TYPESCRIPT: [(&str, &str); 2] = [
-    ("smt-client/index.js", include_str!("../../client/dist/smt-client.js")),
-    ("smt-client/index.d.ts", include_str!("../../client/dist/smt-client.d.ts")),
+    ("smt-client/index.js", include_str!("../../../sdk/typescript/dist/smt-client.js")),
+    ("smt-client/index.d.ts", include_str!("../../../sdk/typescript/dist/smt-client.d.ts")),
 ];
 
 /// Writes a file and the folders above it.
@@ -75,10 +75,10 @@ pub(super) fn create(folder: &Path) -> Result<Report, Failure> {
 
 /// Writes the client of a program, with the library.
 pub(super) fn write_client(folder: &Path, language: Language, description: &Description) -> Result<Report, Failure> {
-    let Client { name, file, code } = client::generate(language, description);
+    let Client { name, file, code } = smt_codegen::generate(language, description);
     let path = folder.join(&file);
     // The program chooses the file's name.
-    let is_client = |text: String| text.lines().next().is_some_and(|line| line.ends_with(client::MARK));
+    let is_client = |text: String| text.lines().next().is_some_and(|line| line.ends_with(smt_codegen::MARK));
     if path.exists() && !std::fs::read_to_string(&path).is_ok_and(is_client) {
         return Err(usage(format!("{} exists and is no generated client: choose another --out", path.display())));
     }

@@ -1,7 +1,7 @@
 //! Runs a prover as a child process and restarts it when it ends.
 
 use super::cli::HOPELESS;
-use crate::zk::NetworkKey;
+use smt_genesis::NetworkKey;
 use smt_types::Genesis;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;

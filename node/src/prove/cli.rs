@@ -96,9 +96,7 @@ impl ProveCommand {
         let mut source = loop {
             match Source::contact(&self.rpc) {
                 Ok(source) => break source,
-                Err(error)
-                    if error.downcast_ref::<crate::rpc::ClientError>().is_some_and(|error| error.retryable()) =>
-                {
+                Err(error) if error.downcast_ref::<smt_api::ClientError>().is_some_and(|error| error.retryable()) => {
                     tracing::debug!(%error, "no node yet");
                     std::thread::sleep(PAUSE);
                 }

@@ -4,18 +4,18 @@
 //! A proof may skip any header but a closing one: only that names the next committee. So the rounds in which committees have closed are
 //! proven first, the oldest first. Replicas keep their headers of those rounds for ever.
 
-use crate::genesis::plan::DEVELOPMENT_NUMBERS;
-use crate::rpc::Client;
-use crate::rpc::convert::{address_text, hand_overs, header_signatures};
-use crate::rpc::error::ErrorKind;
-use crate::rpc::schema::{
+use anyhow::{Context, bail, ensure};
+use smt_api::Client;
+use smt_api::convert::{address_text, hand_overs, header_signatures};
+use smt_api::error::ErrorKind;
+use smt_api::methods;
+use smt_api::schema::{
     ByAddress, Empty, GenesisReply, GlobalCut, GlobalCutQuery, GlobalProofQuery, HandOversQuery, Snapshot,
     SnapshotQuery, SubmitGlobalProof,
 };
-use crate::rpc::table;
-use crate::rpc::wire::{Decimal, HexBytes};
-use crate::zk::NetworkKey;
-use anyhow::{Context, bail, ensure};
+use smt_api::wire::{Decimal, HexBytes};
+use smt_genesis::NetworkKey;
+use smt_genesis::plan::DEVELOPMENT_NUMBERS;
 use smt_ledger::{AccountProof, MAX_ACCOUNT_PROOF_BYTES, StateParts};
 use smt_types::address::Hrp;
 use smt_types::crypto::Field;
@@ -83,7 +83,7 @@ pub fn at_epoch(shard: ShardAddress, epoch: Epoch) -> SnapshotQuery {
 /// # Errors
 /// The node does not answer, or its answer is no header.
 pub fn header(client: &Client, query: &SnapshotQuery) -> anyhow::Result<CertifiedHeader> {
-    let Snapshot { header, signatures, .. } = client.call::<table::GetSnapshot>(query)?;
+    let Snapshot { header, signatures, .. } = client.call::<methods::GetSnapshot>(query)?;
     Ok(CertifiedHeader {
         header: SnapshotHeader::from_bytes(&header.0, MAX_MESSAGE_BYTES)?,
         // Not part of a statement.
@@ -106,7 +106,7 @@ impl Source {
     /// The node does not answer, no circuit fits the network, or the genesis hash contains another key.
     pub fn contact(url: &str) -> anyhow::Result<Source> {
         let client = Client::new(url);
-        let reply = client.call::<table::GetGenesis>(&Empty {})?;
+        let reply = client.call::<methods::GetGenesis>(&Empty {})?;
         let (network, genesis_hash) = (NetworkId(reply.network), Digest(reply.hash.0));
         let committees: Vec<Committee> =
             ShardAddress::all(reply.level).map(|shard| committee(network, shard, &reply)).collect::<Result<_, _>>()?;
@@ -177,7 +177,7 @@ impl Source {
         let mut addresses = (0u64..).map(|number| Address(hash::hash_of(Domain::Address, &number).0));
         let address = addresses.find(|address| shard.contains(address)).context("every shard has addresses")?;
         let hrp = if self.origin.network.0 >= DEVELOPMENT_NUMBERS { Hrp::Dev } else { Hrp::Main };
-        let reply = self.client.call::<table::GetProof>(&ByAddress { address: address_text(&address, hrp) })?;
+        let reply = self.client.call::<methods::GetProof>(&ByAddress { address: address_text(&address, hrp) })?;
         let SnapshotHeader { epoch, rules, next, .. } = SnapshotHeader::from_bytes(&reply.header.0, MAX_MESSAGE_BYTES)?;
         let parts = AccountProof::from_bytes(&reply.proof.0, MAX_ACCOUNT_PROOF_BYTES)?.parts;
         Ok((Content { parts: StateParts { history: Digest::ZERO, ..parts }, rules, next }, epoch))
@@ -185,7 +185,7 @@ impl Source {
 
     /// The newest proof of the node, and the headers that it proves.
     fn newest(&self) -> anyhow::Result<Option<(Proven, Vec<SnapshotHeader>)>> {
-        let newest = match self.client.call::<table::GetGlobalProof>(&GlobalProofQuery { headers: Some(true) }) {
+        let newest = match self.client.call::<methods::GetGlobalProof>(&GlobalProofQuery { headers: Some(true) }) {
             Ok(newest) => newest,
             Err(error) if error.kind() == Some(ErrorKind::NotYet) => return Ok(None),
             Err(error) => return Err(error.into()),
@@ -263,17 +263,17 @@ impl Source {
     /// The committees of a shard, from that of `genesis` on.
     fn succession(&self, genesis: &Committee) -> anyhow::Result<Succession> {
         let shard = genesis.shard();
-        let reply = self.client.call::<table::GetHandOvers>(&HandOversQuery { shard: shard.into() })?;
+        let reply = self.client.call::<methods::GetHandOvers>(&HandOversQuery { shard: shard.into() })?;
         let succession = Succession::verify(Arc::new(genesis.clone()), &hand_overs(&reply)?, &RealChecker);
         succession.with_context(|| format!("the node's hand-overs of shard {shard} are invalid"))
     }
 
     /// The newest round in which no shard is silent; without one in the last ten, the newest.
     fn cut(&self) -> anyhow::Result<GlobalCut> {
-        let newest = self.client.call::<table::GetGlobalCut>(&GlobalCutQuery::default())?;
+        let newest = self.client.call::<methods::GetGlobalCut>(&GlobalCutQuery::default())?;
         for back in 0..10 {
             let round = Some(Decimal(newest.round.0.saturating_sub(back)));
-            let cut = self.client.call::<table::GetGlobalCut>(&GlobalCutQuery { round, triangle: None });
+            let cut = self.client.call::<methods::GetGlobalCut>(&GlobalCutQuery { round, triangle: None });
             if let Some(cut) = cut.ok().filter(|cut| cut.open == 0) {
                 return Ok(cut);
             }
@@ -288,6 +288,6 @@ impl Source {
     pub fn submit(&self, proven: &Proven, statement: &Statement) -> anyhow::Result<bool> {
         let headers = statement.steps.iter().map(|step| HexBytes(step.new.to_bytes())).collect();
         let params = SubmitGlobalProof { bundle: HexBytes(proven.to_bytes()), headers };
-        Ok(self.client.call::<table::SubmitGlobalProof>(&params)?.newest)
+        Ok(self.client.call::<methods::SubmitGlobalProof>(&params)?.newest)
     }
 }

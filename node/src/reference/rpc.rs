@@ -1,16 +1,16 @@
 //! `RPC.md`: everything a client in another language needs. The text is `doc.md`; the places in it, `{{name}}`, are filled here with the method
 //! table, the types, the table of hash domains, constants, and the worked example.
 
-use super::config::RpcConfig;
-use super::convert::MEMO_LENGTH_OFFSET;
-use super::describe::{Describe as _, FieldDoc, TypeDoc, Types};
-use super::error::{ErrorKind, RpcError};
-use super::example;
-use super::openrpc::{self, API_VERSION};
-use super::schema::{HISTORY_LIMIT_MAX, IDS_PER_CALL_MAX, PAYMENTS_PER_CALL_MAX, TIMEOUT_MS_DEFAULT, TIMEOUT_MS_MAX};
-use super::stage::{GIVEN_UP_KEPT, GIVEN_UP_MAX, Stage};
-use super::table::{COMMON_ERRORS, CUT_AGE_EPOCHS, CUT_AGE_SECONDS, METHODS, MethodRow, Needs};
 use serde_json::{Value, json};
+use smt_api::config::RpcConfig;
+use smt_api::convert::MEMO_LENGTH_OFFSET;
+use smt_api::describe::{Describe as _, FieldDoc, TypeDoc, Types};
+use smt_api::error::{ErrorKind, RpcError};
+use smt_api::example;
+use smt_api::methods::{COMMON_ERRORS, CUT_AGE_EPOCHS, CUT_AGE_SECONDS, METHODS, MethodRow, Needs};
+use smt_api::openrpc::{self, API_VERSION};
+use smt_api::schema::{HISTORY_LIMIT_MAX, IDS_PER_CALL_MAX, PAYMENTS_PER_CALL_MAX, TIMEOUT_MS_DEFAULT, TIMEOUT_MS_MAX};
+use smt_api::stage::{GIVEN_UP_KEPT, GIVEN_UP_MAX, Stage};
 use smt_consensus::{BURST_MAX, Params, ROOM_MIN};
 use smt_ledger::history::MAX_SEQ_PROOF_BYTES;
 use smt_ledger::objects::{MAX_FUEL, MAX_KEY_BYTES, MAX_REGISTRY_FUEL, PART_BYTES};
@@ -29,7 +29,7 @@ use smt_types::{Canonical, Domain, ShardAddress};
 use std::collections::BTreeMap;
 
 /// What stands at the places of the template, by name.
-type Places = BTreeMap<&'static str, String>;
+type PeerBook = BTreeMap<&'static str, String>;
 
 /// The document.
 ///
@@ -38,8 +38,8 @@ type Places = BTreeMap<&'static str, String>;
 #[must_use]
 pub fn markdown() -> String {
     let places = [constants(), limits(&RpcConfig::default()), tables(), worked_example()].into_iter().flatten();
-    let places: Places = places.collect();
-    let mut parts = include_str!("doc.md").split("{{");
+    let places: PeerBook = places.collect();
+    let mut parts = include_str!("rpc.md").split("{{");
     let mut text = parts.next().unwrap_or_default().to_owned();
     for part in parts {
         let (name, rest) = part.split_once("}}").expect("a place ends with two braces");
@@ -53,7 +53,7 @@ macro_rules! constants {
     ($($name:ident),* $(,)?) => { [$((stringify!($name), $name.to_string())),*].into() };
 }
 
-fn constants() -> Places {
+fn constants() -> PeerBook {
     const MAX_LEVEL: u8 = ShardAddress::MAX_LEVEL;
     constants!(
         API_VERSION,
@@ -95,7 +95,7 @@ fn constants() -> Places {
     )
 }
 
-fn limits(config: &RpcConfig) -> Places {
+fn limits(config: &RpcConfig) -> PeerBook {
     let (kib, core) = (|bytes: usize| (bytes >> 10).to_string(), Params::default());
     [
         ("connections_max", config.connections_max.to_string()),
@@ -122,7 +122,7 @@ fn limits(config: &RpcConfig) -> Places {
     .into()
 }
 
-fn tables() -> Places {
+fn tables() -> PeerBook {
     let types = openrpc::types();
     let error = json!({ "jsonrpc": "2.0", "id": 1, "error": RpcError::example() });
     let name = |method: &MethodRow| format!("[`{0}`](#{1})", method.name, anchor(method.name));
@@ -152,7 +152,7 @@ fn tables() -> Places {
 }
 
 /// Values of the worked example.
-fn worked_example() -> Places {
+fn worked_example() -> PeerBook {
     let signed = example::signed_payment();
     let (payment, called) = (&signed.payment, example::signed_operation());
     let (payer, payee) = (payment.payer.address(), payment.payee);

@@ -2,29 +2,29 @@
 
 use super::replica_files::ReplicaFiles;
 use super::settings::{RunSettings, bootnode};
-use crate::clock::Clock;
-use crate::config::{ConfigError, Layered};
-use crate::durable;
-use crate::genesis::book::Place;
-use crate::genesis::shape::{FAUCET_DEFAULT, FAUCET_MAX};
-use crate::host::{multiaddr, socket_addr};
-use crate::join::{Names, NetworkView, Places, Records, Seek};
-use crate::member::{Front, Member, params, partners};
-use crate::process::{self, Interrupts};
 use crate::prove::child;
-use crate::replica::start::{self, StartReplica};
-use crate::rpc;
-use crate::rpc::admin::Admin;
-use crate::rpc::server;
-use crate::seat::Approvals;
-use crate::serve::FaucetKey;
-use crate::store::StoreContext;
+use smt_base::clock::Clock;
+use smt_base::config::{ConfigError, Layered};
+use smt_base::durable;
+use smt_base::host::{multiaddr, socket_addr};
+use smt_base::process::{self, Interrupts};
+use smt_genesis::address_book::Place;
+use smt_genesis::shape::{FAUCET_DEFAULT, FAUCET_MAX};
+use smt_replica::peers::{Discovery, Names, NetworkView, PeerBook, Records};
+use smt_replica::start::{self, StartReplica};
+use smt_server::member::{Front, Member, params, partners};
+
 use anyhow::{Context, bail, ensure};
 use clap::Args;
 use figment::value::Value;
 use serde_json::json;
+use smt_api::admin::Admin;
 use smt_consensus::Roster;
-use smt_gossip::swarm::{Multiaddr, PeerAddr, PeerId};
+use smt_gossip::{Multiaddr, PeerAddr, PeerId};
+use smt_replica::seat::Approvals;
+use smt_server::http::server;
+use smt_server::methods::FaucetKey;
+use smt_store::StoreContext;
 use smt_types::message::NodeId;
 use smt_types::{Committee, Genesis, ShardAddress};
 use std::collections::BTreeSet;
@@ -156,7 +156,7 @@ impl RunCommand {
     /// Anything that prevents the start, or a store that fails later.
     pub fn run(self, layered: &Layered<RunSettings>) -> anyhow::Result<ExitCode> {
         let ended = process::block_on(Some(process::half_of_cores()), serve(layered.settings(), Instant::now()));
-        rpc::end();
+        smt_server::http::end();
         ended
     }
 }
@@ -329,7 +329,7 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
     let listener = server::bind(addresses.rpc)?;
     let network = Arc::new(network);
     let book = book.map(|book| book.places).unwrap_or_default();
-    let places = Arc::new(Places::new(book.iter().map(|(node, entry)| (*node, entry.peer))));
+    let places = Arc::new(PeerBook::new(book.iter().map(|(node, entry)| (*node, entry.peer))));
     // A follower accepts loopback addresses if its bootnode has one.
     let known = book.values().map(|entry| &entry.addr).chain(bootnodes.iter().map(|entry| &entry.addr));
     let names = Arc::new(Names::new(known.chain(&addresses.announce)));
@@ -420,7 +420,7 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
         tracing::warn!("{doubt}");
     }
     let twin = member.replica().clone();
-    let seek = Seek {
+    let seek = Discovery {
         node,
         swarm: swarm.clone(),
         view: view.clone(),

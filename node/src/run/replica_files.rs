@@ -1,14 +1,14 @@
 //! Reads genesis, address book and keys and checks them against each other before anything else starts. Errors name
 //! both files that do not fit together.
 
-use crate::durable;
-use crate::genesis::book::{AddressBook, BookError, Place};
-use crate::genesis::key_file::{KeyFile, KeyFileError};
-use crate::genesis::{NetworkError, network_of};
-use crate::join::identity::{self, Identity, IdentityError};
-use crate::keys::{ReplicaSecrets, ReplicaSeeds};
+use smt_base::durable;
 use smt_consensus::Network;
-use smt_gossip::swarm::SpawnError;
+use smt_genesis::address_book::{AddressBook, BookError, Place};
+use smt_genesis::key_file::{KeyFile, KeyFileError};
+use smt_genesis::keys::{ReplicaSecrets, ReplicaSeeds};
+use smt_genesis::{NetworkError, network_of};
+use smt_gossip::SpawnError;
+use smt_replica::peers::identity::{self, Identity, IdentityError};
 use smt_types::crypto::SecretKey;
 use smt_types::genesis::MAX_GENESIS_BYTES;
 use smt_types::message::NodeId;

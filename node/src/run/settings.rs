@@ -1,15 +1,15 @@
 //! Settings of `smt-node run`.
 
-use crate::config::{Broken, Settings};
-use crate::host::is_place;
-use crate::host::socket_addr;
-use crate::join::record::{ADDRESSES_MAX, is_plain};
-use crate::join::{PROTOCOL_VERSION, PROTOCOL_VERSION_MIN};
-use crate::replica::space::DISK_RESERVE_MIB;
-use crate::rpc::RpcConfig;
 use serde::{Deserialize, Serialize};
+use smt_api::RpcConfig;
+use smt_base::config::{Broken, Settings};
+use smt_base::host::is_place;
+use smt_base::host::socket_addr;
 use smt_consensus::prune::RETAINED_MIN;
-use smt_gossip::swarm::PeerAddr;
+use smt_gossip::PeerAddr;
+use smt_replica::disk_space::DISK_RESERVE_MIB;
+use smt_replica::peers::record::{ADDRESSES_MAX, is_plain};
+use smt_replica::peers::{PROTOCOL_VERSION, PROTOCOL_VERSION_MIN};
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
@@ -142,7 +142,7 @@ pub fn bootnode(text: &str) -> Option<PeerAddr> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::config::Layered;
+    use smt_base::config::Layered;
 
     #[test]
     fn addresses_are_checked_and_the_wallets_variable_is_no_setting() {

@@ -1,10 +1,10 @@
 //! The command line of `smt-node wallet …` and `smt-node receipt …`.
 
-use super::keystore::KeyName;
-use super::secret::PassphraseSource;
-use crate::rpc::schema::WaitFor;
 use clap::{Args, Subcommand, ValueEnum};
+use smt_api::schema::WaitFor;
 use smt_types::{Amount, Digest};
+use smt_wallet::keystore::KeyName;
+use smt_wallet::secret::PassphraseSource;
 use std::path::PathBuf;
 
 /// Manage keys, send payments and fetch receipts.

@@ -1,9 +1,9 @@
 //! `smt-node zk verify-setup`.
 
 use super::files::{open, progress, refused};
-use crate::output::{Exit, Failure, Report, say};
 use clap::Args;
 use serde_json::{Value, json};
+use smt_base::output::{Exit, Failure, Report, say};
 use smt_zk::R1cs;
 use smt_zk::ceremony::{Contribution, Origin, Phase1, Zkey};
 use std::fs;

@@ -2,8 +2,8 @@
 
 use super::ceremony::VerifySetup;
 use super::exchange::{Export, Import};
-use crate::output::finish;
 use clap::{Args, Subcommand};
+use smt_base::output::finish;
 use std::process::ExitCode;
 
 /// Verify, import and export the keys that proofs of a network's state are made with.

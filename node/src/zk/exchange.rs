@@ -2,10 +2,10 @@
 
 use super::ceremony::read;
 use super::files::{create, is_free, progress};
-use super::key::NetworkKeyError;
-use crate::output::{Exit, Failure, Report};
 use clap::Args;
 use serde_json::json;
+use smt_base::output::{Exit, Failure, Report};
+use smt_genesis::network_key::NetworkKeyError;
 use smt_zk::artefacts::{self, ArtefactError, Progress};
 use smt_zk::ceremony::{self, is_insecure};
 use smt_zk::recursion;

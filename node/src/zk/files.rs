@@ -1,6 +1,6 @@
 //! Reads and writes large files with progress reports.
 
-use crate::output::{Exit, Failure, say};
+use smt_base::output::{Exit, Failure, say};
 use smt_zk::ceremony::CeremonyError;
 use std::fs::{self, File};
 use std::io::{self, BufReader, BufWriter, IsTerminal as _, Write as _};

@@ -7,8 +7,8 @@ use std::sync::{Mutex, PoisonError};
 use rocksdb::{DB, WriteBatch, WriteOptions};
 use smt_consensus::Write;
 
-use super::wal::{BATCH_HEAD, MARK_PREFIX, Mark};
-use super::{Column, StoreError};
+use crate::wal::{BATCH_HEAD, MARK_PREFIX, Mark};
+use crate::{Column, StoreError};
 
 /// Largest write set, in bytes of keys and values. RocksDB accepts up to 4 GiB. The largest cut is smaller: the core
 /// holds at most 262,144 payments of some 700 bytes outside of cuts.

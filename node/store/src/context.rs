@@ -38,7 +38,7 @@ static BACKGROUND: Once = Once::new();
 /// priority: on a busy machine, writes would stall. If this fails, RocksDB starts the threads itself.
 fn start_background_threads() {
     let start = || {
-        crate::process::lower_priority();
+        smt_base::process::lower_priority();
         if let Ok(mut env) = Env::new() {
             env.set_high_priority_background_threads(1);
             env.set_low_priority_background_threads(1);

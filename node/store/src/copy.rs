@@ -1,7 +1,7 @@
 //! Copies a store to `store.copy/` and exchanges the two, so that a change of the whole store can be tried first. Also
 //! creates filled stores in `store.part/`, so that a store is complete or does not exist.
 
-use super::{Store, StoreContext, StoreError, files};
+use crate::{Store, StoreContext, StoreError, files};
 use rocksdb::checkpoint::Checkpoint;
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 use std::fs;

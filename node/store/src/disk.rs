@@ -1,6 +1,6 @@
 //! The core's reader: the store and, above it, the writes that are not committed yet.
 
-use super::{Durability, KeyRange, Order, Store, StoreError, WriteSet};
+use crate::{Durability, KeyRange, Order, Store, StoreError, WriteSet};
 use smt_consensus::{Column, Reader, Write};
 use std::cell::RefCell;
 use std::collections::BTreeMap;

@@ -6,8 +6,8 @@ use std::io::{self, Read as _, Seek as _, Write as _};
 use std::os::unix::fs::{OpenOptionsExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 
-use super::StoreError;
-use crate::durable;
+use crate::StoreError;
+use smt_base::durable;
 
 /// The format this program writes and the newest it reads.
 pub const FORMAT_VERSION: u32 = 7;
@@ -17,11 +17,11 @@ const HEADER_BYTES_MAX: u64 = 4096;
 const TITLE: &str = "smt-node store";
 
 /// Name of the lock's file in its directory.
-pub(crate) const LOCK_FILE: &str = "lock";
+pub const LOCK_FILE: &str = "lock";
 
 /// An exclusive lock on a directory. It is released when dropped or when the process ends.
 #[derive(Debug)]
-pub(crate) struct LockFile(File);
+pub struct LockFile(File);
 
 impl Drop for LockFile {
     fn drop(&mut self) {
@@ -37,7 +37,7 @@ impl LockFile {
     ///
     /// Only the owner can access directory and file: whoever can read a file can lock it and so prevent a node from
     /// starting.
-    pub(crate) fn acquire(dir: &Path) -> Result<Self, StoreError> {
+    pub fn acquire(dir: &Path) -> Result<Self, StoreError> {
         durable::make_dir(dir).map_err(|source| StoreError::io("create the directory", dir, source))?;
         let path = dir.join(LOCK_FILE);
         let mut file = OpenOptions::new()

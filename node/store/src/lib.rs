@@ -53,7 +53,7 @@ use std::path::{Path, PathBuf};
 use rocksdb::{DB, ReadOptions};
 
 use commit::Writer;
-pub(crate) use files::{LOCK_FILE, LockFile};
+pub use files::{LOCK_FILE, LockFile};
 
 /// Counts the records of a write-ahead log or manifest, for the fuzz targets (`node/fuzz`).
 #[doc(hidden)]

@@ -18,8 +18,8 @@
 use std::fs::{self, OpenOptions};
 use std::path::{Path, PathBuf};
 
-use super::StoreError;
-use super::frames::{FRAGMENT_HEADER, Frame, fragment, walk};
+use crate::StoreError;
+use crate::frames::{FRAGMENT_HEADER, Frame, fragment, walk};
 
 const BATCH_HEADER: usize = 12;
 /// Tag of a log-only operation and the length of its payload.

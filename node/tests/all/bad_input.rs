@@ -2,8 +2,8 @@
 
 use crate::net::{Endpoint, LONG, Local, Net, Person, Process, Rng, node, seed, turn};
 use serde_json::{Value, json};
-use smt_node::rpc::schema::WaitFor;
-use smt_node::store::FORMAT_VERSION;
+use smt_api::schema::WaitFor;
+use smt_store::FORMAT_VERSION;
 use smt_types::address::Hrp;
 use smt_types::{Amount, Bounded, Canonical, Lamport, NetworkId, Payment, Seq};
 use std::fs;

@@ -1,9 +1,9 @@
 //! Checks the files that operators copy (unit, Compose file, dashboard, guide) against the program.
 use serde_json::Value;
-use smt_node::genesis::AddressBook;
-use smt_node::host::socket_addr;
-use smt_node::metrics::{self, METRICS};
-use smt_node::rpc::table::METHODS;
+use smt_api::methods::METHODS;
+use smt_base::host::socket_addr;
+use smt_genesis::AddressBook;
+use smt_server::metrics::{self, METRICS};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
@@ -48,15 +48,17 @@ fn the_dashboard_asks_for_metrics_that_are_served() {
 
 #[test]
 fn the_guide_has_the_table_of_metrics_and_no_word_that_the_program_does_not_know() {
-    let guide = file("node/OPERATING.md");
-    assert!(guide.contains(&metrics::markdown()), "renew the table in OPERATING.md:\n{}", metrics::markdown());
+    let table = metrics::markdown();
+    assert!(file("docs/reference/metrics.md").contains(&table), "renew the table in metrics.md:\n{table}");
+    let pages = ["network", "deployment", "monitoring", "storage", "seats", "upgrades", "proof-keys"];
+    let guide = pages.map(|page| file(&format!("docs/operate/{page}.md"))).concat();
     let known: BTreeSet<&str> =
         METRICS.iter().map(|metric| metric.name).chain(METHODS.iter().map(|method| method.name)).collect();
     for name in names(&guide).into_iter().filter(|name| name.starts_with("smt_") || name.starts_with("admin_")) {
         // The crate's name, in log filters; and what a group of names begins with.
         let is_known = known.contains(name) || name == "smt_node";
         let is_start = name.ends_with('_') && known.iter().any(|known| known.starts_with(name));
-        assert!(is_known || is_start, "{name} in OPERATING.md");
+        assert!(is_known || is_start, "{name} in docs/operate");
     }
     let alerts = guide.lines().filter_map(|line| line.strip_prefix("| alert: `")?.split_once('`'));
     let alerts: Vec<&str> = alerts.map(|(query, _)| query).collect();

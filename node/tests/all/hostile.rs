@@ -1,23 +1,23 @@
 //! A hostile replica with a valid identity: whatever it sends, the others keep running and paying, report it and
 //! disconnect it.
 //!
-//! `gossip/src/swarm` has the tests for unknown peers and invalid framing.
+//! `gossip/src` has the tests for unknown peers and invalid framing.
 
 use crate::join::{BALANCE, Home, Running, SEED};
 use crate::net::{Endpoint, LONG, Net, Person, Rng, eventually, seed, turn};
+use smt_api::methods::GetEvidence;
+use smt_api::schema::{Empty, Readiness, WaitFor};
 use smt_consensus::hierarchy;
-use smt_gossip::swarm::{
+use smt_genesis::keys::ReplicaSecrets;
+use smt_genesis::load_account;
+use smt_genesis::network_of;
+use smt_gossip::{
     Bytes, MESSAGE_BYTES_MAX, PeerAddr, PeerId, SwarmConfig, SwarmEvent, SwarmHandle, keypair_from_seed, spawn,
 };
-use smt_node::genesis::load_account;
-use smt_node::genesis::network_of;
-use smt_node::join::{Doorkeeper, Places, tag};
-use smt_node::keys::ReplicaSecrets;
 use smt_node::prove::source::{at_epoch, header};
-use smt_node::rpc::schema::{Empty, Readiness, WaitFor};
-use smt_node::rpc::table::GetEvidence;
 use smt_node::run::replica_files::read_genesis;
-use smt_node::sync;
+use smt_replica::peers::{Authenticator, PeerBook, tag};
+use smt_replica::sync;
 use smt_types::batch::BatchHeader;
 use smt_types::cut::{CutVote, Phase, ViewChange};
 use smt_types::header::CertifiedHeader;
@@ -48,7 +48,8 @@ impl Attacker {
         let keypair = keypair_from_seed(&mut secrets.identity_seed()).unwrap();
         let (id, committee) = (network.id, network.committee(me.shard).unwrap().clone());
         let network = Arc::new(network);
-        let door = Doorkeeper::new(me, Box::new(secrets.clone()), genesis_hash, network, Arc::new(Places::default()));
+        let door =
+            Authenticator::new(me, Box::new(secrets.clone()), genesis_hash, network, Arc::new(PeerBook::default()));
         let config = SwarmConfig::loopback(keypair, tag(id, genesis_hash), Arc::new(door), &[]);
         let (swarm, mut events) = spawn(config).await.unwrap();
         victims.iter().for_each(|victim| swarm.add_peer(victim.clone()));

@@ -3,7 +3,7 @@
 use crate::net::{Local, Net, turn};
 use crate::prover::{Prover, Reader, wait_proven};
 use serde_json::{Value, json};
-use smt_node::rpc::schema::WaitFor;
+use smt_api::schema::WaitFor;
 use smt_types::{Canonical as _, PaymentId, SnapshotHeader};
 use smt_verify::PROOF_FILE_BYTES;
 use std::fs;

@@ -29,7 +29,7 @@ mod paynode;
 mod preload;
 #[path = "../support/prover.rs"]
 mod prover;
-#[path = "../../../zk/tests/common/trapdoor.rs"]
+#[path = "../../../zk/tests/all/trapdoor.rs"]
 mod trapdoor;
 
 mod bad_input;
@@ -55,6 +55,7 @@ mod objects_guide;
 mod operate;
 mod pruning;
 mod rpc_server;
+mod settings;
 mod store_errors;
 mod store_power_loss;
 mod store_space;

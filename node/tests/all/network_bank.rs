@@ -1,8 +1,8 @@
 //! Ten thousand payments among all shards, while the totals are checked all the time.
 
 use crate::net::{Endpoint, LONG, Local, Net, Person, Rng, eventually, seed, turn, wire};
-use smt_node::rpc::schema::{SubmitTransactions, WaitFor};
-use smt_node::rpc::table::SubmitTransactions as SubmitAll;
+use smt_api::methods::SubmitTransactions as SubmitAll;
+use smt_api::schema::{SubmitTransactions, WaitFor};
 use smt_types::{PaymentId, SignedPayment};
 use std::collections::BTreeMap;
 use std::sync::Mutex;

@@ -3,12 +3,12 @@
 use crate::net::{self, Endpoint, LONG, Local, Net, Process, eventually, turn, wire};
 use futures::{SinkExt, StreamExt};
 use serde_json::{Value, json};
-use smt_node::rpc::schema::{
+use smt_api::methods::{GetCounters, GetTransactions, SubmitTransactions as SubmitAll};
+use smt_api::schema::{
     ByIds, Counters, Empty, Stage, SubmitOutcome, SubmitTransactions, SubmittedAll, Transaction, WaitFor,
 };
-use smt_node::rpc::table::{GetCounters, GetTransactions, SubmitTransactions as SubmitAll};
-use smt_node::rpc::wire::{Hex32, HexBytes};
-use smt_node::rpc::{ClientError, ErrorKind};
+use smt_api::wire::{Hex32, HexBytes};
+use smt_api::{ClientError, ErrorKind};
 use smt_types::{NetworkId, PaymentId, SignedPayment};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -290,7 +290,7 @@ fn a_flood_is_answered_payment_by_payment_and_the_replica_goes_on() {
         let floods: Vec<_> = (0..CONNECTIONS)
             .map(|_| {
                 scope.spawn(|| {
-                    let client = smt_node::rpc::Client::new(entry.client.url());
+                    let client = smt_api::Client::new(entry.client.url());
                     let mine = Endpoint { node: entry.node, client };
                     loop {
                         let turn = next.fetch_add(1_000, Ordering::Relaxed);
@@ -306,7 +306,7 @@ fn a_flood_is_answered_payment_by_payment_and_the_replica_goes_on() {
                         let outcomes = match mine.client.call::<SubmitAll>(&params) {
                             Ok(reply) => reply.outcomes,
                             // No room for any of them: the call is refused unread.
-                            Err(smt_node::rpc::ClientError::Rpc(error)) if error.kind == ErrorKind::Overloaded => {
+                            Err(smt_api::ClientError::Rpc(error)) if error.kind == ErrorKind::Overloaded => {
                                 assert!(error.retryable);
                                 answered.fetch_add(call.len(), Ordering::Relaxed);
                                 overloaded.fetch_add(call.len(), Ordering::Relaxed);
@@ -388,7 +388,7 @@ fn payments_in_order_outlast_a_process_that_stands_still() {
         let clients: Vec<_> = payments
             .iter()
             .map(|payments| {
-                let mine = Endpoint { node: entry.node, client: smt_node::rpc::Client::new(entry.client.url()) };
+                let mine = Endpoint { node: entry.node, client: smt_api::Client::new(entry.client.url()) };
                 scope.spawn(move || {
                     let mut open: Vec<&SignedPayment> = payments.iter().collect();
                     while !open.is_empty() {

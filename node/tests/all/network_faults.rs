@@ -1,8 +1,8 @@
 //! Replicas stop and restart while payments continue.
 
 use crate::net::{LONG, Local, eventually, node, turn};
-use smt_node::rpc::ErrorKind;
-use smt_node::rpc::schema::WaitFor;
+use smt_api::ErrorKind;
+use smt_api::schema::WaitFor;
 use smt_types::message::NodeId;
 use std::time::Instant;
 
@@ -66,16 +66,12 @@ fn any_one_replica_may_stop_and_come_back() {
             (paid_near, paid_far, got) = (paid_near + 1, paid_far + 1, got + 1);
         }
         // The faucet answers although one of the shard's replicas, perhaps the one that would pay, is gone.
-        let wish = smt_node::rpc::schema::Faucet {
-            address: far_payee.text(),
-            amount: None,
-            wait: None,
-            timeout_ms: Some(20_000),
-        };
+        let wish =
+            smt_api::schema::Faucet { address: far_payee.text(), amount: None, wait: None, timeout_ms: Some(20_000) };
         for endpoint in net.endpoints.iter().filter(|endpoint| endpoint.node != victim).take(4) {
             endpoint
                 .client
-                .call::<smt_node::rpc::table::CallFaucet>(&wish)
+                .call::<smt_api::methods::CallFaucet>(&wish)
                 .unwrap_or_else(|error| panic!("{}: {error}", endpoint.node));
         }
         local.resume(victim);

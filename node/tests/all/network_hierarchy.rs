@@ -2,9 +2,9 @@
 
 use crate::join::{Home, Network, SEED};
 use crate::net::{Endpoint, LONG, Net, Process, eventually, turn};
-use smt_node::rpc::schema::{GlobalCut, GlobalCutQuery, SnapshotQuery, WaitFor};
-use smt_node::rpc::table::{GetGlobalCut, GetSnapshot};
-use smt_node::rpc::wire::Decimal;
+use smt_api::methods::{GetGlobalCut, GetSnapshot};
+use smt_api::schema::{GlobalCut, GlobalCutQuery, SnapshotQuery, WaitFor};
+use smt_api::wire::Decimal;
 use smt_types::ShardAddress;
 use smt_types::message::NodeId;
 use std::time::Duration;

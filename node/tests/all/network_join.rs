@@ -2,7 +2,7 @@
 
 use crate::join::{BALANCE, HERE, Home, Network, Running, SEED, pay, smt};
 use crate::net::{Endpoint, LONG, Net, Process, eventually, node, turn};
-use smt_node::genesis::{KeyFile, load_account};
+use smt_genesis::{KeyFile, load_account};
 use smt_types::ShardAddress;
 
 #[test]

@@ -5,9 +5,9 @@ use crate::net::{Caller, Endpoint, LONG, Local, Net, Person, Process, Rng, event
 use crate::network_programs::{module, object, publish};
 use ciborium::Value;
 use serde_json::json;
-use smt_node::rpc::schema::{ByAddress, Direction, OperationQuery, OperationsQuery, Origin, WaitFor};
-use smt_node::rpc::table;
-use smt_node::rpc::wire::AddressText;
+use smt_api::methods;
+use smt_api::schema::{ByAddress, Direction, OperationQuery, OperationsQuery, Origin, WaitFor};
+use smt_api::wire::AddressText;
 use smt_types::{Address, Bounded, Payment, ShardAddress, SignedPayment};
 use std::time::{Duration, Instant, SystemTime};
 
@@ -34,7 +34,7 @@ fn caller(endpoint: &Endpoint, person: &Person, object: &AddressText) -> Caller 
 }
 
 fn balance(endpoint: &Endpoint, address: &AddressText) -> u64 {
-    let ask = || endpoint.client.call::<table::GetAccount>(&ByAddress { address: address.clone() });
+    let ask = || endpoint.client.call::<methods::GetAccount>(&ByAddress { address: address.clone() });
     eventually("an account", LONG, ask).balance.0
 }
 
@@ -74,7 +74,7 @@ fn an_escrow_between_two_shards_is_paid_released_and_refunded_by_itself() {
     expect((json!("Refunded"), 0), || (stage("1"), balance(at, &escrow)));
 
     let query = OperationsQuery { object: escrow.clone(), from: None, limit: None };
-    let all = eventually("operations", LONG, || at.client.call::<table::GetOperations>(&query)).operations;
+    let all = eventually("operations", LONG, || at.client.call::<methods::GetOperations>(&query)).operations;
     let found: Vec<_> =
         all.iter().map(|ran| (ran.origin, ran.sent.as_ref().map_or(0, |sent| sent[0].amount.0))).collect();
     let (signed, paid) = (Origin::Signed, Origin::Payment);
@@ -82,12 +82,12 @@ fn an_escrow_between_two_shards_is_paid_released_and_refunded_by_itself() {
         found,
         [(signed, 0), (paid, 99), (paid, 0), (signed, 100), (signed, 0), (paid, 0), (Origin::Schedule, 70)]
     );
-    let by_id = at.client.call::<table::GetOperation>(&OperationQuery { id: all[6].id, object: None }).unwrap();
+    let by_id = at.client.call::<methods::GetOperation>(&OperationQuery { id: all[6].id, object: None }).unwrap();
     let replayed = object(at, &wallet, &["replay", &escrow.0, &by_id.ordinal.to_string()]);
     assert!(by_id.ordinal == all[6].ordinal && replayed["touched"][0].is_object(), "{replayed}");
     let history = |address: AddressText, direction| {
         let query = serde_json::from_value(json!({ "address": address })).unwrap();
-        let entries = at.client.call::<table::GetAccountHistory>(&query).unwrap().entries.into_iter();
+        let entries = at.client.call::<methods::GetAccountHistory>(&query).unwrap().entries.into_iter();
         entries.filter(|row| row.direction == direction).map(|row| (row.amount.0, row.memo.0[0])).collect::<Vec<_>>()
     };
     assert_eq!(history(seller.text(), Direction::In), [(100, b'0')]);

@@ -4,13 +4,11 @@ use crate::join::{BALANCE, Home, Network, SEED};
 use crate::net::{Caller, Endpoint, LONG, Local, Rng, cbor, eventually, from_cbor, seed, turn};
 use futures::{SinkExt as _, StreamExt as _};
 use serde_json::{Value, json};
+use smt_api::ErrorKind;
+use smt_api::methods;
+use smt_api::schema::{CallerQuery, ObjectProofQuery, OperationQuery, OperationsQuery, ReadObject, SubmitOperation};
+use smt_api::wire::{AddressText, Decimal, Hex32, HexBytes};
 use smt_ledger::{MAX_OBJECT_PROOF_BYTES, ObjectProof};
-use smt_node::rpc::ErrorKind;
-use smt_node::rpc::schema::{
-    CallerQuery, ObjectProofQuery, OperationQuery, OperationsQuery, ReadObject, SubmitOperation,
-};
-use smt_node::rpc::table;
-use smt_node::rpc::wire::{AddressText, Decimal, Hex32, HexBytes};
 use smt_types::address::Hrp;
 use smt_types::{Address, Canonical, NetworkId, ShardAddress, SignedOperation, SnapshotHeader};
 use std::collections::BTreeMap;
@@ -22,7 +20,7 @@ fn history(endpoint: &Endpoint, object: &AddressText) -> Vec<(u64, Hex32, Option
     let (mut all, mut next) = (Vec::new(), Decimal(0));
     loop {
         let query = OperationsQuery { object: object.clone(), from: Some(next), limit: Some(7) };
-        let page = endpoint.client.call::<table::GetOperations>(&query).unwrap();
+        let page = endpoint.client.call::<methods::GetOperations>(&query).unwrap();
         all.extend(page.operations.into_iter().map(|operation| (operation.ordinal.0, operation.id, operation.answer)));
         if page.next == next {
             return all;
@@ -104,11 +102,11 @@ fn an_operation_runs_once_and_its_effect_can_be_proven() {
             read: None,
             after: Some(Decimal(after)),
         };
-        let found = endpoint.client.call::<table::ReadObject>(&query).unwrap();
+        let found = endpoint.client.call::<methods::ReadObject>(&query).unwrap();
         assert!(found.ordinal.0 >= after);
         assert_eq!(from_cbor(&found.answer), number.to_string());
     }
-    let record = far.client.call::<table::GetOperation>(&OperationQuery {
+    let record = far.client.call::<methods::GetOperation>(&OperationQuery {
         object: Some(object.clone()),
         id: signed.operation.id().0.into(),
     });
@@ -119,7 +117,7 @@ fn an_operation_runs_once_and_its_effect_can_be_proven() {
     for (key, value) in [("n", Some("14")), ("m", None)] {
         let query = ObjectProofQuery { object: object.clone(), key: key.as_bytes().to_vec().into() };
         eventually("a cut has the last operation", LONG, || {
-            let proof = far.client.call::<table::GetObjectProof>(&query).map_err(|error| error.to_string())?;
+            let proof = far.client.call::<methods::GetObjectProof>(&query).map_err(|error| error.to_string())?;
             let header = SnapshotHeader::from_bytes(&proof.header.0, 4096).unwrap();
             let shown = ObjectProof::from_bytes(&proof.proof.0, MAX_OBJECT_PROOF_BYTES).unwrap();
             let shown = shown.verify(&header, &address, key.as_bytes()).unwrap().map(<[u8]>::to_vec);
@@ -149,7 +147,7 @@ fn each_mistake_has_an_error_of_its_own() {
     forged.signature.0[3] ^= 1;
     assert_eq!(kind(&forged), ErrorKind::BadSignature);
     let long = SubmitOperation { operation: HexBytes(vec![1; 9_000]), timeout_ms: None };
-    let long = endpoint.client.call::<table::SubmitOperation>(&long).unwrap_err();
+    let long = endpoint.client.call::<methods::SubmitOperation>(&long).unwrap_err();
     assert_eq!(long.kind(), Some(ErrorKind::OperationTooLong));
     // These use their seqs up.
     let mut failed = |change: &dyn Fn(&mut smt_types::Operation)| {
@@ -166,7 +164,7 @@ fn each_mistake_has_an_error_of_its_own() {
     let add = |operation: &mut smt_types::Operation| (operation.method, operation.arguments) = (3, number.clone());
     assert_eq!(failed(&add), ErrorKind::Refused);
     let query = CallerQuery { object: caller.object.clone(), caller: Hex32(*caller.key.public().as_bytes()) };
-    assert_eq!(endpoint.client.call::<table::GetCaller>(&query).unwrap().next_seq.0, 5);
+    assert_eq!(endpoint.client.call::<methods::GetCaller>(&query).unwrap().next_seq.0, 5);
 
     // A network that was made without objects.
     let home = Home::made("1", 3, SEED, 300, &["--payments-only"]);
@@ -178,7 +176,7 @@ fn each_mistake_has_an_error_of_its_own() {
     let refused = payments.endpoints[0].operate(&stranger.sign("get", &json!(["n"]))).unwrap_err();
     assert_eq!(refused.kind(), Some(ErrorKind::NoObjects));
     let [alice, bob] = payments.pair(ShardAddress::ROOT);
-    payments.endpoints[0].pay(&payments.sign(&alice, 0, &bob, 5), smt_node::rpc::schema::WaitFor::Snapshotted);
+    payments.endpoints[0].pay(&payments.sign(&alice, 0, &bob, 5), smt_api::schema::WaitFor::Snapshotted);
     payments.endpoints[1].expect_account(&bob, BALANCE + 5, 0);
 }
 

@@ -1,10 +1,10 @@
 //! First steps: start a network and pay, with the typed client, with a raw HTTP request, and across shards.
 
 use crate::net::{self, Endpoint, LONG, Local, Net, Person, Process, Rng, eventually, seed, turn, wire};
+use smt_api::methods::{CallFaucet, GetAccountHistory, GetProof};
+use smt_api::schema::{self, Stage, WaitFor};
+use smt_api::wire::Decimal;
 use smt_ledger::{AccountProof, MAX_ACCOUNT_PROOF_BYTES};
-use smt_node::rpc::schema::{self, Stage, WaitFor};
-use smt_node::rpc::table::{CallFaucet, GetAccountHistory, GetProof};
-use smt_node::rpc::wire::Decimal;
 use smt_types::{Canonical, RealChecker, ReplicaIndex, SignedPayment, SnapshotHeader};
 use std::collections::BTreeSet;
 use std::io::{Read as _, Write as _};
@@ -115,7 +115,7 @@ fn a_receipt_verifies_offline_and_no_flipped_bit_does() {
         wait: Some(WaitFor::Final),
         timeout_ms: Some(30_000),
     };
-    let reply = net.endpoints[0].client.call::<smt_node::rpc::table::SubmitTransactions>(&params).unwrap();
+    let reply = net.endpoints[0].client.call::<smt_api::methods::SubmitTransactions>(&params).unwrap();
     for (signed, outcome) in payments.iter().zip(&reply.outcomes) {
         net.check_final(signed, outcome.result.as_ref().unwrap_or_else(|| panic!("{outcome:?}")));
     }
@@ -195,7 +195,7 @@ fn every_endpoint_serves_every_shard() {
             proven(net, endpoint, payer);
             // The faucet pays an account of this shard that nobody has heard of.
             let newcomer = Person::in_shard(&mut rng, *shard);
-            assert_eq!(endpoint.account(&newcomer).unwrap_err().kind(), Some(smt_node::rpc::ErrorKind::UnknownAccount));
+            assert_eq!(endpoint.account(&newcomer).unwrap_err().kind(), Some(smt_api::ErrorKind::UnknownAccount));
             let wish = schema::Faucet {
                 address: newcomer.text(),
                 amount: Some(Decimal(777)),
@@ -257,7 +257,7 @@ fn many_ask_one_faucet_at_once() {
         }
     });
     for person in &people {
-        net.endpoints[0].expect_account(person, smt_node::genesis::shape::FAUCET_DEFAULT, 0);
+        net.endpoints[0].expect_account(person, smt_genesis::shape::FAUCET_DEFAULT, 0);
     }
 }
 

@@ -2,8 +2,8 @@
 
 use crate::dropsync;
 use crate::net::{Endpoint, LONG, Net, Person, Process, node, turn};
-use smt_node::genesis::{AddressBook, KeyFile, load_account};
-use smt_node::rpc::schema::WaitFor;
+use smt_api::schema::WaitFor;
+use smt_genesis::{AddressBook, KeyFile, load_account};
 use smt_types::ShardAddress;
 use smt_types::message::NodeId;
 use std::collections::BTreeMap;

@@ -3,10 +3,10 @@
 use crate::net::{Caller, Endpoint, LONG, Local, Rng, eventually, from_cbor, seed, turn};
 use futures::{SinkExt as _, StreamExt as _};
 use serde_json::{Value, json};
-use smt_node::rpc::ErrorKind;
-use smt_node::rpc::schema::{ObjectQuery, ObjectStateQuery, WaitFor};
-use smt_node::rpc::table;
-use smt_node::rpc::wire::{AddressText, HexBytes};
+use smt_api::ErrorKind;
+use smt_api::methods;
+use smt_api::schema::{ObjectQuery, ObjectStateQuery, WaitFor};
+use smt_api::wire::{AddressText, HexBytes};
 use smt_types::ShardAddress;
 use std::path::PathBuf;
 use std::process::Command;
@@ -43,7 +43,7 @@ fn entries(endpoint: &Endpoint, object: &AddressText, field: &str) -> usize {
     let (mut count, mut after) = (0, None);
     loop {
         let query = ObjectStateQuery { object: object.clone(), after };
-        let page = endpoint.client.call::<table::GetObjectState>(&query).unwrap().entries;
+        let page = endpoint.client.call::<methods::GetObjectState>(&query).unwrap().entries;
         let Some(last) = page.last() else { return count };
         after = Some(last.key.clone());
         count += page.iter().filter(|entry| entry.key.0.starts_with(field.as_bytes())).count();
@@ -163,7 +163,7 @@ fn a_live_upgrade_converts_all_names_while_people_watch() {
             left => Err(format!("{left} names are left")),
         });
         assert_eq!(entries(endpoint, &room, "profiles\0"), names);
-        let info = endpoint.client.call::<table::GetObject>(&ObjectQuery { object: room.clone() }).unwrap();
+        let info = endpoint.client.call::<methods::GetObject>(&ObjectQuery { object: room.clone() }).unwrap();
         assert_eq!(info.upgrade_error, None);
     }
     net.check_same_history(1);

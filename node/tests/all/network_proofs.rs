@@ -5,14 +5,14 @@ use crate::join::{Home, Network, Running, SEED, smt};
 use crate::net::{self, Caller, Endpoint, LONG, Local, Net, Person, Rng, eventually, turn};
 use crate::prover::{Prover, Reader, wait_proven};
 use serde_json::json;
+use smt_api::ClientError;
+use smt_api::error::ErrorKind;
+use smt_api::methods;
+use smt_api::schema::{ByAddress, GlobalProof, GlobalProofQuery, SubmitGlobalProof, TakenGlobalProof, WaitFor};
+use smt_api::stage::Stage;
+use smt_api::wire::HexBytes;
 use smt_node::prove::child::provable;
 use smt_node::prove::source::Source;
-use smt_node::rpc::ClientError;
-use smt_node::rpc::error::ErrorKind;
-use smt_node::rpc::schema::{ByAddress, GlobalProof, GlobalProofQuery, SubmitGlobalProof, TakenGlobalProof, WaitFor};
-use smt_node::rpc::stage::Stage;
-use smt_node::rpc::table;
-use smt_node::rpc::wire::HexBytes;
 use smt_types::crypto::Field;
 use smt_types::message::NodeId;
 use smt_types::{Canonical as _, Purpose, ShardAddress, SnapshotHeader};
@@ -22,7 +22,7 @@ const GENESIS: &[u8; smt_verify::PROOF_FILE_BYTES] = include_bytes!("../vectors/
 
 fn submit(endpoint: &net::Endpoint, bundle: &[u8], headers: &[HexBytes]) -> Result<bool, ClientError> {
     let params = SubmitGlobalProof { bundle: HexBytes(bundle.to_vec()), headers: headers.to_vec() };
-    endpoint.client.call::<table::SubmitGlobalProof>(&params).map(|TakenGlobalProof { newest }| newest)
+    endpoint.client.call::<methods::SubmitGlobalProof>(&params).map(|TakenGlobalProof { newest }| newest)
 }
 
 #[test]
@@ -31,7 +31,7 @@ fn a_proof_reaches_every_replica_and_shows_accounts() {
     let mut local = Local::start(3, 3, 1000);
     let net = local.net.clone();
     let newest = |endpoint: &net::Endpoint| {
-        endpoint.client.call::<table::GetGlobalProof>(&GlobalProofQuery { headers: Some(true) })
+        endpoint.client.call::<methods::GetGlobalProof>(&GlobalProofQuery { headers: Some(true) })
     };
     let (first, last) = (&net.endpoints[0], net.endpoints.last().unwrap());
     assert_eq!(newest(first).unwrap_err().kind(), Some(ErrorKind::NotYet));
@@ -60,7 +60,7 @@ fn a_proof_reaches_every_replica_and_shows_accounts() {
     let genesis = first.info().unwrap().genesis_hash.0;
     for person in &net.people {
         let params = ByAddress { address: person.text() };
-        let file = last.client.call::<table::GetProof>(&params).unwrap().light.unwrap().0;
+        let file = last.client.call::<methods::GetProof>(&params).unwrap().light.unwrap().0;
         assert!(file.len() <= 4096, "{} bytes", file.len());
         let account = smt_verify::verify_development(&file, &genesis).unwrap().path.unwrap().shown.account().unwrap();
         assert_eq!((account.address, account.entry), (person.address.0, Some((net.start_balance, 0))));
@@ -254,10 +254,10 @@ fn a_follower_gets_proofs_and_a_late_replica_does_not_wait_for_a_dead_shard() {
 fn networks_without_proofs_say_why() {
     let _turn = turn();
     let local = Local::start(1, 3, 1000);
-    let answer = local.net.endpoints[0].client.call::<table::GetGlobalProof>(&GlobalProofQuery { headers: None });
+    let answer = local.net.endpoints[0].client.call::<methods::GetGlobalProof>(&GlobalProofQuery { headers: None });
     assert_eq!(answer.unwrap_err().kind(), Some(ErrorKind::NotAvailable));
 
-    let genesis = |shards| smt_node::genesis::Shape::new(shards, 3, 7, 1000).genesis();
+    let genesis = |shards| smt_genesis::Shape::new(shards, 3, 7, 1000).genesis();
     let empty = tempfile::tempdir().unwrap();
     assert!(
         provable(&genesis(1), Some(empty.path())).unwrap_err().contains("there is no development key for 1 shards")

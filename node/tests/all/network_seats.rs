@@ -1,4 +1,4 @@
-//! Seats get new keys and shards new rules, in networks of processes. The procedures are the commands that `OPERATING.md` prints.
+//! Seats get new keys and shards new rules, in networks of processes. The procedures are the commands of `docs/operate/seats.md`.
 //!
 //! In its blocks, `who$ command` is a command, and the lines below it are its output, where `…` stands for anything.
 
@@ -9,13 +9,13 @@ use crate::network_processes::free_ports;
 use crate::objects_guide::is_as;
 use crate::prover::{Prover, Reader, wait_proven};
 use serde_json::json;
-use smt_node::genesis::{KeyFile, load_account};
-use smt_node::rpc::admin::Admin;
-use smt_node::rpc::error::ErrorKind;
-use smt_node::rpc::schema::{Empty, Readiness, Seats, WaitFor};
-use smt_node::rpc::table::{GetEvidence, GetSeats};
-use smt_node::seat::approvals::Name;
-use smt_node::seat::{Approvals, Fingerprint, Request};
+use smt_api::admin::Admin;
+use smt_api::error::ErrorKind;
+use smt_api::methods::{GetEvidence, GetSeats};
+use smt_api::schema::{Empty, Readiness, Seats, WaitFor};
+use smt_genesis::{KeyFile, load_account};
+use smt_replica::seat::approvals::Name;
+use smt_replica::seat::{Approvals, Fingerprint, Request};
 use smt_types::address::Hrp;
 use smt_types::crypto::SecretKey;
 use smt_types::message::NodeId;
@@ -27,7 +27,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-const GUIDE: &str = include_str!("../../OPERATING.md");
+const GUIDE: &str = include_str!("../../../docs/operate/seats.md");
 const BALANCE: u64 = 1_000_000_000;
 
 /// A network whose operators share one working directory. Machines go by the names of their state directories.
@@ -159,7 +159,7 @@ impl Site {
 
     /// Runs the commands of a section of the guide. `who` has the machines for each word before `$`; `shard` takes the place of shard 0.
     fn follow_guide(&mut self, section: &str, shard: &str, who: &[(&str, &[&str])]) {
-        let block = GUIDE.split_once(&format!("### {section}\n")).unwrap().1.split_once("```sh\n").unwrap().1;
+        let block = GUIDE.split_once(&format!("## {section}\n")).unwrap().1.split_once("```sh\n").unwrap().1;
         let block = block.split_once("```").unwrap().0;
         let block = block.replace(" 0-", &format!(" {shard}-")).replace(" 0/", &format!(" {shard}/"));
         assert!(block.lines().count() <= 10, "{block}");

@@ -5,20 +5,18 @@ use crate::join::{self, BALANCE, Home, Network, Running, SEED, pay};
 use crate::net::{Caller, Endpoint, LONG, Process, eventually, turn};
 use crate::pruning::{RETAINED, wait_pruned};
 use serde_json::json;
+use smt_api::ErrorKind;
+use smt_api::methods::GetProof;
+use smt_api::schema::{ByAddress, NodeInfo, Readiness, Stage, WaitFor};
 use smt_consensus::Ledger as _;
-use smt_gossip::swarm::{
-    Admission, Bytes, Challenge, PeerAddr, PeerRole, SwarmConfig, SwarmEvent, keypair_from_seed, spawn,
-};
+use smt_genesis::KeyFile;
+use smt_genesis::network_of;
+use smt_gossip::{Admission, Bytes, Challenge, PeerAddr, PeerRole, SwarmConfig, SwarmEvent, keypair_from_seed, spawn};
 use smt_ledger::{AccountProof, MAX_ACCOUNT_PROOF_BYTES, ShardLedger};
-use smt_node::genesis::KeyFile;
-use smt_node::genesis::network_of;
-use smt_node::join::tag;
-use smt_node::rpc::ErrorKind;
-use smt_node::rpc::schema::{ByAddress, NodeInfo, Readiness, Stage, WaitFor};
-use smt_node::rpc::table::GetProof;
 use smt_node::run::replica_files::read_genesis;
-use smt_node::store::disk::Committed;
-use smt_node::store::{Store, StoreContext};
+use smt_replica::peers::tag;
+use smt_store::disk::Committed;
+use smt_store::{Store, StoreContext};
 use smt_types::message::NodeId;
 use smt_types::{Canonical, ShardAddress, SnapshotHeader};
 use std::collections::BTreeMap;
@@ -214,7 +212,7 @@ fn two_live_nodes_with_one_consensus_key_both_stop_voting() {
     wait_silent(&first, "this replica");
     // The others are a quorum, and nobody has signed two things.
     pay(&net, nodes[0], &alice, 1, &bob);
-    let evidence = net.at(nodes[0]).client.call::<smt_node::rpc::table::GetEvidence>(&smt_node::rpc::schema::Empty {});
+    let evidence = net.at(nodes[0]).client.call::<smt_api::methods::GetEvidence>(&smt_api::schema::Empty {});
     assert!(evidence.unwrap().records.is_empty());
 }
 

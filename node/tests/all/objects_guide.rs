@@ -1,16 +1,23 @@
-//! Runs what `OBJECTS.md` prints.
+//! Runs the commands of the guides in `docs/build`, one page after another in one shell.
 //!
 //! In blocks of `sh`, a line that begins with `$ ` is a command, and those below it are its output, where `…` stands for anything. A block of `rust` or
 //! `ts` whose first line is a comment with a path is written to that file. Blocks below an HTML comment are tested elsewhere.
 
 use crate::net::{Local, turn};
-use smt_node::genesis::shape::Shape;
+use smt_genesis::shape::Shape;
 use smt_types::ShardAddress;
 use std::fmt::Write as _;
 use std::path::Path;
 use std::process::Command;
 
-const GUIDE: &str = include_str!("../../OBJECTS.md");
+const GUIDE: &str = concat!(
+    include_str!("../../../docs/build/programs.md"),
+    include_str!("../../../docs/build/money-and-messages.md"),
+    include_str!("../../../docs/build/typescript.md"),
+    include_str!("../../../docs/build/python.md"),
+    include_str!("../../../docs/build/rust.md"),
+    include_str!("../../../docs/build/upgrades.md"),
+);
 
 /// Commands with what they print, and the script that runs them.
 #[derive(Default)]

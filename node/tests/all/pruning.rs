@@ -3,10 +3,10 @@
 
 use crate::join::{BALANCE, Home, Network, Running, SEED, pay, smt};
 use crate::net::{Endpoint, LONG, Rng, eventually, seed, turn};
-use smt_node::rpc::client::ClientError;
-use smt_node::rpc::error::{ErrorKind, RpcError};
-use smt_node::rpc::schema::{AccountHistory, ByAddress, WaitFor};
-use smt_node::rpc::table::{GetAccountHistory, GetProof};
+use smt_api::client::ClientError;
+use smt_api::error::{ErrorKind, RpcError};
+use smt_api::methods::{GetAccountHistory, GetProof};
+use smt_api::schema::{AccountHistory, ByAddress, WaitFor};
 use smt_types::message::NodeId;
 use smt_types::{Digest, PaymentId, ShardAddress};
 use std::collections::BTreeMap;

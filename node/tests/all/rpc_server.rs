@@ -3,15 +3,14 @@ use futures::{SinkExt, StreamExt};
 use proptest::prelude::*;
 use proptest::test_runner::{RngAlgorithm, TestRng, TestRunner};
 use serde_json::{Value, json};
-use smt_node::metrics::{self, METRICS, Sample};
-use smt_node::rpc::describe::Describe;
-use smt_node::rpc::schema::{self, Event, Readiness, Topic, WaitFor};
-use smt_node::rpc::table::{self, GetAccount, GetNodeInfo, METHODS, Permission, SubmitTransaction};
-use smt_node::rpc::traffic::TrafficSample;
-use smt_node::rpc::wire::{AddressText, Hex32, HexBytes};
-use smt_node::rpc::{
-    Backend, BindError, Client, ClientError, ErrorKind, EventSink, Health, RpcConfig, RpcError, Server, bind,
-};
+use smt_api::describe::Describe;
+use smt_api::methods::{self, GetAccount, GetNodeInfo, METHODS, Permission, SubmitTransaction};
+use smt_api::schema::{self, Event, Readiness, Topic, WaitFor};
+use smt_api::traffic::TrafficSample;
+use smt_api::wire::{AddressText, Hex32, HexBytes};
+use smt_api::{Backend, Client, ClientError, ErrorKind, EventSink, Health, RpcConfig, RpcError};
+use smt_server::http::{BindError, Server, bind};
+use smt_server::metrics::{self, METRICS, Sample};
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -308,11 +307,14 @@ async fn every_method_of_the_table_is_served_and_takes_its_example() {
 
 #[test]
 fn rpc_md_is_generated_from_the_table() {
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/RPC.md");
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/rpc.md");
     let written = std::fs::read_to_string(path).unwrap();
-    let generated = smt_node::rpc::doc::markdown();
+    let generated = smt_node::reference::rpc::markdown();
     let line = written.lines().zip(generated.lines()).position(|(a, b)| a != b);
-    assert!(written == generated, "RPC.md differs from line {line:?} on: run `smt-node rpc-doc > node/RPC.md`");
+    assert!(
+        written == generated,
+        "RPC.md differs from line {line:?} on: run `smt-node rpc-doc > docs/reference/rpc.md`"
+    );
     for row in METHODS {
         assert!(written.contains(&format!("### `{}`", row.name)), "{}", row.name);
     }
@@ -975,13 +977,13 @@ async fn client_reads_replies_and_errors() {
         other => panic!("{other:?}"),
     }
     let unsent = schema::ById { id: Hex32([9; 32]) };
-    assert!(client.call::<table::GetReceipt>(&unsent).is_ok());
+    assert!(client.call::<methods::GetReceipt>(&unsent).is_ok());
     let many = schema::SubmitTransactions {
         payments: vec![HexBytes(vec![1]), HexBytes(Vec::new())],
         wait: None,
         timeout_ms: None,
     };
-    let outcomes = client.call::<table::SubmitTransactions>(&many).unwrap().outcomes;
+    let outcomes = client.call::<methods::SubmitTransactions>(&many).unwrap().outcomes;
     assert!(outcomes[0].result.is_some() && outcomes[0].error.is_none());
     assert_eq!(outcomes[1].error.as_ref().map(|error| error.kind), Some(ErrorKind::BadEncoding));
     let listener = bind("127.0.0.1:0".parse().unwrap()).unwrap();

@@ -1,8 +1,10 @@
-//! Tests with the settings of `smt-node dev`.
-#![allow(clippy::unwrap_used, reason = "tests")]
-use super::*;
-use crate::dev::DevSettings;
-use crate::rpc::RpcConfig;
+//! Layers of settings, tried with those of `smt-node dev`.
+use figment::value::Value;
+use smt_api::RpcConfig;
+use smt_base::config::*;
+use smt_node::dev::DevSettings;
+use std::ffi::OsString;
+use std::path::Path;
 
 fn vars(list: &[(&str, &str)]) -> Vec<(OsString, OsString)> {
     list.iter().map(|(name, value)| ((*name).into(), (*value).into())).collect()

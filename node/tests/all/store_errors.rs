@@ -3,7 +3,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use smt_node::store::{
+use smt_store::{
     Column, Durability, FORMAT_VERSION, KeyRange, MAX_WRITE_SET_BYTES, Order, Store, StoreContext, StoreError, WriteSet,
 };
 

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
 use crate::dropsync::Disk;
-use smt_node::store::{Column, Durability, KeyRange, Order, Store, StoreContext, StoreError, WriteSet};
+use smt_store::{Column, Durability, KeyRange, Order, Store, StoreContext, StoreError, WriteSet};
 
 const IDENTITY: &[u8] = b"power loss test";
 /// How many of the newest records the writer keeps; older ones it deletes.

@@ -1,6 +1,6 @@
 //! A store with endless writes and as many deletions does not grow.
 
-use smt_node::store::{Column, Durability, Store, StoreContext, StoreError, WriteSet};
+use smt_store::{Column, Durability, Store, StoreContext, StoreError, WriteSet};
 
 /// Rows of an epoch: small ones under keys without order, and one long one, as a batch is.
 const ROWS: u64 = 400;

@@ -1,7 +1,7 @@
 //! Two development networks side by side, and the other features of `smt-node dev`.
 
 use crate::net::{Process, turn};
-use smt_node::rpc::schema::WaitFor;
+use smt_api::schema::WaitFor;
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
@@ -56,7 +56,7 @@ fn two_networks_run_side_by_side() {
     let shard = a.shards()[0];
     let signed = a.sign(a.person(shard, 1), 0, a.person(shard, 0), 5);
     let error = b.endpoints[0].submit(&signed, WaitFor::Final, 2_000).unwrap_err();
-    assert_eq!(error.kind(), Some(smt_node::rpc::ErrorKind::WrongNetwork), "{error}");
+    assert_eq!(error.kind(), Some(smt_api::ErrorKind::WrongNetwork), "{error}");
     // A busy port is an error where it was asked for.
     let busy = of_one.first().unwrap().to_string();
     let mut third = Process::start(&["--rpc-port", &busy, "--exact-ports"], |_| {});

@@ -1,4 +1,4 @@
-//! Runs the upgrade that `OPERATING.md` prints, on real processes under load.
+//! Runs the upgrade of `docs/operate/upgrades.md`, on real processes under load.
 //!
 //! The test takes the place of systemd: it starts each replica with the unit's command and the replica's environment file.
 
@@ -6,10 +6,10 @@ use crate::join::{get, smt};
 use crate::load::Load;
 use crate::net::{Endpoint, LONG, Net, Process, Rng, eventually, seed, turn};
 use crate::network_processes::free_ports;
-use smt_node::genesis::{AddressBook, load_account};
-use smt_node::join::{PROTOCOL_VERSION, PROTOCOL_VERSION_MIN};
-use smt_node::rpc::schema::{Empty, Readiness};
-use smt_node::rpc::table::{GetEvidence, GetPeers};
+use smt_api::methods::{GetEvidence, GetPeers};
+use smt_api::schema::{Empty, Readiness};
+use smt_genesis::{AddressBook, load_account};
+use smt_replica::peers::{PROTOCOL_VERSION, PROTOCOL_VERSION_MIN};
 use smt_types::ShardAddress;
 use smt_types::message::NodeId;
 use std::fs;
@@ -20,7 +20,7 @@ use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-const GUIDE: &str = include_str!("../../OPERATING.md");
+const GUIDE: &str = include_str!("../../../docs/operate/upgrades.md");
 const UNIT: &str = include_str!("../../../scripts/deploy/smt-node@.service");
 
 const BALANCE: u64 = 1_000_000_000;
@@ -87,7 +87,7 @@ fn wait_all_speak(units: &[Unit], version: u16) {
 
 /// Runs the guide's commands. Returns how long each restart took, until the commands went on.
 fn upgrade(root: &Path, units: &mut [Unit]) -> Vec<Duration> {
-    let section = GUIDE.split_once("## Stopping and upgrading").unwrap().1;
+    let section = GUIDE.split_once("## Upgrade the replicas").unwrap().1;
     let commands = section.split_once("```sh\n").unwrap().1.split_once("```").unwrap().0;
     assert!(commands.lines().count() <= 10, "{commands}");
     let commands = below(root, commands).replace("target/release/smt-node", env!("CARGO_BIN_EXE_smt-node"));

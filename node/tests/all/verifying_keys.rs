@@ -3,13 +3,13 @@
 
 use crate::trapdoor::Trapdoor;
 use ark_serialize::CanonicalSerialize as _;
+use smt_genesis::{NetworkKey, NetworkKeyError};
 use smt_ledger::GenesisState;
-use smt_node::wallet::network::genesis_hash;
-use smt_node::zk::{NetworkKey, NetworkKeyError};
 use smt_types::genesis::VERIFYING_KEY_BYTES;
 use smt_types::signer::RealChecker;
 use smt_types::{Canonical as _, Genesis, Purpose};
 use smt_verify::Refused;
+use smt_wallet::network::genesis_hash;
 use smt_zk::{Origin, Proven, Statement};
 use std::fs;
 use std::path::Path;
@@ -26,7 +26,7 @@ fn key_of(trapdoor: Trapdoor) -> Box<[u8; VERIFYING_KEY_BYTES]> {
 
 /// A network of value with this key: that of a development network, for the rest.
 fn genesis(key: Box<[u8; VERIFYING_KEY_BYTES]>, shards: u16) -> Genesis {
-    Genesis { purpose: Purpose::Proven(key), ..smt_node::genesis::Shape::new(shards, 3, 7, 1000).genesis() }
+    Genesis { purpose: Purpose::Proven(key), ..smt_genesis::Shape::new(shards, 3, 7, 1000).genesis() }
 }
 
 /// Its genesis, "proven" with the key's secrets.
@@ -125,7 +125,7 @@ fn a_network_is_made_for_a_key() {
     fs::write(path("key"), key.as_slice()).unwrap();
     fs::write(path("development"), &DEVELOPMENT[..VERIFYING_KEY_BYTES]).unwrap();
     fs::write(path("long"), DEVELOPMENT).unwrap();
-    let address = smt_node::genesis::load_account(77, smt_types::ShardAddress::ROOT, 0).public().address();
+    let address = smt_genesis::load_account(77, smt_types::ShardAddress::ROOT, 0).public().address();
     let account = format!("{}=1000", address.to_bech32(smt_types::address::Hrp::Main));
     let make =
         |key: &str| smt(&["genesis", "--out", &path("net"), "--account", &account, "--verifying-key", &path(key)]);

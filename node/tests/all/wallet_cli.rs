@@ -3,8 +3,8 @@
 use crate::paynode::{Fault, PayNode, payer, serve, serve_tls};
 use clap::Parser;
 use serde_json::Value;
-use smt_node::output::{Exit, Failure, Report, finish};
-use smt_node::rpc::schema;
+use smt_api::schema;
+use smt_base::output::{Exit, Failure, Report, finish};
 use smt_node::wallet::cli::{ReceiptAction, ReceiptCommand, WalletCommand};
 use smt_node::wallet::commands;
 use smt_types::Address;

@@ -1,13 +1,13 @@
 //! The wallet against real replicas, where it needs more than a receipt.
 
 use crate::net::{LONG, Local, Process, node, turn};
+use smt_api::schema::WaitFor;
 use smt_ledger::history::Fate;
-use smt_node::rpc::schema::WaitFor;
-use smt_node::wallet::journal::Journal;
-use smt_node::wallet::network::Network;
-use smt_node::wallet::remote::Remote;
-use smt_node::wallet::send::{Patience, SendError, Sender, Sent};
 use smt_types::{PaymentId, Seq, ShardAddress, SignedPayment};
+use smt_wallet::journal::Journal;
+use smt_wallet::network::Network;
+use smt_wallet::remote::Remote;
+use smt_wallet::send::{Patience, SendError, Sender, Sent};
 use std::sync::Barrier;
 
 /// A wallet of its own, at one of the replicas.
@@ -90,7 +90,7 @@ fn network_that_was_started_afresh_is_another_one() {
         let line = process.ready();
         let key = home.path().join("key");
         if round == 0 {
-            smt_node::durable::create(&key, line["keys"][0]["seed"].as_str().unwrap().as_bytes()).unwrap();
+            smt_base::durable::create(&key, line["keys"][0]["seed"].as_str().unwrap().as_bytes()).unwrap();
         }
         let (url, to) = (line["rpc"][0]["url"].as_str().unwrap(), line["keys"][1]["address"].as_str().unwrap());
         let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_smt-node"));

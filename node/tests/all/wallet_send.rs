@@ -3,13 +3,13 @@
 
 use crate::paynode::{Fault, PayNode, payer};
 use proptest::prelude::*;
+use smt_api::schema::{Stage, WaitFor};
+use smt_api::{ErrorKind, RpcError};
 use smt_ledger::history::Fate;
-use smt_node::rpc::schema::{Stage, WaitFor};
-use smt_node::rpc::{ErrorKind, RpcError};
-use smt_node::wallet::journal::{Journal, JournalError, PlanError, Progress};
-use smt_node::wallet::network::{Network, NetworkError, verify_receipt};
-use smt_node::wallet::send::{Patience, Request, SendError, Sender, Sent};
 use smt_types::{Address, Amount, PaymentId, Seq};
+use smt_wallet::journal::{Journal, JournalError, PlanError, Progress};
+use smt_wallet::network::{Network, NetworkError, verify_receipt};
+use smt_wallet::send::{Patience, Request, SendError, Sender, Sent};
 use std::path::Path;
 use std::time::Duration;
 

@@ -1,16 +1,14 @@
 //! The wallet with a lying endpoint: it never pays twice and never reports an unpaid payment as paid.
 
 use crate::paynode::{PayNode, payer};
-use smt_node::rpc::schema::{
-    self, Account, GenesisReply, History, NodeInfo, Proof, SeqProof, Stage, Submitted, WaitFor,
-};
-use smt_node::rpc::wire::Decimal;
-use smt_node::rpc::{ErrorKind, RpcError};
-use smt_node::wallet::endpoint::{CallError, Endpoint};
-use smt_node::wallet::journal::Journal;
-use smt_node::wallet::network::{Network, NetworkError, ProofError};
-use smt_node::wallet::send::{Patience, Request, SendError, Sender, Sent};
+use smt_api::schema::{self, Account, GenesisReply, History, NodeInfo, Proof, SeqProof, Stage, Submitted, WaitFor};
+use smt_api::wire::Decimal;
+use smt_api::{ErrorKind, RpcError};
 use smt_types::{Address, Amount, Canonical, NetworkId, PaymentId, Purpose, Seq, ShardAddress, SignedPayment};
+use smt_wallet::endpoint::{CallError, Endpoint};
+use smt_wallet::journal::Journal;
+use smt_wallet::network::{Network, NetworkError, ProofError};
+use smt_wallet::send::{Patience, Request, SendError, Sender, Sent};
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -292,7 +290,7 @@ fn network_of_value_is_named_by_its_hash() {
     node.genesis.purpose = Purpose::Value;
     let refused = Network::contact(dir.path(), &node, None);
     assert!(matches!(refused, Err(NetworkError::Unnamed(_))), "{refused:?}");
-    let hash = smt_node::wallet::network::genesis_hash(&node.genesis).unwrap();
+    let hash = smt_wallet::network::genesis_hash(&node.genesis).unwrap();
     Network::contact(dir.path(), &node, Some(hash)).unwrap();
     assert_eq!(Network::contact(dir.path(), &node, None).unwrap().hash(), hash);
     // Another one of the same number: nobody is told to forget what was paid.

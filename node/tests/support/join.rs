@@ -1,9 +1,9 @@
 //! Networks of processes without an address book: one replica is the bootnode, and the system chooses the ports.
 
 use crate::net::{Endpoint, LONG, Net, Person, Process, eventually};
-use smt_node::genesis::{KeyFile, load_account};
-use smt_node::rpc::schema::{Empty, WaitFor};
-use smt_node::rpc::table::GetPeers;
+use smt_api::methods::GetPeers;
+use smt_api::schema::{Empty, WaitFor};
+use smt_genesis::{KeyFile, load_account};
 use smt_types::message::NodeId;
 use smt_types::{ReplicaIndex, ShardAddress};
 use std::collections::BTreeMap;

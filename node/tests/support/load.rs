@@ -1,8 +1,8 @@
 //! Clients that pay all the time and remember the answers across crashes of the network.
 
 use super::net::{Endpoint, LONG, Net, Person, Process, Rng, eventually, is_final, wire};
-use smt_node::rpc::schema::{SubmitTransactions, WaitFor};
-use smt_node::rpc::table::SubmitTransactions as SubmitAll;
+use smt_api::methods::SubmitTransactions as SubmitAll;
+use smt_api::schema::{SubmitTransactions, WaitFor};
 use smt_types::{PaymentId, Seq, SignedPayment};
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -327,7 +327,7 @@ pub fn crash_cycles(name: &str, state: &Path, cycles: usize, mut rng: Rng, load_
         .endpoints
         .iter()
         .map(|endpoint| {
-            let found = endpoint.client.call::<smt_node::rpc::table::GetEvidence>(&smt_node::rpc::schema::Empty {});
+            let found = endpoint.client.call::<smt_api::methods::GetEvidence>(&smt_api::schema::Empty {});
             found.expect("evidence is answered").records.len()
         })
         .sum();

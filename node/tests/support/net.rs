@@ -1,22 +1,22 @@
 //! Development networks under test, in this process or started with the binary, and seen through their endpoints.
 
 use serde_json::Value;
-use smt_ledger::objects::KeyValue;
-use smt_node::dev::state::StateDir;
-use smt_node::dev::{DevNetwork, DevOptions};
-use smt_node::genesis::Shape;
-use smt_node::rpc::client::{Client, ClientError};
-use smt_node::rpc::config::RpcConfig;
-use smt_node::rpc::schema::{
+use smt_api::client::{Client, ClientError};
+use smt_api::config::RpcConfig;
+use smt_api::methods::{
+    GetAccount, GetGenesis, GetGlobalCut, GetNodeInfo, GetReceipt, GetSnapshot, GetTransaction,
+    ReadObject as CallGetter, SubmitOperation as CallObject, SubmitTransaction as Submit,
+};
+use smt_api::schema::{
     Account, ByAddress, ById, Empty, GlobalCut, GlobalCutQuery, NodeInfo, OperationResult, ReadMode, ReadObject,
     Readiness, ReceiptReply, Snapshot, SnapshotQuery, Stage, SubmitOperation, SubmitTransaction, Submitted,
     Transaction, WaitFor,
 };
-use smt_node::rpc::table::{
-    GetAccount, GetGenesis, GetGlobalCut, GetNodeInfo, GetReceipt, GetSnapshot, GetTransaction,
-    ReadObject as CallGetter, SubmitOperation as CallObject, SubmitTransaction as Submit,
-};
-use smt_node::rpc::wire::{AddressText, Decimal, HexBytes};
+use smt_api::wire::{AddressText, Decimal, HexBytes};
+use smt_genesis::Shape;
+use smt_ledger::objects::KeyValue;
+use smt_node::dev::state::StateDir;
+use smt_node::dev::{DevNetwork, DevOptions};
 use smt_types::address::Hrp;
 use smt_types::crypto::{Field, SecretKey};
 use smt_types::hierarchy::global_root;
@@ -496,7 +496,7 @@ impl Local {
         let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().expect("a runtime starts");
         let shape = Shape::new(shards, replicas, 7, epoch_ms);
         let host = Ipv4Addr::LOCALHOST.into();
-        let (rpc, disk_reserve_mib) = (RpcConfig::default(), smt_node::replica::space::DISK_RESERVE_MIB);
+        let (rpc, disk_reserve_mib) = (RpcConfig::default(), smt_replica::disk_space::DISK_RESERVE_MIB);
         let options = DevOptions { host, rpc_port: 0, next_port: true, rpc, retain_epochs: 0, disk_reserve_mib };
         let state = StateDir::prepare(None, &shape, false, false).expect("a temporary directory can be made");
         let network = runtime.block_on(async {
@@ -508,7 +508,7 @@ impl Local {
         let endpoints =
             network.endpoints().into_iter().map(|(node, addr)| Endpoint::new(node, format!("http://{addr}"))).collect();
         let people = shape.accounts().into_iter().map(|account| account.key).collect();
-        let net = Net::attach(endpoints, people, smt_node::genesis::shape::ACCOUNT_AMOUNT);
+        let net = Net::attach(endpoints, people, smt_genesis::shape::ACCOUNT_AMOUNT);
         Local { runtime, network: Some(network), net, started_in }
     }
 
@@ -677,7 +677,7 @@ impl Process {
         let level = Shape::new(u16::try_from(shards.len()).expect("a few"), 3, 0, 1_000).level();
         let endpoints = list.iter().map(|rpc| {
             let word = text(&rpc["shard"]).into();
-            let shard = smt_node::rpc::convert::shard(&word, level).expect("a shard word of this network");
+            let shard = smt_api::convert::shard(&word, level).expect("a shard word of this network");
             let replica = u8::try_from(rpc["replica"].as_u64().expect("a number")).expect("a small one");
             Endpoint::new(node(shard, replica), text(&rpc["url"]))
         });

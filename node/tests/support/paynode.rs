@@ -5,14 +5,13 @@ use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::{ServerConfig, ServerConnection, StreamOwned};
 use serde_json::{Value, json};
+use smt_api::describe::Describe;
+use smt_api::schema::{self, Account, GenesisReply, History, NodeInfo, Stage, Submitted, WaitFor};
+use smt_api::wire::{Decimal, Hex32, HexBytes};
+use smt_api::{ErrorKind, RpcError};
+use smt_genesis::plan::DEVELOPMENT_NUMBERS;
 use smt_ledger::history::{Entry, Fate, SeqProof, Transactions, commitment};
 use smt_ledger::{AccountProof, StateParts};
-use smt_node::genesis::plan::DEVELOPMENT_NUMBERS;
-use smt_node::rpc::describe::Describe;
-use smt_node::rpc::schema::{self, Account, GenesisReply, History, NodeInfo, Stage, Submitted, WaitFor};
-use smt_node::rpc::wire::{Decimal, Hex32, HexBytes};
-use smt_node::rpc::{ErrorKind, RpcError};
-use smt_node::wallet::endpoint::{CallError, Endpoint};
 use smt_trie::{HistoryLog, Trie};
 use smt_types::address::Hrp;
 use smt_types::batch::{self, BatchHeader, BatchPath};
@@ -25,6 +24,7 @@ use smt_types::{
     JubSignature, Lamport, NetworkId, Payment, PaymentId, Receipt, ReplicaIndex, ReplicaKeys, Seq, ShardAddress,
     Signature, SignedPayment, Slot, SnapshotHeader,
 };
+use smt_wallet::endpoint::{CallError, Endpoint};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io::{Read, Write};
 use std::net::{TcpListener, TcpStream};
@@ -332,12 +332,12 @@ fn jub(key: &SecretKey) -> JubSecretKey {
 
 impl Endpoint for PayNode {
     fn node_info(&self) -> Result<NodeInfo, CallError> {
-        let hash = smt_node::wallet::network::genesis_hash(&self.genesis).unwrap();
+        let hash = smt_wallet::network::genesis_hash(&self.genesis).unwrap();
         Ok(NodeInfo { network: self.genesis.network.0, genesis_hash: Hex32(hash.0), ..example() })
     }
 
     fn genesis(&self) -> Result<GenesisReply, CallError> {
-        let hash = smt_node::wallet::network::genesis_hash(&self.genesis).unwrap();
+        let hash = smt_wallet::network::genesis_hash(&self.genesis).unwrap();
         let reply: GenesisReply = example();
         Ok(GenesisReply { hash: Hex32(hash.0), file: Some(HexBytes(self.genesis.to_bytes())), ..reply })
     }

@@ -9,10 +9,10 @@ use ark_groth16::{Proof, VerifyingKey};
 use ark_serialize::CanonicalDeserialize as _;
 use ark_std::rand::{Error, RngCore};
 use serde_json::Value;
+use smt_api::schema::{GlobalProofQuery, SubmitGlobalProof};
+use smt_api::wire::HexBytes;
+use smt_api::{ClientError, methods};
 use smt_node::prove::source::Source;
-use smt_node::rpc::schema::{GlobalProofQuery, SubmitGlobalProof};
-use smt_node::rpc::wire::HexBytes;
-use smt_node::rpc::{ClientError, table};
 use smt_types::hierarchy::global_root;
 use smt_types::{Canonical as _, Digest, Domain, ShardAddress, SnapshotHeader, hash};
 use smt_zk::{Proven, PublicState, artefacts};
@@ -106,7 +106,7 @@ impl Prover {
     /// Submits such a proof. Returns whether it is now the node's newest.
     pub fn offer(&self, endpoint: &Endpoint, headers: &[SnapshotHeader]) -> Result<bool, ClientError> {
         let params = SubmitGlobalProof { bundle: HexBytes(self.of_headers(headers)), headers: wire(headers) };
-        endpoint.client.call::<table::SubmitGlobalProof>(&params).map(|taken| taken.newest)
+        endpoint.client.call::<methods::SubmitGlobalProof>(&params).map(|taken| taken.newest)
     }
 }
 
@@ -118,7 +118,7 @@ fn wire(headers: &[SnapshotHeader]) -> Vec<HexBytes> {
 pub fn wait_proven<'a>(endpoints: impl IntoIterator<Item = &'a Endpoint>, headers: &[SnapshotHeader]) {
     for endpoint in endpoints {
         eventually(&format!("the proof at {}", endpoint.node), LONG, || {
-            match endpoint.client.call::<table::GetGlobalProof>(&GlobalProofQuery { headers: Some(true) }) {
+            match endpoint.client.call::<methods::GetGlobalProof>(&GlobalProofQuery { headers: Some(true) }) {
                 Ok(newest) if newest.headers == Some(wire(headers)) => Ok(()),
                 Ok(newest) => Err(format!("proof {}", newest.number)),
                 Err(error) => Err(error.to_string()),

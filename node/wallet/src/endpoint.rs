@@ -1,7 +1,7 @@
 //! The wallet's interface to a node: a JSON-RPC client in the program, a script in tests.
 
-use crate::rpc::error::RpcError;
-use crate::rpc::schema::{Account, GenesisReply, HandOvers, History, NodeInfo, Proof, SeqProof, Submitted, WaitFor};
+use smt_api::error::RpcError;
+use smt_api::schema::{Account, GenesisReply, HandOvers, History, NodeInfo, Proof, SeqProof, Submitted, WaitFor};
 use smt_types::{PaymentId, ShardAddress, SignedPayment};
 use std::time::Duration;
 
@@ -43,7 +43,7 @@ impl CallError {
 }
 
 /// A node that takes payments and queries. The wallet does not trust it where money is at stake: it verifies receipts
-/// and everything that permits signing a payment again ([`signed`](super::signed)), and never uses a seq twice. Every
+/// and everything that permits signing a payment again ([`signed`](crate::signed)), and never uses a seq twice. Every
 /// call may fail with [`CallError`].
 pub trait Endpoint {
     /// `smt_nodeInfo`.

@@ -1,19 +1,22 @@
 //! The wallet's errors as outcomes of its commands.
 
-use super::endpoint::CallError;
-use super::journal::{Journal, JournalError, PlanError};
-use super::keystore::KeystoreError;
-use super::network::{NetworkError, ProofError};
-use super::secret::SecretError;
-use super::send::{SendError, Waits};
-use crate::output::{Exit, Failure, Reported, chain};
-use crate::rpc::error::ErrorKind;
+use crate::endpoint::CallError;
+use crate::journal::{Journal, JournalError, PlanError};
+use crate::keystore::KeystoreError;
+use crate::network::{NetworkError, ProofError};
+use crate::secret::SecretError;
+use crate::send::{SendError, Waits};
 use serde_json::Value;
+use smt_api::error::ErrorKind;
+use smt_base::output::{Exit, Failure, Reported, chain};
 use smt_ledger::history::Fate;
 use smt_types::Seq;
 
 /// A payment whose outcome is reported.
-impl Reported for (Journal, Seq) {
+#[derive(Debug)]
+pub struct ReportedPayment(pub Journal, pub Seq);
+
+impl Reported for ReportedPayment {
     fn note(&self) -> Result<(), Failure> {
         Ok(self.0.reported(self.1)?)
     }

@@ -16,8 +16,8 @@
 //! another payment. Without such a process, an equal request continues the payment if the user has not learned its
 //! outcome.
 
-use crate::durable;
 use serde::{Deserialize, Serialize};
+use smt_base::durable;
 use smt_types::payment::MAX_PAYMENT_BYTES;
 use smt_types::receipt::MAX_RECEIPT_BYTES;
 use smt_types::{Address, Canonical, NetworkId, Seq, SignedPayment};
@@ -462,5 +462,4 @@ pub fn plan(next: Seq, asked: Option<Seq>, held: &BTreeMap<Seq, Progress>) -> Re
 }
 
 #[cfg(test)]
-#[path = "journal_tests.rs"]
 mod tests;

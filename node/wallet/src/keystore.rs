@@ -7,12 +7,12 @@
 //!
 //! Files have mode 0600 in a directory of mode 0700. Files that others can read are refused.
 
-use super::secret::{Passphrase, SecretError, Seed};
-use crate::durable;
+use crate::secret::{Passphrase, SecretError, Seed};
 use argon2::{Algorithm, Argon2, Params, Version};
 use chacha20poly1305::aead::{Aead, KeyInit, Payload};
 use chacha20poly1305::{XChaCha20Poly1305, XNonce};
 use serde::{Deserialize, Serialize};
+use smt_base::durable;
 use smt_types::Address;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -243,7 +243,7 @@ impl Keystore {
         cost: Cost,
     ) -> Result<KeyEntry, KeystoreError> {
         let path = self.path(name);
-        let address = super::address_of(seed);
+        let address = crate::address_of(seed);
         if path.exists() {
             return Err(KeystoreError::Taken(name.clone()));
         }
@@ -325,7 +325,7 @@ impl Keystore {
         }
         bytes.copy_from_slice(&opened);
         let seed = Seed::new(*bytes);
-        if super::address_of(&seed) != address {
+        if crate::address_of(&seed) != address {
             return Err(KeystoreError::Foreign(name.clone()));
         }
         Ok(seed)
@@ -454,5 +454,4 @@ fn cipher(passphrase: &Passphrase, salt: &[u8], cost: Cost) -> Result<XChaCha20P
 }
 
 #[cfg(test)]
-#[path = "keystore_tests.rs"]
 mod tests;

@@ -8,7 +8,7 @@
 //! | [`signed`] | what committees have signed about an account and its payments |
 //! | [`endpoint`], [`remote`] | the interface to a node |
 //! | [`send`] | sends payments, also after a crash |
-//! | [`cli`], [`commands`], `failure` | the command line |
+//! | `failure` | the exit code and the advice for each error |
 //!
 //! Invariants: a secret is never on the command line, in the environment, in a message or in an unencrypted file that
 //! we write. A payment is on disk before it leaves the process and is always sent as the same bytes. No second payment
@@ -19,8 +19,6 @@
 //! The wallet's directory has `keys/<name>.json`, `networks/<number>/{pin.json, genesis}` and
 //! `networks/<number>/<address>/…` (see [`journal`]). Directories have mode 0700, files 0600.
 
-pub mod cli;
-pub mod commands;
 pub mod endpoint;
 mod failure;
 pub mod journal;
@@ -31,7 +29,7 @@ pub mod secret;
 pub mod send;
 pub mod signed;
 
-pub use cli::{ReceiptCommand, WalletCommand};
+pub use failure::ReportedPayment;
 
 use secret::Seed;
 use smt_types::Address;

@@ -5,12 +5,12 @@
 //! payment signed for it would be valid in both networks. Receipts are verified against the committees of the pinned
 //! genesis and the hand-overs that lead on from them.
 
-use super::endpoint::{CallError, Endpoint};
-use crate::durable;
-use crate::genesis::plan::DEVELOPMENT_NUMBERS;
+use crate::endpoint::{CallError, Endpoint};
+use smt_base::durable;
+use smt_genesis::plan::DEVELOPMENT_NUMBERS;
 
-use crate::rpc::schema::GenesisReply;
 use serde::{Deserialize, Serialize};
+use smt_api::schema::GenesisReply;
 use smt_ledger::history::SlotProofError;
 use smt_ledger::{AccountProofError, GenesisState, LedgerError};
 use smt_types::address::Hrp;
@@ -107,7 +107,7 @@ pub enum NetworkError {
     Genesis(#[from] GenesisError),
     /// Its verifying key is invalid.
     #[error("the genesis is invalid")]
-    Key(#[from] crate::zk::NetworkKeyError),
+    Key(#[from] smt_genesis::NetworkKeyError),
     /// Its accounts are invalid.
     #[error("the genesis is invalid")]
     State(#[from] LedgerError),
@@ -155,7 +155,7 @@ pub enum ProofError {
     Genesis(#[from] GenesisError),
     /// The genesis has an invalid verifying key.
     #[error("the genesis is invalid")]
-    Key(#[from] crate::zk::NetworkKeyError),
+    Key(#[from] smt_genesis::NetworkKeyError),
     /// The receipt is invalid.
     #[error("the receipt is invalid: {0}")]
     Receipt(#[from] ReceiptError),
@@ -181,7 +181,7 @@ pub enum ProofError {
 /// [`NetworkError::Genesis`] or [`NetworkError::State`] if the genesis is invalid.
 pub fn genesis_hash(genesis: &Genesis) -> Result<Digest, NetworkError> {
     let committees = genesis.check()?;
-    Ok(crate::genesis::network::genesis_hash(genesis, &GenesisState::build(genesis, &committees)?)?)
+    Ok(smt_genesis::network::genesis_hash(genesis, &GenesisState::build(genesis, &committees)?)?)
 }
 
 /// Reads a genesis file, checks it against `wanted` if given, and returns it with its hash.

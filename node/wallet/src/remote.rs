@@ -1,13 +1,13 @@
 //! A node reached over JSON-RPC.
 
-use super::endpoint::{CallError, Endpoint};
-use crate::rpc::schema::{
+use crate::endpoint::{CallError, Endpoint};
+use smt_api::methods::{self, MethodDef};
+use smt_api::schema::{
     Account, AccountHistory, ByAddress, ById, Empty, GenesisReply, HandOvers, HandOversQuery, History, NodeInfo, Proof,
     SeqProof, Stage, SubmitTransaction, Submitted, TIMEOUT_MS_MAX, WaitFor,
 };
-use crate::rpc::table::{self, MethodDef};
-use crate::rpc::wire::{Hex32, HexBytes};
-use crate::rpc::{Client, ClientError, client};
+use smt_api::wire::{Hex32, HexBytes};
+use smt_api::{Client, ClientError, client};
 use smt_types::{Canonical, PaymentId, ShardAddress, SignedPayment};
 use std::sync::OnceLock;
 use std::time::Duration;
@@ -48,7 +48,7 @@ impl Remote {
     /// # Errors
     /// [`CallError`].
     pub fn stage(&self, id: PaymentId) -> Result<Stage, CallError> {
-        self.call::<table::GetTransaction>(&ById { id: id.into() }).map(|found| found.stage)
+        self.call::<methods::GetTransaction>(&ById { id: id.into() }).map(|found| found.stage)
     }
 
     /// Calls any method.
@@ -66,24 +66,24 @@ impl Remote {
 
 impl Endpoint for Remote {
     fn node_info(&self) -> Result<NodeInfo, CallError> {
-        self.call::<table::GetNodeInfo>(&Empty {})
+        self.call::<methods::GetNodeInfo>(&Empty {})
     }
 
     fn genesis(&self) -> Result<GenesisReply, CallError> {
-        self.call::<table::GetGenesis>(&Empty {})
+        self.call::<methods::GetGenesis>(&Empty {})
     }
 
     fn account(&self, address: &str) -> Result<Account, CallError> {
-        self.call::<table::GetAccount>(&ByAddress { address: address.into() })
+        self.call::<methods::GetAccount>(&ByAddress { address: address.into() })
     }
 
     fn history(&self, address: &str, before: Option<String>, limit: u32) -> Result<History, CallError> {
-        self.call::<table::GetAccountHistory>(&AccountHistory { address: address.into(), before, limit: Some(limit) })
+        self.call::<methods::GetAccountHistory>(&AccountHistory { address: address.into(), before, limit: Some(limit) })
     }
 
     fn submit(&self, payment: &SignedPayment, wait: WaitFor, timeout: Duration) -> Result<Submitted, CallError> {
         let timeout_ms = u32::try_from(timeout.as_millis()).unwrap_or(TIMEOUT_MS_MAX).clamp(1, TIMEOUT_MS_MAX);
-        self.call::<table::SubmitTransaction>(&SubmitTransaction {
+        self.call::<methods::SubmitTransaction>(&SubmitTransaction {
             payment: HexBytes(payment.to_bytes()),
             wait: Some(wait),
             timeout_ms: Some(timeout_ms),
@@ -91,18 +91,18 @@ impl Endpoint for Remote {
     }
 
     fn proof(&self, address: &str) -> Result<Proof, CallError> {
-        self.call::<table::GetProof>(&ByAddress { address: address.into() })
+        self.call::<methods::GetProof>(&ByAddress { address: address.into() })
     }
 
     fn seq_proof(&self, id: PaymentId) -> Result<SeqProof, CallError> {
-        self.call::<table::GetSeqProof>(&ById { id: id.into() })
+        self.call::<methods::GetSeqProof>(&ById { id: id.into() })
     }
 
     fn hand_overs(&self, shard: ShardAddress) -> Result<HandOvers, CallError> {
-        self.call::<table::GetHandOvers>(&HandOversQuery { shard: shard.into() })
+        self.call::<methods::GetHandOvers>(&HandOversQuery { shard: shard.into() })
     }
 
     fn receipt(&self, id: PaymentId) -> Result<Vec<u8>, CallError> {
-        self.call::<table::GetReceipt>(&ById { id: Hex32(id.0.0) }).map(|reply| reply.receipt.0)
+        self.call::<methods::GetReceipt>(&ById { id: Hex32(id.0.0) }).map(|reply| reply.receipt.0)
     }
 }

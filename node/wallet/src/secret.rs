@@ -1,7 +1,7 @@
 //! Reads secrets from a terminal, a file, a file descriptor or standard input. Never from the command line or the
 //! environment, which other processes can read.
 
-use crate::durable::{self, MOUNTED_SECRETS};
+use smt_base::durable::{self, MOUNTED_SECRETS};
 use std::fs::File;
 use std::io::{self, IsTerminal};
 use std::path::{Path, PathBuf};

@@ -6,7 +6,7 @@
 //!    Payments that another process is sending are left alone.
 //! 2. Send earlier payments that are not known to be certified again, in seq order. Sign nothing new until they are
 //!    certified.
-//! 3. Sign the new payment and record it ([`LockedJournal::record`](super::journal::LockedJournal::record)) before it
+//! 3. Sign the new payment and record it ([`LockedJournal::record`](crate::journal::LockedJournal::record)) before it
 //!    leaves the process. Then release the lock: the account's next payment can be signed once this one is certified.
 //! 4. Send the payment as often as needed until the deadline. From stage `final` on, fetch its receipt. Only a receipt
 //!    verified against the pinned genesis makes a payment paid.
@@ -16,19 +16,19 @@
 //! **Trust.** A lying endpoint could claim that a payment is void, or that its seq went to another one, so that the
 //! user pays again. It could also name a next seq that is too high, so that a signed payment stays behind and can be
 //! used later. The wallet therefore believes both only from a state signed by the committee of the payer's shard
-//! ([`signed`](super::signed)).
+//! ([`signed`](crate::signed)).
 
 mod outcome;
 
 pub use outcome::{Patience, Request, SendError, Sent, Waits, check, rank};
 
-use super::endpoint::{CallError, Endpoint};
-use super::journal::{Journal, LockedJournal, Note, Plan, PlanError, Progress, plan};
-use super::network::Network;
-use super::signed::NextSeq;
-use crate::rpc::error::{ErrorKind, RpcError};
-use crate::rpc::schema::{Stage, Submitted, WaitFor};
+use crate::endpoint::{CallError, Endpoint};
+use crate::journal::{Journal, LockedJournal, Note, Plan, PlanError, Progress, plan};
+use crate::network::Network;
+use crate::signed::NextSeq;
 use outcome::{progress_of, wanted};
+use smt_api::error::{ErrorKind, RpcError};
+use smt_api::schema::{Stage, Submitted, WaitFor};
 use smt_ledger::history::Fate;
 use smt_types::crypto::SecretKey;
 use smt_types::payment::FormError;

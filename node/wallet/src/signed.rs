@@ -4,12 +4,12 @@
 //! The keys of a closed committee may have leaked. So the wallet stores every hand-over that it has verified, in `hand-overs/SHARD-N` beside
 //! the genesis, and believes nothing of that committee any more but its closing header.
 
-use super::endpoint::Endpoint;
-use super::network::{Network, ProofError};
-use crate::durable;
-use crate::rpc::convert::{hand_overs, header_signatures};
-use crate::rpc::schema;
-use crate::rpc::wire::HexBytes;
+use crate::endpoint::Endpoint;
+use crate::network::{Network, ProofError};
+use smt_api::convert::{hand_overs, header_signatures};
+use smt_api::schema;
+use smt_api::wire::HexBytes;
+use smt_base::durable;
 use smt_ledger::history::{Fate, MAX_SEQ_PROOF_BYTES, SeqProof};
 use smt_ledger::{AccountProof, MAX_ACCOUNT_PROOF_BYTES};
 use smt_types::message::MAX_MESSAGE_BYTES;

@@ -1,4 +1,4 @@
-"""Uses a generated client. generated.test.ts runs this."""
+"""Uses a generated client. sdk/typescript/test/generated.test.ts runs this."""
 
 import ast
 import doctest

@@ -1,7 +1,7 @@
 import { Array_, type Promise_ } from "./awkward.js";
 import { Connection, Key } from "./smt-client/index.js";
 
-/** Uses a generated client; `generated.test.ts` compiles this with it, beside the files of `dist`. */
+/** Uses a generated client; `sdk/typescript/test/generated.test.ts` compiles this with it, beside the files of `dist`. */
 export async function use(endpoint: string, address: string, socket: typeof WebSocket): Promise<unknown[]> {
   const connection = new Connection(endpoint, { WebSocket: socket });
   const object = new Array_(connection, address, Key.make());

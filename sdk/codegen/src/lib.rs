@@ -8,21 +8,36 @@ mod python;
 mod rust;
 mod typescript;
 
-use super::cli::Language;
+use clap::ValueEnum;
 use smt_ledger::objects::Description;
 
-/// The first line of each client ends with this.
-pub(super) const MARK: &str = "made by `smt-node object client`. Do not edit.";
-
-/// A generated file.
-pub(super) struct Client {
-    /// Name of the type that has the methods.
-    pub(super) name: String,
-    pub(super) file: String,
-    pub(super) code: String,
+/// The languages that clients are written in.
+#[derive(Clone, Copy, Debug, ValueEnum)]
+pub enum Language {
+    /// For browsers and Node
+    Typescript,
+    /// For Python 3.11 or newer
+    Python,
+    /// A module, and the crate that it needs
+    Rust,
 }
 
-pub(super) fn generate(language: Language, description: &Description) -> Client {
+/// The first line of each client ends with this.
+pub const MARK: &str = "made by `smt-node object client`. Do not edit.";
+
+/// A generated file.
+pub struct Client {
+    /// Name of the type that has the methods.
+    pub name: String,
+    /// Name of the file.
+    pub file: String,
+    /// Its text.
+    pub code: String,
+}
+
+/// The client in `language` for objects that run the described program.
+#[must_use]
+pub fn generate(language: Language, description: &Description) -> Client {
     let (rules, write, comment): (_, fn(&clean::Program) -> String, _) = match language {
         Language::Typescript => (&typescript::RULES, typescript::write, "//"),
         Language::Python => (&python::RULES, python::write, "#"),
@@ -44,7 +59,7 @@ pub(super) fn generate(language: Language, description: &Description) -> Client 
 mod tests {
     use super::*;
 
-    const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/client/test/generated");
+    const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../cases/generated");
     const LANGUAGES: [(Language, &str); 3] =
         [(Language::Typescript, "ts"), (Language::Python, "py"), (Language::Rust, "rs")];
 
@@ -52,7 +67,7 @@ mod tests {
         Description::read(&std::fs::read_to_string(format!("{FOLDER}/awkward.json")).unwrap()).unwrap()
     }
 
-    /// `node/client/test/generated.test.ts` runs two of these clients, and the example `cases` of `smt-client` compiles the third.
+    /// `node/../cases/generated.test.ts` runs two of these clients, and the example `cases` of `smt-client` compiles the third.
     #[test]
     fn the_clients_of_a_hostile_program_are_as_kept() {
         for (language, ending) in LANGUAGES {

@@ -1,6 +1,6 @@
-//! Clients in Python. They stand on `node/client/python`.
+//! Clients in Python. They stand on `sdk/python`.
 
-use super::clean::{Program, Rules, each, snake};
+use crate::clean::{Program, Rules, each, snake};
 use smt_ledger::objects::{Method, MethodKind, Plain, Type};
 
 pub(super) const RULES: Rules = Rules {

@@ -1,6 +1,6 @@
-//! Clients in Rust. They stand on `node/client/rust`.
+//! Clients in Rust. They stand on `sdk/rust`.
 
-use super::clean::{Program, Rules, each, snake};
+use crate::clean::{Program, Rules, each, snake};
 use smt_ledger::objects::{Method, MethodKind, Named, Plain, Type};
 
 pub(super) const RULES: Rules = Rules {

@@ -1,6 +1,6 @@
-//! Clients in TypeScript. They stand on the files of `node/client/dist`.
+//! Clients in TypeScript. They stand on the files of `sdk/typescript/dist`.
 
-use super::clean::{Program, Rules, camel, each};
+use crate::clean::{Program, Rules, camel, each};
 use smt_ledger::objects::{Method, MethodKind, Plain, Type};
 
 pub(super) const RULES: Rules = Rules {

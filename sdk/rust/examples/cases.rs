@@ -2,10 +2,10 @@
 
 /// It only has to compile.
 #[rustfmt::skip]
-#[path = "../../test/generated/awkward.rs"]
+#[path = "../../cases/generated/awkward.rs"]
 mod awkward;
 #[rustfmt::skip]
-#[path = "../../test/cases/sampler_client.rs"]
+#[path = "../../cases/sampler_client.rs"]
 mod sampler_client;
 
 use sampler_client::{Colour, Sample, Sampler};

@@ -57,8 +57,8 @@ declare class Connection {
 declare function element(digest: Uint8Array, records: Uint8Array[]): bigint;
 /** A call has failed. Act on `kind`; `message` is for people. */
 declare class SmtError extends Error {
-    /** The program's own word if the program has refused the call. Otherwise a word of the node (see its `RPC.md`) or of this client:
-     * `disconnected`, `no_answer`, `closed`, `invalid_value`, `unexpected_answer`, `no_key`, `paid`. */
+    /** The program's own word if the program has refused the call. Otherwise a word of the node (`docs/reference/errors.md`)
+     * or of this client: `disconnected`, `no_answer`, `closed`, `invalid_value`, `unexpected_answer`, `no_key`, `paid`. */
     readonly kind: string;
     /** The same call can succeed later. */
     readonly retryable: boolean;
@@ -67,8 +67,8 @@ declare class SmtError extends Error {
     readonly stage?: string | undefined;
     readonly name = "SmtError";
     constructor(
-    /** The program's own word if the program has refused the call. Otherwise a word of the node (see its `RPC.md`) or of this client:
-     * `disconnected`, `no_answer`, `closed`, `invalid_value`, `unexpected_answer`, `no_key`, `paid`. */
+    /** The program's own word if the program has refused the call. Otherwise a word of the node (`docs/reference/errors.md`)
+     * or of this client: `disconnected`, `no_answer`, `closed`, `invalid_value`, `unexpected_answer`, `no_key`, `paid`. */
     kind: string, message: string, 
     /** The same call can succeed later. */
     retryable?: boolean, details?: Readonly<Record<string, string>>, 
@@ -130,7 +130,7 @@ declare function formOf(type: Type): Form<any>;
 declare function textOf(value: unknown): string;
 /** What somebody else has written: without characters that change the order or the look of what follows. Ends of lines stay. */
 declare const foreign: (text: string) => string;
-/** H(domain, bytes) of `RPC.md`. */
+/** H(domain, bytes) of `docs/reference/formats.md`. */
 declare const digest: (context: string, bytes: Uint8Array) => Uint8Array;
 /** An unsigned number, little endian. */
 declare const little: (bytes: number, value: bigint | number) => Uint8Array;
@@ -161,7 +161,7 @@ interface Answer<T> extends PromiseLike<T> {
      */
     watch(show: (value: T) => void, failed?: (error: SmtError) => void): () => void;
 }
-/** An operation that has run, with its answer or error: `OperationRecord` of `RPC.md`. */
+/** An operation that has run, with its answer or error: `OperationRecord` of `docs/reference/rpc-types.md`. */
 interface Operation {
     id: string;
     ordinal: bigint;
@@ -175,7 +175,7 @@ interface Operation {
     answer?: Uint8Array;
     error?: SmtError;
 }
-/** `Proof` of `RPC.md`. Bytes are in hex. */
+/** `Proof` of `docs/reference/rpc-types.md`. Bytes are in hex. */
 interface ObjectProof {
     epoch: string;
     header: string;
@@ -205,7 +205,7 @@ declare class SharedObject {
      */
     operations(from?: bigint): Pick<Answer<Operation>, "watch">;
 }
-/** The committees of a network's genesis: reply of `smt_getGenesis`, in part. Whoever does not trust the node compares them with another source. */
+/** The committees of a network's genesis: reply of `smt_getGenesis`, in part. Unless you trust the node, compare them with another source. */
 interface Committees {
     network: number;
     address_prefix: string;
@@ -232,8 +232,8 @@ interface FinalPayment {
         until?: bigint;
     };
 }
-/** Verifies a receipt (hex) by the steps of `RPC.md`; throws if it does not show a final payment. Cost: some 10 ms; with hand-overs some
- * 100 ms once, and 20 ms for each. Of their signatures only those by ed25519 are checked. */
+/** Verifies a receipt (hex) by the steps of `docs/reference/formats.md`; throws if it does not show a final payment.
+ * Cost: some 10 ms; with hand-overs some 100 ms once, and 20 ms for each. Of their signatures only those by ed25519 are checked. */
 declare function verifyReceipt(hex: string, { network, address_prefix, level, shards }: Committees): FinalPayment;
 /** Stages that a payment can be awaited at. It is paid at `final`; its payee can spend it at `credited`. */
 type Stage = "final" | "snapshotted" | "credited";

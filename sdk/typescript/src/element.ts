@@ -1,7 +1,8 @@
 import { bytesToHex } from "@noble/hashes/utils.js";
 
-// The element of a committee, as `RPC.md` has it: Poseidon over the scalar field of BN254 with circomlib's parameters. A closing header names
-// the next committee only by that. The constants are drawn as the Poseidon paper says, which takes less room than listing them.
+// The element of a committee, as in `docs/reference/formats.md`: Poseidon over the scalar field of BN254 with circomlib's
+// parameters. A closing header names the next committee only by that. The constants are drawn as the Poseidon paper says,
+// which takes less room than listing them.
 
 const P = 21888242871839275222246405745257275088548364400416034343698204186575808495617n;
 /** By the number of inputs, from one on. */

@@ -3,8 +3,8 @@ export class SmtError extends Error {
   override readonly name = "SmtError";
 
   constructor(
-    /** The program's own word if the program has refused the call. Otherwise a word of the node (see its `RPC.md`) or of this client:
-     * `disconnected`, `no_answer`, `closed`, `invalid_value`, `unexpected_answer`, `no_key`, `paid`. */
+    /** The program's own word if the program has refused the call. Otherwise a word of the node (`docs/reference/errors.md`)
+     * or of this client: `disconnected`, `no_answer`, `closed`, `invalid_value`, `unexpected_answer`, `no_key`, `paid`. */
     readonly kind: string,
     message: string,
     /** The same call can succeed later. */

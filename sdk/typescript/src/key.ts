@@ -7,7 +7,7 @@ import { SmtError } from "./error.js";
 // Not the browser's own ed25519 and SHA-512: pages without TLS have none.
 hashes.sha512 = sha512;
 
-/** H(domain, bytes) of `RPC.md`. */
+/** H(domain, bytes) of `docs/reference/formats.md`. */
 export const digest = (context: string, bytes: Uint8Array): Uint8Array => blake3(bytes, { context: utf8ToBytes(context) });
 
 /** An unsigned number, little endian. */

@@ -16,7 +16,7 @@ export interface Answer<T> extends PromiseLike<T> {
   watch(show: (value: T) => void, failed?: (error: SmtError) => void): () => void;
 }
 
-/** An operation that has run, with its answer or error: `OperationRecord` of `RPC.md`. */
+/** An operation that has run, with its answer or error: `OperationRecord` of `docs/reference/rpc-types.md`. */
 export interface Operation {
   id: string;
   ordinal: bigint;
@@ -31,7 +31,7 @@ export interface Operation {
   error?: SmtError;
 }
 
-/** `Proof` of `RPC.md`. Bytes are in hex. */
+/** `Proof` of `docs/reference/rpc-types.md`. Bytes are in hex. */
 export interface ObjectProof {
   epoch: string;
   header: string;

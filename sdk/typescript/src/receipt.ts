@@ -5,7 +5,7 @@ import { SmtError } from "./error.js";
 import { type Address } from "./form.js";
 import { addressText, digest, little } from "./key.js";
 
-/** The committees of a network's genesis: reply of `smt_getGenesis`, in part. Whoever does not trust the node compares them with another source. */
+/** The committees of a network's genesis: reply of `smt_getGenesis`, in part. Unless you trust the node, compare them with another source. */
 export interface Committees {
   network: number;
   address_prefix: string;
@@ -33,8 +33,8 @@ function need(holds: boolean, why: string): void {
 
 const same = (one: Uint8Array, other: Uint8Array) => bytesToHex(one) === bytesToHex(other);
 
-/** Verifies a receipt (hex) by the steps of `RPC.md`; throws if it does not show a final payment. Cost: some 10 ms; with hand-overs some
- * 100 ms once, and 20 ms for each. Of their signatures only those by ed25519 are checked. */
+/** Verifies a receipt (hex) by the steps of `docs/reference/formats.md`; throws if it does not show a final payment.
+ * Cost: some 10 ms; with hand-overs some 100 ms once, and 20 ms for each. Of their signatures only those by ed25519 are checked. */
 export function verifyReceipt(hex: string, { network, address_prefix, level, shards }: Committees): FinalPayment {
   need(/^([0-9a-f]{2})*$/i.test(hex), "it is not in hex");
   const receipt = hexToBytes(hex);

@@ -1,4 +1,4 @@
-// All three clients run cases/cases.json at the same time, each with an object of its own in one network of three shards.
+// All three clients run sdk/cases/cases.json at the same time, each with an object of its own in one network of three shards.
 //
 // A step has a verb with values (`do`), and what it `gives` or how it `fails`; with `soon`, the runner repeats it until then. A runner prints
 // the name of each case that it has passed. It reaches the network through a proxy with TLS, which the cases steer with the methods `test_…`.
@@ -15,7 +15,7 @@ import { binary, command, env, launch, publish, python, skip, skipCompiler, skip
 import { refuse } from "./stand-in.js";
 
 const FOLDER = resolve("out/cases");
-const TLS = resolve("../tests/vectors/tls");
+const TLS = resolve("../../node/tests/vectors/tls");
 
 /** What happens to the node's next reply to the method `on`. For `smt_subscription`, that is the next watched answer. */
 interface Fault {
@@ -109,15 +109,15 @@ test("the common cases", { skip: skip || skipCompiler, concurrency: true }, asyn
   const objects: Record<string, string> = {};
   for (const language in runners) {
     objects[language] = await publish("sampler", network.urls[0]!);
-    cpSync("test/cases", `${FOLDER}/${language}`, { recursive: true });
+    cpSync("../cases", `${FOLDER}/${language}`, { recursive: true });
     await command("object", "client", objects[language], "--language", language, "--out", `${FOLDER}/${language}`, "--rpc", network.urls[0]!);
   }
-  const [made, kept] = [`${FOLDER}/rust`, "test/cases"].map((folder) => readFileSync(`${folder}/sampler_client.rs`, "utf8"));
-  assert.equal(kept, made, "copy out/cases/rust/sampler_client.rs to test/cases, and build again");
+  const [made, kept] = [`${FOLDER}/rust`, "../cases"].map((folder) => readFileSync(`${folder}/sampler_client.rs`, "utf8"));
+  assert.equal(kept, made, "copy out/cases/rust/sampler_client.rs to sdk/cases, and build again");
   const options = ["--ignoreConfig", "--strict", "--skipLibCheck", "--target", "es2022", "--module", "nodenext", "--types", "node"];
-  execFileSync("npx", ["tsc", ...options, `${FOLDER}/typescript/run.ts`], { stdio: "inherit" });
+  execFileSync("node_modules/.bin/tsc", [...options, `${FOLDER}/typescript/run.ts`], { stdio: "inherit" });
 
-  const names: string[] = JSON.parse(readFileSync("test/cases/cases.json", "utf8")).map(({ name }: any) => name);
+  const names: string[] = JSON.parse(readFileSync("../cases/cases.json", "utf8")).map(({ name }: any) => name);
   const trust = { ...env, SSL_CERT_FILE: `${TLS}/ca.pem`, NODE_EXTRA_CA_CERTS: `${TLS}/ca.pem` };
   const run = async (language: string, [program, ...script]: string[]) => {
     running.add(language);

@@ -1,6 +1,7 @@
-import { type ChildProcess, type SpawnOptions, execFile, execFileSync, spawn, spawnSync } from "node:child_process";
+// Starts networks and compiles programs, for the tests here and those of node/explorer. Paths start at either project's folder.
+import { type ChildProcess, type SpawnOptions, execFile, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { existsSync } from "node:fs";
+import { existsSync, readdirSync, rmdirSync, rmSync } from "node:fs";
 import { connect, createServer, type Socket } from "node:net";
 import { resolve } from "node:path";
 import { createInterface } from "node:readline";
@@ -13,20 +14,19 @@ export const skip = !binary && "SMT_NODE names no binary of smt-node";
 export const { SMT_NODE: _, SMT_CIRCUITS: circuits, ...env } = process.env;
 export const python = process.env.CLIENT_PYTHON;
 export const skipPython = !python && "CLIENT_PYTHON names no Python with the client's requirements";
-/** Whether the binary can watch getters. */
-export const watches = !!binary && execFileSync(binary, ["rpc-doc"], { encoding: "utf8", env }).includes("topic `answer`");
+export const EXAMPLES = "../../sdk/examples";
 
 const compiler = binary && spawnSync(env.RUSTC ?? "rustc", ["--print", "target-libdir", "--target", "wasm32-unknown-unknown"], { encoding: "utf8" });
 export const skipCompiler = !(compiler && compiler.status === 0 && existsSync(compiler.stdout.trim())) && "there is no Rust for WebAssembly";
-/** For `smt-node object`: keys of this test alone, and one folder for what cargo compiles for all of them. */
-const objectEnv = { CARGO_NET_OFFLINE: "true", CARGO_TARGET_DIR: resolve("out/target"), ...env, SMT_WALLET_DIR: resolve(`out/wallet-${process.pid}`) };
+/** For `smt-node object`: keys of this test alone, and the workspace's target folder, so that cargo compiles each program once. */
+const objectEnv = { CARGO_NET_OFFLINE: "true", CARGO_TARGET_DIR: resolve("../../target"), ...env, SMT_WALLET_DIR: resolve(`out/wallet-${process.pid}`) };
 
 /** Runs `smt-node` and returns what it prints. The proxies below work meanwhile. */
 export const command = async (...args: string[]) => (await promisify(execFile)(binary!, args, { env: objectEnv })).stdout;
 
 /** Publishes an example program and returns the address of its object. */
 export async function publish(program: string, endpoint: string): Promise<Address> {
-  return JSON.parse(await command("object", "publish", `../programs/${program}`, "--json", "--rpc", endpoint.replace("ws", "http"))).object;
+  return JSON.parse(await command("object", "publish", `${EXAMPLES}/${program}`, "--json", "--rpc", endpoint.replace("ws", "http"))).object;
 }
 
 const started: ChildProcess[] = [];
@@ -43,7 +43,6 @@ export function start(args: string[], options: SpawnOptions, program = binary!):
 
 /** Runs `smt-node object dev`. `said` gets what it prints. */
 export async function develop(folder: string, endpoint: string) {
-  // Where it keeps the object's address. Cargo makes this folder only if it compiles there.
   const flags = ["--fresh", "--port", "0", "--rpc", endpoint.replace("ws", "http")];
   const node = start(["object", "dev", folder, ...flags], { env: objectEnv, stdio: ["ignore", "ignore", "pipe"] });
   const said: string[] = [];
@@ -55,6 +54,9 @@ export async function develop(folder: string, endpoint: string) {
       if (url) found(url[0]);
     });
   });
+  // The command notes the object's address in the program's folder, which tests must leave clean.
+  rmSync(`${folder}/target/smt-object.json`);
+  if (readdirSync(`${folder}/target`).length === 0) rmdirSync(`${folder}/target`);
   return { url, said, stop: () => (node.kill(), once(node, "exit")) };
 }
 

@@ -4,7 +4,7 @@ import { writeFileSync } from "node:fs";
 import { after, before, test } from "node:test";
 import { WebSocket } from "ws";
 import { type Address, Connection, decode, Key, type Operation, SharedObject, SmtError, t, Wallet } from "../src/index.js";
-import { binary, dev, env, skip, watches } from "./dev.js";
+import { binary, dev, env, skip } from "./dev.js";
 
 class Table extends SharedObject {
   add = (key: string, by: bigint) => this.change(3, t.tuple(t.string, t.i64), [key, by], t.i64);
@@ -125,7 +125,7 @@ test("a refusal uses the program's word", { skip }, async () => {
   assert.equal(await table.add("fine", 1n), 1n);
 });
 
-test("a watched answer follows the object while connections are cut", { skip: skip || (!watches && "this binary cannot watch getters") }, async () => {
+test("a watched answer follows the object while connections are cut", { skip }, async () => {
   const [writer, reader] = [new Table(connect(), address, Key.make()), new Table(connect(), address)];
   const shown: number[] = [];
   const end = reader.get("watched").watch((value) => shown.push(Number(value)));

@@ -5,7 +5,7 @@ import { text } from "node:stream/consumers";
 import { after, before, test } from "node:test";
 import { type Page } from "playwright-core";
 import { shows, skipBrowser, tabs } from "./browser.js";
-import { command, dev, develop, publish, python, skip as skipNode, skipCompiler, skipPython, start } from "./dev.js";
+import { command, dev, develop, EXAMPLES, publish, python, skip as skipNode, skipCompiler, skipPython, start } from "./dev.js";
 
 const skip = skipBrowser || skipNode || skipCompiler;
 let network: Awaited<ReturnType<typeof dev>>;
@@ -14,7 +14,7 @@ after(() => network?.stop());
 
 /** Opens an example's own page in two tabs. */
 async function play(program: string, use: (ann: Page, bob: Page) => Promise<void>) {
-  const { url, stop } = await develop(`../programs/${program}`, network.endpoints[0]!);
+  const { url, stop } = await develop(`${EXAMPLES}/${program}`, network.endpoints[0]!);
   await tabs(url, use);
   await stop();
 }
@@ -110,7 +110,7 @@ test("a device's readings arrive once and in order, although it was offline and 
   const log = await publish("sensors", endpoint);
   rmSync(cwd, { recursive: true, force: true });
   await object("client", log, "--language", "python", "--out", cwd);
-  copyFileSync("../programs/sensors/device.py", `${cwd}/device.py`);
+  copyFileSync(`${EXAMPLES}/sensors/device.py`, `${cwd}/device.py`);
   const run = (db: string, endpoint: string, lines: unknown[]) => {
     const device = start(["device.py", db, log, endpoint], { cwd }, python);
     device.stdin!.end(lines.join("\n"));

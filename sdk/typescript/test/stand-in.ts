@@ -45,7 +45,7 @@ export async function serve(answer: (method: string, params: any, notify: Notify
 
 export const refuse = (kind: string, retryable = false, details = {}) => ({ code: -32003, message: kind, data: { kind, retryable, details } });
 
-/** A shared object as `RPC.md` has it: a total (method 1) that grows (method 2). Several endpoints can serve one. */
+/** A shared object as in `docs/reference/rpc.md`: a total (method 1) that grows (method 2). Several endpoints can serve one. */
 export class Counter {
   total = 0;
   readonly log: { id: string; caller: string; seq: number; by: number; answer: number }[] = [];

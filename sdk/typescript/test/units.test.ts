@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { WebSocket } from "ws";
 import { addressBytes, addressText, Connection, decode, encode, Key, SharedObject, SmtError, t, verifyReceipt, Wallet } from "../src/index.js";
 import { Counter, refuse, serve } from "./stand-in.js";
 
-// From the worked example of RPC.md.
+// From the worked example of docs/reference/formats.md.
 const PAYER = "smtdev1zwsumhkqpnw07erxnejhrws5dey4wnw8qx4h7q72jtudfhkkl04syqgkvk";
 const PAYEE = "smtdev1szcnh0yv68q7e2755zmflgmagkvppsm5mqyt7tjt6eg8wumntanspdn3ya";
 const TABLE = "smtdev1rhz7wmqew6laj2e2q8euvs8vszjg9282ker2egyh69njjwg5n7uqfvw94p";
@@ -56,11 +56,12 @@ test("a payment has the bytes of the worked example", async () => {
 });
 
 test("the receipt of the worked example holds, and none with a flipped bit does", () => {
-  const example = readFileSync("../RPC.md", "utf8");
-  const receipt = /\| receipt \| `(\w+)`/.exec(example)![1]!;
+  const pages = readdirSync("../../docs/reference").filter((name) => name.endsWith(".md"));
+  const example = pages.map((name) => readFileSync(`../../docs/reference/${name}`, "utf8")).join("\n");
+  const receipt = /\| receipt \| `(\w{64,})`/.exec(example)![1]!;
   const replicas = [...example.matchAll(/^  "[012]": "(\w{384})"/gm)].map(([, record]) => ({ record: record! }));
   const committees = { network: 7, address_prefix: "smtdev", level: 0, shards: [{ replicas }] };
-  const id = /\| id \| `(\w+)`/.exec(example)![1];
+  const id = /\| id \| `(\w{64})`/.exec(example)![1];
   assert.deepEqual(verifyReceipt(receipt, committees), { id, payer: PAYER, payee: PAYEE, amount: 1000n, epoch: 5n, signers: [0, 2], served: { since: 0n } });
   for (let bit = 0; bit < 4 * receipt.length; bit += 13) {
     const flipped = hexToBytes(receipt);
@@ -246,7 +247,12 @@ test("a call that meets an upgrade is signed anew", async () => {
 
 test("a watched answer never goes back, and none is shown twice", async () => {
   const [counter, behind] = [new Counter(), new Counter()];
-  const servers = [await serve(counter.answer), await serve(behind.answer)];
+  let subscriptions = 0;
+  const counting: typeof behind.answer = (method, ...rest) => {
+    if (method === "smt_subscribe") subscriptions++;
+    return behind.answer(method, ...rest);
+  };
+  const servers = [await serve(counter.answer), await serve(counting)];
   const connection = connect(...servers);
   const object = new SharedObject(connection, TABLE, key);
   const shown: number[] = [];
@@ -255,7 +261,8 @@ test("a watched answer never goes back, and none is shown twice", async () => {
   await until(() => shown.at(-1) === 5);
   // The other replica has run nothing yet. Once it is as far, its answer is the same.
   servers[0]!.close();
-  await new Promise((wake) => setTimeout(wake, 500));
+  // The client subscribes again once it has rejected the old answer.
+  await until(() => subscriptions >= 2);
   assert.deepEqual(shown, [0, 5]);
   const other = connect(servers[1]!);
   const late = new SharedObject(other, TABLE, Key.make());

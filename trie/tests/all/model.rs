@@ -1,14 +1,6 @@
 //! The trie against a `BTreeMap` whose root is recomputed from the definition.
 
-#![allow(
-    clippy::unwrap_used,
-    clippy::indexing_slicing,
-    clippy::arithmetic_side_effects,
-    clippy::cast_possible_truncation,
-    reason = "tests"
-)]
-
-mod oracle;
+use crate::oracle;
 
 use std::collections::{BTreeMap, VecDeque};
 

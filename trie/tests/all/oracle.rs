@@ -1,7 +1,5 @@
 //! The definition in the header of `smt-trie-proof`, word for word and slow: trits by tripling, sets filtered.
 
-#![allow(clippy::indexing_slicing, clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests")]
-
 use smt_trie::{Key, Leaf, Root};
 use std::collections::BTreeMap;
 

@@ -1,7 +1,5 @@
 //! Big batches: threads, huge pages and the number of partitions do not show in a root.
 
-#![allow(clippy::unwrap_used, clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests")]
-
 use smt_trie::{Key, Leaf, Parallel, Settings, Trie};
 
 fn key(number: u64) -> Key {

@@ -1,7 +1,5 @@
 //! The vectors that `scripts/vectors_trie.py` computes from the written rules, against this crate.
 
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "tests")]
-
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 

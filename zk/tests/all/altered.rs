@@ -15,25 +15,16 @@
 //! the Jacobian of the constraints. Freedom that no attempt here uses, such as a bound that is weaker and still strong enough, or a
 //! few bits that no challenge depends on. Mistakes that the native formulas share with the circuit: `tests/verifier` holds
 //! those against ark-groth16.
-#![allow(
-    clippy::unwrap_used,
-    clippy::indexing_slicing,
-    clippy::arithmetic_side_effects,
-    clippy::cast_possible_truncation,
-    reason = "tests"
-)]
 
 mod claims;
-#[path = "../common/mod.rs"]
-mod common;
+use crate::common;
 mod equation;
 mod faults;
 mod instance;
 mod planted;
 mod proofs;
 mod random;
-#[path = "../common/trapdoor.rs"]
-mod trapdoor;
+use crate::trapdoor;
 
 use ark_bn254::Fr;
 use ark_ff::BigInt;

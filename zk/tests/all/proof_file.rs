@@ -1,8 +1,7 @@
 //! Proof files and account paths under `smt-verify`, made from real ledgers' cuts. Their proofs are of a stand-in circuit that
 //! accepts every state: here it is about bytes, keys and paths, not about statements.
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "tests")]
 
-mod common;
+use crate::common;
 
 use ark_bn254::{Bn254, Fr, G1Affine, G1Projective, G2Affine, G2Projective};
 use ark_ec::{AffineRepr as _, PrimeGroup as _};

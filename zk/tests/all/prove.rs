@@ -1,8 +1,7 @@
 //! Proofs over circom's artefacts. The small ones are in `circuits/vectors`; the statement's are compiled by `scripts/circuits`,
 //! whose `--prove` runs the test that needs them.
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "tests")]
 
-mod common;
+use crate::common;
 
 use ark_serialize::CanonicalSerialize as _;
 use common::Network;

@@ -1,9 +1,7 @@
 //! Statements whose circuit verifies the proof before. Here the key's secrets are known, so any state has a proof.
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "tests")]
 
-mod common;
-#[path = "common/trapdoor.rs"]
-mod trapdoor;
+use crate::common;
+use crate::trapdoor;
 
 use ark_bn254::{Bn254, G1Affine, G2Affine};
 use ark_groth16::{Proof, VerifyingKey};

@@ -2,11 +2,9 @@
 //! each what the native check says. `scripts/circuits --test` holds the circuits against that file.
 //!
 //! To write it anew: `SMT_WRITE_VECTORS=1 cargo test --release -p smt-zk`. Then the circuits are about other values.
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "tests")]
 
-#[path = "common/attacks.rs"]
-mod attacks;
-mod common;
+use crate::attacks;
+use crate::common;
 
 use attacks::{attacks, describe, describe_previous, genesis_attacks, news, replace_committee, three};
 use common::{Network, keys, sign};

@@ -1,14 +1,9 @@
 //! Trees of proofs: branches against whole statements, and `circuits/vectors/tree.json`, which says what leaves show. Nodes and
 //! roots verify proofs: `constraints` has them.
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "tests")]
 
-#[path = "../common/attacks.rs"]
-mod attacks;
-#[path = "../common/mod.rs"]
-mod common;
+use crate::attacks;
+use crate::common;
 mod constraints;
-#[path = "../common/trapdoor.rs"]
-mod trapdoor;
 
 use attacks::{attacks, genesis_attacks, three};
 use common::Network;

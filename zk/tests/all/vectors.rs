@@ -2,7 +2,6 @@
 //! against the native code, in `scripts/circuits --test` against the compiled circuits; so the two agree.
 //!
 //! To write it anew: `SMT_WRITE_VECTORS=1 cargo test --release -p smt-zk`. Then the circuits are about other values.
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "tests")]
 
 use serde_json::{Value, json};
 use smt_types::clock::{LevelEntry, SierpinskiClock};

@@ -6,13 +6,11 @@
 //! the altered inputs are then written as changes of the accepted row named `base`.
 //!
 //! To write it anew: `SMT_WRITE_VECTORS=1 cargo test --release -p smt-zk`.
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "tests")]
 
 mod comb;
 mod machinery;
 mod proof;
-#[path = "../common/trapdoor.rs"]
-mod trapdoor;
+use crate::trapdoor;
 mod twist;
 
 use ark_bn254::{Bn254, Fq, Fq2, Fq12, Fr, G1Affine, G2Affine};

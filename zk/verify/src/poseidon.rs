@@ -173,7 +173,7 @@ mod tests {
 
     #[test]
     fn hashes_are_circoms() {
-        // circomlibjs 0.1.7, as in consensus/types/crypto/vectors/poseidon.json.
+        // circomlibjs 0.1.7, as in consensus/crypto/vectors/poseidon.json.
         let (mut poseidon, one) = (Poseidon::default(), Fr::ONE);
         let hash: Fr = "18586133768512220936620570745912940619677854269274689475585506675881198879027".parse().unwrap();
         assert_eq!(poseidon.hash(&[one]), hash);

@@ -155,5 +155,4 @@ pub(super) fn holds(engine: Engine, items: &[Item], cache: Option<&KeyCache>) ->
 }
 
 #[cfg(test)]
-#[path = "batch_tests.rs"]
 mod tests;

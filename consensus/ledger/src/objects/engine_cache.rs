@@ -1,6 +1,6 @@
 //! Compiled modules.
 
-use super::module::Module;
+use super::engine::Module;
 use smt_types::Digest;
 use smt_types::operation::Failure;
 use std::collections::BTreeMap;
@@ -8,15 +8,15 @@ use std::sync::{Arc, PoisonError, RwLock};
 
 /// Compiled modules by hash. The same bytes give the same module, so all copies of a state share them.
 #[derive(Debug, Default)]
-pub(crate) struct Modules {
+pub(crate) struct EngineCache {
     floats: bool,
     compiled: RwLock<BTreeMap<Digest, Arc<Module>>>,
 }
 
-impl Modules {
+impl EngineCache {
     /// `floats`: whether modules may have floating-point numbers.
-    pub(crate) fn new(floats: bool) -> Modules {
-        Modules { floats, ..Modules::default() }
+    pub(crate) fn new(floats: bool) -> EngineCache {
+        EngineCache { floats, ..EngineCache::default() }
     }
 
     fn get(&self, program: &Digest) -> Option<Arc<Module>> {

@@ -4,12 +4,12 @@ use super::call::{
     Bytes, Call, Called, Changes, Context, FIRST_KEY_BYTE, MAX_FUEL, Reads, States, apply, before_own, failure,
     full_key, unknown_method, unknown_object,
 };
+use super::engine::Module;
+use super::engine_cache::EngineCache;
 use super::key_value::KeyValue;
-use super::module::Module;
-use super::modules::Modules;
+use super::outbound::SEND_FUEL;
 use super::program::Program;
 use super::queue::Queues;
-use super::reach::SEND_FUEL;
 use super::registry::{self, Instance, Registry, instance_key};
 use super::size;
 use super::upgrade::{SAVED, Upgrade};
@@ -43,7 +43,7 @@ pub struct LiveObjects {
     table: Address,
     pub(crate) registry: Address,
     pub(crate) states: States,
-    pub(crate) modules: Arc<Modules>,
+    pub(crate) modules: Arc<EngineCache>,
     pub(crate) ran: u64,
 }
 
@@ -114,13 +114,13 @@ fn caller_key(object: &Address, caller: &PublicKey) -> Vec<u8> {
 impl LiveObjects {
     /// The live state whose last entry is number `ran`.
     pub(crate) fn new(shard: ShardAddress, rules: Rules, states: States, ran: u64) -> LiveObjects {
-        let modules = Arc::new(Modules::new(rules.has_floats()));
+        let modules = Arc::new(EngineCache::new(rules.has_floats()));
         LiveObjects { shard, table: built_in(shard), registry: registry_of(shard), states, modules, ran }
     }
 
     /// Which modules are valid depends on the rules, so all are compiled again.
     pub(crate) fn change_rules(&mut self, rules: Rules) {
-        self.modules = Arc::new(Modules::new(rules.has_floats()));
+        self.modules = Arc::new(EngineCache::new(rules.has_floats()));
     }
 
     /// The same objects in another state, whose last entry is number `ran`.

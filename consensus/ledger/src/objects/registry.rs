@@ -15,7 +15,7 @@ use super::call::{
     Bytes, Call, Changes, States, decode, full_key, invalid_arguments, refuse, unknown_method, unknown_object,
 };
 use super::description::UPGRADE;
-use super::modules::Modules;
+use super::engine_cache::EngineCache;
 use super::program::Program;
 use super::queue::scheduled_methods;
 use super::upgrade::{Step, Upgrade};
@@ -87,7 +87,7 @@ impl Instance {
 #[derive(Debug)]
 pub(crate) struct Registry {
     pub(crate) shard: ShardAddress,
-    pub(crate) modules: Arc<Modules>,
+    pub(crate) modules: Arc<EngineCache>,
 }
 
 fn key(name: &str, rest: &[&[u8]]) -> Vec<u8> {

@@ -1,10 +1,10 @@
-//! Deliveries, and calls that nobody has signed: the items `Deliver` and `Due` (`consensus/README.md`, 9.5).
+//! Deliveries, and calls that nobody has signed: the items `Deliver` and `Due` (`docs/internals/protocol.md`, 9.5).
 
 use super::built_in::answer;
 use super::call::{Call, Called, Context, MAX_FUEL, WRITE_FUEL, refuse, unknown_object};
 use super::live::{Done, LiveObjects};
+use super::outbound::SEND_FUEL;
 use super::queue::{self, Queued, Source};
-use super::reach::SEND_FUEL;
 use smt_consensus::planted::{Bug, planted};
 use smt_consensus::ports::Task;
 use smt_types::credit::{Content, Credit};

@@ -8,7 +8,7 @@
     reason = "tests"
 )]
 
-mod reach;
+mod outbound;
 
 use super::call::States;
 use super::live::LiveObjects;

@@ -1,7 +1,6 @@
 //! Single cuts: every error once, voids, forks, and the schedule that signed balances would fail.
-#![allow(clippy::unwrap_used, clippy::arithmetic_side_effects, clippy::indexing_slicing, reason = "tests")]
 
-mod common;
+use crate::common;
 
 use common::{Owner, ledger, owners, value};
 use smt_consensus::ports::{ApplyError, CutError, Known, Ledger, LiveAccount};

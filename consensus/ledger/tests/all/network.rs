@@ -2,11 +2,10 @@
 //!
 //! Three replicas a shard. Owners sign payments in their own order, replicas apply them in orders and subsets of their
 //! own, each cut is the union of two replicas' reports, credits are delivered late, in parts and again. After every cut the
-//! invariants are checked (numbers as in `consensus/README.md`): 2 confluence, 3 conservation with per-level sums,
+//! invariants are checked (numbers as in `docs/internals/protocol.md`): 2 confluence, 3 conservation with per-level sums,
 //! 4 cursor ≤ outbox, 6 exactly-once credit, 14 non-negative unions, and that the store gives the same state back.
-#![allow(clippy::unwrap_used, clippy::arithmetic_side_effects, clippy::indexing_slicing, reason = "tests")]
 
-mod common;
+use crate::common;
 
 use common::{Owner, Random, Store, genesis, owners, value};
 use proptest::prelude::*;

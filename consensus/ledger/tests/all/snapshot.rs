@@ -1,7 +1,6 @@
 //! A state taken over from others: whole, in any order, and with every alteration refused.
-#![allow(clippy::unwrap_used, clippy::arithmetic_side_effects, clippy::indexing_slicing, reason = "tests")]
 
-mod common;
+use crate::common;
 
 use common::{NETWORK, Owner, Random, Store, genesis, owners, value};
 use smt_consensus::ports::{Known, Ledger};

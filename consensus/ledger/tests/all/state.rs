@@ -1,7 +1,6 @@
 //! Genesis, account proofs and the store.
-#![allow(clippy::unwrap_used, clippy::arithmetic_side_effects, clippy::indexing_slicing, reason = "tests")]
 
-mod common;
+use crate::common;
 
 use common::{Store, genesis, ledger, owners};
 use smt_consensus::ports::{Column, Write};

@@ -1,4 +1,4 @@
-//! Batches of a committee that has closed (README 10.2). Their votes, locks and certificates are void. What is left of them is payments that no
+//! Batches of a committee that has closed (protocol.md 10.2). Their votes, locks and certificates are void. What is left of them is payments that no
 //! cut holds, and receipts for the others.
 
 use super::Certify;
@@ -7,8 +7,8 @@ use crate::archive;
 use crate::clocks::{Limit, Stamp};
 use crate::context::{Cx, Timer};
 use crate::effect::Ignored;
+use crate::fetch::Missing;
 use crate::ports::Column;
-use crate::questions::Missing;
 use smt_types::batch::Batch;
 use smt_types::message::{Ask, Message, NodeId};
 use smt_types::vote::Applied;

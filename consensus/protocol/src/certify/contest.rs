@@ -1,4 +1,4 @@
-//! Contested slots: a payer signed two payments at one seq (README 5.2). Here replicas learn of them, tell each other, and freeze them. The
+//! Contested slots: a payer signed two payments at one seq (protocol.md 5.2). Here replicas learn of them, tell each other, and freeze them. The
 //! cut decides them (`epoch::unlock`).
 
 use super::Certify;

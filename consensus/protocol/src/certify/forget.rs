@@ -1,4 +1,4 @@
-//! How batches leave the live window, come back into it, and are read at a start (README 5.6).
+//! How batches leave the live window, come back into it, and are read at a start (protocol.md 5.6).
 
 use super::{BatchState, Certify, SlotState};
 use crate::archive;

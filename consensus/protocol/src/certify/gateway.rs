@@ -1,4 +1,4 @@
-//! The gateway: admits payments, batches them, and batches again what missed its quorum (README 3.1 to 3.3).
+//! The gateway: admits payments, batches them, and batches again what missed its quorum (protocol.md 3.1 to 3.3).
 
 use super::pool::Pending;
 use super::thrifty::Spared;
@@ -7,8 +7,8 @@ use crate::archive;
 use crate::clocks::Stamp;
 use crate::context::{Cx, Identity, Timer};
 use crate::effect::{Effect, Event, Ignored, Reject, Stage, Token};
+use crate::fetch::Fetcher;
 use crate::ports::{Ledger, Reader};
-use crate::questions::Questions;
 use crate::verify::verified::{Submission, Verified};
 use smt_types::batch::{self, Batch, BatchHeader};
 use smt_types::message::{Message, VoteRefusal};
@@ -422,7 +422,7 @@ impl Certify {
 
     /// Locks of a batch may have no certificate, and its gateway may be gone: ask for one, then batch their payments ourselves. There is always
     /// room for that: the new batch replaces the old one.
-    pub(crate) fn on_locks_timer(&mut self, cx: &mut Cx<'_>, questions: &mut Questions, digest: Digest) {
+    pub(crate) fn on_locks_timer(&mut self, cx: &mut Cx<'_>, questions: &mut Fetcher, digest: Digest) {
         self.spread_applied(cx, &digest);
         let Some(state) = self.batches.get(&digest) else { return };
         let waits = |(_, id, slot): &(&SignedPayment, PaymentId, Slot)| {

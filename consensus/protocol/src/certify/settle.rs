@@ -1,12 +1,12 @@
-//! Certificates, applying payments, applied records and finality (README 3.1, 5.1).
+//! Certificates, applying payments, applied records and finality (protocol.md 3.1, 5.1).
 
 use super::{BatchState, Certify, SlotState};
 use crate::archive;
 use crate::context::Cx;
 use crate::effect::{Event, Ignored, Stage};
+use crate::fetch::Fetcher;
 use crate::planted::{Bug, planted};
 use crate::ports::{ApplyError, Column};
-use crate::questions::Questions;
 use smallvec::SmallVec;
 use smt_types::batch::Batch;
 use smt_types::evidence::Evidence;
@@ -33,7 +33,7 @@ impl Certify {
     pub(crate) fn on_certificate(
         &mut self,
         cx: &mut Cx<'_>,
-        questions: &mut Questions,
+        questions: &mut Fetcher,
         from: NodeId,
         certificate: Certificate,
     ) -> bool {
@@ -327,7 +327,7 @@ impl Certify {
     }
 
     /// A peer's applied record.
-    pub(crate) fn on_applied(&mut self, cx: &mut Cx<'_>, questions: &mut Questions, applied: Applied) {
+    pub(crate) fn on_applied(&mut self, cx: &mut Cx<'_>, questions: &mut Fetcher, applied: Applied) {
         if applied.replica == cx.me().replica {
             cx.ignore(Ignored::Own);
             check_own_applied(cx, &applied);

@@ -1,4 +1,4 @@
-//! Under load, a gateway of a triad asks one voter alone, and tells the other replica the outcome (README 3.4).
+//! Under load, a gateway of a triad asks one voter alone, and tells the other replica the outcome (protocol.md 3.4).
 //!
 //! The second vote would add nothing to the quorum, and cost a sync, two signatures and a message. The name is that of Moraru et al., "There
 //! Is More Consensus in Egalitarian Parliaments", SOSP 2013.

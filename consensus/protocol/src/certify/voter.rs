@@ -1,4 +1,4 @@
-//! The voter: one vote per (gateway, number), ever (README 3.3, 5.1).
+//! The voter: one vote per (gateway, number), ever (protocol.md 3.3, 5.1).
 
 use super::gateway::relock_wait;
 use super::{BatchState, Certify, Position};
@@ -6,9 +6,9 @@ use crate::archive;
 use crate::clocks::{Limit, Stamp};
 use crate::context::{Cx, Timer};
 use crate::effect::Ignored;
+use crate::fetch::{Early, Fetcher};
 use crate::planted::{Bug, planted};
 use crate::ports::Column;
-use crate::questions::{Early, Questions};
 use crate::table::Table;
 use smt_types::batch::{Batch, BatchHeader};
 use smt_types::evidence::{Evidence, SignedBatchHeader};
@@ -21,7 +21,7 @@ impl Certify {
     pub(crate) fn on_batch(
         &mut self,
         cx: &mut Cx<'_>,
-        questions: &mut Questions,
+        questions: &mut Fetcher,
         from: NodeId,
         batch: Batch,
         first: Option<Vote>,
@@ -75,7 +75,7 @@ impl Certify {
         }
         let early = questions.take_early(&digest);
         if known.is_none() && cx.id.is_pair_enough() && early.is_final(count, cx.id.committee.quorum()) {
-            // Nobody waits for this replica's vote (README 3.4).
+            // Nobody waits for this replica's vote (protocol.md 3.4).
             questions.drop_hint(&digest);
             cx.clocks.merge_within(cx.now, Limit::Merge, Stamp::new(lamport, dense));
             self.store_batch(cx, &digest, None);
@@ -101,7 +101,7 @@ impl Certify {
 
     /// Whether a batch must be taken in although there is no room, or another one has its number: the cut names it, or a quorum has certified
     /// payments in it that are in no cut.
-    fn is_needed(&self, cx: &Cx<'_>, questions: &Questions, batch: &Batch, digest: &Digest) -> bool {
+    fn is_needed(&self, cx: &Cx<'_>, questions: &Fetcher, batch: &Batch, digest: &Digest) -> bool {
         questions.needs(digest, |certificate| {
             self.names_open(cx, batch, &certificate.certified(batch.header.count, cx.id.committee.quorum()))
         })

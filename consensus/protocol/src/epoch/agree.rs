@@ -1,4 +1,4 @@
-//! Agreement on the value of a cut: proposal and two phases (README 4.2, 4.3). [`super::vote_keeper`] says which votes and views
+//! Agreement on the value of a cut: proposal and two phases (protocol.md 4.2, 4.3). [`super::vote_keeper`] says which votes and views
 //! allow what; here values are judged, and records signed, stored and sent.
 
 use super::EpochState;
@@ -8,7 +8,7 @@ use crate::archive;
 use crate::clocks::Stamp;
 use crate::context::{Cx, Timer};
 use crate::effect::Ignored;
-use crate::order::doubt::PATIENCE_MAX;
+use crate::order::failover::PATIENCE_MAX;
 use crate::parts::Parts;
 use crate::planted::{Bug, planted};
 use crate::ports::Column;

@@ -1,4 +1,4 @@
-//! New keys for a seat, and new rules: one cut announces them, and they hold after the next (README 10).
+//! New keys for a seat, and new rules: one cut announces them, and they hold after the next (protocol.md 10).
 
 use super::EpochState;
 use crate::archive;

@@ -1,4 +1,4 @@
-//! Executing a decided cut (README 4.5).
+//! Executing a decided cut (protocol.md 4.5).
 
 use super::OpenHeader;
 use crate::archive;

@@ -1,4 +1,4 @@
-//! Snapshot headers: signed, certified, published (README 4.6).
+//! Snapshot headers: signed, certified, published (protocol.md 4.6).
 
 use super::{EpochState, OPEN_HEADERS_MAX, OpenHeader};
 use crate::archive::{self, StoredHeader};

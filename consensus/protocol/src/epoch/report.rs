@@ -1,4 +1,4 @@
-//! Reports: what each replica has applied that is in no cut (README 4.1).
+//! Reports: what each replica has applied that is in no cut (protocol.md 4.1).
 
 use super::execute::PACE_US;
 use super::value::Held;

@@ -1,4 +1,4 @@
-//! The union of reports (README 4.2): of sets of payments, never of counts or sums.
+//! The union of reports (protocol.md 4.2): of sets of payments, never of counts or sums.
 
 use smt_types::report::{BatchBits, Report, SourceCount};
 use smt_types::{BatchNumber, Bitmap, DenseTime, Digest, Lamport, ReplicaIndex, ShardAddress};

@@ -1,4 +1,4 @@
-//! What a cut decides about contested slots (README 5.2: keep, settle, void, wait).
+//! What a cut decides about contested slots (protocol.md 5.2: keep, settle, void, wait).
 
 use crate::archive;
 use crate::certify::Certify;

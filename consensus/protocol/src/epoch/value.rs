@@ -1,4 +1,4 @@
-//! The value of a cut: what reports give, and whether a proposed one is valid (README 4.2, 4.3).
+//! The value of a cut: what reports give, and whether a proposed one is valid (protocol.md 4.2, 4.3).
 
 use super::EpochState;
 use super::execute::Named;
@@ -11,7 +11,7 @@ use crate::clocks::{Limit, Stamp};
 use crate::context::Cx;
 use crate::links::{Links, is_source};
 use crate::order::Order;
-use crate::order::doubt::{last_cut, next_cut};
+use crate::order::failover::{last_cut, next_cut};
 use crate::order::log::{Log, LogReport};
 use crate::planted::{Bug, planted};
 use crate::ports::CutError;

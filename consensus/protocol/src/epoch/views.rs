@@ -1,4 +1,4 @@
-//! When a view has taken too long, and the change to the next one (README 4.4).
+//! When a view has taken too long, and the change to the next one (protocol.md 4.4).
 //!
 //! Later views get more time, because the network may be slow. But that back-off must not outlast a fault. So it has a limit, a replica repeats its messages
 //! at a steady pace within a view, and does not wait long for a proposer that is absent.

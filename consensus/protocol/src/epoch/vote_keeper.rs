@@ -1,4 +1,4 @@
-//! The votes for the cut of one epoch, as one replica knows them: two phases, views, and what it may sign next (README 4.3, 4.4).
+//! The votes for the cut of one epoch, as one replica knows them: two phases, views, and what it may sign next (protocol.md 4.3, 4.4).
 //!
 //! It knows digests, voters and views, but no values, disks or keys. Whoever drives it has checked what comes in, and signs, stores and sends
 //! what goes out. A replica is one driver; the search for forks in the simulator is the other.

@@ -15,9 +15,9 @@ fn needed() -> usize {
 
 /// Signed summaries of one triangle and round.
 #[derive(Clone, Debug, Default)]
-pub struct Said(Vec<(Digest, SignedSummary)>);
+pub struct Claims(Vec<(Digest, SignedSummary)>);
 
-impl Said {
+impl Claims {
     /// Whether a replica can say this: it has not said so before, nor too much else.
     #[must_use]
     pub fn may_say(&self, by: &NodeId, summary: &Summary) -> bool {

@@ -1,7 +1,7 @@
 //! One replica's part in the hierarchy: what it has heard of each round, what it folds, says and asks.
 
 use super::triad::{Standing, Triad};
-use super::{Effect, Input, Message, Said, Settled, SignedSummary, Summary, is_in, summary_of};
+use super::{Claims, Effect, Input, Message, Settled, SignedSummary, Summary, is_in, summary_of};
 use crate::config::Network;
 use foldhash::quality::FixedState;
 use smt_types::message::NodeId;
@@ -58,7 +58,7 @@ impl Params {
 #[derive(Debug, Default)]
 struct Round {
     /// What replicas say of the triangles beside and above this replica.
-    said: BTreeMap<ShardAddress, Said>,
+    said: BTreeMap<ShardAddress, Claims>,
     /// The triangles that this replica has folded, by their level. 0 is the root.
     folded: BTreeMap<u8, Folded>,
     /// Missing parts: when to ask next, and how often that has been done.

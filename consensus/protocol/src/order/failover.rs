@@ -1,4 +1,4 @@
-//! When a replica doubts the sequencer, and what a cut decides about the log (README 9).
+//! When a replica doubts the sequencer, and what a cut decides about the log (protocol.md 9).
 
 use super::log::{Log, LogReport};
 use crate::planted::{Bug, planted};

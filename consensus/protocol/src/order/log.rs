@@ -1,4 +1,4 @@
-//! The log as one replica knows it: which entries it holds, what it may sign next, and what is final (README 9).
+//! The log as one replica knows it: which entries it holds, what it may sign next, and what is final (protocol.md 9).
 //!
 //! It knows positions, digests and voters, but no operations, disks or keys. Whoever drives it has checked signatures, and hands in an entry
 //! once its stamps and items allow a vote. The driver signs, stores and sends what comes out.

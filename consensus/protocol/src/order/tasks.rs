@@ -1,4 +1,4 @@
-//! Tasks: work for the log that no client asks for (README 9.5).
+//! Tasks: work for the log that no client asks for (protocol.md 9.5).
 //!
 //! The ledger knows what there is to do. The sequencer puts that into entries, with pauses. The other members watch that it does.
 

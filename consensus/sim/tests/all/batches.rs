@@ -1,5 +1,4 @@
 //! How batches and their certificates travel in a committee of three.
-#![allow(missing_docs, clippy::arithmetic_side_effects, clippy::unwrap_used, reason = "tests")]
 
 use smt_consensus::Stage;
 use smt_sim::lab::{Lab, Mail, pay};

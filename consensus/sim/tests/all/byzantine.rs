@@ -1,13 +1,5 @@
 //! Committees of nine and 27: as many silent members as they are made for change nothing, more stop the shard. Of nine, five that vote
 //! twice fork it and are named. And what single liars send: it costs nobody else a certificate, a cut or finality.
-#![allow(
-    missing_docs,
-    clippy::unwrap_used,
-    clippy::arithmetic_side_effects,
-    clippy::indexing_slicing,
-    clippy::cast_possible_truncation,
-    reason = "tests"
-)]
 
 use smt_consensus::{Event, Ledger as _, archive};
 use smt_sim::forge;

@@ -1,5 +1,4 @@
 //! The hierarchy against the headers it is made of, under every kind of trouble.
-#![allow(missing_docs, clippy::arithmetic_side_effects, clippy::indexing_slicing, reason = "tests")]
 
 use smt_sim::hierarchy::print::troubles;
 use smt_sim::hierarchy::{HEALED, Options, ROUNDS, Round, TROUBLE, run};

@@ -1,6 +1,5 @@
 //! Committees of nine with Byzantine members of every kind: safe with up to four, and live with two; three and four hold the shard up until
 //! enough of them are honest again. `smt-sim --liars N` runs more seeds.
-#![allow(missing_docs, reason = "tests")]
 
 use smt_sim::{Options, Verdict, simulate, sweep};
 

@@ -1,11 +1,4 @@
 //! Shared objects when replicas go and come back, in the lab: who waits for what, and for how long.
-#![allow(
-    missing_docs,
-    clippy::unwrap_used,
-    clippy::arithmetic_side_effects,
-    clippy::indexing_slicing,
-    reason = "tests"
-)]
 
 use smt_consensus::{Done, Event, Ledger as _, Stage, Unordered};
 use smt_ledger::objects::{built_in, program_hash, registry_of};

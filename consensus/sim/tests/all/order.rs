@@ -1,7 +1,6 @@
 //! The ordered log: every schedule within small bounds, and what the search does not reach. `smt-sim order` goes deeper.
-#![allow(missing_docs, clippy::arithmetic_side_effects, clippy::indexing_slicing, reason = "tests")]
 
-use smt_consensus::order::doubt::{NoCut, PATIENCE_MAX, Progress, WAIT_US, doubts_from, next_cut};
+use smt_consensus::order::failover::{NoCut, PATIENCE_MAX, Progress, WAIT_US, doubts_from, next_cut};
 use smt_consensus::order::log::{Counted, Link, Log, LogReport, OPEN_MAX, Taken};
 use smt_sim::order::{Bounds, search};
 use smt_sim::shape::shape;

@@ -1,13 +1,5 @@
 //! Schedules that once stopped a shard for good, one test each; and the search for more of them. What is shorter as a planted bug is in
 //! `planted.rs`.
-#![allow(
-    missing_docs,
-    clippy::unwrap_used,
-    clippy::arithmetic_side_effects,
-    clippy::indexing_slicing,
-    clippy::cast_possible_truncation,
-    reason = "tests"
-)]
 
 mod clocks;
 mod liars;

@@ -1,12 +1,4 @@
 //! Old epochs are deleted: all of them, at any moment, and without harm to who goes on.
-#![allow(
-    missing_docs,
-    clippy::unwrap_used,
-    clippy::arithmetic_side_effects,
-    clippy::indexing_slicing,
-    clippy::cast_possible_truncation,
-    reason = "tests"
-)]
 
 use smt_consensus::ports::Column;
 use smt_consensus::prune::{Horizon, Pruner};

@@ -1,12 +1,4 @@
 //! The schedules that break naive versions of the protocol, one test each. Those of contested slots are in `unlock.rs`.
-#![allow(
-    missing_docs,
-    clippy::unwrap_used,
-    clippy::arithmetic_side_effects,
-    clippy::indexing_slicing,
-    clippy::cast_possible_truncation,
-    reason = "tests"
-)]
 
 use smt_consensus::archive;
 use smt_consensus::ports::Column;

@@ -1,13 +1,6 @@
 //! Seats get new keys, and shards new rules. `smt-sim closing` searches further, and `smt-sim --seats` runs seeds.
-#![allow(
-    missing_docs,
-    clippy::unwrap_used,
-    clippy::arithmetic_side_effects,
-    clippy::indexing_slicing,
-    reason = "tests"
-)]
 
-mod closings;
+use crate::closings;
 
 use closings::{approved, is_for};
 use smt_consensus::replica::Voting;
@@ -27,9 +20,6 @@ use smt_types::{
     Bounded, CutValue, Digest, Epoch, HandOver, Reconfiguration, ReplicaIndex, Rules, Signature, Signer,
     SnapshotHeader, View,
 };
-
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// Whether the committee of a replica has these keys in a seat.
 fn seats(lab: &Lab, node: usize, seat: u8, keys: u64) -> bool {

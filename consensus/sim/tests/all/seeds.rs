@@ -1,10 +1,6 @@
 //! 200 seeds of 30 simulated seconds, and equal seeds twice.
-#![allow(missing_docs, reason = "tests")]
 
 use smt_sim::{Options, Verdict, simulate, sweep};
-
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 #[test]
 fn two_hundred_seeds_pass() {

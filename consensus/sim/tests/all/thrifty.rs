@@ -1,11 +1,4 @@
-//! A gateway of a triad asks one voter alone (README 3.4).
-#![allow(
-    missing_docs,
-    clippy::arithmetic_side_effects,
-    clippy::indexing_slicing,
-    clippy::unwrap_used,
-    reason = "tests"
-)]
+//! A gateway of a triad asks one voter alone (protocol.md 3.4).
 
 use smt_consensus::Stage;
 use smt_consensus::replica::Voting;

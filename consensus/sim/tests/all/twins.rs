@@ -1,6 +1,5 @@
 //! Replicas whose key runs twice: a triad forks with one and names it, a committee of nine bears two.
 //! `smt-sim twins` tries all schedules of the triad and two million of the nine.
-#![allow(missing_docs, reason = "tests")]
 
 use smt_sim::twins::{Net, every, misbehaving, some};
 

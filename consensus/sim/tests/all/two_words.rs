@@ -1,11 +1,4 @@
 //! A liar says one thing to some honest replicas and another to the rest. They must agree in the end, and stop talking about it.
-#![allow(
-    missing_docs,
-    clippy::unwrap_used,
-    clippy::arithmetic_side_effects,
-    clippy::indexing_slicing,
-    reason = "tests"
-)]
 
 use smt_consensus::replica::Voting;
 use smt_consensus::{Event, Ledger as _};

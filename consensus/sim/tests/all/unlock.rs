@@ -1,5 +1,4 @@
 //! Contested slots: what frees them, and what must not be lost with them.
-#![allow(missing_docs, clippy::unwrap_used, clippy::arithmetic_side_effects, reason = "tests")]
 
 use smt_consensus::{Ledger as _, Stage, archive};
 use smt_sim::lab::{Lab, pay};

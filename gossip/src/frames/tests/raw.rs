@@ -16,15 +16,11 @@ use libp2p::{
 };
 use tokio::sync::{mpsc, oneshot};
 
-use super::super::{
-    super::{
-        behaviour::transport,
-        config::{PeerAddr, SwarmConfig},
-        handle::Shared,
-        tests::{Claim, LIMIT, config, network},
-    },
-    wire::{PREFIX_BYTES, decode_messages},
-};
+use super::super::wire::{PREFIX_BYTES, decode_messages};
+use crate::behaviour::transport;
+use crate::config::{PeerAddr, SwarmConfig};
+use crate::handle::Shared;
+use crate::tests::{Claim, LIMIT, config, network};
 
 /// What is done with a stream of frames after its first one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -113,7 +109,7 @@ impl exchange::Codec for Codec {
     }
 }
 
-pub(in super::super::super) struct Raw {
+pub(crate) struct Raw {
     pub(super) id: PeerId,
     pub(super) entry: PeerAddr,
     scripts: mpsc::UnboundedSender<(Script, oneshot::Sender<Option<u32>>)>,
@@ -127,12 +123,12 @@ impl Raw {
     }
 
     /// Connects to a node.
-    pub(in super::super::super) async fn dial(seed: u8, to: &PeerAddr) -> Self {
+    pub(crate) async fn dial(seed: u8, to: &PeerAddr) -> Self {
         Self::start(config(seed, &[]), Some(to)).await
     }
 
     /// Connects to a node without proving to be a member.
-    pub(in super::super::super) async fn other_peer(seed: u8, to: &PeerAddr) -> Self {
+    pub(crate) async fn other_peer(seed: u8, to: &PeerAddr) -> Self {
         let admission = Arc::new(Claim(""));
         Self::start(SwarmConfig { admission, ..config(seed, &[]) }, Some(to)).await
     }
@@ -171,14 +167,14 @@ impl Raw {
     }
 
     /// Writes the bytes on a stream of their own and ends it; the acknowledgement, if one comes before the stream's end.
-    pub(in super::super::super) async fn write(&self, bytes: &[u8]) -> Option<u32> {
+    pub(crate) async fn write(&self, bytes: &[u8]) -> Option<u32> {
         let (tell, told) = oneshot::channel();
         self.scripts.send((Script { bytes: bytes.to_vec(), leave: false }, tell)).unwrap();
         tokio::time::timeout(LIMIT, told).await.expect("an end").unwrap()
     }
 
     /// Writes the bytes on a stream of their own and leaves it open.
-    pub(in super::super::super) fn leave(&self, bytes: &[u8]) {
+    pub(crate) fn leave(&self, bytes: &[u8]) {
         self.scripts.send((Script { bytes: bytes.to_vec(), leave: true }, oneshot::channel().0)).unwrap();
     }
 

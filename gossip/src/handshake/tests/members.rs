@@ -3,7 +3,8 @@
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use super::*;
-use crate::swarm::{RequestError, handle::Swarm};
+use crate::RequestError;
+use crate::handle::Swarm;
 
 /// What a swarm says of itself, in its task.
 async fn of<T: Send + 'static>(node: &Node, look: impl FnOnce(&mut Swarm) -> T + Send + 'static) -> T {

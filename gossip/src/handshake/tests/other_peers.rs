@@ -1,7 +1,7 @@
 //! Peers that are no members may send requests, few at a time, and receive nothing else.
 
 use super::*;
-use crate::swarm::{OTHER_REQUEST_BYTES_MAX, ReplySlot, RequestError};
+use crate::{OTHER_REQUEST_BYTES_MAX, ReplySlot, RequestError};
 
 fn ask_only(seed: u8) -> SwarmConfig {
     SwarmConfig { ask_only: true, ..other(seed) }

@@ -1,6 +1,6 @@
 //! Methods for operators.
 
-use crate::rpc::describe::dto;
+use crate::describe::dto;
 
 dto! {
     /// Request of `admin_setLogLevel`.

@@ -1,8 +1,8 @@
 //! Methods for many payments: records by id, the stream of stages, and the node's counters.
 
 use super::{Stage, Transaction};
-use crate::rpc::describe::{Describe, Types, dto};
-use crate::rpc::wire::{Decimal, Hex32};
+use crate::describe::{Describe, Types, dto};
+use crate::wire::{Decimal, Hex32};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::Value;
 use serde_json::value::{RawValue, to_raw_value};

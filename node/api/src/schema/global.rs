@@ -1,7 +1,7 @@
 //! Proofs of the global state, and of changes of committees.
 
-use crate::rpc::describe::dto;
-use crate::rpc::wire::{Decimal, HexBytes, ShardWord};
+use crate::describe::dto;
+use crate::wire::{Decimal, HexBytes, ShardWord};
 
 dto! {
     /// Request of `smt_getGlobalProof`.

@@ -1,8 +1,8 @@
 //! Methods for shared objects.
 
-use crate::rpc::describe::{dto, words};
-use crate::rpc::error::RpcError;
-use crate::rpc::wire::{AddressText, Decimal, Hex32, HexBytes, ShardWord};
+use crate::describe::{dto, words};
+use crate::error::RpcError;
+use crate::wire::{AddressText, Decimal, Hex32, HexBytes, ShardWord};
 
 /// Maximum number of operations in one `smt_getOperations`; also the default.
 pub const OPERATIONS_LIMIT_MAX: u32 = 100;
@@ -215,7 +215,7 @@ dto! {
     reply ObjectInfo {
         /// Address of the object.
         object: AddressText,
-        /// What it offers, as JSON text: name, state and methods with their types. `OBJECTS.md` explains it.
+        /// What it offers, as JSON text: name, state and methods with their types. `docs/reference/host-functions.md` explains it.
         description: String,
         /// What its program can spend, in base units. Its account also holds money on its way in or out.
         balance: Decimal<u64>,

@@ -4,7 +4,7 @@ use super::{
     self as schema, HISTORY_LIMIT_MAX, IDS_PER_CALL_MAX, OPERATIONS_LIMIT_MAX, PAYMENTS_PER_CALL_MAX, STAGES_FOLLOWED,
     TIMEOUT_MS_DEFAULT, TIMEOUT_MS_MAX, Topic, WaitFor,
 };
-use crate::rpc::check::Check;
+use crate::check::Check;
 use std::time::Duration;
 
 fn check_timeout(timeout_ms: Option<u32>) -> Result<(), String> {

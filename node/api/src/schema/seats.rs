@@ -1,7 +1,7 @@
 //! The seats of a shard, and the changes that its operators approve.
 
-use crate::rpc::describe::dto;
-use crate::rpc::wire::{Decimal, Hex32, ShardWord};
+use crate::describe::dto;
+use crate::wire::{Decimal, Hex32, ShardWord};
 
 dto! {
     /// A change of a shard: `replica` and `key`, or `rules`.

@@ -3,21 +3,21 @@
 use super::Answer;
 use super::wire::{dev, exact, text};
 use crate::seeds::{CHECKER, shape, state};
+use smt_base::config::Layered;
 use smt_consensus::config::{Config, Params};
 use smt_consensus::{Effects, Input, Ledger as _, Replica, archive};
+use smt_genesis::{AddressBook, KeyFile};
 use smt_ledger::ShardLedger;
-use smt_node::config::Layered;
-use smt_node::genesis::{AddressBook, KeyFile};
-use smt_node::join::{Identity, Records};
 use smt_node::run::settings::RunSettings;
-use smt_node::sync::whole::Whole;
-use smt_node::wallet::journal::Journal;
-use smt_node::wallet::keystore::Keystore;
+use smt_replica::peers::{Identity, Records};
+use smt_replica::sync::state::ShardState;
 use smt_sim::keys::StandIn;
 use smt_sim::store::Store;
 use smt_types::genesis::MAX_GENESIS_BYTES;
 use smt_types::receipt::{MAX_RECEIPT_BYTES, Receipt};
 use smt_types::{Address, Epoch, Genesis, NetworkId, Seq};
+use smt_wallet::journal::Journal;
+use smt_wallet::keystore::Keystore;
 use std::io::Write as _;
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::Path;
@@ -89,7 +89,7 @@ pub(crate) fn settings(bytes: &[u8]) -> Answer {
 
 pub(crate) fn snapshot(bytes: &[u8]) -> Answer {
     #[allow(clippy::result_large_err, reason = "one a run")]
-    let read = with_file("snapshot", bytes, |file| Whole::read(file, &shape().network, &CHECKER));
+    let read = with_file("snapshot", bytes, |file| ShardState::read(file, &shape().network, &CHECKER));
     read.map(|whole| format!("{} accounts", whole.ledger.account_count())).map_err(|error| chain(&error))
 }
 
@@ -125,7 +125,7 @@ pub(crate) fn wallet_note(bytes: &[u8]) -> Answer {
 /// The store's secret mark, then the log.
 pub(crate) fn store_log(bytes: &[u8]) -> Answer {
     let (mark, log) = bytes.split_first_chunk::<16>().ok_or("no mark")?;
-    match smt_node::store::log_records(log, mark) {
+    match smt_store::log_records(log, mark) {
         0 => Err("nothing in it".to_owned()),
         records => Ok(format!("{records} records")),
     }

@@ -2,8 +2,8 @@
 
 use super::Answer;
 use super::wire::{exact, text};
+use smt_api::example;
 use smt_ledger::history::{Fate, MAX_SEQ_PROOF_BYTES, SeqProof};
-use smt_node::rpc::example;
 use smt_types::{Epoch, Slot, SnapshotHeader};
 use smt_verify::{ProofFile, VerifyingKey};
 use smt_zk::Proven;

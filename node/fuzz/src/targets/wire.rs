@@ -4,13 +4,13 @@ use super::Answer;
 use crate::seeds::{CHECKER, State, shape, state};
 use smt_consensus::hierarchy::{self, Hierarchy, Input, Params};
 use smt_consensus::verify::Gate;
-use smt_gossip::swarm::{self, NetworkTag, PeerId, keypair_from_seed};
+use smt_genesis::Shape;
+use smt_genesis::keys::ReplicaSecrets;
+use smt_genesis::network_of;
+use smt_gossip::{NetworkTag, PeerId, keypair_from_seed};
 use smt_ledger::snapshot::Assembly;
-use smt_node::genesis::Shape;
-use smt_node::genesis::network_of;
-use smt_node::join::{Doorkeeper, Places, Records, tag};
-use smt_node::keys::ReplicaSecrets;
-use smt_node::sync;
+use smt_replica::peers::{Authenticator, PeerBook, Records, tag};
+use smt_replica::sync;
 use smt_sim::keys::StandIn;
 use smt_types::message::{MAX_MESSAGE_BYTES, Message, NodeId};
 use smt_types::payment::MAX_PAYMENT_BYTES;
@@ -31,14 +31,14 @@ pub(crate) fn exact<T: Canonical>(bytes: &[u8], max: usize) -> Result<T, String>
 
 pub(crate) fn frames(bytes: &[u8]) -> Answer {
     // Its second use of the same bytes costs nothing and says nothing.
-    drop(swarm::untrusted::acknowledgements(bytes));
-    swarm::untrusted::frames(bytes).map(|messages| format!("{messages} messages")).map_err(text)
+    drop(smt_gossip::untrusted::acknowledgements(bytes));
+    smt_gossip::untrusted::frames(bytes).map(|messages| format!("{messages} messages")).map_err(text)
 }
 
 /// However the bytes are cut, they have the same frames.
 pub(crate) fn multiplexer(bytes: &[u8]) -> Answer {
-    let frames = swarm::untrusted::multiplexed(bytes, bytes.len());
-    assert!([1, 7, 12, 13].iter().all(|size| swarm::untrusted::multiplexed(bytes, *size) == frames));
+    let frames = smt_gossip::untrusted::multiplexed(bytes, bytes.len());
+    assert!([1, 7, 12, 13].iter().all(|size| smt_gossip::untrusted::multiplexed(bytes, *size) == frames));
     let kinds: std::collections::BTreeSet<_> =
         frames.iter().map(|(kind, flags, _)| (kind.min(&4), flags & 15)).collect();
     if frames.is_empty() { Err("no frame".to_owned()) } else { Ok(format!("{kinds:?}").replace(char::is_numeric, "")) }
@@ -49,7 +49,7 @@ pub(crate) struct Dev {
     pub(crate) network: Arc<smt_consensus::Network>,
     pub(crate) hash: Digest,
     pub(crate) tag: NetworkTag,
-    doorkeeper: Doorkeeper,
+    authenticator: Authenticator,
     peers: [PeerId; 2],
 }
 
@@ -60,18 +60,24 @@ pub(crate) fn dev() -> &'static Dev {
     static DEV: OnceLock<Dev> = OnceLock::new();
     DEV.get_or_init(|| {
         let (network, hash) = network_of(&Shape::new(1, 3, SEED, 500).genesis()).unwrap();
-        let (network, places) = (Arc::new(network), Arc::new(Places::default()));
+        let (network, places) = (Arc::new(network), Arc::new(PeerBook::default()));
         let node = NodeId { shard: ShardAddress::ROOT, replica: ReplicaIndex(0) };
         let signer = Box::new(ReplicaSecrets::development(SEED, node));
         let tag = tag(network.id, hash);
         let peers = [3, 4].map(|seed| keypair_from_seed(&mut [seed; 32]).unwrap().public().to_peer_id());
-        Dev { doorkeeper: Doorkeeper::new(node, signer, hash, network.clone(), places), network, hash, tag, peers }
+        Dev {
+            authenticator: Authenticator::new(node, signer, hash, network.clone(), places),
+            network,
+            hash,
+            tag,
+            peers,
+        }
     })
 }
 
 pub(crate) fn hello(bytes: &[u8]) -> Answer {
-    let Dev { tag, doorkeeper, peers: [local, peer], .. } = dev();
-    swarm::untrusted::hello(bytes, tag, doorkeeper, *local, *peer).map(|standing| format!("{standing:?}"))
+    let Dev { tag, authenticator, peers: [local, peer], .. } = dev();
+    smt_gossip::untrusted::hello(bytes, tag, authenticator, *local, *peer).map(|standing| format!("{standing:?}"))
 }
 
 /// The name of a value's variant.
@@ -111,7 +117,7 @@ pub(crate) fn hierarchy(bytes: &[u8]) -> Answer {
 }
 
 pub(crate) fn sync_ask(bytes: &[u8]) -> Answer {
-    if let Some(progress) = smt_node::seat::candidates::Progress::decode(bytes) {
+    if let Some(progress) = smt_replica::seat::candidates::Progress::decode(bytes) {
         assert!(progress.encode() == bytes, "one word of a candidate has two byte forms");
         return Ok("Progress".into());
     }
@@ -149,7 +155,7 @@ pub(crate) fn address_record(bytes: &[u8]) -> Answer {
 }
 
 pub(crate) fn rpc(bytes: &[u8]) -> Answer {
-    match smt_node::rpc::untrusted::body(bytes) {
+    match smt_server::http::untrusted::body(bytes) {
         Ok(calls) => Ok(format!("{calls} calls")),
         // What it quotes of the input would make every error a new one.
         Err(error) => Err(format!("{} {:.40}", error.kind, error.message)),

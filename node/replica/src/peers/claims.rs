@@ -1,6 +1,6 @@
 //! Which addresses to dial for each peer: fixed ones, and those in address records.
 
-use smt_gossip::swarm::{Multiaddr, PeerAddr, PeerId};
+use smt_gossip::{Multiaddr, PeerAddr, PeerId};
 use std::collections::BTreeMap;
 
 /// Maximum number of addresses per peer.

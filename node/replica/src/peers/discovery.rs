@@ -18,10 +18,10 @@ use super::names::Names;
 use super::record::{RECORD_BYTES_MAX, RecordError};
 use super::records::{PAGE_MAX, Records};
 use super::schedule::Schedule;
-use super::{Contact, NetworkView, SignedRecord, proof};
-use crate::rpc::forwarded::{self, ADDRESSES};
+use super::{Contact, NetworkView, SignedRecord, handshake};
+use crate::peers::forwarded::{self, ADDRESSES};
 use serde::{Deserialize, Serialize};
-use smt_gossip::swarm::{HandshakeError, Multiaddr, PeerAddr, PeerId, SwarmHandle};
+use smt_gossip::{HandshakeError, Multiaddr, PeerAddr, PeerId, SwarmHandle};
 use smt_types::Canonical as _;
 use smt_types::message::NodeId;
 use std::collections::{BTreeMap, BTreeSet};
@@ -39,7 +39,7 @@ const PATIENCE: Duration = Duration::from_secs(5);
 /// A request for records.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Ask {
+pub struct Ask {
     /// The last replica of the previous page, canonical bytes in hex.
     pub(crate) after: Option<String>,
 }
@@ -50,7 +50,7 @@ impl Ask {
     }
 
     /// The answer: records in hex.
-    pub(crate) fn answer(&self, records: &Records) -> Result<Vec<String>, String> {
+    pub fn answer(&self, records: &Records) -> Result<Vec<String>, String> {
         let after = match &self.after {
             Some(text) => {
                 let bytes = hex::decode(text).map_err(|error| error.to_string())?;
@@ -63,7 +63,7 @@ impl Ask {
 }
 
 /// What the search needs.
-pub struct Seek {
+pub struct Discovery {
     /// The searching replica.
     pub node: NodeId,
     /// Its swarm.
@@ -101,7 +101,7 @@ struct Progress {
     draws: u64,
 }
 
-impl Seek {
+impl Discovery {
     /// Runs until the swarm ends. Returns the reason if all bootnodes belong to other networks.
     pub async fn run(mut self) -> Option<String> {
         let mut progress = Progress::default();
@@ -273,7 +273,7 @@ impl Seek {
     /// Handles a refused peer. If every bootnode belongs to another network and no other peer is known, returns the
     /// reason to stop.
     fn refused(&self, peer: PeerId, refusal: HandshakeError, progress: &mut Progress) -> Option<String> {
-        if proof::is_double(&refusal) {
+        if handshake::is_double(&refusal) {
             (self.doubled)();
         }
         let foreign = matches!(refusal, HandshakeError::OtherNetwork { .. } | HandshakeError::OtherVersion { .. });
@@ -336,5 +336,4 @@ fn take(records: &Records, peer: PeerId, page: &[String], news: &mut Vec<NodeId>
 }
 
 #[cfg(test)]
-#[path = "seek_tests.rs"]
 mod tests;

@@ -20,7 +20,7 @@ const SHUT: Duration = Duration::from_secs(60);
 
 /// The faults of each replica that has had any.
 #[derive(Debug, Default)]
-pub(super) struct Faults(Mutex<BTreeMap<NodeId, Record>>);
+pub struct Faults(Mutex<BTreeMap<NodeId, Record>>);
 
 #[derive(Clone, Copy, Debug)]
 struct Record {
@@ -63,7 +63,7 @@ impl Faults {
     }
 
     /// Number of faults since the start.
-    pub(super) fn faults(&self, node: NodeId) -> u64 {
+    pub fn faults(&self, node: NodeId) -> u64 {
         self.records().get(&node).map_or(0, |record| record.faults)
     }
 }

@@ -1,61 +1,67 @@
 //! Calls that replicas forward to each other: methods of the table and the questions below, as JSON over libp2p.
 
-use super::error::{ErrorKind, RpcError};
-use super::wire::Hex32;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::value::{RawValue, to_raw_value};
-use smt_gossip::swarm::Bytes;
+use smt_api::error::{ErrorKind, RpcError};
+use smt_api::wire::Hex32;
+use smt_gossip::Bytes;
 
 /// A page of address records.
-pub(crate) const ADDRESSES: &str = "addresses";
+pub const ADDRESSES: &str = "addresses";
 /// Has this payment been credited?
-pub(crate) const CREDITED: &str = "credited";
+pub const CREDITED: &str = "credited";
 /// Wait until these payments are credited ([`WaitCredited`]); the epochs, in order, null for what was not in time.
-pub(crate) const WAIT_CREDITED: &str = "wait_credited";
+pub const WAIT_CREDITED: &str = "wait_credited";
 /// A newer proof of the network's state than the asker's.
-pub(crate) const PROVEN: &str = "proven";
+pub const PROVEN: &str = "proven";
 /// Receipts, from this replica's own records only; null where it has none.
-pub(crate) const RECEIPTS: &str = "receipts";
+pub const RECEIPTS: &str = "receipts";
 
 /// Those of the questions above that followers may ask.
-pub(crate) const FOR_FOLLOWERS: [&str; 4] = [ADDRESSES, CREDITED, PROVEN, WAIT_CREDITED];
+pub const FOR_FOLLOWERS: [&str; 4] = [ADDRESSES, CREDITED, PROVEN, WAIT_CREDITED];
 
 /// Parameters of [`WAIT_CREDITED`].
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct WaitCredited {
-    pub(crate) ids: Vec<Hex32>,
-    pub(crate) timeout_ms: u32,
+pub struct WaitCredited {
+    /// The payments to wait for.
+    pub ids: Vec<Hex32>,
+    /// The longest wait.
+    pub timeout_ms: u32,
 }
 
 /// A forwarded call.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Call {
-    pub(crate) method: String,
-    pub(crate) params: Box<RawValue>,
+pub struct Call {
+    /// Name of the method.
+    pub method: String,
+    /// Its parameters.
+    pub params: Box<RawValue>,
     /// Whether a replica that is behind should refuse, whatever the method is, because the asker has others to turn to.
     #[serde(default)]
-    pub(crate) only_if_fresh: bool,
+    pub only_if_fresh: bool,
 }
 
 /// Its answer.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Answer {
+pub enum Answer {
+    /// The method has succeeded.
     Result(Box<RawValue>),
+    /// It has failed.
     Error(RpcError),
 }
 
 /// Encodes a call.
-pub(crate) fn encode<P: Serialize>(method: &str, params: &P, only_if_fresh: bool) -> Result<Bytes, RpcError> {
+pub fn encode<P: Serialize>(method: &str, params: &P, only_if_fresh: bool) -> Result<Bytes, RpcError> {
     let strange = |error: serde_json::Error| RpcError::new(ErrorKind::Internal, format!("encoding a call: {error}"));
     let call = Call { method: method.to_owned(), params: to_raw_value(params).map_err(strange)?, only_if_fresh };
     Ok(Bytes::from(serde_json::to_vec(&call).map_err(strange)?))
 }
 
 /// Decodes an answer.
-pub(crate) fn decode<R: DeserializeOwned>(answer: &[u8]) -> Result<R, RpcError> {
+pub fn decode<R: DeserializeOwned>(answer: &[u8]) -> Result<R, RpcError> {
     let strange =
         |error: serde_json::Error| RpcError::new(ErrorKind::Internal, format!("strange answer of a replica: {error}"));
     match serde_json::from_slice::<Answer>(answer).map_err(strange)? {

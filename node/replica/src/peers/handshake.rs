@@ -12,10 +12,10 @@
 //!
 //! A key that has been replaced is let in like a follower, so that it can ask for the hand-over.
 
-use super::Places;
+use super::PeerBook;
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_consensus::{Network, Roster};
-use smt_gossip::swarm::{Admission, Challenge, HandshakeError, PROOF_BYTES_MAX, PeerId, PeerRole};
+use smt_gossip::{Admission, Challenge, HandshakeError, PROOF_BYTES_MAX, PeerId, PeerRole};
 use smt_types::hash::{self, Domain};
 use smt_types::message::NodeId;
 use smt_types::{Canonical, Digest, Epoch, PublicKey, Signature, Signer};
@@ -39,23 +39,23 @@ enum Proof {
 }
 
 /// Performs a node's part of handshakes.
-pub struct Doorkeeper {
+pub struct Authenticator {
     node: NodeId,
     genesis_hash: Digest,
     roster: Roster,
     trusted: Vec<PeerId>,
-    places: Arc<Places>,
+    places: Arc<PeerBook>,
     // Signers need not be `Sync`.
     signer: Mutex<Box<dyn Signer>>,
 }
 
-impl fmt::Debug for Doorkeeper {
+impl fmt::Debug for Authenticator {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Doorkeeper").field("node", &self.node).finish_non_exhaustive()
     }
 }
 
-impl Doorkeeper {
+impl Authenticator {
     /// For replica `node`, which signs with `signer`; a follower never signs. Peers that prove to be replicas are added
     /// to `places` once connected.
     #[must_use]
@@ -64,9 +64,9 @@ impl Doorkeeper {
         signer: Box<dyn Signer>,
         genesis_hash: Digest,
         network: Arc<Network>,
-        places: Arc<Places>,
-    ) -> Doorkeeper {
-        Doorkeeper {
+        places: Arc<PeerBook>,
+    ) -> Authenticator {
+        Authenticator {
             node,
             genesis_hash,
             roster: Roster::new(&network),
@@ -78,15 +78,15 @@ impl Doorkeeper {
 
     /// The same with the committees of `roster`.
     #[must_use]
-    pub fn sharing(self, roster: Roster) -> Doorkeeper {
-        Doorkeeper { roster, ..self }
+    pub fn sharing(self, roster: Roster) -> Authenticator {
+        Authenticator { roster, ..self }
     }
 
     /// Lets these peers in if they claim a key that is not known here yet, to ask them for hand-overs. They count as no replica. Without this, a
     /// node could not join through a replica whose seat is newer than all that it knows.
     #[must_use]
-    pub fn trusting(self, trusted: Vec<PeerId>) -> Doorkeeper {
-        Doorkeeper { trusted, ..self }
+    pub fn trusting(self, trusted: Vec<PeerId>) -> Authenticator {
+        Authenticator { trusted, ..self }
     }
 
     fn digest(&self, node: NodeId, challenge: &Challenge) -> Digest {
@@ -143,7 +143,7 @@ impl Doorkeeper {
     }
 }
 
-impl Admission for Doorkeeper {
+impl Admission for Authenticator {
     fn introduce(&self, challenge: &Challenge) -> Vec<u8> {
         if self.node.is_follower() {
             return Proof::Follower.to_bytes();
@@ -189,9 +189,9 @@ impl Admission for Doorkeeper {
 mod tests {
     #![allow(clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "tests")]
     use super::*;
-    use crate::genesis::Shape;
-    use crate::genesis::network_of;
-    use crate::keys::ReplicaSecrets;
+    use smt_genesis::Shape;
+    use smt_genesis::keys::ReplicaSecrets;
+    use smt_genesis::network_of;
     use smt_types::{ReplicaIndex, ShardAddress};
 
     struct Both {
@@ -207,9 +207,9 @@ mod tests {
         }
 
         /// A handshake as `node`, signed with the key of replica `key`.
-        fn keeper(&self, node: NodeId, key: NodeId, places: &Arc<Places>) -> Doorkeeper {
+        fn keeper(&self, node: NodeId, key: NodeId, places: &Arc<PeerBook>) -> Authenticator {
             let signer = Box::new(ReplicaSecrets::development(1, key));
-            Doorkeeper::new(node, signer, self.hash, self.network.clone(), places.clone())
+            Authenticator::new(node, signer, self.hash, self.network.clone(), places.clone())
         }
     }
 
@@ -222,7 +222,7 @@ mod tests {
     }
 
     /// Does what a swarm does after a valid proof.
-    fn enter(keeper: &Doorkeeper, challenge: &Challenge, proof: &[u8]) {
+    fn enter(keeper: &Authenticator, challenge: &Challenge, proof: &[u8]) {
         let Ok(PeerRole::Member(member)) = keeper.judge(challenge, proof) else { panic!("no member") };
         keeper.enter(&member, challenge.speaker);
     }
@@ -230,7 +230,7 @@ mod tests {
     #[test]
     fn a_proof_is_for_one_replica_one_connection_and_one_network() {
         let net = Both::new(1);
-        let places = Arc::new(Places::default());
+        let places = Arc::new(PeerBook::default());
         let (one, two) = (net.keeper(node(1), node(1), &places), net.keeper(node(2), node(2), &places));
         let now = challenge(1);
         let proof = one.introduce(&now);
@@ -244,7 +244,7 @@ mod tests {
         ] {
             assert!(two.judge(&other, &proof).unwrap_err().contains("not signed"), "{what}");
         }
-        let foreign = Doorkeeper { genesis_hash: Digest([1; 32]), ..net.keeper(node(2), node(2), &places) };
+        let foreign = Authenticator { genesis_hash: Digest([1; 32]), ..net.keeper(node(2), node(2), &places) };
         assert!(foreign.judge(&now, &proof).unwrap_err().contains("not signed"));
         // Every bit and the length count.
         for at in 0..proof.len() * 8 {
@@ -261,10 +261,10 @@ mod tests {
     #[test]
     fn other_keys_other_places_and_our_own_key_are_refused() {
         let net = Both::new(1);
-        let places = Arc::new(Places::default());
+        let places = Arc::new(PeerBook::default());
         let two = net.keeper(node(2), node(2), &places);
         let now = challenge(1);
-        let refused = |liar: &Doorkeeper, text: &str| {
+        let refused = |liar: &Authenticator, text: &str| {
             let error = two.judge(&now, &liar.introduce(&now)).unwrap_err();
             assert!(error.contains(text), "{text:?} is not in: {error}");
         };
@@ -278,7 +278,7 @@ mod tests {
 
     #[test]
     fn a_key_of_an_unknown_committee_is_let_in_as_no_replica_if_it_is_announced_or_a_bootnode() {
-        let (net, places, now) = (Both::new(1), Arc::new(Places::default()), challenge(1));
+        let (net, places, now) = (Both::new(1), Arc::new(PeerBook::default()), challenge(1));
         let two = net.keeper(node(2), node(2), &places);
         let new = ReplicaSecrets::development(2, node(1));
         let proof = Proof::Successor(node(1), Epoch(9), new.sign(&two.digest(node(1), &now))).to_bytes();
@@ -299,7 +299,7 @@ mod tests {
     #[test]
     fn a_new_identity_takes_the_place_and_a_stolen_one_takes_nothing() {
         let net = Both::new(1);
-        let places = Arc::new(Places::default());
+        let places = Arc::new(PeerBook::default());
         let (one, two) = (net.keeper(node(1), node(1), &places), net.keeper(node(2), node(2), &places));
         let (old, new) = (challenge(1), challenge(2));
         let follower = Proof::Follower.to_bytes();

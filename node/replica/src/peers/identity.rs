@@ -4,11 +4,10 @@
 //! key file's identity is not used, so the two secrets can be stored, lost and replaced separately. Only the owner may
 //! read the file (mode 0600).
 
-use crate::durable;
-use clap::Args;
 use serde::Deserialize;
-use smt_gossip::swarm::{PeerId, SpawnError, keypair_from_seed};
-use std::io::{self, Write as _};
+use smt_base::durable;
+use smt_gossip::{PeerId, SpawnError, keypair_from_seed};
+use std::io;
 use std::path::{Path, PathBuf};
 use zeroize::{Zeroize, ZeroizeOnDrop, Zeroizing};
 
@@ -128,30 +127,6 @@ impl Identity {
         hex::decode_to_slice(&fields.identity, seed.as_mut())
             .map_err(|_| malformed("identity is not 64 hex digits"))?;
         Identity::new(seed).map(Some)
-    }
-}
-
-/// Create a state directory with a network identity for `smt-node run`.
-///
-/// The identity is a random key in identity.key (mode 0600). `smt-node run` uses it instead of the identity in the key
-/// file. The peer id is printed. Existing files are never overwritten.
-#[derive(Debug, Args)]
-pub struct InitCommand {
-    /// The state directory to create
-    #[arg(long, value_name = "DIR")]
-    state: PathBuf,
-}
-
-impl InitCommand {
-    /// Creates the identity and prints its peer id.
-    ///
-    /// # Errors
-    /// [`IdentityError`], or standard output is closed.
-    pub fn run(&self) -> anyhow::Result<()> {
-        let identity = Identity::create(&self.state)?;
-        let mut out = io::stdout().lock();
-        writeln!(out, "peer {}\nkept in {}", identity.peer, self.state.join(FILE).display())?;
-        Ok(())
     }
 }
 

@@ -1,8 +1,8 @@
 //! Resolves host names in multiaddrs, since the swarm only uses IP addresses. Names are resolved again whenever a
 //! replica is missing: its address may have changed.
 
-use crate::host::{Named, multiaddr, socket_addr};
-use smt_gossip::swarm::Multiaddr;
+use smt_base::host::{Named, multiaddr, socket_addr};
+use smt_gossip::Multiaddr;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, PoisonError};

@@ -1,7 +1,7 @@
 //! Which peer is which replica, and which replicas are refused.
 
 use super::faults::Faults;
-use smt_gossip::swarm::PeerId;
+use smt_gossip::PeerId;
 use smt_types::PublicKey;
 use smt_types::message::NodeId;
 use std::collections::{BTreeMap, HashMap};
@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 /// Each replica has one peer and each peer one replica, so there are at most as many entries as replicas in the
 /// genesis.
 #[derive(Debug, Default)]
-pub struct Places {
+pub struct PeerBook {
     tables: RwLock<Tables>,
     faults: Faults,
     /// The key that a cut of the own shard has announced for a seat.
@@ -24,10 +24,10 @@ struct Tables {
     nodes: HashMap<PeerId, NodeId>,
 }
 
-impl Places {
+impl PeerBook {
     /// Starts with the address book. A handshake overrides it.
-    pub fn new(known: impl IntoIterator<Item = (NodeId, PeerId)>) -> Places {
-        let places = Places::default();
+    pub fn new(known: impl IntoIterator<Item = (NodeId, PeerId)>) -> PeerBook {
+        let places = PeerBook::default();
         for (node, peer) in known {
             places.bind(node, peer);
         }
@@ -68,7 +68,7 @@ impl Places {
     }
 
     /// Number of invalid messages from `node`.
-    pub(crate) fn faults(&self, node: NodeId) -> u64 {
+    pub fn faults(&self, node: NodeId) -> u64 {
         self.faults.faults(node)
     }
 
@@ -122,7 +122,7 @@ mod tests {
     fn a_place_has_one_peer_and_a_peer_one_place() {
         let node = |replica| NodeId { shard: ShardAddress::ROOT, replica: ReplicaIndex(replica) };
         let [a, b] = [PeerId::random(), PeerId::random()];
-        let places = Places::new([(node(0), a)]);
+        let places = PeerBook::new([(node(0), a)]);
         assert_eq!((places.peer(node(0)), places.node(&a)), (Some(a), Some(node(0))));
         assert_eq!(places.bind(node(0), a), None);
         // A new identity replaces the old one.

@@ -12,7 +12,7 @@
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_consensus::Roster;
-use smt_gossip::swarm::{Multiaddr, PeerId};
+use smt_gossip::{Multiaddr, PeerId};
 use smt_types::hash::{self, Domain};
 use smt_types::message::NodeId;
 use smt_types::{Bounded, DecodeError, Digest, PublicKey, Signature, Signer};
@@ -90,7 +90,7 @@ impl AddressRecord {
     /// The addresses.
     #[must_use]
     pub fn multiaddrs(&self) -> Vec<Multiaddr> {
-        self.addresses.iter().map(|(ip, port)| crate::host::multiaddr(SocketAddr::new(*ip, *port))).collect()
+        self.addresses.iter().map(|(ip, port)| smt_base::host::multiaddr(SocketAddr::new(*ip, *port))).collect()
     }
 
     /// Whether `other` has the same content, apart from the sequence number.

@@ -4,9 +4,9 @@
 //! invalid records in it are ignored, and a lost file is no problem.
 
 use super::record::{AddressRecord, RECORD_BYTES_MAX, RecordError, SignedRecord};
-use crate::durable;
+use smt_base::durable;
 use smt_consensus::{Network, Roster};
-use smt_gossip::swarm::PeerId;
+use smt_gossip::PeerId;
 use smt_types::message::NodeId;
 use smt_types::{Bounded, Canonical as _, Digest, PublicKey, Signer};
 use std::collections::BTreeMap;
@@ -162,9 +162,9 @@ impl Records {
 mod tests {
     #![allow(clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "tests")]
     use super::*;
-    use crate::genesis::Shape;
-    use crate::genesis::network_of;
-    use crate::keys::ReplicaSecrets;
+    use smt_genesis::Shape;
+    use smt_genesis::keys::ReplicaSecrets;
+    use smt_genesis::network_of;
     use smt_types::{ReplicaIndex, ShardAddress};
 
     struct World {

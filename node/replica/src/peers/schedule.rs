@@ -1,4 +1,4 @@
-//! Decides when to ask which replica for address records. Bookkeeping for [`super::seek`], without clock, network or
+//! Decides when to ask which replica for address records. Bookkeeping for [`super::discovery`], without clock, network or
 //! disk.
 //!
 //! Each replica gets one request at a time and at most one per [`ASKED_MIN`], and no request waits for another replica.

@@ -1,7 +1,7 @@
 //! A replica's view of its network.
 
-use super::{Places, Records};
-use crate::clock::Clock;
+use super::{PeerBook, Records};
+use smt_base::clock::Clock;
 use smt_consensus::{Network, Roster};
 use smt_types::address::Hrp;
 use smt_types::{Digest, Genesis};
@@ -18,7 +18,7 @@ pub struct NetworkView {
     /// The committees since.
     pub roster: Roster,
     /// Which peer is which replica.
-    pub places: Arc<Places>,
+    pub places: Arc<PeerBook>,
     /// The replicas' address records.
     pub records: Arc<Records>,
     /// The process's clock.

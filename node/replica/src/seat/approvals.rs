@@ -4,8 +4,8 @@
 //! state directory can approve.
 
 use super::request::Fingerprint;
-use crate::durable;
 use borsh::{BorshDeserialize, BorshSerialize};
+use smt_base::durable;
 use smt_types::{Canonical as _, Epoch, Reconfiguration, Rules};
 use std::os::unix::fs::{MetadataExt as _, lchown};
 use std::path::{Path, PathBuf};

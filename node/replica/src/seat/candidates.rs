@@ -8,7 +8,7 @@
 //! So a shard never gives a seat to keys that nobody runs. A recorded request is useless: its epoch falls behind.
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use smt_gossip::swarm::Bytes;
+use smt_gossip::Bytes;
 use smt_types::hash::{self, Domain};
 use smt_types::message::NodeId;
 use smt_types::{Canonical as _, Digest, Epoch, PublicKey, Signature, Signer};
@@ -108,7 +108,7 @@ fn is_fresh(candidate: &Candidate, now_us: u64) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::keys::ReplicaSecrets;
+    use smt_genesis::keys::ReplicaSecrets;
     use smt_types::{ReplicaIndex, ShardAddress};
 
     const GENESIS: Digest = Digest([7; 32]);

@@ -1,7 +1,7 @@
 //! A request for a seat: a public TOML file with the genesis hash, the seat, and the new public keys with their proof of possession.
 
-use crate::durable;
 use serde::Deserialize;
+use smt_base::durable;
 use smt_types::message::NodeId;
 use smt_types::{Canonical as _, Digest, PublicKey, ReplicaIndex, ReplicaKeys};
 use std::path::{Path, PathBuf};
@@ -136,7 +136,7 @@ impl Request {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::keys::ReplicaSecrets;
+    use smt_genesis::keys::ReplicaSecrets;
     use smt_types::ShardAddress;
 
     #[test]

@@ -6,11 +6,11 @@
 use super::approvals::{Approval, Approvals, Name};
 use super::candidates::{Candidate, Candidates, Progress};
 use super::request::Fingerprint;
-use crate::join::{NetworkView, SEATS_VERSION};
-use crate::keys::ReplicaSecrets;
-use crate::replica::ReplicaHandle;
-use crate::replica::job::Job;
-use smt_gossip::swarm::PeerId;
+use crate::ReplicaHandle;
+use crate::job::Job;
+use crate::peers::{NetworkView, SEATS_VERSION};
+use smt_genesis::keys::ReplicaSecrets;
+use smt_gossip::PeerId;
 use smt_ledger::Link;
 use smt_types::message::NodeId;
 use smt_types::seat::MAX_APPROVALS;
@@ -36,7 +36,7 @@ pub type Standing = (Approval, Option<String>);
 type Backlog = (u64, ShardAddress);
 
 /// What a node knows of candidates and of its operator's approvals.
-pub struct Desk {
+pub struct SeatService {
     handle: Arc<ReplicaHandle>,
     view: Arc<NetworkView>,
     known: Mutex<Known>,
@@ -48,11 +48,11 @@ struct Known {
     approvals: Vec<Standing>,
 }
 
-impl Desk {
+impl SeatService {
     /// For this replica or follower.
     #[must_use]
-    pub fn new(handle: Arc<ReplicaHandle>, view: Arc<NetworkView>) -> Desk {
-        Desk { handle, view, known: Mutex::default() }
+    pub fn new(handle: Arc<ReplicaHandle>, view: Arc<NetworkView>) -> SeatService {
+        SeatService { handle, view, known: Mutex::default() }
     }
 
     fn known(&self) -> MutexGuard<'_, Known> {
@@ -213,7 +213,7 @@ fn over(approval: &Approval, succession: &Succession, rules: Rules, decided: Epo
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::rpc::example;
+    use smt_api::example;
 
     #[test]
     fn an_approval_is_over_when_it_lapses_or_is_fulfilled() {

@@ -62,7 +62,7 @@ pub enum News {
     /// A verified chunk of accounts, encoded.
     Chunk(Vec<u8>),
     /// All accounts have arrived.
-    Whole,
+    ShardState,
     /// A replica has sent invalid data and is not asked again.
     Dropped(NodeId, String),
     /// The state is certified, but this program cannot use it.
@@ -194,7 +194,7 @@ impl<'a> Plan<'a> {
         self.assembly.as_ref()
     }
 
-    /// The complete state, after [`News::Whole`].
+    /// The complete state, after [`News::ShardState`].
     #[must_use]
     pub fn into_assembly(self) -> Option<Assembly> {
         self.assembly
@@ -429,7 +429,7 @@ impl<'a> Plan<'a> {
         let is_whole = assembly.missing(&assembly.start()).is_none() && assembly.missing_objects().is_none();
         is_whole.then(|| {
             self.stage = Stage::Done;
-            News::Whole
+            News::ShardState
         })
     }
 
@@ -530,5 +530,4 @@ fn missing_in(assembly: &Assembly, range: u8) -> Option<KeyPath> {
 }
 
 #[cfg(test)]
-#[path = "plan_tests.rs"]
 mod tests;

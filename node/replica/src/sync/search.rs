@@ -5,11 +5,11 @@
 
 use super::file::{FileError, Part, Reader, Writer};
 use super::plan::{News, Plan};
-use super::whole::Whole;
+use super::state::ShardState;
 use super::wire::{Answer, Ask};
-use crate::join::Places;
+use crate::peers::PeerBook;
 use smt_consensus::Roster;
-use smt_gossip::swarm::SwarmHandle;
+use smt_gossip::SwarmHandle;
 use smt_ledger::ShardLedger;
 use smt_ledger::snapshot::{Assembly, Head, SnapshotError, Unconsumed};
 use smt_types::message::NodeId;
@@ -60,7 +60,7 @@ pub struct Search {
     /// Its network.
     pub swarm: SwarmHandle,
     /// The known replicas.
-    pub places: Arc<Places>,
+    pub places: Arc<PeerBook>,
     /// The committees that the node knows. The search adds nothing: what it learns is part of its result.
     pub roster: Roster,
 }
@@ -80,7 +80,7 @@ impl Search {
         is_wanted: bool,
         file: &Path,
         mut report: impl FnMut(Step),
-    ) -> Result<Option<Whole>, SearchError> {
+    ) -> Result<Option<ShardState>, SearchError> {
         let (node, checker) = (self.node, CachedChecker::default());
         let Some(known) = self.roster.of(node.shard) else { return Ok(None) };
         let mut succession = Succession::clone(&known);
@@ -121,7 +121,7 @@ impl Search {
                         warn!(%node, %peer, why, "a peer has sent invalid data of the state and is not asked again");
                     }
                     News::Unusable(error) => return Err(error.into()),
-                    News::Whole => {
+                    News::ShardState => {
                         let (sources, succession) = (plan.sources(), plan.succession().clone());
                         let Some(assembly) = plan.into_assembly() else { return Ok(None) };
                         info!(%node, accounts = assembly.accounts(), ms = now(), "received all accounts");
@@ -153,7 +153,7 @@ impl Search {
         succession: &Succession,
         sources: &[NodeId],
         checker: &CachedChecker,
-    ) -> Result<Whole, SearchError> {
+    ) -> Result<ShardState, SearchError> {
         let built = tokio::task::spawn_blocking(move || assembly.finish()).await;
         let (head, ledger): (Head, ShardLedger) = built.map_err(|_| SearchError::Stopped)??;
         let mut unconsumed = Vec::new();
@@ -163,7 +163,7 @@ impl Search {
                 None => warn!(shard = %link.peer, "credits to a shard are missing: other replicas must send them"),
             }
         }
-        Ok(Whole { head, ledger, unconsumed, hand_overs: succession.hand_overs().cloned().collect() })
+        Ok(ShardState { head, ledger, unconsumed, hand_overs: succession.hand_overs().cloned().collect() })
     }
 
     /// Credits that another shard has not consumed, from the first replica that has them all; `None` if it has consumed

@@ -6,9 +6,9 @@
 //! takes too much memory.
 
 use super::wire::{Answer, Ask, Standing};
-use crate::store::disk::Disk;
 use smt_consensus::{Column, Reader as _, Replica, archive, links};
 use smt_ledger::ShardLedger;
+use smt_store::disk::Disk;
 use smt_trie::KeyPath;
 use smt_types::Epoch;
 
@@ -26,7 +26,7 @@ const AHEAD_MAX: u64 = 16;
 
 /// The held cut, managed by the core's thread beside its ledger.
 #[derive(Debug, Default)]
-pub(crate) struct Show {
+pub(crate) struct StateServer {
     /// The epoch to hold when it becomes the newest cut.
     booked: Option<Epoch>,
     /// The newest cut at the last check, and since when it is the newest.
@@ -35,7 +35,7 @@ pub(crate) struct Show {
     asked_at: u64,
 }
 
-impl Show {
+impl StateServer {
     /// Answers a request.
     pub(crate) fn answer(&mut self, replica: &mut Replica<ShardLedger>, disk: &Disk, now: u64, ask: &Ask) -> Answer {
         let shard = replica.me().shard;

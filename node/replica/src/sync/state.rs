@@ -9,7 +9,7 @@ use smt_types::{Checker, Epoch, HandOver, ReplicaIndex, ShardAddress, Succession
 use std::path::{Path, PathBuf};
 
 /// A shard's verified state with its unconsumed credits.
-pub struct Whole {
+pub struct ShardState {
     /// Everything except accounts and credits.
     pub head: Head,
     /// The ledger.
@@ -54,7 +54,7 @@ pub enum ImportError {
     Order(PathBuf),
 }
 
-impl Whole {
+impl ShardState {
     /// The rows beside the ledger's for the store of replica `me`, whose newest cut was that of `before`.
     #[must_use]
     pub fn writes(&self, me: ReplicaIndex, before: Epoch) -> Vec<Write> {
@@ -71,7 +71,7 @@ impl Whole {
     ///
     /// # Errors
     /// [`ImportError`].
-    pub fn read(file: &Path, network: &Network, checker: &dyn Checker) -> Result<Whole, ImportError> {
+    pub fn read(file: &Path, network: &Network, checker: &dyn Checker) -> Result<ShardState, ImportError> {
         let refused = |source| ImportError::Refused { file: file.to_owned(), source };
         let order = || ImportError::Order(file.to_owned());
         let mut reader = Reader::open(file)?;
@@ -100,6 +100,6 @@ impl Whole {
             }
         }
         let (head, ledger) = assembly.finish().map_err(refused)?;
-        Ok(Whole { head, ledger, unconsumed, hand_overs })
+        Ok(ShardState { head, ledger, unconsumed, hand_overs })
     }
 }

@@ -1,7 +1,7 @@
 //! Requests and answers about a shard's state, in canonical bytes with a mark.
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use smt_gossip::swarm::{Bytes, RESPONSE_BYTES_MAX};
+use smt_gossip::{Bytes, RESPONSE_BYTES_MAX};
 use smt_ledger::objects::MAX_KEY_BYTES;
 use smt_ledger::snapshot::{Head, Page};
 use smt_trie::{KeyPath, PATH_BYTES};

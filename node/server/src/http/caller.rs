@@ -2,6 +2,7 @@
 
 use axum::http::HeaderMap;
 use ipnet::IpNet;
+use smt_base::host::network;
 use std::collections::HashMap;
 use std::net::{IpAddr, Ipv6Addr};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -47,11 +48,6 @@ impl Proxies {
         let client = named.map_while(Result::ok).map(|ip| ip.to_canonical()).find(|ip| !self.has(*ip));
         Client { ip: client.unwrap_or(peer), is_free: false }
     }
-}
-
-/// Parses `10.0.0.1` or `10.0.0.0/8`.
-pub(crate) fn network(text: &str) -> Option<IpNet> {
-    text.parse::<IpNet>().ok().or_else(|| text.parse::<IpAddr>().ok().map(IpNet::from))
 }
 
 /// The unit for limits: an IPv4 address, or the /64 of an IPv6 address, which usually belongs to one machine.

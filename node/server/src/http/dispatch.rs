@@ -1,23 +1,9 @@
 //! Processes a request from its bytes to the bytes of the reply.
 
-use super::backend::{Backend, EventSink, EventSource, Health};
 use super::caller::Client;
-use super::check::Check;
-use super::config::RpcConfig;
-use super::describe::Describe;
-use super::error::{ErrorKind, RpcError};
-use super::memory::{Charge, Share};
-use super::openrpc;
 use super::rate::RateLimit;
 use super::request::{self, Call, Request};
-use super::schema::{self, Subscribe, Topic};
 use super::subscriptions::Subscriptions;
-use super::table::{
-    self, CallSubscribe, CallUnsubscribe, Discover, MethodDef, MethodRow, Permission, SetLogLevel, for_each_method,
-};
-use super::traffic::{Traffic, TrafficSample};
-use super::wire::BAD_ENCODING;
-use crate::logging::{self, FilterError};
 use axum::body::Bytes;
 use futures::FutureExt;
 use futures::future::{BoxFuture, join_all};
@@ -25,6 +11,19 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
+use smt_api::backend::{Backend, EventSink, EventSource, Health};
+use smt_api::check::Check;
+use smt_api::config::RpcConfig;
+use smt_api::describe::Describe;
+use smt_api::error::{ErrorKind, RpcError};
+use smt_api::for_each_method;
+use smt_api::memory::{Charge, Share};
+use smt_api::methods::{self, CallSubscribe, CallUnsubscribe, Discover, MethodDef, MethodRow, Permission, SetLogLevel};
+use smt_api::openrpc;
+use smt_api::schema::{self, Subscribe, Topic};
+use smt_api::traffic::{Traffic, TrafficSample};
+use smt_api::wire::BAD_ENCODING;
+use smt_base::logging::{self, FilterError};
 use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -262,7 +261,7 @@ impl Dispatcher {
     }
 
     fn prepare<'a>(&'a self, method: &str, params: &str, caller: Caller<'a>) -> Result<Work<'a, Done>, RpcError> {
-        let Some(row) = table::find(method) else {
+        let Some(row) = methods::find(method) else {
             return self.pay(caller.client, 1).and(Err(unknown_method(method)));
         };
         self.traffic.called(row);

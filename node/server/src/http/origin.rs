@@ -9,9 +9,9 @@
 use axum::http::{HeaderMap, HeaderValue, header};
 use std::net::IpAddr;
 
-use super::config::RpcConfig;
-use super::error::{ErrorKind, RpcError};
-use crate::host::is_host;
+use smt_api::config::RpcConfig;
+use smt_api::error::{ErrorKind, RpcError};
+use smt_base::host::without_port;
 
 /// The answer to a browser that asks what a page may request.
 pub(crate) const PREFLIGHT: [(header::HeaderName, HeaderValue); 3] = [
@@ -72,23 +72,6 @@ fn is_local(origin: &str) -> bool {
     name.is_some_and(|name| name.eq_ignore_ascii_case("localhost") || ["127.0.0.1", "[::1]"].contains(&name))
 }
 
-/// Whether a text is a possible `Origin`, such as `https://wallet.example`. It has a port only if that is not the
-/// scheme's default.
-#[must_use]
-pub fn is_origin(text: &str) -> bool {
-    let Some((scheme, host)) = text.split_once("://") else { return text == "null" };
-    let usual = match scheme {
-        "http" => ":80",
-        "https" => ":443",
-        _ => "/",
-    };
-    let port = host.rsplit_once(':').map_or("1", |(_, port)| port);
-    !host.ends_with(usual)
-        && !port.is_empty()
-        && port.bytes().all(|byte| byte.is_ascii_digit())
-        && is_host(without_port(host))
-}
-
 /// IP addresses are always accepted, since they cannot be re-bound. Names must be known.
 fn host_allowed(host: &str, allowed: &[String]) -> bool {
     let name = without_port(host);
@@ -98,19 +81,11 @@ fn host_allowed(host: &str, allowed: &[String]) -> bool {
         || allowed.iter().any(|known| known.eq_ignore_ascii_case(name))
 }
 
-/// Removes the port from `name:80` or `[::1]:80`.
-fn without_port(host: &str) -> &str {
-    match host.rsplit_once(':') {
-        Some((name, port)) if port.bytes().all(|byte| byte.is_ascii_digit()) && !name.contains(':') => name,
-        Some((name, port)) if port.bytes().all(|byte| byte.is_ascii_digit()) && name.ends_with(']') => name,
-        _ => host,
-    }
-}
-
 #[cfg(test)]
 mod tests {
     #![allow(clippy::unwrap_used, reason = "tests")]
     use super::*;
+    use smt_base::host::{is_host, is_origin};
 
     #[test]
     fn names_must_be_known_addresses_pass() {

@@ -1,6 +1,6 @@
 //! The page for people that every node serves: `GET /`. It uses the same interface as all other clients.
 //!
-//! Its sources are in `node/client/page`, and `npm run build` there makes what is embedded here.
+//! Its sources are in `node/explorer`, and `npm run build` there makes what is embedded here.
 
 use axum::body::Body;
 use axum::http::{HeaderMap, HeaderValue, Response, StatusCode, header};
@@ -13,19 +13,19 @@ const POLICY: &str = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; 
 macro_rules! files {
     ($($path:literal, $kind:literal, $file:literal;)*) => {
         /// Path, type and bytes of each file.
-        const FILES: &[(&str, &str, &[u8])] = &[$(($path, $kind, include_bytes!(concat!("../../client/", $file))),)*];
+        const FILES: &[(&str, &str, &[u8])] = &[$(($path, $kind, include_bytes!(concat!("../../../../", $file))),)*];
     };
 }
 
 files! {
-    "/", "text/html; charset=utf-8", "page/explorer/index.html";
-    "/explorer.js", "text/javascript", "dist/explorer.js";
-    "/explorer.css", "text/css", "page/explorer/explorer.css";
-    "/light.wasm", "application/wasm", "dist/light.wasm";
-    "/object.html", "text/html; charset=utf-8", "page/object.html";
-    "/object.js", "text/javascript", "page/object.js";
-    "/object.css", "text/css", "page/object.css";
-    "/smt-client.js", "text/javascript", "dist/smt-client.js";
+    "/", "text/html; charset=utf-8", "node/explorer/src/index.html";
+    "/explorer.js", "text/javascript", "node/explorer/dist/explorer.js";
+    "/explorer.css", "text/css", "node/explorer/src/explorer.css";
+    "/light.wasm", "application/wasm", "node/explorer/dist/light.wasm";
+    "/object.html", "text/html; charset=utf-8", "node/explorer/object/object.html";
+    "/object.js", "text/javascript", "node/explorer/object/object.js";
+    "/object.css", "text/css", "node/explorer/object/object.css";
+    "/smt-client.js", "text/javascript", "sdk/typescript/dist/smt-client.js";
 }
 
 /// A name for the content of each file.

@@ -6,7 +6,7 @@ use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use super::caller::{Client, subnet};
-use super::config::RpcConfig;
+use smt_api::config::RpcConfig;
 
 /// Maximum number of buckets. When it is reached, full buckets are deleted. If there are none, new clients share one
 /// bucket. So an attacker with many addresses slows down new clients, but cannot use up memory.

@@ -34,7 +34,7 @@ pub(crate) enum Request<'a> {
 /// The body is no JSON, or nested too deeply.
 pub(crate) fn parse(body: &[u8], calls_max: usize) -> Result<Request<'_>, serde_json::Error> {
     let mut reader = serde_json::Deserializer::from_slice(body);
-    let request = Whole(calls_max).deserialize(&mut reader)?;
+    let request = ShardState(calls_max).deserialize(&mut reader)?;
     reader.end()?;
     Ok(request)
 }
@@ -66,16 +66,16 @@ macro_rules! scalars {
     };
 }
 
-struct Whole(usize);
+struct ShardState(usize);
 
-impl<'de> DeserializeSeed<'de> for Whole {
+impl<'de> DeserializeSeed<'de> for ShardState {
     type Value = Request<'de>;
     fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<Request<'de>, D::Error> {
         deserializer.deserialize_any(self)
     }
 }
 
-impl<'de> Visitor<'de> for Whole {
+impl<'de> Visitor<'de> for ShardState {
     type Value = Request<'de>;
     scalars!(Request::One(None));
 

@@ -3,16 +3,10 @@
 //! It uses hyper directly; axum supplies the WebSocket upgrade and the body types. Connection limit, header timeout and
 //! graceful shutdown need our own accept loop, and `axum::serve` offers none of them.
 
-use super::admin::Admin;
-use super::backend::Backend;
 use super::caller::{Addresses, Client, Entry, Proxies};
-use super::config::RpcConfig;
 use super::dispatch::{Caller, Dispatcher, body_too_large, failure};
-use super::error::{ErrorKind, RpcError};
-use super::memory::{Memory, Share};
-use super::schema::Readiness;
 use super::stall::StallLimit;
-use super::{openrpc, origin, pages, socket, threads};
+use super::{origin, pages, socket, threads};
 use axum::body::{Body, Bytes, HttpBody};
 use axum::extract::FromRequestParts;
 use axum::extract::ws::WebSocketUpgrade;
@@ -23,6 +17,13 @@ use hyper::body::Incoming;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use serde_json::json;
+use smt_api::admin::Admin;
+use smt_api::backend::Backend;
+use smt_api::config::RpcConfig;
+use smt_api::error::{ErrorKind, RpcError};
+use smt_api::memory::{Memory, Share};
+use smt_api::openrpc;
+use smt_api::schema::Readiness;
 use std::collections::VecDeque;
 use std::convert::Infallible;
 use std::io;

@@ -7,12 +7,12 @@
 
 use super::caller::Client;
 use super::dispatch::{Answer, Caller, Dispatcher, Start, failure};
-use super::memory::{Charge, Share};
-use super::schema::{Event, Notification, Topic};
 use super::subscriptions::Subscriptions;
 use axum::extract::ws::{CloseFrame, Message, WebSocket, close_code};
 use futures::stream::{SplitSink, SplitStream};
 use futures::{SinkExt, StreamExt};
+use smt_api::memory::{Charge, Share};
+use smt_api::schema::{Event, Notification, Topic};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::mpsc;
@@ -46,7 +46,7 @@ fn notification(id: &str, topic: Topic, event: Option<Event>, closed: Option<&st
 async fn forward(
     id: String,
     topic: Topic,
-    mut source: super::backend::EventSource,
+    mut source: smt_api::backend::EventSource,
     out: mpsc::Sender<Outgoing>,
     subscriptions: Arc<Subscriptions>,
 ) {

@@ -1,7 +1,7 @@
 //! The subscriptions of a connection.
 
-use super::error::{ErrorKind, RpcError};
-use super::schema::Topic;
+use smt_api::error::{ErrorKind, RpcError};
+use smt_api::schema::Topic;
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use tokio::task::AbortHandle;

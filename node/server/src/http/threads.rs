@@ -4,7 +4,7 @@
 //! a thousand payments would receive its peers' messages seconds late. Then nothing would be certified, and the
 //! overload would never end.
 
-use crate::process::{half_of_cores, lower_priority};
+use smt_base::process::{half_of_cores, lower_priority};
 use std::io;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
@@ -36,7 +36,7 @@ pub(super) fn handle() -> io::Result<Handle> {
 }
 
 /// Ends the threads, before the process ends. Otherwise RocksDB may be taken apart while a subscription reads from it.
-pub(crate) fn end() {
+pub fn end() {
     if let Some(runtime) = RUNTIME.lock().unwrap_or_else(PoisonError::into_inner).take() {
         runtime.shutdown_timeout(LAST_READS);
     }

@@ -1,13 +1,13 @@
 //! Decodes bodies from untrusted clients, for the fuzz targets (`node/fuzz`).
 
-use super::config::RpcConfig;
 use super::dispatch::{decode, unknown_method};
-use super::error::{ErrorKind, RpcError};
 use super::request::{self, Request};
-use super::schema;
-use super::table::for_each_method;
 use serde_json::Value;
 use serde_json::value::RawValue;
+use smt_api::config::RpcConfig;
+use smt_api::error::{ErrorKind, RpcError};
+use smt_api::for_each_method;
+use smt_api::schema;
 
 macro_rules! readers {
     (

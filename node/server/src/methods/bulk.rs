@@ -1,17 +1,17 @@
 //! Submits payments of any shards: sorts them by home shard, handles or forwards them with one request per shard, and
 //! returns the results in order.
 
-use super::backend::NodeBackend;
 use super::local::counters::Outcome;
+use super::route::NodeBackend;
 use super::submit::{after, stage_of_wait};
-use crate::rpc::error::{ErrorKind, RpcError};
-use crate::rpc::forwarded::{WAIT_CREDITED, WaitCredited};
-use crate::rpc::schema::{SubmitOutcome, SubmitTransactions, WaitFor};
-use crate::rpc::stage::{Stage, rank};
-use crate::rpc::table;
-use crate::rpc::wire::{Decimal, HexBytes};
 use futures::future::join_all;
+use smt_api::error::{ErrorKind, RpcError};
+use smt_api::methods;
+use smt_api::schema::{SubmitOutcome, SubmitTransactions, WaitFor};
+use smt_api::stage::{Stage, rank};
+use smt_api::wire::{Decimal, HexBytes};
 use smt_consensus::verify::Submission;
+use smt_replica::peers::forwarded::{WAIT_CREDITED, WaitCredited};
 use smt_types::{PaymentId, ShardAddress};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -31,7 +31,7 @@ const FOLLOWER_WAIT: Duration = Duration::from_millis(250);
 const FOLLOWER_PAUSE: Duration = Duration::from_millis(200);
 
 /// Maximum number of payments in other forwarded requests.
-const FORWARDED_MAX: usize = crate::rpc::schema::PAYMENTS_PER_CALL_MAX;
+const FORWARDED_MAX: usize = smt_api::schema::PAYMENTS_PER_CALL_MAX;
 
 /// A payment: its index in the request, its bytes, and its content.
 struct Item {
@@ -50,8 +50,8 @@ impl NodeBackend {
         // For payments to other shards that must be credited: the payee's shard and the id.
         let mut payees: BTreeMap<usize, (ShardAddress, PaymentId)> = BTreeMap::new();
         for (index, bytes) in payments.into_iter().enumerate() {
-            let read = crate::rpc::convert::signed_payment(&bytes).map(Submission::from).and_then(|payment| {
-                crate::rpc::convert::check_payment(payment.payment(), &payment.slot().payer, network)?;
+            let read = smt_api::convert::signed_payment(&bytes).map(Submission::from).and_then(|payment| {
+                smt_api::convert::check_payment(payment.payment(), &payment.slot().payer, network)?;
                 Ok(payment)
             });
             outcomes.push(match read {
@@ -120,7 +120,7 @@ impl NodeBackend {
         let mut attempts = self.waits(patience);
         // A follower's requests wait so briefly that others soon have their turn.
         if wait != WaitFor::Received && !attempts.is_follower {
-            self.local.hand_over(home, part, attempts.left()).await;
+            self.local.forward_payments(home, part, attempts.left()).await;
         }
         let mut outcomes: Vec<Outcome> = part.iter().map(|_| Err(too_late())).collect();
         while let Some(patience) = attempts.next().await {
@@ -133,7 +133,7 @@ impl NodeBackend {
             };
             let reply = self
                 .local
-                .forward::<table::SubmitTransactions>(home, &params, attempts.left().max(FOLLOWER_WAIT))
+                .forward::<methods::SubmitTransactions>(home, &params, attempts.left().max(FOLLOWER_WAIT))
                 .await;
             let strange =
                 || Err(RpcError::new(ErrorKind::Internal, format!("unexpected answer of a replica of shard {home}")));

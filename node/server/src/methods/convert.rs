@@ -1,12 +1,11 @@
 //! Converts types of the core to those of the interface.
 
-use crate::replica::job::Unavailable;
-use crate::replica::verifier::SubmitError;
-use crate::rpc::error::{ErrorKind, RpcError};
-use crate::rpc::schema::{self, WaitFor};
-use crate::rpc::stage::Stage;
-use crate::rpc::wire::{Decimal, Hex32, HexBytes};
+use smt_api::error::{ErrorKind, RpcError};
+use smt_api::schema::{self, WaitFor};
+use smt_api::stage::Stage;
+use smt_api::wire::{Decimal, Hex32, HexBytes};
 use smt_consensus::Reject;
+use smt_replica::payments::SubmitError;
 use smt_types::address::Hrp;
 use smt_types::header::CertifiedHeader;
 use smt_types::{Address, Canonical, Digest, SignedPayment};
@@ -60,17 +59,6 @@ pub fn reject(reject: &Reject) -> RpcError {
     }
 }
 
-impl From<Unavailable> for RpcError {
-    fn from(error: Unavailable) -> RpcError {
-        match error {
-            Unavailable::Stopped => {
-                RpcError::new(ErrorKind::ShardUnavailable, "the replica behind this endpoint has stopped")
-            }
-            Unavailable::Busy => RpcError::new(ErrorKind::Overloaded, "the replica's queue is full"),
-        }
-    }
-}
-
 /// A digest as hex.
 #[must_use]
 pub fn hex32(digest: &Digest) -> Hex32 {
@@ -81,7 +69,7 @@ pub fn hex32(digest: &Digest) -> Hex32 {
 #[must_use]
 pub fn payment_fields(signed: &SignedPayment, hrp: Hrp) -> schema::PaymentFields {
     let payment = &signed.payment;
-    let text = |address: &Address| crate::rpc::convert::address_text(address, hrp);
+    let text = |address: &Address| smt_api::convert::address_text(address, hrp);
     schema::PaymentFields {
         network: payment.network.0,
         payer: text(&payment.payer.address()),

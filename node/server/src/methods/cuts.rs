@@ -4,18 +4,18 @@
 //! next triangle shows its three parts, which must fold to what is known of it, and another one the same. A fold that
 //! fits never changes and is kept.
 
-use super::backend::{NodeBackend, QUESTION};
 use super::convert;
 use super::local::Local;
-use crate::replica::folded::Fold;
-use crate::rpc::convert::header_signatures;
-use crate::rpc::error::{ErrorKind, RpcError};
-use crate::rpc::schema;
-use crate::rpc::table::{GetGlobalCut, GetHandOvers, GetSnapshot, MethodDef as _};
-use crate::rpc::wire::{Decimal, Hex32, HexBytes};
+use super::route::{NodeBackend, QUESTION};
 use futures::future::join_all;
+use smt_api::convert::header_signatures;
+use smt_api::error::{ErrorKind, RpcError};
+use smt_api::methods::{GetGlobalCut, GetHandOvers, GetSnapshot, MethodDef as _};
+use smt_api::schema;
+use smt_api::wire::{Decimal, Hex32, HexBytes};
 use smt_consensus::archive;
 use smt_consensus::hierarchy::{Summary, is_in};
+use smt_replica::folded::Fold;
 use smt_types::header::CertifiedHeader;
 use smt_types::message::MAX_MESSAGE_BYTES;
 use smt_types::{Canonical as _, Epoch, RealChecker, ShardAddress, SnapshotHeader};
@@ -187,7 +187,7 @@ impl NodeBackend {
     /// A shard's header in a round or epoch. If the shard does not answer, others show what they have: those of its triad, then all that may
     /// have dealt with it. One honest answer is enough.
     pub(super) async fn snapshot(&self, params: schema::SnapshotQuery) -> Result<schema::Snapshot, RpcError> {
-        let shard = crate::rpc::convert::shard(&params.shard, self.level())?;
+        let shard = smt_api::convert::shard(&params.shard, self.level())?;
         if let Some(found) = self.of_old_round(shard, &params).await {
             return Ok(found);
         }
@@ -236,7 +236,7 @@ impl NodeBackend {
 
     /// A shard's hand-overs. Its own replicas hear of a new one first.
     pub(super) async fn hand_overs(&self, params: schema::HandOversQuery) -> Result<schema::HandOvers, RpcError> {
-        let shard = crate::rpc::convert::shard(&params.shard, self.level())?;
+        let shard = smt_api::convert::shard(&params.shard, self.level())?;
         let known = self.local.get_hand_overs(params.clone()).await?;
         if self.here(shard) {
             return Ok(known);
@@ -267,14 +267,16 @@ impl NodeBackend {
 impl Local {
     /// A shard's hand-overs as this node knows them.
     pub(crate) async fn get_hand_overs(&self, params: schema::HandOversQuery) -> Result<schema::HandOvers, RpcError> {
-        let succession = self.view.roster.of(crate::rpc::convert::shard(&params.shard, self.view.genesis.level)?);
+        let succession = self.view.roster.of(smt_api::convert::shard(&params.shard, self.view.genesis.level)?);
         let hand_overs = succession.iter().flat_map(|succession| succession.hand_overs());
-        Ok(schema::HandOvers { hand_overs: hand_overs.map(|hand_over| HexBytes(hand_over.to_bytes())).collect() })
+        Ok(schema::HandOvers {
+            hand_overs: hand_overs.map(|forward_payments| HexBytes(forward_payments.to_bytes())).collect(),
+        })
     }
 
     /// A shard's header as this replica has it. Of other shards it has those of its triad, and those with whose credits it has dealt.
     pub(crate) async fn get_snapshot(&self, params: schema::SnapshotQuery) -> Result<schema::Snapshot, RpcError> {
-        let shard = crate::rpc::convert::shard(&params.shard, self.view.genesis.level)?;
+        let shard = smt_api::convert::shard(&params.shard, self.view.genesis.level)?;
         let is_own = shard == self.handle.node().shard;
         let newest = self.handle.status().epoch;
         let first = self.first_kept().max(archive::thinned(&self.committed()));

@@ -4,14 +4,14 @@
 //! slow reader is late but loses nothing, and a header that arrives early waits for its predecessor. If the store lacks
 //! headers, a gap is reported as soon as two newer headers are known. Those of another shard are requested one by one.
 
-use super::backend::{NodeBackend, QUESTION};
-use super::follow::unless_behind;
 use super::local::Local;
-use crate::rpc::backend::EventSink;
-use crate::rpc::error::{ErrorKind, RpcError};
-use crate::rpc::schema::{EpochEvent, Event, GapEvent, Snapshot, SnapshotQuery};
-use crate::rpc::table::GetSnapshot;
-use crate::rpc::wire::Decimal;
+use super::route::{NodeBackend, QUESTION};
+use super::subscribe::unless_behind;
+use smt_api::backend::EventSink;
+use smt_api::error::{ErrorKind, RpcError};
+use smt_api::methods::GetSnapshot;
+use smt_api::schema::{EpochEvent, Event, GapEvent, Snapshot, SnapshotQuery};
+use smt_api::wire::Decimal;
 use smt_consensus::archive;
 use smt_types::header::CertifiedHeader;
 use smt_types::{Epoch, ShardAddress};
@@ -168,7 +168,7 @@ fn due(next: &mut u64, known: Vec<EpochEvent>, is_lost: bool) -> Vec<Event> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::rpc::describe::Describe as _;
+    use smt_api::describe::Describe as _;
 
     fn sent(next: &mut u64, known: &[u64]) -> Vec<(u64, u64)> {
         let example: EpochEvent = serde_json::from_value(EpochEvent::example()).unwrap();

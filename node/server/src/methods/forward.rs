@@ -3,24 +3,23 @@
 use super::local::Local;
 use super::receipts::Wanted;
 use super::state::{self, SHOWN_MAX};
-use crate::join::seek::Ask;
-use crate::replica::ingress::Forwarded;
-use crate::rpc::check::Check as _;
-use crate::rpc::error::{ErrorKind, RpcError};
-use crate::rpc::forwarded::{
-    ADDRESSES, Answer, CREDITED, Call, FOR_FOLLOWERS, PROVEN, RECEIPTS, WAIT_CREDITED, WaitCredited, decode, encode,
-};
-use crate::rpc::schema::{self, IDS_PER_CALL_MAX};
-use crate::rpc::table::{
-    self, Forwarding, MethodDef, ReadObject, SubmitOperation, SubmitTransactions, for_each_method,
-};
-use crate::rpc::wire::{Hex32, HexBytes};
-use crate::seat::candidates::Progress;
-use crate::sync;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::value::{RawValue, to_raw_value};
-use smt_gossip::swarm::{Bytes, RequestError};
+use smt_api::check::Check as _;
+use smt_api::error::{ErrorKind, RpcError};
+use smt_api::for_each_method;
+use smt_api::methods::{self, Forwarding, MethodDef, ReadObject, SubmitOperation, SubmitTransactions};
+use smt_api::schema::{self, IDS_PER_CALL_MAX};
+use smt_api::wire::{Hex32, HexBytes};
+use smt_gossip::{Bytes, RequestError};
+use smt_replica::ingress::Forwarded;
+use smt_replica::peers::discovery::Ask;
+use smt_replica::peers::forwarded::{
+    ADDRESSES, Answer, CREDITED, Call, FOR_FOLLOWERS, PROVEN, RECEIPTS, WAIT_CREDITED, WaitCredited, decode, encode,
+};
+use smt_replica::seat::candidates::Progress;
+use smt_replica::sync;
 use smt_types::message::NodeId;
 use smt_types::{Canonical as _, ReplicaIndex, ShardAddress};
 use std::sync::Arc;
@@ -73,7 +72,7 @@ impl Local {
 
     /// Hands payments to their shard without waiting for a stage, if as many requests wait there as may. A payer's later
     /// payments may be among those, and they wait for these.
-    pub(crate) async fn hand_over(&self, shard: ShardAddress, payments: &[HexBytes], patience: Duration) {
+    pub(crate) async fn forward_payments(&self, shard: ShardAddress, payments: &[HexBytes], patience: Duration) {
         let node = NodeId { shard, replica: self.handle.node().replica };
         if self.queues.to(node, self.handle.node().is_follower()).available_permits() > 0 {
             return;
@@ -216,7 +215,7 @@ pub(crate) fn answerer(local: Arc<Local>) -> impl Fn(Forwarded) + Send + Sync {
         let (handle, local) = (&local.handle, local.clone());
         handle.spawn(async move {
             if let Some(progress) = Progress::decode(&forwarded.body) {
-                local.desk.hear(progress);
+                local.seat_service.hear(progress);
                 // The candidate may be gone.
                 forwarded.reply.send(Bytes::new()).ok();
                 return;
@@ -249,7 +248,7 @@ pub(crate) fn answerer(local: Arc<Local>) -> impl Fn(Forwarded) + Send + Sync {
 /// Whether followers may ask it: what they need to serve their clients. Not payments' proofs, each of which may read a whole epoch:
 /// a follower has those of its own shard.
 fn is_for_followers(method: &str) -> bool {
-    FOR_FOLLOWERS.contains(&method) || table::find(method).is_some_and(|row| row.forwarding == Forwarding::Followers)
+    FOR_FOLLOWERS.contains(&method) || methods::find(method).is_some_and(|row| row.forwarding == Forwarding::Followers)
 }
 
 fn params<P: DeserializeOwned>(text: &RawValue) -> Result<P, RpcError> {
@@ -271,7 +270,7 @@ fn not_answered(method: &str) -> RpcError {
 macro_rules! of_shard {
     (Never, $def:ident, $call:ident) => {};
     ($forwarding:ident, $def:ident, $call:ident) => {
-        impl OfShard for table::$def {
+        impl OfShard for methods::$def {
             async fn answer(local: &Local, params: Self::Params) -> Result<Self::Reply, RpcError> {
                 local.$call(params).await
             }
@@ -282,10 +281,10 @@ macro_rules! of_shard {
 /// Answers a method of the table, if it is one that is forwarded.
 macro_rules! answer_method {
     (Never, $local:ident, $def:ident, $params:expr) => {
-        Err(not_answered(table::$def::NAME))
+        Err(not_answered(methods::$def::NAME))
     };
     ($forwarding:ident, $local:ident, $def:ident, $params:expr) => {
-        reply(&$local.answer_here::<table::$def>(params($params)?).await?)
+        reply(&$local.answer_here::<methods::$def>(params($params)?).await?)
     };
 }
 

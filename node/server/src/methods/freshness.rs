@@ -12,8 +12,8 @@
 //! Only the stamp can make a cut look too old: if this clock is fast, until it has been compared with the peers'.
 //! After a start, a node also needs a cut that was made since, because its store may be of any age.
 
-use crate::replica::gauges::Pulse;
-use crate::rpc::table::{CUT_AGE_EPOCHS, CUT_AGE_SECONDS};
+use smt_api::methods::{CUT_AGE_EPOCHS, CUT_AGE_SECONDS};
+use smt_replica::gauges::Pulse;
 
 /// Why a node is behind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]

@@ -2,8 +2,8 @@
 
 use super::freshness::Behind;
 use super::local::Local;
-use crate::rpc::error::{ErrorKind, RpcError};
-use crate::rpc::table::{MethodDef, Needs};
+use smt_api::error::{ErrorKind, RpcError};
+use smt_api::methods::{MethodDef, Needs};
 use std::time::Duration;
 
 /// Interval between checks for a subscription.

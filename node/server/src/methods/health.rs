@@ -1,10 +1,10 @@
 //! Judges from a node's state whether it does its work, with all reasons why not.
 
 use super::freshness::Behind;
-use crate::replica::Status;
-use crate::replica::gauges::Pulse;
-use crate::rpc::backend::Health;
-use crate::rpc::schema::Readiness;
+use smt_api::backend::Health;
+use smt_api::schema::Readiness;
+use smt_replica::Status;
+use smt_replica::gauges::Pulse;
 
 /// A node warns when less disk space is free: soon its replica will pause.
 pub const DISK_FREE_BYTES_MIN: u64 = 2048 << 20;
@@ -75,7 +75,7 @@ impl Signs {
         let live = silence <= SILENCE_MAX_US;
         let why = || format!("the core's thread has not answered for {} s", silence / 1_000_000);
         note(Readiness::Impaired, (!live).then(why));
-        note(Readiness::Impaired, status.resting.clone());
+        note(Readiness::Impaired, status.paused.clone());
         let is_stuck = matches!(self.behind, Some(Behind::NoCuts { .. }));
         let state = if is_stuck { Readiness::Impaired } else { Readiness::CatchingUp };
         note(state, self.behind.map(|why| format!("reads are refused: {why}")));
@@ -83,7 +83,7 @@ impl Signs {
         note(Readiness::Ready, status.broken.clone());
         note(Readiness::Ready, status.false_sum.clone());
         note(Readiness::Ready, status.seat.clone());
-        let free = self.disk_free_bytes.filter(|free| *free < DISK_FREE_BYTES_MIN && status.resting.is_none());
+        let free = self.disk_free_bytes.filter(|free| *free < DISK_FREE_BYTES_MIN && status.paused.is_none());
         let why = |free: u64| format!("only {} MiB of disk space left: soon the replica will pause", free >> 20);
         note(Readiness::Ready, free.map(why));
         let readiness = found.first().map_or(Readiness::Ready, |(state, _)| *state);
@@ -135,7 +135,7 @@ mod tests {
             (|s| s.behind = Some(Behind::NoCuts { seconds: 30 }), Readiness::Impaired, "no cut of its shard for 30 s"),
             (|s| s.disk_free_bytes = Some(1500 << 20), Readiness::Ready, "1500 MiB of disk space left"),
             (
-                |s| (s.disk_free_bytes, s.status.resting) = (Some(1 << 20), Some("1 MiB of disk space left".into())),
+                |s| (s.disk_free_bytes, s.status.paused) = (Some(1 << 20), Some("1 MiB of disk space left".into())),
                 Readiness::Impaired,
                 "1 MiB of disk space left",
             ),

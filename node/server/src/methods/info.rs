@@ -1,11 +1,11 @@
 //! What this node says of itself.
 
 use super::local::Local;
-use crate::rpc::error::RpcError;
-use crate::rpc::openrpc::API_VERSION;
-use crate::rpc::schema;
-use crate::rpc::stage::Stage;
-use crate::rpc::wire::Decimal;
+use smt_api::error::RpcError;
+use smt_api::openrpc::API_VERSION;
+use smt_api::schema;
+use smt_api::stage::Stage;
+use smt_api::wire::Decimal;
 use smt_types::{Address, Lamport, ShardAddress};
 
 impl Local {
@@ -17,7 +17,7 @@ impl Local {
         let health = self.signs().health();
         let committee = view.network.committee(node.shard);
         let built_in = |address: fn(ShardAddress) -> Address| {
-            rules.has_objects().then(|| crate::rpc::convert::address_text(&address(node.shard), view.hrp()))
+            rules.has_objects().then(|| smt_api::convert::address_text(&address(node.shard), view.hrp()))
         };
         Ok(schema::NodeInfo {
             network: view.genesis.network.0,

@@ -1,13 +1,13 @@
 //! Links between two states of a shard, which light clients use to check that a proof file continues an earlier one.
 
-use super::backend::{NodeBackend, QUESTION};
 use super::local::Local;
+use super::route::{NodeBackend, QUESTION};
 use super::shuffle::shuffled;
-use crate::rpc::convert;
-use crate::rpc::error::{ErrorKind, RpcError};
-use crate::rpc::schema::{Link, LinkQuery};
-use crate::rpc::table::{GetLink, MethodDef as _};
-use crate::rpc::wire::HexBytes;
+use smt_api::convert;
+use smt_api::error::{ErrorKind, RpcError};
+use smt_api::methods::{GetLink, MethodDef as _};
+use smt_api::schema::{Link, LinkQuery};
+use smt_api::wire::HexBytes;
 use smt_ledger::history::StoredHistory;
 use smt_ledger::light;
 use smt_types::Epoch;

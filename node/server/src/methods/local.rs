@@ -8,22 +8,22 @@ pub(crate) mod watch;
 use super::batches::Fresh;
 use super::convert;
 use super::queues::Queues;
-use crate::join::NetworkView;
-use crate::replica::ReplicaHandle;
-use crate::replica::history::{HistoryEntry, HistoryReader};
-use crate::replica::verifier::SubmitError;
-use crate::rpc::check::Check as _;
-use crate::rpc::convert::address_text;
-use crate::rpc::error::{ErrorKind, RpcError};
-use crate::rpc::schema::{self, Direction, WaitFor};
-use crate::rpc::stage::Stage;
-use crate::rpc::wire::{Decimal, HexBytes};
-use crate::seat::Desk;
-use crate::store::disk::Committed;
-use crate::store::{Column, KeyRange, Order};
+use smt_api::check::Check as _;
+use smt_api::convert::address_text;
+use smt_api::error::{ErrorKind, RpcError};
+use smt_api::schema::{self, Direction, WaitFor};
+use smt_api::stage::Stage;
+use smt_api::wire::{Decimal, HexBytes};
 use smt_consensus::verify::Submission;
 use smt_consensus::{Ledger as _, Reader as _, Replica, archive};
 use smt_ledger::ShardLedger;
+use smt_replica::ReplicaHandle;
+use smt_replica::history::{HistoryEntry, HistoryReader};
+use smt_replica::payments::SubmitError;
+use smt_replica::peers::NetworkView;
+use smt_replica::seat::SeatService;
+use smt_store::disk::Committed;
+use smt_store::{Column, KeyRange, Order};
 use smt_types::crypto::SecretKey;
 use smt_types::evidence::Evidence;
 use smt_types::header::CertifiedHeader;
@@ -62,7 +62,7 @@ pub struct Local {
     pub(crate) watch: Watch,
     pub(crate) proven: Proven,
     pub(crate) queues: Queues,
-    pub(crate) desk: Arc<Desk>,
+    pub(crate) seat_service: Arc<SeatService>,
 }
 
 /// Maximum number of incoming payments in an answer.
@@ -74,9 +74,20 @@ impl Local {
     pub fn new(handle: Arc<ReplicaHandle>, view: Arc<NetworkView>, faucet: Option<FaucetKey>) -> Local {
         let faucet_lock = tokio::sync::Mutex::new(());
         let (tally, proven, watch) = (Tally::default(), Proven::default(), Watch::default());
-        let desk = Arc::new(Desk::new(handle.clone(), view.clone()));
+        let seat_service = Arc::new(SeatService::new(handle.clone(), view.clone()));
         let fresh = Fresh::new();
-        Local { handle, view, faucet, faucet_lock, tally, fresh, watch, proven, queues: Queues::default(), desk }
+        Local {
+            handle,
+            view,
+            faucet,
+            faucet_lock,
+            tally,
+            fresh,
+            watch,
+            proven,
+            queues: Queues::default(),
+            seat_service,
+        }
     }
 
     pub(crate) fn committed(&self) -> Committed<'_> {
@@ -104,7 +115,7 @@ impl Local {
     /// [`ErrorKind::Overloaded`], or [`ErrorKind::ShardUnavailable`] if the disk is full.
     pub(crate) fn check_room(&self, payments: usize) -> Result<(), RpcError> {
         // A follower forwards payments.
-        if !self.handle.node().is_follower() && self.handle.status().resting.is_some() {
+        if !self.handle.node().is_follower() && self.handle.status().paused.is_some() {
             self.tally.refused(ErrorKind::ShardUnavailable, payments);
             return Err(convert::refusal(&SubmitError::DiskFull));
         }
@@ -123,7 +134,7 @@ impl Local {
         self.check_room(params.payments.len())?;
         params.check().map_err(|text| RpcError::new(ErrorKind::InvalidParams, text))?;
         let (wait, patience) = (params.wait_for(), params.timeout());
-        let read: Vec<_> = params.payments.iter().map(crate::rpc::convert::signed_payment).collect();
+        let read: Vec<_> = params.payments.iter().map(smt_api::convert::signed_payment).collect();
         let good = read.iter().flatten().cloned().map(Submission::from).collect();
         let mut outcomes = self.submit_here(good, wait, patience).await.into_iter();
         let none = || Err(RpcError::new(ErrorKind::Internal, "internal error: the payment has no result"));
@@ -131,8 +142,8 @@ impl Local {
         Ok(schema::SubmittedAll { outcomes: each.map(Into::into).collect() })
     }
 
-    pub(super) fn address(&self, text: &crate::rpc::wire::AddressText) -> Result<Address, RpcError> {
-        crate::rpc::convert::address(text, self.view.hrp())
+    pub(super) fn address(&self, text: &smt_api::wire::AddressText) -> Result<Address, RpcError> {
+        smt_api::convert::address(text, self.view.hrp())
     }
 
     pub(crate) async fn get_account(&self, params: schema::ByAddress) -> Result<schema::Account, RpcError> {
@@ -386,7 +397,7 @@ impl Local {
                 after: Lamport(0),
             };
             let signed: SignedPayment = payment.sign(&faucet.key);
-            crate::rpc::convert::check_payment(&signed, &payer.address(), self.view.genesis.network)?;
+            smt_api::convert::check_payment(&signed, &payer.address(), self.view.genesis.network)?;
             self.submit_one(signed.clone(), WaitFor::Final, patience).await?;
             signed
         };
@@ -395,7 +406,7 @@ impl Local {
 }
 
 /// The error for a store that cannot be read.
-pub(crate) fn store_error(error: crate::store::StoreError) -> RpcError {
+pub(crate) fn store_error(error: smt_store::StoreError) -> RpcError {
     RpcError::new(ErrorKind::Internal, format!("cannot read the store: {error}"))
 }
 

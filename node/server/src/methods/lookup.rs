@@ -3,10 +3,10 @@
 use super::batches::Batches;
 use super::convert::{self, hex32};
 use super::local::Local;
-use crate::rpc::error::{ErrorKind, RpcError};
-use crate::rpc::schema;
-use crate::rpc::stage::{Stage, core_stage, end_stage, rank};
-use crate::rpc::wire::Decimal;
+use smt_api::error::{ErrorKind, RpcError};
+use smt_api::schema;
+use smt_api::stage::{Stage, core_stage, end_stage, rank};
+use smt_api::wire::Decimal;
 use smt_consensus::{Reject, archive};
 use smt_types::{Digest, Epoch, PaymentId, SignedPayment};
 use std::collections::{BTreeMap, BTreeSet};

@@ -96,7 +96,7 @@ impl Local {
         });
         let mut known: Vec<_> = known.collect();
         known.sort_by_key(|(node, _)| *node);
-        let sample = |(node, peer): (smt_types::message::NodeId, smt_gossip::swarm::PeerStatus)| PeerSample {
+        let sample = |(node, peer): (smt_types::message::NodeId, smt_gossip::PeerStatus)| PeerSample {
             place: node.to_string(),
             connected: peer.connected,
             round_trip_s: peer.round_trip.filter(|_| peer.connected).map(|time| time.as_secs_f64()),

@@ -2,16 +2,16 @@
 
 use super::convert;
 use super::local::{Local, past};
-use crate::replica::job::Job;
-use crate::replica::operations::Outcome;
-use crate::rpc::backend::EventSink;
-use crate::rpc::check::Check as _;
-use crate::rpc::error::{ErrorKind, RpcError};
-use crate::rpc::schema::{self, Event, OperationRecord, Origin, ReadMode};
-use crate::rpc::wire::{Decimal, HexBytes};
+use smt_api::backend::EventSink;
+use smt_api::check::Check as _;
+use smt_api::error::{ErrorKind, RpcError};
+use smt_api::schema::{self, Event, OperationRecord, Origin, ReadMode};
+use smt_api::wire::{Decimal, HexBytes};
 use smt_consensus::{Done, Replica, Unordered, archive};
 use smt_ledger::ShardLedger;
 use smt_ledger::objects::{LiveObjects, Queried, Touched};
+use smt_replica::job::Job;
+use smt_replica::operations::Outcome;
 use smt_types::credit::{Content, Credit};
 use smt_types::log::{Entry, Item, ordinal, position_of};
 use smt_types::operation::{Cause, DueCall, Failure, MAX_OPERATION_BYTES, Notes};
@@ -120,7 +120,7 @@ impl Local {
         epoch: Option<Epoch>,
     ) -> Option<OperationRecord> {
         let (reader, object) = (self.committed(), item.object()?);
-        let text = |address: &Address| crate::rpc::convert::address_text(address, self.view.hrp());
+        let text = |address: &Address| smt_api::convert::address_text(address, self.view.hrp());
         let (id, outcome) = archive::outcome_at(&reader, ordinal, item)?;
         let (answer, error) = answer_or_error(outcome, ordinal);
         let Notes { events, log, sent, due } = archive::notes(&reader, &id);
@@ -270,7 +270,7 @@ impl Local {
         let sealed = instance.as_ref().is_none_or(|instance| instance.is_sealed);
         if let Some(instance) = instance {
             program = Some(instance.program.into());
-            owner = Some(crate::rpc::convert::address_text(&instance.owner, hrp));
+            owner = Some(smt_api::convert::address_text(&instance.owner, hrp));
             upgrade = instance.upgrade.filter(|upgrade| !upgrade.is_open()).map(|upgrade| upgrade.program.into());
             upgrade_error = Some(instance.error).filter(|error| !error.is_empty());
         }

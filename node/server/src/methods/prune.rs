@@ -4,9 +4,9 @@
 //! [`smt_consensus::prune`] decides what to delete in which order. After a crash at any point, the rest is found again.
 
 use super::local::Local;
-use crate::store::disk::Disk;
-use crate::store::{Durability, StoreError};
 use smt_consensus::prune::{Horizon, Pruner};
+use smt_store::disk::Disk;
+use smt_store::{Durability, StoreError};
 use smt_types::Epoch;
 use std::sync::Arc;
 use std::time::Duration;
@@ -55,7 +55,7 @@ pub(crate) async fn run(local: Arc<Local>, retained: u64) {
 ///
 /// # Errors
 /// [`StoreError`]. Nothing is deleted then.
-pub(crate) fn slice(disk: &mut Disk, pruner: &mut Pruner, horizon: &Horizon) -> Result<usize, StoreError> {
+pub fn slice(disk: &mut Disk, pruner: &mut Pruner, horizon: &Horizon) -> Result<usize, StoreError> {
     let writes = pruner.next(disk, horizon);
     // An unreadable row looks like a missing one, and related rows would be treated wrongly.
     if let Some(failure) = disk.failure() {

@@ -3,7 +3,7 @@
 //! They are sent in the order of the calls, so a payer's later payments do not keep out earlier ones. They take at most
 //! three quarters of the requests that may be open to a replica, so others get through.
 
-use crate::replica::start::requests_per_peer_max;
+use smt_replica::start::requests_per_peer_max;
 use smt_types::message::NodeId;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};

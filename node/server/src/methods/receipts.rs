@@ -4,11 +4,11 @@
 
 use super::batches::Batches;
 use super::local::Local;
-use crate::rpc::error::{ErrorKind, RpcError};
-use crate::rpc::forwarded::RECEIPTS;
-use crate::rpc::schema::ByIds;
-use crate::rpc::wire::HexBytes;
+use smt_api::error::{ErrorKind, RpcError};
+use smt_api::schema::ByIds;
+use smt_api::wire::HexBytes;
 use smt_consensus::archive;
+use smt_replica::peers::forwarded::RECEIPTS;
 use smt_types::receipt::{MAX_RECEIPT_BYTES, Receipt};
 use smt_types::{Bounded, Canonical, Digest, Epoch, PaymentId, Slot};
 use std::collections::{BTreeMap, BTreeSet};

@@ -6,20 +6,20 @@ use super::local::Local;
 use super::local::past::is_missing;
 use super::objects::signed_operation;
 use crate::metrics::{self, Sample};
-use crate::rpc::backend::{Backend, EventSink, Health};
-use crate::rpc::error::{ErrorKind, RpcError};
-use crate::rpc::forwarded::CREDITED;
-use crate::rpc::schema;
-use crate::rpc::stage::{Stage, rank};
-use crate::rpc::table::MethodDef as _;
-use crate::rpc::table::{
+use smt_api::backend::{Backend, EventSink, Health};
+use smt_api::error::{ErrorKind, RpcError};
+use smt_api::methods::MethodDef as _;
+use smt_api::methods::{
     CallFaucet, GetAccount, GetAccountHistory, GetCaller, GetNodeInfo, GetObject, GetObjectProof, GetObjectState,
     GetOperation, GetOperations, GetPaymentProof, GetProgram, GetProof, GetReceipt, GetSeqProof, GetTransaction,
     GetTransactions, ReadObject, ReplayOperation, SubmitOperation,
 };
-use crate::rpc::traffic::TrafficSample;
-use crate::rpc::wire::{AddressText, Decimal, Hex32, HexBytes};
-use crate::zk::NetworkKey;
+use smt_api::schema;
+use smt_api::stage::{Stage, rank};
+use smt_api::traffic::TrafficSample;
+use smt_api::wire::{AddressText, Decimal, Hex32, HexBytes};
+use smt_genesis::NetworkKey;
+use smt_replica::peers::forwarded::CREDITED;
 use smt_types::committee::ReplicaKeys;
 use smt_types::message::NodeId;
 use smt_types::{Address, Canonical, PaymentId, Purpose, ReplicaIndex, ShardAddress};
@@ -57,7 +57,7 @@ impl NodeBackend {
     }
 
     pub(super) fn address(&self, text: &AddressText) -> Result<Address, RpcError> {
-        crate::rpc::convert::address(text, self.local.view.hrp())
+        smt_api::convert::address(text, self.local.view.hrp())
     }
 
     /// The shard of an object, if only others know its live state.
@@ -135,7 +135,7 @@ impl NodeBackend {
     /// Completes a payment's record with the epoch of its credit.
     pub(super) async fn whole(&self, mut found: schema::Transaction) -> Result<schema::Transaction, RpcError> {
         if found.credited_epoch.is_none() && rank(found.stage) >= rank(Stage::Final) {
-            let payee_shard = crate::rpc::convert::shard(&found.payee_shard, self.level())?;
+            let payee_shard = smt_api::convert::shard(&found.payee_shard, self.level())?;
             // The payer's side is known even if the payee's shard does not answer.
             if let Ok(Some(epoch)) = self.credited(payee_shard, &found.id.into()).await {
                 found.credited_epoch = Some(Decimal(epoch));
@@ -201,7 +201,7 @@ impl Backend for NodeBackend {
 
     async fn get_receipt(&self, params: schema::ById) -> Result<schema::ReceiptReply, RpcError> {
         let id: PaymentId = params.id.into();
-        let home = crate::rpc::convert::shard(&self.find_old(&id).await?.shard, self.level())?;
+        let home = smt_api::convert::shard(&self.find_old(&id).await?.shard, self.level())?;
         self.answer::<GetReceipt>((!self.takes_part(home)).then_some(home), params).await
     }
 
@@ -278,13 +278,13 @@ impl Backend for NodeBackend {
         if found.stage == Stage::Void {
             return Err(RpcError::new(ErrorKind::SlotVoid, "the payment's slot is void: it will never be applied"));
         }
-        let home = crate::rpc::convert::shard(&found.shard, self.level())?;
+        let home = smt_api::convert::shard(&found.shard, self.level())?;
         self.answer::<GetPaymentProof>((!self.here(home)).then_some(home), params).await
     }
 
     async fn get_seq_proof(&self, params: schema::ById) -> Result<schema::SeqProof, RpcError> {
         let id: PaymentId = params.id.into();
-        let home = crate::rpc::convert::shard(&self.find(&id).await?.shard, self.level())?;
+        let home = smt_api::convert::shard(&self.find(&id).await?.shard, self.level())?;
         self.answer::<GetSeqProof>((!self.here(home)).then_some(home), params).await
     }
 
@@ -362,7 +362,7 @@ impl Backend for NodeBackend {
     }
 
     async fn get_replica(&self, params: schema::ReplicaQuery) -> Result<schema::NodeInfo, RpcError> {
-        let shard = crate::rpc::convert::shard(&params.shard, self.level())?;
+        let shard = smt_api::convert::shard(&params.shard, self.level())?;
         let node = NodeId { shard, replica: ReplicaIndex(params.replica) };
         if node == self.local.handle.node() {
             return self.local.node_info(schema::Empty {}).await;

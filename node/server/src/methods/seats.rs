@@ -1,9 +1,9 @@
 //! What this node knows of its shard's seats.
 
 use super::local::Local;
-use crate::rpc::error::RpcError;
-use crate::rpc::schema::{Change, OwnApproval, Seat, SeatCandidate, Seats};
-use crate::rpc::wire::{Decimal, Hex32};
+use smt_api::error::RpcError;
+use smt_api::schema::{Change, OwnApproval, Seat, SeatCandidate, Seats};
+use smt_api::wire::{Decimal, Hex32};
 use smt_consensus::Replica;
 use smt_ledger::ShardLedger;
 use smt_types::{Reconfiguration, ReplicaIndex, ReplicaKeys, Rules};
@@ -13,18 +13,18 @@ impl Local {
     /// The seats, and the changes that are under way.
     pub(crate) async fn seats(&self) -> Result<Seats, RpcError> {
         // Before the reports are read: whoever sees that an approval is gone sees the last report that has named it.
-        let approvals = self.desk.approvals().into_iter().map(|(approval, waits)| OwnApproval {
+        let approvals = self.seat_service.approvals().into_iter().map(|(approval, waits)| OwnApproval {
             change: change(&approval.change),
             lapses: Decimal(approval.lapses.0),
             waits,
         });
-        let candidates = self.desk.candidates().into_iter().map(|candidate| SeatCandidate {
+        let candidates = self.seat_service.candidates().into_iter().map(|candidate| SeatCandidate {
             replica: candidate.progress.node.replica.0,
             key: Hex32(*candidate.progress.key.as_bytes()),
             epoch: Decimal(candidate.progress.decided.0),
         });
         let (approvals, candidates) = (approvals.collect(), candidates.collect());
-        let outdated = self.desk.outdated().iter().map(ToString::to_string).collect();
+        let outdated = self.seat_service.outdated().iter().map(ToString::to_string).collect();
         let asked = self.handle.ask(move |replica, _| {
             let committee = replica.committee();
             Seats {

@@ -3,9 +3,9 @@
 
 use super::convert;
 use super::local::Local;
-use crate::rpc::error::{ErrorKind, RpcError};
-use crate::rpc::schema;
-use crate::rpc::wire::{Decimal, HexBytes};
+use smt_api::error::{ErrorKind, RpcError};
+use smt_api::schema;
+use smt_api::wire::{Decimal, HexBytes};
 use smt_consensus::archive;
 use smt_ledger::history::{SeqProof, StoredHistory};
 use smt_types::{Canonical, PaymentId};

@@ -1,12 +1,12 @@
 //! Answers other nodes' questions about the shard's state.
 
-use crate::clock::Clock;
-use crate::replica::ReplicaHandle;
-use crate::replica::job::Job;
-use crate::store::disk::Committed;
-use crate::sync::{Answer, Ask};
+use smt_base::clock::Clock;
 use smt_consensus::follow;
-use smt_gossip::swarm::{Bytes, ReplySlot};
+use smt_gossip::{Bytes, ReplySlot};
+use smt_replica::ReplicaHandle;
+use smt_replica::job::Job;
+use smt_replica::sync::{Answer, Ask};
+use smt_store::disk::Committed;
 use smt_types::Canonical as _;
 use std::sync::Arc;
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
@@ -30,7 +30,7 @@ pub(crate) async fn answer(
         _ => {
             let (sender, answered) = oneshot::channel();
             // Dropping the slot means that there is no answer.
-            if handle.push(Job::Show(ask, sender)).await.is_err() {
+            if handle.push(Job::Sync(ask, sender)).await.is_err() {
                 return;
             }
             let Ok(answer) = answered.await else { return };

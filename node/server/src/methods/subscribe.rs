@@ -4,14 +4,14 @@
 //! A subscription must not fall silent while its shard goes on. So it ends with `behind` if it is fed by this node and that is behind, or by
 //! another shard of which no replica can answer.
 
-use super::backend::{NodeBackend, QUESTION};
-use crate::rpc::backend::{Backend as _, EventSink};
-use crate::rpc::error::{ErrorKind, RpcError};
-use crate::rpc::schema::{self, Event, Topic};
-use crate::rpc::stage::{Stage, rank};
-use crate::rpc::table::GetSnapshot;
-use crate::rpc::wire::{AddressText, Decimal};
+use super::route::{NodeBackend, QUESTION};
 use futures::FutureExt as _;
+use smt_api::backend::{Backend as _, EventSink};
+use smt_api::error::{ErrorKind, RpcError};
+use smt_api::methods::GetSnapshot;
+use smt_api::schema::{self, Event, Topic};
+use smt_api::stage::{Stage, rank};
+use smt_api::wire::{AddressText, Decimal};
 use smt_types::PaymentId;
 use std::time::Duration;
 
@@ -37,7 +37,7 @@ impl NodeBackend {
             |what| RpcError::new(ErrorKind::InvalidParams, format!("topic {} needs {what}", request.topic.word()));
         let (is_fed_here, follow) = match request.topic {
             Topic::Epochs => {
-                let shard = request.shard.map(|shard| crate::rpc::convert::shard(&shard, self.level())).transpose()?;
+                let shard = request.shard.map(|shard| smt_api::convert::shard(&shard, self.level())).transpose()?;
                 let shard = shard.unwrap_or(self.local.handle.node().shard);
                 let from = request.from.map(|from| from.0);
                 if !self.here(shard) {

@@ -1,11 +1,11 @@
 //! The operator's own running replica: gives it approvals and takes them back, and waits until it has acted on that.
 
 use super::shard::{Shard, is_named};
-use crate::rpc::admin::Admin;
-use crate::rpc::client::Client;
-use crate::seat::approvals::Name;
-use crate::seat::{Approval, Approvals};
 use anyhow::{Context as _, bail, ensure};
+use smt_api::admin::Admin;
+use smt_api::client::Client;
+use smt_replica::seat::approvals::Name;
+use smt_replica::seat::{Approval, Approvals};
 use smt_types::seat::MAX_APPROVALS;
 use smt_types::{Epoch, Reconfiguration};
 use std::path::Path;

@@ -1,15 +1,15 @@
 //! A shard as one node sees it: which changes it can take, and its description for people.
 
-use crate::join::SEATS_VERSION;
-use crate::operate::table::columns;
-use crate::output::duration;
-use crate::rpc::client::Client;
-use crate::rpc::schema::{Change, Empty, NodeInfo, OwnApproval, Seat, Seats};
-use crate::rpc::table::{GetNodeInfo, GetSeats};
-use crate::rpc::wire::Hex32;
-use crate::seat::approvals::Name;
-use crate::seat::{Fingerprint, Request};
+use crate::admin::table::columns;
 use anyhow::{Context as _, ensure};
+use smt_api::client::Client;
+use smt_api::methods::{GetNodeInfo, GetSeats};
+use smt_api::schema::{Change, Empty, NodeInfo, OwnApproval, Seat, Seats};
+use smt_api::wire::Hex32;
+use smt_base::output::duration;
+use smt_replica::peers::SEATS_VERSION;
+use smt_replica::seat::approvals::Name;
+use smt_replica::seat::{Fingerprint, Request};
 use smt_types::address::Hrp;
 use smt_types::{PublicKey, Reconfiguration, Rules, SeatChange};
 use std::time::Duration;

@@ -2,7 +2,7 @@
 
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "tests")]
 use super::*;
-use crate::rpc::example::{MEMO, NETWORK};
+use smt_api::example::{MEMO, NETWORK};
 use smt_types::clock::SierpinskiClock;
 use smt_types::crypto::Field;
 use smt_types::evidence::{Acceptance, BadPayment, Evidence, Omission, SignedBatchHeader, SignedHeader};

@@ -1,12 +1,12 @@
 //! Creating, importing and listing keys.
 
 use super::Context;
-use crate::output::{Failure, Report};
 use crate::wallet::cli::{Import, List, New};
-use crate::wallet::keystore::{Cost, KeyEntry, KeyName, Keystore, KeystoreError};
-use crate::wallet::secret::{Seed, prompt_seed, read_seed};
 use serde_json::json;
+use smt_base::output::{Failure, Report};
 use smt_types::address::Hrp;
+use smt_wallet::keystore::{Cost, KeyEntry, KeyName, Keystore, KeystoreError};
+use smt_wallet::secret::{Seed, prompt_seed, read_seed};
 
 pub(super) fn new(context: &Context, flags: &New) -> Result<Report, Failure> {
     let keystore = Keystore::open(&context.dir)?;

@@ -1,21 +1,22 @@
 //! Sending, signing and submitting payments.
 
 use super::{Context, bad_address, parse_address, read_input};
-use crate::durable;
-use crate::output::{Exit, Failure, Report, say};
-use crate::rpc::error::{ErrorKind, RpcError};
-use crate::rpc::schema::Stage;
 use crate::wallet::cli::{Payer, Send, Sign, Submit, Until, Wait, What};
-use crate::wallet::endpoint::CallError;
-use crate::wallet::journal::Journal;
-use crate::wallet::keystore::{KeyName, Keystore};
-use crate::wallet::network::{self, Network, NetworkError};
-use crate::wallet::secret::{PassphraseSource, read_seed};
-use crate::wallet::send::{self, Patience, Request, SendError, Sender, Sent};
 use serde_json::json;
+use smt_api::error::{ErrorKind, RpcError};
+use smt_api::schema::Stage;
+use smt_base::durable;
+use smt_base::output::{Exit, Failure, Report, say};
 use smt_types::crypto::SecretKey;
 use smt_types::payment::{FormError, MAX_PAYMENT_BYTES};
 use smt_types::{Address, Bounded, Canonical, Lamport, NetworkId, Payment, PaymentId, Seq, SignedPayment};
+use smt_wallet::ReportedPayment;
+use smt_wallet::endpoint::CallError;
+use smt_wallet::journal::Journal;
+use smt_wallet::keystore::{KeyName, Keystore};
+use smt_wallet::network::{self, Network, NetworkError};
+use smt_wallet::secret::{PassphraseSource, read_seed};
+use smt_wallet::send::{self, Patience, Request, SendError, Sender, Sent};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
@@ -119,7 +120,7 @@ pub(super) fn told(sender: &Sender<'_>, outcome: Result<Sent, SendError>) -> Res
                 let is_paid = sender.journal.receipt(seq)?.is_some();
                 failure = failure.with("paid", is_paid);
             }
-            failure.reported = dead.map(|seq| Box::new((sender.journal.clone(), seq)) as _);
+            failure.reported = dead.map(|seq| Box::new(ReportedPayment(sender.journal.clone(), seq)) as _);
             Err(failure)
         }
     }
@@ -154,7 +155,7 @@ pub(super) fn paid(sender: &Sender<'_>, sent: &Sent) -> Report {
         "memo": hex::encode(&*payment.memo), "epoch": sent.epoch.map(|epoch| epoch.to_string()),
         "receipt": sent.receipt.as_ref().map(hex::encode), "resumed": sent.resumed, "resent": resent,
     });
-    Report { human, json, reported: Some(Box::new((sender.journal.clone(), payment.seq))) }
+    Report { human, json, reported: Some(Box::new(ReportedPayment(sender.journal.clone(), payment.seq))) }
 }
 
 pub(super) fn sign(context: &Context, flags: &Sign) -> Result<Report, Failure> {

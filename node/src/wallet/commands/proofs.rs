@@ -1,15 +1,15 @@
 //! Receipts, the genesis, and forgetting a network.
 
 use super::{Context, introduced, memo_text, read_input, wallet_dir, write_out};
-use crate::output::{Exit, Failure, Report};
-use crate::rpc::schema::Stage;
 use crate::wallet::cli::{FetchGenesis, FetchReceipt, Forget, VerifyReceipt};
-use crate::wallet::endpoint::Endpoint;
-use crate::wallet::network::{self, Network};
 use serde_json::json;
+use smt_api::schema::Stage;
+use smt_base::output::{Exit, Failure, Report};
 use smt_types::genesis::MAX_GENESIS_BYTES;
 use smt_types::receipt::{FinalPayment, MAX_RECEIPT_BYTES};
 use smt_types::{Canonical, Digest, Genesis, NetworkId, PaymentId};
+use smt_wallet::endpoint::Endpoint;
+use smt_wallet::network::{self, Network};
 
 pub(super) fn receipt(context: &Context, flags: &FetchReceipt) -> Result<Report, Failure> {
     let network = context.network(None)?;

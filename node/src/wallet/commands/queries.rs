@@ -1,18 +1,18 @@
 //! Balances and history.
 
 use super::{Context, account_of, memo_text};
-use crate::output::{Failure, Report};
-use crate::rpc::error::ErrorKind;
-use crate::rpc::schema::{Direction, HistoryEntry, Stage};
-use crate::rpc::wire::{Decimal, HexBytes};
 use crate::wallet::cli::{Balance, History};
-use crate::wallet::endpoint::{CallError, Endpoint};
-use crate::wallet::journal::{Journal, Progress};
-use crate::wallet::keystore::Keystore;
-use crate::wallet::network::{Network, ProofError};
 use serde_json::{Value, json};
+use smt_api::error::ErrorKind;
+use smt_api::schema::{Direction, HistoryEntry, Stage};
+use smt_api::wire::{Decimal, HexBytes};
+use smt_base::output::{Failure, Report};
 use smt_types::receipt::MAX_RECEIPT_BYTES;
 use smt_types::{Address, Amount, Canonical, PaymentId, Receipt, Seq};
+use smt_wallet::endpoint::{CallError, Endpoint};
+use smt_wallet::journal::{Journal, Progress};
+use smt_wallet::keystore::Keystore;
+use smt_wallet::network::{Network, ProofError};
 
 pub(super) fn balance(context: &Context, flags: &Balance) -> Result<Report, Failure> {
     let network = context.network(None)?;
@@ -75,7 +75,7 @@ pub(super) fn history(context: &Context, flags: History) -> Result<Report, Failu
     let mut page = match context.remote.history(&text, flags.before, flags.limit) {
         Ok(page) => page,
         Err(CallError::Rpc(error)) if error.kind == ErrorKind::UnknownAccount => {
-            crate::rpc::schema::History { entries: Vec::new(), next: None, first_epoch: None }
+            smt_api::schema::History { entries: Vec::new(), next: None, first_epoch: None }
         }
         Err(error) => return Err(error.into()),
     };
@@ -141,7 +141,7 @@ struct Open {
 fn own_payments(
     network: &Network,
     address: Address,
-    page: &crate::rpc::schema::History,
+    page: &smt_api::schema::History,
     limit: usize,
 ) -> Result<Own, Failure> {
     let journal = Journal::open(network.dir(), network.id(), address)?;

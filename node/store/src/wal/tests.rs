@@ -6,8 +6,8 @@
     reason = "tests"
 )]
 
-use super::super::frames::{BLOCK, crc32c};
 use super::*;
+use crate::frames::{BLOCK, crc32c};
 
 const STORE: [u8; 16] = *b"0123456789abcdef";
 

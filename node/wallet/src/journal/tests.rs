@@ -7,8 +7,8 @@
 )]
 
 use super::*;
-use crate::durable::crash;
 use proptest::prelude::*;
+use smt_base::durable::crash;
 use smt_types::crypto::SecretKey;
 use smt_types::{Amount, Bounded, Lamport, Payment};
 use std::collections::BTreeSet;

@@ -30,7 +30,7 @@ fn key_comes_back_with_its_passphrase() {
     let (_dir, keystore) = store();
     let seed = Seed::new([7; 32]);
     let entry = keystore.create(&name("a"), &seed, &phrase("correct horse"), Cost::DEFAULT).unwrap();
-    assert_eq!(entry.address, crate::wallet::address_of(&seed));
+    assert_eq!(entry.address, crate::address_of(&seed));
     assert_eq!(keystore.list().unwrap(), vec![entry.clone()]);
     assert_eq!(keystore.find(&name("a")).unwrap(), entry);
     assert_eq!(keystore.unlock(&name("a"), &phrase("correct horse")).unwrap().as_bytes(), &[7; 32]);
@@ -74,7 +74,7 @@ fn same_text_in_other_bytes_is_the_same_passphrase() {
     }
     // Encrypted by a version that took the bytes as they were typed.
     let path = keystore.path(&name("c"));
-    let sealed = seal(&path, &seed(3), crate::wallet::address_of(&seed(3)), &decomposed, QUICK).unwrap();
+    let sealed = seal(&path, &seed(3), crate::address_of(&seed(3)), &decomposed, QUICK).unwrap();
     durable::create(&path, &file_bytes(sealed).unwrap()).unwrap();
     assert!([&composed, &decomposed].iter().all(|passphrase| opens("c", passphrase).as_bytes() == &[3; 32]));
 }
@@ -124,7 +124,7 @@ fn forged_file_with_fitting_checksum_does_not_open() {
     keystore.create(&name("a"), &Seed::new([7; 32]), &phrase("correct horse"), QUICK).unwrap();
     let path = keystore.path(&name("a"));
     let (intact, _) = read(&path).unwrap();
-    let other = hex::encode(crate::wallet::address_of(&Seed::new([8; 32])).0);
+    let other = hex::encode(crate::address_of(&Seed::new([8; 32])).0);
     let flip = |text: &str| {
         let mut bytes = hex::decode(text).unwrap();
         bytes[0] ^= 1;

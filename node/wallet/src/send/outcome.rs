@@ -1,10 +1,10 @@
 //! The sender's requests and results.
 
-use crate::rpc::error::RpcError;
-use crate::rpc::schema::{Stage, WaitFor};
-use crate::wallet::endpoint::CallError;
-use crate::wallet::journal::{JournalError, PlanError, Progress};
-use crate::wallet::network::ProofError;
+use crate::endpoint::CallError;
+use crate::journal::{JournalError, PlanError, Progress};
+use crate::network::ProofError;
+use smt_api::error::RpcError;
+use smt_api::schema::{Stage, WaitFor};
 use smt_ledger::history::Fate;
 use smt_types::payment::{FormError, check_form};
 use smt_types::{Address, Amount, PaymentId, Seq, SignedPayment};

@@ -1,14 +1,6 @@
 //! Snapshots: cutting, checking and putting together again, and every alteration refused.
 
-#![allow(
-    clippy::unwrap_used,
-    clippy::indexing_slicing,
-    clippy::arithmetic_side_effects,
-    clippy::cast_possible_truncation,
-    reason = "tests"
-)]
-
-mod reference;
+use crate::reference;
 
 use std::slice::from_ref;
 

@@ -1,15 +1,6 @@
 //! The fuzz targets on valid encodings altered at random, the same in every run.
 
-#![allow(
-    clippy::unwrap_used,
-    clippy::indexing_slicing,
-    clippy::arithmetic_side_effects,
-    clippy::cast_possible_truncation,
-    reason = "tests"
-)]
-
-mod fuzz_bodies;
-mod reference;
+use crate::fuzz_bodies;
 
 use fuzz_bodies::{STEP, alter, cases};
 use smt_trie_proof::prove;

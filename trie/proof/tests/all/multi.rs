@@ -1,14 +1,6 @@
 //! Multi-proofs: what they show, their one form, and every alteration refused.
 
-#![allow(
-    clippy::unwrap_used,
-    clippy::indexing_slicing,
-    clippy::arithmetic_side_effects,
-    clippy::cast_possible_truncation,
-    reason = "tests"
-)]
-
-mod reference;
+use crate::reference;
 
 use std::sync::OnceLock;
 

@@ -1,14 +1,6 @@
 //! Honest proofs answer, altered, misdirected and malformed ones fail; openings show every sum.
 
-#![allow(
-    clippy::unwrap_used,
-    clippy::indexing_slicing,
-    clippy::arithmetic_side_effects,
-    clippy::cast_possible_truncation,
-    reason = "tests"
-)]
-
-mod reference;
+use crate::reference;
 
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;

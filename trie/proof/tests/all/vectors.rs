@@ -1,8 +1,6 @@
 //! The vectors that `scripts/vectors_trie.py` computes from the written rules, against proofs without a trie of ours.
 
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "tests")]
-
-mod reference;
+use crate::reference;
 
 use std::collections::BTreeMap;
 

@@ -1,8 +1,8 @@
 //! Nodes and roots against the constraints that are compiled. The keys' secrets are known, so that any claim has a proof, and what is
 //! false about it is for the constraints to refuse. A witness follows from the inputs constraint by constraint: where one does not hold, there is none.
 
+use super::{leaf, nine};
 use crate::trapdoor::Trapdoor;
-use crate::{leaf, nine};
 use ark_bn254::{Fq, Fr};
 use smt_types::crypto::Field;
 use smt_zk::recursion::RecursionError;

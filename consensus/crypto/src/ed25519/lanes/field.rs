@@ -295,9 +295,7 @@ pub(super) fn pow_p58(x: &Field) -> Field {
 }
 
 #[cfg(test)]
-#[path = "field_tests.rs"]
 pub(super) mod tests;
 
 #[cfg(test)]
-#[path = "field_edge_tests.rs"]
 pub(super) mod edge_tests;

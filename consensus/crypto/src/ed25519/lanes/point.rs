@@ -257,5 +257,4 @@ impl Extended {
 }
 
 #[cfg(test)]
-#[path = "point_tests.rs"]
 mod tests;

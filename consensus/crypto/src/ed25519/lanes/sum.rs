@@ -124,5 +124,4 @@ pub(super) fn add_lanes(mut sum: Extended, width: usize) -> Extended {
 }
 
 #[cfg(test)]
-#[path = "sum_tests.rs"]
 mod tests;

@@ -1,4 +1,4 @@
-//! Money, calls among objects, and queues. The program is `node/programs/trader`.
+//! Money, calls among objects, and queues. The program is `sdk/examples/trader`.
 
 use super::*;
 use smt_types::credit::Content;

@@ -2,12 +2,12 @@
 #![allow(clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "tests")]
 
 use super::*;
-use crate::clock::Clock;
-use crate::genesis::Shape;
-use crate::genesis::network_of;
-use crate::join::{self, AddressRecord, Doorkeeper, Places};
-use crate::keys::ReplicaSecrets;
-use smt_gossip::swarm::{Bytes, EventReceiver, SwarmConfig, SwarmEvent, keypair_from_seed, spawn};
+use crate::peers::{self, AddressRecord, Authenticator, PeerBook};
+use smt_base::clock::Clock;
+use smt_genesis::Shape;
+use smt_genesis::keys::ReplicaSecrets;
+use smt_genesis::network_of;
+use smt_gossip::{Bytes, EventReceiver, SwarmConfig, SwarmEvent, keypair_from_seed, spawn};
 use smt_types::{Digest, ReplicaIndex, ShardAddress};
 use std::net::SocketAddr;
 use std::sync::Mutex;
@@ -33,7 +33,7 @@ fn view() -> Arc<NetworkView> {
     Arc::new(NetworkView {
         genesis,
         genesis_hash,
-        places: Arc::new(Places::default()),
+        places: Arc::new(PeerBook::default()),
         records: Arc::new(Records::new(genesis_hash, network.clone(), true)),
         roster: smt_consensus::Roster::new(&network),
         network,
@@ -45,8 +45,8 @@ fn view() -> Arc<NetworkView> {
 async fn swarm(replica: u8, view: &NetworkView) -> (SwarmHandle, EventReceiver) {
     let keypair = keypair_from_seed(&mut secrets(replica).identity_seed()).unwrap();
     let (hash, network, places) = (view.genesis_hash, view.network.clone(), view.places.clone());
-    let keeper = Doorkeeper::new(node(replica), Box::new(secrets(replica)), hash, network, places);
-    let tag = join::tag(view.network.id, hash);
+    let keeper = Authenticator::new(node(replica), Box::new(secrets(replica)), hash, network, places);
+    let tag = peers::tag(view.network.id, hash);
     spawn(SwarmConfig::loopback(keypair, tag, Arc::new(keeper), &[])).await.unwrap()
 }
 
@@ -55,7 +55,7 @@ fn entry(swarm: &SwarmHandle) -> PeerAddr {
 }
 
 fn address(swarm: &SwarmHandle) -> SocketAddr {
-    crate::host::socket_addr(&swarm.listen_addr().to_string()).unwrap()
+    smt_base::host::socket_addr(&swarm.listen_addr().to_string()).unwrap()
 }
 
 /// A record of `replica` with any peer id and address.
@@ -119,7 +119,7 @@ impl Stage {
             }
         });
         let dir = tempfile::tempdir().unwrap();
-        let seek = Seek {
+        let seek = Discovery {
             node: node(0),
             swarm: seeker.clone(),
             view: view.clone(),
@@ -299,7 +299,7 @@ async fn only_when_no_bootnode_is_of_our_network_is_the_search_given_up() {
     let bootnodes = [PeerId::random(), PeerId::random()];
     let addr: Multiaddr = "/ip4/127.0.0.1/tcp/1".parse().unwrap();
     let dir = tempfile::tempdir().unwrap();
-    let seek = Seek {
+    let seek = Discovery {
         node: node(0),
         swarm: seeker,
         view: view.clone(),
@@ -313,8 +313,8 @@ async fn only_when_no_bootnode_is_of_our_network_is_the_search_given_up() {
         contacts: contacts.subscribe(),
     };
     let search = tokio::spawn(seek.run());
-    let ours = join::tag(view.network.id, view.genesis_hash);
-    let foreign = HandshakeError::OtherNetwork { theirs: join::tag(view.network.id, Digest([7; 32])), ours };
+    let ours = peers::tag(view.network.id, view.genesis_hash);
+    let foreign = HandshakeError::OtherNetwork { theirs: peers::tag(view.network.id, Digest([7; 32])), ours };
     for (peer, refusal) in [
         (bootnodes[0], foreign.clone()),
         (PeerId::random(), foreign.clone()),

@@ -2,12 +2,12 @@
 #![allow(clippy::indexing_slicing, clippy::arithmetic_side_effects, clippy::panic, reason = "tests")]
 
 use super::*;
-use crate::genesis::Shape;
-use crate::genesis::network_of;
-use crate::keys::ReplicaSecrets;
 use crate::sync::file::{Part, Writer};
-use crate::sync::whole::{ImportError, Whole};
+use crate::sync::state::{ImportError, ShardState};
 use smt_consensus::{Ledger as _, Network};
+use smt_genesis::Shape;
+use smt_genesis::keys::ReplicaSecrets;
+use smt_genesis::network_of;
 use smt_ledger::ShardLedger;
 use smt_ledger::snapshot::Head;
 use smt_types::cut::{CutVote, Decision, Phase, PhaseCertificate};
@@ -244,7 +244,7 @@ fn a_replica_that_withholds_a_part_of_its_cut_is_left_alone() {
             let shown = Some(first).filter(|_| to == node(1) || is_booked);
             Ok(lie(ask).filter(|_| to == node(1)).unwrap_or_else(|| shard.answer(ask, shown)))
         };
-        let (now, _) = drive(&mut plan, 0, answer, |news| matches!(news, News::Whole));
+        let (now, _) = drive(&mut plan, 0, answer, |news| matches!(news, News::ShardState));
         assert!(now < 10_000, "{now} ms");
     }
 }
@@ -285,7 +285,7 @@ fn a_state_comes_from_all_who_are_honest_and_liars_are_named() {
             // One answers only every second request.
             if to == node(2) && *count % 2 == 1 { Err("no answer".to_owned()) } else { Ok(answer) }
         },
-        |news| matches!(news, News::Whole),
+        |news| matches!(news, News::ShardState),
     );
     let dropped: Vec<_> =
         news.iter().filter_map(|news| if let News::Dropped(node, _) = news { Some(*node) } else { None }).collect();
@@ -331,7 +331,7 @@ fn what_is_there_is_used_again_and_a_cut_that_nobody_shows_is_given_up() {
         }
         Ok(shard.answer(ask, second.or_else(|| (paths.len() < 4).then_some(first))))
     };
-    let (_, news) = drive(&mut plan, now, answer, |news| matches!(news, News::Whole));
+    let (_, news) = drive(&mut plan, now, answer, |news| matches!(news, News::ShardState));
     assert!(news.iter().any(|news| matches!(news, News::Began)), "another cut");
     assert_eq!(Some(plan.into_assembly().unwrap().finish().unwrap().1.epoch()), second);
 }
@@ -349,7 +349,7 @@ fn a_state_of_an_unknown_committee_is_taken_with_its_hand_overs_and_kept_in_a_fi
     let mut plan = Plan::new(Epoch(0), false, genesis, &RealChecker, None);
     plan.connected(&[node(1)]);
     let (_, news) =
-        drive(&mut plan, 0, |_, _, ask| Ok(shard.answer(ask, Some(held))), |news| matches!(news, News::Whole));
+        drive(&mut plan, 0, |_, _, ask| Ok(shard.answer(ask, Some(held))), |news| matches!(news, News::ShardState));
     assert_eq!(plan.succession(), &shard.succession);
 
     let dir = tempfile::tempdir().unwrap();
@@ -365,7 +365,7 @@ fn a_state_of_an_unknown_committee_is_taken_with_its_hand_overs_and_kept_in_a_fi
             writer.append(&Part::Objects(page, is_last)).unwrap();
         }
         writer.finish().unwrap();
-        Whole::read(&file, &shard.network, &RealChecker)
+        ShardState::read(&file, &shard.network, &RealChecker)
     };
     let writes = read(&[0, 1]).unwrap().writes(ReplicaIndex(2), Epoch(0));
     assert_eq!(writes.iter().filter(|write| write.column == smt_consensus::Column::HandOver).count(), 2);
@@ -392,6 +392,6 @@ fn a_state_is_given_up_when_its_committee_closes() {
         assert!(!matches!(ask, Ask::Head(epoch) | Ask::Accounts(epoch, _) if *epoch == first));
         Ok(shard.answer(ask, Some(shown)))
     };
-    drive(&mut plan, now, answer, |news| matches!(news, News::Whole));
+    drive(&mut plan, now, answer, |news| matches!(news, News::ShardState));
     assert_eq!(plan.assembly().map(epoch_of), Some(Epoch(22)));
 }

@@ -1,9 +1,9 @@
 //! Totals and gauges of a replica, for load tests and monitoring.
 
 use super::Local;
-use crate::rpc::error::{ErrorKind, RpcError};
-use crate::rpc::schema::{Counters, RefusedCount, Submitted};
-use crate::rpc::wire::Decimal;
+use smt_api::error::{ErrorKind, RpcError};
+use smt_api::schema::{Counters, RefusedCount, Submitted};
+use smt_api::wire::Decimal;
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 

@@ -6,7 +6,7 @@
 //! partly deleted data.
 
 use super::Local;
-use crate::rpc::error::{ErrorKind, RpcError};
+use smt_api::error::{ErrorKind, RpcError};
 use smt_consensus::archive;
 use smt_types::{Epoch, PaymentId};
 

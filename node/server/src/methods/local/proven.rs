@@ -9,18 +9,18 @@
 //! - no header in it contradicts what the node knows ([`Local::check_header`]).
 
 use super::Local;
-use crate::durable;
-use crate::rpc::error::{ErrorKind, RpcError};
-use crate::rpc::forwarded::PROVEN;
-use crate::rpc::schema::{self, GlobalProof};
-use crate::rpc::wire::{Decimal, HexBytes};
-use crate::serve::shuffle::shuffled;
-use crate::zk::NetworkKey;
+use crate::methods::shuffle::shuffled;
 use serde::{Deserialize, Serialize};
+use smt_api::error::{ErrorKind, RpcError};
+use smt_api::schema::{self, GlobalProof};
+use smt_api::wire::{Decimal, HexBytes};
+use smt_base::durable;
 use smt_consensus::archive;
 use smt_consensus::verify::Refused;
+use smt_genesis::NetworkKey;
 use smt_ledger::history::{StoredHistory, Transactions};
 use smt_ledger::{CutTrie, light};
+use smt_replica::peers::forwarded::PROVEN;
 use smt_types::crypto::Field;
 use smt_types::hierarchy::global_root;
 use smt_types::message::NodeId;
@@ -207,7 +207,7 @@ impl Local {
             _ => {}
         }
         let Some(succession) = self.view.roster.of(shard) else { return contradicts() };
-        let last = succession.hand_over_after(epoch).map(|hand_over| &hand_over.header);
+        let last = succession.hand_over_after(epoch).map(|forward_payments| &forward_payments.header);
         if header.is_of(succession.at(epoch))
             && last.filter(|last| last.epoch == epoch) == header.is_closing().then_some(header)
         {

@@ -1,8 +1,8 @@
 //! Checks the disk space regularly.
 
 use super::Local;
-use crate::replica::space::free_bytes;
-use crate::serve::health::DISK_FREE_BYTES_MIN;
+use crate::methods::health::DISK_FREE_BYTES_MIN;
+use smt_replica::disk_space::free_bytes;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -1,5 +1,4 @@
 //! What the tests try against true statements: changes after which somebody has signed and described everything anew.
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "tests")]
 
 use crate::common::{Keys, NETWORK, Network, keys, sign};
 use smt_types::crypto::{Field, poseidon};

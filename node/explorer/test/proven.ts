@@ -7,9 +7,10 @@ import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { test } from "node:test";
 import { WebSocket } from "ws";
-import { addressBytes, Connection, SharedObject } from "../src/index.js";
-import { open, openWallet, skipBrowser } from "./browser.js";
-import { circuits, command, publish, skip, skipCompiler, start } from "./dev.js";
+import { addressBytes, Connection, SharedObject } from "../../../sdk/typescript/src/index.js";
+import { skipBrowser } from "../../../sdk/typescript/test/browser.js";
+import { circuits, command, EXAMPLES, publish, skip, skipCompiler, start } from "../../../sdk/typescript/test/dev.js";
+import { open, openWallet } from "./tab.js";
 
 const skipProofs = !circuits && "SMT_CIRCUITS names no folder with circuits";
 
@@ -48,7 +49,7 @@ test("what objects take, pay, refuse and keep is proven, across shards and a kil
     await tab.locator("tr", { hasText: /returned.*\+103/ }).waitFor();
     assert.deepEqual(failures, ["on_request", "out_of_fuel"]);
     connection.close();
-    await command("object", "publish", "../programs/trader", "--upgrade", trader, "--yes", "--rpc", elsewhere);
+    await command("object", "publish", `${EXAMPLES}/trader`, "--upgrade", trader, "--yes", "--rpc", elsewhere);
 
     await command("object", "call", cup, "announce", "250", String(Date.now() + 10_000), "--rpc", elsewhere);
     await pay(cup, "250");

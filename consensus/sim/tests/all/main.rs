@@ -1,0 +1,30 @@
+//! Tests of the simulator. They form one program, so that what they share is compiled and linked once.
+#![allow(
+    clippy::arithmetic_side_effects,
+    clippy::cast_possible_truncation,
+    clippy::indexing_slicing,
+    clippy::unwrap_used,
+    missing_docs,
+    reason = "tests"
+)]
+
+mod batches;
+mod byzantine;
+mod closings;
+mod hierarchy;
+mod liars;
+mod objects;
+mod order;
+mod progress;
+mod prune;
+mod scenarios;
+mod seats;
+mod seeds;
+mod slots;
+mod thrifty;
+mod twins;
+mod two_words;
+mod unlock;
+
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

@@ -1,0 +1,38 @@
+import assert from "node:assert/strict";
+import { type Page } from "playwright-core";
+import { browse } from "../../../sdk/typescript/test/browser.js";
+
+/** Opens a page. Errors that it does not catch, and whatever its security policy refuses, fail the test. `alter` changes the node's messages. */
+export async function open(url: string, use: (tab: Page) => Promise<void>, alter?: (message: string) => string) {
+  await browse(async (browser) => {
+    const tab = await browser.newPage();
+    const errors: string[] = [];
+    tab.on("pageerror", (error) => errors.push(error.message));
+    tab.on("console", (message) => message.text().includes("Content Security Policy") && errors.push(message.text()));
+    tab.setDefaultTimeout(20_000);
+    if (alter) {
+      await tab.route(/\/$/, async (route) => {
+        if (route.request().method() !== "POST") return route.continue();
+        // The tab may be closed meanwhile.
+        await route.fetch().then(async (response) => route.fulfill({ response, body: alter(await response.text()) })).catch(() => undefined);
+      });
+      await tab.routeWebSocket(/./, (socket) => {
+        const node = socket.connectToServer();
+        node.onMessage((message) => socket.send(alter(String(message))));
+      });
+    }
+    await tab.goto(url);
+    await use(tab);
+    assert.deepEqual(errors, []);
+  });
+}
+
+/** Makes a key in the page of a node, with money from the faucet. */
+export async function openWallet(tab: Page) {
+  await tab.click("nav >> text=Wallet");
+  await tab.click("text=Make a key");
+  await tab.click("text=Get money from the faucet");
+  await tab.waitForFunction(() => Number(document.querySelector<HTMLDataElement>("#balance data")?.value) > 0);
+}
+
+export const says = (tab: Page, text: string | RegExp) => tab.locator("main", { hasText: text }).waitFor();

@@ -1,0 +1,33 @@
+//! JSON-RPC 2.0 over HTTP and WebSocket.
+//!
+//! We have our own dispatcher because of one guarantee that libraries do not give: *every* error is a JSON-RPC error
+//! with our stable `data.kind` and `data.retryable`, even for an invalid or too long body, a too large batch, a call
+//! above the rate limit, or a connection too many. With a library, the glue code would be as long.
+//!
+//! | module | purpose |
+//! | --- | --- |
+//! | [`server`], [`socket`] | HTTP and WebSocket |
+//! | `caller`, [`rate`], [`origin`], `stall` | who may call, and how much |
+//! | `request`, [`dispatch`], `subscriptions` | parse a request and pass its calls to the back end |
+//! | `pages` | serves the explorer |
+//!
+//! The checks of a request, in this order: connection limit, `Host`, `Origin`, length, JSON, batch length; then for
+//! each call: envelope, method, rate (each call costs, so that a batch does not bypass the limit), parameters, back
+//! end, length of the reply.
+
+mod caller;
+pub mod dispatch;
+pub mod origin;
+mod pages;
+pub mod rate;
+mod request;
+pub mod server;
+pub mod socket;
+mod stall;
+mod subscriptions;
+pub(crate) mod threads;
+#[doc(hidden)]
+pub mod untrusted;
+
+pub use server::{BindError, Listener, Server, bind};
+pub use threads::end;

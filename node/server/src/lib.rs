@@ -1,0 +1,13 @@
+//! A node as its clients see it: the JSON-RPC endpoint, and the replica behind it.
+//!
+//! | module | purpose |
+//! | --- | --- |
+//! | [`http`] | accepts connections, enforces limits and dispatches calls; it does not know the node behind it |
+//! | [`metrics`] | the table of metrics, and their text |
+//! | [`methods`] | what each method does: the local replica answers it, or one of another shard |
+//! | [`member`] | starts and stops store, replica, swarm and endpoint together |
+
+pub mod http;
+pub mod member;
+pub mod methods;
+pub mod metrics;

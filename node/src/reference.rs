@@ -1,0 +1,3 @@
+//! Generates the reference pages of the book.
+
+pub mod rpc;

@@ -1,0 +1,6 @@
+//! `smt-node wallet` and `smt-node receipt`: the command line of [`smt_wallet`].
+
+pub mod cli;
+pub mod commands;
+
+pub use cli::{ReceiptCommand, WalletCommand};
