@@ -275,6 +275,6 @@ check_vectors() {
   PYTHONDONTWRITEBYTECODE=1 python3 scripts/blake3.py
   PYTHONDONTWRITEBYTECODE=1 python3 scripts/vectors_trie.py --check
   PYTHONDONTWRITEBYTECODE=1 python3 scripts/vectors_types.py --check
-  PYTHONDONTWRITEBYTECODE=1 python3 scripts/vectors_rpc.py docs/reference/rpc.md
+  PYTHONDONTWRITEBYTECODE=1 python3 scripts/vectors_rpc.py
   PYTHONDONTWRITEBYTECODE=1 python3 scripts/circuit_constants.py --check
 }

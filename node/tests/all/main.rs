@@ -1,7 +1,7 @@
 //! Tests of the node from outside. They form one program, because each further one would have to link the node, RocksDB
 //! and libp2p again.
 //!
-//! `cargo test --release --workspace --test all -- network_sync` runs the tests of one file.
+//! `cargo test --release --workspace --test node -- network_sync` runs the tests of one file.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,
