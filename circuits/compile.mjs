@@ -1,4 +1,4 @@
-// Compiles every instance in main/ and compares hash and constraints with hashes.json. Called by scripts/circuits.
+// Compiles every instance (sources.mjs) and compares hash and constraints with hashes.json. Called by scripts/circuits.
 //
 //   node compile.mjs BUILD MODULES [--write]
 //
@@ -7,11 +7,12 @@
 // circuits, and so other keys. So are the packed constraints in vectors/ (pack.mjs).
 
 import { createHash } from "node:crypto";
-import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { circom } from "./circom.mjs";
 import { PACKED, packed } from "./pack.mjs";
+import { writeSources } from "./sources.mjs";
 
 const home = dirname(fileURLToPath(import.meta.url));
 const [build, modules, write] = process.argv.slice(2);
@@ -25,11 +26,7 @@ function constraints(file) {
   return bytes.readUInt32LE(at + 12 + 60);
 }
 
-mkdirSync(build, { recursive: true });
-for (const folder of ["lib", "main"]) {
-  rmSync(join(build, folder), { recursive: true, force: true });
-  cpSync(join(home, folder), join(build, folder), { recursive: true });
-}
+const names = writeSources(build);
 // For the tests alone, which compile parts of it.
 cpSync(join(modules, "circomlib/circuits"), join(build, "circomlib"), { recursive: true });
 // An instance is compiled anew where it or something that it includes has changed.
@@ -47,7 +44,6 @@ const stampOf = (text) => {
   const parts = [...new Set(names)].sort().map((name) => name + sha(readFileSync(join(build, "lib", name))));
   return sha([version, text, ...parts].join("\n"));
 };
-const names = readdirSync(join(home, "main")).map((name) => name.replace(/\.circom$/, "")).sort();
 const instances = {};
 for (const [i, name] of names.entries()) {
   const stamp = join(build, "out", `${name}.stamp`);

@@ -8,10 +8,11 @@
 // hashes.json names are refused: nobody has keys for them.
 
 import { createHash } from "node:crypto";
-import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { circom } from "./circom.mjs";
+import { writeSources } from "./sources.mjs";
 
 const home = dirname(fileURLToPath(import.meta.url));
 const [build, modules, name, out, look] = process.argv.slice(2);
@@ -25,10 +26,7 @@ const [constraints, program] = ["r1cs", "wasm"].map((kind) => join(out, `${name}
 if (existsSync(program) && existsSync(constraints) && sha(constraints) === want.r1cs) process.exit(0);
 if (look === "--look") process.exit(1);
 mkdirSync(out, { recursive: true });
-for (const folder of ["lib", "main"]) {
-  rmSync(join(build, folder), { recursive: true, force: true });
-  cpSync(join(home, folder), join(build, folder), { recursive: true });
-}
+writeSources(build);
 const start = Date.now();
 process.stderr.write(`compiling ${name}, ${want.constraints} constraints; a minute or so, once\n`);
 circom(modules, build, `main/${name}.circom`, "O1", "one");

@@ -28,7 +28,7 @@ export function same(got, want, message) {
 
 const loaded = new Map();
 
-// An instance of main/ (or a path below the build folder, without ending), compiled.
+// An instance by its name (or a path below the build folder, without ending), compiled.
 export function load(name, path = `out/${name}`) {
   if (!loaded.has(name)) loaded.set(name, new Instance(name, path));
   return loaded.get(name);

@@ -5,9 +5,10 @@
 //   node planted.mjs BUILD MODULES [part of a line]
 
 import { spawnSync } from "node:child_process";
-import { cpSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { circom } from "../circom.mjs";
+import { writeSources } from "../sources.mjs";
 import { build, check, filter, home, modules } from "./harness.mjs";
 
 const HASHES = [1, 2, 3, 4, 5, 6, 12].map((n) => `poseidon-${n}`);
@@ -138,7 +139,7 @@ const sound = new Set();
 // What the tests of a template print with this text for one file of the library.
 function outcome(template, file, text) {
   const [instances, name] = TESTS[template];
-  for (const part of ["lib", "main"]) cpSync(join(home, part), join(folder, part), { recursive: true });
+  writeSources(folder);
   writeFileSync(join(folder, "lib", file), text);
   for (const instance of instances) circom(modules, folder, `main/${instance}.circom`, "O1", "out");
   // The harness takes the names of hints from the library without the fault, as with a mistake that nobody knows of.

@@ -1,5 +1,0 @@
-pragma circom 2.1.6;
-
-include "../lib/poseidon.circom";
-
-component main = PoseidonMany(10);

@@ -1,5 +1,0 @@
-pragma circom 2.1.6;
-
-include "../lib/ternary.circom";
-
-component main = TernaryPath(1);

@@ -1,5 +1,0 @@
-pragma circom 2.1.6;
-
-include "../lib/transcript.circom";
-
-component main = TranscriptDigest(17, 7, 16);

@@ -1,0 +1,25 @@
+// The sources of all instances, as the compiler reads them.
+//
+// main/ has the instances that networks are proven with. instances.json has those for tests and benchmarks: by name, the file in
+// lib/ to include, the main component, and its public inputs if it has any.
+
+import { cpSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import { fileURLToPath } from "node:url";
+
+const home = dirname(fileURLToPath(import.meta.url));
+
+// Replaces lib/ and main/ in a build folder, with one file in main/ for every instance. Returns the sorted names of the instances.
+export function writeSources(build) {
+  for (const folder of ["lib", "main"]) {
+    rmSync(join(build, folder), { recursive: true, force: true });
+    cpSync(join(home, folder), join(build, folder), { recursive: true });
+  }
+  for (const [name, instance] of Object.entries(JSON.parse(readFileSync(join(home, "instances.json"), "utf8")))) {
+    const inputs = instance.public ? ` {public [${instance.public.join(", ")}]}` : "";
+    const text = `pragma circom 2.1.6;\n\ninclude "../lib/${instance.lib}.circom";\n\ncomponent main${inputs} = ${instance.main};\n`;
+    // "wx" fails if main/ has an instance of the same name.
+    writeFileSync(join(build, "main", `${name}.circom`), text, { flag: "wx" });
+  }
+  return readdirSync(join(build, "main")).map((file) => basename(file, ".circom")).sort();
+}
