@@ -28,7 +28,7 @@ enum Command {
     Objects(smt_bench::objects::Options),
     /// What a recursive proof costs: one circuit, one proof after another.
     Proofs(smt_bench::proofs::Options),
-    /// Write what snarkjs and nova-snark need to prove the same as we do.
+    /// Write what ark-circom and snarkjs need to prove the same as we do.
     Yardsticks(smt_bench::proofs::yardsticks::Options),
     /// Flood every replica of a network as a hostile peer, until Ctrl-C.
     Flood(smt_bench::network::hostile::Options),

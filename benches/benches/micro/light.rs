@@ -1,15 +1,13 @@
-//! The light client's check of a proof, without the start of its program: `cargo bench -p smt-bench --bench light`.
-//! `scripts/proofs` checks files of running networks.
-#![allow(clippy::unwrap_used, missing_docs, reason = "a benchmark; criterion's macros")]
+//! The light client's check of a proof, without the start of its program. `scripts/proofs` checks files of running networks.
 
-use criterion::{Criterion, criterion_group, criterion_main};
+use criterion::Criterion;
 use smt_verify::{CIRCUITS, ProofFile, VerifyingKey, verify_development, verify_under};
 use std::hint::black_box;
 
 /// A real proof, of a network's genesis.
-const PROOF_FILE: &[u8] = include_bytes!("../../node/tests/vectors/genesis.bundle");
+const PROOF_FILE: &[u8] = include_bytes!("../../../node/tests/vectors/genesis.bundle");
 
-fn light(criterion: &mut Criterion) {
+pub(crate) fn bench(criterion: &mut Criterion) {
     let state = ProofFile::from_bytes(PROOF_FILE).unwrap().state;
     let circuit = CIRCUITS.iter().find(|circuit| circuit.vk_hash == state.vk_hash).unwrap();
     let key = VerifyingKey::read(circuit.key).unwrap();
@@ -26,6 +24,3 @@ fn light(criterion: &mut Criterion) {
     group.bench_function("read a foreign key", |bencher| bencher.iter(|| VerifyingKey::read(black_box(circuit.key))));
     group.finish();
 }
-
-criterion_group!(benches, light);
-criterion_main!(benches);
