@@ -34,7 +34,7 @@ def chunks_of(root, entries_max):
 
 
 def index_of(root, chunks):
-    """Encoding of the index of these chunks."""
+    """A digest of a whole cut: root, counts and the keyed hash of every chunk. Only the vectors have it."""
     ids = [blake3(chunk, key=ID_KEY) for chunk in chunks]
     return root.hash + u64(root.sum) + u64(len(root.entries)) + u32(len(ids)) + b"".join(ids)
 

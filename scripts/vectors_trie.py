@@ -4,9 +4,9 @@
     scripts/vectors_trie.py --check   compares with trie/vectors/*.json; exits 1 on a difference
     scripts/vectors_trie.py --write   writes them; that is approving a change of format
 
-The rules are those in the headers of `lib.rs`, `multi/mod.rs`, `chunk/mod.rs` and `history/mod.rs` in
+The rules are those in the headers of `lib.rs`, `chunk.rs` and `history.rs` in
 `trie/proof/src`; nothing here comes from their code. This file chooses the cases; the rules in Python are
-in `trie_format.py`, `trie_multi.py`, `trie_chunks.py` and `trie_history.py`. Standard library only.
+in `trie_format.py`, `trie_chunks.py` and `trie_history.py`. Standard library only.
 """
 
 import json
@@ -18,7 +18,6 @@ import trie_chunks  # noqa: E402
 import trie_history  # noqa: E402
 from blake3 import blake3  # noqa: E402
 from trie_format import PATH_TRITS, Slot, path_of, proof  # noqa: E402
-from trie_multi import Verifier, multi_proof  # noqa: E402
 
 VALUE_LENGTHS = (0, 1, 16, 32, 63, 64, 65, 100, 1023, 1024)
 KINDS = {"included", "empty slot", "other leaf", "diverging skip"}
@@ -120,21 +119,6 @@ def queries(entries):
     return sorted(set(picked))
 
 
-def key_sets(entries):
-    """Sets of keys for multi-proofs: one, all, some, and absent ones beside those that are there."""
-    keys = [entry[0] for entry in entries]
-    asked = queries(entries)
-    absent = [key for key in asked if key not in keys]
-    yield keys[:1] or absent[:1]
-    yield absent[-1:]
-    yield asked
-    yield absent
-    yield keys[1::3]
-    if len(keys) <= 50:
-        yield keys
-        yield sorted({*keys, *absent})
-
-
 def path_vectors():
     keys = [bytes(32), key_of(1), b"\xff" * 32, b"\x80" + bytes(31), key_of(2**256 // 3)]
     keys += [key_of(2**256 // 3 + 1), *pair_sharing(100, "pair 100"), *pair_sharing(161, "pair 161")]
@@ -164,24 +148,6 @@ def proof_vectors(name, root):
     for key in queries(root.entries):
         kind, encoded = proof(root, key)
         yield {"trie": name, "key": key.hex(), "kind": kind, "encoded": encoded.hex()}
-
-
-def multi_vectors(roots):
-    """Every proof is verified too, and all of them together have every form the encoding knows."""
-    codes, skips = set(), set()
-    for name, root in roots:
-        entries = {key: (value, total) for key, value, total in root.entries}
-        sets = {tuple(keys) for keys in key_sets(root.entries) if keys}
-        for keys in sorted(sets, key=lambda keys: (len(keys), keys)):
-            kinds, encoded = multi_proof(root, keys)
-            verified = Verifier(encoded, keys)
-            assert verified.root == (root.hash, root.sum), name
-            assert verified.shown == {key: entries.get(key) for key in keys}, name
-            codes.update(verified.codes)
-            skips.update(verified.skips)
-            yield {"trie": name, "keys": [k.hex() for k in keys], "kinds": kinds, "encoded": encoded.hex()}
-    assert codes == set(range(15)), codes
-    assert {skip >= 128 for skip in skips} == {True, False}
 
 
 def chunk_vectors(roots):
@@ -222,12 +188,10 @@ def vectors():
         "nodes.json": [v for name, root in roots if name in OPENED for v in node_vectors(root)],
         "roots.json": [root_vector(name, root) for name, root in roots],
         "proofs.json": [v for name, root in roots for v in proof_vectors(name, root)],
-        "multi.json": list(multi_vectors(roots)),
         "chunks.json": list(chunk_vectors(roots)),
         "history.json": list(history_vectors()),
     }
     assert {v["kind"] for v in files["proofs.json"]} == KINDS
-    assert {kind for v in files["multi.json"] for kind in v["kinds"]} == KINDS
     return files
 
 

@@ -38,7 +38,6 @@ impl Partition {
                 blocks.push(block);
             }
         }
-        self.compressions += 2 * blocks.len() as u64;
         hashes.resize(blocks.len(), EMPTY_HASH);
         hash_blocks(blocks, hashes);
         let mut done = hashes.iter();
@@ -58,14 +57,13 @@ impl Partition {
     }
 
     /// The preimage of what stands at `at`, in a slot at depth `slot`.
-    fn block(&mut self, at: Ref, slot: u8) -> Option<Block> {
+    fn block(&self, at: Ref, slot: u8) -> Option<Block> {
         match at.named() {
             Named::Nothing => None,
             Named::Leaf(number) => Some(self.leaves.get(number).block(slot)),
             Named::Node(number) => {
                 let node = self.nodes.get(number);
                 let levels = Levels::new(node, slot, || self.path_below(node, Moments::NOW));
-                self.compressions += if levels.chain.is_some() { 2 } else { 0 };
                 Some(levels.top().block())
             }
         }

@@ -3,8 +3,8 @@
 //! A [`Trie`] maps 32-byte keys to a value (0 to [`VALUE_BYTES_MAX`] bytes) and a sum (u64). Its
 //! [`Root`] commits to all of it, the total of the sums included, and is a function of the key set
 //! alone: neither the order nor the batching of updates shows in it, nor the layout in memory.
-//! [`Trie::prove`] answers a key with a [`Proof`] of inclusion or absence, [`Trie::prove_many`] many
-//! keys at once; [`Trie::open_sums`] lets anyone recheck additions.
+//! [`Trie::prove`] answers a key with a [`Proof`] of inclusion or absence;
+//! [`Trie::prove_sums`] lets anyone recheck additions.
 //!
 //! The format (paths, nodes, hashes, proofs) and everything a verifier needs are the crate
 //! `smt-trie-proof`, which works without std and is re-exported here.
@@ -23,6 +23,7 @@
 mod ascend;
 mod cell;
 mod descend;
+mod entry;
 mod error;
 mod levels;
 mod partition;
@@ -30,15 +31,15 @@ mod past;
 mod prefetch;
 mod settings;
 mod slab;
-mod snapshot;
 mod stream;
 mod top;
 mod trie;
 mod update;
 mod view;
 
+pub use entry::{Entry, Leaf};
 pub use error::UpdateError;
 pub use settings::{PARTITION_TRITS_MAX, Parallel, Settings};
 pub use smt_trie_proof::*;
-pub use trie::{Entry, Leaf, Stats, Trie};
+pub use trie::{Stats, Trie};
 pub use view::View;

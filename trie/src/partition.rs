@@ -34,8 +34,6 @@ pub(crate) struct Partition {
     past_leaves: Past,
     /// When the newest version was retained: it may see cells that have not changed since.
     newest: Moments,
-    /// BLAKE3 compressions done so far.
-    pub(crate) compressions: u64,
 }
 
 /// The content of a partition, by hash; enough to hash its topmost node anew for another slot.
@@ -62,15 +60,15 @@ pub(crate) enum Apex {
 impl PartitionRoot {
     pub(crate) const EMPTY: Self = Self { at: Ref::NOTHING, hash: EMPTY_HASH, sum: 0, len: 0, apex: Apex::Empty };
 
-    /// The hash it has in a slot at depth `slot`, and how many hashes that took.
-    pub(crate) fn hash_at(&self, slot: u8) -> (Hash, u64) {
+    /// The hash it has in a slot at depth `slot`.
+    pub(crate) fn hash_at(&self, slot: u8) -> Hash {
         match &self.apex {
-            Apex::Empty => (EMPTY_HASH, 0),
-            Apex::Leaf(leaf) => (block_hash(&leaf.block(slot)), 1),
+            Apex::Empty => EMPTY_HASH,
+            Apex::Leaf(leaf) => block_hash(&leaf.block(slot)),
             Apex::Node(cell, path) => {
                 let path = || path.expect("a deep apex comes with its path");
                 let levels = Levels::new(cell, slot, path);
-                (crate::levels::hash(levels.top()), 1 + u64::from(levels.chain.is_some()))
+                crate::levels::hash(levels.top())
             }
         }
     }
@@ -119,7 +117,6 @@ impl Partition {
             past_nodes: Past::default(),
             past_leaves: Past::default(),
             newest: Moments::START,
-            compressions: 0,
         }
     }
 
@@ -302,8 +299,6 @@ impl Partition {
         let mut cell = LeafCell::new(*key, content, len, sum, stamp);
         if cell.short_value().is_none() {
             cell.long = self.long.put(value);
-            // One compression per 64 bytes; a chunk of 1,024 bytes has no parents.
-            self.compressions += value.len().div_ceil(64) as u64;
         }
         cell
     }

@@ -5,9 +5,6 @@ use smt_trie_proof::{LEADING_TRITS, ROOT_DEPTH_MAX};
 /// Most trits that choose a partition.
 pub const PARTITION_TRITS_MAX: u8 = 6;
 
-/// See [`Settings::sized_for`].
-const KEYS_PER_PARTITION: u64 = 30_000;
-
 /// Layout of a [`crate::Trie`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Settings {
@@ -41,15 +38,6 @@ impl Default for Settings {
 }
 
 impl Settings {
-    /// For a trie that will hold about `keys` keys: partitions of some tens of thousands each, so that what one batch
-    /// touches of a partition stays in the processor's caches.
-    pub fn sized_for(keys: u64) -> Self {
-        let partitions = keys.checked_div(KEYS_PER_PARTITION).unwrap_or(0).max(1);
-        // Nine at least, for threads; the nearest power of three below else.
-        let partition_trits = u8::try_from(partitions.ilog(3)).unwrap_or(PARTITION_TRITS_MAX);
-        Self { partition_trits: partition_trits.clamp(2, PARTITION_TRITS_MAX), ..Self::default() }
-    }
-
     /// For tries of some hundred keys: one partition, no threads.
     pub fn small(root_depth: u8) -> Self {
         Self { root_depth, partition_trits: 0, parallel: Parallel::Never, huge_pages: false }

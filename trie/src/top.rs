@@ -27,8 +27,6 @@ pub(crate) struct Top {
     pub(crate) root: Root,
     /// Number of keys.
     pub(crate) len: u64,
-    /// Node hashes computed.
-    pub(crate) hashes: u64,
 }
 
 impl Top {
@@ -36,7 +34,7 @@ impl Top {
     pub(crate) fn new(parts: Vec<PartitionRoot>, root_depth: u8, trits: u8) -> Self {
         let len = parts.iter().map(|part| part.len).sum();
         let nodes = Vec::new();
-        let mut top = Self { nodes, parts, at: Ref::NOTHING, root: Root::EMPTY, len, hashes: 0 };
+        let mut top = Self { nodes, parts, at: Ref::NOTHING, root: Root::EMPTY, len };
         top.nodes.push(NodeCell::new(0, 0, 0));
         let (at, hash, sum) = top.slot(0..top.parts.len(), root_depth, root_depth, trits);
         (top.at, top.root) = (at, Root { hash, sum });
@@ -49,8 +47,7 @@ impl Top {
         let Some(first) = filled.next() else { return (Ref::NOTHING, EMPTY_HASH, 0) };
         let Some(last) = filled.next_back() else {
             let part = &self.parts[first];
-            let (hash, hashes) = if slot == root_depth + trits { (part.hash, 0) } else { part.hash_at(slot) };
-            self.hashes += hashes;
+            let hash = if slot == root_depth + trits { part.hash } else { part.hash_at(slot) };
             return (Ref::leaf(first as u32), hash, part.sum);
         };
         // The first trit at which the outermost two part, as numbers of `trits` trits.
@@ -69,25 +66,7 @@ impl Top {
         }
         let levels = Levels::new(&cell, slot, || unreachable!("prefixes above partitions have at most 40 trits"));
         let hash = crate::levels::hash(levels.top());
-        self.hashes += 1;
         self.nodes.push(cell);
         (Ref::node(self.nodes.len() as u32 - 1), hash, cell.sum)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use crate::{Leaf, Settings, Trie};
-
-    #[test]
-    fn hashes_above_partitions_are_counted() {
-        let mut trie = Trie::with_settings(Settings::default());
-        let put = |byte: u8, sum| ([byte; 32], Some(Leaf { value: [], sum }));
-        // A leaf in its partition's slot and in the root slot.
-        trie.update(&[put(0, 1)]).unwrap();
-        assert_eq!(trie.stats().compressions, 2 * 2);
-        // One more in its partition's slot, both in the slots they have now, and the root.
-        trie.update(&[put(255, 2)]).unwrap();
-        assert_eq!(trie.stats().compressions, 2 * (2 + 1 + 2 + 1));
     }
 }

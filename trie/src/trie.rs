@@ -7,6 +7,7 @@
 )]
 
 use crate::cell::{POWERS, common_head, span};
+use crate::entry::{Entry, Leaf};
 use crate::error::UpdateError;
 use crate::partition::{Apex, Partition, PartitionRoot};
 use crate::settings::{Parallel, Settings};
@@ -14,9 +15,7 @@ use crate::top::Top;
 use crate::update::{self, Batch, Change, Scratch};
 use crate::view::View;
 use rayon::prelude::*;
-use smt_trie_proof::{
-    Key, KeyCountError, KeyPath, LEADING_TRITS, MultiProof, Proof, Root, SumOpening, VALUE_BYTES_MAX, leading_trits,
-};
+use smt_trie_proof::{Key, KeyPath, LEADING_TRITS, Proof, Root, VALUE_BYTES_MAX, leading_trits};
 use std::collections::VecDeque;
 use std::ops::Range;
 
@@ -26,25 +25,7 @@ const PARALLEL_FROM: usize = 4_096;
 /// From this size on, sorting is as well.
 const PARALLEL_SORT_FROM: usize = 50_000;
 
-/// What a key is to map to.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Leaf<V = Vec<u8>> {
-    /// At most [`VALUE_BYTES_MAX`] bytes.
-    pub value: V,
-    /// The leaf's share of the root's sum.
-    pub sum: u64,
-}
-
-/// What a key maps to.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Entry<'a> {
-    /// The value.
-    pub value: &'a [u8],
-    /// The leaf's share of the root's sum.
-    pub sum: u64,
-}
-
-/// What a trie holds and has done.
+/// What a trie holds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Stats {
     /// Leaves in memory, those of retained versions included.
@@ -53,8 +34,6 @@ pub struct Stats {
     pub nodes: usize,
     /// Bytes of memory held for both, in use or set aside.
     pub resident_bytes: usize,
-    /// BLAKE3 compressions that updates have computed.
-    pub compressions: u64,
 }
 
 /// A ternary Merkle sum trie in memory.
@@ -65,13 +44,11 @@ pub struct Stats {
 pub struct Trie {
     settings: Settings,
     pub(crate) partitions: Vec<Partition>,
-    pub(crate) top: Top,
+    top: Top,
     versions: VecDeque<(u64, Top)>,
     /// One for each job that runs at a time.
     scratch: Vec<Scratch>,
     changes: Vec<Change>,
-    /// Compressions above the partitions.
-    compressions: u64,
 }
 
 impl std::fmt::Debug for Trie {
@@ -121,7 +98,6 @@ impl Trie {
             versions: VecDeque::new(),
             scratch: Vec::new(),
             changes: Vec::new(),
-            compressions: 0,
         }
     }
 
@@ -144,11 +120,6 @@ impl Trie {
         Ok(trie)
     }
 
-    /// The layout.
-    pub fn settings(&self) -> &Settings {
-        &self.settings
-    }
-
     /// Depth of the root slot, in trits from the network's root.
     pub fn root_depth(&self) -> u8 {
         self.settings.root_depth
@@ -156,7 +127,7 @@ impl Trie {
 
     /// The trie as it is now.
     pub fn current(&self) -> View<'_> {
-        View { trie: self, top: &self.top, epoch: None }
+        View { settings: &self.settings, partitions: &self.partitions, top: &self.top, epoch: None }
     }
 
     /// The commitment to all keys, values and sums. Cost: none, it is kept.
@@ -189,38 +160,17 @@ impl Trie {
         self.current().prove(key)
     }
 
-    /// As [`View::prove_each`].
-    pub fn prove_each(&self, keys: &[Key]) -> Vec<Proof> {
-        self.current().prove_each(keys)
-    }
-
-    /// As [`View::prove_many`].
-    ///
-    /// # Errors
-    ///
-    /// [`KeyCountError`] for no key, or more than [`smt_trie_proof::MULTI_PROOF_KEYS_MAX`].
-    pub fn prove_many(&self, keys: &[Key]) -> Result<MultiProof, KeyCountError> {
-        self.current().prove_many(keys)
-    }
-
-    /// As [`View::open_sums`].
-    pub fn open_sums(&self, key: &Key) -> Vec<SumOpening> {
-        self.current().open_sums(key)
-    }
-
     /// As [`View::prove_sums`].
     pub fn prove_sums(&self, key: &Key) -> Vec<u8> {
         self.current().prove_sums(key)
     }
 
-    /// What it holds and has done.
+    /// What it holds.
     pub fn stats(&self) -> Stats {
-        let empty = Stats { compressions: self.compressions, ..Stats::default() };
-        self.partitions.iter().fold(empty, |stats, partition| Stats {
+        self.partitions.iter().fold(Stats::default(), |stats, partition| Stats {
             leaves: stats.leaves + partition.leaf_count(),
             nodes: stats.nodes + partition.node_count(),
             resident_bytes: stats.resident_bytes + partition.resident_bytes(),
-            compressions: stats.compressions + partition.compressions,
         })
     }
 
@@ -356,23 +306,9 @@ impl Trie {
         (start..start + count).map(move |part| part * width..(part + 1).saturating_mul(width))
     }
 
-    /// The partition of a key that begins with `head`.
-    pub(crate) fn partition_of_head(&self, head: u64) -> usize {
-        if self.partitions.len() == 1 {
-            return 0;
-        }
-        (head / span(self.settings.partition_slot()) % self.partitions.len() as u64) as usize
-    }
-
     fn renew_top(&mut self) {
         let parts = self.partitions.iter().map(|partition| partition.root).collect();
         self.top = Top::new(parts, self.settings.root_depth, self.settings.partition_trits);
-        self.compressions += 2 * self.top.hashes;
-    }
-
-    /// The partition with this number.
-    pub(crate) fn partition(&self, part: usize) -> &Partition {
-        self.partitions.get(part).expect("partitions are named by numbers that they have")
     }
 
     /// The current content becomes the retained version `epoch`. Cost: about a kilobyte a partition now,
@@ -406,7 +342,12 @@ impl Trie {
     /// The trie as it was when `epoch` was retained; `None` if it is not (any more).
     pub fn view(&self, epoch: u64) -> Option<View<'_>> {
         let found = self.versions.binary_search_by_key(&epoch, |(epoch, _)| *epoch).ok()?;
-        self.versions.get(found).map(|(_, top)| View { trie: self, top, epoch: Some(epoch) })
+        self.versions.get(found).map(|(_, top)| View {
+            settings: &self.settings,
+            partitions: &self.partitions,
+            top,
+            epoch: Some(epoch),
+        })
     }
 }
 

@@ -21,9 +21,9 @@
 )]
 
 use crate::cell::{Named, Ref};
+use crate::entry::Leaf;
 use crate::partition::Partition;
 use crate::stream::Stream;
-use crate::trie::Leaf;
 use smt_trie_proof::{Block, Hash, Key};
 use std::cmp::Ordering;
 use std::ops::Range;

@@ -1,23 +1,28 @@
 //! A trie at one moment: now, or at an epoch that is retained.
 
-use crate::cell::{Named, NodeCell, Ref};
+use crate::cell::{Named, NodeCell, Ref, span};
+use crate::entry::Entry;
 use crate::levels::{Levels, short_skip};
 use crate::partition::Partition;
 use crate::past::Moments;
+use crate::settings::Settings;
 use crate::top::Top;
-use crate::trie::{Entry, Trie};
-use smt_trie_proof::{
-    InnerNode, Key, KeyCountError, KeyPath, LeafNode, MultiProof, Nodes, Proof, Root, SKIP_TRITS_MAX, Slot, SumOpening,
-    leading_trits,
-};
+use smt_trie_proof::{InnerNode, Key, KeyPath, LeafNode, Nodes, Proof, Root, SKIP_TRITS_MAX, Slot, leading_trits};
 
 /// A trie as it is now or was at a retained epoch. Reads see that state and no other.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub struct View<'a> {
-    pub(crate) trie: &'a Trie,
+    pub(crate) settings: &'a Settings,
+    pub(crate) partitions: &'a [Partition],
     pub(crate) top: &'a Top,
     /// `None` is now.
     pub(crate) epoch: Option<u64>,
+}
+
+impl std::fmt::Debug for View<'_> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("View").field("root", &self.root()).field("epoch", &self.epoch).finish()
+    }
 }
 
 impl<'a> View<'a> {
@@ -39,23 +44,23 @@ impl<'a> View<'a> {
     /// What `key` maps to.
     pub fn get(&self, key: &Key) -> Option<Entry<'a>> {
         let head = leading_trits(key);
-        let part = self.trie.partition_of_head(head);
+        let part = self.partition_of_head(head);
         let root = self.top.parts.get(part)?;
         if root.len == 0 {
             return None;
         }
-        let partition = self.trie.partition(part);
+        let partition = self.partition(part);
         let leaf = partition.find(root.at, key, head, partition.moments(self.epoch))?;
         Some(Entry { value: partition.value(leaf), sum: leaf.sum })
     }
 
     /// All keys in key order.
     pub fn iter(&self) -> impl Iterator<Item = (&'a Key, Entry<'a>)> + use<'a> {
-        let Self { trie, epoch, .. } = *self;
+        let view = *self;
         let filled = self.top.parts.iter().enumerate().filter(|(_, root)| root.len > 0);
         filled.flat_map(move |(part, root)| {
-            let partition = trie.partition(part);
-            partition.leaves_below(root.at, partition.moments(epoch))
+            let partition = view.partition(part);
+            partition.leaves_below(root.at, partition.moments(view.epoch))
         })
     }
 
@@ -64,31 +69,23 @@ impl<'a> View<'a> {
         smt_trie_proof::prove(self, key)
     }
 
-    /// What [`View::prove`] gives, for each of many keys: about twice as fast as one by one.
-    pub fn prove_each(&self, keys: &[Key]) -> Vec<Proof> {
-        smt_trie_proof::prove_each(self, keys)
-    }
-
-    /// One proof for many keys: smaller than theirs together. Order and repetitions do not matter.
-    ///
-    /// # Errors
-    ///
-    /// [`KeyCountError`] for no key, or more than [`smt_trie_proof::MULTI_PROOF_KEYS_MAX`].
-    pub fn prove_many(&self, keys: &[Key]) -> Result<MultiProof, KeyCountError> {
-        smt_trie_proof::prove_many(self, keys)
-    }
-
-    /// Openings of all inner nodes on the path of `key`, root side first.
-    ///
-    /// The first opens the root's hash (none if the trie has fewer than two keys), each further one a child of the one
-    /// before it.
-    pub fn open_sums(&self, key: &Key) -> Vec<SumOpening> {
-        smt_trie_proof::open_sums(self, key)
-    }
-
     /// The way to `key` with the sums of all siblings, for [`verify_sums`](smt_trie_proof::verify_sums).
     pub fn prove_sums(&self, key: &Key) -> Vec<u8> {
         smt_trie_proof::prove_sums(self, key)
+    }
+
+    /// The partition of a key that begins with `head`.
+    #[allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "1 to 3^6 partitions")]
+    fn partition_of_head(&self, head: u64) -> usize {
+        if self.partitions.len() == 1 {
+            return 0;
+        }
+        (head / span(self.settings.partition_slot()) % self.partitions.len() as u64) as usize
+    }
+
+    /// The partition with this number.
+    fn partition(&self, part: usize) -> &'a Partition {
+        self.partitions.get(part).expect("partitions are named by numbers that they have")
     }
 
     /// The cell of an inner node and, where it is not above the partitions, its partition.
@@ -96,7 +93,7 @@ impl<'a> View<'a> {
         match at.part {
             None => Some((self.top.nodes.get(usize::try_from(number).ok()?)?, None)),
             Some(part) => {
-                let partition = self.trie.partition(part);
+                let partition = self.partition(part);
                 Some((partition.node_at(number, at.moments.nodes), Some(partition)))
             }
         }
@@ -108,7 +105,7 @@ impl<'a> View<'a> {
         let Named::Leaf(number) = at.named() else { return above };
         let Ok(part) = usize::try_from(number) else { return above };
         let at = self.top.parts.get(part).map_or(Ref::NOTHING, |root| root.at);
-        let moments = self.trie.partition(part).moments(self.epoch);
+        let moments = self.partition(part).moments(self.epoch);
         At { part: Some(part), at, moments, ..above }
     }
 }
@@ -141,7 +138,7 @@ impl Nodes for View<'_> {
     type At = At;
 
     fn root_depth(&self) -> u8 {
-        self.trie.settings().root_depth
+        self.settings.root_depth
     }
 
     fn root_slot(&self) -> At {
@@ -154,7 +151,7 @@ impl Nodes for View<'_> {
             Named::Nothing => Slot::Empty,
             Named::Leaf(number) => {
                 let Some(part) = at.part else { return Slot::Empty };
-                let partition = self.trie.partition(part);
+                let partition = self.partition(part);
                 let leaf = partition.leaf_at(number, at.moments.leaves);
                 let value = partition.value(leaf);
                 Slot::Leaf(LeafNode { slot: at.slot, key: &leaf.key, value, sum: leaf.sum })

@@ -92,7 +92,6 @@ targets! {
     "r1cs" proofs::r1cs, 16 * KIB, MIB, 20_000: "a compiled circuit's constraints";
     "trie-decode" silent!(fuzz_bodies::decode), 4 * KIB, 4 * MIB, 100_000: "a proof of one key";
     "trie-verify" silent!(fuzz_bodies::verify), 4 * KIB, 16 * MIB, 20_000: "a proof of one key against the truth";
-    "trie-multi" silent!(fuzz_bodies::multi), 4 * KIB, 16 * MIB, 5_000: "a proof of many keys against the truth";
-    "trie-chunk" silent!(fuzz_bodies::chunk), 4 * KIB, 64 * MIB, 2_000: "parts of a trie and their import against the truth";
+    "trie-chunk" silent!(fuzz_bodies::chunk), 4 * KIB, 64 * MIB, 2_000: "a part of a trie against the truth";
     "trie-history" silent!(fuzz_bodies::history), 4 * KIB, 16 * MIB, 5_000: "proofs of histories against the truth";
 }

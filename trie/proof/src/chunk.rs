@@ -1,10 +1,8 @@
 //! Snapshots of a trie in chunks, each of which can be checked on its own against the root.
 //!
 //! A [`Chunk`] is the whole content of one slot: its levels lead from the root to the slot as those of a single proof do,
-//! its entries are all that stands below. [`chunks`] cuts a trie into them; [`Chunk::verify`] rebuilds the slot's hash from
-//! the entries and climbs the levels. A [`SnapshotIndex`] names the chunks of one trie by their [`ChunkId`]s;
-//! [`SnapshotImport`] takes chunks in any order from anyone and knows at the end that nothing is missing. Without an index
-//! they are named by their part of the key space, see [`Span`].
+//! its entries are all that stands below. [`chunk_at`] makes one; [`Chunk::verify`] rebuilds the slot's hash from
+//! the entries and climbs the levels. Chunks are requested by their part of the key space, see [`Span`].
 //!
 //! # Cutting
 //!
@@ -22,28 +20,15 @@
 //! are 1 to [`CHUNK_ENTRIES_MAX`] entries; their keys ascend strictly and share the trits before the slot's depth, and
 //! their sums fit u64 together.
 //!
-//! A chunk's id is keyed BLAKE3 of its encoding under [`CHUNK_ID_KEY`]. An index is encoded as
-//!
-//! `root hash (32) · root sum (u64) · entries of all chunks (u64) · chunk count (u32) · ids (32 each), in key order`
-//!
-//! with at most [`SNAPSHOT_CHUNKS_MAX`] ids, no id twice, and none if and only if the root is the empty trie's.
-//!
 //! # What is shown
 //!
 //! A chunk that passes the check is the *complete* content of its slot: the slot's hash, which the root commits to, is
-//! rebuilt by the rules of the format from nothing but the entries. That the chunks leave no slot out is shown at the end
-//! of an import, where the nodes above all chunks are rebuilt from the chunks' hashes by the same rules: one slot
-//! missing, and the root would be another. Sums are shown with it: all additions are redone.
+//! rebuilt by the rules of the format from nothing but the entries. Sums are shown with it: all additions are redone. No slot is
+//! missing once the spans of the chunks cover the key space.
 
-mod export;
-mod import;
-mod index;
 mod span;
 mod subtree;
 
-pub use export::{Chunks, chunks};
-pub use import::{ImportError, SnapshotImport, VerifiedSnapshot, import_snapshot};
-pub use index::{IndexError, SNAPSHOT_CHUNKS_MAX, SnapshotIndex};
 pub use span::{Span, chunk_at};
 pub use subtree::{SubtreeError, subtree_root};
 
@@ -52,31 +37,12 @@ use alloc::vec::Vec;
 use crate::codec::{Below, DecodeError, Reader, ShapeError, check_levels, checked_len};
 use crate::node::VALUE_BYTES_MAX;
 use crate::proof::{Level, ProofError};
-use crate::{Hash, Key, KeyPath, PATH_TRITS, ROOT_DEPTH_MAX, Root};
+use crate::{Key, KeyPath, PATH_TRITS, ROOT_DEPTH_MAX, Root};
 
 /// Most entries of a chunk.
 pub const CHUNK_ENTRIES_MAX: usize = 1 << 14;
 /// Longest encoding of a chunk, in bytes: 162 levels and the most entries with the longest values.
 pub const CHUNK_BYTES_MAX: usize = 6 + PATH_TRITS as usize * (10 + 64) + CHUNK_ENTRIES_MAX * (42 + VALUE_BYTES_MAX);
-/// Key of the keyed BLAKE3 that names chunks: 32 ASCII bytes.
-pub const CHUNK_ID_KEY: &[u8; 32] = b"smt-trie state chunk id BLAKE3 1";
-
-/// Names a chunk by its encoding.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct ChunkId(pub Hash);
-
-impl ChunkId {
-    /// The id of the chunk with this encoding. Cost: hashing it.
-    pub fn of(encoding: &[u8]) -> Self {
-        Self(*blake3::keyed_hash(CHUNK_ID_KEY, encoding).as_bytes())
-    }
-}
-
-impl core::fmt::Display for ChunkId {
-    fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
-        f.write_str(&blake3::Hash::from_bytes(self.0).to_hex())
-    }
-}
 
 /// A key with what it maps to.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -137,20 +103,12 @@ pub enum ChunkError {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use]
 pub struct VerifiedChunk {
-    root_depth: u8,
     slot: u8,
     span: Span,
-    /// Hash and sum of the slot.
-    subtree: Root,
     entries: Vec<ChunkEntry>,
 }
 
 impl VerifiedChunk {
-    /// Depth of the trie's root slot.
-    pub fn root_depth(&self) -> u8 {
-        self.root_depth
-    }
-
     /// Depth of the chunk's slot: all keys of the trie that share this many trits with the chunk's are in it.
     pub fn slot(&self) -> u8 {
         self.slot
@@ -241,7 +199,7 @@ impl Chunk {
             return Err(ProofError::RootMismatch { got, want: *root }.into());
         }
         let span = Span::of(&self.levels, self.root_depth, slot, &path);
-        Ok(VerifiedChunk { root_depth: self.root_depth, slot, span, subtree, entries: self.entries })
+        Ok(VerifiedChunk { slot, span, entries: self.entries })
     }
 
     /// Depth of the slot; where levels lead past the path's end, some depth that the check of their shape refuses.

@@ -345,13 +345,13 @@ pub(crate) fn checked_len(len: u16) -> Result<u16, ShapeError> {
 }
 
 /// How many bytes of its content stand for a value of this length: the value's own, or a digest's.
-pub(crate) fn content_bytes(value_len: u16) -> usize {
+fn content_bytes(value_len: u16) -> usize {
     let len = usize::from(value_len);
     if len > VALUE_INLINE_MAX { size_of::<Hash>() } else { len }
 }
 
 /// The content of a leaf whose value has `value_len` bytes.
-pub(crate) fn read_content(value_len: u16, reader: &mut Reader<'_>) -> Result<Content, DecodeError> {
+fn read_content(value_len: u16, reader: &mut Reader<'_>) -> Result<Content, DecodeError> {
     let mut content = [0; VALUE_INLINE_MAX];
     let bytes = reader.bytes(content_bytes(value_len))?;
     content.iter_mut().zip(bytes).for_each(|(to, from)| *to = *from);
@@ -359,12 +359,12 @@ pub(crate) fn read_content(value_len: u16, reader: &mut Reader<'_>) -> Result<Co
 }
 
 /// Bytes that `len` skipped trits take.
-pub(crate) fn skip_bytes(len: u8) -> usize {
+fn skip_bytes(len: u8) -> usize {
     usize::from(len.div_ceil(5))
 }
 
 /// A skip that fits some node: its length, then its trits.
-pub(crate) fn read_skip(reader: &mut Reader<'_>) -> Result<Skip, DecodeError> {
+fn read_skip(reader: &mut Reader<'_>) -> Result<Skip, DecodeError> {
     let len = reader.u8()?;
     check_skip(len, 0)?;
     let mut packed = [0; SKIP_BYTES];
@@ -385,12 +385,12 @@ pub(crate) fn flags(children: &[Hash]) -> u8 {
 }
 
 /// The children that are not empty, in order.
-pub(crate) fn write_children(children: &[Hash], bytes: &mut Vec<u8>) {
+fn write_children(children: &[Hash], bytes: &mut Vec<u8>) {
     children.iter().filter(|hash| **hash != EMPTY_HASH).for_each(|hash| bytes.extend(hash));
 }
 
 /// The children that `flags` says are not empty.
-pub(crate) fn read_children<const N: usize>(flags: u8, reader: &mut Reader<'_>) -> Result<[Hash; N], DecodeError> {
+fn read_children<const N: usize>(flags: u8, reader: &mut Reader<'_>) -> Result<[Hash; N], DecodeError> {
     let mut children = [EMPTY_HASH; N];
     let mut rest = flags;
     for child in &mut children {

@@ -3,13 +3,13 @@
 //!
 //! A trie maps 32-byte keys to a value (0 to [`VALUE_BYTES_MAX`] bytes) and a sum (u64). Its [`Root`] commits to
 //! all of it, the total of the sums included, and is a function of the key set alone: neither the order nor the
-//! batching of updates shows in it. [`prove`] answers a key with a [`Proof`] of inclusion or absence, [`prove_many`]
-//! many keys at once; [`open_sums`] lets anyone recheck additions.
+//! batching of updates shows in it. [`prove`] answers a key with a [`Proof`] of inclusion or absence;
+//! [`prove_sums`] lets anyone recheck additions.
 //!
 //! Without std (it needs an allocator), so that it also compiles to WASM. The trie itself is `smt-trie`, which
 //! re-exports everything here. [`Nodes`] is how the builders of proofs read a trie; what else implementers of tries
 //! need are the preimages ([`inner_block`], [`leaf_block`], [`content`], [`Skip`]) and their hashes
-//! ([`block_hash`], [`hash_blocks`], [`midstate`], [`finish_many`]).
+//! ([`block_hash`], [`hash_blocks`], [`midstate`]).
 //!
 //! Everything below is the format; `scripts/vectors_trie.py` recomputes `trie/vectors/*.json` from this text alone.
 //!
@@ -80,7 +80,7 @@
 //! | 3 | inner node whose skip the key leaves: absence | `s` (u8), `ceil(s / 5)` bytes of skipped trits, flags (u8, bits 0 to 2: children), sum (u64), non-empty children |
 //!
 //! A proof in the empty trie has root depth 0, no levels and an empty end, whatever the trie's root depth. The
-//! formats of multi-proofs, snapshot chunks and the history of roots head their own modules.
+//! formats of snapshot chunks and of the history of roots head their own modules.
 //!
 //! # Why this binds
 //!
@@ -108,36 +108,28 @@
 //! this hash states this total. What it does **not** show: that the total is the sum of the leaves.
 //! Siblings enter a proof by their hash, without their sums; checked are only `child <= parent` along the path and,
 //! where the siblings are sent, equality in one-child nodes. That the sums add up is established by those
-//! who compute the root (each replica); for a single node by [`SumOpening`]: the node and its
-//! children as 128-byte preimages, which shows a wrong addition to anyone; and for the whole way to a key by [`prove_sums`].
+//! who compute the root (each replica); and for the path to one key by [`prove_sums`], which sends
+//! each node on it with its children as 128-byte preimages, so that anyone can detect a wrong addition.
 #![no_std]
 
 extern crate alloc;
 
-#[cfg(feature = "std")]
-extern crate std;
-
 mod audit;
-mod batch;
 mod chunk;
 mod codec;
 mod history;
 mod kernel;
 mod key_path;
-mod multi;
 mod node;
 mod nodes;
 mod proof;
 mod prove;
-mod rebuild;
 mod root;
 
-pub use audit::{AuditError, NodeSums, SumOpening, SumsError, open_sums, prove_sums, verify_sums};
-pub use batch::verify_batch;
+pub use audit::{SumsError, prove_sums, verify_sums};
 pub use chunk::{
-    CHUNK_BYTES_MAX, CHUNK_ENTRIES_MAX, CHUNK_ID_KEY, Chunk, ChunkDecodeError, ChunkEntry, ChunkError, ChunkId, Chunks,
-    ImportError, IndexError, SNAPSHOT_CHUNKS_MAX, SnapshotImport, SnapshotIndex, Span, SubtreeError, VerifiedChunk,
-    VerifiedSnapshot, chunk_at, chunks, import_snapshot, subtree_root,
+    CHUNK_BYTES_MAX, CHUNK_ENTRIES_MAX, Chunk, ChunkDecodeError, ChunkEntry, ChunkError, Span, SubtreeError,
+    VerifiedChunk, chunk_at, subtree_root,
 };
 pub use codec::{DecodeError, PROOF_BYTES_MAX, ShapeError};
 pub use history::{
@@ -145,20 +137,15 @@ pub use history::{
     HistoryDecodeError, HistoryError, HistoryFull, HistoryLog, HistoryNodes, HistoryRoot, InclusionProof, MissingNode,
     VerifiedExtension, VerifiedHistoryEntry,
 };
-pub use kernel::{Half, Midstate, Tail, finish, finish_many, hash_blocks, midstate};
+pub use kernel::{Block, Half, Midstate, NODE_BYTES, block_hash, hash_blocks, midstate};
 pub use key_path::{KeyPath, LEADING_TRITS, PATH_BYTES, PATH_TRITS, leading_trits};
-pub use multi::{
-    KeyCountError, MULTI_PROOF_KEYS_MAX, MultiDecodeError, MultiProof, MultiProofError, VerifiedEntries,
-    multi_proof_bytes_max, prove_many,
-};
 pub use node::{
-    Block, Content, EMPTY_HASH, NODE_BYTES, SKIP_TRITS_MAX, Skip, TAG_INNER, TAG_LEAF, VALUE_BYTES_MAX,
-    VALUE_DIGEST_KEY, VALUE_INLINE_MAX, block_hash, content, inner_block, leaf_block,
+    Content, EMPTY_HASH, SKIP_TRITS_MAX, Skip, TAG_INNER, TAG_LEAF, VALUE_BYTES_MAX, VALUE_DIGEST_KEY,
+    VALUE_INLINE_MAX, content, inner_block, leaf_block,
 };
 pub use nodes::{InnerNode, LeafNode, Nodes, Slot};
 pub use proof::{Proof, ProofError, VerifiedEntry};
-pub use prove::{prove, prove_each};
-pub use rebuild::RebuildError;
+pub use prove::prove;
 pub use root::{ROOT_DEPTH_MAX, Root};
 
 /// A key: 32 bytes, ordered as bytes. Keys should be hashes; ground ones cost depth, not soundness.

@@ -1,4 +1,4 @@
-//! The 128-byte preimages of nodes and their BLAKE3 hashes; the crate header has the table.
+//! The 128-byte preimages of nodes; the crate header has the table.
 
 #![allow(
     clippy::indexing_slicing,
@@ -7,12 +7,10 @@
     reason = "hashing kernel: offsets are constants inside 128 bytes, skips are at most 105 trits"
 )]
 
-use crate::kernel::{self, Half, Midstate};
+use crate::kernel::{self, Block, Half, Midstate, NODE_BYTES};
 use crate::key_path::{KeyPath, PATH_TRITS};
 use crate::{Hash, Key};
 
-/// Bytes hashed for every node.
-pub const NODE_BYTES: usize = 128;
 /// Longest value, in bytes.
 pub const VALUE_BYTES_MAX: usize = 1024;
 /// Most trits one inner node skips: 21 bytes of five trits.
@@ -34,8 +32,6 @@ pub(crate) const SKIP_BYTES: usize = 21;
 // A chain needs at most one one-child node: what that leaves of the path fits one skip.
 const _: () = assert!(PATH_TRITS - (SKIP_TRITS_MAX + 1) <= SKIP_TRITS_MAX);
 
-/// The preimage of a node's hash.
-pub type Block = [u8; NODE_BYTES];
 /// A preimage to be written.
 pub(crate) const EMPTY_BLOCK: Block = [0; NODE_BYTES];
 
@@ -104,11 +100,6 @@ pub(crate) fn pack_trits(path: &KeyPath, from: u8, len: u8, packed: &mut [u8; SK
 /// Weight of each of the five trits of a byte.
 const POWERS: [u8; 5] = [81, 27, 9, 3, 1];
 
-/// The hash of one node.
-pub fn block_hash(block: &Block) -> Hash {
-    kernel::hash_block(block)
-}
-
 /// The preimage of an inner node in a slot at depth `slot`.
 #[inline]
 pub fn inner_block(slot: u8, skip: &Skip, children: &[Hash; 3], sum: u64) -> Block {
@@ -146,7 +137,7 @@ pub(crate) fn midstate(child_0: &Hash, child_1: &Hash) -> Midstate {
 
 /// The second half of an inner node's preimage: child 2 and the metadata.
 #[inline]
-pub(crate) fn inner_tail(slot: u8, skip: &Skip, child: &Hash, sum: u64) -> Half {
+fn inner_tail(slot: u8, skip: &Skip, child: &Hash, sum: u64) -> Half {
     let mut tail = [0; 64];
     *write_inner_tail(&mut tail, slot, skip.len, child, sum) = skip.packed;
     tail

@@ -1,7 +1,8 @@
 //! Read access to a trie's nodes: what the builders of proofs walk.
 
+use crate::kernel::Block;
 use crate::key_path::KeyPath;
-use crate::node::{Block, Skip, content, inner_block, leaf_block};
+use crate::node::{Skip, content, inner_block, leaf_block};
 use crate::{Hash, Key};
 
 /// A trie as the hash format has it. Implemented by tries; everything that builds proofs or chunks is

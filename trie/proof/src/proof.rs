@@ -6,11 +6,11 @@
 
 use alloc::vec::Vec;
 
-use crate::kernel::{self, Midstate};
+use crate::kernel::{self, Block, Midstate, block_hash};
 use crate::key_path::KeyPath;
 use crate::node::{
-    Block, Content, EMPTY_BLOCK, Skip, block_hash, content, inner_block, leaf_block, pack_trits, second_half,
-    second_half_mut, write_inner_head, write_inner_tail,
+    Content, EMPTY_BLOCK, Skip, content, inner_block, leaf_block, pack_trits, second_half, second_half_mut,
+    write_inner_head, write_inner_tail,
 };
 use crate::{EMPTY_HASH, Hash, Key, Root};
 
@@ -95,11 +95,6 @@ pub struct VerifiedEntry {
 }
 
 impl VerifiedEntry {
-    /// For checks alone: `entry` is the value and sum shown, `None` if absence was.
-    pub(crate) fn new(key: Key, entry: Option<(Vec<u8>, u64)>) -> Self {
-        Self { key, entry }
-    }
-
     /// The key that was asked about.
     pub fn key(&self) -> &Key {
         &self.key
@@ -126,7 +121,7 @@ impl Proof {
     ///
     /// Shown are the key's value and own sum (or its absence) in the trie with this root, and that
     /// the root's hash states this total; not that the siblings' sums add up to it (see the crate
-    /// header and [`crate::SumOpening`]). Whether the key belongs to the trie at all, by its first
+    /// header and [`crate::prove_sums`]). Whether the key belongs to the trie at all, by its first
     /// root-depth trits, is the caller's question: a foreign key is absent.
     /// Cost: one hash of 128 bytes a level.
     ///
@@ -135,23 +130,13 @@ impl Proof {
     /// [`ProofError`], whenever anything was altered or belongs to another key or root.
     pub fn verify(&self, root: &Root, key: &Key) -> Result<VerifiedEntry, ProofError> {
         let path = KeyPath::new(key);
-        let slot = self.end_slot();
+        // The shape check bounds the depth by the path's length, so nothing saturates in a proof that decoded.
+        let slot = Level::slot_below(&self.levels, self.root_depth);
         self.end.check(self.root_depth, slot, key, &path)?;
         let mut block = EMPTY_BLOCK;
         let ends = self.end.write_block(slot, key, &mut block);
         let hash = if ends { block_hash(&block) } else { EMPTY_HASH };
         let hash = Level::climb(&self.levels, slot, &path, hash)?;
-        self.conclude(hash, root, key)
-    }
-
-    /// Depth of the slot in which the proof ends. The shape check bounds it by the path's length, so nothing
-    /// saturates in a proof that decoded.
-    pub(crate) fn end_slot(&self) -> u8 {
-        Level::slot_below(&self.levels, self.root_depth)
-    }
-
-    /// The last step of the check: `hash` is what the levels have led to.
-    pub(crate) fn conclude(&self, hash: Hash, root: &Root, key: &Key) -> Result<VerifiedEntry, ProofError> {
         let sum = self.levels.first().map_or(self.end.sum(), |top| top.sum);
         let got = Root { hash, sum };
         if got != *root {
@@ -189,7 +174,7 @@ impl Level {
 
     /// Writes the preimage of this level, at depth `slot` on `path`, over the child `on_path`; where the level has
     /// a midstate, which is given back, the second half alone.
-    pub(crate) fn write_block(
+    fn write_block(
         &self,
         slot: u8,
         path: &KeyPath,
@@ -214,7 +199,7 @@ impl Level {
 
 impl End {
     /// Whether this end, in the slot at depth `slot`, can say something of the key.
-    pub(crate) fn check(&self, root_depth: u8, slot: u8, key: &Key, path: &KeyPath) -> Result<(), ProofError> {
+    fn check(&self, root_depth: u8, slot: u8, key: &Key, path: &KeyPath) -> Result<(), ProofError> {
         match self {
             Self::Empty | Self::Present { .. } => Ok(()),
             Self::OtherLeaf { key: other, .. } => {
@@ -229,7 +214,7 @@ impl End {
     }
 
     /// Writes the preimage of what stands in the slot at depth `slot` to which `key` leads; `false` if nothing does.
-    pub(crate) fn write_block(&self, slot: u8, key: &Key, block: &mut Block) -> bool {
+    fn write_block(&self, slot: u8, key: &Key, block: &mut Block) -> bool {
         *block = match self {
             Self::Empty => return false,
             Self::Present { value, sum } => {
@@ -244,7 +229,7 @@ impl End {
     }
 
     /// Sum of what stands in the slot.
-    pub(crate) fn sum(&self) -> u64 {
+    fn sum(&self) -> u64 {
         match self {
             Self::Empty => 0,
             Self::Present { sum, .. } | Self::OtherLeaf { sum, .. } | Self::Diverging { sum, .. } => *sum,

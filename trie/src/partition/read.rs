@@ -4,8 +4,8 @@
 
 use super::{Apex, Partition, turn};
 use crate::cell::{LeafCell, Named, NodeCell, Ref};
+use crate::entry::Entry;
 use crate::past::{Moment, Moments};
-use crate::trie::Entry;
 use smt_trie_proof::{Key, KeyPath, LEADING_TRITS};
 
 impl Partition {

@@ -7,6 +7,7 @@
     reason = "tests"
 )]
 
+mod chunks;
 mod model;
 mod oracle;
 mod parallel;

@@ -99,8 +99,6 @@ proptest! {
             let now = (trie.current(), &model);
             let oldest = versions.front().map(|(epoch, model)| (trie.view(*epoch).unwrap(), model));
             for (view, model) in oldest.into_iter().chain([now]) {
-                let one_by_one: Vec<_> = asked.iter().map(|key| view.prove(key)).collect();
-                prop_assert_eq!(view.prove_each(&asked), one_by_one);
                 for key in asked.iter().chain(model.keys()) {
                     prop_assert_eq!(view.get(key), model.get(key).map(entry));
                     let verified = view.prove(key).verify(&view.root(), key).unwrap();

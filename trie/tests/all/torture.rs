@@ -2,7 +2,7 @@
 //!
 //! `SEED=<n> CASES=<n> cargo test --release -p smt-trie --test all torture` draws other lives, or one again.
 
-use crate::oracle;
+use crate::{chunks, oracle};
 
 use oracle::Model;
 use rand_chacha::ChaCha8Rng;
@@ -302,9 +302,7 @@ impl Life {
             Some((epoch, state)) => (self.trie.view(*epoch).unwrap(), state),
             None => (self.trie.current(), &self.now),
         };
-        let mut chunks = Vec::new();
-        let index = view.export(self.draw.size(200), |_, bytes| chunks.push(bytes)).unwrap();
-        let copy = Trie::import(self.settings, index, &state.root, chunks).unwrap();
+        let (_, copy) = chunks::copy(view, self.settings, self.draw.size(200));
         assert_holds(copy.current(), state);
     }
 
@@ -326,14 +324,11 @@ impl Life {
         };
         let mut asked: Vec<Key> = (0..4).map(|_| self.draw.pick(&self.keys)).collect();
         asked.extend([self.foreign(), [0; 32], [255; 32]]);
-        let together = view.prove_many(&asked).unwrap().verify(&state.root, &asked).unwrap();
         for key in &asked {
             let want = state.model.get(key);
             assert_eq!(view.get(key), want.map(entry));
-            let alone = view.prove(key).verify(&state.root, key).unwrap();
-            for shown in [&alone, together.get(key).unwrap()] {
-                assert_eq!((shown.value(), shown.sum()), (want.map(|leaf| &*leaf.value), want.map(|leaf| leaf.sum)));
-            }
+            let shown = view.prove(key).verify(&state.root, key).unwrap();
+            assert_eq!((shown.value(), shown.sum()), (want.map(|leaf| &*leaf.value), want.map(|leaf| leaf.sum)));
         }
         if self.draw.percent(10) {
             self.assert_no_leak();

@@ -3,9 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
+use crate::chunks;
 use serde::Deserialize;
 use smt_trie::{
-    ConsistencyProof, HistoryLog, HistoryNodes as _, InclusionProof, Key, KeyPath, Leaf, MultiProof, PATH_TRITS, Proof,
+    ConsistencyProof, HistoryLog, HistoryNodes as _, InclusionProof, Key, KeyPath, Leaf, NODE_BYTES, PATH_TRITS, Proof,
     Root, Settings, Trie,
 };
 
@@ -51,21 +52,10 @@ struct ProofCase {
 }
 
 #[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct MultiCase {
-    trie: String,
-    keys: Vec<String>,
-    kinds: Vec<String>,
-    encoded: String,
-}
-
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
 struct ChunksCase {
     trie: String,
     entries_max: usize,
     chunks: Vec<String>,
-    index: String,
 }
 
 #[derive(Deserialize)]
@@ -119,7 +109,7 @@ fn tries() -> BTreeMap<String, (Trie, RootCase)> {
 fn every_file_is_read() {
     let found: BTreeSet<String> =
         std::fs::read_dir(folder()).unwrap().map(|file| file.unwrap().file_name().into_string().unwrap()).collect();
-    let known = ["chunks", "history", "key_path", "multi", "nodes", "proofs", "roots"];
+    let known = ["chunks", "history", "key_path", "nodes", "proofs", "roots"];
     assert_eq!(found, known.map(|name| format!("{name}.json")).into());
 }
 
@@ -160,10 +150,7 @@ fn node_preimages() {
     for name in ["two keys sharing 5 trits", "two keys sharing 161 trits", "values of every form"] {
         let (trie, _) = &tries[name];
         for (key, _) in trie.iter() {
-            for opening in trie.open_sums(key) {
-                opened.insert(hex::encode(opening.node));
-                opened.extend(opening.children.iter().flatten().map(hex::encode));
-            }
+            opened.extend(trie.prove_sums(key).chunks(NODE_BYTES).map(hex::encode));
         }
     }
     assert_eq!(opened, known.into_keys().collect());
@@ -188,39 +175,15 @@ fn proofs_have_the_computed_encoding() {
 }
 
 #[test]
-fn multi_proofs_have_the_computed_encoding() {
-    let tries = tries();
-    for case in read::<MultiCase>("multi.json") {
-        let (trie, _) = &tries[&case.trie];
-        let keys: Vec<Key> = case.keys.iter().map(|key| bytes32(key)).collect();
-        let proof = trie.prove_many(&keys).unwrap();
-        assert_eq!(hex::encode(proof.encode()), case.encoded, "{:?} in {}", case.keys, case.trie);
-        let decoded = MultiProof::decode(&hex::decode(&case.encoded).unwrap()).unwrap();
-        let verified = decoded.verify(&trie.root(), &keys).unwrap();
-        for (key, kind) in keys.iter().zip(&case.kinds) {
-            let shown = verified.get(key).unwrap();
-            assert_eq!(shown.is_absent(), kind != "included", "{} in {}", hex::encode(key), case.trie);
-            let entry = trie.get(key);
-            assert_eq!(shown.value(), entry.map(|entry| entry.value));
-            assert_eq!(shown.sum(), entry.map(|entry| entry.sum));
-        }
-    }
-}
-
-#[test]
 fn chunks_have_the_computed_encoding() {
     let tries = tries();
     for case in read::<ChunksCase>("chunks.json") {
         let (trie, root) = &tries[&case.trie];
         let context = format!("{}, {} entries a chunk", case.trie, case.entries_max);
-        let mut chunks = Vec::new();
-        let index = trie.current().export(case.entries_max, |_, bytes| chunks.push(bytes)).unwrap();
-        assert_eq!(chunks.iter().map(hex::encode).collect::<Vec<_>>(), case.chunks, "{context}");
-        assert_eq!(hex::encode(index.encode()), case.index, "{context}");
-        // Back again, in another order.
         let settings = Settings { root_depth: root.root_depth, ..Settings::default() };
-        let imported = Trie::import(settings, index, &trie.root(), chunks.iter().rev()).unwrap();
-        assert!(imported.iter().eq(trie.iter()), "{context}");
+        let (chunks, copy) = chunks::copy(trie.current(), settings, case.entries_max);
+        assert_eq!(chunks.iter().map(hex::encode).collect::<Vec<_>>(), case.chunks, "{context}");
+        assert!(copy.iter().eq(trie.iter()), "{context}");
     }
 }
 

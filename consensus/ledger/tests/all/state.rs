@@ -80,8 +80,9 @@ fn shard_tries_are_cut_from_one() {
         (address.0, smt_trie::Leaf { value: account.to_bytes(), sum: balance.0 })
     });
     let whole = smt_trie::Trie::build(smt_trie::Settings::default(), leaves).unwrap();
-    let root = whole.open_sums(&addresses[0].0).remove(0);
-    for (child, shard) in root.node.chunks(32).zip(ShardAddress::all(1)) {
+    // It begins with the root's preimage, and that with the hashes of its children.
+    let nodes = whole.prove_sums(&addresses[0].0);
+    for (child, shard) in nodes.chunks(32).zip(ShardAddress::all(1)) {
         let (ledger, _) = ShardLedger::genesis(&genesis, shard).unwrap();
         assert_eq!(child, ledger.parts().accounts.as_bytes());
     }

@@ -1,6 +1,6 @@
 //! Chunks by their part of the key space: which part a chunk is all of, and the chunk that is all around a path.
 //!
-//! A [`SnapshotIndex`](super::SnapshotIndex) is a claim until all is there. Who has only the root asks by part instead: a
+//! A reader that has only the root cannot check a list of chunks until it has all of them, so it asks by part instead: a
 //! chunk's levels show which slots beside it are empty, so that a checked chunk is the whole content of its [`Span`], a
 //! part of the key space. Spans of neighbours meet, whoever cut the chunks and however large. So a reader asks for the
 //! chunk around the first path that nothing covers yet, an answer that does not cover it is refused at once, and when the
@@ -11,11 +11,10 @@
 
 use alloc::vec::Vec;
 
-use super::export::slot_entries;
-use super::{CHUNK_ENTRIES_MAX, Chunk};
+use super::{CHUNK_ENTRIES_MAX, Chunk, ChunkEntry};
 use crate::proof::{Level, OffPath};
 use crate::prove::level;
-use crate::{EMPTY_HASH, InnerNode, KeyPath, Nodes, Skip, Slot, node};
+use crate::{EMPTY_HASH, InnerNode, KeyPath, LeafNode, Nodes, Skip, Slot, node};
 
 /// A part of the key space, by paths.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -93,6 +92,27 @@ pub fn chunk_at<N: Nodes>(nodes: &N, path: &KeyPath, slot_min: u8, entries_max: 
         levels.push(level(&inner, turn));
         at = nodes.child(at, turn);
     }
+}
+
+/// The entries of a slot in key order; `None` if there are more than `entries_max`, which is known once one too many is seen.
+fn slot_entries<N: Nodes>(nodes: &N, at: N::At, entries_max: usize) -> Option<Vec<ChunkEntry>> {
+    let mut leaves = Vec::new();
+    let mut stack = Vec::from([at]);
+    while let Some(at) = stack.pop() {
+        match nodes.open(at) {
+            Slot::Empty => (),
+            Slot::Leaf(_) if leaves.len() == entries_max => return None,
+            Slot::Leaf(leaf) => leaves.push(leaf),
+            Slot::Inner(inner) => {
+                let present = [2, 1, 0].into_iter().zip(inner.children.iter().rev());
+                let present = present.filter(|(_, hash)| **hash != EMPTY_HASH);
+                stack.extend(present.map(|(turn, _)| nodes.child(at, turn)));
+            }
+        }
+    }
+    // Values are copied only now.
+    let entry = |leaf: &LeafNode<'_>| ChunkEntry { key: *leaf.key, sum: leaf.sum, value: leaf.value.to_vec() };
+    Some(leaves.iter().map(entry).collect())
 }
 
 /// The child to go on with. Where the path leads to nothing, what lies before it covers it; where nothing does, what lies

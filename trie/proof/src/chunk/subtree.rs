@@ -1,11 +1,11 @@
 //! The hash of a slot from its entries, by the rules of the format alone.
 
 use alloc::vec::Vec;
-use core::ops::Range;
 
 use super::ChunkEntry;
-use crate::node::{SKIP_TRITS_MAX, Skip, VALUE_BYTES_MAX, content, leaf_block};
-use crate::rebuild::{Position, Rebuild, RebuildError};
+use crate::kernel::{Block, hash_blocks};
+use crate::node::{SKIP_TRITS_MAX, Skip, VALUE_BYTES_MAX, inner_block};
+use crate::nodes::LeafNode;
 use crate::{EMPTY_HASH, Key, KeyPath, PATH_TRITS, Root};
 
 /// Why entries are not those of one slot.
@@ -32,32 +32,42 @@ pub enum SubtreeError {
     /// Sums that do not fit u64 together.
     #[error("the sums overflow")]
     SumOverflow,
-    /// Slots that do not tile the one above them.
-    #[error("nothing else is in the slot at depth {above}, its content claims the one at depth {claimed}")]
-    Tiling {
-        /// Where the format puts the content.
-        above: u8,
-        /// Where it was said to be.
-        claimed: u8,
-    },
-    /// Nodes that are part of no trie.
-    #[error("the nodes make no trie")]
-    Rebuild(#[from] RebuildError),
 }
 
 /// Hash and sum of the slot at depth `slot` that holds exactly these entries; with a trie's root depth and all its
 /// entries, the trie's root.
 ///
-/// Cost: about two hashes of 128 bytes an entry, a level at a time; up to one and a half KiB of memory an entry meanwhile.
+/// Cost: about two hashes of 128 bytes an entry, a level at a time; all preimages are in memory meanwhile.
 ///
 /// # Errors
 ///
 /// [`SubtreeError`] if the keys do not ascend strictly or do not share the trits before `slot`, if a value is too long, or
 /// if the sums overflow.
 pub fn subtree_root(slot: u8, entries: &[ChunkEntry]) -> Result<Root, SubtreeError> {
-    check(slot, entries)?;
-    let items: Vec<_> = entries.iter().map(|entry| Item::Entry(KeyPath::new(&entry.key), entry)).collect();
-    root_of(slot, &items)
+    let sum = check(slot, entries)?;
+    let items: Vec<_> = entries.iter().map(|entry| (KeyPath::new(&entry.key), entry)).collect();
+    // Down: the preimages by distance from the slot. Inner nodes lack the hashes of their children so far.
+    let mut levels = Vec::new();
+    let mut parts = Vec::from([Part { items: &items, slot, parent: 0, turn: 0 }]);
+    parts.retain(|part| !part.items.is_empty());
+    while !parts.is_empty() {
+        let mut below = Vec::new();
+        let blocks: Vec<Block> = parts.iter().enumerate().map(|(index, part)| part.block(index, &mut below)).collect();
+        levels.push((parts, blocks));
+        parts = below;
+    }
+    // Up: each level goes through the many-lane kernel in one call.
+    let mut hashes = Vec::new();
+    for (here, mut blocks) in levels.into_iter().rev() {
+        for (child, hash) in parts.iter().zip(&hashes) {
+            let place = blocks.get_mut(child.parent).and_then(|block| block.as_chunks_mut().0.get_mut(child.turn));
+            *place.expect("a part is a child of a node in the level above") = *hash;
+        }
+        hashes.resize(blocks.len(), EMPTY_HASH);
+        hash_blocks(&blocks, &mut hashes);
+        parts = here;
+    }
+    Ok(Root { hash: hashes.first().copied().unwrap_or(EMPTY_HASH), sum })
 }
 
 /// What entries of one slot have to fulfil; answers their sum.
@@ -79,69 +89,37 @@ pub(super) fn check(slot: u8, entries: &[ChunkEntry]) -> Result<u64, SubtreeErro
     entries.iter().try_fold(0u64, |sum, entry| sum.checked_add(entry.sum)).ok_or(SubtreeError::SumOverflow)
 }
 
-/// What a subtree is put together from.
-pub(super) enum Item<'a> {
-    /// A leaf with its key's path.
-    Entry(KeyPath, &'a ChunkEntry),
-    /// A slot that has been rebuilt: paths of its first and last key, its depth, its hash and sum.
-    Slot { first: KeyPath, last: KeyPath, depth: u8, root: Root },
+/// The entries of one slot: at least one, and such that they pass [`check`].
+struct Part<'a> {
+    items: &'a [(KeyPath, &'a ChunkEntry)],
+    /// Depth of the slot.
+    slot: u8,
+    /// Index of its parent in the level above, and which child it is.
+    parent: usize,
+    turn: usize,
 }
 
-impl Item<'_> {
-    fn first(&self) -> &KeyPath {
-        match self {
-            Self::Entry(path, _) => path,
-            Self::Slot { first, .. } => first,
-        }
-    }
-
-    fn last(&self) -> &KeyPath {
-        match self {
-            Self::Entry(path, _) => path,
-            Self::Slot { last, .. } => last,
-        }
-    }
-
-    /// Adds the item, which is alone in the slot at depth `slot`.
-    fn add(&self, tree: &mut Rebuild, position: Option<Position>, slot: u8) -> Result<(), SubtreeError> {
-        match self {
-            Self::Entry(_, entry) => {
-                let len = entry.value.len();
-                let value_len = u16::try_from(len).map_err(|_| SubtreeError::ValueLength(len))?;
-                tree.leaf(position, leaf_block(slot, &entry.key, &content(&entry.value), value_len, entry.sum));
-            }
-            Self::Slot { depth, root, .. } if *depth == slot => tree.subtree(position, root),
-            Self::Slot { depth, .. } => return Err(SubtreeError::Tiling { above: slot, claimed: *depth }),
-        }
-        Ok(())
-    }
-}
-
-/// Hash and sum of the slot at depth `slot` with these items: in order, apart, and sharing the trits before `slot`.
-pub(super) fn root_of(slot: u8, items: &[Item<'_>]) -> Result<Root, SubtreeError> {
-    let mut tree = Rebuild::default();
-    // Slots to come: which items are in them, their depth and where they hang.
-    let mut stack: Vec<(Range<usize>, u8, Option<Position>)> = Vec::from([(0..items.len(), slot, None)]);
-    while let Some((range, slot, position)) = stack.pop() {
-        let here = items.get(range.clone()).unwrap_or_default();
-        let (first, last) = match here {
-            [] => continue,
-            [item] => {
-                item.add(&mut tree, position, slot)?;
-                continue;
-            }
-            [first, .., last] => (first.first(), last.last()),
+impl Part<'_> {
+    /// The preimage of what stands in the slot, without the hashes of children. Adds those to `below`; `index` is this
+    /// part's in its level.
+    fn block(&self, index: usize, below: &mut Vec<Self>) -> Block {
+        let Self { items, slot, .. } = *self;
+        let (first, last) = match items {
+            [] => unreachable!("empty slots have no part"),
+            [(_, entry)] => return LeafNode { slot, key: &entry.key, value: &entry.value, sum: entry.sum }.block(),
+            [(first, _), .., (last, _)] => (first, last),
         };
         let shared = first.common_trits(last).saturating_sub(slot).min(SKIP_TRITS_MAX);
         let branch = slot.saturating_add(shared);
-        let parent = tree.inner(position, slot, &Skip::of_path(first, slot, shared), &[EMPTY_HASH; 3], 0);
-        let up_to = |turn| range.start.saturating_add(here.partition_point(|item| item.first().trit(branch) <= turn));
-        let (one, two) = (up_to(0), up_to(1));
-        for (turn, range) in [(0, range.start..one), (1, one..two), (2, two..range.end)] {
-            if !range.is_empty() {
-                stack.push((range, branch.saturating_add(1), Some(Position { parent, turn })));
+        let mut rest = items;
+        for turn in 0..3 {
+            let items;
+            (items, rest) = rest.split_at(rest.partition_point(|(path, _)| usize::from(path.trit(branch)) <= turn));
+            if !items.is_empty() {
+                below.push(Self { items, slot: branch.saturating_add(1), parent: index, turn });
             }
         }
+        let sum = items.iter().map(|(_, entry)| entry.sum).sum();
+        inner_block(slot, &Skip::of_path(first, slot, shared), &[EMPTY_HASH; 3], sum)
     }
-    Ok(tree.root()?)
 }

@@ -1,7 +1,9 @@
-use super::lanes::{PERMUTATION, finish_lanes};
 use super::*;
 use alloc::vec;
 use alloc::vec::Vec;
+
+/// Where round `i + 1` finds its message words, by round `i`'s.
+const PERMUTATION: [usize; 16] = [2, 6, 3, 10, 7, 0, 4, 13, 1, 11, 12, 5, 9, 14, 15, 8];
 
 /// Deterministic bytes.
 fn random(len: usize, seed: u64) -> Vec<u8> {
@@ -50,10 +52,6 @@ fn halves(block: &Block) -> (Half, Half) {
     (block[..64].try_into().unwrap(), block[64..].try_into().unwrap())
 }
 
-fn refs(tails: &[Tail]) -> Vec<TailRef<'_>> {
-    tails.iter().map(|(midstate, half)| (midstate, half)).collect()
-}
-
 #[test]
 fn every_path_gives_blake3() {
     for count in [0, 1, 2, 7, 8, 15, 16, 17, 31, 63, 64, 65, 130] {
@@ -66,19 +64,12 @@ fn every_path_gives_blake3() {
         hash_blocks_on(Platform::portable(), &blocks, &mut got);
         assert_eq!(got, want, "{count} blocks, portable");
 
-        let tails: Vec<Tail> = blocks.iter().map(halves).map(|(first, second)| (midstate(&first), second)).collect();
-        got.fill([0; 32]);
-        finish_many(&tails, &mut got);
-        assert_eq!(got, want, "{count} second halves");
-        for finish in [finish_group, finish_each, finish_lanes] {
-            got.fill([0; 32]);
-            finish(&refs(&tails), &mut got);
-            assert_eq!(got, want, "{count} second halves");
-        }
-        for ((block, (midstate, second)), want) in blocks.iter().zip(&tails).zip(&want) {
-            assert_eq!(hash_block(block), *want);
+        for (block, want) in blocks.iter().zip(&want) {
+            let (first, second) = &halves(block);
+            let midstate = &midstate(first);
+            assert_eq!(block_hash(block), *want);
             assert_eq!(finish(midstate, second), *want);
-            let paper = compress_by_the_paper(IV, &halves(block).0, CHUNK_START);
+            let paper = compress_by_the_paper(IV, first, CHUNK_START);
             assert_eq!(to_bytes(&paper), *midstate);
             assert_eq!(to_bytes(&compress_by_the_paper(paper, second, CHUNK_END | ROOT)), *want);
         }
@@ -96,9 +87,4 @@ fn outputs_and_inputs_of_different_number() {
     hash_blocks(&blocks, &mut hashes[..3]);
     assert_eq!(hashes[2], *blake3::hash(&blocks[2]).as_bytes());
     assert_eq!(hashes[3], [1; 32]);
-    let tails: Vec<Tail> = blocks.iter().map(halves).map(|(first, second)| (midstate(&first), second)).collect();
-    hashes.fill([1; 32]);
-    finish_many(&tails[..17], &mut hashes);
-    assert_eq!(hashes[16], finish(&tails[16].0, &tails[16].1));
-    assert_eq!(hashes[17], [1; 32]);
 }

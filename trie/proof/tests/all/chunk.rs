@@ -1,5 +1,6 @@
 //! Snapshots: cutting, checking and putting together again, and every alteration refused.
 
+use crate::fuzz_bodies::chunks;
 use crate::reference;
 
 use std::slice::from_ref;
@@ -8,16 +9,18 @@ use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use reference::{Reference, cases, flipped, random_key, trie_of};
 use smt_trie_proof::{
-    CHUNK_ENTRIES_MAX, CHUNK_ID_KEY, Chunk, ChunkDecodeError, ChunkEntry, ChunkError, ChunkId, DecodeError,
-    ImportError, IndexError, Key, KeyPath, Nodes, ProofError, Root, SNAPSHOT_CHUNKS_MAX, ShapeError, SnapshotImport,
-    SnapshotIndex, SubtreeError, chunk_at, chunks, import_snapshot, subtree_root,
+    CHUNK_ENTRIES_MAX, Chunk, ChunkDecodeError, ChunkEntry, ChunkError, DecodeError, Key, KeyPath, Nodes, ProofError,
+    Root, ShapeError, SubtreeError, chunk_at, subtree_root,
 };
 
-/// A trie's index and its encoded chunks in key order.
-fn export(trie: &Reference, entries_max: usize) -> (SnapshotIndex, Vec<Vec<u8>>) {
-    let encoded: Vec<_> = chunks(trie, entries_max).map(|chunk| chunk.encode()).collect();
-    let ids = encoded.iter().map(|bytes| ChunkId::of(bytes)).collect();
-    (SnapshotIndex::new(trie.root(), trie.leaves().len() as u64, ids).unwrap(), encoded)
+/// A trie's encoded chunks in key order.
+fn export(trie: &Reference, entries_max: usize) -> Vec<Vec<u8>> {
+    chunks(trie, entries_max).iter().map(Chunk::encode).collect()
+}
+
+/// The entries of encoded chunks, each verified.
+fn import(encoded: &[Vec<u8>], root: &Root) -> Vec<ChunkEntry> {
+    encoded.iter().flat_map(|bytes| Chunk::decode(bytes).unwrap().verify(root).unwrap().into_entries()).collect()
 }
 
 fn entries(trie: &Reference) -> Vec<ChunkEntry> {
@@ -46,19 +49,13 @@ fn tries() -> Vec<Reference> {
 fn tries_survive_export_and_import() {
     for (number, trie) in tries().iter().enumerate() {
         for entries_max in [0, 1, 2, 3, 7, 50, usize::MAX] {
-            let (index, mut encoded) = export(trie, entries_max);
-            let index = SnapshotIndex::decode(&index.encode()).unwrap();
+            let encoded = export(trie, entries_max);
             for bytes in &encoded {
                 let chunk = Chunk::decode(bytes).unwrap();
                 assert!(chunk.entries().len() <= entries_max.max(1), "trie {number}, {entries_max} entries a chunk");
                 assert_eq!(chunk.encode(), *bytes);
             }
-            // Any order will do.
-            encoded.reverse();
-            let (verified, imported) = import_snapshot(index, &trie.root(), &encoded).unwrap();
-            assert_eq!(imported, entries(trie), "trie {number}, {entries_max} entries a chunk");
-            assert_eq!((verified.root(), verified.entries()), (&trie.root(), imported.len() as u64));
-            assert_eq!(verified.root_depth(), if imported.is_empty() { 0 } else { trie.root_depth() });
+            assert_eq!(import(&encoded, &trie.root()), entries(trie), "trie {number}, {entries_max} entries a chunk");
         }
     }
 }
@@ -66,16 +63,15 @@ fn tries_survive_export_and_import() {
 #[test]
 fn chunks_are_few() {
     let trie = trie_of((0..3000).map(random_key), 0);
-    let sizes: Vec<_> = chunks(&trie, 100).map(|chunk| chunk.entries().len()).collect();
+    let sizes: Vec<_> = chunks(&trie, 100).iter().map(|chunk| chunk.entries().len()).collect();
     assert_eq!(sizes.iter().sum::<usize>(), 3000);
     // Random keys: a slot of more than 100 entries has three of more than 33 or so.
     assert!(sizes.len() < 100, "{sizes:?}");
-    let (slots, depth): (Vec<_>, _) = (chunks(&trie, 100).collect(), trie.root_depth());
-    let whole = chunks(&trie, 3000).next().unwrap().verify(&trie.root()).unwrap();
+    let (slots, depth) = (chunks(&trie, 100), trie.root_depth());
+    let whole = chunks(&trie, 3000).remove(0).verify(&trie.root()).unwrap();
     assert_eq!((whole.slot(), whole.entries()), (depth, &entries(&trie)[..]));
     for chunk in slots {
         let verified = chunk.verify(&trie.root()).unwrap();
-        assert_eq!(verified.root_depth(), depth);
         // 27 slots of 111 at depth 3.
         assert!((3..=6).contains(&verified.slot()), "depth {}", verified.slot());
     }
@@ -159,15 +155,12 @@ fn any_altered_bit_is_refused() {
     let centre = random_key(0);
     let near = [0, 1, 88, 97, 200].map(|bit| flipped(&centre, bit));
     for (trie, entries_max) in [(skewed(20), 3), (trie_of([centre], 9), 1), (trie_of(near, 0), 2)] {
-        let (index, encoded) = export(&trie, entries_max);
-        for bytes in &encoded {
+        for bytes in &export(&trie, entries_max) {
             let refused = |altered: &[u8]| {
-                let genuine = Chunk::decode(altered).is_ok_and(|chunk| {
+                !Chunk::decode(altered).is_ok_and(|chunk| {
                     assert_eq!(chunk.encode(), altered);
                     chunk.verify(&trie.root()).is_ok()
-                });
-                let mut import = SnapshotImport::new(index.clone(), &trie.root()).unwrap();
-                !genuine && import.take(altered).is_err()
+                })
             };
             assert!(!refused(bytes));
             for at in 0..bytes.len() {
@@ -185,120 +178,23 @@ fn any_altered_bit_is_refused() {
 }
 
 #[test]
-fn altered_index_does_not_import() {
-    let trie = skewed(20);
-    let (index, encoded) = export(&trie, 4);
-    let bytes = index.encode();
-    for at in 0..bytes.len() {
-        for bit in 0..8 {
-            let mut altered = bytes.clone();
-            altered[at] ^= 1 << bit;
-            let imported = SnapshotIndex::decode(&altered).is_ok_and(|index| {
-                assert_eq!(index.encode(), altered);
-                import_snapshot(index, &trie.root(), &encoded).is_ok()
-            });
-            assert!(!imported, "bit {bit} of byte {at}");
-        }
-        assert!(SnapshotIndex::decode(&bytes[..at]).is_err());
-    }
-    assert_eq!(
-        SnapshotIndex::decode(&[&bytes[..], &[0]].concat()),
-        Err(IndexError::Decode(DecodeError::Trailing { left: 1 }))
-    );
-}
-
-#[test]
 fn chunks_of_another_trie_are_refused() {
     let (ours, theirs) = (skewed(40), trie_of((1000..1040).map(random_key), 0));
     for chunk in chunks(&theirs, 5) {
-        let refused = chunk.clone().verify(&ours.root());
+        let refused = chunk.verify(&ours.root());
         assert!(matches!(refused, Err(ChunkError::Proof(ProofError::RootMismatch { .. }))));
-        let bytes = chunk.encode();
-        let mut import = SnapshotImport::new(export(&ours, 5).0, &ours.root()).unwrap();
-        assert_eq!(import.take(&bytes).map(|_| ()), Err(ImportError::NotInIndex(ChunkId::of(&bytes))));
-        // An index that names it cannot make it ours.
-        let id = ChunkId::of(&bytes);
-        let index = SnapshotIndex::new(ours.root(), chunk.entries().len() as u64, vec![id]).unwrap();
-        let mut import = SnapshotImport::new(index, &ours.root()).unwrap();
-        assert!(matches!(import.take(&bytes), Err(ImportError::Foreign { .. })));
-        assert_eq!(import.missing().collect::<Vec<_>>(), [&id]);
     }
-    let (index, _) = export(&theirs, 5);
-    assert_eq!(SnapshotImport::new(index, &ours.root()).map(|_| ()), Err(ImportError::OtherRoot));
     // The same sum under another hash, and the other way round.
-    let chunk = chunks(&ours, 5).next().unwrap();
+    let chunk = chunks(&ours, 5).remove(0);
     let Root { hash, sum } = ours.root();
     assert!(chunk.clone().verify(&Root { hash, sum: sum + 1 }).is_err());
     assert!(chunk.verify(&Root { hash: [1; 32], sum }).is_err());
 }
 
 #[test]
-fn missing_and_duplicate_chunks_are_noticed() {
-    let trie = skewed(40);
-    let (index, encoded) = export(&trie, 5);
-    let mut import = SnapshotImport::new(index.clone(), &trie.root()).unwrap();
-    for (position, bytes) in encoded.iter().enumerate() {
-        let id = ChunkId::of(bytes);
-        assert_eq!(import.finish(), Err(ImportError::Missing(encoded.len() - position)));
-        assert_eq!(import.missing().collect::<Vec<_>>(), index.chunks()[position..].iter().collect::<Vec<_>>());
-        assert_eq!(import.take(bytes).unwrap().0, position);
-        assert_eq!(import.take(bytes).map(|_| ()), Err(ImportError::Duplicate(id)));
-    }
-    assert!(import.finish().is_ok());
-}
-
-/// An index over these chunks, true or not.
-fn claim(root: Root, chunks: &[&Vec<u8>]) -> SnapshotIndex {
-    let entries = chunks.iter().map(|bytes| Chunk::decode(bytes).unwrap().entries().len() as u64).sum();
-    SnapshotIndex::new(root, entries, chunks.iter().map(|bytes| ChunkId::of(bytes)).collect()).unwrap()
-}
-
-#[test]
-fn index_that_leaves_out_or_repeats_entries_is_not_complete() {
-    for trie in [skewed(40), trie_of([flipped(&random_key(1), 97), random_key(1), random_key(2)], 0)] {
-        let root = trie.root();
-        let (_, encoded) = export(&trie, 2);
-        let all: Vec<_> = encoded.iter().collect();
-        for left_out in 0..all.len() {
-            let mut some = all.clone();
-            some.remove(left_out);
-            let refused = import_snapshot(claim(root, &some), &root, &some);
-            let seen = matches!(refused, Err(ImportError::Incomplete | ImportError::Subtree(_)));
-            assert!(seen, "without chunk {left_out}: {refused:?}");
-        }
-        let mut swapped = all.clone();
-        swapped.swap(0, 1);
-        assert_eq!(import_snapshot(claim(root, &swapped), &root, &swapped).map(|_| ()), Err(ImportError::Order(1)));
-        // The same entries once more, in a chunk of another cut.
-        let whole = chunks(&trie, 100).next().unwrap().encode();
-        let doubled: Vec<_> = [&whole].into_iter().chain(all.clone()).collect();
-        assert_eq!(import_snapshot(claim(root, &doubled), &root, &doubled).map(|_| ()), Err(ImportError::Order(1)));
-        // A count that is not the chunks'.
-        let ids = all.iter().map(|bytes| ChunkId::of(bytes)).collect();
-        let want = trie.leaves().len() as u64 + 1;
-        let index = SnapshotIndex::new(root, want, ids).unwrap();
-        let refused = import_snapshot(index, &root, &all).map(|_| ());
-        assert_eq!(refused, Err(ImportError::EntryCount { got: want - 1, want }));
-    }
-}
-
-#[test]
-fn mixed_cuts_of_one_trie_import() {
-    let trie = trie_of((0..200).map(random_key), 0);
-    let key = |chunk: &Chunk| chunk.entries()[0].key;
-    // Chunks of 70 for child 0, chunks of 5 for the others.
-    let third = random_key(0).map(|_| 0x55);
-    let coarse = chunks(&trie, 90).filter(|chunk| key(chunk) < third).map(|chunk| chunk.encode());
-    let fine = chunks(&trie, 5).filter(|chunk| key(chunk) > third).map(|chunk| chunk.encode());
-    let mixed: Vec<_> = coarse.chain(fine).collect();
-    let index = claim(trie.root(), &mixed.iter().collect::<Vec<_>>());
-    assert_eq!(import_snapshot(index, &trie.root(), &mixed).unwrap().1, entries(&trie));
-}
-
-#[test]
 fn malformed_chunks_name_their_fault() {
     let trie = trie_of((0..20).map(random_key), 0);
-    let chunk = chunks(&trie, 100).next().unwrap();
+    let chunk = chunks(&trie, 100).remove(0);
     let bytes = chunk.encode();
     assert_eq!(bytes[..6], [0, 0, 20, 0, 0, 0]);
     let altered = |at: usize, new: &[u8]| {
@@ -322,30 +218,6 @@ fn malformed_chunks_name_their_fault() {
     assert_eq!(Chunk::decode(&[]).map(|_| ()), Err(ChunkDecodeError::Proof(DecodeError::Truncated)));
 }
 
-#[test]
-fn malformed_indexes_name_their_fault() {
-    let id = |number: usize| ChunkId(*blake3::hash(&number.to_le_bytes()).as_bytes());
-    let root = Root { hash: [1; 32], sum: 3 };
-    let new = |root, entries, chunks| SnapshotIndex::new(root, entries, chunks).map(|_| ());
-    assert_eq!(new(root, 2, vec![id(0), id(0)]), Err(IndexError::Duplicate(id(0))));
-    assert_eq!(new(root, 1, vec![id(0), id(1)]), Err(IndexError::EntryCount { entries: 1, chunks: 2 }));
-    let most = CHUNK_ENTRIES_MAX as u64;
-    assert_eq!(new(root, most, vec![id(0)]), Ok(()));
-    assert_eq!(new(root, most + 1, vec![id(0)]), Err(IndexError::EntryCount { entries: most + 1, chunks: 1 }));
-    assert_eq!(new(root, 0, vec![]), Err(IndexError::Empty(0)));
-    assert_eq!(new(Root::EMPTY, 1, vec![id(0)]), Err(IndexError::Empty(1)));
-    assert_eq!(new(Root::EMPTY, 0, vec![]), Ok(()));
-    let many = SNAPSHOT_CHUNKS_MAX + 1;
-    assert_eq!(new(root, 1, vec![id(0); many]), Err(IndexError::TooManyChunks(many)));
-}
-
-#[test]
-fn ids_are_keyed() {
-    let bytes = chunks(&skewed(4), 4).next().unwrap().encode();
-    assert_eq!(ChunkId::of(&bytes).0, *blake3::keyed_hash(CHUNK_ID_KEY, &bytes).as_bytes());
-    assert_ne!(ChunkId::of(&bytes).0, *blake3::hash(&bytes).as_bytes());
-}
-
 proptest! {
     #![proptest_config(ProptestConfig {
         cases: 200,
@@ -366,8 +238,7 @@ proptest! {
             key
         });
         let trie = trie_of(keys, root_depth);
-        let (index, encoded) = export(&trie, entries_max);
-        prop_assert_eq!(import_snapshot(index, &trie.root(), &encoded).unwrap().1, entries(&trie));
+        prop_assert_eq!(import(&export(&trie, entries_max), &trie.root()), entries(&trie));
         prop_assert_eq!(subtree_root(root_depth, &entries(&trie)), Ok(trie.root()));
     }
 
@@ -376,7 +247,7 @@ proptest! {
         changes in prop::collection::vec((any::<prop::sample::Index>(), any::<u8>(), 0u8..3), 1..6),
     ) {
         let trie = trie_of((0..30).map(random_key), 0);
-        let genuine: Vec<_> = chunks(&trie, 4).map(|chunk| chunk.encode()).collect();
+        let genuine = export(&trie, 4);
         let mut bytes = genuine[0].clone();
         for (at, byte, kind) in changes {
             let at = at.index(bytes.len());
@@ -391,6 +262,5 @@ proptest! {
             chunk.verify(&trie.root()).is_ok()
         });
         prop_assert_eq!(accepted, genuine.contains(&bytes));
-        prop_assert!(SnapshotIndex::decode(&bytes).is_err());
     }
 }

@@ -13,12 +13,11 @@
     reason = "test code, of which every user takes a part"
 )]
 
-use std::collections::BTreeSet;
 use std::sync::OnceLock;
 
 use smt_trie_proof::{
-    Chunk, ChunkEntry, ChunkId, ConsistencyProof, Hash, HistoryLog, HistoryNodes as _, HistoryRoot, InclusionProof,
-    Key, MultiProof, Nodes, Proof, Root, SnapshotIndex, chunks, import_snapshot, prove, prove_many, verify_batch,
+    Chunk, ChunkEntry, ConsistencyProof, Hash, HistoryLog, HistoryNodes as _, HistoryRoot, InclusionProof, Key,
+    KeyPath, Proof, Root, chunk_at, prove,
 };
 
 use crate::reference::{self, Reference};
@@ -102,7 +101,6 @@ pub fn verify(bytes: &[u8]) {
     assert_eq!(proof.encode(), bytes);
     let root = trie.root();
     let verified = proof.verify(&root, key);
-    assert_eq!(verify_batch(&[(&root, key, &proof)]).first(), Some(&verified));
     assert!(proof.verify(&false_sum(root), key).is_err());
     if let Ok(verified) = verified {
         let truth = trie.get(key).map(|(value, sum)| (value.as_slice(), *sum));
@@ -112,52 +110,27 @@ pub fn verify(bytes: &[u8]) {
     }
 }
 
-/// Bytes that choose a trie, keys to ask about (a bit each, two bytes), keys whose proof is altered (two bytes), the
-/// form (even: raw), and the input: if the multi-proof shows something, then the truth.
-pub fn multi(bytes: &[u8]) {
-    let [which, low, high, of_low, of_high, form, input @ ..] = bytes else { return };
-    let (trie, asked) = case(*which);
-    let chosen = |bits: u16| -> Vec<Key> {
-        let chosen = asked.iter().enumerate().filter(|(index, _)| bits >> (index % 16) & 1 == 1);
-        chosen.map(|(_, key)| *key).collect()
-    };
-    let genuine = |bits| prove_many(trie, &chosen(bits)).map(|proof| proof.encode()).unwrap_or_default();
-    let of = u16::from_le_bytes([*of_low, *of_high]);
-    let bytes = encoding(form % 2 == 0, input, || [genuine(of), genuine(of.rotate_left(1))]);
-    let Ok(proof) = MultiProof::decode(&bytes) else { return };
-    assert_eq!(proof.encode(), bytes);
-    let keys = chosen(u16::from_le_bytes([*low, *high]));
-    assert!(proof.verify(&NOTHINGS, &keys).is_err());
-    assert!(proof.verify(&false_sum(trie.root()), &keys).is_err());
-    if let Ok(verified) = proof.verify(&trie.root(), &keys) {
-        let distinct: BTreeSet<&Key> = keys.iter().collect();
-        assert!(verified.iter().map(|entry| entry.key()).eq(distinct));
-        for key in &keys {
-            let shown = verified.get(key).unwrap();
-            let truth = trie.get(key).map(|(value, sum)| (value.as_slice(), *sum));
-            assert_eq!(shown.value().zip(shown.sum()), truth);
-        }
-        // Keys have one multi-proof, and the bytes are it.
-        assert_eq!(bytes, prove_many(trie, &keys).unwrap().encode());
-    }
-}
-
-/// Bytes that choose a trie, the size of its chunks, the form, and the input: a chunk (0), one altered (1), an index
-/// (2) or a list of chunks to import (3). What passes is the complete truth.
+/// Bytes that choose a trie, the size of its chunks, the form (even: raw), a chunk to alter, and the input. What passes is
+/// the complete truth.
 pub fn chunk(bytes: &[u8]) {
-    let [which, entries_max, form, input @ ..] = bytes else { return };
+    let [which, entries_max, form, of, input @ ..] = bytes else { return };
     let (trie, _) = case(*which);
     let cuts = pick(cuts(), *which);
-    match form % 4 {
-        2 => index(trie, input, pick(cuts, *entries_max)),
-        3 => snapshot(trie, input, cuts),
-        form => {
-            let [of, input @ ..] = input else { return };
-            let cut = pick(cuts, *entries_max);
-            let genuine = |of| if cut.is_empty() { Vec::new() } else { pick(cut, of).clone() };
-            one_chunk(trie, &encoding(form == 0, input, || [genuine(*of), genuine(of.wrapping_add(1))]));
-        }
+    let cut = pick(cuts, *entries_max);
+    let genuine = |of| if cut.is_empty() { Vec::new() } else { pick(cut, of).clone() };
+    one_chunk(trie, &encoding(form % 2 == 0, input, || [genuine(*of), genuine(of.wrapping_add(1))]));
+}
+
+/// All chunks of a trie in key order, as the format cuts them.
+pub fn chunks(trie: &Reference, entries_max: usize) -> Vec<Chunk> {
+    let (mut keys, mut chunks) = (trie.keys(), Vec::new());
+    let mut next = keys.next();
+    while let Some(key) = next {
+        let chunk = chunk_at(trie, &KeyPath::new(key), 0, entries_max).unwrap();
+        next = keys.nth(chunk.entries().len() - 1);
+        chunks.push(chunk);
     }
+    chunks
 }
 
 /// Encoded chunks of a trie in key order.
@@ -167,7 +140,7 @@ type Cut = Vec<Vec<u8>>;
 fn cuts() -> &'static [Vec<Cut>] {
     static CUTS: OnceLock<Vec<Vec<Cut>>> = OnceLock::new();
     CUTS.get_or_init(|| {
-        let cut = |trie: &Reference, most| chunks(trie, most).map(|chunk| chunk.encode()).collect();
+        let cut = |trie: &Reference, most| chunks(trie, most).iter().map(Chunk::encode).collect();
         cases().iter().map(|(trie, _)| (1..=40).map(|most| cut(trie, most)).collect()).collect()
     })
 }
@@ -187,56 +160,9 @@ fn one_chunk(trie: &Reference, bytes: &[u8]) {
     let Ok(verified) = chunk.verify(&trie.root()) else { return };
     let entries = verified.entries();
     assert_eq!(entries, entries_beside(trie, &entries[0].key, verified.slot()));
-    assert_eq!(verified.root_depth(), trie.root_depth());
-    // A slot has one chunk, and the bytes are it. Of slots with the same entries, one below the other, cutting gives
-    // the upper one.
-    let slot = |bytes: &[u8]| Chunk::decode(bytes).unwrap().verify(&trie.root()).unwrap().slot();
-    let mut cut = chunks(trie, entries.len()).filter(|chunk| chunk.entries() == entries).map(|chunk| chunk.encode());
-    let genuine = cut.next().unwrap();
-    assert!(genuine == bytes || slot(&genuine) < verified.slot());
-}
-
-/// An index, raw or, after an odd byte, the genuine one altered. It shows something only with the trie's chunks, of which
-/// it is then the index.
-fn index(trie: &Reference, input: &[u8], cut: &Cut) {
-    let [form, input @ ..] = input else { return };
-    let count = trie.leaves().len() as u64;
-    let genuine = SnapshotIndex::new(trie.root(), count, cut.iter().map(|bytes| ChunkId::of(bytes)).collect()).unwrap();
-    let bytes = encoding(form % 2 == 0, input, || [genuine.encode(), Vec::new()]);
-    let Ok(index) = SnapshotIndex::decode(&bytes) else { return };
-    assert_eq!(index.encode(), bytes);
-    assert_eq!(import_snapshot(index.clone(), &trie.root(), cut).is_ok(), index == genuine);
-}
-
-/// Pairs of bytes, each of which chooses how the trie is cut and one chunk of that cut; the index names them in this
-/// order. They come in another one.
-fn snapshot(trie: &Reference, input: &[u8], cuts: &[Cut]) {
-    let mut picked: Cut = Vec::new();
-    for [most, number] in input.as_chunks().0.iter().take(64) {
-        let all = pick(cuts, *most);
-        // Bit 7: all from this chunk on, so that complete lists are not rare.
-        let from = usize::from(number % 128) % all.len().max(1);
-        let count = if number >> 7 == 1 { all.len() } else { 1 };
-        picked.extend(all.iter().skip(from).take(count).cloned());
-    }
-    let entries = picked.iter().map(|bytes| Chunk::decode(bytes).unwrap().entries().len() as u64).sum();
-    let ids = picked.iter().map(|bytes| ChunkId::of(bytes)).collect();
-    let Ok(index) = SnapshotIndex::new(trie.root(), entries, ids) else { return };
-    let all: Vec<ChunkEntry> =
-        picked.iter().flat_map(|bytes| Chunk::decode(bytes).unwrap().entries().to_vec()).collect();
-    picked.reverse();
-    let truth = entries_beside(trie, &[0; 32], 0);
-    match import_snapshot(index, &trie.root(), &picked) {
-        Ok((verified, imported)) => {
-            assert_eq!(imported, truth);
-            assert_eq!((verified.root(), verified.entries()), (&trie.root(), entries));
-        }
-        // Cuts of a chain's lower slot alone are no cuts of the trie, and there are none here.
-        Err(_) => {
-            let in_order = all.is_sorted_by(|a, b| a.key < b.key);
-            assert!(!in_order || all != truth, "all of the trie is refused");
-        }
-    }
+    // A slot has one chunk, and the bytes are it.
+    let genuine = chunk_at(trie, &KeyPath::new(&entries[0].key), verified.slot(), entries.len());
+    assert_eq!(genuine.unwrap().encode(), bytes);
 }
 
 /// Entries of the histories that are asked about.

@@ -21,10 +21,6 @@ impl Random {
         (self.next() % bound.max(1) as u64) as usize
     }
 
-    fn byte(&mut self) -> u8 {
-        self.next() as u8
-    }
-
     /// A step of [`alter`], with a number at some border as often as with any.
     fn step(&mut self) -> [u8; STEP] {
         let border = [0, 1, 2, 3, 0x7f, 0x80, 105, 106, 161, 162, 0xff][self.below(11)];
@@ -73,29 +69,10 @@ fn verify() {
 }
 
 #[test]
-fn multi() {
-    smoke(150_000, fuzz_bodies::multi, |random| {
-        let [which, low, high, of_low, of_high, same, ..] = random.next().to_le_bytes();
-        let [of_low, of_high] = if same % 2 == 0 { [low, high] } else { [of_low, of_high] };
-        [which, low, high, of_low, of_high, 1].into_iter().chain(random.steps(3).flatten()).collect()
-    });
-}
-
-#[test]
 fn chunk() {
-    smoke(60_000, fuzz_bodies::chunk, |random| {
+    smoke(20_000, fuzz_bodies::chunk, |random| {
         let [which, entries_max, first, ..] = random.next().to_le_bytes();
-        let mut bytes = vec![which, entries_max];
-        match random.below(3) {
-            0 => bytes.extend([1, first].into_iter().chain(random.steps(3).flatten())),
-            1 => bytes.extend([2, 1].into_iter().chain(random.steps(2).flatten())),
-            // Chunks of up to four cuts, from the first one on or not.
-            _ => {
-                bytes.push(3);
-                bytes.extend((0..=random.below(4)).flat_map(|_| [random.byte() % 4, random.byte() & 0x83]));
-            }
-        }
-        bytes
+        [which, entries_max, 1, first].into_iter().chain(random.steps(3).flatten()).collect()
     });
 }
 

@@ -11,7 +11,6 @@ mod chunk;
 mod fuzz_bodies;
 mod fuzz_smoke;
 mod history;
-mod multi;
 mod proofs;
 mod reference;
 mod vectors;

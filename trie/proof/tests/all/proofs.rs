@@ -6,8 +6,8 @@ use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use reference::{Reference, cases, flipped, random_key, trie_of};
 use smt_trie_proof::{
-    AuditError, DecodeError, EMPTY_HASH, InnerNode, Key, KeyPath, LeafNode, Nodes, PROOF_BYTES_MAX, Proof, ProofError,
-    Root, Skip, Slot, SumsError, open_sums, prove, prove_sums, verify_batch, verify_sums,
+    DecodeError, EMPTY_HASH, InnerNode, Key, KeyPath, LeafNode, Nodes, PROOF_BYTES_MAX, Proof, ProofError, Root, Skip,
+    Slot, SumsError, prove, prove_sums, verify_sums,
 };
 
 /// What a proof of a key has to show, and by what.
@@ -65,7 +65,7 @@ fn proofs_of_presence_and_all_absences_answer() {
 }
 
 #[test]
-fn a_batch_answers_as_its_proofs_do_alone() {
+fn misdirected_proofs_meet_every_error() {
     let cases = cases();
     let big = trie_of((0..2000).map(random_key), 0);
     let (wrong, nowhere) = (Root { sum: 1, ..big.root() }, Root { hash: [1; 32], sum: 1 });
@@ -83,17 +83,10 @@ fn a_batch_answers_as_its_proofs_do_alone() {
         let root = if seed % 50 == 7 { wrong } else { big.root() };
         proofs.push((root, key, prove(&big, &random_key(seed - u32::from(seed % 90 == 8)))));
     }
-    for count in [0, 1, 2, 255, 256, 257, 300, proofs.len()] {
-        let asked: Vec<_> = proofs[..count].iter().map(|(root, key, proof)| (root, key, proof)).collect();
-        let alone: Vec<_> = asked.iter().map(|(root, key, proof)| proof.verify(root, key)).collect();
-        assert_eq!(verify_batch(&asked), alone);
-    }
-    // More than climb together, all of which fail before the first hash.
+    // The other leaf of an absence proof cannot be the key itself.
     let single = trie_of([random_key(1)], 0);
     let absence = prove(&single, &random_key(0));
-    let (root, key) = (single.root(), random_key(1));
-    let checked = verify_batch(&vec![(&root, &key, &absence); 700]);
-    assert!(checked.iter().all(|checked| matches!(checked, Err(ProofError::OtherLeafUnfit { .. }))));
+    assert!(matches!(absence.verify(&single.root(), &random_key(1)), Err(ProofError::OtherLeafUnfit { .. })));
 
     let errors = proofs.iter().filter_map(|(root, key, proof)| proof.verify(root, key).err());
     let (mut mismatch, mut form, mut leaf, mut skip) = (0, 0, 0, 0);
@@ -358,35 +351,13 @@ fn diverging_or_other_leaf_must_differ_from_the_key() {
 }
 
 #[test]
-fn openings_lead_from_the_root_to_the_leaf_and_add_up() {
-    for (trie, asked) in cases() {
-        for key in trie.keys().chain(&asked) {
-            let mut hashes = vec![trie.root().hash];
-            for opening in open_sums(&trie, key) {
-                // The node is one of the children opened before it.
-                let node = *blake3::hash(&opening.node).as_bytes();
-                assert!(hashes.contains(&node));
-                let sums = opening.check(&node).unwrap();
-                assert!(sums.add_up());
-                let children = opening.children.iter().flatten();
-                hashes = children.map(|block| *blake3::hash(block).as_bytes()).collect();
-            }
-            // The last opening shows the key's own leaf, whose preimage begins with the key.
-            if trie.leaves().len() > 1 && trie.get(key).is_some() {
-                let openings = open_sums(&trie, key);
-                let children = &openings.last().unwrap().children;
-                assert!(children.iter().flatten().any(|block| block.starts_with(key)));
-            }
-        }
-    }
-}
-
-#[test]
 fn sums_are_shown_to_add_up_on_the_way_to_any_key() {
     for (trie, asked) in cases() {
         for key in trie.keys().chain(&asked) {
             let way = prove_sums(&trie, key);
             assert_eq!(verify_sums(&way, &trie.root(), key), Ok(()));
+            // A leaf's preimage begins with its key.
+            assert!(trie.get(key).is_none() || way.chunks(128).any(|block| block.starts_with(key)));
             assert_eq!(verify_sums(&[&way[..], &[0]].concat(), &trie.root(), key), Err(SumsError::Nodes));
             for at in (0..way.len()).step_by(37) {
                 let mut altered = way.clone();
@@ -433,39 +404,6 @@ fn money_that_is_there_twice_is_seen_where_sums_are_opened() {
         let refused = verify_sums(&prove_sums(&trie, key), &root, key);
         assert_eq!(refused, Err(SumsError::Sum { stated: 100, children: 200 }));
     }
-}
-
-#[test]
-fn a_wrong_sum_is_shown_by_one_node_and_its_children() {
-    let trie = trie_of((0..3).map(random_key), 0);
-    let key = random_key(0);
-    let mut opening = open_sums(&trie, &key).remove(0);
-    let honest = opening.check(&trie.root().hash).unwrap();
-    assert_eq!(honest.stated, trie.root().sum);
-
-    // A node whose sum is one too high has a hash of its own, and the opening convicts it.
-    opening.node[99] ^= 1;
-    assert_eq!(opening.check(&trie.root().hash), Err(AuditError::NodeHash));
-    let forged = *blake3::hash(&opening.node).as_bytes();
-    assert!(!opening.check(&forged).unwrap().add_up());
-    opening.node[99] ^= 1;
-
-    let hash = trie.root().hash;
-    let index = opening.children.iter().position(Option::is_some).unwrap();
-    let child = opening.children[index].take();
-    assert_eq!(opening.check(&hash), Err(AuditError::Child(index as u8)));
-    opening.children[index] = child.map(|mut block| {
-        block[99] ^= 1;
-        block
-    });
-    assert_eq!(opening.check(&hash), Err(AuditError::Child(index as u8)));
-
-    // A leaf is not a node: its key and digest never pass for children.
-    opening.node = child.unwrap();
-    let leaf_hash = *blake3::hash(&opening.node).as_bytes();
-    let tag = opening.node[96];
-    let checked = opening.check(&leaf_hash);
-    assert!(tag == 1 || checked == Err(AuditError::NotInner(2)));
 }
 
 /// The same cases in every run; `PROPTEST_RNG_SEED=<n>` draws others, and a failure repeats by it.

@@ -1,15 +1,13 @@
 //! The vectors that `scripts/vectors_trie.py` computes from the written rules, against proofs without a trie of ours.
 
+use crate::fuzz_bodies::chunks;
 use crate::reference;
 
 use std::collections::BTreeMap;
 
 use reference::Reference;
 use serde::Deserialize;
-use smt_trie_proof::{
-    Chunk, ChunkId, ConsistencyProof, HistoryLog, HistoryNodes as _, InclusionProof, Key, MultiProof, Root,
-    SnapshotIndex, chunks, import_snapshot, prove_many,
-};
+use smt_trie_proof::{Chunk, ConsistencyProof, HistoryLog, HistoryNodes as _, InclusionProof, Root};
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -30,22 +28,10 @@ struct RootCase {
 }
 
 #[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct MultiCase {
-    trie: String,
-    keys: Vec<String>,
-    /// What each key's slot holds, for the reader.
-    kinds: Vec<String>,
-    encoded: String,
-}
-
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
 struct ChunksCase {
     trie: String,
     entries_max: usize,
     chunks: Vec<String>,
-    index: String,
 }
 
 #[derive(Deserialize)]
@@ -82,47 +68,16 @@ fn tries() -> BTreeMap<String, Reference> {
 }
 
 #[test]
-fn multi_proofs() {
-    let tries = tries();
-    for case in read::<MultiCase>("multi.json") {
-        let trie = &tries[&case.trie];
-        let keys: Vec<Key> = case.keys.iter().map(|key| bytes32(key)).collect();
-        assert_eq!(
-            hex::encode(prove_many(trie, &keys).unwrap().encode()),
-            case.encoded,
-            "{} {:?}",
-            case.trie,
-            case.keys
-        );
-        let proof = MultiProof::decode(&hex::decode(&case.encoded).unwrap()).unwrap();
-        let verified = proof.verify(&trie.root(), &keys).unwrap();
-        for (key, kind) in keys.iter().zip(&case.kinds) {
-            let shown = verified.get(key).unwrap();
-            let want = trie.get(key).map(|(value, sum)| (value.as_slice(), *sum));
-            assert_eq!(shown.value().zip(shown.sum()), want);
-            assert_eq!(want.is_some(), kind == "included");
-        }
-    }
-}
-
-#[test]
 fn snapshots() {
     let tries = tries();
     for case in read::<ChunksCase>("chunks.json") {
         let name = format!("{}, {} entries a chunk", case.trie, case.entries_max);
         let trie = &tries[&case.trie];
-        let cut: Vec<_> = chunks(trie, case.entries_max).map(|chunk| hex::encode(chunk.encode())).collect();
+        let cut: Vec<_> = chunks(trie, case.entries_max).iter().map(|chunk| hex::encode(chunk.encode())).collect();
         assert_eq!(cut, case.chunks, "{name}");
-        let encoded: Vec<_> = case.chunks.iter().map(|chunk| hex::decode(chunk).unwrap()).collect();
-        let ids = encoded.iter().map(|bytes| ChunkId::of(bytes)).collect();
-        let entries = trie.leaves().len().try_into().unwrap();
-        let index = SnapshotIndex::new(trie.root(), entries, ids).unwrap();
-        assert_eq!(hex::encode(index.encode()), case.index, "{name}");
-        for bytes in &encoded {
-            assert!(Chunk::decode(bytes).unwrap().verify(&trie.root()).is_ok(), "{name}");
-        }
-        let (_, imported) = import_snapshot(index, &trie.root(), &encoded).unwrap();
-        assert!(imported.iter().map(|entry| &entry.key).eq(trie.keys()), "{name}");
+        let verified = |chunk| Chunk::decode(&hex::decode(chunk).unwrap()).unwrap().verify(&trie.root()).unwrap();
+        let entries = case.chunks.iter().flat_map(|chunk| verified(chunk).into_entries());
+        assert!(entries.map(|entry| entry.key).eq(trie.keys().copied()), "{name}");
     }
 }
 
