@@ -19,8 +19,8 @@ use tokio::sync::{Notify, Semaphore, mpsc, oneshot};
 use crate::behaviour::Behaviour;
 use crate::codec::Request;
 use crate::config::SwarmConfig;
-use crate::event::RequestError;
-use crate::handle::{Answer, Command, Peer, Shared, count};
+use crate::event::{Answer, RequestError};
+use crate::handle::{Command, Peer, Shared, count};
 use crate::inbox::Inbox;
 
 mod events;

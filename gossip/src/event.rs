@@ -5,7 +5,6 @@ use libp2p::{Multiaddr, PeerId, gossipsub, request_response::ResponseChannel};
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
 
 use crate::config::RESPONSE_BYTES_MAX;
-use crate::handle::Answer;
 use crate::handshake::HandshakeError;
 
 /// Something arrived or changed.
@@ -118,6 +117,15 @@ impl ReplySlot {
         }));
         Ok(())
     }
+}
+
+/// Answers of the application. The queue is bounded by the requests and gossip handed out: there is at most one answer for each.
+#[derive(Debug)]
+pub(crate) enum Answer {
+    Reply(ResponseChannel<Bytes>, Bytes),
+    /// To a peer that is no committee member.
+    OtherReply(ResponseChannel<Bytes>, Bytes),
+    Verdict(GossipId, Verdict),
 }
 
 /// A response too large to be sent.

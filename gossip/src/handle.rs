@@ -10,13 +10,13 @@ use std::{
 };
 
 use bytes::Bytes;
-use libp2p::{Multiaddr, PeerId, request_response::ResponseChannel};
+use libp2p::{Multiaddr, PeerId};
 use tokio::sync::{Notify, mpsc, oneshot, watch};
 
 use crate::config::{
     GOSSIP_BODY_BYTES_MAX, Limits, MESSAGE_BYTES_MAX, OTHER_REQUEST_BYTES_MAX, PeerAddr, REQUEST_BYTES_MAX,
 };
-use crate::event::{GossipId, PublishError, RequestError, SendError, Verdict};
+use crate::event::{Answer, GossipId, PublishError, RequestError, SendError, Verdict};
 use crate::frames::queue::SendQueue;
 use crate::handshake::HandshakeResults;
 
@@ -120,15 +120,6 @@ impl std::fmt::Debug for Deed {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str("Deed")
     }
-}
-
-/// Answers of the application. The queue is bounded by the requests and gossip handed out: there is at most one answer for each.
-#[derive(Debug)]
-pub(crate) enum Answer {
-    Reply(ResponseChannel<Bytes>, Bytes),
-    /// To a peer that is no committee member.
-    OtherReply(ResponseChannel<Bytes>, Bytes),
-    Verdict(GossipId, Verdict),
 }
 
 /// A peer, shared by the handle and the swarm's task.

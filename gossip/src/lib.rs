@@ -1,7 +1,7 @@
-//! The libp2p swarm: sockets, retries and bounds. It does not know what the bytes mean.
+//! The network between nodes, on libp2p: connections, retries and memory limits. It does not know what the bytes mean.
 //!
-//! One task per swarm owns libp2p, and one task per connection its bytes. [`SwarmHandle`]s talk to them over bounded queues, and
-//! [`EventReceiver`] returns what arrived. There are three ways to send:
+//! [`spawn`] starts a swarm: one task that owns libp2p, and one more for each connection. [`SwarmHandle`]s talk to them over bounded
+//! queues, and [`EventReceiver`] returns what arrived. There are three ways to send:
 //!
 //! * [`SwarmHandle::send`]: one-way messages to one peer, in order. A message leaves at once while few frames are under way, and otherwise
 //!   with others in the next frame. A frame without an acknowledgement is sent again until it is [`Limits::frame_age_max`] old, so a message

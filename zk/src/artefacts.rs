@@ -99,7 +99,8 @@ fn make_key(
     r1cs: &R1cs,
     progress: &mut dyn FnMut(Progress),
 ) -> Result<ProvingKey<Bn254>, ArtefactError> {
-    let key = setup::key(r1cs, &INSECURE_SEED, &mut |done| progress(Progress::MakingKey(done)))?;
+    let key = setup::key(r1cs, &INSECURE_SEED, &mut |done| progress(Progress::MakingKey(done)))
+        .map_err(ProveError::Groth16)?;
     write_key(&file, &key).map_err(|source| ArtefactError::File { operation: "writing", file, source })?;
     Ok(key)
 }

@@ -13,6 +13,7 @@
 
 mod begin;
 mod contribution;
+mod forms;
 mod phase1;
 mod points;
 mod random;

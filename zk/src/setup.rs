@@ -8,7 +8,6 @@
 //! paper's, for its coefficients: a transform less for each proof.
 //! Source: Groth, "On the Size of Pairing-based Non-interactive Arguments" (2016), section 3.2.
 
-use crate::prover::ProveError;
 use crate::r1cs::R1cs;
 use ark_bn254::{Bn254, Fr, G1Projective, G2Projective};
 use ark_ec::scalar_mul::BatchMulPreprocessing;
@@ -108,13 +107,13 @@ impl<G: CurveGroup<ScalarField = Fr>> Multiples<'_, G> {
 /// Memory: about 1 KB a constraint beside the constraints. Cost: some 50 µs a constraint.
 ///
 /// # Errors
-/// [`ProveError::Groth16`] for more constraints than BN254 has room for.
+/// [`SynthesisError`] for more constraints than BN254 has room for.
 #[expect(clippy::arithmetic_side_effects, reason = "field elements have no overflow")]
 pub(crate) fn key(
     r1cs: &R1cs,
     seed: &[u8; 32],
     progress: &mut dyn FnMut(f64),
-) -> Result<ProvingKey<Bn254>, ProveError> {
+) -> Result<ProvingKey<Bn254>, SynthesisError> {
     const G2_WEIGHT: usize = 3;
     let mut random = Seeded::new(seed);
     let [alpha, beta, delta] = [(); 3].map(|()| Fr::rand(&mut random));

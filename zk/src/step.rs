@@ -1,7 +1,7 @@
 //! One shard's part of a statement.
 
 use crate::StatementError;
-use crate::flows::Wide;
+use crate::wide::Wide;
 use smt_types::clock::SierpinskiClock;
 use smt_types::header::HeaderSignature;
 use smt_types::signer::Checker;

@@ -10,7 +10,7 @@
 //! | --- | --- |
 //! | `transcript` | `transcript.circom` |
 //! | `word` | `word.circom` |
-//! | `relation` | what `closing.circom` calls relations and weights |
+//! | `relation`, `ring` | what `closing.circom` calls relations and weights |
 //! | `closing` | `closing.circom`, `challenge.circom` |
 //! | `g1` | `g1-point.circom` |
 //! | `twist` | `twist.circom` |
@@ -25,6 +25,7 @@ mod g1;
 mod miller;
 mod relation;
 mod residue;
+mod ring;
 mod transcript;
 mod twist;
 mod verification;
@@ -33,7 +34,8 @@ mod word;
 pub use closing::{Closing, Equation, Open, carry_bits};
 pub use comb::{Comb, comb_origin};
 pub use g1::G1Points;
-pub use relation::{Claim, Polynomial, Ring, Weight};
+pub use relation::Claim;
+pub use ring::{Polynomial, Ring, Weight};
 pub use transcript::Transcript;
 pub use twist::{Line, TwistLines};
 pub use verification::{Attacker, Section, Shape, Verification, key_hash};

@@ -3,7 +3,7 @@
 use core::fmt::Display;
 
 use crate::data::{Data, Malformed};
-use crate::description::{Method, Type};
+use crate::description::{self, Method, Text, Type};
 use crate::host;
 use crate::state::State;
 
@@ -41,6 +41,12 @@ pub trait Object: State {
 
     /// Calls the method with this id.
     fn call(&mut self, method: u32, arguments: &[u8]) -> Result<Vec<u8>>;
+}
+
+/// The description of an object's program.
+#[doc(hidden)]
+pub const fn describe<T: Object>() -> Text {
+    description::json(T::NAME, T::TEXT, T::FIELDS, T::METHODS)
 }
 
 /// What a method can return: [`Data`], or a [`Result`] of it.
@@ -106,7 +112,8 @@ macro_rules! export {
         }
 
         const _: () = {
-            use $crate::description::{Text, describe, exact};
+            use $crate::call::describe;
+            use $crate::description::{Text, exact};
 
             const TEXT: Text = describe::<$object>();
 

@@ -1,7 +1,9 @@
 //! The byte form of values: a part of CBOR (RFC 8949) in which a value has one form. Lengths are shortest and known in advance, floats
 //! take 8 bytes, and there are no tags.
 
-use crate::data::Malformed;
+/// The bytes are not a value of the wanted type.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Malformed;
 
 /// Major types: the first three bits of a value.
 pub const UNSIGNED: u8 = 0;

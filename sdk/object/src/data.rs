@@ -2,6 +2,7 @@
 
 use core::fmt;
 
+pub use crate::cbor::Malformed;
 use crate::cbor::{self, Reader, Writer};
 use crate::description::Type;
 
@@ -56,10 +57,6 @@ pub trait Data: Sized {
         Ok(value)
     }
 }
-
-/// The bytes are not a value of the wanted type.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Malformed;
 
 /// The address of an account or an object. It is shown as its first 8 hex digits.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]

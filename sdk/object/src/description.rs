@@ -1,8 +1,6 @@
 //! The description of a program: JSON in the section `smt.object` of its module. It is written while the program is compiled, so it adds no
 //! code, and tools read it without running anything.
 
-use crate::call::Object;
-
 /// The type of a value.
 #[derive(Debug)]
 #[expect(missing_docs, reason = "the names explain them")]
@@ -100,18 +98,17 @@ macro_rules! list {
     };
 }
 
-/// The description of an object's program.
-#[doc(hidden)]
-pub const fn describe<T: Object>() -> Text {
+/// Writes a description from its parts.
+pub(crate) const fn json(name: &str, doc: &str, fields: &[Field], methods: &[Method]) -> Text {
     let mut text = Text { bytes: [0; DESCRIPTION_BYTES_MAX], len: 0 };
     text.raw("{\"abi\":1,\"name\":");
-    text.quoted(T::NAME);
+    text.quoted(name);
     text.raw(",\"text\":");
-    text.quoted(T::TEXT);
+    text.quoted(doc);
     text.raw(",\"state\":");
-    list!(text, T::FIELDS, field => text.field(field));
+    list!(text, fields, field => text.field(field));
     text.raw(",\"methods\":");
-    list!(text, T::METHODS, method => text.method(method));
+    list!(text, methods, method => text.method(method));
     text.raw("}");
     text
 }

@@ -3,7 +3,8 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use smt_object::description::{Text, describe, exact};
+use smt_object::call::describe;
+use smt_object::description::{Text, exact};
 use smt_object::test::{Local, user};
 use smt_object::*;
 

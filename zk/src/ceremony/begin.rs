@@ -1,28 +1,18 @@
 //! The key of a circuit with delta = 1, from a first phase: nobody needs to know tau for it, since all its points are sums of the
 //! first phase's.
 
-use super::points::{self, Affine, Curve, G1Affine, Projective, absorb};
+use super::forms::{Column, column, factors, forms};
+use super::points::{Affine, Curve, G1Affine, Projective, absorb};
 use super::{CeremonyError, Meter, Phase1, Zkey};
 use crate::r1cs::R1cs;
 use ark_bn254::{Bn254, Fr, G2Affine};
 use ark_ec::AffineRepr as _;
-use ark_ff::{Field as _, One as _, Zero as _};
+use ark_ff::{One as _, Zero as _};
 use ark_groth16::{ProvingKey, VerifyingKey};
 use blake2::{Blake2b512, Digest as _};
 
 /// Powers of tau that snarkjs reads at a time while it hashes a circuit.
 const HASHED_PART: usize = 1 << 14;
-
-/// Factors of a signal, by constraint.
-type Column = Vec<(Fr, usize)>;
-
-/// The constraints' left, right and product forms, with a constraint more for each public signal, by which their polynomials are independent.
-pub(super) fn forms(r1cs: &R1cs) -> [Vec<Column>; 3] {
-    let mut forms = r1cs.forms().map(|form| form.map(Iterator::collect).collect::<Vec<Column>>());
-    let [left, ..] = &mut forms;
-    left.extend((0..r1cs.public).map(|signal| vec![(Fr::ONE, signal)]));
-    forms
-}
 
 /// A form by signals instead of constraints.
 fn columns(form: &[Column], signals: usize) -> Vec<Column> {
@@ -37,10 +27,6 @@ fn columns(form: &[Column], signals: usize) -> Vec<Column> {
     columns
 }
 
-fn column(columns: &[Column], index: usize) -> &[(Fr, usize)] {
-    columns.get(index).map_or(&[], Vec::as_slice)
-}
-
 /// A signal's polynomial, as a sum of those of its constraints.
 fn combine<P: Curve>(column: &[(Fr, usize)], constraints: &[Affine<P>]) -> Projective<P> {
     column.iter().fold(Projective::zero(), |sum, (factor, constraint)| match constraints.get(*constraint) {
@@ -49,23 +35,6 @@ fn combine<P: Curve>(column: &[(Fr, usize)], constraints: &[Affine<P>]) -> Proje
         Some(point) => sum + point.into_group() * factor,
         None => sum,
     })
-}
-
-/// Section 4: for each factor of the left and right forms which of the two, constraint, signal, and its value times 2^512.
-pub(super) fn factors([left, right, _]: &[Vec<Column>; 3]) -> Vec<u8> {
-    let by = points::montgomery::<Fr>().square();
-    let number = |number: usize| u32::try_from(number).unwrap_or(u32::MAX).to_le_bytes();
-    let (mut all, mut count) = (Vec::new(), 0usize);
-    for (constraint, left) in left.iter().enumerate() {
-        for (form, terms) in [(0, left.as_slice()), (1, column(right, constraint))] {
-            for (factor, signal) in terms {
-                all.extend([form, constraint, *signal].into_iter().flat_map(number));
-                all.extend(points::little_endian(*factor * by));
-            }
-            count = count.saturating_add(terms.len());
-        }
-    }
-    [number(count).as_slice(), &all].concat()
 }
 
 /// The hash of the key before all contributions, which binds them to circuit and first phase.

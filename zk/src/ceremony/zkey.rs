@@ -5,8 +5,8 @@
 //! transcript. Section 4 is kept as it is: here the constraints come from the `.r1cs` file.
 
 use super::CeremonyError;
-use super::begin;
 use super::contribution::Contribution;
+use super::forms::{factors, forms};
 use super::points::{self, Curve, read, read_one};
 use super::sections::{self, Sections, is_field, number, take};
 use crate::r1cs::R1cs;
@@ -98,7 +98,7 @@ impl Zkey {
     pub fn is_for(&self, r1cs: &R1cs) -> bool {
         let key = &self.key;
         (key.a_query.len(), key.vk.gamma_abc_g1.len()) == (r1cs.signals, r1cs.public)
-            && self.factors == begin::factors(&begin::forms(r1cs))
+            && self.factors == factors(&forms(r1cs))
     }
 
     /// All contributions, in order.
@@ -149,7 +149,7 @@ pub fn export(key: &ProvingKey<Bn254>, r1cs: &R1cs, mut out: impl Write) -> Resu
     points::write(&vk.delta_g2, &mut header);
     sections::write(&mut out, 2, &header)?;
     sections::write(&mut out, 3, &list(&vk.gamma_abc_g1))?;
-    sections::write(&mut out, 4, &begin::factors(&begin::forms(r1cs)))?;
+    sections::write(&mut out, 4, &factors(&forms(r1cs)))?;
     sections::write(&mut out, 5, &list(a_query))?;
     sections::write(&mut out, 6, &list(b_g1_query))?;
     sections::write(&mut out, 7, &list(b_g2_query))?;

@@ -4,8 +4,9 @@
 //! their own encoding (smt-trie-proof). So a committee cannot show more money than its shard has, to however many people: what is shown of
 //! its accounts adds up to its header's supply at most.
 
-use crate::path::{PathError, State};
+use crate::path_error::PathError;
 use crate::read::{Malformed, Rest};
+use crate::shard::State;
 use smt_trie_proof::{Proof, Root, verify_sums};
 
 /// What a path has shown of an account.

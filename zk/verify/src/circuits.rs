@@ -3,7 +3,7 @@
 //! `keys/NAME.vk` is written by `scripts/circuits --keys`: ark-groth16's compressed form, then the 32 bytes of its hash.
 
 use crate::groth16::KEY_BYTES;
-use crate::path::Levels;
+use crate::shard::Levels;
 
 /// A circuit, by the shape of the networks it is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

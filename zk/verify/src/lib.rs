@@ -40,9 +40,11 @@ pub mod header;
 pub mod link;
 pub mod object;
 pub mod path;
+mod path_error;
 pub mod payment;
 mod poseidon;
 mod read;
+mod shard;
 mod signature;
 mod state;
 
@@ -59,9 +61,9 @@ pub use read::Malformed;
 pub use state::{OPENING_BYTES, Opening, PROOF_FILE_BYTES, PROOF_FILE_VERSION, ProofFile, STATE_BYTES, State};
 
 use circuits::LEVELS;
-use path::Levels;
 use poseidon::Poseidon;
 use read::Rest;
+use shard::Levels;
 
 /// Longest file: the deepest path and the longest value, with a link over all hand-overs that a shard of nine replicas can have.
 pub const FILE_BYTES_MAX: usize = 1 << 20;

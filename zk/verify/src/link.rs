@@ -16,9 +16,10 @@
 //! (member u8, ed25519 signature 64).
 
 use crate::header::Header;
-use crate::path::{Path, PathError, history_commitment};
+use crate::path_error::PathError;
 use crate::poseidon::Poseidon;
 use crate::read::{Malformed, Rest, element, halves, hash};
+use crate::shard::history_commitment;
 use crate::signature::is_signed;
 use alloc::vec::Vec;
 use ark_bn254::Fr;
@@ -68,11 +69,11 @@ pub enum LinkError {
 /// The state that a valid link starts from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Link {
-    epoch: u64,
+    pub(crate) epoch: u64,
     /// The history's commitment.
-    history: [u8; 32],
+    pub(crate) history: [u8; 32],
     /// The committee that signs the epoch after it.
-    next: Fr,
+    pub(crate) next: Fr,
 }
 
 impl Link {
@@ -139,35 +140,4 @@ fn closing_header(rest: &mut Rest<'_>, poseidon: &mut Poseidon) -> Result<Header
         previous = Some(signer);
     }
     Ok(header)
-}
-
-impl Path {
-    /// Checks that this state is that of `earlier`, or continues it. Both must have been verified under one genesis hash.
-    ///
-    /// # Errors
-    /// [`LinkError`].
-    pub fn follows(&self, earlier: &Path) -> Result<(), LinkError> {
-        let (old, new) = (&earlier.header, &self.header);
-        if !old.is_of_same_shard(new) {
-            return Err(LinkError::Shard);
-        }
-        if new.epoch < old.epoch {
-            return Err(LinkError::Older { earlier: old.epoch, epoch: new.epoch });
-        }
-        if new.epoch == old.epoch {
-            return if new == old { Ok(()) } else { Err(LinkError::Header(old.epoch)) };
-        }
-        let link = self.link.filter(|link| link.epoch == old.epoch).ok_or(LinkError::Missing(old.epoch))?;
-        if link.history != earlier.history {
-            return Err(LinkError::History(old.epoch));
-        }
-        // The history has no entries for credits.
-        if new.received.iter().zip(&old.received).any(|(new, old)| new < old) {
-            return Err(LinkError::Credits(old.epoch));
-        }
-        if link.next != old.next {
-            return Err(LinkError::Committee);
-        }
-        Ok(())
-    }
 }

@@ -3,8 +3,9 @@
 //! Bytes: object (32), key (length u16, then the key), value (0, or 1, length u32 and the value), and to the end the object trie's proof in its own
 //! encoding (smt-trie-proof).
 
-use crate::path::{PathError, State};
+use crate::path_error::PathError;
 use crate::read::{Malformed, Rest, hash};
+use crate::shard::State;
 use alloc::vec::Vec;
 use smt_trie_proof::{Proof, Root};
 

@@ -11,25 +11,19 @@
 
 use crate::account::Account;
 use crate::header::Header;
-use crate::link::Link;
+use crate::link::{Link, LinkError};
 use crate::object::ObjectEntry;
+pub use crate::path_error::PathError;
 use crate::payment::Payment;
 use crate::poseidon::Poseidon;
-use crate::read::{Malformed, Rest, element, hash};
+use crate::read::{Malformed, Rest, element};
+use crate::shard::{Levels, State, header_and_leaf};
 use alloc::vec::Vec;
-use ark_bn254::Fr;
-use core::ops::RangeInclusive;
-use smt_trie_proof::{HistoryRoot, leading_trits};
 
 /// First byte of the headers of all shards.
 pub(crate) const HEADERS: u8 = 4;
 /// First byte of a link.
 const LINK: u8 = 5;
-/// BLAKE3 derive-key contexts of S and of a history's root.
-const STATE_CONTEXT: &str = "smt 2026-11-20 shard state";
-const HISTORY_CONTEXT: &str = "smt 2026-11-20 history root";
-/// Trits of [`leading_trits`].
-const LEADING: u32 = 40;
 
 /// A valid path.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -40,8 +34,39 @@ pub struct Path {
     /// What is at its end.
     pub shown: Shown,
     /// The history's commitment.
-    pub(crate) history: [u8; 32],
-    pub(crate) link: Option<Link>,
+    history: [u8; 32],
+    link: Option<Link>,
+}
+
+impl Path {
+    /// Checks that this state is that of `earlier`, or continues it. Both must have been verified under one genesis hash.
+    ///
+    /// # Errors
+    /// [`LinkError`].
+    pub fn follows(&self, earlier: &Path) -> Result<(), LinkError> {
+        let (old, new) = (&earlier.header, &self.header);
+        if !old.is_of_same_shard(new) {
+            return Err(LinkError::Shard);
+        }
+        if new.epoch < old.epoch {
+            return Err(LinkError::Older { earlier: old.epoch, epoch: new.epoch });
+        }
+        if new.epoch == old.epoch {
+            return if new == old { Ok(()) } else { Err(LinkError::Header(old.epoch)) };
+        }
+        let link = self.link.filter(|link| link.epoch == old.epoch).ok_or(LinkError::Missing(old.epoch))?;
+        if link.history != earlier.history {
+            return Err(LinkError::History(old.epoch));
+        }
+        // The history has no entries for credits.
+        if new.received.iter().zip(&old.received).any(|(new, old)| new < old) {
+            return Err(LinkError::Credits(old.epoch));
+        }
+        if link.next != old.next {
+            return Err(LinkError::Committee);
+        }
+        Ok(())
+    }
 }
 
 /// What a path has shown.
@@ -75,117 +100,6 @@ impl Shown {
         if let Shown::Object(entry) = self { Some(entry) } else { None }
     }
 }
-
-/// Why what a path says is not in the proven state.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
-pub enum PathError {
-    /// The bytes.
-    #[error("the path is {0}")]
-    Malformed(#[from] Malformed),
-    /// A header of a shard that the network does not have.
-    #[error("the header is of a shard at level {0}, and the network's are at another")]
-    Level(u8),
-    /// The header is not in the cut.
-    #[error("the header does not lead to the proven root")]
-    Root,
-    /// The account, the payer or the object lives in another shard, so this one says nothing about it.
-    #[error("the account or object lives in another shard than the header's")]
-    Shard,
-    /// The roots are not those of the header.
-    #[error("the roots do not hash to the state in the header")]
-    State,
-    /// The trie's proof; of accounts, also if its sum is not the header's supply.
-    #[error("the trie's proof does not lead to the root in the shard's state")]
-    Trie,
-    /// Balances do not add up to the supply on the way to the account.
-    #[error("the path does not show that balances add up to the shard's supply")]
-    Sums,
-    /// Another network's payment, or the payer has not signed it.
-    #[error("the payer has not signed this payment for this network")]
-    Signature,
-    /// The payment is not among those of its epoch, or these are not in the shard's history.
-    #[error("the payment is not in the shard's history")]
-    History,
-    /// The link's consistency proof does not end at the shard's history.
-    #[error("the link does not lead to the shard's history")]
-    Consistency,
-    /// A hand-over in the link lacks a quorum, or the hand-overs do not lead to the header's committee.
-    #[error("the link's hand-overs are not signed by their committees, or do not lead to the header's committee")]
-    HandOver,
-}
-
-/// What a shard's state holds of its history.
-pub(crate) fn history_commitment(root: &HistoryRoot) -> [u8; 32] {
-    hash(HISTORY_CONTEXT, &[&root.size.to_le_bytes(), &root.hash])
-}
-
-/// A shard's state under a proven root.
-pub(crate) struct State {
-    pub(crate) header: Header,
-    /// Root hash of the account trie.
-    pub(crate) accounts: [u8; 32],
-    /// The history's commitment.
-    pub(crate) history: [u8; 32],
-    /// Root of the object trie.
-    pub(crate) objects: [u8; 32],
-}
-
-impl State {
-    fn open(
-        rest: &mut Rest<'_>,
-        global_root: &[u8; 32],
-        levels: &Levels,
-        poseidon: &mut Poseidon,
-    ) -> Result<State, PathError> {
-        let (header, leaf) = header_and_leaf(rest, levels, poseidon)?;
-        if climb(leaf, header.level, header.index, rest, poseidon)? != element(global_root)? {
-            return Err(PathError::Root);
-        }
-        let accounts: [u8; 32] = rest.array()?;
-        let links = rest.take(2 * 32)?;
-        let history: [u8; 32] = rest.array()?;
-        let objects: [u8; 32] = rest.array()?;
-        let log = rest.take(8 + 32)?;
-        let supply = header.supply.to_le_bytes();
-        if hash(STATE_CONTEXT, &[&accounts, &supply, links, &history, &objects, log]) != header.state {
-            return Err(PathError::State);
-        }
-        Ok(State { header, accounts, history, objects })
-    }
-
-    /// Whether an address lives in this shard.
-    pub(crate) fn contains(&self, address: &[u8; 32]) -> bool {
-        leading_trits(address) / 3u64.pow(LEADING - u32::from(self.header.level)) == u64::from(self.header.index)
-    }
-}
-
-fn header_and_leaf(rest: &mut Rest<'_>, levels: &Levels, poseidon: &mut Poseidon) -> Result<(Header, Fr), PathError> {
-    let (header, leaf) = Header::read(rest)?;
-    if !levels.contains(&header.level) {
-        return Err(PathError::Level(header.level));
-    }
-    Ok((header, leaf.hash(poseidon)))
-}
-
-/// The root above a leaf with the siblings that follow in `rest`.
-fn climb(leaf: Fr, level: u8, mut index: u32, rest: &mut Rest<'_>, poseidon: &mut Poseidon) -> Result<Fr, Malformed> {
-    let mut node = leaf;
-    for _ in 0..level {
-        let [first, second] = [element(&rest.array()?)?, element(&rest.array()?)?];
-        node = match index % 3 {
-            0 => poseidon.hash(&[node, first, second]),
-            1 => poseidon.hash(&[first, node, second]),
-            _ => poseidon.hash(&[first, second, node]),
-        };
-        index /= 3;
-    }
-    Ok(node)
-}
-
-/// Levels that a header's shard may be at. Each header names its own, and is hashed in another number of steps than the nodes above it: so none of
-/// them passes for a header, and no header for one of another level.
-pub(crate) type Levels = RangeInclusive<u8>;
 
 /// Checks a path, and its link if it has one, against a global root.
 pub(crate) fn verify(

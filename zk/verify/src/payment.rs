@@ -6,8 +6,9 @@
 //! A signed payment: network (u32), payer's key (32), seq (u64), payee (32), amount (u64), memo (length u32, at most 64 bytes), after (u64),
 //! signature (64). Numbers are little endian.
 
-use crate::path::{PathError, State, history_commitment};
+use crate::path_error::PathError;
 use crate::read::{Malformed, Rest, hash};
+use crate::shard::{State, history_commitment};
 use crate::signature::is_signed;
 use smt_trie_proof::{InclusionProof, Proof, Root};
 

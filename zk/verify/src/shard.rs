@@ -1,0 +1,92 @@
+//! The first part of every path: from the proven global root to a shard's header, and to the roots of its state.
+
+use crate::header::Header;
+use crate::path_error::PathError;
+use crate::poseidon::Poseidon;
+use crate::read::{Malformed, Rest, element, hash};
+use ark_bn254::Fr;
+use core::ops::RangeInclusive;
+use smt_trie_proof::{HistoryRoot, leading_trits};
+
+/// BLAKE3 derive-key contexts of S and of a history's root.
+const STATE_CONTEXT: &str = "smt 2026-11-20 shard state";
+const HISTORY_CONTEXT: &str = "smt 2026-11-20 history root";
+/// Trits of [`leading_trits`].
+const LEADING: u32 = 40;
+
+/// What a shard's state holds of its history.
+pub(crate) fn history_commitment(root: &HistoryRoot) -> [u8; 32] {
+    hash(HISTORY_CONTEXT, &[&root.size.to_le_bytes(), &root.hash])
+}
+
+/// A shard's state under a proven root.
+pub(crate) struct State {
+    pub(crate) header: Header,
+    /// Root hash of the account trie.
+    pub(crate) accounts: [u8; 32],
+    /// The history's commitment.
+    pub(crate) history: [u8; 32],
+    /// Root of the object trie.
+    pub(crate) objects: [u8; 32],
+}
+
+impl State {
+    pub(crate) fn open(
+        rest: &mut Rest<'_>,
+        global_root: &[u8; 32],
+        levels: &Levels,
+        poseidon: &mut Poseidon,
+    ) -> Result<State, PathError> {
+        let (header, leaf) = header_and_leaf(rest, levels, poseidon)?;
+        if climb(leaf, header.level, header.index, rest, poseidon)? != element(global_root)? {
+            return Err(PathError::Root);
+        }
+        let accounts: [u8; 32] = rest.array()?;
+        let links = rest.take(2 * 32)?;
+        let history: [u8; 32] = rest.array()?;
+        let objects: [u8; 32] = rest.array()?;
+        let log = rest.take(8 + 32)?;
+        let supply = header.supply.to_le_bytes();
+        if hash(STATE_CONTEXT, &[&accounts, &supply, links, &history, &objects, log]) != header.state {
+            return Err(PathError::State);
+        }
+        Ok(State { header, accounts, history, objects })
+    }
+
+    /// Whether an address lives in this shard.
+    pub(crate) fn contains(&self, address: &[u8; 32]) -> bool {
+        leading_trits(address) / 3u64.pow(LEADING - u32::from(self.header.level)) == u64::from(self.header.index)
+    }
+}
+
+/// Reads a header, and hashes its leaf of the global cut.
+pub(crate) fn header_and_leaf(
+    rest: &mut Rest<'_>,
+    levels: &Levels,
+    poseidon: &mut Poseidon,
+) -> Result<(Header, Fr), PathError> {
+    let (header, leaf) = Header::read(rest)?;
+    if !levels.contains(&header.level) {
+        return Err(PathError::Level(header.level));
+    }
+    Ok((header, leaf.hash(poseidon)))
+}
+
+/// The root above a leaf with the siblings that follow in `rest`.
+fn climb(leaf: Fr, level: u8, mut index: u32, rest: &mut Rest<'_>, poseidon: &mut Poseidon) -> Result<Fr, Malformed> {
+    let mut node = leaf;
+    for _ in 0..level {
+        let [first, second] = [element(&rest.array()?)?, element(&rest.array()?)?];
+        node = match index % 3 {
+            0 => poseidon.hash(&[node, first, second]),
+            1 => poseidon.hash(&[first, node, second]),
+            _ => poseidon.hash(&[first, second, node]),
+        };
+        index /= 3;
+    }
+    Ok(node)
+}
+
+/// Levels that a header's shard may be at. Each header names its own, and is hashed in another number of steps than the nodes above it: so none of
+/// them passes for a header, and no header for one of another level.
+pub(crate) type Levels = RangeInclusive<u8>;
