@@ -98,11 +98,6 @@ impl Accounts {
         self.len() == 0
     }
 
-    /// Accounts of one shard.
-    pub fn per_shard(&self) -> u32 {
-        self.per_shard
-    }
-
     /// Number of the account's shard.
     pub fn shard_of(&self, account: u32) -> u32 {
         account.checked_div(self.per_shard).unwrap_or(0)

@@ -454,17 +454,6 @@ impl LoadLedger {
         let unknown = |f: &&Pending| f.id.is_some() && f.reached & Stage::Final.bit() == 0;
         self.pending.iter().filter(unknown).map(|f| (f.account, ())).collect()
     }
-
-    /// Prefixes of payments that were sent and not seen final, with their whole ids, at most `max` of them, by shard.
-    pub fn unseen(&self, max: usize) -> Vec<(u32, u8, smt_types::PaymentId)> {
-        let unseen = self.pending.iter().filter(|f| f.id.is_some() && f.reached & Stage::Final.bit() == 0);
-        let whole = |f: &Pending| {
-            let queue = self.queues.get(usize::from(f.queue))?;
-            let (payment, _) = self.accounts.next_payment(f.account)?;
-            Some((queue.shard, self.rules.reader_for(queue.gateway)?, payment.payment.id()))
-        };
-        unseen.filter_map(whole).take(max).collect()
-    }
 }
 
 fn at(index: u32) -> usize {

@@ -68,12 +68,6 @@ impl StoreContext {
         Self { cache, write_buffers, write_buffer_bytes }
     }
 
-    /// Bytes of cache in use, write buffers included.
-    #[must_use]
-    pub fn cache_bytes_used(&self) -> usize {
-        self.cache.get_usage()
-    }
-
     /// Bytes of unflushed writes held by all stores.
     #[must_use]
     pub fn write_buffer_bytes_used(&self) -> usize {

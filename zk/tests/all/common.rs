@@ -20,7 +20,7 @@ use std::collections::BTreeMap;
 pub const NETWORK: NetworkId = NetworkId(7);
 
 /// Both keys of a replica.
-pub struct Keys(SecretKey, JubSecretKey);
+pub struct Keys(pub SecretKey, pub JubSecretKey);
 
 impl Keys {
     pub fn of(seed: [u8; 32]) -> Keys {

@@ -3,16 +3,17 @@
 //!
 //! To write it anew: `SMT_WRITE_VECTORS=1 cargo test --release -p smt-zk`. Then the circuits are about other values.
 
+use crate::common::Keys;
 use serde_json::{Value, json};
 use smt_types::clock::{LevelEntry, SierpinskiClock};
 use smt_types::codec::Bounded;
 use smt_types::crypto::{Field, JubSecretKey, SecretKey, poseidon};
 use smt_types::header::{CertifiedHeader, HeaderSignature, LinkChanges};
 use smt_types::hierarchy::{GlobalPath, global_root};
-use smt_types::signer::{Checker, RealChecker, Signer};
+use smt_types::signer::{Checker, RealChecker};
 use smt_types::{
-    Amount, Committee, DenseTime, Digest, Epoch, JubPublicKey, JubSignature, Lamport, NetworkId, ReplicaIndex,
-    ReplicaKeys, Rules, ShardAddress, Signature, SnapshotHeader,
+    Amount, Committee, DenseTime, Digest, Epoch, JubPublicKey, JubSignature, Lamport, NetworkId, ReplicaIndex, Rules,
+    ShardAddress, SnapshotHeader,
 };
 use smt_zk::{InputError, Inputs};
 use std::path::PathBuf;
@@ -33,23 +34,6 @@ impl Row {
     }
 }
 
-/// Both keys of a replica.
-struct Keys(SecretKey, JubSecretKey);
-
-impl Signer for Keys {
-    fn key(&self) -> smt_types::PublicKey {
-        self.0.public()
-    }
-
-    fn sign(&self, digest: &Digest) -> Signature {
-        self.0.sign(digest.as_bytes())
-    }
-
-    fn sign_jub(&self, message: &Field) -> JubSignature {
-        self.1.sign(message)
-    }
-}
-
 fn shard(level: u8, index: u32) -> ShardAddress {
     ShardAddress::new(level, index).unwrap()
 }
@@ -65,7 +49,7 @@ fn keys(replica: u8) -> Keys {
 }
 
 fn committee(shard: ShardAddress) -> Committee {
-    let keys = (0..3).map(keys).map(|keys| ReplicaKeys::prove(&keys.0, &keys.1));
+    let keys = (0..3).map(keys).map(|keys| keys.prove());
     Committee::new(NETWORK, shard, keys.collect()).unwrap()
 }
 
