@@ -8,8 +8,13 @@
 //! **Written bytes** are those of `/proc/PID/io`: pages that the process made dirty in the page cache and bytes past it. The file system's
 //! own journal is not among them.
 
+use procfs_core::process::{Io, Schedstat, Stat, Status};
+use procfs_core::{ExplicitSystemInfo, FromRead, FromReadSI, KernelStats};
+use rustix::param::clock_ticks_per_second;
 use std::collections::BTreeMap;
+use std::fs::File;
 use std::io;
+use std::path::Path;
 use std::time::Duration;
 
 /// Threads of one process that are read; the time of the rest counts as that of ended ones.
@@ -54,18 +59,17 @@ impl Reading {
     /// # Errors
     /// Of kind `NotFound` if there is no such process (any more).
     pub fn of(pid: u32) -> io::Result<Reading> {
-        let tick = tick();
         // Threads first: what they have by then is surely in the process's count, which is read after them.
-        let threads = threads(pid, tick)?;
-        let stat = Stat::parse(&std::fs::read_to_string(format!("/proc/{pid}/stat"))?).ok_or_else(unexpected)?;
-        let status = std::fs::read_to_string(format!("/proc/{pid}/status"))?;
-        let io = std::fs::read_to_string(format!("/proc/{pid}/io")).unwrap_or_default();
+        let threads = threads(pid)?;
+        let stat: Stat = read(format!("/proc/{pid}/stat"))?;
+        let status: Status = read(format!("/proc/{pid}/status"))?;
+        let bytes = |kib: Option<u64>| kib.unwrap_or(0).saturating_mul(1024);
         Ok(Reading {
-            cpu: tick.saturating_mul(u32::try_from(stat.ticks).unwrap_or(u32::MAX)),
+            cpu: cpu(&stat),
             threads,
-            resident: kib_field(&status, "VmRSS:").unwrap_or(0),
-            resident_max: kib_field(&status, "VmHWM:").unwrap_or(0),
-            written: field(&io, "write_bytes:"),
+            resident: bytes(status.vmrss),
+            resident_max: bytes(status.vmhwm),
+            written: read::<Io>(format!("/proc/{pid}/io")).ok().map(|io| io.write_bytes),
         })
     }
 
@@ -82,136 +86,62 @@ impl Reading {
     }
 }
 
-/// Bytes that all interfaces of the process's network namespace have received so far. On loopback between processes of one namespace this
-/// is everybody's traffic, each byte once.
-///
-/// # Errors
-/// Of kind `NotFound` if there is no such process (any more).
-pub fn network_received(pid: u32) -> io::Result<u64> {
-    Ok(received(&std::fs::read_to_string(format!("/proc/{pid}/net/dev"))?))
-}
-
-/// From `/proc/net/dev`: two lines of heads, then `name: received …` per interface.
-fn received(text: &str) -> u64 {
-    let bytes = |line: &str| line.split_once(':')?.1.split_whitespace().next()?.parse::<u64>().ok();
-    text.lines().skip(2).filter_map(bytes).fold(0, u64::saturating_add)
-}
-
 /// Processor time that neighbours of this machine took while something here wanted to run, since boot, all cores; `None` where the kernel does
 /// not tell. A machine of its own has none.
 #[must_use]
 pub fn stolen() -> Option<Duration> {
-    let ticks = steal(&std::fs::read_to_string("/proc/stat").ok()?)?;
-    Some(tick().saturating_mul(u32::try_from(ticks).unwrap_or(u32::MAX)))
-}
-
-/// From `/proc/stat`, whose first line is `cpu user nice system idle iowait irq softirq steal …`.
-fn steal(text: &str) -> Option<u64> {
-    let mut fields = text.lines().next()?.split_whitespace();
-    (fields.next()? == "cpu").then(|| fields.nth(7)?.parse().ok())?
-}
-
-/// Length of a tick of `/proc/PID/stat`, which the kernel tells each program at its start (`AT_CLKTCK`).
-pub(super) fn tick() -> Duration {
-    const AT_CLKTCK: u64 = 17;
-    const USUAL: u64 = 100;
-    let pairs = std::fs::read("/proc/self/auxv").unwrap_or_default();
-    let value = |pair: &[u8]| {
-        let (key, value) = pair.split_first_chunk::<8>()?;
-        (u64::from_ne_bytes(*key) == AT_CLKTCK).then(|| value.first_chunk::<8>().map(|v| u64::from_ne_bytes(*v)))?
+    // Of these values, the parser needs only the ticks.
+    let system = ExplicitSystemInfo {
+        ticks_per_second: clock_ticks_per_second(),
+        boot_time_secs: 0,
+        page_size: 0,
+        is_little_endian: true,
     };
-    let per_second = pairs.chunks_exact(16).find_map(value).filter(|ticks| *ticks > 0).unwrap_or(USUAL);
-    Duration::from_nanos(1_000_000_000_u64.checked_div(per_second).unwrap_or(10_000_000))
+    KernelStats::from_file("/proc/stat", &system).ok()?.total.steal_duration()
 }
 
-fn threads(pid: u32, tick: Duration) -> io::Result<BTreeMap<ThreadKey, ThreadReading>> {
+/// Length of a tick of `/proc/PID/stat`.
+pub(super) fn tick() -> Duration {
+    Duration::from_nanos(1_000_000_000_u64.checked_div(clock_ticks_per_second()).unwrap_or(10_000_000))
+}
+
+/// User and kernel time of a process or a thread.
+fn cpu(stat: &Stat) -> Duration {
+    tick().saturating_mul(u32::try_from(stat.utime.saturating_add(stat.stime)).unwrap_or(u32::MAX))
+}
+
+fn threads(pid: u32) -> io::Result<BTreeMap<ThreadKey, ThreadReading>> {
     let mut threads = BTreeMap::new();
     for entry in std::fs::read_dir(format!("/proc/{pid}/task"))?.take(THREADS_MAX) {
         let path = entry?.path();
-        let Some(id) = path.file_name().and_then(|name| name.to_str()?.parse().ok()) else { continue };
         // A thread that ends while it is read is not there.
-        let Ok(stat) = std::fs::read_to_string(path.join("stat")) else { continue };
-        let Some(stat) = Stat::parse(&stat) else { continue };
-        let exact = std::fs::read_to_string(path.join("schedstat")).ok();
-        let exact = exact.and_then(|text| text.split_whitespace().next()?.parse().ok()).map(Duration::from_nanos);
-        let cpu = exact.unwrap_or_else(|| tick.saturating_mul(u32::try_from(stat.ticks).unwrap_or(u32::MAX)));
-        threads.insert(ThreadKey { id, start: stat.start }, ThreadReading { name: stat.name, cpu });
+        let Ok(stat) = read::<Stat>(path.join("stat")) else { continue };
+        let exact = read::<Schedstat>(path.join("schedstat"));
+        let cpu = exact.map_or_else(|_| cpu(&stat), |exact| Duration::from_nanos(exact.sum_exec_runtime));
+        threads.insert(
+            ThreadKey { id: stat.pid.cast_unsigned(), start: stat.starttime },
+            ThreadReading { name: stat.comm, cpu },
+        );
     }
     Ok(threads)
 }
 
-/// What is used of a `stat` file, of a process or of a thread.
-#[derive(Debug, PartialEq, Eq)]
-struct Stat {
-    name: String,
-    /// User and kernel time.
-    ticks: u64,
-    start: u64,
-}
-
-impl Stat {
-    /// Fields are counted behind the name, which is in brackets and may itself hold brackets and blanks.
-    fn parse(text: &str) -> Option<Stat> {
-        const USER: usize = 11;
-        const KERNEL: usize = 12;
-        const START: usize = 19;
-        let (head, rest) = text.rsplit_once(") ")?;
-        let fields: Vec<&str> = rest.split_whitespace().collect();
-        let number = |index: usize| fields.get(index)?.parse::<u64>().ok();
-        Some(Stat {
-            name: head.split_once('(')?.1.to_owned(),
-            ticks: number(USER)?.saturating_add(number(KERNEL)?),
-            start: number(START)?,
-        })
-    }
-}
-
-/// The value of the line `name  N kB`, in bytes.
-pub(super) fn kib_field(text: &str, name: &str) -> Option<u64> {
-    field(text, name)?.checked_mul(1024)
-}
-
-fn field(text: &str, name: &str) -> Option<u64> {
-    text.lines().find_map(|line| line.strip_prefix(name))?.split_whitespace().next()?.parse().ok()
-}
-
-fn unexpected() -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, "the kernel's account of a process has another form")
+/// Parses a file of `/proc`. A missing file is an error of kind `NotFound`.
+fn read<T: FromRead>(path: impl AsRef<Path>) -> io::Result<T> {
+    T::from_read(File::open(path)?).map_err(io::Error::other)
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use super::*;
     use std::sync::mpsc;
     use std::time::Instant;
 
-    fn burn(time: Duration) {
+    pub(in crate::measure) fn burn(time: Duration) {
         let start = Instant::now();
         while start.elapsed() < time {
             std::hint::black_box(blake3::hash(&[0; 1024]));
         }
-    }
-
-    #[test]
-    fn a_name_may_hold_anything() {
-        let text = "7 (core a) b (c) S 1 2 3 4 5 6 7 8 9 10 400 30 13 14 15 16 17 18 9001 20 21\n";
-        assert_eq!(Stat::parse(text), Some(Stat { name: "core a) b (c".into(), ticks: 430, start: 9001 }));
-        assert_eq!(Stat::parse("7 (x) S 1"), None);
-        assert_eq!(Stat::parse(""), None);
-    }
-
-    #[test]
-    fn traffic_is_summed_over_interfaces() {
-        let text = "Inter-|   Receive  |  Transmit\n face |bytes    packets|bytes\n    lo:  100 1 0 0 0 0 0 0 100 1\n  eth0: 23 1 0\n";
-        assert_eq!(received(text), 123);
-        assert_eq!(received(""), 0);
-    }
-
-    #[test]
-    fn stolen_time_is_the_eighth_figure_of_all_processors() {
-        assert_eq!(steal("cpu  2943 0 994 6558 222 0 28 76 5 4\ncpu0 963 0 502 3800 95 0 10 40 0 0\n"), Some(76));
-        assert_eq!(steal("cpu0 1 2 3 4 5 6 7 8\n"), None);
-        assert_eq!(steal("cpu 1 2 3\n"), None);
     }
 
     #[test]
@@ -237,6 +167,7 @@ mod tests {
         let reading = Reading::of(std::process::id()).unwrap();
         assert!(reading.resident > 0 && reading.resident_max >= reading.resident);
         assert_eq!(Reading::of(u32::MAX).unwrap_err().kind(), io::ErrorKind::NotFound);
+        assert!(stolen().is_some());
         assert!(tick() >= Duration::from_millis(1) && tick() <= Duration::from_millis(20));
     }
 }

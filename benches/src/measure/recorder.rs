@@ -301,13 +301,7 @@ fn lock(state: &Mutex<State>) -> MutexGuard<'_, State> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    fn burn(time: Duration) {
-        let start = Instant::now();
-        while start.elapsed() < time {
-            std::hint::black_box(blake3::hash(&[0; 1024]));
-        }
-    }
+    use crate::measure::procfs::tests::burn;
 
     fn watch(replica: bool) -> Watched {
         Watched { name: "replica 0-0".into(), pid: std::process::id(), replica }
