@@ -12,6 +12,7 @@ use smt_node::init::InitCommand;
 use smt_node::light::LightCommand;
 use smt_node::object::ObjectCommand;
 use smt_node::prove::ProveCommand;
+use smt_node::reference::ReferenceCommand;
 use smt_node::run::RunCommand;
 use smt_node::wallet::{ReceiptCommand, WalletCommand};
 use smt_node::zk::ZkCommand;
@@ -72,7 +73,7 @@ enum Command {
     Db(DbCommand),
     /// Change the log filter of a running node.
     LogLevel(LogLevelCommand),
-    /// Prove a network's state, again and again.
+    /// Prove a network's state continuously.
     Prove(ProveCommand),
     /// Fetch proofs of a network's state and check them offline.
     Light(LightCommand),
@@ -84,9 +85,9 @@ enum Command {
     Wallet(WalletCommand),
     /// Check receipts offline.
     Receipt(ReceiptCommand),
-    /// Print RPC.md, generated from the method table.
+    /// Write the generated pages of the book's reference.
     #[command(hide = true)]
-    RpcDoc,
+    Reference(ReferenceCommand),
 }
 
 fn main() -> ExitCode {
@@ -120,10 +121,7 @@ fn main() -> ExitCode {
         Command::Object(object) => with_logging(log, || object.run()),
         Command::Wallet(wallet) => with_logging(log, || wallet.run()),
         Command::Receipt(receipt) => with_logging(log, || receipt.run()),
-        Command::RpcDoc => {
-            print!("{}", smt_node::reference::rpc::markdown());
-            ExitCode::SUCCESS
-        }
+        Command::Reference(reference) => ended(reference.run(Cli::command()).map(|()| ExitCode::SUCCESS)),
     }
 }
 

@@ -369,8 +369,9 @@ fn is_service(name: &str, value: &str) -> bool {
         || (name.ends_with("_PORT") && is_link)
 }
 
-/// The variable of a key.
-fn variable(path: &str) -> String {
+/// The environment variable of a key.
+#[must_use]
+pub fn variable(path: &str) -> String {
     format!("{PREFIX}{}", path.replace('.', "_").to_uppercase())
 }
 

@@ -1,4 +1,4 @@
-//! `GET /metrics`. The endpoint, the operator's guide and the test of the dashboard use one table of metrics.
+//! `GET /metrics`. The endpoint, the book's reference and the test of the dashboard use one table of metrics.
 //!
 //! Most values are read from counters that the node's parts keep anyway; only calls and payments by stage are counted
 //! for this alone. Some values need one query to the core's thread. If it does not answer within a second, they are
@@ -322,14 +322,14 @@ pub fn text(sample: Sample) -> String {
     text
 }
 
-/// The table for the operator's guide.
+/// The table for the book's reference.
 #[must_use]
 pub fn markdown() -> String {
     let rows = METRICS.iter().map(|metric| {
         let label = metric.label.map(|label| format!("`{label}`")).unwrap_or_default();
         format!("| `{}` | {label} | {} |\n", metric.name, metric.help)
     });
-    format!("| metric | label | what it shows |\n| --- | --- | --- |\n{}", rows.collect::<String>())
+    format!("| metric | label | meaning |\n| --- | --- | --- |\n{}", rows.collect::<String>())
 }
 
 #[cfg(test)]

@@ -73,7 +73,7 @@ struct Approve {
     request: PathBuf,
     #[command(flatten)]
     own: Own,
-    /// Approve. Give the fingerprint that the newcomer has told you on another way than the file, such as by telephone
+    /// Approve. Give the fingerprint that the newcomer sent you separately from the file, such as by telephone
     #[arg(long, value_name = "FINGERPRINT")]
     confirm: Option<Fingerprint>,
     /// Approve without a fingerprint. For development networks only

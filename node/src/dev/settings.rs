@@ -27,7 +27,7 @@ pub struct DevSettings {
     pub epoch_ms: u32,
     /// Number of load accounts per shard.
     pub accounts: u32,
-    /// Balance of each, in base units.
+    /// Balance of each load account, in base units.
     pub balance: u64,
     /// Address that the endpoints listen on.
     pub host: IpAddr,
@@ -35,13 +35,13 @@ pub struct DevSettings {
     pub rpc_port: u16,
     /// Fail if a port is in use, instead of taking the next free one.
     pub exact_ports: bool,
-    /// Number of epochs to keep; 0 for all.
+    /// Delete payments older than this many epochs; 0 keeps all.
     pub retain_epochs: u64,
-    /// MiB of disk space to keep free.
+    /// Pause when fewer MiB of disk space are free.
     pub disk_reserve_mib: u32,
     /// Directory of compiled circuits. With it, the network's state is proven.
     pub circuits: Option<PathBuf>,
-    /// The log filter.
+    /// The log filter, such as `info` or `smt_node=debug,info`.
     pub log: String,
     /// Limits of the endpoints.
     pub rpc: RpcConfig,

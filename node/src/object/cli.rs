@@ -172,7 +172,7 @@ pub struct Logs {
     /// Start with the operation that has this ordinal [default: the next one]
     #[arg(long, value_name = "ORDINAL")]
     pub since: Option<u64>,
-    /// Show what there is and stop
+    /// Print the operations so far, then exit
     #[arg(long)]
     pub once: bool,
 }

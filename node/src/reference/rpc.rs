@@ -31,6 +31,12 @@ use std::collections::BTreeMap;
 /// What stands at the places of the template, by name.
 type PeerBook = BTreeMap<&'static str, String>;
 
+/// The pages about JSON-RPC: file name and text.
+#[must_use]
+pub fn pages() -> Vec<(&'static str, String)> {
+    vec![("rpc.md", markdown())]
+}
+
 /// The document.
 ///
 /// # Panics

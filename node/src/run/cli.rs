@@ -111,7 +111,7 @@ pub struct RunCommand {
     /// there is space [default: 1024]
     #[arg(long, value_name = "N")]
     disk_reserve_mib: Option<u32>,
-    /// Speak no wire version newer than N. With 11, the node says only what the previous release says, so that an
+    /// Use no wire version newer than N. With 11, the node sends only messages of the previous release, so that an
     /// upgrade can be undone; seats and rules cannot change meanwhile [default: 12]
     #[arg(long, value_name = "N")]
     wire_version_max: Option<u16>,

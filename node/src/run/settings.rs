@@ -18,9 +18,9 @@ use std::path::PathBuf;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct RunSettings {
-    /// The genesis.
+    /// The network's genesis file.
     pub genesis: Option<PathBuf>,
-    /// The address book.
+    /// The network's address book. Not needed with `bootnodes`.
     pub network: Option<PathBuf>,
     /// Replicas to start from, as multiaddrs that end in `/p2p/…`.
     pub bootnodes: Vec<String>,
@@ -38,15 +38,15 @@ pub struct RunSettings {
     pub rpc_addr: Option<SocketAddr>,
     /// Address for peers; by default from the address book.
     pub listen: Option<String>,
-    /// Number of epochs to keep; 0 for all.
+    /// Delete payments older than this many epochs; 0 keeps all.
     pub retain_epochs: u64,
-    /// MiB of disk space to keep free.
+    /// Pause when fewer MiB of disk space are free.
     pub disk_reserve_mib: u32,
-    /// The newest wire version to speak.
+    /// The newest wire version to use.
     pub wire_version_max: u16,
     /// Directory of compiled circuits. With it, a second process proves the network's state.
     pub circuits: Option<PathBuf>,
-    /// The log filter.
+    /// The log filter, such as `info` or `smt_node=debug,info`.
     pub log: String,
     /// Limits of the endpoint.
     pub rpc: RpcConfig,

@@ -54,6 +54,7 @@ mod network_sync;
 mod objects_guide;
 mod operate;
 mod pruning;
+mod reference;
 mod rpc_server;
 mod settings;
 mod store_errors;

@@ -1,0 +1,20 @@
+//! The generated pages of the book match the code.
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+
+#[test]
+fn the_generated_pages_are_current() {
+    let fresh = tempfile::tempdir().unwrap();
+    assert!(
+        Command::new(env!("CARGO_BIN_EXE_smt-node")).arg("reference").arg(fresh.path()).status().unwrap().success()
+    );
+    let book = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/reference");
+    let mut pages: Vec<_> = fs::read_dir(&fresh).unwrap().map(|entry| entry.unwrap().file_name()).collect();
+    assert!(pages.len() > 3, "{pages:?}");
+    pages.retain(|name| fs::read(book.join(name)).ok() != fs::read(fresh.path().join(name)).ok());
+    assert!(
+        pages.is_empty(),
+        "{pages:?} are out of date: run `cargo run --release --bin smt-node -- reference docs/reference`"
+    );
+}
