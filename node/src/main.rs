@@ -36,9 +36,9 @@ fn keep_unused_memory() {
     }
 }
 
-/// A sharded ledger node.
+/// A sharded ledger for payments and shared objects: node, wallet and tools.
 #[derive(Parser)]
-#[command(version, about, arg_required_else_help = true)]
+#[command(version, arg_required_else_help = true)]
 struct Cli {
     /// Log filter, such as `info` or `smt_node=debug,info`. Logs go to standard error [env: SMT_LOG] [default: warn]
     #[arg(long, global = true, value_name = "FILTER")]

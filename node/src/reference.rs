@@ -40,8 +40,9 @@ impl ReferenceCommand {
 
 fn commands(program: Command) -> String {
     let options = MarkdownOptions::new().title("Commands".to_owned()).show_table_of_contents(false).show_footer(false);
-    // As headings, "Options" and the like would crowd the page's outline.
-    clap_markdown::help_markdown_command_custom(&with_variables(program), &options).replace("###### ", "")
+    let page = clap_markdown::help_markdown_command_custom(&with_variables(program), &options);
+    // As headings, "Options" and the like would crowd the page's outline. And `clap_markdown` ignores `require_equals`.
+    page.replace("###### ", "").replace("--exact-ports <BOOL>", "--exact-ports[=<BOOL>]")
 }
 
 /// Adds each option's environment variable to its help, because `clap_markdown` leaves it out.
