@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""The worked example of docs/reference/rpc.md, computed a second time from the rules written there.
+"""The worked example of docs/reference/formats.md, computed a second time from the rules written there.
 
-    scripts/vectors_rpc.py [FILE]   compares with FILE (default docs/reference/rpc.md); exits 1 on the first difference
+    scripts/vectors_rpc.py [FILE]   compares with FILE (default docs/reference/formats.md); exits 1 on the first difference
 
 Recomputed: keys, addresses, the payment, the operation and their signatures, the receipt byte by byte. Verified as a
-client would, offline, by the steps of RPC.md: the receipt, proofs that an account is and is not
+client would, offline, by the steps given there: the receipt, proofs that an account is and is not
 in a state, and proofs of what took a seq; each must fail with a bit flipped. What is needed comes from the file itself (domains,
 replicas) and from the text of its rules; nothing comes from the node's code. Standard library only.
 """
@@ -20,7 +20,7 @@ sys.dont_write_bytecode = True
 from blake3 import blake3, last_block  # noqa: E402
 from vectors_types import FIELD, halves, jub_unpack, jub_verify, poseidon, poseidon_many  # noqa: E402
 
-FILE = pathlib.Path(__file__).resolve().parent.parent / "docs" / "reference" / "rpc.md"
+FILE = pathlib.Path(__file__).resolve().parent.parent / "docs" / "reference" / "formats.md"
 
 
 # ---- ed25519 (RFC 8032; checked by the rules of ZIP-215), in extended coordinates ------------------------------------
@@ -173,7 +173,7 @@ def shard_of(address, level):
     return trits(int.from_bytes(address, "big") * 3**level >> 256, level)
 
 
-# ---- the rules of RPC.md -------------------------------------------------------------------------------------------
+# ---- the rules of formats.md ----------------------------------------------------------------------------------------
 
 
 def quorum(replicas):
@@ -475,7 +475,7 @@ def main():
     values = dict(re.findall(r"^\| ([^|`]+) \| `([^`]*)` \|$", text, re.M))
     replicas = json.loads(re.search(r'```json\n(\{\s*"0": "[^}]*\})', text).group(1))
     keys = {int(index): bytes.fromhex(record) for index, record in replicas.items()}
-    value_key = re.search(r"with the 32 ASCII bytes `([^`]{32})` as key", text).group(1).encode()
+    value_key = re.search(r"ASCII\s+bytes\s+`([^`]{32})`", text).group(1).encode()
 
     def H(domain, data):
         return blake3(data, context=contexts[domain])
@@ -582,7 +582,7 @@ def main():
 
     # Seq proofs as given, verified.
     state_root = bytes.fromhex(values["state root of the seq proofs"])
-    history_keys = [key.encode() for key in re.findall(r"with the ASCII key `([^`]{32})`", text)]
+    history_keys = [key.encode() for key in re.findall(r"ASCII\s+key\s+`([^`]{32})`", text)]
     for seq, taken in ((0, identity), (1, None)):
         name = f"seq proof of seq {seq}"
         data = bytes.fromhex(values[name])

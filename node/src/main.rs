@@ -121,7 +121,7 @@ fn main() -> ExitCode {
         Command::Wallet(wallet) => with_logging(log, || wallet.run()),
         Command::Receipt(receipt) => with_logging(log, || receipt.run()),
         Command::RpcDoc => {
-            print!("{}", smt_node::reference::rpc::markdown());
+            print!("{}", smt_node::reference::rpc::pages().into_iter().map(|page| page.1).collect::<String>());
             ExitCode::SUCCESS
         }
     }

@@ -4,11 +4,11 @@
 //! Codes are those of JSON-RPC 2.0 if it has one. The others are those of EIP-1474: −32000 invalid input, −32001 not
 //! found, −32002 unavailable, −32003 rejected, −32004 not supported, −32005 limit exceeded.
 
-use crate::describe::{Describe, TypeDoc, Types, join_doc, reference};
 use crate::stage::Stage;
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use serde_json::{Value, json};
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::fmt;
 
@@ -43,8 +43,8 @@ macro_rules! kinds {
 
             /// What it means and what to do.
             #[must_use]
-            pub fn meaning(self) -> String {
-                match self { $(ErrorKind::$variant => join_doc(&[$($doc),*]),)* }
+            pub fn meaning(self) -> &'static str {
+                match self { $(ErrorKind::$variant => concat!($($doc),*),)* }.trim_start()
             }
 
             /// The kind with this name.
@@ -71,7 +71,7 @@ kinds! {
     InvalidParams = "invalid_params", -32602, false;
     /// The request is too long.
     BodyTooLarge = "body_too_large", -32005, false;
-    /// The reply would be too long: ask for less.
+    /// The reply would be too long, so request less.
     ResponseTooLarge = "response_too_large", -32005, false;
     /// The batch has too many calls.
     BatchTooLarge = "batch_too_large", -32005, false;
@@ -91,13 +91,13 @@ kinds! {
     BadEncoding = "bad_encoding", -32000, false;
     /// The signature of the payer or caller is invalid.
     BadSignature = "bad_signature", -32000, false;
-    /// The key of the payer or caller has small order: anybody could sign for it.
+    /// The key of the payer or caller has small order, so anyone could sign for it.
     WeakKey = "weak_key", -32000, false;
     /// Another payment of this payer has used this seq; the message names it. (Sending the same payment again is no
     /// error: the answer is its stage.) For an operation: another one of this caller at this object.
     SeqUsed = "seq_used", -32003, false;
     /// Another payment of this payer is locked at this seq, but not applied yet; the message names it. Send that one
-    /// again. Never sign a second payment with the same seq. For an operation: another one of this caller waits there.
+    /// again. Never sign a second payment with the same seq. For an operation: another one of this caller is pending at this seq.
     SeqConflict = "seq_conflict", -32003, false;
     /// The seq is too far ahead of the next one of the payer, or of the caller at this object.
     SeqTooHigh = "seq_too_high", -32003, true;
@@ -115,7 +115,7 @@ kinds! {
     /// This node does not know the payment.
     UnknownTransaction = "unknown_transaction", -32001, false;
     /// The node no longer has the data, or never had it: it keeps only recent epochs, or has fetched its state from
-    /// others. `data.details.first_epoch` is the first complete epoch. Ask a node that keeps everything. For a
+    /// others. `data.details.first_epoch` is the first complete epoch. Query a node that keeps its full history. For a
     /// submitted payment: its seq is used, but the node does not know by which payment. It may have been this one, so
     /// do not sign it again.
     Pruned = "pruned", -32001, false;
@@ -127,36 +127,36 @@ kinds! {
     UnknownOperation = "unknown_operation", -32001, false;
     /// The signed operation has more bytes than are allowed.
     OperationTooLong = "operation_too_long", -32000, false;
-    /// The object's program has refused the operation. `data.details.refusal` is the program's own word for the reason. The operation has used its
-    /// seq and changed nothing, as with the next six.
+    /// The object's program has refused the operation. `data.details.refusal` is the program's own code for the reason. The operation has used its
+    /// seq and changed nothing, as with the next six kinds.
     Refused = "refused", -32003, false;
     /// The object's program has no such method.
     NoSuchMethod = "no_such_method", -32003, false;
-    /// The arguments are not those of the method.
+    /// The arguments do not match the method's parameters.
     InvalidArguments = "invalid_arguments", -32003, false;
-    /// The operation needs more fuel than it brings.
+    /// The operation ran out of fuel.
     OutOfFuel = "out_of_fuel", -32003, false;
-    /// The program has panicked; the message says where.
+    /// The program has panicked; the message gives the location.
     Panicked = "panicked", -32003, false;
-    /// The engine has stopped the program, because of too deep a recursion, for instance.
+    /// The engine has stopped the program, for example because it recursed too deeply.
     Trapped = "trapped", -32003, false;
-    /// The object is being upgraded. Sign the operation anew in a moment, with the next seq.
+    /// The object is being upgraded. Wait a moment, then sign the operation again with the next seq.
     Upgrading = "upgrading", -32003, false;
     /// The program was not published in this shard.
     UnknownProgram = "unknown_program", -32001, false;
-    /// This node is [behind its shard](#how-new-an-answer-is), or has not run the operation that the read names in `after`. Ask another one, or
-    /// ask again.
+    /// This node is [behind its shard](rpc.md#how-new-an-answer-is), or has not run the operation that the read names in `after`. Try another node, or
+    /// retry.
     Behind = "behind", -32002, true;
     /// This network has no such shard.
     UnknownShard = "unknown_shard", -32001, false;
-    /// It does not exist yet, such as the receipt of a payment that is not final, or the cut of a future epoch.
+    /// The requested item does not exist yet, such as the receipt of a payment that is not final, or the cut of a future epoch.
     NotYet = "not_yet", -32002, true;
     /// Too few replicas of the shard answer for a quorum, or this one accepts no payments now. The payment may still be
     /// processed. Sending the same bytes again, here or to another replica, is safe.
     ShardUnavailable = "shard_unavailable", -32002, true;
-    /// The node has too much waiting work; the message names the limit. It has not kept the payment.
+    /// The node has too much work queued; the message names the limit. It has not kept the payment.
     Overloaded = "overloaded", -32005, true;
-    /// The node has abandoned the payment before it was certified, or the operation before it was ordered. Send the same bytes again.
+    /// The node stopped retrying before the payment was certified or the operation was ordered. It may still go through, so resubmit the same bytes.
     Expired = "expired", -32003, true;
     /// The payment has not reached the wanted stage in time. `data.stage` is the stage it has reached. The payment
     /// continues.
@@ -165,7 +165,7 @@ kinds! {
     SlotVoid = "void", -32003, false;
     /// The amount is too large for the faucet, or the calls are too frequent.
     FaucetLimit = "faucet_limit", -32005, true;
-    /// This node does not offer it, such as a faucet, or subscriptions over plain HTTP.
+    /// This node does not offer the feature, such as a faucet, or subscriptions over plain HTTP.
     NotAvailable = "not_available", -32004, false;
     /// An internal error of the node. Its log has the same message with more details.
     Internal = "internal", -32603, true;
@@ -276,47 +276,34 @@ impl<'de> Deserialize<'de> for RpcError {
     }
 }
 
-impl Describe for RpcError {
-    fn label() -> String {
+impl JsonSchema for RpcError {
+    fn schema_name() -> Cow<'static, str> {
         "Error".into()
     }
-    fn schema() -> Value {
-        reference("Error")
-    }
-    fn example() -> Value {
-        json!({
-            "code": ErrorKind::NotYet.code(),
-            "message": "the payment is certified, not yet final",
-            "data": { "kind": ErrorKind::NotYet.word(), "retryable": true, "stage": Stage::Certified.word() },
-        })
-    }
-    fn collect(into: &mut Types) {
+
+    fn json_schema(generator: &mut SchemaGenerator) -> Schema {
         let words: Vec<_> = ErrorKind::ALL.iter().map(|kind| kind.word()).collect();
-        into.entry("Error").or_insert_with(|| TypeDoc {
-            doc: "An error object, as in the `error` of a JSON-RPC reply.".into(),
-            fields: Vec::new(),
-            words: Vec::new(),
-            schema: json!({
-                "type": "object",
-                "description": "An error object, as in the `error` of a JSON-RPC reply.",
-                "properties": {
-                    "code": { "type": "integer" },
-                    "message": { "type": "string", "description": "For people, with the relevant values." },
-                    "data": {
-                        "type": "object",
-                        "properties": {
-                            "kind": { "type": "string", "enum": words },
-                            "retryable": { "type": "boolean" },
-                            "stage": Stage::schema(),
-                            "details": { "type": "object", "additionalProperties": { "type": "string" } },
-                        },
-                        "required": ["kind", "retryable"],
+        let example = RpcError::new(ErrorKind::NotYet, "the payment is certified, not yet final");
+        json_schema!({
+            "type": "object",
+            "description": "An error object, as in the `error` of a JSON-RPC reply.",
+            "properties": {
+                "code": { "type": "integer" },
+                "message": { "type": "string", "description": "For people, with the relevant values." },
+                "data": {
+                    "type": "object",
+                    "properties": {
+                        "kind": { "type": "string", "enum": words },
+                        "retryable": { "type": "boolean" },
+                        "stage": generator.subschema_for::<Stage>(),
+                        "details": { "type": "object", "additionalProperties": { "type": "string" } },
                     },
+                    "required": ["kind", "retryable"],
                 },
-                "required": ["code", "message", "data"],
-            }),
-        });
-        Stage::collect(into);
+            },
+            "required": ["code", "message", "data"],
+            "examples": [example.at_stage(Stage::Certified)],
+        })
     }
 }
 
@@ -324,6 +311,7 @@ impl Describe for RpcError {
 mod tests {
     #![allow(clippy::unwrap_used, reason = "tests")]
     use super::*;
+    use serde_json::json;
     use std::collections::BTreeSet;
 
     #[test]

@@ -1,4 +1,4 @@
-//! The worked example of `RPC.md`, computed from fixed seeds by the code that the node runs.
+//! The worked example of `docs/reference/formats.md`, computed from fixed seeds by the code that the node runs.
 
 use smt_ledger::history::{Entry, Fate, SeqProof, Transactions, commitment};
 use smt_ledger::objects::{MAX_FUEL, built_in};

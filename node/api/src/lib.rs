@@ -5,7 +5,7 @@
 //!
 //! | module | purpose |
 //! | --- | --- |
-//! | [`schema`], [`wire`], [`describe`] | requests and replies, their basic types, and how types describe themselves |
+//! | [`schema`], [`wire`], [`describe`] | requests and replies, their basic types, and their JSON schemas |
 //! | [`error`] | the table of error kinds |
 //! | [`methods`], [`backend`] | the methods, and the trait by which a node implements them |
 //! | [`check`], [`convert`] | check requests and convert them to the network's types |

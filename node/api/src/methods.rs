@@ -1,14 +1,13 @@
 //! The table of all methods. Everything that lists methods is derived from `for_each_method!`.
 //!
-//! A new method takes a row here, its request and reply in `schema.rs`, and its answer in `serve/backend.rs`; then renew `RPC.md`. A method
-//! that is forwarded to the shard it is about has two functions there: one of the back end, which forwards, and one of `Local` with the same
-//! name, which answers.
+//! `ARCHITECTURE.md` has the recipe for a new method.
 
 use super::error::ErrorKind::*;
 use crate::check::Check;
-use crate::describe::{Describe, Types};
+use crate::describe::{Describe as _, names};
 use crate::error::ErrorKind;
 use crate::schema;
+use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::de::{DeserializeOwned, IgnoredAny, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
@@ -75,9 +74,9 @@ pub trait MethodDef {
     /// What it needs of its shard's state.
     const NEEDS: Needs;
     /// Request.
-    type Params: Describe + Check + Serialize + DeserializeOwned + Send;
+    type Params: JsonSchema + Check + Serialize + DeserializeOwned + Send;
     /// Reply.
-    type Reply: Describe + Serialize + DeserializeOwned + Send;
+    type Reply: JsonSchema + Serialize + DeserializeOwned + Send;
 }
 
 /// A row of the table, for documents and the rate limit.
@@ -110,30 +109,17 @@ pub struct MethodRow {
 /// A type in a row.
 #[derive(Clone, Copy, Debug)]
 pub struct TypeRow {
-    /// Name in documents.
-    pub label: fn() -> String,
-    /// JSON schema.
-    pub schema: fn() -> Value,
+    /// Its JSON schema. The named types that it uses are added to the generator.
+    pub schema: fn(&mut SchemaGenerator) -> Schema,
     /// An example value.
     pub example: fn() -> Value,
-    /// Fields.
-    pub fields: fn() -> Vec<crate::describe::FieldDoc>,
-    /// Adds the named types it contains.
-    pub collect: fn(&mut Types),
-    /// Whether a JSON value can be decoded, for tests of the examples.
-    pub decodes: fn(Value) -> Result<(), String>,
+    /// The names of its fields, in order.
+    pub fields: fn() -> &'static [&'static str],
 }
 
 impl TypeRow {
-    const fn of<T: Describe + DeserializeOwned>() -> TypeRow {
-        TypeRow {
-            label: T::label,
-            schema: T::schema,
-            example: T::example,
-            fields: T::fields,
-            collect: T::collect,
-            decodes: |value| serde_json::from_value::<T>(value).map(drop).map_err(|error| error.to_string()),
-        }
+    const fn of<T: JsonSchema + DeserializeOwned>() -> TypeRow {
+        TypeRow { schema: SchemaGenerator::subschema_for::<T>, example: T::example, fields: names::<T> }
     }
 }
 
@@ -208,7 +194,7 @@ macro_rules! for_each_method {
                 "smt_getTransactions", GetTransactions, get_transactions, Never, Present,
                     schema::ByIds => schema::Transactions,
                     Read, 1, Some("ids"), &[ShardUnavailable],
-                    "Many payments and the stages they have reached. The node answers only from its own shard, so ask a replica \
+                    "Many payments and the stages they have reached. The node answers only from its own shard, so query a replica \
              of the payers' shard.";
                 "smt_getReceipt", GetReceipt, get_receipt, Followers, Past,
                     schema::ById => schema::ReceiptReply,
@@ -227,21 +213,21 @@ macro_rules! for_each_method {
                 "smt_getOperation", GetOperation, get_operation, Followers, Past,
                     schema::OperationQuery => schema::OperationRecord,
                     Read, 2, None, &[BadAddress, WrongPrefix, NoObjects, UnknownObject, UnknownOperation, ShardUnavailable],
-                    "An operation that has run, and what came of it.";
+                    "An operation that has run, with its outcome.";
                 "smt_getOperations", GetOperations, get_operations, Followers, Present,
                     schema::OperationsQuery => schema::Operations,
                     Read, 10, None, &[BadAddress, WrongPrefix, NoObjects, UnknownObject, Pruned, ShardUnavailable],
-                    "The operations of a shared object in order, in pages. A page may be short or empty although more follow: the node looks through \
+                    "The operations of a shared object in order, in pages. A page may be short or empty although more follow, because the node scans \
              a limited part of the log per call. The end is reached when `next` is the `from` of the call.";
                 "smt_readObject", ReadObject, read_object, Followers, Present,
                     schema::ReadObject => schema::ObjectAnswer,
                     Read, 5, None, &[BadAddress, WrongPrefix, NoObjects, UnknownObject, Refused, NoSuchMethod, InvalidArguments, OutOfFuel, Panicked, Trapped,
                                      Expired, ShardUnavailable],
-                    "Calls a method of a shared object that only reads. It needs no key and takes no place in the log.";
+                    "Calls a method of a shared object that only reads. It needs no key and is not recorded in the log.";
                 "smt_getObject", GetObject, get_object, Followers, Present,
                     schema::ObjectQuery => schema::ObjectInfo,
                     Read, 2, None, &[BadAddress, WrongPrefix, NoObjects, UnknownObject, ShardUnavailable],
-                    "What a shared object offers, and who owns it.";
+                    "A shared object's interface and owner.";
                 "smt_getProgram", GetProgram, get_program, Followers, Past,
                     schema::ProgramQuery => schema::ProgramReply,
                     Read, 10, None, &[NoObjects, UnknownProgram, ShardUnavailable],
@@ -253,7 +239,7 @@ macro_rules! for_each_method {
                 "smt_replayOperation", ReplayOperation, replay_operation, Followers, Past,
                     schema::ReplayQuery => schema::Replayed,
                     Read, 50, None, &[BadAddress, WrongPrefix, NoObjects, UnknownObject, UnknownOperation, Pruned, ShardUnavailable],
-                    "Runs an operation of the last minutes again, and shows what it has read and changed.";
+                    "Replays an operation from the last few minutes, and returns the entries that it read and changed.";
                 "smt_getCaller", GetCaller, get_caller, Followers, Present,
                     schema::CallerQuery => schema::CallerReply,
                     Read, 1, None, &[BadAddress, WrongPrefix, WeakKey, NoObjects, UnknownObject, ShardUnavailable],
@@ -270,7 +256,7 @@ macro_rules! for_each_method {
                 "smt_getSeqProof", GetSeqProof, get_seq_proof, Replicas, Past,
                     schema::ById => schema::SeqProof,
                     Read, 20, None, &[UnknownTransaction, Pruned, NotYet, ShardUnavailable],
-                    "Proves what took the seq of a payment (the payment itself, another one, or nothing) with the newest certified header \
+                    "Proves what consumed the seq of a payment (the payment itself, another one, or nothing) with the newest certified header \
              of the payer's shard. A wallet signs a payment again only if this proves that the first one will never be applied.";
                 "smt_getLink", GetLink, get_link, Followers, Past,
                     schema::LinkQuery => schema::Link,
@@ -284,12 +270,12 @@ macro_rules! for_each_method {
                 "smt_getHandOvers", GetHandOvers, get_hand_overs, Followers, Nothing,
                     schema::HandOversQuery => schema::HandOvers,
                     Read, 2, None, &[UnknownShard],
-                    "The changes of a shard's committee since genesis. They can be verified offline, and show which keys sign now.";
+                    "The changes of a shard's committee since genesis. They can be verified offline, and establish the committee's current keys.";
                 "smt_getGlobalCut", GetGlobalCut, get_global_cut, Followers, Present,
                     schema::GlobalCutQuery => schema::GlobalCut,
                     Read, 5, None, &[NotYet, UnknownShard, InvalidParams, ShardUnavailable],
                     "The state of the whole network, or of a triangle of shards, in one round of about a second: its root, its parts, and its \
-             totals, which show that no money has appeared or vanished.";
+             totals, which confirm that no money has appeared or vanished.";
                 "smt_getGlobalProof", GetGlobalProof, get_global_proof, Never, Nothing,
                     schema::GlobalProofQuery => schema::GlobalProof,
                     Read, 1, None, &[NotYet, NotAvailable],
@@ -318,7 +304,7 @@ macro_rules! for_each_method {
                 "smt_getReplica", GetReplica, get_replica, Never, Nothing,
                     schema::ReplicaQuery => schema::NodeInfo,
                     Read, 2, None, &[UnknownShard, ShardUnavailable],
-                    "What another replica answers to `smt_nodeInfo`. A node of a network with more than 27 replicas reaches only its own committee \
+                    "Fetches `smt_nodeInfo` from another replica. A node of a network with more than 27 replicas reaches only its own committee \
              and the replicas of its own index in other shards.";
                 "smt_nodeInfo", GetNodeInfo, node_info, Followers, Nothing,
                     schema::Empty => schema::NodeInfo,
@@ -418,6 +404,17 @@ macro_rules! define {
                 reply: TypeRow::of::<$sreply>(),
             },)*
         ];
+
+        /// Whether `params` and `reply` decode as the types of the method `name`.
+        #[inline] // Only tests call it, so the decoders are compiled only there.
+        #[must_use]
+        pub fn decodes(name: &str, params: &Value, reply: &Value) -> bool {
+            match name {
+                $($name => <$params>::deserialize(params).is_ok() && <$reply>::deserialize(reply).is_ok(),)*
+                $($sname => <$sparams>::deserialize(params).is_ok() && <$sreply>::deserialize(reply).is_ok(),)*
+                _ => false,
+            }
+        }
     };
 }
 for_each_method!(define);
@@ -483,8 +480,7 @@ mod tests {
     #[test]
     fn every_example_decodes_as_its_type() {
         for row in METHODS {
-            (row.params.decodes)((row.params.example)()).unwrap();
-            (row.reply.decodes)((row.reply.example)()).unwrap();
+            assert!(decodes(row.name, &(row.params.example)(), &(row.reply.example)()), "{}", row.name);
         }
     }
 

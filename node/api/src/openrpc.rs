@@ -1,43 +1,32 @@
 //! The interface as an OpenRPC document, for `rpc.discover` and `GET /openrpc.json`.
 
-use crate::describe::{Describe, Types};
-use crate::error::RpcError;
+use crate::describe::{self, referenced, required, tidy};
 use crate::methods::{COMMON_ERRORS, METHODS, MethodRow};
 use crate::schema::{Notification, OPENRPC_VERSION};
+use schemars::SchemaGenerator;
 use serde_json::{Value, json};
 use std::sync::OnceLock;
 
 /// Version of this interface. It changes when a method or field changes its meaning.
 pub const API_VERSION: &str = "3.3.0";
 
-/// All named types that the table uses.
-#[must_use]
-pub fn types() -> Types {
-    let mut types = Types::new();
-    for row in METHODS {
-        (row.params.collect)(&mut types);
-        (row.reply.collect)(&mut types);
-    }
-    Notification::collect(&mut types);
-    RpcError::collect(&mut types);
-    types
-}
-
 /// The document.
 #[must_use]
 pub fn document() -> Value {
-    let types = types();
-    let schemas: serde_json::Map<String, Value> =
-        types.iter().map(|(name, doc)| ((*name).to_owned(), doc.schema.clone())).collect();
+    let mut generator = describe::generator();
+    let methods: Vec<Value> = METHODS.iter().map(|row| method(row, &mut generator)).collect();
+    generator.subschema_for::<Notification>();
+    let schemas: Value =
+        generator.take_definitions(false).into_iter().map(|(name, schema)| (name, tidy(schema))).collect();
     json!({
         "openrpc": OPENRPC_VERSION,
         "info": {
             "title": "smt-node JSON-RPC",
-            "description": "Payments and queries of a sharded ledger. RPC.md describes byte layouts and signing.",
+            "description": "Payments and queries of a sharded ledger. docs/reference/formats.md describes byte layouts and signing.",
             "version": API_VERSION,
             "license": { "name": "MIT OR Apache-2.0" },
         },
-        "methods": METHODS.iter().map(|row| method(row, &types)).collect::<Vec<_>>(),
+        "methods": methods,
         "components": { "schemas": schemas },
     })
 }
@@ -49,20 +38,16 @@ pub fn text() -> &'static str {
     TEXT.get_or_init(|| document().to_string())
 }
 
-fn method(row: &MethodRow, types: &Types) -> Value {
-    let label = (row.params.label)();
-    let properties = types.get(label.as_str()).map(|doc| &doc.schema).and_then(|schema| schema.get("properties"));
-    let params: Vec<Value> = (row.params.fields)()
-        .into_iter()
-        .map(|field| {
-            json!({
-                "name": field.name,
-                "description": field.doc,
-                "required": !field.optional,
-                "schema": properties.and_then(|all| all.get(field.name)).cloned().unwrap_or_else(|| json!({})),
-            })
-        })
-        .collect();
+fn method(row: &MethodRow, generator: &mut SchemaGenerator) -> Value {
+    let (request, reply) = ((row.params.schema)(generator).to_value(), (row.reply.schema)(generator).to_value());
+    let request = referenced(&request).and_then(|name| generator.definitions().get(name));
+    let request = request.cloned().map(tidy).unwrap_or_default();
+    let param = |name: &&str| {
+        let schema = request.get("properties").and_then(|fields| fields.get(name));
+        let description = schema.and_then(|schema| schema.get("description"));
+        json!({ "name": name, "description": description, "required": required(&request).contains(name), "schema": schema })
+    };
+    let params: Vec<Value> = (row.params.fields)().iter().map(param).collect();
     let errors: Vec<Value> = row
         .errors
         .iter()
@@ -80,7 +65,7 @@ fn method(row: &MethodRow, types: &Types) -> Value {
         "summary": row.summary,
         "paramStructure": "by-name",
         "params": params,
-        "result": { "name": (row.reply.label)(), "schema": (row.reply.schema)() },
+        "result": { "name": describe::label(&reply), "schema": reply },
         "errors": errors,
         "x-permission": row.permission.word(),
         "x-cost": row.cost,

@@ -1,6 +1,7 @@
 //! The JSON interface as Rust types: requests and replies of all methods.
 //!
-//! The field comments appear in `RPC.md` and `rpc.discover`. Requests refuse unknown fields; replies may have them.
+//! The field comments appear in the reference of the book and in `rpc.discover`. Requests refuse unknown fields. Replies ignore them, so
+//! that an older client can read a newer server.
 //! 64-bit numbers are decimal strings ([`Decimal`]), bytes are hex ([`HexBytes`], [`Hex32`]).
 
 mod admin;
@@ -24,81 +25,107 @@ pub use objects::{
 };
 pub use seats::{Change, OwnApproval, Seat, SeatCandidate, Seats};
 
-use crate::describe::{Describe, Types, dto, words};
+use crate::describe::{inline_schema, names};
 use crate::error::RpcError;
 pub use crate::stage::{STAGES_FOLLOWED, Stage};
 use crate::wire::{AddressText, Decimal, Hex32, HexBytes, ShardWord};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::Value;
 
-words! {
-    /// The stage that a submission waits for.
-    WaitFor {
-        /// Answer at once.
-        Received = "received",
-        /// Wait until a quorum has voted for it.
-        Certified = "certified",
-        /// Wait until it is irrevocable.
-        Final = "final",
-        /// Wait for the epoch cut of the payer's shard that has it.
-        Snapshotted = "snapshotted",
-        /// Wait until the payee can spend it.
-        Credited = "credited",
-    }
+/// The stage that a submission waits for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum WaitFor {
+    /// Answer at once.
+    Received,
+    /// Wait until a quorum has voted for it.
+    Certified,
+    /// Wait until it is irrevocable.
+    Final,
+    /// Wait for the epoch cut of the payer's shard that has it.
+    Snapshotted,
+    /// Wait until the payee can spend it.
+    Credited,
 }
 
-words! {
-    /// An account's side of a payment.
-    Direction {
-        /// The account is the payer.
-        Out = "out",
-        /// The account is the payee.
-        In = "in",
-    }
+/// Whether an account sent or received a payment.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Direction {
+    /// The account is the payer.
+    Out,
+    /// The account is the payee.
+    In,
 }
 
-words! {
-    /// What to subscribe to.
-    Topic {
-        /// Each decided epoch cut of each shard, in order per shard. With `from`, starts with earlier ones.
-        Epochs = "epochs",
-        /// Each stage of one payment in order, including those already reached. Needs `id`. Ends (`finished`) at
-        /// `credited`, `rejected`, `void` and `expired`.
-        Transaction = "transaction",
-        /// Each change of one account. Needs `address`. The account need not exist yet.
-        Account = "account",
-        /// Payments of the node's shard that reach one of `stages` at this node, many per event. `credited` reports
-        /// payments from other shards to accounts of this one; `expired` and `rejected` those that this node had
-        /// accepted.
-        Stages = "stages",
-        /// Each operation on one shared object that has run, in order and without omissions. Needs `address`. With `from`, starts with earlier ones.
-        /// Ends (`finished`) if operations from there on were deleted.
-        Object = "object",
-        /// The answer of a method of a shared object that only reads: at once, and whenever it changes. Needs `address`, `method` and `arguments`.
-        /// Answers in between may be left out, the newest never is.
-        Answer = "answer",
-    }
+/// What to subscribe to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Topic {
+    /// Each decided epoch cut of each shard, in order per shard. With `from`, starts with earlier ones.
+    Epochs,
+    /// Each stage of one payment in order, including those already reached. Needs `id`. Ends (`finished`) at
+    /// `credited`, `rejected`, `void` and `expired`.
+    Transaction,
+    /// Each change of one account. Needs `address`. The account need not exist yet.
+    Account,
+    /// Payments of the node's shard that reach one of `stages` at this node, many per event. `credited` reports
+    /// payments from other shards to accounts of this one; `expired` and `rejected` those that this node had
+    /// accepted.
+    Stages,
+    /// Each operation on one shared object that has run, in order and without omissions. Needs `address`. With `from`, starts with earlier ones.
+    /// Ends (`finished`) if operations from there on were deleted.
+    Object,
+    /// The answer of a method of a shared object that only reads: at once, and whenever it changes. Needs `address`, `method` and `arguments`.
+    /// Answers in between may be left out, the newest never is.
+    Answer,
 }
 
-words! {
-    /// Whether the node does its work.
-    Readiness {
-        /// It accepts payments and queries.
-        Ready = "ready",
-        /// It is catching up with its shard, after a start or an outage.
-        CatchingUp = "catching_up",
-        /// Too few replicas of its shard answer.
-        NoQuorum = "no_quorum",
-        /// Reports had two payments for the same slot: the shard has stopped its cuts.
-        Forked = "forked",
-        /// It works, but badly or not for long: a full disk, a wrong clock, or a shard without progress.
-        Impaired = "impaired",
-        /// The store has failed, or the state root is wrong. The replica does not sign.
-        Stopped = "stopped",
-        /// It is shutting down.
-        Stopping = "stopping",
-    }
+/// Whether the node is ready to serve clients.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Readiness {
+    /// It accepts payments and queries.
+    Ready,
+    /// It is catching up with its shard, after a start or an outage.
+    CatchingUp,
+    /// Too few replicas of its shard answer.
+    NoQuorum,
+    /// The shard has stopped making cuts, because its replicas reported two payments for the same slot.
+    Forked,
+    /// It runs, but is degraded or about to fail because of a full disk, a wrong clock, or a shard that makes no progress.
+    Impaired,
+    /// The store has failed, or the state root is wrong. The replica does not sign.
+    Stopped,
+    /// It is shutting down.
+    Stopping,
 }
+
+impl Readiness {
+    /// All values, in order.
+    pub const ALL: &[Self] =
+        &[Self::Ready, Self::CatchingUp, Self::NoQuorum, Self::Forked, Self::Impaired, Self::Stopped, Self::Stopping];
+}
+
+macro_rules! display_as_in_json {
+    ($($name:ty),*) => {$(
+        impl $name {
+            /// The value in JSON.
+            #[must_use]
+            pub fn word(self) -> &'static str {
+                names::<Self>().get(self as usize).copied().unwrap_or_default()
+            }
+        }
+
+        impl std::fmt::Display for $name {
+            fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+                f.write_str(self.word())
+            }
+        }
+    )*};
+}
+display_as_in_json!(Direction, Origin, Readiness, Stage, Topic, WaitFor);
 
 // ---- payments -------------------------------------------------------------------------------------------------------
 
@@ -111,61 +138,63 @@ pub const PAYMENTS_PER_CALL_MAX: usize = 1_024;
 /// Maximum number of entries per page of history; also the default.
 pub const HISTORY_LIMIT_MAX: u32 = 100;
 
-dto! {
-    /// Request of `smt_submitTransaction`.
-    checked SubmitTransaction {
-        /// The canonical bytes of the signed payment.
-        payment: HexBytes,
-    } optional {
-        /// The stage to wait for. Default `final`.
-        wait: WaitFor,
-        /// How long to wait, in milliseconds, at most 60000. Default 5000. After that, the error is `timeout` with the
-        /// stage reached; the payment continues.
-        timeout_ms: u32,
-    }
+/// Request of `smt_submitTransaction`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct SubmitTransaction {
+    /// The canonical bytes of the signed payment.
+    pub payment: HexBytes,
+    /// The stage to wait for. Default `final`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub wait: Option<WaitFor>,
+    /// How long to wait, in milliseconds, at most 60000. Default 5000. After that, the error is `timeout` with the
+    /// stage reached; the payment continues.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub timeout_ms: Option<u32>,
 }
 
-dto! {
-    /// A submitted payment.
-    reply Submitted {
-        /// Id of the payment.
-        id: Hex32,
-        /// The stage it has reached.
-        stage: Stage,
-        /// Home shard of the payer.
-        shard: ShardWord,
-    } optional {
-        /// Epoch of the cut that has the payment or, before that cut, of the latest cut that can have it, as in the
-        /// receipt. From `final` on, if the call waits for that.
-        epoch: Decimal<u64>,
-        /// The canonical receipt. From `final` on, if the call waits for that. `smt_getReceipt` returns it too. Once the
-        /// hand-overs in the receipts of one call exceed 2 MiB, further receipts are left out.
-        receipt: HexBytes,
-    }
+/// A submitted payment.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Submitted {
+    /// Id of the payment.
+    pub id: Hex32,
+    /// The stage it has reached.
+    pub stage: Stage,
+    /// Home shard of the payer.
+    pub shard: ShardWord,
+    /// Epoch of the cut that has the payment or, before that cut, of the latest cut that can have it, as in the
+    /// receipt. From `final` on, if the call waits for that.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub epoch: Option<Decimal<u64>>,
+    /// The canonical receipt. From `final` on, if the call waits for that. `smt_getReceipt` returns it too. Once the
+    /// hand-overs in the receipts of one call exceed 2 MiB, further receipts are left out.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub receipt: Option<HexBytes>,
 }
 
-dto! {
-    /// Request of `smt_submitTransactions`.
-    checked SubmitTransactions {
-        /// Canonical bytes of 1 to 1024 signed payments. Payments of one payer must be in seq order.
-        payments: Vec<HexBytes>,
-    } optional {
-        /// The stage to wait for, for each payment. Default `final`.
-        wait: WaitFor,
-        /// How long to wait in all, in milliseconds, at most 60000. Default 5000.
-        timeout_ms: u32,
-    }
+/// Request of `smt_submitTransactions`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct SubmitTransactions {
+    /// Canonical bytes of 1 to 1024 signed payments. Payments of one payer must be in seq order.
+    pub payments: Vec<HexBytes>,
+    /// The stage to wait for, for each payment. Default `final`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub wait: Option<WaitFor>,
+    /// How long to wait in all, in milliseconds, at most 60000. Default 5000.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub timeout_ms: Option<u32>,
 }
 
-dto! {
-    /// Result of one payment of `smt_submitTransactions`: exactly one of the two fields is present.
-    reply SubmitOutcome {
-    } optional {
-        /// If the payment has reached the wanted stage.
-        result: Submitted,
-        /// If it has not.
-        error: RpcError,
-    }
+/// Result of one payment of `smt_submitTransactions`: exactly one of the two fields is present.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct SubmitOutcome {
+    /// If the payment has reached the wanted stage.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub result: Option<Submitted>,
+    /// If it has not.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub error: Option<RpcError>,
 }
 
 impl From<Result<Submitted, RpcError>> for SubmitOutcome {
@@ -189,674 +218,669 @@ impl SubmitOutcome {
     }
 }
 
-dto! {
-    /// Reply of `smt_submitTransactions`.
-    reply SubmittedAll {
-        /// One result per payment, in the order of the request.
-        outcomes: Vec<SubmitOutcome>,
-    }
+/// Reply of `smt_submitTransactions`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct SubmittedAll {
+    /// One result per payment, in the order of the request.
+    pub outcomes: Vec<SubmitOutcome>,
 }
 
-dto! {
-    /// Request of `smt_faucet`.
-    checked Faucet {
-        /// The payee.
-        address: AddressText,
-    } optional {
-        /// Base units. The default and the maximum are in `smt_nodeInfo`.
-        amount: Decimal<u64>,
-        /// The stage to wait for. Default `final`.
-        wait: WaitFor,
-        /// How long to wait, in milliseconds, at most 60000. Default 5000.
-        timeout_ms: u32,
-    }
+/// Request of `smt_faucet`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Faucet {
+    /// The payee.
+    pub address: AddressText,
+    /// Base units. The default and the maximum are in `smt_nodeInfo`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub amount: Option<Decimal<u64>>,
+    /// The stage to wait for. Default `final`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub wait: Option<WaitFor>,
+    /// How long to wait, in milliseconds, at most 60000. Default 5000.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub timeout_ms: Option<u32>,
 }
 
-dto! {
-    /// A request about one payment.
-    params ById {
-        /// Id of the payment.
-        id: Hex32,
-    }
+/// A request about one payment.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ById {
+    /// Id of the payment.
+    pub id: Hex32,
 }
 
-dto! {
-    /// The fields of a payment.
-    reply PaymentFields {
-        /// Network number.
-        network: u32,
-        /// Address of the payer.
-        payer: AddressText,
-        /// Public key of the payer.
-        payer_key: Hex32,
-        /// The payer's payment number, from 0.
-        seq: Decimal<u64>,
-        /// Address of the payee.
-        payee: AddressText,
-        /// Base units.
-        amount: Decimal<u64>,
-        /// The memo; may be empty.
-        memo: HexBytes,
-        /// Largest Lamport value known to the wallet; optional.
-        after: Decimal<u64>,
-        /// The payer's signature, 64 bytes.
-        signature: HexBytes,
-    }
+/// The fields of a payment.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct PaymentFields {
+    /// Network number.
+    pub network: u32,
+    /// Address of the payer.
+    pub payer: AddressText,
+    /// Public key of the payer.
+    pub payer_key: Hex32,
+    /// The payer's payment number, from 0.
+    pub seq: Decimal<u64>,
+    /// Address of the payee.
+    pub payee: AddressText,
+    /// Base units.
+    pub amount: Decimal<u64>,
+    /// The memo; may be empty.
+    pub memo: HexBytes,
+    /// Largest Lamport value known to the wallet; optional.
+    pub after: Decimal<u64>,
+    /// The payer's signature, 64 bytes.
+    pub signature: HexBytes,
 }
 
-dto! {
-    /// A payment's position in a batch.
-    reply BatchPosition {
-        /// Digest of the batch header.
-        header: Hex32,
-        /// Replica of the payer's shard that made the batch.
-        gateway: u8,
-        /// The batch's number at its gateway.
-        number: Decimal<u64>,
-        /// Index in the batch, from 0.
-        index: u32,
-    }
+/// A payment's position in a batch.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct BatchPosition {
+    /// Digest of the batch header.
+    pub header: Hex32,
+    /// Replica of the payer's shard that made the batch.
+    pub gateway: u8,
+    /// The batch's number at its gateway.
+    pub number: Decimal<u64>,
+    /// Index in the batch, from 0.
+    pub index: u32,
 }
 
-dto! {
-    /// Reply of `smt_getTransaction`.
-    reply Transaction {
-        /// Id of the payment.
-        id: Hex32,
-        /// The signed payment.
-        payment: PaymentFields,
-        /// The stage it has reached, as known to this node.
-        stage: Stage,
-        /// Home shard of the payer.
-        shard: ShardWord,
-        /// Home shard of the payee.
-        payee_shard: ShardWord,
-    } optional {
-        /// Why it is waiting, rejected, void or expired, as an error kind.
-        reason: String,
-        /// The last known batch with it.
-        batch: BatchPosition,
-        /// Epoch of the cut that has the payment or, before that cut and from `final` on, of the latest cut that can
-        /// have it.
-        epoch: Decimal<u64>,
-        /// Epoch of the cut of the payee's shard that credited it.
-        credited_epoch: Decimal<u64>,
-    }
+/// Reply of `smt_getTransaction`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Transaction {
+    /// Id of the payment.
+    pub id: Hex32,
+    /// The signed payment.
+    pub payment: PaymentFields,
+    /// The stage it has reached, as known to this node.
+    pub stage: Stage,
+    /// Home shard of the payer.
+    pub shard: ShardWord,
+    /// Home shard of the payee.
+    pub payee_shard: ShardWord,
+    /// Why it is waiting, rejected, void or expired, as an error kind.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
+    /// The last known batch with it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub batch: Option<BatchPosition>,
+    /// Epoch of the cut that has the payment or, before that cut and from `final` on, of the latest cut that can
+    /// have it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub epoch: Option<Decimal<u64>>,
+    /// Epoch of the cut of the payee's shard that credited it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub credited_epoch: Option<Decimal<u64>>,
 }
 
-dto! {
-    /// Reply of `smt_getReceipt`.
-    reply ReceiptReply {
-        /// The canonical receipt.
-        receipt: HexBytes,
-    }
+/// Reply of `smt_getReceipt`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct ReceiptReply {
+    /// The canonical receipt.
+    pub receipt: HexBytes,
 }
 
 // ---- accounts -------------------------------------------------------------------------------------------------------
 
-dto! {
-    /// A request about one account.
-    params ByAddress {
-        /// Address of the account.
-        address: AddressText,
-    }
+/// A request about one account.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ByAddress {
+    /// Address of the account.
+    pub address: AddressText,
 }
 
-dto! {
-    /// A payment that is final in the payer's shard, but not spendable yet.
-    reply IncomingPayment {
-        /// Id of the payment.
-        id: Hex32,
-        /// Address of the payer.
-        payer: AddressText,
-        /// Home shard of the payer.
-        shard: ShardWord,
-        /// Base units.
-        amount: Decimal<u64>,
-    } optional {
-        /// Epoch of the cut of the payer's shard that has it.
-        epoch: Decimal<u64>,
-    }
+/// A payment that is final in the payer's shard, but not spendable yet.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct IncomingPayment {
+    /// Id of the payment.
+    pub id: Hex32,
+    /// Address of the payer.
+    pub payer: AddressText,
+    /// Home shard of the payer.
+    pub shard: ShardWord,
+    /// Base units.
+    pub amount: Decimal<u64>,
+    /// Epoch of the cut of the payer's shard that has it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub epoch: Option<Decimal<u64>>,
 }
 
-dto! {
-    /// An account in the newest decided cut of its shard.
-    reply AccountSnapshot {
-        /// Epoch of the cut.
-        epoch: Decimal<u64>,
-        /// Base units; 0 if the cut does not have the account.
-        balance: Decimal<u64>,
-        /// Next seq in this cut.
-        next_seq: Decimal<u64>,
-    }
+/// An account in the newest decided cut of its shard.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct AccountSnapshot {
+    /// Epoch of the cut.
+    pub epoch: Decimal<u64>,
+    /// Base units; 0 if the cut does not have the account.
+    pub balance: Decimal<u64>,
+    /// Next seq in this cut.
+    pub next_seq: Decimal<u64>,
 }
 
-dto! {
-    /// Reply of `smt_getAccount`.
-    reply Account {
-        /// Address of the account.
-        address: AddressText,
-        /// Home shard.
-        shard: ShardWord,
-        /// Spendable balance in base units.
-        balance: Decimal<u64>,
-        /// The seq for its next payment.
-        next_seq: Decimal<u64>,
-        /// Incoming payments that are not spendable yet, at most 100, oldest first.
-        incoming: Vec<IncomingPayment>,
-        /// The account in the newest cut.
-        snapshot: AccountSnapshot,
-        /// Largest Lamport value of this replica. Wallets use it for `after`.
-        lamport: Decimal<u64>,
-    }
+/// Reply of `smt_getAccount`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Account {
+    /// Address of the account.
+    pub address: AddressText,
+    /// Home shard.
+    pub shard: ShardWord,
+    /// Spendable balance in base units.
+    pub balance: Decimal<u64>,
+    /// The seq for its next payment.
+    pub next_seq: Decimal<u64>,
+    /// Incoming payments that are not spendable yet, at most 100, oldest first.
+    pub incoming: Vec<IncomingPayment>,
+    /// The account in the newest cut.
+    pub snapshot: AccountSnapshot,
+    /// Largest Lamport value of this replica. Wallets use it for `after`.
+    pub lamport: Decimal<u64>,
 }
 
-dto! {
-    /// Request of `smt_getAccountHistory`.
-    checked AccountHistory {
-        /// Address of the account.
-        address: AddressText,
-    } optional {
-        /// The `next` of the previous page; absent for the newest page.
-        before: String,
-        /// Number of entries, 1 to 100. Default 100.
-        limit: u32,
-    }
+/// Request of `smt_getAccountHistory`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct AccountHistory {
+    /// Address of the account.
+    pub address: AddressText,
+    /// The `next` of the previous page; absent for the newest page.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub before: Option<String>,
+    /// Number of entries, 1 to 100. Default 100.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub limit: Option<u32>,
 }
 
-dto! {
-    /// One payment of an account.
-    reply HistoryEntry {
-        /// Id of the payment.
-        id: Hex32,
-        /// The account's side.
-        direction: Direction,
-        /// The other account.
-        counterparty: AddressText,
-        /// Base units.
-        amount: Decimal<u64>,
-        /// The payer's seq.
-        seq: Decimal<u64>,
-        /// The stage on the account's side.
-        stage: Stage,
-        /// The memo.
-        memo: HexBytes,
-    } optional {
-        /// True if it returns a payment that an object has not accepted. The memo is then that of the refused payment.
-        returned: bool,
-        /// Epoch of the account's shard that has the payment.
-        epoch: Decimal<u64>,
-    }
+/// One payment of an account.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct HistoryEntry {
+    /// Id of the payment.
+    pub id: Hex32,
+    /// The account's side.
+    pub direction: Direction,
+    /// The other account.
+    pub counterparty: AddressText,
+    /// Base units.
+    pub amount: Decimal<u64>,
+    /// The payer's seq.
+    pub seq: Decimal<u64>,
+    /// The stage on the account's side.
+    pub stage: Stage,
+    /// The memo.
+    pub memo: HexBytes,
+    /// True if it returns a payment that an object has not accepted. The memo is then that of the refused payment.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub returned: Option<bool>,
+    /// Epoch of the account's shard that has the payment.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub epoch: Option<Decimal<u64>>,
 }
 
-dto! {
-    /// Reply of `smt_getAccountHistory`.
-    reply History {
-        /// Newest first.
-        entries: Vec<HistoryEntry>,
-    } optional {
-        /// Cursor of the next page with older payments; absent at the end.
-        next: String,
-        /// The node has no payments from before this epoch; absent if it has all.
-        first_epoch: Decimal<u64>,
-    }
+/// Reply of `smt_getAccountHistory`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct History {
+    /// Newest first.
+    pub entries: Vec<HistoryEntry>,
+    /// Cursor of the next page with older payments; absent at the end.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub next: Option<String>,
+    /// The node has no payments from before this epoch; absent if it has all.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub first_epoch: Option<Decimal<u64>>,
 }
 
 // ---- snapshots, proofs, cuts ----------------------------------------------------------------------------------------
 
-dto! {
-    /// A replica's signatures of a header. Both must be valid.
-    reply HeaderSignature {
-        /// Index of the replica in its committee.
-        replica: u8,
-        /// ed25519 signature, 64 bytes.
-        ed25519: HexBytes,
-        /// EdDSA-Poseidon signature on BabyJubJub, 64 bytes.
-        jub: HexBytes,
-    }
+/// A replica's signatures of a header. Both must be valid.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct HeaderSignature {
+    /// Index of the replica in its committee.
+    pub replica: u8,
+    /// ed25519 signature, 64 bytes.
+    pub ed25519: HexBytes,
+    /// EdDSA-Poseidon signature on BabyJubJub, 64 bytes.
+    pub jub: HexBytes,
 }
 
-dto! {
-    /// Reply of `smt_getProof` and `smt_getObjectProof`: the account or the value, proven with a certified header.
-    reply Proof {
-        /// Address of the account or object.
-        address: AddressText,
-        /// Home shard.
-        shard: ShardWord,
-        /// Epoch of the header.
-        epoch: Decimal<u64>,
-        /// The canonical header.
-        header: HexBytes,
-        /// A quorum of signatures; empty at epoch 0, which the genesis defines.
-        signatures: Vec<HeaderSignature>,
-        /// The canonical trie path from the header's state root to the account or value, or to its absence.
-        proof: HexBytes,
-    } optional {
-        /// The newest global proof with the path from the proven root, some KB: a file for `smt-node light
-        /// verify`. Absent if there is no proof yet, or if this node no longer has the state of the proven cut.
-        light: HexBytes,
-    }
+/// Reply of `smt_getProof` and `smt_getObjectProof`: the account or the value, proven with a certified header.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Proof {
+    /// Address of the account or object.
+    pub address: AddressText,
+    /// Home shard.
+    pub shard: ShardWord,
+    /// Epoch of the header.
+    pub epoch: Decimal<u64>,
+    /// The canonical header.
+    pub header: HexBytes,
+    /// A quorum of signatures; empty at epoch 0, which the genesis defines.
+    pub signatures: Vec<HeaderSignature>,
+    /// The canonical trie path from the header's state root to the account or value, or to its absence.
+    pub proof: HexBytes,
+    /// The newest global proof with the path from the proven root, some KB: a file for `smt-node light
+    /// verify`. Absent if there is no proof yet, or if this node no longer has the state of the proven cut.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub light: Option<HexBytes>,
 }
 
-dto! {
-    /// Reply of `smt_getSeqProof`.
-    reply SeqProof {
-        /// Home shard of the payer.
-        shard: ShardWord,
-        /// Epoch of the header.
-        epoch: Decimal<u64>,
-        /// The canonical header.
-        header: HexBytes,
-        /// A quorum of signatures.
-        signatures: Vec<HeaderSignature>,
-        /// The canonical seq proof, from the header's state root to what took the seq.
-        proof: HexBytes,
-    }
+/// Reply of `smt_getSeqProof`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct SeqProof {
+    /// Home shard of the payer.
+    pub shard: ShardWord,
+    /// Epoch of the header.
+    pub epoch: Decimal<u64>,
+    /// The canonical header.
+    pub header: HexBytes,
+    /// A quorum of signatures.
+    pub signatures: Vec<HeaderSignature>,
+    /// The canonical seq proof, from the header's state root to what consumed the seq.
+    pub proof: HexBytes,
 }
 
-dto! {
-    /// Request of `smt_getSnapshot`.
-    params SnapshotQuery {
-        /// The shard.
-        shard: ShardWord,
-    } optional {
-        /// The epoch; absent for the newest.
-        epoch: Decimal<u64>,
-        /// A round of the hierarchy, for the newest header stamped before it ended. Ignored if `epoch` is given.
-        round: Decimal<u64>,
-    }
+/// Request of `smt_getSnapshot`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct SnapshotQuery {
+    /// The shard.
+    pub shard: ShardWord,
+    /// The epoch; absent for the newest.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub epoch: Option<Decimal<u64>>,
+    /// A round of the hierarchy, for the newest header stamped before it ended. Ignored if `epoch` is given.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub round: Option<Decimal<u64>>,
 }
 
-dto! {
-    /// Reply of `smt_getSnapshot`: a header with its fields, canonical bytes and signatures.
-    reply Snapshot {
-        /// The shard.
-        shard: ShardWord,
-        /// The epoch.
-        epoch: Decimal<u64>,
-        /// BLAKE3 digest of the header.
-        digest: Hex32,
-        /// Digest of the previous epoch's header.
-        predecessor: Hex32,
-        /// State root S.
-        state_root: Hex32,
-        /// Sum of all balances of the shard, in base units.
-        supply: Decimal<u128>,
-        /// Digest of the vector clock V.
-        vector_digest: Hex32,
-        /// Lamport clock L.
-        lamport: Decimal<u64>,
-        /// Dense timestamp D, canonical bytes.
-        time: HexBytes,
-        /// The signing committee: its `element` in `smt_getGenesis`.
-        committee: Hex32,
-        /// The canonical header.
-        header: HexBytes,
-        /// Known signatures, at least a quorum; empty at epoch 0.
-        signatures: Vec<HeaderSignature>,
-    }
+/// Reply of `smt_getSnapshot`: a header with its fields, canonical bytes and signatures.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Snapshot {
+    /// The shard.
+    pub shard: ShardWord,
+    /// The epoch.
+    pub epoch: Decimal<u64>,
+    /// BLAKE3 digest of the header.
+    pub digest: Hex32,
+    /// Digest of the previous epoch's header.
+    pub predecessor: Hex32,
+    /// State root S.
+    pub state_root: Hex32,
+    /// Sum of all balances of the shard, in base units.
+    pub supply: Decimal<u128>,
+    /// Digest of the vector clock V.
+    pub vector_digest: Hex32,
+    /// Lamport clock L.
+    pub lamport: Decimal<u64>,
+    /// Dense timestamp D, canonical bytes.
+    pub time: HexBytes,
+    /// The signing committee: its `element` in `smt_getGenesis`.
+    pub committee: Hex32,
+    /// The canonical header.
+    pub header: HexBytes,
+    /// Known signatures, at least a quorum; empty at epoch 0.
+    pub signatures: Vec<HeaderSignature>,
 }
 
-dto! {
-    /// Request of `smt_getGlobalCut`.
-    params GlobalCutQuery {
-    } optional {
-        /// One of the last 64 rounds; absent for the newest.
-        round: Decimal<u64>,
-        /// A triangle of shards: the beginning of their words, like `0.2`. Absent for the whole network.
-        triangle: ShardWord,
-    }
+/// Request of `smt_getGlobalCut`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct GlobalCutQuery {
+    /// One of the last 64 rounds; absent for the newest.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub round: Option<Decimal<u64>>,
+    /// A triangle of shards: the beginning of their words, like `0.2`. Absent for the whole network.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub triangle: Option<ShardWord>,
 }
 
-dto! {
-    /// The state of a shard or a triangle of shards in a round.
-    reply Part {
-        /// The shard or triangle.
-        triangle: ShardWord,
-        /// The round whose state this is. An earlier one than that of the cut stands in for a triangle that is silent.
-        round: Decimal<u64>,
-        /// Digest of the shard's header, or root over the headers of all its shards.
-        root: Hex32,
-        /// The shard's epoch; of a triangle, the smallest.
-        epoch: Decimal<u64>,
-        /// Sum of all balances in base units.
-        supply: Decimal<u128>,
-        /// Money sent between its shards but not credited yet, in base units.
-        in_flight: Decimal<u128>,
-        /// Money credited between its shards that the cut does not show as sent, because the payer's shard is silent, in base units.
-        early: Decimal<u128>,
-        /// Number of its parts that may have newer headers of that round: silent shards and triangles.
-        open: u32,
-        /// The canonical record.
-        record: HexBytes,
-    }
+/// The state of a shard or a triangle of shards in a round.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Part {
+    /// The shard or triangle.
+    pub triangle: ShardWord,
+    /// The round whose state this is. It is earlier than the cut's round if the triangle is silent.
+    pub round: Decimal<u64>,
+    /// Digest of the shard's header, or root over the headers of all its shards.
+    pub root: Hex32,
+    /// The shard's epoch; of a triangle, the smallest.
+    pub epoch: Decimal<u64>,
+    /// Sum of all balances in base units.
+    pub supply: Decimal<u128>,
+    /// Money sent between its shards but not credited yet, in base units.
+    pub in_flight: Decimal<u128>,
+    /// Money credited between its shards that the cut does not record as sent, because the payer's shard is silent, in base units.
+    pub early: Decimal<u128>,
+    /// Number of its parts that may have newer headers of that round: silent shards and triangles.
+    pub open: u32,
+    /// The canonical record.
+    pub record: HexBytes,
 }
 
-dto! {
-    /// Reply of `smt_getGlobalCut`: each shard's newest header up to the end of a round.
-    reply GlobalCut {
-        /// Number of the round.
-        round: Decimal<u64>,
-        /// Time limit of its headers, microseconds since 1970.
-        end_us: Decimal<u64>,
-        /// Root over the headers. It identifies the cut.
-        root: Hex32,
-        /// Smallest shard epoch in the cut.
-        epoch: Decimal<u64>,
-        /// Sum of all balances in base units. For the whole network, `supply` + `in_flight` - `early` is the genesis supply.
-        supply: Decimal<u128>,
-        /// Money sent but not credited yet, in base units.
-        in_flight: Decimal<u128>,
-        /// Money credited that the cut does not show as sent, because the payer's shard is silent, in base units.
-        early: Decimal<u128>,
-        /// Number of silent shards and triangles, which may have newer headers. If it is 0, all replicas have the same root.
-        open: u32,
-        /// The three triangles or shards that it is made of; none in a network of one shard.
-        parts: Vec<Part>,
-    }
+/// Reply of `smt_getGlobalCut`: each shard's newest header up to the end of a round.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct GlobalCut {
+    /// Number of the round.
+    pub round: Decimal<u64>,
+    /// Time limit of its headers, microseconds since 1970.
+    pub end_us: Decimal<u64>,
+    /// Root over the headers. It identifies the cut.
+    pub root: Hex32,
+    /// Smallest shard epoch in the cut.
+    pub epoch: Decimal<u64>,
+    /// Sum of all balances in base units. For the whole network, `supply` + `in_flight` - `early` is the genesis supply.
+    pub supply: Decimal<u128>,
+    /// Money sent but not credited yet, in base units.
+    pub in_flight: Decimal<u128>,
+    /// Money credited that the cut does not record as sent, because the payer's shard is silent, in base units.
+    pub early: Decimal<u128>,
+    /// Number of silent shards and triangles, which may have newer headers. If it is 0, all replicas have the same root.
+    pub open: u32,
+    /// The three triangles or shards that it is made of; none in a network of one shard.
+    pub parts: Vec<Part>,
 }
 
 // ---- the network and the node ---------------------------------------------------------------------------------------
 
-dto! {
-    /// Evidence that a replica has signed what no honest replica signs.
-    reply EvidenceRecord {
-        /// Id of the record.
-        id: Hex32,
-        /// The kind of misbehaviour.
-        kind: String,
-        /// Shard of the replica.
-        shard: ShardWord,
-        /// Index of the replica in its committee.
-        replica: u8,
-        /// The canonical evidence: the conflicting signed records.
-        record: HexBytes,
-    }
+/// Evidence that a replica has signed what no honest replica signs.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct EvidenceRecord {
+    /// Id of the record.
+    pub id: Hex32,
+    /// The kind of misbehaviour.
+    pub kind: String,
+    /// Shard of the replica.
+    pub shard: ShardWord,
+    /// Index of the replica in its committee.
+    pub replica: u8,
+    /// The canonical evidence: the conflicting signed records.
+    pub record: HexBytes,
 }
 
-dto! {
-    /// Reply of `smt_getEvidence`.
-    reply Evidence {
-        /// The evidence this node has, at most 1000 records, newest first.
-        records: Vec<EvidenceRecord>,
-    }
+/// Reply of `smt_getEvidence`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Evidence {
+    /// The evidence this node has, at most 1000 records, newest first.
+    pub records: Vec<EvidenceRecord>,
 }
 
-dto! {
-    /// A peer.
-    reply Peer {
-        /// libp2p peer id.
-        peer_id: String,
-        /// Whether a connection is open.
-        connected: bool,
-        /// Number of messages waiting for it.
-        waiting: u32,
-    } optional {
-        /// The last address at which it was reached.
-        multiaddr: String,
-        /// Its shard, if it is a replica.
-        shard: ShardWord,
-        /// Its index in the committee, if it is a replica.
-        replica: u8,
-        /// Last measured round trip, microseconds.
-        round_trip_us: Decimal<u64>,
-        /// The wire version of the connection: the newest that both nodes speak.
-        wire_version: u16,
-    }
+/// A peer.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Peer {
+    /// libp2p peer id.
+    pub peer_id: String,
+    /// Whether a connection is open.
+    pub connected: bool,
+    /// Number of messages waiting for it.
+    pub waiting: u32,
+    /// The last address at which it was reached.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub multiaddr: Option<String>,
+    /// Its shard, if it is a replica.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub shard: Option<ShardWord>,
+    /// Its index in the committee, if it is a replica.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub replica: Option<u8>,
+    /// Last measured round trip, microseconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub round_trip_us: Option<Decimal<u64>>,
+    /// The wire version of the connection: the newest that both nodes speak.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub wire_version: Option<u16>,
 }
 
-dto! {
-    /// Reply of `smt_getPeers`.
-    reply Peers {
-        /// Known peers, without this node.
-        peers: Vec<Peer>,
-    }
+/// Reply of `smt_getPeers`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Peers {
+    /// Known peers, without this node.
+    pub peers: Vec<Peer>,
 }
 
-dto! {
-    /// The faucet's settings.
-    reply FaucetInfo {
-        /// The paying address.
-        address: AddressText,
-        /// Default of `amount`, in base units.
-        amount_default: Decimal<u64>,
-        /// Largest `amount`, in base units.
-        amount_max: Decimal<u64>,
-    }
+/// The faucet's settings.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct FaucetInfo {
+    /// The paying address.
+    pub address: AddressText,
+    /// Default of `amount`, in base units.
+    pub amount_default: Decimal<u64>,
+    /// Largest `amount`, in base units.
+    pub amount_max: Decimal<u64>,
 }
 
-dto! {
-    /// Request of `smt_getReplica`.
-    params ReplicaQuery {
-        /// Shard of the replica.
-        shard: ShardWord,
-        /// Its index in the committee.
-        replica: u8,
-    }
+/// Request of `smt_getReplica`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ReplicaQuery {
+    /// Shard of the replica.
+    pub shard: ShardWord,
+    /// Its index in the committee.
+    pub replica: u8,
 }
 
-dto! {
-    /// Reply of `smt_nodeInfo`.
-    reply NodeInfo {
-        /// Network number, part of every payment.
-        network: u32,
-        /// Prefix of addresses.
-        address_prefix: String,
-        /// The genesis hash.
-        genesis_hash: Hex32,
-        /// Version of the software.
-        version: String,
-        /// Version of this interface. It changes when a method or field changes its meaning.
-        api_version: String,
-        /// Shard of this node.
-        shard: ShardWord,
-        /// Its index in the committee; 255 for a follower.
-        replica: u8,
-        /// Levels of the network: 3^level shards.
-        level: u8,
-        /// Replicas per shard.
-        committee_size: u8,
-        /// Number of signatures in a quorum.
-        quorum: u8,
-        /// Newest decided epoch of its shard.
-        epoch: Decimal<u64>,
-        /// First epoch with all its payments; 0 if this node has all payments ever made.
-        first_epoch: Decimal<u64>,
-        /// Length of an epoch, milliseconds.
-        epoch_ms: u32,
-        /// Whether it is ready.
-        readiness: Readiness,
-        /// Why it is not ready; empty when it is.
-        readiness_reasons: Vec<String>,
-        /// Milliseconds since the start of the process.
-        uptime_ms: Decimal<u64>,
-        /// Largest Lamport value of this replica.
-        lamport: Decimal<u64>,
-        /// Payments of its shard that have become final here since the start of the process.
-        payments: Decimal<u64>,
-        /// Number of connected replicas.
-        peers: u32,
-    } optional {
-        /// Free disk space for the state directory, bytes.
-        disk_free_bytes: Decimal<u64>,
-        /// Present on networks with a faucet.
-        faucet: FaucetInfo,
-        /// Address of the built-in table of this shard: texts that everybody may change. Present on networks with shared objects.
-        object: AddressText,
-        /// Address of the built-in registry of this shard, where programs are published and objects created. Present on networks with shared objects.
-        registry: AddressText,
-    }
+/// Reply of `smt_nodeInfo`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct NodeInfo {
+    /// Network number, part of every payment.
+    pub network: u32,
+    /// Prefix of addresses.
+    pub address_prefix: String,
+    /// The genesis hash.
+    pub genesis_hash: Hex32,
+    /// Version of the software.
+    pub version: String,
+    /// Version of this interface. It changes when a method or field changes its meaning.
+    pub api_version: String,
+    /// Shard of this node.
+    pub shard: ShardWord,
+    /// Its index in the committee; 255 for a follower.
+    pub replica: u8,
+    /// Levels of the network: 3^level shards.
+    pub level: u8,
+    /// Replicas per shard.
+    pub committee_size: u8,
+    /// Number of signatures in a quorum.
+    pub quorum: u8,
+    /// Newest decided epoch of its shard.
+    pub epoch: Decimal<u64>,
+    /// First epoch with all its payments; 0 if this node has all payments ever made.
+    pub first_epoch: Decimal<u64>,
+    /// Length of an epoch, milliseconds.
+    pub epoch_ms: u32,
+    /// Whether it is ready.
+    pub readiness: Readiness,
+    /// Why it is not ready; empty when it is.
+    pub readiness_reasons: Vec<String>,
+    /// Milliseconds since the start of the process.
+    pub uptime_ms: Decimal<u64>,
+    /// Largest Lamport value of this replica.
+    pub lamport: Decimal<u64>,
+    /// Payments of its shard that have become final here since the start of the process.
+    pub payments: Decimal<u64>,
+    /// Number of connected replicas.
+    pub peers: u32,
+    /// Free disk space for the state directory, bytes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub disk_free_bytes: Option<Decimal<u64>>,
+    /// Present on networks with a faucet.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub faucet: Option<FaucetInfo>,
+    /// Address of the built-in table of this shard: strings that anyone may change. Present on networks with shared objects.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub object: Option<AddressText>,
+    /// Address of the built-in registry of this shard, where programs are published and objects created. Present on networks with shared objects.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub registry: Option<AddressText>,
 }
 
-dto! {
-    /// A replica of a committee.
-    reply GenesisReplica {
-        /// Index in the committee.
-        index: u8,
-        /// ed25519 public key.
-        ed25519: Hex32,
-        /// BabyJubJub public key, canonical bytes.
-        jub: HexBytes,
-        /// Both keys with their proofs of possession, as the committee's hash covers them: 192 bytes.
-        record: HexBytes,
-    }
+/// A replica of a committee.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct GenesisReplica {
+    /// Index in the committee.
+    pub index: u8,
+    /// ed25519 public key.
+    pub ed25519: Hex32,
+    /// BabyJubJub public key, canonical bytes.
+    pub jub: HexBytes,
+    /// Both keys with their proofs of possession, as the committee's hash covers them: 192 bytes.
+    pub record: HexBytes,
 }
 
-dto! {
-    /// A shard's committee.
-    reply GenesisShard {
-        /// The shard.
-        shard: ShardWord,
-        /// Digest of the committee, as votes and receipts name it.
-        committee: Hex32,
-        /// Element of the committee, as snapshot headers name it.
-        element: Hex32,
-        /// Number of signatures in a quorum.
-        quorum: u8,
-        /// The replicas by index.
-        replicas: Vec<GenesisReplica>,
-    }
+/// A shard's committee.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct GenesisShard {
+    /// The shard.
+    pub shard: ShardWord,
+    /// Digest of the committee, as votes and receipts name it.
+    pub committee: Hex32,
+    /// Element of the committee, as snapshot headers name it.
+    pub element: Hex32,
+    /// Number of signatures in a quorum.
+    pub quorum: u8,
+    /// The replicas by index.
+    pub replicas: Vec<GenesisReplica>,
 }
 
-dto! {
-    /// Reply of `smt_getGenesis`: all that is needed to verify receipts and headers.
-    reply GenesisReply {
-        /// The genesis hash.
-        hash: Hex32,
-        /// Network number.
-        network: u32,
-        /// Prefix of addresses.
-        address_prefix: String,
-        /// Levels of the network: 3^level shards.
-        level: u8,
-        /// Total supply in base units.
-        supply: Decimal<u128>,
-        /// Committees in shard order.
-        shards: Vec<GenesisShard>,
-        /// Digest of the genesis file, domain `GenesisFile`.
-        file_digest: Hex32,
-    } optional {
-        /// The canonical genesis file, if it fits into a reply. Clients that do not trust the node can compare its
-        /// digest with one from another source.
-        file: HexBytes,
-        /// The key for proofs of the state, if the genesis file has one: 296 bytes, compressed.
-        verifying_key: HexBytes,
-        /// Hash of the verifying key, or of the built-in key of a development network. The genesis hash covers it.
-        /// Absent if there is no key, which counts as 0 in the genesis hash.
-        verifying_key_hash: Hex32,
-    }
+/// Reply of `smt_getGenesis`: all that is needed to verify receipts and headers.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct GenesisReply {
+    /// The genesis hash.
+    pub hash: Hex32,
+    /// Network number.
+    pub network: u32,
+    /// Prefix of addresses.
+    pub address_prefix: String,
+    /// Levels of the network: 3^level shards.
+    pub level: u8,
+    /// Total supply in base units.
+    pub supply: Decimal<u128>,
+    /// Committees in shard order.
+    pub shards: Vec<GenesisShard>,
+    /// Digest of the genesis file, domain `GenesisFile`.
+    pub file_digest: Hex32,
+    /// The canonical genesis file, if it fits into a reply. Clients that do not trust the node can compare its
+    /// digest with one from another source.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub file: Option<HexBytes>,
+    /// The key for proofs of the state, if the genesis file has one: 296 bytes, compressed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub verifying_key: Option<HexBytes>,
+    /// Hash of the verifying key, or of the built-in key of a development network. The genesis hash covers it.
+    /// Absent if there is no key, which counts as 0 in the genesis hash.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub verifying_key_hash: Option<Hex32>,
 }
 
-dto! {
-    /// A request without parameters.
-    params Empty {
-    }
-}
+/// A request without parameters.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Empty {}
 
 // ---- subscriptions --------------------------------------------------------------------------------------------------
 
-dto! {
-    /// Request of `smt_subscribe`.
-    checked Subscribe {
-        /// What to subscribe to.
-        topic: Topic,
-    } optional {
-        /// The payment, for topic `transaction`.
-        id: Hex32,
-        /// The account, for topic `account`, or the object, for the topics `object` and `answer`.
-        address: AddressText,
-        /// The shard, for topic `epochs`; absent for the node's own.
-        shard: ShardWord,
-        /// The first epoch wanted, for topic `epochs`. Sends the headers from this epoch on, then new ones, without
-        /// omissions. So a client that has lost its connection can continue after its last epoch. If the node lacks
-        /// headers, it sends a `GapEvent`. For topic `object`, the first ordinal wanted.
-        from: Decimal<u64>,
-        /// The stages, for topic `stages`: one or more of `certified`, `final`, `snapshotted`, `credited`, `expired`, `rejected`, `void`.
-        stages: Vec<Stage>,
-        /// Id of the method, for topic `answer`.
-        method: u32,
-        /// Its arguments, a CBOR array, for topic `answer`.
-        arguments: HexBytes,
-    }
+/// Request of `smt_subscribe`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Subscribe {
+    /// What to subscribe to.
+    pub topic: Topic,
+    /// The payment, for topic `transaction`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub id: Option<Hex32>,
+    /// The account, for topic `account`, or the object, for the topics `object` and `answer`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub address: Option<AddressText>,
+    /// The shard, for topic `epochs`; absent for the node's own.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub shard: Option<ShardWord>,
+    /// The first epoch wanted, for topic `epochs`. Sends the headers from this epoch on, then new ones, without
+    /// omissions. So a client that has lost its connection can continue after its last epoch. If the node lacks
+    /// headers, it sends a `GapEvent`. For topic `object`, the first ordinal wanted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub from: Option<Decimal<u64>>,
+    /// The stages, for topic `stages`: one or more of `certified`, `final`, `snapshotted`, `credited`, `expired`, `rejected`, `void`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stages: Option<Vec<Stage>>,
+    /// Id of the method, for topic `answer`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub method: Option<u32>,
+    /// Its arguments, a CBOR array, for topic `answer`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub arguments: Option<HexBytes>,
 }
 
-dto! {
-    /// Reply of `smt_subscribe`.
-    reply Subscribed {
-        /// Id of the subscription, unique within the connection.
-        subscription: String,
-    }
+/// Reply of `smt_subscribe`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Subscribed {
+    /// Id of the subscription, unique within the connection.
+    pub subscription: String,
 }
 
-dto! {
-    /// Request of `smt_unsubscribe`.
-    params Unsubscribe {
-        /// Id of the subscription.
-        subscription: String,
-    }
+/// Request of `smt_unsubscribe`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Unsubscribe {
+    /// Id of the subscription.
+    pub subscription: String,
 }
 
-dto! {
-    /// Reply of `smt_unsubscribe`.
-    reply Unsubscribed {
-        /// Whether the subscription existed.
-        removed: bool,
-    }
+/// Reply of `smt_unsubscribe`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Unsubscribed {
+    /// Whether the subscription existed.
+    pub removed: bool,
 }
 
-dto! {
-    /// Event of topic `epochs`: a shard has decided a cut.
-    reply EpochEvent {
-        /// The shard.
-        shard: ShardWord,
-        /// The epoch.
-        epoch: Decimal<u64>,
-        /// Digest of its header.
-        digest: Hex32,
-        /// Sum of all balances of the shard, in base units.
-        supply: Decimal<u128>,
-    }
+/// Event of topic `epochs`: a shard has decided a cut.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct EpochEvent {
+    /// The shard.
+    pub shard: ShardWord,
+    /// The epoch.
+    pub epoch: Decimal<u64>,
+    /// Digest of its header.
+    pub digest: Hex32,
+    /// Sum of all balances of the shard, in base units.
+    pub supply: Decimal<u128>,
 }
 
-dto! {
-    /// Event of topic `epochs`: the node lacks some headers.
-    reply GapEvent {
-        /// The shard.
-        shard: ShardWord,
-        /// The first missing epoch.
-        first: Decimal<u64>,
-        /// The last missing epoch.
-        last: Decimal<u64>,
-    }
+/// Event of topic `epochs`: the node lacks some headers.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct GapEvent {
+    /// The shard.
+    pub shard: ShardWord,
+    /// The first missing epoch.
+    pub first: Decimal<u64>,
+    /// The last missing epoch.
+    pub last: Decimal<u64>,
 }
 
-dto! {
-    /// Event of topic `transaction`: a payment has reached a stage.
-    reply TransactionEvent {
-        /// Id of the payment.
-        id: Hex32,
-        /// The stage.
-        stage: Stage,
-    } optional {
-        /// Why it is waiting, rejected, void or expired, as an error kind.
-        reason: String,
-        /// The epoch in which it is final.
-        epoch: Decimal<u64>,
-        /// Epoch of the cut of the payee's shard that credited it.
-        credited_epoch: Decimal<u64>,
-    }
+/// Event of topic `transaction`: a payment has reached a stage.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct TransactionEvent {
+    /// Id of the payment.
+    pub id: Hex32,
+    /// The stage.
+    pub stage: Stage,
+    /// Why it is waiting, rejected, void or expired, as an error kind.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
+    /// The epoch in which it is final.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub epoch: Option<Decimal<u64>>,
+    /// Epoch of the cut of the payee's shard that credited it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub credited_epoch: Option<Decimal<u64>>,
 }
 
-dto! {
-    /// Event of topic `account`: an account has changed.
-    reply AccountEvent {
-        /// Address of the account.
-        address: AddressText,
-        /// Spendable balance in base units.
-        balance: Decimal<u64>,
-        /// The seq for its next payment.
-        next_seq: Decimal<u64>,
-    }
+/// Event of topic `account`: an account has changed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct AccountEvent {
+    /// Address of the account.
+    pub address: AddressText,
+    /// Spendable balance in base units.
+    pub balance: Decimal<u64>,
+    /// The seq for its next payment.
+    pub next_seq: Decimal<u64>,
 }
 
 /// An event of a subscription. The topic determines the type.
@@ -899,45 +923,33 @@ impl Event {
     }
 }
 
-impl Describe for Event {
-    fn label() -> String {
-        "EpochEvent, GapEvent, TransactionEvent, AccountEvent, StagesEvent, OperationRecord or AnswerEvent".into()
-    }
-    fn schema() -> Value {
-        json!({ "oneOf": [
-            EpochEvent::schema(), GapEvent::schema(), TransactionEvent::schema(), AccountEvent::schema(), StagesEvent::schema(),
-            OperationRecord::schema(), AnswerEvent::schema(),
-        ] })
-    }
-    fn example() -> Value {
-        EpochEvent::example()
-    }
-    fn collect(into: &mut Types) {
-        EpochEvent::collect(into);
-        GapEvent::collect(into);
-        TransactionEvent::collect(into);
-        AccountEvent::collect(into);
-        StagesEvent::collect(into);
-        OperationRecord::collect(into);
-        AnswerEvent::collect(into);
-    }
-}
+inline_schema!(Event, |generator| {
+    "oneOf": [
+        generator.subschema_for::<EpochEvent>(),
+        generator.subschema_for::<GapEvent>(),
+        generator.subschema_for::<TransactionEvent>(),
+        generator.subschema_for::<AccountEvent>(),
+        generator.subschema_for::<StagesEvent>(),
+        generator.subschema_for::<OperationRecord>(),
+        generator.subschema_for::<AnswerEvent>(),
+    ],
+});
 
-dto! {
-    /// Parameters of a `smt_subscription` notification: an event, or the end of the subscription.
-    reply Notification {
-        /// Id of the subscription.
-        subscription: String,
-        /// Its topic.
-        topic: Topic,
-    } optional {
-        /// The event.
-        event: Event,
-        /// Why the server has ended the subscription: `slow_reader` (events were dropped: subscribe again and read the
-        /// state again), `behind` (this node has no recent state of the shard: subscribe at another one), `finished` (no
-        /// more events can come) or `stopping`.
-        closed: String,
-    }
+/// Parameters of a `smt_subscription` notification: an event, or the end of the subscription.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Notification {
+    /// Id of the subscription.
+    pub subscription: String,
+    /// Its topic.
+    pub topic: Topic,
+    /// The event.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub event: Option<Event>,
+    /// Why the server has ended the subscription: `slow_reader` (events were dropped: subscribe again and read the
+    /// state again), `behind` (this node has no recent state of the shard: subscribe at another one), `finished` (no
+    /// more events can come) or `stopping`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub closed: Option<String>,
 }
 
 /// Version of the OpenRPC specification the document follows.
@@ -948,14 +960,15 @@ pub const OPENRPC_VERSION: &str = "1.3.2";
 #[serde(transparent)]
 pub struct Document(pub Value);
 
-impl Describe for Document {
-    fn label() -> String {
-        "OpenRPC document".into()
-    }
-    fn schema() -> Value {
-        json!({ "type": "object" })
-    }
-    fn example() -> Value {
-        json!({ "openrpc": OPENRPC_VERSION })
+inline_schema!(Document, |_| { "title": "OpenRPC document", "type": "object", "examples": [{ "openrpc": OPENRPC_VERSION }] });
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn all_lists_every_readiness_with_its_json_value() {
+        assert_eq!(Readiness::ALL.iter().map(|state| state.word()).collect::<Vec<_>>(), names::<Readiness>());
+        assert!(Readiness::ALL.iter().all(|state| serde_json::json!(state) == state.word()));
     }
 }

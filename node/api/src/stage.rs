@@ -1,37 +1,38 @@
 //! How far a payment has come, in the interface's words.
 
-use crate::describe::words;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
 use smt_consensus::Reject;
 use std::time::Duration;
 
-words! {
-    /// A payment's progress. On the payer's side: `received` → `certified` → `final` → `snapshotted` → `proven`. On the
-    /// payee's side: `incoming` → `credited`. `rejected`, `void` and `expired` end it.
-    Stage {
-        /// A replica has it in memory.
-        Received = "received",
-        /// A quorum has voted for it. It will be applied unless the payer has signed a second payment with the same
-        /// seq.
-        Certified = "certified",
-        /// A quorum of replicas has applied it durably. It is paid, irrevocably.
-        Final = "final",
-        /// A decided epoch cut of the payer's shard has it.
-        Snapshotted = "snapshotted",
-        /// A proof of the global state covers it.
-        Proven = "proven",
-        /// Payee's side: final in the payer's shard, but not spendable yet.
-        Incoming = "incoming",
-        /// Payee's side: part of the payee's balance.
-        Credited = "credited",
-        /// Refused permanently. It was never certified.
-        Rejected = "rejected",
-        /// A cut has voided its slot, because the payer has signed two payments with that seq. It will never be
-        /// applied.
-        Void = "void",
-        /// This node has abandoned it. The payment may still succeed: send the same bytes again, never another payment
-        /// with that seq. The node remembers this for ten minutes.
-        Expired = "expired",
-    }
+/// A payment's progress. On the payer's side: `received` → `certified` → `final` → `snapshotted` → `proven`. On the
+/// payee's side: `incoming` → `credited`. `rejected`, `void` and `expired` end it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Stage {
+    /// A replica has it in memory.
+    Received,
+    /// A quorum has voted for it. It will be applied unless the payer has signed a second payment with the same
+    /// seq.
+    Certified,
+    /// A quorum of replicas has applied it durably. It is paid, irrevocably.
+    Final,
+    /// A decided epoch cut of the payer's shard has it.
+    Snapshotted,
+    /// A proof of the global state covers it.
+    Proven,
+    /// Payee's side: final in the payer's shard, but not spendable yet.
+    Incoming,
+    /// Payee's side: part of the payee's balance.
+    Credited,
+    /// Refused permanently. It was never certified.
+    Rejected,
+    /// A cut has voided its slot, because the payer has signed two payments with that seq. It will never be
+    /// applied.
+    Void,
+    /// This node has stopped retrying. The payment may still succeed, so resubmit the same bytes and never sign another payment
+    /// with that seq. The node remembers this for ten minutes.
+    Expired,
 }
 
 /// Stages reported by topic `stages`.

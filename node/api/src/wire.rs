@@ -2,10 +2,9 @@
 //!
 //! Numbers of 64 bits and more are decimal strings, because common JSON parsers round above 2^53.
 
-use crate::describe::Describe;
+use crate::describe::inline_schema;
 use serde::de::{Error as _, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use serde_json::{Value, json};
 use std::fmt;
 use std::str::FromStr;
 
@@ -40,22 +39,9 @@ impl<'de, T: FromStr> Deserialize<'de> for Decimal<T> {
     }
 }
 
-macro_rules! describe_decimal {
-    ($($ty:ty),*) => {$(
-        impl Describe for Decimal<$ty> {
-            fn label() -> String {
-                concat!("decimal string (", stringify!($ty), ")").into()
-            }
-            fn schema() -> Value {
-                json!({ "type": "string", "pattern": "^(0|[1-9][0-9]*)$" })
-            }
-            fn example() -> Value {
-                json!("1000")
-            }
-        }
-    )*};
-}
-describe_decimal!(u64, u128);
+const DECIMAL: &str = "^(0|[1-9][0-9]*)$";
+inline_schema!(Decimal<u64>, |_| { "title": "decimal string (u64)", "type": "string", "pattern": DECIMAL, "examples": ["1000"] });
+inline_schema!(Decimal<u128>, |_| { "title": "decimal string (u128)", "type": "string", "pattern": DECIMAL, "examples": ["1000"] });
 
 /// Bytes as lower-case hex without prefix.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
@@ -107,17 +93,7 @@ impl<'de> Deserialize<'de> for HexBytes {
     }
 }
 
-impl Describe for HexBytes {
-    fn label() -> String {
-        "hex string".into()
-    }
-    fn schema() -> Value {
-        json!({ "type": "string", "pattern": "^([0-9a-f]{2})*$" })
-    }
-    fn example() -> Value {
-        json!("00ff")
-    }
-}
+inline_schema!(HexBytes, |_| { "title": "hex string", "type": "string", "pattern": "^([0-9a-f]{2})*$", "examples": ["00ff"] });
 
 /// 32 bytes as 64 hex characters: an id, a digest, a root or a key.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
@@ -153,17 +129,9 @@ impl<'de> Deserialize<'de> for Hex32 {
     }
 }
 
-impl Describe for Hex32 {
-    fn label() -> String {
-        "hex string (32 bytes)".into()
-    }
-    fn schema() -> Value {
-        json!({ "type": "string", "pattern": "^[0-9a-f]{64}$" })
-    }
-    fn example() -> Value {
-        json!("8f".repeat(32))
-    }
-}
+inline_schema!(Hex32, |_| {
+    "title": "hex string (32 bytes)", "type": "string", "pattern": "^[0-9a-f]{64}$", "examples": ["8f".repeat(32)],
+});
 
 macro_rules! text {
     ($(#[$doc:meta])* $name:ident, $label:literal, $example:expr) => {
@@ -190,17 +158,7 @@ macro_rules! text {
             }
         }
 
-        impl Describe for $name {
-            fn label() -> String {
-                $label.into()
-            }
-            fn schema() -> Value {
-                json!({ "type": "string" })
-            }
-            fn example() -> Value {
-                json!($example)
-            }
-        }
+        inline_schema!($name, |_| { "title": $label, "type": "string", "examples": [$example] });
     };
 }
 

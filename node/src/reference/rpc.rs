@@ -1,16 +1,18 @@
-//! `RPC.md`: everything a client in another language needs. The text is `doc.md`; the places in it, `{{name}}`, are filled here with the method
-//! table, the types, the table of hash domains, constants, and the worked example.
+//! The reference pages for a client in any language. Their templates are in `rpc/`. Each `{{name}}` in a template is filled from the
+//! method table, the OpenRPC document, the table of hash domains, constants or the worked example.
+
+#![allow(clippy::indexing_slicing, reason = "a missing key of a JSON value reads as null")]
 
 use serde_json::{Value, json};
 use smt_api::config::RpcConfig;
 use smt_api::convert::MEMO_LENGTH_OFFSET;
-use smt_api::describe::{Describe as _, FieldDoc, TypeDoc, Types};
+use smt_api::describe::{Describe as _, label, required};
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::example;
 use smt_api::methods::{COMMON_ERRORS, CUT_AGE_EPOCHS, CUT_AGE_SECONDS, METHODS, MethodRow, Needs};
 use smt_api::openrpc::{self, API_VERSION};
 use smt_api::schema::{HISTORY_LIMIT_MAX, IDS_PER_CALL_MAX, PAYMENTS_PER_CALL_MAX, TIMEOUT_MS_DEFAULT, TIMEOUT_MS_MAX};
-use smt_api::stage::{GIVEN_UP_KEPT, GIVEN_UP_MAX, Stage};
+use smt_api::stage::{GIVEN_UP_KEPT, GIVEN_UP_MAX};
 use smt_consensus::{BURST_MAX, Params, ROOM_MIN};
 use smt_ledger::history::MAX_SEQ_PROOF_BYTES;
 use smt_ledger::objects::{MAX_FUEL, MAX_KEY_BYTES, MAX_REGISTRY_FUEL, PART_BYTES};
@@ -28,22 +30,34 @@ use smt_types::seat::MAX_HAND_OVERS;
 use smt_types::{Canonical, Domain, ShardAddress};
 use std::collections::BTreeMap;
 
-/// What stands at the places of the template, by name.
-type PeerBook = BTreeMap<&'static str, String>;
+/// The text for each placeholder, by name.
+type Placeholders = BTreeMap<&'static str, String>;
 
-/// The document.
+const TEMPLATES: [(&str, &str); 5] = [
+    ("rpc.md", include_str!("rpc/rpc.md")),
+    ("rpc-methods.md", include_str!("rpc/rpc-methods.md")),
+    ("rpc-types.md", include_str!("rpc/rpc-types.md")),
+    ("errors.md", include_str!("rpc/errors.md")),
+    ("formats.md", include_str!("rpc/formats.md")),
+];
+
+/// File name and text of each page.
 ///
 /// # Panics
-/// If the template names a place that nothing is known for: a test makes the document.
+/// If a template has an unknown placeholder. A test generates all pages.
 #[must_use]
-pub fn markdown() -> String {
-    let places = [constants(), limits(&RpcConfig::default()), tables(), worked_example()].into_iter().flatten();
-    let places: PeerBook = places.collect();
-    let mut parts = include_str!("rpc.md").split("{{");
+pub fn pages() -> Vec<(&'static str, String)> {
+    let values = [constants(), limits(&RpcConfig::default()), tables(), worked_example()];
+    let values: Placeholders = values.into_iter().flatten().collect();
+    TEMPLATES.iter().map(|(name, template)| (*name, fill(template, &values))).collect()
+}
+
+fn fill(template: &str, values: &Placeholders) -> String {
+    let mut parts = template.split("{{");
     let mut text = parts.next().unwrap_or_default().to_owned();
     for part in parts {
-        let (name, rest) = part.split_once("}}").expect("a place ends with two braces");
-        text.push_str(places.get(name).unwrap_or_else(|| panic!("nothing is known for {name}")));
+        let (name, rest) = part.split_once("}}").expect("a placeholder ends with two braces");
+        text.push_str(values.get(name).unwrap_or_else(|| panic!("unknown placeholder {name}")));
         text.push_str(rest);
     }
     text
@@ -53,7 +67,7 @@ macro_rules! constants {
     ($($name:ident),* $(,)?) => { [$((stringify!($name), $name.to_string())),*].into() };
 }
 
-fn constants() -> PeerBook {
+fn constants() -> Placeholders {
     const MAX_LEVEL: u8 = ShardAddress::MAX_LEVEL;
     constants!(
         API_VERSION,
@@ -95,7 +109,7 @@ fn constants() -> PeerBook {
     )
 }
 
-fn limits(config: &RpcConfig) -> PeerBook {
+fn limits(config: &RpcConfig) -> Placeholders {
     let (kib, core) = (|bytes: usize| (bytes >> 10).to_string(), Params::default());
     [
         ("connections_max", config.connections_max.to_string()),
@@ -122,22 +136,23 @@ fn limits(config: &RpcConfig) -> PeerBook {
     .into()
 }
 
-fn tables() -> PeerBook {
-    let types = openrpc::types();
+fn tables() -> Placeholders {
+    let document = openrpc::document();
+    let types = &document["components"]["schemas"];
     let error = json!({ "jsonrpc": "2.0", "id": 1, "error": RpcError::example() });
-    let name = |method: &MethodRow| format!("[`{0}`](#{1})", method.name, anchor(method.name));
+    let name = |method: &MethodRow| format!("[`{0}`](rpc-methods.md#{1})", method.name, anchor(method.name));
     let method = |method: &MethodRow| row(&[&name(method), method.permission.word(), &cost(method), method.summary]);
     let needing =
         |needs| METHODS.iter().filter(|method| method.needs == needs).map(name).collect::<Vec<_>>().join(", ");
     let kind = |kind: &ErrorKind| {
         let retryable = if kind.retryable() { "yes" } else { "no" };
-        row(&[&format!("`{kind}`"), &kind.code().to_string(), retryable, &kind.meaning()])
+        row(&[&format!("`{kind}`"), &kind.code().to_string(), retryable, kind.meaning()])
     };
-    let stage = |stage: &Stage| row(&[&format!("`{stage}`"), &stage.meaning()]);
     let domain = |domain: &Domain| row(&[&format!("`{domain:?}`"), &format!("`{}`", domain.context())]);
-    let sections = types.iter().filter(|(name, _)| !name.starts_with("Error"));
+    let methods = METHODS.iter().zip(list(&document["methods"]));
+    let named = types.as_object().into_iter().flatten().filter(|(name, _)| *name != "Error");
     [
-        ("stages", lines(Stage::ALL.iter().map(stage))),
+        ("stages", type_table(&types["Stage"], types).unwrap_or_default()),
         ("domains", lines(Domain::ALL.iter().map(domain))),
         ("errors", lines(ErrorKind::ALL.iter().map(kind))),
         ("common_errors", kinds(COMMON_ERRORS)),
@@ -145,14 +160,17 @@ fn tables() -> PeerBook {
         ("needs_present", needing(Needs::Present)),
         ("needs_past", needing(Needs::Past)),
         ("method_table", lines(METHODS.iter().map(method))),
-        ("methods", METHODS.iter().map(|method| method_section(method, &types)).collect::<Vec<_>>().join("\n\n")),
-        ("types", sections.map(|(name, doc)| type_section(name, doc)).collect::<Vec<_>>().join("\n\n")),
+        (
+            "methods",
+            methods.map(|(row, described)| method_section(row, described, types)).collect::<Vec<_>>().join("\n\n"),
+        ),
+        ("types", named.map(|(name, schema)| type_section(name, schema, types)).collect::<Vec<_>>().join("\n\n")),
     ]
     .into()
 }
 
 /// Values of the worked example.
-fn worked_example() -> PeerBook {
+fn worked_example() -> Placeholders {
     let signed = example::signed_payment();
     let (payment, called) = (&signed.payment, example::signed_operation());
     let (payer, payee) = (payment.payer.address(), payment.payee);
@@ -202,22 +220,18 @@ fn worked_example() -> PeerBook {
     .into()
 }
 
-fn method_section(method: &MethodRow, types: &Types) -> String {
-    let mut text = format!("### `{}`\n\n{}\n\n", method.name, method.summary);
-    let params = (method.params.fields)();
-    if params.is_empty() {
-        text.push_str("No parameters.\n");
-    } else {
-        text.push_str(&field_table("parameter", &params));
-    }
-    text.push_str(&format!("\nReply: {}\n", link(&(method.reply.label)(), types)));
-    let fields = (method.reply.fields)();
-    if !fields.is_empty() {
-        text.push('\n');
-        text.push_str(&field_table("field", &fields));
+fn method_section(method: &MethodRow, described: &Value, types: &Value) -> String {
+    let mut text = format!("## `{}`\n\n{}\n\n", method.name, method.summary);
+    let params =
+        list(&described["params"]).map(|param| (string(&param["name"]), &param["schema"], param["required"] == true));
+    text.push_str(&field_table("parameter", params, types).unwrap_or_else(|| "No parameters.".into()));
+    let reply = string(&described["result"]["name"]);
+    text.push_str(&format!("\n\nReply: {}\n", link(reply, types)));
+    if let Some(fields) = type_table(&types[reply], types) {
+        text.push_str(&format!("\n{fields}\n"));
     }
     if !method.errors.is_empty() {
-        text.push_str(&format!("\nErrors of its own: {}.\n", kinds(method.errors)));
+        text.push_str(&format!("\nSpecific [errors](errors.md): {}.\n", kinds(method.errors)));
     }
     let call = json!({
         "jsonrpc": "2.0", "id": 1, "method": method.name, "params": call_example(method),
@@ -249,25 +263,42 @@ fn call_example(method: &MethodRow) -> Value {
     }
 }
 
-fn type_section(name: &str, doc: &TypeDoc) -> String {
-    let mut text = format!("### {name}\n\n{}\n", doc.doc);
-    if !doc.fields.is_empty() {
-        text.push('\n');
-        text.push_str(&field_table("field", &doc.fields));
-    }
-    if !doc.words.is_empty() {
-        text.push_str("\n| word | meaning |\n| --- | --- |\n");
-        text.push_str(&lines(doc.words.iter().map(|(word, meaning)| row(&[&format!("`{word}`"), meaning]))));
-    }
-    text.trim_end().to_owned()
+fn type_section(name: &str, schema: &Value, types: &Value) -> String {
+    let table = type_table(schema, types).unwrap_or_default();
+    format!("## {name}\n\n{}\n\n{table}", string(&schema["description"])).trim_end().to_owned()
 }
 
-fn field_table(heading: &str, fields: &[FieldDoc]) -> String {
-    let field = |field: &FieldDoc| {
-        let presence = if field.optional { "optional" } else { "always" };
-        row(&[&format!("`{}`", field.name), &field.label, presence, &field.doc])
-    };
-    format!("| {heading} | type | | meaning |\n| --- | --- | --- | --- |\n{}\n", lines(fields.iter().map(field)))
+/// The values of an enum, or the fields of a struct with the optional ones last.
+fn type_table(schema: &Value, types: &Value) -> Option<String> {
+    if schema["oneOf"].is_array() {
+        let value = |value: &Value| row(&[&format!("`{}`", string(&value["const"])), string(&value["description"])]);
+        return Some(format!("| value | meaning |\n| --- | --- |\n{}", lines(list(&schema["oneOf"]).map(value))));
+    }
+    let (fields, required) = (&schema["properties"], required(schema));
+    let optional = fields.as_object()?.keys().map(String::as_str).filter(|name| !required.contains(name));
+    let names = required.iter().copied().chain(optional);
+    field_table("field", names.map(|name| (name, &fields[name], required.contains(&name))), types)
+}
+
+/// A table of fields, each given as name, schema and whether it is required. `None` if there are no fields.
+fn field_table<'a>(
+    heading: &str,
+    fields: impl Iterator<Item = (&'a str, &'a Value, bool)>,
+    types: &Value,
+) -> Option<String> {
+    let rows = lines(fields.map(|(name, schema, required)| {
+        let presence = if required { "always" } else { "optional" };
+        row(&[&format!("`{name}`"), &link(&label(schema), types), presence, string(&schema["description"])])
+    }));
+    (!rows.is_empty()).then(|| format!("| {heading} | type | present | meaning |\n| --- | --- | --- | --- |\n{rows}"))
+}
+
+fn string(value: &Value) -> &str {
+    value.as_str().unwrap_or_default()
+}
+
+fn list(value: &Value) -> impl Iterator<Item = &Value> {
+    value.as_array().into_iter().flatten()
 }
 
 fn lines(rows: impl Iterator<Item = String>) -> String {
@@ -291,8 +322,14 @@ fn cost(method: &MethodRow) -> String {
     }
 }
 
-fn link(label: &str, types: &Types) -> String {
-    if types.contains_key(label) { format!("[{label}](#{})", anchor(label)) } else { label.to_owned() }
+/// Links the named types in a label.
+fn link(label: &str, types: &Value) -> String {
+    let word = |word: &str| match word {
+        "Error" => "[Error](errors.md)".to_owned(),
+        name if types.get(name).is_some() => format!("[{name}](rpc-types.md#{})", anchor(name)),
+        word => word.to_owned(),
+    };
+    label.split(' ').map(word).collect::<Vec<_>>().join(" ")
 }
 
 fn anchor(heading: &str) -> String {

@@ -294,7 +294,7 @@ async fn every_method_of_the_table_is_served_and_takes_its_example() {
         if row.name == "smt_faucet" || row.websocket_only || row.name == "smt_subscribe" {
             assert!([ErrorKind::NotAvailable, ErrorKind::InvalidParams].contains(&kind(&reply)), "{reply}");
         } else {
-            (row.reply.decodes)(reply["result"].clone()).unwrap();
+            assert!(methods::decodes(row.name, &(row.params.example)(), &reply["result"]), "{reply}");
         }
     }
     let discovered = call(server.local_addr(), "rpc.discover", json!([]));
@@ -303,24 +303,6 @@ async fn every_method_of_the_table_is_served_and_takes_its_example() {
     assert_eq!(names, METHODS.iter().map(|row| Some(row.name)).collect::<Vec<_>>());
     let (status, page) = raw(server.local_addr(), &request("GET", "/openrpc.json", "host: [::1]:80\r\n", b""));
     assert_eq!((status, serde_json::from_str::<Value>(&page).unwrap()), (200, discovered["result"].clone()));
-}
-
-#[test]
-fn rpc_md_is_generated_from_the_table() {
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/rpc.md");
-    let written = std::fs::read_to_string(path).unwrap();
-    let generated = smt_node::reference::rpc::markdown();
-    let line = written.lines().zip(generated.lines()).position(|(a, b)| a != b);
-    assert!(
-        written == generated,
-        "RPC.md differs from line {line:?} on: run `smt-node rpc-doc > docs/reference/rpc.md`"
-    );
-    for row in METHODS {
-        assert!(written.contains(&format!("### `{}`", row.name)), "{}", row.name);
-    }
-    for kind in ErrorKind::ALL {
-        assert!(written.contains(&format!("| `{kind}` |")), "{kind}");
-    }
 }
 
 // ---- refusals -------------------------------------------------------------------------------------------------------

@@ -1,19 +1,19 @@
 //! Methods for operators.
 
-use crate::describe::dto;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
 
-dto! {
-    /// Request of `admin_setLogLevel`.
-    params LogFilter {
-        /// The new log filter, such as `info` or `smt_node=debug,info`.
-        filter: String,
-    }
+/// Request of `admin_setLogLevel`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct LogFilter {
+    /// The new log filter, such as `info` or `smt_node=debug,info`.
+    pub filter: String,
 }
 
-dto! {
-    /// Reply of `admin_setLogLevel`.
-    reply LogFilterSet {
-        /// The previous filter.
-        before: String,
-    }
+/// Reply of `admin_setLogLevel`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct LogFilterSet {
+    /// The previous filter.
+    pub before: String,
 }

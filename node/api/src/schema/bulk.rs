@@ -1,82 +1,77 @@
 //! Methods for many payments: records by id, the stream of stages, and the node's counters.
 
 use super::{Stage, Transaction};
-use crate::describe::{Describe, Types, dto};
 use crate::wire::{Decimal, Hex32};
+use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use serde_json::Value;
 use serde_json::value::{RawValue, to_raw_value};
 use std::sync::Arc;
 
 /// Maximum number of ids in one `smt_getTransactions`.
 pub const IDS_PER_CALL_MAX: usize = 1_024;
 
-dto! {
-    /// Request of `smt_getTransactions`.
-    checked ByIds {
-        /// Ids of 1 to 1024 payments.
-        ids: Vec<Hex32>,
-    }
+/// Request of `smt_getTransactions`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ByIds {
+    /// Ids of 1 to 1024 payments.
+    pub ids: Vec<Hex32>,
 }
 
-dto! {
-    /// Reply of `smt_getTransactions`.
-    reply Transactions {
-        /// One record per id, in the order of the request; null if the payer is not in this node's shard, or the
-        /// payment is unknown there. Payments of epochs before `first_epoch` of `smt_nodeInfo` may be deleted.
-        transactions: Vec<Option<Transaction>>,
-    }
+/// Reply of `smt_getTransactions`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Transactions {
+    /// One record per id, in the order of the request; null if the payer is not in this node's shard, or the
+    /// payment is unknown there. Payments of epochs before `first_epoch` of `smt_nodeInfo` may be deleted.
+    pub transactions: Vec<Option<Transaction>>,
 }
 
-dto! {
-    /// Number of payments refused for one reason.
-    reply RefusedCount {
-        /// The error kind.
-        kind: String,
-        /// Payments since the start.
-        count: Decimal<u64>,
-    }
+/// Number of payments refused for one reason.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct RefusedCount {
+    /// The error kind.
+    pub kind: String,
+    /// Payments since the start.
+    pub count: Decimal<u64>,
 }
 
-dto! {
-    /// Reply of `smt_getCounters`, for this replica alone. Totals count from the start of the process.
-    reply Counters {
-        /// Writes to the store with a sync.
-        synced_commits: Decimal<u64>,
-        /// Writes to the store without a sync.
-        buffered_commits: Decimal<u64>,
-        /// Bytes written to the store's log.
-        bytes_written: Decimal<u64>,
-        /// Payments waiting for the next batches of this gateway.
-        pool: Decimal<u64>,
-        /// Batches of the shard that are not settled yet.
-        live_batches: Decimal<u64>,
-        /// Payments in these batches.
-        live_payments: Decimal<u64>,
-        /// Slots with two known payments.
-        contested_slots: Decimal<u64>,
-        /// Payments of this shard received here, including forwarded ones.
-        payments_received: Decimal<u64>,
-        /// The refused ones among them, by error kind. Kinds without refusals are left out.
-        payments_refused: Vec<RefusedCount>,
-        /// Payments received and not answered by the core yet, at most 16384.
-        waiting: Decimal<u64>,
-        /// The ones among them whose signatures are not verified yet.
-        unchecked: Decimal<u64>,
-    }
+/// Reply of `smt_getCounters`, for this replica alone. Totals count from the start of the process.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Counters {
+    /// Writes to the store with a sync.
+    pub synced_commits: Decimal<u64>,
+    /// Writes to the store without a sync.
+    pub buffered_commits: Decimal<u64>,
+    /// Bytes written to the store's log.
+    pub bytes_written: Decimal<u64>,
+    /// Payments waiting for the next batches of this gateway.
+    pub pool: Decimal<u64>,
+    /// Batches of the shard that are not settled yet.
+    pub live_batches: Decimal<u64>,
+    /// Payments in these batches.
+    pub live_payments: Decimal<u64>,
+    /// Slots with two known payments.
+    pub contested_slots: Decimal<u64>,
+    /// Payments of this shard received here, including forwarded ones.
+    pub payments_received: Decimal<u64>,
+    /// The refused ones among them, by error kind. Kinds without refusals are left out.
+    pub payments_refused: Vec<RefusedCount>,
+    /// Payments received and not answered by the core yet, at most 16384.
+    pub waiting: Decimal<u64>,
+    /// The ones among them whose signatures are not verified yet.
+    pub unchecked: Decimal<u64>,
 }
 
-dto! {
-    /// Event of topic `stages`: payments have reached a stage at this replica.
-    reply StagesEvent {
-        /// The stage.
-        stage: Stage,
-        /// For `snapshotted`, `credited` and `void`, the epoch of the cut. For `final`, the epoch in which the payments
-        /// are final. Otherwise null.
-        epoch: Option<Decimal<u64>>,
-        /// Ids of the payments, at most 1024.
-        ids: Vec<Hex32>,
-    }
+/// Event of topic `stages`: payments have reached a stage at this replica.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct StagesEvent {
+    /// The stage.
+    pub stage: Stage,
+    /// For `snapshotted`, `credited` and `void`, the epoch of the cut. For `final`, the epoch in which the payments
+    /// are final. Otherwise null.
+    pub epoch: Option<Decimal<u64>>,
+    /// Ids of the payments, at most 1024.
+    pub ids: Vec<Hex32>,
 }
 
 /// A [`StagesEvent`] as JSON text, encoded once for all subscribers.
@@ -122,20 +117,5 @@ impl Serialize for StagesText {
 impl<'de> Deserialize<'de> for StagesText {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         Ok(StagesText::new(&StagesEvent::deserialize(deserializer)?))
-    }
-}
-
-impl Describe for StagesText {
-    fn label() -> String {
-        StagesEvent::label()
-    }
-    fn schema() -> Value {
-        StagesEvent::schema()
-    }
-    fn example() -> Value {
-        StagesEvent::example()
-    }
-    fn collect(into: &mut Types) {
-        StagesEvent::collect(into);
     }
 }

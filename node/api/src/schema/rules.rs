@@ -7,6 +7,26 @@ use super::{
 use crate::check::Check;
 use std::time::Duration;
 
+impl Check for schema::ByAddress {}
+impl Check for schema::ById {}
+impl Check for schema::CallerQuery {}
+impl Check for schema::Empty {}
+impl Check for schema::GlobalCutQuery {}
+impl Check for schema::GlobalProofQuery {}
+impl Check for schema::HandOversQuery {}
+impl Check for schema::LogFilter {}
+impl Check for schema::ObjectProofQuery {}
+impl Check for schema::ObjectQuery {}
+impl Check for schema::ObjectStateQuery {}
+impl Check for schema::OperationQuery {}
+impl Check for schema::ProgramQuery {}
+impl Check for schema::ReadObject {}
+impl Check for schema::ReplayQuery {}
+impl Check for schema::ReplicaQuery {}
+impl Check for schema::SnapshotQuery {}
+impl Check for schema::SubmitGlobalProof {}
+impl Check for schema::Unsubscribe {}
+
 fn check_timeout(timeout_ms: Option<u32>) -> Result<(), String> {
     match timeout_ms {
         Some(ms) if ms > TIMEOUT_MS_MAX => Err(format!("timeout_ms is {ms}; at most {TIMEOUT_MS_MAX} is allowed")),
@@ -107,13 +127,6 @@ impl Check for schema::OperationsQuery {
             1..=OPERATIONS_LIMIT_MAX => Ok(()),
             limit => Err(format!("limit is {limit}; 1 to {OPERATIONS_LIMIT_MAX} are allowed")),
         }
-    }
-}
-
-impl Default for schema::GlobalCutQuery {
-    /// The newest cut of the whole network.
-    fn default() -> Self {
-        schema::GlobalCutQuery { round: None, triangle: None }
     }
 }
 

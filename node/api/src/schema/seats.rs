@@ -1,90 +1,88 @@
 //! The seats of a shard, and the changes that its operators approve.
 
-use crate::describe::dto;
 use crate::wire::{Decimal, Hex32, ShardWord};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
 
-dto! {
-    /// A change of a shard: `replica` and `key`, or `rules`.
-    reply Change {
-    } optional {
-        /// The seat that gets new keys.
-        replica: u8,
-        /// Its new ed25519 key.
-        key: Hex32,
-        /// The new rules.
-        rules: u16,
-    }
+/// A change of a shard: `replica` and `key`, or `rules`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Change {
+    /// The seat that gets new keys.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub replica: Option<u8>,
+    /// Its new ed25519 key.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub key: Option<Hex32>,
+    /// The new rules.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rules: Option<u16>,
 }
 
-dto! {
-    /// A seat of a committee.
-    reply Seat {
-        /// Its index.
-        replica: u8,
-        /// Its ed25519 key.
-        key: Hex32,
-        /// The first epoch of that key.
-        since: Decimal<u64>,
-        /// Its earlier keys, the oldest first. They never return.
-        former: Vec<Hex32>,
-        /// The changes that its newest report approves.
-        approves: Vec<Change>,
-        /// The kinds of evidence that this node has against the seat, under any of its keys.
-        evidence: Vec<String>,
-    } optional {
-        /// The epoch of its newest report, if this node has seen one under this committee since its start. Followers see none.
-        reported: Decimal<u64>,
-    }
+/// A seat of a committee.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Seat {
+    /// Its index.
+    pub replica: u8,
+    /// Its ed25519 key.
+    pub key: Hex32,
+    /// The first epoch of that key.
+    pub since: Decimal<u64>,
+    /// Its earlier keys, the oldest first. They can never be used again.
+    pub former: Vec<Hex32>,
+    /// The changes that its newest report approves.
+    pub approves: Vec<Change>,
+    /// The kinds of evidence that this node has against the seat, under any of its keys.
+    pub evidence: Vec<String>,
+    /// The epoch of its newest report, if this node has seen one under this committee since its start. Followers see none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reported: Option<Decimal<u64>>,
 }
 
-dto! {
-    /// An approval of this node's operator.
-    reply OwnApproval {
-        /// The change.
-        change: Change,
-        /// The first epoch in which it does not hold.
-        lapses: Decimal<u64>,
-    } optional {
-        /// Why this node's reports do not name it yet, for people.
-        waits: String,
-    }
+/// An approval of this node's operator.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct OwnApproval {
+    /// The change.
+    pub change: Change,
+    /// The epoch in which it expires.
+    pub lapses: Decimal<u64>,
+    /// A readable explanation of why this node's reports do not include it yet.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub waits: Option<String>,
 }
 
-dto! {
-    /// A node whose keys wait for a seat. Anybody can be one.
-    reply SeatCandidate {
-        /// The seat.
-        replica: u8,
-        /// Its ed25519 key.
-        key: Hex32,
-        /// Its newest cut, as it says.
-        epoch: Decimal<u64>,
-    }
+/// A node that is waiting to take a seat with its keys. Any node can be a candidate.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct SeatCandidate {
+    /// The seat.
+    pub replica: u8,
+    /// Its ed25519 key.
+    pub key: Hex32,
+    /// The newest cut that it claims to have.
+    pub epoch: Decimal<u64>,
 }
 
-dto! {
-    /// Reply of `smt_getSeats`.
-    reply Seats {
-        /// This node's shard.
-        shard: ShardWord,
-        /// Its newest cut.
-        epoch: Decimal<u64>,
-        /// The first epoch of its committee.
-        since: Decimal<u64>,
-        /// Its rules.
-        rules: u16,
-        /// The newest rules that this node's release knows.
-        rules_known: u16,
-        /// The seats.
-        seats: Vec<Seat>,
-        /// What this node's operator has approved.
-        approvals: Vec<OwnApproval>,
-        /// The candidates that this node has heard in the last seconds; at most 16.
-        candidates: Vec<SeatCandidate>,
-        /// Replicas whose connection has a wire version without changes, such as `0.2/1`. While there is one, this node names no approval.
-        outdated: Vec<String>,
-    } optional {
-        /// The change that the newest cut has announced. The next cut makes it.
-        announced: Change,
-    }
+/// Reply of `smt_getSeats`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Seats {
+    /// This node's shard.
+    pub shard: ShardWord,
+    /// Its newest cut.
+    pub epoch: Decimal<u64>,
+    /// The first epoch of its committee.
+    pub since: Decimal<u64>,
+    /// Its rules.
+    pub rules: u16,
+    /// The newest rules that this node's release knows.
+    pub rules_known: u16,
+    /// The seats.
+    pub seats: Vec<Seat>,
+    /// What this node's operator has approved.
+    pub approvals: Vec<OwnApproval>,
+    /// The candidates that this node has received a message from in the last few seconds; at most 16.
+    pub candidates: Vec<SeatCandidate>,
+    /// Replicas, such as `0.2/1`, whose connection uses a wire version that does not support changes. While there is one, this node reports no approvals.
+    pub outdated: Vec<String>,
+    /// The change that the newest cut has announced. The next cut applies it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub announced: Option<Change>,
 }

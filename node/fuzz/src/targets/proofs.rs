@@ -30,7 +30,7 @@ pub(crate) fn path(bytes: &[u8]) -> Answer {
     Ok(shown.account().map_or("a payment".to_owned(), |account| format!("{}", account.entry.is_some())))
 }
 
-/// Of the first payment of the worked example in `RPC.md`.
+/// Of the first payment of the worked example in `docs/reference/formats.md`.
 pub(crate) fn seq_proof(bytes: &[u8]) -> Answer {
     static ASKED: LazyLock<(SnapshotHeader, Slot)> = LazyLock::new(|| {
         let (parts, ..) = example::seq_proofs();

@@ -12,9 +12,8 @@ use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
 use smt_api::backend::{Backend, EventSink, EventSource, Health};
-use smt_api::check::Check;
+use smt_api::check::{self, Check};
 use smt_api::config::RpcConfig;
-use smt_api::describe::Describe;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::for_each_method;
 use smt_api::memory::{Charge, Share};
@@ -22,7 +21,6 @@ use smt_api::methods::{self, CallSubscribe, CallUnsubscribe, Discover, MethodDef
 use smt_api::openrpc;
 use smt_api::schema::{self, Subscribe, Topic};
 use smt_api::traffic::{Traffic, TrafficSample};
-use smt_api::wire::BAD_ENCODING;
 use smt_base::logging::{self, FilterError};
 use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
@@ -403,7 +401,7 @@ pub(crate) fn body_too_large(got: usize, max: usize) -> RpcError {
 }
 
 /// Decodes parameters (JSON text) directly into their type.
-pub(super) fn decode<P: Describe + Check + DeserializeOwned>(params: &str) -> Result<P, RpcError> {
+pub(super) fn decode<P: Check + DeserializeOwned>(params: &str) -> Result<P, RpcError> {
     let invalid = |text: String| RpcError::new(ErrorKind::InvalidParams, text);
     // Only objects: otherwise an array would be decoded as the fields in order.
     let read = if params.starts_with('{') { serde_json::from_str::<P>(params).ok() } else { None };
@@ -416,7 +414,7 @@ pub(super) fn decode<P: Describe + Check + DeserializeOwned>(params: &str) -> Re
 }
 
 /// Decodes parameters through a tree, to report what is wrong where.
-fn decode_slowly<P: Describe + DeserializeOwned>(params: &str) -> Result<P, RpcError> {
+fn decode_slowly<P: DeserializeOwned>(params: &str) -> Result<P, RpcError> {
     let invalid = |text: String| RpcError::new(ErrorKind::InvalidParams, text);
     let named = match serde_json::from_str(params).map_err(|error| malformed(&error))? {
         named @ Value::Object(_) => named,
@@ -427,15 +425,7 @@ fn decode_slowly<P: Describe + DeserializeOwned>(params: &str) -> Result<P, RpcE
             return Err(invalid("params must be an object with parameters by name".into()));
         }
     };
-    let culprit = P::culprit(&named);
-    serde_json::from_value(named).map_err(|error| {
-        let text = error.to_string();
-        let field = culprit.map(|field| format!("{field}: ")).unwrap_or_default();
-        match text.strip_prefix(BAD_ENCODING) {
-            Some(text) => RpcError::new(ErrorKind::BadEncoding, format!("{field}{text}")),
-            None => invalid(format!("{field}{text}")),
-        }
-    })
+    check::decode_named(named)
 }
 
 fn malformed(error: &serde_json::Error) -> RpcError {

@@ -13,9 +13,24 @@ use smt_types::{
     Bitmap, Bounded, Digest, Epoch, Lamport, PaymentId, Receipt, ReplicaIndex, Signature, SnapshotHeader, View, hash,
 };
 
+fn page(name: &str) -> String {
+    pages().into_iter().find(|page| page.0 == name).unwrap().1
+}
+
+#[test]
+fn every_method_and_error_kind_is_listed() {
+    let (methods, errors) = (page("rpc-methods.md"), page("errors.md"));
+    for row in METHODS {
+        assert!(methods.contains(&format!("## `{}`", row.name)), "{}", row.name);
+    }
+    for kind in ErrorKind::ALL {
+        assert!(errors.contains(&format!("| `{kind}` |")), "{kind}");
+    }
+}
+
 /// The cells of the first table behind `mark`, row by row.
 fn table(mark: &str) -> Vec<Vec<String>> {
-    let text = markdown();
+    let text = page("formats.md");
     let (_, rest) = text.split_once(mark).unwrap();
     let rows = rest.lines().skip_while(|line| !line.starts_with('|')).take_while(|line| line.starts_with('|'));
     rows.skip(2).map(|row| row.trim_matches('|').split('|').map(|cell| cell.trim().to_owned()).collect()).collect()
@@ -39,7 +54,7 @@ fn cut(mark: &str, mut bytes: &[u8], lengths: &[usize]) -> BTreeMap<String, Vec<
 fn payment_table_is_the_encoding() {
     let signed = example::signed_payment();
     let bytes = signed.payment.to_bytes();
-    let parts = cut("### Payment\n", &bytes, &[MEMO.len()]);
+    let parts = cut("## Payment\n", &bytes, &[MEMO.len()]);
     assert_eq!(parts["network"], NETWORK.0.to_le_bytes());
     assert_eq!(parts["payer"], signed.payment.payer.as_bytes());
     assert_eq!(parts["payee"], signed.payment.payee.0);
@@ -58,7 +73,7 @@ fn hand_over_table_is_the_encoding() {
         Bounded::truncated(vec![smt_types::header::HeaderSignature::from_bytes(&signature, 129).unwrap(); 2]);
     let members = Bounded::truncated(committee.members().to_vec());
     let hand_over = smt_types::HandOver { header: header.clone(), signatures, members };
-    let parts = cut("### Hand-over\n", &hand_over.to_bytes(), &[header.to_bytes().len(), 4 + 129 * 2, 4 + 192 * 3]);
+    let parts = cut("## Hand-over\n", &hand_over.to_bytes(), &[header.to_bytes().len(), 4 + 129 * 2, 4 + 192 * 3]);
     assert_eq!(parts["header"], header.to_bytes());
     assert_eq!(parts["signatures"], [&2u32.to_le_bytes()[..], &signature, &signature].concat());
     assert_eq!(parts["members"], hand_over.members.to_bytes());
@@ -114,7 +129,7 @@ fn header_table_is_the_encoding() {
         links: Digest([5; 32]),
     };
     let bytes = header.to_bytes();
-    let parts = cut("### Snapshot header\n", &bytes, &[4 + 80 * 2]);
+    let parts = cut("## Snapshot header\n", &bytes, &[4 + 80 * 2]);
     assert_eq!(parts["shard"], [2, 5, 0, 0, 0]);
     assert_eq!(parts["state root"], [2; 32]);
     assert_eq!(parts["rules"], [6, 0]);
@@ -337,7 +352,7 @@ fn evidence_tables_are_the_encoding() {
         (Evidence::Entries(Box::new([entry.clone(), entry])), twice([entry_fields, vec![5; 64]].concat())),
         (Evidence::LogVotes(Box::new([log_vote, log_vote])), twice([log_vote_fields, vec![5; 64]].concat())),
     ];
-    let table = table("### Evidence\n");
+    let table = table("## Evidence\n");
     assert_eq!(records.len(), table.len());
     for ((evidence, bytes), row) in records.iter().zip(&table) {
         let (byte, kind) = (&row[0], row[1].trim_matches('`'));
@@ -398,7 +413,7 @@ fn seq_proof_table_is_the_encoding() {
         &paid.slot.trie,
     ];
     let lengths = [fields[5].len(), fields[7].len()];
-    let parts = cut("### Seq proof\n", &paid.to_bytes(), &lengths);
+    let parts = cut("## Seq proof\n", &paid.to_bytes(), &lengths);
     assert_eq!(parts["transactions"], fields[3]);
     assert_eq!(paid.to_bytes(), fields.concat());
 }
