@@ -74,6 +74,12 @@ pub fn invalid(rule: &'static str) -> Error {
     Error::new(ErrorKind::InvalidData, rule)
 }
 
+/// Whether `items` ascend strictly by `key`, as the lists in canonical records do.
+#[must_use]
+pub fn ascends<T, K: Ord>(items: &[T], key: impl Fn(&T) -> K) -> bool {
+    items.windows(2).all(|pair| matches!(pair, [a, b] if key(a) < key(b)))
+}
+
 /// A list of at most `MAX` items; the bound is checked before anything is read.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Bounded<T, const MAX: usize>(Vec<T>);

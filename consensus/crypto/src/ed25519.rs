@@ -96,12 +96,6 @@ impl PublicKey {
         &self.0
     }
 
-    /// Whether the bytes are a curve point, so that a signature under this key can exist. Cost: about 4 µs.
-    #[must_use]
-    pub fn is_point(&self) -> bool {
-        VerificationKey::try_from(self.0).is_ok()
-    }
-
     /// Whether `signature` is valid for `message` under ZIP-215. Cost: about 50 µs.
     #[must_use]
     pub fn verify(&self, message: &[u8], signature: &Signature) -> bool {

@@ -1,14 +1,14 @@
 //! Credits: money and messages on their way to another shard, or to or from a shared object.
 
+mod bundle;
+
+pub use bundle::{CreditBundle, MAX_BUNDLE_CREDITS};
+
 use crate::codec::Bounded;
 use crate::hash::{self, Digest, Domain};
-use crate::header::CertifiedHeader;
 use crate::payment::MAX_MEMO_BYTES;
-use crate::{Address, Amount, PaymentId, Seq, ShardAddress};
+use crate::{Address, Amount, PaymentId, Seq};
 use borsh::{BorshDeserialize, BorshSerialize};
-
-/// Most credits of one [`CreditBundle`]; longer ranges are sent in several.
-pub const MAX_BUNDLE_CREDITS: usize = 2048;
 
 /// Most bytes of the arguments of a message between objects.
 pub const MAX_SENT_BYTES: usize = 1024;
@@ -98,29 +98,5 @@ impl Channel {
             sum: self.sum.checked_add(u128::from(credit.amount.0))?,
             chain,
         })
-    }
-}
-
-/// Credits of one source shard for one destination, under a certified header that changed that outbox.
-///
-/// The header's changed links carry the outbox's {count, sum, chain}, and nothing after that header has changed it; so
-/// the credits need no path of their own: the chain over them must end at the header's.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct CreditBundle {
-    /// The source's newest header that changed its outbox for the destination.
-    pub header: CertifiedHeader,
-    /// The destination.
-    pub destination: ShardAddress,
-    /// Number of the first credit below.
-    pub first: u64,
-    /// Consecutive credits from `first`; they may end before the header's count.
-    pub credits: Bounded<Credit, MAX_BUNDLE_CREDITS>,
-}
-
-impl CreditBundle {
-    /// The source's outbox for the destination at the header; `None` if the header did not change it.
-    #[must_use]
-    pub fn outbox(&self) -> Option<Channel> {
-        self.header.changes.0.iter().find(|change| change.peer == self.destination).map(|change| change.sent)
     }
 }

@@ -1,15 +1,17 @@
 //! The epoch cut: the value agreed on and the votes of its two phases.
 
-use crate::codec::Bounded;
+use crate::codec::{Bounded, ascends};
 use crate::committee::{Committee, MAX_REPLICAS};
 use crate::hash::{self, Digest, Domain};
-use crate::report::{BatchBits, MAX_CONTESTED, MAX_CUT_BATCHES, MAX_SOURCES, Report, SourceCount, ascends};
+use crate::report::{BatchBits, MAX_CONTESTED, MAX_CUT_BATCHES, MAX_SOURCES, Report, SourceCount};
 use crate::seat::Reconfiguration;
 use crate::signer::Checker;
 use crate::{
     DenseTime, Epoch, Lamport, LogHead, NetworkId, PaymentId, ReplicaIndex, ShardAddress, Signature, Slot, View,
 };
 use borsh::{BorshDeserialize, BorshSerialize};
+
+pub use crate::ids::Phase;
 
 /// What a shard agrees on each epoch. Together with the previous cut it determines the state root.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -56,15 +58,6 @@ impl CutValue {
             && ascends(&self.settled, |(slot, _)| *slot)
             && ascends(&self.consumed, |entry| entry.source)
     }
-}
-
-/// The two phases of agreement.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize)]
-pub enum Phase {
-    /// "I saw this proposal and it is valid."
-    Prepare,
-    /// "I saw q prepares for it."
-    Commit,
 }
 
 /// One replica's vote in one phase of one view; one per (epoch, view, phase), ever.

@@ -1,14 +1,17 @@
 //! The snapshot header: what a shard's committee signs at every epoch cut.
 
+mod certified;
+
+pub use certified::{CertifiedHeader, HeaderError, HeaderSignature};
+
 use crate::clock::SierpinskiClock;
-use crate::codec::Bounded;
-use crate::committee::{Committee, MAX_REPLICAS};
+use crate::codec::{Bounded, ascends};
+use crate::committee::Committee;
 use crate::credit::Channel;
 use crate::crypto::{Cache, Field, poseidon_many};
 use crate::hash::{self, Digest, Domain};
-use crate::report::{MAX_SOURCES, ascends};
-use crate::signer::{Checker, Signer};
-use crate::{Amount, DenseTime, Epoch, JubSignature, Lamport, NetworkId, ReplicaIndex, Rules, ShardAddress, Signature};
+use crate::limits::MAX_SOURCES;
+use crate::{Amount, DenseTime, Epoch, Lamport, NetworkId, Rules, ShardAddress};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::sync::LazyLock;
 
@@ -133,45 +136,12 @@ impl SnapshotHeader {
         push_halves(&mut fields, &self.links);
         poseidon_many(&fields)
     }
-
-    /// Signs as `replica` with both keys.
-    #[must_use]
-    pub fn sign(&self, replica: ReplicaIndex, signer: &dyn Signer) -> HeaderSignature {
-        HeaderSignature {
-            replica,
-            ed25519: signer.sign(&self.digest()),
-            jub: signer.sign_jub(&signer.header_message(self)),
-        }
-    }
 }
 
 fn push_halves(fields: &mut Vec<Field>, digest: &Digest) {
     let (high, low) = Field::from_digest_halves(digest);
     fields.push(high);
     fields.push(low);
-}
-
-/// One replica's double signature of a header. It counts only if both verify: otherwise a Byzantine replica could make
-/// headers that are certified and never provable.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct HeaderSignature {
-    /// The signer.
-    pub replica: ReplicaIndex,
-    /// Over the BLAKE3 digest.
-    pub ed25519: Signature,
-    /// Over [`Checker::header_message`].
-    pub jub: JubSignature,
-}
-
-impl HeaderSignature {
-    /// Both signatures verify: for the header's digest, and for `message`, its [`Checker::header_message`].
-    #[must_use]
-    pub fn is_valid(&self, committee: &Committee, digest: &Digest, message: &Field, checker: &dyn Checker) -> bool {
-        committee.keys(self.replica).is_some_and(|keys| {
-            checker.check_member(&keys.ed25519, digest, &self.ed25519)
-                && checker.check_jub(&keys.jub, message, &self.jub)
-        })
-    }
 }
 
 /// A cursor or outbox that an epoch changed.
@@ -200,84 +170,5 @@ impl LinkChanges {
     #[must_use]
     pub fn is_well_formed(&self) -> bool {
         ascends(&self.0, |change| change.peer)
-    }
-}
-
-/// A header with exactly q double signatures, signers ascending.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct CertifiedHeader {
-    /// The header.
-    pub header: SnapshotHeader,
-    /// Its changed links.
-    pub changes: LinkChanges,
-    /// q signatures.
-    pub signatures: Bounded<HeaderSignature, MAX_REPLICAS>,
-}
-
-/// Why a certified header is refused.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
-pub enum HeaderError {
-    /// Another network, shard or committee.
-    #[error("header of shard {0} names another network or committee")]
-    Foreign(ShardAddress),
-    /// Not exactly q distinct signers, ascending.
-    #[error("header carries {got} signatures, {want} distinct ones in ascending order are needed")]
-    Signers {
-        /// Signatures given.
-        got: usize,
-        /// Signatures needed.
-        want: usize,
-    },
-    /// A signature does not verify.
-    #[error("signature of replica {0} does not verify under both its keys")]
-    Signature(ReplicaIndex),
-    /// A header of epoch 0. Genesis fixes it, so it is neither signed nor sent.
-    #[error("header of shard {0} is of epoch 0, which genesis fixes and nobody sends")]
-    Genesis(ShardAddress),
-    /// The changed links are not those the header commits to.
-    #[error("changed links differ from the header's digest of them")]
-    Links,
-}
-
-impl CertifiedHeader {
-    /// Checks form, changed links, and q double signatures of `committee`. A header of epoch 0 is always refused.
-    ///
-    /// # Errors
-    /// [`HeaderError`]. Cost: q ed25519 and q BabyJubJub verifications.
-    pub fn verify(&self, committee: &Committee, checker: &dyn Checker) -> Result<(), HeaderError> {
-        if !self.changes.is_well_formed() || self.changes.digest() != self.header.links {
-            return Err(HeaderError::Links);
-        }
-        self.header.check_quorum(&self.signatures, committee, checker)
-    }
-}
-
-impl SnapshotHeader {
-    /// Checks form and q double signatures of `committee`. A header of epoch 0 is always refused.
-    ///
-    /// # Errors
-    /// [`HeaderError`], but for [`HeaderError::Links`]. Cost: q ed25519 and q BabyJubJub verifications.
-    pub fn check_quorum(
-        &self,
-        signatures: &[HeaderSignature],
-        committee: &Committee,
-        checker: &dyn Checker,
-    ) -> Result<(), HeaderError> {
-        if !self.is_of(committee) {
-            return Err(HeaderError::Foreign(self.shard));
-        }
-        if self.epoch == Epoch(0) {
-            return Err(HeaderError::Genesis(self.shard));
-        }
-        let want = committee.quorum();
-        if signatures.len() != want || !ascends(signatures, |s| s.replica) {
-            return Err(HeaderError::Signers { got: signatures.len(), want });
-        }
-        let (digest, message) = (self.digest(), checker.header_message(self));
-        match signatures.iter().find(|s| !s.is_valid(committee, &digest, &message, checker)) {
-            Some(bad) => Err(HeaderError::Signature(bad.replica)),
-            None => Ok(()),
-        }
     }
 }

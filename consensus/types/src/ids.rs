@@ -79,3 +79,12 @@ number! {
     /// A gateway's own batch number, from 0, without gaps.
     BatchNumber(u64)
 }
+
+/// The two phases of agreement.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize)]
+pub enum Phase {
+    /// "I saw this proposal and it is valid."
+    Prepare,
+    /// "I saw q prepares for it."
+    Commit,
+}

@@ -26,6 +26,7 @@ pub mod genesis;
 pub mod header;
 pub mod hierarchy;
 pub mod ids;
+mod limits;
 pub mod log;
 pub mod message;
 pub mod operation;

@@ -16,8 +16,7 @@ use crate::vote::{Applied, Certificate, Vote};
 use crate::{Committee, Digest, Epoch, PaymentId, ReplicaIndex, Seq, ShardAddress, Slot};
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// Longest message, in bytes.
-pub const MAX_MESSAGE_BYTES: usize = 4 << 20;
+pub use crate::limits::MAX_MESSAGE_BYTES;
 
 /// Most operations in one message.
 pub const MAX_OPERATIONS: usize = 1_024;

@@ -6,10 +6,9 @@
 //! fail.
 
 use crate::batch::{BatchHeader, BatchPath};
-use crate::codec::Bounded;
+use crate::codec::{Bounded, ascends};
 use crate::committee::{Committee, MAX_REPLICAS};
 use crate::payment::SignedPayment;
-use crate::report::ascends;
 use crate::seat::{HandOver, MAX_HAND_OVER_BYTES, MAX_HAND_OVERS, SeatError, Succession};
 use crate::signer::Checker;
 use crate::vote::Applied;

@@ -1,16 +1,18 @@
 //! Reports: what a replica has applied that no cut holds yet.
 
 use crate::batch::MAX_BATCH_PAYMENTS;
-use crate::codec::Bounded;
+use crate::codec::{Bounded, ascends};
 use crate::committee::MAX_REPLICAS;
 use crate::hash::{self, Digest, Domain};
-use crate::message::MAX_MESSAGE_BYTES;
+use crate::limits::MAX_MESSAGE_BYTES;
 use crate::seat::{MAX_APPROVALS, Reconfiguration};
 use crate::{
     BatchNumber, Bitmap, Canonical, DenseTime, Epoch, Lamport, LogPoint, NetworkId, PaymentId, ReplicaIndex,
     ShardAddress, Signature, Slot, View,
 };
 use borsh::{BorshDeserialize, BorshSerialize};
+
+pub use crate::limits::MAX_SOURCES;
 
 /// Most batches a report or cut lists. Gateways and voters hold back before a shard has more of them in no cut, so that no
 /// report and no union is ever cut short: a report that omits an applied payment is evidence against its signer.
@@ -21,9 +23,6 @@ pub const MAX_CONTESTED: usize = 1024;
 
 /// Most bytes that a contested slot takes in a report.
 pub const CONTESTED_BYTES: usize = 256;
-
-/// Most source shards a report or cut names.
-pub const MAX_SOURCES: usize = 19_683;
 
 /// Bits of one batch, listed in order of (gateway, number, header).
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
@@ -99,7 +98,7 @@ pub struct Report {
     pub dense: DenseTime,
     /// The newest log entry that the reporter has signed a commit vote for.
     pub log: LogPoint,
-    /// Whether the reporter takes the log's sequencer to be dead.
+    /// Whether the reporter suspects that the log's sequencer has failed.
     pub doubt: bool,
     /// What the reporter's operator has approved, ascending by canonical bytes.
     pub approvals: Bounded<Reconfiguration, MAX_APPROVALS>,
@@ -154,10 +153,4 @@ impl Report {
             && ascends(&self.approvals, Canonical::to_bytes)
             && usize::from(self.replica.0) < MAX_REPLICAS
     }
-}
-
-/// Whether `items` ascend strictly by `key`.
-#[must_use]
-pub fn ascends<T, K: Ord>(items: &[T], key: impl Fn(&T) -> K) -> bool {
-    items.windows(2).all(|pair| matches!(pair, [a, b] if key(a) < key(b)))
 }

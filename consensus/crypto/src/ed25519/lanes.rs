@@ -14,18 +14,13 @@ mod sum;
 
 use curve25519_dalek::{edwards::EdwardsPoint, scalar::Scalar, traits::Identity as _};
 
+pub(super) use field::has_ifma;
 pub(super) use fixed::Table;
 pub(super) use sum::{Term, bias};
 
 /// Whether this processor can.
 pub(super) fn available() -> bool {
     is_x86_feature_detected!("avx512f")
-}
-
-/// Whether it also has the multiply-add of 52 bits, which makes products faster.
-#[inline]
-pub(super) fn has_ifma() -> bool {
-    is_x86_feature_detected!("avx512ifma")
 }
 
 /// Whether 8·(Σ long + Σ short) is the neutral point.

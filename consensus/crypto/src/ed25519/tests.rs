@@ -76,7 +76,7 @@ fn bytes_that_are_no_point_verify_nothing() {
     let mut encoding = [0; 32];
     encoding[0] = 2;
     let key = PublicKey::from_bytes(encoding).unwrap();
-    assert!(!key.is_point());
+    assert!(VerificationKey::try_from(encoding).is_err());
     assert!(!key.verify(b"", &Signature([0; 64])));
     let mut items = signed(3);
     items[1].0 = key;

@@ -18,13 +18,18 @@
 mod ifma;
 mod narrow;
 
-use super::has_ifma;
 use core::arch::x86_64::{
     __m512i, __mmask8, _mm512_add_epi64, _mm512_and_si512, _mm512_cmpeq_epi64_mask, _mm512_cmple_epu64_mask,
     _mm512_loadu_si512, _mm512_mask_blend_epi64, _mm512_mul_epu32, _mm512_or_si512, _mm512_set1_epi64,
     _mm512_setzero_si512, _mm512_slli_epi64, _mm512_srli_epi64, _mm512_storeu_si512, _mm512_sub_epi64,
     _mm512_test_epi64_mask,
 };
+
+/// Whether the processor has the multiply-add of 52 bits, which makes products faster.
+#[inline]
+pub(crate) fn has_ifma() -> bool {
+    is_x86_feature_detected!("avx512ifma")
+}
 
 /// Bits of a limb.
 const BITS: u32 = 51;
