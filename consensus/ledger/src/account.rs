@@ -1,16 +1,12 @@
-//! What a shard's state is made of, in canonical bytes.
+//! An account, and the parts of a shard's state root, in canonical bytes.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_consensus::ports::LiveAccount;
 use smt_trie::Leaf;
-use smt_types::credit::Channel;
-use smt_types::{Amount, Canonical, Digest, Domain, LogPoint, Seq, ShardAddress, hash};
+use smt_types::{Amount, Canonical, Digest, Domain, LogPoint, Seq, hash};
 
 /// Length of an account's canonical bytes.
 pub(crate) const ACCOUNT_BYTES: usize = 16;
-
-/// Length of a link's canonical bytes.
-pub(crate) const LINK_BYTES: usize = 2 * (8 + 16 + 32);
 
 /// An account at the cut. Bytes: balance u64, next seq u64, little endian.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, BorshSerialize, BorshDeserialize)]
@@ -32,15 +28,6 @@ impl From<Account> for LiveAccount {
     fn from(account: Account) -> Self {
         LiveAccount { balance: account.balance, next_seq: account.next_seq }
     }
-}
-
-/// Both directions of exchange with one other shard.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Default, BorshSerialize, BorshDeserialize)]
-pub struct Link {
-    /// Our outbox for it.
-    pub sent: Channel,
-    /// Our cursor on its outbox for us.
-    pub received: Channel,
 }
 
 /// Length of the canonical [`StateParts`].
@@ -72,14 +59,4 @@ impl StateParts {
     pub fn digest(&self) -> Digest {
         hash::hash_of(Domain::State, self)
     }
-}
-
-/// Key of a shard's entry in the outbox or cursor trie (`domain` says which).
-pub(crate) fn channel_key(domain: Domain, peer: &ShardAddress) -> smt_trie::Key {
-    hash::hash_of(domain, peer).0
-}
-
-/// A channel's leaf. Its sum is zero: accounts hold the value.
-pub(crate) fn channel_leaf(channel: &Channel) -> Leaf {
-    Leaf { value: channel.to_bytes(), sum: 0 }
 }

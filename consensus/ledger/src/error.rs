@@ -1,7 +1,7 @@
 //! Why a ledger cannot be built.
 
 use smt_types::genesis::GenesisError;
-use smt_types::{DecodeError, ShardAddress};
+use smt_types::{Canonical, DecodeError, ShardAddress};
 
 /// Why a ledger cannot be built from a genesis or from a store.
 #[derive(Debug, thiserror::Error)]
@@ -47,4 +47,12 @@ pub enum LedgerError {
         #[source]
         source: Option<DecodeError>,
     },
+}
+
+pub(crate) fn wrong_key(kind: &'static str) -> LedgerError {
+    LedgerError::Record { kind, source: None }
+}
+
+pub(crate) fn read<T: Canonical>(kind: &'static str, bytes: &[u8], max: usize) -> Result<T, LedgerError> {
+    T::from_bytes(bytes, max).map_err(|source| LedgerError::Record { kind, source: Some(source) })
 }

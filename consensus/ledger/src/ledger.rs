@@ -1,15 +1,16 @@
-//! [`ShardLedger`]: one shard's balances, and the [`Ledger`] port over them.
+//! [`ShardLedger`]: one shard's state in memory. It implements the protocol's [`Ledger`] port.
 
-use crate::account::{Account, Link, StateParts, channel_key, channel_leaf};
+use crate::account::{Account, StateParts};
 use crate::error::LedgerError;
 use crate::execution::Execution;
+use crate::link::{Link, link_changes, put_links};
 use crate::live::{Live, Transfer};
 use crate::objects::{self, LiveObjects, Objects, Settlement, States};
 use crate::past::{CutAccounts, Past};
 use crate::plan::{Base, Planned};
 use crate::saved::Saved;
-use crate::snapshot::{Held, link_changes};
-use crate::store;
+use crate::snapshot::Held;
+use crate::store::{self, Meta};
 use crate::{AccountProof, ObjectProof, history};
 use smt_consensus::ports::{ApplyError, Arrivals, CutError, Known, Ledger, LiveAccount, Ran, Snapshot, Task, Write};
 use smt_consensus::table::{PREFETCH_MAX, Table};
@@ -19,7 +20,7 @@ use smt_types::credit::{Channel, Credit};
 use smt_types::header::LinkChanges;
 use smt_types::log::Entry;
 use smt_types::{
-    Address, Amount, CutValue, Digest, Domain, Epoch, Genesis, LogPoint, OperationId, PaymentId, PublicKey, Rules, Seq,
+    Address, Amount, CutValue, Digest, Epoch, Genesis, LogPoint, OperationId, PaymentId, PublicKey, Rules, Seq,
     ShardAddress, Slot,
 };
 use std::cell::RefCell;
@@ -256,6 +257,13 @@ impl ShardLedger {
         Some(CutAccounts { shard: self.shard, parts, accounts: accounts.collect() })
     }
 
+    /// The store's record of the newest cut.
+    pub(crate) fn meta_write(&self, saved: Saved) -> Write {
+        let (history, levels) = (self.history.clone(), self.levels.clone());
+        let log = self.objects.as_ref().map(|objects| (objects.rules(), objects.parts().1));
+        Meta { shard: self.shard, epoch: self.epoch, history, levels, saved, log }.write()
+    }
+
     fn base(&self) -> Base<'_> {
         Base {
             shard: self.shard,
@@ -294,7 +302,7 @@ impl ShardLedger {
             }
             _ => {}
         }
-        writes.push(store::meta_write(self, self.saved));
+        writes.push(self.meta_write(self.saved));
         let changes = link_changes(&plan.links);
         self.links.extend(plan.links);
         let displaced = self.live.rebase(&self.accounts, &plan.entries);
@@ -434,30 +442,4 @@ pub(crate) struct CutParts {
     pub(crate) levels: SierpinskiClock,
     /// The network's rules, states of objects, and the end of the log; on networks that have them.
     pub(crate) objects: Option<(Rules, States, LogPoint)>,
-}
-
-/// Root hashes of the outbox and the cursor trie over these links.
-pub(crate) fn link_roots(links: &BTreeMap<ShardAddress, Link>) -> Result<(Digest, Digest), smt_trie::UpdateError> {
-    let small = || Trie::with_settings(Settings::small(0));
-    let (mut outboxes, mut cursors) = (small(), small());
-    put_links(&mut outboxes, &mut cursors, links)?;
-    Ok((Digest(outboxes.root().hash), Digest(cursors.root().hash)))
-}
-
-/// Enters links into the two tries; a direction never used has no entry.
-fn put_links(
-    outboxes: &mut Trie,
-    cursors: &mut Trie,
-    links: &BTreeMap<ShardAddress, Link>,
-) -> Result<(), smt_trie::UpdateError> {
-    let leaves = |domain: Domain, side: fn(&Link) -> &Channel| {
-        links
-            .iter()
-            .filter(move |(_, link)| side(link).count > 0)
-            .map(move |(peer, link)| (channel_key(domain, peer), Some(channel_leaf(side(link)))))
-            .collect::<Vec<_>>()
-    };
-    outboxes.update(&leaves(Domain::OutboxKey, |link| &link.sent))?;
-    cursors.update(&leaves(Domain::CursorKey, |link| &link.received))?;
-    Ok(())
 }

@@ -38,19 +38,22 @@ pub mod genesis;
 pub mod history;
 mod ledger;
 pub mod light;
+mod link;
 mod live;
 pub mod objects;
 mod past;
+mod persist;
 mod plan;
 mod proof;
 mod saved;
 pub mod snapshot;
 mod store;
 
-pub use account::{Account, Link, StateParts};
+pub use account::{Account, StateParts};
 pub use error::LedgerError;
 pub use genesis::GenesisState;
 pub use ledger::ShardLedger;
+pub use link::Link;
 pub use past::{CutAccounts, CutTrie};
 pub use proof::{
     AccountProof, AccountProofError, MAX_ACCOUNT_PROOF_BYTES, MAX_OBJECT_PROOF_BYTES, ObjectProof, VerifiedAccount,

@@ -1,32 +1,38 @@
-//! Shared objects: their state, and what the log does to it.
+//! Shared objects: their state, their programs, and how the log changes them.
 //!
-//! As with accounts there are two states. The *cut state* is what the newest header commits to: a trie with H(ObjectKey, object ‖ key) →
-//! H(ObjectValue, value). The *live state* is what all entries of the log have made of it that this replica has run. Only final entries are
-//! run, so nothing in it is ever taken back. States are persistent maps: a copy costs nothing, so there is one for each cut.
+//! As with accounts, there are two states. The *cut state* is what the newest header commits to. The *live state* is the result of all log
+//! entries that this replica has run. Only final entries run, so nothing is ever rolled back.
 //!
-//! Keys of programs begin with a byte from 2 on. Under `0 ‖ key of a caller` is the seq of its next operation at the object, and the id of the
-//! last. Under `1 ‖ key` is the state from before an upgrade. Balances and queues of all objects are under the address of zeros (`queue.rs`).
+//! Each module uses only those above it. To follow an operation, read upwards from `entry` through `live`, `engine` and `host` to `call`.
 //!
-//! | module | what |
-//! | --- | --- |
-//! | `live` | the live state: operations, queries |
-//! | `call` | one call: context, reads and writes, fuel |
-//! | `outbound` | what a call does beyond its object: payments, messages, other calls, schedules |
-//! | `queue` | what waits for each object, and its balance |
-//! | `size` | the bound on an object's state |
-//! | `scheduled` | deliveries, and calls that nobody has signed |
-//! | `engine` | programs in WebAssembly; `engine_cache` keeps them compiled |
-//! | `registry` | the built-in object where programs are published and objects created |
-//! | `upgrade` | another program for an object, with its state converted |
-//! | `rehearsal` | an upgrade tried out on a copy |
-//! | `description` | what an object offers, and whether a new version fits |
-//! | `key_value` | the built-in table |
+//! | layer | module | contains |
+//! | --- | --- | --- |
+//! | data | `state` | the map that holds all objects' state, and the layout of its keys |
+//! | | `failure`, `built_in` | the errors of a call; CBOR for built-in programs |
+//! | | `description` | what an object offers, and whether a new version is compatible |
+//! | | `instance` | an object's program, owner and pending upgrade |
+//! | | `queue`, `size` | each object's balance and pending calls; the limit on its state |
+//! | one call | `call` | context, fuel, reads and writes |
+//! | | `outbound` | payments, messages, nested and scheduled calls |
+//! | programs | `program` | the trait that all programs implement |
+//! | | `host`, `engine`, `engine_cache` | WebAssembly: host functions, compiling and running, compiled modules |
+//! | | `key_value`, `registry` | the built-in table; publishing programs and creating objects |
+//! | the shard | `live` | the live state: finds an object's program and calls it |
+//! | | `scheduled`, `upgrade` | work without a client: queued calls, and converting state |
+//! | | `entry` | runs a log entry |
+//! | | `rehearsal` | a dry run of an upgrade |
+//! | cuts | `cuts` | the state at each cut, its trie and its proofs |
 
 mod built_in;
 mod call;
+mod cuts;
 mod description;
 mod engine;
 mod engine_cache;
+mod entry;
+mod failure;
+mod host;
+mod instance;
 mod key_value;
 mod live;
 mod outbound;
@@ -36,279 +42,25 @@ mod registry;
 mod rehearsal;
 mod scheduled;
 mod size;
+mod state;
 #[cfg(test)]
 mod tests;
 mod upgrade;
 
-pub use call::{
-    Call, Context, MAX_FUEL, MAX_KEY_BYTES, MAX_VALUE_BYTES, StateEntry, invalid_arguments, refuse, unknown_method,
-};
+pub use call::{Call, Context, MAX_FUEL};
+pub use cuts::{Page, trie_key, value_digest};
 pub use description::{Description, Field, FieldKind, Method, MethodKind, Named, Plain, Type, UPGRADE};
 pub use engine::{MAX_MODULE_BYTES, call_once, describe};
+pub use entry::{Replay, Touched};
+pub use failure::{invalid_arguments, refuse, unknown_method};
+pub use instance::{Instance, Step, Upgrade};
 pub use key_value::KeyValue;
-pub use live::{LiveObjects, Queried, Replay, Touched, built_in, registry_of};
+pub use live::{LiveObjects, Queried, built_in, registry_of};
 pub use program::Program;
-pub use registry::{Instance, MAX_REGISTRY_FUEL, PART_BYTES, RegistryMethod};
+pub use registry::{MAX_REGISTRY_FUEL, PART_BYTES, RegistryMethod};
 pub use rehearsal::{Rehearsal, program_hash, rehearse};
-pub use upgrade::{Step, Upgrade};
+pub use state::{MAX_KEY_BYTES, MAX_VALUE_BYTES, StateEntry};
 
-use crate::error::LedgerError;
-pub(crate) use call::States;
-use call::{Bytes, Changes, apply, full_key};
-use live::Done;
+pub(crate) use cuts::{Objects, Settled, Settlement, root};
 pub(crate) use queue::arrivals;
-use smt_consensus::planted::{Bug, planted};
-use smt_consensus::ports::Ran;
-use smt_trie::{Key, Leaf, Proof, Settings, Trie, View};
-use smt_types::credit::Credit;
-use smt_types::log::Entry;
-use smt_types::operation::outcome_digest;
-use smt_types::{Address, Digest, Domain, Epoch, LogPoint, OperationId, Rules, ShardAddress, hash};
-use std::collections::VecDeque;
-use std::ops::Bound;
-
-/// Bytes of replaced keys and values that are remembered, for proofs about earlier cuts.
-const PAST_MAX: usize = 64 << 20;
-
-/// Cuts that are remembered.
-const PAST_CUTS_MAX: usize = 4_096;
-
-/// Entries of objects' states, in key order.
-pub type Page = Vec<StateEntry>;
-
-/// An operation that has run: its id, its ordinal, and the hash of its outcome.
-pub(crate) type Settled = (OperationId, u64, Digest);
-
-/// What an entry of the log has done.
-#[derive(Clone, Debug)]
-struct Run {
-    position: u64,
-    changes: Changes,
-    /// Payments and messages of objects.
-    sent: Vec<Credit>,
-    operations: Vec<Settled>,
-}
-
-/// What a cut does to the objects.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Settlement {
-    end: LogPoint,
-    states: States,
-    /// Keys that differ from the cut before.
-    changed: Vec<Bytes>,
-    /// Rows of the payments and messages that it brings for objects. Only these are not in the live state yet.
-    arrivals: Changes,
-    pub(crate) operations: Vec<Settled>,
-}
-
-impl Settlement {
-    /// Number of changes of the trie.
-    pub(crate) fn len(&self) -> usize {
-        self.changed.len()
-    }
-}
-
-/// The states at a cut that has changed them.
-#[derive(Clone, Debug)]
-struct Cut {
-    epoch: Epoch,
-    /// Position of the last entry of the log that it holds.
-    end: u64,
-    states: States,
-    /// Bytes that it has replaced.
-    replaced: usize,
-}
-
-/// A shard's objects.
-#[derive(Clone, Debug)]
-pub(crate) struct Objects {
-    live: LiveObjects,
-    /// Entries that no cut holds.
-    ahead: VecDeque<Run>,
-    trie: Trie,
-    /// The trie's root at the newest cut. While the next one is executed, the trie is ahead.
-    root: Digest,
-    /// The end of the log at the newest cut.
-    end: LogPoint,
-    /// The newest cut that has changed something, and those before it, the oldest first. The trie retains their versions.
-    cuts: VecDeque<Cut>,
-    rules: Rules,
-}
-
-/// Key of a piece of state in the object trie.
-#[must_use]
-pub fn trie_key(object: &Address, key: &[u8]) -> Key {
-    hash::hash(Domain::ObjectKey, &full_key(object, key)).0
-}
-
-/// What stands for a value in the object trie.
-#[must_use]
-pub fn value_digest(value: &[u8]) -> Digest {
-    hash::hash(Domain::ObjectValue, value)
-}
-
-fn leaf(value: &[u8]) -> Leaf {
-    Leaf { value: value_digest(value).0.to_vec(), sum: 0 }
-}
-
-fn trie_of(states: &States) -> Result<Trie, smt_trie::UpdateError> {
-    let leaves = states.iter().map(|(key, value)| (hash::hash(Domain::ObjectKey, key).0, leaf(value)));
-    Trie::build(Settings::small(0), leaves)
-}
-
-/// Root of the object trie over these states.
-pub(crate) fn root(states: &States) -> Digest {
-    Digest(trie_of(states).expect("keys differ, and values are short and without a sum").root().hash)
-}
-
-impl Objects {
-    /// Objects at the cut of `epoch`.
-    pub(crate) fn new(
-        shard: ShardAddress,
-        epoch: Epoch,
-        (rules, states, end): (Rules, States, LogPoint),
-    ) -> Result<Objects, LedgerError> {
-        let mut trie = trie_of(&states).map_err(|source| LedgerError::Accounts { shard, source })?;
-        trie.retain(epoch.0);
-        let root = Digest(trie.root().hash);
-        let cuts = VecDeque::from([Cut { epoch, end: end.position, states: states.clone(), replaced: 0 }]);
-        let live = LiveObjects::new(shard, rules, states, end.position);
-        Ok(Objects { live, ahead: VecDeque::new(), trie, root, end, cuts, rules })
-    }
-
-    /// Root of the object trie, and end of the log, at the newest cut.
-    pub(crate) fn parts(&self) -> (Digest, LogPoint) {
-        (self.root, self.end)
-    }
-
-    /// The network's rules.
-    pub(crate) fn rules(&self) -> Rules {
-        self.rules
-    }
-
-    /// Entries from the next one on are run by `rules`.
-    pub(crate) fn change_rules(&mut self, rules: Rules) {
-        self.rules = rules;
-        self.live.change_rules(rules);
-    }
-
-    /// The live state.
-    pub(crate) fn live(&self) -> &LiveObjects {
-        &self.live
-    }
-
-    /// Runs the next entry.
-    pub(crate) fn run(&mut self, entry: &Entry) -> Vec<Ran> {
-        let Done { ran, changed, .. } = self.live.run(entry);
-        let with_value = |key: Bytes| {
-            let value = self.live.states.get(&key).cloned();
-            (key, value)
-        };
-        self.ahead.push_back(Run {
-            position: entry.signed.header.position,
-            changes: changed.into_iter().map(with_value).collect(),
-            sent: ran.iter().flat_map(|ran| ran.notes.sent.clone()).collect(),
-            operations: ran.iter().map(|ran| (ran.id, ran.ordinal, outcome_digest(&ran.outcome))).collect(),
-        });
-        ran
-    }
-
-    /// The entries of a cut whose log ends at `end`. All of them have been run.
-    fn runs(&self, end: LogPoint) -> impl Iterator<Item = &Run> {
-        self.ahead.iter().take_while(move |run| run.position <= end.position)
-    }
-
-    /// The payments and messages that objects send with a cut whose log ends at `end`.
-    pub(crate) fn sent(&self, end: LogPoint) -> Vec<Credit> {
-        self.runs(end).flat_map(|run| run.sent.clone()).collect()
-    }
-
-    /// What a cut changes whose log ends at `end`. `arrivals`: what it brings for objects.
-    pub(crate) fn settle(&self, end: LogPoint, arrivals: Changes) -> Settlement {
-        let mut changes = arrivals.clone();
-        let last = if planted(Bug::LiveObjectState) { LogPoint { position: u64::MAX, ..end } } else { end };
-        changes.extend(self.runs(last).flat_map(|run| run.changes.clone()));
-        let mut states = self.newest().clone();
-        changes.retain(|key, value| states.get(key) != value.as_ref());
-        let changed = apply(&mut states, changes);
-        let operations = self.runs(end).flat_map(|run| run.operations.iter().copied()).collect();
-        Settlement { end, states, changed, arrivals, operations }
-    }
-
-    /// The states at the newest cut.
-    fn newest(&self) -> &States {
-        self.cuts.back().map_or(&self.live.states, |cut| &cut.states)
-    }
-
-    /// Enters some of a cut's changes into the trie.
-    pub(crate) fn enter(&mut self, settlement: &Settlement, start: usize, count: usize) {
-        let changed = settlement.changed.iter().skip(start).take(count);
-        let leaf = |key| settlement.states.get(key).map(|value| leaf(value));
-        let leaves: Vec<_> = changed.map(|key| (hash::hash(Domain::ObjectKey, key).0, leaf(key))).collect();
-        self.trie.update(&leaves).expect("values are short and without a sum");
-    }
-
-    /// The trie has all of a cut's changes. Returns them, for the store.
-    pub(crate) fn finish(&mut self, epoch: Epoch, settlement: Settlement) -> Vec<(Vec<u8>, Option<Vec<u8>>)> {
-        let Settlement { end, states, changed, arrivals, .. } = settlement;
-        self.live.apply(arrivals);
-        (self.root, self.end) = (Digest(self.trie.root().hash), end);
-        self.ahead.drain(..self.ahead.partition_point(|run| run.position <= end.position));
-        if changed.is_empty() {
-            return Vec::new();
-        }
-        let old = |key: &Bytes| self.newest().get(key).map_or(0, |value| value.len());
-        let replaced = changed.iter().map(|key| key.len().saturating_add(old(key))).sum();
-        let values = changed.iter().map(|key| (key.to_vec(), states.get(key).map(|value| value.to_vec()))).collect();
-        self.trie.retain(epoch.0);
-        self.cuts.push_back(Cut { epoch, end: end.position, states, replaced });
-        self.forget();
-        values
-    }
-
-    /// Forgets the oldest cuts beyond the limits.
-    fn forget(&mut self) {
-        let mut replaced: usize = self.cuts.iter().skip(1).map(|cut| cut.replaced).sum();
-        while (replaced > PAST_MAX || self.cuts.len() > PAST_CUTS_MAX) && self.cuts.len() > 1 {
-            self.cuts.pop_front();
-            let Some(oldest) = self.cuts.front() else { break };
-            replaced = replaced.saturating_sub(oldest.replaced);
-            self.trie.prune(oldest.epoch.0);
-        }
-    }
-
-    /// The trie and the states at the cut of `epoch`. `None` if they are not remembered.
-    fn at(&self, epoch: Epoch) -> Option<(View<'_>, &States)> {
-        let later = self.cuts.partition_point(|cut| cut.epoch <= epoch);
-        let cut = self.cuts.get(later.checked_sub(1)?)?;
-        Some((self.trie.view(cut.epoch.0)?, &cut.states))
-    }
-
-    /// The state at the newest remembered cut before an entry of the log.
-    pub(crate) fn before(&self, position: u64) -> Option<LiveObjects> {
-        let later = self.cuts.partition_point(|cut| cut.end < position);
-        let cut = self.cuts.get(later.checked_sub(1)?)?;
-        Some(self.live.at(cut.states.clone(), cut.end))
-    }
-
-    /// A value at the cut of `epoch`, or its absence, with the proof against the root of then.
-    pub(crate) fn prove(&self, epoch: Epoch, object: &Address, key: &[u8]) -> Option<(Option<Vec<u8>>, Proof)> {
-        let (view, states) = self.at(epoch)?;
-        let value = states.get(full_key(object, key).as_slice()).map(|value| value.to_vec());
-        Some((value, view.prove(&trie_key(object, key))))
-    }
-
-    /// The state at the cut of `epoch`, from a key on, up to about `bytes`; and whether that is all.
-    pub(crate) fn page(&self, epoch: Epoch, from: &[u8], bytes: usize) -> Option<(Page, bool)> {
-        let (_, states) = self.at(epoch)?;
-        let (mut page, mut length) = (Vec::new(), 0usize);
-        for (key, value) in states.range::<_, [u8]>((Bound::Included(from), Bound::Unbounded)) {
-            if length >= bytes {
-                return Some((page, false));
-            }
-            length = length.saturating_add(key.len()).saturating_add(value.len());
-            page.push((key.to_vec(), value.to_vec()));
-        }
-        Some((page, true))
-    }
-}
+pub(crate) use state::States;

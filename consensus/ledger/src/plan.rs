@@ -1,7 +1,8 @@
 //! What a cut would change (`docs/internals/protocol.md`, 4.5). Everything is computed and checked here, and nothing is changed.
 
-use crate::account::{Account, Link};
+use crate::account::Account;
 use crate::history::{Entry, Fate};
+use crate::link::Link;
 use smt_consensus::ports::{CutError, Joined, Known};
 use smt_consensus::table::{PREFETCH_MAX, Table};
 use smt_types::clock::SierpinskiClock;

@@ -1,4 +1,4 @@
-//! Accounts in durable form: a *base* of all of them in pages, and what each cut since then has changed.
+//! How accounts are stored: a *base* with all of them in pages, and the changes of each cut since then.
 //!
 //! A row per account would be written again with every payment of its owner. Here a cut writes one row with all its changes. Once the changes
 //! since the base are twice as many as the accounts, a new base is written. So a changed account costs at most 1.5 × 48 bytes written in the
@@ -11,11 +11,10 @@
 //!
 //! The meta record, part of the same write set, has base, page count and epoch.
 
-use crate::account::Account;
-use crate::error::LedgerError;
-use crate::store::{put, read, wrong_key};
+use crate::account::{ACCOUNT_BYTES, Account};
+use crate::error::{LedgerError, read, wrong_key};
 use borsh::{BorshDeserialize, BorshSerialize};
-use smt_consensus::archive::{self, epoch_key};
+use smt_consensus::archive::{self, epoch_key, put};
 use smt_consensus::ports::{Column, Reader, Write};
 use smt_trie::Trie;
 use smt_types::{Address, Canonical, Epoch};
@@ -25,7 +24,7 @@ use std::collections::BTreeMap;
 const PAGE_ACCOUNTS: usize = 1024;
 
 /// Bytes of an account with its address.
-const ENTRY_BYTES: usize = 48;
+const ENTRY_BYTES: usize = 32 + ACCOUNT_BYTES;
 
 /// Changes are folded into a new base when they are this many times the accounts.
 const FOLD_FACTOR: usize = 2;
@@ -69,7 +68,7 @@ impl Saved {
             if page.is_empty() {
                 return;
             }
-            writes.push(put(Column::Account, number.to_be_bytes().to_vec(), page.to_bytes()));
+            writes.push(put(Column::Account, number.to_be_bytes().to_vec(), &page));
             page.clear();
         }
     }
@@ -104,7 +103,7 @@ impl Saved {
         } else {
             self.changes = changes;
             if !changed.is_empty() {
-                writes.push(put(Column::AccountDelta, epoch_key(epoch), changed.to_bytes()));
+                writes.push(put(Column::AccountDelta, epoch_key(epoch), changed));
             }
         }
     }

@@ -1,6 +1,6 @@
-//! A shard's whole state at one cut, for replicas that have none. They need to trust only its committees.
+//! A shard's whole state at one cut, for state sync. The receiver has to trust only the shard's committees.
 //!
-//! | part | shown by |
+//! | part | verified by |
 //! | --- | --- |
 //! | [`Opening`]: header, what S is the hash of, all channels | q signatures; S; the channels' two tries are built again |
 //! | [`Head`]: an opening, the history, the decision | the history's commitment in S; q commit votes |
@@ -8,27 +8,27 @@
 //! | pages of objects' states | the objects' root, once the last page is there |
 //! | [`Unconsumed`]: credits that another shard has still to get | the outbox's chain |
 //!
-//! So every part is checked when it comes, whoever sends it; only objects' pages are checked together, and come from one sender.
+//! So each part is verified on arrival and may come from any peer. Only objects' pages are verified together, and must come from one peer.
 //! [`Assembly`] puts the parts together and knows what is missing. Locks, votes and keys are not part of the state.
 //!
-//! Of a committee that is known to have closed only the closing header counts: its old keys may have leaked since.
+//! Once a committee is known to have closed, only its closing header is accepted, because its old keys may have leaked since.
 //!
 //! [`ShardLedger::hold`] keeps a cut readable while later ones are executed, until [`ShardLedger::release`]. Cost: see
 //! [`smt_trie::Trie::retain`].
 
 mod assembly;
 mod held;
+mod serve;
 mod unconsumed;
 
 pub use crate::objects::Page;
 pub use assembly::Assembly;
 pub use held::Held;
-pub(crate) use held::link_changes;
 pub use unconsumed::Unconsumed;
 
-use crate::account::{Link, StateParts};
+use crate::account::StateParts;
 use crate::history;
-use crate::ledger::link_roots;
+use crate::link::{Link, link_roots};
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_trie::History;
 use smt_types::cut::Decision;
@@ -42,6 +42,9 @@ use crate::ShardLedger;
 
 /// Longest canonical [`Head`].
 pub const MAX_HEAD_BYTES: usize = MAX_MESSAGE_BYTES;
+
+/// Bytes of a page of objects' states, about.
+const OBJECT_BYTES: usize = 1 << 20;
 
 /// A certified header opened: what its S is the hash of, and the channels to all other shards.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]

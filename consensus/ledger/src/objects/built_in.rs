@@ -1,6 +1,6 @@
-//! What built-in programs share: arguments and answers in CBOR.
+//! Decodes arguments and encodes answers in CBOR, for the built-in programs.
 
-use super::call::{invalid_arguments, refuse};
+use super::failure::{invalid_arguments, refuse};
 use ciborium::Value;
 use serde::Serialize;
 use serde::de::DeserializeOwned;

@@ -1,53 +1,29 @@
-//! One call of a method: what it sees, what it changes, and what that costs.
+//! One call of a method: its context, its reads and writes, and the fuel that they cost.
 //!
-//! A call sees what is the same on all replicas, and nothing else: so equal logs give equal states.
+//! A call can read only what is identical on all replicas, so equal logs produce equal states.
 
-use super::live::LiveObjects;
-use super::program::Program;
+use super::failure::{out_of_fuel, read_only, refuse};
 use super::queue::Request;
 use super::size;
-use super::upgrade::SAVED;
-use imbl::OrdMap;
+use super::state::{Bytes, Changes, FIRST_KEY_BYTE, MAX_KEY_BYTES, MAX_VALUE_BYTES, StateEntry, States, before_own};
 use smt_consensus::planted::{Bug, planted};
-use smt_types::operation::{Cause, Failure, MAX_ANSWER_BYTES, MAX_FAILURE_BYTES, Notes, Outcome};
-use smt_types::{Address, Canonical, Digest};
-use std::collections::BTreeMap;
+use smt_types::operation::{Failure, MAX_ANSWER_BYTES, MAX_FAILURE_BYTES, Notes, Outcome};
+use smt_types::{Address, Digest};
+use std::fmt::Debug;
 use std::ops::Bound;
-use std::sync::Arc;
-
-/// Longest key of an object's state, in bytes.
-pub const MAX_KEY_BYTES: usize = 256;
-
-/// Longest value of an object's state, in bytes.
-pub const MAX_VALUE_BYTES: usize = 64 << 10;
 
 /// Most bytes of a call's log, and of all its events.
 const MAX_LOG_BYTES: usize = 4 << 10;
 const MAX_EVENT_BYTES: usize = 64 << 10;
 
-/// Keys of programs begin with this byte or a higher one. The ledger has the others.
-pub(crate) const FIRST_KEY_BYTE: u8 = 2;
-
 /// Fuel of a call, of reading an entry, and of changing one. Each byte that is moved costs [`BYTE_FUEL`] besides.
-const CALL_FUEL: u64 = 10_000;
+pub(super) const CALL_FUEL: u64 = 10_000;
 pub(super) const READ_FUEL: u64 = 2_000;
 pub(super) const WRITE_FUEL: u64 = 5_000;
 pub(crate) const BYTE_FUEL: u64 = 2;
 
 /// Most fuel that a call may have. The ledger runs no call for longer, whatever its caller allows.
 pub const MAX_FUEL: u64 = 1_000_000;
-
-/// Keys and values. Copies share the bytes.
-pub(crate) type Bytes = Arc<[u8]>;
-
-/// A key of an object's state, and its value.
-pub type StateEntry = (Vec<u8>, Vec<u8>);
-
-/// All objects' states: object ‖ key → value. A copy costs nothing and stays as it is.
-pub(crate) type States = OrdMap<Bytes, Bytes>;
-
-/// New values by object ‖ key, none for those that are gone.
-pub(crate) type Changes = BTreeMap<Bytes, Option<Bytes>>;
 
 /// Who calls, and when. The same on all replicas.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -69,6 +45,18 @@ pub struct Context {
 /// Ranges of keys, first and last, that a call has read.
 pub(crate) type Reads = Vec<(Vec<u8>, Vec<u8>)>;
 
+/// What a call needs from the shard in which it runs. Calls nest: the shard runs a program, which calls another object of the shard.
+pub(super) trait Shard: Debug + Send + Sync {
+    /// Whether an address lies in this shard.
+    fn contains(&self, object: &Address) -> bool;
+
+    /// Whether an object exists and lets others call this method.
+    fn offers(&self, object: &Address, method: u32) -> bool;
+
+    /// Calls such a method of the object in the call's context.
+    fn call(&self, call: Call, method: u32, arguments: &[u8]) -> Called;
+}
+
 /// One call: its context, its fuel, and the state of its object.
 #[derive(Debug, Default)]
 pub struct Call {
@@ -78,8 +66,8 @@ pub struct Call {
     /// What the keys of the state begin with: the object.
     pub(super) base: Vec<u8>,
     pub(super) states: States,
-    /// The shard's objects, if it may reach them.
-    pub(super) objects: Option<LiveObjects>,
+    /// The objects that it may call. `None` in an upgrade.
+    pub(super) objects: Option<Box<dyn Shard>>,
     /// The objects whose calls wait for this one.
     pub(super) chain: Vec<Address>,
     /// Its own changes, and those of the chain.
@@ -111,39 +99,6 @@ impl Called {
     }
 }
 
-/// A failure of the host's own.
-pub(crate) fn failure(cause: Cause, text: impl Into<String>) -> Failure {
-    Failure { cause, kind: String::new(), text: text.into() }
-}
-
-/// Refuses a call: `kind` is a word for programs, `text` for people.
-pub fn refuse(kind: &str, text: impl Into<String>) -> Failure {
-    Failure { cause: Cause::Refused, kind: kind.to_owned(), text: text.into() }
-}
-
-/// There is no such method.
-#[must_use]
-pub fn unknown_method(method: u32) -> Failure {
-    failure(Cause::UnknownMethod, format!("the program has no method {method}"))
-}
-
-/// The arguments do not fit the method.
-pub fn invalid_arguments(text: impl Into<String>) -> Failure {
-    failure(Cause::InvalidArguments, text)
-}
-
-pub(crate) fn out_of_fuel() -> Failure {
-    failure(Cause::OutOfFuel, "the call needs more fuel than it may use")
-}
-
-pub(super) fn read_only() -> Failure {
-    refuse("read_only", "this method changes the object: call it by an operation")
-}
-
-pub(super) fn unknown_object() -> Failure {
-    refuse("unknown_object", "there is no such object")
-}
-
 fn bad_key() -> Failure {
     refuse("bad_key", format!("a key has 1 to {MAX_KEY_BYTES} bytes and does not begin with U+0000 or U+0001"))
 }
@@ -154,11 +109,8 @@ impl Call {
         Call { context, base: context.object.0.to_vec(), states: states.clone(), fuel, ..Call::default() }
     }
 
-    /// Runs the call.
-    pub(crate) fn run(mut self, program: &dyn Program, method: u32, arguments: &[u8]) -> Called {
-        let fuel = self.fuel;
-        let paid = self.pay(CALL_FUEL, arguments.len());
-        let answer = paid.and_then(|()| program.call(method, arguments, &mut self));
+    /// Ends a call that began with `fuel`. If it has failed, its changes, events and payments are dropped.
+    pub(super) fn finish(self, fuel: u64, answer: Outcome) -> Called {
         let outcome = answer.and_then(|answer| match answer.len() {
             0..=MAX_ANSWER_BYTES => size::check(&self.states, &self.changes).map(|()| answer),
             bytes => Err(refuse("answer_too_long", format!("the answer has {bytes} bytes"))),
@@ -279,7 +231,7 @@ impl Call {
         Ok(())
     }
 
-    /// Tells everybody who follows the object. Events of a call that fails are dropped.
+    /// Sends an event to the clients that watch the object. Events of a call that fails are dropped.
     ///
     /// # Errors
     /// Too long, or out of fuel.
@@ -312,33 +264,6 @@ impl Call {
         truncate(&mut self.notes.log, MAX_LOG_BYTES);
         Ok(())
     }
-}
-
-/// Behind the ledger's keys and before all of a program's own. `base`: what all of them begin with.
-pub(crate) fn before_own(base: &[u8]) -> Vec<u8> {
-    [base, SAVED, &[u8::MAX; MAX_KEY_BYTES]].concat()
-}
-
-pub(crate) fn full_key(object: &Address, key: &[u8]) -> Vec<u8> {
-    [&object.0[..], key].concat()
-}
-
-/// Enters changes. Returns their keys.
-pub(crate) fn apply(states: &mut States, changes: Changes) -> Vec<Bytes> {
-    let mut keys = Vec::new();
-    for (key, value) in changes {
-        match value {
-            Some(value) => drop(states.insert(key.clone(), value)),
-            None => drop(states.remove(&key)),
-        }
-        keys.push(key);
-    }
-    keys
-}
-
-/// A value that the ledger has written.
-pub(super) fn decode<T: Canonical>(bytes: &[u8]) -> Option<T> {
-    T::from_bytes(bytes, bytes.len()).ok()
 }
 
 fn truncate(text: &mut String, max: usize) {

@@ -1,45 +1,23 @@
-//! Programs that are WebAssembly modules, and the engine that runs them.
+//! Compiles WebAssembly modules and runs them as programs. `host.rs` has the functions that they import.
 //!
-//! A module has the exports `memory` and `call(method, length) -> i32`: 0 if it has answered, 1 if it has refused. Every call has an instance of its
-//! own, so nothing is left over for the next one. The module `smt` has what it may import; pointers and lengths are 32-bit:
+//! A module exports `memory` and `call(method, length) -> i32`, which returns 0 for an answer and 1 for a refusal. Every call gets a new
+//! instance, so nothing is left over for the next one.
 //!
-//! | function | does |
-//! | --- | --- |
-//! | `context(to)` | writes 144 bytes: caller, owner, object, seed (32 each), time in ms and ordinal (u64, little endian) |
-//! | `arguments(to)` | writes the arguments, of which `call` got the length |
-//! | `answer(at, length)` | takes the answer, or the refusal: CBOR `[kind, text]` |
-//! | `read(key, length, to, room) -> i32` | writes as much of a value as there is room for; answers its length, −1 if there is none |
-//! | `next(key, length, prefix, to, room) -> i32` | the same with the first entry behind `key` that shares its first `prefix` bytes: length of the key (u32), key, value |
-//! | `write(key, length, at, length)`, `remove(key, length)` | change the state |
-//! | `emit(name, length, at, length)` | an event for those who follow the object |
-//! | `log(at, length)` | a line for people |
-//! | `panicked(at, length)` | ends the call with this text |
-//! | `fuel() -> i64` | what is left |
-//! | `balance() -> i64` | what the object can spend |
-//! | `pay(payee, amount: i64, memo, length)` | pays; `payee` points to 32 bytes, as `object` does below |
-//! | `send(object, method, arguments, length)` | sends a message |
-//! | `invoke(object, method, arguments, length) -> i32` | calls another object of the shard. Answers the length of the result, which `arguments` then writes: a byte 0 and the answer, or a byte 1 and the refusal |
-//! | `schedule(time: i64, every: i64, method, arguments, length) -> i64` | schedules a call of this object, and answers its number; in ms, `every` is 0 for once |
-//! | `cancel(number: i64)` | cancels a scheduled call |
-//!
-//! Fuel, limits and the exact version of the engine belong to the network's rules: replicas have to fail alike.
+//! Fuel, limits and the engine's exact version are part of the network's rules, because a call must fail in the same way on every replica.
 
-use super::built_in::answer;
-use super::call::{
-    Call, Context, MAX_FUEL, MAX_KEY_BYTES, MAX_VALUE_BYTES, States, failure, invalid_arguments, out_of_fuel, refuse,
-    unknown_method,
-};
+use super::call::{Call, Context, MAX_FUEL};
 use super::description::{Description, Method, MethodKind};
+use super::failure::{failure, invalid_arguments, out_of_fuel, refuse, unknown_method};
+use super::host::{self, Run, Stopped};
 use super::program::Program;
-use smt_types::operation::{Cause, Failure, MAX_ANSWER_BYTES, MAX_ARGUMENT_BYTES, Outcome};
-use smt_types::{Address, Amount};
+use super::state::States;
+use smt_types::operation::{Cause, Failure, Outcome};
 use std::fmt;
 use std::mem::take;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use wasmi::errors::HostError;
 use wasmi::{
-    Caller, CompilationMode, Config, EnforcedLimits, Engine, Error, Instance, Linker, Memory, Store, StoreLimits,
-    StoreLimitsBuilder, TrapCode,
+    CompilationMode, Config, EnforcedLimits, Engine, Error, Instance, Linker, Store, StoreLimits, StoreLimitsBuilder,
+    TrapCode,
 };
 
 /// Longest module, in bytes.
@@ -56,9 +34,6 @@ const DEPTH_MAX: usize = 512;
 
 /// Fuel for each page of memory that an instance starts with.
 const PAGE_FUEL: u64 = 2_000;
-
-/// Fuel of calling the host, beside what it does.
-const HOST_FUEL: u64 = 100;
 
 /// Fuel that starting an instance may use when a module is checked.
 const START_FUEL: u64 = 1_000_000;
@@ -82,34 +57,8 @@ impl fmt::Debug for Module {
     }
 }
 
-/// A call that is being run.
-#[derive(Default)]
-struct Run {
-    call: Call,
-    arguments: Vec<u8>,
-    answer: Vec<u8>,
-    memory: Option<Memory>,
-    limits: StoreLimits,
-}
-
-/// What ended a call from outside the module.
-#[derive(Debug)]
-struct Stopped(Failure);
-
-impl fmt::Display for Stopped {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0.text)
-    }
-}
-
-impl HostError for Stopped {}
-
-fn stopped(failure: Failure) -> Error {
-    Error::host(Stopped(failure))
-}
-
 /// An engine with the functions that modules import. Each module has its own: an engine keeps the code of all its modules until it ends.
-fn host(floats: bool) -> Linker<Run> {
+fn linker(floats: bool) -> Linker<Run> {
     let mut config = Config::default();
     config
         .consume_fuel(true)
@@ -122,7 +71,7 @@ fn host(floats: bool) -> Linker<Run> {
         .wasm_multi_memory(false)
         .wasm_custom_page_sizes(false)
         .wasm_wide_arithmetic(false);
-    functions(&Engine::new(&config)).expect("no function is defined twice")
+    host::functions(&Engine::new(&config)).expect("no function is defined twice")
 }
 
 impl Module {
@@ -135,7 +84,7 @@ impl Module {
         if bytes.len() > MAX_MODULE_BYTES {
             return Err(bad(format!("the module has {} bytes; at most {MAX_MODULE_BYTES} are allowed", bytes.len())));
         }
-        let linker = host(floats);
+        let linker = linker(floats);
         let module = guarded(|| wasmi::Module::new(linker.engine(), bytes))?.map_err(|error| {
             let hint = if floats { "" } else { " (this network's programs have no floating-point numbers)" };
             bad(format!("not a valid module{hint}: {error}"))
@@ -273,155 +222,4 @@ fn why(error: Error) -> Failure {
             error.downcast::<Stopped>().map_or_else(|| trapped(&text), |stopped| stopped.0)
         }
     }
-}
-
-/// Runs a part of a call that pays for itself.
-fn with<T>(caller: &mut Caller<'_, Run>, act: impl FnOnce(&mut Call) -> Result<T, Failure>) -> Result<T, Error> {
-    let fuel = caller.get_fuel()?;
-    let call = &mut caller.data_mut().call;
-    call.set_fuel(fuel);
-    let done = act(call);
-    let left = call.fuel();
-    caller.set_fuel(left)?;
-    done.map_err(stopped)
-}
-
-fn memory(caller: &Caller<'_, Run>) -> Result<Memory, Error> {
-    caller.data().memory.ok_or_else(|| Error::new("no memory is exported"))
-}
-
-/// A range of the module's memory. The caller pays for it.
-fn get(caller: &Caller<'_, Run>, at: u32, length: u32, max: usize) -> Result<Vec<u8>, Error> {
-    let (at, length) = (at as usize, length as usize);
-    if length > max {
-        return Err(stopped(refuse("too_long", format!("{length} bytes where at most {max} are allowed"))));
-    }
-    let range = memory(caller)?.data(caller).get(at..at.saturating_add(length));
-    range.map(<[u8]>::to_vec).ok_or_else(|| TrapCode::MemoryOutOfBounds.into())
-}
-
-fn text(caller: &Caller<'_, Run>, at: u32, length: u32, max: usize) -> Result<String, Error> {
-    get(caller, at, length, max).map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
-}
-
-fn address(caller: &Caller<'_, Run>, at: u32) -> Result<Address, Error> {
-    get(caller, at, 32, 32).map(|bytes| Address(bytes.try_into().unwrap_or_default()))
-}
-
-/// Writes as many of the bytes as there is room for. Answers how many there are, −1 for none.
-fn put(caller: &mut Caller<'_, Run>, at: u32, room: u32, bytes: Option<&[u8]>) -> Result<i32, Error> {
-    let Some(bytes) = bytes else { return Ok(-1) };
-    let fitting = bytes.get(..room as usize).unwrap_or(bytes);
-    with(caller, |call| call.pay(0, fitting.len()))?;
-    memory(caller)?.write(caller, at as usize, fitting).map_err(|_| Error::from(TrapCode::MemoryOutOfBounds))?;
-    Ok(i32::try_from(bytes.len()).unwrap_or(i32::MAX))
-}
-
-/// The 144 bytes of `context`.
-fn context(call: &Call) -> Vec<u8> {
-    let context = &call.context;
-    let time_ms = context.time_us / 1_000;
-    let addresses = [&context.caller.0, &context.owner.0, &context.object.0, &context.seed.0].map(|part| &part[..]);
-    [&addresses.concat()[..], &time_ms.to_le_bytes(), &context.ordinal.to_le_bytes()].concat()
-}
-
-/// What modules may import.
-fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
-    let mut linker = Linker::new(engine);
-    linker
-        .func_wrap("smt", "context", |mut caller: Caller<'_, Run>, to: u32| -> Result<(), Error> {
-            with(&mut caller, |call| call.pay(HOST_FUEL, 0))?;
-            let bytes = context(&caller.data().call);
-            put(&mut caller, to, u32::MAX, Some(&bytes)).map(|_| ())
-        })?
-        .func_wrap("smt", "arguments", |mut caller: Caller<'_, Run>, to: u32| -> Result<(), Error> {
-            with(&mut caller, |call| call.pay(HOST_FUEL, 0))?;
-            let bytes = take(&mut caller.data_mut().arguments);
-            put(&mut caller, to, u32::MAX, Some(&bytes)).map(|_| ())
-        })?
-        .func_wrap("smt", "answer", |mut caller: Caller<'_, Run>, at: u32, length: u32| -> Result<(), Error> {
-            with(&mut caller, |call| call.pay(HOST_FUEL, length as usize))?;
-            caller.data_mut().answer = get(&caller, at, length, MAX_ANSWER_BYTES)?;
-            Ok(())
-        })?
-        .func_wrap("smt", "read", |mut caller: Caller<'_, Run>, key: u32, length: u32, to: u32, room: u32| {
-            let key = get(&caller, key, length, MAX_KEY_BYTES)?;
-            let value = with(&mut caller, |call| call.read(&key))?;
-            put(&mut caller, to, room, value.as_deref())
-        })?
-        .func_wrap("smt", "next", next)?
-        .func_wrap("smt", "write", |mut caller: Caller<'_, Run>, key: u32, length: u32, at: u32, bytes: u32| {
-            let key = get(&caller, key, length, MAX_KEY_BYTES)?;
-            let value = get(&caller, at, bytes, MAX_VALUE_BYTES)?;
-            with(&mut caller, |call| call.write(&key, Some(&value)))
-        })?
-        .func_wrap("smt", "remove", |mut caller: Caller<'_, Run>, key: u32, length: u32| {
-            let key = get(&caller, key, length, MAX_KEY_BYTES)?;
-            with(&mut caller, |call| call.write(&key, None))
-        })?
-        .func_wrap("smt", "emit", |mut caller: Caller<'_, Run>, name: u32, length: u32, at: u32, bytes: u32| {
-            let name = text(&caller, name, length, MAX_KEY_BYTES)?;
-            let event = get(&caller, at, bytes, MAX_VALUE_BYTES)?;
-            with(&mut caller, |call| call.emit(name, event))
-        })?
-        .func_wrap("smt", "log", |mut caller: Caller<'_, Run>, at: u32, length: u32| {
-            let line = text(&caller, at, length, MAX_VALUE_BYTES)?;
-            with(&mut caller, |call| call.pay(HOST_FUEL, 0).and_then(|()| call.log(&line)))
-        })?
-        .func_wrap("smt", "panicked", |caller: Caller<'_, Run>, at: u32, length: u32| -> Result<(), Error> {
-            let text = text(&caller, at, length, MAX_VALUE_BYTES)?;
-            Err(stopped(failure(Cause::Panicked, text.lines().collect::<Vec<_>>().join(" "))))
-        })?
-        .func_wrap("smt", "fuel", |mut caller: Caller<'_, Run>| {
-            with(&mut caller, |call| call.pay(HOST_FUEL, 0).map(|()| call.fuel()))
-        })?
-        .func_wrap("smt", "balance", |mut caller: Caller<'_, Run>| with(&mut caller, |call| Ok(call.balance()?.0)))?
-        .func_wrap("smt", "pay", |mut caller: Caller<'_, Run>, payee: u32, amount: u64, at: u32, length: u32| {
-            let (payee, memo) = (address(&caller, payee)?, get(&caller, at, length, MAX_ARGUMENT_BYTES)?);
-            with(&mut caller, |call| call.transfer(payee, Amount(amount), memo))
-        })?
-        .func_wrap("smt", "send", |mut caller: Caller<'_, Run>, object: u32, method: u32, at: u32, length: u32| {
-            let (object, arguments) = (address(&caller, object)?, get(&caller, at, length, MAX_ARGUMENT_BYTES)?);
-            with(&mut caller, |call| call.message(object, method, arguments))
-        })?
-        .func_wrap("smt", "invoke", invoke)?
-        .func_wrap("smt", "schedule", schedule)?
-        .func_wrap("smt", "cancel", |mut caller: Caller<'_, Run>, number: u64| {
-            with(&mut caller, |call| call.cancel(number))
-        })?;
-    Ok(linker)
-}
-
-fn next(mut caller: Caller<'_, Run>, key: u32, length: u32, prefix: u32, to: u32, room: u32) -> Result<i32, Error> {
-    let key = get(&caller, key, length, MAX_KEY_BYTES)?;
-    let found = with(&mut caller, |call| call.next(&key, prefix as usize))?;
-    let entry = found.map(|(key, value)| {
-        let length = u32::try_from(key.len()).unwrap_or(u32::MAX);
-        [&length.to_le_bytes()[..], &key, &value].concat()
-    });
-    put(&mut caller, to, room, entry.as_deref())
-}
-
-fn invoke(mut caller: Caller<'_, Run>, object: u32, method: u32, at: u32, length: u32) -> Result<u32, Error> {
-    let (object, arguments) = (address(&caller, object)?, get(&caller, at, length, MAX_ARGUMENT_BYTES)?);
-    let result = match with(&mut caller, |call| call.invoke(object, method, &arguments))? {
-        Ok(answer) => [vec![0], answer].concat(),
-        Err(Failure { kind, text, .. }) => [vec![1], answer(&(kind, text)).map_err(stopped)?].concat(),
-    };
-    let length = u32::try_from(result.len()).unwrap_or(u32::MAX);
-    caller.data_mut().arguments = result;
-    Ok(length)
-}
-
-fn schedule(
-    mut caller: Caller<'_, Run>,
-    time: u64,
-    every: u64,
-    method: u32,
-    at: u32,
-    length: u32,
-) -> Result<u64, Error> {
-    let arguments = get(&caller, at, length, MAX_ARGUMENT_BYTES)?;
-    let [time_us, every_us] = [time, every].map(|ms| ms.saturating_mul(1_000));
-    with(&mut caller, |call| call.schedule(time_us, every_us, method, arguments))
 }

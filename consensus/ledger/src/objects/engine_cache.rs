@@ -1,4 +1,4 @@
-//! Compiled modules.
+//! Keeps compiled modules, so that each is compiled only once.
 
 use super::engine::Module;
 use smt_types::Digest;

@@ -1,11 +1,11 @@
-//! The built-in program: a table of texts that everybody may change.
+//! The built-in table: a map from texts to texts that anyone may change.
 //!
-//! Benchmarks call it, and people who want to try an operation. `key_value.json` describes its methods. The state has a text under the bytes of
-//! its key.
+//! It serves benchmarks and first experiments. `key_value.json` describes its methods. Each text is stored under the bytes of its key.
 
 use super::built_in::{answer, read};
-use super::call::{Call, refuse, unknown_method};
+use super::call::Call;
 use super::description::Description;
+use super::failure::{refuse, unknown_method};
 use super::program::Program;
 use smt_types::operation::Outcome;
 

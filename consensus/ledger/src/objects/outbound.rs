@@ -1,10 +1,11 @@
-//! What a call does beyond its object: it pays, sends messages, calls other objects and schedules calls of its own.
+//! The effects of a call outside its object: payments, messages, calls to other objects, and scheduled calls.
 //!
-//! All of it takes effect with the operation, or not at all. Programs can read the texts of failures here, so these belong to the network's rules.
+//! They take effect only if the operation succeeds. Programs can read the error texts in this file, so those are part of the network's rules.
 
-use super::call::{Call, Called, Context, READ_FUEL, WRITE_FUEL, decode, out_of_fuel, read_only, refuse};
-use super::live::LiveObjects;
+use super::call::{Call, Called, Context, READ_FUEL, Shard, WRITE_FUEL};
+use super::failure::{out_of_fuel, read_only, refuse};
 use super::queue::{Counters, Queued, Request, Source, counters_key};
+use super::state::decode;
 use smt_types::credit::Content;
 use smt_types::operation::{Cause, Failure, Outcome};
 use smt_types::payment::check_form;
@@ -25,9 +26,9 @@ const MESSAGE_US: u64 = 10_000;
 const MESSAGE_BURST: u64 = 1_000;
 
 impl Call {
-    /// The shard's objects. An upgrade does not reach them: it must be possible to undo all that it does.
-    fn objects(&self) -> Result<&LiveObjects, Failure> {
-        self.objects.as_ref().ok_or_else(|| refuse("in_upgrade", "`upgrade` cannot pay, send, call or schedule"))
+    /// The shard's objects. An upgrade has no outbound effects, because it must be possible to undo it.
+    fn objects(&self) -> Result<&dyn Shard, Failure> {
+        self.objects.as_deref().ok_or_else(|| refuse("in_upgrade", "`upgrade` cannot pay, send, call or schedule"))
     }
 
     fn counters(&self) -> Counters {
@@ -99,8 +100,8 @@ impl Call {
         arguments: Vec<u8>,
     ) -> Result<u64, Failure> {
         self.act(SEND_FUEL, arguments.len())?;
-        // Nobody would hear of the mistake when the time comes.
-        if !self.objects()?.find(&self.context.object).is_some_and(|found| found.program.offers(method)) {
+        // Fail now, because no client is waiting when the scheduled call runs.
+        if !self.objects()?.offers(&self.context.object, method) {
             return Err(refuse("bad_schedule", format!("the program has no mutator {method} to schedule")));
         }
         let mut counters = self.counters();
@@ -135,7 +136,7 @@ impl Call {
         let refused = match () {
             () if chain.contains(&object) => refuse("reentrant", "an object occurs only once in a chain of calls"),
             () if chain.len() >= CHAIN_MAX => refuse("too_deep", format!("a chain has at most {CHAIN_MAX} objects")),
-            () if !objects.shard.contains(&object) => refuse("other_shard", "send a message to an object there"),
+            () if !objects.contains(&object) => refuse("other_shard", "send a message to an object there"),
             () => {
                 let context = Context { object, caller: self.context.object, ..self.context };
                 let (is_query, changes) = (self.is_query, self.changes.clone());

@@ -1,6 +1,6 @@
-//! What a program is: methods that read and change the state of an object.
+//! The interface of a program: methods that read and change the state of an object.
 
-use super::call::{Call, MAX_FUEL};
+use super::call::{CALL_FUEL, Call, Called, MAX_FUEL};
 use super::description::UPGRADE;
 use smt_types::operation::Outcome;
 
@@ -28,5 +28,14 @@ pub trait Program: Send + Sync {
     /// Most fuel that a call of it may have.
     fn fuel_max(&self) -> u64 {
         MAX_FUEL
+    }
+}
+
+impl Call {
+    /// Runs a method of a program in this call.
+    pub(crate) fn run(mut self, program: &dyn Program, method: u32, arguments: &[u8]) -> Called {
+        let fuel = self.fuel;
+        let answer = self.pay(CALL_FUEL, arguments.len()).and_then(|()| program.call(method, arguments, &mut self));
+        self.finish(fuel, answer)
     }
 }

@@ -1,4 +1,4 @@
-//! What waits for each object, and its balance.
+//! Each object's balance, and its queue of pending calls.
 //!
 //! A cut files the payments and messages that it brings for objects as *arrivals*. A `Deliver` item moves them into the *queue* of their object,
 //! where its scheduled calls are too. A `Due` item takes the first call of a queue. Objects take turns, so none waits for the whole queue of another.
@@ -16,7 +16,7 @@
 //! | `s`, object, call | time and method of a scheduled call |
 //! | `t`, time, object | the time and the object: the turns in their order |
 
-use super::call::{Bytes, Changes, States, decode};
+use super::state::{Bytes, Changes, States, decode};
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_consensus::ports::Task;
 use smt_types::credit::{Content, Credit};

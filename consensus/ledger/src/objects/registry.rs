@@ -1,6 +1,6 @@
-//! The built-in program that has all others: people publish programs here, and create objects that run them.
+//! The built-in program through which clients publish programs, and create and upgrade objects.
 //!
-//! A module is longer than an operation, so it comes in parts. Its hash is its name. `registry.json` describes the methods. Keys of the state:
+//! A module does not fit into one operation, so it is uploaded in parts. Its hash identifies it. `registry.json` describes the methods. The state:
 //!
 //! | key | value |
 //! | --- | --- |
@@ -11,14 +11,14 @@
 //! | `turn` | the object whose upgrade has gone on last |
 
 use super::built_in::{answer, read};
-use super::call::{
-    Bytes, Call, Changes, States, decode, full_key, invalid_arguments, refuse, unknown_method, unknown_object,
-};
+use super::call::Call;
 use super::description::UPGRADE;
 use super::engine_cache::EngineCache;
+use super::failure::{invalid_arguments, refuse, unknown_method, unknown_object};
+use super::instance::{Instance, Step, Upgrade};
 use super::program::Program;
 use super::queue::scheduled_methods;
-use super::upgrade::{Step, Upgrade};
+use super::state::{Bytes, Changes, States, decode, full_key};
 use borsh::{BorshDeserialize, BorshSerialize};
 use ciborium::Value;
 use smt_types::operation::{Failure, Outcome};
@@ -62,32 +62,11 @@ struct Published {
     parts: u32,
 }
 
-/// An object that somebody has created.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct Instance {
-    /// Hash of its program.
-    pub program: Digest,
-    /// Who has created it.
-    pub owner: Address,
-    /// Its upgrade, if one is going on.
-    pub upgrade: Option<Upgrade>,
-    /// Why the last upgrade has failed.
-    pub error: String,
-    /// Its owner has given up the right to upgrade it.
-    pub is_sealed: bool,
-}
-
-impl Instance {
-    pub(super) fn new(program: Digest, owner: Address) -> Instance {
-        Instance { program, owner, upgrade: None, error: String::new(), is_sealed: false }
-    }
-}
-
 /// The program.
 #[derive(Debug)]
 pub(crate) struct Registry {
     pub(crate) shard: ShardAddress,
-    pub(crate) modules: Arc<EngineCache>,
+    pub(crate) engine_cache: Arc<EngineCache>,
 }
 
 fn key(name: &str, rest: &[&[u8]]) -> Vec<u8> {
@@ -172,7 +151,7 @@ impl Registry {
             return Err(refuse("wrong_hash", "the parts are not those of this program"));
         }
         call.pay(COMPILE_FUEL.saturating_mul(u64::try_from(bytes.len()).unwrap_or(u64::MAX)), 0)?;
-        self.modules.compile(program, &bytes)?;
+        self.engine_cache.compile(program, &bytes)?;
         call.write(&place, Some(&Published { uploader, parts }.to_bytes()))?;
         answer(&())
     }
@@ -220,7 +199,7 @@ impl Registry {
         self.check_published(call, &program)?;
         // From the state: what happens to be compiled already differs from replica to replica.
         let module = |program: &Digest| {
-            let found = self.modules.find(program, || module(&call.context.object, call.states(), program));
+            let found = self.engine_cache.find(program, || module(&call.context.object, call.states(), program));
             found.ok_or_else(|| refuse("unknown_program", "the program is not here"))
         };
         let (old, new) = (module(&instance.program)?, module(&program)?);

@@ -1,9 +1,12 @@
-//! An upgrade tried out on a copy of an object's state.
+//! A dry run of an upgrade, on a copy of the object's state.
 
-use super::StateEntry;
-use super::call::{Call, Changes, Context, MAX_KEY_BYTES, States, full_key};
+use super::built_in::unwritten;
+use super::call::{Call, Context};
+use super::failure::refuse;
+use super::instance::Instance;
 use super::live::LiveObjects;
-use super::registry::{Instance, MAX_REGISTRY_FUEL, Registry, RegistryMethod, instance_key};
+use super::registry::{MAX_REGISTRY_FUEL, Registry, RegistryMethod, instance_key};
+use super::state::{Changes, MAX_KEY_BYTES, StateEntry, States, full_key};
 use ciborium::Value;
 use smt_types::operation::Failure;
 use smt_types::{Address, Canonical, Digest, Domain, Rules, ShardAddress, hash};
@@ -35,7 +38,7 @@ pub fn rehearse(
     let [old, new] = [old, new].map(|module| (hash::hash(Domain::Program, module), module));
     let mut changes = Changes::new();
     for (program, module) in [old, new] {
-        live.modules.compile(program, module)?;
+        live.engine_cache.compile(program, module)?;
         changes.extend(Registry::published(&live.registry, &program));
     }
     let instance = Instance::new(old.0, owner);
@@ -45,9 +48,9 @@ pub fn rehearse(
 
     let bytes = |bytes: &[u8; 32]| Value::Bytes(bytes.to_vec());
     let mut arguments = Vec::new();
-    ciborium::into_writer(&(bytes(&object.0), bytes(&new.0.0)), &mut arguments).map_err(super::built_in::unwritten)?;
+    ciborium::into_writer(&(bytes(&object.0), bytes(&new.0.0)), &mut arguments).map_err(unwritten)?;
     let context = Context { object: live.registry, caller: owner, time_us, ..Context::default() };
-    let registry = Registry { shard: ShardAddress::ROOT, modules: live.modules.clone() };
+    let registry = Registry { shard: ShardAddress::ROOT, engine_cache: live.engine_cache.clone() };
     let call = Call::new(context, &live.states, MAX_REGISTRY_FUEL);
     let called = call.run(&registry, RegistryMethod::Upgrade as u32, &arguments);
     called.outcome?;
@@ -61,7 +64,7 @@ pub fn rehearse(
     let error = live.instance(&object).map(|instance| instance.error).unwrap_or_default();
     if !error.is_empty() || live.is_upgrading() {
         let text = if error.is_empty() { "the upgrade does not end".to_owned() } else { error };
-        return Err(super::refuse("upgrade_failed", text));
+        return Err(refuse("upgrade_failed", text));
     }
     let (mut state, mut last) = (Vec::new(), Vec::new());
     loop {

@@ -1,7 +1,9 @@
-//! Deliveries, and calls that nobody has signed: the items `Deliver` and `Due` (`docs/internals/protocol.md`, 9.5).
+//! Runs the log items that no client has signed (`docs/internals/protocol.md`, 9.5). `Deliver` moves incoming payments and messages into
+//! queues, and `Due` runs the first call of a queue.
 
 use super::built_in::answer;
-use super::call::{Call, Called, Context, MAX_FUEL, WRITE_FUEL, refuse, unknown_object};
+use super::call::{Call, Called, Context, MAX_FUEL, Shard, WRITE_FUEL};
+use super::failure::{refuse, unknown_object};
 use super::live::{Done, LiveObjects};
 use super::outbound::SEND_FUEL;
 use super::queue::{self, Queued, Source};
@@ -43,7 +45,7 @@ impl LiveObjects {
     }
 
     /// Runs a `Due` item. Nothing happens unless `call` is the first in the queue of the context's object, and its time has come.
-    pub(super) fn due(&mut self, call: u64, context: Context, done: &mut Done) -> Option<Called> {
+    pub(super) fn run_due(&mut self, call: u64, context: Context, done: &mut Done) -> Option<Called> {
         let Context { object, time_us, .. } = context;
         let is_due = |first: &Queued| first.call == call && first.time_us <= time_us;
         let first = queue::queue(&self.states, &object).next().filter(is_due)?;

@@ -1,7 +1,9 @@
-//! How large the state of each program is. A scheduled call needs no client, so without a bound one mistake would fill the memory of all replicas.
+//! Tracks and limits the size of each object's state. Scheduled calls run without a client, so without a limit one faulty program could
+//! fill the memory of all replicas.
 
-use super::call::{Bytes, Changes, FIRST_KEY_BYTE, States, decode, refuse};
+use super::failure::refuse;
 use super::queue::size_key;
+use super::state::{Bytes, Changes, FIRST_KEY_BYTE, States, decode};
 use smt_types::Canonical;
 use smt_types::operation::Failure;
 use std::collections::BTreeMap;

@@ -10,16 +10,19 @@
 
 mod outbound;
 
-use super::call::States;
-use super::live::LiveObjects;
+use super::state::full_key;
 use super::*;
 use ciborium::Value;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use smt_consensus::ports::Ran;
 use smt_types::crypto::SecretKey;
-use smt_types::log::{EntryHeader, Item, SignedEntryHeader, ordinal};
+use smt_types::log::{Entry, EntryHeader, Item, SignedEntryHeader, ordinal};
 use smt_types::operation::{Cause, Failure, Outcome};
-use smt_types::{Bounded, DenseTime, Lamport, NetworkId, Operation, ReplicaIndex, SignedOperation};
+use smt_types::{
+    Address, Bounded, DenseTime, Digest, Epoch, Lamport, NetworkId, Operation, ReplicaIndex, Rules, ShardAddress,
+    SignedOperation,
+};
 
 /// A compiled example.
 fn module(name: &str) -> Vec<u8> {

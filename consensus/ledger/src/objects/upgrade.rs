@@ -1,6 +1,6 @@
-//! Upgrades that convert an object's state.
+//! Runs the upgrades that convert an object's state.
 //!
-//! Conversion can take longer than one operation may. So each entry of the log does some of it, and the old state is kept until it has succeeded:
+//! A conversion can take longer than one operation may, so each log entry does a part of it. The old state is kept until it has succeeded:
 //!
 //! ```text
 //! Save ─→ Convert ─→ Clear        getters: old state and program until conversion is done, then the new ones
@@ -9,12 +9,13 @@
 //!
 //! Mutators are refused until `Clear`. The saved state has the same keys behind a byte 1, which no program can write.
 
-use super::call::{BYTE_FUEL, Bytes, Call, Changes, Context, MAX_FUEL};
+use super::call::{BYTE_FUEL, Call, Context, MAX_FUEL};
 use super::description::UPGRADE;
+use super::instance::{Instance, Step};
 use super::live::LiveObjects;
-use super::registry::{Instance, instance_key, turn_key, upgrade_key};
-use borsh::{BorshDeserialize, BorshSerialize};
-use smt_types::{Address, Canonical, Digest};
+use super::registry::{instance_key, turn_key, upgrade_key};
+use super::state::{Bytes, Changes, SAVED};
+use smt_types::{Address, Canonical};
 use std::ops::Bound;
 
 /// Fuel that one entry of the log spends on upgrades.
@@ -32,61 +33,11 @@ const MOVE_BYTES: usize = 1 << 20;
 /// Most calls of `upgrade`: enough for some five million entries.
 const CONVERT_MAX: u32 = 100_000;
 
-/// What the saved state's keys begin with.
-pub(crate) const SAVED: &[u8] = &[1];
-
 /// The first byte of a program's keys.
 const OWN: &[u8] = &[2];
 
 /// `upgrade` answers true when it is done.
 const DONE: &[u8] = &[0xf5];
-
-/// An upgrade that is going on.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct Upgrade {
-    /// Hash of the new program.
-    pub program: Digest,
-    /// What is done now.
-    pub step: Step,
-}
-
-/// A step of an upgrade.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub enum Step {
-    /// The state is being saved; up to this key it is.
-    Save(Vec<u8>),
-    /// The new program's method 0 is called until it is done; it has been called so often.
-    Convert(u32),
-    /// What it has written is being deleted.
-    Undo,
-    /// The saved state is being copied back; up to this key it is.
-    Restore(Vec<u8>),
-    /// Entries whose keys begin like this are being deleted.
-    Clear(Vec<Vec<u8>>),
-}
-
-impl Upgrade {
-    /// Turns back. Returns whether that is possible.
-    pub(crate) fn undo(&mut self) -> bool {
-        self.step = match self.step {
-            Step::Save(_) => Step::Clear(vec![SAVED.to_vec()]),
-            Step::Convert(_) => Step::Undo,
-            Step::Undo | Step::Restore(_) | Step::Clear(_) => return false,
-        };
-        true
-    }
-
-    /// Whether the object can be changed by operations.
-    #[must_use]
-    pub fn is_open(&self) -> bool {
-        matches!(self.step, Step::Clear(_))
-    }
-
-    /// Whether getters read the saved state.
-    pub(crate) fn has_saved(&self) -> bool {
-        matches!(self.step, Step::Convert(_) | Step::Undo | Step::Restore(_))
-    }
-}
 
 impl LiveObjects {
     /// The object whose upgrade goes on next: the one behind that of the last step.

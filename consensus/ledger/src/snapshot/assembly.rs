@@ -124,7 +124,7 @@ impl Assembly {
         let bytes = page.iter().map(|(key, value)| key.len().saturating_add(value.len())).sum();
         objects.bytes = objects.bytes.saturating_add(bytes);
         // Only the last page may be short, or a liar could go on for ever.
-        let is_endless = objects.bytes > OBJECT_BYTES_MAX || (bytes < super::held::OBJECT_BYTES && !is_last);
+        let is_endless = objects.bytes > OBJECT_BYTES_MAX || (bytes < super::OBJECT_BYTES && !is_last);
         objects.states.extend(page);
         let checked = match (is_endless, is_last) {
             (true, _) => Err(SnapshotError::Objects),

@@ -1,8 +1,10 @@
 //! Money, calls among objects, and queues. The program is `sdk/examples/trader`.
 
 use super::*;
-use smt_types::credit::Content;
-use smt_types::{Amount, PaymentId, Seq};
+use crate::objects::live::Done;
+use crate::objects::state::Changes;
+use smt_types::credit::{Content, Credit};
+use smt_types::{Amount, LogPoint, PaymentId, Seq};
 
 const PAYER: Address = Address([9; 32]);
 const NONE: [u8; 0] = [];
@@ -227,16 +229,16 @@ fn cuts_and_entries_give_the_same_states_in_every_order() {
         let mut objects =
             Objects::new(ShardAddress::ROOT, Epoch(0), (Rules::OBJECTS, start.clone(), point(0))).unwrap();
         let execute = |((end, after), epoch)| {
-            let ran = (objects.live.ran - first) as usize;
+            let ran = (objects.live().ran - first) as usize;
             entries[ran..after].iter().for_each(|entry| drop(objects.run(entry)));
             let sent = objects.sent(point(end));
             let settlement = objects.settle(point(end), queue::arrivals(Epoch(epoch), epoch, &credits));
             objects.enter(&settlement, 0, usize::MAX);
             objects.finish(Epoch(epoch), settlement);
-            (objects.root, sent)
+            (objects.parts().0, sent)
         };
         let found: Vec<_> = cuts.into_iter().zip(1..).map(execute).collect();
-        assert_eq!((root(&objects.live.states), objects.live.balance(&object)), (objects.root, Amount(100)));
+        assert_eq!((root(&objects.live().states), objects.live().balance(&object)), (objects.parts().0, Amount(100)));
         found
     };
     for (one, two) in (0..=1).flat_map(|one| (one..=6).map(move |two| (one, two))) {
@@ -264,7 +266,7 @@ fn messages_have_a_rate() {
     let mut world = World::new(Rules::OBJECTS);
     let object = world.create("trader");
     let mut call = Call::new(Context { object, ..Context::default() }, &world.live.states, u64::MAX);
-    call.objects = Some(world.live.clone());
+    call.objects = Some(Box::new(world.live.clone()));
     for (time_us, count) in [(0, 1_000), (1_000_000, 100), (3_600_000_000, 1_000)] {
         call.context.time_us = time_us;
         assert_eq!((0..2_000).filter(|_| call.message(object, 5, Vec::new()).is_ok()).count(), count);

@@ -1,0 +1,63 @@
+//! A shard's channels to and from other shards, and the two tries that commit to them.
+
+use borsh::{BorshDeserialize, BorshSerialize};
+use smt_trie::{Leaf, Settings, Trie};
+use smt_types::credit::Channel;
+use smt_types::header::{LinkChange, LinkChanges};
+use smt_types::{Bounded, Canonical, Digest, Domain, ShardAddress, hash};
+use std::collections::BTreeMap;
+
+/// Length of a link's canonical bytes.
+pub(crate) const LINK_BYTES: usize = 2 * (8 + 16 + 32);
+
+/// Both directions of exchange with one other shard.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Default, BorshSerialize, BorshDeserialize)]
+pub struct Link {
+    /// Our outbox for it.
+    pub sent: Channel,
+    /// Our cursor on its outbox for us.
+    pub received: Channel,
+}
+
+pub(crate) fn link_changes(links: &BTreeMap<ShardAddress, Link>) -> LinkChanges {
+    let link =
+        |(peer, link): (&ShardAddress, &Link)| LinkChange { peer: *peer, sent: link.sent, received: link.received };
+    // A network has at most as many shards as the list has room for.
+    LinkChanges(Bounded::truncated(links.iter().map(link).collect()))
+}
+
+/// Root hashes of the outbox and the cursor trie over these links.
+pub(crate) fn link_roots(links: &BTreeMap<ShardAddress, Link>) -> Result<(Digest, Digest), smt_trie::UpdateError> {
+    let small = || Trie::with_settings(Settings::small(0));
+    let (mut outboxes, mut cursors) = (small(), small());
+    put_links(&mut outboxes, &mut cursors, links)?;
+    Ok((Digest(outboxes.root().hash), Digest(cursors.root().hash)))
+}
+
+/// Enters links into the two tries; a direction never used has no entry.
+pub(crate) fn put_links(
+    outboxes: &mut Trie,
+    cursors: &mut Trie,
+    links: &BTreeMap<ShardAddress, Link>,
+) -> Result<(), smt_trie::UpdateError> {
+    let leaves = |domain: Domain, side: fn(&Link) -> &Channel| {
+        links
+            .iter()
+            .filter(move |(_, link)| side(link).count > 0)
+            .map(move |(peer, link)| (channel_key(domain, peer), Some(channel_leaf(side(link)))))
+            .collect::<Vec<_>>()
+    };
+    outboxes.update(&leaves(Domain::OutboxKey, |link| &link.sent))?;
+    cursors.update(&leaves(Domain::CursorKey, |link| &link.received))?;
+    Ok(())
+}
+
+/// Key of a shard's entry in the outbox or cursor trie (`domain` says which).
+fn channel_key(domain: Domain, peer: &ShardAddress) -> smt_trie::Key {
+    hash::hash_of(domain, peer).0
+}
+
+/// A channel's leaf. Its sum is zero: accounts hold the value.
+fn channel_leaf(channel: &Channel) -> Leaf {
+    Leaf { value: channel.to_bytes(), sum: 0 }
+}

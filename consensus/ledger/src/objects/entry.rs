@@ -1,0 +1,134 @@
+//! Runs an entry of the log on the live state: its items in order, then pending upgrades. Also replays past operations.
+
+use super::call::{Call, Called, Context, MAX_FUEL, Shard};
+use super::live::{Done, LiveObjects, caller_key};
+use super::outbound::SEND_FUEL;
+use super::state::{Bytes, FIRST_KEY_BYTE, States};
+use smt_consensus::links::MAX_SENT_BY_OBJECTS;
+use smt_consensus::order::log::UNCUT_MAX;
+use smt_consensus::planted::{Bug, planted};
+use smt_consensus::ports::Ran;
+use smt_types::log::{Entry, Item, MAX_ENTRY_ITEMS, ordinal, position_of};
+use smt_types::operation::Outcome;
+use smt_types::{Canonical, Domain, Operation, OperationId, hash};
+use std::collections::BTreeSet;
+use std::mem::take;
+use std::ops::Bound;
+
+/// Fuel of an entry of the log. Once its operations have used so much, the rest of them wait for another entry.
+const ENTRY_FUEL: u64 = 10_000_000;
+
+/// The same for deliveries and calls from queues. Nobody waits for their answers, so they get less.
+const TASK_FUEL: u64 = 2_000_000;
+
+const _: () = assert!(UNCUT_MAX * (ENTRY_FUEL + MAX_FUEL) / SEND_FUEL <= MAX_SENT_BY_OBJECTS as u64);
+
+/// A key that an operation has read or changed, with its values before and after.
+pub type Touched = (Vec<u8>, Option<Vec<u8>>, Option<Vec<u8>>);
+
+/// An operation that was run again.
+#[derive(Debug)]
+pub struct Replay {
+    /// What came of it.
+    pub outcome: Outcome,
+    /// Fuel that it has used.
+    pub fuel: u64,
+    /// What it has read and changed of its object's state, at most 1,000 entries.
+    pub touched: Vec<Touched>,
+}
+
+/// Most entries that a replay shows.
+const TOUCHED_MAX: usize = 1_000;
+
+impl LiveObjects {
+    /// Runs the next entry. Items of unknown objects, those before or after their turn, and those for which the entry has no fuel left are as
+    /// if they were not there.
+    pub(crate) fn run(&mut self, entry: &Entry) -> Done {
+        let (mut done, context) = self.run_items(entry, usize::MAX);
+        done.changed.extend(self.upgrade(context(MAX_ENTRY_ITEMS.saturating_sub(1))));
+        self.ran = entry.signed.header.position;
+        done
+    }
+
+    /// Runs the first items of an entry. Also returns what calls see at each index: when they are, and their seed.
+    fn run_items(&mut self, entry: &Entry, count: usize) -> (Done, impl Fn(u16) -> Context + use<>) {
+        let (mut done, header) = (Done::default(), &entry.signed.header);
+        let (position, digest) = (header.position, header.digest());
+        let time_us = self.queues(&mut done).begin(header.dense.time_us);
+        let context = move |index| {
+            let seed = hash::hash_of(Domain::OperationSeed, &(digest, index));
+            Context { ordinal: ordinal(position, index), time_us, seed, ..Context::default() }
+        };
+        for (item, index) in entry.items.iter().zip(0u16..).take(count) {
+            let context = context(index);
+            if let Some((id, Called { outcome, notes, .. })) = self.run_item(item, context, &mut done) {
+                done.ran.push(Ran { ordinal: context.ordinal, id, outcome, notes });
+            }
+        }
+        (done, context)
+    }
+
+    /// Runs an item and enters its changes. Returns its call, if it has made one. `context` lacks the object and people.
+    fn run_item(&mut self, item: &Item, context: Context, done: &mut Done) -> Option<(OperationId, Called)> {
+        if done.fuel >= if item.signed().is_some() { ENTRY_FUEL } else { TASK_FUEL } {
+            return None;
+        }
+        let id = item.id(context.ordinal);
+        let mut called = match *item {
+            Item::Operation(ref signed) => self.operate(&signed.operation, id?, context)?,
+            Item::Due { object, call } => self.run_due(call, Context { object, ..context }, done)?,
+            Item::Deliver { epoch } => {
+                self.deliver(epoch, done);
+                return None;
+            }
+        };
+        done.fuel = done.fuel.saturating_add(called.fuel);
+        done.changed.extend(self.apply(take(&mut called.changes)));
+        for (object, request) in &called.requests {
+            self.queues(done).grant(object, request);
+        }
+        Some((id?, called))
+    }
+
+    /// Calls an operation's method; `None` if it is not its caller's next one, or if there is no such object.
+    fn operate(&self, operation: &Operation, id: OperationId, context: Context) -> Option<Called> {
+        let (object, caller) = (operation.object, operation.caller);
+        let (next, _) = self.caller(&object, &caller)?;
+        let is_next = next == operation.seq || planted(Bug::IgnoreOperationSeq);
+        let after = next.next().filter(|_| is_next)?;
+        let call = Call::new(Context { object, caller: caller.address(), ..context }, &self.states, operation.fuel);
+        let mut called = self.call(call, operation.method, &operation.arguments);
+        called.changes.insert(caller_key(&object, &caller).into(), Some((after, id).to_bytes().into()));
+        Some(called)
+    }
+
+    /// Runs the operation at `ordinal` again. `entries`: those from the next one of this state on. `None` if the operation is not in them, or has not
+    /// run there.
+    #[must_use]
+    pub fn replay(mut self, entries: impl Iterator<Item = Entry>, ordinal: u64) -> Option<Replay> {
+        let (position, index) = position_of(ordinal);
+        for entry in entries {
+            if entry.signed.header.position < position {
+                self.run(&entry);
+                continue;
+            }
+            let (mut done, context) = self.run_items(&entry, index.into());
+            let (item, before) = (entry.items.get(usize::from(index))?, self.states.clone());
+            done.changed.clear();
+            let (_, Called { outcome, fuel, reads, .. }) = self.run_item(item, context(index), &mut done)?;
+            let object = item.object()?;
+            let read = |(first, last): &(Vec<u8>, Vec<u8>)| {
+                let range = (Bound::Included(first.as_slice()), Bound::Included(last.as_slice()));
+                before.range::<_, [u8]>(range).map(|(key, _)| key.clone()).take(TOUCHED_MAX).collect::<Vec<_>>()
+            };
+            let keys: BTreeSet<Bytes> = reads.iter().flat_map(read).chain(done.changed).collect();
+            let value = |states: &States, key: &Bytes| states.get(key).map(|value| value.to_vec());
+            let touched = keys.iter().filter_map(|key| {
+                let own = key.strip_prefix(&object.0[..]).filter(|own| own.first() >= Some(&FIRST_KEY_BYTE))?;
+                Some((own.to_vec(), value(&before, key), value(&self.states, key)))
+            });
+            return Some(Replay { outcome, fuel, touched: touched.take(TOUCHED_MAX).collect() });
+        }
+        None
+    }
+}

@@ -1,0 +1,195 @@
+//! The host functions: everything that a WebAssembly module can import from the module `smt`.
+//!
+//! `docs/reference/host-functions.md` lists them with their parameters and prices. Each one only copies bytes from and to the module's memory,
+//! and leaves the work to a method of [`Call`].
+
+use super::built_in::answer;
+use super::call::Call;
+use super::failure::{failure, refuse};
+use super::state::{MAX_KEY_BYTES, MAX_VALUE_BYTES};
+use smt_types::operation::{Cause, Failure, MAX_ANSWER_BYTES, MAX_ARGUMENT_BYTES};
+use smt_types::{Address, Amount};
+use std::fmt;
+use std::mem::take;
+use wasmi::errors::HostError;
+use wasmi::{Caller, Engine, Error, Linker, Memory, StoreLimits, TrapCode};
+
+/// Fuel of calling the host, beside what it does.
+const HOST_FUEL: u64 = 100;
+
+/// A call that is being run.
+#[derive(Default)]
+pub(super) struct Run {
+    pub(super) call: Call,
+    pub(super) arguments: Vec<u8>,
+    pub(super) answer: Vec<u8>,
+    pub(super) memory: Option<Memory>,
+    pub(super) limits: StoreLimits,
+}
+
+/// What ended a call from outside the module.
+#[derive(Debug)]
+pub(super) struct Stopped(pub(super) Failure);
+
+impl fmt::Display for Stopped {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0.text)
+    }
+}
+
+impl HostError for Stopped {}
+
+fn stopped(failure: Failure) -> Error {
+    Error::host(Stopped(failure))
+}
+
+/// Links all host functions.
+pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
+    let mut linker = Linker::new(engine);
+    linker
+        .func_wrap("smt", "context", |mut caller: Caller<'_, Run>, to: u32| -> Result<(), Error> {
+            with(&mut caller, |call| call.pay(HOST_FUEL, 0))?;
+            let bytes = context(&caller.data().call);
+            put(&mut caller, to, u32::MAX, Some(&bytes)).map(|_| ())
+        })?
+        .func_wrap("smt", "arguments", |mut caller: Caller<'_, Run>, to: u32| -> Result<(), Error> {
+            with(&mut caller, |call| call.pay(HOST_FUEL, 0))?;
+            let bytes = take(&mut caller.data_mut().arguments);
+            put(&mut caller, to, u32::MAX, Some(&bytes)).map(|_| ())
+        })?
+        .func_wrap("smt", "answer", |mut caller: Caller<'_, Run>, at: u32, length: u32| -> Result<(), Error> {
+            with(&mut caller, |call| call.pay(HOST_FUEL, length as usize))?;
+            caller.data_mut().answer = get(&caller, at, length, MAX_ANSWER_BYTES)?;
+            Ok(())
+        })?
+        .func_wrap("smt", "read", |mut caller: Caller<'_, Run>, key: u32, length: u32, to: u32, room: u32| {
+            let key = get(&caller, key, length, MAX_KEY_BYTES)?;
+            let value = with(&mut caller, |call| call.read(&key))?;
+            put(&mut caller, to, room, value.as_deref())
+        })?
+        .func_wrap("smt", "next", next)?
+        .func_wrap("smt", "write", |mut caller: Caller<'_, Run>, key: u32, length: u32, at: u32, bytes: u32| {
+            let key = get(&caller, key, length, MAX_KEY_BYTES)?;
+            let value = get(&caller, at, bytes, MAX_VALUE_BYTES)?;
+            with(&mut caller, |call| call.write(&key, Some(&value)))
+        })?
+        .func_wrap("smt", "remove", |mut caller: Caller<'_, Run>, key: u32, length: u32| {
+            let key = get(&caller, key, length, MAX_KEY_BYTES)?;
+            with(&mut caller, |call| call.write(&key, None))
+        })?
+        .func_wrap("smt", "emit", |mut caller: Caller<'_, Run>, name: u32, length: u32, at: u32, bytes: u32| {
+            let name = text(&caller, name, length, MAX_KEY_BYTES)?;
+            let event = get(&caller, at, bytes, MAX_VALUE_BYTES)?;
+            with(&mut caller, |call| call.emit(name, event))
+        })?
+        .func_wrap("smt", "log", |mut caller: Caller<'_, Run>, at: u32, length: u32| {
+            let line = text(&caller, at, length, MAX_VALUE_BYTES)?;
+            with(&mut caller, |call| call.pay(HOST_FUEL, 0).and_then(|()| call.log(&line)))
+        })?
+        .func_wrap("smt", "panicked", |caller: Caller<'_, Run>, at: u32, length: u32| -> Result<(), Error> {
+            let text = text(&caller, at, length, MAX_VALUE_BYTES)?;
+            Err(stopped(failure(Cause::Panicked, text.lines().collect::<Vec<_>>().join(" "))))
+        })?
+        .func_wrap("smt", "fuel", |mut caller: Caller<'_, Run>| {
+            with(&mut caller, |call| call.pay(HOST_FUEL, 0).map(|()| call.fuel()))
+        })?
+        .func_wrap("smt", "balance", |mut caller: Caller<'_, Run>| with(&mut caller, |call| Ok(call.balance()?.0)))?
+        .func_wrap("smt", "pay", |mut caller: Caller<'_, Run>, payee: u32, amount: u64, at: u32, length: u32| {
+            let (payee, memo) = (address(&caller, payee)?, get(&caller, at, length, MAX_ARGUMENT_BYTES)?);
+            with(&mut caller, |call| call.transfer(payee, Amount(amount), memo))
+        })?
+        .func_wrap("smt", "send", |mut caller: Caller<'_, Run>, object: u32, method: u32, at: u32, length: u32| {
+            let (object, arguments) = (address(&caller, object)?, get(&caller, at, length, MAX_ARGUMENT_BYTES)?);
+            with(&mut caller, |call| call.message(object, method, arguments))
+        })?
+        .func_wrap("smt", "invoke", invoke)?
+        .func_wrap("smt", "schedule", schedule)?
+        .func_wrap("smt", "cancel", |mut caller: Caller<'_, Run>, number: u64| {
+            with(&mut caller, |call| call.cancel(number))
+        })?;
+    Ok(linker)
+}
+
+fn next(mut caller: Caller<'_, Run>, key: u32, length: u32, prefix: u32, to: u32, room: u32) -> Result<i32, Error> {
+    let key = get(&caller, key, length, MAX_KEY_BYTES)?;
+    let found = with(&mut caller, |call| call.next(&key, prefix as usize))?;
+    let entry = found.map(|(key, value)| {
+        let length = u32::try_from(key.len()).unwrap_or(u32::MAX);
+        [&length.to_le_bytes()[..], &key, &value].concat()
+    });
+    put(&mut caller, to, room, entry.as_deref())
+}
+
+fn invoke(mut caller: Caller<'_, Run>, object: u32, method: u32, at: u32, length: u32) -> Result<u32, Error> {
+    let (object, arguments) = (address(&caller, object)?, get(&caller, at, length, MAX_ARGUMENT_BYTES)?);
+    let result = match with(&mut caller, |call| call.invoke(object, method, &arguments))? {
+        Ok(answer) => [vec![0], answer].concat(),
+        Err(Failure { kind, text, .. }) => [vec![1], answer(&(kind, text)).map_err(stopped)?].concat(),
+    };
+    let length = u32::try_from(result.len()).unwrap_or(u32::MAX);
+    caller.data_mut().arguments = result;
+    Ok(length)
+}
+
+fn schedule(
+    mut caller: Caller<'_, Run>,
+    time: u64,
+    every: u64,
+    method: u32,
+    at: u32,
+    length: u32,
+) -> Result<u64, Error> {
+    let arguments = get(&caller, at, length, MAX_ARGUMENT_BYTES)?;
+    let [time_us, every_us] = [time, every].map(|ms| ms.saturating_mul(1_000));
+    with(&mut caller, |call| call.schedule(time_us, every_us, method, arguments))
+}
+
+/// Runs a part of a call that pays for itself.
+fn with<T>(caller: &mut Caller<'_, Run>, act: impl FnOnce(&mut Call) -> Result<T, Failure>) -> Result<T, Error> {
+    let fuel = caller.get_fuel()?;
+    let call = &mut caller.data_mut().call;
+    call.set_fuel(fuel);
+    let done = act(call);
+    let left = call.fuel();
+    caller.set_fuel(left)?;
+    done.map_err(stopped)
+}
+
+fn memory(caller: &Caller<'_, Run>) -> Result<Memory, Error> {
+    caller.data().memory.ok_or_else(|| Error::new("no memory is exported"))
+}
+
+/// A range of the module's memory. The caller pays for it.
+fn get(caller: &Caller<'_, Run>, at: u32, length: u32, max: usize) -> Result<Vec<u8>, Error> {
+    let (at, length) = (at as usize, length as usize);
+    if length > max {
+        return Err(stopped(refuse("too_long", format!("{length} bytes where at most {max} are allowed"))));
+    }
+    let range = memory(caller)?.data(caller).get(at..at.saturating_add(length));
+    range.map(<[u8]>::to_vec).ok_or_else(|| TrapCode::MemoryOutOfBounds.into())
+}
+
+fn text(caller: &Caller<'_, Run>, at: u32, length: u32, max: usize) -> Result<String, Error> {
+    get(caller, at, length, max).map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
+}
+
+fn address(caller: &Caller<'_, Run>, at: u32) -> Result<Address, Error> {
+    get(caller, at, 32, 32).map(|bytes| Address(bytes.try_into().unwrap_or_default()))
+}
+
+/// Writes as many of the bytes as there is room for. Answers how many there are, −1 for none.
+fn put(caller: &mut Caller<'_, Run>, at: u32, room: u32, bytes: Option<&[u8]>) -> Result<i32, Error> {
+    let Some(bytes) = bytes else { return Ok(-1) };
+    let fitting = bytes.get(..room as usize).unwrap_or(bytes);
+    with(caller, |call| call.pay(0, fitting.len()))?;
+    memory(caller)?.write(caller, at as usize, fitting).map_err(|_| Error::from(TrapCode::MemoryOutOfBounds))?;
+    Ok(i32::try_from(bytes.len()).unwrap_or(i32::MAX))
+}
+
+/// The 144 bytes of `context`.
+fn context(call: &Call) -> Vec<u8> {
+    let context = &call.context;
+    let time_ms = context.time_us / 1_000;
+    let addresses = [&context.caller.0, &context.owner.0, &context.object.0, &context.seed.0].map(|part| &part[..]);
+    [&addresses.concat()[..], &time_ms.to_le_bytes(), &context.ordinal.to_le_bytes()].concat()
+}

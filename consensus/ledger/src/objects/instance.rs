@@ -1,0 +1,73 @@
+//! The registry's record of an object: its program, its owner, and the progress of its upgrade.
+
+use super::state::SAVED;
+use borsh::{BorshDeserialize, BorshSerialize};
+use smt_types::{Address, Digest};
+
+/// An object that somebody has created.
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Instance {
+    /// Hash of its program.
+    pub program: Digest,
+    /// Who has created it.
+    pub owner: Address,
+    /// Its upgrade, if one is going on.
+    pub upgrade: Option<Upgrade>,
+    /// Why the last upgrade has failed.
+    pub error: String,
+    /// Its owner has given up the right to upgrade it.
+    pub is_sealed: bool,
+}
+
+impl Instance {
+    pub(super) fn new(program: Digest, owner: Address) -> Instance {
+        Instance { program, owner, upgrade: None, error: String::new(), is_sealed: false }
+    }
+}
+
+/// An upgrade that is going on.
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Upgrade {
+    /// Hash of the new program.
+    pub program: Digest,
+    /// What is done now.
+    pub step: Step,
+}
+
+/// A step of an upgrade.
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub enum Step {
+    /// The state is being saved; up to this key it is.
+    Save(Vec<u8>),
+    /// The new program's method 0 is called until it is done; it has been called so often.
+    Convert(u32),
+    /// What it has written is being deleted.
+    Undo,
+    /// The saved state is being copied back; up to this key it is.
+    Restore(Vec<u8>),
+    /// Entries whose keys begin like this are being deleted.
+    Clear(Vec<Vec<u8>>),
+}
+
+impl Upgrade {
+    /// Turns back. Returns whether that is possible.
+    pub(crate) fn undo(&mut self) -> bool {
+        self.step = match self.step {
+            Step::Save(_) => Step::Clear(vec![SAVED.to_vec()]),
+            Step::Convert(_) => Step::Undo,
+            Step::Undo | Step::Restore(_) | Step::Clear(_) => return false,
+        };
+        true
+    }
+
+    /// Whether the object can be changed by operations.
+    #[must_use]
+    pub fn is_open(&self) -> bool {
+        matches!(self.step, Step::Clear(_))
+    }
+
+    /// Whether getters read the saved state.
+    pub(crate) fn has_saved(&self) -> bool {
+        matches!(self.step, Step::Convert(_) | Step::Undo | Step::Restore(_))
+    }
+}

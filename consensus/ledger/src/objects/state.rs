@@ -1,0 +1,64 @@
+//! The state of all objects in a shard: one ordered map. It is a persistent data structure, so copying it is free.
+//!
+//! | key | value |
+//! | --- | --- |
+//! | object, `0`, a caller's public key | the seq of that caller's next operation, and the id of its last |
+//! | object, `1`, key | the state from before an upgrade (`upgrade.rs`) |
+//! | object, a key that begins with `2` or more | the program's own data |
+//! | the address of zeros, … | balances and queues of all objects (`queue.rs`) |
+
+use imbl::OrdMap;
+use smt_types::{Address, Canonical};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// Longest key of an object's state, in bytes.
+pub const MAX_KEY_BYTES: usize = 256;
+
+/// Longest value of an object's state, in bytes.
+pub const MAX_VALUE_BYTES: usize = 64 << 10;
+
+/// Keys of programs begin with this byte or a higher one. The ledger has the others.
+pub(crate) const FIRST_KEY_BYTE: u8 = 2;
+
+/// The prefix of the keys under which an upgrade saves the old state.
+pub(crate) const SAVED: &[u8] = &[1];
+
+/// Keys and values. Copies share the bytes.
+pub(crate) type Bytes = Arc<[u8]>;
+
+/// A key of an object's state, and its value.
+pub type StateEntry = (Vec<u8>, Vec<u8>);
+
+/// All objects' states: object ‖ key → value. A copy costs nothing and stays as it is.
+pub(crate) type States = OrdMap<Bytes, Bytes>;
+
+/// New values by object ‖ key, none for those that are gone.
+pub(crate) type Changes = BTreeMap<Bytes, Option<Bytes>>;
+
+/// Behind the ledger's keys and before all of a program's own. `base`: what all of them begin with.
+pub(crate) fn before_own(base: &[u8]) -> Vec<u8> {
+    [base, SAVED, &[u8::MAX; MAX_KEY_BYTES]].concat()
+}
+
+pub(crate) fn full_key(object: &Address, key: &[u8]) -> Vec<u8> {
+    [&object.0[..], key].concat()
+}
+
+/// Enters changes. Returns their keys.
+pub(crate) fn apply(states: &mut States, changes: Changes) -> Vec<Bytes> {
+    let mut keys = Vec::new();
+    for (key, value) in changes {
+        match value {
+            Some(value) => drop(states.insert(key.clone(), value)),
+            None => drop(states.remove(&key)),
+        }
+        keys.push(key);
+    }
+    keys
+}
+
+/// A value that the ledger has written.
+pub(super) fn decode<T: Canonical>(bytes: &[u8]) -> Option<T> {
+    T::from_bytes(bytes, bytes.len()).ok()
+}
