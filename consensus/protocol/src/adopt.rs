@@ -6,7 +6,7 @@
 //!
 //! [`Replica::recover`]: crate::Replica::recover
 
-use crate::archive::{self, Other, StoredHeader};
+use crate::archive::{self, RemoteShard, StoredHeader};
 use crate::ports::{Column, Write};
 use smt_types::credit::{Channel, Credit};
 use smt_types::cut::Decision;
@@ -49,7 +49,7 @@ pub fn cut(
 
 /// What another shard has consumed of our credits.
 fn consumed(by: ShardAddress, consumed: Channel) -> Write {
-    archive::put(Column::Other, archive::shard_key(by), &Other { consumed, ..Other::default() })
+    archive::put(Column::Other, archive::shard_key(by), &RemoteShard { consumed, ..RemoteShard::default() })
 }
 
 /// Rows for credits to `destination` that it has not consumed: `credits` from `start` on. `shown_by`: the newest

@@ -574,9 +574,9 @@ pub fn headers(reader: &dyn Reader, shard: ShardAddress, epoch: Epoch, limit: us
     scan(reader, Column::Header, &shard_key(shard), &shard_number_key(shard, epoch.0), limit)
 }
 
-/// What the headers of another shard have shown here.
+/// What this replica knows of another shard from its headers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, borsh::BorshSerialize, borsh::BorshDeserialize)]
-pub struct Other {
+pub struct RemoteShard {
     /// Its newest header here.
     pub newest: Epoch,
     /// Its newest header here that changed a channel with this shard.
@@ -587,15 +587,15 @@ pub struct Other {
 
 /// The other shards of which a store has headers.
 #[must_use]
-pub fn others(reader: &dyn Reader) -> std::collections::BTreeMap<ShardAddress, Other> {
+pub fn remote_shards(reader: &dyn Reader) -> std::collections::BTreeMap<ShardAddress, RemoteShard> {
     let rows = reader.range(Column::Other, &[], &[], usize::MAX);
-    rows.iter().filter_map(|(key, value)| Some((key_shard(key)?, Other::from_bytes(value, 128).ok()?))).collect()
+    rows.iter().filter_map(|(key, value)| Some((key_shard(key)?, RemoteShard::from_bytes(value, 128).ok()?))).collect()
 }
 
 /// The epoch of the newest header of another shard.
 #[must_use]
 pub fn newest_of(reader: &dyn Reader, shard: ShardAddress) -> Option<Epoch> {
-    let other: Other = get(reader, Column::Other, &shard_key(shard))?;
+    let other: RemoteShard = get(reader, Column::Other, &shard_key(shard))?;
     Some(other.newest)
 }
 

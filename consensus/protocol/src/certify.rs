@@ -206,6 +206,17 @@ pub(crate) struct Load {
     pub(crate) payments: usize,
 }
 
+/// A batch that was live when its committee closed.
+#[derive(Clone, Debug)]
+pub(crate) struct ClosedBatch {
+    gateway: ReplicaIndex,
+    number: BatchNumber,
+    /// Its payments whose slots cuts have passed.
+    passed: Bitmap,
+    /// Some of these have an applied record here, and fewer than q.
+    lacks_receipts: bool,
+}
+
 /// All certification state of one replica.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Certify {
@@ -216,7 +227,7 @@ pub(crate) struct Certify {
     /// What each gateway has in the live window.
     pub(crate) load: BTreeMap<ReplicaIndex, Load>,
     /// Batches of closed committees, for some epochs.
-    pub(crate) closed: BTreeMap<Digest, closed::ClosedBatch>,
+    pub(crate) closed: BTreeMap<Digest, ClosedBatch>,
     /// Payments in cuts.
     pub(crate) index: Index,
     /// The next number of our own.

@@ -1,7 +1,7 @@
 //! A replica's network and parameters.
 
 use smt_types::message::NodeId;
-use smt_types::{Amount, Committee, NetworkId, Rules, ShardAddress};
+use smt_types::{Amount, Committee, NetworkId, ShardAddress};
 use std::sync::Arc;
 
 /// What is the same for every replica of a network.
@@ -20,12 +20,6 @@ pub struct Network {
 }
 
 impl Network {
-    /// The rules it started with.
-    #[must_use]
-    pub fn rules(&self) -> Rules {
-        self.genesis_headers.first().map_or(Rules::PAYMENTS, |header| header.rules)
-    }
-
     /// The committee of a shard; `None` for an address of another level.
     #[must_use]
     pub fn committee(&self, shard: ShardAddress) -> Option<&Arc<Committee>> {
@@ -62,7 +56,7 @@ pub struct Params {
     pub relock_us: u64,
     /// Accounts and payments of a cut that are hashed at a time: some three milliseconds' work.
     pub cut_slice: usize,
-    /// How long an unanswered question waits before it is asked again.
+    /// How long an unanswered request waits before it is retried.
     pub ask_us: u64,
     /// Bytes of log entries after which an answer ends.
     pub answer_bytes: usize,

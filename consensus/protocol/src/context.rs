@@ -39,12 +39,12 @@ impl Identity {
         NodeId { shard: committee.shard(), replica: ReplicaIndex(u8::try_from(index).unwrap_or(0)) }
     }
 
-    /// The question for this replica's records. Only members of the same committee answer it.
+    /// The request for this replica's records. Only members of the same committee answer it.
     pub(crate) fn ask_records(&self) -> Ask {
         if self.committee.since() == Epoch(0) { Ask::Records } else { Ask::RecordsIn(self.committee.digest()) }
     }
 
-    /// The question for the hand-overs of this committee and later ones.
+    /// The request for the hand-overs of this committee and later ones.
     pub(crate) fn ask_hand_overs(&self) -> Ask {
         Ask::HandOvers(Bounded::truncated(vec![(self.node.shard, self.committee.since())]))
     }
@@ -132,7 +132,7 @@ pub(crate) enum Timer {
     Execute,
     /// A cut has been executed.
     Forget,
-    /// A round of questions.
+    /// A round of requests.
     Ask,
     /// A header of ours may have its quorum already.
     Certify(Epoch),
@@ -162,7 +162,7 @@ impl Timer {
 #[derive(Clone, Debug)]
 pub(crate) struct Timers {
     armed: BTreeSet<(u64, Timer)>,
-    /// When the next round of questions is due.
+    /// When the next round of requests is due.
     ask_at: u64,
 }
 
@@ -188,7 +188,7 @@ impl Timers {
         self.armed.pop_first().map(|(_, timer)| timer)
     }
 
-    /// Whether the round of questions is due. It is not while an earlier timer has just led to one.
+    /// Whether the round of requests is due. It is not while an earlier timer has just led to one.
     pub(crate) fn take_ask(&mut self, now: u64) -> bool {
         let is_due = now >= self.ask_at;
         if is_due {
@@ -278,7 +278,7 @@ impl Cx<'_> {
         self.arm(0, timer);
     }
 
-    /// Has the next round of questions at most `wait` microseconds from now. Rounds come by themselves too: a missing call costs time, and
+    /// Has the next round of requests at most `wait` microseconds from now. Rounds come by themselves too: a missing call costs time, and
     /// nothing else.
     pub(crate) fn ask_within(&mut self, wait: u64) {
         let at = self.now.saturating_add(wait);

@@ -356,7 +356,7 @@ pub enum Ignored {
     /// A slot that no cut can decide soon.
     #[error("its slot is closed or far ahead")]
     FarSlot,
-    /// A question that this replica cannot answer.
+    /// A request that this replica cannot answer.
     #[error("nothing here answers it")]
     NoAnswer,
 }

@@ -242,7 +242,7 @@ impl EpochState {
         epoch == self.current() && !self.is_closed(cx.id)
     }
 
-    /// Somebody claims that cuts up to `decided` are decided. An unproven claim costs a question and decides nothing.
+    /// Somebody claims that cuts up to `decided` are decided. An unproven claim costs a request and decides nothing.
     pub(crate) fn fell_behind(&mut self, cx: &mut Cx<'_>, decided: Epoch) {
         if decided > self.claimed {
             self.claimed = decided;
@@ -310,7 +310,7 @@ impl EpochState {
             let reported = reports.iter().map(|report| (&report.bits, Some(report.replica)));
             for (bits, by) in reported.chain(proposed) {
                 let lacking: Vec<&BatchBits> = bits.iter().filter(|entry| !certify.holds_entry(entry)).collect();
-                // Who lists old payments gets no question: others may have forgotten them.
+                // Old payments are not requested, because others may have forgotten them.
                 if !lacking.iter().any(|entry| certify.is_stale(cx, entry)) {
                     missing.extend(lacking.iter().map(|entry| (Ask::Batch(entry.header), by)));
                 }

@@ -1,7 +1,7 @@
-//! What this replica lacks, and whom it asks for it (protocol.md 5.4).
+//! Fetches missing data from peers (protocol.md 5.4).
 //!
-//! Each round of questions works out from the state what is missing ([`Parts::missing`](crate::parts::Parts::missing)). So nothing can be
-//! forgotten, and nothing that has come is asked for again. Answers are ordinary messages, checked as if they had come unasked.
+//! Each round computes from the state what is missing ([`Parts::missing`](crate::parts::Parts::missing)), so nothing is forgotten, and nothing
+//! that has arrived is requested again. Responses are ordinary messages, and are verified like any other.
 
 use crate::context::{Cx, Identity};
 use crate::planted::{Bug, planted};
@@ -10,7 +10,7 @@ use smt_types::vote::{Applied, Certificate};
 use smt_types::{Digest, ReplicaIndex};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Questions to one replica in one round: an answer may be a whole batch.
+/// Requests to one replica in one round: an answer may be a whole batch.
 const ASKED_OF_EACH: usize = 16;
 
 /// Times that everybody has been asked before the wait stops to double.
@@ -28,9 +28,9 @@ const HINT_US: u64 = 10_000_000;
 /// Something that is missing, and who of the own shard claims to have it.
 pub(crate) type Missing = (Ask, Option<ReplicaIndex>);
 
-/// How a question goes.
+/// An open request.
 #[derive(Clone, Copy, Debug, Default)]
-struct Question {
+struct Request {
     /// The next to be asked, among those who may have it.
     next: usize,
     /// Who has last claimed to have it.
@@ -65,12 +65,12 @@ impl Early {
     }
 }
 
-/// All open questions.
+/// All open requests.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Fetcher {
-    open: BTreeMap<Ask, Question>,
+    open: BTreeMap<Ask, Request>,
     hints: BTreeMap<Digest, Hint>,
-    /// The replica of the own shard that was heard last: it is up.
+    /// The replica of the own shard that sent the newest message, and so is probably up.
     heard: Option<ReplicaIndex>,
 }
 
@@ -105,7 +105,7 @@ impl Fetcher {
 
     /// Whether `node` is the last who was asked for something.
     pub(crate) fn is_asked(&self, ask: &Ask, node: NodeId) -> bool {
-        self.open.get(ask).is_some_and(|question| question.to == Some(node))
+        self.open.get(ask).is_some_and(|request| request.to == Some(node))
     }
 
     pub(crate) fn heard(&mut self, replica: ReplicaIndex) {
@@ -128,7 +128,7 @@ impl Fetcher {
         let mut shares: BTreeMap<NodeId, usize> = BTreeMap::new();
         let mut known = BTreeSet::new();
         missing.retain(|(ask, _)| known.insert(ask.clone()));
-        // One of each claimant in turn: whoever names much that does not exist keeps nobody else waiting.
+        // One of each claimant in turn: one that names many things that do not exist must not delay the others.
         let mut turns: BTreeMap<Option<ReplicaIndex>, usize> = BTreeMap::new();
         missing.sort_by_cached_key(|(_, hint)| {
             let turn = turns.entry(*hint).or_default();
@@ -136,9 +136,9 @@ impl Fetcher {
             *turn
         });
         for (ask, hint) in missing {
-            let mut question = before.remove(&ask);
+            let mut request = before.remove(&ask);
             // A new claimant is asked at once, and the turns of the others go on: a liar's earlier claim must not have used up the time.
-            if let Some((known, claimant)) = question.as_mut().zip(hint.map(|replica| cx.id.peer(replica)))
+            if let Some((known, claimant)) = request.as_mut().zip(hint.map(|replica| cx.id.peer(replica)))
                 && known.claimant != hint
                 && claimant != cx.me()
                 && take_share(&mut shares, claimant)
@@ -146,55 +146,55 @@ impl Fetcher {
                 known.claimant = hint;
                 cx.send(claimant, Message::Ask(ask.clone()));
             }
-            let question = match question {
-                Some(question) if question.due > cx.now => question,
-                Some(question) => put(cx, &ask, Some(question), None, &mut shares),
-                None => Question { claimant: hint, ..put(cx, &ask, None, hint.or(self.heard), &mut shares) },
+            let request = match request {
+                Some(request) if request.due > cx.now => request,
+                Some(request) => send_request(cx, &ask, Some(request), None, &mut shares),
+                None => Request { claimant: hint, ..send_request(cx, &ask, None, hint.or(self.heard), &mut shares) },
             };
-            self.open.insert(ask, question);
+            self.open.insert(ask, request);
         }
         let ask_us = cx.id.params.ask_us;
         cx.ask_within(if self.open.is_empty() { ask_us } else { ask_us / 4 });
     }
 }
 
-/// Counts a question to `holder`, unless it has been asked enough in this round.
+/// Counts a request to `holder`, unless it has been asked enough in this round.
 fn take_share(shares: &mut BTreeMap<NodeId, usize>, holder: NodeId) -> bool {
     let share = shares.entry(holder).or_default();
     *share = share.saturating_add(1);
     *share <= ASKED_OF_EACH
 }
 
-/// Asks the next who may have it and has not been asked too much in this round. A new question goes to `first`.
-fn put(
+/// Asks the next who may have it and has not been asked too much in this round. A new request goes to `first`.
+fn send_request(
     cx: &mut Cx<'_>,
     ask: &Ask,
-    known: Option<Question>,
+    known: Option<Request>,
     first: Option<ReplicaIndex>,
     shares: &mut BTreeMap<NodeId, usize>,
-) -> Question {
+) -> Request {
     let ask_us = cx.id.params.ask_us;
     if matches!(ask, Ask::Records | Ask::RecordsIn(_)) {
         // A quorum has to answer, and everybody may have evidence.
         cx.broadcast(Message::Ask(ask.clone()));
-        return Question { due: cx.now.saturating_add(ask_us), ..Question::default() };
+        return Request { due: cx.now.saturating_add(ask_us), ..Request::default() };
     }
     let holders = holders(cx.id, ask);
-    let mut question = known.unwrap_or_else(|| {
+    let mut request = known.unwrap_or_else(|| {
         let first = first.map(|replica| cx.id.peer(replica));
         let next = holders.iter().position(|holder| Some(*holder) == first).unwrap_or(0);
-        Question { next, ..Question::default() }
+        Request { next, ..Request::default() }
     });
-    let mut in_turn = (question.next..question.next.saturating_add(holders.len()))
+    let mut in_turn = (request.next..request.next.saturating_add(holders.len()))
         .filter_map(|turn| Some((turn, *holders.get(turn.checked_rem(holders.len())?)?)));
-    let Some((turn, holder)) = in_turn.find(|(_, holder)| take_share(shares, *holder)) else { return question };
-    question.next = turn.saturating_add(usize::from(!planted(Bug::AskOneOnly)));
-    (question.to, question.asked) = (Some(holder), question.asked.saturating_add(1));
+    let Some((turn, holder)) = in_turn.find(|(_, holder)| take_share(shares, *holder)) else { return request };
+    request.next = turn.saturating_add(usize::from(!planted(Bug::AskOneOnly)));
+    (request.to, request.asked) = (Some(holder), request.asked.saturating_add(1));
     cx.send(holder, Message::Ask(ask.clone()));
-    let rounds = question.asked.saturating_sub(1).checked_div(holders.len()).unwrap_or(0).min(DOUBLINGS);
+    let rounds = request.asked.saturating_sub(1).checked_div(holders.len()).unwrap_or(0).min(DOUBLINGS);
     let longest = ask_us.saturating_mul(ROUND_MAX).checked_div(holders.len() as u64).unwrap_or(ask_us);
-    question.due = cx.now.saturating_add((ask_us / 2).saturating_mul(1 << rounds).min(longest));
-    question
+    request.due = cx.now.saturating_add((ask_us / 2).saturating_mul(1 << rounds).min(longest));
+    request
 }
 
 /// Everybody who may have it, always in the same order. First those whom a replica of a large network is connected to.

@@ -1,7 +1,7 @@
 //! Answers to followers, read from the store of any replica.
 //!
 //! A follower is a [`Replica`](crate::Replica) without a seat in the committee
-//! ([`NodeId::follower`](smt_types::message::NodeId::follower)): it signs nothing, and nobody sends it anything unasked. It asks the same questions
+//! ([`NodeId::follower`](smt_types::message::NodeId::follower)): it signs nothing, and nobody sends it anything unasked. It sends the same requests
 //! as a replica that was away.
 //! They are answered from stored records alone and take no time of the replica's thread.
 
@@ -18,7 +18,7 @@ const HEADERS_MAX: usize = 16;
 /// Bytes of batches that come with a decided cut; the rest are asked for one by one.
 const BATCH_BYTES_MAX: usize = 5 << 20;
 
-/// Answers a follower's question to a replica of shard `here`. Empty where there is nothing to say, and for questions that only replicas
+/// Answers a follower's request to a replica of shard `here`. Empty where there is nothing to say, and for requests that only replicas
 /// ask. `now_us`: the wall clock.
 #[must_use]
 pub fn answer(reader: &dyn Reader, here: ShardAddress, now_us: u64, ask: &Ask) -> Vec<Message> {
@@ -33,7 +33,8 @@ pub fn answer(reader: &dyn Reader, here: ShardAddress, now_us: u64, ask: &Ask) -
             credits.map(|batch| Message::Credits(Box::new(batch))).into_iter().collect()
         }
         Ask::Consumed { by, of, .. } if *of == here => {
-            let linked = archive::others(reader).get(by).and_then(|other| archive::header(reader, *by, other.linked));
+            let linked =
+                archive::remote_shards(reader).get(by).and_then(|remote| archive::header(reader, *by, remote.linked));
             linked.map(|header| Message::Header(Box::new(header))).into_iter().collect()
         }
         Ask::Cut(epoch) => cut(reader, here, *epoch),

@@ -126,7 +126,7 @@ pub(crate) struct Links {
     /// By peer: our newest certified header that changed a channel with it.
     shown: BTreeMap<ShardAddress, Shown>,
     /// The headers that other shards have shown.
-    pub(crate) others: RemoteHeaders,
+    pub(crate) remote_headers: RemoteHeaders,
 }
 
 /// How many credits of one source a cut consumes at most.
@@ -213,13 +213,7 @@ impl Links {
     }
 
     /// Credits from another shard, under a certified header of it. Returns whether the cut may go on.
-    pub(crate) fn on_credits(
-        &mut self,
-        cx: &mut Cx<'_>,
-        questions: &Fetcher,
-        from: NodeId,
-        batch: CreditBundle,
-    ) -> bool {
+    pub(crate) fn on_credits(&mut self, cx: &mut Cx<'_>, fetcher: &Fetcher, from: NodeId, batch: CreditBundle) -> bool {
         let header = &batch.header.header;
         let (source, destination, shown_by) = (header.shard, cx.me().shard, (header.epoch, header.digest()));
         let Some(outbox) = batch.outbox() else {
@@ -232,7 +226,7 @@ impl Links {
             cx.ignore(Ignored::OtherCommittee);
             return false;
         }
-        self.others.take(cx, &batch.header, true);
+        self.remote_headers.take(cx, &batch.header, true);
         self.on_header(cx, &batch.header);
         // Our cut will be stamped above this header. A source whose clock is ahead waits until ours has come near.
         let stamp = Stamp::new(header.lamport, header.dense);
@@ -259,7 +253,7 @@ impl Links {
             return false;
         }
         let first = inbox.tip.count;
-        let is_asked = questions.is_asked(&ask(first), from);
+        let is_asked = fetcher.is_asked(&ask(first), from);
         let credits = inbox.take(cx.now, from, is_asked, &batch, outbox);
         if credits.is_empty() {
             match inbox.staged.as_ref().filter(|staged| (staged.from, staged.at) == (from, cx.now)) {
@@ -288,7 +282,7 @@ impl Links {
     /// new.
     pub(crate) fn on_header(&mut self, cx: &mut Cx<'_>, header: &CertifiedHeader) -> bool {
         let (here, peer) = (cx.me().shard, header.header.shard);
-        let is_new = self.others.take(cx, header, false);
+        let is_new = self.remote_headers.take(cx, header, false);
         let Some(change) = header.changes.0.iter().find(|change| change.peer == here) else { return is_new };
         let inbox = self.inboxes.entry(peer).or_default();
         inbox.promised = inbox.promised.max(change.sent.count);
@@ -314,7 +308,7 @@ impl Links {
         let (of, now) = (cx.me().shard, cx.now);
         let patience = cx.id.params.epoch_us.saturating_mul(PATIENCE_EPOCHS);
         let is_late = move |(peer, shown): &(&ShardAddress, &Shown)| {
-            now >= shown.at.saturating_add(patience) && self.others.consumed_by(**peer).count < shown.sent
+            now >= shown.at.saturating_add(patience) && self.remote_headers.consumed_by(**peer).count < shown.sent
         };
         self.shown.iter().filter(is_late).map(move |(by, shown)| Ask::Consumed { by: *by, of, sent: shown.sent })
     }
@@ -329,7 +323,7 @@ impl Links {
             }
             self.shown.get(&of).map(|shown| shown.epoch)
         } else if of == here {
-            self.others.linked(by)
+            self.remote_headers.linked(by)
         } else {
             None
         };
@@ -398,7 +392,7 @@ impl Links {
     /// After a start: reads the inboxes, and what our own and others' headers have shown.
     pub(crate) fn restore(&mut self, cx: &mut Cx<'_>) {
         let here = cx.me().shard;
-        self.others.restore(cx);
+        self.remote_headers.restore(cx);
         for shard in ShardAddress::all(here.level()).filter(|shard| *shard != here) {
             let prefix = archive::shard_key(shard);
             if let Some((key, value)) = archive::rows(cx.reader, Column::LastChange, &prefix, &[]).last()

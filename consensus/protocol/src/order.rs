@@ -3,7 +3,7 @@
 //! | file | holds |
 //! | --- | --- |
 //! | [`log`] | entries and votes: what this replica may sign, what is final |
-//! | [`failover`] | when to doubt the sequencer, and what a cut decides about the log |
+//! | [`failover`] | when to suspect the sequencer, and what a cut decides about the log |
 //! | [`pool`] | operations that wait |
 //! | [`tasks`] | work that no client asks for: deliveries, scheduled calls, upgrades |
 //! | [`gateway`] | clients' operations, and sending them again |
@@ -24,7 +24,7 @@ use crate::effect::Token;
 use crate::epoch::EpochState;
 use crate::fetch::Missing;
 use crate::ports::Column;
-use failover::{Progress, doubts_from};
+use failover::{Progress, suspects_from};
 use log::{Link, Log, LogReport};
 use pool::Pool;
 use smt_types::log::{Entry, LogCertificate, LogVote};
@@ -132,11 +132,11 @@ impl Order {
     }
 
     /// Whether this replica wants another sequencer now. After an announcement everybody does: the change holds from the end of a term on.
-    pub(crate) fn doubts(&self, cx: &Cx<'_>, epoch: &EpochState) -> bool {
-        let doubting = epoch.reports.values().filter(|report| report.doubt).count();
+    pub(crate) fn suspects(&self, cx: &Cx<'_>, epoch: &EpochState) -> bool {
+        let suspecting = epoch.reports.values().filter(|report| report.doubt).count();
         let Order { appointed_at, final_at, .. } = *self;
-        let progress = Progress { appointed_at, final_at, waiting_since: self.waiting_since(), doubting };
-        let is_late = || doubts_from(&self.log, &progress).is_some_and(|from| from <= cx.now);
+        let progress = Progress { appointed_at, final_at, waiting_since: self.waiting_since(), suspecting };
+        let is_late = || suspects_from(&self.log, &progress).is_some_and(|from| from <= cx.now);
         cx.ledger.rules().has_objects() && (epoch.announced.is_some() || is_late())
     }
 
@@ -160,7 +160,7 @@ impl Order {
         }
     }
 
-    /// Answers a question for the log.
+    /// Answers a request for the log.
     pub(crate) fn answer(&self, cx: &mut Cx<'_>, from: NodeId, term: Epoch, position: u64) {
         let known = self.log.fixed().into_iter().chain(&self.newest).filter(|known| known.term == term);
         for certificate in known.cloned().collect::<Vec<_>>() {

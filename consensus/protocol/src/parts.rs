@@ -27,7 +27,7 @@ pub(crate) struct Parts {
     /// Operations on shared objects.
     pub(crate) order: Order,
     /// What is asked of others.
-    pub(crate) questions: Fetcher,
+    pub(crate) fetcher: Fetcher,
 }
 
 impl Parts {
@@ -51,14 +51,14 @@ impl Parts {
         schedule(cx);
     }
 
-    /// One round of questions.
+    /// One round of requests.
     pub(crate) fn on_ask_timer(&mut self, cx: &mut Cx<'_>) {
         if cx.timers.take_ask(cx.now) {
             Parts::compare_clocks(cx);
             let (reader, certify) = (cx.reader, &self.certify);
-            self.questions.drop_hints(cx.now, |digest| certify.lacks(reader, digest));
+            self.fetcher.drop_hints(cx.now, |digest| certify.lacks(reader, digest));
             let missing = self.missing(cx);
-            self.questions.ask(cx, missing);
+            self.fetcher.ask(cx, missing);
         }
     }
 
@@ -78,12 +78,12 @@ impl Parts {
                 |ask: &Ask| matches!(ask, Ask::Batch(_) | Ask::Payment(..) | Ask::Log(..) | Ask::Credits { .. });
             missing.iter_mut().filter(|(ask, _)| named(ask)).for_each(|(_, by)| *by = Some(holder));
         }
-        missing.extend(self.questions.hinted());
+        missing.extend(self.fetcher.hinted());
         missing.extend(self.certify.missing_receipts());
         missing
     }
 
-    /// A question of another replica.
+    /// A request of another replica.
     pub(crate) fn on_ask(&mut self, cx: &mut Cx<'_>, from: NodeId, ask: Ask) {
         let here = cx.me().shard;
         let before = cx.effects.out.len();

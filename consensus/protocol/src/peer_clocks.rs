@@ -136,3 +136,23 @@ impl PeerClocks {
         is_due
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn one_wrong_clock_accuses_nobody_and_is_told_itself() {
+        let median = |ahead_us: &[i64], with_own| {
+            let ahead_us = (0..=u8::MAX).map(ReplicaIndex).zip(ahead_us.iter().copied()).collect();
+            PeerClocks { ahead_us, ..PeerClocks::new(0) }.median(with_own)
+        };
+        assert_eq!(median(&[], false), None);
+        assert_eq!(median(&[7_000_000], false), Some(7_000_000));
+        assert_eq!(median(&[7_000_000], true), Some(0));
+        assert_eq!(median(&[2_000_000, 2_001_000], true), Some(2_000_000));
+        assert_eq!(median(&[-2_000_000, 5], true), Some(0));
+        assert_eq!(median(&[-9, -8, -7, 1], true), Some(-7));
+        assert_eq!(median(&[-9, -8, -7], true), Some(-7));
+    }
+}

@@ -40,13 +40,13 @@ pub enum Bug {
     IgnoreFreeze,
     /// What is missing is asked of one replica alone, again and again.
     AskOneOnly,
-    /// Log: a replica that doubts the sequencer signs entries and votes.
+    /// Log: a replica that suspects the sequencer signs entries and votes.
     VoteWhileDoubting,
-    /// Log: a report of a later view ends a doubt.
+    /// Log: a report of a later view ends a suspicion.
     ForgetDoubtInNextView,
-    /// Log: a restart ends a doubt.
+    /// Log: a restart ends a suspicion.
     ForgetDoubtAtRestart,
-    /// Log: one doubting report in a cut is enough for another sequencer.
+    /// Log: one suspecting report in a cut is enough for another sequencer.
     HandOverIfOneDoubts,
     /// Log: reports name what their signer knows to be final, not what it has voted for.
     ReportOnlyFinal,
@@ -62,7 +62,7 @@ pub enum Bug {
     SkipLogSync,
     /// Log, n ≥ 4: a commit vote is stored without the prepare votes behind it.
     ForgetPrepareVotes,
-    /// Log: whoever hears that others doubt the sequencer waits as long as they did before it doubts too.
+    /// Log: a replica waits the full time even though others suspect the sequencer already.
     FollowSlowly,
     /// The object trie takes values of the live state that the cut does not cover yet.
     LiveObjectState,
@@ -82,13 +82,13 @@ pub enum Bug {
     SignWithWrongClock,
     /// Progress: a stamp may be seconds above the newest cut, however far ahead that is.
     MovingClockLimit,
-    /// Progress: the proposer takes the first q reports, although later ones would make a quorum of doubts.
+    /// Progress: the proposer takes the first q reports, although later ones would make a quorum of suspicions.
     FirstQuorumDecides,
     /// Progress: a replica prepares a cut without storing the proof that its log is fixed.
     PrepareWithoutProof,
     /// Progress: entries of other terms use up the size of an answer.
     CountDroppedEntries,
-    /// Progress: an operation behind an expired one counts as waiting, and doubts bring about cuts without a pace.
+    /// Progress: an operation behind an expired one counts as waiting, and suspicions bring about cuts without a pace.
     StormOfCuts,
     /// Progress: a replica waits out every view in silence.
     LongBackOff,

@@ -60,7 +60,7 @@ impl Horizon {
     #[must_use]
     pub fn new(reader: &dyn Reader, here: ShardAddress, decided: Epoch, retained: u64) -> Horizon {
         let whole = if retained == 0 { WHOLE_EPOCHS } else { retained };
-        let others = archive::others(reader).into_iter().map(|(shard, other)| (shard, other.newest));
+        let others = archive::remote_shards(reader).into_iter().map(|(shard, remote)| (shard, remote.newest));
         let headers = others.chain([(here, decided)]).map(|(shard, newest)| {
             let first = newest.0.saturating_sub(whole.max(HEADERS_MIN));
             (shard, Epoch(first))

@@ -105,7 +105,7 @@ impl<L: Ledger> Replica<L> {
     /// What `peer` has consumed of our credits, as far as its newest header here says.
     #[must_use]
     pub fn consumed_by(&self, peer: ShardAddress) -> Channel {
-        self.parts.links.others.consumed_by(peer)
+        self.parts.links.remote_headers.consumed_by(peer)
     }
 
     /// Payments in the gateway's queue.

@@ -1,7 +1,7 @@
-//! Other shards, as far as their certified headers reach this replica: those of its own triad by gossip, all others when they change a channel
-//! between that shard and this one (protocol.md 4.7).
+//! The certified headers of other shards (protocol.md 4.7). Those of this replica's triad arrive by gossip. All others arrive only when they
+//! change a channel between their shard and this one.
 
-use crate::archive::{self, Other};
+use crate::archive::{self, RemoteShard};
 use crate::context::Cx;
 use crate::effect::Event;
 use crate::ports::Column;
@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// All other shards.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct RemoteHeaders {
-    known: BTreeMap<ShardAddress, Other>,
+    known: BTreeMap<ShardAddress, RemoteShard>,
     /// Those of which two headers of one epoch are certified.
     forked: BTreeSet<ShardAddress>,
 }
@@ -31,19 +31,19 @@ impl RemoteHeaders {
             }
             return false;
         }
-        let other = self.known.entry(shard).or_default();
-        let before = *other;
-        let is_old = epoch.0.saturating_add(HEADERS_MIN) < other.newest.0;
-        other.newest = other.newest.max(epoch);
+        let remote = self.known.entry(shard).or_default();
+        let before = *remote;
+        let is_old = epoch.0.saturating_add(HEADERS_MIN) < remote.newest.0;
+        remote.newest = remote.newest.max(epoch);
         let change = certified.changes.0.iter().find(|change| change.peer == cx.id.node.shard);
         // Counts only grow. After a state was fetched, they are known without a header.
         if let Some(change) =
-            change.filter(|change| epoch > other.linked && change.received.count >= other.consumed.count)
+            change.filter(|change| epoch > remote.linked && change.received.count >= remote.consumed.count)
         {
-            (other.linked, other.consumed) = (epoch, change.received);
+            (remote.linked, remote.consumed) = (epoch, change.received);
         }
-        let row = archive::put(Column::Other, archive::shard_key(shard), other);
-        if *other != before {
+        let row = archive::put(Column::Other, archive::shard_key(shard), remote);
+        if *remote != before {
             cx.write(row);
         }
         if credits || !is_old {
@@ -54,16 +54,16 @@ impl RemoteHeaders {
 
     /// What `peer` has consumed of this shard's credits, as far as its headers here say.
     pub(crate) fn consumed_by(&self, peer: ShardAddress) -> Channel {
-        self.known.get(&peer).map(|other| other.consumed).unwrap_or_default()
+        self.known.get(&peer).map(|remote| remote.consumed).unwrap_or_default()
     }
 
     /// Its newest header here that changed a channel with this shard.
     pub(crate) fn linked(&self, peer: ShardAddress) -> Option<Epoch> {
-        self.known.get(&peer).map(|other| other.linked).filter(|epoch| epoch.0 > 0)
+        self.known.get(&peer).map(|remote| remote.linked).filter(|epoch| epoch.0 > 0)
     }
 
     /// After a start.
     pub(crate) fn restore(&mut self, cx: &Cx<'_>) {
-        self.known = archive::others(cx.reader);
+        self.known = archive::remote_shards(cx.reader);
     }
 }

@@ -91,7 +91,7 @@ impl<L: Ledger> Replica<L> {
                 epoch: EpochState::genesis(genesis, VoteKeeper::new(&id.committee, node.replica), now),
                 links: Links::default(),
                 order: Order::new(&id, now),
-                questions: Fetcher::default(),
+                fetcher: Fetcher::default(),
             },
             id,
         };
@@ -243,7 +243,7 @@ fn out_of_place(parts: &Parts, cx: &Cx<'_>, message: &Message) -> Option<Ignored
 
 fn on_message(parts: &mut Parts, cx: &mut Cx<'_>, from: NodeId, message: Message) {
     if from.shard == cx.me().shard {
-        parts.questions.heard(from.replica);
+        parts.fetcher.heard(from.replica);
     }
     if let Some(reason) = out_of_place(parts, cx, &message) {
         return match message {
@@ -251,13 +251,13 @@ fn on_message(parts: &mut Parts, cx: &mut Cx<'_>, from: NodeId, message: Message
             _ => cx.ignore(reason),
         };
     }
-    let Parts { certify, links, order, questions, .. } = parts;
+    let Parts { certify, links, order, fetcher, .. } = parts;
     let may_go_on = match message {
-        Message::Batch(batch, vote) => certify.on_batch(cx, questions, from, *batch, vote.map(|vote| *vote)),
+        Message::Batch(batch, vote) => certify.on_batch(cx, fetcher, from, *batch, vote.map(|vote| *vote)),
         Message::Vote(vote, advice) => certify.on_vote(cx, *vote, advice.into_inner()),
-        Message::Certificate(certificate) => certify.on_certificate(cx, questions, from, *certificate),
-        Message::Credits(credits) => links.on_credits(cx, questions, from, *credits),
-        Message::Applied(applied) => return certify.on_applied(cx, questions, *applied),
+        Message::Certificate(certificate) => certify.on_certificate(cx, fetcher, from, *certificate),
+        Message::Credits(credits) => links.on_credits(cx, fetcher, from, *credits),
+        Message::Applied(applied) => return certify.on_applied(cx, fetcher, *applied),
         Message::Contested(pair) => return certify.on_contested(cx, *pair),
         Message::Report(report) => return parts.on_report(cx, from, *report),
         Message::Proposal(proposal) => return parts.on_proposal(cx, from, *proposal),
@@ -289,14 +289,14 @@ fn on_message(parts: &mut Parts, cx: &mut Cx<'_>, from: NodeId, message: Message
 }
 
 fn on_timer(parts: &mut Parts, cx: &mut Cx<'_>, timer: Timer) {
-    let Parts { certify, epoch, order, questions, .. } = parts;
+    let Parts { certify, epoch, order, fetcher, .. } = parts;
     match timer {
         Timer::Flush => certify.on_flush_timer(cx),
         Timer::Batch(digest) => certify.on_batch_timer(cx, digest),
         Timer::Spared(digest) => certify.ask_spared(cx, digest),
         Timer::Pending(slot) => certify.on_pending_timer(cx, slot),
         Timer::Waits => certify.on_waits_timer(cx),
-        Timer::Locks(digest) => certify.on_locks_timer(cx, questions, digest),
+        Timer::Locks(digest) => certify.on_locks_timer(cx, fetcher, digest),
         Timer::Index => certify.index.on_timer(cx),
         Timer::Publish(number) => epoch.on_publish_timer(cx, number),
         Timer::Propose => {

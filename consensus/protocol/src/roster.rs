@@ -102,7 +102,7 @@ impl Roster {
         Ok(hand_over.clone())
     }
 
-    /// The question for all hand-overs that are not known here.
+    /// The request for all hand-overs that are not known here.
     #[must_use]
     pub fn ask(&self) -> Ask {
         let shards = self.read();

@@ -43,14 +43,14 @@ pub enum Lie {
     Extreme,
     /// Overwrites any bytes of any message with the lowest or highest value, and signs the result.
     Garble,
-    /// Reports for the next epoch as soon as it sees a proposal, with any stamp. It never doubts, approves or lists a slot.
+    /// Reports for the next epoch as soon as it sees a proposal, with any stamp. It never suspects, approves or lists a slot.
     Early,
     /// Stamps everything as far above the newest cut as could be accepted.
     Hurry,
-    /// Sends nothing for the log, and never doubts. As a proposer it joins no more reports than it must.
+    /// Sends nothing for the log, and never suspects. As a proposer it joins no more reports than it must.
     Idle,
     /// As the sequencer, sends two replicas other entries than the rest. Holds its votes for the log back until it reports, when the others
-    /// doubt already, and names that entry in its report.
+    /// suspect already, and names that entry in its report.
     Split,
 }
 

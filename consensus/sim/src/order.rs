@@ -2,7 +2,7 @@
 //!
 //! Three honest replicas run that code. **The network** is everything they have ever signed. A step uses any of it, at any time, any number of
 //! times or never: that is loss, delay, repetition and overtaking in one. A crash is a replica that takes no more steps. A restart leaves
-//! what was synced. Time is not in it: a replica may doubt whenever the rules allow it.
+//! what was synced. Time is not in it: a replica may suspect whenever the rules allow it.
 //!
 //! With four replicas one lies. It runs no code: whatever it could have signed counts as signed.
 //!
@@ -86,7 +86,7 @@ enum Act {
     Votes(Phase, LogPoint),
     /// It gets the prepare votes that another replica has stored.
     Proof(usize),
-    /// It signs a report, in a new view if it has signed one before. `true`: it wants to doubt.
+    /// It signs a report, in a new view if it has signed one before. `true`: it wants to suspect.
     Report(bool),
     Execute,
     Restart,
@@ -255,8 +255,8 @@ impl Net<'_> {
             }
             if s.epochs[i] == newest && newest < self.bounds.epochs && s.reports[i].len() < self.bounds.reports {
                 let is_gone = !self.up.iter().any(|j| self.place(*j) == cut.sequencer);
-                let doubts: &[bool] = if self.is_open { &[false, true] } else { &[is_gone] };
-                steps.extend(doubts.iter().map(|doubt| (i, Act::Report(*doubt))));
+                let suspects: &[bool] = if self.is_open { &[false, true] } else { &[is_gone] };
+                steps.extend(suspects.iter().map(|doubt| (i, Act::Report(*doubt))));
             }
             if self.is_open {
                 steps.push((i, Act::Restart));
@@ -309,12 +309,12 @@ impl Net<'_> {
             }
             Act::Votes(phase, point) => self.votes(s, i, phase, point),
             Act::Proof(j) => s.logs[j].fixed().cloned().into_iter().for_each(|proof| s.log(i).prove(proof)),
-            Act::Report(doubts) => {
+            Act::Report(suspects) => {
                 let (newest, _) = s.newest();
                 if !(0..HONEST).any(|j| s.epochs[j] == newest && !s.reports[j].is_empty()) {
                     s.owed = s.answered;
                 }
-                let report = s.log(i).report(doubts);
+                let report = s.log(i).report(suspects);
                 if s.reports[i].last() != Some(&report) {
                     s.reports[i].push(report);
                 }
@@ -361,7 +361,7 @@ impl Net<'_> {
     fn sign(&self, s: &mut State, i: usize) -> Result<(), &'static str> {
         while let Some((phase, point)) = s.logs[i].next_vote() {
             if s.reports[i].iter().any(|report| report.doubt) {
-                return Err("a vote between a doubting report and its cut");
+                return Err("a vote between a suspecting report and its cut");
             }
             let slot = |other: LogPoint| (link(other).term, other.position);
             let mut own = s.votes.iter().filter(|(_, bits)| **bits >> i & 1 == 1).map(|(key, _)| *key);
@@ -422,9 +422,9 @@ impl Net<'_> {
         if !covers(cut.end, s.owed) {
             return Err("what was final before all reports of an epoch is not in its cut");
         }
-        let doubts = reports.values().filter(|report| report.doubt).count();
-        if cut.term != before.term && doubts < self.committee.quorum() {
-            return Err("another sequencer without a quorum of doubts");
+        let suspects = reports.values().filter(|report| report.doubt).count();
+        if cut.term != before.term && suspects < self.committee.quorum() {
+            return Err("another sequencer without a quorum of suspicions");
         }
         s.cuts.insert(newest + 1, cut);
         s.owed = LogPoint::default();

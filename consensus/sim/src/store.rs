@@ -92,12 +92,6 @@ impl Store {
     pub fn len(&self, column: Column) -> usize {
         self.now.get(&column).map_or(0, BTreeMap::len)
     }
-
-    /// Whether nothing is stored.
-    #[must_use]
-    pub fn is_empty(&self) -> bool {
-        self.now.values().all(BTreeMap::is_empty)
-    }
 }
 
 impl Reader for Store {

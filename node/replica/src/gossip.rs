@@ -56,7 +56,7 @@ impl Gossip {
                 let now = handle.folded.round_at(clock.now());
                 let is_now = (now.saturating_sub(ROUNDS.0)..=now.saturating_add(ROUNDS.1)).contains(&summary.round);
                 let said = self.said.get(&(summary.round, summary.triangle));
-                if !is_now || said.is_some_and(|said| !said.may_say(&signed.by, summary)) {
+                if !is_now || said.is_some_and(|said| !said.accepts(&signed.by, summary)) {
                     return Verdict::Ignore;
                 }
                 (summary.triangle, signed.by)

@@ -1,8 +1,8 @@
 //! Batches of a committee that has closed (protocol.md 10.2). Their votes, locks and certificates are void. What is left of them is payments that no
 //! cut holds, and receipts for the others.
 
-use super::Certify;
 use super::settle::keep_applied;
+use super::{Certify, ClosedBatch};
 use crate::archive;
 use crate::clocks::{Limit, Stamp};
 use crate::context::{Cx, Timer};
@@ -12,18 +12,7 @@ use crate::ports::Column;
 use smt_types::batch::Batch;
 use smt_types::message::{Ask, Message, NodeId};
 use smt_types::vote::Applied;
-use smt_types::{BatchNumber, Bitmap, Digest, Epoch, ReplicaIndex};
-
-/// A batch that was live when its committee closed.
-#[derive(Clone, Debug)]
-pub(crate) struct ClosedBatch {
-    gateway: ReplicaIndex,
-    number: BatchNumber,
-    /// Its payments whose slots cuts have passed.
-    passed: Bitmap,
-    /// Some of these have an applied record here, and fewer than q.
-    lacks_receipts: bool,
-}
+use smt_types::{Bitmap, Digest, Epoch};
 
 fn lacks_receipts(cx: &Cx<'_>, passed: &Bitmap, records: &[Applied]) -> bool {
     let signed_by = |least| Bitmap::at_least(passed.count(), least, records.iter().map(|record| &record.bits));

@@ -422,7 +422,7 @@ impl Certify {
 
     /// Locks of a batch may have no certificate, and its gateway may be gone: ask for one, then batch their payments ourselves. There is always
     /// room for that: the new batch replaces the old one.
-    pub(crate) fn on_locks_timer(&mut self, cx: &mut Cx<'_>, questions: &mut Fetcher, digest: Digest) {
+    pub(crate) fn on_locks_timer(&mut self, cx: &mut Cx<'_>, fetcher: &mut Fetcher, digest: Digest) {
         self.spread_applied(cx, &digest);
         let Some(state) = self.batches.get(&digest) else { return };
         let waits = |(_, id, slot): &(&SignedPayment, PaymentId, Slot)| {
@@ -445,7 +445,7 @@ impl Certify {
             self.settle(cx);
         } else {
             let me = cx.me().replica;
-            questions.hint(cx, me, digest);
+            fetcher.hint(cx, me, digest);
         }
         cx.arm(relock_wait(cx, &digest, relocks), Timer::Locks(digest));
     }

@@ -33,7 +33,7 @@ impl Certify {
     pub(crate) fn on_certificate(
         &mut self,
         cx: &mut Cx<'_>,
-        questions: &mut Fetcher,
+        fetcher: &mut Fetcher,
         from: NodeId,
         certificate: Certificate,
     ) -> bool {
@@ -65,7 +65,7 @@ impl Certify {
                 cx.ignore(Ignored::NoBatch);
                 // Never asked for at once: the answer to the answer would go round as fast as the network carries it.
                 if !certified.is_empty()
-                    && let Some(early) = questions.hint(cx, from.replica, digest)
+                    && let Some(early) = fetcher.hint(cx, from.replica, digest)
                 {
                     early.certificate = Some(certificate);
                 }
@@ -327,7 +327,7 @@ impl Certify {
     }
 
     /// A peer's applied record.
-    pub(crate) fn on_applied(&mut self, cx: &mut Cx<'_>, questions: &mut Fetcher, applied: Applied) {
+    pub(crate) fn on_applied(&mut self, cx: &mut Cx<'_>, fetcher: &mut Fetcher, applied: Applied) {
         if applied.replica == cx.me().replica {
             cx.ignore(Ignored::Own);
             check_own_applied(cx, &applied);
@@ -341,7 +341,7 @@ impl Certify {
             Recalled::Live => {
                 if self.batches.get(&applied.header).is_some_and(|state| state.lacks(&applied.bits)) {
                     // Certified elsewhere, and neither certified nor applied here.
-                    questions.hint(cx, applied.replica, applied.header);
+                    fetcher.hint(cx, applied.replica, applied.header);
                 }
                 self.answer_told(cx, &applied);
                 self.merge_applied(cx, applied);
@@ -357,7 +357,7 @@ impl Certify {
             Recalled::Missing => {
                 cx.ignore(Ignored::NoBatch);
                 if applied.open_epoch > archive::pruned(cx.reader)
-                    && let Some(early) = questions.hint(cx, applied.replica, applied.header)
+                    && let Some(early) = fetcher.hint(cx, applied.replica, applied.header)
                 {
                     early.applied.insert(applied.replica, applied);
                 }

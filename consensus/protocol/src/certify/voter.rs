@@ -21,7 +21,7 @@ impl Certify {
     pub(crate) fn on_batch(
         &mut self,
         cx: &mut Cx<'_>,
-        questions: &mut Fetcher,
+        fetcher: &mut Fetcher,
         from: NodeId,
         batch: Batch,
         first: Option<Vote>,
@@ -36,10 +36,10 @@ impl Certify {
         if let Some(other) = known.filter(|known| *known != digest) {
             self.two_batches(cx, &batch, other);
         }
-        if known.is_some() && live.is_none() && self.is_needed(cx, questions, &batch, &digest) {
+        if known.is_some() && live.is_none() && self.is_needed(cx, fetcher, &batch, &digest) {
             // Forgotten, or another one has its number. It gets no vote, but what a quorum has certified or decided must be executed here too.
             self.take_back(cx, digest, batch);
-            self.merge_early(cx, questions.take_early(&digest));
+            self.merge_early(cx, fetcher.take_early(&digest));
             return true;
         }
         if known.is_some() && (live != Some(false) || known != Some(digest)) && !planted(Bug::RecomputeVote) {
@@ -60,8 +60,7 @@ impl Certify {
             // From here on this replica does not vote. But it must execute cuts that hold this batch.
             cx.lost_record("a batch");
         }
-        if known.is_none() && self.is_overloaded(cx, gateway.replica) && !self.is_needed(cx, questions, &batch, &digest)
-        {
+        if known.is_none() && self.is_overloaded(cx, gateway.replica) && !self.is_needed(cx, fetcher, &batch, &digest) {
             cx.ignore(Ignored::Full);
             return false;
         }
@@ -73,10 +72,10 @@ impl Certify {
             // Counted with ours.
             self.merge_vote(cx, first);
         }
-        let early = questions.take_early(&digest);
+        let early = fetcher.take_early(&digest);
         if known.is_none() && cx.id.is_pair_enough() && early.is_final(count, cx.id.committee.quorum()) {
             // Nobody waits for this replica's vote (protocol.md 3.4).
-            questions.drop_hint(&digest);
+            fetcher.drop_hint(&digest);
             cx.clocks.merge_within(cx.now, Limit::Merge, Stamp::new(lamport, dense));
             self.store_batch(cx, &digest, None);
         } else if cx.is_working() {
@@ -101,8 +100,8 @@ impl Certify {
 
     /// Whether a batch must be taken in although there is no room, or another one has its number: the cut names it, or a quorum has certified
     /// payments in it that are in no cut.
-    fn is_needed(&self, cx: &Cx<'_>, questions: &Fetcher, batch: &Batch, digest: &Digest) -> bool {
-        questions.needs(digest, |certificate| {
+    fn is_needed(&self, cx: &Cx<'_>, fetcher: &Fetcher, batch: &Batch, digest: &Digest) -> bool {
+        fetcher.needs(digest, |certificate| {
             self.names_open(cx, batch, &certificate.certified(batch.header.count, cx.id.committee.quorum()))
         })
     }

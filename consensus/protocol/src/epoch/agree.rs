@@ -45,7 +45,7 @@ impl EpochState {
             backed.iter().filter(|report| agrees(report)).count() < committee.quorum()
                 && committee.indices().filter(may_agree).count() >= committee.quorum()
         };
-        // A sequencer that has just died must not hold up the cut. It is the last to doubt anyway.
+        // A sequencer that has just died must not hold up the cut. It is the last to suspect itself anyway.
         let sequencer = Some(log.sequencer).filter(|_| self.announced.is_none() && log.patience < PATIENCE_MAX);
         let lists_all = |report: &Report| own.contested.iter().all(|entry| report.lists(&entry.slot));
         (own.doubt && awaits(&|report| report.doubt, sequencer))

@@ -82,7 +82,7 @@ impl EpochState {
         if Some(usual) == self.replaced() { next() } else { usual }
     }
 
-    /// Whether a report can join this epoch's cut. After an announcement all doubt the sequencer, so that no entry is final beyond that cut.
+    /// Whether a report can join this epoch's cut. After an announcement all suspect the sequencer, so that no entry is final beyond that cut.
     pub(super) fn admits(&self, id: &Identity, report: &Report) -> bool {
         let fits_log = if self.header.rules.has_objects() {
             report.doubt || self.announced.is_none()
@@ -218,7 +218,7 @@ impl Parts {
         self.epoch.begin_committee(cx);
         self.certify.begin_committee(cx, self.epoch.current());
         self.order.begin_committee(cx);
-        self.questions = Default::default();
+        self.fetcher = Default::default();
         cx.ask_within(0);
     }
 }

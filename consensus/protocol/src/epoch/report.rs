@@ -19,14 +19,14 @@ use smt_types::message::{Message, NodeId};
 use smt_types::report::{CONTESTED_BYTES, Report};
 use smt_types::{Bounded, Canonical as _, Digest, Signature, SignedPayment};
 
-/// Early cuts that doubts may bring about in a row: enough to get past several dead sequencers.
+/// Early cuts that suspicions may bring about in a row: enough to get past several dead sequencers.
 const EARLY_CUTS: u64 = 4;
 
 /// Time in which one more early cut becomes possible, microseconds.
 const EARLY_CUT_US: u64 = 2_000_000;
 
 impl EpochState {
-    /// Whether a doubt may bring the next cut forward now; if so, that is counted. Much is kept for a number of epochs, so a doubt that
+    /// Whether a suspicion may bring the next cut forward now; if so, that is counted. Much is kept for a number of epochs, so a suspicion that
     /// lasts must not make them pass many times faster.
     fn take_early_cut(&mut self, now: u64) -> bool {
         let paid_at = self.early_cuts_paid_at.max(now).saturating_add(EARLY_CUT_US);
@@ -69,9 +69,9 @@ impl Parts {
         // Never too many while gateways and voters hold back. Signing less than the truth would be worse than waiting.
         let Ok(bits) = Bounded::new(certify.unjoined_bits()) else { return };
         let sources = links.source_counts(cx);
-        // From a doubt on, this replica signs nothing for the log until the cut has been executed.
-        let doubts = order.doubts(cx, epoch);
-        let LogReport { log, doubt } = order.log.report(doubts);
+        // From a suspicion on, this replica signs nothing for the log until the cut has been executed.
+        let suspects = order.suspects(cx, epoch);
+        let LogReport { log, doubt } = order.log.report(suspects);
         // The value will be stamped above this report. So a lying proposer cannot hold the time back by more than clocks may differ.
         let recent = Stamp::at(cx.now.saturating_sub(MAX_DRIFT_US));
         let causes = Held { certify, links, order }.causes(&bits, &sources, log);
@@ -113,12 +113,12 @@ impl Parts {
         certify.open_epoch = epoch.open_epoch(me);
     }
 
-    /// The first report of an epoch is signed at once after an announcement, and if this replica doubts the log's sequencer: the cut may appoint
+    /// The first report of an epoch is signed at once after an announcement, and if this replica suspects the log's sequencer: the cut may appoint
     /// another.
     pub(crate) fn report_early(&mut self, cx: &mut Cx<'_>) {
         let may_report = self.epoch.may_report(cx) && self.epoch.decision.is_none();
-        let doubts = |parts: &mut Parts| parts.order.doubts(cx, &parts.epoch) && parts.epoch.take_early_cut(cx.now);
-        if may_report && (self.epoch.announced.is_some() || doubts(self)) {
+        let suspects = |parts: &mut Parts| parts.order.suspects(cx, &parts.epoch) && parts.epoch.take_early_cut(cx.now);
+        if may_report && (self.epoch.announced.is_some() || suspects(self)) {
             self.sign_report(cx);
             self.poll_epoch(cx);
         }
@@ -166,12 +166,12 @@ impl Parts {
             cx.ignore(Ignored::Known);
         }
         // The clocks of peers may be a little ahead: report with them rather than make them wait, but never half an epoch early.
-        // If they doubt the sequencer, the cut comes at once. Both take more peers than may lie.
+        // If they suspect the sequencer, the cut comes at once. Both take more peers than may lie.
         let liars = cx.id.committee.liars();
         let is_near = cx.now.saturating_sub(epoch.last_report_at) >= cx.id.params.epoch_us / 2;
         let joins = is_near && epoch.reports.len() > liars;
-        let doubts = epoch.reports.values().filter(|report| report.doubt).count() > liars && epoch.decision.is_none();
-        if epoch.may_report(cx) && (joins || (doubts && epoch.take_early_cut(cx.now))) {
+        let suspects = epoch.reports.values().filter(|report| report.doubt).count() > liars && epoch.decision.is_none();
+        if epoch.may_report(cx) && (joins || (suspects && epoch.take_early_cut(cx.now))) {
             self.sign_report(cx);
         }
         self.poll_epoch(cx);

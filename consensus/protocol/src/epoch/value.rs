@@ -112,11 +112,11 @@ impl EpochState {
 
     /// What the cut that joins `reports` says of the log. `None` while their entries are not held here, and if the log has forked.
     fn log_of(&self, log: &Log, reports: &[Report]) -> Option<LogHead> {
-        let said = |report: &Report| (report.replica, LogReport { log: report.log, doubt: report.doubt });
-        let (epoch, said) = (self.current(), reports.iter().map(said).collect());
+        let log_report = |report: &Report| (report.replica, LogReport { log: report.log, doubt: report.doubt });
+        let (epoch, reports) = (self.current(), reports.iter().map(log_report).collect());
         match self.announced {
-            Some(_) => last_cut(log, epoch, &said, self.replaced()).ok(),
-            None => next_cut(log, epoch, &said).ok(),
+            Some(_) => last_cut(log, epoch, &reports, self.replaced()).ok(),
+            None => next_cut(log, epoch, &reports).ok(),
         }
     }
 

@@ -1,14 +1,14 @@
-//! What replicas say of one triangle in one round.
+//! Collects the summaries that replicas have signed for one triangle and round, until enough of them agree.
 
 use super::{SignedSummary, Summary};
 use crate::planted::{Bug, planted};
 use smt_types::message::NodeId;
 use smt_types::{Bounded, Digest};
 
-/// Different summaries that one replica may sign for a triangle and round: it folds again if it hears more.
-pub const SAID_MAX: usize = 2;
+/// Different summaries that one replica may sign for a triangle and round: it folds again if more parts arrive.
+pub const CLAIMS_MAX: usize = 2;
 
-/// Replicas that have to say the same: one may lie.
+/// Replicas that have to agree, because one may lie.
 fn needed() -> usize {
     if planted(Bug::BelieveOneReplica) { 1 } else { 2 }
 }
@@ -18,24 +18,24 @@ fn needed() -> usize {
 pub struct Claims(Vec<(Digest, SignedSummary)>);
 
 impl Claims {
-    /// Whether a replica can say this: it has not said so before, nor too much else.
+    /// Whether this claim is new, and its signer is below [`CLAIMS_MAX`].
     #[must_use]
-    pub fn may_say(&self, by: &NodeId, summary: &Summary) -> bool {
+    pub fn accepts(&self, by: &NodeId, summary: &Summary) -> bool {
         let digest = summary.digest();
         let mut before = self.0.iter().filter(|(_, known)| known.by == *by);
-        before.clone().count() < SAID_MAX && before.all(|(known, _)| *known != digest)
+        before.clone().count() < CLAIMS_MAX && before.all(|(known, _)| *known != digest)
     }
 
-    /// Takes what a replica says. False if it may not say it.
+    /// Adds a claim. Returns whether it was accepted.
     pub fn take(&mut self, signed: SignedSummary) -> bool {
-        let is_new = self.may_say(&signed.by, &signed.summary);
+        let is_new = self.accepts(&signed.by, &signed.summary);
         if is_new {
             self.0.push((signed.summary.digest(), signed));
         }
         is_new
     }
 
-    /// Those who say the same, if they are two at least and more than say any other.
+    /// The claims that agree, if there are at least two and no other summary has as many.
     #[must_use]
     pub fn settled(&self) -> Option<Settled> {
         let mut counts: Vec<(usize, &Digest)> = Vec::new();
@@ -55,10 +55,10 @@ impl Claims {
     }
 }
 
-/// Replicas that say the same of a triangle, as one answer shows them. Two are enough, unless others say something else.
+/// Agreeing claims about a triangle, as one response carries them. Two are enough, unless other claims contradict them.
 pub type Settled = Bounded<SignedSummary, 8>;
 
-/// The summary they agree on. Who holds less for open has heard more. But one alone may lie about that, so the second of them counts.
+/// The summary they agree on. A lower `open` means that its signer has received more. One signer may lie, so the second lowest counts.
 #[must_use]
 pub fn summary_of(settled: &Settled) -> Option<&Summary> {
     let mut summaries: Vec<&Summary> = settled.iter().map(|signed| &signed.summary).collect();

@@ -16,7 +16,7 @@ const ROUNDS_MAX: u64 = 8;
 /// Rounds after which nobody waits for a shard or triangle that has shown nothing.
 const AWAY_ROUNDS: u64 = 4;
 
-/// Questions about a part of one round for which an older state stands in.
+/// Requests about a part of one round for which an older state stands in.
 const ASKS_MAX: u8 = 3;
 
 /// Replicas that speak in the first wave. Each later wave has twice as many.
@@ -36,7 +36,7 @@ pub struct Params {
     pub level_us: u64,
     /// Time between two waves of speakers.
     pub wave_us: u64,
-    /// Time between two questions about one part, and before the first.
+    /// Time between two requests about one part, and before the first.
     pub ask_us: u64,
 }
 
@@ -57,8 +57,8 @@ impl Params {
 /// What is known of one round.
 #[derive(Debug, Default)]
 struct Round {
-    /// What replicas say of the triangles beside and above this replica.
-    said: BTreeMap<ShardAddress, Claims>,
+    /// Claims about the triangles beside and above this replica.
+    claims: BTreeMap<ShardAddress, Claims>,
     /// The triangles that this replica has folded, by their level. 0 is the root.
     folded: BTreeMap<u8, Folded>,
     /// Missing parts: when to ask next, and how often that has been done.
@@ -71,9 +71,9 @@ struct Round {
 struct Folded {
     parts: Vec<Summary>,
     whole: Summary,
-    /// When this replica's wave speaks.
+    /// When this replica's wave publishes.
     due: u64,
-    /// When this replica says it. None while it is settled.
+    /// When this replica publishes it. None while it is settled.
     turn: Option<u64>,
 }
 
@@ -217,8 +217,8 @@ impl Hierarchy {
                 out.extend(shown.map(|header| Effect::Send(from, Message::Header(Box::new(header.clone())))));
             }
             Message::Ask(word, number) => {
-                let said = self.rounds.get(&number).and_then(|round| round.said.get(&word)?.settled());
-                let settled = said.or_else(|| self.newest.get(&word).cloned());
+                let claimed = self.rounds.get(&number).and_then(|round| round.claims.get(&word)?.settled());
+                let settled = claimed.or_else(|| self.newest.get(&word).cloned());
                 out.extend(settled.map(|settled| Effect::Send(from, Message::Settled(settled))));
             }
         }
@@ -243,14 +243,14 @@ impl Hierarchy {
             // Nobody could answer a lie in the last moment.
             let is_closing = number == self.oldest(now) && number > self.first;
             let round = self.rounds.entry(number).or_default();
-            let said = round.said.entry(triangle).or_default();
-            let settled = said.settled().filter(|_| is_closing);
+            let claims = round.claims.entry(triangle).or_default();
+            let settled = claims.settled().filter(|_| is_closing);
             if settled.as_ref().and_then(summary_of).is_some_and(|settled| !settled.is_same_state(&signed.summary)) {
                 return;
             }
             round.look = 0;
-            if said.take(signed)
-                && let Some(settled) = said.settled()
+            if claims.take(signed)
+                && let Some(settled) = claims.settled()
                 && self.newest(&triangle).is_none_or(|known| known.round <= number)
             {
                 self.newest.insert(triangle, settled);
@@ -312,7 +312,7 @@ impl Hierarchy {
             let shown = self.round_at(summary.dense.time_us);
             (Some(summary), shown)
         } else {
-            let settled = round.and_then(|round| round.said.get(word)?.settled());
+            let settled = round.and_then(|round| round.claims.get(word)?.settled());
             if let Some(summary) = settled.as_ref().and_then(summary_of) {
                 return Part::Known(summary.clone());
             }
@@ -370,18 +370,18 @@ impl Hierarchy {
         u64::from((before / SPEAKERS).saturating_add(1).ilog2())
     }
 
-    /// Says how a triangle stands, unless others have said it.
+    /// Publishes a triangle's summary, unless other replicas have settled it.
     fn say(&mut self, now: u64, number: u64, triangle: &ShardAddress, out: &mut Vec<Effect>) {
         let Some(above) = triangle.parent() else { return };
         let Some(committee) = &self.committee else { return };
         let spread = self.spread(number);
         let Some(round) = self.rounds.get_mut(&number) else { return };
         let Some(folded) = round.folded.get_mut(&triangle.level()) else { return };
-        let said = round.said.entry(*triangle).or_default();
-        let settled = said.settled();
+        let claims = round.claims.entry(*triangle).or_default();
+        let settled = claims.settled();
         if settled.as_ref().and_then(summary_of).is_some_and(|summary| summary.is_same_state(&folded.whole)) {
             folded.turn = None;
-        } else if said.may_say(&self.me, &folded.whole) {
+        } else if claims.accepts(&self.me, &folded.whole) {
             let turn = *folded.turn.get_or_insert(folded.due.max(now.saturating_add(spread)));
             if now < turn {
                 return self.look_at(turn);

@@ -156,10 +156,16 @@ impl SignedSummary {
         let Some(keys) = committee.keys(by.replica) else { return false };
         let digest = || hash::hash_of(Domain::Summary, &(summary, *by, *named));
         summary.is_well_formed()
-            && super::is_in(&by.shard, &summary.triangle)
+            && is_in(&by.shard, &summary.triangle)
             && (committee.shard(), committee.digest()) == (by.shard, *named)
             && checker.check_member(&keys.ed25519, &digest(), signature)
     }
+}
+
+/// Whether a shard or triangle is in `triangle`.
+#[must_use]
+pub fn is_in(word: &ShardAddress, triangle: &ShardAddress) -> bool {
+    word.prefix(triangle.level()) == Some(*triangle)
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! When a replica doubts the sequencer, and what a cut decides about the log (protocol.md 9).
+//! Sequencer failover: when a replica suspects the sequencer, and what a cut decides about the log (protocol.md 9).
 
 use super::log::{Log, LogReport};
 use crate::planted::{Bug, planted};
@@ -14,7 +14,7 @@ pub const PATIENCE_MAX: u8 = 4;
 /// Longest time that an operation may wait while others become final, in µs.
 const STARVED_US: u64 = 10_000_000;
 
-/// Time without a final entry after which the sequencer doubts itself, in µs. It is longer than the others wait at any patience.
+/// Time without a final entry after which the sequencer suspects itself, in µs. It is longer than the others wait at any patience.
 const RESIGN_US: u64 = 5_000_000;
 
 /// Epochs after which patience falls by one.
@@ -29,21 +29,21 @@ pub struct Progress {
     pub final_at: u64,
     /// Since when the oldest operation that could be run has waited.
     pub waiting_since: Option<u64>,
-    /// Reports of the open epoch that doubt.
-    pub doubting: usize,
+    /// Reports of the open epoch that suspect the sequencer.
+    pub suspecting: usize,
 }
 
-/// From when on this replica doubts the sequencer if nothing changes. Its first report of an epoch is then signed at once.
+/// From when on this replica suspects the sequencer if nothing changes. Its first report of an epoch is then signed at once.
 #[must_use]
-pub fn doubts_from(log: &Log, progress: &Progress) -> Option<u64> {
+pub fn suspects_from(log: &Log, progress: &Progress) -> Option<u64> {
     if log.is_sequencer() {
-        // Its entries may be too old to get votes, after a long outage. If only a quorum is up, a hand-over takes its own doubt too.
+        // Its entries may be too old to get votes, after a long outage. If only a quorum is up, a hand-over takes its own suspicion too.
         let idle_since = progress.waiting_since?.max(progress.final_at).max(progress.appointed_at);
         return Some(idle_since.saturating_add(RESIGN_US));
     }
     let (_, liars) = log.committee();
-    // An honest replica doubts already. Half the time is enough to follow it, or the cut would keep a dead sequencer.
-    let follows = progress.doubting > liars;
+    // An honest replica suspects it already. Half the time is enough to follow it, or the cut would keep a dead sequencer.
+    let follows = progress.suspecting > liars;
     let wait = WAIT_US << log.cut().patience.min(PATIENCE_MAX);
     let starved = wait.saturating_mul(8).min(STARVED_US);
     // A new sequencer gets the whole time.
@@ -77,23 +77,23 @@ pub fn next_cut(log: &Log, epoch: Epoch, reports: &BTreeMap<ReplicaIndex, LogRep
         return Err(NoCut::Unproved(*replica));
     }
     let (quorum, liars) = log.committee();
-    let doubts = reports.values().filter(|report| report.doubt).count();
+    let suspecting = reports.values().filter(|report| report.doubt).count();
     let mut cut = *log.cut();
     // All these points are on the one chain held here, so the highest covers the others.
     cut.end = reports.values().map(|report| report.log).max().unwrap_or(cut.end);
-    if doubts > liars {
+    if suspecting > liars {
         cut.patience = cut.patience.saturating_add(1).min(PATIENCE_MAX);
     } else if epoch.0.is_multiple_of(CALM_EPOCHS) {
         cut.patience = cut.patience.saturating_sub(1);
     }
-    if doubts >= quorum || (doubts > 0 && planted(Bug::HandOverIfOneDoubts)) {
+    if suspecting >= quorum || (suspecting > 0 && planted(Bug::HandOverIfOneDoubts)) {
         cut.sequencer = after(cut.sequencer, reports.keys().copied());
         cut.term = epoch;
     }
     Ok(cut)
 }
 
-/// The same for the cut after an announcement. Its doubts say nothing about the sequencer, and the `replaced` seat may not be there for a while.
+/// The same for the cut after an announcement. Its suspicions say nothing about the sequencer, and the `replaced` seat may not be there for a while.
 pub(crate) fn last_cut(
     log: &Log,
     epoch: Epoch,

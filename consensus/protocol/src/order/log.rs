@@ -97,7 +97,8 @@ pub struct Log {
     ready: LogPoint,
     /// The newest entry that this replica has signed a commit vote for, or the end of the cut.
     committed: LogPoint,
-    doubts: bool,
+    /// Whether this replica wants another sequencer, from its suspecting report until that cut is executed.
+    suspects: bool,
     forked: bool,
 }
 
@@ -118,7 +119,7 @@ impl Log {
             last: cut.end,
             ready: cut.end,
             committed: cut.end,
-            doubts: false,
+            suspects: false,
             forked: false,
         }
     }
@@ -171,7 +172,7 @@ impl Log {
         (self.held_at(lowest.position) != Some(lowest.entry)).then_some(lowest)
     }
 
-    /// From which position on to ask for entries. Answers are short, so each question has to begin with an entry that can be taken in: at the
+    /// From which position on to ask for entries. Answers are short, so each request has to begin with an entry that can be taken in: at the
     /// first gap, or where a held entry is not the one known to be fixed. That knowledge spreads downwards, one entry at a time.
     #[must_use]
     pub fn first_missing(&self) -> u64 {
@@ -224,7 +225,7 @@ impl Log {
     fn is_open(&self, position: u64, signer: ReplicaIndex) -> bool {
         let fixed = self.fixed.as_ref().map_or(0, |certificate| certificate.point.position);
         let known = self.last.position.max(self.committed.position).max(fixed);
-        // In a committee of three whoever doubts has to take in what the others have made final, though the proof of that may be lost.
+        // In a committee of three a suspecting replica has to accept what the others have made final, though the proof of that may be lost.
         let open = if self.liars == 0 { UNCUT_MAX } else { OPEN_MAX };
         let highest = known.saturating_add(open).min(self.cut.end.position.saturating_add(UNCUT_MAX));
         position > self.cut.end.position && (position <= highest || signer == self.me)
@@ -263,12 +264,6 @@ impl Log {
     #[must_use]
     pub fn end(&self) -> LogPoint {
         self.entries.values().next_back().map_or(self.cut.end, |link| link.point)
-    }
-
-    /// Whether this replica wants another sequencer, from its doubting report until that cut is executed.
-    #[must_use]
-    pub fn doubts(&self) -> bool {
-        self.doubts
     }
 
     /// Counts a vote, this replica's own included.
@@ -352,7 +347,7 @@ impl Log {
     }
 
     fn may_sign(&self) -> bool {
-        (!self.doubts || planted(Bug::VoteWhileDoubting)) && !self.forked
+        (!self.suspects || planted(Bug::VoteWhileDoubting)) && !self.forked
     }
 
     /// Commit votes are for fixed entries, in order.
@@ -372,22 +367,22 @@ impl Log {
         self.liars > 0 && prepared(link.point.position).is_none() && is_next
     }
 
-    /// What a report of the open epoch says. With `doubts`, this replica signs nothing for the log from now on until it has executed that
-    /// epoch's cut, and all its later reports of the epoch doubt too.
-    pub fn report(&mut self, doubts: bool) -> LogReport {
-        self.doubts = doubts || (self.doubts && !planted(Bug::ForgetDoubtInNextView));
+    /// What a report of the open epoch says. With `suspects`, this replica signs nothing for the log from now on until it has executed that
+    /// epoch's cut, and all its later reports of the epoch suspect the sequencer too.
+    pub fn report(&mut self, suspects: bool) -> LogReport {
+        self.suspects = suspects || (self.suspects && !planted(Bug::ForgetDoubtInNextView));
         let held = self.entries.values().next_back().map(|link| link.point);
         let log = match held {
             _ if planted(Bug::ReportOnlyFinal) => self.last,
             Some(held) if planted(Bug::ReportAllHeld) => held,
             _ => self.committed,
         };
-        LogReport { log, doubt: self.doubts }
+        LogReport { log, doubt: self.suspects }
     }
 
     /// After a restart: this replica has signed `report` in the open epoch.
     pub fn resume(&mut self, report: &LogReport) {
-        self.doubts |= report.doubt && !planted(Bug::ForgetDoubtAtRestart);
+        self.suspects |= report.doubt && !planted(Bug::ForgetDoubtAtRestart);
     }
 
     /// A decided cut covers the log up to `end`: all of that is final.
@@ -406,7 +401,7 @@ impl Log {
         Ok(())
     }
 
-    /// Goes on from a decided cut. It ends all doubts.
+    /// Goes on from a decided cut. It ends all suspicions.
     ///
     /// # Errors
     /// An entry of the cut that is not held here: nothing is executed until it has been asked for and taken in.
@@ -420,7 +415,7 @@ impl Log {
         if self.committed.position < cut.end.position {
             self.committed = cut.end;
         }
-        self.doubts = false;
+        self.suspects = false;
         self.cut = cut;
         Ok(())
     }

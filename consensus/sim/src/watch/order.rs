@@ -1,6 +1,6 @@
-//! The ordered log: what has run once has run so everywhere, and doubts hold.
+//! The ordered log: what has run once has run so everywhere, and suspicions hold.
 //!
-//! A replica runs an entry with its own vote, before that is synced. So what has run counts from the sync on, as for the clients. Doubts are
+//! A replica runs an entry with its own vote, before that is synced. So what has run counts from the sync on, as for the clients. Suspicions are
 //! checked when they are written.
 
 use crate::hold;
@@ -18,7 +18,7 @@ use smt_types::{Canonical, CutValue, Digest, Epoch, LogHead, ShardAddress};
 use std::collections::BTreeMap;
 
 const NAME: &str = "15 one log";
-const DOUBT: &str = "16 a doubt lasts until its cut";
+const SUSPICION: &str = "16 a suspicion lasts until its cut";
 
 /// What the log has done.
 #[derive(Clone, Debug, Default)]
@@ -27,8 +27,8 @@ pub struct Ordered {
     ran: BTreeMap<(ShardAddress, u64), (Vec<u8>, Outcome)>,
     /// Ordinals by operation.
     ordinals: BTreeMap<Vec<u8>, u64>,
-    /// Epoch of the newest doubting report of each replica, until it has executed that cut; with the committee, since a seat may pass on.
-    doubting: BTreeMap<(NodeId, Digest), Epoch>,
+    /// Epoch of the newest suspecting report of each replica, until it has executed that cut; with the committee, since a seat may pass on.
+    suspecting: BTreeMap<(NodeId, Digest), Epoch>,
     /// The newest agreed cut's log.
     heads: BTreeMap<ShardAddress, LogHead>,
 }
@@ -51,10 +51,10 @@ impl Watch {
     /// A replica starts from its store.
     pub fn starts(&mut self, replica: &Replica<ShardLedger>, store: &Store) {
         let (node, current) = ((replica.me(), replica.committee().digest()), Epoch(replica.decided().0 + 1));
-        let doubts = archive::reports(store, current).iter().any(|report| report.doubt);
-        self.ordered.doubting.remove(&node);
-        if doubts {
-            self.ordered.doubting.insert(node, current);
+        let suspects = archive::reports(store, current).iter().any(|report| report.doubt);
+        self.ordered.suspecting.remove(&node);
+        if suspects {
+            self.ordered.suspecting.insert(node, current);
         }
     }
 
@@ -69,25 +69,33 @@ impl Watch {
         for write in writes {
             self.after_closing(node, write, store)?;
             let Some(value) = &write.value else { continue };
-            let doubts = |committee: Digest| self.ordered.doubting.get(&(node, committee)).copied();
+            let suspects = |committee: Digest| self.ordered.suspecting.get(&(node, committee)).copied();
             match write.column {
                 Column::Report => {
                     if let Some(report) = Report::from_bytes(value, usize::MAX).ok().filter(|report| report.doubt) {
-                        self.ordered.doubting.insert((node, report.committee), report.epoch);
+                        self.ordered.suspecting.insert((node, report.committee), report.epoch);
                     }
                 }
                 Column::Cut => {
                     let stays = |epoch: Epoch| write.key < archive::epoch_key(epoch);
-                    self.ordered.doubting.retain(|(other, _), epoch| *other != node || stays(*epoch));
+                    self.ordered.suspecting.retain(|(other, _), epoch| *other != node || stays(*epoch));
                 }
                 Column::LogVote if !write.key.is_empty() => {
-                    let doubts = doubts(LogVote::from_bytes(value, usize::MAX).unwrap().committee);
-                    hold!(DOUBT, doubts.is_none(), "{node} votes for the log after a doubting report for {doubts:?}");
+                    let suspects = suspects(LogVote::from_bytes(value, usize::MAX).unwrap().committee);
+                    hold!(
+                        SUSPICION,
+                        suspects.is_none(),
+                        "{node} votes for the log after a suspecting report for {suspects:?}"
+                    );
                 }
-                Column::Entry if !self.ordered.doubting.is_empty() => {
+                Column::Entry if !self.ordered.suspecting.is_empty() => {
                     let header = Entry::from_bytes(value, usize::MAX).unwrap().signed.header;
-                    let doubts = doubts(header.committee).filter(|_| header.sequencer == node.replica);
-                    hold!(DOUBT, doubts.is_none(), "{node} makes an entry after a doubting report for {doubts:?}");
+                    let suspects = suspects(header.committee).filter(|_| header.sequencer == node.replica);
+                    hold!(
+                        SUSPICION,
+                        suspects.is_none(),
+                        "{node} makes an entry after a suspecting report for {suspects:?}"
+                    );
                 }
                 _ => {}
             }
@@ -128,12 +136,12 @@ impl Watch {
         Ok(())
     }
 
-    /// A proposal leaves: another sequencer takes a quorum of doubts.
+    /// A proposal leaves: another sequencer takes a quorum of suspicions.
     pub(super) fn appoints(&mut self, from: NodeId, proposal: &Proposal) -> Check {
         let quorum = self.shape.network.committee(from.shard).map_or(usize::MAX, |committee| committee.quorum());
-        let doubts = proposal.reports.iter().filter(|report| report.doubt).count();
+        let suspects = proposal.reports.iter().filter(|report| report.doubt).count();
         let is_new = proposal.value.log.term == proposal.epoch && !proposal.reports.is_empty();
-        hold!(DOUBT, !is_new || doubts >= quorum, "{from} proposes another sequencer upon {doubts} doubts");
+        hold!(SUSPICION, !is_new || suspects >= quorum, "{from} proposes another sequencer upon {suspects} suspicions");
         Ok(())
     }
 }

@@ -79,14 +79,14 @@ fn a_confirmed_read_sees_what_another_replica_has_answered() {
 }
 
 #[test]
-fn two_of_three_go_on_whatever_was_final_while_the_third_doubted() {
+fn two_of_three_go_on_whatever_was_final_while_the_third_suspected_the_sequencer() {
     let mut lab = Lab::new(0);
     lab.operate(2, 100, &call_of(1, 0));
     for seq in 0..20 {
         lab.operate(1, seq, &call(seq));
         lab.live(20_000, |mail| mail.to != 2 && mail.from != 2);
     }
-    // Replica 2 doubts. The proof that 20 entries are final goes with the memory of the two others, and one of them never returns.
+    // Replica 2 suspects the sequencer. The proof that 20 entries are final goes with the memory of the two others, and one of them never returns.
     lab.lose(|_| true);
     (0..2).for_each(|node| lab.stop(node));
     lab.start(1);

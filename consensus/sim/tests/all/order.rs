@@ -1,6 +1,6 @@
 //! The ordered log: every schedule within small bounds, and what the search does not reach. `smt-sim order` goes deeper.
 
-use smt_consensus::order::failover::{NoCut, PATIENCE_MAX, Progress, WAIT_US, doubts_from, next_cut};
+use smt_consensus::order::failover::{NoCut, PATIENCE_MAX, Progress, WAIT_US, next_cut, suspects_from};
 use smt_consensus::order::log::{Counted, Link, Log, LogReport, OPEN_MAX, Taken};
 use smt_sim::order::{Bounds, search};
 use smt_sim::shape::shape;
@@ -135,9 +135,9 @@ fn two_entries_of_a_triad_at_one_position_stop_its_log() {
 fn cuts_change_sequencer_and_patience() {
     let cut = LogHead { sequencer: ReplicaIndex(2), patience: 1, ..LogHead::default() };
     let log = log(3, 0, cut);
-    let decided = |epoch, doubts: [Option<bool>; 3]| {
+    let decided = |epoch, suspects: [Option<bool>; 3]| {
         let report = |doubt| LogReport { log: LogPoint::default(), doubt };
-        let reports = (0..).zip(doubts).filter_map(|(place, doubt)| Some((ReplicaIndex(place), report(doubt?))));
+        let reports = (0..).zip(suspects).filter_map(|(place, doubt)| Some((ReplicaIndex(place), report(doubt?))));
         next_cut(&log, Epoch(epoch), &reports.collect()).unwrap()
     };
     assert_eq!(decided(1, [Some(false), Some(false), None]), cut);
@@ -149,7 +149,7 @@ fn cuts_change_sequencer_and_patience() {
 }
 
 #[test]
-fn doubts_come_in_time() {
+fn suspicions_come_in_time() {
     const P: u64 = WAIT_US;
     let cases = [
         ("nothing waits", Progress::default(), None),
@@ -165,14 +165,14 @@ fn doubts_come_in_time() {
             Progress { waiting_since: Some(P), appointed_at: 5 * P, ..Progress::default() },
             Some(6 * P),
         ),
-        ("another doubts", Progress { final_at: P, doubting: 1, ..Progress::default() }, Some(P + P / 2)),
+        ("another suspects", Progress { final_at: P, suspecting: 1, ..Progress::default() }, Some(P + P / 2)),
     ];
     for (name, progress, expected) in cases {
-        assert_eq!(doubts_from(&log(3, 1, LogHead::default()), &progress), expected, "{name}");
-        let own = doubts_from(&log(3, 0, LogHead::default()), &progress);
+        assert_eq!(suspects_from(&log(3, 1, LogHead::default()), &progress), expected, "{name}");
+        let own = suspects_from(&log(3, 0, LogHead::default()), &progress);
         assert_eq!(own.is_some(), progress.waiting_since.is_some(), "{name}: the sequencer itself");
         assert!(own.is_none_or(|own| own > P + (P << PATIENCE_MAX)), "{name}: the sequencer is the last");
         let patient = LogHead { patience: 1, ..LogHead::default() };
-        assert!(doubts_from(&log(3, 1, patient), &progress) >= expected, "{name}: more patience");
+        assert!(suspects_from(&log(3, 1, patient), &progress) >= expected, "{name}: more patience");
     }
 }

@@ -39,7 +39,7 @@ fn horizon(lab: &Lab, node: usize) -> Horizon {
     let mut horizon = Horizon::new(&at.store, at.id.shard, decided, RETAINED);
     assert!(horizon.epoch > Epoch(6), "{horizon:?} at epoch {decided}");
     assert!(horizon.epoch.0 <= decided.0 - RETAINED);
-    let known = archive::others(&at.store);
+    let known = archive::remote_shards(&at.store);
     for (shard, first) in &mut horizon.headers {
         *first = known.get(shard).map_or(decided, |other| other.newest);
     }

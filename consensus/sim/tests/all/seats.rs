@@ -157,7 +157,7 @@ fn cut_vote(committee: Digest, value: &CutValue, phase: Phase, keys: u8) -> CutV
     vote
 }
 
-/// A thief of the key of seat 2 sends whatever suits him, as soon as he sees what others sign: reports that approve his own next key and doubt
+/// A thief of the key of seat 2 sends whatever suits him, as soon as he sees what others sign: reports that approve his own next key and suspect
 /// nobody, votes for the proposed value and for another, and a header that keeps the committee.
 fn steal(trial: &mut Trial, seen: &Message) {
     let (thief, me) = (StandIn::new(2), ReplicaIndex(2));

@@ -144,7 +144,7 @@ fn early_reports_of_liars_bring_no_more_cuts() {
     assert!(epoch(&lab, 0) <= 21, "{} cuts in 20 s", epoch(&lab, 0));
 }
 
-/// Five replicas get entry X and two get Y. Only when all doubt do the liars show the five that X is fixed, and a cut with X is prepared. After
+/// Five replicas get entry X and two get Y. Only when all suspect do the liars show the five that X is fixed, and a cut with X is prepared. After
 /// a restart of all, the two still have to be convinced of X.
 #[test]
 fn a_prepared_cut_outlasts_a_restart_of_all() {
@@ -155,10 +155,10 @@ fn a_prepared_cut_outlasts_a_restart_of_all() {
     (1..8).for_each(|to| lab.hand(0, to, if to <= 5 { x.clone() } else { y.clone() }));
     lab.operate(1, 1, &call(&lab, 2, 0));
     lab.live(300_000, |mail| mail.message.kind() != "report");
-    let doubt = archive::report(&lab.places[1].store, Epoch(1), View(0)).expect("it doubts");
+    let suspecting = archive::report(&lab.places[1].store, Epoch(1), View(0)).expect("it suspects");
     for to in 1..=5 {
         [0, 8].into_iter().for_each(|liar| lab.hand(liar.into(), to, prepare_entry(&lab, liar, point)));
-        lab.hand(0, to, signed(Report { replica: ReplicaIndex(0), log: point, ..doubt.clone() }));
+        lab.hand(0, to, signed(Report { replica: ReplicaIndex(0), log: point, ..suspecting.clone() }));
     }
     let is_prompt = |mail: &Mail| !matches!(mail.message, Message::Ask(Ask::Log(..)));
     lab.live(30_000, |mail| is_prompt(mail) && mail.to % 8 != 0);

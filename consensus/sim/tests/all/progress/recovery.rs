@@ -55,7 +55,7 @@ fn two_distant_replicas_replace_the_seat_between_them() {
 
 /// During an outage a caller's first operation expires. Its later ones can never run, and that is not the sequencer's fault.
 #[test]
-fn operations_behind_an_expired_one_raise_no_doubt() {
+fn operations_behind_an_expired_one_raise_no_suspicion() {
     let mut lab = Lab::new(0);
     [0, 2].into_iter().for_each(|node| lab.stop(node));
     for seq in 0..3 {
@@ -76,7 +76,7 @@ fn operations_behind_an_expired_one_raise_no_doubt() {
 
 /// The sequencer serves one caller, and never receives the operations of another from the one replica that has them.
 #[test]
-fn a_lasting_doubt_brings_few_early_cuts() {
+fn a_lasting_suspicion_brings_few_early_cuts() {
     let mut lab = Lab::new(0);
     for tick in 0..1_200 {
         if tick % 200 == 0 {
