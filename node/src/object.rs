@@ -27,14 +27,14 @@ pub use cli::ObjectCommand;
 
 use crate::wallet::cli::Common;
 use crate::wallet::commands::{signing_key, wallet_dir};
+use build::described;
 use cli::{Action, Build, Call, Client, Signer};
 use operate::Signing;
 use serde_json::json;
-use session::{Known, Session, usage};
-use smt_api::error::ErrorKind;
+use session::{Known, Session, method, usage};
 use smt_base::durable;
-use smt_base::output::{Exit, Failure, Report, finish, say};
-use smt_ledger::objects::{Description, Method, MethodKind, Type, UPGRADE, program_hash};
+use smt_base::output::{Failure, Report, finish, say};
+use smt_ledger::objects::{Method, MethodKind, Type, UPGRADE, program_hash};
 use smt_types::crypto::SecretKey;
 use smt_wallet::remote::Remote;
 use smt_wallet::secret::{Seed, read_seed};
@@ -42,6 +42,7 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
+use values::text;
 
 /// Name of the file with the key for objects alone.
 const KEY_FILE: &str = "objects.key";
@@ -102,16 +103,6 @@ fn key(dir: PathBuf, signer: &Signer) -> Result<Signing, Failure> {
     Ok(Signing { key: SecretKey::from_seed(*read_seed(&path)?.as_bytes()), open })
 }
 
-/// A method by its name.
-fn method<'a>(description: &'a Description, name: &str) -> Result<&'a Method, Failure> {
-    let callable = || description.methods.iter().filter(|method| method.is_callable());
-    callable().find(|method| method.name == name).ok_or_else(|| {
-        let names: Vec<&str> = callable().map(|method| method.name.as_str()).collect();
-        let text = format!("{} has no method {name:?}; it has {}", description.name, names.join(", "));
-        Failure::text(Exit::Usage, ErrorKind::NoSuchMethod.word(), text)
-    })
-}
-
 fn call(session: &Session, flags: &Call, key: impl Fn() -> Result<Signing, Failure>) -> Result<Report, Failure> {
     let object = session.find(&flags.object)?;
     let Some(name) = &flags.method else { return Ok(offers(&object)) };
@@ -126,15 +117,6 @@ fn call(session: &Session, flags: &Call, key: impl Fn() -> Result<Signing, Failu
     let answer = values::read(&method.returns, &done.answer.0, session.hrp);
     let json = json!({ "answer": answer, "id": done.id, "ordinal": done.ordinal });
     Ok(Report::new(text(&answer), json))
-}
-
-/// An answer for people: texts as they are, nothing as `done`.
-fn text(answer: &serde_json::Value) -> String {
-    match answer {
-        serde_json::Value::Null => "done".into(),
-        serde_json::Value::String(text) => text.clone(),
-        other => other.to_string(),
-    }
 }
 
 /// A type with the fields of its records.
@@ -172,14 +154,6 @@ fn offers(object: &Known) -> Report {
     let lines = [format!("{}  {}", description.name, description.text)].into_iter().chain(methods);
     let lines: Vec<String> = lines.map(|line| line.trim_end().to_owned()).collect();
     Report::new(lines.join("\n"), json!(object.info))
-}
-
-/// The description of a program in a folder.
-fn described(folder: &Path) -> Result<(Vec<u8>, Description), Failure> {
-    let module = build::build(folder).map_err(|error| Failure::text(Exit::Failed, "build", format!("{error:#}")))?;
-    let description = smt_ledger::objects::describe(&module)
-        .map_err(|error| Failure::text(Exit::Failed, &error.kind, error.text.clone()))?;
-    Ok((module, description))
 }
 
 fn compile(flags: &Build) -> Result<Report, Failure> {

@@ -5,6 +5,8 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, ensure};
+use smt_base::output::{Exit, Failure};
+use smt_ledger::objects::Description;
 
 const TARGET: &str = "wasm32-unknown-unknown";
 
@@ -58,4 +60,12 @@ pub(crate) fn build(folder: &Path) -> Result<Vec<u8>> {
     let messages = String::from_utf8(output.stdout)?;
     let module = messages.split('"').rfind(|text| text.ends_with(".wasm")).context("cargo made no module")?;
     std::fs::read(module).with_context(|| format!("cannot read {module}"))
+}
+
+/// The description of a program in a folder.
+pub(super) fn described(folder: &Path) -> Result<(Vec<u8>, Description), Failure> {
+    let module = build(folder).map_err(|error| Failure::text(Exit::Failed, "build", format!("{error:#}")))?;
+    let description = smt_ledger::objects::describe(&module)
+        .map_err(|error| Failure::text(Exit::Failed, &error.kind, error.text.clone()))?;
+    Ok((module, description))
 }

@@ -1,10 +1,11 @@
 //! `smt-node object dev`: compiles a program, runs it in a network on this machine, and serves a page for it. Saving a source file upgrades the object;
 //! its state stays.
 
+use super::build::described;
 use super::cli::Dev;
 use super::operate::Signing;
 use super::session::Session;
-use super::{described, look, publish};
+use super::{look, publish};
 use axum::Router;
 use axum::extract::State;
 use axum::http::{StatusCode, Uri, header};

@@ -1,8 +1,8 @@
 //! What happens at an object: answers as they change, operations as they run, and past ones again.
 
 use super::cli::{Logs, Replay, Watch};
-use super::session::{Known, Session, usage};
-use super::{method, text, values};
+use super::session::{Known, Session, method, usage};
+use super::values::{self, text};
 use serde_json::{Value, json};
 use smt_api::methods;
 use smt_api::schema::{OperationRecord, OperationsQuery, ReplayQuery, Touched};

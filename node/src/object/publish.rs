@@ -1,9 +1,10 @@
 //! Uploads programs, creates objects and upgrades them.
 
+use super::build::described;
 use super::cli::Publish;
 use super::operate::{PATIENCE, Signing};
 use super::session::{Known, Session, usage};
-use super::{described, values};
+use super::values;
 use serde_json::json;
 use smt_api::error::ErrorKind;
 use smt_api::methods;

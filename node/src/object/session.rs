@@ -113,3 +113,13 @@ impl Session {
         Ok(values::read(&method.returns, &found.answer.0, self.hrp))
     }
 }
+
+/// A method by its name.
+pub(super) fn method<'a>(description: &'a Description, name: &str) -> Result<&'a Method, Failure> {
+    let callable = || description.methods.iter().filter(|method| method.is_callable());
+    callable().find(|method| method.name == name).ok_or_else(|| {
+        let names: Vec<&str> = callable().map(|method| method.name.as_str()).collect();
+        let text = format!("{} has no method {name:?}; it has {}", description.name, names.join(", "));
+        Failure::text(Exit::Usage, ErrorKind::NoSuchMethod.word(), text)
+    })
+}

@@ -194,6 +194,15 @@ fn show(of: &Type, value: &Cbor, hrp: Hrp) -> Option<Value> {
     }
 }
 
+/// An answer for people: texts as they are, nothing as `done`.
+pub(super) fn text(answer: &serde_json::Value) -> String {
+    match answer {
+        serde_json::Value::Null => "done".into(),
+        serde_json::Value::String(text) => text.clone(),
+        other => other.to_string(),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     #![allow(clippy::unwrap_used, reason = "tests")]
