@@ -27,6 +27,7 @@ NOISE = re.compile(
     r'//[^\n]*|/\*.*?\*/|b?r(#*)".*?"\1|b?"(?:\\.|[^"\\])*"|b?\'(?:\\.[^\']*|[^\\\'])\'', re.S
 )
 TEST = re.compile(r"#\[cfg\((?:test|doc|all\(test\b[^\]]*)\)\]\s*(?:#\[[^\]]*\]\s*)*")
+INLINE = re.compile(r"^(?:pub\S* )?mod \w+ \{$.*?^\}", re.M | re.S)
 USE = re.compile(r"(\bpub(?:\(\w+\))?\s+)?\buse\s+([^;<]+);")
 PATH = re.compile(r"\b[A-Za-z_]\w*(?:::[A-Za-z_]\w*)+")
 
@@ -42,7 +43,8 @@ def source(path):
             if not depth and text[end - 1] == "}":
                 break
         text = text[: found.start()] + text[end + (text[end : end + 1] == ";") :]
-    return text
+    # Inside `mod x { … }`, a single `super` is this very file.
+    return INLINE.sub(lambda module: re.sub(r"\bsuper::(super::)?", lambda path: path[1] or "here::", module[0]), text)
 
 
 def leaves(tree):

@@ -10,7 +10,7 @@ use std::{
 };
 
 use libp2p::{
-    Multiaddr, PeerId, StreamProtocol,
+    Multiaddr, PeerId,
     core::{Endpoint, transport::PortUse},
     swarm::{
         ConnectionDenied, ConnectionId, FromSwarm, NetworkBehaviour, THandler, THandlerInEvent, THandlerOutEvent,
@@ -18,13 +18,10 @@ use libp2p::{
     },
 };
 
-use crate::codec::Reading;
-use crate::handle::Shared;
-use crate::inbox::Delivery;
-
 mod handler;
 mod inbound;
 mod outbound;
+mod parts;
 pub(crate) mod queue;
 mod timer;
 pub(crate) mod wire;
@@ -33,15 +30,7 @@ pub(crate) mod wire;
 pub(super) mod tests;
 
 use handler::Handler;
-
-/// What every connection needs of its swarm.
-#[derive(Debug, Clone)]
-pub(crate) struct Parts {
-    pub(crate) protocol: StreamProtocol,
-    pub(crate) shared: Arc<Shared>,
-    pub(crate) delivery: Delivery,
-    pub(crate) reading: Reading,
-}
+pub(crate) use parts::Parts;
 
 /// Creates the [`Handler`] of each connection. Must come after all behaviours that may deny a connection, since it creates the peer's entry in
 /// the book.

@@ -3,7 +3,8 @@
 
 use super::forms::{Column, column, factors, forms};
 use super::points::{Affine, Curve, G1Affine, Projective, absorb};
-use super::{CeremonyError, Meter, Phase1, Zkey};
+use super::meter::Meter;
+use super::{CeremonyError, Phase1, Zkey};
 use crate::r1cs::R1cs;
 use ark_bn254::{Bn254, Fr, G2Affine};
 use ark_ec::AffineRepr as _;
