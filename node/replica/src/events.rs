@@ -3,40 +3,22 @@
 //! The core's thread calls it. A payment without a waiting client costs two atomic loads. An event for many payments is
 //! encoded once for all subscribers.
 
+use crate::watches::{Reached, Watches};
 use smt_api::backend::EventSink;
 use smt_api::schema::{self, StagesEvent, StagesText};
 use smt_api::stage::{GIVEN_UP_KEPT, GIVEN_UP_MAX, STAGES_FOLLOWED, Stage, core_stage, end_stage};
 use smt_api::wire::Decimal;
 use smt_consensus::{Event, Reject};
 use smt_types::header::CertifiedHeader;
-use smt_types::{Digest, Epoch, PaymentId, SignedPayment};
+use smt_types::{Epoch, PaymentId, SignedPayment};
 use std::collections::{HashMap, VecDeque};
-use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
-use tokio::sync::{broadcast, mpsc};
+use tokio::sync::broadcast;
 
 /// Maximum number of ids in one event of topic `stages`.
 pub const IDS_MAX: usize = 1_024;
-
-/// One step of a payment.
-#[derive(Clone, Debug)]
-pub enum Progress {
-    /// It reached a stage.
-    Reached {
-        /// The stage.
-        stage: Stage,
-        /// The epoch, from stage `final` on.
-        epoch: Option<Epoch>,
-        /// The batch by which it reached the stage, and its index there.
-        position: Option<(Digest, u16)>,
-    },
-    /// This replica has given it up.
-    GaveUp(Reject),
-}
-
-/// A client's watch: its number, and the channel for its events.
-type Watcher = (u64, mpsc::UnboundedSender<(PaymentId, Progress)>);
 
 /// Consecutive payments that have reached the same stage, not published yet.
 #[derive(Debug, Default)]
@@ -76,57 +58,25 @@ struct Subscriber {
     sink: EventSink,
 }
 
-/// Distributes a replica's events to waiting clients. Its lists are bounded: requests by the interface's limits, with
-/// at most six events per payment, and subscribers' queues by their sinks.
+/// Distributes a replica's events. The sink of each subscriber bounds its queue.
 #[derive(Debug)]
 pub struct Events {
-    watchers: Mutex<HashMap<PaymentId, Vec<Watcher>>>,
-    /// Number of ids in `watchers`.
-    watched: AtomicUsize,
-    next_watch: AtomicU64,
-    followers: Mutex<Vec<Subscriber>>,
+    /// The calls that wait for payments.
+    pub watches: Arc<Watches>,
+    subscribers: Mutex<Vec<Subscriber>>,
     /// One bit for each stage with subscribers.
-    followed: AtomicUsize,
+    subscribed: AtomicUsize,
     run: Mutex<Run>,
     given_up: Mutex<GivenUp>,
     headers: broadcast::Sender<Arc<CertifiedHeader>>,
 }
 
-/// A client's watched payments. Dropping it ends the watch.
-#[derive(Debug)]
-pub struct Watch {
-    hub: Arc<Events>,
-    number: u64,
-    ids: Vec<PaymentId>,
-    progress: mpsc::UnboundedReceiver<(PaymentId, Progress)>,
-}
-
-impl Watch {
-    /// The next event; `None` only if the hub is gone.
-    pub async fn recv(&mut self) -> Option<(PaymentId, Progress)> {
-        self.progress.recv().await
-    }
-
-    /// The next event, if there is one already.
-    pub fn try_recv(&mut self) -> Option<(PaymentId, Progress)> {
-        self.progress.try_recv().ok()
-    }
-}
-
-impl Drop for Watch {
-    fn drop(&mut self) {
-        self.hub.unwatch(self.number, &self.ids);
-    }
-}
-
 impl Default for Events {
     fn default() -> Self {
         Events {
-            watchers: Mutex::default(),
-            watched: AtomicUsize::new(0),
-            next_watch: AtomicU64::new(0),
-            followers: Mutex::default(),
-            followed: AtomicUsize::new(0),
+            watches: Arc::default(),
+            subscribers: Mutex::default(),
+            subscribed: AtomicUsize::new(0),
             run: Mutex::default(),
             given_up: Mutex::default(),
             headers: broadcast::channel(256).0,
@@ -139,48 +89,23 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// A stage's bit in `followed`; 0 for stages without events.
+/// A stage's bit in `subscribed`; 0 for stages without events.
 fn bit(stage: Stage) -> usize {
     STAGES_FOLLOWED.iter().position(|other| *other == stage).map_or(0, |index| 1 << index)
 }
 
 impl Events {
-    /// Watches payments until the result is dropped.
-    pub fn watch(self: &Arc<Self>, ids: Vec<PaymentId>) -> Watch {
-        let (sender, progress) = mpsc::unbounded_channel();
-        let number = self.next_watch.fetch_add(1, Ordering::Relaxed);
-        let mut watchers = lock(&self.watchers);
-        for id in &ids {
-            watchers.entry(*id).or_default().push((number, sender.clone()));
-        }
-        self.watched.store(watchers.len(), Ordering::Release);
-        Watch { hub: self.clone(), number, ids, progress }
-    }
-
-    fn unwatch(&self, number: u64, ids: &[PaymentId]) {
-        let mut watchers = lock(&self.watchers);
-        for id in ids {
-            if let Some(list) = watchers.get_mut(id) {
-                list.retain(|(other, _)| *other != number);
-                if list.is_empty() {
-                    watchers.remove(id);
-                }
-            }
-        }
-        self.watched.store(watchers.len(), Ordering::Release);
-    }
-
     /// Sends each payment that reaches one of `stages` to the sink until that is closed.
-    pub fn follow(&self, stages: Vec<Stage>, sink: EventSink) {
-        let mut followers = lock(&self.followers);
-        followers.retain(|follower| !follower.sink.is_closed());
-        followers.push(Subscriber { stages, sink });
-        self.note_followed(&followers);
+    pub fn subscribe(&self, stages: Vec<Stage>, sink: EventSink) {
+        let mut subscribers = lock(&self.subscribers);
+        subscribers.retain(|subscriber| !subscriber.sink.is_closed());
+        subscribers.push(Subscriber { stages, sink });
+        self.note_subscribed(&subscribers);
     }
 
-    fn note_followed(&self, followers: &[Subscriber]) {
-        let stages = followers.iter().flat_map(|follower| &follower.stages);
-        self.followed.store(stages.fold(0, |bits, stage| bits | bit(*stage)), Ordering::Release);
+    fn note_subscribed(&self, subscribers: &[Subscriber]) {
+        let stages = subscribers.iter().flat_map(|subscriber| &subscriber.stages);
+        self.subscribed.store(stages.fold(0, |bits, stage| bits | bit(*stage)), Ordering::Release);
     }
 
     /// Publishes an event. Steps of payments with the same stage and epoch are collected until [`Self::flush`].
@@ -188,33 +113,27 @@ impl Events {
         match event {
             Event::Stages { stage, epoch, payments, batch } if self.is_wanted(core_stage(*stage)) => {
                 self.flush();
-                let placed = payments.iter().map(|(id, index)| (*id, Some((*batch, *index))));
-                self.publish_run(core_stage(*stage), epoch_of(*stage, *epoch), placed);
+                let (stage, epoch) = (core_stage(*stage), epoch_of(*stage, *epoch));
+                let at = |index| Reached { stage, epoch, final_at: (stage == Stage::Final).then_some((*batch, index)) };
+                self.watches.reached(payments.iter().map(|(id, index)| (*id, at(*index))));
+                self.notify(stage, epoch, &payments.iter().map(|(id, _)| *id).collect::<Vec<_>>());
             }
-            Event::Credited { id, epoch, .. } => self.gather(Stage::Credited, Some(*epoch), *id),
-            Event::Incoming { id, .. } => self.gather(Stage::Incoming, None, *id),
+            Event::Credited { id, epoch, .. } => self.collect(Stage::Credited, Some(*epoch), *id),
+            Event::Incoming { id, .. } => self.collect(Stage::Incoming, None, *id),
             Event::GaveUp { id, payment, reject } => {
                 self.flush();
                 lock(&self.given_up).note(*id, payment.as_ref().clone(), reject.clone());
-                if self.watched.load(Ordering::Acquire) > 0 {
-                    let progress = Progress::GaveUp(reject.clone());
-                    send(&lock(&self.watchers), id, &progress);
-                }
+                self.watches.gave_up(*id, reject);
                 // Void slots are published with their cut.
                 let stage = end_stage(reject);
                 if stage != Stage::Void {
-                    self.tell_followers(stage, None, &[*id]);
+                    self.notify(stage, None, &[*id]);
                 }
             }
-            Event::Header(header) => self.publish_header(header),
+            // There may be no subscribers.
+            Event::Header(header) => drop(self.headers.send(Arc::new(header.as_ref().clone()))),
             _ => {}
         }
-    }
-
-    /// Publishes a certified header of the own shard.
-    fn publish_header(&self, header: &CertifiedHeader) {
-        // There may be no subscribers.
-        drop(self.headers.send(Arc::new(header.clone())));
     }
 
     /// Subscribes to certified headers of the own shard.
@@ -223,16 +142,16 @@ impl Events {
     }
 
     fn is_wanted(&self, stage: Stage) -> bool {
-        self.watched.load(Ordering::Acquire) > 0 || self.followed.load(Ordering::Acquire) & bit(stage) != 0
+        !self.watches.is_empty() || self.subscribed.load(Ordering::Acquire) & bit(stage) != 0
     }
 
-    fn gather(&self, stage: Stage, epoch: Option<Epoch>, id: PaymentId) {
+    fn collect(&self, stage: Stage, epoch: Option<Epoch>, id: PaymentId) {
         if !self.is_wanted(stage) {
             return;
         }
         let mut run = lock(&self.run);
         if run.head != Some((stage, epoch)) || run.ids.len() >= IDS_MAX {
-            self.tell_run(&mut run);
+            self.publish_run(&mut run);
             run.head = Some((stage, epoch));
         }
         run.ids.push(id);
@@ -241,31 +160,15 @@ impl Events {
     /// Publishes the collected steps.
     pub fn flush(&self) {
         let mut run = lock(&self.run);
-        self.tell_run(&mut run);
+        self.publish_run(&mut run);
     }
 
-    fn tell_run(&self, run: &mut Run) {
+    fn publish_run(&self, run: &mut Run) {
         if let Some((stage, epoch)) = run.head.take() {
-            self.publish_run(stage, epoch, run.ids.drain(..).map(|id| (id, None)));
+            self.watches.reached(run.ids.iter().map(|id| (*id, Reached { stage, epoch, final_at: None })));
+            self.notify(stage, epoch, &run.ids);
+            run.ids.clear();
         }
-    }
-
-    fn publish_run(
-        &self,
-        stage: Stage,
-        epoch: Option<Epoch>,
-        payments: impl Iterator<Item = (PaymentId, Option<(Digest, u16)>)>,
-    ) {
-        let watchers = (self.watched.load(Ordering::Acquire) > 0).then(|| lock(&self.watchers));
-        let mut ids = Vec::with_capacity(payments.size_hint().0);
-        for (id, position) in payments {
-            if let Some(watchers) = &watchers {
-                send(watchers, &id, &Progress::Reached { stage, epoch, position });
-            }
-            ids.push(id);
-        }
-        drop(watchers);
-        self.tell_followers(stage, epoch, &ids);
     }
 
     /// A recently abandoned payment and the reason.
@@ -275,9 +178,9 @@ impl Events {
         (at.elapsed() <= GIVEN_UP_KEPT).then(|| (payment.clone(), reject.clone()))
     }
 
-    fn tell_followers(&self, stage: Stage, epoch: Option<Epoch>, ids: &[PaymentId]) {
-        if self.followed.load(Ordering::Acquire) & bit(stage) != 0 {
-            let mut followers = lock(&self.followers);
+    fn notify(&self, stage: Stage, epoch: Option<Epoch>, ids: &[PaymentId]) {
+        if self.subscribed.load(Ordering::Acquire) & bit(stage) != 0 {
+            let mut subscribers = lock(&self.subscribers);
             for ids in ids.chunks(IDS_MAX) {
                 let event = StagesEvent {
                     stage,
@@ -285,10 +188,10 @@ impl Events {
                     ids: ids.iter().map(|id| (*id).into()).collect(),
                 };
                 let event = schema::Event::Stages(StagesText::new(&event));
-                // A full sink ends its subscription and tells its reader.
-                followers.retain(|f| !f.stages.contains(&stage) || f.sink.send(event.clone()));
+                // A full sink ends its subscription and notifies its reader.
+                subscribers.retain(|to| !to.stages.contains(&stage) || to.sink.send(event.clone()));
             }
-            self.note_followed(&followers);
+            self.note_subscribed(&subscribers);
         }
     }
 }
@@ -296,11 +199,4 @@ impl Events {
 /// The epoch of an event: none before `final`.
 fn epoch_of(stage: smt_consensus::Stage, epoch: Epoch) -> Option<Epoch> {
     (stage >= smt_consensus::Stage::Final).then_some(epoch)
-}
-
-fn send(watchers: &HashMap<PaymentId, Vec<Watcher>>, id: &PaymentId, progress: &Progress) {
-    for (_, watcher) in watchers.get(id).into_iter().flatten() {
-        // A client that has just gone removes itself from the list.
-        drop(watcher.send((*id, progress.clone())));
-    }
 }

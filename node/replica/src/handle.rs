@@ -5,8 +5,10 @@ use crate::folded::{Folded, Heard};
 use crate::gauges::{Gauges, Pulse};
 use crate::job::{Job, Question, Taken, Unavailable};
 use crate::operations::{Operations, Outcome};
-use crate::payments::{Admitted, Payments};
+use crate::payments::Payments;
 use crate::peers::Contact;
+use crate::watches::Progress;
+use smt_api::stage::Stage;
 use smt_consensus::Replica;
 use smt_consensus::replica::ClockStatus;
 use smt_consensus::verify::{Gate, Refused, Submission};
@@ -21,6 +23,7 @@ use std::sync::mpsc::{SyncSender, TrySendError};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::sync::{Semaphore, broadcast, mpsc, oneshot, watch};
+use tokio::time::Instant;
 
 /// A replica's status, written by its thread.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -125,13 +128,20 @@ impl ReplicaHandle {
         &self.swarm
     }
 
-    /// Submits one call's payments and returns the core's answers in the same order. Payments in excess are refused at
-    /// once ([`Busy`](crate::payments::SubmitError::Busy)).
+    /// Submits one call's payments and returns their progress in order, as soon as all have reached `wanted` or failed, or at `deadline`.
+    /// Payments that do not fit into the queue are refused ([`Busy`](crate::watches::SubmitError::Busy)).
     ///
     /// # Errors
     /// [`Unavailable::Stopped`].
-    pub async fn submit(&self, payments: Vec<Submission>) -> Result<Vec<Admitted>, Unavailable> {
-        self.verifier.submit(payments).await.ok_or(Unavailable::Stopped)
+    pub async fn submit(
+        &self,
+        payments: Vec<Submission>,
+        wanted: Stage,
+        deadline: Instant,
+    ) -> Result<Vec<Progress>, Unavailable> {
+        let (watch, ticket) = self.hub.watches.open(payments.iter().map(Submission::id), wanted);
+        self.verifier.submit(payments, ticket);
+        watch.wait(deadline).await.ok_or(Unavailable::Stopped)
     }
 
     /// The queue of client payments.

@@ -51,6 +51,7 @@ pub mod seat;
 mod signature_cache;
 pub mod start;
 pub mod sync;
+pub mod watches;
 
 pub use handle::{ReplicaHandle, Status};
 pub use start::{StartError, StartReplica, start};

@@ -8,14 +8,15 @@
 //! is stuck, clients are refused and nothing grows.
 
 use crate::batcher::{Batcher, Pace};
+use crate::watches::{SubmitError, Ticket};
+use smt_api::stage::core_stage;
 use smt_consensus::verify::{Gate, Submission};
-use smt_consensus::{ROOM_MIN, Reject, Stage, Verified};
+use smt_consensus::{Reject, Stage, Verified};
 use smt_types::Address;
 use smt_types::message::NodeId;
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use tokio::sync::oneshot;
 
 /// Maximum number of client payments waiting for the core's answer.
 pub const WAITING_MAX: usize = 16_384;
@@ -25,28 +26,6 @@ pub const CHECKED_MAX: usize = 1 << INDEX_BITS;
 
 /// Number of bits in a token for the payment's index in its call.
 const INDEX_BITS: u32 = 10;
-
-/// The answer to a submitted payment: its stage, or why it is refused.
-pub type Admitted = Result<Stage, SubmitError>;
-
-/// Why a payment is refused.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum SubmitError {
-    /// Its signature is invalid.
-    #[error("the payer's signature is invalid")]
-    Signature,
-    /// Too many payments are waiting.
-    #[error(
-        "this replica's queue is full (payments of a quarter of a second, at least {ROOM_MIN}): send the same bytes again in a moment, or to another replica"
-    )]
-    Busy,
-    /// The replica is paused for lack of disk space.
-    #[error("this replica's disk is full, so it accepts no payments; use another replica")]
-    DiskFull,
-    /// The core refuses it.
-    #[error(transparent)]
-    Core(#[from] Reject),
-}
 
 /// Counts payments on their way to the core.
 #[derive(Debug, Default)]
@@ -101,18 +80,18 @@ struct Call {
     answers: Answers,
 }
 
-/// The results of one call. They are sent together when complete.
+/// Whether each payment of a call is accepted. The call's watch gets all results together.
 #[derive(Debug)]
 pub struct Answers {
-    outcomes: Vec<Option<Admitted>>,
+    outcomes: Vec<Option<Result<Stage, SubmitError>>>,
     missing: usize,
-    reply: oneshot::Sender<Vec<Admitted>>,
-    _permits: Permits,
+    ticket: Ticket,
+    permits: Permits,
 }
 
 impl Answers {
     /// Records the result of the payment at `index`. Returns whether the call is complete.
-    fn note(&mut self, index: usize, outcome: Admitted) -> bool {
+    fn note(&mut self, index: usize, outcome: Result<Stage, SubmitError>) -> bool {
         if let Some(entry @ None) = self.outcomes.get_mut(index) {
             *entry = Some(outcome);
             self.missing = self.missing.saturating_sub(1);
@@ -121,8 +100,8 @@ impl Answers {
     }
 
     fn send(self) {
-        // The client may be gone.
-        drop(self.reply.send(self.outcomes.into_iter().flatten().collect()));
+        drop(self.permits);
+        self.ticket.start(self.outcomes.into_iter().flatten().map(|outcome| Ok(core_stage(outcome?).into())));
     }
 }
 
@@ -161,21 +140,19 @@ impl Payments {
         Ok(Payments { calls, gauge })
     }
 
-    /// Queues payments in order as far as there are permits; the rest is refused. Returns `None` when the thread has
-    /// ended.
-    pub(super) async fn submit(&self, mut payments: Vec<Submission>) -> Option<Vec<Admitted>> {
+    /// Queues payments in order as far as there are permits, and refuses the others. The results go to `ticket`.
+    pub(super) fn submit(&self, mut payments: Vec<Submission>, ticket: Ticket) {
         let permits = self.take(payments.len().min(CHECKED_MAX));
-        let refused = payments.split_off(permits.count).len();
-        let mut outcomes = Vec::new();
-        if !payments.is_empty() {
-            let (reply, answer) = oneshot::channel();
-            let missing = payments.len();
-            let answers = Answers { outcomes: vec![None; missing], missing, reply, _permits: permits };
-            self.calls.push(Call { payments, answers }, missing)?;
-            outcomes = answer.await.ok()?;
+        let (missing, mut outcomes) = (permits.count, vec![None; permits.count]);
+        outcomes.resize(payments.len(), Some(Err(SubmitError::Busy)));
+        payments.truncate(missing);
+        let answers = Answers { outcomes, missing, ticket, permits };
+        if missing == 0 {
+            answers.send();
+        } else {
+            // If the thread has ended, this drops the ticket.
+            self.calls.push(Call { payments, answers }, missing);
         }
-        outcomes.extend((0..refused).map(|_| Err(SubmitError::Busy)));
-        Some(outcomes)
     }
 
     /// The core's access to the gauge.
@@ -255,7 +232,7 @@ impl Checked {
     }
 }
 
-/// Calls that the core is working on. Dropping them tells their clients that the replica has stopped.
+/// Calls that the core is working on. Dropping them ends their watches, so their clients get an error.
 #[derive(Debug, Default)]
 pub(crate) struct Replies {
     open: HashMap<u64, Answers>,

@@ -1,9 +1,10 @@
 //! Submits payments of any shards: sorts them by home shard, handles or forwards them with one request per shard, and
 //! returns the results in order.
 
+use super::convert::stage_of;
 use super::local::counters::Outcome;
 use super::route::NodeBackend;
-use super::submit::{after, stage_of_wait};
+use super::submit::after;
 use futures::future::join_all;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::methods;
@@ -98,7 +99,7 @@ impl NodeBackend {
             self.local.submit_here(items.into_iter().map(|item| item.payment).collect(), wait, patience).await
         } else {
             let bytes: Vec<HexBytes> = items.into_iter().map(|item| item.bytes).collect();
-            let with_receipts = rank(stage_of_wait(wait)) >= rank(Stage::Final);
+            let with_receipts = rank(stage_of(wait)) >= rank(Stage::Final);
             let size = match self.local.handle.node().is_follower() {
                 true => FOLLOWER_MAX,
                 false if with_receipts => WITH_RECEIPTS_MAX,
@@ -186,6 +187,8 @@ impl NodeBackend {
             let mut attempts = self.waits(left);
             let mut waited: Result<Vec<Option<Decimal<u64>>>, RpcError> = Ok(Vec::new());
             while let Some(patience) = attempts.next().await {
+                // A credit takes an epoch or more, which is too long for one of a follower's two requests.
+                let patience = if attempts.is_follower { Duration::ZERO } else { patience };
                 waited = self
                     .local
                     .ask_shard(shard, WAIT_CREDITED, &wish(patience), attempts.left().max(FOLLOWER_WAIT))

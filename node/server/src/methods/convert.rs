@@ -5,7 +5,7 @@ use smt_api::schema::{self, WaitFor};
 use smt_api::stage::Stage;
 use smt_api::wire::{Decimal, Hex32, HexBytes};
 use smt_consensus::Reject;
-use smt_replica::payments::SubmitError;
+use smt_replica::watches::SubmitError;
 use smt_types::address::Hrp;
 use smt_types::header::CertifiedHeader;
 use smt_types::{Address, Canonical, Digest, SignedPayment};

@@ -57,7 +57,7 @@ pub(super) trait OfShard: MethodDef {
 impl Local {
     /// Answers a method from the local replica, unless that is too far behind for it.
     pub(super) async fn answer_here<M: OfShard>(&self, params: M::Params) -> Result<M::Reply, RpcError> {
-        self.guard::<M>(M::answer(self, params)).await
+        self.guard::<M>(false, M::answer(self, params)).await
     }
 
     /// Has a replica of `shard` answer a method.
@@ -226,7 +226,7 @@ pub(crate) fn answerer(local: Arc<Local>) -> impl Fn(Forwarded) + Send + Sync {
                     ErrorKind::UnknownMethod,
                     format!("{} is not answered for guests", call.method),
                 )),
-                Ok(call) => match tokio::time::timeout(patience, local.answer(&call)).await {
+                Ok(call) => match tokio::time::timeout(patience, answer_method(&local, &call)).await {
                     Ok(Ok(value)) => Answer::Result(value),
                     Ok(Err(error)) => Answer::Error(error),
                     Err(_) => Answer::Error(RpcError::new(
@@ -280,12 +280,13 @@ macro_rules! of_shard {
 
 /// Answers a method of the table, if it is one that is forwarded.
 macro_rules! answer_method {
-    (Never, $local:ident, $def:ident, $params:expr) => {
+    (Never, $local:ident, $def:ident, $call:ident) => {
         Err(not_answered(methods::$def::NAME))
     };
-    ($forwarding:ident, $local:ident, $def:ident, $params:expr) => {
-        reply(&$local.answer_here::<methods::$def>(params($params)?).await?)
-    };
+    ($forwarding:ident, $local:ident, $def:ident, $call:ident) => {{
+        let answer = methods::$def::answer($local, params(&$call.params)?);
+        reply(&$local.guard::<methods::$def>($call.only_if_fresh, answer).await?)
+    }};
 }
 
 macro_rules! answer_methods {
@@ -298,10 +299,11 @@ macro_rules! answer_methods {
     ) => {
         $(of_shard!($forwarding, $def, $call);)*
 
+        /// Answers a forwarded call.
         async fn answer_method(local: &Local, call: &Call) -> Result<Box<RawValue>, RpcError> {
             match call.method.as_str() {
-                $($name => answer_method!($forwarding, local, $def, &call.params),)*
-                other => Err(not_answered(other)),
+                $($name => answer_method!($forwarding, local, $def, call),)*
+                _ => local.answer_internal(call).await,
             }
         }
     };
@@ -309,9 +311,9 @@ macro_rules! answer_methods {
 for_each_method!(answer_methods);
 
 impl Local {
-    /// Answers a forwarded call.
-    async fn answer(&self, call: &Call) -> Result<Box<RawValue>, RpcError> {
-        if call.only_if_fresh {
+    /// Answers a call that only nodes make, and that is therefore not in the method table.
+    async fn answer_internal(&self, call: &Call) -> Result<Box<RawValue>, RpcError> {
+        if call.only_if_fresh || call.method == WAIT_CREDITED {
             self.check_fresh()?;
         }
         match call.method.as_str() {
@@ -319,7 +321,7 @@ impl Local {
             PROVEN => reply(&self.newer(&params(&call.params)?)),
             CREDITED => {
                 let epoch = self.credited_epoch(&params::<Hex32>(&call.params)?.into()).await;
-                if epoch.is_none() {
+                if epoch.is_none() && !call.only_if_fresh {
                     self.check_fresh()?;
                 }
                 reply(&epoch.map(|epoch| epoch.0))
@@ -337,10 +339,9 @@ impl Local {
                 if wish.ids.len() > IDS_PER_CALL_MAX {
                     return Err(invalid("too many ids"));
                 }
-                self.check_fresh()?;
                 reply(&self.wait_credited(&wish).await)
             }
-            _ => answer_method(self, call).await,
+            other => Err(not_answered(other)),
         }
     }
 }

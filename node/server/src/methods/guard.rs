@@ -57,12 +57,14 @@ impl Local {
         }
     }
 
-    /// Runs `answer`, which reads the local state, as far as the method's row in the table allows it.
+    /// Runs `answer`, which reads the local state, as far as the method's row in the table allows it. With `only_if_fresh`, a node that is
+    /// behind refuses any method.
     pub(super) async fn guard<M: MethodDef>(
         &self,
+        only_if_fresh: bool,
         answer: impl Future<Output = Result<M::Reply, RpcError>>,
     ) -> Result<M::Reply, RpcError> {
-        if M::NEEDS == Needs::Present {
+        if only_if_fresh || M::NEEDS == Needs::Present {
             self.check_fresh()?;
         }
         let mut answer = answer.await;

@@ -42,7 +42,15 @@ impl Local {
         params: schema::SubmitOperation,
     ) -> Result<schema::OperationResult, RpcError> {
         params.check().map_err(|text| RpcError::new(ErrorKind::InvalidParams, text))?;
-        let signed = signed_operation(&params.operation)?;
+        self.operate(signed_operation(&params.operation)?, params.timeout()).await
+    }
+
+    /// Submits an operation on an object of this shard and waits until it has run.
+    pub(super) async fn operate(
+        &self,
+        signed: SignedOperation,
+        patience: Duration,
+    ) -> Result<schema::OperationResult, RpcError> {
         if signed.operation.network != self.view.genesis.network {
             return Err(unordered(&Unordered::WrongNetwork {
                 got: signed.operation.network.0,
@@ -51,7 +59,7 @@ impl Local {
         }
         let (object, caller, seq) = (signed.operation.object, signed.operation.caller, signed.operation.seq);
         self.objects_with(&object).await?;
-        match tokio::time::timeout(params.timeout(), self.handle.operate(signed)).await {
+        match tokio::time::timeout(patience, self.handle.operate(signed)).await {
             Ok(Some(Outcome::Core(Ok(done)))) => self.result(done),
             Ok(Some(Outcome::Core(Err(Unordered::Expired)))) | Err(_) => {
                 let next = self.objects_with(&object).await?.caller(&object, &caller);

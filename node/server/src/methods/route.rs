@@ -78,51 +78,40 @@ impl NodeBackend {
         }
     }
 
-    /// A payment's record, from whichever shard has it.
+    /// A payment's record, from whichever node has it: this one, one replica of each shard, or, if those have deleted old payments or
+    /// never had them, any connected replica.
     pub(super) async fn find(&self, id: &PaymentId) -> Result<schema::Transaction, RpcError> {
-        let (mut unavailable, mut pruned) = (None, None);
-        let mut note = |error: RpcError| {
-            if error.kind == ErrorKind::Pruned {
-                pruned.get_or_insert(error);
-            }
-        };
         let params = schema::ById { id: (*id).into() };
-        match self.local.answer_here::<GetTransaction>(params.clone()).await {
-            Err(error) if is_missing(&error) => note(error),
-            Err(error) if error.kind == ErrorKind::Behind => {}
+        let mut failure = match self.local.answer_here::<GetTransaction>(params.clone()).await {
+            Err(error) if error.kind == ErrorKind::Pruned => error,
+            Err(error) if is_missing(&error) || error.kind == ErrorKind::Behind => {
+                RpcError::new(ErrorKind::UnknownTransaction, format!("no shard knows payment {id}"))
+            }
             answer => return answer,
-        }
-        // One replica of each shard answers. Another one of our own shard may know more than this node.
+        };
+        // A node that does not answer may have the payment, and one that has deleted payments may have had it.
+        let worse = |failure: RpcError, error: RpcError| match error.kind {
+            ErrorKind::Pruned if failure.kind == ErrorKind::UnknownTransaction => error,
+            ErrorKind::Pruned | ErrorKind::UnknownTransaction => failure,
+            _ => error,
+        };
+        // Another replica of our own shard may know more than this node.
         for shard in ShardAddress::all(self.level()) {
             match self.local.forward::<GetTransaction>(shard, &params, QUESTION).await {
                 Ok(found) => return Ok(found),
-                Err(error) if is_missing(&error) => note(error),
-                Err(error) => unavailable = Some(error),
+                Err(error) => failure = worse(failure, error),
             }
         }
-        // A shard that does not answer may have the payment.
-        Err(unavailable
-            .or(pruned)
-            .unwrap_or_else(|| RpcError::new(ErrorKind::UnknownTransaction, format!("no shard knows payment {id}"))))
-    }
-
-    /// The same for payments of any age. If the replicas asked first have deleted old payments or never had them, all others are asked.
-    async fn find_old(&self, id: &PaymentId) -> Result<schema::Transaction, RpcError> {
-        let mut error = match self.find(id).await {
-            Err(error) if error.kind == ErrorKind::Pruned => error,
-            answer => return answer,
-        };
-        let params = schema::ById { id: (*id).into() };
-        let connected = self.local.handle.swarm().connected();
-        for (node, _) in self.local.view.places.all().into_iter().filter(|(_, peer)| connected.contains(peer)) {
-            match self.local.ask_replica(node, GetTransaction::NAME, &params, QUESTION).await {
-                Ok(found) => return Ok(found),
-                Err(failure) if is_missing(&failure) => {}
-                // That replica may have the payment.
-                Err(failure) => error = failure,
+        if failure.kind == ErrorKind::Pruned {
+            let connected = self.local.handle.swarm().connected();
+            for (node, _) in self.local.view.places.all().into_iter().filter(|(_, peer)| connected.contains(peer)) {
+                match self.local.ask_replica(node, GetTransaction::NAME, &params, QUESTION).await {
+                    Ok(found) => return Ok(found),
+                    Err(error) => failure = worse(failure, error),
+                }
             }
         }
-        Err(error)
+        Err(failure)
     }
 
     async fn credited(&self, shard: ShardAddress, id: &PaymentId) -> Result<Option<u64>, RpcError> {
@@ -186,13 +175,13 @@ impl Backend for NodeBackend {
     }
 
     async fn get_transaction(&self, params: schema::ById) -> Result<schema::Transaction, RpcError> {
-        self.whole(self.find_old(&params.id.into()).await?).await
+        self.whole(self.find(&params.id.into()).await?).await
     }
 
     async fn get_transactions(&self, params: schema::ByIds) -> Result<schema::Transactions, RpcError> {
         let ids: Vec<PaymentId> = params.ids.into_iter().map(PaymentId::from).collect();
         let found = async { Ok(schema::Transactions { transactions: self.local.transactions(&ids).await? }) };
-        self.local.guard::<GetTransactions>(found).await
+        self.local.guard::<GetTransactions>(false, found).await
     }
 
     async fn get_counters(&self, _: schema::Empty) -> Result<schema::Counters, RpcError> {
@@ -201,7 +190,7 @@ impl Backend for NodeBackend {
 
     async fn get_receipt(&self, params: schema::ById) -> Result<schema::ReceiptReply, RpcError> {
         let id: PaymentId = params.id.into();
-        let home = smt_api::convert::shard(&self.find_old(&id).await?.shard, self.level())?;
+        let home = smt_api::convert::shard(&self.find(&id).await?.shard, self.level())?;
         self.answer::<GetReceipt>((!self.takes_part(home)).then_some(home), params).await
     }
 
@@ -211,9 +200,10 @@ impl Backend for NodeBackend {
     }
 
     async fn submit_operation(&self, params: schema::SubmitOperation) -> Result<schema::OperationResult, RpcError> {
-        let shard = signed_operation(&params.operation)?.operation.object.shard(self.level());
+        let signed = signed_operation(&params.operation)?;
+        let shard = signed.operation.object.shard(self.level());
         if self.takes_part(shard) {
-            return self.local.answer_here::<SubmitOperation>(params).await;
+            return self.local.guard::<SubmitOperation>(false, self.local.operate(signed, params.timeout())).await;
         }
         let started = Instant::now();
         loop {

@@ -1,23 +1,23 @@
 //! Submits payments in their home shard and waits for them. A call has one submission, one watch and one reading of
 //! receipts for all its payments.
 
-use super::convert::{refusal, reject};
+use super::convert::{refusal, reject, stage_of};
 use super::local::counters::Outcome;
 use super::local::{Local, past};
 use super::receipts::{HAND_OVER_BYTES_MAX, Wanted};
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema::{Submitted, WaitFor};
-use smt_api::stage::{Stage, core_stage, rank};
+use smt_api::stage::{Stage, rank};
 use smt_api::wire::{Decimal, HexBytes};
 use smt_consensus::Reject;
 use smt_consensus::verify::Submission;
-use smt_replica::events::{Progress, Watch};
-use smt_replica::payments::Admitted;
 use smt_replica::peers::forwarded::WaitCredited;
-use smt_types::{Canonical, Digest, Epoch, PaymentId, SignedPayment, Slot};
-use std::collections::{BTreeSet, HashMap};
+use smt_replica::watches::{Failure, Progress, Reached};
+use smt_types::{Canonical, Epoch, PaymentId, SignedPayment, Slot};
+use std::cell::LazyCell;
+use std::collections::HashMap;
 use std::time::Duration;
-use tokio::time::{Instant, timeout_at};
+use tokio::time::Instant;
 
 /// Longest wait for receipts of payments that are already in a cut.
 const RECEIPT_WAIT: Duration = Duration::from_secs(1);
@@ -25,17 +25,6 @@ const RECEIPT_LOOK: Duration = Duration::from_millis(50);
 
 /// Maximum number of rows that one call reads to find out which payments have used its seqs.
 const HISTORY_READS_MAX: usize = 32_768;
-
-pub(crate) use super::convert::stage_of as stage_of_wait;
-
-/// A payment's progress.
-#[derive(Clone, Copy, Debug)]
-struct Reached {
-    stage: Stage,
-    epoch: Option<Epoch>,
-    /// Where it is final, if the replica has just said so.
-    final_at: Option<(Digest, u16)>,
-}
 
 impl Local {
     /// Submits one payment of this shard.
@@ -55,74 +44,32 @@ impl Local {
     ) -> Vec<Outcome> {
         let deadline = after(patience);
         let named: Vec<(PaymentId, Slot)> = payments.iter().map(|p| (p.id(), p.slot())).collect();
-        let wanted = rank(stage_of_wait(wait)).min(rank(Stage::Snapshotted));
-        // Start watching first, so that no stage is missed.
-        let watch =
-            (wanted > rank(Stage::Received)).then(|| self.handle.hub.watch(named.iter().map(|(id, _)| *id).collect()));
-        let mut reached: Vec<_> = match self.handle.submit(payments).await {
-            Ok(admitted) => admitted.into_iter().map(explain).collect(),
-            Err(stopped) => named.iter().map(|_| Err(stopped.into())).collect(),
+        let wanted = if wait == WaitFor::Credited { Stage::Snapshotted } else { stage_of(wait) };
+        let mut reached = match self.handle.submit(payments, wanted, deadline).await {
+            Ok(progress) => self.explain(progress, wanted),
+            Err(stopped) => vec![Err(stopped.into()); named.len()],
         };
-        if let Some(watch) = watch {
-            self.follow(watch, &named, &mut reached, wanted, deadline).await;
-        }
         self.name_users(&named, &mut reached).await;
         // A payment needs no cut, so a node that is behind takes it. But it may have missed the payer's funds or seqs.
         for refusal in reached.iter_mut().filter_map(|reached| reached.as_mut().err()) {
             self.doubt(refusal);
         }
         // Receipts must be read from the store, so a call that does not wait for `final` gets none.
-        let outcomes = self.submitted(&named, reached, wanted >= rank(Stage::Final), deadline).await;
+        let outcomes = self.submitted(&named, reached, rank(wanted) >= rank(Stage::Final), deadline).await;
         self.tally.count(&outcomes);
         outcomes
     }
 
-    /// Waits until all accepted payments have reached `wanted`, or until the deadline.
-    async fn follow(
-        &self,
-        mut watch: Watch,
-        named: &[(PaymentId, Slot)],
-        reached: &mut [Result<Reached, RpcError>],
-        wanted: u8,
-        deadline: Instant,
-    ) {
-        let mut open: HashMap<PaymentId, Vec<usize>> = HashMap::new();
-        for (index, ((id, _), reached)) in named.iter().zip(reached.iter()).enumerate() {
-            if reached.as_ref().is_ok_and(|reached| rank(reached.stage) < wanted) {
-                open.entry(*id).or_default().push(index);
-            }
-        }
-        while !open.is_empty() {
-            let (id, progress) = match timeout_at(deadline, watch.recv()).await {
-                Ok(Some(step)) => step,
-                Ok(None) => {
-                    let stopped = RpcError::new(ErrorKind::ShardUnavailable, "the replica has stopped");
-                    return end(&open, reached, &stopped);
-                }
-                Err(_) => return end(&open, reached, &self.too_late()),
-            };
-            let Some(indexes) = open.get(&id) else { continue };
-            let mut done = false;
-            for index in indexes {
-                let Some(entry @ Ok(_)) = reached.get_mut(*index) else { continue };
-                let Ok(before) = entry else { continue };
-                match &progress {
-                    Progress::Reached { stage, epoch, position } if rank(*stage) > rank(before.stage) => {
-                        let final_at = position.filter(|_| *stage == Stage::Final);
-                        *before = Reached { stage: *stage, epoch: epoch.or(before.epoch), final_at };
-                        done = rank(*stage) >= wanted;
-                    }
-                    Progress::Reached { .. } => {}
-                    Progress::GaveUp(refused) => {
-                        *entry = Err(self.gave_up(refused).at_stage(before.stage));
-                        done = true;
-                    }
-                }
-            }
-            if done {
-                open.remove(&id);
-            }
-        }
+    /// Turns the progress of payments that have not reached `wanted` into errors.
+    fn explain(&self, progress: Vec<Progress>, wanted: Stage) -> Vec<Result<Reached, RpcError>> {
+        let too_late = LazyCell::new(|| self.too_late());
+        let each = progress.into_iter().map(|progress| match progress {
+            Ok(reached) if rank(reached.stage) >= rank(wanted) => Ok(reached),
+            Ok(reached) => Err(too_late.clone().at_stage(reached.stage)),
+            Err(Failure::Refused(refused)) => Err(refusal(&refused)),
+            Err(Failure::GaveUp(stage, reject)) => Err(self.gave_up(&reject).at_stage(stage)),
+        });
+        each.collect()
     }
 
     fn gave_up(&self, refused: &Reject) -> RpcError {
@@ -269,44 +216,14 @@ impl Local {
     pub(crate) async fn wait_credited(&self, wish: &WaitCredited) -> Vec<Option<Decimal<u64>>> {
         let ids: Vec<PaymentId> = wish.ids.iter().map(|id| (*id).into()).collect();
         let deadline = after(Duration::from_millis(u64::from(wish.timeout_ms)));
-        let mut watch = self.handle.hub.watch(ids.clone());
-        let mut epochs: Vec<Option<Decimal<u64>>> = vec![None; ids.len()];
-        loop {
-            let open: BTreeSet<PaymentId> =
-                ids.iter().zip(&epochs).filter(|(_, epoch)| epoch.is_none()).map(|(id, _)| *id).collect();
-            let found = self.credited_epochs(open).await;
-            for (id, epoch) in ids.iter().zip(&mut epochs).filter(|(_, epoch)| epoch.is_none()) {
-                *epoch = found.get(id).map(|epoch| Decimal(epoch.0));
-            }
-            // Also polls, because catching up with a cut produces no events.
-            let again = after(Duration::from_millis(250));
-            if again > deadline || epochs.iter().all(Option::is_some) {
-                return epochs;
-            }
-            // A cut credits many payments: take all its events together.
-            if timeout_at(again, watch.recv()).await.is_ok() {
-                while watch.try_recv().is_some() {}
-            }
-        }
-    }
-}
-
-/// Converts the core's answer.
-fn explain(admitted: Admitted) -> Result<Reached, RpcError> {
-    match admitted {
-        Ok(stage) => Ok(Reached { stage: core_stage(stage), epoch: None, final_at: None }),
-        Err(refused) => Err(refusal(&refused)),
-    }
-}
-
-/// Ends the wait for the remaining payments.
-fn end(open: &HashMap<PaymentId, Vec<usize>>, reached: &mut [Result<Reached, RpcError>], error: &RpcError) {
-    for index in open.values().flatten() {
-        if let Some(entry @ Ok(_)) = reached.get_mut(*index)
-            && let Ok(before) = entry
-        {
-            *entry = Err(error.clone().at_stage(before.stage));
-        }
+        let (watch, ticket) = self.handle.hub.watches.open(ids.iter().copied(), Stage::Credited);
+        // The watch is open, so a credit is either found here or reported to it later.
+        let found = self.credited_epochs(ids.iter().copied().collect()).await;
+        let credited = |epoch: &Epoch| Reached { stage: Stage::Credited, epoch: Some(*epoch), final_at: None };
+        ticket.start(ids.iter().map(|id| Ok(found.get(id).map_or(Stage::Received.into(), credited))));
+        let epoch = |progress: Progress| progress.ok().filter(|reached| reached.stage == Stage::Credited)?.epoch;
+        let progress = watch.wait(deadline).await.into_iter().flatten();
+        progress.map(|progress| epoch(progress).map(|epoch| Decimal(epoch.0))).collect()
     }
 }
 

@@ -49,7 +49,7 @@ impl NodeBackend {
                 (self.here(shard), async move { backend.follow_epochs(shard, from, events).await }.boxed())
             }
             Topic::Stages => {
-                self.local.handle.hub.follow(request.stages.unwrap_or_default(), events);
+                self.local.handle.hub.subscribe(request.stages.unwrap_or_default(), events);
                 (true, std::future::pending().boxed())
             }
             Topic::Transaction => {
