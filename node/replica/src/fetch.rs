@@ -98,7 +98,7 @@ impl Fetch {
                 self.handle.with_status(|status| status.syncing = Some(text));
             }
         };
-        match search.run(own, is_stuck, &file, report).await? {
+        match search.run(own, is_stuck, &file, &report).await? {
             Some(whole) => {
                 let (done, taken) = oneshot::channel();
                 let writes = whole.writes(node.replica, own);

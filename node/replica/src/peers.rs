@@ -36,7 +36,8 @@ pub use record::{AddressRecord, SignedRecord};
 pub use records::Records;
 pub use view::NetworkView;
 
-use smt_gossip::{HandshakeError, NetworkTag, PeerId};
+use futures::future::BoxFuture;
+use smt_gossip::{EventReceiver, HandshakeError, NetworkTag, PeerId, SpawnError, SwarmConfig, SwarmHandle};
 use smt_types::{Digest, NetworkId};
 
 /// A connection event.
@@ -61,4 +62,9 @@ pub const SEATS_VERSION: u16 = 12;
 #[must_use]
 pub fn tag(network: NetworkId, genesis_hash: Digest) -> NetworkTag {
     NetworkTag { oldest: PROTOCOL_VERSION_MIN, newest: PROTOCOL_VERSION, network: network.0, genesis: genesis_hash.0 }
+}
+
+/// Starts a swarm. The future is boxed so that the swarm is compiled here, once and with optimisation, and not in each calling crate.
+pub fn spawn_swarm(config: SwarmConfig) -> BoxFuture<'static, Result<(SwarmHandle, EventReceiver), SpawnError>> {
+    Box::pin(smt_gossip::spawn(config))
 }

@@ -327,7 +327,7 @@ pub async fn start(
     // Forwarded submissions wait for a stage as long as a client may, so many are open at a time.
     config.limits.requests_per_peer_max = requests_per_peer_max(is_follower);
     config.limits.stream_timeout = FORWARDED_PATIENCE;
-    let (swarm, events) = smt_gossip::spawn(config).await.map_err(|source| StartError::Swarm { node, source })?;
+    let (swarm, events) = peers::spawn_swarm(config).await.map_err(|source| StartError::Swarm { node, source })?;
     let mut secret = [0; 32];
     getrandom::fill(&mut secret).map_err(StartError::Random)?;
     let checker = SignatureCache::new(CachedChecker::default(), secret);

@@ -2,11 +2,15 @@
 //!
 //! [`replica::start::open`](smt_replica::start::open) opens the store before any port is used. [`Member::start`]
 //! starts the rest, and [`Member::stop`] stops everything in an order that loses nothing.
+//!
+//! Both return boxed futures. An `async fn` or a generic function is compiled in the crate that calls it, together with the tasks that it
+//! spawns, and the commands are compiled without optimisation.
 
 use crate::http::server::{Listener, Server};
 use crate::methods::local::proven::keep_up;
 use crate::methods::local::watch;
 use crate::methods::{FaucetKey, Local, NodeBackend, forward, prune};
+use futures::future::BoxFuture;
 use smt_api::config::RpcConfig;
 use smt_consensus::Params;
 use smt_genesis::keys::ReplicaSecrets;
@@ -87,7 +91,16 @@ impl Member {
     ///
     /// # Errors
     /// [`MemberError`].
-    pub async fn start(
+    pub fn start(
+        opened: Opened,
+        view: Arc<NetworkView>,
+        front: Front,
+        retained: u64,
+    ) -> BoxFuture<'static, Result<Member, MemberError>> {
+        Box::pin(Member::launch(opened, view, front, retained))
+    }
+
+    async fn launch(
         opened: Opened,
         view: Arc<NetworkView>,
         front: Front,
@@ -137,7 +150,11 @@ impl Member {
     }
 
     /// Stops endpoint, replica and swarm, in this order, and closes the store. The replica's last commit is synced.
-    pub async fn stop(self) {
+    pub fn stop(self) -> BoxFuture<'static, ()> {
+        Box::pin(self.shut_down())
+    }
+
+    async fn shut_down(self) {
         let Member { handle, thread, tasks, server, local } = self;
         for task in tasks {
             task.abort();

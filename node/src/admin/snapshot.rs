@@ -152,7 +152,7 @@ impl ExportCommand {
         let tag = peers::tag(network.id, genesis_hash);
         let mut config = SwarmConfig::loopback(keypair, tag, Arc::new(authenticator), &[]);
         config.ask_only = true;
-        let (swarm, mut events) = smt_gossip::spawn(config).await?;
+        let (swarm, mut events) = peers::spawn_swarm(config).await?;
         let names = Arc::new(Names::new(from.iter().map(|entry| &entry.addr)));
         names.clone().look_up().await;
         for entry in &from {
@@ -177,7 +177,7 @@ impl ExportCommand {
                 eprintln!("{accounts} accounts, {percent} %");
             }
         };
-        let found = search.run(Epoch(0), true, part, report).await?;
+        let found = search.run(Epoch(0), true, part, &report).await?;
         swarm.shutdown().await;
         let Some(mut whole) = found else { bail!("the shard has no certified cut yet") };
         // The accounts are in the file already.

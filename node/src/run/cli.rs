@@ -437,7 +437,7 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
             )
         }),
     };
-    let seek = tokio::spawn(seek.run());
+    let seek = seek.spawn();
     let rpc = format!("http://{}", member.rpc());
     let peer = PeerAddr { peer, addr: first }.to_string();
     // For people. Programs read the line on standard output. Standard error may be closed.

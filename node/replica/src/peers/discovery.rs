@@ -30,7 +30,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::broadcast::{Receiver, error::RecvError};
-use tokio::task::JoinSet;
+use tokio::task::{JoinHandle, JoinSet};
 use tracing::{debug, info, warn};
 
 /// Time limit for an answer.
@@ -102,8 +102,12 @@ struct Progress {
 }
 
 impl Discovery {
-    /// Runs until the swarm ends. Returns the reason if all bootnodes belong to other networks.
-    pub async fn run(mut self) -> Option<String> {
+    /// Starts a task that runs until the swarm ends. It returns the reason if all bootnodes belong to other networks.
+    pub fn spawn(self) -> JoinHandle<Option<String>> {
+        tokio::spawn(self.run())
+    }
+
+    async fn run(mut self) -> Option<String> {
         let mut progress = Progress::default();
         let mut schedule = Schedule::new(Instant::now(), progress.random());
         let mut pulls: JoinSet<(NodeId, Vec<NodeId>)> = JoinSet::new();

@@ -8,6 +8,7 @@ use super::plan::{News, Plan};
 use super::state::ShardState;
 use super::wire::{Answer, Ask};
 use crate::peers::PeerBook;
+use futures::future::BoxFuture;
 use smt_consensus::Roster;
 use smt_gossip::SwarmHandle;
 use smt_ledger::ShardLedger;
@@ -74,12 +75,23 @@ impl Search {
     ///
     /// # Errors
     /// [`SearchError`].
-    pub async fn run(
+    pub fn run<'a>(
+        &'a self,
+        own: Epoch,
+        is_wanted: bool,
+        file: &'a Path,
+        report: &'a (dyn Fn(Step) + Sync),
+    ) -> BoxFuture<'a, Result<Option<ShardState>, SearchError>> {
+        // Boxed, so that it is not compiled in the crate of the commands, which is not optimised.
+        Box::pin(self.fetch(own, is_wanted, file, report))
+    }
+
+    async fn fetch(
         &self,
         own: Epoch,
         is_wanted: bool,
         file: &Path,
-        mut report: impl FnMut(Step),
+        report: &(dyn Fn(Step) + Sync),
     ) -> Result<Option<ShardState>, SearchError> {
         let (node, checker) = (self.node, CachedChecker::default());
         let Some(known) = self.roster.of(node.shard) else { return Ok(None) };

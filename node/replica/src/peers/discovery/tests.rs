@@ -132,7 +132,7 @@ impl Stage {
             doubled: Box::new(|| {}),
             contacts: contacts.subscribe(),
         };
-        let search = tokio::spawn(seek.run());
+        let search = seek.spawn();
         Stage { view, seeker, liar, script, asked, silent, contacts, search, dir }
     }
 
@@ -312,7 +312,7 @@ async fn only_when_no_bootnode_is_of_our_network_is_the_search_given_up() {
         doubled: Box::new(|| {}),
         contacts: contacts.subscribe(),
     };
-    let search = tokio::spawn(seek.run());
+    let search = seek.spawn();
     let ours = peers::tag(view.network.id, view.genesis_hash);
     let foreign = HandshakeError::OtherNetwork { theirs: peers::tag(view.network.id, Digest([7; 32])), ours };
     for (peer, refusal) in [
