@@ -1,10 +1,10 @@
-//! Gathers clients' calls, so that their signatures are checked together and they go out in one batch or entry.
+//! Groups clients' calls, so that their signatures are verified together and they go out in one batch or log entry.
 //!
-//! Most of what a batch costs does not depend on its size: signatures of replicas, syncs, messages. So calls wait for each other. They wait
-//! here and not again in the core: one wait gives larger batches than two do, at the same latency.
+//! Most of a batch's cost (signatures of replicas, syncs, messages) does not depend on its size, so calls wait for each other. They wait
+//! here and not again in the core, because one wait gives larger batches than two at the same latency.
 //!
-//! A group has a deadline, counted from its first call. It leaves with the last call that is expected before then, by the recent gaps between
-//! calls: waiting on would only make everybody late. A call that comes alone, later than a whole wait after the last one, leaves at once.
+//! A group's deadline counts from its first call. The group leaves with the last call that is expected before the deadline, judging by
+//! the recent gaps between calls, because waiting longer would only add latency. A call that follows a gap of a full wait leaves at once.
 
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};

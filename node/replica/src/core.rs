@@ -1,7 +1,7 @@
-//! The core's thread, which alone executes a replica's effects, in the one safe order.
+//! The core's thread, which executes all of a replica's effects in a safe order.
 //!
 //! Group commit: the thread steps through all queued inputs, writes their results as one atomic set, and syncs it if a
-//! step asked for that. Only then does it send messages. So one sync serves all of them. Rows of the index go to another thread
+//! step asked for that. Only then does it send messages, so one sync serves all of them. Rows of the index go to another thread
 //! afterwards ([`indexer`](crate::indexer)).
 
 use crate::batcher::Pace;
@@ -53,14 +53,14 @@ pub(crate) struct Core {
     pub(crate) indexer: Indexer,
     pub(crate) jobs: Receiver<Job>,
     pub(crate) swarm: SwarmHandle,
-    pub(crate) places: Arc<PeerBook>,
+    pub(crate) peer_book: Arc<PeerBook>,
     pub(crate) roster: Roster,
     pub(crate) contacts: broadcast::Sender<Contact>,
     /// What the replica was at its start. Swarm and endpoint are made for that.
     pub(crate) started_as: NodeId,
     /// The key that waits to replace the replica's own.
     pub(crate) next_key: Option<PublicKey>,
-    pub(crate) hub: Arc<Events>,
+    pub(crate) events: Arc<Events>,
     pub(crate) clock: Clock,
     pub(crate) status: Arc<Mutex<Status>>,
     pub(crate) gauges: Arc<Gauges>,
@@ -71,7 +71,7 @@ pub(crate) struct Core {
     pub(crate) waiting: Waiting,
     pub(crate) room: Room,
     pub(crate) operations_pace: Arc<Pace>,
-    pub(crate) space: DiskSpace,
+    pub(crate) disk_space: DiskSpace,
     /// Hand-overs that have come during a pause. The roster knows them, so nobody would be asked for them again.
     pub(crate) deferred: BTreeMap<(ShardAddress, Epoch), Job>,
     /// Dropped when the thread ends.
@@ -79,7 +79,7 @@ pub(crate) struct Core {
     pub(crate) questions: Vec<Question>,
     /// Pending requests for the state.
     pub(crate) sync_requests: Vec<(sync::Ask, oneshot::Sender<sync::Answer>)>,
-    pub(crate) show: StateServer,
+    pub(crate) state_server: StateServer,
     /// The replica's configuration, needed again when its state is replaced.
     pub(crate) config: Config,
     pub(crate) secrets: ReplicaSecrets,
@@ -106,14 +106,14 @@ impl Core {
     fn serve(&mut self) -> Result<(), StoreError> {
         loop {
             let mut effects = Effects::default();
-            self.look_at_space(&mut effects);
+            self.check_disk_space(&mut effects);
             let now = self.clock.now();
             let wait = self.deadline().map_or(NAP_MAX, |at| Duration::from_micros(at.saturating_sub(now)));
             let first = self.jobs.recv_timeout(wait.min(NAP_MAX));
             let mut taken = first.as_ref().map_or(1, Job::inputs);
             let mut going = match first {
                 Ok(job) => self.take(job, &mut effects),
-                Err(RecvTimeoutError::Timeout) if self.space.is_short() => true,
+                Err(RecvTimeoutError::Timeout) if self.disk_space.is_short() => true,
                 Err(RecvTimeoutError::Timeout) => self.take_input(Input::Tick, &mut effects),
                 Err(RecvTimeoutError::Disconnected) => false,
             };
@@ -127,13 +127,13 @@ impl Core {
                 self.take_input(Input::Tick, &mut effects);
             }
             self.finish(effects)?;
-            // Answer after the commit: an answer must not show a state that a crash could undo.
+            // Answer after the commit: an answer must not reveal a state that a crash could undo.
             for question in std::mem::take(&mut self.questions) {
                 question(&self.replica, &self.disk);
             }
             for (ask, reply) in std::mem::take(&mut self.sync_requests) {
                 // The requester may be gone.
-                drop(reply.send(self.show.answer(&mut self.replica, &self.disk, self.clock.now(), &ask)));
+                drop(reply.send(self.state_server.answer(&mut self.replica, &self.disk, self.clock.now(), &ask)));
             }
             if let Some(adoption) = self.adoption.take() {
                 self.adopt(*adoption)?;
@@ -148,16 +148,16 @@ impl Core {
 
     /// When the replica needs its next timer.
     fn deadline(&self) -> Option<u64> {
-        self.replica.deadline().filter(|_| !self.space.is_short())
+        self.replica.deadline().filter(|_| !self.disk_space.is_short())
     }
 
     /// Pauses while there is too little disk space.
-    fn look_at_space(&mut self, effects: &mut Effects) {
+    fn check_disk_space(&mut self, effects: &mut Effects) {
         let dir = self.disk.store().dir();
-        if !self.space.look(self.clock.now(), || free_bytes(dir)) {
+        if !self.disk_space.look(self.clock.now(), || free_bytes(dir)) {
             return;
         }
-        let (node, paused) = (self.replica.me(), self.space.reason());
+        let (node, paused) = (self.replica.me(), self.disk_space.reason());
         match &paused {
             Some(reason) => error!(%node, %reason, "the replica pauses"),
             None => {
@@ -205,7 +205,7 @@ impl Core {
     }
 
     fn take(&mut self, job: Job, effects: &mut Effects) -> bool {
-        let job = if self.space.is_short() { self.leave(job) } else { Some(job) };
+        let job = if self.disk_space.is_short() { self.leave(job) } else { Some(job) };
         let Some(job) = job else { return true };
         match job {
             Job::Messages(messages, _) => {
@@ -306,15 +306,15 @@ impl Core {
     fn take_input(&mut self, input: Input, effects: &mut Effects) -> bool {
         let mut step = Effects::default();
         let now = self.clock.now();
-        let heard = match &input {
+        let received = match &input {
             Input::Message(from, message) => Some((*from, message.kind())),
             _ => None,
         };
         self.replica.step(now, input, &self.disk, &mut step);
-        if let (Some((from, kind)), Some(reason)) = (heard, step.ignored) {
+        if let (Some((from, kind)), Some(reason)) = (received, step.ignored) {
             debug!(node = %self.replica.me(), %from, kind, %reason, "message ignored");
         }
-        self.show.look(&mut self.replica, now);
+        self.state_server.look(&mut self.replica, now);
         self.add_step(step, effects);
         true
     }
@@ -334,7 +334,7 @@ impl Core {
             return Err(failure);
         }
         self.disk.commit(if effects.sync { Durability::Synced } else { Durability::Buffered })?;
-        // Before any answer leaves: whoever has one finds what it says.
+        // Before any answer leaves: a client that has one must be able to read its effect.
         let objects = self.replica.ledger().live_objects();
         self.objects.send_if_modified(|known| {
             let is_new = known.as_ref().map(LiveObjects::ran) != objects.map(LiveObjects::ran);
@@ -354,8 +354,8 @@ impl Core {
             }
         }
         self.indexer.write(effects.writes.as_slice().into())?;
-        self.hub.flush();
-        self.places.announce(match self.replica.announced() {
+        self.events.flush();
+        self.peer_book.announce(match self.replica.announced() {
             Some(Reconfiguration::Seat(change)) => Some(change.new.ed25519),
             _ => None,
         });
@@ -410,7 +410,7 @@ impl Core {
             }
         }
         for (to, bodies) in outgoing {
-            let Some(peer) = self.places.peer(to) else { continue };
+            let Some(peer) = self.peer_book.peer(to) else { continue };
             if let Err(refused) = self.swarm.send_all(peer, bodies) {
                 debug!(node = %me, %to, %refused, "message not sent");
             }
@@ -454,10 +454,10 @@ impl Core {
             Event::Credited { .. } => self.gauges.reached(Stage::Credited, 1),
             _ => {}
         }
-        self.hub.publish(event);
+        self.events.publish(event);
     }
 
-    /// A hand-over is stored: whoever has proven the old key of its seat is that replica no more.
+    /// A hand-over is stored: a peer that has proven the old key of a seat no longer counts as that replica.
     fn handed_over(&self, hand_over: &HandOver) {
         let (me, shard, epoch) = (self.config.node, hand_over.header.shard, hand_over.header.epoch);
         if let Err(refused) = self.roster.take(hand_over, &RealChecker) {
@@ -469,8 +469,8 @@ impl Core {
             |seat: &smt_types::ReplicaIndex| old.keys(*seat) != hand_over.members.get(usize::from(seat.0));
         for seat in old.indices().filter(is_replaced).map(|replica| NodeId { shard, replica }) {
             info!(%seat, epoch = epoch.0, "a seat has new keys");
-            if let Some(peer) = self.places.peer(seat) {
-                self.places.unbind(&peer);
+            if let Some(peer) = self.peer_book.peer(seat) {
+                self.peer_book.unbind(&peer);
                 self.swarm.hang_up(peer);
             }
             // There may be no subscribers.

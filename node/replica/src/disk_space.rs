@@ -1,6 +1,7 @@
-//! Watches disk space. A failed write ends a replica, since nobody knows what has reached the disk. So the replica
-//! pauses before: it answers queries but accepts nothing that needs writes, and continues when there is enough space.
-//! Its peers see it as offline for a while.
+//! Pauses the replica when disk space runs low.
+//!
+//! A failed write stops a replica, because it cannot know what has reached the disk. A paused replica answers queries but accepts nothing
+//! that needs a write, and it resumes when there is enough space. To its peers it looks offline.
 
 use std::path::Path;
 
@@ -72,18 +73,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn rests_below_the_reserve_and_goes_on_a_margin_above() {
-        let mut space = DiskSpace::new(100);
+    fn pauses_below_the_reserve_and_goes_on_a_margin_above() {
+        let mut disk_space = DiskSpace::new(100);
         let steps =
             [(100, false, false), (99, true, true), (120, false, true), (164, true, false), (100, false, false)];
         for (step, (free_mib, is_news, is_short)) in (1u64..).zip(steps) {
             let now = step.saturating_mul(LOOK_US);
-            assert_eq!(space.look(now, || Some(free_mib << 20)), is_news, "{free_mib} MiB");
-            assert_eq!((space.is_short(), space.reason().is_some()), (is_short, is_short), "{free_mib} MiB");
+            assert_eq!(disk_space.look(now, || Some(free_mib << 20)), is_news, "{free_mib} MiB");
+            assert_eq!((disk_space.is_short(), disk_space.reason().is_some()), (is_short, is_short), "{free_mib} MiB");
             // The next check is not due yet.
-            assert!(!space.look(now, || Some(0)));
+            assert!(!disk_space.look(now, || Some(0)));
         }
-        assert!(!space.look(u64::MAX, || None) && !space.is_short());
+        assert!(!disk_space.look(u64::MAX, || None) && !disk_space.is_short());
     }
 
     #[test]

@@ -1,6 +1,6 @@
-//! Distributes a replica's events to waiting clients: steps of single payments, stages of all payments, and epochs.
+//! Passes the core's events on: stages of payments to [`watches`](crate::watches) and subscribers, and headers to subscribers.
 //!
-//! The core's thread calls it. A payment without a waiting client costs two atomic loads. An event for many payments is
+//! It runs on the core's thread. While no client waits or subscribes, an event costs two atomic loads. An event for many payments is
 //! encoded once for all subscribers.
 
 use crate::watches::{Reached, Watches};

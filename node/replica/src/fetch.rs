@@ -24,7 +24,7 @@ const LOOK_MAX: Duration = Duration::from_secs(600);
 /// The replica and what fetching needs.
 pub(crate) struct Fetch {
     pub(crate) handle: Arc<ReplicaHandle>,
-    pub(crate) places: Arc<PeerBook>,
+    pub(crate) peer_book: Arc<PeerBook>,
     pub(crate) dir: PathBuf,
 }
 
@@ -32,8 +32,8 @@ impl Fetch {
     /// Runs until the replica ends.
     pub(crate) async fn run(self) {
         let node = self.handle.node();
-        let (swarm, places) = (self.handle.swarm().clone(), self.places.clone());
-        let search = Search { node, swarm, places, roster: self.handle.gate.roster().clone() };
+        let (swarm, peer_book) = (self.handle.swarm().clone(), self.peer_book.clone());
+        let search = Search { node, swarm, peer_book, roster: self.handle.gate.roster().clone() };
         let mut pause = LOOK;
         // Its newest cut, if it was behind at the last check.
         let mut stood = None;
@@ -46,7 +46,7 @@ impl Fetch {
             let done = tokio::select! {
                 biased;
                 // The replica cannot use a state now, and the partly fetched one may be what fills the disk.
-                () = self.rests() => {
+                () = self.until_paused() => {
                     pause = if std::fs::remove_file(self.dir.join(FILE)).is_ok() { longer } else { pause };
                     self.push(Job::Expect(false)).await
                 }
@@ -75,7 +75,7 @@ impl Fetch {
     }
 
     /// Ends when the replica pauses for lack of disk space.
-    async fn rests(&self) {
+    async fn until_paused(&self) {
         while self.handle.status().paused.is_none() {
             tokio::time::sleep(Duration::from_millis(200)).await;
         }
@@ -89,7 +89,7 @@ impl Fetch {
             Step::Needed => {
                 info!(%node, epoch = own.0, "too far behind to catch up cut by cut: fetching the state");
                 self.handle.with_status(|status| status.syncing = Some("fetching the shard's state".to_owned()));
-                // Blocks, so that it arrives before the state. If the core has ended, the next job will show it.
+                // Blocks, so that it arrives before the state. If the core has ended, the next job fails.
                 drop(block_in_place(|| self.handle.jobs.send(Job::Expect(true))));
             }
             Step::Progress(accounts, percent) => {
@@ -99,13 +99,13 @@ impl Fetch {
             }
         };
         match search.run(own, is_stuck, &file, &report).await? {
-            Some(whole) => {
+            Some(state) => {
                 let (done, taken) = oneshot::channel();
-                let writes = whole.writes(node.replica, own);
-                self.push(Job::Adopt(Box::new(Adoption { ledger: whole.ledger, writes, done }))).await?;
+                let writes = state.writes(node.replica, own);
+                self.push(Job::Adopt(Box::new(Adoption { ledger: state.ledger, writes, done }))).await?;
                 let is_taken = taken.await.map_err(|_| SearchError::Stopped)?;
                 // They are stored now. The roster refuses those that it has already.
-                for hand_over in whole.hand_overs.iter().filter(|_| is_taken) {
+                for hand_over in state.hand_overs.iter().filter(|_| is_taken) {
                     drop(block_in_place(|| search.roster.take(hand_over, &RealChecker)));
                 }
                 info!(%node, is_taken, "fetched the state");

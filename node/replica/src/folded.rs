@@ -1,4 +1,4 @@
-//! The triangles that this replica has folded in the last rounds, and those that others have shown it.
+//! The summaries of triangles in recent rounds, both those folded here and those fetched from other replicas.
 
 use smt_consensus::Verified;
 use smt_consensus::hierarchy::{Message, Summary};
@@ -12,7 +12,7 @@ use std::sync::{Mutex, PoisonError};
 const ROUNDS_MAX: u64 = 64;
 
 /// A verified message of the hierarchy, and its sender.
-pub(crate) type Heard = (NodeId, Verified<Message>);
+pub(crate) type Received = (NodeId, Verified<Message>);
 
 /// A triangle and its three parts.
 pub type Fold = (Summary, Vec<Summary>);
@@ -23,13 +23,13 @@ pub struct Folded {
     round_us: u64,
     /// By round and triangle.
     folds: Mutex<BTreeMap<(u64, ShardAddress), Fold>>,
-    /// Snapshots heard by gossip, by the level of the triangle.
-    heard: [AtomicU64; ShardAddress::MAX_LEVEL as usize + 1],
+    /// Snapshots received by gossip, by the level of the triangle.
+    received: [AtomicU64; ShardAddress::MAX_LEVEL as usize + 1],
 }
 
 impl Folded {
     pub(super) fn new(round_us: u64) -> Folded {
-        Folded { round_us, folds: Mutex::default(), heard: Default::default() }
+        Folded { round_us, folds: Mutex::default(), received: Default::default() }
     }
 
     /// A triangle in a round.
@@ -42,8 +42,8 @@ impl Folded {
     #[must_use]
     pub fn cut(&self) -> Option<Summary> {
         let folds = self.folds.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut cuts = folds.values().rev().filter(|(whole, _)| whole.triangle.level() == 0);
-        cuts.next().map(|(whole, _)| whole.clone())
+        let mut cuts = folds.values().rev().filter(|(summary, _)| summary.triangle.level() == 0);
+        cuts.next().map(|(summary, _)| summary.clone())
     }
 
     /// Time limit for headers in the cut of `round`, microseconds since 1970.
@@ -58,23 +58,23 @@ impl Folded {
     }
 
     /// Keeps the summary of a triangle with those of its parts.
-    pub fn keep(&self, whole: Summary, parts: Vec<Summary>) {
+    pub fn keep(&self, summary: Summary, parts: Vec<Summary>) {
         let mut folds = self.folds.lock().unwrap_or_else(PoisonError::into_inner);
-        folds.insert((whole.round, whole.triangle), (whole, parts));
+        folds.insert((summary.round, summary.triangle), (summary, parts));
         let newest = folds.last_key_value().map_or(0, |((round, _), _)| *round);
         let oldest = newest.saturating_sub(ROUNDS_MAX).saturating_add(1);
         *folds = folds.split_off(&(oldest, ShardAddress::ROOT));
     }
 
     pub(super) fn count(&self, level: u8) {
-        if let Some(count) = self.heard.get(usize::from(level)) {
+        if let Some(count) = self.received.get(usize::from(level)) {
             count.fetch_add(1, Ordering::Relaxed);
         }
     }
 
-    /// Snapshots heard by gossip, by the level of their triangles; that of shards is the highest.
-    pub fn heard(&self) -> impl Iterator<Item = (usize, u64)> + '_ {
-        self.heard.iter().map(|count| count.load(Ordering::Relaxed)).enumerate().filter(|(_, count)| *count > 0)
+    /// Snapshots received by gossip, by the level of their triangles; that of shards is the highest.
+    pub fn received(&self) -> impl Iterator<Item = (usize, u64)> + '_ {
+        self.received.iter().map(|count| count.load(Ordering::Relaxed)).enumerate().filter(|(_, count)| *count > 0)
     }
 }
 

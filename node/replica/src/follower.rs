@@ -1,8 +1,8 @@
-//! A follower's communication.
+//! Polls replicas on behalf of a follower, which receives no broadcasts.
 //!
-//! A follower's core is that of a replica, but only its queries are sent, each as a request to one replica. The answers
-//! are messages, which are verified and handled as usual. Replicas are told of new cuts; a follower asks for them twice
-//! per epoch. It turns to the next replica when one falls short of the shard's pace, because that one may be cut off or lying.
+//! A follower runs a replica's core but sends only its queries, each as a request to one replica. The answers are messages, which are
+//! verified and handled as usual. The follower polls for new cuts twice per epoch. If its replica falls short of the shard's pace, it
+//! switches to the next one, because that replica may be cut off or lying.
 
 use crate::handle::ReplicaHandle;
 use crate::ingress;
@@ -33,7 +33,7 @@ const SHORTFALL_MAX: u64 = 2;
 /// Sends a follower's queries.
 pub(crate) struct Follower {
     pub(crate) handle: Arc<ReplicaHandle>,
-    pub(crate) places: Arc<PeerBook>,
+    pub(crate) peer_book: Arc<PeerBook>,
     /// The core's queries.
     pub(crate) asks: mpsc::Receiver<(NodeId, message::Ask)>,
     /// Time between two requests for news.
@@ -85,15 +85,15 @@ impl Follower {
             }
             let Some(node) = self.connected_replica(to) else { continue };
             asked.insert(bytes.clone());
-            let (handle, places) = (self.handle.clone(), self.places.clone());
-            answers.spawn(async move { (bytes, request(&handle, &places, node, &ask).await) });
+            let (handle, peer_book) = (self.handle.clone(), self.peer_book.clone());
+            answers.spawn(async move { (bytes, request(&handle, &peer_book, node, &ask).await) });
         }
     }
 
     /// The requested replica, or another connected one of its shard.
     fn connected_replica(&self, to: NodeId) -> Option<NodeId> {
         let connected = self.handle.swarm().connected();
-        let mut here: Vec<NodeId> = connected.iter().filter_map(|peer| self.places.node(peer)).collect();
+        let mut here: Vec<NodeId> = connected.iter().filter_map(|peer| self.peer_book.node(peer)).collect();
         here.retain(|node| node.shard == to.shard);
         here.sort_unstable();
         let index = usize::from(to.replica.0).checked_rem(here.len())?;
@@ -102,8 +102,8 @@ impl Follower {
 }
 
 /// Sends a request and handles the answer. Returns `false` if the core has ended.
-async fn request(handle: &ReplicaHandle, places: &PeerBook, node: NodeId, ask: &Ask) -> bool {
-    let Some(peer) = places.peer(node) else { return true };
+async fn request(handle: &ReplicaHandle, peer_book: &PeerBook, node: NodeId, ask: &Ask) -> bool {
+    let Some(peer) = peer_book.peer(node) else { return true };
     let answer = match handle.swarm().request(peer, ask.encode(), PATIENCE).await {
         Ok(answer) => Answer::decode(&answer).map_err(|error| error.to_string()),
         Err(error) => Err(error.to_string()),
@@ -113,7 +113,7 @@ async fn request(handle: &ReplicaHandle, places: &PeerBook, node: NodeId, ask: &
             for message in messages {
                 match ingress::take(handle, node, message).await {
                     Taken::Handed | Taken::Dropped => {}
-                    Taken::Refused => ingress::blame(handle, places, node, peer),
+                    Taken::Refused => ingress::blame(handle, peer_book, node, peer),
                     Taken::Stopped => return false,
                 }
             }

@@ -1,6 +1,6 @@
-//! Decides on gossiped snapshots: which are passed on, and which are taken in.
+//! Validates gossiped snapshots: decides which are relayed and which this replica uses.
 //!
-//! A decision depends on the message and the clock alone, not on what this replica believes: or its doubts would make
+//! A decision depends only on the message and the clock. If it depended on this replica's state, a replica that is behind would leave
 //! holes in the gossip.
 
 use crate::handle::ReplicaHandle;
@@ -37,7 +37,7 @@ impl Gossip {
         handle: &ReplicaHandle,
         clock: &Clock,
         from: Option<NodeId>,
-        heard_on: &str,
+        received_on: &str,
         body: &[u8],
     ) -> Verdict {
         let Ok(message) = hierarchy::Message::from_bytes(body, BYTES_MAX) else { return Verdict::Reject };
@@ -64,7 +64,7 @@ impl Gossip {
             _ => return Verdict::Reject,
         };
         let sender = from.unwrap_or(sender);
-        let is_here = |above: ShardAddress| is_in(&handle.node.shard, &above) && topic(&above) == heard_on;
+        let is_here = |above: ShardAddress| is_in(&handle.node.shard, &above) && topic(&above) == received_on;
         if !triangle.parent().is_some_and(is_here) {
             return Verdict::Ignore;
         }
@@ -106,7 +106,7 @@ impl Gossip {
             _ => {}
         }
         // If too many wait, it is asked for.
-        drop(handle.heard.try_send((sender, checked)));
+        drop(handle.hierarchy_inbox.try_send((sender, checked)));
         Verdict::Accept
     }
 }

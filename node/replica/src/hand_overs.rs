@@ -1,6 +1,7 @@
-//! Keeps the roster current: asks each replica that connects, and each that names an unknown committee, for hand-overs.
+//! Keeps the roster current by requesting hand-overs from each replica that connects or names an unknown committee.
 //!
-//! The question is a request, not a message: a node whose key has been replaced is a guest at its peers, and has to learn that too.
+//! It uses requests instead of messages, because a node whose key has been replaced is only a guest at its peers and must learn of the
+//! hand-over too.
 
 use crate::handle::ReplicaHandle;
 use crate::ingress;
@@ -33,7 +34,7 @@ const TRIES: usize = 4;
 /// What the task needs.
 pub(super) struct HandOvers {
     pub(super) handle: Arc<ReplicaHandle>,
-    pub(super) places: Arc<PeerBook>,
+    pub(super) peer_book: Arc<PeerBook>,
     pub(super) contacts: broadcast::Receiver<Contact>,
     /// Replicas that have named a committee which is not known here.
     pub(super) ahead: mpsc::Receiver<NodeId>,
@@ -52,14 +53,14 @@ impl HandOvers {
                     Err(RecvError::Lagged(_)) => self.handle.swarm().connected(),
                     Err(RecvError::Closed) => return,
                 },
-                Some(node) = self.ahead.recv() => self.places.peer(node).into_iter().collect(),
+                Some(node) = self.ahead.recv() => self.peer_book.peer(node).into_iter().collect(),
                 Some(Ok(peer)) = answers.join_next() => {
                     asked.remove(&peer);
                     continue;
                 }
             };
             for peer in peers {
-                let is_replica = self.places.node(&peer).is_some();
+                let is_replica = self.peer_book.node(&peer).is_some();
                 if self.handle.swarm().version(&peer) >= Some(SEATS_VERSION) && asked.insert(peer) {
                     answers.spawn(pull(self.handle.clone(), peer, is_replica));
                 } else if !is_replica {
@@ -80,7 +81,7 @@ async fn pull(handle: Arc<ReplicaHandle>, peer: PeerId, is_replica: bool) -> Pee
             tokio::time::sleep(PAUSE).await;
             if tries.next().is_none() { break } else { continue }
         };
-        // A hand-over proves itself, whoever sends it.
+        // A hand-over carries its own proof, so its sender does not matter.
         let from = NodeId::follower(handle.node().shard);
         for hand_over in hand_overs {
             if ingress::take(&handle, from, Message::HandOver(Box::new(hand_over))).await != Taken::Handed {

@@ -1,7 +1,7 @@
 //! The interface of a running replica for the rest of the process.
 
 use crate::events::Events;
-use crate::folded::{Folded, Heard};
+use crate::folded::{Folded, Received};
 use crate::gauges::{Gauges, Pulse};
 use crate::job::{Job, Question, Taken, Unavailable};
 use crate::operations::{Operations, Outcome};
@@ -63,16 +63,16 @@ pub struct ReplicaHandle {
     pub(crate) swarm: SwarmHandle,
     pub(crate) store: Arc<Store>,
     pub(crate) gate: Gate,
-    pub(crate) verifier: Payments,
+    pub(crate) payments: Payments,
     pub(crate) operations: Operations,
     /// Distributes events to waiting clients.
-    pub hub: Arc<Events>,
+    pub events: Arc<Events>,
     pub(crate) status: Arc<Mutex<Status>>,
     pub(crate) gauges: Arc<Gauges>,
     /// The newest state of the shared objects, if the shard has any.
     pub objects: watch::Receiver<Option<LiveObjects>>,
     pub(crate) contacts: broadcast::Sender<Contact>,
-    pub(crate) heard: mpsc::Sender<Heard>,
+    pub(crate) hierarchy_inbox: mpsc::Sender<Received>,
     /// Takes replicas that name a committee which is not known here.
     pub(crate) ahead: mpsc::Sender<NodeId>,
     /// Its sender is dropped when the core's thread ends.
@@ -139,15 +139,15 @@ impl ReplicaHandle {
         wanted: Stage,
         deadline: Instant,
     ) -> Result<Vec<Progress>, Unavailable> {
-        let (watch, ticket) = self.hub.watches.open(payments.iter().map(Submission::id), wanted);
-        self.verifier.submit(payments, ticket);
+        let (watch, ticket) = self.events.watches.open(payments.iter().map(Submission::id), wanted);
+        self.payments.submit(payments, ticket);
         watch.wait(deadline).await.ok_or(Unavailable::Stopped)
     }
 
     /// The queue of client payments.
     #[must_use]
-    pub fn verifier(&self) -> &Payments {
-        &self.verifier
+    pub fn payments(&self) -> &Payments {
+        &self.payments
     }
 
     /// Submits an operation on a shared object and waits until it has run. `None` if the replica stops or pauses.

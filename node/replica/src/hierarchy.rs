@@ -3,7 +3,7 @@
 //! [`smt_consensus::hierarchy`] has the rules; this module adds gossip, messages and time. Payments and credits do not
 //! depend on it.
 
-use crate::folded::Heard;
+use crate::folded::Received;
 use crate::handle::ReplicaHandle;
 use crate::job::Taken;
 use crate::peers::PeerBook;
@@ -30,7 +30,7 @@ pub(super) const BYTES_MAX: usize = 63 << 10;
 /// Maximum number of waiting messages. Lost ones are requested again.
 pub(super) const WAITING_MAX: usize = 1024;
 
-/// The gossip topic of a triangle. Its three parts show their snapshots there.
+/// The gossip topic of a triangle. Its three parts publish their snapshots there.
 #[must_use]
 pub fn topic(triangle: &ShardAddress) -> String {
     format!("triangle/{triangle}")
@@ -46,7 +46,7 @@ pub(super) fn take(handle: &ReplicaHandle, from: NodeId, bytes: &[u8]) -> Taken 
     let message = Message::from_bytes(bytes, BYTES_MAX).ok();
     match message.map(|message| handle.gate.hierarchy(message)) {
         Some(Ok(message)) => {
-            drop(handle.heard.try_send((from, message)));
+            drop(handle.hierarchy_inbox.try_send((from, message)));
             Taken::Handed
         }
         refused => {
@@ -63,20 +63,20 @@ pub(super) fn overhear(handle: &ReplicaHandle, from: NodeId, certified: &Certifi
         && shard.parent() == handle.node.shard.parent()
         && let Ok(message) = handle.gate.hierarchy(Message::Header(Box::new(certified.clone())))
     {
-        drop(handle.heard.try_send((from, message)));
+        drop(handle.hierarchy_inbox.try_send((from, message)));
     }
 }
 
 /// Runs this replica's part of the hierarchy.
 pub(super) struct Folding {
     pub(super) handle: Arc<ReplicaHandle>,
-    pub(super) places: Arc<PeerBook>,
+    pub(super) peer_book: Arc<PeerBook>,
     pub(super) hierarchy: Hierarchy,
     pub(super) clock: Clock,
-    pub(super) heard: mpsc::Receiver<Heard>,
+    pub(super) inbox: mpsc::Receiver<Received>,
 }
 
-/// The newest header of each shard of the own triad in the store: one of them may never show another.
+/// The newest header of each shard of the own triad in the store: one of them may never publish another.
 fn stored(handle: &ReplicaHandle) -> Vec<CertifiedHeader> {
     let (here, reader) = (handle.node.shard, Committed(&handle.store));
     let triad = here.siblings().into_iter().flatten();
@@ -88,7 +88,7 @@ fn stored(handle: &ReplicaHandle) -> Vec<CertifiedHeader> {
 impl Folding {
     /// Runs until the task is aborted.
     pub(super) async fn run(mut self) {
-        let mut headers = self.handle.hub.headers();
+        let mut headers = self.handle.events.headers();
         let mut effects = Vec::new();
         for header in stored(&self.handle) {
             if let Some(input) = self.certified(&header) {
@@ -98,7 +98,7 @@ impl Folding {
         loop {
             let wait = Duration::from_micros(self.hierarchy.deadline().saturating_sub(self.clock.now()));
             let input = tokio::select! {
-                Some((from, message)) = self.heard.recv() => Some(Input::Message(from, message)),
+                Some((from, message)) = self.inbox.recv() => Some(Input::Message(from, message)),
                 header = headers.recv() => match header {
                     Ok(header) => self.certified(&header),
                     // Others of the triad have it.
@@ -125,7 +125,7 @@ impl Folding {
         let node = self.handle.node;
         match effect {
             Effect::Send(to, message) => {
-                let Some(peer) = self.places.peer(to) else { return };
+                let Some(peer) = self.peer_book.peer(to) else { return };
                 let mut bytes = vec![MARK];
                 bytes.extend(message.to_bytes());
                 if let Err(error) = self.handle.swarm.send(peer, Bytes::from(bytes)) {
@@ -138,9 +138,9 @@ impl Folding {
                 }
             }
             Effect::Folded(folded) => {
-                let (whole, parts) = *folded;
-                debug!(%node, triangle = %whole.triangle, round = whole.round, open = whole.open, "folded");
-                self.handle.folded.keep(whole, parts);
+                let (summary, parts) = *folded;
+                debug!(%node, triangle = %summary.triangle, round = summary.round, open = summary.open, "folded");
+                self.handle.folded.keep(summary, parts);
             }
             Effect::Checked(round, sum) => {
                 let false_sum = sum.err().map(|total| {

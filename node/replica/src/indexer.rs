@@ -1,7 +1,7 @@
 //! The thread that writes the index of payments ([`smt_consensus::index`]).
 //!
-//! The index has three rows for each payment, most of all that a replica writes. Nothing waits for them and a start writes missing ones
-//! again, so the core's thread only hands them over.
+//! With three rows for each payment, the index is most of what a replica writes. The core's thread only queues the rows, because nothing
+//! waits for them and the next start rewrites any that are missing.
 
 use smt_store::{Durability, Store, StoreError, WriteSet};
 use smt_types::message::NodeId;

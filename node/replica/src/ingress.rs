@@ -1,7 +1,7 @@
 //! Turns swarm events into verified inputs. Signatures are verified here, not on the core's thread.
 //!
 //! Messages that have arrived together are verified together. So the busier a replica is, the fuller its batches of signatures are, whatever
-//! the size of its peers' batches. Large ones are shared by all cores ([`remember`](crate::signature_cache)).
+//! the size of its peers' batches. Large ones are split over all cores ([`signature_cache`](crate::signature_cache)).
 
 use crate::gossip::Gossip;
 use crate::handle::ReplicaHandle;
@@ -46,7 +46,7 @@ pub type Answerer = Arc<dyn Fn(Forwarded) + Send + Sync>;
 pub(crate) async fn run(
     handle: Arc<ReplicaHandle>,
     mut events: EventReceiver,
-    places: Arc<PeerBook>,
+    peer_book: Arc<PeerBook>,
     clock: Clock,
     answer: Answerer,
 ) {
@@ -58,34 +58,34 @@ pub(crate) async fn run(
             None => return,
             Some(SwarmEvent::Message { from, body }) => {
                 let mut bytes = body.len();
-                let mut group = Vec::from_iter(open(&handle, &places, from, &body));
+                let mut group = Vec::from_iter(open(&handle, &peer_book, from, &body));
                 for _ in 1..GROUP_MAX {
                     next = events.try_recv();
                     let fits =
                         |event: &mut SwarmEvent| bytes < GROUP_BYTES && matches!(event, SwarmEvent::Message { .. });
                     let Some(SwarmEvent::Message { from, body }) = next.take_if(fits) else { break };
                     bytes = bytes.saturating_add(body.len());
-                    group.extend(open(&handle, &places, from, &body));
+                    group.extend(open(&handle, &peer_book, from, &body));
                 }
                 let (peers, messages): (Vec<_>, Vec<_>) = group.into_iter().unzip();
                 let senders: Vec<NodeId> = messages.iter().map(|(sender, _)| *sender).collect();
                 let Some(taken) = take_all(&handle, messages).await else { return };
                 for ((peer, sender), taken) in peers.into_iter().zip(senders).zip(taken) {
                     if taken == Taken::Refused {
-                        blame(&handle, &places, sender, peer);
+                        blame(&handle, &peer_book, sender, peer);
                     }
                 }
             }
             Some(SwarmEvent::Gossip { from, topic, id, body }) => {
-                let sender = places.speaker(&from);
+                let sender = peer_book.speaker(&from);
                 let verdict = gossip.take(&handle, &clock, sender, &topic, &body).await;
                 handle.swarm.report(id, verdict);
                 if let (Verdict::Reject, Some(sender)) = (verdict, sender) {
-                    blame(&handle, &places, sender, from);
+                    blame(&handle, &peer_book, sender, from);
                 }
             }
             // Only replicas may forward requests.
-            Some(SwarmEvent::Request { from, body, reply }) if places.speaker(&from).is_some() => {
+            Some(SwarmEvent::Request { from, body, reply }) if peer_book.speaker(&from).is_some() => {
                 answer(Forwarded { body, reply, is_guest: false })
             }
             Some(SwarmEvent::OtherRequest { body, reply, .. }) => answer(Forwarded { body, reply, is_guest: true }),
@@ -95,7 +95,7 @@ pub(crate) async fn run(
                 drop(handle.contacts.send(Contact::Refused(peer, refusal)));
             }
             Some(SwarmEvent::Connected(peer)) => {
-                if let Some(node) = places.node(&peer)
+                if let Some(node) = peer_book.node(&peer)
                     && handle.push(Job::Met(node)).await == Err(Unavailable::Stopped)
                 {
                     return;
@@ -109,8 +109,13 @@ pub(crate) async fn run(
 }
 
 /// Decodes a message for the core. One for the hierarchy goes there at once.
-fn open(handle: &ReplicaHandle, places: &PeerBook, peer: PeerId, body: &[u8]) -> Option<(PeerId, (NodeId, Message))> {
-    let Some(sender) = places.speaker(&peer) else {
+fn open(
+    handle: &ReplicaHandle,
+    peer_book: &PeerBook,
+    peer: PeerId,
+    body: &[u8],
+) -> Option<(PeerId, (NodeId, Message))> {
+    let Some(sender) = peer_book.speaker(&peer) else {
         debug!(from = %peer, "message of an unknown or disconnected peer");
         return None;
     };
@@ -125,14 +130,14 @@ fn open(handle: &ReplicaHandle, places: &PeerBook, peer: PeerId, body: &[u8]) ->
         },
     };
     if is_refused {
-        blame(handle, places, sender, peer);
+        blame(handle, peer_book, sender, peer);
     }
     None
 }
 
 /// Counts a message that no honest replica sends. After too many, disconnects the sender and refuses it for a while.
-pub(crate) fn blame(handle: &ReplicaHandle, places: &PeerBook, sender: NodeId, peer: PeerId) {
-    if places.blame(sender) {
+pub(crate) fn blame(handle: &ReplicaHandle, peer_book: &PeerBook, sender: NodeId, peer: PeerId) {
+    if peer_book.blame(sender) {
         warn!(node = %sender, %peer, "sent invalid messages: disconnected and refused for a minute");
         handle.swarm.hang_up(peer);
     }

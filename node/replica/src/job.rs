@@ -1,4 +1,4 @@
-//! What the core's thread takes.
+//! The inputs of the core's thread.
 
 use crate::operations::{Call, Outcome};
 use crate::payments::Checked;

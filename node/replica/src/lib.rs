@@ -1,32 +1,28 @@
-//! A running replica: the core on its own thread, and what executes its effects.
+//! A running replica: the protocol's core on its own thread, and the tasks that feed it and carry out its effects.
 //!
-//! | module | does |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`core`] | the thread: steps, one durable write set per burst, then the messages |
-//! | [`ingress`] | from swarm events to verified inputs |
-//! | [`gossip`] | which gossiped snapshots are passed on and taken in |
-//! | [`hierarchy`] | its part in folding all shards' snapshots into one cut |
-//! | [`folded`] | the triangles and cuts that have been folded |
-//! | [`job`] | what the core's thread takes |
-//! | `fetch` | takes a later cut's state from others when the replica is too far behind |
-//! | `follower` | how a follower, to whom nobody speaks unasked, hears of what goes on |
-//! | `hand_overs` | learns which committees have followed those of genesis |
-//! | [`history`] | the account history, written with the cut it belongs to |
-//! | `indexer` | the thread that writes the index of payments |
-//! | [`events`] | who waits for which payment, who follows stages and epochs |
-//! | [`gauges`] | what the thread shows of itself, for health checks and `/metrics` |
-//! | `batcher` | lets clients' calls wait for each other |
-//! | [`payments`] | clients' payments: a bounded queue, checked in batches |
-//! | [`operations`] | clients' operations on shared objects, checked in batches |
-//! | [`handle`] | how the rest of the process talks to it |
-//! | [`disk_space`] | whether the disk has room: a replica rests before a write fails |
-//! | [`peers`] | which peer is which replica; discovery |
-//! | [`sync`] | serves, fetches and verifies the whole state of a shard |
-//! | [`seat`] | the node operator's approvals, and nodes that wait for a seat |
-//! | [`start`](mod@start) | opening a store into a replica |
+//! | [`start`](mod@start) | opens a store and starts a replica from it |
+//! | [`handle`] | the replica's interface for the rest of the process |
+//! | [`core`], [`job`] | the core's thread and its inputs: it steps, commits one write set, and then sends messages |
+//! | [`ingress`], `signature_cache` | verify the messages of peers |
+//! | [`payments`], [`operations`] | queue and verify clients' payments and operations |
+//! | `batcher` | groups clients' calls into batches |
+//! | [`watches`] | returns the outcomes of payments to waiting calls |
+//! | [`events`] | passes the core's events to watches and subscribers |
+//! | `indexer`, [`history`] | write the index of payments, and read account histories from it |
+//! | `gossip` | validates gossiped snapshots |
+//! | [`hierarchy`], [`folded`] | combine the snapshots of all shards into global cuts, and keep the results |
+//! | [`peers`] | discovers and authenticates other replicas |
+//! | [`hand_overs`] | learns the committees that have followed those of genesis |
+//! | [`seat`] | handles the node operator's approvals, and nodes that wait for a seat |
+//! | [`sync`], `fetch` | serve a shard's state, and fetch it when the replica is too far behind |
+//! | `follower` | polls replicas for new cuts, because followers receive no broadcasts |
+//! | [`disk_space`] | pauses the replica before its disk is full |
+//! | [`gauges`] | the thread's measurements, for health checks and `/metrics` |
 //!
-//! Bounded queues: inputs of the core (while full, the swarm is not read), client payments (while full, clients get
-//! `overloaded`), and outgoing messages (per peer, in the swarm).
+//! All queues are bounded. While the core's queue is full, the swarm is not read. While the queue of payments is full, clients get
+//! `overloaded`. The swarm limits the outgoing messages for each peer.
 
 mod batcher;
 pub mod core;

@@ -1,4 +1,4 @@
-//! Clients' operations on objects, on their way to the core: a thread verifies all that wait in one batch.
+//! The queue of clients' operations on shared objects. One thread verifies them in batches and passes them to the core.
 
 use crate::batcher::{Batcher, Pace};
 use smt_consensus::verify::Gate;
@@ -45,7 +45,7 @@ impl Operations {
         Batcher::start(format!("objects {node}"), work).map(Operations)
     }
 
-    /// Where the core says how long operations wait for each other.
+    /// Where the core sets how long operations wait for each other.
     pub(crate) fn pace(&self) -> Arc<Pace> {
         self.0.pace.clone()
     }

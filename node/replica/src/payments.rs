@@ -1,6 +1,6 @@
 //! A bounded queue of client payments whose signatures are verified in batches.
 //!
-//! One thread takes a group of calls ([`gather`](crate::batcher)), verifies them together and passes the valid
+//! One thread takes a group of calls ([`batcher`](crate::batcher)), verifies them together and passes the valid
 //! payments to the core as one job. At low load, a payment is verified at once. Messages of peers are verified
 //! elsewhere ([`ingress`](crate::ingress)), so neither side waits for the other.
 //!
@@ -121,7 +121,7 @@ pub struct Payments {
 
 impl Payments {
     /// Starts the thread. `hand_on` gives checked calls to the core, waiting for it; false if the core has ended. The thread ends then, or when
-    /// the verifier is dropped.
+    /// this is dropped.
     ///
     /// # Errors
     /// The thread cannot be started.

@@ -1,17 +1,20 @@
-//! How a node joins its network: finding replicas, and proving who is which replica.
+//! How a node joins its network: it discovers the other replicas and authenticates them.
 //!
 //! | module | purpose |
 //! | --- | --- |
-//! | [`peer_book`] | which peer is which replica, as far as it is known now; `faults`: to whom the door is shut |
-//! | [`handshake`] | what is proven at the door of each connection |
+//! | [`peer_book`] | maps peers to replicas |
+//! | [`faults`] | bans replicas that send invalid messages |
+//! | [`handshake`] | authenticates each connection |
 //! | [`identity`] | `smt-node init`: an identity apart from the consensus keys |
-//! | [`record`], [`records`] | where replicas say they are, signed; the newest of each |
-//! | [`discovery`] | asking for records, and dialling whom they name; `schedule`: when, `claims`: where |
-//! | [`names`] | host names in place of addresses |
+//! | [`record`], [`records`] | signed address records, and the newest one of each replica |
+//! | [`discovery`] | requests records (`schedule` decides when) and dials their addresses (`claims` decides which) |
+//! | [`names`] | resolves host names |
+//! | [`forwarded`] | the format of calls between replicas |
+//! | `view` | what all replicas of a process know about their network |
 //!
 //! A replica has two keys: its *identity* (the libp2p peer id, which the connection proves) and its *consensus key*
 //! (that of its seat in the committee). In the handshake, the consensus key signs both peer ids and a fresh nonce. This signature,
-//! not the address book, shows that a peer is a replica; the address book only has addresses. So a replica may change
+//! not the address book, proves that a peer is a replica; the address book only has addresses. So a replica may change
 //! its identity at any time, and a stolen identity is useless.
 
 mod claims;

@@ -1,13 +1,13 @@
-//! What a node does for changes of its shard's seats and rules. The core decides them; this module tells it what the operator wants.
+//! Changes of a shard's seats and rules. The core decides them, and this module passes it the node operator's approvals.
 //!
 //! | module | purpose |
 //! | --- | --- |
-//! | [`request`] | the public file with which a newcomer asks for a seat; fingerprints of keys |
-//! | [`approvals`] | the operator's approvals, one file each |
-//! | [`candidates`] | how a node whose keys wait for a seat shows the members that it follows |
+//! | [`request`] | the public file with which a newcomer requests a seat, and fingerprints of keys |
+//! | [`approvals`] | the node operator's approvals, one file each |
+//! | [`candidates`] | the progress reports of nodes that wait for a seat |
 //! | [`service`] | passes approvals to the core while it is safe to act on them |
 //!
-//! The commands are in [`smt_node::admin::seat`].
+//! The commands are in `node/src/admin/seat.rs`.
 
 pub mod approvals;
 pub mod candidates;

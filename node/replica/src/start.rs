@@ -161,7 +161,7 @@ pub struct StartReplica {
     /// Whether peers may use this machine's loopback address.
     pub loopback: bool,
     /// Known peers and their replicas.
-    pub places: Arc<PeerBook>,
+    pub peer_book: Arc<PeerBook>,
     /// The process's clock.
     pub clock: Clock,
     /// MiB of disk space to keep free.
@@ -227,10 +227,10 @@ pub fn open(mut from: StartReplica, context: &StoreContext) -> Result<Opened, St
         from.secrets = next;
     }
     // The address book knows the peers of genesis.
-    for (seat, peer) in from.places.all() {
+    for (seat, peer) in from.peer_book.all() {
         let key = |committee: &Committee| committee.keys(seat.replica).map(|keys| keys.ed25519);
         if from.roster.of(seat.shard).is_some_and(|known| key(known.newest()) != key(known.at(Epoch(0)))) {
-            from.places.unbind(&peer);
+            from.peer_book.unbind(&peer);
         }
     }
     let ledger_error = |source| StartError::Ledger { node, dir: from.dir.clone(), source };
@@ -309,7 +309,7 @@ pub async fn start(
         Box::new(from.secrets.clone()),
         from.genesis_hash,
         from.network.clone(),
-        from.places.clone(),
+        from.peer_book.clone(),
     )
     .sharing(from.roster.clone())
     .trusting(from.bootnodes.clone());
@@ -327,14 +327,15 @@ pub async fn start(
     // Forwarded submissions wait for a stage as long as a client may, so many are open at a time.
     config.limits.requests_per_peer_max = requests_per_peer_max(is_follower);
     config.limits.stream_timeout = FORWARDED_PATIENCE;
-    let (swarm, events) = peers::spawn_swarm(config).await.map_err(|source| StartError::Swarm { node, source })?;
+    let (swarm, swarm_events) =
+        peers::spawn_swarm(config).await.map_err(|source| StartError::Swarm { node, source })?;
     let mut secret = [0; 32];
     getrandom::fill(&mut secret).map_err(StartError::Random)?;
     let checker = SignatureCache::new(CachedChecker::default(), secret);
     let gate = Gate::new(node, from.network.clone(), Arc::new(checker)).ok_or(StartError::NoSuchReplica(node))?;
     let gate = gate.sharing(from.roster.clone());
     let (jobs, queue) = sync_channel(JOBS_MAX);
-    let hub = Arc::new(Events::default());
+    let events = Arc::new(Events::default());
     // A replica that has stopped voting for good reports it from the start.
     let not_voting = match replica.voting() {
         Voting::No(reason) => {
@@ -353,13 +354,13 @@ pub async fn start(
     let (objects, live_objects) = tokio::sync::watch::channel(replica.ledger().live_objects().cloned());
     let to_core = jobs.clone();
     let hand_on = move |checked| to_core.send(Job::Submit(checked)).is_ok();
-    let verifier = Payments::start(node, gate.clone(), from.params.hold_max, hand_on)
+    let payments = Payments::start(node, gate.clone(), from.params.hold_max, hand_on)
         .map_err(|source| StartError::Thread { node, source })?;
     let to_core = jobs.clone();
     let operate = move |calls| to_core.send(Job::Operate(calls)).is_ok();
     let operations =
         Operations::start(node, gate.clone(), operate).map_err(|source| StartError::Thread { node, source })?;
-    let (heard, to_fold) = mpsc::channel(hierarchy::WAITING_MAX);
+    let (hierarchy_inbox, to_fold) = mpsc::channel(hierarchy::WAITING_MAX);
     let (ahead, to_ask) = mpsc::channel(hand_overs::WAITING_MAX);
     let (alive, ended) = tokio::sync::watch::channel(());
     let handle = Arc::new(ReplicaHandle {
@@ -369,14 +370,14 @@ pub async fn start(
         swarm: swarm.clone(),
         store: store.clone(),
         gate,
-        verifier,
+        payments,
         operations,
-        hub: hub.clone(),
+        events: events.clone(),
         status: status.clone(),
         gauges: gauges.clone(),
         objects: live_objects,
         contacts: tokio::sync::broadcast::channel(CONTACTS_MAX).0,
-        heard,
+        hierarchy_inbox,
         ahead,
         ended,
         folded: Folded::new(round_us(from.params.epoch_us)),
@@ -388,26 +389,26 @@ pub async fn start(
         disk: Disk::new(store),
         jobs: queue,
         swarm,
-        places: from.places.clone(),
+        peer_book: from.peer_book.clone(),
         roster: from.roster.clone(),
         contacts: handle.contacts.clone(),
         started_as: node,
         next_key: from.next_secrets.as_ref().map(ReplicaSecrets::key),
-        hub,
+        events,
         clock: from.clock,
         status,
         gauges,
         objects,
         replies: Replies::default(),
         waiting: Waiting::default(),
-        room: handle.verifier.room(),
+        room: handle.payments.room(),
         operations_pace: handle.operations.pace(),
-        space: DiskSpace::new(from.disk_reserve_mib),
+        disk_space: DiskSpace::new(from.disk_reserve_mib),
         deferred: Default::default(),
         _alive: alive,
         questions: Vec::new(),
         sync_requests: Vec::new(),
-        show: StateServer::default(),
+        state_server: StateServer::default(),
         config: Config { node: from.node, network: from.network.clone(), params: from.params.clone() },
         secrets: from.secrets.clone(),
         adoption: None,
@@ -420,22 +421,22 @@ pub async fn start(
     // Before any connection is told.
     let contacts = handle.contacts();
     let mut tasks = vec![tokio::spawn(
-        HandOvers { handle: handle.clone(), places: from.places.clone(), contacts, ahead: to_ask }.run(),
+        HandOvers { handle: handle.clone(), peer_book: from.peer_book.clone(), contacts, ahead: to_ask }.run(),
     )];
     let answerer = answer(&handle);
-    tokio::spawn(ingress::run(handle.clone(), events, from.places.clone(), from.clock, answerer));
+    tokio::spawn(ingress::run(handle.clone(), swarm_events, from.peer_book.clone(), from.clock, answerer));
     if is_follower {
         let pace = Duration::from_micros(from.params.epoch_us / 2).max(Duration::from_millis(50));
-        tokio::spawn(Follower { handle: handle.clone(), places: from.places.clone(), asks, pace }.run());
+        tokio::spawn(Follower { handle: handle.clone(), peer_book: from.peer_book.clone(), asks, pace }.run());
     }
     if !is_follower {
         let (clock, params) = (from.clock, folding::Params::new(from.params.epoch_us));
         let signer = Box::new(from.secrets.clone());
         let hierarchy = Hierarchy::new(node, from.network.clone(), signer, params, clock.now()).in_committee(committee);
-        let (handle, places) = (handle.clone(), from.places.clone());
-        tasks.push(tokio::spawn(Folding { handle, places, hierarchy, clock, heard: to_fold }.run()));
+        let (handle, peer_book) = (handle.clone(), from.peer_book.clone());
+        tasks.push(tokio::spawn(Folding { handle, peer_book, hierarchy, clock, inbox: to_fold }.run()));
     }
-    let fetch = Fetch { handle: handle.clone(), places: from.places, dir: from.dir };
+    let fetch = Fetch { handle: handle.clone(), peer_book: from.peer_book, dir: from.dir };
     tasks.push(tokio::spawn(fetch.run()));
     Ok(Started { handle, thread, tasks })
 }

@@ -4,9 +4,9 @@
 //! | --- | --- |
 //! | [`wire`] | requests and answers |
 //! | [`serve`] | serves the state of one cut while later ones are executed |
-//! | [`plan`] | decides what to ask of whom; pure |
+//! | [`plan`] | decides what to request from which replica, without any I/O |
 //! | [`file`](mod@file) | the file format of snapshots |
-//! | [`state`] | a complete state from any source |
+//! | [`state`] | a complete, verified state, from peers or from a file |
 //! | [`search`] | fetches a state and keeps its parts |
 //!
 //! All data is verified against a header signed by a quorum of the shard's committee before it is kept ([`smt_ledger::snapshot`]), so it may

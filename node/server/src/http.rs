@@ -7,9 +7,11 @@
 //! | module | purpose |
 //! | --- | --- |
 //! | [`server`], [`socket`] | HTTP and WebSocket |
-//! | `caller`, [`rate`], [`origin`], `stall` | who may call, and how much |
+//! | `caller`, [`rate`], [`origin`], `stall` | identify callers and enforce their limits |
 //! | `request`, [`dispatch`], `subscriptions` | parse a request and pass its calls to the back end |
 //! | `pages` | serves the explorer |
+//! | `threads` | the runtime that serves clients |
+//! | `untrusted` | the entry for fuzzing |
 //!
 //! The checks of a request, in this order: connection limit, `Host`, `Origin`, length, JSON, batch length; then for
 //! each call: envelope, method, rate (each call costs, so that a batch does not bypass the limit), parameters, back

@@ -4,7 +4,7 @@
 //! | --- | --- |
 //! | [`http`] | accepts connections, enforces limits and dispatches calls; it does not know the node behind it |
 //! | [`metrics`] | the table of metrics, and their text |
-//! | [`methods`] | what each method does: the local replica answers it, or one of another shard |
+//! | [`methods`] | what each method does: answers it from the local replica or forwards it to another shard |
 //! | [`member`] | starts and stops store, replica, swarm and endpoint together |
 
 pub mod http;

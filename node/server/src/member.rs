@@ -1,6 +1,6 @@
 //! One replica or follower in this process: its store, core, swarm and endpoint.
 //!
-//! [`replica::start::open`](smt_replica::start::open) opens the store before any port is used. [`Member::start`]
+//! [`start::open`] opens the store before any port is used. [`Member::start`]
 //! starts the rest, and [`Member::stop`] stops everything in an order that loses nothing.
 //!
 //! Both return boxed futures. An `async fn` or a generic function is compiled in the crate that calls it, together with the tasks that it

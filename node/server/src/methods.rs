@@ -1,15 +1,23 @@
-//! The node behind the JSON interface.
+//! What each JSON-RPC method does.
 //!
-//! Each endpoint answers for all shards. [`route`] answers a request from the local replica ([`local`]) or forwards
-//! it as the same JSON to a replica of the right shard ([`forward`]), which answers from its own data and never
-//! forwards again. `freshness` judges whether this node is behind, and `guard` then keeps it from answering with its old state.
+//! Every endpoint serves all shards. It answers a request from the local replica, or forwards it to a replica of the right shard, which
+//! answers from its own data and never forwards it again.
 //!
-//! Payments go through [`bulk`] (sorts them by shard) and [`submit`] (in their home shard). [`lookup`] and [`receipts`]
-//! read them from `batches`; `past` reports deleted data. `objects` answers for shared objects, `cuts` for the hierarchy. `epochs` and `subscribe` serve
-//! subscriptions. [`local::proven`] holds the newest proof of the network's state, and `link` connects two such states.
-//!
-//! For operators, [`health`] judges the node's state, [`measure`] collects metrics, [`local::watch`] checks the disk,
-//! `seats` shows changes of the committee, and `prune` deletes old epochs.
+//! | module | purpose |
+//! | --- | --- |
+//! | [`route`] | finds the shard of a request |
+//! | [`local`] | answers from the local replica; holds the newest proof, the counters and the free disk space |
+//! | [`forward`], `queues`, `shuffle` | send requests to other replicas, and serve theirs |
+//! | `freshness`, `guard` | detect that this node is behind, and keep it from serving old state |
+//! | [`bulk`], [`submit`] | sort payments by shard, and submit them in their own shard |
+//! | [`lookup`], [`receipts`], `batches`, `seq` | look up payments, their receipts, and proofs of used seqs |
+//! | `objects` | operations and reads on shared objects |
+//! | `cuts`, `link` | global cuts and headers, and links between two states of a shard |
+//! | `subscribe`, `epochs` | subscriptions |
+//! | `state` | serves the shard's state to other nodes |
+//! | `info`, `seats`, [`health`], [`measure`] | report on this node, its committee, its health and its metrics |
+//! | [`prune`] | deletes old epochs |
+//! | [`convert`] | converts the core's types to those of the API |
 
 mod batches;
 pub mod bulk;

@@ -138,14 +138,14 @@ impl ExportCommand {
     /// From running replicas.
     async fn fetch(&self, files: ReplicaFiles, part: &Path) -> anyhow::Result<(String, u64, usize)> {
         let ReplicaFiles { network, genesis_hash, node, secrets, .. } = files;
-        let (network, places) = (Arc::new(network), Arc::new(PeerBook::default()));
+        let (network, peer_book) = (Arc::new(network), Arc::new(PeerBook::default()));
         let signer = Box::new(secrets.clone());
         let read = |text: &String| {
             bootnode(text).with_context(|| format!("--from {text}: expected /ip4/ADDRESS/tcp/PORT/p2p/PEER"))
         };
         let from: Vec<PeerAddr> = self.from.iter().map(read).collect::<Result<_, _>>()?;
         let roster = Roster::new(&network);
-        let authenticator = Authenticator::new(node, signer, genesis_hash, network.clone(), places.clone());
+        let authenticator = Authenticator::new(node, signer, genesis_hash, network.clone(), peer_book.clone());
         let authenticator =
             authenticator.sharing(roster.clone()).trusting(from.iter().map(|entry| entry.peer).collect());
         let keypair = keypair_from_seed(&mut secrets.identity_seed()).context("making an identity")?;
@@ -160,9 +160,10 @@ impl ExportCommand {
         }
         // Drain the events, which would block the swarm otherwise.
         tokio::spawn(async move { while events.recv().await.is_some() {} });
-        let is_here = || swarm.connected().iter().filter_map(|peer| places.node(peer)).any(|at| at.shard == node.shard);
+        let is_here =
+            || swarm.connected().iter().filter_map(|peer| peer_book.node(peer)).any(|at| at.shard == node.shard);
         let started = Instant::now();
-        while !(learn_committees(&swarm, &places, &roster).await && is_here()) {
+        while !(learn_committees(&swarm, &peer_book, &roster).await && is_here()) {
             ensure!(
                 started.elapsed() < PATIENCE,
                 "no replica of shard {} answers at {}",
@@ -171,7 +172,7 @@ impl ExportCommand {
             );
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
-        let search = Search { node, swarm: swarm.clone(), places: places.clone(), roster };
+        let search = Search { node, swarm: swarm.clone(), peer_book: peer_book.clone(), roster };
         let report = |step| {
             if let Step::Progress(accounts, percent) = step {
                 eprintln!("{accounts} accounts, {percent} %");
@@ -179,28 +180,28 @@ impl ExportCommand {
         };
         let found = search.run(Epoch(0), true, part, &report).await?;
         swarm.shutdown().await;
-        let Some(mut whole) = found else { bail!("the shard has no certified cut yet") };
+        let Some(mut state) = found else { bail!("the shard has no certified cut yet") };
         // The accounts are in the file already.
         let mut output = writer_behind(part)?;
-        whole.ledger.hold();
-        write_objects(&whole.ledger, &mut output)?;
-        for credits in &whole.unconsumed {
+        state.ledger.hold();
+        write_objects(&state.ledger, &mut output)?;
+        for credits in &state.unconsumed {
             output.append(&Part::Unconsumed(Box::new(credits.clone())))?;
         }
         output.finish()?;
-        Ok((node.shard.to_string(), whole.ledger.epoch().0, whole.ledger.account_count()))
+        Ok((node.shard.to_string(), state.ledger.epoch().0, state.ledger.account_count()))
     }
 }
 
 /// Asks the connected peers for hand-overs. Returns whether there were such peers, and none had anything new.
-async fn learn_committees(swarm: &SwarmHandle, places: &PeerBook, roster: &Roster) -> bool {
+async fn learn_committees(swarm: &SwarmHandle, peer_book: &PeerBook, roster: &Roster) -> bool {
     let (known, peers) = (roster.ask(), swarm.connected());
     for peer in peers.iter().copied().filter(|peer| swarm.version(peer) >= Some(peers::SEATS_VERSION)) {
         for hand_over in hand_overs::ask(swarm, peer, roster.ask()).await.unwrap_or_default() {
             // A false one changes nothing.
             drop(roster.take(&hand_over, &smt_types::RealChecker));
         }
-        if places.node(&peer).is_none() {
+        if peer_book.node(&peer).is_none() {
             // The next handshake can check its key.
             swarm.hang_up(peer);
         }
@@ -227,7 +228,7 @@ fn offline(files: ReplicaFiles, state: &Path, part: &Path) -> anyhow::Result<(St
         genesis_hash,
         listen: Multiaddr::empty(),
         loopback: false,
-        places: Arc::new(PeerBook::default()),
+        peer_book: Arc::new(PeerBook::default()),
         clock: Clock::start(),
         disk_reserve_mib: DISK_RESERVE_MIB,
         wire_version_max: peers::PROTOCOL_VERSION,
@@ -289,8 +290,8 @@ impl ImportCommand {
         ensure!(!Store::exists(state), "{} already has a store, which is not overwritten", state.display());
         let files = files(&self.genesis, self.keys.as_deref(), self.follow.as_deref(), state)?;
         let ReplicaFiles { network, genesis_hash, node, .. } = files;
-        let whole = ShardState::read(&self.file, &network, &RealChecker)?;
-        let found = whole.ledger.shard();
+        let snapshot = ShardState::read(&self.file, &network, &RealChecker)?;
+        let found = snapshot.ledger.shard();
         ensure!(
             found == node.shard,
             "{} is a snapshot of shard {found}, but {node} belongs to another shard",
@@ -299,11 +300,11 @@ impl ImportCommand {
         let context = StoreContext::new(CACHE_BYTES, CACHE_BYTES / 2);
         Store::create(state, &context, &start::identity(genesis_hash, node), |store| {
             let mut disk = Disk::new(store);
-            disk.push(whole.ledger.writes());
-            disk.push(whole.writes(node.replica, Epoch(0)));
+            disk.push(snapshot.ledger.writes());
+            disk.push(snapshot.writes(node.replica, Epoch(0)));
             disk.commit(Durability::Synced)
         })?;
-        let (epoch, accounts) = (whole.ledger.epoch().0, whole.ledger.account_count());
+        let (epoch, accounts) = (snapshot.ledger.epoch().0, snapshot.ledger.account_count());
         print(&format!("{node} continues from epoch {epoch} with {accounts} accounts, in {}", state.display()))
     }
 }

@@ -138,11 +138,11 @@ impl DevNetwork {
             let secrets = ReplicaSecrets::development(shape.seed, node);
             peers.insert(node, secrets.peer_id().map_err(|source| DevError::Identity(node, source))?);
         }
-        let places = Arc::new(PeerBook::new(peers));
+        let peer_book = Arc::new(PeerBook::new(peers));
         // Replicas in one process get each other's addresses directly.
         let records = Arc::new(Records::new(genesis_hash, network.clone(), true));
         let roster = smt_consensus::Roster::new(&network);
-        let view = Arc::new(NetworkView { genesis, genesis_hash, network, roster, places, records, clock });
+        let view = Arc::new(NetworkView { genesis, genesis_hash, network, roster, peer_book, records, clock });
         let mut dev = DevNetwork {
             shape,
             view,
@@ -201,7 +201,7 @@ impl DevNetwork {
             params: params(self.shape.epoch_ms),
             listen,
             loopback: true,
-            places: self.view.places.clone(),
+            peer_book: self.view.peer_book.clone(),
             clock: self.view.clock,
             disk_reserve_mib: self.disk_reserve_mib,
             wire_version_max: smt_replica::peers::PROTOCOL_VERSION,
@@ -250,7 +250,9 @@ impl DevNetwork {
     fn connect(&self, node: NodeId) {
         let Some(running) = self.members.get(&node).and_then(|member| member.running.as_ref()) else { return };
         for other in self.partners(node) {
-            let (Some(peer), Some(member)) = (self.view.places.peer(other), self.members.get(&other)) else { continue };
+            let (Some(peer), Some(member)) = (self.view.peer_book.peer(other), self.members.get(&other)) else {
+                continue;
+            };
             running.replica().swarm().add_peer(PeerAddr { peer, addr: member.listen.clone() });
         }
     }

@@ -166,13 +166,13 @@ async fn serve(settings: &RunSettings, started: Instant) -> anyhow::Result<ExitC
     let mut interrupts = Interrupts::new()?;
     let (mut settings, mut started, mut prover) = (settings.clone(), started, None);
     loop {
-        let (member, seek, genesis) = tokio::select! {
+        let (member, discovery, genesis) = tokio::select! {
             running = start(&settings, started) => running?,
             // Nothing has been signed yet.
             () = interrupts.next() => return Ok(ExitCode::from(130)),
         };
         prover = prover.or_else(|| start_prover(&settings, &genesis, member.rpc()));
-        let end = watch(&member, seek, &mut interrupts).await;
+        let end = watch(&member, discovery, &mut interrupts).await;
         if let End::NewRole = end {
             // Clients keep their endpoint, also if the system has chosen its port.
             (settings.rpc_addr, started) = (Some(member.rpc()), Instant::now());
@@ -212,13 +212,13 @@ enum End {
 }
 
 /// Waits until the member has to stop, and ends its search for other replicas.
-async fn watch(member: &Member, seek: JoinHandle<Option<String>>, interrupts: &mut Interrupts) -> End {
-    let mut seek = Some(seek);
+async fn watch(member: &Member, discovery: JoinHandle<Option<String>>, interrupts: &mut Interrupts) -> End {
+    let mut discovery = Some(discovery);
     let mut look = tokio::time::interval(LOOK);
     let end = loop {
         tokio::select! {
             () = interrupts.next() => break End::Interrupted,
-            why = given_up(&mut seek) => break End::Failed(why),
+            why = given_up(&mut discovery) => break End::Failed(why),
             _ = look.tick() => {
                 let status = member.replica().status();
                 if let Some(reason) = status.stopped {
@@ -230,17 +230,17 @@ async fn watch(member: &Member, seek: JoinHandle<Option<String>>, interrupts: &m
             }
         }
     };
-    if let Some(seek) = &seek {
-        seek.abort();
+    if let Some(discovery) = &discovery {
+        discovery.abort();
     }
     end
 }
 
 /// Ends with the reason if the search for other replicas fails for good. Cancel-safe.
-async fn given_up(seek: &mut Option<JoinHandle<Option<String>>>) -> String {
-    if let Some(search) = seek {
+async fn given_up(discovery: &mut Option<JoinHandle<Option<String>>>) -> String {
+    if let Some(search) = discovery {
         let end = search.await;
-        *seek = None;
+        *discovery = None;
         match end {
             Ok(Some(why)) => return why,
             Ok(None) => {}
@@ -329,7 +329,7 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
     let listener = server::bind(addresses.rpc)?;
     let network = Arc::new(network);
     let book = book.map(|book| book.places).unwrap_or_default();
-    let places = Arc::new(PeerBook::new(book.iter().map(|(node, entry)| (*node, entry.peer))));
+    let peer_book = Arc::new(PeerBook::new(book.iter().map(|(node, entry)| (*node, entry.peer))));
     // A follower accepts loopback addresses if its bootnode has one.
     let known = book.values().map(|entry| &entry.addr).chain(bootnodes.iter().map(|entry| &entry.addr));
     let names = Arc::new(Names::new(known.chain(&addresses.announce)));
@@ -347,7 +347,7 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
         genesis: Arc::new(genesis),
         genesis_hash,
         network: network.clone(),
-        places: places.clone(),
+        peer_book: peer_book.clone(),
         records: Arc::new(Records::new(genesis_hash, network.clone(), is_found_on_loopback).sharing(roster.clone())),
         roster: roster.clone(),
         clock,
@@ -365,7 +365,7 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
         params: params(view.genesis.epoch_ms),
         listen: addresses.listen.clone(),
         loopback,
-        places,
+        peer_book,
         clock,
         disk_reserve_mib: settings.disk_reserve_mib,
         wire_version_max: settings.wire_version_max,
@@ -420,7 +420,7 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
         tracing::warn!("{doubt}");
     }
     let twin = member.replica().clone();
-    let seek = Discovery {
+    let discovery = Discovery {
         node,
         swarm: swarm.clone(),
         view: view.clone(),
@@ -437,7 +437,7 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
             )
         }),
     };
-    let seek = seek.spawn();
+    let discovery = discovery.spawn();
     let rpc = format!("http://{}", member.rpc());
     let peer = PeerAddr { peer, addr: first }.to_string();
     // For people. Programs read the line on standard output. Standard error may be closed.
@@ -455,7 +455,7 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
     });
     let mut out = std::io::stdout().lock();
     writeln!(out, "ready {line}").and_then(|()| out.flush()).context("writing to standard output")?;
-    Ok((member, seek, view.genesis.clone()))
+    Ok((member, discovery, view.genesis.clone()))
 }
 
 /// Warnings about settings that may keep replicas apart. `is_far`: a given peer is on another machine. `is_alone`: no

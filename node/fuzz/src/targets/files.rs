@@ -90,7 +90,7 @@ pub(crate) fn settings(bytes: &[u8]) -> Answer {
 pub(crate) fn snapshot(bytes: &[u8]) -> Answer {
     #[allow(clippy::result_large_err, reason = "one a run")]
     let read = with_file("snapshot", bytes, |file| ShardState::read(file, &shape().network, &CHECKER));
-    read.map(|whole| format!("{} accounts", whole.ledger.account_count())).map_err(|error| chain(&error))
+    read.map(|state| format!("{} accounts", state.ledger.account_count())).map_err(|error| chain(&error))
 }
 
 pub(crate) fn addresses(bytes: &[u8]) -> Answer {

@@ -60,13 +60,13 @@ pub(crate) fn dev() -> &'static Dev {
     static DEV: OnceLock<Dev> = OnceLock::new();
     DEV.get_or_init(|| {
         let (network, hash) = network_of(&Shape::new(1, 3, SEED, 500).genesis()).unwrap();
-        let (network, places) = (Arc::new(network), Arc::new(PeerBook::default()));
+        let (network, peer_book) = (Arc::new(network), Arc::new(PeerBook::default()));
         let node = NodeId { shard: ShardAddress::ROOT, replica: ReplicaIndex(0) };
         let signer = Box::new(ReplicaSecrets::development(SEED, node));
         let tag = tag(network.id, hash);
         let peers = [3, 4].map(|seed| keypair_from_seed(&mut [seed; 32]).unwrap().public().to_peer_id());
         Dev {
-            authenticator: Authenticator::new(node, signer, hash, network.clone(), places),
+            authenticator: Authenticator::new(node, signer, hash, network.clone(), peer_book),
             network,
             hash,
             tag,

@@ -10,8 +10,8 @@
 //! | a partner is missing, or has new keys | a random replica, after half a second, then ever more rarely, at least every 15 s |
 //! | none is missing | a random replica, every minute |
 //!
-//! A partner is missing that is neither connected nor has been found in this run: what was kept of an earlier one may be out of date.
-//! [`super::schedule`] says when, [`super::claims`] where to dial; here is what they are told and what is done about it.
+//! A partner counts as missing unless it is connected or was found in this run, because records from an earlier run may be out of date.
+//! [`super::schedule`] decides when to send a request and [`super::claims`] where to dial. This module carries out their decisions.
 
 use super::claims::{self, Claim};
 use super::names::Names;
@@ -128,7 +128,7 @@ impl Discovery {
                 self.save().await;
             }
             while let Some(node) = schedule.next(now) {
-                match self.view.places.peer(node).filter(|peer| self.swarm.connected().contains(peer)) {
+                match self.view.peer_book.peer(node).filter(|peer| self.swarm.connected().contains(peer)) {
                     Some(peer) => drop(pulls.spawn(self.pull(node, peer))),
                     // Gone again.
                     None => schedule.done(node),
@@ -171,7 +171,7 @@ impl Discovery {
 
     /// Schedules requests to connected replicas. Others would not answer.
     fn met(&self, peers: &[PeerId], schedule: &mut Schedule, progress: &mut Progress) {
-        for node in peers.iter().filter_map(|peer| self.view.places.node(peer)) {
+        for node in peers.iter().filter_map(|peer| self.view.peer_book.node(peer)) {
             progress.met = true;
             schedule.met(node, Instant::now(), progress.random());
         }
@@ -180,14 +180,15 @@ impl Discovery {
     fn is_settled(&self, progress: &Progress) -> bool {
         let connected = self.swarm.connected();
         self.partners.iter().all(|node| {
-            progress.found.contains(node) || self.view.places.peer(*node).is_some_and(|peer| connected.contains(&peer))
+            progress.found.contains(node)
+                || self.view.peer_book.peer(*node).is_some_and(|peer| connected.contains(&peer))
         })
     }
 
     /// A random connected replica.
     fn random_replica(&self, progress: &mut Progress) -> Option<NodeId> {
         let connected = self.swarm.connected();
-        let replicas: Vec<NodeId> = connected.iter().filter_map(|peer| self.view.places.node(peer)).collect();
+        let replicas: Vec<NodeId> = connected.iter().filter_map(|peer| self.view.peer_book.node(peer)).collect();
         let draw = usize::try_from(progress.draw() >> 32).unwrap_or_default();
         replicas.get(draw.checked_rem(replicas.len())?).copied()
     }
@@ -248,11 +249,11 @@ impl Discovery {
 
     /// Tells the swarm which addresses to dial.
     fn plan(&self, progress: &mut Progress) {
-        let places = &self.view.places;
+        let peer_book = &self.view.peer_book;
         let claim = |node: &NodeId| {
             let record = self.view.records.of(*node)?;
             let peer = record.peer()?;
-            Some(Claim { is_proven: places.node(&peer) == Some(*node), peer, addrs: record.multiaddrs() })
+            Some(Claim { is_proven: peer_book.node(&peer) == Some(*node), peer, addrs: record.multiaddrs() })
         };
         let claims: Vec<Claim> = self.partners.iter().filter_map(claim).collect();
         let at = |entry: &PeerAddr| {
@@ -268,7 +269,8 @@ impl Discovery {
             }
         }
         // An outdated identity. Peers that have proven to be replicas stay connected regardless of records.
-        for peer in progress.dialled.keys().filter(|peer| !wanted.contains_key(peer) && places.node(peer).is_none()) {
+        for peer in progress.dialled.keys().filter(|peer| !wanted.contains_key(peer) && peer_book.node(peer).is_none())
+        {
             self.swarm.remove_peer(*peer);
         }
         progress.dialled = wanted;

@@ -75,7 +75,7 @@ mod tests {
     use smt_types::{ReplicaIndex, ShardAddress};
 
     #[test]
-    fn the_door_shuts_after_many_faults_and_opens_again() {
+    fn a_replica_is_refused_for_a_while_after_many_faults() {
         let node = |replica| NodeId { shard: ShardAddress::ROOT, replica: ReplicaIndex(replica) };
         let (faults, start) = (Faults::default(), Instant::now());
         // One fault per second is always allowed.

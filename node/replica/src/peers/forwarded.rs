@@ -1,4 +1,4 @@
-//! Calls that replicas forward to each other: methods of the table and the questions below, as JSON over libp2p.
+//! The format of calls that replicas forward to each other as JSON over libp2p: RPC methods, and the internal calls below.
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};

@@ -4,13 +4,12 @@
 //! proof    = 0                                   a follower: no replica, no vote
 //!          | 1 · node · ed25519 signature        a replica with a key of genesis
 //!          | 2 · node · epoch · ed25519 signature    one with a later key, which has its seat from that epoch on
-//! signed   = BLAKE3 in the domain `Handshake` of (genesis hash, node, prover's peer id, verifier's peer id, verifier's
-//! nonce)
+//! signed   = BLAKE3 in the domain `Handshake` of (genesis hash, node, prover's peer id, verifier's peer id, verifier's nonce)
 //! ```
 //!
 //! The connection proves both peer ids, and the nonce is fresh. So a recorded or forwarded proof is useless elsewhere.
 //!
-//! A key that has been replaced is let in like a follower, so that it can ask for the hand-over.
+//! A node whose key has been replaced is admitted like a follower, so that it can request the hand-over.
 
 use super::PeerBook;
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -44,34 +43,34 @@ pub struct Authenticator {
     genesis_hash: Digest,
     roster: Roster,
     trusted: Vec<PeerId>,
-    places: Arc<PeerBook>,
+    peer_book: Arc<PeerBook>,
     // Signers need not be `Sync`.
     signer: Mutex<Box<dyn Signer>>,
 }
 
 impl fmt::Debug for Authenticator {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Doorkeeper").field("node", &self.node).finish_non_exhaustive()
+        f.debug_struct("Authenticator").field("node", &self.node).finish_non_exhaustive()
     }
 }
 
 impl Authenticator {
     /// For replica `node`, which signs with `signer`; a follower never signs. Peers that prove to be replicas are added
-    /// to `places` once connected.
+    /// to `peer_book` once connected.
     #[must_use]
     pub fn new(
         node: NodeId,
         signer: Box<dyn Signer>,
         genesis_hash: Digest,
         network: Arc<Network>,
-        places: Arc<PeerBook>,
+        peer_book: Arc<PeerBook>,
     ) -> Authenticator {
         Authenticator {
             node,
             genesis_hash,
             roster: Roster::new(&network),
             trusted: Vec::new(),
-            places,
+            peer_book,
             signer: Mutex::new(signer),
         }
     }
@@ -110,9 +109,10 @@ impl Authenticator {
         let is_signed_by = |key: &PublicKey| key.verify(self.digest(node, challenge).as_bytes(), signature);
         if since > known.newest().since() {
             // A replica that has missed the last signature of the closing header may have nobody else to get it from.
-            let is_announced = self.places.announced().is_some_and(|key| is_signed_by(&key));
+            let is_announced = self.peer_book.announced().is_some_and(|key| is_signed_by(&key));
             // A stolen identity must not take the place of a replica.
-            let is_named = self.trusted.contains(&challenge.speaker) && self.places.node(&challenge.speaker).is_none();
+            let is_named =
+                self.trusted.contains(&challenge.speaker) && self.peer_book.node(&challenge.speaker).is_none();
             return match is_announced || is_named {
                 // One name for all who hold the announced key: they cannot be many peers.
                 true if is_announced => Ok(PeerRole::Member(Vec::new())),
@@ -135,7 +135,7 @@ impl Authenticator {
             // Two replicas with one key would sign conflicting votes.
             return Err(format!("it holds the consensus key of replica {node}, which is ours: {DOUBLED}"));
         }
-        if let Some(left) = self.places.shut(node) {
+        if let Some(left) = self.peer_book.shut(node) {
             let seconds = left.as_secs();
             return Err(format!("replica {node} has sent invalid messages and is refused for {seconds} s"));
         }
@@ -166,7 +166,7 @@ impl Admission for Authenticator {
             Ok(Proof::Replica(node, signature)) => self.admit(node, Epoch(0), challenge, &signature),
             Ok(Proof::Successor(node, since, signature)) => self.admit(node, since, challenge, &signature),
             // Otherwise a stolen identity could take the replica's connection.
-            Ok(Proof::Follower) => match self.places.node(&challenge.speaker) {
+            Ok(Proof::Follower) => match self.peer_book.node(&challenge.speaker) {
                 Some(node) => {
                     Err(format!("it has the peer id of replica {node}, but does not prove to have its consensus key"))
                 }
@@ -178,8 +178,8 @@ impl Admission for Authenticator {
 
     fn enter(&self, member: &[u8], peer: PeerId) {
         // `judge` has made these bytes: a replica, or a peer that is let in to be asked for hand-overs.
-        let Ok(node) = NodeId::from_bytes(member, PROOF_BYTES_MAX) else { return self.places.unbind(&peer) };
-        if let Some(before) = self.places.bind(node, peer) {
+        let Ok(node) = NodeId::from_bytes(member, PROOF_BYTES_MAX) else { return self.peer_book.unbind(&peer) };
+        if let Some(before) = self.peer_book.bind(node, peer) {
             warn!(%node, %peer, %before, "a replica has changed its peer id");
         }
     }
@@ -207,9 +207,9 @@ mod tests {
         }
 
         /// A handshake as `node`, signed with the key of replica `key`.
-        fn keeper(&self, node: NodeId, key: NodeId, places: &Arc<PeerBook>) -> Authenticator {
+        fn keeper(&self, node: NodeId, key: NodeId, peer_book: &Arc<PeerBook>) -> Authenticator {
             let signer = Box::new(ReplicaSecrets::development(1, key));
-            Authenticator::new(node, signer, self.hash, self.network.clone(), places.clone())
+            Authenticator::new(node, signer, self.hash, self.network.clone(), peer_book.clone())
         }
     }
 
@@ -230,13 +230,13 @@ mod tests {
     #[test]
     fn a_proof_is_for_one_replica_one_connection_and_one_network() {
         let net = Both::new(1);
-        let places = Arc::new(PeerBook::default());
-        let (one, two) = (net.keeper(node(1), node(1), &places), net.keeper(node(2), node(2), &places));
+        let peer_book = Arc::new(PeerBook::default());
+        let (one, two) = (net.keeper(node(1), node(1), &peer_book), net.keeper(node(2), node(2), &peer_book));
         let now = challenge(1);
         let proof = one.introduce(&now);
         enter(&two, &now, &proof);
-        assert_eq!(places.node(&now.speaker), Some(node(1)));
-        let before = places.all();
+        assert_eq!(peer_book.node(&now.speaker), Some(node(1)));
+        let before = peer_book.all();
         for (other, what) in [
             (Challenge { nonce: [2; 32], ..now }, "a later connection"),
             (Challenge { speaker: PeerId::random(), ..now }, "who overheard it"),
@@ -244,7 +244,7 @@ mod tests {
         ] {
             assert!(two.judge(&other, &proof).unwrap_err().contains("not signed"), "{what}");
         }
-        let foreign = Authenticator { genesis_hash: Digest([1; 32]), ..net.keeper(node(2), node(2), &places) };
+        let foreign = Authenticator { genesis_hash: Digest([1; 32]), ..net.keeper(node(2), node(2), &peer_book) };
         assert!(foreign.judge(&now, &proof).unwrap_err().contains("not signed"));
         // Every bit and the length count.
         for at in 0..proof.len() * 8 {
@@ -255,62 +255,62 @@ mod tests {
         assert!(two.judge(&now, &[&proof[..], &[0]].concat()).is_err());
         assert!(two.judge(&now, &proof[..proof.len() - 1]).is_err());
         assert!(two.judge(&now, &[]).is_err());
-        assert_eq!(places.all(), before, "what is refused changes nothing");
+        assert_eq!(peer_book.all(), before, "what is refused changes nothing");
     }
 
     #[test]
-    fn other_keys_other_places_and_our_own_key_are_refused() {
+    fn other_keys_other_seats_and_our_own_key_are_refused() {
         let net = Both::new(1);
-        let places = Arc::new(PeerBook::default());
-        let two = net.keeper(node(2), node(2), &places);
+        let peer_book = Arc::new(PeerBook::default());
+        let two = net.keeper(node(2), node(2), &peer_book);
         let now = challenge(1);
         let refused = |liar: &Authenticator, text: &str| {
             let error = two.judge(&now, &liar.introduce(&now)).unwrap_err();
             assert!(error.contains(text), "{text:?} is not in: {error}");
         };
-        refused(&net.keeper(node(0), node(1), &places), "not signed");
-        refused(&net.keeper(node(3), node(1), &places), "no replica");
-        refused(&net.keeper(node(2), node(2), &places), "one key");
-        while !places.blame(node(1)) {}
-        refused(&net.keeper(node(1), node(1), &places), "is refused for");
-        assert!(places.all().is_empty());
+        refused(&net.keeper(node(0), node(1), &peer_book), "not signed");
+        refused(&net.keeper(node(3), node(1), &peer_book), "no replica");
+        refused(&net.keeper(node(2), node(2), &peer_book), "one key");
+        while !peer_book.blame(node(1)) {}
+        refused(&net.keeper(node(1), node(1), &peer_book), "is refused for");
+        assert!(peer_book.all().is_empty());
     }
 
     #[test]
     fn a_key_of_an_unknown_committee_is_let_in_as_no_replica_if_it_is_announced_or_a_bootnode() {
-        let (net, places, now) = (Both::new(1), Arc::new(PeerBook::default()), challenge(1));
-        let two = net.keeper(node(2), node(2), &places);
+        let (net, peer_book, now) = (Both::new(1), Arc::new(PeerBook::default()), challenge(1));
+        let two = net.keeper(node(2), node(2), &peer_book);
         let new = ReplicaSecrets::development(2, node(1));
         let proof = Proof::Successor(node(1), Epoch(9), new.sign(&two.digest(node(1), &now))).to_bytes();
         assert!(two.judge(&now, &proof).unwrap_err().contains("not known here"));
-        places.announce(Some(ReplicaSecrets::development(3, node(1)).key()));
+        peer_book.announce(Some(ReplicaSecrets::development(3, node(1)).key()));
         assert!(two.judge(&now, &proof).is_err(), "another key is announced");
-        places.announce(Some(new.key()));
+        peer_book.announce(Some(new.key()));
         enter(&two, &now, &proof);
-        places.announce(None);
+        peer_book.announce(None);
         let two = two.trusting(vec![now.speaker]);
         enter(&two, &now, &proof);
-        assert!(places.all().is_empty());
+        assert!(peer_book.all().is_empty());
 
-        enter(&two, &now, &net.keeper(node(1), node(1), &places).introduce(&now));
+        enter(&two, &now, &net.keeper(node(1), node(1), &peer_book).introduce(&now));
         assert!(two.judge(&now, &proof).is_err(), "a thief of a bootnode's identity");
     }
 
     #[test]
     fn a_new_identity_takes_the_place_and_a_stolen_one_takes_nothing() {
         let net = Both::new(1);
-        let places = Arc::new(PeerBook::default());
-        let (one, two) = (net.keeper(node(1), node(1), &places), net.keeper(node(2), node(2), &places));
+        let peer_book = Arc::new(PeerBook::default());
+        let (one, two) = (net.keeper(node(1), node(1), &peer_book), net.keeper(node(2), node(2), &peer_book));
         let (old, new) = (challenge(1), challenge(2));
         let follower = Proof::Follower.to_bytes();
         assert_eq!(two.judge(&old, &follower), Ok(PeerRole::Other));
         let proof = one.introduce(&old);
         assert_eq!(two.judge(&old, &proof), Ok(PeerRole::Member(node(1).to_bytes())));
-        assert!(places.all().is_empty(), "no connection stands yet");
+        assert!(peer_book.all().is_empty(), "no connection stands yet");
         enter(&two, &old, &proof);
         assert!(two.judge(&old, &follower).unwrap_err().contains("does not prove"));
         enter(&two, &new, &one.introduce(&new));
-        assert_eq!(places.all(), vec![(node(1), new.speaker)]);
+        assert_eq!(peer_book.all(), vec![(node(1), new.speaker)]);
         assert_eq!(two.judge(&old, &follower), Ok(PeerRole::Other));
     }
 }

@@ -1,4 +1,4 @@
-//! Which peer is which replica, and which replicas are refused.
+//! Maps peers to replicas, and records which replicas are refused.
 
 use super::faults::Faults;
 use smt_gossip::PeerId;
@@ -27,11 +27,11 @@ struct Tables {
 impl PeerBook {
     /// Starts with the address book. A handshake overrides it.
     pub fn new(known: impl IntoIterator<Item = (NodeId, PeerId)>) -> PeerBook {
-        let places = PeerBook::default();
+        let peer_book = PeerBook::default();
         for (node, peer) in known {
-            places.bind(node, peer);
+            peer_book.bind(node, peer);
         }
-        places
+        peer_book
     }
 
     /// Locks the tables. Each change is complete before the lock is released.
@@ -119,20 +119,20 @@ mod tests {
     use smt_types::{ReplicaIndex, ShardAddress};
 
     #[test]
-    fn a_place_has_one_peer_and_a_peer_one_place() {
+    fn a_replica_has_one_peer_and_a_peer_one_replica() {
         let node = |replica| NodeId { shard: ShardAddress::ROOT, replica: ReplicaIndex(replica) };
         let [a, b] = [PeerId::random(), PeerId::random()];
-        let places = PeerBook::new([(node(0), a)]);
-        assert_eq!((places.peer(node(0)), places.node(&a)), (Some(a), Some(node(0))));
-        assert_eq!(places.bind(node(0), a), None);
+        let peer_book = PeerBook::new([(node(0), a)]);
+        assert_eq!((peer_book.peer(node(0)), peer_book.node(&a)), (Some(a), Some(node(0))));
+        assert_eq!(peer_book.bind(node(0), a), None);
         // A new identity replaces the old one.
-        assert_eq!(places.bind(node(0), b), Some(a));
-        assert_eq!((places.node(&a), places.all()), (None, vec![(node(0), b)]));
+        assert_eq!(peer_book.bind(node(0), b), Some(a));
+        assert_eq!((peer_book.node(&a), peer_book.all()), (None, vec![(node(0), b)]));
         // The peer becomes another replica: the first has no peer now.
-        assert_eq!(places.bind(node(1), b), None);
-        assert_eq!((places.peer(node(0)), places.all()), (None, vec![(node(1), b)]));
-        assert_eq!(places.bind(node(0), a), None);
-        assert_eq!(places.bind(node(1), a), Some(b));
-        assert_eq!(places.all(), vec![(node(1), a)]);
+        assert_eq!(peer_book.bind(node(1), b), None);
+        assert_eq!((peer_book.peer(node(0)), peer_book.all()), (None, vec![(node(1), b)]));
+        assert_eq!(peer_book.bind(node(0), a), None);
+        assert_eq!(peer_book.bind(node(1), a), Some(b));
+        assert_eq!(peer_book.all(), vec![(node(1), a)]);
     }
 }

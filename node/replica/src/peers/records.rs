@@ -1,7 +1,7 @@
 //! The newest address record of each replica, also kept in the file `STATE/addresses`.
 //!
-//! There is at most one record per replica, of at most [`RECORD_BYTES_MAX`] bytes. The file only saves asking again:
-//! invalid records in it are ignored, and a lost file is no problem.
+//! There is at most one record per replica, of at most [`RECORD_BYTES_MAX`] bytes. The file is only a cache:
+//! invalid records in it are ignored, and it may be lost.
 
 use super::record::{AddressRecord, RECORD_BYTES_MAX, RecordError, SignedRecord};
 use smt_base::durable;

@@ -18,7 +18,7 @@ pub struct NetworkView {
     /// The committees since.
     pub roster: Roster,
     /// Which peer is which replica.
-    pub places: Arc<PeerBook>,
+    pub peer_book: Arc<PeerBook>,
     /// The replicas' address records.
     pub records: Arc<Records>,
     /// The process's clock.

@@ -1,7 +1,7 @@
 //! The operator's approvals: `STATE/approvals/seat-FINGERPRINT` and `rules-N`, each an [`Approval`] in canonical bytes.
 //!
-//! Commands write and delete these files, and the running node reads them. So an approval survives a restart, and only who can write the
-//! state directory can approve.
+//! Commands write and delete these files, and the running node reads them. So an approval survives a restart, and approving requires write
+//! access to the state directory.
 
 use super::request::Fingerprint;
 use borsh::{BorshDeserialize, BorshSerialize};

@@ -1,4 +1,4 @@
-//! Nodes whose keys wait for a seat. Each tells the members of its shard how far it is, signed with its new key.
+//! Nodes whose keys wait for a seat. Each reports its progress to the members of its shard, signed with its new key.
 //!
 //! ```text
 //! request = 2 · seat · ed25519 key · decided epoch · signature
@@ -73,10 +73,10 @@ pub struct Candidate {
     /// How many epochs it was behind this node then.
     pub behind: u64,
     /// When that came, microseconds.
-    pub heard_us: u64,
+    pub seen_us: u64,
 }
 
-/// The candidates that were heard lately, the most recent last.
+/// The candidates that have reported lately, the most recent last.
 #[derive(Debug, Default)]
 pub(super) struct Candidates(Vec<Candidate>);
 
@@ -84,7 +84,7 @@ impl Candidates {
     /// Anybody can make keys and fill the table. So the keys that the operator has approved are never pushed out.
     pub(super) fn note(&mut self, new: Candidate, is_approved: impl Fn(&PublicKey) -> bool) {
         let is_same = |old: &Candidate| (old.progress.node, old.progress.key) == (new.progress.node, new.progress.key);
-        self.0.retain(|old| is_fresh(old, new.heard_us));
+        self.0.retain(|old| is_fresh(old, new.seen_us));
         // Somebody who repeats an old word must not make the candidate look slow.
         if self.0.iter().any(|old| is_same(old) && old.progress.decided > new.progress.decided) {
             return;
@@ -102,7 +102,7 @@ impl Candidates {
 }
 
 fn is_fresh(candidate: &Candidate, now_us: u64) -> bool {
-    now_us.saturating_sub(candidate.heard_us) <= SILENCE_MAX_US
+    now_us.saturating_sub(candidate.seen_us) <= SILENCE_MAX_US
 }
 
 #[cfg(test)]
@@ -113,15 +113,15 @@ mod tests {
 
     const GENESIS: Digest = Digest([7; 32]);
 
-    fn heard(seed: u64, decided: u64) -> Candidate {
+    fn candidate_at(seed: u64, decided: u64) -> Candidate {
         let node = NodeId { shard: ShardAddress::ROOT, replica: ReplicaIndex(2) };
         let progress = Progress::sign(GENESIS, node, Epoch(decided), &ReplicaSecrets::development(seed, node));
-        Candidate { progress, behind: 0, heard_us: 0 }
+        Candidate { progress, behind: 0, seen_us: 0 }
     }
 
     #[test]
     fn a_word_holds_for_its_network_and_epoch_alone() {
-        let word = heard(1, 9).progress;
+        let word = candidate_at(1, 9).progress;
         assert_eq!(Progress::decode(&word.encode()).as_ref(), Some(&word));
         assert!(word.is_signed(GENESIS) && !word.is_signed(Digest([8; 32])));
         assert!(!Progress { decided: Epoch(10), ..word }.is_signed(GENESIS));
@@ -129,8 +129,10 @@ mod tests {
 
     #[test]
     fn an_approved_candidate_outlasts_strangers_and_old_words_but_not_silence() {
-        let (approved, mut table) = (heard(0, 9).progress, Candidates::default());
-        for candidate in [heard(0, 9), heard(0, 3)].into_iter().chain((1..40).map(|seed| heard(seed, 9))) {
+        let (approved, mut table) = (candidate_at(0, 9).progress, Candidates::default());
+        for candidate in
+            [candidate_at(0, 9), candidate_at(0, 3)].into_iter().chain((1..40).map(|seed| candidate_at(seed, 9)))
+        {
             table.note(candidate, |key| *key == approved.key);
         }
         let fresh = table.fresh(SILENCE_MAX_US);

@@ -70,7 +70,7 @@ pub enum RequestError {
     /// Its content is invalid.
     #[error("{file} is no request for a seat: {1}", file = .0.display())]
     Malformed(PathBuf, String),
-    /// Whoever made it may lack the secrets.
+    /// Its author may lack the secrets.
     #[error("{} does not prove possession of its keys: it is damaged or forged", .0.display())]
     NotPossessed(PathBuf),
 }

@@ -1,4 +1,4 @@
-//! A running node's part: a member passes its operator's approvals to the core, and a candidate tells the members how far it is.
+//! The task behind changes of seats: a member passes its operator's approvals to the core, and a candidate reports its progress.
 //!
 //! A member holds an approval back while the change would hurt: while the newcomer does not follow closely, while a connected replica
 //! could not read a report that names it, or while another shard is very far behind with this shard's credits.
@@ -25,7 +25,7 @@ const LOOK: Duration = Duration::from_millis(500);
 /// A candidate follows closely if it is at most this many epochs behind, and those of a second.
 const BEHIND_MAX: u64 = 2;
 
-/// Most credits to one shard that may wait when a committee closes. All are then shown under its last header, and a shard takes some four
+/// Most credits to one shard that may wait when a committee closes. All are then sent under its last header, and a shard takes some four
 /// million under one header.
 const BACKLOG_MAX: u64 = 1 << 20;
 
@@ -65,7 +65,7 @@ impl SeatService {
         self.known().approvals.clone()
     }
 
-    /// The candidates that were heard lately.
+    /// The candidates that have reported lately.
     #[must_use]
     pub fn candidates(&self) -> Vec<Candidate> {
         self.known().candidates.fresh(self.view.clock.now())
@@ -79,12 +79,12 @@ impl SeatService {
 
     /// The connected replicas with the wire versions of their connections.
     fn versions(&self) -> impl Iterator<Item = (NodeId, PeerId, u16)> {
-        let all = self.view.places.all().into_iter();
+        let all = self.view.peer_book.all().into_iter();
         all.filter_map(|(node, peer)| Some((node, peer, self.handle.swarm().version(&peer)?)))
     }
 
     /// Takes a candidate's word. Cost: one signature check.
-    pub fn hear(&self, progress: Progress) {
+    pub fn note_progress(&self, progress: Progress) {
         if progress.node.shard != self.handle.node().shard || !progress.is_signed(self.view.genesis_hash) {
             return;
         }
@@ -93,7 +93,7 @@ impl SeatService {
         let is_approved = |key: &PublicKey| {
             approvals.iter().any(|(approval, _)| Name::from(&approval.change) == Name::Seat(key.into()))
         };
-        candidates.note(Candidate { progress, behind, heard_us: self.view.clock.now() }, is_approved);
+        candidates.note(Candidate { progress, behind, seen_us: self.view.clock.now() }, is_approved);
     }
 
     /// Runs until the task is aborted. `candidate`: keys of this node that do not have their seat.
@@ -189,8 +189,8 @@ impl SeatService {
         let told: Vec<_> =
             members.map(|(_, peer, _)| self.handle.swarm().request(peer, progress.encode(), LOOK)).collect();
         // A member with next keys is its own candidate.
-        self.hear(progress);
-        // Whoever has missed it gets the next one.
+        self.note_progress(progress);
+        // A member that has missed it gets the next one.
         futures::future::join_all(told).await;
     }
 }

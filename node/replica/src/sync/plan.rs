@@ -1,4 +1,4 @@
-//! Decides what a replica that needs its shard's state asks of whom. Bookkeeping without clock, network or disk.
+//! Plans which requests a replica sends to which peers to fetch its shard's state. It uses no clock, network or disk.
 //!
 //! 1. *Look*: ask all replicas of the shard how far they are. If the shard is near, catch up with decided cuts instead.
 //! 2. *Book*: ask all to hold a certain coming cut, so that several offer the same state. If it does not come, they
@@ -9,7 +9,7 @@
 //! Replicas may lie about their progress. A claim counts only if more replicas support it than may be faulty. A replica
 //! stops voting only when a certified header proves that there is a later state.
 //!
-//! A head that names an unknown committee is no lie: its sender is asked for hand-overs. A state whose committee is known to have closed
+//! A head that names an unknown committee may be honest, so its sender is asked for hand-overs. A state whose committee is known to have closed
 //! since is given up.
 //!
 //! Accounts are fetched in parallel *ranges* of the key space. Each range is read from left to right with one request
@@ -40,7 +40,7 @@ const GRACE: Time = 700;
 /// Time limit for a booking.
 const BOOKED_MAX: Time = 20_000;
 /// How long a replica that did not answer is left alone. It doubles up to sixteen times this.
-const REST: Time = 500;
+const PAUSE: Time = 500;
 
 /// Maximum number of concurrent account requests to one replica.
 const ASKS_PER_PEER: usize = 2;
@@ -62,7 +62,7 @@ pub enum News {
     /// A verified chunk of accounts, encoded.
     Chunk(Vec<u8>),
     /// All accounts have arrived.
-    ShardState,
+    Complete,
     /// A replica has sent invalid data and is not asked again.
     Dropped(NodeId, String),
     /// The state is certified, but this program cannot use it.
@@ -77,7 +77,7 @@ struct Peer {
     looked: Option<Time>,
     requests: usize,
     failures: u32,
-    rests_until: Time,
+    paused_until: Time,
     is_false: bool,
     /// It has named an unknown committee, and is to be asked for hand-overs.
     knows_more: bool,
@@ -86,21 +86,21 @@ struct Peer {
 impl Peer {
     /// It did not answer, or not as announced: leave it alone for a while.
     fn fail(&mut self, now: Time) {
-        self.rests_until = now.saturating_add(REST.saturating_mul(1 << self.failures.min(4)));
+        self.paused_until = now.saturating_add(PAUSE.saturating_mul(1 << self.failures.min(4)));
         self.failures = self.failures.saturating_add(1);
     }
 
     fn may(&self, now: Time) -> bool {
-        self.is_connected && !self.is_false && self.rests_until <= now
+        self.is_connected && !self.is_false && self.paused_until <= now
     }
 
-    fn shows(&self, epoch: Epoch) -> bool {
+    fn holds(&self, epoch: Epoch) -> bool {
         self.standing.is_some_and(|standing| standing.held == Some(epoch))
     }
 
     /// Its status. A held cut does not count while the replica is left alone for not providing it.
     fn stands(&self, now: Time) -> Option<Standing> {
-        let held = |standing: Standing| standing.held.filter(|_| self.rests_until <= now);
+        let held = |standing: Standing| standing.held.filter(|_| self.paused_until <= now);
         self.standing.map(|standing| Standing { held: held(standing), ..standing })
     }
 }
@@ -194,7 +194,7 @@ impl<'a> Plan<'a> {
         self.assembly.as_ref()
     }
 
-    /// The complete state, after [`News::ShardState`].
+    /// The complete state, after [`News::Complete`].
     #[must_use]
     pub fn into_assembly(self) -> Option<Assembly> {
         self.assembly
@@ -204,8 +204,8 @@ impl<'a> Plan<'a> {
     #[must_use]
     pub fn sources(&self) -> Vec<NodeId> {
         let Some(epoch) = self.assembly.as_ref().map(epoch_of) else { return Vec::new() };
-        let showing = self.peers.iter().filter(|(_, peer)| peer.is_connected && !peer.is_false && peer.shows(epoch));
-        showing.map(|(node, _)| *node).collect()
+        let holding = self.peers.iter().filter(|(_, peer)| peer.is_connected && !peer.is_false && peer.holds(epoch));
+        holding.map(|(node, _)| *node).collect()
     }
 
     /// The requests to send now. Report the outcome of each with [`Plan::answered`].
@@ -227,13 +227,13 @@ impl<'a> Plan<'a> {
             }
             Stage::Head(epoch) => {
                 let free =
-                    self.peers.iter_mut().find(|(_, peer)| peer.may(now) && peer.shows(epoch) && peer.requests == 0);
+                    self.peers.iter_mut().find(|(_, peer)| peer.may(now) && peer.holds(epoch) && peer.requests == 0);
                 if let Some((node, peer)) = free {
                     peer.requests = 1;
                     return vec![(*node, Ask::Head(epoch))];
                 }
                 // Replicas that did not provide what they announced are left alone; look for others.
-                if !self.peers.values().any(|peer| peer.requests > 0 || (peer.may(now) && peer.shows(epoch))) {
+                if !self.peers.values().any(|peer| peer.requests > 0 || (peer.may(now) && peer.holds(epoch))) {
                     self.stage = Stage::Look(None);
                 }
                 Vec::new()
@@ -266,7 +266,7 @@ impl<'a> Plan<'a> {
         for _ in 0..ASKS_PER_PEER {
             for (node, peer) in &mut self.peers {
                 if peer.may(now)
-                    && peer.shows(epoch)
+                    && peer.holds(epoch)
                     && peer.requests < ASKS_PER_PEER
                     && let Some((range, path)) = ranges.next()
                 {
@@ -280,7 +280,7 @@ impl<'a> Plan<'a> {
         requests.extend(self.ask_objects(now, epoch));
         // Other replicas may hold it by now.
         let mut others = Vec::new();
-        for (node, peer) in self.peers.iter_mut().filter(|(_, peer)| peer.may(now) && !peer.shows(epoch)) {
+        for (node, peer) in self.peers.iter_mut().filter(|(_, peer)| peer.may(now) && !peer.holds(epoch)) {
             if peer.requests == 0 && peer.looked.is_none_or(|at| now >= at.saturating_add(GRACE)) {
                 (peer.requests, peer.looked) = (1, Some(now));
                 others.push((*node, Ask::Standing));
@@ -298,7 +298,7 @@ impl<'a> Plan<'a> {
     /// The next page of objects' states. All pages come from one replica; if it fails, another one starts again.
     fn ask_objects(&mut self, now: Time, epoch: Epoch) -> Option<(NodeId, Ask)> {
         let assembly = self.assembly.as_mut().filter(|assembly| assembly.missing_objects().is_some())?;
-        let may_send = |peer: &Peer| peer.may(now) && peer.shows(epoch);
+        let may_send = |peer: &Peer| peer.may(now) && peer.holds(epoch);
         let sender = match self.objects {
             Some((_, true)) => return None,
             Some((sender, false)) if self.peers.get(&sender).is_some_and(may_send) => sender,
@@ -348,7 +348,7 @@ impl<'a> Plan<'a> {
                         self.assembly = Some(Assembly::new(*head));
                         self.stage = Stage::Fetch;
                         let mut news = vec![News::Far, News::Began];
-                        news.extend(self.is_whole());
+                        news.extend(self.completion());
                         news
                     }
                     Ok(()) => self.drop_peer(from, "a snapshot of another epoch than requested".to_owned()),
@@ -371,7 +371,7 @@ impl<'a> Plan<'a> {
                     Ok(_) => {
                         peer.failures = 0;
                         let mut news = vec![News::Chunk(bytes)];
-                        news.extend(self.is_whole());
+                        news.extend(self.completion());
                         news
                     }
                     Err(error) => self.drop_peer(from, error.to_string()),
@@ -384,7 +384,7 @@ impl<'a> Plan<'a> {
                 match assembly.take_objects(page, is_last) {
                     Ok(()) => {
                         peer.failures = 0;
-                        self.is_whole().into_iter().collect()
+                        self.completion().into_iter().collect()
                     }
                     Err(error) => self.drop_peer(from, error.to_string()),
                 }
@@ -424,12 +424,12 @@ impl<'a> Plan<'a> {
         vec![News::Dropped(node, why)]
     }
 
-    fn is_whole(&mut self) -> Option<News> {
+    fn completion(&mut self) -> Option<News> {
         let assembly = self.assembly.as_ref()?;
-        let is_whole = assembly.missing(&assembly.start()).is_none() && assembly.missing_objects().is_none();
-        is_whole.then(|| {
+        let is_complete = assembly.missing(&assembly.start()).is_none() && assembly.missing_objects().is_none();
+        is_complete.then(|| {
             self.stage = Stage::Done;
-            News::ShardState
+            News::Complete
         })
     }
 
@@ -459,22 +459,22 @@ impl<'a> Plan<'a> {
                     self.stage = Stage::Done;
                     return vec![News::Near];
                 }
-                if !self.take_shown(&known, newest, false) {
+                if !self.take_held(&known, newest, false) {
                     self.stage = Stage::Book(Epoch(newest.0.saturating_add(BOOKED_AHEAD)), now, None);
                 }
             }
-            Stage::Book(epoch, since, shown) => {
+            Stage::Book(epoch, since, offered) => {
                 // If no cuts come any more, replicas hold their newest one.
-                let is_shown =
+                let is_held =
                     |standing: &&Standing| standing.held.is_some_and(|held| held >= epoch.min(standing.decided));
-                let showing = known.iter().filter(is_shown).count();
-                let shown = shown.or_else(|| (showing > 0).then_some(now));
-                self.stage = Stage::Book(epoch, since, shown);
-                let has_waited = shown.is_some_and(|at| now >= at.saturating_add(GRACE));
+                let holding = known.iter().filter(is_held).count();
+                let offered = offered.or_else(|| (holding > 0).then_some(now));
+                self.stage = Stage::Book(epoch, since, offered);
+                let has_waited = offered.is_some_and(|at| now >= at.saturating_add(GRACE));
                 // A cut that another reader has booked may be held instead.
                 let is_late = now >= since.saturating_add(BOOKED_MAX / 2);
-                if showing >= all || has_waited || is_late {
-                    self.take_shown(&known, newest, is_late);
+                if holding >= all || has_waited || is_late {
+                    self.take_held(&known, newest, is_late);
                 }
             }
             _ => return Vec::new(),
@@ -485,24 +485,24 @@ impl<'a> Plan<'a> {
 
     /// Selects the cut that most replicas hold, if it is recent enough. A partly fetched one comes first. A cut that only liars may hold
     /// is the last resort, when it `is_late`: they could withhold the rest of it for ever.
-    fn take_shown(&mut self, known: &[Standing], newest: Epoch, is_late: bool) -> bool {
-        let mut shown: BTreeMap<Epoch, usize> = BTreeMap::new();
+    fn take_held(&mut self, known: &[Standing], newest: Epoch, is_late: bool) -> bool {
+        let mut offered: BTreeMap<Epoch, usize> = BTreeMap::new();
         for epoch in known.iter().filter_map(|standing| standing.held).filter(|epoch| !self.is_closed(*epoch)) {
-            let count = shown.entry(epoch).or_default();
+            let count = offered.entry(epoch).or_default();
             *count = count.saturating_add(1);
         }
         let liars = self.succession.newest().liars();
-        if !is_late || shown.values().any(|count| *count > liars) {
-            shown.retain(|_, count| *count > liars);
+        if !is_late || offered.values().any(|count| *count > liars) {
+            offered.retain(|_, count| *count > liars);
         }
         if let Some(begun) = self.assembly.as_ref().map(epoch_of)
-            && shown.contains_key(&begun)
+            && offered.contains_key(&begun)
         {
             self.stage = Stage::Fetch;
             return true;
         }
         let fresh = |epoch: &Epoch| *epoch > self.own && newest.0.saturating_sub(epoch.0) <= FRESH_EPOCHS;
-        let best = shown.iter().filter(|(epoch, _)| fresh(epoch)).max_by_key(|(epoch, count)| (**count, **epoch));
+        let best = offered.iter().filter(|(epoch, _)| fresh(epoch)).max_by_key(|(epoch, count)| (**count, **epoch));
         let Some((epoch, _)) = best else { return false };
         self.stage = Stage::Head(*epoch);
         true

@@ -61,7 +61,7 @@ pub struct Search {
     /// Its network.
     pub swarm: SwarmHandle,
     /// The known replicas.
-    pub places: Arc<PeerBook>,
+    pub peer_book: Arc<PeerBook>,
     /// The committees that the node knows. The search adds nothing: what it learns is part of its result.
     pub roster: Roster,
 }
@@ -133,11 +133,11 @@ impl Search {
                         warn!(%node, %peer, why, "a peer has sent invalid data of the state and is not asked again");
                     }
                     News::Unusable(error) => return Err(error.into()),
-                    News::ShardState => {
+                    News::Complete => {
                         let (sources, succession) = (plan.sources(), plan.succession().clone());
                         let Some(assembly) = plan.into_assembly() else { return Ok(None) };
                         info!(%node, accounts = assembly.accounts(), ms = now(), "received all accounts");
-                        return self.whole(assembly, &succession, &sources, &checker).await.map(Some);
+                        return self.finish(assembly, &succession, &sources, &checker).await.map(Some);
                     }
                 }
             }
@@ -159,7 +159,7 @@ impl Search {
     }
 
     /// Builds the ledger and fetches the unconsumed credits.
-    async fn whole(
+    async fn finish(
         &self,
         assembly: Assembly,
         succession: &Succession,
@@ -215,10 +215,10 @@ impl Search {
 
     /// Sends a request to one replica.
     pub(crate) fn ask(&self, to: NodeId, ask: Ask) -> impl Future<Output = Asked> + Send + use<> {
-        let (swarm, places) = (self.swarm.clone(), self.places.clone());
+        let (swarm, peer_book) = (self.swarm.clone(), self.peer_book.clone());
         async move {
             let answer = async {
-                let peer = places.peer(to).ok_or_else(|| "not known".to_owned())?;
+                let peer = peer_book.peer(to).ok_or_else(|| "not known".to_owned())?;
                 let answer = swarm.request(peer, ask.encode(), PATIENCE).await.map_err(|error| error.to_string())?;
                 Answer::decode(&answer).map_err(|error| error.to_string())
             };
@@ -230,7 +230,7 @@ impl Search {
     /// The other connected replicas of the shard.
     fn peers(&self) -> Vec<NodeId> {
         let connected = self.swarm.connected();
-        let nodes = connected.iter().filter_map(|peer| self.places.node(peer));
+        let nodes = connected.iter().filter_map(|peer| self.peer_book.node(peer));
         nodes.filter(|node| node.shard == self.node.shard && *node != self.node).collect()
     }
 }

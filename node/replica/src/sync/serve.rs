@@ -1,9 +1,8 @@
-//! Serves the state of one cut to nodes that need it, while later cuts are executed.
+//! Serves the state of one cut to other nodes while this replica executes later cuts.
 //!
-//! The running ledger keeps the accounts as they were at the held cut. So that several replicas hold the same cut, a
-//! reader books a coming epoch, and all hold that one. If none comes because the next cut needs the reader itself, they
-//! hold their newest. Later readers use the held cut. It is released when nobody has asked for a while, or when it
-//! takes too much memory.
+//! The running ledger keeps the accounts as they were at the held cut. A reader books a future epoch, so that several replicas hold the
+//! same cut. If that epoch does not come, because the next cut needs the reader's own vote, they hold their newest cut. Later readers use
+//! the held cut. It is released when it has not been requested for a while, or when it takes too much memory.
 
 use super::wire::{Answer, Ask, Standing};
 use smt_consensus::{Column, Reader as _, Replica, archive, links};

@@ -1,4 +1,4 @@
-//! A complete state, ready for a store, a core or a file.
+//! A shard's complete, verified state, ready for a store, a core or a file.
 
 use super::file::{FileError, Part, Reader};
 use smt_consensus::{Network, Write, adopt, archive};

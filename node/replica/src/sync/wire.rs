@@ -1,4 +1,4 @@
-//! Requests and answers about a shard's state, in canonical bytes with a mark.
+//! The requests and answers of state sync, as canonical bytes after a marker byte.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_gossip::{Bytes, RESPONSE_BYTES_MAX};

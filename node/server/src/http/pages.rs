@@ -1,6 +1,6 @@
-//! The page for people that every node serves: `GET /`. It uses the same interface as all other clients.
+//! The explorer, which every node serves at `GET /`. It uses the same API as all other clients.
 //!
-//! Its sources are in `node/explorer`, and `npm run build` there makes what is embedded here.
+//! Its sources are in `node/explorer`, and `npm run build` there builds the files that are embedded here.
 
 use axum::body::Body;
 use axum::http::{HeaderMap, HeaderValue, Response, StatusCode, header};

@@ -1,4 +1,4 @@
-//! Stored batches with their applied records: what receipts are made of.
+//! Reads stored batches with their applied records, and builds receipts from them.
 
 use smt_consensus::{Reader, archive};
 use smt_types::batch::{Batch, BatchTree};

@@ -176,12 +176,12 @@ impl NodeBackend {
         }
         let asked = waits.into_iter().map(|(shard, items)| async move {
             let left = deadline.saturating_duration_since(Instant::now());
-            let wish = |patience: Duration| WaitCredited {
+            let request = |patience: Duration| WaitCredited {
                 ids: items.iter().map(|(_, id)| (*id).into()).collect(),
                 timeout_ms: u32::try_from(patience.as_millis()).unwrap_or(0),
             };
             if self.takes_part(shard) {
-                let waited = self.local.wait_credited(&wish(left)).await;
+                let waited = self.local.wait_credited(&request(left)).await;
                 return (items, Ok(waited));
             }
             let mut attempts = self.waits(left);
@@ -191,7 +191,7 @@ impl NodeBackend {
                 let patience = if attempts.is_follower { Duration::ZERO } else { patience };
                 waited = self
                     .local
-                    .ask_shard(shard, WAIT_CREDITED, &wish(patience), attempts.left().max(FOLLOWER_WAIT))
+                    .ask_shard(shard, WAIT_CREDITED, &request(patience), attempts.left().max(FOLLOWER_WAIT))
                     .await;
                 if waited.as_ref().map_or(true, |epochs| epochs.iter().all(Option::is_some)) {
                     break;

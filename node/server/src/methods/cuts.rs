@@ -1,8 +1,8 @@
-//! Global cuts, triangle by triangle, and the headers that they are made of.
+//! Serves global cuts, triangle by triangle, and the headers that they are made of.
 //!
-//! A replica knows the triangles that it is in. For others the node walks down from a known one: a replica inside the
-//! next triangle shows its three parts, which must fold to what is known of it, and another one the same. A fold that
-//! fits never changes and is kept.
+//! A replica knows the triangles that contain it. To reach another one, the node walks down from a known triangle. It requests the three
+//! parts of the next triangle from replicas inside it, and accepts them once two replicas agree and the parts combine to the known
+//! summary. An accepted result never changes, so it is cached.
 
 use super::convert;
 use super::local::Local;
@@ -63,16 +63,16 @@ fn triangle(params: &schema::GlobalCutQuery, level: u8) -> Result<ShardAddress, 
 }
 
 impl Local {
-    fn cut_reply(&self, (whole, parts): &Fold) -> schema::GlobalCut {
+    fn cut_reply(&self, (summary, parts): &Fold) -> schema::GlobalCut {
         schema::GlobalCut {
-            round: Decimal(whole.round),
-            end_us: Decimal(self.handle.folded().end_us(whole.round)),
-            root: Hex32(*whole.root.as_bytes()),
-            epoch: Decimal(whole.epoch.0),
-            supply: Decimal(whole.supply),
-            in_flight: Decimal(whole.in_flight),
-            early: Decimal(whole.early),
-            open: whole.open,
+            round: Decimal(summary.round),
+            end_us: Decimal(self.handle.folded().end_us(summary.round)),
+            root: Hex32(*summary.root.as_bytes()),
+            epoch: Decimal(summary.epoch.0),
+            supply: Decimal(summary.supply),
+            in_flight: Decimal(summary.in_flight),
+            early: Decimal(summary.early),
+            open: summary.open,
             parts: parts.iter().map(part).collect(),
         }
     }
@@ -120,8 +120,8 @@ impl Local {
 fn fold_of(reply: &schema::GlobalCut) -> Option<Fold> {
     let parts = reply.parts.iter().map(|part| Summary::from_bytes(&part.record.0, SUMMARY_BYTES_MAX).ok());
     let parts: Vec<Summary> = parts.collect::<Option<_>>()?;
-    let whole = Summary::fold(reply.round.0, &parts.clone().try_into().ok()?)?;
-    Some((whole, parts))
+    let summary = Summary::fold(reply.round.0, &parts.clone().try_into().ok()?)?;
+    Some((summary, parts))
 }
 
 impl NodeBackend {
@@ -152,31 +152,32 @@ impl NodeBackend {
         Ok(self.local.cut_reply(&fold))
     }
 
-    /// The parts of a triangle whose summary is known: those that fold to it, and that replicas of two shards show. One alone could move
+    /// The parts of a triangle whose summary is known: those that fold to it, and that replicas of two shards serve. One alone could move
     /// money from one part to another.
-    async fn parts_of(&self, whole: &Summary) -> Result<Fold, RpcError> {
+    async fn parts_of(&self, summary: &Summary) -> Result<Fold, RpcError> {
         let folded = self.local.handle.folded();
-        let fits = |(known, _): &Fold| known.is_same_state(whole);
-        if let Some(known) = folded.triangle(whole.round, whole.triangle).filter(fits) {
+        let fits = |(known, _): &Fold| known.is_same_state(summary);
+        if let Some(known) = folded.triangle(summary.round, summary.triangle).filter(fits) {
             return Ok(known);
         }
-        let query = schema::GlobalCutQuery { round: Some(Decimal(whole.round)), triangle: Some(whole.triangle.into()) };
+        let query =
+            schema::GlobalCutQuery { round: Some(Decimal(summary.round)), triangle: Some(summary.triangle.into()) };
         let shards: Vec<ShardAddress> =
-            ShardAddress::all(self.level()).filter(|shard| is_in(shard, &whole.triangle)).collect();
+            ShardAddress::all(self.level()).filter(|shard| is_in(shard, &summary.triangle)).collect();
         // One of each of its parts: a whole part may be silent.
         let stride = shards.len().checked_div(ASKED_MAX).unwrap_or(1).max(1);
-        let mut shown: Vec<Fold> = Vec::new();
+        let mut served: Vec<Fold> = Vec::new();
         let mut why = RpcError::new(ErrorKind::NotYet, "no two replicas show the same state of that triangle");
         for shard in shards.into_iter().step_by(stride) {
             match self.local.forward::<GetGlobalCut>(shard, &query, QUESTION).await {
                 Ok(reply) => {
                     let Some(fold) = fold_of(&reply).filter(fits) else { continue };
                     let is_same = |(_, parts): &Fold| parts.iter().zip(&fold.1).all(|(a, b)| a.is_same_state(b));
-                    if shown.iter().any(is_same) {
+                    if served.iter().any(is_same) {
                         folded.keep(fold.0.clone(), fold.1.clone());
                         return Ok(fold);
                     }
-                    shown.push(fold);
+                    served.push(fold);
                 }
                 Err(error) => why = error,
             }
@@ -184,7 +185,7 @@ impl NodeBackend {
         Err(why)
     }
 
-    /// A shard's header in a round or epoch. If the shard does not answer, others show what they have: those of its triad, then all that may
+    /// A shard's header in a round or epoch. If the shard does not answer, others serve what they have: those of its triad, then all that may
     /// have dealt with it. One honest answer is enough.
     pub(super) async fn snapshot(&self, params: schema::SnapshotQuery) -> Result<schema::Snapshot, RpcError> {
         let shard = smt_api::convert::shard(&params.shard, self.level())?;
@@ -208,8 +209,8 @@ impl NodeBackend {
             .partition(|other| other.parent() == shard.parent());
         for others in [near, far] {
             let asked = others.into_iter().map(|other| self.snapshot_from(other, &params));
-            let shown = join_all(asked).await.into_iter().flatten();
-            let valid = shown.filter(|snapshot| self.certified_header(shard, snapshot).is_some());
+            let served = join_all(asked).await.into_iter().flatten();
+            let valid = served.filter(|snapshot| self.certified_header(shard, snapshot).is_some());
             if let Some(newest) = valid.max_by_key(|snapshot| snapshot.epoch.0) {
                 return Ok(newest);
             }
@@ -217,32 +218,32 @@ impl NodeBackend {
         Err(error)
     }
 
-    /// A shard's header in an old round, which a prover needs if a committee has closed then: the newest that any of its replicas shows.
+    /// A shard's header in an old round, which a prover needs if a committee has closed then: the newest that any of its replicas serves.
     async fn of_old_round(&self, shard: ShardAddress, params: &schema::SnapshotQuery) -> Option<schema::Snapshot> {
         let local = &self.local;
         let end_us = local.handle.folded().end_us(params.round.filter(|_| params.epoch.is_none())?.0);
         if local.view.clock.now() < end_us.saturating_add(OLD_ROUND_US) {
             return None;
         }
-        let replicas = local.view.places.all().into_iter().filter(|(node, _)| node.shard == shard);
+        let replicas = local.view.peer_book.all().into_iter().filter(|(node, _)| node.shard == shard);
         let asked = replicas.map(|(node, _)| local.ask_replica(node, GetSnapshot::NAME, params, QUESTION));
-        let mut shown: Vec<schema::Snapshot> = join_all(asked).await.into_iter().flatten().collect();
-        shown.extend(local.get_snapshot(params.clone()).await.ok().filter(|_| self.here(shard)));
+        let mut served: Vec<schema::Snapshot> = join_all(asked).await.into_iter().flatten().collect();
+        served.extend(local.get_snapshot(params.clone()).await.ok().filter(|_| self.here(shard)));
         let is_of_round = |snapshot: &schema::Snapshot| {
             self.certified_header(shard, snapshot).is_some_and(|header| header.dense.time_us <= end_us)
         };
-        shown.into_iter().filter(is_of_round).max_by_key(|snapshot| snapshot.epoch.0)
+        served.into_iter().filter(is_of_round).max_by_key(|snapshot| snapshot.epoch.0)
     }
 
-    /// A shard's hand-overs. Its own replicas hear of a new one first.
+    /// A shard's hand-overs. Its own replicas learn of a new one first.
     pub(super) async fn hand_overs(&self, params: schema::HandOversQuery) -> Result<schema::HandOvers, RpcError> {
         let shard = smt_api::convert::shard(&params.shard, self.level())?;
         let known = self.local.get_hand_overs(params.clone()).await?;
         if self.here(shard) {
             return Ok(known);
         }
-        let shown = self.local.forward::<GetHandOvers>(shard, &params, QUESTION).await.ok();
-        Ok(shown.filter(|shown| shown.hand_overs.len() > known.hand_overs.len()).unwrap_or(known))
+        let served = self.local.forward::<GetHandOvers>(shard, &params, QUESTION).await.ok();
+        Ok(served.filter(|served| served.hand_overs.len() > known.hand_overs.len()).unwrap_or(known))
     }
 
     async fn snapshot_from(&self, other: ShardAddress, params: &schema::SnapshotQuery) -> Option<schema::Snapshot> {
@@ -269,9 +270,7 @@ impl Local {
     pub(crate) async fn get_hand_overs(&self, params: schema::HandOversQuery) -> Result<schema::HandOvers, RpcError> {
         let succession = self.view.roster.of(smt_api::convert::shard(&params.shard, self.view.genesis.level)?);
         let hand_overs = succession.iter().flat_map(|succession| succession.hand_overs());
-        Ok(schema::HandOvers {
-            hand_overs: hand_overs.map(|forward_payments| HexBytes(forward_payments.to_bytes())).collect(),
-        })
+        Ok(schema::HandOvers { hand_overs: hand_overs.map(|hand_over| HexBytes(hand_over.to_bytes())).collect() })
     }
 
     /// A shard's header as this replica has it. Of other shards it has those of its triad, and those with whose credits it has dealt.

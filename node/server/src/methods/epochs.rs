@@ -1,6 +1,6 @@
 //! Topic `epochs`: the headers of one shard in order and without omissions, from now on or from an earlier epoch.
 //!
-//! Headers of the own shard are read from the store; events only tell when to look. So a client can resume by epoch, a
+//! Headers of the own shard are read from the store; events only trigger the read. So a client can resume by epoch, a
 //! slow reader is late but loses nothing, and a header that arrives early waits for its predecessor. If the store lacks
 //! headers, a gap is reported as soon as two newer headers are known. Those of another shard are requested one by one.
 
@@ -37,7 +37,7 @@ fn event_of(certified: &CertifiedHeader) -> EpochEvent {
 /// Sends headers of the own shard until the subscription or the replica ends. `from`: the first wanted epoch.
 async fn follow(local: &Local, from: Option<u64>, sink: EventSink) {
     // Subscribe before reading the store, so that nothing is missed in between.
-    let mut news = local.handle.hub.headers();
+    let mut news = local.handle.events.headers();
     // Epoch 0 is the genesis, which has no header of a committee.
     let mut next = from.map(|from| from.max(1));
     if let Some(next) = &mut next

@@ -1,8 +1,8 @@
-//! Requests between replicas: the interface's JSON over libp2p.
+//! Forwards requests to other replicas and serves theirs, as JSON over libp2p.
 
 use super::local::Local;
 use super::receipts::Wanted;
-use super::state::{self, SHOWN_MAX};
+use super::state::{self, STATE_REQUESTS_MAX};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::value::{RawValue, to_raw_value};
@@ -127,7 +127,7 @@ impl Local {
             let replica =
                 ReplicaIndex(self.handle.node().replica.0.wrapping_add(attempt).checked_rem(size).unwrap_or(0));
             let node = NodeId { shard, replica };
-            let Some(peer) = self.view.places.peer(node) else { continue };
+            let Some(peer) = self.view.peer_book.peer(node) else { continue };
             if !connected.contains(&peer) {
                 continue;
             }
@@ -187,7 +187,7 @@ impl Local {
         patience: Duration,
     ) -> Result<R, RpcError> {
         let unavailable = |why: String| RpcError::new(ErrorKind::ShardUnavailable, format!("replica {node}: {why}"));
-        let peer = self.view.places.peer(node).filter(|peer| self.handle.swarm().connected().contains(peer));
+        let peer = self.view.peer_book.peer(node).filter(|peer| self.handle.swarm().connected().contains(peer));
         let peer = peer.ok_or_else(|| unavailable("not connected".to_owned()))?;
         let body = encode(method, params, false)?;
         let answer = self.handle.swarm().request(peer, body, patience).await;
@@ -198,7 +198,7 @@ impl Local {
 /// Answers forwarded calls from the local replica alone.
 pub(crate) fn answerer(local: Arc<Local>) -> impl Fn(Forwarded) + Send + Sync {
     let permits = Arc::new(Semaphore::new(ANSWERS_MAX));
-    let [for_replicas, for_other_peers] = SHOWN_MAX.map(|permits| Arc::new(Semaphore::new(permits)));
+    let [for_replicas, for_other_peers] = STATE_REQUESTS_MAX.map(|permits| Arc::new(Semaphore::new(permits)));
     move |forwarded: Forwarded| {
         if let Some(ask) = sync::Ask::decode(&forwarded.body) {
             let permits = if forwarded.is_guest { &for_other_peers } else { &for_replicas };
@@ -215,7 +215,7 @@ pub(crate) fn answerer(local: Arc<Local>) -> impl Fn(Forwarded) + Send + Sync {
         let (handle, local) = (&local.handle, local.clone());
         handle.spawn(async move {
             if let Some(progress) = Progress::decode(&forwarded.body) {
-                local.seat_service.hear(progress);
+                local.seat_service.note_progress(progress);
                 // The candidate may be gone.
                 forwarded.reply.send(Bytes::new()).ok();
                 return;
@@ -335,11 +335,11 @@ impl Local {
                 reply(&bytes.collect::<Vec<_>>())
             }
             WAIT_CREDITED => {
-                let wish = params::<WaitCredited>(&call.params)?;
-                if wish.ids.len() > IDS_PER_CALL_MAX {
+                let request = params::<WaitCredited>(&call.params)?;
+                if request.ids.len() > IDS_PER_CALL_MAX {
                     return Err(invalid("too many ids"));
                 }
-                reply(&self.wait_credited(&wish).await)
+                reply(&self.wait_credited(&request).await)
             }
             other => Err(not_answered(other)),
         }

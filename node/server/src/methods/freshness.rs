@@ -1,6 +1,6 @@
-//! Whether this node's state is recent enough to answer from. Reads, subscriptions and `/readyz` all ask here.
+//! Decides whether this node's state is recent enough to serve. Reads, subscriptions and `/readyz` all use this rule.
 //!
-//! A shard makes a cut every epoch, so the age of the newest cut that a node has executed shows how much it may have missed. Each way to
+//! A shard makes a cut every epoch, so the age of the newest cut that a node has executed tells how much it may have missed. Each way to
 //! measure that age can come out too low, so the highest counts:
 //!
 //! | measure | too low if |

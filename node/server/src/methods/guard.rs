@@ -1,4 +1,4 @@
-//! Keeps a node that is [`Behind`] from answering with its old state. Each row of the method table says what its method [`Needs`].
+//! Keeps a node that is [`Behind`] from answering with its old state. Each row of the method table declares what its method [`Needs`].
 
 use super::freshness::Behind;
 use super::local::Local;

@@ -1,4 +1,4 @@
-//! Judges from a node's state whether it does its work, with all reasons why not.
+//! Derives a node's health from its state, with every reason why it is not ready.
 
 use super::freshness::Behind;
 use smt_api::backend::Health;

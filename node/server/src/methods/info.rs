@@ -1,4 +1,4 @@
-//! What this node says of itself.
+//! Describes this node for `smt_nodeInfo`.
 
 use super::local::Local;
 use smt_api::error::RpcError;

@@ -22,7 +22,7 @@ impl NodeBackend {
         };
         // Only the reader can check a link. If a replica lies, the reader's next request reaches another one.
         let replicas =
-            self.local.view.places.all().into_iter().map(|(node, _)| node).filter(|node| node.shard == shard);
+            self.local.view.peer_book.all().into_iter().map(|(node, _)| node).filter(|node| node.shard == shard);
         for node in shuffled(replicas.collect()) {
             if answer.is_ok() {
                 break;

@@ -102,7 +102,7 @@ impl Local {
     pub(crate) fn reachable(&self) -> usize {
         let me = self.handle.node();
         let connected = self.handle.swarm().connected();
-        let peers = self.view.places.all();
+        let peers = self.view.peer_book.all();
         let peers = peers.iter().filter(|(node, _)| node.shard == me.shard && *node != me);
         let others = peers.filter(|(_, peer)| connected.contains(peer)).count();
         others.saturating_add(usize::from(!me.is_follower()))
@@ -119,7 +119,7 @@ impl Local {
             self.tally.refused(ErrorKind::ShardUnavailable, payments);
             return Err(convert::refusal(&SubmitError::DiskFull));
         }
-        if self.handle.verifier().is_full() {
+        if self.handle.payments().is_full() {
             self.tally.refused(ErrorKind::Overloaded, payments);
             return Err(convert::refusal(&SubmitError::Busy));
         }

@@ -68,7 +68,7 @@ impl Local {
             known.extend(found.await?);
             let open = ids.iter().filter(|id| !known.contains_key(id));
             let given_up = |id: &PaymentId| {
-                let (signed, reject) = self.handle.hub.given_up(id)?;
+                let (signed, reject) = self.handle.events.given_up(id)?;
                 Some((*id, Known::GivenUp(Box::new(signed), reject)))
             };
             known.extend(open.filter_map(given_up).collect::<Vec<_>>());
@@ -133,8 +133,9 @@ impl Local {
             index: u32::from(*index),
         });
         let quorum = self.quorum();
-        let shown = || record.filter(|_| is_final).and_then(|(_, index, record)| record.final_epoch(index, quorum));
-        let epoch = joined.or_else(shown);
+        let of_receipt =
+            || record.filter(|_| is_final).and_then(|(_, index, record)| record.final_epoch(index, quorum));
+        let epoch = joined.or_else(of_receipt);
         let level = self.view.genesis.level;
         let payment = &signed.payment;
         let local_payee = payment.payee.shard(level) == self.handle.node().shard;

@@ -35,7 +35,7 @@ impl Local {
         let core = self.measure_core().await;
         let signs = self.signs();
         let (received, refused) = self.tally.read();
-        let verifier = self.handle.verifier();
+        let payments = self.handle.payments();
         let store = self.handle.store();
         Sample {
             health: Some(signs.health()),
@@ -46,7 +46,7 @@ impl Local {
             core,
             received,
             refused: refused.into_iter().map(|(kind, count)| (kind.word(), count)).collect(),
-            waiting: (verifier.waiting(), verifier.unchecked()),
+            waiting: (payments.waiting(), payments.unchecked()),
             store: store.counters(),
             store_bytes: store.table_bytes(),
             cache_bytes: store.cache_bytes(),
@@ -55,7 +55,7 @@ impl Local {
             swarm: self.handle.swarm().stats(),
             peers: self.measure_peers(),
             cut: self.handle.folded().cut(),
-            snapshots: self.handle.folded().heard().map(|(level, count)| (level.to_string(), count)).collect(),
+            snapshots: self.handle.folded().received().map(|(level, count)| (level.to_string(), count)).collect(),
             hierarchy_age_s: self.hierarchy_age_s(),
             uptime_s: self.view.clock.uptime_ms() as f64 / 1e3,
             process: Process::read(),
@@ -91,7 +91,7 @@ impl Local {
 
     fn measure_peers(&self) -> Vec<PeerSample> {
         let known = self.handle.swarm().peers().into_iter().filter_map(|peer| {
-            let node = self.view.places.node(&peer.peer)?;
+            let node = self.view.peer_book.node(&peer.peer)?;
             Some((node, peer))
         });
         let mut known: Vec<_> = known.collect();
@@ -101,7 +101,7 @@ impl Local {
             connected: peer.connected,
             round_trip_s: peer.round_trip.filter(|_| peer.connected).map(|time| time.as_secs_f64()),
             waiting: peer.waiting,
-            faults: self.view.places.faults(node),
+            faults: self.view.peer_book.faults(node),
         };
         known.into_iter().map(sample).collect()
     }

@@ -27,7 +27,7 @@ const CONFIRM: Duration = Duration::from_secs(10);
 /// Shortest time between two calls of a watched method.
 const WATCH_PAUSE: Duration = Duration::from_millis(10);
 
-/// A watched method rests a microsecond for so much fuel: some fifty times as long as it has run.
+/// A watched method pauses a microsecond for so much fuel: some fifty times as long as it has run.
 const WATCH_FUEL: u64 = 10;
 
 /// Bytes of one page of operations or of a state, about.
@@ -261,7 +261,7 @@ impl Local {
                 last = Some((live, queried));
             }
             tokio::time::sleep(pause).await;
-            // Closed when the replica stops: the next turn says so.
+            // Closed when the replica stops: the next turn reports that.
             drop(news.changed().await);
         }
     }

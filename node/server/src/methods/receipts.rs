@@ -41,7 +41,7 @@ impl Local {
         let reader = self.committed();
         let stored = wanted
             .iter()
-            .map(|wish| archive::payment(&reader, &wish.id).map(|(digest, index, _)| Some((digest, index))));
+            .map(|payment| archive::payment(&reader, &payment.id).map(|(digest, index, _)| Some((digest, index))));
         let mut positions: Vec<Option<Option<(Digest, u16)>>> =
             super::local::reading(wanted.len(), || stored.collect());
         let open: Vec<Wanted> = positions.iter().zip(wanted).filter(|(p, _)| p.is_none()).map(|(_, w)| *w).collect();
@@ -51,13 +51,13 @@ impl Local {
         let found = self.handle.ask(move |replica, disk| {
             let blind: BTreeSet<PaymentId> = open.iter().filter(|w| w.slot.is_none()).map(|w| w.id).collect();
             let mut seen = if blind.is_empty() { BTreeMap::new() } else { replica.find_payments(&blind) };
-            let position = |wish: &Wanted| {
-                let live = match &wish.slot {
-                    Some(slot) => replica.payment_position(&wish.id, slot).map(Some),
-                    None => seen.remove(&wish.id).map(|(_, position)| position),
+            let position = |payment: &Wanted| {
+                let live = match &payment.slot {
+                    Some(slot) => replica.payment_position(&payment.id, slot).map(Some),
+                    None => seen.remove(&payment.id).map(|(_, position)| position),
                 };
                 // A cut may have removed it from the live state since the first look.
-                let joined = || replica.joined(disk, &wish.id).map(|(digest, index, _)| Some((digest, index)));
+                let joined = || replica.joined(disk, &payment.id).map(|(digest, index, _)| Some((digest, index)));
                 live.or_else(joined)
             };
             open.iter().map(position).collect::<Vec<_>>()
@@ -90,7 +90,7 @@ impl Local {
     /// Receipts of final payments. If this replica was offline and lacks signatures, asks other replicas of the shard.
     pub(crate) async fn receipts_here_or_near(&self, wanted: &[Wanted]) -> Vec<Result<Receipt, RpcError>> {
         let mut receipts = self.receipts(wanted).await;
-        let replicas = self.view.places.all();
+        let replicas = self.view.peer_book.all();
         for (node, _) in replicas.into_iter().filter(|(node, _)| node.shard == self.handle.node().shard) {
             let is_lacking = |receipt: &Result<Receipt, RpcError>| {
                 receipt.as_ref().is_err_and(|error| matches!(error.kind, ErrorKind::NotYet | ErrorKind::Pruned))
@@ -101,13 +101,13 @@ impl Local {
                 break;
             }
             for part in lacking.chunks(NEAR_MAX) {
-                let ids = part.iter().filter_map(|at| wanted.get(*at)).map(|wish| wish.id.into()).collect();
+                let ids = part.iter().filter_map(|at| wanted.get(*at)).map(|payment| payment.id.into()).collect();
                 let asked = self.ask_replica(node, RECEIPTS, &ByIds { ids }, NEAR_WAIT).await;
                 let Ok(found) = asked as Result<Vec<Option<HexBytes>>, RpcError> else { break };
                 for (at, bytes) in part.iter().zip(found) {
                     let receipt = bytes.and_then(|bytes| Receipt::from_bytes(&bytes.0, MAX_RECEIPT_BYTES).ok());
                     // Even a replica of our committee may be faulty: check that it is the requested payment.
-                    let asked = wanted.get(*at).map(|wish| wish.id);
+                    let asked = wanted.get(*at).map(|payment| payment.id);
                     let receipt = receipt.filter(|receipt| Some(receipt.payment.payment.id()) == asked);
                     if let (Some(receipt), Some(slot)) = (receipt, receipts.get_mut(*at)) {
                         *slot = Ok(receipt);

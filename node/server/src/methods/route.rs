@@ -104,7 +104,7 @@ impl NodeBackend {
         }
         if failure.kind == ErrorKind::Pruned {
             let connected = self.local.handle.swarm().connected();
-            for (node, _) in self.local.view.places.all().into_iter().filter(|(_, peer)| connected.contains(peer)) {
+            for (node, _) in self.local.view.peer_book.all().into_iter().filter(|(_, peer)| connected.contains(peer)) {
                 match self.local.ask_replica(node, GetTransaction::NAME, &params, QUESTION).await {
                     Ok(found) => return Ok(found),
                     Err(error) => failure = worse(failure, error),
@@ -122,7 +122,7 @@ impl NodeBackend {
     }
 
     /// Completes a payment's record with the epoch of its credit.
-    pub(super) async fn whole(&self, mut found: schema::Transaction) -> Result<schema::Transaction, RpcError> {
+    pub(super) async fn with_credit(&self, mut found: schema::Transaction) -> Result<schema::Transaction, RpcError> {
         if found.credited_epoch.is_none() && rank(found.stage) >= rank(Stage::Final) {
             let payee_shard = smt_api::convert::shard(&found.payee_shard, self.level())?;
             // The payer's side is known even if the payee's shard does not answer.
@@ -175,7 +175,7 @@ impl Backend for NodeBackend {
     }
 
     async fn get_transaction(&self, params: schema::ById) -> Result<schema::Transaction, RpcError> {
-        self.whole(self.find(&params.id.into()).await?).await
+        self.with_credit(self.find(&params.id.into()).await?).await
     }
 
     async fn get_transactions(&self, params: schema::ByIds) -> Result<schema::Transactions, RpcError> {
@@ -319,7 +319,7 @@ impl Backend for NodeBackend {
         let view = &self.local.view;
         let status = self.local.handle.swarm().peers();
         let peers = status.iter().map(|peer| {
-            let node = view.places.node(&peer.peer);
+            let node = view.peer_book.node(&peer.peer);
             schema::Peer {
                 peer_id: peer.peer.to_string(),
                 connected: peer.connected,

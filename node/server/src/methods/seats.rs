@@ -1,4 +1,4 @@
-//! What this node knows of its shard's seats.
+//! Reports the seats of this node's shard and their pending changes.
 
 use super::local::Local;
 use smt_api::error::RpcError;
@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 impl Local {
     /// The seats, and the changes that are under way.
     pub(crate) async fn seats(&self) -> Result<Seats, RpcError> {
-        // Before the reports are read: whoever sees that an approval is gone sees the last report that has named it.
+        // Before the reports are read: a client that sees that an approval is gone also sees the last report that has named it.
         let approvals = self.seat_service.approvals().into_iter().map(|(approval, waits)| OwnApproval {
             change: change(&approval.change),
             lapses: Decimal(approval.lapses.0),

@@ -1,5 +1,5 @@
 //! Proves what took a payer's seq with a header signed by the shard's committee. So a wallet need not trust a node that
-//! says a payment will never be applied.
+//! claims that a payment will never be applied.
 
 use super::convert;
 use super::local::Local;

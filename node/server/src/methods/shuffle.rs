@@ -1,4 +1,4 @@
-//! The order in which other nodes are asked.
+//! Shuffles the order in which requests go to other nodes.
 
 use smt_types::message::NodeId;
 

@@ -1,4 +1,4 @@
-//! Answers other nodes' questions about the shard's state.
+//! Serves other nodes' requests for the shard's state.
 
 use smt_base::clock::Clock;
 use smt_consensus::follow;
@@ -14,7 +14,7 @@ use tokio::task::block_in_place;
 use tracing::debug;
 
 /// Maximum number of concurrent requests for the state: from replicas, and from other peers.
-pub(crate) const SHOWN_MAX: [usize; 2] = [16, 4];
+pub(crate) const STATE_REQUESTS_MAX: [usize; 2] = [16, 4];
 
 /// Answers a request of another node. Those of followers are answered from committed records alone.
 pub(crate) async fn answer(

@@ -133,18 +133,19 @@ impl Local {
         }
     }
 
-    /// The results, with the receipts of final payments if `shown`.
+    /// The results, with the receipts of final payments if `with_receipts`.
     async fn submitted(
         &self,
         named: &[(PaymentId, Slot)],
         reached: Vec<Result<Reached, RpcError>>,
-        shown: bool,
+        with_receipts: bool,
         deadline: Instant,
     ) -> Vec<Outcome> {
-        let is_final =
-            |reached: &&Reached| shown && rank(reached.stage) >= rank(Stage::Final) && reached.stage != Stage::Void;
+        let is_final = |reached: &&Reached| {
+            with_receipts && rank(reached.stage) >= rank(Stage::Final) && reached.stage != Stage::Void
+        };
         let (mut receipts, mut lacking) = (HashMap::new(), Vec::new());
-        super::local::reading(if shown { named.len() } else { 0 }, || {
+        super::local::reading(if with_receipts { named.len() } else { 0 }, || {
             for ((id, slot), reached) in named.iter().zip(&reached) {
                 let Some(reached) = reached.as_ref().ok().filter(is_final) else { continue };
                 match reached
@@ -161,10 +162,10 @@ impl Local {
         while !lacking.is_empty() {
             let found = self.receipts_here_or_near(&lacking).await;
             let mut left = Vec::new();
-            for (wish, receipt) in lacking.into_iter().zip(found) {
+            for (payment, receipt) in lacking.into_iter().zip(found) {
                 match receipt {
-                    Ok(receipt) => drop(receipts.insert(wish.id, receipt)),
-                    Err(error) if error.kind == ErrorKind::NotYet => left.push(wish),
+                    Ok(receipt) => drop(receipts.insert(payment.id, receipt)),
+                    Err(error) if error.kind == ErrorKind::NotYet => left.push(payment),
                     Err(_) => {}
                 }
             }
@@ -200,10 +201,10 @@ impl Local {
                 let latest = receipt.applied.iter().map(|part| part.open_epoch).max();
                 reply.epoch = of_cut.or(latest).map(|epoch| Decimal(epoch.0));
                 if spent <= HAND_OVER_BYTES_MAX
-                    && let Some(whole) = self.for_client(receipt)
+                    && let Some(complete) = self.for_client(receipt)
                 {
-                    spent = spent.saturating_add(whole.hand_overs.to_bytes().len());
-                    reply.receipt = Some(HexBytes(whole.to_bytes()));
+                    spent = spent.saturating_add(complete.hand_overs.to_bytes().len());
+                    reply.receipt = Some(HexBytes(complete.to_bytes()));
                 }
             }
             Ok(reply)
@@ -213,10 +214,10 @@ impl Local {
 
     /// Waits until payments to accounts of this shard are credited. Returns the epochs, `None` for those not credited
     /// in time.
-    pub(crate) async fn wait_credited(&self, wish: &WaitCredited) -> Vec<Option<Decimal<u64>>> {
-        let ids: Vec<PaymentId> = wish.ids.iter().map(|id| (*id).into()).collect();
-        let deadline = after(Duration::from_millis(u64::from(wish.timeout_ms)));
-        let (watch, ticket) = self.handle.hub.watches.open(ids.iter().copied(), Stage::Credited);
+    pub(crate) async fn wait_credited(&self, request: &WaitCredited) -> Vec<Option<Decimal<u64>>> {
+        let ids: Vec<PaymentId> = request.ids.iter().map(|id| (*id).into()).collect();
+        let deadline = after(Duration::from_millis(u64::from(request.timeout_ms)));
+        let (watch, ticket) = self.handle.events.watches.open(ids.iter().copied(), Stage::Credited);
         // The watch is open, so a credit is either found here or reported to it later.
         let found = self.credited_epochs(ids.iter().copied().collect()).await;
         let credited = |epoch: &Epoch| Reached { stage: Stage::Credited, epoch: Some(*epoch), final_at: None };

@@ -41,7 +41,7 @@ impl NodeBackend {
                 let shard = shard.unwrap_or(self.local.handle.node().shard);
                 let from = request.from.map(|from| from.0);
                 if !self.here(shard) {
-                    // No shard has reached this epoch, but only a replica that is not behind says so.
+                    // No shard has reached this epoch, but only a replica that is not behind reports that.
                     let probe =
                         schema::SnapshotQuery { shard: shard.into(), epoch: Some(Decimal(u64::MAX)), round: None };
                     drop(unless_behind(self.local.forward::<GetSnapshot>(shard, &probe, QUESTION).await)?);
@@ -49,7 +49,7 @@ impl NodeBackend {
                 (self.here(shard), async move { backend.follow_epochs(shard, from, events).await }.boxed())
             }
             Topic::Stages => {
-                self.local.handle.hub.subscribe(request.stages.unwrap_or_default(), events);
+                self.local.handle.events.subscribe(request.stages.unwrap_or_default(), events);
                 (true, std::future::pending().boxed())
             }
             Topic::Transaction => {
@@ -109,7 +109,7 @@ impl NodeBackend {
             // Until the payment is found, the shard that does not answer may be any other than its own.
             let found = if sent > 0 { unless_behind(found)? } else { found };
             if let Ok(found) = found
-                && let Ok(found) = self.whole(found).await
+                && let Ok(found) = self.with_credit(found).await
             {
                 let event = |stage: Stage| schema::TransactionEvent {
                     id: id.into(),

@@ -1,4 +1,4 @@
-//! Tests the search among swarms, one of which answers from a script.
+//! Tests discovery among real swarms, one of which answers from a script.
 #![allow(clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "tests")]
 
 use super::*;
@@ -33,7 +33,7 @@ fn view() -> Arc<NetworkView> {
     Arc::new(NetworkView {
         genesis,
         genesis_hash,
-        places: Arc::new(PeerBook::default()),
+        peer_book: Arc::new(PeerBook::default()),
         records: Arc::new(Records::new(genesis_hash, network.clone(), true)),
         roster: smt_consensus::Roster::new(&network),
         network,
@@ -44,8 +44,8 @@ fn view() -> Arc<NetworkView> {
 /// The swarm of a replica, with its own view of the network.
 async fn swarm(replica: u8, view: &NetworkView) -> (SwarmHandle, EventReceiver) {
     let keypair = keypair_from_seed(&mut secrets(replica).identity_seed()).unwrap();
-    let (hash, network, places) = (view.genesis_hash, view.network.clone(), view.places.clone());
-    let keeper = Authenticator::new(node(replica), Box::new(secrets(replica)), hash, network, places);
+    let (hash, network, peer_book) = (view.genesis_hash, view.network.clone(), view.peer_book.clone());
+    let keeper = Authenticator::new(node(replica), Box::new(secrets(replica)), hash, network, peer_book);
     let tag = peers::tag(view.network.id, hash);
     spawn(SwarmConfig::loopback(keypair, tag, Arc::new(keeper), &[])).await.unwrap()
 }
@@ -74,7 +74,7 @@ async fn until(what: &str, mut state: impl FnMut() -> bool) {
 /// A searching replica, and one that answers from a script and repeats the last answer.
 struct Stage {
     view: Arc<NetworkView>,
-    seeker: SwarmHandle,
+    searcher: SwarmHandle,
     liar: SwarmHandle,
     script: Arc<Mutex<Vec<Bytes>>>,
     asked: Arc<Mutex<usize>>,
@@ -87,7 +87,7 @@ struct Stage {
 impl Stage {
     async fn new() -> Stage {
         let view = view();
-        let (seeker, mut events) = swarm(0, &view).await;
+        let (searcher, mut events) = swarm(0, &view).await;
         let contacts = broadcast::channel(16).0;
         let met = contacts.clone();
         tokio::spawn(async move {
@@ -119,9 +119,9 @@ impl Stage {
             }
         });
         let dir = tempfile::tempdir().unwrap();
-        let seek = Discovery {
+        let discovery = Discovery {
             node: node(0),
-            swarm: seeker.clone(),
+            swarm: searcher.clone(),
             view: view.clone(),
             dir: dir.path().to_owned(),
             partners: BTreeSet::from([node(1), node(2)]),
@@ -132,8 +132,8 @@ impl Stage {
             doubled: Box::new(|| {}),
             contacts: contacts.subscribe(),
         };
-        let search = seek.spawn();
-        Stage { view, seeker, liar, script, asked, silent, contacts, search, dir }
+        let search = discovery.spawn();
+        Stage { view, searcher, liar, script, asked, silent, contacts, search, dir }
     }
 
     fn answer(&self, pages: &[Vec<String>]) {
@@ -163,7 +163,7 @@ impl Stage {
 async fn whatever_a_peer_answers_ends_and_nothing_false_is_kept() {
     let stage = Stage::new().await;
     let (hash, liar) = (stage.view.genesis_hash, stage.liar.local_peer());
-    until("met", || stage.view.places.peer(node(1)) == Some(liar)).await;
+    until("met", || stage.view.peer_book.peer(node(1)) == Some(liar)).await;
     let good = record(hash, 1, liar, 1, address(&stage.liar));
     let junk: Vec<Vec<String>> = vec![
         vec!["zz".to_owned()],
@@ -191,7 +191,7 @@ async fn whatever_a_peer_answers_ends_and_nothing_false_is_kept() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_that_comes_again_and_again_and_never_answers_holds_up_nobody() {
     let stage = Stage::new().await;
-    until("met", || stage.view.places.peer(node(1)).is_some()).await;
+    until("met", || stage.view.peer_book.peer(node(1)).is_some()).await;
     stage.silent.store(true, Ordering::Relaxed);
     let before = *stage.asked.lock().unwrap();
     let (honest, mut events) = swarm(2, &view()).await;
@@ -206,8 +206,8 @@ async fn one_that_comes_again_and_again_and_never_answers_holds_up_nobody() {
     });
     let again = || (0..300).for_each(|_| drop(stage.contacts.send(Contact::Met(stage.liar.local_peer()))));
     again();
-    honest.add_peer(entry(&stage.seeker));
-    until("connected", || stage.seeker.connected().contains(&honest.local_peer())).await;
+    honest.add_peer(entry(&stage.searcher));
+    until("connected", || stage.searcher.connected().contains(&honest.local_peer())).await;
     again();
     until("found", || stage.view.records.of(node(2)).is_some()).await;
     assert!(*stage.asked.lock().unwrap() <= before + 2, "one question is under way to it, and no more");
@@ -218,28 +218,28 @@ async fn one_that_comes_again_and_again_and_never_answers_holds_up_nobody() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_came_with_a_question_that_is_not_over_is_dialled_when_another_ends() {
     let stage = Stage::new().await;
-    until("met", || stage.view.places.peer(node(1)).is_some()).await;
+    until("met", || stage.view.peer_book.peer(node(1)).is_some()).await;
     let (victim, _events) = swarm(2, &view()).await;
     let text = record(stage.view.genesis_hash, 2, victim.local_peer(), 1, address(&victim));
     // The state in which that request leaves it.
     stage.view.records.learn(&hex::decode(text).unwrap()).unwrap().unwrap();
     stage.answer(&[Vec::new()]);
     stage.ask().await;
-    until("connected", || stage.seeker.connected().contains(&victim.local_peer())).await;
+    until("connected", || stage.searcher.connected().contains(&victim.local_peer())).await;
 }
 
 /// A peer that is no replica would not answer, and the request would never end.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nobody_is_asked_who_is_no_replica() {
     let stage = Stage::new().await;
-    until("met", || stage.view.places.peer(node(1)).is_some()).await;
+    until("met", || stage.view.peer_book.peer(node(1)).is_some()).await;
     let liar = stage.liar.local_peer();
     assert!(stage.ask().await > 0);
     // Another peer has proven to be replica 1. The old one is still connected, but no replica.
-    stage.view.places.bind(node(1), PeerId::random());
+    stage.view.peer_book.bind(node(1), PeerId::random());
     tokio::time::sleep(Duration::from_millis(1_500)).await;
     let before = *stage.asked.lock().unwrap();
-    assert!(stage.seeker.connected().contains(&liar));
+    assert!(stage.searcher.connected().contains(&liar));
     stage.contacts.send(Contact::Met(liar)).unwrap();
     tokio::time::sleep(Duration::from_millis(1_500)).await;
     assert_eq!(*stage.asked.lock().unwrap(), before);
@@ -281,27 +281,27 @@ async fn a_false_claim_to_anothers_peer_id_keeps_nobody_apart() {
     until("the claim is known", || stage.view.records.of(node(1)).is_some()).await;
     stage.answer(&[vec![record(hash, 2, peer, 1, address(&victim))]]);
     stage.ask().await;
-    until("connected all the same", || stage.view.places.peer(node(2)) == Some(peer)).await;
-    until("connected", || stage.seeker.connected().contains(&peer)).await;
+    until("connected all the same", || stage.view.peer_book.peer(node(2)) == Some(peer)).await;
+    until("connected", || stage.searcher.connected().contains(&peer)).await;
     stage.answer(&[vec![record(hash, 1, PeerId::random(), 2, nowhere)]]);
     stage.ask().await;
     until("the claim is gone", || stage.view.records.of(node(1)).unwrap().sequence == 2).await;
     tokio::time::sleep(Duration::from_millis(500)).await;
-    assert!(!gone.is_finished() && stage.seeker.connected().contains(&peer));
+    assert!(!gone.is_finished() && stage.searcher.connected().contains(&peer));
 }
 
 /// First one of two bootnodes belongs to another network, then both.
 #[tokio::test]
 async fn only_when_no_bootnode_is_of_our_network_is_the_search_given_up() {
     let view = view();
-    let (seeker, _events) = swarm(0, &view).await;
+    let (searcher, _events) = swarm(0, &view).await;
     let contacts = broadcast::channel(16).0;
     let bootnodes = [PeerId::random(), PeerId::random()];
     let addr: Multiaddr = "/ip4/127.0.0.1/tcp/1".parse().unwrap();
     let dir = tempfile::tempdir().unwrap();
-    let seek = Discovery {
+    let discovery = Discovery {
         node: node(0),
-        swarm: seeker,
+        swarm: searcher,
         view: view.clone(),
         dir: dir.path().to_owned(),
         partners: BTreeSet::from([node(1), node(2)]),
@@ -312,7 +312,7 @@ async fn only_when_no_bootnode_is_of_our_network_is_the_search_given_up() {
         doubled: Box::new(|| {}),
         contacts: contacts.subscribe(),
     };
-    let search = seek.spawn();
+    let search = discovery.spawn();
     let ours = peers::tag(view.network.id, view.genesis_hash);
     let foreign = HandshakeError::OtherNetwork { theirs: peers::tag(view.network.id, Digest([7; 32])), ours };
     for (peer, refusal) in [

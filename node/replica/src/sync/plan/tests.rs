@@ -1,4 +1,4 @@
-//! Tests a reader against replicas that are tables: whom it asks, whom it believes, and what it does when they go away.
+//! Tests the plan against simulated replicas: which it sends requests to, which it believes, and what it does when they disconnect.
 #![allow(clippy::indexing_slicing, clippy::arithmetic_side_effects, clippy::panic, reason = "tests")]
 
 use super::*;
@@ -120,18 +120,18 @@ impl Shard {
         epoch
     }
 
-    fn answer(&self, ask: &Ask, shown: Option<Epoch>) -> Answer {
-        let is_shown = |epoch: &Epoch| shown == Some(*epoch);
+    fn answer(&self, ask: &Ask, served: Option<Epoch>) -> Answer {
+        let is_served = |epoch: &Epoch| served == Some(*epoch);
         match ask {
             Ask::Standing | Ask::Hold(_) => {
-                Answer::Standing(Standing { decided: self.ledger.epoch(), oldest: Epoch(1), held: shown })
+                Answer::Standing(Standing { decided: self.ledger.epoch(), oldest: Epoch(1), held: served })
             }
-            Ask::Head(epoch) if is_shown(epoch) => Answer::Head(Box::new(self.heads[epoch].clone())),
-            Ask::Accounts(epoch, path) if is_shown(epoch) => {
+            Ask::Head(epoch) if is_served(epoch) => Answer::Head(Box::new(self.heads[epoch].clone())),
+            Ask::Accounts(epoch, path) if is_served(epoch) => {
                 let path = KeyPath::from_bytes(path).unwrap();
                 Answer::Accounts(self.held[epoch].held_chunk(&path).unwrap().encode())
             }
-            Ask::Objects(epoch, from) if is_shown(epoch) => self.held[epoch]
+            Ask::Objects(epoch, from) if is_served(epoch) => self.held[epoch]
                 .held_objects(from)
                 .map_or(Answer::Gone, |(page, is_last)| Answer::Objects(page, is_last)),
             Ask::Follow(_) => {
@@ -241,10 +241,10 @@ fn a_replica_that_withholds_a_part_of_its_cut_is_left_alone() {
         let mut is_booked = false;
         let answer = |_, to, ask: &Ask| {
             is_booked |= to == node(2) && matches!(ask, Ask::Hold(_));
-            let shown = Some(first).filter(|_| to == node(1) || is_booked);
-            Ok(lie(ask).filter(|_| to == node(1)).unwrap_or_else(|| shard.answer(ask, shown)))
+            let served = Some(first).filter(|_| to == node(1) || is_booked);
+            Ok(lie(ask).filter(|_| to == node(1)).unwrap_or_else(|| shard.answer(ask, served)))
         };
-        let (now, _) = drive(&mut plan, 0, answer, |news| matches!(news, News::ShardState));
+        let (now, _) = drive(&mut plan, 0, answer, |news| matches!(news, News::Complete));
         assert!(now < 10_000, "{now} ms");
     }
 }
@@ -273,8 +273,8 @@ fn a_state_comes_from_all_who_are_honest_and_liars_are_named() {
                 shard.run_to(epoch.0);
                 assert_eq!(shard.hold(), epoch);
             }
-            let shown = shard.heads.keys().next().copied();
-            let mut answer = shard.answer(ask, shown);
+            let held = shard.heads.keys().next().copied();
+            let mut answer = shard.answer(ask, held);
             let Answer::Accounts(bytes) = &mut answer else { return Ok(answer) };
             let count = served.entry(to).or_default();
             *count += 1;
@@ -285,7 +285,7 @@ fn a_state_comes_from_all_who_are_honest_and_liars_are_named() {
             // One answers only every second request.
             if to == node(2) && *count % 2 == 1 { Err("no answer".to_owned()) } else { Ok(answer) }
         },
-        |news| matches!(news, News::ShardState),
+        |news| matches!(news, News::Complete),
     );
     let dropped: Vec<_> =
         news.iter().filter_map(|news| if let News::Dropped(node, _) = news { Some(*node) } else { None }).collect();
@@ -298,7 +298,7 @@ fn a_state_comes_from_all_who_are_honest_and_liars_are_named() {
 }
 
 #[test]
-fn what_is_there_is_used_again_and_a_cut_that_nobody_shows_is_given_up() {
+fn what_is_there_is_used_again_and_a_cut_that_nobody_serves_is_given_up() {
     let mut shard = Shard::new(30_000);
     shard.run_to(30);
     let first = shard.hold();
@@ -331,7 +331,7 @@ fn what_is_there_is_used_again_and_a_cut_that_nobody_shows_is_given_up() {
         }
         Ok(shard.answer(ask, second.or_else(|| (paths.len() < 4).then_some(first))))
     };
-    let (_, news) = drive(&mut plan, now, answer, |news| matches!(news, News::ShardState));
+    let (_, news) = drive(&mut plan, now, answer, |news| matches!(news, News::Complete));
     assert!(news.iter().any(|news| matches!(news, News::Began)), "another cut");
     assert_eq!(Some(plan.into_assembly().unwrap().finish().unwrap().1.epoch()), second);
 }
@@ -349,7 +349,7 @@ fn a_state_of_an_unknown_committee_is_taken_with_its_hand_overs_and_kept_in_a_fi
     let mut plan = Plan::new(Epoch(0), false, genesis, &RealChecker, None);
     plan.connected(&[node(1)]);
     let (_, news) =
-        drive(&mut plan, 0, |_, _, ask| Ok(shard.answer(ask, Some(held))), |news| matches!(news, News::ShardState));
+        drive(&mut plan, 0, |_, _, ask| Ok(shard.answer(ask, Some(held))), |news| matches!(news, News::Complete));
     assert_eq!(plan.succession(), &shard.succession);
 
     let dir = tempfile::tempdir().unwrap();
@@ -386,12 +386,12 @@ fn a_state_is_given_up_when_its_committee_closes() {
     shard.close();
     plan.learn(&shard.succession);
     // The replica holds the old cut until another one is booked.
-    let mut shown = first;
+    let mut served = first;
     let answer = |_, _, ask: &Ask| {
-        shown = if matches!(ask, Ask::Hold(_)) { Epoch(22) } else { shown };
+        served = if matches!(ask, Ask::Hold(_)) { Epoch(22) } else { served };
         assert!(!matches!(ask, Ask::Head(epoch) | Ask::Accounts(epoch, _) if *epoch == first));
-        Ok(shard.answer(ask, Some(shown)))
+        Ok(shard.answer(ask, Some(served)))
     };
-    drive(&mut plan, now, answer, |news| matches!(news, News::ShardState));
+    drive(&mut plan, now, answer, |news| matches!(news, News::Complete));
     assert_eq!(plan.assembly().map(epoch_of), Some(Epoch(22)));
 }

@@ -55,7 +55,7 @@ impl Local {
         let asked = self.handle.ask(|replica, _| (replica.queued(), replica.live(), replica.contested()));
         let (pool, (live_batches, live_payments), contested) = asked.await?;
         let store = self.handle.store().counters();
-        let verifier = self.handle.verifier();
+        let payments = self.handle.payments();
         let (received, refused) = self.tally.read();
         let gauge = |count: usize| Decimal(u64::try_from(count).unwrap_or(u64::MAX));
         Ok(Counters {
@@ -71,8 +71,8 @@ impl Local {
                 .into_iter()
                 .map(|(kind, count)| RefusedCount { kind: kind.word().to_owned(), count: Decimal(count) })
                 .collect(),
-            waiting: gauge(verifier.waiting()),
-            unchecked: gauge(verifier.unchecked()),
+            waiting: gauge(payments.waiting()),
+            unchecked: gauge(payments.unchecked()),
         })
     }
 }

@@ -153,8 +153,8 @@ impl Local {
         if &state.vk_hash != key.vk_hash.as_bytes() {
             return Err(refused("it belongs to another network".to_owned()));
         }
-        let shown = key.verify(&cut.bundle, &self.view.genesis_hash);
-        let state = shown.map_err(|error| refused(error.to_string()))?.state;
+        let verified = key.verify(&cut.bundle, &self.view.genesis_hash);
+        let state = verified.map_err(|error| refused(error.to_string()))?.state;
         let leaves: Vec<Field> = cut.headers.iter().map(SnapshotHeader::poseidon).collect();
         if global_root(self.view.genesis.level, &leaves).map(|root| *root.as_bytes()) != Some(state.global_root) {
             return Err(RpcError::new(ErrorKind::InvalidParams, "headers: the proof is of other headers"));
@@ -207,7 +207,7 @@ impl Local {
             _ => {}
         }
         let Some(succession) = self.view.roster.of(shard) else { return contradicts() };
-        let last = succession.hand_over_after(epoch).map(|forward_payments| &forward_payments.header);
+        let last = succession.hand_over_after(epoch).map(|hand_over| &hand_over.header);
         if header.is_of(succession.at(epoch))
             && last.filter(|last| last.epoch == epoch) == header.is_closing().then_some(header)
         {
@@ -217,7 +217,7 @@ impl Local {
             return contradicts();
         }
         // This makes the node ask the shard's replicas for their hand-overs.
-        for (node, _) in self.view.places.all().into_iter().filter(|(node, _)| node.shard == shard) {
+        for (node, _) in self.view.peer_book.all().into_iter().filter(|(node, _)| node.shard == shard) {
             self.handle.refused(node, &Refused::Unknown("header"));
         }
         let text = format!("this node does not know the committees that shard {shard} names in epoch {epoch} yet");
@@ -267,7 +267,7 @@ impl Local {
     /// Asks a random connected replica. If all nodes asked in the same order, a proof would not spread until its holder's turn came.
     async fn ask_newer(&self) {
         let connected = self.handle.swarm().connected();
-        let peers = self.view.places.all();
+        let peers = self.view.peer_book.all();
         let others: Vec<NodeId> =
             peers.into_iter().filter(|(_, peer)| connected.contains(peer)).map(|(node, _)| node).collect();
         let Some(other) = shuffled(others).next() else { return };
