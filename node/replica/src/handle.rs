@@ -1,12 +1,14 @@
 //! The interface of a running replica for the rest of the process.
 
 use crate::events::Events;
-use crate::folded::{Folded, Heard};
+use crate::folded::{Folded, Received};
 use crate::gauges::{Gauges, Pulse};
 use crate::job::{Job, Question, Taken, Unavailable};
 use crate::operations::{Operations, Outcome};
-use crate::payments::{Admitted, Payments};
+use crate::payments::Payments;
 use crate::peers::Contact;
+use crate::watches::Progress;
+use smt_api::stage::Stage;
 use smt_consensus::Replica;
 use smt_consensus::replica::ClockStatus;
 use smt_consensus::verify::{Gate, Refused, Submission};
@@ -21,6 +23,7 @@ use std::sync::mpsc::{SyncSender, TrySendError};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::sync::{Semaphore, broadcast, mpsc, oneshot, watch};
+use tokio::time::Instant;
 
 /// A replica's status, written by its thread.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -60,16 +63,16 @@ pub struct ReplicaHandle {
     pub(crate) swarm: SwarmHandle,
     pub(crate) store: Arc<Store>,
     pub(crate) gate: Gate,
-    pub(crate) verifier: Payments,
+    pub(crate) payments: Payments,
     pub(crate) operations: Operations,
     /// Distributes events to waiting clients.
-    pub hub: Arc<Events>,
+    pub events: Arc<Events>,
     pub(crate) status: Arc<Mutex<Status>>,
     pub(crate) gauges: Arc<Gauges>,
     /// The newest state of the shared objects, if the shard has any.
     pub objects: watch::Receiver<Option<LiveObjects>>,
     pub(crate) contacts: broadcast::Sender<Contact>,
-    pub(crate) heard: mpsc::Sender<Heard>,
+    pub(crate) hierarchy_inbox: mpsc::Sender<Received>,
     /// Takes replicas that name a committee which is not known here.
     pub(crate) ahead: mpsc::Sender<NodeId>,
     /// Its sender is dropped when the core's thread ends.
@@ -125,19 +128,26 @@ impl ReplicaHandle {
         &self.swarm
     }
 
-    /// Submits one call's payments and returns the core's answers in the same order. Payments in excess are refused at
-    /// once ([`Busy`](crate::payments::SubmitError::Busy)).
+    /// Submits one call's payments and returns their progress in order, as soon as all have reached `wanted` or failed, or at `deadline`.
+    /// Payments that do not fit into the queue are refused ([`Busy`](crate::watches::SubmitError::Busy)).
     ///
     /// # Errors
     /// [`Unavailable::Stopped`].
-    pub async fn submit(&self, payments: Vec<Submission>) -> Result<Vec<Admitted>, Unavailable> {
-        self.verifier.submit(payments).await.ok_or(Unavailable::Stopped)
+    pub async fn submit(
+        &self,
+        payments: Vec<Submission>,
+        wanted: Stage,
+        deadline: Instant,
+    ) -> Result<Vec<Progress>, Unavailable> {
+        let (watch, ticket) = self.events.watches.open(payments.iter().map(Submission::id), wanted);
+        self.payments.submit(payments, ticket);
+        watch.wait(deadline).await.ok_or(Unavailable::Stopped)
     }
 
     /// The queue of client payments.
     #[must_use]
-    pub fn verifier(&self) -> &Payments {
-        &self.verifier
+    pub fn payments(&self) -> &Payments {
+        &self.payments
     }
 
     /// Submits an operation on a shared object and waits until it has run. `None` if the replica stops or pauses.

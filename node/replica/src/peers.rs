@@ -1,17 +1,20 @@
-//! How a node joins its network: finding replicas, and proving who is which replica.
+//! How a node joins its network: it discovers the other replicas and authenticates them.
 //!
 //! | module | purpose |
 //! | --- | --- |
-//! | [`peer_book`] | which peer is which replica, as far as it is known now; `faults`: to whom the door is shut |
-//! | [`handshake`] | what is proven at the door of each connection |
+//! | [`peer_book`] | maps peers to replicas |
+//! | [`faults`] | bans replicas that send invalid messages |
+//! | [`handshake`] | authenticates each connection |
 //! | [`identity`] | `smt-node init`: an identity apart from the consensus keys |
-//! | [`record`], [`records`] | where replicas say they are, signed; the newest of each |
-//! | [`discovery`] | asking for records, and dialling whom they name; `schedule`: when, `claims`: where |
-//! | [`names`] | host names in place of addresses |
+//! | [`record`], [`records`] | signed address records, and the newest one of each replica |
+//! | [`discovery`] | requests records (`schedule` decides when) and dials their addresses (`claims` decides which) |
+//! | [`names`] | resolves host names |
+//! | [`forwarded`] | the format of calls between replicas |
+//! | `view` | what all replicas of a process know about their network |
 //!
 //! A replica has two keys: its *identity* (the libp2p peer id, which the connection proves) and its *consensus key*
 //! (that of its seat in the committee). In the handshake, the consensus key signs both peer ids and a fresh nonce. This signature,
-//! not the address book, shows that a peer is a replica; the address book only has addresses. So a replica may change
+//! not the address book, proves that a peer is a replica; the address book only has addresses. So a replica may change
 //! its identity at any time, and a stolen identity is useless.
 
 mod claims;
@@ -36,7 +39,8 @@ pub use record::{AddressRecord, SignedRecord};
 pub use records::Records;
 pub use view::NetworkView;
 
-use smt_gossip::{HandshakeError, NetworkTag, PeerId};
+use futures::future::BoxFuture;
+use smt_gossip::{EventReceiver, HandshakeError, NetworkTag, PeerId, SpawnError, SwarmConfig, SwarmHandle};
 use smt_types::{Digest, NetworkId};
 
 /// A connection event.
@@ -61,4 +65,9 @@ pub const SEATS_VERSION: u16 = 12;
 #[must_use]
 pub fn tag(network: NetworkId, genesis_hash: Digest) -> NetworkTag {
     NetworkTag { oldest: PROTOCOL_VERSION_MIN, newest: PROTOCOL_VERSION, network: network.0, genesis: genesis_hash.0 }
+}
+
+/// Starts a swarm. The future is boxed so that the swarm is compiled here, once and with optimisation, and not in each calling crate.
+pub fn spawn_swarm(config: SwarmConfig) -> BoxFuture<'static, Result<(SwarmHandle, EventReceiver), SpawnError>> {
+    Box::pin(smt_gossip::spawn(config))
 }

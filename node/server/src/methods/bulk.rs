@@ -1,9 +1,10 @@
 //! Submits payments of any shards: sorts them by home shard, handles or forwards them with one request per shard, and
 //! returns the results in order.
 
+use super::convert::stage_of;
 use super::local::counters::Outcome;
 use super::route::NodeBackend;
-use super::submit::{after, stage_of_wait};
+use super::submit::after;
 use futures::future::join_all;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::methods;
@@ -98,7 +99,7 @@ impl NodeBackend {
             self.local.submit_here(items.into_iter().map(|item| item.payment).collect(), wait, patience).await
         } else {
             let bytes: Vec<HexBytes> = items.into_iter().map(|item| item.bytes).collect();
-            let with_receipts = rank(stage_of_wait(wait)) >= rank(Stage::Final);
+            let with_receipts = rank(stage_of(wait)) >= rank(Stage::Final);
             let size = match self.local.handle.node().is_follower() {
                 true => FOLLOWER_MAX,
                 false if with_receipts => WITH_RECEIPTS_MAX,
@@ -175,20 +176,22 @@ impl NodeBackend {
         }
         let asked = waits.into_iter().map(|(shard, items)| async move {
             let left = deadline.saturating_duration_since(Instant::now());
-            let wish = |patience: Duration| WaitCredited {
+            let request = |patience: Duration| WaitCredited {
                 ids: items.iter().map(|(_, id)| (*id).into()).collect(),
                 timeout_ms: u32::try_from(patience.as_millis()).unwrap_or(0),
             };
             if self.takes_part(shard) {
-                let waited = self.local.wait_credited(&wish(left)).await;
+                let waited = self.local.wait_credited(&request(left)).await;
                 return (items, Ok(waited));
             }
             let mut attempts = self.waits(left);
             let mut waited: Result<Vec<Option<Decimal<u64>>>, RpcError> = Ok(Vec::new());
             while let Some(patience) = attempts.next().await {
+                // A credit takes an epoch or more, which is too long for one of a follower's two requests.
+                let patience = if attempts.is_follower { Duration::ZERO } else { patience };
                 waited = self
                     .local
-                    .ask_shard(shard, WAIT_CREDITED, &wish(patience), attempts.left().max(FOLLOWER_WAIT))
+                    .ask_shard(shard, WAIT_CREDITED, &request(patience), attempts.left().max(FOLLOWER_WAIT))
                     .await;
                 if waited.as_ref().map_or(true, |epochs| epochs.iter().all(Option::is_some)) {
                     break;
