@@ -71,5 +71,32 @@ fn parse(filter: &str) -> Result<EnvFilter, ParseError> {
     } else {
         "libp2p_gossipsub=error,libp2p_request_response=error,libp2p_yamux=error,yamux=off,"
     };
-    EnvFilter::try_new(format!("{quiet}{filter}"))
+    EnvFilter::try_new(format!("{quiet}{}", with_node_crates(filter)))
+}
+
+/// The crates of the node besides `smt_node`. A node operator need not know them.
+const NODE_CRATES: [&str; 7] =
+    ["smt_api", "smt_base", "smt_genesis", "smt_replica", "smt_server", "smt_store", "smt_wallet"];
+
+/// Extends a directive for `smt_node` to all crates of the node, except those that have a directive of their own.
+fn with_node_crates(filter: &str) -> String {
+    let level_of = |name: &str| {
+        let mut rests = filter.split(',').filter_map(|directive| directive.trim().strip_prefix(name));
+        rests.rfind(|rest| rest.is_empty() || rest.starts_with('='))
+    };
+    let Some(level) = level_of("smt_node") else { return filter.to_owned() };
+    let others = NODE_CRATES.into_iter().filter(|name| level_of(name).is_none());
+    others.map(|name| format!("{name}{level},")).chain([filter.to_owned()]).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::with_node_crates;
+
+    #[test]
+    fn a_directive_for_the_node_covers_its_crates() {
+        let filter = with_node_crates("warn,smt_node=debug,smt_store=off");
+        assert!(filter.contains("smt_replica=debug,") && !filter.contains("smt_store=debug"), "{filter}");
+        assert_eq!(with_node_crates("smt_node::dev=debug"), "smt_node::dev=debug");
+    }
 }

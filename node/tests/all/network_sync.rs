@@ -89,7 +89,7 @@ impl Strangers {
 
 /// With its progress on standard error.
 fn telling(mut command: Command) -> Command {
-    command.args(["--log", "smt_node=info,smt_replica=info,smt_server=info"]);
+    command.args(["--log", "smt_node=info"]);
     command
 }
 
