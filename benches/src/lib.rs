@@ -7,6 +7,7 @@
 //! | [`load`] | payments on a schedule, read back and accounted for; the run from end to end |
 //! | [`network`] | the network under load: separate processes, or one that is there |
 //! | [`objects`] | operations on a shared object, beside payments |
+//! | [`testnet`] | a network under load whose replicas are killed, upgraded or replaced |
 //! | [`proofs`] | what a recursive proof costs |
 //! | [`measure`] | what the kernel and the machine say about a run |
 //! | [`result`] | one run's outcome: the JSON file |
@@ -21,3 +22,4 @@ pub mod objects;
 pub mod proofs;
 pub mod report;
 pub mod result;
+pub mod testnet;

@@ -4,13 +4,11 @@
 //! | --- | --- |
 //! | [`processes`] | a network in a directory of its own: one process, or one per replica on loopback or in namespaces |
 //! | [`namespaces`] | delay and loss between replicas, by `scripts/shaper` |
-//! | [`child`] | one program that was started |
 //! | [`hostile`] | a peer that floods the replicas |
 //! | [`prover`] | a prover that runs beside them |
 //! | [`router`] | the packets between them |
 //! | [`target`] | a network's genesis, endpoints and accounts |
 
-mod child;
 pub mod hostile;
 pub mod namespaces;
 pub mod processes;

@@ -16,16 +16,17 @@ use futures::{SinkExt as _, StreamExt as _};
 use serde_json::{Value, json};
 use smt_api::error::RpcError;
 use smt_api::methods;
-use smt_api::schema::{Empty, OperationsQuery, ReadMode, ReadObject, Readiness};
+use smt_api::schema::{Empty, OperationsQuery, ReadMode, ReadObject};
 use smt_api::wire::{AddressText, Decimal, HexBytes};
 use smt_genesis::{Shape, load_account};
+use smt_harness::{eventually, probe};
 use smt_ledger::objects::{KeyValue, MAX_FUEL};
 use smt_types::crypto::SecretKey;
 use smt_types::{Address, Amount, Bounded, Canonical as _, Lamport, NetworkId, Operation, Payment, Seq, ShardAddress};
 use tokio_tungstenite::tungstenite::Message;
 
 use crate::measure::procfs::Reading;
-use crate::network::processes::{Layout, Processes, Spec};
+use crate::network::processes::{Layout, Processes, Spec, program};
 use crate::network::target::client;
 
 /// Clients at each replica.
@@ -306,30 +307,20 @@ impl Bench {
     /// A value of `/metrics` of a replica.
     fn metric(&self, replica: usize, name: &str) -> Result<f64> {
         let rpc = *self.endpoints().get(replica).context("no such replica")?;
-        let mut stream = TcpStream::connect(rpc)?;
-        stream.set_read_timeout(Some(Duration::from_secs(5)))?;
-        write!(stream, "GET /metrics HTTP/1.1\r\nhost: {rpc}\r\nconnection: close\r\n\r\n")?;
-        let mut text = String::new();
-        stream.read_to_string(&mut text)?;
-        let value = text.lines().find_map(|line| line.strip_prefix(name)?.trim().parse().ok());
-        value.with_context(|| format!("{rpc} has no metric {name}"))
+        let value = probe::metrics(&format!("http://{rpc}"), name)?.into_iter().find(|(found, _)| found == name);
+        value.map(|(_, value)| value).with_context(|| format!("{rpc} has no metric {name}"))
     }
 
     /// Waits until all replicas vote, and wait no longer than usual for the sequencer.
     fn wait_ready(&self) -> Result<()> {
-        let began = Instant::now();
-        loop {
-            let is_ready = |(index, rpc): (usize, &SocketAddr)| {
-                let info = client(*rpc).call::<methods::GetNodeInfo>(&Empty {}).ok()?;
-                let patience = self.metric(index, "smt_log_patience").ok()?;
-                (info.readiness == Readiness::Ready && patience == 0.0).then_some(())
-            };
-            if self.endpoints().iter().enumerate().all(|found| is_ready(found).is_some()) {
-                return Ok(());
-            }
-            ensure!(began.elapsed() < LONG, "the replicas are not ready after {LONG:?}");
-            std::thread::sleep(Duration::from_millis(100));
+        for (index, rpc) in self.endpoints().into_iter().enumerate() {
+            probe::wait_ready(&format!("http://{rpc}"), LONG)?;
+            eventually("the usual patience", LONG, || {
+                ensure!(self.metric(index, "smt_log_patience")? == 0.0, "more at {rpc}");
+                Ok(())
+            })?;
         }
+        Ok(())
     }
 
     /// All clients together call `rate` times a second for a while; with 0, as often as they can. `meanwhile` runs beside them.
@@ -557,8 +548,7 @@ fn median_ms(answered: &[Answered]) -> f64 {
 /// What the network or a check says.
 pub fn run(options: &Options) -> Result<()> {
     let dir = tempfile::tempdir().context("making a directory")?;
-    let beside = || Some(std::env::current_exe().ok()?.with_file_name("smt-node"));
-    let node = options.node.clone().or_else(beside).context("where is smt-node? Use --node")?;
+    let node = program(options.node.as_deref())?;
     let mut bench = Bench::start(node.clone(), dir.path())?;
     let seconds = if options.short { 2.0 } else { 10.0 };
     // In turn, so that both see the same machine.

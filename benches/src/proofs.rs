@@ -7,7 +7,7 @@ use crate::report::text::{Table, count, figure, mebibytes, or_dash};
 use anyhow::{Context, Result, ensure};
 use chain::Chain;
 use serde_json::{Value, json};
-use smt_node::prove::{Cost, Usage};
+use smt_base::usage::{Cost, Usage};
 use smt_zk::artefacts::{self, Progress};
 use smt_zk::{Proven, recursion};
 use std::path::PathBuf;

@@ -5,7 +5,6 @@
 //! | [`source`] | gets genesis, headers and the newest proof from a node; submits the next |
 //! | [`cli`] | the command's loop |
 //! | [`child`] | keeps a prover running beside a node |
-//! | [`usage`] | measures what a proof costs |
 //!
 //! The prover is stateless. It continues from the newest proof and the headers of that cut, which every node has, so it
 //! can be killed at any time, moved, or run twice. It always takes the newest cut, so no queue builds up. It is a
@@ -14,7 +13,5 @@
 pub mod child;
 pub mod cli;
 pub mod source;
-mod usage;
 
 pub use cli::ProveCommand;
-pub use usage::{Cost, Stage, Usage};

@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result};
 use tokio::runtime::Runtime;
 
 use super::accounts::{Accounts, Plan};
@@ -28,7 +28,7 @@ use crate::interrupt::interrupted;
 use crate::measure::syncs::Tracer;
 use crate::measure::{calibrate, machine};
 use crate::network::hostile::HostilePeer;
-use crate::network::processes::{Processes, Spec};
+use crate::network::processes::{Processes, Spec, program};
 use crate::network::prover::Prover;
 use crate::network::target::{Initial, Target};
 use crate::result::{BesideProver, Flood, Mode, Outcome, Overload};
@@ -158,7 +158,7 @@ fn network(options: &Options, folder: &RunFolder, progress: &mut Progress) -> Re
         let target = Target::at(&options.endpoints, options.genesis.as_deref())?;
         return Ok((None, target, BTreeMap::new()));
     }
-    let spec = Spec { node: program(options)?, shape: options.shape(), layout: options.layout()? };
+    let spec = Spec { node: program(options.node.as_deref())?, shape: options.shape(), layout: options.layout()? };
     let tracer = if options.no_trace { Err("not asked for".into()) } else { Tracer::find() };
     if let Err(why) = &tracer {
         progress.say(&format!("syncs are not counted by the kernel: {why}"));
@@ -176,17 +176,6 @@ fn network(options: &Options, folder: &RunFolder, progress: &mut Progress) -> Re
         Err(_) => BTreeMap::new(),
     };
     Ok((Some(processes), target, logs))
-}
-
-/// The `smt-node` program that was named, or the one beside this program.
-fn program(options: &Options) -> Result<PathBuf> {
-    if let Some(named) = &options.node {
-        return Ok(named.clone());
-    }
-    let own = std::env::current_exe().context("looking for smt-node")?;
-    let node = own.with_file_name("smt-node");
-    ensure!(node.exists(), "there is no {}: build it (cargo build --release) or give --node", node.display());
-    Ok(node)
 }
 
 fn accounts(options: &Options, target: &Target, own: bool) -> Result<(Accounts, Initial)> {
@@ -292,7 +281,7 @@ fn drive(options: &Options, dir: &Path, target: &Target, session: &mut Session<'
     }
     if let Some(circuits) = &options.prove {
         let node = target.endpoints.first().context("no replica to ask")?;
-        let prover = Prover::start(&program(options)?, node, circuits, dir)?;
+        let prover = Prover::start(&program(options.node.as_deref())?, node, circuits, dir)?;
         report.prover = Some(prove(prover, session, &again, &measured)?);
     }
     report.measured = Some(measured);

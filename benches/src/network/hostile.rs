@@ -3,8 +3,8 @@
 //! It connects as anybody with the genesis file can, without a committee's keys, and tries on every replica all that `smt_hostile::ATTACKS` has for
 //! sockets and the multiplexer. What members may do beyond that is tried against a swarm alone (`gossip/tests/hostile.rs`).
 
-use std::ffi::OsString;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -15,12 +15,12 @@ use smt_genesis::AddressBook;
 use smt_genesis::keys::ReplicaSecrets;
 use smt_genesis::network_of;
 use smt_gossip::{PeerAddr, keypair_from_seed};
+use smt_harness::Process;
 use smt_hostile::{ATTACKS, Attack, Ground, Hostile, Material, Tally};
 use smt_replica::peers::{Authenticator, PeerBook, tag};
 use smt_types::ShardAddress;
 use smt_types::message::NodeId;
 
-use super::child::Running;
 use super::target;
 use crate::interrupt::interrupted;
 
@@ -77,7 +77,7 @@ async fn until_told(hostile: &Hostile, victims: &[PeerAddr], attacks: &[&'static
 
 /// The process.
 #[derive(Debug)]
-pub struct HostilePeer(Running);
+pub struct HostilePeer(Process);
 
 impl HostilePeer {
     /// Starts it against the network in `dir`.
@@ -85,10 +85,9 @@ impl HostilePeer {
     /// # Errors
     /// A program that cannot be started.
     pub fn start(dir: &Path, rate: f64) -> Result<HostilePeer> {
-        let program = std::env::current_exe().context("looking for this program")?;
-        let words: [OsString; 5] =
-            [program.into(), "flood".into(), dir.join("network").into(), "--rate".into(), rate.to_string().into()];
-        Ok(HostilePeer(Running::spawn("the hostile peer", &words, dir.join("log").join("hostile.log"))?))
+        let mut command = Command::new(std::env::current_exe().context("looking for this program")?);
+        command.arg("flood").arg(dir.join("net")).args(["--rate", &rate.to_string()]);
+        Ok(HostilePeer(Process::spawn("the hostile peer", command, Some(&dir.join("log/hostile.log")))?))
     }
 
     /// Stops it.
@@ -96,9 +95,7 @@ impl HostilePeer {
     /// # Errors
     /// It ended by itself.
     pub fn stop(mut self) -> Result<Tally> {
-        if let Some(why) = self.0.failure() {
-            anyhow::bail!(why);
-        }
+        self.0.check_running()?;
         let said = self.0.stop().pop().context("the hostile peer said nothing at its end")?;
         serde_json::from_str(&said).context("what the hostile peer said at its end")
     }

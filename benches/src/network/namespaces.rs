@@ -1,11 +1,12 @@
 //! Network namespaces with delay and loss between them, made by `scripts/shaper`: one for each replica. The generator stays outside and
 //! reaches all of them without delay. Packets go through [`super::router`].
 
-use std::ffi::OsString;
-use std::net::{IpAddr, Ipv4Addr};
 use std::path::Path;
+use std::process::Command;
+use std::time::Duration;
 
-use anyhow::{Context, Result};
+use anyhow::Result;
+use smt_harness::{Process, Signal};
 
 /// What happens to packets between two replicas.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -21,33 +22,27 @@ pub struct Links {
 }
 
 impl Links {
-    /// The command line of the router.
-    pub(super) fn words(&self, shaper: &Path, nodes: usize) -> Vec<OsString> {
-        let mut words: Vec<OsString> = vec![shaper.into(), "--nodes".into(), nodes.to_string().into()];
-        if let Ok(program) = std::env::current_exe() {
-            words.extend(["--router".into(), program.into()]);
-        }
-        for (flag, value) in [("--delay-ms", self.delay_ms), ("--jitter-ms", self.jitter_ms), ("--loss", self.loss)] {
-            words.extend([flag.into(), value.to_string().into()]);
-        }
-        words.extend(["--seed".into(), self.seed.to_string().into()]);
-        words
+    /// Starts `shaper` and waits until its namespaces exist. It removes them when it ends.
+    pub(crate) fn start(&self, shaper: &Path, nodes: usize, log: &Path) -> Result<Process> {
+        let Links { delay_ms, jitter_ms, loss, seed } = self;
+        let flags =
+            format!("--nodes {nodes} --delay-ms {delay_ms} --jitter-ms {jitter_ms} --loss {loss} --seed {seed}");
+        let mut command = Command::new(shaper);
+        command.args(flags.split(' ')).arg("--router").arg(std::env::current_exe()?);
+        let process = Process::spawn_ending_with(Signal::TERM, "scripts/shaper", command, Some(log))?;
+        process.wait_for(Duration::from_secs(120), |line| (line == "ready").then_some(()))?;
+        Ok(process)
     }
 }
 
-/// The addresses of the first `count` namespaces.
-///
-/// # Errors
-/// More than one network of 24 bits has.
-pub(super) fn hosts(count: usize) -> Result<Vec<IpAddr>> {
-    let last = |index: usize| u8::try_from(index).context("too many replicas for namespaces");
-    (1..=count).map(|index| Ok(Ipv4Addr::new(10, 77, 0, last(index)?).into())).collect()
+/// The address of the namespace at `index`.
+pub(crate) fn host(index: usize) -> String {
+    format!("10.77.0.{}", index.saturating_add(1))
 }
 
-/// The command line that runs `words` in the namespace of the replica at `index`. It becomes the command: process id and signals are its.
-pub(super) fn inside(index: usize, words: Vec<OsString>) -> Vec<OsString> {
-    let mut all: Vec<OsString> = ["ip", "netns", "exec"].map(OsString::from).to_vec();
-    all.push(format!("smt{index}").into());
-    all.extend(words);
-    all
+/// Runs the program and arguments of `command` in the namespace at `index`, under the same process id.
+pub(crate) fn inside(index: usize, command: &Command) -> Command {
+    let mut inside = Command::new("ip");
+    inside.args(["netns", "exec", &format!("smt{index}")]).arg(command.get_program()).args(command.get_args());
+    inside
 }

@@ -1,13 +1,13 @@
 //! A prover beside a network: `smt-node prove`, as `smt-node run --circuits` starts one, for `tps --prove`.
 
-use std::ffi::OsString;
 use std::path::Path;
-use std::time::{Duration, Instant};
+use std::process::Command;
+use std::time::Duration;
 
-use anyhow::{Context, Result, bail};
+use anyhow::Result;
 use serde_json::Value;
+use smt_harness::Process;
 
-use super::child::Running;
 use crate::load::sockets::Endpoint;
 
 /// How long it may take to read its circuit and to make the key, which takes minutes the first time.
@@ -15,7 +15,7 @@ const OPENED: Duration = Duration::from_secs(900);
 
 /// The process.
 #[derive(Debug)]
-pub struct Prover(Running);
+pub struct Prover(Process);
 
 impl Prover {
     /// Starts `node prove` for the network of `endpoint`, with the circuits in `circuits`; answers once it begins to prove.
@@ -23,12 +23,10 @@ impl Prover {
     /// # Errors
     /// A program that cannot be started; a network that this prover cannot prove.
     pub fn start(node: &Path, endpoint: &Endpoint, circuits: &Path, dir: &Path) -> Result<Prover> {
-        let mut words: Vec<OsString> = vec![node.into(), "prove".into(), "--json".into()];
-        words.extend(["--rpc".into(), format!("http://{}", endpoint.rpc).into()]);
-        words.extend(["--circuits".into(), circuits.into()]);
-        let running = Running::spawn("the prover", &words, dir.join("prover.log"))?;
-        let deadline = Instant::now().checked_add(OPENED).context("the clock stands at its end")?;
-        running.wait_for(deadline, |line| field(line, "opened"))?;
+        let mut command = Command::new(node);
+        command.args(["prove", "--json", "--rpc", &format!("http://{}", endpoint.rpc), "--circuits"]).arg(circuits);
+        let running = Process::spawn("the prover", command, Some(&dir.join("prover.log")))?;
+        running.wait_for(OPENED, |line| field(line, "opened"))?;
         Ok(Prover(running))
     }
 
@@ -37,9 +35,7 @@ impl Prover {
     /// # Errors
     /// It ended by itself.
     pub fn stop(mut self) -> Result<u64> {
-        if let Some(why) = self.0.failure() {
-            bail!(why);
-        }
+        self.0.check_running()?;
         let proofs = self.0.stop().iter().filter(|line| field(line, "number").is_some()).count();
         Ok(u64::try_from(proofs).unwrap_or(u64::MAX))
     }

@@ -7,3 +7,5 @@ pub mod host;
 pub mod logging;
 pub mod output;
 pub mod process;
+pub mod resources;
+pub mod usage;

@@ -4,10 +4,6 @@
 //! for this alone. Some values need one query to the core's thread. If it does not answer within a second, they are
 //! left out.
 
-mod process;
-
-pub use process::Process;
-
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::{DescriptorEncoder, MetricEncoder};
 use prometheus_client::metrics::MetricType;
@@ -17,6 +13,7 @@ use smt_api::backend::Health;
 use smt_api::schema::Readiness;
 use smt_api::stage::STAGES_FOLLOWED;
 use smt_api::traffic::TrafficSample;
+use smt_base::resources::Process;
 use smt_consensus::hierarchy::Summary;
 use smt_gossip::Stats;
 use smt_replica::Status;

@@ -1,10 +1,10 @@
 //! The command line of `smt-node prove`.
 
 use super::source::{Next, Source};
-use super::usage::Usage;
 use anyhow::Context;
 use clap::Args;
 use serde_json::{Value, json};
+use smt_base::usage::Usage;
 use smt_zk::artefacts::{self, ArtefactError, Progress};
 use smt_zk::{Proven, Prover, recursion};
 use std::io::{self, IsTerminal as _, Read as _, Write as _};

@@ -1,8 +1,9 @@
 //! Invalid input: each case is refused with a stable error kind or exit code, without a panic or lost data.
 
-use crate::net::{Endpoint, LONG, Local, Net, Person, Process, Rng, node, seed, turn};
+use crate::support::net::{Endpoint, LONG, Local, Net, Person, Process, Rng, node, reserve_ports, seed, turn};
 use serde_json::{Value, json};
 use smt_api::schema::WaitFor;
+use smt_harness::Signal;
 use smt_store::FORMAT_VERSION;
 use smt_types::address::Hrp;
 use smt_types::{Amount, Bounded, Canonical, Lamport, NetworkId, Payment, Seq};
@@ -356,7 +357,7 @@ fn wrong_setting() {
 #[test]
 fn busy_port() {
     let _turn = turn();
-    let holder = TcpListener::bind("127.0.0.1:0").unwrap();
+    let holder = TcpListener::bind(("127.0.0.1", reserve_ports(4))).unwrap();
     let port = holder.local_addr().unwrap().port().to_string();
     let wanted = [&["--rpc-port", &port, "--exact-ports"], SMALL].concat();
     let (code, text) = refused(&wanted, &[]);
@@ -392,7 +393,7 @@ fn it_runs_in_a_container_and_leaves_nothing_behind() {
     let left = || fs::read_dir(dir.path()).unwrap().map(|entry| entry.unwrap().file_name()).collect::<Vec<_>>();
     let mut killed = begin(&[]);
     let network = killed.ready()["network"].clone();
-    killed.kill9();
+    killed.kill();
     assert_eq!(left().len(), 1, "nobody could remove it");
 
     let mut process = begin(&["--host", "0.0.0.0"]);
@@ -409,7 +410,7 @@ fn it_runs_in_a_container_and_leaves_nothing_behind() {
     let status = fs::read_to_string("/proc/self/status").unwrap();
     let ignored = status.lines().find_map(|line| line.strip_prefix("SigIgn:")).unwrap().trim();
     let is_deaf = u64::from_str_radix(ignored, 16).unwrap() & 1 != 0;
-    process.signal(if is_deaf { "TERM" } else { "HUP" });
+    process.signal(if is_deaf { Signal::TERM } else { Signal::HUP });
     assert!(process.ended(LONG).0.success(), "{}", process.errors());
     assert!(left().is_empty(), "{:?}", left());
 
@@ -431,7 +432,7 @@ impl Kept {
             let mut process = small(kept.dir.path());
             let net = Process::net(&process.ready());
             net.endpoints[0].pay(&net.sign(&net.people[0], run, &net.people[1], 50), WaitFor::Snapshotted);
-            process.kill9();
+            process.kill();
         }
         Kept { paid: 100, ..kept }
     }
@@ -448,7 +449,7 @@ impl Kept {
             endpoint.expect_account(&net.people[0], net.start_balance - self.paid, 2);
             endpoint.expect_account(&net.people[1], net.start_balance + self.paid, 0);
         }
-        process.kill9();
+        process.kill();
     }
 }
 
@@ -460,8 +461,8 @@ fn second_process_on_one_directory() {
     first.ready();
     let (code, text) = refused_on(kept.dir.path());
     assert_eq!(code, 1, "{text}");
-    assert!(text.contains(&format!("is in use by process {}", first.child.id())), "{text}");
-    first.kill9();
+    assert!(text.contains(&format!("is in use by process {}", first.pid())), "{text}");
+    first.kill();
     kept.check();
 }
 

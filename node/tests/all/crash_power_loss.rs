@@ -1,8 +1,8 @@
 //! All replicas lose power at once: after `kill -9`, everything unsynced is lost.
 
-use crate::dropsync::Disk;
-use crate::load::{Crash, Load, crash_cycles, crashes};
-use crate::net::{LONG, Net, Process, Rng, seed, turn};
+use crate::support::dropsync::Disk;
+use crate::support::load::{Crash, Load, crash_cycles, crashes};
+use crate::support::net::{LONG, Net, Process, Rng, seed, turn};
 use std::os::unix::process::ExitStatusExt as _;
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -68,7 +68,7 @@ fn power_losses_around_chosen_syncs_lose_nothing() {
         let (_, load) = known.get_or_insert_with(|| (net.clone(), Load::new(&net, Rng(rng.next()))));
         load.check_all(&net);
         println!("{side} {sync}: {} final payments, all there", load.finals());
-        process.kill9();
+        process.kill();
         disk.lose_power();
     }
     assert!(known.is_some_and(|(_, load)| load.finals() > 0), "nobody has paid");

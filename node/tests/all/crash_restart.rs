@@ -1,8 +1,8 @@
 //! Kills the whole network with `kill -9` at random moments and restarts it from the same state, twenty times or as
 //! often as `scripts/crash` demands.
 
-use crate::load::{Crash, crash_cycles, crashes};
-use crate::net::{Rng, seed, turn};
+use crate::support::load::{Crash, crash_cycles, crashes};
+use crate::support::net::{Rng, seed, turn};
 use std::process::Command;
 
 /// The kernel survives: what was written is there, synced or not.

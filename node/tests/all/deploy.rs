@@ -1,4 +1,5 @@
 //! Checks the files that operators copy (unit, Compose file, dashboard, guide) against the program.
+use crate::support::net::PROGRAM;
 use serde_json::Value;
 use smt_api::methods::METHODS;
 use smt_base::host::socket_addr;
@@ -70,7 +71,7 @@ fn the_guide_has_the_table_of_metrics_and_no_word_that_the_program_does_not_know
 fn settings(arguments: &[String], environment: &BTreeMap<String, String>) -> String {
     let (run, flags) = arguments.split_first().unwrap();
     assert_eq!(run, "run");
-    let mut command = Command::new(env!("CARGO_BIN_EXE_smt-node"));
+    let mut command = Command::new(PROGRAM);
     let output = command.args(["config", "show"]).args(flags).env_clear().envs(environment).output().unwrap();
     assert!(output.status.success(), "{flags:?}: {}", String::from_utf8_lossy(&output.stderr));
     String::from_utf8(output.stdout).unwrap()
@@ -113,7 +114,7 @@ fn the_compose_file_makes_a_network_whose_replicas_are_where_it_puts_them() {
     let dir = tempfile::tempdir().unwrap();
     let net = dir.path().join("net");
     let script = texts(&services["genesis"]["command"]).remove(0);
-    let script = script.replace("/net", net.to_str().unwrap()).replace("smt-node", env!("CARGO_BIN_EXE_smt-node"));
+    let script = script.replace("/net", net.to_str().unwrap()).replace("smt-node", PROGRAM);
     for _ in 0..2 {
         let made = Command::new("sh").args(["-c", &script]).output().unwrap();
         assert!(made.status.success(), "{script}: {}", String::from_utf8_lossy(&made.stderr));

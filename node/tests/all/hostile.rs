@@ -3,8 +3,8 @@
 //!
 //! `gossip/src` has the tests for unknown peers and invalid framing.
 
-use crate::join::{BALANCE, Home, Running, SEED};
-use crate::net::{Endpoint, LONG, Net, Person, Rng, eventually, seed, turn};
+use crate::support::join::{BALANCE, Home, Running, SEED};
+use crate::support::net::{Endpoint, LONG, Net, Person, Rng, eventually, seed, turn};
 use smt_api::methods::GetEvidence;
 use smt_api::schema::{Empty, Readiness, WaitFor};
 use smt_consensus::hierarchy;
@@ -131,7 +131,7 @@ impl Attacker {
 fn one_of_nine_that_claims_the_worst_holds_up_nobody() {
     const LIAR: usize = 4;
     let _turn = turn();
-    let home = Home::sized("1", 9, SEED, 1_000);
+    let home = Home::made("1", 9, SEED, 1_000, "");
     let nodes = home.nodes();
     let first = Running::start(home.run(nodes[0], &[]));
     let peer = first.peer.clone();

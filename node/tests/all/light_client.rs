@@ -1,7 +1,7 @@
 //! `smt-node light` with files of running networks: their dates, and links between them.
 
-use crate::net::{Local, Net, turn};
-use crate::prover::{Prover, Reader, wait_proven};
+use crate::support::net::{Local, Net, turn};
+use crate::support::prover::{Prover, Reader, wait_proven};
 use serde_json::{Value, json};
 use smt_api::schema::WaitFor;
 use smt_types::{Canonical as _, PaymentId, SnapshotHeader};

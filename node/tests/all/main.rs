@@ -11,24 +11,10 @@
     clippy::cast_possible_truncation,
     unreachable_pub,
     missing_docs,
-    dead_code,
     reason = "tests"
 )]
 
-#[path = "../support/dropsync.rs"]
-mod dropsync;
-#[path = "../support/join.rs"]
-mod join;
-#[path = "../support/load.rs"]
-mod load;
-#[path = "../support/net.rs"]
-mod net;
-#[path = "../support/paynode.rs"]
-mod paynode;
-#[path = "../support/preload.rs"]
-mod preload;
-#[path = "../support/prover.rs"]
-mod prover;
+mod support;
 #[path = "../../../zk/tests/all/trapdoor.rs"]
 mod trapdoor;
 

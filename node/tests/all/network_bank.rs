@@ -1,6 +1,6 @@
 //! Ten thousand payments among all shards, while the totals are checked all the time.
 
-use crate::net::{Endpoint, LONG, Local, Net, Person, Rng, eventually, seed, turn, wire};
+use crate::support::net::{Endpoint, LONG, Local, Net, Person, Rng, eventually, seed, turn, wire};
 use smt_api::methods::SubmitTransactions as SubmitAll;
 use smt_api::schema::{SubmitTransactions, WaitFor};
 use smt_types::{PaymentId, SignedPayment};

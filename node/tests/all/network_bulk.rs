@@ -1,6 +1,6 @@
 //! Thousands of payments through one endpoint: results in order, the stream of stages, records, and overload.
 
-use crate::net::{self, Endpoint, LONG, Local, Net, Process, eventually, turn, wire};
+use crate::support::net::{self, Endpoint, LONG, Local, Net, Process, eventually, turn, wire};
 use futures::{SinkExt, StreamExt};
 use serde_json::{Value, json};
 use smt_api::methods::{GetCounters, GetTransactions, SubmitTransactions as SubmitAll};
@@ -9,6 +9,7 @@ use smt_api::schema::{
 };
 use smt_api::wire::{Hex32, HexBytes};
 use smt_api::{ClientError, ErrorKind};
+use smt_harness::Signal;
 use smt_types::{NetworkId, PaymentId, SignedPayment};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -414,9 +415,9 @@ fn payments_in_order_outlast_a_process_that_stands_still() {
             })
             .collect();
         while !clients.iter().all(|client| client.is_finished()) {
-            process.signal("STOP");
+            process.signal(Signal::STOP);
             std::thread::sleep(Duration::from_millis(500));
-            process.signal("CONT");
+            process.signal(Signal::CONT);
             std::thread::sleep(Duration::from_millis(700));
         }
         clients.into_iter().for_each(|client| client.join().unwrap());

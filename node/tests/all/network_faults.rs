@@ -1,6 +1,6 @@
 //! Replicas stop and restart while payments continue.
 
-use crate::net::{LONG, Local, eventually, node, turn};
+use crate::support::net::{LONG, Local, eventually, node, turn};
 use smt_api::ErrorKind;
 use smt_api::schema::WaitFor;
 use smt_types::message::NodeId;

@@ -1,10 +1,11 @@
 //! The hierarchy with real replicas: some dead, a whole shard dead, and questions about any triangle.
 
-use crate::join::{Home, Network, SEED};
-use crate::net::{Endpoint, LONG, Net, Process, eventually, turn};
+use crate::support::join::{Home, Network, SEED};
+use crate::support::net::{Endpoint, LONG, Net, Process, eventually, turn};
 use smt_api::methods::{GetGlobalCut, GetSnapshot};
 use smt_api::schema::{GlobalCut, GlobalCutQuery, SnapshotQuery, WaitFor};
 use smt_api::wire::Decimal;
+use smt_harness::Signal;
 use smt_types::ShardAddress;
 use smt_types::message::NodeId;
 use std::time::Duration;
@@ -64,7 +65,7 @@ fn cuts_go_on_without_a_replica_of_each_shard_and_without_a_shard() {
     // It comes back.
     let bootnode = network.running.values().next().unwrap().peer.clone();
     for node in last {
-        network.running.insert(node, crate::join::Running::start(home.run(node, &[&bootnode])));
+        network.running.insert(node, crate::support::join::Running::start(home.run(node, &[&bootnode])));
     }
     let back = goes_on(&network.net(), 0);
     assert!(back.parts[2].epoch > without.parts[2].epoch);
@@ -99,6 +100,6 @@ fn every_node_shows_every_triangle() {
     assert!(error.contains("smt_getSnapshot"), "{error}");
     let error = ask(&net.endpoints[0], Decimal(1), ShardAddress::ROOT).unwrap_err().to_string();
     assert!(error.contains("no cut of that round"), "{error}");
-    process.interrupt();
+    process.signal(Signal::INT);
     assert!(process.ended(LONG).0.success(), "{}", process.errors());
 }

@@ -1,25 +1,21 @@
 //! Processes find each other without an address book, through one bootnode and with ports chosen by the system.
 
-use crate::join::{BALANCE, HERE, Home, Network, Running, SEED, pay, smt};
-use crate::net::{Endpoint, LONG, Net, Process, eventually, node, turn};
+use crate::support::join::{BALANCE, HERE, Home, Network, Running, SEED, meshed, pay};
+use crate::support::net::{Endpoint, LONG, Net, Process, eventually, node, smt, turn};
 use smt_genesis::{KeyFile, load_account};
 use smt_types::ShardAddress;
 
 #[test]
 fn nine_processes_find_each_other_through_one_and_again_without_it() {
     let _turn = turn();
-    let home = Home::new("3", SEED);
-    let nodes = home.nodes();
-    let mut network = Network::start(&home);
-    network.wait_meshed();
-    let net = network.net();
+    let (home, nodes, mut network, net) = meshed("3");
     let shards = net.shards();
     let (payer, payee) = (net.person(shards[0], 0).clone(), net.person(shards[2], 1).clone());
     pay(&net, node(shards[1], 1), &payer, 0, &payee);
 
     // The bootnode is gone. Somebody else restarts, on another port, and finds the others by what it has kept; they find it.
     let (bootnode, moved) = (nodes[0], nodes[4]);
-    network.running.remove(&bootnode).unwrap().process.kill9();
+    network.running.remove(&bootnode).unwrap().process.kill();
     let before = network.running.remove(&moved).unwrap();
     let peer = before.peer.clone();
     drop(before);

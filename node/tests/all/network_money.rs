@@ -1,8 +1,8 @@
 //! Objects that hold money and act by themselves, in networks of replicas.
 
-use crate::load::crashes;
-use crate::net::{Caller, Endpoint, LONG, Local, Net, Person, Process, Rng, eventually, node, seed, turn};
 use crate::network_programs::{module, object, publish};
+use crate::support::load::crashes;
+use crate::support::net::{Caller, Endpoint, LONG, Local, Net, Person, Process, Rng, eventually, node, seed, turn};
 use ciborium::Value;
 use serde_json::json;
 use smt_api::methods;
@@ -135,7 +135,7 @@ fn kills_lose_no_money_message_or_scheduled_call() {
             assert!(upgraded["ok"] == true || (round > 4 && upgraded["kind"] == "upgrade_failed"), "{upgraded}");
             std::thread::sleep(Duration::from_millis(rng.below(700) as u64));
             net.endpoints.iter().filter_map(|at| at.cut(None).ok()).for_each(|cut| net.check_cut(&cut));
-            process.kill9();
+            process.kill();
             (process, net) = start();
         }
     }

@@ -1,7 +1,7 @@
 //! Shared objects through JSON-RPC: one history for all who use one.
 
-use crate::join::{BALANCE, Home, Network, SEED};
-use crate::net::{Caller, Endpoint, LONG, Local, Rng, cbor, eventually, from_cbor, seed, turn};
+use crate::support::join::{BALANCE, Home, Network, SEED};
+use crate::support::net::{Caller, Endpoint, LONG, Local, Rng, cbor, eventually, from_cbor, seed, turn};
 use futures::{SinkExt as _, StreamExt as _};
 use serde_json::{Value, json};
 use smt_api::ErrorKind;
@@ -167,7 +167,7 @@ fn each_mistake_has_an_error_of_its_own() {
     assert_eq!(endpoint.client.call::<methods::GetCaller>(&query).unwrap().next_seq.0, 5);
 
     // A network that was made without objects.
-    let home = Home::made("1", 3, SEED, 300, &["--payments-only"]);
+    let home = Home::made("1", 3, SEED, 300, "--payments-only");
     let network = Network::start(&home);
     let payments = network.net();
     let object = Address([7; 32]).to_bech32(Hrp::Dev).into();

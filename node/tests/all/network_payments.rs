@@ -1,9 +1,12 @@
 //! First steps: start a network and pay, with the typed client, with a raw HTTP request, and across shards.
 
-use crate::net::{self, Endpoint, LONG, Local, Net, Person, Process, Rng, eventually, seed, turn, wire};
+use crate::support::net::{
+    self, Endpoint, LONG, Local, Net, PROGRAM, Person, Process, Rng, eventually, seed, turn, wire,
+};
 use smt_api::methods::{CallFaucet, GetAccountHistory, GetProof};
 use smt_api::schema::{self, Stage, WaitFor};
 use smt_api::wire::Decimal;
+use smt_harness::Signal;
 use smt_ledger::{AccountProof, MAX_ACCOUNT_PROOF_BYTES};
 use smt_types::{Canonical, RealChecker, ReplicaIndex, SignedPayment, SnapshotHeader};
 use std::collections::BTreeSet;
@@ -268,7 +271,7 @@ fn wallet_pays(net: &Net, line: &serde_json::Value) {
     let path = |name: &str| home.path().join(name).to_str().unwrap().to_owned();
     let url = net.endpoints[3].client.url();
     let run = |words: &[&str]| {
-        let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_smt-node"));
+        let mut command = std::process::Command::new(PROGRAM);
         let output = command.args(words).env("SMT_WALLET_DIR", path("wallet")).env("SMT_RPC", url).output().unwrap();
         (
             output.status.success(),
@@ -341,7 +344,7 @@ fn the_binary_takes_payments_within_seconds() {
         assert_eq!(net.verify(&receipt).unwrap().payment(), &signed);
     }
     wallet_pays(&net, &line);
-    process.interrupt();
+    process.signal(Signal::INT);
     let (status, took) = process.ended(Duration::from_secs(10));
     assert!(status.success(), "{status}: {}", process.errors());
     report("graceful stop", took, Duration::from_secs(5));

@@ -1,6 +1,6 @@
 //! Programs in a network of replicas. `scripts/test programs` compiles them.
 
-use crate::net::{Caller, Endpoint, LONG, Local, Rng, eventually, from_cbor, seed, turn};
+use crate::support::net::{Caller, Endpoint, LONG, Local, PROGRAM, Rng, eventually, from_cbor, seed, turn};
 use futures::{SinkExt as _, StreamExt as _};
 use serde_json::{Value, json};
 use smt_api::ErrorKind;
@@ -24,7 +24,7 @@ pub fn module(name: &str) -> PathBuf {
 
 /// Runs `smt-node object …` for somebody. Returns its JSON, which says whether it has succeeded.
 pub fn object(endpoint: &Endpoint, wallet: &tempfile::TempDir, arguments: &[&str]) -> Value {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_smt-node"));
+    let mut command = Command::new(PROGRAM);
     command.args(["object", "--json", "--rpc", endpoint.client.url()]).arg("--wallet-dir").arg(wallet.path());
     let output = command.args(arguments).output().unwrap();
     let lines = [output.stdout, output.stderr].concat();
@@ -63,7 +63,7 @@ fn watch(
     runtime.block_on(async {
         let mut socket = tokio_tungstenite::connect_async(format!("{url}/")).await.unwrap().0;
         let params =
-            json!({ "topic": "answer", "address": object, "method": method, "arguments": crate::net::cbor(arguments) });
+            json!({ "topic": "answer", "address": object, "method": method, "arguments": crate::support::net::cbor(arguments) });
         let call = json!({ "jsonrpc": "2.0", "id": 1, "method": "smt_subscribe", "params": params });
         socket.send(Message::text(call.to_string())).await.unwrap();
         let mut answers = Vec::new();

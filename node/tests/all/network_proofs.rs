@@ -1,9 +1,9 @@
 //! A proof is submitted once, reaches every replica, proves accounts, and survives a restart. It is a real proof of
 //! this network's genesis, made with `scripts/proofs --vector`. Later proofs are made from the development keys' secrets.
 
-use crate::join::{Home, Network, Running, SEED, smt};
-use crate::net::{self, Caller, Endpoint, LONG, Local, Net, Person, Rng, eventually, turn};
-use crate::prover::{Prover, Reader, wait_proven};
+use crate::support::join::{Home, Network, Running, SEED};
+use crate::support::net::{self, Caller, Endpoint, LONG, Local, Net, Person, Rng, eventually, smt, turn};
+use crate::support::prover::{Prover, Reader, wait_proven};
 use serde_json::json;
 use smt_api::ClientError;
 use smt_api::error::ErrorKind;

@@ -2,23 +2,25 @@
 //!
 //! In its blocks, `who$ command` is a command, and the lines below it are its output, where `…` stands for anything.
 
-use crate::join::{Home, Network, Running, SEED, get, smt};
-use crate::load::Load;
-use crate::net::{Caller, Endpoint, LONG, Net, Person, Rng, eventually, node, seed, turn};
-use crate::network_processes::free_ports;
 use crate::objects_guide::is_as;
-use crate::prover::{Prover, Reader, wait_proven};
+use crate::support::join::{Home, Network, Running, SEED};
+use crate::support::load::Load;
+use crate::support::net::{
+    Caller, Endpoint, LONG, Net, PROGRAM, Person, Rng, eventually, node, reserve_ports, seed, smt, turn,
+};
+use crate::support::prover::{Prover, Reader, wait_proven};
 use serde_json::json;
 use smt_api::admin::Admin;
 use smt_api::error::ErrorKind;
-use smt_api::methods::{GetEvidence, GetSeats};
+use smt_api::methods::GetSeats;
 use smt_api::schema::{Empty, Readiness, Seats, WaitFor};
 use smt_genesis::{KeyFile, load_account};
+use smt_harness::home::name;
+use smt_harness::{output, probe};
 use smt_replica::seat::approvals::Name;
 use smt_replica::seat::{Approvals, Fingerprint, Request};
 use smt_types::address::Hrp;
 use smt_types::crypto::SecretKey;
-use smt_types::message::NodeId;
 use smt_types::{Digest, ShardAddress};
 use std::collections::BTreeMap;
 use std::fs;
@@ -40,16 +42,10 @@ struct Site {
     home: Home,
 }
 
-fn name(node: NodeId) -> String {
-    format!("{}-{}", node.shard, node.replica)
-}
-
 impl Site {
     fn start(shards: &str, epoch_ms: &str, more: &[&str], people: Vec<SecretKey>) -> Site {
-        let home = Home { dir: tempfile::tempdir().unwrap(), level: u8::from(shards != "1"), replicas: 3 };
-        let mut genesis = smt(&["genesis", "--out", "net", "--shards", shards, "--epoch-ms", epoch_ms]);
-        let made = genesis.args(more).current_dir(&home.dir).output().unwrap();
-        assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
+        let home = Home::empty(shards, 3);
+        output(home.genesis(&format!("--epoch-ms {epoch_ms}")).args(more).current_dir(&home.dir)).unwrap();
         fs::copy(home.path("net/genesis.bin"), home.path("genesis.bin")).unwrap();
         let mut machines = BTreeMap::new();
         let mut bootnode = None;
@@ -64,8 +60,7 @@ impl Site {
         }
         let network = Network { running: machines };
         network.wait_meshed();
-        let endpoints = network.running.iter().map(|(node, running)| Endpoint::new(*node, running.rpc.clone()));
-        let net = Net::attach(endpoints.collect(), people, BALANCE);
+        let net = Net::attach(network.endpoints(), people, BALANCE);
         net.wait_ready();
         let machines = network.running.into_iter().map(|(node, running)| (name(node), running)).collect();
         Site { machines, net, bootnode: bootnode.unwrap(), home }
@@ -79,7 +74,7 @@ impl Site {
 
     /// A line for the shell of a machine's operator.
     fn shell(&self, machine: &str, line: &str) -> Command {
-        let programs = Path::new(env!("CARGO_BIN_EXE_smt-node")).parent().unwrap().display();
+        let programs = Path::new(PROGRAM).parent().unwrap().display();
         let mut bash = Command::new("bash");
         bash.args(["-c", &format!("exec {line}")]).current_dir(&self.home.dir);
         bash.env("PATH", format!("{programs}:{}", std::env::var("PATH").unwrap()));
@@ -205,24 +200,20 @@ impl Site {
     }
 
     fn metrics(&self, machine: &str, name: &str) -> Vec<f64> {
-        let (_, text) = get(self.endpoint(machine).client.url(), "/metrics").unwrap();
-        let lines = text.lines().filter(|line| line.starts_with(name));
-        lines.map(|line| line.rsplit(' ').next().unwrap().parse().unwrap()).collect()
+        let found = probe::metrics(self.endpoint(machine).client.url(), name).unwrap();
+        found.into_iter().map(|(_, value)| value).collect()
     }
 
     fn check_nobody_is_blamed(&self) {
         for machine in self.machines.keys() {
-            let faults = self.metrics(machine, "smt_peer_faults_total{");
-            assert!(!faults.is_empty() && faults.iter().all(|count| *count == 0.0), "{machine}: {faults:?}");
-            let evidence = self.endpoint(machine).client.call::<GetEvidence>(&Empty {}).unwrap();
-            assert_eq!(evidence.records, [], "{machine}");
+            probe::check_blames_nobody(self.endpoint(machine).client.url()).unwrap();
         }
     }
 }
 
 /// Starts a node on ports of its own, which it keeps when its role changes.
 fn launch(mut command: Command, home: &Home) -> Running {
-    let port = free_ports(2);
+    let port = reserve_ports(2);
     command.current_dir(&home.dir).env("SMT_RPC_ADDR", format!("127.0.0.1:{port}"));
     command.env("SMT_LISTEN", format!("/ip4/127.0.0.1/tcp/{}", port + 1));
     Running::start(command)
@@ -377,7 +368,8 @@ fn rival_requests_old_approvals_and_removed_replicas_do_no_harm() {
     // A store with a hand-over cannot go back to a wire version without them.
     let limited =
         "smt-node run --genesis genesis.bin --keys $state.key --state $state --rpc 127.0.0.1:0 --wire-version-max 11";
-    crate::net::Process::spawn(site.shell("root-2", limited)).wait_error("a seat of shard root has been replaced");
+    crate::support::net::Process::spawn(site.shell("root-2", limited))
+        .wait_error("a seat of shard root has been replaced");
 
     // Requests for two seats at once, whose replicas run. One comes first; the other needs the word of the new member then.
     let both = [("c", "root-1", winner), ("d", winner, "root-1")];

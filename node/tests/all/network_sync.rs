@@ -1,9 +1,9 @@
 //! Replicas without their state fetch it from others. They vote only if none of their signed records is lost.
 
-use crate::dropsync::Disk;
-use crate::join::{self, BALANCE, Home, Network, Running, SEED, pay};
-use crate::net::{Caller, Endpoint, LONG, Process, eventually, turn};
 use crate::pruning::{RETAINED, wait_pruned};
+use crate::support::dropsync::Disk;
+use crate::support::join::{BALANCE, Home, Network, Running, SEED, meshed, pay};
+use crate::support::net::{Caller, Endpoint, LONG, Process, eventually, smt, turn};
 use serde_json::json;
 use smt_api::ErrorKind;
 use smt_api::methods::GetProof;
@@ -168,11 +168,7 @@ fn a_new_replica_takes_the_state_of_its_shard_and_votes() {
 #[test]
 fn a_replica_that_lost_its_store_follows_and_does_not_vote_again() {
     let _turn = turn();
-    let home = Home::new("1", SEED);
-    let nodes = home.nodes();
-    let mut network = Network::start(&home);
-    network.wait_meshed();
-    let net = network.net();
+    let (home, nodes, mut network, net) = meshed("1");
     let [alice, bob] = net.pair(ShardAddress::ROOT);
     pay(&net, nodes[1], &alice, 0, &bob);
     net.at(nodes[0]).wait_epoch(FAR);
@@ -192,15 +188,11 @@ fn a_replica_that_lost_its_store_follows_and_does_not_vote_again() {
 #[test]
 fn two_live_nodes_with_one_consensus_key_both_stop_voting() {
     let _turn = turn();
-    let home = Home::new("1", SEED);
-    let nodes = home.nodes();
-    let network = Network::start(&home);
-    network.wait_meshed();
-    let net = network.net();
+    let (home, nodes, network, net) = meshed("1");
     let [alice, bob] = net.pair(ShardAddress::ROOT);
     pay(&net, nodes[2], &alice, 0, &bob);
     // The same keys, another machine: an identity and a store of its own.
-    let elsewhere = Home { dir: tempfile::tempdir().unwrap(), level: 0, replicas: 3 };
+    let elsewhere = Home::empty("1", 3);
     std::fs::create_dir(elsewhere.path("net")).unwrap();
     for part in ["genesis.bin", "keys"] {
         std::os::unix::fs::symlink(home.path("net").join(part), elsewhere.path("net").join(part)).unwrap();
@@ -235,7 +227,7 @@ fn a_follower_serves_proofs_and_passes_payments_on() {
     }
     // Through one replica of another shard; no key, no place in any book.
     let follow = |more: &[&str]| {
-        let mut command = join::smt(&["run", "--rpc", "127.0.0.1:0", "--follow", "0"]);
+        let mut command = smt(&["run", "--rpc", "127.0.0.1:0", "--follow", "0"]);
         command.arg("--genesis").arg(home.path("net/genesis.bin"));
         command.arg("--state").arg(home.path("follower")).args(more);
         command
@@ -299,14 +291,14 @@ fn a_follower_serves_proofs_and_passes_payments_on() {
     });
     drop(strangers);
     // Started again, it goes on from its own store, by the addresses that it has kept.
-    follower.process.kill9();
+    follower.process.kill();
     follower = Running::start(telling(follow(&[])));
     let endpoint = wait_ready(&follower);
     endpoint.expect_account(&bob, BALANCE + 3, 1);
     assert!(!follower.process.errors().contains("fetched state"), "{}", follower.process.errors());
 
     Process::spawn(follow(&["--keys", "some.key"])).refused(&["follow", "keys"]);
-    let mut nowhere = join::smt(&["run", "--rpc", "127.0.0.1:0", "--follow", "0.1"]);
+    let mut nowhere = smt(&["run", "--rpc", "127.0.0.1:0", "--follow", "0.1"]);
     nowhere.arg("--genesis").arg(home.path("net/genesis.bin")).arg("--state").arg(home.path("nowhere"));
     Process::spawn(nowhere).refused(&["no shard 0.1", "3"]);
 }
@@ -324,7 +316,7 @@ fn a_snapshot_is_exported_checked_and_started_from() {
     caller.call(net.at(nodes[0]), "put", &json!(["colour", "red"]));
     net.at(nodes[0]).wait_epoch(4);
     let snapshot = |words: &[&str], more: &[(&str, std::path::PathBuf)]| {
-        let mut command = join::smt(&["snapshot"]);
+        let mut command = smt(&["snapshot"]);
         command.args(words).arg("--genesis").arg(home.path("net/genesis.bin"));
         for (flag, value) in more {
             command.arg(flag).arg(value);

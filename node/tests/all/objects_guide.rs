@@ -3,7 +3,7 @@
 //! In blocks of `sh`, a line that begins with `$ ` is a command, and those below it are its output, where `…` stands for anything. A block of `rust` or
 //! `ts` whose first line is a comment with a path is written to that file. Blocks below an HTML comment are tested elsewhere.
 
-use crate::net::{Local, turn};
+use crate::support::net::{Local, PROGRAM, turn};
 use smt_genesis::shape::Shape;
 use smt_types::ShardAddress;
 use std::fmt::Write as _;
@@ -83,7 +83,7 @@ fn everything_printed_in_the_guide_to_objects_works() {
     guide.script = guide.script.replace(&printed, &funded);
     assert!(guide.expected.len() > 15);
     let folder = tempfile::tempdir().unwrap();
-    let program = Path::new(env!("CARGO_BIN_EXE_smt-node"));
+    let program = Path::new(PROGRAM);
     let path = format!("{}:{}", program.parent().unwrap().display(), std::env::var("PATH").unwrap());
     let mut bash = Command::new("bash");
     bash.current_dir(&folder)

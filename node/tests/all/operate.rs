@@ -1,12 +1,13 @@
 //! The operator's tools on a network of processes: `/metrics`, `/readyz` and the commands beside `smt-node run`.
 
-use crate::join::{BALANCE, HERE, Home, Network, Running, SEED, get, pay, smt};
-use crate::net::{LONG, Process, eventually, is_final, turn};
-use crate::preload;
+use crate::support::join::{BALANCE, HERE, Home, Network, Running, SEED, meshed, pay};
+use crate::support::net::{LONG, Process, eventually, is_final, smt, turn};
+use crate::support::preload;
 use futures::{SinkExt as _, StreamExt as _};
 use serde_json::{Value, json};
 use smt_api::schema::WaitFor;
 use smt_api::{ClientError, ErrorKind};
+use smt_harness::probe::{get, metrics};
 use smt_types::ShardAddress;
 use std::collections::BTreeMap;
 use std::fs;
@@ -16,13 +17,7 @@ use tokio_tungstenite::tungstenite::Message;
 
 /// All values of a scrape, by name with labels.
 fn scrape(rpc: &str) -> BTreeMap<String, f64> {
-    let (status, text) = get(rpc, "/metrics").unwrap();
-    assert_eq!(status, 200, "{text}");
-    let lines = text.lines().filter(|line| !line.starts_with('#'));
-    lines
-        .map(|line| line.rsplit_once(' ').unwrap())
-        .map(|(name, value)| (name.into(), value.parse().unwrap()))
-        .collect()
+    metrics(rpc, "").unwrap().into_iter().collect()
 }
 
 /// Waits until a value is as wanted.
@@ -44,11 +39,7 @@ fn text(output: &Output) -> String {
 #[test]
 fn a_running_replica_shows_how_it_does_and_takes_orders_with_its_token_alone() {
     let _turn = turn();
-    let home = Home::new("1", SEED);
-    let nodes = home.nodes();
-    let mut network = Network::start(&home);
-    network.wait_meshed();
-    let net = network.net();
+    let (home, nodes, mut network, net) = meshed("1");
     let [alice, bob] = net.pair(ShardAddress::ROOT);
     pay(&net, nodes[0], &alice, 0, &bob);
     let rpc = network.running[&nodes[0]].rpc.clone();
@@ -106,7 +97,7 @@ fn a_running_replica_shows_how_it_does_and_takes_orders_with_its_token_alone() {
 
     // Alone it is no more ready, and says why; nobody answers when it is gone.
     for node in &nodes[1..] {
-        network.running.remove(node).unwrap().process.kill9();
+        network.running.remove(node).unwrap().process.kill();
     }
     eventually("the replica sees that it is alone", LONG, || match get(&rpc, "/readyz").unwrap() {
         (503, body) if body.contains("1 of the 2 needed replicas") => Ok(()),
@@ -120,7 +111,7 @@ fn a_running_replica_shows_how_it_does_and_takes_orders_with_its_token_alone() {
         "{}",
         text(&status)
     );
-    network.running.remove(&nodes[0]).unwrap().process.kill9();
+    network.running.remove(&nodes[0]).unwrap().process.kill();
     assert_eq!(run(&["status", "--state", &state]).status.code(), Some(1));
 }
 
@@ -223,11 +214,7 @@ fn contents(dir: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
 #[test]
 fn a_store_is_checked_while_no_node_runs_on_it() {
     let _turn = turn();
-    let home = Home::new("1", SEED);
-    let nodes = home.nodes();
-    let mut network = Network::start(&home);
-    network.wait_meshed();
-    let net = network.net();
+    let (home, nodes, mut network, net) = meshed("1");
     let [alice, bob] = net.pair(ShardAddress::ROOT);
     for seq in 0..3 {
         pay(&net, nodes[0], &alice, seq, &bob);
@@ -242,7 +229,7 @@ fn a_store_is_checked_while_no_node_runs_on_it() {
     assert!(!busy.status.success() && text(&busy).contains("in use by process"), "{}", text(&busy));
 
     // Killed, so that the log has something to replay.
-    network.running.values_mut().for_each(|running| running.process.kill9());
+    network.running.values_mut().for_each(|running| running.process.kill());
     let before = contents(&state);
     let sound = check(&state);
     assert!(sound.status.success(), "{}", text(&sound));
@@ -308,16 +295,21 @@ fn settings_show_their_layer_and_unknown_keys_are_refused() {
     assert!(text(&refused).contains("unknown key `stat`"), "{}", text(&refused));
 }
 
-#[test]
-fn a_wrong_clock_is_told_by_comparing_it_with_the_peers() {
-    let _turn = turn();
-    let home = Home::new("1", SEED);
+/// Three replicas, the third with a clock that is so many seconds ahead.
+fn with_third_ahead(home: &Home, seconds: &str) -> [Running; 3] {
     let nodes = home.nodes();
     let first = Running::start(home.run(nodes[0], &[]));
     let second = Running::start(home.run(nodes[1], &[&first.peer]));
     let mut command = home.run(nodes[2], &[&first.peer]);
-    command.env("LD_PRELOAD", preload::compile("wrongclock")).env("WRONGCLOCK_S", "3");
-    let wrong = Running::start(command);
+    command.env("LD_PRELOAD", preload::compile("wrongclock")).env("WRONGCLOCK_S", seconds);
+    [first, second, Running::start(command)]
+}
+
+#[test]
+fn a_wrong_clock_is_told_by_comparing_it_with_the_peers() {
+    let _turn = turn();
+    let home = Home::new("1", SEED);
+    let [_first, second, wrong] = with_third_ahead(&home, "3");
     expect(&wrong.rpc, "smt_clock_ahead_seconds", |ahead| (2.5..3.5).contains(&ahead));
     let log = wrong.process.errors();
     assert!(log.contains("ms ahead of its peers'"), "{log}");
@@ -330,12 +322,7 @@ fn a_wrong_clock_is_told_by_comparing_it_with_the_peers() {
 fn a_replica_whose_clock_is_a_day_ahead_pauses_until_that_is_corrected() {
     let _turn = turn();
     let home = Home::new("1", SEED);
-    let nodes = home.nodes();
-    let first = Running::start(home.run(nodes[0], &[]));
-    let second = Running::start(home.run(nodes[1], &[&first.peer]));
-    let mut command = home.run(nodes[2], &[&first.peer]);
-    command.env("LD_PRELOAD", preload::compile("wrongclock")).env("WRONGCLOCK_S", "86400");
-    let wrong = Running::start(command);
+    let [first, second, wrong] = with_third_ahead(&home, "86400");
     // Its turns as the proposer come and go.
     expect(&wrong.rpc, "smt_epoch", |epoch| epoch >= 6.0);
     let (status, said) = get(&wrong.rpc, "/readyz").unwrap();
@@ -344,7 +331,7 @@ fn a_replica_whose_clock_is_a_day_ahead_pauses_until_that_is_corrected() {
     drop((wrong, second));
 
     // The shard needs it now.
-    let corrected = Running::start(home.run(nodes[2], &[&first.peer]));
+    let corrected = Running::start(home.run(home.nodes()[2], &[&first.peer]));
     eventually("the two cut again", LONG, || {
         let (status, said) = get(&corrected.rpc, "/readyz").unwrap();
         if status == 200 { Ok(()) } else { Err(said) }

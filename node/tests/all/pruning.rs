@@ -1,8 +1,8 @@
 //! Replicas that keep only recent epochs report deleted data as such and answer other queries as before. Killing them
 //! at any moment leaves a valid store.
 
-use crate::join::{BALANCE, Home, Network, Running, SEED, pay, smt};
-use crate::net::{Endpoint, LONG, Rng, eventually, seed, turn};
+use crate::support::join::{BALANCE, Home, Network, Running, SEED, pay};
+use crate::support::net::{Endpoint, LONG, Rng, eventually, seed, smt, turn};
 use smt_api::client::ClientError;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::methods::{GetAccountHistory, GetProof};
@@ -135,7 +135,7 @@ fn kills_while_epochs_are_deleted_leave_a_whole_store() {
         }
         kept = wait_pruned(at.at(nodes[0]), kept);
         std::thread::sleep(Duration::from_millis(rng.next() % 1_200));
-        network.running.get_mut(&nodes[0]).unwrap().process.kill9();
+        network.running.get_mut(&nodes[0]).unwrap().process.kill();
         let sound = db(&home, nodes[0], "check", &[]);
         assert!(sound.status.success(), "round {round}: {}", text(&sound));
         assert!(text(&sound).contains("all kept from epoch "), "{}", text(&sound));

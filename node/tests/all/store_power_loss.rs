@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
-use crate::dropsync::Disk;
+use crate::support::dropsync::Disk;
 use smt_store::{Column, Durability, KeyRange, Order, Store, StoreContext, StoreError, WriteSet};
 
 const IDENTITY: &[u8] = b"power loss test";

@@ -1,7 +1,8 @@
 //! Two development networks side by side, and the other features of `smt-node dev`.
 
-use crate::net::{Process, turn};
+use crate::support::net::{PROGRAM, Process, turn};
 use smt_api::schema::WaitFor;
+use smt_harness::Signal;
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
@@ -43,7 +44,7 @@ fn two_networks_run_side_by_side() {
     println!("ports {of_one:?} and {of_two:?}");
     // Without a URL a command finds the node at the default port, where somebody else's may be.
     if of_one.contains(&9100) {
-        let mut status = std::process::Command::new(env!("CARGO_BIN_EXE_smt-node"));
+        let mut status = std::process::Command::new(PROGRAM);
         let output = status.args(["status", "--json"]).env("SMT_RPC", "").output().unwrap();
         let text = String::from_utf8_lossy(&output.stdout).into_owned();
         assert!(text.contains(one["genesis"].as_str().unwrap()), "{text}");
@@ -62,7 +63,7 @@ fn two_networks_run_side_by_side() {
     let mut third = Process::start(&["--rpc-port", &busy, "--exact-ports"], |_| {});
     third.refused(&[&busy]);
     for process in [&mut first, &mut second] {
-        process.interrupt();
+        process.signal(Signal::INT);
         let (status, took) = process.ended(STOP * 3);
         assert!(status.success(), "{status}: {}", process.errors());
         println!("stopped in {} ms", took.as_millis());
@@ -79,12 +80,12 @@ fn a_state_directory_belongs_to_one_process_and_one_shape() {
     let mut first = Process::on(&state, &[], |_| {});
     let line = first.ready();
     takes_a_payment(&line, 0);
-    let pid = first.child.id().to_string();
+    let pid = first.pid().to_string();
     Process::on(&state, &[], |_| {}).refused(&[shown, &pid]);
     // Neither may a second process throw away what the first one uses.
     Process::on(&state, &["--fresh"], |_| {}).refused(&[shown, &pid]);
     takes_a_payment(&line, 1);
-    first.interrupt();
+    first.signal(Signal::INT);
     assert!(first.ended(STOP * 3).0.success(), "{}", first.errors());
     // Another shape: both are named.
     let mut other = Process::on(&state, &["--shards", "1"], |_| {});
@@ -96,7 +97,7 @@ fn a_state_directory_belongs_to_one_process_and_one_shape() {
     let line = again.ready();
     assert_eq!(line["resumed"], true);
     takes_a_payment(&line, 2);
-    again.interrupt();
+    again.signal(Signal::INT);
     assert!(again.ended(STOP * 3).0.success(), "{}", again.errors());
     // --fresh begins anew, also in another shape.
     let mut fresh = Process::on(&state, &["--fresh", "--shards", "1"], |_| {});
@@ -104,7 +105,7 @@ fn a_state_directory_belongs_to_one_process_and_one_shape() {
     assert_eq!(line["resumed"], false);
     assert_eq!(line["rpc"].as_array().unwrap().len(), 3);
     takes_a_payment(&line, 0);
-    fresh.interrupt();
+    fresh.signal(Signal::INT);
     assert!(fresh.ended(STOP * 3).0.success(), "{}", fresh.errors());
     // A directory with something else in it is left alone.
     let foreign = home.path().join("foreign");
@@ -127,7 +128,7 @@ fn larger_shapes_take_payments_and_fold_one_cut() {
         let up = process.started.elapsed();
         let took = takes_a_payment(&line, 0);
         Process::net(&line).check_hierarchy();
-        process.interrupt();
+        process.signal(Signal::INT);
         let (status, stopped) = process.ended(STOP * 3);
         assert!(status.success(), "{status}: {}", process.errors());
         println!(

@@ -1,6 +1,7 @@
 //! Networks of value with a key for proofs: it is in their genesis, clients can get it, and keys that permit forgery
 //! are refused. The tests make proofs with the key's secrets, which no real ceremony reveals.
 
+use crate::support::net::PROGRAM;
 use crate::trapdoor::Trapdoor;
 use ark_serialize::CanonicalSerialize as _;
 use smt_genesis::{NetworkKey, NetworkKeyError};
@@ -114,7 +115,7 @@ fn a_network_of_value_refuses_keys_that_everybody_can_forge_under() {
 }
 
 fn smt(arguments: &[&str]) -> Output {
-    Command::new(env!("CARGO_BIN_EXE_smt-node")).args(arguments).output().unwrap()
+    Command::new(PROGRAM).args(arguments).output().unwrap()
 }
 
 #[test]

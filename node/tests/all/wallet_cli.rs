@@ -1,6 +1,7 @@
 //! The wallet's commands, from the arguments to the result, against a node over HTTP.
 
-use crate::paynode::{Fault, PayNode, payer, serve, serve_tls};
+use crate::support::net::PROGRAM;
+use crate::support::paynode::{Fault, PayNode, payer, serve, serve_tls};
 use clap::Parser;
 use serde_json::Value;
 use smt_api::schema;
@@ -211,7 +212,7 @@ fn https_wants_an_authority_that_the_system_trusts() {
     let home = Home::new();
     let url = serve_tls(&home.node);
     let balance = |more: &[(&str, &str)]| {
-        let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_smt-node"));
+        let mut command = std::process::Command::new(PROGRAM);
         command.args(["wallet", "--rpc", &url, "balance", &own()]).env("SMT_WALLET_DIR", home.path("wallet"));
         let output = command.env_remove("SSL_CERT_DIR").envs(more.iter().copied()).output().unwrap();
         (output.status.success(), String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned())

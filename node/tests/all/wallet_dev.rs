@@ -1,6 +1,6 @@
 //! The wallet's usual commands, with the binary, against a development network.
 
-use crate::net::{Process, turn};
+use crate::support::net::{PROGRAM, Process, turn};
 use serde_json::Value;
 use std::fs;
 use std::io::Write as _;
@@ -24,7 +24,7 @@ impl Home {
 
     /// Runs `smt-node` in the home with `input`: exit code and its line of JSON.
     fn run(&self, line: &str, input: &str) -> (i32, Value) {
-        let mut child = Command::new(env!("CARGO_BIN_EXE_smt-node"))
+        let mut child = Command::new(PROGRAM)
             .args(line.split(' '))
             .current_dir(&self.dir)
             .env("SMT_WALLET_DIR", "wallet")
@@ -129,8 +129,8 @@ fn from_key_to_receipt() {
     assert_eq!((entries.len(), &entries[0]["id"]), (7, &Value::from(id.as_str())), "{history}");
     home.done(&format!("wallet --json genesis --hash {genesis} --out genesis.bin"));
     home.done(&format!("wallet --json receipt {id} --out receipt.bin"));
-    let ended = process.child.id();
-    process.kill9();
+    let ended = process.pid();
+    process.kill();
     let verify = format!("--genesis genesis.bin --genesis-hash {genesis}");
     let shown = home.done(&format!("receipt --json verify receipt.bin {verify}"));
     assert_eq!((&shown["id"], &shown["amount"]), (&Value::from(id.as_str()), &Value::from("7")), "{shown}");
@@ -142,7 +142,7 @@ fn from_key_to_receipt() {
     home.refused(&send, 3, "unreachable");
     let mut process = Process::on(state.path(), &["--epoch-ms", "300"], |_| {});
     let line = process.ready();
-    assert_ne!(process.child.id(), ended);
+    assert_ne!(process.pid(), ended);
     let home = Home { url: text(&line["rpc"][4]["url"]), ..home };
     let again = home.done(&format!("wallet --json receipt {id}"));
     assert_eq!(again["id"], Value::from(id.as_str()));

@@ -1,6 +1,6 @@
 //! The wallet against real replicas, where it needs more than a receipt.
 
-use crate::net::{LONG, Local, Process, node, turn};
+use crate::support::net::{LONG, Local, PROGRAM, Process, node, turn};
 use smt_api::schema::WaitFor;
 use smt_ledger::history::Fate;
 use smt_types::{PaymentId, Seq, ShardAddress, SignedPayment};
@@ -93,13 +93,13 @@ fn network_that_was_started_afresh_is_another_one() {
             smt_base::durable::create(&key, line["keys"][0]["seed"].as_str().unwrap().as_bytes()).unwrap();
         }
         let (url, to) = (line["rpc"][0]["url"].as_str().unwrap(), line["keys"][1]["address"].as_str().unwrap());
-        let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_smt-node"));
+        let mut command = std::process::Command::new(PROGRAM);
         command.args(["wallet", "--rpc", url, "send", "--to", to, "--amount", "5", "--key-file"]).arg(&key);
         let output = command.env("SMT_WALLET_DIR", home.path().join("wallet")).output().unwrap();
         let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
         assert!(output.status.success() && text.contains("paid 5") && text.contains("\nseq 0"), "{text}");
         assert!(text.contains(line["genesis"].as_str().unwrap()), "{text}");
         assert_eq!(text.contains("creates a new network at each start"), round == 1, "{text}");
-        process.kill9();
+        process.kill();
     }
 }

@@ -1,7 +1,7 @@
 //! Payments despite faults: whatever the endpoint does, the wallet never signs two payments with one seq, and reports a
 //! payment as paid only with a receipt.
 
-use crate::paynode::{Fault, PayNode, payer};
+use crate::support::paynode::{Fault, PayNode, payer};
 use proptest::prelude::*;
 use smt_api::schema::{Stage, WaitFor};
 use smt_api::{ErrorKind, RpcError};

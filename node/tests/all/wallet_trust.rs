@@ -1,6 +1,6 @@
 //! The wallet with a lying endpoint: it never pays twice and never reports an unpaid payment as paid.
 
-use crate::paynode::{PayNode, payer};
+use crate::support::paynode::{PayNode, payer};
 use smt_api::schema::{self, Account, GenesisReply, History, NodeInfo, Proof, SeqProof, Stage, Submitted, WaitFor};
 use smt_api::wire::Decimal;
 use smt_api::{ErrorKind, RpcError};

@@ -2,7 +2,8 @@
 
 use super::health::Signs;
 use super::local::Local;
-use crate::metrics::{CoreSample, PeerSample, Process, Sample};
+use crate::metrics::{CoreSample, PeerSample, Sample};
+use smt_base::resources::Process;
 use smt_consensus::Ledger as _;
 use std::time::{Duration, Instant};
 

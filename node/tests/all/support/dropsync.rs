@@ -1,6 +1,6 @@
 //! Runs a process on a disk that loses everything unsynced. `dropsync.c` describes exactly what it keeps.
 
-use crate::preload;
+use crate::support::preload;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;

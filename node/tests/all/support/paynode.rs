@@ -426,8 +426,8 @@ pub fn serve(node: &Arc<PayNode>) -> String {
 
 /// The same over HTTPS, with a certificate for localhost of the authority in `tests/vectors/tls/ca.pem`.
 pub fn serve_tls(node: &Arc<PayNode>) -> String {
-    let certificate = CertificateDer::from_pem_slice(include_bytes!("../vectors/tls/server.pem")).unwrap();
-    let key = PrivateKeyDer::from_pem_slice(include_bytes!("../vectors/tls/server.key")).unwrap();
+    let certificate = CertificateDer::from_pem_slice(include_bytes!("../../vectors/tls/server.pem")).unwrap();
+    let key = PrivateKeyDer::from_pem_slice(include_bytes!("../../vectors/tls/server.key")).unwrap();
     let config = ServerConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()))
         .with_safe_default_protocol_versions()
         .unwrap()

@@ -9,11 +9,11 @@ use smt_api::methods::{
 };
 use smt_api::schema::{
     Account, ByAddress, ById, Empty, GlobalCut, GlobalCutQuery, NodeInfo, OperationResult, ReadMode, ReadObject,
-    Readiness, ReceiptReply, Snapshot, SnapshotQuery, Stage, SubmitOperation, SubmitTransaction, Submitted,
-    Transaction, WaitFor,
+    ReceiptReply, Snapshot, SnapshotQuery, Stage, SubmitOperation, SubmitTransaction, Submitted, Transaction, WaitFor,
 };
 use smt_api::wire::{AddressText, Decimal, HexBytes};
 use smt_genesis::Shape;
+use smt_harness::{ports, probe};
 use smt_ledger::objects::KeyValue;
 use smt_node::dev::state::StateDir;
 use smt_node::dev::{DevNetwork, DevOptions};
@@ -28,33 +28,40 @@ use smt_types::{
 };
 use std::collections::BTreeSet;
 use std::fmt::Display;
-use std::io::{BufRead as _, BufReader, Read as _};
 use std::net::Ipv4Addr;
+use std::ops::{Deref, DerefMut};
 use std::path::Path;
-use std::process::{Child, Command, ExitStatus, Stdio};
-use std::sync::mpsc::{Receiver, channel};
+use std::process::{Command, ExitStatus};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 /// Longest wait for anything that a healthy network does in a moment: the machine may be busy with a build.
 pub const LONG: Duration = Duration::from_secs(60);
 
-/// One network at a time in a test process, so that times mean something. A failed test must not fail the others.
+/// The program under test.
+pub const PROGRAM: &str = env!("CARGO_BIN_EXE_smt-node");
+
+pub fn smt(arguments: &[&str]) -> Command {
+    let mut command = Command::new(PROGRAM);
+    command.args(arguments);
+    command
+}
+
+/// The first of `count` ports that stay with this test process.
+pub fn reserve_ports(count: u16) -> u16 {
+    ports::reserve(count).unwrap()
+}
+
+/// One network at a time under `cargo test`, so that times mean something. A failed test must not fail the others.
 pub fn turn() -> MutexGuard<'static, ()> {
     static TURN: Mutex<()> = Mutex::new(());
     TURN.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Looks until there is an answer; fails with what was seen last.
-pub fn eventually<T, E: Display>(what: &str, limit: Duration, mut look: impl FnMut() -> Result<T, E>) -> T {
-    let deadline = Instant::now() + limit;
-    loop {
-        match look() {
-            Ok(found) => return found,
-            Err(seen) if Instant::now() > deadline => panic!("expected within {limit:?}: {what}; seen: {seen}"),
-            Err(_) => std::thread::sleep(Duration::from_millis(15)),
-        }
-    }
+#[track_caller]
+pub fn eventually<T, E: Display>(what: &str, limit: Duration, look: impl FnMut() -> Result<T, E>) -> T {
+    smt_harness::eventually(what, limit, look).unwrap()
 }
 
 /// A seed for everything random in a test: fixed, or `SMT_TEST_SEED`; printed.
@@ -373,14 +380,7 @@ impl Net {
     /// Waits until every endpoint says that it is ready; one that says it will never vote again fails the test at once.
     pub fn wait_ready(&self) {
         for endpoint in &self.endpoints {
-            eventually(&format!("{} ready", endpoint.node), LONG, || match endpoint.info() {
-                Ok(info) if info.readiness == Readiness::Ready => Ok(()),
-                Ok(info) if matches!(info.readiness, Readiness::Stopped | Readiness::Forked) => {
-                    panic!("{} is {:?} for good: {:?}", endpoint.node, info.readiness, info.readiness_reasons)
-                }
-                Ok(info) => Err(format!("{:?} {:?}", info.readiness, info.readiness_reasons)),
-                Err(error) => Err(error.to_string()),
-            });
+            probe::wait_ready(endpoint.client.url(), LONG).unwrap();
         }
     }
 
@@ -486,30 +486,27 @@ pub struct Local {
     runtime: tokio::runtime::Runtime,
     network: Option<DevNetwork>,
     pub net: Net,
-    /// From the start to readiness.
-    pub started_in: Duration,
 }
 
 impl Local {
     pub fn start(shards: u16, replicas: u8, epoch_ms: u32) -> Local {
-        let begin = Instant::now();
         let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().expect("a runtime starts");
         let shape = Shape::new(shards, replicas, 7, epoch_ms);
         let host = Ipv4Addr::LOCALHOST.into();
         let (rpc, disk_reserve_mib) = (RpcConfig::default(), smt_replica::disk_space::DISK_RESERVE_MIB);
-        let options = DevOptions { host, rpc_port: 0, next_port: true, rpc, retain_epochs: 0, disk_reserve_mib };
+        let rpc_port = reserve_ports(shards * u16::from(replicas));
+        let options = DevOptions { host, rpc_port, next_port: true, rpc, retain_epochs: 0, disk_reserve_mib };
         let state = StateDir::prepare(None, &shape, false, false).expect("a temporary directory can be made");
         let network = runtime.block_on(async {
             let network = DevNetwork::start(options, state).await.expect("the network starts");
             network.wait_ready(LONG).await.expect("the network becomes ready");
             network
         });
-        let started_in = begin.elapsed();
         let endpoints =
             network.endpoints().into_iter().map(|(node, addr)| Endpoint::new(node, format!("http://{addr}"))).collect();
         let people = shape.accounts().into_iter().map(|account| account.key).collect();
         let net = Net::attach(endpoints, people, smt_genesis::shape::ACCOUNT_AMOUNT);
-        Local { runtime, network: Some(network), net, started_in }
+        Local { runtime, network: Some(network), net }
     }
 
     fn network(&self) -> &DevNetwork {
@@ -541,10 +538,6 @@ impl Local {
             .block_on(replica.ask(|replica, _| (replica.decided().0, replica.ledger().state_root().to_hex())));
         asked.ok()
     }
-
-    pub fn directory(&self) -> &Path {
-        self.network().state().path()
-    }
 }
 
 impl Drop for Local {
@@ -560,67 +553,42 @@ pub fn node(shard: ShardAddress, replica: u8) -> NodeId {
     NodeId { shard, replica: ReplicaIndex(replica) }
 }
 
-/// `smt-node dev --json` or `smt-node run` as a process; killed when dropped.
-pub struct Process {
-    pub child: Child,
-    pub started: Instant,
-    line: Receiver<String>,
-    errors: Arc<Mutex<String>>,
+/// `smt-node dev --json` or `smt-node run` as a process; what goes wrong with it fails the test.
+pub struct Process(smt_harness::Process);
+
+impl Deref for Process {
+    type Target = smt_harness::Process;
+
+    fn deref(&self) -> &Self::Target {
+        &self.0
+    }
+}
+
+impl DerefMut for Process {
+    fn deref_mut(&mut self) -> &mut Self::Target {
+        &mut self.0
+    }
 }
 
 impl Process {
     /// Starts `smt-node dev --json` with more arguments; `prepare` may change the command.
     pub fn start(arguments: &[&str], prepare: impl FnOnce(&mut Command)) -> Process {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_smt-node"));
-        command.args(["dev", "--json"]).args(arguments);
+        let mut command = smt(&[&["dev", "--json"], arguments].concat());
         prepare(&mut command);
         Process::spawn(command)
     }
 
-    /// Starts a command that writes one line of JSON when it is ready.
-    pub fn spawn(mut command: Command) -> Process {
-        command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
-        let started = Instant::now();
-        let mut child = command.spawn().expect("the binary starts");
-        let (sender, line) = channel();
-        let stdout = child.stdout.take().expect("standard output is piped");
-        std::thread::spawn(move || {
-            for text in BufReader::new(stdout).lines().map_while(Result::ok) {
-                if sender.send(text).is_err() {
-                    return;
-                }
-            }
-        });
-        let errors = Arc::new(Mutex::new(String::new()));
-        let (kept, mut stderr) = (errors.clone(), child.stderr.take().expect("standard error is piped"));
-        std::thread::spawn(move || {
-            let mut block = [0u8; 4096];
-            while let Ok(length) = stderr.read(&mut block) {
-                if length == 0 {
-                    return;
-                }
-                kept.lock()
-                    .unwrap_or_else(PoisonError::into_inner)
-                    .push_str(&String::from_utf8_lossy(&block[..length]));
-            }
-        });
-        Process { child, started, line, errors }
+    pub fn spawn(command: Command) -> Process {
+        Process(smt_harness::Process::spawn("the node", command, None).unwrap())
     }
 
-    /// With a state directory and free ports.
+    /// With a state directory, and new ports for up to nine replicas.
     pub fn on(state: &Path, more: &[&str], prepare: impl FnOnce(&mut Command)) -> Process {
-        let state = state.to_str().expect("temporary paths are text");
-        let mut arguments = vec!["--rpc-port", "0", "--state", state];
-        arguments.extend(more);
-        Process::start(&arguments, prepare)
+        let port = reserve_ports(9).to_string();
+        Process::start(&[&["--rpc-port", &port, "--state", state.to_str().unwrap()], more].concat(), prepare)
     }
 
-    /// What it has written to standard error.
-    pub fn errors(&self) -> String {
-        self.errors.lock().unwrap_or_else(PoisonError::into_inner).clone()
-    }
-
-    /// Waits until standard error, which another thread reads, has these words.
+    /// Waits until standard error has these words.
     pub fn wait_error(&self, words: &str) {
         eventually(&format!("{words:?} on standard error"), LONG, || {
             let errors = self.errors();
@@ -642,31 +610,12 @@ impl Process {
 
     /// Its line, once it takes payments.
     pub fn ready(&mut self) -> serde_json::Value {
-        let ended = self.ready_or_ended();
-        ended.unwrap_or_else(|status| {
-            panic!("expected the ready line; the process ended with {status}: {}", self.errors())
-        })
+        self.0.ready(LONG).unwrap()
     }
 
     /// Its line, or how it ended without one.
     pub fn ready_or_ended(&mut self) -> Result<serde_json::Value, ExitStatus> {
-        let deadline = Instant::now() + LONG;
-        loop {
-            if let Ok(text) = self.line.recv_timeout(Duration::from_millis(20)) {
-                let line = serde_json::from_str(text.strip_prefix("ready ").unwrap_or(&text));
-                return Ok(line.unwrap_or_else(|error| panic!("one line of JSON, got {text:?}: {error}")));
-            }
-            if let Some(status) = self.child.try_wait().expect("a child can be waited for") {
-                // What it wrote last is read by another thread.
-                std::thread::sleep(Duration::from_millis(50));
-                return Err(status);
-            }
-            assert!(
-                Instant::now() < deadline,
-                "expected the ready line within {LONG:?}; standard error: {}",
-                self.errors()
-            );
-        }
+        self.0.ready(LONG).map_err(|_| self.ended(LONG).0)
     }
 
     /// The endpoints that its line names.
@@ -696,42 +645,15 @@ impl Process {
         Net::attach(Process::endpoints(line), keys.collect(), balance)
     }
 
-    /// SIGKILL, and no other chance.
-    pub fn kill9(&mut self) {
-        self.child.kill().expect("an own child can be killed");
-        self.child.wait().expect("a child can be waited for");
-    }
-
-    /// Ctrl-C.
-    pub fn interrupt(&self) {
-        self.signal("INT");
-    }
-
-    /// A signal by its name.
-    pub fn signal(&self, name: &str) {
-        let told = Command::new("sh").args(["-c", &format!("kill -{name} {}", self.child.id())]).status();
-        assert!(told.expect("sh runs").success(), "the process takes signals");
-    }
-
     /// How it ended, and after how long a wait.
     pub fn ended(&mut self, limit: Duration) -> (ExitStatus, Duration) {
         let begin = Instant::now();
-        let status = eventually("the process ends", limit, || match self.child.try_wait() {
-            Ok(Some(status)) => Ok(status),
-            Ok(None) => Err("it runs".to_owned()),
-            Err(error) => Err(error.to_string()),
-        });
-        // What it wrote last is read by another thread.
-        std::thread::sleep(Duration::from_millis(50));
-        (status, begin.elapsed())
+        (self.wait(limit).unwrap(), begin.elapsed())
     }
 }
 
 impl Drop for Process {
     fn drop(&mut self) {
-        // It may have ended already.
-        drop(self.child.kill());
-        drop(self.child.wait());
         if std::thread::panicking() {
             eprintln!("standard error of the node:\n{}", self.errors());
         }

@@ -1,7 +1,7 @@
 //! Measures a proof's cost: time by stage, CPU time, memory.
 
+use crate::resources::Process;
 use serde::Serialize;
-use smt_server::metrics::Process;
 use std::fmt;
 use std::time::Instant;
 

@@ -1,7 +1,6 @@
 //! A prover that takes no time: it makes proofs from the development keys' secrets, which are public. Everything else is the real prover's.
 
-use crate::join::smt;
-use crate::net::{Endpoint, LONG, eventually};
+use crate::support::net::{Endpoint, LONG, eventually, smt};
 use ark_bn254::{Bn254, Fr, G1Affine, G2Affine};
 use ark_ec::{AffineRepr as _, CurveGroup as _};
 use ark_ff::{Field as _, UniformRand as _};

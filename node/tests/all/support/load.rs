@@ -3,6 +3,7 @@
 use super::net::{Endpoint, LONG, Net, Person, Process, Rng, eventually, is_final, wire};
 use smt_api::methods::SubmitTransactions as SubmitAll;
 use smt_api::schema::{SubmitTransactions, WaitFor};
+use smt_harness::Signal;
 use smt_types::{PaymentId, Seq, SignedPayment};
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -283,7 +284,7 @@ pub fn crash_cycles(name: &str, state: &Path, cycles: usize, mut rng: Rng, load_
             let moment = Duration::from_millis(rng.below(400) as u64);
             let mut process = Process::on(state, &more, |command| crash.attach(command));
             std::thread::sleep(moment);
-            process.kill9();
+            process.kill();
             crash.after_kill();
             println!("{name}: cycle {cycle}: killed {} ms after its start", moment.as_millis());
         }
@@ -304,7 +305,7 @@ pub fn crash_cycles(name: &str, state: &Path, cycles: usize, mut rng: Rng, load_
         let stop = AtomicBool::new(false);
         load.run(&net, 4, &stop, || {
             std::thread::sleep(moment);
-            process.kill9();
+            process.kill();
             stop.store(true, Ordering::Release);
         });
         crash.after_kill();
@@ -332,7 +333,7 @@ pub fn crash_cycles(name: &str, state: &Path, cycles: usize, mut rng: Rng, load_
         })
         .sum();
     assert_eq!(evidence, 0, "a crash makes no honest replica look dishonest");
-    process.interrupt();
+    process.signal(Signal::INT);
     let (status, _) = process.ended(Duration::from_secs(15));
     assert!(status.success(), "{status}: {}", process.errors());
     println!("{name}: {} payments, all final, all credited", load.finals());

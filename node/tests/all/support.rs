@@ -1,0 +1,9 @@
+//! What several tests share.
+
+pub mod dropsync;
+pub mod join;
+pub mod load;
+pub mod net;
+pub mod paynode;
+pub mod preload;
+pub mod prover;

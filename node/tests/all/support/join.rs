@@ -1,0 +1,171 @@
+//! Networks of processes. Unless a test starts them with the address book, one replica is the bootnode of the others.
+
+use crate::support::net::{Endpoint, LONG, Net, PROGRAM, Person, Process, reserve_ports, smt};
+use smt_api::schema::WaitFor;
+use smt_genesis::load_account;
+use smt_harness::{Ready, output, probe};
+use smt_types::ShardAddress;
+use smt_types::message::NodeId;
+use std::collections::BTreeMap;
+use std::ops::Deref;
+use std::process::Command;
+use tempfile::TempDir;
+
+pub const SEED: u64 = 11;
+pub const BALANCE: u64 = 1000;
+pub const HERE: &str = "/ip4/127.0.0.1/tcp/0";
+
+/// A network's files in a temporary directory.
+pub struct Home {
+    files: smt_harness::Home<TempDir>,
+    shards: u16,
+    /// Of each shard.
+    replicas: u8,
+}
+
+impl Deref for Home {
+    type Target = smt_harness::Home<TempDir>;
+
+    fn deref(&self) -> &Self::Target {
+        &self.files
+    }
+}
+
+impl Home {
+    /// Without files yet.
+    pub fn empty(shards: &str, replicas: u8) -> Home {
+        let files = smt_harness::Home { program: PROGRAM.into(), dir: tempfile::tempdir().unwrap() };
+        Home { files, shards: shards.parse().unwrap(), replicas }
+    }
+
+    pub fn new(shards: &str, seed: u64) -> Home {
+        Home::paced(shards, seed, 300)
+    }
+
+    /// With epochs of this length.
+    pub fn paced(shards: &str, seed: u64, epoch_ms: u32) -> Home {
+        Home::made(shards, 3, seed, epoch_ms, "")
+    }
+
+    /// With so many replicas a shard, and more flags of `smt-node genesis`.
+    pub fn made(shards: &str, replicas: u8, seed: u64, epoch_ms: u32, more: &str) -> Home {
+        let home = Home::empty(shards, replicas);
+        let flags = format!("--seed {seed} --epoch-ms {epoch_ms} --accounts 50 --balance {BALANCE} {more}");
+        assert!(output(&mut home.genesis(&flags)).unwrap().contains("INSECURE"));
+        home
+    }
+
+    /// `smt-node genesis` for this shape, with reserved ports in the address book.
+    pub fn genesis(&self, flags: &str) -> Command {
+        let Home { files, shards, replicas } = self;
+        let port = reserve_ports(2 * shards * u16::from(*replicas));
+        files.genesis(&format!("--shards {shards} --replicas {replicas} --base-port {port} {flags}"))
+    }
+
+    pub fn nodes(&self) -> Vec<NodeId> {
+        smt_genesis::Shape::new(self.shards, self.replicas, 0, 1_000).nodes()
+    }
+
+    /// A replica without the address book, on other ports each time.
+    pub fn run(&self, node: NodeId, bootnodes: &[&str]) -> Command {
+        let port = reserve_ports(2);
+        let mut command =
+            self.replica(node, &format!("--rpc 127.0.0.1:{port} --listen /ip4/127.0.0.1/tcp/{}", port + 1));
+        command.args(bootnodes.iter().flat_map(|bootnode| ["--bootnode", bootnode]));
+        command
+    }
+
+    /// Gives a replica an identity of its own; returns its peer id.
+    pub fn init(&self, node: NodeId) -> String {
+        let text = output(smt(&["init", "--state"]).arg(self.state(node))).unwrap();
+        text.lines().next().unwrap().strip_prefix("peer ").unwrap().to_owned()
+    }
+}
+
+/// A running replica.
+pub struct Running {
+    pub process: Process,
+    pub rpc: String,
+    pub peer: String,
+}
+
+impl Running {
+    pub fn start(command: Command) -> Running {
+        let process = Process::spawn(command);
+        let Ready { rpc, peer } = process.deref().ready(LONG).unwrap();
+        Running { process, rpc, peer }
+    }
+}
+
+impl Drop for Running {
+    /// What a network that hangs says of itself, one replica after another; each ends after that.
+    fn drop(&mut self) {
+        if std::thread::panicking() {
+            let said = probe::get(&self.rpc, "/metrics").map_or_else(|error| error.to_string(), |(_, text)| text);
+            let telling = said.lines().filter(|line| line.starts_with("smt_") && !line.ends_with(" 0.0"));
+            eprintln!("metrics of {}:\n{}", self.peer, telling.collect::<Vec<_>>().join("\n"));
+        }
+    }
+}
+
+pub struct Network {
+    pub running: BTreeMap<NodeId, Running>,
+}
+
+impl Network {
+    /// All replicas, the first of them the bootnode of the others.
+    pub fn start(home: &Home) -> Network {
+        Network::start_with(home, |_, _| {})
+    }
+
+    /// The same; `prepare` may change each one's command.
+    pub fn start_with(home: &Home, prepare: impl Fn(NodeId, &mut Command)) -> Network {
+        let mut running: BTreeMap<NodeId, Running> = BTreeMap::new();
+        for node in home.nodes() {
+            let bootnode: Vec<&str> = running.values().take(1).map(|first| first.peer.as_str()).collect();
+            let mut command = home.run(node, &bootnode);
+            prepare(node, &mut command);
+            running.insert(node, Running::start(command));
+        }
+        Network { running }
+    }
+
+    /// All replicas, each with the command that `run` returns.
+    pub fn of(home: &Home, run: impl Fn(NodeId) -> Command) -> Network {
+        Network { running: home.nodes().into_iter().map(|node| (node, Running::start(run(node)))).collect() }
+    }
+
+    pub fn endpoints(&self) -> Vec<Endpoint> {
+        self.running.iter().map(|(node, running)| Endpoint::new(*node, running.rpc.clone())).collect()
+    }
+
+    /// As its clients see it now.
+    pub fn net(&self) -> Net {
+        let level = self.running.keys().next().unwrap().shard.level();
+        let people = ShardAddress::all(level).flat_map(|shard| (0..4).map(move |i| load_account(SEED, shard, i)));
+        let net = Net::attach(self.endpoints(), people.collect(), BALANCE);
+        net.wait_ready();
+        net
+    }
+
+    /// Waits until everybody is connected to everybody.
+    pub fn wait_meshed(&self) {
+        for running in self.running.values() {
+            probe::wait_connected(&running.rpc, self.running.len() - 1, LONG).unwrap();
+        }
+    }
+}
+
+/// Starts a usual network, and waits until all its replicas are connected and ready.
+pub fn meshed(shards: &str) -> (Home, Vec<NodeId>, Network, Net) {
+    let home = Home::new(shards, SEED);
+    let (nodes, network) = (home.nodes(), Network::start(&home));
+    network.wait_meshed();
+    let net = network.net();
+    (home, nodes, network, net)
+}
+
+pub fn pay(net: &Net, at: NodeId, payer: &Person, seq: u64, payee: &Person) {
+    let signed = net.sign(payer, seq, payee, 5);
+    net.check_final(&signed, &net.at(at).pay(&signed, WaitFor::Final));
+}
