@@ -157,7 +157,6 @@ pub(crate) fn invalid(what: &'static str) -> io::Error {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "tests")]
     use super::*;
     use crate::config::REQUEST_BYTES_MAX;
     use futures::{executor::block_on, io::Cursor};

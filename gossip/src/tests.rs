@@ -1,11 +1,5 @@
 //! Whole swarms on the loopback address. Every wait is for a state; the time limits only end a test that has failed.
-#![allow(
-    clippy::unwrap_used,
-    clippy::indexing_slicing,
-    clippy::arithmetic_side_effects,
-    clippy::cast_possible_truncation,
-    reason = "tests"
-)]
+#![allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests")]
 
 use std::{
     sync::Arc,

@@ -115,7 +115,6 @@ pub(crate) fn reverse_bits<T>(values: &mut [T]) {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used, reason = "tests")]
     use super::*;
     use ark_poly::{EvaluationDomain as _, Radix2EvaluationDomain};
 

@@ -166,7 +166,7 @@ pub(crate) fn key(
 
 #[cfg(test)]
 pub(crate) mod tests {
-    #![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "tests")]
+    #![allow(clippy::arithmetic_side_effects, reason = "tests")]
     use super::*;
     use ark_ff::PrimeField;
     use ark_groth16::Groth16;

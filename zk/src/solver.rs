@@ -405,7 +405,6 @@ fn power_of_two(factor: &Fr) -> Option<(u32, bool)> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used, reason = "tests")]
     use super::*;
     use crate::{Inputs, WitnessProgram};
     use smt_types::crypto::Field;

@@ -270,7 +270,6 @@ impl Figures {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "tests")]
     use super::*;
 
     const MS: u64 = 1_000_000;

@@ -77,7 +77,6 @@ pub type IdTable = HashMap<Prefix, u32, BuildHasherDefault<LowHalf>>;
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "tests")]
     use super::*;
 
     #[test]

@@ -315,7 +315,6 @@ fn seconds(value: f64) -> Duration {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used, reason = "tests")]
     use super::*;
     use clap::Parser;
 

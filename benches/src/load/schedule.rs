@@ -79,7 +79,6 @@ pub fn seconds_to_ns(seconds: f64) -> u64 {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used, reason = "tests")]
     use super::*;
 
     #[test]

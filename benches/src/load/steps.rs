@@ -124,7 +124,6 @@ pub fn soak(seconds: &[Second]) -> Option<Soak> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used, reason = "tests")]
     use super::*;
 
     fn network(limit: f64) -> impl FnMut(f64) -> Result<SweepPoint> {

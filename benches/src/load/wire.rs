@@ -239,7 +239,6 @@ fn id_list(list: &[u8]) -> Vec<Prefix> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used, reason = "tests")]
     use super::*;
 
     #[test]

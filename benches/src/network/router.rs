@@ -297,7 +297,6 @@ pub fn run(options: &Options) -> Result<Counts> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "tests")]
     use super::*;
     use clap::Parser;
 

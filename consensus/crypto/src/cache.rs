@@ -58,8 +58,6 @@ impl<V> fmt::Debug for Cache<V> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used, reason = "tests")]
-
     use super::*;
 
     /// Keys that share their first 31 bytes share a slot; each still gets its own value.

@@ -58,7 +58,6 @@ pub(super) fn multiples<P: Point, const N: usize>(terms: [(&Comb<P>, [u8; 32]); 
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::indexing_slicing, reason = "tests")]
     use super::*;
     use ark_ec::PrimeGroup as _;
     use ark_ed_on_bn254::{EdwardsProjective, Fr};

@@ -194,7 +194,6 @@ fn solve_left(matrix: &Matrix, want: &[Fr]) -> Vec<Fr> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used, reason = "tests")]
     use super::*;
     use light_poseidon::{Poseidon, PoseidonHasher};
 

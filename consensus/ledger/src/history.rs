@@ -268,7 +268,6 @@ pub fn commitment(history: &History) -> Digest {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "tests")]
     use super::*;
     use smt_trie::HistoryLog;
     use smt_types::crypto::{JubSecretKey, SecretKey};

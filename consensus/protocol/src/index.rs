@@ -365,7 +365,7 @@ pub fn joined(reader: &dyn Reader, epoch: Epoch) -> Option<Vec<(Slot, PaymentId)
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "tests")]
+    #![allow(clippy::arithmetic_side_effects, reason = "tests")]
     use super::*;
     use smt_types::{Domain, Seq, hash};
     use std::collections::{BTreeMap, BTreeSet};

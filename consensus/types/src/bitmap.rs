@@ -193,7 +193,6 @@ impl BorshDeserialize for Bitmap {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used, reason = "tests")]
     use super::*;
     use crate::Canonical;
 

@@ -96,7 +96,6 @@ fn parents(row: &[Field]) -> Vec<Field> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "tests")]
     use super::*;
 
     #[test]

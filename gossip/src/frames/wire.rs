@@ -193,7 +193,7 @@ impl Acknowledgements {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "tests")]
+    #![allow(clippy::arithmetic_side_effects, reason = "tests")]
     use super::*;
     use futures::{executor::block_on, future::poll_fn, io::Cursor};
 

@@ -292,7 +292,6 @@ impl<B: NetworkBehaviour> NetworkBehaviour for MembersOnly<B> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used, reason = "tests")]
     use super::*;
 
     #[test]

@@ -1,11 +1,5 @@
 //! Handshakes over real sockets, and whole swarms with peers that are no members.
-#![allow(
-    clippy::unwrap_used,
-    clippy::indexing_slicing,
-    clippy::arithmetic_side_effects,
-    clippy::cast_possible_truncation,
-    reason = "tests"
-)]
+#![allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests")]
 
 use std::{future::poll_fn, io, sync::Arc, task::Poll, time::Duration};
 

@@ -144,7 +144,6 @@ impl From<Hex32> for PaymentId {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "tests")]
     use super::*;
     use crate::example as vector;
     use smt_types::Amount;

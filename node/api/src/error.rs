@@ -309,7 +309,6 @@ impl JsonSchema for RpcError {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used, reason = "tests")]
     use super::*;
     use serde_json::json;
     use std::collections::BTreeSet;

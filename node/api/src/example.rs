@@ -199,7 +199,6 @@ pub fn seq_proofs() -> (StateParts, SeqProof, SeqProof) {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used, reason = "tests")]
     use super::*;
     use smt_types::RealChecker;
 

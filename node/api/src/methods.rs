@@ -463,7 +463,6 @@ fn items(params: &str, field: &str) -> u32 {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used, reason = "tests")]
     use super::*;
     use std::collections::BTreeSet;
 

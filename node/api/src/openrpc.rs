@@ -75,7 +75,6 @@ fn method(row: &MethodRow, generator: &mut SchemaGenerator) -> Value {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used, reason = "tests")]
     use super::*;
 
     fn references(value: &Value, found: &mut Vec<String>) {

@@ -191,7 +191,6 @@ pub fn check_size(shards: u16, replicas: u8, epoch_ms: u32) -> Result<(), Broken
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used, reason = "tests")]
     use super::*;
 
     #[test]

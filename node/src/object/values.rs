@@ -205,7 +205,6 @@ pub(super) fn text(answer: &serde_json::Value) -> String {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used, reason = "tests")]
     use super::*;
 
     fn of(json: &str) -> Type {

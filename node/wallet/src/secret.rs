@@ -214,7 +214,6 @@ fn prompt(what: &'static str, text: &str) -> Result<Zeroizing<String>, SecretErr
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used, reason = "tests")]
     use super::*;
     use std::fs;
     use std::os::unix::fs::PermissionsExt;

@@ -2,8 +2,8 @@
 //! first phase's.
 
 use super::forms::{Column, column, factors, forms};
-use super::points::{Affine, Curve, G1Affine, Projective, absorb};
 use super::meter::Meter;
+use super::points::{Affine, Curve, G1Affine, Projective, absorb};
 use super::{CeremonyError, Phase1, Zkey};
 use crate::r1cs::R1cs;
 use ark_bn254::{Bn254, Fr, G2Affine};

@@ -1,6 +1,6 @@
 //! Ceremonies over a circuit of 31 constraints. `zk/tests/ceremony` has a first phase and a whole ceremony made by snarkjs
 //! (`scripts/ceremony --write`).
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "tests")]
+#![allow(clippy::arithmetic_side_effects, reason = "tests")]
 
 use super::*;
 use crate::r1cs::R1cs;

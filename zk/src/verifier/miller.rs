@@ -209,7 +209,6 @@ pub(super) fn values(shape: &TwistLines, pairs: &[([Fq; 2], &Lines)], [c, invers
 }
 
 #[cfg(test)]
-#[allow(clippy::unwrap_used, reason = "tests")]
 mod tests {
     use super::super::residue::whole_exponent;
     use super::*;

@@ -1,7 +1,5 @@
 //! What the tests share: a network of real ledgers whose cuts become headers with real signatures.
-#![allow(missing_docs, unreachable_pub, dead_code, reason = "tests")]
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "tests")]
-
+#![allow(unreachable_pub, reason = "tests")]
 use smt_consensus::ports::{Column, Known, Ledger, Reader, Write};
 use smt_ledger::{GenesisState, ShardLedger};
 use smt_types::codec::{Bounded, Canonical};

@@ -1,7 +1,5 @@
 //! Keys whose secrets are known, so that there are proofs of anything without a circuit: what a verifier has to accept.
-#![allow(missing_docs, unreachable_pub, dead_code, reason = "tests")]
-#![allow(clippy::unwrap_used, clippy::arithmetic_side_effects, reason = "tests")]
-
+#![allow(unreachable_pub, reason = "tests")]
 use ark_bn254::{Bn254, Fr, G1Affine, G2Affine};
 use ark_ec::{AffineRepr, CurveGroup};
 use ark_ff::Field as _;

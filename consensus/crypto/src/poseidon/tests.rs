@@ -1,5 +1,4 @@
 //! Tests of Poseidon; circomlibjs vectors are checked in `tests/vectors.rs`.
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "tests")]
 
 use super::*;
 use crate::Canonical;

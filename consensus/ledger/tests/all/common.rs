@@ -1,6 +1,5 @@
 //! What the tests of this crate share: owners, a store in memory, cut values, and a small generator of random numbers.
-#![allow(dead_code, reason = "each test file uses a part")]
-#![allow(missing_docs, unreachable_pub, clippy::unwrap_used, clippy::arithmetic_side_effects, reason = "tests")]
+#![allow(unreachable_pub, reason = "tests")]
 
 use smt_consensus::ports::{Column, Reader, Write};
 use smt_ledger::ShardLedger;

@@ -215,7 +215,7 @@ impl Pool {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used, clippy::arithmetic_side_effects, reason = "tests")]
+    #![allow(clippy::arithmetic_side_effects, reason = "tests")]
     use super::*;
     use smt_types::crypto::SecretKey;
     use smt_types::{Amount, Bounded, Lamport, NetworkId, Payment};

@@ -1,4 +1,4 @@
-#![allow(clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "tests")]
+#![allow(clippy::arithmetic_side_effects, reason = "tests")]
 
 use super::*;
 use crate::crypto::{JubSecretKey, SecretKey};

@@ -42,7 +42,6 @@ pub(super) fn addresses(fixed: &[PeerAddr], claims: &[Claim]) -> BTreeMap<PeerId
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::indexing_slicing, reason = "tests")]
     use super::*;
 
     fn addr(host: u8, port: u16) -> Multiaddr {

@@ -160,7 +160,7 @@ impl Records {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "tests")]
+    #![allow(clippy::arithmetic_side_effects, reason = "tests")]
     use super::*;
     use smt_genesis::Shape;
     use smt_genesis::keys::ReplicaSecrets;

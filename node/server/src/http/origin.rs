@@ -83,7 +83,6 @@ fn host_allowed(host: &str, allowed: &[String]) -> bool {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used, reason = "tests")]
     use super::*;
     use smt_base::host::{is_host, is_origin};
 

@@ -1,6 +1,6 @@
 //! The tables of byte formats are checked against records of the worked example.
 
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "tests")]
+#![allow(clippy::arithmetic_side_effects, reason = "tests")]
 use super::*;
 use smt_api::example::{MEMO, NETWORK};
 use smt_types::clock::SierpinskiClock;

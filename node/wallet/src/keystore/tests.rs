@@ -1,5 +1,3 @@
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "tests")]
-
 use super::*;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;

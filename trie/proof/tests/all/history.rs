@@ -1,13 +1,5 @@
 //! The history accumulator against the definition in RFC 6962 / RFC 9162, and every alteration refused.
 
-#![allow(
-    clippy::unwrap_used,
-    clippy::indexing_slicing,
-    clippy::arithmetic_side_effects,
-    clippy::cast_possible_truncation,
-    reason = "a test may panic"
-)]
-
 use borsh::BorshDeserialize;
 use smt_trie_proof::{
     ConsistencyProof, HISTORY_LEAF_KEY, HISTORY_NODE_KEY, HISTORY_PROOF_BYTES_MAX, HISTORY_SIZE_MAX, Hash, History,

@@ -1,5 +1,5 @@
 //! Every engine beside single checks, on signatures and keys with parts of small order.
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "tests")]
+#![allow(clippy::arithmetic_side_effects, reason = "tests")]
 
 use super::*;
 use crate::ed25519::{SMALL_ORDER_Y, Signature};

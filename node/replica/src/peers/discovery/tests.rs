@@ -1,5 +1,5 @@
 //! Tests discovery among real swarms, one of which answers from a script.
-#![allow(clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "tests")]
+#![allow(clippy::arithmetic_side_effects, reason = "tests")]
 
 use super::*;
 use crate::peers::{self, AddressRecord, Authenticator, PeerBook};

@@ -1,5 +1,5 @@
 //! Tests the plan against simulated replicas: which it sends requests to, which it believes, and what it does when they disconnect.
-#![allow(clippy::indexing_slicing, clippy::arithmetic_side_effects, clippy::panic, reason = "tests")]
+#![allow(clippy::arithmetic_side_effects, reason = "tests")]
 
 use super::*;
 use crate::sync::file::{Part, Writer};

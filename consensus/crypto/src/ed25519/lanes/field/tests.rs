@@ -1,5 +1,5 @@
 //! The field beside arithmetic bit by bit. The limbs drawn reach the bounds that the module head names.
-#![allow(clippy::unwrap_used, unsafe_code, reason = "tests")]
+#![allow(unsafe_code, reason = "tests")]
 
 use super::super::available;
 use super::*;

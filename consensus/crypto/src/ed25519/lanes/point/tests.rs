@@ -1,5 +1,5 @@
 //! Points beside dalek's, in every lane another one: each pair of small-order points, opposites and doubles.
-#![allow(clippy::unwrap_used, unsafe_code, reason = "tests")]
+#![allow(unsafe_code, reason = "tests")]
 
 use super::super::available;
 use super::super::field::edge_tests::{Draws, Slow, value};

@@ -1,5 +1,5 @@
 //! The bucket method beside dalek's sums: any digits, any number of terms, points that meet themselves in a bucket.
-#![allow(clippy::unwrap_used, unsafe_code, reason = "tests")]
+#![allow(unsafe_code, reason = "tests")]
 
 use super::super::field::edge_tests::Draws;
 use super::super::{available, biased};
