@@ -23,8 +23,7 @@ use serde::Serialize;
 use smt_consensus::{Effect, Effects, Event, Input, Stage};
 use smt_types::message::{MAX_MESSAGE_BYTES, Message};
 use smt_types::{Canonical, SignedPayment};
-use std::collections::BTreeMap;
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 /// Payments handed to a gateway at once; they make one batch.
@@ -116,6 +115,7 @@ impl Figures {
 }
 
 /// The run.
+#[derive(Default)]
 struct Run {
     members: Vec<Member>,
     queue: VecDeque<Post>,
@@ -136,17 +136,7 @@ struct Run {
 pub fn run(options: &Options) -> Result<Figures> {
     ensure!(options.payments > 0 && options.accounts > 1 && options.per_epoch > 0, "there has to be something to pay");
     let committee::Setup { members, payments } = committee::set_up(options.seed, options.accounts, options.payments)?;
-    let mut run = Run {
-        members,
-        queue: VecDeque::new(),
-        now: committee::START_US,
-        gate: Duration::ZERO,
-        steps: BTreeMap::new(),
-        reached: BTreeMap::new(),
-        epochs: 0,
-        rows: 0,
-        bytes: 0,
-    };
+    let mut run = Run { members, now: committee::START_US, ..Run::default() };
     // Replicas find one another and may vote.
     run.pass(50_000)?;
     (run.gate, run.steps, run.epochs) = (Duration::ZERO, BTreeMap::new(), 0);

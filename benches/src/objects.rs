@@ -22,7 +22,7 @@ use smt_genesis::{Shape, load_account};
 use smt_harness::{eventually, probe};
 use smt_ledger::objects::{KeyValue, MAX_FUEL};
 use smt_types::crypto::SecretKey;
-use smt_types::{Address, Amount, Bounded, Canonical as _, Lamport, NetworkId, Operation, Payment, Seq, ShardAddress};
+use smt_types::{Address, Amount, Bounded, Canonical as _, NetworkId, Operation, Payment, Seq, ShardAddress};
 use tokio_tungstenite::tungstenite::Message;
 
 use crate::measure::procfs::Reading;
@@ -120,15 +120,7 @@ impl Client {
         let (method, params) = match kind {
             Kind::Payment => {
                 let number = next(&mut self.payment);
-                let payment = Payment {
-                    network: self.network,
-                    payer: self.key.public(),
-                    seq: number,
-                    payee: self.payee,
-                    amount: Amount(1),
-                    memo: Bounded::default(),
-                    after: Lamport(0),
-                };
+                let payment = Payment::new(self.network, self.key.public(), number, self.payee, Amount(1));
                 let payment = hex::encode(payment.sign(&self.key).to_bytes());
                 ("smt_submitTransaction", json!({ "payment": payment, "wait": "final", "timeout_ms": 10_000 }))
             }

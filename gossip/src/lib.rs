@@ -16,6 +16,7 @@
 //! above; other peers may only send a few small requests ([`SwarmEvent::OtherRequest`]) and receive nothing else.
 //!
 //! If libp2p panics, the swarm is built again on the same port and dials the address book again.
+#![cfg_attr(test, allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests"))]
 
 mod behaviour;
 mod codec;

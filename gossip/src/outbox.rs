@@ -100,7 +100,6 @@ impl Outbox {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::arithmetic_side_effects, reason = "tests")]
     use super::*;
     use crate::frames::wire::decode_messages;
 

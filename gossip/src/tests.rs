@@ -1,5 +1,4 @@
 //! Whole swarms on the loopback address. Every wait is for a state; the time limits only end a test that has failed.
-#![allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests")]
 
 use std::{
     sync::Arc,
@@ -59,6 +58,12 @@ impl Node {
 
     pub(super) fn entry(&self) -> PeerAddr {
         PeerAddr { peer: self.id(), addr: self.handle.listen_addr().clone() }
+    }
+
+    /// Dials a peer, and waits until that is its only connected member.
+    pub(super) async fn connect(&self, peer: &Node) {
+        self.handle.add_peer(peer.entry());
+        until("connected", || self.handle.connected() == [peer.id()]).await;
     }
 
     /// The first event that `pick` takes; what comes before it is dropped.
@@ -121,6 +126,20 @@ pub(super) async fn pair() -> (Node, Node) {
     (a, b)
 }
 
+/// Swarms that all know each other's subscriptions.
+async fn mesh(count: u8, topics: &[&str]) -> Vec<Node> {
+    let mut nodes = Vec::new();
+    for seed in 1..=count {
+        nodes.push(start(config(seed, topics)).await);
+    }
+    for node in &nodes {
+        nodes.iter().for_each(|peer| node.handle.add_peer(peer.entry()));
+    }
+    let knows_all = |node: &Node| topics.iter().all(|topic| node.handle.subscribers(topic) == nodes.len() - 1);
+    until("everybody subscribed", || nodes.iter().all(knows_all)).await;
+    nodes
+}
+
 #[tokio::test]
 async fn ten_thousand_messages_arrive_once_and_in_order() {
     let (a, mut b) = pair().await;
@@ -144,8 +163,7 @@ async fn reader_that_stands_still_costs_bounded_memory_and_the_oldest_messages()
     let mut sender = config(1, &[]);
     sender.limits.outbox_bytes_max = 1 << 20;
     let (a, mut b) = (start(sender).await, start(small).await);
-    a.handle.add_peer(b.entry());
-    until("connected", || a.handle.connected() == [b.id()]).await;
+    a.connect(&b).await;
     let mut body = vec![0; 1 << 10];
     for n in 0..50_000u32 {
         body[..4].copy_from_slice(&n.to_le_bytes());
@@ -248,20 +266,7 @@ async fn what_is_too_large_is_refused_before_it_is_queued() {
 /// Sixteen on one address: with the default score everybody would be below the graylist threshold and no message would arrive.
 #[tokio::test]
 async fn gossip_reaches_sixteen_swarms_on_one_address() {
-    let mut nodes = Vec::new();
-    for seed in 1..=16 {
-        nodes.push(start(config(seed, &["a", "b"])).await);
-    }
-    let book: Vec<PeerAddr> = nodes.iter().map(Node::entry).collect();
-    for node in &nodes {
-        for entry in &book {
-            node.handle.add_peer(entry.clone());
-        }
-    }
-    until("everybody subscribed", || {
-        nodes.iter().all(|node| node.handle.subscribers("a") == 15 && node.handle.subscribers("b") == 15)
-    })
-    .await;
+    let mut nodes = mesh(16, &["a", "b"]).await;
     for (n, node) in nodes.iter().enumerate() {
         // Equal bytes on two topics are two messages.
         node.handle.publish("a", Bytes::from(vec![n as u8; 200])).unwrap();
@@ -489,15 +494,7 @@ async fn costs() {
         println!("200,000 messages of 200 bytes: {:?}, {} ms of CPU", start.elapsed(), cpu_ms() - cpu);
     }
     let before = rss_kib();
-    let mut nodes = Vec::new();
-    for seed in 1..=9 {
-        nodes.push(start(config(seed, &["a"])).await);
-    }
-    let book: Vec<PeerAddr> = nodes.iter().map(Node::entry).collect();
-    for (node, entry) in nodes.iter().flat_map(|node| book.iter().map(move |entry| (node, entry))) {
-        node.handle.add_peer(entry.clone());
-    }
-    until("subscribed", || nodes.iter().all(|node| node.handle.subscribers("a") == 8)).await;
+    let mut nodes = mesh(9, &["a"]).await;
     let cpu = cpu_ms();
     for second in 0..20u8 {
         for (n, node) in nodes.iter().enumerate() {

@@ -5,6 +5,7 @@
 //! but their proofs. The last word has the light client, which knows the genesis hash and the root's key.
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "a demonstration")]
 
+#[allow(dead_code, reason = "the tests use the rest")]
 #[path = "../tests/all/common.rs"]
 mod common;
 

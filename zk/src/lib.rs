@@ -42,6 +42,7 @@ pub use inputs::{
 pub use proven::Proven;
 pub use prover::{ProveError, Prover, Verifier};
 pub use r1cs::{R1cs, R1csError};
+pub use setup::Seeded;
 pub use solver::Solver;
 pub use state::{Origin, PublicState};
 pub use statement::{SHAPES, Statement};

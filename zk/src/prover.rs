@@ -1,12 +1,11 @@
 //! Groth16 on BN254 over circom's artefacts: a proof, its check.
 
-use crate::Inputs;
 use crate::domain::{Domain, reverse_bits};
 use crate::msm::Scalars;
 use crate::r1cs::{R1cs, R1csError};
-use crate::setup;
 use crate::solver::Solver;
 use crate::witness::{WitnessError, WitnessProgram};
+use crate::{Inputs, setup};
 use ark_bn254::{Bn254, Fr};
 use ark_ec::CurveGroup as _;
 use ark_ff::{AdditiveGroup as _, PrimeField as _};

@@ -23,10 +23,12 @@ use smt_types::{Domain, hash};
 const PART: usize = 1 << 15;
 
 /// Numbers that a seed determines, by BLAKE3.
-pub(crate) struct Seeded(blake3::OutputReader);
+pub struct Seeded(blake3::OutputReader);
 
 impl Seeded {
-    pub(crate) fn new(seed: &[u8; 32]) -> Seeded {
+    /// The numbers that the development key of this seed is made from.
+    #[must_use]
+    pub fn new(seed: &[u8; 32]) -> Seeded {
         Seeded(hash::hasher(Domain::DevelopmentSeed).update(seed).finalize_xof())
     }
 }

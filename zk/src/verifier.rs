@@ -17,6 +17,7 @@
 //! | `comb` | `comb.circom` |
 //! | `fp12`, `residue`, `miller` | `miller.circom` |
 //! | `verification` | `verifier.circom` |
+#![expect(clippy::arithmetic_side_effects, clippy::indexing_slicing, reason = "fields and big integers; fixed sizes")]
 
 mod closing;
 mod comb;

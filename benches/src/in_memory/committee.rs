@@ -1,9 +1,4 @@
 //! Three replicas, their owners, and what they send one another.
-#![allow(
-    clippy::indexing_slicing,
-    clippy::arithmetic_side_effects,
-    reason = "a benchmark of its own making: what is out of range ends it"
-)]
 
 use super::store::Store;
 use anyhow::{Context, Result};
@@ -15,8 +10,8 @@ use smt_ledger::{GenesisState, ShardLedger};
 use smt_types::crypto::SecretKey;
 use smt_types::message::{Message, NodeId};
 use smt_types::{
-    Amount, Bounded, CachedChecker, Canonical, Committee, Genesis, Lamport, NetworkId, Payment, ReplicaIndex, Seq,
-    ShardAddress, SignedPayment,
+    Amount, Bounded, CachedChecker, Canonical, Committee, Genesis, NetworkId, Payment, ReplicaIndex, Seq, ShardAddress,
+    SignedPayment,
 };
 use std::sync::Arc;
 
@@ -69,16 +64,12 @@ pub(super) fn set_up(seed: u64, accounts: usize, payments: usize) -> Result<Setu
         (0..accounts).map(|index| Ok(load_account(seed, shard, u32::try_from(index)?))).collect::<Result<_>>()?;
     let mut funded: Vec<_> = owners.iter().map(|owner| (owner.public().address(), BALANCE)).collect();
     funded.sort_unstable();
-    let genesis = Genesis {
-        network: NETWORK,
-        purpose: smt_types::Purpose::Development,
-        level: shard.level(),
-        epoch_ms: 1000,
-        committees: Bounded::truncated(vec![Bounded::truncated(secrets.iter().map(ReplicaSecrets::public).collect())]),
-        accounts: Bounded::truncated(funded),
-        faucets: Bounded::default(),
-        rules: smt_types::Rules::PAYMENTS,
-    };
+    let genesis = Genesis::development(
+        NETWORK,
+        shard.level(),
+        Bounded::truncated(vec![Bounded::truncated(secrets.iter().map(ReplicaSecrets::public).collect())]),
+        Bounded::truncated(funded),
+    );
     let committees: Vec<Committee> = genesis.check()?;
     let state = GenesisState::build(&genesis, &committees)?;
     let network = Arc::new(Network {
@@ -112,16 +103,7 @@ fn sign(owners: &[SecretKey], payments: usize) -> Vec<SignedPayment> {
         let (payer, round) = (number % owners.len(), number / owners.len());
         let step = 1 + (number.wrapping_mul(7919) ^ round) % (owners.len() - 1);
         let (owner, payee) = (&owners[payer], &owners[(payer + step) % owners.len()]);
-        let payment = Payment {
-            network: NETWORK,
-            payer: owner.public(),
-            seq: Seq(round as u64),
-            payee: payee.public().address(),
-            amount: Amount(1),
-            memo: Bounded::default(),
-            after: Lamport(0),
-        };
-        payment.sign(owner)
+        Payment::new(NETWORK, owner.public(), Seq(round as u64), payee.public().address(), Amount(1)).sign(owner)
     };
     (0..payments).map(payment).collect()
 }

@@ -4,7 +4,7 @@
 //! advance is kept, and a payment that is sent again has the same bytes.
 
 use smt_types::crypto::SecretKey;
-use smt_types::{Address, Amount, Bounded, Lamport, NetworkId, Payment, Seq, ShardAddress, Signature, SignedPayment};
+use smt_types::{Address, Amount, NetworkId, Payment, Seq, ShardAddress, Signature, SignedPayment};
 
 /// Largest amount of one payment, base units.
 pub const AMOUNT_MAX: u64 = 100;
@@ -152,15 +152,8 @@ impl Accounts {
     fn payment(&self, account: u32, seq: u64) -> Option<(Payment, &SecretKey)> {
         let key = self.keys.get(index(account))?;
         let planned = self.planned(account, seq);
-        let payment = Payment {
-            network: self.network,
-            payer: key.public(),
-            seq: Seq(seq),
-            payee: self.address(planned.payee),
-            amount: Amount(planned.amount),
-            memo: Bounded::default(),
-            after: Lamport(0),
-        };
+        let payment =
+            Payment::new(self.network, key.public(), Seq(seq), self.address(planned.payee), Amount(planned.amount));
         Some((payment, key))
     }
 

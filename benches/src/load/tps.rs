@@ -3,16 +3,14 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::mpsc;
+use std::sync::{Arc, mpsc};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context, Result};
 use tokio::runtime::Runtime;
 
 use super::accounts::{Accounts, Plan};
-use super::checks;
 use super::engine::{Engine, Load, Step};
 use super::ledger::LoadLedger;
 use super::meter::Meter;
@@ -23,7 +21,7 @@ use super::report::Report;
 use super::schedule::to_f64;
 use super::session::{Measured, Session};
 use super::sockets::{Endpoint, Sockets};
-use super::steps;
+use super::{checks, steps};
 use crate::interrupt::interrupted;
 use crate::measure::syncs::Tracer;
 use crate::measure::{calibrate, machine};

@@ -11,9 +11,8 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use clap::Args;
-use smt_genesis::AddressBook;
 use smt_genesis::keys::ReplicaSecrets;
-use smt_genesis::network_of;
+use smt_genesis::{AddressBook, network_of};
 use smt_gossip::{PeerAddr, keypair_from_seed};
 use smt_harness::Process;
 use smt_hostile::{ATTACKS, Attack, Ground, Hostile, Material, Tally};

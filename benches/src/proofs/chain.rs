@@ -37,16 +37,12 @@ impl Chain {
             .collect();
         let committee =
             |replicas: &Vec<ReplicaSecrets>| Bounded::truncated(replicas.iter().map(ReplicaSecrets::public).collect());
-        let genesis = Genesis {
-            network: NetworkId(0x8000_0009),
-            purpose: smt_types::Purpose::Development,
-            level: circuit.level,
-            epoch_ms: 1000,
-            committees: Bounded::truncated(replicas.iter().map(committee).collect()),
-            accounts: Bounded::truncated(vec![(Address([7; 32]), SUPPLY)]),
-            faucets: Bounded::default(),
-            rules: smt_types::Rules::PAYMENTS,
-        };
+        let genesis = Genesis::development(
+            NetworkId(0x8000_0009),
+            circuit.level,
+            Bounded::truncated(replicas.iter().map(committee).collect()),
+            Bounded::truncated(vec![(Address([7; 32]), SUPPLY)]),
+        );
         let committees = genesis.check()?;
         let state = GenesisState::build(&genesis, &committees)?;
         let origin = Origin::new(&genesis, &state, vk_hash);

@@ -1,9 +1,8 @@
 //! One page of a run: nothing is fetched, nothing runs, so that it can be kept with the results and opened in ten years.
 
-use super::bounds;
 use super::plot::{Axis, Plot, Series, Spacing, bars, escape};
-use super::summary;
 use super::text::{Table, figure, or_dash, percent};
+use super::{bounds, summary};
 use crate::result::{Outcome, Second};
 use std::fmt::Write;
 

@@ -11,6 +11,7 @@
 //! | [`poseidon`](mod@poseidon) | [`Field`] and Poseidon over BN254 | digests that a circuit recomputes |
 //! | [`babyjub`] | EdDSA-Poseidon on BabyJubJub | snapshot headers, for the circuit |
 //! | [`cpu`] | what the build needs from the processor | the start of every program |
+#![cfg_attr(test, allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests"))]
 
 pub mod address;
 pub mod babyjub;

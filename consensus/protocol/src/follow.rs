@@ -5,10 +5,9 @@
 //! as a replica that was away.
 //! They are answered from stored records alone and take no time of the replica's thread.
 
-use crate::archive;
 use crate::config::ANSWER_BYTES;
-use crate::links;
 use crate::ports::Reader;
+use crate::{archive, links};
 use smt_types::message::{Ask, Message, Time};
 use smt_types::{Epoch, ShardAddress};
 

@@ -365,7 +365,6 @@ pub fn joined(reader: &dyn Reader, epoch: Epoch) -> Option<Vec<(Slot, PaymentId)
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::arithmetic_side_effects, reason = "tests")]
     use super::*;
     use smt_types::{Domain, Seq, hash};
     use std::collections::{BTreeMap, BTreeSet};

@@ -21,6 +21,7 @@
 //! | `parts`, `right_to_vote` | what needs several parts |
 //! | [`replica`], `queries` | one replica: `step`, and what the driver may ask |
 //! | [`follow`], [`adopt`], [`prune`] | apart from a running replica: answers to followers, fetched states, deleting old epochs |
+#![cfg_attr(test, allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests"))]
 
 pub mod adopt;
 pub mod archive;

@@ -4,9 +4,13 @@ use crate::keys::StandIn;
 use crate::lab::Lab;
 use smt_types::batch::{self, Batch, BatchHeader};
 use smt_types::codec::Bounded;
+use smt_types::credit::Credit;
 use smt_types::report::BatchBits;
-use smt_types::vote::{Certificate, Vote, VotePart};
-use smt_types::{BatchNumber, Bitmap, DenseTime, Digest, Lamport, ReplicaIndex, Signature, SignedPayment, Signer};
+use smt_types::vote::{Applied, Certificate, Vote, VotePart};
+use smt_types::{
+    Address, Amount, BatchNumber, Bitmap, DenseTime, Digest, Epoch, Lamport, PaymentId, ReplicaIndex, Seq, Signature,
+    SignedPayment, Signer,
+};
 
 /// A batch of replica `gateway`, over any payments.
 #[must_use]
@@ -43,6 +47,21 @@ pub fn vote(node: usize, batch: &Batch, accepts: impl Fn(u16) -> bool) -> Vote {
     };
     vote.signature = StandIn::new(node as u64).sign(&vote.digest());
     vote
+}
+
+/// An applied record of replica `node` of the first shard.
+#[must_use]
+pub fn applied(node: usize, committee: Digest, header: Digest, bits: Bitmap, open_epoch: Epoch) -> Applied {
+    let (replica, signature) = (ReplicaIndex(node as u8), Signature([0; 64]));
+    let applied = Applied { committee, header, replica, bits, open_epoch, signature };
+    Applied { signature: StandIn::new(node as u64).sign(&applied.digest()), ..applied }
+}
+
+/// A credit for a payment that nobody has made.
+#[must_use]
+pub fn credit(payer: Address, seq: u64, id: [u8; 32], payee: Address, amount: u64) -> Credit {
+    let (seq, payment, amount) = (Seq(seq), PaymentId(Digest(id)), Amount(amount));
+    Credit { payer, seq, payment, payee, amount, content: Default::default() }
 }
 
 /// A report's entry for a batch that does not exist, before all others in every order.

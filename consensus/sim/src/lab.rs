@@ -11,10 +11,9 @@ use smt_consensus::config::Params;
 use smt_consensus::verify::Refused;
 use smt_consensus::{Done, Effect, Effects, Event, Input, Replica, Stage, Unordered, follow};
 use smt_ledger::ShardLedger;
-use smt_types::codec::Bounded;
 use smt_types::message::{Message, NodeId};
 use smt_types::{
-    Address, Amount, Canonical, Digest, Domain, Lamport, Payment, PaymentId, Reconfiguration, ReplicaIndex, Seq,
+    Address, Amount, Canonical, Digest, Domain, Payment, PaymentId, Reconfiguration, ReplicaIndex, Seq,
     SignedOperation, SignedPayment, hash,
 };
 use std::sync::Arc;
@@ -117,6 +116,14 @@ impl Lab {
         lab.pass(1_000);
         lab.deliver(|_| true);
         lab
+    }
+
+    /// One shard of three, and its first two owners.
+    #[must_use]
+    pub fn triad() -> (Lab, Owner, Owner) {
+        let lab = Lab::new(0);
+        let (first, second) = (lab.owner(0, 0), lab.owner(0, 1));
+        (lab, first, second)
     }
 
     /// Starts a machine from genesis, with keys of its own for a seat. Its number is that of its keys.
@@ -446,13 +453,5 @@ impl Lab {
 /// A signed payment.
 #[must_use]
 pub fn pay(owner: &Owner, seq: u64, payee: Address, amount: u64) -> SignedPayment {
-    keys::sign_payment(Payment {
-        network: NETWORK,
-        payer: owner.key,
-        seq: Seq(seq),
-        payee,
-        amount: Amount(amount),
-        memo: Bounded::default(),
-        after: Lamport(0),
-    })
+    keys::sign_payment(Payment::new(NETWORK, owner.key, Seq(seq), payee, Amount(amount)))
 }

@@ -87,6 +87,18 @@ pub enum GenesisError {
 }
 
 impl Genesis {
+    /// The simplest development network: payments only, epochs of one second, no faucet.
+    #[must_use]
+    pub fn development(
+        network: NetworkId,
+        level: u8,
+        committees: Bounded<Bounded<ReplicaKeys, MAX_REPLICAS>, 19_683>,
+        accounts: Bounded<(Address, Amount), MAX_GENESIS_ACCOUNTS>,
+    ) -> Genesis {
+        let (purpose, faucets, rules) = (Purpose::Development, Bounded::default(), Rules::PAYMENTS);
+        Genesis { network, purpose, level, epoch_ms: 1_000, committees, accounts, faucets, rules }
+    }
+
     /// Reads a genesis file.
     ///
     /// # Errors

@@ -13,6 +13,7 @@
 //! | [`seat`] | changes of a committee's keys and of the rules |
 //! | [`evidence`] | signed records that prove a replica's misbehaviour |
 //! | [`message`] | what replicas send each other |
+#![cfg_attr(test, allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests"))]
 
 pub mod amount;
 pub mod batch;

@@ -1,13 +1,12 @@
 //! The log of ordered operations: entries and votes, and how epoch cuts and shard states name them.
 
-use crate::batch;
 use crate::codec::{Bounded, ascends};
 use crate::committee::{Committee, MAX_REPLICAS};
 use crate::hash::{self, Digest, Domain};
 use crate::ids::Phase;
 use crate::operation::{OperationId, SignedOperation};
 use crate::signer::Checker;
-use crate::{Address, DenseTime, Epoch, Lamport, NetworkId, ReplicaIndex, ShardAddress, Signature};
+use crate::{Address, DenseTime, Epoch, Lamport, NetworkId, ReplicaIndex, ShardAddress, Signature, batch};
 use borsh::{BorshDeserialize, BorshSerialize};
 
 /// Most items of an entry.

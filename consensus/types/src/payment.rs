@@ -89,6 +89,12 @@ pub fn check_form(payer: &Address, payee: &Address, amount: Amount, memo_bytes: 
 }
 
 impl Payment {
+    /// A payment with an empty memo and no Lamport value.
+    #[must_use]
+    pub fn new(network: NetworkId, payer: PublicKey, seq: Seq, payee: Address, amount: Amount) -> Payment {
+        Payment { network, payer, seq, payee, amount, memo: Bounded::default(), after: Lamport(0) }
+    }
+
     /// [`check_form`] of this payment. `payer`: its payer's address, which takes a hash to compute.
     ///
     /// # Errors

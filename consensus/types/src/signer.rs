@@ -3,8 +3,8 @@
 //! The daemon uses [`RealChecker`] and real secrets. The simulator puts a keyed hash behind the same two traits, because
 //! 200 seeds of real elliptic-curve arithmetic cost minutes and test nothing about the protocol.
 
-use crate::crypto::{Field, JubKeyCache, KeyCache};
-use crate::{Digest, JubPublicKey, JubSignature, PublicKey, Signature, SnapshotHeader};
+use crate::crypto::{Field, JubKeyCache, JubSecretKey, KeyCache, SecretKey};
+use crate::{Digest, JubPublicKey, JubSignature, PublicKey, ReplicaKeys, Signature, SnapshotHeader};
 
 /// Signs as one replica.
 pub trait Signer: Send {
@@ -18,6 +18,37 @@ pub trait Signer: Send {
     /// What it signs of a header with BabyJubJub, as [`Checker::header_message`].
     fn header_message(&self, header: &SnapshotHeader) -> Field {
         header.poseidon()
+    }
+}
+
+/// The real secret keys of a replica, for tests.
+pub struct Keys(pub SecretKey, pub JubSecretKey);
+
+impl Keys {
+    /// Both from one seed.
+    #[must_use]
+    pub fn of(seed: [u8; 32]) -> Keys {
+        Keys(SecretKey::from_seed(seed), JubSecretKey::from_seed(seed))
+    }
+
+    /// The public keys, with proofs of possession.
+    #[must_use]
+    pub fn prove(&self) -> ReplicaKeys {
+        ReplicaKeys::prove(&self.0, &self.1)
+    }
+}
+
+impl Signer for Keys {
+    fn key(&self) -> PublicKey {
+        self.0.public()
+    }
+
+    fn sign(&self, digest: &Digest) -> Signature {
+        self.0.sign(digest.as_bytes())
+    }
+
+    fn sign_jub(&self, message: &Field) -> JubSignature {
+        self.1.sign(message)
     }
 }
 

@@ -195,7 +195,6 @@ impl State {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::arithmetic_side_effects, reason = "tests")]
     use std::{
         sync::{
             Arc,

@@ -1,5 +1,4 @@
 //! Frames between whole swarms, and with a peer that writes whatever it likes.
-#![allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests")]
 
 use std::{
     collections::BTreeSet,
@@ -64,8 +63,7 @@ async fn peer_that_restarts_within_a_window_loses_nothing() {
     let mut small = config(2, &[]);
     small.limits.inbox_count_max = 16;
     let (a, mut b) = (start(config(1, &[])).await, start(small).await);
-    a.handle.add_peer(b.entry());
-    until("connected", || a.handle.connected() == [b.id()]).await;
+    a.connect(&b).await;
     let mut seen = Vec::new();
     for n in 0..5_000 {
         a.handle.send(b.id(), numbered(n, 1 << 10)).unwrap();
@@ -108,8 +106,7 @@ async fn receiver_that_stops_reading_makes_messages_expire_and_no_more() {
     hasty.limits.outbox_bytes_max = 1 << 20;
     hasty.limits.backoff_max = Duration::from_millis(50);
     let (a, mut b) = (start(hasty).await, start(slow).await);
-    a.handle.add_peer(b.entry());
-    until("connected", || a.handle.connected() == [b.id()]).await;
+    a.connect(&b).await;
     let mut n = 0;
     until("frames were sent again, then given up", || {
         for _ in 0..50 {
@@ -193,8 +190,7 @@ async fn slow_receiver_has_everything_in_the_end() {
     hasty.limits.backoff_min = Duration::from_millis(1);
     hasty.limits.backoff_max = Duration::from_millis(5);
     let (a, mut b) = (start(hasty).await, start(slow).await);
-    a.handle.add_peer(b.entry());
-    until("connected", || a.handle.connected() == [b.id()]).await;
+    a.connect(&b).await;
     let mut seen = Vec::new();
     for n in 0..3_000 {
         a.handle.send(b.id(), numbered(n, 20)).unwrap();
@@ -254,7 +250,7 @@ async fn second_connection_takes_over_and_two_do_not_mix() {
     assert_eq!(connections(&a).await, 1);
 }
 
-async fn connections(node: &Node) -> u32 {
+pub(crate) async fn connections(node: &Node) -> u32 {
     let (tell, told) = oneshot::channel();
     node.swarm(move |swarm| tell.send(swarm.network_info().connection_counters().num_established()).unwrap()).await;
     told.await.unwrap()
@@ -301,8 +297,7 @@ async fn a_peer_that_never_ends_a_frame_does_not_keep_the_budget() {
     tight.limits.reading_bytes_max = 1 << 20;
     tight.limits.stream_timeout = Duration::from_millis(300);
     let (a, mut b) = (start(config(1, &[])).await, start(tight).await);
-    a.handle.add_peer(b.entry());
-    until("connected", || a.handle.connected() == [b.id()]).await;
+    a.connect(&b).await;
     let raw = Raw::dial(3, &b.entry()).await;
     // A megabyte announced and a little of it sent.
     raw.leave(&[&(1u32 << 20).to_le_bytes()[..], &[7; 100]].concat());

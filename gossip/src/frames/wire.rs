@@ -193,7 +193,6 @@ impl Acknowledgements {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::arithmetic_side_effects, reason = "tests")]
     use super::*;
     use futures::{executor::block_on, future::poll_fn, io::Cursor};
 

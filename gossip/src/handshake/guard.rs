@@ -170,7 +170,6 @@ impl<C: AsyncWrite + Unpin> AsyncWrite for Guarded<C> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests")]
     use super::*;
     use futures::{AsyncReadExt, AsyncWriteExt, executor::block_on, io::Cursor};
     use std::time::Duration;

@@ -85,7 +85,6 @@ pub(crate) fn origin(ip: IpAddr) -> IpAddr {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::arithmetic_side_effects, reason = "tests")]
     use super::*;
 
     fn enter(pending: &mut Pending, number: usize, remote: &str) -> bool {

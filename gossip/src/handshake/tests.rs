@@ -1,5 +1,4 @@
 //! Handshakes over real sockets, and whole swarms with peers that are no members.
-#![allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests")]
 
 use std::{future::poll_fn, io, sync::Arc, task::Poll, time::Duration};
 
@@ -16,8 +15,8 @@ use libp2p::{
 
 use super::{super::tests::*, hello::HelloError, *};
 use crate::behaviour::transport;
-use crate::frames::tests::frame;
 use crate::frames::tests::raw::Raw;
+use crate::frames::tests::{connections, frame};
 use crate::handle::Shared;
 use crate::{PeerAddr, SwarmConfig, SwarmEvent};
 
@@ -172,8 +171,7 @@ async fn nothing_that_other_peers_send_reaches_the_application() {
             raw.leave(&whole);
         }
         let other = start(other(seed + 10)).await;
-        other.handle.add_peer(b.entry());
-        until("connected", || other.handle.connected() == [b.id()]).await;
+        other.connect(&b).await;
         other.handle.send(b.id(), Bytes::from_static(b"not heard")).unwrap();
         other.handle.publish("t", Bytes::from_static(b"not heard")).unwrap();
         let asked = other.handle.request(b.id(), Bytes::new(), Duration::from_secs(1)).await;
@@ -228,8 +226,7 @@ async fn the_oldest_other_peer_is_disconnected_and_no_member() {
     let mut others = Vec::new();
     for seed in 10..15 {
         let other = start(other(seed)).await;
-        other.handle.add_peer(b.entry());
-        until("connected", || other.handle.connected() == [b.id()]).await;
+        other.connect(&b).await;
         others.push(other);
     }
     let mut members = Vec::new();
@@ -239,17 +236,9 @@ async fn the_oldest_other_peer_is_disconnected_and_no_member() {
         members.push(member);
     }
     until("members are in", || b.handle.connected().len() == 5).await;
-    let connections = || async {
-        let (tell, told) = tokio::sync::oneshot::channel();
-        let count = move |swarm: &mut crate::handle::Swarm| {
-            tell.send(swarm.network_info().connection_counters().num_established()).unwrap();
-        };
-        b.swarm(count).await;
-        told.await.unwrap()
-    };
     // Those who had to leave come back and back again, so any two of them are there.
     let start = std::time::Instant::now();
-    while connections().await > 7 {
+    while connections(&b).await > 7 {
         assert!(start.elapsed() < LIMIT, "other peers stay above their bound");
         tokio::time::sleep(Duration::from_millis(5)).await;
     }

@@ -5,9 +5,8 @@
 
 use serde::Deserialize;
 use smt_base::durable;
-use std::fmt;
-use std::io;
 use std::path::{Path, PathBuf};
+use std::{fmt, io};
 use zeroize::{Zeroize, ZeroizeOnDrop, Zeroizing};
 
 /// Name of the file in the state directory.

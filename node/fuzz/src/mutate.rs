@@ -1,25 +1,8 @@
 //! Mutates inputs, determined by a seed.
 
-/// Numbers from a seed (splitmix64).
-#[derive(Clone, Debug)]
-pub struct Random(pub u64);
+pub use crate::fuzz_bodies::Random;
 
 impl Random {
-    /// Any number.
-    #[allow(clippy::should_implement_trait, reason = "a generator has no end")]
-    pub fn next(&mut self) -> u64 {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut z = self.0;
-        z = (z ^ z >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        z = (z ^ z >> 27).wrapping_mul(0x94d0_49bb_1331_11eb);
-        z ^ z >> 31
-    }
-
-    /// Below `end`; 0 if that is 0.
-    pub fn below(&mut self, end: usize) -> usize {
-        (self.next() % end.max(1) as u64) as usize
-    }
-
     fn pick<'a, T>(&mut self, items: &'a [T]) -> &'a T {
         &items[self.below(items.len())]
     }

@@ -1,9 +1,7 @@
 //! Creates a genesis and the replicas' secrets.
 
-use crate::Shape;
-use crate::accounts;
 use crate::keys::{ReplicaSecrets, ReplicaSeeds};
-use crate::{NetworkError, network_of};
+use crate::{NetworkError, Shape, accounts, network_of};
 use smt_types::genesis::{MAX_GENESIS_ACCOUNTS, VERIFYING_KEY_BYTES};
 use smt_types::hash::{self, Domain};
 use smt_types::message::NodeId;

@@ -189,7 +189,6 @@ impl<T: Send + 'static> Batcher<T> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::arithmetic_side_effects, reason = "tests")]
     use super::*;
 
     /// Calls at these times with so many signatures, and a patience of 30. Returns when each group leaves, and its calls.

@@ -23,6 +23,7 @@
 //!
 //! All queues are bounded. While the core's queue is full, the swarm is not read. While the queue of payments is full, clients get
 //! `overloaded`. The swarm limits the outgoing messages for each peer.
+#![cfg_attr(test, allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests"))]
 
 mod batcher;
 pub mod core;

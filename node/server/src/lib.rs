@@ -6,6 +6,7 @@
 //! | [`metrics`] | the table of metrics, and their text |
 //! | [`methods`] | what each method does: answers it from the local replica or forwards it to another shard |
 //! | [`member`] | starts and stops store, replica, swarm and endpoint together |
+#![cfg_attr(test, allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests"))]
 
 pub mod http;
 pub mod member;

@@ -2,10 +2,9 @@
 
 use smt_genesis::shape::Shape;
 use smt_store::{LOCK_FILE, LockFile, StoreError};
-use std::fs;
-use std::io;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 /// The file with the network's shape. It also marks the directory as ours.
 const SHAPE_FILE: &str = "dev-network.json";

@@ -4,8 +4,7 @@
 use super::session::usage;
 use serde_json::json;
 use smt_base::output::{Failure, Report};
-use smt_codegen::Client;
-use smt_codegen::Language;
+use smt_codegen::{Client, Language};
 use smt_ledger::objects::Description;
 use std::path::Path;
 

@@ -5,15 +5,14 @@
 //! proven first, the oldest first. Replicas keep their headers of those rounds for ever.
 
 use anyhow::{Context, bail, ensure};
-use smt_api::Client;
 use smt_api::convert::{address_text, hand_overs, header_signatures};
 use smt_api::error::ErrorKind;
-use smt_api::methods;
 use smt_api::schema::{
     ByAddress, Empty, GenesisReply, GlobalCut, GlobalCutQuery, GlobalProofQuery, HandOversQuery, Snapshot,
     SnapshotQuery, SubmitGlobalProof,
 };
 use smt_api::wire::{Decimal, HexBytes};
+use smt_api::{Client, methods};
 use smt_genesis::NetworkKey;
 use smt_genesis::plan::DEVELOPMENT_NUMBERS;
 use smt_ledger::{AccountProof, MAX_ACCOUNT_PROOF_BYTES, StateParts};

@@ -3,8 +3,7 @@
 use serde::{Deserialize, Serialize};
 use smt_api::RpcConfig;
 use smt_base::config::{Broken, Settings};
-use smt_base::host::is_place;
-use smt_base::host::socket_addr;
+use smt_base::host::{is_place, socket_addr};
 use smt_consensus::prune::RETAINED_MIN;
 use smt_gossip::PeerAddr;
 use smt_replica::disk_space::DISK_RESERVE_MIB;

@@ -4,10 +4,9 @@
 use crate::{Store, StoreContext, StoreError, files};
 use rocksdb::checkpoint::Checkpoint;
 use rustix::fs::{CWD, RenameFlags, renameat_with};
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::{fs, io};
 
 fn copy_dir(dir: &Path) -> PathBuf {
     dir.join("store.copy")

@@ -29,6 +29,7 @@
 //!
 //! **Creation** happens in `store.new/`, which is synced and renamed, so a crash leaves no store or a complete one. An
 //! existing store is never created again: a missing file in it is damage, not an empty ledger.
+#![cfg_attr(test, allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests"))]
 
 mod column;
 mod commit;

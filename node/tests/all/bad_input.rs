@@ -1,12 +1,12 @@
 //! Invalid input: each case is refused with a stable error kind or exit code, without a panic or lost data.
 
-use crate::support::net::{Endpoint, LONG, Local, Net, Person, Process, Rng, node, reserve_ports, seed, turn};
+use crate::support::net::{Endpoint, LONG, Local, Net, Person, Process, Rng, copy, node, reserve_ports, seed, turn};
 use serde_json::{Value, json};
 use smt_api::schema::WaitFor;
 use smt_harness::Signal;
 use smt_store::FORMAT_VERSION;
 use smt_types::address::Hrp;
-use smt_types::{Amount, Bounded, Canonical, Lamport, NetworkId, Payment, Seq};
+use smt_types::{Canonical, NetworkId, Payment};
 use std::fs;
 use std::io::{Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
@@ -25,12 +25,16 @@ struct Seen {
 }
 
 /// Sends bytes as an HTTP body, as any client could, and reads the whole answer.
-fn post(endpoint: &Endpoint, body: &[u8]) -> (u16, String) {
+pub fn post(endpoint: &Endpoint, headers: &str, body: &[u8]) -> (u16, String) {
     let host = endpoint.client.url().trim_start_matches("http://").to_owned();
     let mut stream = TcpStream::connect(&host).expect("the endpoint listens");
     stream.set_read_timeout(Some(LONG)).unwrap();
-    write!(stream, "POST / HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\nContent-Length: {}\r\n\r\n", body.len())
-        .unwrap();
+    write!(
+        stream,
+        "POST / HTTP/1.1\r\nHost: {host}\r\n{headers}Connection: close\r\nContent-Length: {}\r\n\r\n",
+        body.len()
+    )
+    .unwrap();
     stream.write_all(body).expect("the endpoint reads the body");
     let mut answer = String::new();
     stream.read_to_string(&mut answer).expect("the endpoint answers");
@@ -40,7 +44,7 @@ fn post(endpoint: &Endpoint, body: &[u8]) -> (u16, String) {
 }
 
 fn refusal(endpoint: &Endpoint, body: &[u8]) -> Result<Seen, String> {
-    let (status, text) = post(endpoint, body);
+    let (status, text) = post(endpoint, "", body);
     let answer: Value = serde_json::from_str(&text).map_err(|error| format!("status {status}, {text:?}: {error}"))?;
     let data = &answer["error"]["data"];
     let kind = data["kind"].as_str().ok_or_else(|| format!("no refusal: {text}"))?.to_owned();
@@ -133,15 +137,8 @@ fn transport_rows() -> Vec<Row> {
 
 /// Payments and questions that concern `payer`'s shard; its next seq is `next`, its balance `balance`.
 fn shard_rows(net: &Net, payer: &Person, payee: &Person, next: u64, balance: u64, rng: &mut Rng) -> Vec<Row> {
-    let payment = |seq: u64, amount: u64| Payment {
-        network: net.network,
-        payer: payer.key.public(),
-        seq: Seq(seq),
-        payee: payee.address,
-        amount: Amount(amount),
-        memo: Bounded::default(),
-        after: Lamport(0),
-    };
+    let payment = |seq: u64, amount: u64| net.sign(payer, seq, payee, amount).payment;
+    let pay = |seq: u64, amount: u64| submit(&net.sign(payer, seq, payee, amount).to_bytes(), "final");
     let good = payment(next, 5).sign(&payer.key).to_bytes();
     let foreign = Payment { network: NetworkId(net.network.0 ^ 1), ..payment(next, 5) }.sign(&payer.key);
     let own = Payment { payee: payer.address, ..payment(next, 5) }.sign(&payer.key);
@@ -172,27 +169,12 @@ fn shard_rows(net: &Net, payer: &Person, payee: &Person, next: u64, balance: u64
         row("bad signature", submit(&forged, "final"), "bad_signature"),
         row("signature of somebody else", submit(&other_payer, "final"), "bad_signature"),
         row("small-order key", submit(&weak, "final"), "weak_key"),
-        row("seq too low", submit(&payment(used, 77).sign(&payer.key).to_bytes(), "final"), "seq_used")
-            .detail("next_seq", next),
-        row("seq far too high", submit(&payment(next + 1_025, 5).sign(&payer.key).to_bytes(), "final"), "seq_too_high")
-            .retryable()
-            .detail("next_seq", next),
-        row("the largest seq", submit(&payment(u64::MAX, 5).sign(&payer.key).to_bytes(), "final"), "seq_too_high")
-            .retryable(),
-        row("amount 0", submit(&payment(next, 0).sign(&payer.key).to_bytes(), "final"), "amount_zero"),
-        row(
-            "overdraft",
-            submit(&payment(next, balance + 1).sign(&payer.key).to_bytes(), "final"),
-            "insufficient_funds",
-        )
-        .retryable()
-        .detail("balance", balance),
-        row(
-            "the largest amount",
-            submit(&payment(next, u64::MAX).sign(&payer.key).to_bytes(), "final"),
-            "insufficient_funds",
-        )
-        .retryable(),
+        row("seq too low", pay(used, 77), "seq_used").detail("next_seq", next),
+        row("seq far too high", pay(next + 1_025, 5), "seq_too_high").retryable().detail("next_seq", next),
+        row("the largest seq", pay(u64::MAX, 5), "seq_too_high").retryable(),
+        row("amount 0", pay(next, 0), "amount_zero"),
+        row("overdraft", pay(next, balance + 1), "insufficient_funds").retryable().detail("balance", balance),
+        row("the largest amount", pay(next, u64::MAX), "insufficient_funds").retryable(),
         row("self-payment", submit(&own.to_bytes(), "final"), "self_payment"),
         row("memo too long", submit(&long_memo, "final"), "memo_too_long").detail("max", 64),
         row("not hex", call("smt_submitTransaction", json!({"payment": "xyz"})), "bad_encoding"),
@@ -239,11 +221,9 @@ fn panics() -> usize {
 /// Every row at an endpoint of the payer's own shard and at one of another, which forwards it.
 #[test]
 fn requests() {
-    let _turn = turn();
-    let panics_before = panics();
+    let (turn, panics_before) = (turn(), panics());
     let mut rng = Rng(seed("requests", 41));
-    let local = Local::start(3, 3, 1000);
-    let net = &local.net;
+    let net = &Local::in_turn(turn, 3, 3, 1000).net;
     let shards = net.shards();
     let (home, away) = (shards[0], shards[1]);
     let (here, there) = (net.at(node(home, 1)), net.at(node(away, 1)));
@@ -410,8 +390,7 @@ fn it_runs_in_a_container_and_leaves_nothing_behind() {
     let status = fs::read_to_string("/proc/self/status").unwrap();
     let ignored = status.lines().find_map(|line| line.strip_prefix("SigIgn:")).unwrap().trim();
     let is_deaf = u64::from_str_radix(ignored, 16).unwrap() & 1 != 0;
-    process.signal(if is_deaf { Signal::TERM } else { Signal::HUP });
-    assert!(process.ended(LONG).0.success(), "{}", process.errors());
+    process.stop(if is_deaf { Signal::TERM } else { Signal::HUP }, LONG);
     assert!(left().is_empty(), "{:?}", left());
 
     let (code, text) = refused(&[SMALL, &["--disk-reserve-mib", "4000000000"]].concat(), &[]);
@@ -545,20 +524,6 @@ fn start_or_refusal(state: &Path) -> Result<(), (i32, String)> {
             let text = process.errors();
             assert!(!text.contains("panicked"), "{text}");
             Err((status.code().unwrap_or(-1), text))
-        }
-    }
-}
-
-/// Copies a directory of files and directories.
-fn copy(from: &Path, to: &Path) {
-    fs::create_dir_all(to).unwrap();
-    for entry in fs::read_dir(from).unwrap() {
-        let path = entry.unwrap().path();
-        let target = to.join(path.file_name().unwrap());
-        if path.is_dir() {
-            copy(&path, &target);
-        } else {
-            fs::copy(&path, &target).unwrap();
         }
     }
 }

@@ -1,30 +1,16 @@
 //! All replicas lose power at once: after `kill -9`, everything unsynced is lost.
 
 use crate::support::dropsync::Disk;
-use crate::support::load::{Crash, Load, crash_cycles, crashes};
+use crate::support::load::{Load, crash_cycles, crashes};
 use crate::support::net::{LONG, Net, Process, Rng, seed, turn};
 use std::os::unix::process::ExitStatusExt as _;
-use std::process::Command;
-use std::sync::atomic::{AtomicBool, Ordering};
-
-struct PowerLoss<'a>(&'a Disk);
-
-impl Crash for PowerLoss<'_> {
-    fn attach(&mut self, command: &mut Command) {
-        self.0.attach(command);
-    }
-
-    fn after_kill(&mut self) {
-        self.0.lose_power();
-    }
-}
 
 #[test]
 fn power_losses_lose_nothing() {
     let _turn = turn();
     let rng = Rng(seed("power_losses_lose_nothing", 5));
     let disk = Disk::new();
-    crash_cycles("power loss", &disk.dir(), crashes(5), rng, 1000, &mut PowerLoss(&disk));
+    crash_cycles("power loss", &disk.dir(), crashes(5), rng, 1000, Some(&disk));
 }
 
 /// Syncs of a process among which the moments are spread: more than a new network makes until it takes payments.
@@ -50,13 +36,7 @@ fn power_losses_around_chosen_syncs_lose_nothing() {
             (Ok(_), None) => process.ended(LONG).0,
             (Ok(line), Some((net, load))) => {
                 // It may die at any moment, so nothing is asked of it that has to be answered.
-                let (net, stop) = (Net { endpoints: Process::endpoints(&line), ..net.clone() }, AtomicBool::new(false));
-                let mut status = None;
-                load.run(&net, 2, &stop, || {
-                    status = Some(process.ended(LONG).0);
-                    stop.store(true, Ordering::Release);
-                });
-                status.unwrap()
+                load.run(&Net { endpoints: Process::endpoints(&line), ..net.clone() }, 2, || process.ended(LONG).0)
             }
         };
         assert_eq!(status.signal(), Some(9), "{side} {sync}: {status}: {}", process.errors());

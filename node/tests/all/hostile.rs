@@ -3,14 +3,12 @@
 //!
 //! `gossip/src` has the tests for unknown peers and invalid framing.
 
-use crate::support::join::{BALANCE, Home, Running, SEED};
+use crate::support::join::{BALANCE, Home, Network, Running, SEED};
 use crate::support::net::{Endpoint, LONG, Net, Person, Rng, eventually, seed, turn};
-use smt_api::methods::GetEvidence;
-use smt_api::schema::{Empty, Readiness, WaitFor};
+use smt_api::schema::{Readiness, WaitFor};
 use smt_consensus::hierarchy;
 use smt_genesis::keys::ReplicaSecrets;
-use smt_genesis::load_account;
-use smt_genesis::network_of;
+use smt_genesis::{load_account, network_of};
 use smt_gossip::{
     Bytes, MESSAGE_BYTES_MAX, PeerAddr, PeerId, SwarmConfig, SwarmEvent, SwarmHandle, keypair_from_seed, spawn,
 };
@@ -95,9 +93,7 @@ impl Attacker {
         let signature = self.secrets.sign(&header.digest());
         Batch { header, signature, payments: Bounded::new(vec![payment]).unwrap() }
     }
-}
 
-impl Attacker {
     /// Signed records with the worst value that one of their fields can have.
     fn extremes(&self, round: u64) -> Vec<Message> {
         let (committee, replica, signature) = (self.committee.digest(), self.me.replica, Signature([0; 64]));
@@ -133,17 +129,13 @@ fn one_of_nine_that_claims_the_worst_holds_up_nobody() {
     let _turn = turn();
     let home = Home::made("1", 9, SEED, 1_000, "");
     let nodes = home.nodes();
-    let first = Running::start(home.run(nodes[0], &[]));
-    let peer = first.peer.clone();
-    let others = nodes.iter().enumerate().filter(|(place, _)| ![0, LIAR].contains(place));
-    let mut honest = vec![(nodes[0], first)];
-    honest.extend(others.map(|(_, node)| (*node, Running::start(home.run(*node, &[&peer])))));
-    let endpoints: Vec<Endpoint> = honest.iter().map(|(node, at)| Endpoint::new(*node, at.rpc.clone())).collect();
+    let honest = Network::among(&home, |node| *node != nodes[LIAR], |_, _| {});
+    let endpoints = honest.endpoints();
     let people = (0..8).map(|n| load_account(SEED, ShardAddress::ROOT, n)).collect();
     let net = Net::attach(endpoints.clone(), people, BALANCE);
     net.wait_ready();
     let runtime = tokio::runtime::Runtime::new().unwrap();
-    let victims: Vec<PeerAddr> = honest.iter().map(|(_, running)| running.peer.parse().unwrap()).collect();
+    let victims: Vec<PeerAddr> = honest.running.values().map(|running| running.peer.parse().unwrap()).collect();
     let attacker = runtime.block_on(Attacker::start(&home, nodes[LIAR], &victims));
 
     // Longer than the replicas take to ask each other how far they are.
@@ -204,18 +196,13 @@ fn a_replica_that_sends_anything_but_the_truth_harms_nobody_and_is_named() {
     let mut rng = Rng(seed("a_replica_that_sends_anything_but_the_truth_harms_nobody_and_is_named", 5));
     let home = Home::new("1", SEED);
     let nodes = home.nodes();
-    let first = Running::start(home.run(nodes[0], &[]));
-    let second = Running::start(home.run(nodes[1], &[&first.peer]));
-    let honest = [first, second];
-    let endpoints = [0, 1].map(|place| Endpoint::new(nodes[place], honest[place].rpc.clone()));
-    let people = (0..4).map(|n| load_account(SEED, ShardAddress::ROOT, n)).collect();
-    let net = Net::attach(endpoints.to_vec(), people, BALANCE);
-    net.wait_ready();
+    let honest = Network::among(&home, |node| *node != nodes[2], |_, _| {});
+    let (net, endpoints) = (honest.net(), honest.endpoints());
     let [alice, bob, carol, dave]: [Person; 4] = [0, 1, 2, 3].map(|n| net.person(ShardAddress::ROOT, n).clone());
     let (old, false_header) = richer(&net, &endpoints[0]);
 
     let runtime = tokio::runtime::Runtime::new().unwrap();
-    let victims = honest.each_ref().map(|running| running.peer.parse::<PeerAddr>().unwrap());
+    let victims: Vec<PeerAddr> = honest.running.values().map(|running| running.peer.parse().unwrap()).collect();
     let attacker = runtime.block_on(Attacker::start(&home, nodes[2], &victims));
     let stop = AtomicBool::new(false);
     std::thread::scope(|scope| {
@@ -259,7 +246,7 @@ fn a_replica_that_sends_anything_but_the_truth_harms_nobody_and_is_named() {
             let signed = net.sign(&alice, seq, &bob, 1);
             net.check_final(&signed, &endpoints[seq as usize % 2].pay(&signed, WaitFor::Final));
         }
-        for running in &honest {
+        for running in honest.running.values() {
             running.process.wait_error("sent invalid messages");
         }
         stop.store(true, Ordering::Relaxed);
@@ -267,14 +254,14 @@ fn a_replica_that_sends_anything_but_the_truth_harms_nobody_and_is_named() {
     for endpoint in &endpoints {
         endpoint.expect_account(&alice, BALANCE - 12, 12);
         eventually(&format!("{} names the attacker", endpoint.node), LONG, || {
-            let records = endpoint.client.call::<GetEvidence>(&Empty {}).map_err(|error| error.to_string())?.records;
-            assert!(records.iter().all(|record| record.replica == 2), "nobody else is accused: {records:?}");
+            let records = endpoint.accused().map_err(|error| error.to_string())?;
+            assert!(records.iter().all(|replica| *replica == 2), "nobody else is accused: {records:?}");
             if records.is_empty() { Err("nobody is named".to_owned()) } else { Ok(()) }
         });
     }
     net.wait_ready();
     net.check_same_history(1);
-    for running in &honest {
+    for running in honest.running.values() {
         assert!(!running.process.errors().contains("panicked"), "{}", running.process.errors());
     }
 }
@@ -296,8 +283,7 @@ fn a_gateway_that_batches_a_false_signature_is_named() {
     let attacker = runtime.block_on(Attacker::start(&home, nodes[2], &[running.peer.parse().unwrap()]));
     attacker.send(&Message::Batch(Box::new(attacker.batch(0, forged)), None).to_bytes());
     eventually("the gateway is named", LONG, || {
-        let records = endpoint.client.call::<GetEvidence>(&Empty {}).map_err(|error| error.to_string())?.records;
-        let named: Vec<_> = records.iter().map(|record| record.replica).collect();
+        let named = endpoint.accused().map_err(|error| error.to_string())?;
         if named == [2] { Ok(()) } else { Err(format!("named: {named:?}")) }
     });
 }

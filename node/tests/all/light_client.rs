@@ -1,6 +1,6 @@
 //! `smt-node light` with files of running networks: their dates, and links between them.
 
-use crate::support::net::{Local, Net, turn};
+use crate::support::net::{Local, Net};
 use crate::support::prover::{Prover, Reader, wait_proven};
 use serde_json::{Value, json};
 use smt_api::schema::WaitFor;
@@ -23,7 +23,6 @@ fn time(header: &SnapshotHeader) -> Value {
 
 #[test]
 fn spent_money_cannot_be_shown_under_a_later_date() {
-    let _turn = turn();
     let local = Local::start(3, 3, 300);
     let (net, first) = (&local.net, &local.net.endpoints[0]);
     let (prover, alice) = (Prover::at(first), net.person(first.node.shard, 0).text());
@@ -74,7 +73,6 @@ fn spent_money_cannot_be_shown_under_a_later_date() {
 /// The replicas run twice from one genesis, so their keys sign two histories.
 #[test]
 fn a_later_state_that_lacks_a_payment_of_the_earlier_one_is_refused() {
-    let _turn = turn();
     let local = Local::start(3, 3, 300);
     let (net, first) = (&local.net, &local.net.endpoints[0]);
     let (prover, alice) = (Prover::at(first), net.person(first.node.shard, 0).text());

@@ -15,6 +15,7 @@
 )]
 
 mod support;
+#[allow(dead_code, reason = "the tests of smt-zk use the rest")]
 #[path = "../../../zk/tests/all/trapdoor.rs"]
 mod trapdoor;
 

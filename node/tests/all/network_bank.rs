@@ -1,8 +1,7 @@
 //! Ten thousand payments among all shards, while the totals are checked all the time.
 
-use crate::support::net::{Endpoint, LONG, Local, Net, Person, Rng, eventually, seed, turn, wire};
-use smt_api::methods::SubmitTransactions as SubmitAll;
-use smt_api::schema::{SubmitTransactions, WaitFor};
+use crate::support::net::{Endpoint, LONG, Local, Net, Person, Rng, eventually, seed, wire};
+use smt_api::schema::WaitFor;
 use smt_types::{PaymentId, SignedPayment};
 use std::collections::BTreeMap;
 use std::sync::Mutex;
@@ -32,15 +31,11 @@ fn cpu_seconds() -> f64 {
 fn pay_all(net: &Net, payments: &[SignedPayment], entry: &Endpoint) {
     let mut open: Vec<&SignedPayment> = payments.iter().collect();
     eventually("all payments of a call final", LONG, || {
-        let params = SubmitTransactions {
-            payments: open.iter().map(|signed| wire(signed)).collect(),
-            wait: Some(WaitFor::Final),
-            timeout_ms: Some(20_000),
-        };
-        let reply = entry.client.call::<SubmitAll>(&params).map_err(|error| error.to_string())?;
+        let payments = open.iter().map(|signed| wire(signed)).collect();
+        let outcomes = entry.submit_all(payments, WaitFor::Final, 20_000).map_err(|error| error.to_string())?;
         let mut seen = String::new();
         let mut left = Vec::new();
-        for (signed, outcome) in open.iter().zip(&reply.outcomes) {
+        for (signed, outcome) in open.iter().zip(&outcomes) {
             match (&outcome.result, &outcome.error) {
                 (Some(submitted), _) => assert_eq!(PaymentId::from(submitted.id), signed.payment.id()),
                 (None, Some(error)) if error.retryable => {
@@ -61,10 +56,8 @@ fn pay_all(net: &Net, payments: &[SignedPayment], entry: &Endpoint) {
 
 #[test]
 fn ten_thousand_payments_keep_the_supply() {
-    let _turn = turn();
     let mut rng = Rng(seed("ten_thousand_payments_keep_the_supply", 10));
-    let local = Local::start(3, 3, 500);
-    let net = &local.net;
+    let net = &Local::start(3, 3, 500).net;
     let shards = net.shards();
     let people: Vec<Person> = (0..PEOPLE).map(|place| Person::in_shard(&mut rng, shards[place % 3])).collect();
     // The printed accounts fund everybody, from another shard each.

@@ -1,8 +1,8 @@
 //! Thousands of payments through one endpoint: results in order, the stream of stages, records, and overload.
 
-use crate::support::net::{self, Endpoint, LONG, Local, Net, Process, eventually, turn, wire};
-use futures::{SinkExt, StreamExt};
-use serde_json::{Value, json};
+use crate::support::net::{self, Endpoint, LONG, Local, Process, eventually, turn, wire};
+use crate::support::socket::Socket;
+use serde_json::json;
 use smt_api::methods::{GetCounters, GetTransactions, SubmitTransactions as SubmitAll};
 use smt_api::schema::{
     ByIds, Counters, Empty, Stage, SubmitOutcome, SubmitTransactions, SubmittedAll, Transaction, WaitFor,
@@ -14,11 +14,9 @@ use smt_types::{NetworkId, PaymentId, SignedPayment};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
-use tokio_tungstenite::tungstenite::Message;
 
 fn submit(endpoint: &Endpoint, payments: Vec<HexBytes>, wait: WaitFor) -> Vec<SubmitOutcome> {
-    let params = SubmitTransactions { payments, wait: Some(wait), timeout_ms: Some(30_000) };
-    endpoint.client.call::<SubmitAll>(&params).unwrap().outcomes
+    endpoint.submit_all(payments, wait, 30_000).unwrap()
 }
 
 fn counters(endpoint: &Endpoint) -> Counters {
@@ -36,60 +34,38 @@ fn follow(
     ready: impl FnOnce(),
     done: impl Fn(&BTreeMap<(String, Option<String>), BTreeSet<String>>) -> bool,
 ) -> BTreeMap<(String, Option<String>), BTreeSet<String>> {
-    let url = endpoint.client.url().replace("http://", "ws://");
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-    runtime.block_on(async {
-        let mut socket = tokio_tungstenite::connect_async(format!("{url}/")).await.unwrap().0;
-        let call = json!({ "jsonrpc": "2.0", "id": 1, "method": "smt_subscribe",
-                           "params": { "topic": "stages", "stages": stages } });
-        socket.send(Message::text(call.to_string())).await.unwrap();
-        let (mut told, mut ready) = (BTreeMap::<_, BTreeSet<String>>::new(), Some(ready));
-        let deadline = tokio::time::Instant::now() + LONG;
-        while !done(&told) {
-            let message = tokio::time::timeout_at(deadline, socket.next()).await;
-            let Ok(Some(Ok(message))) = message else { panic!("the stream ended early: {message:?}, after {told:?}") };
-            let Message::Text(text) = message else { continue };
-            let value: Value = serde_json::from_str(&text).unwrap();
-            if let Some(ready) = ready.take() {
-                assert_eq!(value["result"]["subscription"], "1", "{value}");
-                ready();
-                continue;
-            }
-            assert_eq!((&value["method"], &value["params"]["topic"]), (&json!("smt_subscription"), &json!("stages")));
-            let event = &value["params"]["event"];
-            let ids = event["ids"].as_array().unwrap_or_else(|| panic!("{value}"));
-            assert!((1..=1_024).contains(&ids.len()));
-            let head = (event["stage"].as_str().unwrap().to_owned(), event["epoch"].as_str().map(ToOwned::to_owned));
-            for id in ids {
-                let new = told.entry(head.clone()).or_default().insert(id.as_str().unwrap().to_owned());
-                assert!(new, "told twice: {head:?} {id}");
-            }
+    let mut socket = Socket::subscribe(endpoint.client.url(), json!({ "topic": "stages", "stages": stages }));
+    let answer = socket.next();
+    assert_eq!(answer["result"]["subscription"], "1", "{answer}");
+    ready();
+    let (mut told, deadline) = (BTreeMap::<_, BTreeSet<String>>::new(), Instant::now() + LONG);
+    while !done(&told) {
+        let value = socket.within(deadline.saturating_duration_since(Instant::now()));
+        let value = value.unwrap_or_else(|| panic!("the stream ended early, after {told:?}"));
+        assert_eq!((&value["method"], &value["params"]["topic"]), (&json!("smt_subscription"), &json!("stages")));
+        let event = &value["params"]["event"];
+        let ids = event["ids"].as_array().unwrap_or_else(|| panic!("{value}"));
+        assert!((1..=1_024).contains(&ids.len()));
+        let head = (event["stage"].as_str().unwrap().to_owned(), event["epoch"].as_str().map(ToOwned::to_owned));
+        for id in ids {
+            let new = told.entry(head.clone()).or_default().insert(id.as_str().unwrap().to_owned());
+            assert!(new, "told twice: {head:?} {id}");
         }
-        told
-    })
+    }
+    told
 }
 
 /// The stages that topic `transaction` tells of a payment, until it ends.
 fn way(endpoint: &Endpoint, id: PaymentId) -> Vec<String> {
-    let url = endpoint.client.url().replace("http://", "ws://");
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-    runtime.block_on(async {
-        let mut socket = tokio_tungstenite::connect_async(format!("{url}/")).await.unwrap().0;
-        let params = json!({ "topic": "transaction", "id": id.to_string() });
-        let call = json!({ "jsonrpc": "2.0", "id": 1, "method": "smt_subscribe", "params": params });
-        socket.send(Message::text(call.to_string())).await.unwrap();
-        let mut stages = Vec::new();
-        loop {
-            let message = tokio::time::timeout(LONG, socket.next()).await.unwrap().unwrap().unwrap();
-            let Message::Text(text) = message else { continue };
-            let value: Value = serde_json::from_str(&text).unwrap();
-            let told = &value["params"];
-            if told["closed"] == "finished" {
-                return stages;
-            }
-            stages.extend(told["event"]["stage"].as_str().map(ToOwned::to_owned));
+    let mut socket = Socket::subscribe(endpoint.client.url(), json!({ "topic": "transaction", "id": id.to_string() }));
+    let mut stages = Vec::new();
+    loop {
+        let told = socket.next()["params"].take();
+        if told["closed"] == "finished" {
+            return stages;
         }
-    })
+        stages.extend(told["event"]["stage"].as_str().map(ToOwned::to_owned));
+    }
 }
 
 /// Everything told of one stage.
@@ -99,9 +75,7 @@ fn at(told: &BTreeMap<(String, Option<String>), BTreeSet<String>>, stage: &str) 
 
 #[test]
 fn a_call_of_many_keeps_its_order_and_refuses_only_what_is_wrong() {
-    let _turn = turn();
-    let local = Local::start(3, 3, 300);
-    let net = &local.net;
+    let net = &Local::start(3, 3, 300).net;
     let shards = net.shards();
     // Sixty payments of each shard in turns, all in one call; some of what lies between them is wrong.
     let mut payments: Vec<HexBytes> = Vec::new();
@@ -186,9 +160,7 @@ fn a_call_of_many_keeps_its_order_and_refuses_only_what_is_wrong() {
 
 #[test]
 fn stages_are_told_in_chunks_once_each() {
-    let _turn = turn();
-    let local = Local::start(3, 3, 300);
-    let net = &local.net;
+    let net = &Local::start(3, 3, 300).net;
     let (here, other) = (net.shards()[0], net.shards()[1]);
     let entry = &net.endpoints[0];
     assert_eq!(entry.node.shard, here);
@@ -262,9 +234,7 @@ fn a_flood_is_answered_payment_by_payment_and_the_replica_goes_on() {
     const SUBMISSIONS: usize = 200_000;
     /// Payments on their way at once are more than the replica takes.
     const CONNECTIONS: usize = 24;
-    let _turn = turn();
-    let local = Local::start(1, 3, 500);
-    let net: &Net = &local.net;
+    let net = &Local::start(1, 3, 500).net;
     let entry = &net.endpoints[0];
     // One payer is kept for payments that must get through.
     let payers = &net.people[1..];
@@ -299,13 +269,8 @@ fn a_flood_is_answered_payment_by_payment_and_the_replica_goes_on() {
                             return;
                         }
                         let call = calls[turn / 1_000 % calls.len()];
-                        let params = SubmitTransactions {
-                            payments: call.to_vec(),
-                            wait: Some(WaitFor::Received),
-                            timeout_ms: Some(30_000),
-                        };
-                        let outcomes = match mine.client.call::<SubmitAll>(&params) {
-                            Ok(reply) => reply.outcomes,
+                        let outcomes = match mine.submit_all(call.to_vec(), WaitFor::Received, 30_000) {
+                            Ok(outcomes) => outcomes,
                             // No room for any of them: the call is refused unread.
                             Err(smt_api::ClientError::Rpc(error)) if error.kind == ErrorKind::Overloaded => {
                                 assert!(error.retryable);
@@ -362,8 +327,7 @@ fn a_flood_is_answered_payment_by_payment_and_the_replica_goes_on() {
     assert!(grown < 300, "{grown} MiB more in three quarters of the flood");
     // It recovers: queues empty, a payment is final in a moment, and everything that was taken certifies.
     let signed = net.sign(&net.people[0], 0, &net.people[1], 1);
-    let submitted = entry.pay(&signed, WaitFor::Final);
-    net.check_final(&signed, &submitted);
+    net.check_final(&signed, &entry.pay(&signed, WaitFor::Final));
     eventually("empty queues", LONG, || {
         let seen = counters(entry);
         let left = seen.waiting.0 + seen.unchecked.0 + seen.pool.0;
@@ -444,26 +408,18 @@ fn payments_in_order_outlast_a_process_that_stands_still() {
 #[test]
 fn payments_in_order_pass_through_another_shard() {
     const COUNT: u64 = 200;
-    let _turn = turn();
-    let local = Local::start(3, 3, 1000);
-    let net = &local.net;
+    let net = &Local::start(3, 3, 1000).net;
     let shards = net.shards();
     let [payer, payee] = net.pair(shards[0]);
     let entry = net.of(shards[1]).next().unwrap();
-    let url = entry.client.url().replace("http://", "ws://");
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-    runtime.block_on(async {
-        let mut socket = tokio_tungstenite::connect_async(format!("{url}/")).await.unwrap().0;
-        for seq in 0..COUNT {
-            let payment = wire(&net.sign(&payer, seq, &payee, 1));
-            let params = json!({ "payment": payment, "wait": "final", "timeout_ms": 30_000 });
-            let call = json!({ "jsonrpc": "2.0", "id": seq, "method": "smt_submitTransaction", "params": params });
-            socket.send(Message::text(call.to_string())).await.unwrap();
-        }
-        for _ in 0..COUNT {
-            let answer = tokio::time::timeout(LONG, socket.next()).await.unwrap().unwrap().unwrap();
-            let answer: Value = serde_json::from_str(answer.to_text().unwrap()).unwrap();
-            assert!(answer["error"].is_null(), "{answer}");
-        }
-    });
+    let mut socket = Socket::open(entry.client.url());
+    for seq in 0..COUNT {
+        let payment = wire(&net.sign(&payer, seq, &payee, 1));
+        let params = json!({ "payment": payment, "wait": "final", "timeout_ms": 30_000 });
+        socket.send(seq, "smt_submitTransaction", params);
+    }
+    for _ in 0..COUNT {
+        let answer = socket.next();
+        assert!(answer["error"].is_null(), "{answer}");
+    }
 }

@@ -1,6 +1,6 @@
 //! Replicas stop and restart while payments continue.
 
-use crate::support::net::{LONG, Local, eventually, node, turn};
+use crate::support::net::{LONG, Local, eventually, node};
 use smt_api::ErrorKind;
 use smt_api::schema::WaitFor;
 use smt_types::message::NodeId;
@@ -23,7 +23,6 @@ fn caught_up(local: &Local, back: NodeId) {
 
 #[test]
 fn any_one_replica_may_stop_and_come_back() {
-    let _turn = turn();
     let mut local = Local::start(3, 3, 300);
     let net = local.net.clone();
     let shards = net.shards();
@@ -47,8 +46,7 @@ fn any_one_replica_may_stop_and_come_back() {
         assert!(entry.info().is_err(), "the endpoint of a stopped replica is closed");
         let helper = net.at(node(victim_shard, (replica + 1) % 3)).clone();
         for signed in &in_hand {
-            let submitted = helper.pay(signed, WaitFor::Final);
-            net.check_final(signed, &submitted);
+            net.check_final(signed, &helper.pay(signed, WaitFor::Final));
         }
         // For several epochs: inside the shard, out of it, and into it; the slot of the stopped proposer costs a view change.
         let from_epoch = local.head(helper.node).unwrap().0;
@@ -66,13 +64,8 @@ fn any_one_replica_may_stop_and_come_back() {
             (paid_near, paid_far, got) = (paid_near + 1, paid_far + 1, got + 1);
         }
         // The faucet answers although one of the shard's replicas, perhaps the one that would pay, is gone.
-        let wish =
-            smt_api::schema::Faucet { address: far_payee.text(), amount: None, wait: None, timeout_ms: Some(20_000) };
         for endpoint in net.endpoints.iter().filter(|endpoint| endpoint.node != victim).take(4) {
-            endpoint
-                .client
-                .call::<smt_api::methods::CallFaucet>(&wish)
-                .unwrap_or_else(|error| panic!("{}: {error}", endpoint.node));
+            endpoint.faucet(far_payee, None, 20_000);
         }
         local.resume(victim);
         caught_up(&local, victim);
@@ -82,8 +75,7 @@ fn any_one_replica_may_stop_and_come_back() {
         local.wait_ready();
         // And it takes payments as before.
         let signed = net.sign(payer, seq, neighbour, 1);
-        let submitted = entry.pay(&signed, WaitFor::Final);
-        net.check_final(&signed, &submitted);
+        net.check_final(&signed, &entry.pay(&signed, WaitFor::Final));
         (seq, paid_near) = (seq + 1, paid_near + 1);
     }
     net.wait_nothing_in_flight();
@@ -95,7 +87,6 @@ fn any_one_replica_may_stop_and_come_back() {
 
 #[test]
 fn two_stopped_stall_with_a_retryable_error_until_one_is_back() {
-    let _turn = turn();
     let mut local = Local::start(3, 3, 300);
     let net = local.net.clone();
     let shards = net.shards();
@@ -124,8 +115,7 @@ fn two_stopped_stall_with_a_retryable_error_until_one_is_back() {
         assert_eq!(net.verify(&endpoint.receipt(before.payment.id()).unwrap()).unwrap().payment(), &before);
     }
     local.resume(first);
-    let submitted = net.at(left).pay(&signed, WaitFor::Final);
-    net.check_final(&signed, &submitted);
+    net.check_final(&signed, &net.at(left).pay(&signed, WaitFor::Final));
     net.at(first).expect_account(payer, net.start_balance - 7, 2);
     // The waiting money arrives with the shard's next cuts.
     for known in [left, first] {
@@ -140,7 +130,6 @@ fn two_stopped_stall_with_a_retryable_error_until_one_is_back() {
 
 #[test]
 fn a_whole_shard_may_stop_and_come_back() {
-    let _turn = turn();
     let mut local = Local::start(3, 3, 300);
     let net = local.net.clone();
     let shards = net.shards();

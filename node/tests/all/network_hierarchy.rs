@@ -13,19 +13,11 @@ use std::time::Duration;
 /// Waits until all endpoints have equal cuts of three later rounds, with `open` silent shards. Returns the last. Not of the next rounds: the
 /// last header of a shard may reach some of the others first.
 fn goes_on(net: &Net, open: u32) -> GlobalCut {
-    let first = &net.endpoints[0];
-    let start = first.cut(None).unwrap().round.0;
+    let start = net.endpoints[0].cut(None).unwrap().round.0;
     let mut cuts = Vec::new();
     for round in start + 12..start + 15 {
         cuts.push(eventually(&format!("one cut of round {round}, {open} silent"), LONG, || {
-            let cut = first.cut(Some(round)).map_err(|error| error.to_string())?;
-            net.check_cut(&cut);
-            for endpoint in &net.endpoints {
-                let other = endpoint.cut(Some(round)).map_err(|error| format!("{}: {error}", endpoint.node))?;
-                if other.root != cut.root {
-                    return Err(format!("{}: {other:?}, {}: {cut:?}", endpoint.node, first.node));
-                }
-            }
+            let cut = net.common_cut(round)?;
             if cut.open == open { Ok(cut) } else { Err(format!("{cut:?}")) }
         }));
     }
@@ -100,6 +92,5 @@ fn every_node_shows_every_triangle() {
     assert!(error.contains("smt_getSnapshot"), "{error}");
     let error = ask(&net.endpoints[0], Decimal(1), ShardAddress::ROOT).unwrap_err().to_string();
     assert!(error.contains("no cut of that round"), "{error}");
-    process.signal(Signal::INT);
-    assert!(process.ended(LONG).0.success(), "{}", process.errors());
+    process.stop(Signal::INT, LONG);
 }

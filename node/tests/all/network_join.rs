@@ -2,7 +2,7 @@
 
 use crate::support::join::{BALANCE, HERE, Home, Network, Running, SEED, meshed, pay};
 use crate::support::net::{Endpoint, LONG, Net, Process, eventually, node, smt, turn};
-use smt_genesis::{KeyFile, load_account};
+use smt_genesis::load_account;
 use smt_types::ShardAddress;
 
 #[test]
@@ -108,10 +108,8 @@ fn what_says_nothing_of_where_to_go_is_refused() {
     let home = Home::new("1", SEED);
     let first = home.nodes()[0];
     let with = |more: &[&str]| {
-        let mut command = smt(&["run", "--rpc", "127.0.0.1:0"]);
-        command.arg("--genesis").arg(home.path("net/genesis.bin"));
-        command.arg("--keys").arg(home.path("net/keys").join(KeyFile::name(first)));
-        command.arg("--state").arg(home.state(first)).args(more);
+        let mut command = home.replica(first, "--rpc 127.0.0.1:0");
+        command.args(more);
         Process::spawn(command)
     };
     with(&["--listen", "/ip4/0.0.0.0/tcp/0"]).refused(&["--announce"]);
@@ -135,7 +133,7 @@ fn what_says_nothing_of_where_to_go_is_refused() {
     drop(hidden);
 
     // A key that others may read is refused, unless whoever mounts it so says that it is meant.
-    let key = home.path("net/keys").join(KeyFile::name(first));
+    let key = home.keys(first);
     std::fs::set_permissions(&key, std::os::unix::fs::PermissionsExt::from_mode(0o444)).unwrap();
     with(&["--listen", HERE]).refused(&["others can read", "SMT_MOUNTED_SECRETS=true"]);
     let mut mounted = home.run(first, &[]);

@@ -48,7 +48,6 @@ fn expect<T: PartialEq + std::fmt::Debug>(wanted: T, look: impl Fn() -> T) {
 
 #[test]
 fn an_escrow_between_two_shards_is_paid_released_and_refunded_by_itself() {
-    let _turn = turn();
     let mut local = Local::start(3, 3, 250);
     let (net, wallet) = (&local.net, tempfile::tempdir().unwrap());
     let [home, away] = [0, 1].map(|index| net.shards()[index]);
@@ -153,7 +152,6 @@ fn kills_lose_no_money_message_or_scheduled_call() {
 
 #[test]
 fn a_thousand_calls_at_one_time_do_not_hold_up_payments() {
-    let _turn = turn();
     let local = Local::start(1, 3, 500);
     let (net, wallet) = (&local.net, tempfile::tempdir().unwrap());
     let (at, [alice, bob]) = (&net.endpoints[1], net.pair(ShardAddress::ROOT));

@@ -1,19 +1,17 @@
 //! Shared objects through JSON-RPC: one history for all who use one.
 
 use crate::support::join::{BALANCE, Home, Network, SEED};
-use crate::support::net::{Caller, Endpoint, LONG, Local, Rng, cbor, eventually, from_cbor, seed, turn};
-use futures::{SinkExt as _, StreamExt as _};
+use crate::support::net::{Caller, Endpoint, LONG, Local, Rng, cbor, eventually, from_cbor, seed};
+use crate::support::socket::Socket;
 use serde_json::{Value, json};
-use smt_api::ErrorKind;
-use smt_api::methods;
 use smt_api::schema::{CallerQuery, ObjectProofQuery, OperationQuery, OperationsQuery, ReadObject, SubmitOperation};
 use smt_api::wire::{AddressText, Decimal, Hex32, HexBytes};
+use smt_api::{ErrorKind, methods};
 use smt_ledger::{MAX_OBJECT_PROOF_BYTES, ObjectProof};
 use smt_types::address::Hrp;
 use smt_types::{Address, Canonical, NetworkId, ShardAddress, SignedOperation, SnapshotHeader};
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
-use tokio_tungstenite::tungstenite::Message;
 
 /// Every operation of an object, page by page.
 fn history(endpoint: &Endpoint, object: &AddressText) -> Vec<(u64, Hex32, Option<HexBytes>)> {
@@ -32,7 +30,6 @@ fn history(endpoint: &Endpoint, object: &AddressText) -> Vec<(u64, Hex32, Option
 #[test]
 fn all_users_add_to_one_number_while_a_replica_is_away() {
     const CALLS: usize = 12;
-    let _turn = turn();
     let mut local = Local::start(3, 3, 500);
     let net = local.net.clone();
     let shard = net.shards()[1];
@@ -79,7 +76,6 @@ fn all_users_add_to_one_number_while_a_replica_is_away() {
 
 #[test]
 fn an_operation_runs_once_and_its_effect_can_be_proven() {
-    let _turn = turn();
     let local = Local::start(3, 3, 300);
     let (net, mut rng) = (&local.net, Rng(seed("an_operation_runs_once_and_its_effect_can_be_proven", 2)));
     let (near, far) = (&net.endpoints[0], &net.endpoints[8]);
@@ -128,7 +124,6 @@ fn an_operation_runs_once_and_its_effect_can_be_proven() {
 
 #[test]
 fn each_mistake_has_an_error_of_its_own() {
-    let _turn = turn();
     let local = Local::start(1, 3, 500);
     let (endpoint, mut rng) = (&local.net.endpoints[1], Rng(seed("each_mistake_has_an_error_of_its_own", 3)));
     let mut caller = Caller::new(endpoint, rng.key());
@@ -182,31 +177,21 @@ fn each_mistake_has_an_error_of_its_own() {
 
 /// The answers that a subscription to an object tells, `count` of them, with the ordinal behind the last.
 fn follow(endpoint: &Endpoint, object: &AddressText, from: u64, count: usize) -> (Vec<Value>, u64) {
-    let url = endpoint.client.url().replace("http://", "ws://");
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-    runtime.block_on(async {
-        let mut socket = tokio_tungstenite::connect_async(format!("{url}/")).await.unwrap().0;
-        let call = json!({ "jsonrpc": "2.0", "id": 1, "method": "smt_subscribe",
-                           "params": { "topic": "object", "address": object, "from": from.to_string() } });
-        socket.send(Message::text(call.to_string())).await.unwrap();
-        let (mut answers, mut next) = (Vec::new(), from);
-        while answers.len() < count {
-            let message = tokio::time::timeout(LONG, socket.next()).await;
-            let Ok(Some(Ok(Message::Text(text)))) = message else { panic!("ended early: {message:?}, {answers:?}") };
-            let value: Value = serde_json::from_str(&text).unwrap();
-            let event = &value["params"]["event"];
-            if let Some(answer) = event["answer"].as_str() {
-                answers.push(from_cbor(&HexBytes(hex::decode(answer).unwrap())));
-                next = event["ordinal"].as_str().unwrap().parse::<u64>().unwrap() + 1;
-            }
+    let params = json!({ "topic": "object", "address": object, "from": from.to_string() });
+    let mut socket = Socket::subscribe(endpoint.client.url(), params);
+    let (mut answers, mut next) = (Vec::new(), from);
+    while answers.len() < count {
+        let event = socket.next()["params"]["event"].take();
+        if let Some(answer) = event["answer"].as_str() {
+            answers.push(from_cbor(&HexBytes(hex::decode(answer).unwrap())));
+            next = event["ordinal"].as_str().unwrap().parse::<u64>().unwrap() + 1;
         }
-        (answers, next)
-    })
+    }
+    (answers, next)
 }
 
 #[test]
 fn a_subscriber_that_comes_back_misses_nothing() {
-    let _turn = turn();
     let local = Local::start(3, 3, 300);
     let (net, mut rng) = (&local.net, Rng(seed("a_subscriber_that_comes_back_misses_nothing", 4)));
     let mut caller = Caller::new(&net.endpoints[0], rng.key());

@@ -1,17 +1,16 @@
 //! First steps: start a network and pay, with the typed client, with a raw HTTP request, and across shards.
 
+use crate::bad_input::post;
 use crate::support::net::{
     self, Endpoint, LONG, Local, Net, PROGRAM, Person, Process, Rng, eventually, seed, turn, wire,
 };
-use smt_api::methods::{CallFaucet, GetAccountHistory, GetProof};
+use smt_api::methods::{GetAccountHistory, GetProof};
 use smt_api::schema::{self, Stage, WaitFor};
 use smt_api::wire::Decimal;
 use smt_harness::Signal;
 use smt_ledger::{AccountProof, MAX_ACCOUNT_PROOF_BYTES};
 use smt_types::{Canonical, RealChecker, ReplicaIndex, SignedPayment, SnapshotHeader};
 use std::collections::BTreeSet;
-use std::io::{Read as _, Write as _};
-use std::net::TcpStream;
 use std::time::{Duration, Instant};
 
 /// Prints a time beside its goal; fails only far beyond it, because a test machine may be busy.
@@ -23,18 +22,8 @@ fn report(what: &str, took: Duration, goal: Duration) {
 
 /// A request as any language would write it, without our client.
 fn raw_http(endpoint: &Endpoint, body: &str) -> serde_json::Value {
-    let host = endpoint.client.url().trim_start_matches("http://").to_owned();
-    let mut stream = TcpStream::connect(&host).unwrap();
-    let head = format!(
-        "POST / HTTP/1.1\r\nHost: {host}\r\nContent-Type: application/json\r\nContent-Length: {}\r\nConnection: close\r\n\r\n",
-        body.len()
-    );
-    stream.write_all(head.as_bytes()).unwrap();
-    stream.write_all(body.as_bytes()).unwrap();
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer).unwrap();
-    let (head, body) = answer.split_once("\r\n\r\n").unwrap_or_else(|| panic!("an HTTP answer, got {answer:?}"));
-    assert!(head.starts_with("HTTP/1.1 200"), "{head}");
+    let (status, body) = post(endpoint, "Content-Type: application/json\r\n", body.as_bytes());
+    assert_eq!(status, 200, "{body}");
     let start = body.find('{').unwrap();
     let end = body.rfind('}').unwrap();
     serde_json::from_str(&body[start..=end]).unwrap_or_else(|error| panic!("{error} in {body:?}"))
@@ -50,10 +39,8 @@ fn raw_submit(endpoint: &Endpoint, signed: &SignedPayment, wait: &str) -> serde_
 
 #[test]
 fn payments_reach_their_stages_in_time() {
-    let _turn = turn();
-    let begin = Instant::now();
-    let local = Local::start(3, 3, 1000);
-    let net = &local.net;
+    let (turn, begin) = (turn(), Instant::now());
+    let net = &Local::in_turn(turn, 3, 3, 1000).net;
     let epoch = Duration::from_millis(1000);
     let second = Duration::from_secs(1);
     let shards = net.shards();
@@ -106,20 +93,13 @@ fn payments_reach_their_stages_in_time() {
 
 #[test]
 fn a_receipt_verifies_offline_and_no_flipped_bit_does() {
-    let _turn = turn();
-    let local = Local::start(3, 3, 300);
-    let net = &local.net;
+    let net = &Local::start(3, 3, 300).net;
     let shards = net.shards();
     // A batch of several payments, so that the path has siblings.
     let (payer, payee) = (net.person(shards[1], 0), net.person(shards[2], 0));
     let payments: Vec<SignedPayment> = (0..5).map(|seq| net.sign(payer, seq, payee, 1 + seq)).collect();
-    let params = schema::SubmitTransactions {
-        payments: payments.iter().map(wire).collect(),
-        wait: Some(WaitFor::Final),
-        timeout_ms: Some(30_000),
-    };
-    let reply = net.endpoints[0].client.call::<smt_api::methods::SubmitTransactions>(&params).unwrap();
-    for (signed, outcome) in payments.iter().zip(&reply.outcomes) {
+    let outcomes = net.endpoints[0].submit_all(payments.iter().map(wire).collect(), WaitFor::Final, 30_000).unwrap();
+    for (signed, outcome) in payments.iter().zip(&outcomes) {
         net.check_final(signed, outcome.result.as_ref().unwrap_or_else(|| panic!("{outcome:?}")));
     }
     let receipt = net.endpoints[4].receipt(payments[3].payment.id()).unwrap();
@@ -167,10 +147,8 @@ fn proven(net: &Net, endpoint: &Endpoint, person: &Person) -> (u64, u64) {
 
 #[test]
 fn every_endpoint_serves_every_shard() {
-    let _turn = turn();
     let mut rng = Rng(seed("every_endpoint_serves_every_shard", 3));
-    let local = Local::start(3, 3, 300);
-    let net = &local.net;
+    let net = &Local::start(3, 3, 300).net;
     let shards = net.shards();
     let mut seqs = vec![0u64; shards.len()];
     for (at, endpoint) in net.endpoints.iter().enumerate() {
@@ -199,13 +177,7 @@ fn every_endpoint_serves_every_shard() {
             // The faucet pays an account of this shard that nobody has heard of.
             let newcomer = Person::in_shard(&mut rng, *shard);
             assert_eq!(endpoint.account(&newcomer).unwrap_err().kind(), Some(smt_api::ErrorKind::UnknownAccount));
-            let wish = schema::Faucet {
-                address: newcomer.text(),
-                amount: Some(Decimal(777)),
-                wait: None,
-                timeout_ms: Some(30_000),
-            };
-            let given = endpoint.client.call::<CallFaucet>(&wish).unwrap();
+            let given = endpoint.faucet(&newcomer, Some(777), 30_000);
             assert!(net::is_final(given.stage), "{given:?}");
             endpoint.expect_account(&newcomer, 777, 0);
         }
@@ -241,22 +213,13 @@ fn every_endpoint_serves_every_shard() {
 
 #[test]
 fn many_ask_one_faucet_at_once() {
-    let _turn = turn();
     let mut rng = Rng(seed("many_ask_one_faucet_at_once", 4));
-    let local = Local::start(1, 3, 300);
-    let net = &local.net;
+    let net = &Local::start(1, 3, 300).net;
     let people: Vec<Person> = (0..24).map(|_| Person::new(rng.key(), 0)).collect();
     std::thread::scope(|scope| {
         for (place, person) in people.iter().enumerate() {
             let endpoint = &net.endpoints[place % 3];
-            scope.spawn(move || {
-                let wish =
-                    schema::Faucet { address: person.text(), amount: None, wait: None, timeout_ms: Some(30_000) };
-                endpoint
-                    .client
-                    .call::<CallFaucet>(&wish)
-                    .unwrap_or_else(|error| panic!("faucet of {}: {error}", endpoint.node));
-            });
+            scope.spawn(move || endpoint.faucet(person, None, 30_000));
         }
     });
     for person in &people {
@@ -273,10 +236,7 @@ fn wallet_pays(net: &Net, line: &serde_json::Value) {
     let run = |words: &[&str]| {
         let mut command = std::process::Command::new(PROGRAM);
         let output = command.args(words).env("SMT_WALLET_DIR", path("wallet")).env("SMT_RPC", url).output().unwrap();
-        (
-            output.status.success(),
-            String::from_utf8_lossy(&output.stdout).into_owned() + &String::from_utf8_lossy(&output.stderr),
-        )
+        (output.status.success(), net::text(&output))
     };
     let works = |words: &[&str]| {
         let (success, text) = run(words);
@@ -344,8 +304,6 @@ fn the_binary_takes_payments_within_seconds() {
         assert_eq!(net.verify(&receipt).unwrap().payment(), &signed);
     }
     wallet_pays(&net, &line);
-    process.signal(Signal::INT);
-    let (status, took) = process.ended(Duration::from_secs(10));
-    assert!(status.success(), "{status}: {}", process.errors());
+    let took = process.stop(Signal::INT, Duration::from_secs(10));
     report("graceful stop", took, Duration::from_secs(5));
 }

@@ -1,18 +1,16 @@
 //! Programs in a network of replicas. `scripts/test programs` compiles them.
 
-use crate::support::net::{Caller, Endpoint, LONG, Local, PROGRAM, Rng, eventually, from_cbor, seed, turn};
-use futures::{SinkExt as _, StreamExt as _};
+use crate::support::net::{Caller, Endpoint, LONG, Local, PROGRAM, Rng, cbor, eventually, from_cbor, seed};
+use crate::support::socket::Socket;
 use serde_json::{Value, json};
-use smt_api::ErrorKind;
-use smt_api::methods;
 use smt_api::schema::{ObjectQuery, ObjectStateQuery, WaitFor};
 use smt_api::wire::{AddressText, HexBytes};
+use smt_api::{ErrorKind, methods};
 use smt_types::ShardAddress;
 use std::path::PathBuf;
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
-use tokio_tungstenite::tungstenite::Message;
 
 /// A compiled example.
 pub fn module(name: &str) -> PathBuf {
@@ -58,32 +56,23 @@ fn watch(
     arguments: &Value,
     is_over: &AtomicBool,
 ) -> Vec<Value> {
-    let url = endpoint.client.url().replace("http://", "ws://");
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-    runtime.block_on(async {
-        let mut socket = tokio_tungstenite::connect_async(format!("{url}/")).await.unwrap().0;
-        let params =
-            json!({ "topic": "answer", "address": object, "method": method, "arguments": crate::support::net::cbor(arguments) });
-        let call = json!({ "jsonrpc": "2.0", "id": 1, "method": "smt_subscribe", "params": params });
-        socket.send(Message::text(call.to_string())).await.unwrap();
-        let mut answers = Vec::new();
-        while !is_over.load(Ordering::Relaxed) {
-            let Ok(message) = tokio::time::timeout(Duration::from_millis(500), socket.next()).await else { continue };
-            let Some(Ok(Message::Text(text))) = message else { continue };
-            let event = serde_json::from_str::<Value>(&text).unwrap()["params"]["event"].take();
-            match event["answer"].as_str() {
-                Some(answer) => answers.push(from_cbor(&HexBytes(hex::decode(answer).unwrap()))),
-                None if event["error"].is_object() => answers.push(event["error"]["message"].clone()),
-                None => {}
-            }
+    let params = json!({ "topic": "answer", "address": object, "method": method, "arguments": cbor(arguments) });
+    let mut socket = Socket::subscribe(endpoint.client.url(), params);
+    let mut answers = Vec::new();
+    while !is_over.load(Ordering::Relaxed) {
+        let Some(message) = socket.within(Duration::from_millis(500)) else { continue };
+        let event = &message["params"]["event"];
+        match event["answer"].as_str() {
+            Some(answer) => answers.push(from_cbor(&HexBytes(hex::decode(answer).unwrap()))),
+            None if event["error"].is_object() => answers.push(event["error"]["message"].clone()),
+            None => {}
         }
-        answers
-    })
+    }
+    answers
 }
 
 #[test]
 fn a_live_upgrade_converts_all_names_while_people_watch() {
-    let _turn = turn();
     // SMT_NAMES=100000 for the figure in benches/RESULTS.md.
     let names: usize = std::env::var("SMT_NAMES").map_or(2_000, |text| text.parse().unwrap());
     let local = Local::start(1, 3, 500);
@@ -171,7 +160,6 @@ fn a_live_upgrade_converts_all_names_while_people_watch() {
 
 #[test]
 fn programs_that_cause_trouble_stop_nobody() {
-    let _turn = turn();
     let local = Local::start(1, 3, 500);
     let (net, wallet) = (&local.net, tempfile::tempdir().unwrap());
     let scores = publish(&net.endpoints[0], &wallet, "scores");

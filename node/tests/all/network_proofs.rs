@@ -2,15 +2,14 @@
 //! this network's genesis, made with `scripts/proofs --vector`. Later proofs are made from the development keys' secrets.
 
 use crate::support::join::{Home, Network, Running, SEED};
-use crate::support::net::{self, Caller, Endpoint, LONG, Local, Net, Person, Rng, eventually, smt, turn};
+use crate::support::net::{self, Caller, Endpoint, LONG, Local, Net, Person, Rng, eventually, turn};
 use crate::support::prover::{Prover, Reader, wait_proven};
 use serde_json::json;
-use smt_api::ClientError;
 use smt_api::error::ErrorKind;
-use smt_api::methods;
 use smt_api::schema::{ByAddress, GlobalProof, GlobalProofQuery, SubmitGlobalProof, TakenGlobalProof, WaitFor};
 use smt_api::stage::Stage;
 use smt_api::wire::HexBytes;
+use smt_api::{ClientError, methods};
 use smt_node::prove::child::provable;
 use smt_node::prove::source::Source;
 use smt_types::crypto::Field;
@@ -27,7 +26,6 @@ fn submit(endpoint: &net::Endpoint, bundle: &[u8], headers: &[HexBytes]) -> Resu
 
 #[test]
 fn a_proof_reaches_every_replica_and_shows_accounts() {
-    let _turn = turn();
     let mut local = Local::start(3, 3, 1000);
     let net = local.net.clone();
     let newest = |endpoint: &net::Endpoint| {
@@ -122,20 +120,17 @@ fn is_proven(shards: u16, replicas: u8, epoch_ms: u32) -> (Local, Prover, Vec<Sn
 
 #[test]
 fn twenty_seven_shards_are_proven() {
-    let _turn = turn();
     // Shorter epochs of 81 replicas overload two busy cores.
     is_proven(27, 3, 16_000);
 }
 
 #[test]
 fn shards_of_nine_replicas_are_proven() {
-    let _turn = turn();
     is_proven(3, 9, 1500);
 }
 
 #[test]
 fn nine_shards_are_proven_and_a_node_refuses_what_contradicts_or_rolls_back_what_it_knows() {
-    let _turn = turn();
     let (mut local, prover, old) = is_proven(9, 3, 1000);
     let net = local.net.clone();
     let first = &net.endpoints[0];
@@ -189,7 +184,6 @@ fn nine_shards_are_proven_and_a_node_refuses_what_contradicts_or_rolls_back_what
 
 #[test]
 fn a_prover_rests_until_anything_changes() {
-    let _turn = turn();
     let mut local = Local::start(3, 3, 300);
     let net = local.net.clone();
     let first = &net.endpoints[0];
@@ -233,9 +227,8 @@ fn a_follower_gets_proofs_and_a_late_replica_does_not_wait_for_a_dead_shard() {
     // Gossip repeats messages for some seconds.
     std::thread::sleep(Duration::from_secs(6));
     let restarted = Running::start(home.run(nodes[3], &[&bootnode]));
-    let mut follow = smt(&["run", "--rpc", "127.0.0.1:0", "--follow", "0", "--bootnode", &bootnode]);
-    follow.arg("--genesis").arg(home.path("net/genesis.bin")).arg("--state").arg(home.path("follower"));
-    let following = Running::start(follow);
+    let following =
+        Running::start(home.node("follower", &format!("--rpc 127.0.0.1:0 --follow 0 --bootnode {bootnode}")));
     let late = Endpoint::new(nodes[3], restarted.rpc.clone());
     let follower = Endpoint::new(NodeId::follower(first.node.shard), following.rpc.clone());
     follower.wait_epoch(first.info().unwrap().epoch.0);
@@ -252,7 +245,6 @@ fn a_follower_gets_proofs_and_a_late_replica_does_not_wait_for_a_dead_shard() {
 
 #[test]
 fn networks_without_proofs_say_why() {
-    let _turn = turn();
     let local = Local::start(1, 3, 1000);
     let answer = local.net.endpoints[0].client.call::<methods::GetGlobalProof>(&GlobalProofQuery { headers: None });
     assert_eq!(answer.unwrap_err().kind(), Some(ErrorKind::NotAvailable));

@@ -24,10 +24,8 @@ use smt_types::crypto::SecretKey;
 use smt_types::{Digest, ShardAddress};
 use std::collections::BTreeMap;
 use std::fs;
-use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::sync::atomic::{AtomicBool, Ordering};
 
 const GUIDE: &str = include_str!("../../../docs/operate/seats.md");
 const BALANCE: u64 = 1_000_000_000;
@@ -230,28 +228,23 @@ fn a_lost_disk_is_replaced_under_load_and_the_shard_bears_the_next_failure() {
     let [near_payer, far_payer] = [home, far].map(|shard| net.person(shard, 0).clone());
     net.people.retain(|person| ![near_payer.address, far_payer.address].contains(&person.address));
     let mut caller = Caller::new(&site.endpoint("0-0"), rng.key());
-    let (mut load, stop, mut outcome) = (Load::new(&net, rng), AtomicBool::new(false), Ok(()));
-    load.run(&net, 2, &stop, || {
-        // The clients must stop after a failure too.
-        outcome = catch_unwind(AssertUnwindSafe(|| {
-            let before = site.pay("0-2", &near_payer, 0, &far_payer);
-            assert_eq!(caller.call(&site.endpoint("0-2"), "add", &json!(["n", 1])).0, 1);
-            site.kill("0-2");
-            fs::remove_dir_all(site.home.path("0-2")).unwrap();
-            site.follow_guide("A lost disk", "0", &[("new", &["new"]), ("others", &["0-0", "0-1"])]);
-            site.check_nobody_is_blamed();
+    let mut load = Load::new(&net, rng);
+    load.run(&net, 2, || {
+        let before = site.pay("0-2", &near_payer, 0, &far_payer);
+        assert_eq!(caller.call(&site.endpoint("0-2"), "add", &json!(["n", 1])).0, 1);
+        site.kill("0-2");
+        fs::remove_dir_all(site.home.path("0-2")).unwrap();
+        site.follow_guide("A lost disk", "0", &[("new", &["new"]), ("others", &["0-0", "0-1"])]);
+        site.check_nobody_is_blamed();
 
-            // The sequencer, and the bootnode of all.
-            site.kill("0-0");
-            site.pay("new", &near_payer, 1, &far_payer);
-            site.pay("2-1", &far_payer, 0, &near_payer);
-            site.pay("1-0", &near_payer, 2, &far_payer);
-            assert_eq!(caller.call(&site.endpoint("new"), "add", &json!(["n", 1])).0, 2);
-            site.verify(&before);
-        }));
-        stop.store(true, Ordering::Release);
+        // The sequencer, and the bootnode of all.
+        site.kill("0-0");
+        site.pay("new", &near_payer, 1, &far_payer);
+        site.pay("2-1", &far_payer, 0, &near_payer);
+        site.pay("1-0", &near_payer, 2, &far_payer);
+        assert_eq!(caller.call(&site.endpoint("new"), "add", &json!(["n", 1])).0, 2);
+        site.verify(&before);
     });
-    outcome.unwrap_or_else(|panic| resume_unwind(panic));
     net.endpoints = site.machines.keys().map(|machine| site.endpoint(machine)).collect();
     assert!(load.finals() > 20, "hardly any load");
     load.check_kept(&net, 5);

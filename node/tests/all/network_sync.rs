@@ -1,6 +1,6 @@
 //! Replicas without their state fetch it from others. They vote only if none of their signed records is lost.
 
-use crate::pruning::{RETAINED, wait_pruned};
+use crate::pruning::{retain, wait_pruned};
 use crate::support::dropsync::Disk;
 use crate::support::join::{BALANCE, Home, Network, Running, SEED, meshed, pay};
 use crate::support::net::{Caller, Endpoint, LONG, Process, eventually, smt, turn};
@@ -9,7 +9,6 @@ use smt_api::ErrorKind;
 use smt_api::methods::GetProof;
 use smt_api::schema::{ByAddress, NodeInfo, Readiness, Stage, WaitFor};
 use smt_consensus::Ledger as _;
-use smt_genesis::KeyFile;
 use smt_genesis::network_of;
 use smt_gossip::{Admission, Bytes, Challenge, PeerAddr, PeerRole, SwarmConfig, SwarmEvent, keypair_from_seed, spawn};
 use smt_ledger::{AccountProof, MAX_ACCOUNT_PROOF_BYTES, ShardLedger};
@@ -19,7 +18,6 @@ use smt_store::disk::Committed;
 use smt_store::{Store, StoreContext};
 use smt_types::message::NodeId;
 use smt_types::{Canonical, ShardAddress, SnapshotHeader};
-use std::collections::BTreeMap;
 use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -95,15 +93,8 @@ fn telling(mut command: Command) -> Command {
 
 /// Waits until a replica says that it will not vote, and why.
 fn wait_silent(endpoint: &Endpoint, words: &str) -> NodeInfo {
-    eventually(&format!("{} does not vote: {words}", endpoint.node), LONG, || match endpoint.info() {
-        Ok(info)
-            if info.readiness == Readiness::Stopped
-                && info.readiness_reasons.iter().any(|reason| reason.contains(words)) =>
-        {
-            Ok(info)
-        }
-        Ok(info) => Err(format!("{:?} {:?}", info.readiness, info.readiness_reasons)),
-        Err(error) => Err(error.to_string()),
+    endpoint.wait_until(&format!("does not vote: {words}"), |info| {
+        info.readiness == Readiness::Stopped && info.readiness_reasons.iter().any(|reason| reason.contains(words))
     })
 }
 
@@ -114,16 +105,8 @@ fn a_new_replica_takes_the_state_of_its_shard_and_votes() {
     let nodes = home.nodes();
     // The last replica of the first shard comes late.
     let (late, first) = (nodes[2], nodes[0]);
-    let start = |node, bootnodes: &[&str]| {
-        let mut command = home.run(node, bootnodes);
-        command.args(["--retain-epochs", RETAINED]);
-        Running::start(command)
-    };
-    let mut network = Network { running: BTreeMap::from([(first, start(first, &[]))]) };
+    let mut network = Network::among(&home, |node| *node != late, retain);
     let bootnode = network.running[&first].peer.clone();
-    for node in nodes.iter().filter(|node| ![first, late].contains(node)) {
-        network.running.insert(*node, start(*node, &[&bootnode]));
-    }
     let net = network.net();
     let shards = net.shards();
     let [alice, bob] = net.pair(shards[0]);
@@ -204,8 +187,7 @@ fn two_live_nodes_with_one_consensus_key_both_stop_voting() {
     wait_silent(&first, "this replica");
     // The others are a quorum, and nobody has signed two things.
     pay(&net, nodes[0], &alice, 1, &bob);
-    let evidence = net.at(nodes[0]).client.call::<smt_api::methods::GetEvidence>(&smt_api::schema::Empty {});
-    assert!(evidence.unwrap().records.is_empty());
+    assert!(net.at(nodes[0]).accused().unwrap().is_empty());
 }
 
 #[test]
@@ -213,9 +195,7 @@ fn a_follower_serves_proofs_and_passes_payments_on() {
     let _turn = turn();
     let home = Home::paced("3", SEED, 150);
     let nodes = home.nodes();
-    let network = Network::start_with(&home, |_, command| {
-        command.args(["--retain-epochs", RETAINED]);
-    });
+    let network = Network::start_with(&home, retain);
     let net = network.net();
     let shards = net.shards();
     let [alice, bob] = net.pair(shards[0]);
@@ -227,20 +207,15 @@ fn a_follower_serves_proofs_and_passes_payments_on() {
     }
     // Through one replica of another shard; no key, no place in any book.
     let follow = |more: &[&str]| {
-        let mut command = smt(&["run", "--rpc", "127.0.0.1:0", "--follow", "0"]);
-        command.arg("--genesis").arg(home.path("net/genesis.bin"));
-        command.arg("--state").arg(home.path("follower")).args(more);
+        let mut command = home.node("follower", "--rpc 127.0.0.1:0 --follow 0");
+        command.args(more);
         command
     };
     let mut follower = Running::start(telling(follow(&["--bootnode", &network.running[&nodes[4]].peer])));
     let place = NodeId::follower(shards[0]);
     let wait_ready = |follower: &Running| {
         let endpoint = Endpoint::new(place, follower.rpc.clone());
-        eventually("the follower is ready", LONG, || match endpoint.info() {
-            Ok(info) if info.readiness == Readiness::Ready && info.epoch.0 >= FAR => Ok(()),
-            Ok(info) => Err(format!("{:?} {:?}", info.readiness, info.readiness_reasons)),
-            Err(error) => Err(error.to_string()),
-        });
+        endpoint.wait_until("is ready", |info| info.readiness == Readiness::Ready && info.epoch.0 >= FAR);
         endpoint
     };
     let endpoint = wait_ready(&follower);
@@ -298,9 +273,7 @@ fn a_follower_serves_proofs_and_passes_payments_on() {
     assert!(!follower.process.errors().contains("fetched state"), "{}", follower.process.errors());
 
     Process::spawn(follow(&["--keys", "some.key"])).refused(&["follow", "keys"]);
-    let mut nowhere = smt(&["run", "--rpc", "127.0.0.1:0", "--follow", "0.1"]);
-    nowhere.arg("--genesis").arg(home.path("net/genesis.bin")).arg("--state").arg(home.path("nowhere"));
-    Process::spawn(nowhere).refused(&["no shard 0.1", "3"]);
+    Process::spawn(home.node("nowhere", "--rpc 127.0.0.1:0 --follow 0.1")).refused(&["no shard 0.1", "3"]);
 }
 
 #[test]
@@ -323,11 +296,7 @@ fn a_snapshot_is_exported_checked_and_started_from() {
         }
         command
     };
-    let done = |mut command: Command| {
-        let output = command.output().unwrap();
-        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-        String::from_utf8(output.stdout).unwrap()
-    };
+    let done = |mut command: Command| smt_harness::output(&mut command).unwrap();
     let file = home.path("of-running");
     let text = file.to_str().unwrap().to_owned();
     let peer = network.running[&nodes[1]].peer.clone();
@@ -335,8 +304,7 @@ fn a_snapshot_is_exported_checked_and_started_from() {
     assert!(said.contains("accounts"), "{said}");
 
     // Of a store that nobody uses; one that is in use is refused.
-    let keys = |node| home.path("net/keys").join(KeyFile::name(node));
-    let own = [("--state", home.state(nodes[2])), ("--keys", keys(nodes[2]))];
+    let own = [("--state", home.state(nodes[2])), ("--keys", home.keys(nodes[2]))];
     let second = home.path("of-store").to_str().unwrap().to_owned();
     Process::spawn(snapshot(&["export", &second], &own)).refused(&["--from"]);
     loop {

@@ -3,7 +3,7 @@
 //! In blocks of `sh`, a line that begins with `$ ` is a command, and those below it are its output, where `…` stands for anything. A block of `rust` or
 //! `ts` whose first line is a comment with a path is written to that file. Blocks below an HTML comment are tested elsewhere.
 
-use crate::support::net::{Local, PROGRAM, turn};
+use crate::support::net::{Local, PROGRAM};
 use smt_genesis::shape::Shape;
 use smt_types::ShardAddress;
 use std::fmt::Write as _;
@@ -74,7 +74,6 @@ pub fn is_as(expected: &str, found: &str) -> bool {
 
 #[test]
 fn everything_printed_in_the_guide_to_objects_works() {
-    let _turn = turn();
     let local = Local::start(1, 3, 500);
     let mut guide = read();
     // This network has other keys than that of `smt-node dev`.

@@ -1,9 +1,9 @@
 //! The operator's tools on a network of processes: `/metrics`, `/readyz` and the commands beside `smt-node run`.
 
 use crate::support::join::{BALANCE, HERE, Home, Network, Running, SEED, meshed, pay};
-use crate::support::net::{LONG, Process, eventually, is_final, smt, turn};
+use crate::support::net::{LONG, Process, eventually, is_final, run, smt, text, turn};
 use crate::support::preload;
-use futures::{SinkExt as _, StreamExt as _};
+use crate::support::socket::Socket;
 use serde_json::{Value, json};
 use smt_api::schema::WaitFor;
 use smt_api::{ClientError, ErrorKind};
@@ -12,8 +12,6 @@ use smt_types::ShardAddress;
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Output;
-use tokio_tungstenite::tungstenite::Message;
 
 /// All values of a scrape, by name with labels.
 fn scrape(rpc: &str) -> BTreeMap<String, f64> {
@@ -26,14 +24,6 @@ fn expect(rpc: &str, name: &str, is_wanted: impl Fn(f64) -> bool) {
         Some(value) if is_wanted(*value) => Ok(()),
         other => Err(format!("{other:?}")),
     });
-}
-
-fn run(arguments: &[&str]) -> Output {
-    smt(arguments).output().unwrap()
-}
-
-fn text(output: &Output) -> String {
-    format!("{}{}", String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr))
 }
 
 #[test]
@@ -121,8 +111,7 @@ fn a_follower_with_a_fast_clock_is_not_behind_for_long() {
     let _turn = turn();
     let home = Home::new("1", SEED);
     let network = Network::start(&home);
-    let mut command = smt(&["run", "--rpc", "127.0.0.1:0", "--follow", "root"]);
-    command.arg("--genesis").arg(home.path("net/genesis.bin")).arg("--state").arg(home.path("follower"));
+    let mut command = home.node("follower", "--rpc 127.0.0.1:0 --follow root");
     command.args(network.running.values().flat_map(|running| ["--bootnode", &running.peer]));
     command.env("LD_PRELOAD", preload::compile("wrongclock")).env("WRONGCLOCK_S", "3600");
     let follower = Running::start(command);
@@ -222,9 +211,10 @@ fn a_store_is_checked_while_no_node_runs_on_it() {
     net.check_same_history(1);
     let state = home.state(nodes[0]);
     let genesis = home.path("net/genesis.bin");
-    let check = |state: &Path| {
+    let check_of = |state: &Path, genesis: &Path| {
         run(&["db", "check", "--state", state.to_str().unwrap(), "--genesis", genesis.to_str().unwrap()])
     };
+    let check = |state: &Path| check_of(state, &genesis);
     let busy = check(&state);
     assert!(!busy.status.success() && text(&busy).contains("in use by process"), "{}", text(&busy));
 
@@ -253,15 +243,7 @@ fn a_store_is_checked_while_no_node_runs_on_it() {
     let name = table.file_name().unwrap().to_str().unwrap();
     assert!(text(&broken).contains("BAD") && text(&broken).contains(name), "{name} is not in {}", text(&broken));
     let other = Home::new("1", SEED + 1);
-    let foreign = other.path("net/genesis.bin");
-    let foreign = run(&[
-        "db",
-        "check",
-        "--state",
-        home.state(nodes[1]).to_str().unwrap(),
-        "--genesis",
-        foreign.to_str().unwrap(),
-    ]);
+    let foreign = check_of(&home.state(nodes[1]), &other.path("net/genesis.bin"));
     assert!(!foreign.status.success() && text(&foreign).contains("BAD  store"), "{}", text(&foreign));
     assert!(text(&check(home.dir.path())).contains("there is no store in"));
 }
@@ -338,19 +320,11 @@ fn a_replica_whose_clock_is_a_day_ahead_pauses_until_that_is_corrected() {
     });
 }
 
-type Socket = tokio_tungstenite::WebSocketStream<tokio_tungstenite::MaybeTlsStream<tokio::net::TcpStream>>;
-
 /// The next events of topic `epochs` as (first, last) epoch, both the same but for a gap.
-async fn epochs(rpc: &str, params: Value, count: usize) -> Vec<(u64, u64)> {
-    let url = rpc.replace("http://", "ws://");
-    let mut socket: Socket = tokio_tungstenite::connect_async(url).await.unwrap().0;
-    let call = json!({ "jsonrpc": "2.0", "id": 1, "method": "smt_subscribe", "params": params });
-    socket.send(Message::text(call.to_string())).await.unwrap();
-    let mut told = Vec::new();
+fn epochs(rpc: &str, params: Value, count: usize) -> Vec<(u64, u64)> {
+    let (mut socket, mut told) = (Socket::subscribe(rpc, params), Vec::new());
     while told.len() < count {
-        let message = tokio::time::timeout(LONG, socket.next()).await.unwrap().unwrap().unwrap();
-        let Message::Text(text) = message else { continue };
-        let event = serde_json::from_str::<Value>(&text).unwrap()["params"]["event"].take();
+        let event = socket.next()["params"]["event"].take();
         let number = |name: &str| event[name].as_str().and_then(|text| text.parse::<u64>().ok());
         told.extend(number("epoch").map(|epoch| (epoch, epoch)).or_else(|| Some((number("first")?, number("last")?))));
     }
@@ -364,14 +338,13 @@ fn a_subscriber_goes_on_after_the_last_epoch_it_has() {
     let network = Network::start(&home);
     let net = network.net();
     let Running { rpc, .. } = &network.running[&home.nodes()[1]];
-    let runtime = tokio::runtime::Runtime::new().unwrap();
-    let first = runtime.block_on(epochs(rpc, json!({ "topic": "epochs", "from": "1" }), 5));
+    let first = epochs(rpc, json!({ "topic": "epochs", "from": "1" }), 5);
     assert_eq!(first, [1, 2, 3, 4, 5].map(|epoch| (epoch, epoch)));
     // The connection is gone, and epochs pass.
     net.endpoints[1].wait_epoch(10);
-    let more = runtime.block_on(epochs(rpc, json!({ "topic": "epochs", "from": "6" }), 8));
+    let more = epochs(rpc, json!({ "topic": "epochs", "from": "6" }), 8);
     assert_eq!(more, [6, 7, 8, 9, 10, 11, 12, 13].map(|epoch| (epoch, epoch)));
     // Without a number it begins with what happens next.
-    let now = runtime.block_on(epochs(rpc, json!({ "topic": "epochs" }), 2));
+    let now = epochs(rpc, json!({ "topic": "epochs" }), 2);
     assert!(now[0].0 >= 13 && now[1].0 == now[0].0 + 1, "{now:?}");
 }

@@ -2,25 +2,22 @@
 //! at any moment leaves a valid store.
 
 use crate::support::join::{BALANCE, Home, Network, Running, SEED, pay};
-use crate::support::net::{Endpoint, LONG, Rng, eventually, seed, smt, turn};
+use crate::support::net::{Endpoint, LONG, Rng, eventually, seed, smt, text, turn};
 use smt_api::client::ClientError;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::methods::{GetAccountHistory, GetProof};
 use smt_api::schema::{AccountHistory, ByAddress, WaitFor};
 use smt_types::message::NodeId;
 use smt_types::{Digest, PaymentId, ShardAddress};
-use std::collections::BTreeMap;
-use std::process::Output;
+use std::process::{Command, Output};
 use std::time::Duration;
 
 /// The fewest that can be kept: some seconds here.
-pub(crate) const RETAINED: &str = "64";
+const RETAINED: &str = "64";
 
-/// Starts a replica that keeps so many epochs.
-fn start(home: &Home, node: NodeId, bootnodes: &[&str]) -> Running {
-    let mut command = home.run(node, bootnodes);
+/// Makes a replica keep so many epochs.
+pub(crate) fn retain(_: NodeId, command: &mut Command) {
     command.args(["--retain-epochs", RETAINED]);
-    Running::start(command)
 }
 
 fn db(home: &Home, node: NodeId, what: &str, more: &[&str]) -> Output {
@@ -29,17 +26,9 @@ fn db(home: &Home, node: NodeId, what: &str, more: &[&str]) -> Output {
     command.output().unwrap()
 }
 
-fn text(output: &Output) -> String {
-    format!("{}{}", String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr))
-}
-
 /// Waits until nothing before `epoch` is kept.
 pub(crate) fn wait_pruned(endpoint: &Endpoint, epoch: u64) -> u64 {
-    eventually(&format!("{} keeps nothing before epoch {epoch}", endpoint.node), LONG, || match endpoint.info() {
-        Ok(info) if info.first_epoch.0 > epoch => Ok(info.first_epoch.0),
-        Ok(info) => Err(format!("epoch {}, kept from {} on", info.epoch, info.first_epoch)),
-        Err(error) => Err(error.to_string()),
-    })
+    endpoint.wait_until(&format!("keeps nothing before epoch {epoch}"), |info| info.first_epoch.0 > epoch).first_epoch.0
 }
 
 /// What a node says of something that it does not keep any more.
@@ -57,9 +46,7 @@ fn what_is_gone_is_said_to_be_and_the_rest_answers_as_before() {
     let _turn = turn();
     let home = Home::paced("1", SEED, 100);
     let nodes = home.nodes();
-    let first = start(&home, nodes[0], &[]);
-    let others: Vec<_> = nodes[1..].iter().map(|node| (*node, start(&home, *node, &[&first.peer]))).collect();
-    let network = Network { running: BTreeMap::from_iter(others.into_iter().chain([(nodes[0], first)])) };
+    let network = Network::start_with(&home, retain);
     let net = network.net();
     let [alice, bob] = net.pair(ShardAddress::ROOT);
     let old: Vec<_> = (0..4).map(|seq| net.sign(&alice, seq, &bob, 5)).collect();
@@ -118,12 +105,12 @@ fn kills_while_epochs_are_deleted_leave_a_whole_store() {
     let home = Home::paced("1", SEED, 100);
     let nodes = home.nodes();
     // The last one keeps everything, for now.
-    let first = start(&home, nodes[0], &[]);
-    let second = start(&home, nodes[1], &[&first.peer]);
-    let third = Running::start(home.run(nodes[2], &[&first.peer]));
-    let bootnode = second.peer.clone();
-    let running = [(nodes[0], first), (nodes[1], second), (nodes[2], third)];
-    let mut network = Network { running: BTreeMap::from(running) };
+    let mut network = Network::start_with(&home, |node, command| {
+        if node != nodes[2] {
+            retain(node, command);
+        }
+    });
+    let bootnode = network.running[&nodes[1]].peer.clone();
     let net = network.net();
     let [alice, bob] = net.pair(ShardAddress::ROOT);
     let (mut seq, mut kept) = (0, 0);
@@ -139,7 +126,9 @@ fn kills_while_epochs_are_deleted_leave_a_whole_store() {
         let sound = db(&home, nodes[0], "check", &[]);
         assert!(sound.status.success(), "round {round}: {}", text(&sound));
         assert!(text(&sound).contains("all kept from epoch "), "{}", text(&sound));
-        network.running.insert(nodes[0], start(&home, nodes[0], &[&bootnode]));
+        let mut again = home.run(nodes[0], &[&bootnode]);
+        retain(nodes[0], &mut again);
+        network.running.insert(nodes[0], Running::start(again));
     }
     // The third replica must know the first one's new address before the second goes.
     network.wait_meshed();

@@ -1,4 +1,5 @@
 //! The JSON-RPC endpoint from outside: its own errors, WebSocket subscriptions, limits, shutdown.
+use crate::support::net::eventually;
 use futures::{SinkExt, StreamExt};
 use proptest::prelude::*;
 use proptest::test_runner::{RngAlgorithm, TestRng, TestRunner};
@@ -37,7 +38,46 @@ fn example<T: Describe + serde::de::DeserializeOwned>() -> Result<T, RpcError> {
     Ok(serde_json::from_value(T::example()).unwrap())
 }
 
+/// Methods that answer any request with the example of their reply.
+macro_rules! examples {
+    ($($method:ident: $params:ident => $reply:ident,)*) => {
+        $(async fn $method(&self, _: schema::$params) -> Result<schema::$reply, RpcError> {
+            example()
+        })*
+    };
+}
+
 impl Backend for Examples {
+    examples! {
+        get_transaction: ById => Transaction,
+        get_counters: Empty => Counters,
+        get_receipt: ById => ReceiptReply,
+        get_proof: ByAddress => Proof,
+        submit_operation: SubmitOperation => OperationResult,
+        get_operation: OperationQuery => OperationRecord,
+        get_operations: OperationsQuery => Operations,
+        read_object: ReadObject => ObjectAnswer,
+        get_object: ObjectQuery => ObjectInfo,
+        get_program: ProgramQuery => ProgramReply,
+        get_object_state: ObjectStateQuery => ObjectState,
+        replay_operation: ReplayQuery => Replayed,
+        get_caller: CallerQuery => CallerReply,
+        get_object_proof: ObjectProofQuery => Proof,
+        get_payment_proof: ById => PaymentProof,
+        get_seq_proof: ById => SeqProof,
+        get_link: LinkQuery => Link,
+        get_snapshot: SnapshotQuery => Snapshot,
+        get_replica: ReplicaQuery => NodeInfo,
+        get_global_cut: GlobalCutQuery => GlobalCut,
+        get_hand_overs: HandOversQuery => HandOvers,
+        get_global_proof: GlobalProofQuery => GlobalProof,
+        submit_global_proof: SubmitGlobalProof => TakenGlobalProof,
+        get_evidence: Empty => Evidence,
+        get_seats: Empty => Seats,
+        get_peers: Empty => Peers,
+        node_info: Empty => NodeInfo,
+        get_genesis: Empty => GenesisReply,
+    }
     async fn submit_transaction(&self, params: schema::SubmitTransaction) -> Result<schema::Submitted, RpcError> {
         match params.wait_for() {
             // Stands for a payment that takes long: tests decide when it is done.
@@ -75,96 +115,12 @@ impl Backend for Examples {
         let entry: schema::HistoryEntry = example()?;
         Ok(schema::History { entries: vec![entry; 4_000], next: None, first_epoch: None })
     }
-    async fn get_transaction(&self, _: schema::ById) -> Result<schema::Transaction, RpcError> {
-        example()
-    }
     async fn get_transactions(&self, params: schema::ByIds) -> Result<schema::Transactions, RpcError> {
         let record = example::<schema::Transaction>()?;
         Ok(schema::Transactions { transactions: params.ids.iter().map(|_| Some(record.clone())).collect() })
     }
-    async fn get_counters(&self, _: schema::Empty) -> Result<schema::Counters, RpcError> {
-        example()
-    }
-    async fn get_receipt(&self, _: schema::ById) -> Result<schema::ReceiptReply, RpcError> {
-        example()
-    }
-    async fn get_proof(&self, _: schema::ByAddress) -> Result<schema::Proof, RpcError> {
-        example()
-    }
-    async fn submit_operation(&self, _: schema::SubmitOperation) -> Result<schema::OperationResult, RpcError> {
-        example()
-    }
-    async fn get_operation(&self, _: schema::OperationQuery) -> Result<schema::OperationRecord, RpcError> {
-        example()
-    }
-    async fn get_operations(&self, _: schema::OperationsQuery) -> Result<schema::Operations, RpcError> {
-        example()
-    }
-    async fn read_object(&self, _: schema::ReadObject) -> Result<schema::ObjectAnswer, RpcError> {
-        example()
-    }
-    async fn get_object(&self, _: schema::ObjectQuery) -> Result<schema::ObjectInfo, RpcError> {
-        example()
-    }
-    async fn get_program(&self, _: schema::ProgramQuery) -> Result<schema::ProgramReply, RpcError> {
-        example()
-    }
-    async fn get_object_state(&self, _: schema::ObjectStateQuery) -> Result<schema::ObjectState, RpcError> {
-        example()
-    }
-    async fn replay_operation(&self, _: schema::ReplayQuery) -> Result<schema::Replayed, RpcError> {
-        example()
-    }
-    async fn get_caller(&self, _: schema::CallerQuery) -> Result<schema::CallerReply, RpcError> {
-        example()
-    }
-    async fn get_object_proof(&self, _: schema::ObjectProofQuery) -> Result<schema::Proof, RpcError> {
-        example()
-    }
-    async fn get_payment_proof(&self, _: schema::ById) -> Result<schema::PaymentProof, RpcError> {
-        example()
-    }
-    async fn get_seq_proof(&self, _: schema::ById) -> Result<schema::SeqProof, RpcError> {
-        example()
-    }
-    async fn get_link(&self, _: schema::LinkQuery) -> Result<schema::Link, RpcError> {
-        example()
-    }
-    async fn get_snapshot(&self, _: schema::SnapshotQuery) -> Result<schema::Snapshot, RpcError> {
-        example()
-    }
-    async fn get_replica(&self, _: schema::ReplicaQuery) -> Result<schema::NodeInfo, RpcError> {
-        example()
-    }
-    async fn get_global_cut(&self, _: schema::GlobalCutQuery) -> Result<schema::GlobalCut, RpcError> {
-        example()
-    }
-    async fn get_hand_overs(&self, _: schema::HandOversQuery) -> Result<schema::HandOvers, RpcError> {
-        example()
-    }
-    async fn get_global_proof(&self, _: schema::GlobalProofQuery) -> Result<schema::GlobalProof, RpcError> {
-        example()
-    }
-    async fn submit_global_proof(&self, _: schema::SubmitGlobalProof) -> Result<schema::TakenGlobalProof, RpcError> {
-        example()
-    }
-    async fn get_evidence(&self, _: schema::Empty) -> Result<schema::Evidence, RpcError> {
-        example()
-    }
-    async fn get_seats(&self, _: schema::Empty) -> Result<schema::Seats, RpcError> {
-        example()
-    }
-    async fn get_peers(&self, _: schema::Empty) -> Result<schema::Peers, RpcError> {
-        example()
-    }
     async fn faucet(&self, _: schema::Faucet) -> Result<schema::Submitted, RpcError> {
         Err(RpcError::new(ErrorKind::NotAvailable, "this network has no faucet"))
-    }
-    async fn node_info(&self, _: schema::Empty) -> Result<schema::NodeInfo, RpcError> {
-        example()
-    }
-    async fn get_genesis(&self, _: schema::Empty) -> Result<schema::GenesisReply, RpcError> {
-        example()
     }
     async fn subscribe(&self, request: schema::Subscribe, sink: EventSink) -> Result<(), RpcError> {
         if request.topic == Topic::Account {
@@ -274,6 +230,15 @@ async fn ask(socket: &mut Socket, method: &str, params: Value) -> Value {
     let body = json!({ "jsonrpc": "2.0", "id": "q", "method": method, "params": params }).to_string();
     socket.send(Message::text(body)).await.unwrap();
     next(socket).await
+}
+
+#[track_caller]
+fn until(what: &str, is_so: impl Fn() -> bool) {
+    eventually(what, PATIENCE, || is_so().then_some(()).ok_or("not yet"));
+}
+
+fn wait_for_a_place(addr: SocketAddr) {
+    until("a free place", || post(addr, br#"{"jsonrpc":"2.0","id":1,"method":"smt_nodeInfo"}"#).0 == 200);
 }
 
 fn epoch_event() -> Event {
@@ -560,11 +525,7 @@ async fn connections_are_limited_and_places_are_given_back() {
     let body = br#"{"jsonrpc":"2.0","id":1,"method":"smt_nodeInfo"}"#;
     assert_eq!(post_kind(addr, body), (503, ErrorKind::TooManyConnections));
     drop(socket);
-    let start = Instant::now();
-    while post(addr, body).0 != 200 {
-        assert!(start.elapsed() < PATIENCE);
-        tokio::time::sleep(Duration::from_millis(5)).await;
-    }
+    wait_for_a_place(addr);
 }
 
 /// A connection from another address of loopback.
@@ -656,10 +617,7 @@ async fn a_client_that_reads_nothing_holds_its_share_and_no_more() {
     for _ in 0..100 {
         socket.send(Message::text(body)).await.unwrap();
     }
-    let start = Instant::now();
-    while held(addr) < MEMORY / 16 {
-        assert!(start.elapsed() < PATIENCE, "replies wait for their reader");
-    }
+    until("replies wait for their reader", || held(addr) >= MEMORY / 16);
     assert!(held(addr) <= MEMORY / 8 + MEMORY / 256);
     assert_eq!(post(addr, body.as_bytes()).0, 200, "others are served");
     // Every call has one answer: its result, or that there was no room for it.
@@ -673,10 +631,7 @@ async fn a_client_that_reads_nothing_holds_its_share_and_no_more() {
     }
     assert!((1..100).contains(&results), "{results}");
     drop(socket);
-    let start = Instant::now();
-    while held(addr) > 0 {
-        assert!(start.elapsed() < PATIENCE, "nothing is held for who has gone");
-    }
+    until("nothing is held for who has gone", || held(addr) == 0);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -726,11 +681,7 @@ async fn http_client_that_never_reads_does_not_hold_a_place() {
             break;
         }
     }
-    let start = Instant::now();
-    while post(server.local_addr(), br#"{"jsonrpc":"2.0","id":1,"method":"smt_nodeInfo"}"#).0 != 200 {
-        assert!(start.elapsed() < PATIENCE);
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
+    wait_for_a_place(server.local_addr());
     drop(stream);
 }
 
@@ -777,11 +728,7 @@ async fn subscriptions_start_deliver_and_end() {
     assert_eq!(ended["result"]["removed"], true);
     let again = ask(&mut socket, "smt_unsubscribe", json!({"subscription": first})).await;
     assert_eq!(again["result"]["removed"], false);
-    let start = Instant::now();
-    while !sinks[0].is_closed() {
-        assert!(start.elapsed() < PATIENCE);
-        tokio::task::yield_now().await;
-    }
+    until("the subscription ends", || sinks[0].is_closed());
     assert!(!sinks[0].send(epoch_event()));
 
     // A place is free again, and a refused subscription does not keep one.
@@ -865,11 +812,7 @@ async fn reader_that_takes_no_bytes_loses_the_connection() {
             break;
         }
     }
-    let start = Instant::now();
-    while post(server.local_addr(), br#"{"jsonrpc":"2.0","id":1,"method":"smt_nodeInfo"}"#).0 != 200 {
-        assert!(start.elapsed() < PATIENCE);
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
+    wait_for_a_place(server.local_addr());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -1,4 +1,5 @@
 //! Each error of a store. Damage is always reported, and never repaired by dropping data.
+use crate::support::net::copy;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -182,19 +183,6 @@ fn filled(dir: &Path) -> usize {
         }
     }
     400
-}
-
-fn copy(from: &Path, to: &Path) {
-    fs::create_dir_all(to).unwrap();
-    for entry in fs::read_dir(from).unwrap() {
-        let entry = entry.unwrap();
-        let (path, to) = (entry.path(), to.join(entry.file_name()));
-        if path.is_dir() {
-            copy(&path, &to);
-        } else {
-            fs::copy(&path, &to).unwrap();
-        }
-    }
 }
 
 fn files(dir: &Path, holds: &str) -> Vec<PathBuf> {

@@ -7,3 +7,4 @@ pub mod net;
 pub mod paynode;
 pub mod preload;
 pub mod prover;
+pub mod socket;

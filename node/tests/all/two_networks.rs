@@ -23,8 +23,7 @@ fn takes_a_payment(line: &serde_json::Value, seq: u64) -> Duration {
     let signed = net.sign(payer, seq, payee, 5);
     let begin = Instant::now();
     let last = net.endpoints.last().unwrap();
-    let submitted = last.pay(&signed, WaitFor::Final);
-    net.check_final(&signed, &submitted);
+    net.check_final(&signed, &last.pay(&signed, WaitFor::Final));
     let took = begin.elapsed();
     last.pay(&signed, WaitFor::Credited);
     took
@@ -63,9 +62,7 @@ fn two_networks_run_side_by_side() {
     let mut third = Process::start(&["--rpc-port", &busy, "--exact-ports"], |_| {});
     third.refused(&[&busy]);
     for process in [&mut first, &mut second] {
-        process.signal(Signal::INT);
-        let (status, took) = process.ended(STOP * 3);
-        assert!(status.success(), "{status}: {}", process.errors());
+        let took = process.stop(Signal::INT, STOP * 3);
         println!("stopped in {} ms", took.as_millis());
         assert!(took <= STOP, "a graceful stop took {took:?}");
     }
@@ -85,8 +82,7 @@ fn a_state_directory_belongs_to_one_process_and_one_shape() {
     // Neither may a second process throw away what the first one uses.
     Process::on(&state, &["--fresh"], |_| {}).refused(&[shown, &pid]);
     takes_a_payment(&line, 1);
-    first.signal(Signal::INT);
-    assert!(first.ended(STOP * 3).0.success(), "{}", first.errors());
+    first.stop(Signal::INT, STOP * 3);
     // Another shape: both are named.
     let mut other = Process::on(&state, &["--shards", "1"], |_| {});
     other.refused(&[shown, "3 shards", "1 shard ×", "--fresh"]);
@@ -97,16 +93,14 @@ fn a_state_directory_belongs_to_one_process_and_one_shape() {
     let line = again.ready();
     assert_eq!(line["resumed"], true);
     takes_a_payment(&line, 2);
-    again.signal(Signal::INT);
-    assert!(again.ended(STOP * 3).0.success(), "{}", again.errors());
+    again.stop(Signal::INT, STOP * 3);
     // --fresh begins anew, also in another shape.
     let mut fresh = Process::on(&state, &["--fresh", "--shards", "1"], |_| {});
     let line = fresh.ready();
     assert_eq!(line["resumed"], false);
     assert_eq!(line["rpc"].as_array().unwrap().len(), 3);
     takes_a_payment(&line, 0);
-    fresh.signal(Signal::INT);
-    assert!(fresh.ended(STOP * 3).0.success(), "{}", fresh.errors());
+    fresh.stop(Signal::INT, STOP * 3);
     // A directory with something else in it is left alone.
     let foreign = home.path().join("foreign");
     std::fs::create_dir(&foreign).unwrap();
@@ -128,9 +122,7 @@ fn larger_shapes_take_payments_and_fold_one_cut() {
         let up = process.started.elapsed();
         let took = takes_a_payment(&line, 0);
         Process::net(&line).check_hierarchy();
-        process.signal(Signal::INT);
-        let (status, stopped) = process.ended(STOP * 3);
-        assert!(status.success(), "{status}: {}", process.errors());
+        let stopped = process.stop(Signal::INT, STOP * 3);
         println!(
             "{shards} shards × {replicas} replicas: ready after {} ms, a payment across them final in {} ms, stopped in {} ms",
             up.as_millis(),

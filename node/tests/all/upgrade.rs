@@ -14,10 +14,8 @@ use smt_types::ShardAddress;
 use smt_types::message::NodeId;
 use std::fs;
 use std::io::{BufRead as _, BufReader, Write as _};
-use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::path::Path;
 use std::process::{Command, Stdio};
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 const GUIDE: &str = include_str!("../../../docs/operate/upgrades.md");
@@ -90,8 +88,7 @@ fn upgrade(root: &Path, network: &mut Network) -> Vec<Duration> {
         let running = network.running.get_mut(&nodes[index]).unwrap();
         probe::check_blames_nobody(&running.rpc).unwrap();
         last = Some((index, Instant::now()));
-        running.process.signal(Signal::TERM);
-        assert!(running.process.ended(LONG).0.success());
+        running.process.stop(Signal::TERM, LONG);
         *running = Running::start(unit(root, nodes[index]));
         writeln!(done).unwrap();
     }
@@ -119,18 +116,12 @@ fn the_guide_upgrades_replicas_one_after_another_while_payments_go_on() {
     net.wait_ready();
     wait_all_speak(&network, PROTOCOL_VERSION_MIN);
 
-    let (mut load, stop) = (Load::new(&net, Rng(seed("upgrade", 28))), AtomicBool::new(false));
-    let (begin, mut outcome) = (Instant::now(), None);
-    load.run(&net, 6, &stop, || {
-        // The clients must stop after a failure too.
-        outcome = Some(catch_unwind(AssertUnwindSafe(|| {
-            let restarts = upgrade(root, &mut network);
-            wait_all_speak(&network, PROTOCOL_VERSION);
-            (restarts, Instant::now())
-        })));
-        stop.store(true, Ordering::Release);
+    let (mut load, begin) = (Load::new(&net, Rng(seed("upgrade", 28))), Instant::now());
+    let (restarts, end) = load.run(&net, 6, || {
+        let restarts = upgrade(root, &mut network);
+        wait_all_speak(&network, PROTOCOL_VERSION);
+        (restarts, Instant::now())
     });
-    let (restarts, end) = outcome.unwrap().unwrap_or_else(|panic| resume_unwind(panic));
     assert_eq!(restarts.len(), 2 * network.running.len());
 
     let finals = load.payers.iter().flat_map(|payer| &payer.sent).filter_map(|sent| sent.final_at);

@@ -1,7 +1,7 @@
 //! Networks of value with a key for proofs: it is in their genesis, clients can get it, and keys that permit forgery
 //! are refused. The tests make proofs with the key's secrets, which no real ceremony reveals.
 
-use crate::support::net::PROGRAM;
+use crate::support::net::run;
 use crate::trapdoor::Trapdoor;
 use ark_serialize::CanonicalSerialize as _;
 use smt_genesis::{NetworkKey, NetworkKeyError};
@@ -14,7 +14,6 @@ use smt_wallet::network::genesis_hash;
 use smt_zk::{Origin, Proven, Statement};
 use std::fs;
 use std::path::Path;
-use std::process::{Command, Output};
 
 /// The built-in key, as in the folder of such keys: with its hash behind it.
 const DEVELOPMENT: &[u8] = include_bytes!("../../../zk/verify/keys/recursive-1-3-2.vk");
@@ -71,7 +70,7 @@ fn a_light_client_takes_the_key_that_the_genesis_hash_names() {
     let [bundle, forged] = [file("bundle", &bundle), file("forged", &forged)];
     let [key, forged_key] = [file("light.key", key.bytes.as_slice()), file("forged.key", forged_key.bytes.as_slice())];
     let hash = hash.to_hex();
-    let verify = |file: &str, more: &[&str]| smt(&[&["light", "verify", file, "--genesis", &hash], more].concat());
+    let verify = |file: &str, more: &[&str]| run(&[&["light", "verify", file, "--genesis", &hash], more].concat());
     assert!(verify(&bundle, &["--key", &key]).status.success());
     for (file, more, why) in [
         (&bundle, ["--development", "--json"], "another verifying key"),
@@ -90,7 +89,7 @@ fn a_light_client_takes_the_key_that_the_genesis_hash_names() {
 fn built_in_keys_are_taken_by_the_users_word_alone_and_said_to_be_worth_nothing() {
     let file = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/vectors/genesis.bundle");
     let genesis = hex::encode(&fs::read(file).unwrap()[41..73]);
-    let verify = |more: &[&str]| smt(&[&["light", "verify", file, "--genesis", &genesis], more].concat());
+    let verify = |more: &[&str]| run(&[&["light", "verify", file, "--genesis", &genesis], more].concat());
     assert_eq!(verify(&[]).status.code(), Some(2));
     let taken = verify(&["--development"]);
     let text = String::from_utf8_lossy(&taken.stdout).into_owned();
@@ -114,10 +113,6 @@ fn a_network_of_value_refuses_keys_that_everybody_can_forge_under() {
     assert_eq!(NetworkKey::of(&without), Ok(None));
 }
 
-fn smt(arguments: &[&str]) -> Output {
-    Command::new(PROGRAM).args(arguments).output().unwrap()
-}
-
 #[test]
 fn a_network_is_made_for_a_key() {
     let folder = tempfile::tempdir().unwrap();
@@ -129,7 +124,7 @@ fn a_network_is_made_for_a_key() {
     let address = smt_genesis::load_account(77, smt_types::ShardAddress::ROOT, 0).public().address();
     let account = format!("{}=1000", address.to_bech32(smt_types::address::Hrp::Main));
     let make =
-        |key: &str| smt(&["genesis", "--out", &path("net"), "--account", &account, "--verifying-key", &path(key)]);
+        |key: &str| run(&["genesis", "--out", &path("net"), "--account", &account, "--verifying-key", &path(key)]);
     for (file, word) in [("development", "anybody can forge"), ("long", "longer than 296"), ("missing", "missing")] {
         let refused = make(file);
         let text = String::from_utf8_lossy(&refused.stderr).into_owned();

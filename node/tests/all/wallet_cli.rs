@@ -11,7 +11,7 @@ use smt_node::wallet::commands;
 use smt_types::Address;
 use smt_types::address::Hrp;
 use std::fs;
-use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -42,9 +42,7 @@ impl Home {
     }
 
     fn secret(&self, name: &str, text: &str) {
-        let mut options = fs::OpenOptions::new();
-        let file = options.write(true).create(true).truncate(true).mode(0o600).open(self.path(name)).unwrap();
-        std::io::Write::write_all(&mut &file, text.as_bytes()).unwrap();
+        smt_base::durable::create(&self.path(name), text.as_bytes()).unwrap();
     }
 
     /// Runs a command line; `@name` is a file in the home.

@@ -4,7 +4,6 @@ use crate::support::net::{PROGRAM, Process, turn};
 use serde_json::Value;
 use std::fs;
 use std::io::Write as _;
-use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
@@ -16,10 +15,7 @@ struct Home {
 
 impl Home {
     fn secret(&self, name: &str, text: &str) {
-        let mut options = fs::OpenOptions::new();
-        let mut file =
-            options.write(true).create(true).truncate(true).mode(0o600).open(self.dir.path().join(name)).unwrap();
-        file.write_all(text.as_bytes()).unwrap();
+        smt_base::durable::create(&self.dir.path().join(name), text.as_bytes()).unwrap();
     }
 
     /// Runs `smt-node` in the home with `input`: exit code and its line of JSON.
@@ -149,30 +145,16 @@ fn from_key_to_receipt() {
 
     // Refusals, each with its word.
     home.refused(&format!("{send} --network-id 17"), 1, "wrong_network");
-    home.refused(
-        &format!("wallet --json send --from alice --to {here} --amount 5 --passphrase-file wrong"),
-        1,
-        "wrong_passphrase",
-    );
-    home.refused(
-        &format!("wallet --json send --from carol --to {here} --amount 5 --passphrase-file pass"),
-        1,
-        "unknown_key",
-    );
-    home.refused(
-        &format!("wallet --json send --from alice --to {here}q --amount 5 --passphrase-file pass"),
-        1,
-        "bad_address",
-    );
-    home.refused(
-        &format!("wallet --json send --from alice --to {here} --amount 0 --passphrase-file pass"),
-        1,
-        "amount_zero",
-    );
-    home.refused(
-        &format!("wallet --json send --from bob --to {here} --amount 11 --passphrase-file pass"),
-        1,
-        "insufficient_funds",
-    );
+    for (from, to, amount, passphrase, kind) in [
+        ("alice", &here, 5, "wrong", "wrong_passphrase"),
+        ("carol", &here, 5, "pass", "unknown_key"),
+        ("alice", &format!("{here}q"), 5, "pass", "bad_address"),
+        ("alice", &here, 0, "pass", "amount_zero"),
+        ("bob", &here, 11, "pass", "insufficient_funds"),
+    ] {
+        let send =
+            format!("wallet --json send --from {from} --to {to} --amount {amount} --passphrase-file {passphrase}");
+        home.refused(&send, 1, kind);
+    }
     home.done(&format!("wallet --json send --from bob --to {here} --amount 10 --passphrase-file pass"));
 }

@@ -36,7 +36,6 @@ impl Wallet {
 /// A key that is used in two wallets signs two payments at one seq. Whatever becomes of them, each wallet is shown it by the committee.
 #[test]
 fn committee_shows_what_took_a_seq() {
-    let _turn = turn();
     let mut local = Local::start(1, 3, 300);
     let net = local.net.clone();
     let [alice, bob] = net.pair(ShardAddress::ROOT);

@@ -22,14 +22,15 @@ fn request(amount: u64) -> Request {
     Request { payee: Address([9; 32]), amount: Amount(amount), memo: b"hi".to_vec(), again: false, seq: None }
 }
 
-fn journal(dir: &Path, network: &Network) -> Journal {
+fn journal(dir: &Path, node: &PayNode) -> Journal {
+    let network = Network::contact(dir, node, None).unwrap();
     Journal::open(network.dir(), network.id(), payer().public().address()).unwrap_or_else(|e| panic!("{dir:?}: {e}"))
 }
 
-fn run(dir: &Path, node: &PayNode, request: &Request, wait: WaitFor, time: Duration) -> Result<Sent, SendError> {
+pub fn run(dir: &Path, node: &PayNode, request: &Request, wait: WaitFor, time: Duration) -> Result<Sent, SendError> {
     let network = Network::contact(dir, node, None).unwrap();
     let on_resend = |_: Seq, _: PaymentId| {};
-    let sender = Sender { endpoint: node, network: &network, journal: journal(dir, &network), on_resend: &on_resend };
+    let sender = Sender { endpoint: node, network: &network, journal: journal(dir, node), on_resend: &on_resend };
     let outcome = sender.send(&payer(), request, Patience::new(wait, time));
     if let Ok(sent) = &outcome {
         // What the command does once it has printed.
@@ -49,7 +50,7 @@ fn payment_is_paid_with_a_receipt_that_verifies_and_is_kept() {
         let sent = pay(dir.path(), &node, amount).unwrap();
         assert_eq!((sent.stage, sent.epoch, sent.resumed), (Stage::Final, Some(4), false));
         let network = Network::contact(dir.path(), &node, None).unwrap();
-        let kept = journal(dir.path(), &network).receipt(sent.payment.payment.seq).unwrap();
+        let kept = journal(dir.path(), &node).receipt(sent.payment.payment.seq).unwrap();
         assert_eq!(kept, sent.receipt);
         assert!(network.verify(&kept.unwrap()).is_ok());
     }
@@ -102,8 +103,7 @@ fn nothing_new_is_signed_while_an_earlier_payment_is_not_certified() {
     for _ in 0..2 {
         assert!(matches!(pay(dir.path(), &node, 6), Err(SendError::InTheWay { seq: Seq(0), .. })));
     }
-    let network = Network::contact(dir.path(), &node, None).unwrap();
-    assert_eq!(journal(dir.path(), &network).notes().unwrap().len(), 1);
+    assert_eq!(journal(dir.path(), &node).notes().unwrap().len(), 1);
     let sent = pay(dir.path(), &node, 6).unwrap();
     assert_eq!((sent.payment.payment.seq, sent.resent.len()), (Seq(1), 1));
     node.assert_one_payment_per_seq();
@@ -114,8 +114,7 @@ fn receipt_that_proves_nothing_is_not_a_payment() {
     let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
     node.fault([Fault::BadReceipt]);
     assert!(matches!(pay(dir.path(), &node, 5), Err(SendError::Unproven { .. })));
-    let network = Network::contact(dir.path(), &node, None).unwrap();
-    assert_eq!(journal(dir.path(), &network).receipt(Seq(0)).unwrap(), None);
+    assert_eq!(journal(dir.path(), &node).receipt(Seq(0)).unwrap(), None);
     assert!(pay(dir.path(), &node, 5).unwrap().resumed);
     node.fault([Fault::OtherReceipt]);
     assert!(matches!(pay(dir.path(), &node, 6), Err(SendError::Confused { .. })));
@@ -141,8 +140,7 @@ fn final_payment_is_paid_even_if_more_was_waited_for() {
     node.fault([Fault::Only(Stage::Final)]);
     let outcome = run(dir.path(), &node, &request(5), WaitFor::Credited, ONCE);
     assert!(matches!(outcome, Err(SendError::Unfinished { stage: Some(Stage::Final), .. })), "{outcome:?}");
-    let network = Network::contact(dir.path(), &node, None).unwrap();
-    assert!(journal(dir.path(), &network).receipt(Seq(0)).unwrap().is_some());
+    assert!(journal(dir.path(), &node).receipt(Seq(0)).unwrap().is_some());
 }
 
 #[test]
@@ -151,8 +149,7 @@ fn certified_is_not_paid() {
     node.fault([Fault::Only(Stage::Certified)]);
     let outcome = pay(dir.path(), &node, 5);
     assert!(matches!(outcome, Err(SendError::Unfinished { stage: Some(Stage::Certified), .. })));
-    let network = Network::contact(dir.path(), &node, None).unwrap();
-    assert_eq!(journal(dir.path(), &network).note(Seq(0)).unwrap().progress, Progress::Certified);
+    assert_eq!(journal(dir.path(), &node).note(Seq(0)).unwrap().progress, Progress::Certified);
 }
 
 #[test]
@@ -164,8 +161,7 @@ fn seq_taken_by_another_payment_is_told_once_and_then_passed() {
     pay(dir.path(), &node, 5).unwrap_err();
     pay(elsewhere.path(), &node, 6).unwrap();
     assert!(matches!(pay(dir.path(), &node, 5), Err(SendError::Dead { seq: Seq(0), .. })));
-    let network = Network::contact(dir.path(), &node, None).unwrap();
-    journal(dir.path(), &network).reported(Seq(0)).unwrap();
+    journal(dir.path(), &node).reported(Seq(0)).unwrap();
     let sent = pay(dir.path(), &node, 5).unwrap();
     assert_eq!((sent.payment.payment.seq, sent.resumed), (Seq(1), false));
 }
@@ -189,12 +185,11 @@ fn void_ends_a_payment_and_expired_does_not() {
     let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
     node.fault([Fault::LoseRequest]);
     pay(dir.path(), &node, 5).unwrap_err();
-    let network = Network::contact(dir.path(), &node, None).unwrap();
-    node.void_next(&journal(dir.path(), &network).payment(Seq(0)).unwrap().unwrap());
+    node.void_next(&journal(dir.path(), &node).payment(Seq(0)).unwrap().unwrap());
     node.fault([Fault::End(Stage::Expired)]);
     let outcome = run(dir.path(), &node, &request(5), WaitFor::Final, LONG);
     assert!(matches!(outcome, Err(SendError::Dead { seq: Seq(0), fate: Fate::Void, .. })), "{outcome:?}");
-    journal(dir.path(), &network).reported(Seq(0)).unwrap();
+    journal(dir.path(), &node).reported(Seq(0)).unwrap();
     assert_eq!(pay(dir.path(), &node, 5).unwrap().payment.payment.seq, Seq(1));
 }
 
@@ -247,8 +242,7 @@ fn hopeless_requests_are_refused_before_anything_is_signed() {
         );
     }
     assert_eq!(node.shown(), 0);
-    let network = Network::contact(dir.path(), &node, None).unwrap();
-    assert!(journal(dir.path(), &network).notes().unwrap().is_empty());
+    assert!(journal(dir.path(), &node).notes().unwrap().is_empty());
 }
 
 #[test]
@@ -283,7 +277,7 @@ fn submitting_another_payment_at_a_seq_of_ours_is_refused() {
     let network = Network::contact(dir.path(), &node, None).unwrap();
     let on_resend = |_: Seq, _: PaymentId| {};
     let sender =
-        Sender { endpoint: &node, network: &network, journal: journal(dir.path(), &network), on_resend: &on_resend };
+        Sender { endpoint: &node, network: &network, journal: journal(dir.path(), &node), on_resend: &on_resend };
     let mut other = sent.payment.payment.clone();
     other.amount = Amount(6);
     let outcome = sender.submit(&other.sign(&payer()), Patience::new(WaitFor::Final, ONCE));

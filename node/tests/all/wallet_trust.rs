@@ -1,6 +1,7 @@
 //! The wallet with a lying endpoint: it never pays twice and never reports an unpaid payment as paid.
 
 use crate::support::paynode::{PayNode, payer};
+use crate::wallet_send::run;
 use smt_api::schema::{self, Account, GenesisReply, History, NodeInfo, Proof, SeqProof, Stage, Submitted, WaitFor};
 use smt_api::wire::Decimal;
 use smt_api::{ErrorKind, RpcError};
@@ -31,13 +32,15 @@ struct Liar<'a> {
     keeps: bool,
     /// Added to the next seq.
     ahead: u64,
+    /// It lies only about seq 0, of which it keeps nothing.
+    has_pruned: bool,
     is_honest: AtomicBool,
 }
 
 impl<'a> Liar<'a> {
     fn new(node: &'a PayNode, lie: Lie, keeps: bool) -> Liar<'a> {
         let forger = PayNode::new(7, 1);
-        Liar { node, forger, lie, keeps, ahead: 0, is_honest: AtomicBool::new(false) }
+        Liar { node, forger, lie, keeps, ahead: 0, has_pruned: false, is_honest: AtomicBool::new(false) }
     }
 
     fn lies(&self) -> bool {
@@ -61,7 +64,7 @@ impl Endpoint for Liar<'_> {
         self.node.history(address, before, limit)
     }
     fn submit(&self, signed: &SignedPayment, wait: WaitFor, time: Duration) -> Result<Submitted, CallError> {
-        if !self.lies() {
+        if !self.lies() || (self.has_pruned && signed.payment.seq != Seq(0)) {
             return self.node.submit(signed, wait, time);
         }
         // Whatever the forger's network makes of it, its proofs will show.
@@ -80,17 +83,23 @@ impl Endpoint for Liar<'_> {
         }
     }
     fn proof(&self, address: &str) -> Result<Proof, CallError> {
-        if self.lies() { self.forger.proof(address) } else { self.node.proof(address) }
+        if self.lies() && !self.has_pruned { self.forger.proof(address) } else { self.node.proof(address) }
     }
     fn seq_proof(&self, id: PaymentId) -> Result<SeqProof, CallError> {
+        if self.has_pruned {
+            return Err(RpcError::new(ErrorKind::Pruned, "not kept").into());
+        }
         let forged = || self.forger.signed_state().seq(&self.forger.applied()[0].payment.slot());
         if self.lies() { Ok(forged()) } else { self.node.seq_proof(id) }
     }
     fn hand_overs(&self, shard: ShardAddress) -> Result<schema::HandOvers, CallError> {
-        if self.lies() { self.forger.hand_overs(shard) } else { self.node.hand_overs(shard) }
+        if self.lies() && !self.has_pruned { self.forger.hand_overs(shard) } else { self.node.hand_overs(shard) }
     }
     fn receipt(&self, id: PaymentId) -> Result<Vec<u8>, CallError> {
-        if self.lies() {
+        if self.has_pruned && self.node.applied()[0].payment.id() == id {
+            return Err(RpcError::new(ErrorKind::Pruned, "not kept").into());
+        }
+        if self.lies() && !self.has_pruned {
             return Err(RpcError::new(ErrorKind::UnknownTransaction, "not here").into());
         }
         self.node.receipt(id)
@@ -206,44 +215,7 @@ fn seq_that_is_passed_without_a_trace_has_a_way_out() {
     // Paid, and nobody keeps anything of it any more.
     let liar = Liar::new(&node, Lie::Error(ErrorKind::Pruned), false);
     send(dir.path(), &liar, &request(5), WaitFor::Final).unwrap_err();
-    struct Pruned<'a>(&'a Liar<'a>);
-    impl Endpoint for Pruned<'_> {
-        fn node_info(&self) -> Result<NodeInfo, CallError> {
-            self.0.node_info()
-        }
-        fn genesis(&self) -> Result<GenesisReply, CallError> {
-            self.0.genesis()
-        }
-        fn account(&self, address: &str) -> Result<Account, CallError> {
-            self.0.account(address)
-        }
-        fn history(&self, address: &str, before: Option<String>, limit: u32) -> Result<History, CallError> {
-            self.0.history(address, before, limit)
-        }
-        fn submit(&self, signed: &SignedPayment, wait: WaitFor, time: Duration) -> Result<Submitted, CallError> {
-            if signed.payment.seq == Seq(0) {
-                self.0.submit(signed, wait, time)
-            } else {
-                self.0.node.submit(signed, wait, time)
-            }
-        }
-        fn proof(&self, address: &str) -> Result<Proof, CallError> {
-            self.0.node.proof(address)
-        }
-        fn hand_overs(&self, shard: ShardAddress) -> Result<schema::HandOvers, CallError> {
-            self.0.node.hand_overs(shard)
-        }
-        fn seq_proof(&self, _: PaymentId) -> Result<schema::SeqProof, CallError> {
-            Err(RpcError::new(ErrorKind::Pruned, "not kept").into())
-        }
-        fn receipt(&self, id: PaymentId) -> Result<Vec<u8>, CallError> {
-            if self.0.node.applied()[0].payment.id() == id {
-                return Err(RpcError::new(ErrorKind::Pruned, "not kept").into());
-            }
-            self.0.node.receipt(id)
-        }
-    }
-    let pruned = Pruned(&liar);
+    let pruned = Liar { has_pruned: true, ..liar };
     for _ in 0..2 {
         let outcome = send(dir.path(), &pruned, &request(5), WaitFor::Final);
         assert!(matches!(outcome, Err(SendError::Unshown { seq: Seq(0), is_passed: true, .. })), "{outcome:?}");
@@ -260,16 +232,7 @@ fn equal_payments_at_once_are_as_many_payments() {
     let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
     drop(Network::contact(dir.path(), &node, None).unwrap());
     let paid: Vec<Sent> = std::thread::scope(|scope| {
-        let pay = || {
-            let network = Network::contact(dir.path(), &node, None).unwrap();
-            let journal = Journal::open(network.dir(), network.id(), payer().public().address()).unwrap();
-            let on_resend = |_: Seq, _: PaymentId| {};
-            let sender = Sender { endpoint: &node, network: &network, journal, on_resend: &on_resend };
-            let patience = Patience::new(WaitFor::Final, Duration::from_secs(20));
-            let sent = sender.send(&payer(), &request(5), patience).unwrap();
-            sender.journal.reported(sent.payment.payment.seq).unwrap();
-            sent
-        };
+        let pay = || run(dir.path(), &node, &request(5), WaitFor::Final, Duration::from_secs(20)).unwrap();
         let commands: Vec<_> = (0..10).map(|_| scope.spawn(pay)).collect();
         commands.into_iter().map(|command| command.join().unwrap()).collect()
     });

@@ -7,9 +7,13 @@
     reason = "tests"
 )]
 
+#[path = "../../proof/tests/all/cases.rs"]
+mod cases;
 mod chunks;
 mod model;
 mod oracle;
 mod parallel;
+#[path = "../../proof/tests/all/reference.rs"]
+mod reference;
 mod torture;
 mod vectors;

@@ -1,12 +1,11 @@
 //! The trie against a `BTreeMap` whose root is recomputed from the definition.
 
-use crate::oracle;
+use crate::cases::config;
+use crate::oracle::{self, Model};
 
 use std::collections::{BTreeMap, VecDeque};
 
-use oracle::Model;
 use proptest::prelude::*;
-use proptest::test_runner::RngSeed;
 use smt_trie::{Entry, Key, Leaf, ROOT_DEPTH_MAX, Root, Settings, Trie, UpdateError, VALUE_BYTES_MAX, View};
 
 /// Keys that meet: near a few centres, at every distance from 1 to 2^255.
@@ -45,16 +44,6 @@ fn assert_same(trie: View<'_>, model: &Model, root_depth: usize) {
 
 fn entry(leaf: &Leaf) -> Entry<'_> {
     Entry { value: &leaf.value, sum: leaf.sum }
-}
-
-/// The same cases in every run; `PROPTEST_RNG_SEED=<n>` draws others, and a failure repeats by it.
-fn config(cases: u32) -> ProptestConfig {
-    let mut config = ProptestConfig::with_cases(cases);
-    config.failure_persistence = None;
-    if config.rng_seed == RngSeed::Random {
-        config.rng_seed = RngSeed::Fixed(1);
-    }
-    config
 }
 
 proptest! {

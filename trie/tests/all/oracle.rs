@@ -1,25 +1,11 @@
 //! The definition in the header of `smt-trie-proof`, word for word and slow: trits by tripling, sets filtered.
 
+pub(crate) use crate::reference::trits;
 use smt_trie::{Key, Leaf, Root};
 use std::collections::BTreeMap;
 
 /// What a trie is to hold.
 pub(crate) type Model = BTreeMap<Key, Leaf>;
-
-/// The path of a key.
-pub(crate) fn trits(key: &Key) -> Vec<u8> {
-    let mut rest = *key;
-    let triple = |rest: &mut Key| {
-        let mut carry = 0u16;
-        for byte in rest.iter_mut().rev() {
-            let tripled = u16::from(*byte) * 3 + carry;
-            *byte = tripled as u8;
-            carry = tripled >> 8;
-        }
-        carry as u8
-    };
-    (0..162).map(|_| triple(&mut rest)).collect()
-}
 
 /// The root of a trie of these keys.
 pub(crate) fn root(model: &Model, root_depth: usize) -> Root {

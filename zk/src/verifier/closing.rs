@@ -1,9 +1,4 @@
 //! The one equation that closes all relations: multipliers, quotient and carries.
-#![expect(
-    clippy::arithmetic_side_effects,
-    clippy::indexing_slicing,
-    reason = "big integers do not overflow; sizes fit"
-)]
 
 use super::{Polynomial, Ring as _, Transcript, Weight, Word};
 use crate::Inputs;

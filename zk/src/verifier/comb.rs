@@ -1,5 +1,4 @@
 //! vk_x = IC0 + h IC1 by a comb of signed bits; the circuit's head has the argument.
-#![expect(clippy::arithmetic_side_effects, clippy::indexing_slicing, reason = "field arithmetic over fixed sizes")]
 
 use super::relation::inputs;
 use super::{Claim, Closing, Ring, Transcript, Weight, Word};

@@ -1,5 +1,4 @@
 //! Fp12 as the circuits have it: polynomials in w of degree below 12, modulo w^12 - 18 w^6 + 82, with u = w^6 - 9.
-#![expect(clippy::arithmetic_side_effects, clippy::indexing_slicing, reason = "field arithmetic over fixed sizes")]
 
 use super::{Ring, Word};
 use ark_bn254::{Fq, Fq2, Fq6, Fq12};

@@ -1,5 +1,4 @@
 //! Points of G1 as (U, V) = (-x / y, 1 / y); infinity is (0, 0).
-#![expect(clippy::arithmetic_side_effects, clippy::indexing_slicing, reason = "field arithmetic over fixed sizes")]
 
 use super::{Claim, Ring, Word};
 use ark_bn254::{Fq, G1Affine};

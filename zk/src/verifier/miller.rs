@@ -2,7 +2,6 @@
 //!
 //! The formulas are written once. Over Fp at a number z they give the values that are hints; over polynomials in Y the
 //! relations of these values; and at w itself, over polynomials in w, the identities whose quotient Q the prover commits.
-#![expect(clippy::arithmetic_side_effects, clippy::indexing_slicing, reason = "field arithmetic over fixed sizes")]
 
 use super::fp12::{self, Unreduced};
 use super::{Ring, TwistLines};

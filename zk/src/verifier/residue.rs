@@ -1,6 +1,5 @@
 //! The witness that replaces the final exponentiation: c and i in {0, 1, 2} with f w^(2i) = c^e. The circuit's head
 //! (`miller.circom`) says why it suffices and why there is one.
-#![expect(clippy::arithmetic_side_effects, clippy::indexing_slicing, reason = "big integers do not overflow")]
 
 use ark_bn254::{Config, Fq, Fq12, Fr};
 use ark_ec::bn::BnConfig as _;

@@ -1,9 +1,4 @@
 //! The rings in which relations between words are evaluated.
-#![expect(
-    clippy::arithmetic_side_effects,
-    clippy::indexing_slicing,
-    reason = "big integers do not overflow; sizes fit"
-)]
 
 use super::Word;
 use ark_bn254::Fq;

@@ -1,6 +1,5 @@
 //! The transcript: a sponge over Poseidon with 17 elements of state, circomlib's parameters. The plain form of the
 //! paper, where the circuit has the partial rounds as a recurrence.
-#![expect(clippy::arithmetic_side_effects, clippy::indexing_slicing, reason = "field arithmetic over fixed sizes")]
 
 use ark_bn254::Fr;
 use ark_ff::{BigInt, Field as _, PrimeField, Zero};

@@ -1,6 +1,5 @@
 //! Points of G2 and the lines of their Miller loop, affine on the twist: a line y = l x - n has a slope l and an
 //! intercept n.
-#![expect(clippy::arithmetic_side_effects, clippy::indexing_slicing, reason = "field arithmetic over fixed sizes")]
 
 use super::{Claim, Ring, Weight, Word};
 use ark_bn254::{Config, Fq, Fq2, G2Affine};

@@ -1,5 +1,4 @@
 //! A whole verification: the words of a key and of a proof, section by section as `verifier.circom` absorbs them.
-#![expect(clippy::arithmetic_side_effects, clippy::indexing_slicing, reason = "field arithmetic over fixed sizes")]
 
 use super::closing::multipliers;
 use super::miller::{self, Constants, Identities, Lines, Terms};

@@ -1,5 +1,4 @@
 //! Elements of Fp as the circuits take them.
-#![expect(clippy::arithmetic_side_effects, reason = "field elements and big integers do not overflow")]
 
 use ark_bn254::{Fq, Fr};
 use ark_ff::{BigInt as Limbs, BigInteger as _, PrimeField};

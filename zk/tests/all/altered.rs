@@ -24,7 +24,7 @@ mod instance;
 mod planted;
 mod proofs;
 mod random;
-use crate::trapdoor;
+use crate::trapdoor::Trapdoor;
 
 use ark_bn254::Fr;
 use ark_ff::BigInt;
@@ -39,7 +39,6 @@ use smt_zk::verifier::TwistLines;
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
-use trapdoor::Trapdoor;
 
 /// What is altered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]

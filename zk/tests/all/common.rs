@@ -1,69 +1,29 @@
 //! What the tests share: a network of real ledgers whose cuts become headers with real signatures.
 #![allow(unreachable_pub, reason = "tests")]
-use smt_consensus::ports::{Column, Known, Ledger, Reader, Write};
+use smt_consensus::ports::{Column, Known, Ledger, Reader};
 use smt_ledger::{GenesisState, ShardLedger};
 use smt_types::codec::{Bounded, Canonical};
 use smt_types::credit::Credit;
-use smt_types::crypto::{Field, JubSecretKey, SecretKey};
+use smt_types::crypto::{Field, SecretKey};
 use smt_types::header::{CertifiedHeader, HeaderSignature};
 use smt_types::report::SourceCount;
-use smt_types::signer::{RealChecker, Signer};
+pub use smt_types::signer::Keys;
+use smt_types::signer::RealChecker;
 use smt_types::{
-    Address, Amount, Committee, CutValue, DenseTime, Digest, Domain, Epoch, Genesis, JubSignature, Lamport, NetworkId,
-    Payment, ReplicaIndex, ReplicaKeys, Rules, Seq, ShardAddress, Signature, SignedPayment, SnapshotHeader, hash,
+    Address, Amount, Committee, CutValue, DenseTime, Digest, Domain, Epoch, Genesis, Lamport, NetworkId, Payment,
+    ReplicaIndex, Seq, ShardAddress, SignedPayment, SnapshotHeader, hash,
 };
 use smt_zk::{Origin, Statement};
-use std::collections::BTreeMap;
+
+#[path = "../../../consensus/ledger/tests/all/store.rs"]
+mod store;
 
 pub const NETWORK: NetworkId = NetworkId(7);
-
-/// Both keys of a replica.
-pub struct Keys(pub SecretKey, pub JubSecretKey);
-
-impl Keys {
-    pub fn of(seed: [u8; 32]) -> Keys {
-        Keys(SecretKey::from_seed(seed), JubSecretKey::from_seed(seed))
-    }
-
-    pub fn prove(&self) -> ReplicaKeys {
-        ReplicaKeys::prove(&self.0, &self.1)
-    }
-}
-
-impl Signer for Keys {
-    fn key(&self) -> smt_types::PublicKey {
-        self.0.public()
-    }
-
-    fn sign(&self, digest: &Digest) -> Signature {
-        self.0.sign(digest.as_bytes())
-    }
-
-    fn sign_jub(&self, message: &Field) -> JubSignature {
-        self.1.sign(message)
-    }
-}
-
-/// What a ledger has written.
-#[derive(Default)]
-pub struct Rows(BTreeMap<(Column, Vec<u8>), Vec<u8>>);
-
-impl Reader for Rows {
-    fn get(&self, column: Column, key: &[u8]) -> Option<Vec<u8>> {
-        self.0.get(&(column, key.to_vec())).cloned()
-    }
-
-    fn range(&self, column: Column, prefix: &[u8], from: &[u8], limit: usize) -> Vec<(Vec<u8>, Vec<u8>)> {
-        let rows = self.0.range((column, from.to_vec())..).take_while(|((other, _), _)| *other == column);
-        let rows = rows.filter(|((_, key), _)| key.starts_with(prefix));
-        rows.map(|((_, key), value)| (key.clone(), value.clone())).take(limit).collect()
-    }
-}
 
 /// One shard: its ledger, what that has written, its committee's secrets, and one account with money.
 pub struct Shard {
     pub ledger: ShardLedger,
-    pub rows: Rows,
+    pub(crate) rows: store::Store,
     /// The owner's payments.
     pub paid: Vec<SignedPayment>,
     pub keys: Vec<Keys>,
@@ -102,16 +62,12 @@ impl Network {
         accounts.sort();
         let committee =
             |shard: ShardAddress| keys(shard.index(), replicas, 1).iter().map(Keys::prove).collect::<Vec<_>>();
-        let genesis = Genesis {
-            network: NETWORK,
-            purpose: smt_types::Purpose::Development,
+        let genesis = Genesis::development(
+            NETWORK,
             level,
-            epoch_ms: 1000,
-            committees: Bounded::new(all().map(|shard| Bounded::new(committee(shard)).unwrap()).collect()).unwrap(),
-            accounts: Bounded::new(accounts).unwrap(),
-            faucets: Bounded::default(),
-            rules: Rules::PAYMENTS,
-        };
+            Bounded::new(all().map(|shard| Bounded::new(committee(shard)).unwrap()).collect()).unwrap(),
+            Bounded::new(accounts).unwrap(),
+        );
         let committees = genesis.check().unwrap();
         let state = GenesisState::build(&genesis, &committees).unwrap();
         let vk_hash = Field::from_u64(0xabcdef);
@@ -119,7 +75,7 @@ impl Network {
         assert_eq!(origin.hash(), state.hash_with(&genesis, &vk_hash));
         let shards = all().zip(state.headers).map(|(shard, header)| Shard {
             ledger: ShardLedger::genesis(&genesis, shard).unwrap().0,
-            rows: Rows::default(),
+            rows: store::Store::default(),
             paid: Vec::new(),
             keys: keys(shard.index(), replicas, 1),
             header,
@@ -155,15 +111,7 @@ impl Network {
 
     fn payment(&mut self, payer: usize, payee: Address, amount: u64) -> SignedPayment {
         let shard = &mut self.shards[payer];
-        let payment = Payment {
-            network: NETWORK,
-            payer: shard.owner.public(),
-            seq: Seq(shard.paid.len() as u64),
-            payee,
-            amount: Amount(amount),
-            memo: Bounded::default(),
-            after: Lamport(0),
-        };
+        let payment = Payment::new(NETWORK, shard.owner.public(), Seq(shard.paid.len() as u64), payee, Amount(amount));
         let signed = payment.sign(&shard.owner);
         shard.paid.push(signed.clone());
         signed
@@ -220,12 +168,7 @@ impl Network {
         let known: Vec<Known<'_>> = payments.iter().map(Known::from).collect();
         let mut writes = Vec::new();
         let (_, snapshot) = shard.ledger.decide(&value, &known, &credits, &mut writes).unwrap();
-        for Write { column, key, value } in writes {
-            match value {
-                Some(value) => shard.rows.0.insert((column, key), value),
-                None => shard.rows.0.remove(&(column, key)),
-            };
-        }
+        shard.rows.write(writes);
         shard.header = SnapshotHeader {
             epoch: value.epoch,
             predecessor: last.digest(),
@@ -265,4 +208,17 @@ pub fn statements(vk_hash: Field, count: usize) -> Vec<Statement> {
         out.push(network.next(out.last().unwrap(), &certified));
     }
     out
+}
+
+/// Compares a file of `circuits/vectors` with what it should hold. With `SMT_WRITE_VECTORS` set, writes it first.
+pub fn check_vectors(name: &str, text: &str) {
+    let file = format!("{}/../circuits/vectors/{name}", env!("CARGO_MANIFEST_DIR"));
+    if std::env::var_os("SMT_WRITE_VECTORS").is_some() {
+        std::fs::write(&file, text).unwrap();
+    }
+    let kept = std::fs::read_to_string(&file).unwrap();
+    for (line, (kept, want)) in (1..).zip(kept.lines().zip(text.lines())) {
+        assert!(kept == want, "{name}, line {line}: {want:.200}…");
+    }
+    assert!(kept == text, "{name} has another number of vectors");
 }

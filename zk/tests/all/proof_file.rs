@@ -1,7 +1,7 @@
 //! Proof files and account paths under `smt-verify`, made from real ledgers' cuts. Their proofs are of a stand-in circuit that
 //! accepts every state: here it is about bytes, keys and paths, not about statements.
 
-use crate::common;
+use crate::common::{self, Keys, Network};
 
 use ark_bn254::{Bn254, Fr, G1Affine, G1Projective, G2Affine, G2Projective};
 use ark_ec::{AffineRepr as _, PrimeGroup as _};
@@ -10,7 +10,6 @@ use ark_groth16::{Groth16, Proof, ProvingKey, VerifyingKey};
 use ark_relations::gr1cs::{ConstraintSynthesizer, ConstraintSystemRef, SynthesisError};
 use ark_serialize::CanonicalSerialize as _;
 use ark_std::rand::rngs::mock::StepRng;
-use common::{Keys, Network};
 use smt_ledger::history::{Entry, Fate, StoredHistory, Transactions};
 use smt_ledger::{AccountProof, light};
 use smt_types::crypto::Field;

@@ -1,10 +1,9 @@
 //! Proofs over circom's artefacts. The small ones are in `circuits/vectors`; the statement's are compiled by `scripts/circuits`,
 //! whose `--prove` runs the test that needs them.
 
-use crate::common;
+use crate::common::Network;
 
 use ark_serialize::CanonicalSerialize as _;
-use common::Network;
 use sha2::{Digest, Sha256};
 use smt_types::Amount;
 use smt_types::crypto::Field;

@@ -1,18 +1,16 @@
 //! Statements whose circuit verifies the proof before. Here the key's secrets are known, so any state has a proof.
 
-use crate::common;
-use crate::trapdoor;
+use crate::common::statements;
+use crate::trapdoor::{Trapdoor, verifies};
 
 use ark_bn254::{Bn254, G1Affine, G2Affine};
 use ark_groth16::{Proof, VerifyingKey};
-use common::statements;
 use serde_json::json;
 use smt_types::crypto::Field;
 use smt_zk::recursion::{KeyError, RecursionError, inputs, vk_hash};
 use smt_zk::verifier::{Section, Shape, Verification, Word};
 use smt_zk::{Inputs, Statement};
 use std::path::PathBuf;
-use trapdoor::{Trapdoor, verifies};
 
 fn previous(trapdoor: &Trapdoor, statement: &Statement) -> Option<Proof<Bn254>> {
     let state = statement.previous.as_ref()?;

@@ -3,11 +3,9 @@
 //!
 //! To write it anew: `SMT_WRITE_VECTORS=1 cargo test --release -p smt-zk`. Then the circuits are about other values.
 
-use crate::attacks;
-use crate::common;
+use crate::attacks::{self, attacks, describe, describe_previous, genesis_attacks, news, replace_committee, three};
+use crate::common::{self, Network, keys, sign};
 
-use attacks::{attacks, describe, describe_previous, genesis_attacks, news, replace_committee, three};
-use common::{Network, keys, sign};
 use serde_json::{Map, Value, json};
 use smt_types::codec::Canonical;
 use smt_types::crypto::Field;
@@ -15,7 +13,6 @@ use smt_types::header::CertifiedHeader;
 use smt_types::signer::RealChecker;
 use smt_types::{Bounded, Committee, Epoch, HandOver, ReplicaIndex, SeatChange, SnapshotHeader, Succession};
 use smt_zk::{PublicState, Statement, StatementError};
-use std::path::PathBuf;
 
 /// One vector. `of`: the accepted one it was made from, whose inputs it has where it names no others.
 struct Row {
@@ -117,16 +114,7 @@ fn rows() -> Rows {
 
 #[test]
 fn vectors_are_what_the_native_check_says() {
-    let text = rows().json();
-    let file = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../circuits/vectors/statement.json");
-    if std::env::var_os("SMT_WRITE_VECTORS").is_some() {
-        std::fs::write(&file, &text).unwrap();
-    }
-    let kept = std::fs::read_to_string(&file).unwrap();
-    for (line, (kept, want)) in kept.lines().zip(text.lines()).enumerate() {
-        assert!(kept == want, "line {line}: {}…", want.chars().take(200).collect::<String>());
-    }
-    assert!(kept == text, "another number of vectors");
+    crate::common::check_vectors("statement.json", &rows().json());
 }
 
 /// What no circuit can be asked about is an error before.

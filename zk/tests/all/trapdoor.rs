@@ -14,11 +14,11 @@ pub struct Trapdoor {
     pub ic: [Fr; 2],
 }
 
-fn g1(k: Fr) -> G1Affine {
+pub fn g1(k: Fr) -> G1Affine {
     (G1Affine::generator() * k).into_affine()
 }
 
-fn g2(k: Fr) -> G2Affine {
+pub fn g2(k: Fr) -> G2Affine {
     (G2Affine::generator() * k).into_affine()
 }
 

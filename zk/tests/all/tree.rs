@@ -1,17 +1,14 @@
 //! Trees of proofs: branches against whole statements, and `circuits/vectors/tree.json`, which says what leaves show. Nodes and
 //! roots verify proofs: `constraints` has them.
 
-use crate::attacks;
-use crate::common;
+use crate::attacks::{attacks, genesis_attacks, three};
+use crate::common::Network;
 mod constraints;
 
-use attacks::{attacks, genesis_attacks, three};
-use common::Network;
 use serde_json::json;
 use smt_types::crypto::Field;
 use smt_types::signer::RealChecker;
 use smt_zk::{Branch, Statement, StatementError, Step, tree};
-use std::path::PathBuf;
 
 /// The shards of triangle `index`.
 fn triangle(statement: &Statement, index: usize) -> &[Step; 3] {
@@ -133,10 +130,5 @@ fn vectors_are_what_the_native_check_says() {
             add(what, "tree-leaf-1-3-2", &statement, 0);
         }
     }
-    let text = format!("[\n{}\n]\n", lines.join(",\n"));
-    let file = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../circuits/vectors/tree.json");
-    if std::env::var_os("SMT_WRITE_VECTORS").is_some() {
-        std::fs::write(&file, &text).unwrap();
-    }
-    assert!(std::fs::read_to_string(&file).unwrap() == text, "the vectors are others; see the head of statement.rs");
+    crate::common::check_vectors("tree.json", &format!("[\n{}\n]\n", lines.join(",\n")));
 }

@@ -16,7 +16,6 @@ use smt_types::{
     ShardAddress, SnapshotHeader,
 };
 use smt_zk::{InputError, Inputs};
-use std::path::PathBuf;
 
 const NETWORK: NetworkId = NetworkId(7);
 /// l, little endian.
@@ -257,16 +256,7 @@ fn rows() -> Vec<Row> {
 fn vectors_are_what_the_native_code_says() {
     let rows = rows();
     let lines: Vec<String> = rows.iter().map(|row| row.json().to_string()).collect();
-    let text = format!("[\n{}\n]\n", lines.join(",\n"));
-    let file = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../circuits/vectors/native.json");
-    if std::env::var_os("SMT_WRITE_VECTORS").is_some() {
-        std::fs::write(&file, &text).unwrap();
-    }
-    let kept = std::fs::read_to_string(&file).unwrap();
-    for (line, row) in kept.lines().skip(1).zip(&rows) {
-        assert_eq!(line.trim_end_matches(','), row.json().to_string(), "{}", row.0);
-    }
-    assert!(kept == text, "another number of vectors");
+    crate::common::check_vectors("native.json", &format!("[\n{}\n]\n", lines.join(",\n")));
 }
 
 /// The vectors say both yes and no about every template that can refuse.

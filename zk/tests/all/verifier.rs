@@ -192,16 +192,7 @@ fn vectors_are_what_the_native_code_says() {
     let rows = rows();
     let first = |instance| rows.iter().find(|row| row.instance == instance).unwrap();
     let lines: Vec<String> = rows.iter().map(|row| row.json(first(row.instance)).to_string()).collect();
-    let text = format!("[\n{}\n]\n", lines.join(",\n"));
-    let file = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../circuits/vectors/verifier.json");
-    if std::env::var_os("SMT_WRITE_VECTORS").is_some() {
-        std::fs::write(&file, &text).unwrap();
-    }
-    let kept = std::fs::read_to_string(&file).unwrap();
-    for (line, (row, want)) in kept.lines().skip(1).zip(rows.iter().zip(&lines)) {
-        assert_eq!(line.trim_end_matches(','), want, "{}", row.what);
-    }
-    assert!(kept == text, "another number of vectors");
+    crate::common::check_vectors("verifier.json", &format!("[\n{}\n]\n", lines.join(",\n")));
 }
 
 /// The weights that the circuit's bounds start from are those of the formulas.

@@ -27,6 +27,14 @@ impl Bench {
         Bench { ledger, figures }
     }
 
+    /// With one payment that arrived at time 0 and is sent `now`.
+    fn sending(accounts_per_shard: u32, now: u64) -> (Bench, Vec<Outgoing>) {
+        let mut bench = Bench::new(accounts_per_shard);
+        bench.arrive(0);
+        let sent = bench.send(now);
+        (bench, sent)
+    }
+
     fn arrive(&mut self, intended: u64) {
         self.ledger.arrive(0, intended, &mut self.figures);
     }
@@ -66,9 +74,7 @@ fn payment(sent: &Outgoing) -> smt_types::SignedPayment {
 
 #[test]
 fn payment_counts_only_by_the_word_of_a_replica_that_is_not_its_gateway() {
-    let mut bench = Bench::new(4);
-    bench.arrive(0);
-    let sent = bench.send(5);
+    let (mut bench, sent) = Bench::sending(4, 5);
     bench.answer(sent[0].key, None, 6);
     for not_the_reader in [0, 2] {
         bench.tell(not_the_reader, Stage::Final, &sent[0], 7);
@@ -112,9 +118,7 @@ fn pause_of_one_shard_shows_while_another_pays() {
 
 #[test]
 fn later_stage_implies_the_earlier_ones() {
-    let mut bench = Bench::new(1);
-    bench.arrive(0);
-    let sent = bench.send(0);
+    let (mut bench, sent) = Bench::sending(1, 0);
     bench.tell(1, Stage::Snapshotted, &sent[0], 9);
     let counts = bench.adds_up();
     assert_eq!((counts.certified, counts.r#final, counts.snapshotted), (1, 1, 1));
@@ -140,9 +144,7 @@ fn account_has_one_payment_in_flight_and_its_seqs_have_no_gap() {
 
 #[test]
 fn retryable_refusal_sends_the_same_bytes_until_they_are_taken() {
-    let mut bench = Bench::new(1);
-    bench.arrive(0);
-    let sent = bench.send(1);
+    let (mut bench, sent) = Bench::sending(1, 1);
     let (mut key, mut now) = (sent[0].key, 1);
     for round in 1..=5_u64 {
         bench.answer(key, FULL, now);
@@ -166,9 +168,7 @@ fn retryable_refusal_sends_the_same_bytes_until_they_are_taken() {
 
 #[test]
 fn expired_payment_leaves_its_account_with_the_same_payment() {
-    let mut bench = Bench::new(1);
-    bench.arrive(0);
-    let sent = bench.send(1);
+    let (mut bench, sent) = Bench::sending(1, 1);
     bench.answer(sent[0].key, FULL, 2);
     bench.tick(11 * SECOND);
     let counts = bench.adds_up();
@@ -187,9 +187,7 @@ fn expired_payment_leaves_its_account_with_the_same_payment() {
 #[test]
 fn unanswered_or_taken_payment_times_out_and_may_be_final_later() {
     for taken in [false, true] {
-        let mut bench = Bench::new(1);
-        bench.arrive(0);
-        let sent = bench.send(1);
+        let (mut bench, sent) = Bench::sending(1, 1);
         if taken {
             bench.answer(sent[0].key, None, 2);
         }
@@ -208,9 +206,7 @@ fn unanswered_or_taken_payment_times_out_and_may_be_final_later() {
 
 #[test]
 fn taken_payment_without_certificate_is_sent_again() {
-    let mut bench = Bench::new(1);
-    bench.arrive(0);
-    let sent = bench.send(1);
+    let (mut bench, sent) = Bench::sending(1, 1);
     bench.answer(sent[0].key, None, 2);
     bench.tick(6 * SECOND);
     bench.tick(7 * SECOND);

@@ -1,5 +1,4 @@
 //! Tests of addresses and shard words; the vectors are checked in `tests/vectors.rs`.
-#![allow(clippy::arithmetic_side_effects, reason = "tests")]
 
 use super::*;
 use crate::Canonical;

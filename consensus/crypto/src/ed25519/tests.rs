@@ -1,5 +1,4 @@
 //! Tests of ed25519; the ZIP-215 edge cases are vectors, checked in `tests/vectors.rs`.
-#![allow(clippy::arithmetic_side_effects, reason = "tests")]
 
 use super::*;
 use crate::Canonical;

@@ -1,16 +1,15 @@
-//! What the tests of this crate share: owners, a store in memory, cut values, and a small generator of random numbers.
+//! What the tests of this crate share: owners, cut values, and a small generator of random numbers.
 #![allow(unreachable_pub, reason = "tests")]
 
-use smt_consensus::ports::{Column, Reader, Write};
 use smt_ledger::ShardLedger;
 use smt_types::codec::Bounded;
-use smt_types::crypto::{JubSecretKey, SecretKey};
+use smt_types::crypto::SecretKey;
 use smt_types::report::SourceCount;
+use smt_types::signer::Keys;
 use smt_types::{
-    Address, Amount, CutValue, DenseTime, Digest, Epoch, Genesis, Lamport, NetworkId, Payment, ReplicaKeys, Seq,
-    ShardAddress, SignedPayment, Slot,
+    Address, Amount, CutValue, DenseTime, Digest, Epoch, Genesis, Lamport, NetworkId, Payment, Seq, ShardAddress,
+    SignedPayment, Slot,
 };
-use std::collections::BTreeMap;
 
 pub const NETWORK: NetworkId = NetworkId(7);
 
@@ -45,16 +44,7 @@ pub struct Owner {
 
 impl Owner {
     pub fn pay(&self, seq: u64, payee: Address, amount: u64) -> SignedPayment {
-        let payment = Payment {
-            network: NETWORK,
-            payer: self.key.public(),
-            seq: Seq(seq),
-            payee,
-            amount: Amount(amount),
-            memo: Bounded::default(),
-            after: Lamport(0),
-        };
-        payment.sign(&self.key)
+        Payment::new(NETWORK, self.key.public(), Seq(seq), payee, Amount(amount)).sign(&self.key)
     }
 
     pub fn slot(&self, seq: u64) -> Slot {
@@ -81,41 +71,30 @@ pub fn owners(level: u8, count: usize) -> Vec<Vec<Owner>> {
     owners
 }
 
+/// The keys that [`genesis`] gives a replica.
+pub fn keys(shard: u32, replica: u8) -> Keys {
+    let mut seed = [replica + 1; 32];
+    seed[..4].copy_from_slice(&shard.to_le_bytes());
+    Keys::of(seed)
+}
+
 /// A genesis with a committee of 3 per shard.
 pub fn genesis(level: u8, mut accounts: Vec<(Address, Amount)>) -> Genesis {
     accounts.sort();
-    let keys = |shard: u32, replica: u8| {
-        let mut seed = [replica + 1; 32];
-        seed[..4].copy_from_slice(&shard.to_le_bytes());
-        ReplicaKeys::prove(&SecretKey::from_seed(seed), &JubSecretKey::from_seed(seed))
-    };
-    let committee = |shard| Bounded::new((0..3).map(|replica| keys(shard, replica)).collect()).unwrap();
-    Genesis {
-        network: NETWORK,
-        purpose: smt_types::Purpose::Development,
+    let committee = |shard| Bounded::new((0..3).map(|replica| keys(shard, replica).prove()).collect()).unwrap();
+    Genesis::development(
+        NETWORK,
         level,
-        epoch_ms: 1000,
-        committees: Bounded::new((0..ShardAddress::count(level)).map(committee).collect()).unwrap(),
-        accounts: Bounded::new(accounts).unwrap(),
-        faucets: Bounded::default(),
-        rules: smt_types::Rules::PAYMENTS,
-    }
+        Bounded::new((0..ShardAddress::count(level)).map(committee).collect()).unwrap(),
+        Bounded::new(accounts).unwrap(),
+    )
 }
 
 /// A ledger whose genesis gives `balances`.
 pub fn ledger(shard: ShardAddress, balances: &[(Address, u64)]) -> ShardLedger {
     let mut accounts: Vec<_> = balances.iter().map(|(address, balance)| (*address, Amount(*balance))).collect();
     accounts.sort();
-    let genesis = Genesis {
-        network: NETWORK,
-        purpose: smt_types::Purpose::Development,
-        level: shard.level(),
-        epoch_ms: 1000,
-        committees: Bounded::default(),
-        accounts: Bounded::new(accounts).unwrap(),
-        faucets: Bounded::default(),
-        rules: smt_types::Rules::PAYMENTS,
-    };
+    let genesis = Genesis::development(NETWORK, shard.level(), Bounded::default(), Bounded::new(accounts).unwrap());
     ShardLedger::genesis(&genesis, shard).unwrap().0
 }
 
@@ -141,32 +120,5 @@ pub fn value(shard: ShardAddress, epoch: u64, voids: &[Slot], consumed: &[(Shard
         dense: DenseTime::ZERO,
         log: Default::default(),
         announced: None,
-    }
-}
-
-/// A store in memory.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Store(pub BTreeMap<(Column, Vec<u8>), Vec<u8>>);
-
-impl Store {
-    pub fn write(&mut self, writes: Vec<Write>) {
-        for Write { column, key, value } in writes {
-            match value {
-                Some(value) => self.0.insert((column, key), value),
-                None => self.0.remove(&(column, key)),
-            };
-        }
-    }
-}
-
-impl Reader for Store {
-    fn get(&self, column: Column, key: &[u8]) -> Option<Vec<u8>> {
-        self.0.get(&(column, key.to_vec())).cloned()
-    }
-
-    fn range(&self, column: Column, prefix: &[u8], from: &[u8], limit: usize) -> Vec<(Vec<u8>, Vec<u8>)> {
-        let start = (column, from.max(prefix).to_vec());
-        let entries = self.0.range(start..).take_while(|((c, key), _)| *c == column && key.starts_with(prefix));
-        entries.take(limit).map(|((_, key), value)| (key.clone(), value.clone())).collect()
     }
 }

@@ -1,8 +1,7 @@
 //! Single cuts: every error once, voids, forks, and the schedule that signed balances would fail.
 
-use crate::common;
+use crate::common::{Owner, ledger, owners, value};
 
-use common::{Owner, ledger, owners, value};
 use smt_consensus::ports::{ApplyError, CutError, Known, Ledger, LiveAccount};
 use smt_ledger::{Account, ShardLedger};
 use smt_types::credit::{Channel, Credit};

@@ -6,3 +6,4 @@ mod cuts;
 mod network;
 mod snapshot;
 mod state;
+mod store;

@@ -5,9 +5,9 @@
 //! invariants are checked (numbers as in `docs/internals/protocol.md`): 2 confluence, 3 conservation with per-level sums,
 //! 4 cursor ≤ outbox, 6 exactly-once credit, 14 non-negative unions, and that the store gives the same state back.
 
-use crate::common;
+use crate::common::{Owner, Random, genesis, owners, value};
+use crate::store::Store;
 
-use common::{Owner, Random, Store, genesis, owners, value};
 use proptest::prelude::*;
 use smt_consensus::ports::{Column, Known, Ledger, Reader};
 use smt_ledger::ShardLedger;

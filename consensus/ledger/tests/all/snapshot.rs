@@ -1,47 +1,22 @@
 //! A state taken over from others: whole, in any order, and with every alteration refused.
 
-use crate::common;
+use crate::common::{NETWORK, Owner, Random, genesis, keys, owners, value};
+use crate::store::Store;
 
-use common::{NETWORK, Owner, Random, Store, genesis, owners, value};
 use smt_consensus::ports::{Known, Ledger};
 use smt_ledger::snapshot::{Assembly, Head, Opening, SnapshotError, Unconsumed};
 use smt_ledger::{GenesisState, ShardLedger};
 use smt_trie::KeyPath;
 use smt_types::credit::{Channel, CreditBundle};
-use smt_types::crypto::{Field, JubSecretKey, SecretKey};
 use smt_types::cut::{CutVote, Decision, Phase, PhaseCertificate};
 use smt_types::header::CertifiedHeader;
 use smt_types::{
-    Address, Amount, Bounded, Canonical, Committee, CutValue, Digest, Epoch, JubSignature, RealChecker, ReplicaIndex,
-    ShardAddress, Signature, Signer, SnapshotHeader, Succession, View,
+    Address, Amount, Bounded, Canonical, Committee, CutValue, Digest, Epoch, RealChecker, ReplicaIndex, ShardAddress,
+    Signature, Signer, SnapshotHeader, Succession, View,
 };
 
 const HERE: ShardAddress = ShardAddress::new(1, 0).unwrap();
 const THERE: ShardAddress = ShardAddress::new(1, 2).unwrap();
-
-struct Keys(SecretKey, JubSecretKey);
-
-impl Keys {
-    /// Of replica `index` of shard `HERE`, as `common::genesis` has them.
-    fn of(index: u8) -> Keys {
-        let mut seed = [index + 1; 32];
-        seed[..4].copy_from_slice(&HERE.index().to_le_bytes());
-        Keys(SecretKey::from_seed(seed), JubSecretKey::from_seed(seed))
-    }
-}
-
-impl Signer for Keys {
-    fn key(&self) -> smt_types::PublicKey {
-        self.0.public()
-    }
-
-    fn sign(&self, digest: &Digest) -> Signature {
-        self.0.sign(digest.as_bytes())
-    }
-    fn sign_jub(&self, message: &Field) -> JubSignature {
-        self.1.sign(message)
-    }
-}
 
 /// A shard at its second cut, and what its committee has signed for it.
 struct World {
@@ -53,7 +28,7 @@ struct World {
 }
 
 fn certify(header: SnapshotHeader, changes: smt_types::header::LinkChanges) -> CertifiedHeader {
-    let signatures = [0, 2].map(|index| header.sign(ReplicaIndex(index), &Keys::of(index)));
+    let signatures = [0, 2].map(|index| header.sign(ReplicaIndex(index), &keys(HERE.index(), index)));
     CertifiedHeader { header, changes, signatures: Bounded::new(signatures.to_vec()).unwrap() }
 }
 
@@ -68,7 +43,7 @@ fn decide(committee: &Committee, value: CutValue) -> Decision {
             replica: ReplicaIndex(index),
             signature: Signature([0; 64]),
         };
-        vote.signature = Keys::of(index).sign(&vote.digest());
+        vote.signature = keys(HERE.index(), index).sign(&vote.digest());
         (vote.replica, vote.signature)
     };
     let votes = Bounded::new(vec![vote(1), vote(2)]).unwrap();
@@ -246,8 +221,8 @@ fn of_a_closed_committee_only_the_closing_state_is_taken() {
     };
     // Seat 1 is replaced with this epoch; seats 0 and 2 sign.
     let closed = |epoch: u64| {
-        let (mut succession, new) = (world.succession(), Keys::of(7));
-        let (old, new) = (Keys::of(1).key(), smt_types::ReplicaKeys::prove(&new.0, &new.1));
+        let (mut succession, new) = (world.succession(), keys(HERE.index(), 7));
+        let (old, new) = (keys(HERE.index(), 1).key(), new.prove());
         let next =
             succession.after(&smt_types::SeatChange { seat: ReplicaIndex(1), old, new }, Epoch(epoch + 1)).unwrap();
         let closing =

@@ -1,8 +1,8 @@
 //! Genesis, account proofs and the store.
 
-use crate::common;
+use crate::common::{genesis, ledger, owners};
+use crate::store::Store;
 
-use common::{Store, genesis, ledger, owners};
 use smt_consensus::ports::{Column, Write};
 use smt_ledger::{
     Account, AccountProof, AccountProofError, GenesisState, LedgerError, MAX_ACCOUNT_PROOF_BYTES, ShardLedger,

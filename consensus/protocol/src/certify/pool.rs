@@ -215,10 +215,9 @@ impl Pool {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::arithmetic_side_effects, reason = "tests")]
     use super::*;
     use smt_types::crypto::SecretKey;
-    use smt_types::{Amount, Bounded, Lamport, NetworkId, Payment};
+    use smt_types::{Amount, NetworkId, Payment};
 
     const MAX: usize = 10_000;
 
@@ -226,15 +225,7 @@ mod tests {
     fn fill(pool: &mut Pool, count: u64, held: bool, now: u64) {
         let key = SecretKey::from_seed([u8::from(held) + 1; 32]);
         for seq in 0..count {
-            let body = Payment {
-                network: NetworkId(1),
-                payer: key.public(),
-                seq: Seq(seq),
-                payee: Address([7; 32]),
-                amount: Amount(1),
-                memo: Bounded::default(),
-                after: Lamport(0),
-            };
+            let body = Payment::new(NetworkId(1), key.public(), Seq(seq), Address([7; 32]), Amount(1));
             let (slot, id) = (body.slot(), body.id());
             let payment = SignedPayment { payment: body, signature: smt_types::Signature([0; 64]) };
             let (since, not_before, tries, in_batch) = (now, 0, 0, false);

@@ -36,7 +36,7 @@ pub struct Totals {
 pub(super) type Outgoing = (PaymentId, Address, u64);
 
 /// The agreed state of all shards.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Model {
     level: u8,
     accounts: BTreeMap<Address, Account>,
@@ -65,18 +65,8 @@ impl Model {
             let totals = Totals { supply: i128::from(header.supply.0), ..Totals::default() };
             (header.shard, vec![totals])
         });
-        Model {
-            level: shape.level,
-            accounts: shape.genesis.accounts.iter().map(start).collect(),
-            outboxes: BTreeMap::new(),
-            totals: totals.collect(),
-            joined: BTreeMap::new(),
-            slots: BTreeMap::new(),
-            voids: BTreeMap::new(),
-            credited: BTreeMap::new(),
-            objects: Objects::default(),
-            reports: BTreeMap::new(),
-        }
+        let accounts = shape.genesis.accounts.iter().map(start).collect();
+        Model { level: shape.level, accounts, totals: totals.collect(), ..Model::default() }
     }
 
     /// The newest agreed epoch of a shard.

@@ -17,8 +17,7 @@ fn is_of(mail: &Mail, number: u64) -> bool {
 /// The gateway's vote comes with the batch: the first message that a voter hears is enough to certify and apply a payment.
 #[test]
 fn a_voter_certifies_at_once() {
-    let mut lab = Lab::new(0);
-    let (a, b) = (lab.owner(0, 0), lab.owner(0, 1));
+    let (mut lab, a, b) = Lab::triad();
     let payment = pay(&a, 0, b.address, 5);
     lab.submit(0, &payment);
     lab.pass(2_000);
@@ -33,8 +32,7 @@ fn a_voter_certifies_at_once() {
 /// A voter that has accepted less than another is sent the certificate; the other has it.
 #[test]
 fn certificates_go_to_those_who_lack_them() {
-    let mut lab = Lab::new(0);
-    let (a, b) = (lab.owner(0, 0), lab.owner(0, 1));
+    let (mut lab, a, b) = Lab::triad();
     // Replica 2 does not hear of the first payment, so it cannot accept the second.
     lab.submit(0, &pay(&a, 0, b.address, 5));
     lab.pass(2_000);
@@ -53,8 +51,7 @@ fn certificates_go_to_those_who_lack_them() {
 /// Reminders wait longer where a quorum takes long to answer: on top of what a shard cannot keep up with they would be all it does.
 #[test]
 fn slow_voters_are_reminded_late() {
-    let mut lab = Lab::new(0);
-    let (a, b) = (lab.owner(0, 0), lab.owner(0, 1));
+    let (mut lab, a, b) = Lab::triad();
     let sent = |lab: &Lab, number: u64| {
         let is_batch = |mail: &&Mail| is_of(mail, number) && mail.to == 1 && mail.message.kind() == "batch";
         lab.mail.iter().filter(is_batch).count()

@@ -1,7 +1,8 @@
 //! Committees of nine and 27: as many silent members as they are made for change nothing, more stop the shard. Of nine, five that vote
 //! twice fork it and are named. And what single liars send: it costs nobody else a certificate, a cut or finality.
 
-use smt_consensus::{Event, Ledger as _, archive};
+use crate::two_words::misbehaving;
+use smt_consensus::{Ledger as _, archive};
 use smt_sim::forge;
 use smt_sim::keys::{StandIn, public_key};
 use smt_sim::lab::{Lab, pay};
@@ -9,9 +10,8 @@ use smt_sim::shape::Owner;
 use smt_types::batch::Batch;
 use smt_types::message::Message;
 use smt_types::report::Report;
-use smt_types::vote::{Applied, Certificate};
-use smt_types::{Bitmap, Bounded, Epoch, ReplicaIndex, Seq, Signature, SignedPayment, Signer};
-use std::collections::BTreeSet;
+use smt_types::vote::Certificate;
+use smt_types::{Bitmap, Bounded, Epoch, ReplicaIndex, Seq, SignedPayment, Signer};
 
 /// With `away` replicas silent a shard goes on; with two more it stands still and forgets nothing, and it goes on when two are back.
 fn stalls_without_quorum(size: u8, away: usize) {
@@ -93,15 +93,7 @@ fn five_equivocators_of_nine_fork_a_slot_and_are_named() {
         }
     }
     lab.deliver(|_| true);
-    let named: BTreeSet<usize> = lab
-        .events
-        .iter()
-        .filter_map(|(_, event)| match event {
-            Event::Evidence(_, replica) => Some(usize::from(replica.0)),
-            _ => None,
-        })
-        .collect();
-    assert_eq!(named, liars.collect());
+    assert_eq!(misbehaving(&lab), liars.map(|liar| liar as u8).collect());
 }
 
 /// Two of nine send one replica votes that refuse a payment, and everybody else votes that accept it. The certificate counts there all
@@ -117,29 +109,25 @@ fn two_that_vote_twice_withhold_no_certificate() {
     assert_eq!(lab.balance(0, &payer.address), 395);
     let stored = archive::certificates(&lab.places[0].store, &batch.header.digest());
     assert!(stored.iter().any(|certificate| certificate.certified(1, 7).ones() == 1));
-    lab.stop(0);
-    lab.start(0);
+    lab.restart(0);
     assert_eq!(lab.balance(0, &payer.address), 395);
 }
 
 /// A later applied record that lacks what an earlier one names takes nothing back.
 #[test]
 fn an_applied_record_only_grows() {
-    let mut lab = Lab::new(0);
-    let (a, b) = (lab.owner(0, 0), lab.owner(0, 1));
+    let (mut lab, a, b) = Lab::triad();
     let batch = batch_of(&lab, 0, vec![pay(&a, 0, b.address, 5), pay(&b, 0, a.address, 5)]);
     let digest = batch.header.digest();
     lab.hand(0, 2, Message::Batch(Box::new(batch.clone()), None));
     let mut tell = |set: &[u16]| {
-        let mut applied = Applied {
-            committee: batch.header.committee,
-            header: digest,
-            replica: ReplicaIndex(1),
-            bits: Bitmap::from_fn(2, |index| set.contains(&index)),
-            open_epoch: Epoch(1),
-            signature: Signature([0; 64]),
-        };
-        applied.signature = StandIn::new(1).sign(&applied.digest());
+        let applied = forge::applied(
+            1,
+            batch.header.committee,
+            digest,
+            Bitmap::from_fn(2, |index| set.contains(&index)),
+            Epoch(1),
+        );
         lab.hand(1, 2, Message::Applied(Box::new(applied)));
         let stored = archive::applied_by(&lab.places[2].store, &digest, ReplicaIndex(1)).unwrap();
         stored.bits.iter().collect::<Vec<_>>()

@@ -50,8 +50,7 @@ fn the_same_bytes_have_the_same_answer_everywhere_and_after_a_restart() {
     lab.operate(1, 1, &call(0));
     lab.live(50_000, |_| true);
     let first = lab.done[0].2.clone();
-    lab.stop(2);
-    lab.start(2);
+    lab.restart(2);
     lab.live(100_000, |_| true);
     for node in 0..3 {
         lab.operate(node, 9, &call(0));
@@ -132,8 +131,7 @@ fn operations_that_can_never_run_keep_nobody_out() {
 #[test]
 fn a_confirmation_asked_for_at_the_start_comes_once_the_replica_votes() {
     let mut lab = Lab::new(0);
-    lab.stop(1);
-    lab.start(1);
+    lab.restart(1);
     lab.confirm(1, 7);
     lab.live(1_000_000, |_| true);
     assert_eq!(lab.done.iter().map(|(_, token, _)| *token).collect::<Vec<_>>(), [7]);
@@ -256,8 +254,7 @@ fn whenever_the_sequencer_dies(lab: &Lab, check: impl Fn(&Lab, usize) -> bool) {
         lab.stop(0);
         lab.lose(|mail| mail.from == 0);
         for node in (1..size).filter(|_| all_restart) {
-            lab.stop(node);
-            lab.start(node);
+            lab.restart(node);
         }
         if is_late {
             lab.live(4_000_000, |_| true);

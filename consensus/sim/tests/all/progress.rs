@@ -11,15 +11,13 @@ use smt_sim::callers::{COUNT, add};
 use smt_sim::keys::{StandIn, public_key};
 use smt_sim::lab::{Lab, pay};
 use smt_sim::shape::Owner;
-use smt_sim::survivors;
-use smt_types::credit::{Channel, Credit, CreditBundle, MAX_BUNDLE_CREDITS};
+use smt_sim::{forge, survivors};
+use smt_types::credit::{Channel, CreditBundle, MAX_BUNDLE_CREDITS};
 use smt_types::cut::{CutVote, Phase};
 use smt_types::header::{CertifiedHeader, LinkChange, LinkChanges};
 use smt_types::message::{Ask, MAX_MESSAGE_BYTES, Message};
 use smt_types::report::{BatchBits, MAX_CUT_BATCHES};
-use smt_types::{
-    Amount, Bounded, Canonical, Digest, Epoch, PaymentId, ReplicaIndex, Seq, Signature, SignedOperation, Signer, View,
-};
+use smt_types::{Bounded, Canonical, Digest, Epoch, ReplicaIndex, Seq, Signature, SignedOperation, Signer, View};
 
 fn epoch(lab: &Lab, node: usize) -> u64 {
     lab.replica(node).decided().0
@@ -166,15 +164,7 @@ fn a_false_credit_keeps_no_true_one_from_arriving() {
             }
         }
         if let Some(header) = header.clone() {
-            let (payment, amount) = (PaymentId(Digest([9; 32])), Amount(1));
-            let credit = Credit {
-                payer: x.address,
-                seq: Seq(7),
-                payment,
-                payee: y.address,
-                amount,
-                content: Default::default(),
-            };
+            let credit = forge::credit(x.address, 7, [9; 32], y.address, 1);
             let (destination, credits) = (lab.places[3].id.shard, Bounded::truncated(vec![credit]));
             let batch = CreditBundle { header, destination, first: 0, credits };
             (3..6).for_each(|to| lab.hand(LIAR, to, Message::Credits(Box::new(batch.clone()))));
@@ -193,15 +183,7 @@ fn a_million_credits_arrive() {
     let credit = |number: u64| {
         let mut id = [7; 32];
         id[..8].copy_from_slice(&number.to_le_bytes());
-        let payment = PaymentId(Digest(id));
-        Credit {
-            payer: payer.address,
-            seq: Seq(number),
-            payment,
-            payee: payee.address,
-            amount: Amount(0),
-            content: Default::default(),
-        }
+        forge::credit(payer.address, number, id, payee.address, 0)
     };
     let sent = (0..CREDITS).fold(Channel::default(), |channel, number| channel.extend(&credit(number)).unwrap());
     let changes = LinkChanges(Bounded::truncated(vec![LinkChange { peer: here, sent, received: Channel::default() }]));

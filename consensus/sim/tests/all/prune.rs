@@ -4,16 +4,13 @@ use smt_consensus::ports::Column;
 use smt_consensus::prune::{Horizon, Pruner};
 use smt_consensus::replica::Voting;
 use smt_consensus::{Ledger as _, archive, index};
-use smt_sim::keys::StandIn;
+use smt_sim::forge;
 use smt_sim::lab::{Lab, pay};
 use smt_sim::random::Random;
 use smt_sim::store::Store;
 use smt_types::cut::Phase;
 use smt_types::message::{Message, Records};
-use smt_types::vote::Applied;
-use smt_types::{
-    Bitmap, Bounded, Digest, Epoch, PaymentId, ReplicaIndex, Seq, ShardAddress, Signature, Signer as _, View,
-};
+use smt_types::{Bitmap, Bounded, Digest, Epoch, PaymentId, ReplicaIndex, Seq, ShardAddress, View};
 
 /// Epochs that are kept here.
 const RETAINED: u64 = 3;
@@ -160,8 +157,7 @@ fn without_a_limit_payments_stay_and_empty_epochs_go() {
     // Its own records of long ago are not missed, and it goes on from what is left.
     let report = archive::report(&before, Epoch(2), View(0)).unwrap();
     lab.hand(1, 0, Message::Report(Box::new(report)));
-    lab.stop(0);
-    lab.start(0);
+    lab.restart(0);
     lab.live(3_000_000, |_| true);
     assert_eq!(*lab.replica(0).voting(), Voting::Yes);
 }
@@ -226,8 +222,7 @@ fn what_was_deleted_is_not_taken_for_lost_and_what_is_lost_is() {
     lab.deliver(|_| true);
 
     // It starts from what is left, votes, and goes on.
-    lab.stop(0);
-    lab.start(0);
+    lab.restart(0);
     lab.live(3_000_000, |_| true);
     assert_eq!(*lab.replica(0).voting(), Voting::Yes);
     let (a, b) = (lab.owner(0, 0), lab.owner(0, 1));
@@ -238,15 +233,13 @@ fn what_was_deleted_is_not_taken_for_lost_and_what_is_lost_is() {
     }
 
     // An applied record of a batch that this store has never had, signed after what is deleted.
-    let mut lost = Applied {
-        committee: lab.shape.network.committee(lab.places[0].id.shard).unwrap().digest(),
-        header: Digest([9; 32]),
-        replica: me,
-        bits: Bitmap::from_fn(1, |_| true),
-        open_epoch: Epoch(horizon.epoch.0 + 1),
-        signature: Signature([0; 64]),
-    };
-    lost.signature = StandIn::new(0).sign(&lost.digest());
+    let lost = forge::applied(
+        0,
+        lab.shape.network.committee(lab.places[0].id.shard).unwrap().digest(),
+        Digest([9; 32]),
+        Bitmap::from_fn(1, |_| true),
+        Epoch(horizon.epoch.0 + 1),
+    );
     lab.hand(1, 0, Message::Applied(Box::new(lost)));
     assert!(matches!(lab.replica(0).voting(), Voting::No(_)), "a lost record is still found out");
 }

@@ -1,19 +1,15 @@
 //! The schedules that break naive versions of the protocol, one test each. Those of contested slots are in `unlock.rs`.
 
-use smt_consensus::archive;
 use smt_consensus::ports::Column;
 use smt_consensus::replica::Voting;
-use smt_consensus::{Event, Reject, Stage};
+use smt_consensus::{Event, Reject, Stage, archive};
 use smt_sim::forge::{self, batch as batch_of, certificate};
-use smt_sim::keys::StandIn;
 use smt_sim::lab::{Lab, Mail, pay};
 use smt_types::batch::Batch;
 use smt_types::committee::quorum;
 use smt_types::message::Message;
-use smt_types::vote::{Applied, Certificate, Vote, VotePart};
-use smt_types::{
-    BatchNumber, Bitmap, Bounded, Canonical, Epoch, PaymentId, ReplicaIndex, Signature, SignedPayment, Signer, View,
-};
+use smt_types::vote::{Certificate, Vote, VotePart};
+use smt_types::{BatchNumber, Bitmap, Bounded, Canonical, Epoch, PaymentId, ReplicaIndex, SignedPayment, View};
 
 /// A vote as replica `node` would sign it.
 fn vote_of(node: usize, batch: &Batch, set: &[u16]) -> Vote {
@@ -43,8 +39,7 @@ fn evidence(lab: &Lab) -> Vec<(usize, &'static str, ReplicaIndex)> {
 /// certify, and more when more votes come; its second applied record is the larger set.
 #[test]
 fn different_vote_sets_certify_different_payments() {
-    let mut lab = Lab::new(0);
-    let (a, b) = (lab.owner(0, 0), lab.owner(0, 1));
+    let (mut lab, a, b) = Lab::triad();
     let (p0, p1) = (pay(&a, 0, b.address, 5), pay(&b, 0, a.address, 7));
     let batch = batch_of(&lab, 0, 0, vec![p0.clone(), p1.clone()]);
     let votes = [vote_of(0, &batch, &[0, 1]), vote_of(1, &batch, &[0]), vote_of(2, &batch, &[0, 1])];
@@ -83,15 +78,8 @@ fn a_debit_waits_for_its_funding() {
     lab.hand(0, 2, Message::Batch(Box::new(first.clone()), None));
     lab.hand(0, 2, Message::Certificate(Box::new(certified)));
     assert_eq!((lab.balance(2, &a.address), lab.balance(2, &b.address)), (300, 400), "applied, not final");
-    let mut applied = Applied {
-        committee: first.header.committee,
-        header: first.header.digest(),
-        replica: ReplicaIndex(0),
-        bits: Bitmap::from_fn(1, |_| true),
-        open_epoch: Epoch(1),
-        signature: Signature([0; 64]),
-    };
-    applied.signature = StandIn::new(0).sign(&applied.digest());
+    let applied =
+        forge::applied(0, first.header.committee, first.header.digest(), Bitmap::from_fn(1, |_| true), Epoch(1));
     lab.hand(0, 2, Message::Applied(Box::new(applied)));
     assert_eq!((lab.balance(2, &b.address), lab.balance(2, &c.address)), (50, 400));
 }
@@ -100,8 +88,7 @@ fn a_debit_waits_for_its_funding() {
 /// back with its certificate.
 #[test]
 fn a_lost_gateway_with_two_payments_forks_nothing() {
-    let mut lab = Lab::new(0);
-    let (payer, other) = (lab.owner(0, 0), lab.owner(0, 1));
+    let (mut lab, payer, other) = Lab::triad();
     let (p1, p2) = (pay(&payer, 0, other.address, 5), pay(&payer, 0, lab.owner(0, 2).address, 5));
     lab.submit(0, &p1);
     lab.submit(2, &p2);
@@ -153,8 +140,7 @@ fn a_credit_enters_once_and_only_at_the_consuming_cut() {
     for node in 3..6 {
         assert_eq!(lab.balance(node, &payee.address), 460);
     }
-    lab.stop(4);
-    lab.start(4);
+    lab.restart(4);
     for mail in credits {
         lab.hand(mail.from, mail.to, mail.message.clone());
         lab.hand(mail.from, 4, mail.message);
@@ -190,8 +176,7 @@ fn pair_counts_are_closed_under_maximum_and_sums_are_not() {
 /// A vote is a record with its bitmap: after a restart the same bytes go out, though the replica would judge otherwise.
 #[test]
 fn a_restarted_voter_repeats_its_bitmap() {
-    let mut lab = Lab::new(0);
-    let (a, b) = (lab.owner(0, 0), lab.owner(0, 1));
+    let (mut lab, a, b) = Lab::triad();
     // Refused at first: seq 1 is not next. Later it is.
     let (early, first) = (pay(&a, 1, b.address, 5), pay(&a, 0, b.address, 5));
     let batch = batch_of(&lab, 0, 0, vec![early]);
@@ -214,8 +199,7 @@ fn a_restarted_voter_repeats_its_bitmap() {
     );
     assert_eq!(lab.balance(1, &a.address), 395);
     lab.lose(|_| true);
-    lab.stop(1);
-    lab.start(1);
+    lab.restart(1);
     lab.live(50_000, |mail| matches!(mail.message, Message::Ask(_) | Message::Records(_)));
     assert_eq!(*lab.replica(1).voting(), Voting::Yes);
     lab.lose(|_| true);
@@ -226,8 +210,7 @@ fn a_restarted_voter_repeats_its_bitmap() {
 /// A replica whose store is gone learns it from its own signatures, and never votes again.
 #[test]
 fn a_replica_that_lost_its_store_does_not_vote() {
-    let mut lab = Lab::new(0);
-    let (a, b) = (lab.owner(0, 0), lab.owner(0, 1));
+    let (mut lab, a, b) = Lab::triad();
     lab.submit(0, &pay(&a, 0, b.address, 5));
     lab.pass(2_000);
     lab.deliver(|_| true);
@@ -244,8 +227,7 @@ fn a_replica_that_lost_its_store_does_not_vote() {
 /// it, and everybody else's payments go on.
 #[test]
 fn two_certificates_are_evidence_and_no_panic() {
-    let mut lab = Lab::new(0);
-    let (payer, other) = (lab.owner(0, 0), lab.owner(0, 1));
+    let (mut lab, payer, other) = Lab::triad();
     let (p1, p2) = (pay(&payer, 0, other.address, 5), pay(&payer, 0, other.address, 6));
     let (one, two) = (batch_of(&lab, 2, 0, vec![p1]), batch_of(&lab, 2, 1, vec![p2]));
     let first = certificate(&[vote_of(0, &one, &[0]), vote_of(2, &one, &[0])]);
@@ -312,8 +294,7 @@ fn recursive_majorities_fork_with_one_liar() {
 /// record of the batch is evidence against nobody.
 #[test]
 fn a_late_bit_of_a_cut_batch_joins_a_later_cut() {
-    let mut lab = Lab::new(0);
-    let (a, b) = (lab.owner(0, 0), lab.owner(0, 1));
+    let (mut lab, a, b) = Lab::triad();
     let (p0, p1) = (pay(&a, 0, b.address, 5), pay(&b, 1, a.address, 7));
     let missing = pay(&b, 0, a.address, 1);
     // A batch whose second payment no voter can accept yet.
@@ -337,8 +318,7 @@ fn a_late_bit_of_a_cut_batch_joins_a_later_cut() {
 /// of them has its receipt, without waiting for the timer of the lock.
 #[test]
 fn a_cut_leaves_no_receipt_lacking() {
-    let mut lab = Lab::new(0);
-    let (payer, payee) = (lab.owner(0, 0), lab.owner(0, 1));
+    let (mut lab, payer, payee) = Lab::triad();
     let mut last = lab.replica(1).decided();
     // Shortly before a cut that another replica proposes.
     loop {
@@ -376,8 +356,7 @@ fn a_cut_leaves_no_receipt_lacking() {
 /// same report twice. None of it is evidence.
 #[test]
 fn honest_records_are_no_evidence() {
-    let mut lab = Lab::new(0);
-    let (a, b) = (lab.owner(0, 0), lab.owner(0, 1));
+    let (mut lab, a, b) = Lab::triad();
     lab.submit(0, &pay(&a, 0, b.address, 5));
     let mut all: Vec<Mail> = Vec::new();
     for round in 0..400 {
@@ -400,8 +379,7 @@ fn honest_records_are_no_evidence() {
 /// All replicas of a shard stop at once, in the middle of everything, and come back: nobody waits for anybody for ever.
 #[test]
 fn a_whole_shard_comes_back() {
-    let mut lab = Lab::new(0);
-    let (a, b) = (lab.owner(0, 0), lab.owner(0, 1));
+    let (mut lab, a, b) = Lab::triad();
     for seq in 0..5 {
         lab.submit(seq % 3, &pay(&a, seq as u64, b.address, 5));
         lab.live(330_000, |_| true);
@@ -425,8 +403,7 @@ fn a_whole_shard_comes_back() {
 /// in a view and the shard goes on. (Views that a lone replica walks through by itself would never be met again.)
 #[test]
 fn views_meet_after_one_replica_was_alone() {
-    let mut lab = Lab::new(0);
-    let (a, b) = (lab.owner(0, 0), lab.owner(0, 1));
+    let (mut lab, a, b) = Lab::triad();
     lab.submit(0, &pay(&a, 0, b.address, 5));
     lab.live(1_500_000, |_| true);
     // Replica 1 alone, with a report signed and a view to leave.
@@ -452,19 +429,12 @@ fn views_meet_after_one_replica_was_alone() {
 /// and no signature, is refused at the gate, alone and with credits.
 #[test]
 fn a_header_of_epoch_zero_credits_nothing() {
-    use smt_types::credit::{Channel, Credit, CreditBundle};
+    use smt_types::credit::{Channel, CreditBundle};
     use smt_types::header::{CertifiedHeader, LinkChange, LinkChanges};
     let lab = Lab::new(1);
     let (source, here) = (lab.places[3].id.shard, lab.places[0].id.shard);
     let (payer, payee) = (lab.owner(3, 0), lab.owner(0, 0));
-    let credit = Credit {
-        payer: payer.address,
-        seq: smt_types::Seq(0),
-        payment: PaymentId(smt_types::Digest([7; 32])),
-        payee: payee.address,
-        amount: smt_types::Amount(1_000_000),
-        content: Default::default(),
-    };
+    let credit = forge::credit(payer.address, 0, [7; 32], payee.address, 1_000_000);
     let sent = Channel::default().extend(&credit).unwrap();
     let changes = LinkChanges(Bounded::truncated(vec![LinkChange { peer: here, sent, received: Channel::default() }]));
     let genesis = &lab.shape.network.genesis_headers[source.index() as usize];
@@ -480,8 +450,7 @@ fn a_header_of_epoch_zero_credits_nothing() {
 /// A replica that has stopped voting for good does not begin again with a restart.
 #[test]
 fn retirement_outlives_a_restart() {
-    let mut lab = Lab::new(0);
-    let (a, b) = (lab.owner(0, 0), lab.owner(0, 1));
+    let (mut lab, a, b) = Lab::triad();
     lab.submit(0, &pay(&a, 0, b.address, 5));
     lab.live(1_500_000, |_| true);
     // Its store is replaced by an empty one: peers hold records it has signed and lacks.
@@ -490,8 +459,7 @@ fn retirement_outlives_a_restart() {
     lab.start(2);
     lab.live(2_000_000, |_| true);
     assert!(matches!(lab.replica(2).voting(), Voting::No(_)), "{:?}", lab.replica(2).voting());
-    lab.stop(2);
-    lab.start(2);
+    lab.restart(2);
     // Before any peer has said anything.
     assert!(matches!(lab.replica(2).voting(), Voting::No(_)));
 }
@@ -539,8 +507,7 @@ fn a_crash_while_a_cut_is_indexed_loses_no_row() {
             lab.pass(2_500);
             assert_eq!(found(&lab), payments.len());
         }
-        lab.stop(0);
-        lab.start(0);
+        lab.restart(0);
         let (owed, rows) = (lab.places[0].store.len(Column::Unindexed), lab.places[0].store.len(Column::Payment));
         in_the_middle += usize::from(owed == 1 && rows > 0 && rows < payments.len());
         assert_eq!(found(&lab), payments.len(), "after {ticks} ticks and a restart");
@@ -617,8 +584,7 @@ fn a_cut_that_is_executed_late_costs_no_epoch() {
 /// Time spent behind queued payments does not count. Without them a payment is given up, and its client hears of it.
 #[test]
 fn a_payment_in_line_outlasts_those_before_it() {
-    let mut lab = Lab::new(0);
-    let (a, b) = (lab.owner(0, 0), lab.owner(0, 1));
+    let (mut lab, a, b) = Lab::triad();
     let payments: Vec<_> = (0..3).map(|seq| pay(&a, seq, b.address, 1)).collect();
     let orphan = pay(&b, 1, a.address, 1);
     lab.submit(0, &payments[0]);

@@ -1,8 +1,7 @@
 //! Seats get new keys, and shards new rules. `smt-sim closing` searches further, and `smt-sim --seats` runs seeds.
 
-use crate::closings;
+use crate::closings::{self, approved, is_for};
 
-use closings::{approved, is_for};
 use smt_consensus::replica::Voting;
 use smt_consensus::{Event, Stage, archive};
 use smt_sim::closing::{SCENES, Scene, Trial, Trouble};

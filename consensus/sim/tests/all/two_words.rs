@@ -12,7 +12,7 @@ use smt_types::vote::Vote;
 use smt_types::{Bounded, Lamport, ReplicaIndex, Seq};
 use std::collections::BTreeSet;
 
-fn misbehaving(lab: &Lab) -> BTreeSet<u8> {
+pub(crate) fn misbehaving(lab: &Lab) -> BTreeSet<u8> {
     let named = lab.events.iter().filter_map(|(_, event)| match event {
         Event::Evidence(_, replica) => Some(replica.0),
         _ => None,
@@ -24,8 +24,7 @@ fn misbehaving(lab: &Lab) -> BTreeSet<u8> {
 /// for it and refuse it for ever; and it votes on neither again, not after a restart either.
 #[test]
 fn two_batches_with_one_number_are_both_carried_out() {
-    let mut lab = Lab::new(0);
-    let (a, b) = (lab.owner(0, 0), lab.owner(0, 1));
+    let (mut lab, a, b) = Lab::triad();
     lab.stop(0);
     let payments = vec![pay(&a, 0, b.address, 5), pay(&b, 0, a.address, 7)];
     // Whatever their digests are: each replica gets the other one once.
@@ -38,8 +37,7 @@ fn two_batches_with_one_number_are_both_carried_out() {
         lab.hand(0, two, Message::Certificate(Box::new(forge::certificate(&[vote]))));
         lab.live(300_000, |_| true);
         for node in [one, two] {
-            lab.stop(node);
-            lab.start(node);
+            lab.restart(node);
             lab.live(100_000, |_| true);
         }
         lab.live(3_000_000, |_| true);
@@ -55,8 +53,7 @@ fn two_batches_with_one_number_are_both_carried_out() {
 /// A replica has lost its store, and a cut holds a batch of its own: it votes no more, but it follows.
 #[test]
 fn who_has_lost_its_batches_still_follows() {
-    let mut lab = Lab::new(0);
-    let (a, b) = (lab.owner(0, 0), lab.owner(0, 1));
+    let (mut lab, a, b) = Lab::triad();
     lab.submit(2, &pay(&a, 0, b.address, 5));
     lab.live(1_500_000, |_| true);
     lab.stop(2);
@@ -122,8 +119,7 @@ fn a_voter_that_splits_the_proofs_stops_no_cut() {
 /// What is known against a replica outlives a restart, and whoever was away hears of it when he is back.
 #[test]
 fn evidence_is_kept_and_told_to_who_was_away() {
-    let mut lab = Lab::new(0);
-    let (a, b) = (lab.owner(0, 0), lab.owner(0, 1));
+    let (mut lab, a, b) = Lab::triad();
     let two = [5, 7].map(|amount| {
         let batch = forge::batch(&lab, 0, 0, vec![pay(&a, 0, b.address, amount)]);
         SignedBatchHeader { header: batch.header, signature: batch.signature }
@@ -132,8 +128,7 @@ fn evidence_is_kept_and_told_to_who_was_away() {
     lab.hand(0, 1, Message::Evidence(Box::new(Evidence::Batches(Box::new(two)))));
     // Long enough for a sync.
     lab.live(1_500_000, |_| true);
-    lab.stop(1);
-    lab.start(1);
+    lab.restart(1);
     assert_eq!(lab.replica(1).misbehaviour(), 1);
     lab.start(2);
     lab.live(1_000_000, |_| true);

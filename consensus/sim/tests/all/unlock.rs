@@ -9,8 +9,7 @@ use smt_types::{Bounded, Epoch, Seq};
 /// The payer goes on behind a void slot, the voided payment stays void, and everybody hears of it.
 #[test]
 fn a_void_slot_frees_its_payer() {
-    let mut lab = Lab::new(0);
-    let (payer, payee) = (lab.owner(0, 0), lab.owner(0, 1));
+    let (mut lab, payer, payee) = Lab::triad();
     let rivals = [1, 2].map(|n| pay(&payer, 0, lab.owner(0, n).address, 5));
     // Replica 1 is away: each of the others locks another payment.
     lab.stop(1);
@@ -33,8 +32,7 @@ fn a_void_slot_frees_its_payer() {
     lab.live(2_000_000, |_| true);
     assert!(lab.stages(2, Stage::Snapshotted).contains(&next.payment.id()));
     // After a restart too.
-    lab.stop(0);
-    lab.start(0);
+    lab.restart(0);
     let (slot, id) = (rivals[0].payment.slot(), rivals[0].payment.id());
     assert_eq!(lab.replica(0).stage(&lab.places[0].store, &slot, &id), Some(Stage::Void));
 }
@@ -43,8 +41,7 @@ fn a_void_slot_frees_its_payer() {
 /// certificate. The value must be proposed again, and the third asks for what it lacks.
 #[test]
 fn a_settled_slot_stalls_no_cut_when_its_gateway_stops() {
-    let mut lab = Lab::new(0);
-    let (payer, payee) = (lab.owner(0, 0), lab.owner(0, 1));
+    let (mut lab, payer, payee) = Lab::triad();
     let rivals = [5, 6].map(|amount| pay(&payer, 0, payee.address, amount));
     let id = rivals[0].payment.id();
     // Replica 1 proposes first in epoch 1, and is away.

@@ -1,5 +1,4 @@
 //! The clock laws, on random histories.
-#![allow(clippy::arithmetic_side_effects, reason = "tests")]
 
 use super::*;
 use crate::Canonical;

@@ -1,5 +1,3 @@
-#![allow(clippy::arithmetic_side_effects, reason = "tests")]
-
 use super::*;
 use crate::crypto::{JubSecretKey, SecretKey};
 use crate::{Amount, Canonical, Digest, NetworkId, RealChecker, ShardAddress};

@@ -94,8 +94,7 @@ async fn a_dialled_peer_that_is_no_member_does_not_count_as_connected() {
     let b = start(config(1, &[])).await;
     let other = start(other(2)).await;
     b.handle.add_peer(other.entry());
-    other.handle.add_peer(b.entry());
-    until("connected", || other.handle.connected() == [b.id()]).await;
+    other.connect(&b).await;
     for _ in 0..20 {
         let asked = b.handle.request(other.id(), Bytes::new(), Duration::from_secs(5)).await;
         assert!(matches!(asked, Err(RequestError::NotConnected)), "{asked:?}");

@@ -29,8 +29,7 @@ async fn requests_that_wait_keep_no_other_peer_out() {
     let mut others = Vec::new();
     for seed in 10..13 {
         let other = start(ask_only(seed)).await;
-        other.handle.add_peer(b.entry());
-        until("connected", || other.handle.connected() == [b.id()]).await;
+        other.connect(&b).await;
         others.push(other);
     }
     // Each has two questions at a time, whatever others ask, and no third.

@@ -70,7 +70,6 @@ impl Faults {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::arithmetic_side_effects, reason = "tests")]
     use super::*;
     use smt_types::{ReplicaIndex, ShardAddress};
 

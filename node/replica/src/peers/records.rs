@@ -160,11 +160,9 @@ impl Records {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::arithmetic_side_effects, reason = "tests")]
     use super::*;
-    use smt_genesis::Shape;
     use smt_genesis::keys::ReplicaSecrets;
-    use smt_genesis::network_of;
+    use smt_genesis::{Shape, network_of};
     use smt_types::{ReplicaIndex, ShardAddress};
 
     struct World {

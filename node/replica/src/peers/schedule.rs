@@ -129,7 +129,6 @@ fn jitter(whole: Duration, lot: u8) -> Duration {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::arithmetic_side_effects, reason = "tests")]
     use super::*;
     use smt_types::{ReplicaIndex, ShardAddress};
 

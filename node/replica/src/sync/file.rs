@@ -288,7 +288,6 @@ impl Writer {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::arithmetic_side_effects, reason = "tests")]
     use super::*;
 
     fn parts(file: &Path) -> Result<Vec<Part>, FileError> {

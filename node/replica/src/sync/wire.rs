@@ -15,9 +15,6 @@ pub const MARK: u8 = 1;
 /// Longest request in bytes.
 const ASK_BYTES_MAX: usize = 16 << 10;
 
-/// Maximum number of shards in a request for news.
-pub const SHARDS_MAX: usize = 729;
-
 /// Longest key of an object's state with its object, and a byte to go on behind it.
 const KEY_BYTES_MAX: usize = 32 + MAX_KEY_BYTES + 1;
 

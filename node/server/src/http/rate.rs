@@ -73,7 +73,6 @@ impl RateLimit {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::arithmetic_side_effects, reason = "tests")]
     use super::*;
 
     fn limit(per_s: u32, burst_ms: u32) -> RateLimit {

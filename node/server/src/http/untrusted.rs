@@ -6,8 +6,7 @@ use serde_json::Value;
 use serde_json::value::RawValue;
 use smt_api::config::RpcConfig;
 use smt_api::error::{ErrorKind, RpcError};
-use smt_api::for_each_method;
-use smt_api::schema;
+use smt_api::{for_each_method, schema};
 
 macro_rules! readers {
     (

@@ -175,9 +175,7 @@ impl Local {
         let why = last.unwrap_or_else(|| "none is connected".to_owned());
         Err(RpcError::new(ErrorKind::ShardUnavailable, format!("no replica of shard {shard} answers: {why}")))
     }
-}
 
-impl Local {
     /// Asks one replica, if it is connected.
     pub(crate) async fn ask_replica<P: Serialize, R: DeserializeOwned>(
         &self,

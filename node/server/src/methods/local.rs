@@ -28,7 +28,7 @@ use smt_types::crypto::SecretKey;
 use smt_types::evidence::Evidence;
 use smt_types::header::CertifiedHeader;
 use smt_types::{
-    Address, Amount, Bounded, Canonical, Digest, Epoch, Lamport, Payment, PaymentId, ReplicaIndex, Seq, ShardAddress,
+    Address, Amount, Bounded, Canonical, Digest, Epoch, Payment, PaymentId, ReplicaIndex, Seq, ShardAddress,
     SignedPayment, Slot,
 };
 use std::collections::{BTreeMap, BTreeSet};
@@ -387,15 +387,13 @@ impl Local {
         let signed = {
             let _turn = self.faucet_lock.lock().await;
             let account = self.handle.ask(move |replica, _| replica.ledger().account(&payer.address())).await?;
-            let payment = Payment {
-                network: self.view.genesis.network,
+            let payment = Payment::new(
+                self.view.genesis.network,
                 payer,
-                seq: account.unwrap_or_default().next_seq,
+                account.unwrap_or_default().next_seq,
                 payee,
-                amount: Amount(amount),
-                memo: Bounded::default(),
-                after: Lamport(0),
-            };
+                Amount(amount),
+            );
             let signed: SignedPayment = payment.sign(&faucet.key);
             smt_api::convert::check_payment(&signed, &payer.address(), self.view.genesis.network)?;
             self.submit_one(signed.clone(), WaitFor::Final, patience).await?;

@@ -8,11 +8,10 @@ use super::objects::signed_operation;
 use crate::metrics::{self, Sample};
 use smt_api::backend::{Backend, EventSink, Health};
 use smt_api::error::{ErrorKind, RpcError};
-use smt_api::methods::MethodDef as _;
 use smt_api::methods::{
     CallFaucet, GetAccount, GetAccountHistory, GetCaller, GetNodeInfo, GetObject, GetObjectProof, GetObjectState,
     GetOperation, GetOperations, GetPaymentProof, GetProgram, GetProof, GetReceipt, GetSeqProof, GetTransaction,
-    GetTransactions, ReadObject, ReplayOperation, SubmitOperation,
+    GetTransactions, MethodDef as _, ReadObject, ReplayOperation, SubmitOperation,
 };
 use smt_api::schema;
 use smt_api::stage::{Stage, rank};

@@ -1,5 +1,3 @@
-#![allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests")]
-
 use super::*;
 use crate::frames::{BLOCK, crc32c};
 

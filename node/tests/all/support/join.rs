@@ -120,8 +120,13 @@ impl Network {
 
     /// The same; `prepare` may change each one's command.
     pub fn start_with(home: &Home, prepare: impl Fn(NodeId, &mut Command)) -> Network {
+        Network::among(home, |_| true, prepare)
+    }
+
+    /// The same with some of the replicas.
+    pub fn among(home: &Home, runs: impl Fn(&NodeId) -> bool, prepare: impl Fn(NodeId, &mut Command)) -> Network {
         let mut running: BTreeMap<NodeId, Running> = BTreeMap::new();
-        for node in home.nodes() {
+        for node in home.nodes().into_iter().filter(runs) {
             let bootnode: Vec<&str> = running.values().take(1).map(|first| first.peer.as_str()).collect();
             let mut command = home.run(node, &bootnode);
             prepare(node, &mut command);

@@ -1,13 +1,13 @@
 //! Clients that pay all the time and remember the answers across crashes of the network.
 
+use super::dropsync::Disk;
 use super::net::{Endpoint, LONG, Net, Person, Process, Rng, eventually, is_final, wire};
-use smt_api::methods::SubmitTransactions as SubmitAll;
-use smt_api::schema::{SubmitTransactions, WaitFor};
+use smt_api::schema::WaitFor;
 use smt_harness::Signal;
 use smt_types::{PaymentId, Seq, SignedPayment};
 use std::collections::BTreeMap;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::path::Path;
-use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
@@ -80,18 +80,14 @@ fn send_open(net: &Net, payer: &mut Payer, entry: &Endpoint, timeout_ms: u32) ->
     if open.is_empty() {
         return Ok(0);
     }
-    let params = SubmitTransactions {
-        payments: open.iter().map(|place| wire(&payer.sent[*place].signed)).collect(),
-        wait: Some(WaitFor::Final),
-        timeout_ms: Some(timeout_ms),
-    };
-    let reply = match entry.client.call::<SubmitAll>(&params) {
-        Ok(reply) => reply,
+    let payments = open.iter().map(|place| wire(&payer.sent[*place].signed)).collect();
+    let outcomes = match entry.submit_all(payments, WaitFor::Final, timeout_ms) {
+        Ok(outcomes) => outcomes,
         Err(error) if error.retryable() => return Ok(0),
         Err(error) => return Err(format!("{}: {error}", entry.node)),
     };
     let mut done = 0;
-    for (place, outcome) in open.iter().zip(reply.outcomes) {
+    for (place, outcome) in open.iter().zip(outcomes) {
         let sent = &mut payer.sent[*place];
         match (outcome.result, outcome.error) {
             (Some(submitted), _) => {
@@ -144,8 +140,9 @@ impl Load {
         self.payers.iter().map(Payer::finals).sum()
     }
 
-    /// Pays from several threads, among all accounts at all endpoints, until `stop`.
-    pub fn run(&mut self, net: &Net, threads: usize, stop: &AtomicBool, meanwhile: impl FnOnce()) {
+    /// Pays from several threads, among all accounts at all endpoints, while `meanwhile` runs.
+    pub fn run<T>(&mut self, net: &Net, threads: usize, meanwhile: impl FnOnce() -> T) -> T {
+        let stop = &AtomicBool::new(false);
         let payees: Vec<Person> = self.payers.iter().map(|payer| payer.person.clone()).collect();
         let share = self.payers.len().div_ceil(threads);
         std::thread::scope(|scope| {
@@ -181,11 +178,14 @@ impl Load {
                     })
                 })
                 .collect();
-            meanwhile();
+            // The clients must stop after a failure too.
+            let outcome = catch_unwind(AssertUnwindSafe(meanwhile));
+            stop.store(true, Ordering::Release);
             for worker in workers {
                 worker.join().expect("a client thread ends").unwrap_or_else(|error| panic!("{error}"));
             }
-        });
+            outcome.unwrap_or_else(|panic| resume_unwind(panic))
+        })
     }
 
     /// What every account must hold once all payments are credited: balance and next seq.
@@ -265,30 +265,25 @@ pub fn crashes(usual: usize) -> usize {
     std::env::var("SMT_TEST_CRASHES").map_or(usual, |text| text.parse().expect("SMT_TEST_CRASHES is a number"))
 }
 
-/// What one crash does beside killing the process.
-pub trait Crash {
-    /// Prepares a command before each start.
-    fn attach(&mut self, command: &mut Command);
-    /// After the process was killed.
-    fn after_kill(&mut self);
-}
-
 /// Start, pay, kill -9 at a drawn moment; again and again on one state directory; each time everything is checked.
-pub fn crash_cycles(name: &str, state: &Path, cycles: usize, mut rng: Rng, load_ms: usize, crash: &mut dyn Crash) {
-    let more = ["--epoch-ms", "250"];
+/// A `disk` also loses power at each kill; without one, what was written is there, synced or not.
+pub fn crash_cycles(name: &str, state: &Path, cycles: usize, mut rng: Rng, load_ms: usize, disk: Option<&Disk>) {
+    let start =
+        || Process::on(state, &["--epoch-ms", "250"], |command| disk.iter().for_each(|disk| disk.attach(command)));
+    let lose_power = || disk.iter().for_each(|disk| disk.lose_power());
     let mut load: Option<Load> = None;
     for cycle in 0..cycles {
         let begin = Instant::now();
         // Every fourth cycle the process dies once more, somewhere in its start.
         if cycle % 4 == 3 {
             let moment = Duration::from_millis(rng.below(400) as u64);
-            let mut process = Process::on(state, &more, |command| crash.attach(command));
+            let mut process = start();
             std::thread::sleep(moment);
             process.kill();
-            crash.after_kill();
+            lose_power();
             println!("{name}: cycle {cycle}: killed {} ms after its start", moment.as_millis());
         }
-        let mut process = Process::on(state, &more, |command| crash.attach(command));
+        let mut process = start();
         let line = process.ready();
         let up = process.started.elapsed();
         assert_eq!(line["resumed"], cycle > 0, "resumed, in cycle {cycle}");
@@ -302,13 +297,11 @@ pub fn crash_cycles(name: &str, state: &Path, cycles: usize, mut rng: Rng, load_
         load.check_settled(&net);
         let settled = begin.elapsed();
         let moment = Duration::from_millis(rng.below(load_ms) as u64 + 20);
-        let stop = AtomicBool::new(false);
-        load.run(&net, 4, &stop, || {
+        load.run(&net, 4, || {
             std::thread::sleep(moment);
             process.kill();
-            stop.store(true, Ordering::Release);
         });
-        crash.after_kill();
+        lose_power();
         let open: usize = load.payers.iter().map(|payer| payer.sent.len() - payer.finals()).sum();
         println!(
             "{name}: cycle {cycle}: up after {} ms, {checked} final payments were there, all settled {} ms after the start, killed after {} ms of load; final so far {}, without an answer {open}",
@@ -319,23 +312,14 @@ pub fn crash_cycles(name: &str, state: &Path, cycles: usize, mut rng: Rng, load_
         );
     }
     // And once more up, whole, and down gracefully.
-    let mut process = Process::on(state, &more, |command| crash.attach(command));
+    let mut process = start();
     let net = Process::net(&process.ready());
     net.wait_ready();
     let load = load.as_mut().expect("there was a cycle");
     load.check_all(&net);
-    let evidence: usize = net
-        .endpoints
-        .iter()
-        .map(|endpoint| {
-            let found = endpoint.client.call::<smt_api::methods::GetEvidence>(&smt_api::schema::Empty {});
-            found.expect("evidence is answered").records.len()
-        })
-        .sum();
+    let evidence: usize = net.endpoints.iter().map(|endpoint| endpoint.accused().unwrap().len()).sum();
     assert_eq!(evidence, 0, "a crash makes no honest replica look dishonest");
-    process.signal(Signal::INT);
-    let (status, _) = process.ended(Duration::from_secs(15));
-    assert!(status.success(), "{status}: {}", process.errors());
+    process.stop(Signal::INT, Duration::from_secs(15));
     println!("{name}: {} payments, all final, all credited", load.finals());
     assert!(load.finals() > cycles * 10, "hardly any load: {} payments in {cycles} cycles", load.finals());
 }

@@ -4,16 +4,18 @@ use serde_json::Value;
 use smt_api::client::{Client, ClientError};
 use smt_api::config::RpcConfig;
 use smt_api::methods::{
-    GetAccount, GetGenesis, GetGlobalCut, GetNodeInfo, GetReceipt, GetSnapshot, GetTransaction,
-    ReadObject as CallGetter, SubmitOperation as CallObject, SubmitTransaction as Submit,
+    CallFaucet, GetAccount, GetEvidence, GetGenesis, GetGlobalCut, GetNodeInfo, GetReceipt, GetSnapshot,
+    GetTransaction, ReadObject as CallGetter, SubmitOperation as CallObject, SubmitTransaction as Submit,
+    SubmitTransactions as SubmitAll,
 };
 use smt_api::schema::{
-    Account, ByAddress, ById, Empty, GlobalCut, GlobalCutQuery, NodeInfo, OperationResult, ReadMode, ReadObject,
-    ReceiptReply, Snapshot, SnapshotQuery, Stage, SubmitOperation, SubmitTransaction, Submitted, Transaction, WaitFor,
+    Account, ByAddress, ById, Empty, Faucet, GlobalCut, GlobalCutQuery, NodeInfo, OperationResult, ReadMode,
+    ReadObject, ReceiptReply, Snapshot, SnapshotQuery, Stage, SubmitOperation, SubmitOutcome, SubmitTransaction,
+    SubmitTransactions, Submitted, Transaction, WaitFor,
 };
 use smt_api::wire::{AddressText, Decimal, HexBytes};
 use smt_genesis::Shape;
-use smt_harness::{ports, probe};
+use smt_harness::{Signal, ports, probe};
 use smt_ledger::objects::KeyValue;
 use smt_node::dev::state::StateDir;
 use smt_node::dev::{DevNetwork, DevOptions};
@@ -23,15 +25,16 @@ use smt_types::hierarchy::global_root;
 use smt_types::message::NodeId;
 use smt_types::receipt::{FinalPayment, MAX_RECEIPT_BYTES, Receipt};
 use smt_types::{
-    Address, Amount, Bounded, Canonical, Committee, Genesis, Lamport, NetworkId, Operation, Payment, PaymentId,
-    RealChecker, ReplicaIndex, Seq, ShardAddress, SignedOperation, SignedPayment, SnapshotHeader,
+    Address, Amount, Bounded, Canonical, Committee, Genesis, NetworkId, Operation, Payment, PaymentId, RealChecker,
+    ReplicaIndex, Seq, ShardAddress, SignedOperation, SignedPayment, SnapshotHeader,
 };
 use std::collections::BTreeSet;
 use std::fmt::Display;
+use std::fs;
 use std::net::Ipv4Addr;
 use std::ops::{Deref, DerefMut};
 use std::path::Path;
-use std::process::{Command, ExitStatus};
+use std::process::{Command, ExitStatus, Output};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -45,6 +48,29 @@ pub fn smt(arguments: &[&str]) -> Command {
     let mut command = Command::new(PROGRAM);
     command.args(arguments);
     command
+}
+
+/// Copies a directory of files and directories.
+pub fn copy(from: &Path, to: &Path) {
+    fs::create_dir_all(to).unwrap();
+    for entry in fs::read_dir(from).unwrap() {
+        let path = entry.unwrap().path();
+        let target = to.join(path.file_name().unwrap());
+        if path.is_dir() {
+            copy(&path, &target);
+        } else {
+            fs::copy(&path, &target).unwrap();
+        }
+    }
+}
+
+/// Standard output and standard error.
+pub fn text(output: &Output) -> String {
+    format!("{}{}", String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr))
+}
+
+pub fn run(arguments: &[&str]) -> Output {
+    smt(arguments).output().unwrap()
 }
 
 /// The first of `count` ports that stay with this test process.
@@ -216,6 +242,24 @@ impl Endpoint {
         })
     }
 
+    /// One call of many payments.
+    pub fn submit_all(
+        &self,
+        payments: Vec<HexBytes>,
+        wait: WaitFor,
+        timeout_ms: u32,
+    ) -> Result<Vec<SubmitOutcome>, ClientError> {
+        let params = SubmitTransactions { payments, wait: Some(wait), timeout_ms: Some(timeout_ms) };
+        self.client.call::<SubmitAll>(&params).map(|reply| reply.outcomes)
+    }
+
+    /// Asks the faucet, which must pay.
+    pub fn faucet(&self, person: &Person, amount: Option<u64>, timeout_ms: u32) -> Submitted {
+        let wish =
+            Faucet { address: person.text(), amount: amount.map(Decimal), wait: None, timeout_ms: Some(timeout_ms) };
+        self.client.call::<CallFaucet>(&wish).unwrap_or_else(|error| panic!("faucet of {}: {error}", self.node))
+    }
+
     pub fn operate(&self, signed: &SignedOperation) -> Result<OperationResult, ClientError> {
         let params = SubmitOperation { operation: HexBytes(signed.to_bytes()), timeout_ms: Some(5_000) };
         self.client.call::<CallObject>(&params)
@@ -232,6 +276,11 @@ impl Endpoint {
         };
         let read = || self.client.call::<CallGetter>(&params);
         from_cbor(&eventually(&format!("{method} {arguments} at {}", self.node), LONG, read).answer)
+    }
+
+    /// The replicas that it has evidence against, once for each record.
+    pub fn accused(&self) -> Result<Vec<u8>, ClientError> {
+        Ok(self.client.call::<GetEvidence>(&Empty {})?.records.iter().map(|record| record.replica).collect())
     }
 
     pub fn info(&self) -> Result<NodeInfo, ClientError> {
@@ -261,11 +310,15 @@ impl Endpoint {
 
     /// Waits until its shard has decided this epoch.
     pub fn wait_epoch(&self, epoch: u64) {
-        eventually(&format!("{} in epoch {epoch}", self.node), LONG, || match self.info() {
-            Ok(info) if info.epoch.0 >= epoch => Ok(()),
-            Ok(info) => Err(info.epoch.to_string()),
-            Err(error) => Err(error.to_string()),
-        });
+        self.wait_until(&format!("is in epoch {epoch}"), |info| info.epoch.0 >= epoch);
+    }
+
+    /// Waits until what it reports of itself is as wanted.
+    pub fn wait_until(&self, what: &str, is_wanted: impl Fn(&NodeInfo) -> bool) -> NodeInfo {
+        eventually(&format!("{} {what}", self.node), LONG, || match self.info() {
+            Ok(info) if is_wanted(&info) => Ok(info),
+            other => Err(format!("{other:?}")),
+        })
     }
 
     /// Waits until an account's balance and next seq are these.
@@ -339,16 +392,7 @@ impl Net {
     }
 
     pub fn sign(&self, payer: &Person, seq: u64, payee: &Person, amount: u64) -> SignedPayment {
-        let payment = Payment {
-            network: self.network,
-            payer: payer.key.public(),
-            seq: Seq(seq),
-            payee: payee.address,
-            amount: Amount(amount),
-            memo: Bounded::default(),
-            after: Lamport(0),
-        };
-        payment.sign(&payer.key)
+        Payment::new(self.network, payer.key.public(), Seq(seq), payee.address, Amount(amount)).sign(&payer.key)
     }
 
     /// Checks a receipt offline.
@@ -397,21 +441,26 @@ impl Net {
         assert!(cut.parts.is_empty() || sum == supply.0, "sum over its parts = its supply: {cut:?}");
     }
 
+    /// The cut of a round, which must add up, if all endpoints have it with one root.
+    pub fn common_cut(&self, round: u64) -> Result<GlobalCut, String> {
+        let at = |endpoint: &Endpoint| endpoint.cut(Some(round)).map_err(|error| format!("{}: {error}", endpoint.node));
+        let cut = at(&self.endpoints[0])?;
+        self.check_cut(&cut);
+        for endpoint in &self.endpoints {
+            let other = at(endpoint)?;
+            if other.root != cut.root {
+                return Err(format!("{}: {other:?}, {}: {cut:?}", endpoint.node, self.endpoints[0].node));
+            }
+        }
+        Ok(cut)
+    }
+
     /// Waits for a round whose cut every replica has, the same, and with the root of the headers themselves.
     pub fn check_hierarchy(&self) {
-        let first = &self.endpoints[0];
         eventually("one cut of a round at all replicas", LONG, || {
-            let text = |error: ClientError| error.to_string();
-            let newest = first.cut(None).map_err(text)?;
+            let newest = self.endpoints[0].cut(None).map_err(|error| error.to_string())?;
             // Whoever is a little later has the one before.
-            let cut = first.cut(Some(newest.round.0 - 1)).map_err(text)?;
-            self.check_cut(&cut);
-            for endpoint in &self.endpoints {
-                let other = endpoint.cut(Some(cut.round.0)).map_err(text)?;
-                if other.root != cut.root {
-                    return Err(format!("{}: {other:?}, {}: {cut:?}", endpoint.node, first.node));
-                }
-            }
+            let cut = self.common_cut(newest.round.0 - 1)?;
             let root = global_root(self.shards()[0].level(), &self.leaves_at(cut.round)?);
             if root.is_some_and(|root| *root.as_bytes() == cut.root.0) { Ok(()) } else { Err(format!("{cut:?}")) }
         });
@@ -481,15 +530,21 @@ pub fn is_final(stage: Stage) -> bool {
     matches!(stage, Stage::Final | Stage::Snapshotted | Stage::Proven | Stage::Incoming | Stage::Credited)
 }
 
-/// A network in this process.
+/// A network in this process. It holds the [`turn`], so a test must not take that as well.
 pub struct Local {
     runtime: tokio::runtime::Runtime,
     network: Option<DevNetwork>,
     pub net: Net,
+    _turn: MutexGuard<'static, ()>,
 }
 
 impl Local {
     pub fn start(shards: u16, replicas: u8, epoch_ms: u32) -> Local {
+        Local::in_turn(turn(), shards, replicas, epoch_ms)
+    }
+
+    /// For a test that has taken its turn, because it measures the start too.
+    pub fn in_turn(_turn: MutexGuard<'static, ()>, shards: u16, replicas: u8, epoch_ms: u32) -> Local {
         let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().expect("a runtime starts");
         let shape = Shape::new(shards, replicas, 7, epoch_ms);
         let host = Ipv4Addr::LOCALHOST.into();
@@ -506,7 +561,7 @@ impl Local {
             network.endpoints().into_iter().map(|(node, addr)| Endpoint::new(node, format!("http://{addr}"))).collect();
         let people = shape.accounts().into_iter().map(|account| account.key).collect();
         let net = Net::attach(endpoints, people, smt_genesis::shape::ACCOUNT_AMOUNT);
-        Local { runtime, network: Some(network), net }
+        Local { runtime, network: Some(network), net, _turn }
     }
 
     fn network(&self) -> &DevNetwork {
@@ -643,6 +698,14 @@ impl Process {
             SecretKey::from_seed(seed)
         });
         Net::attach(Process::endpoints(line), keys.collect(), balance)
+    }
+
+    /// Sends a signal, at which it must end with success. Returns how long that took.
+    pub fn stop(&mut self, signal: Signal, limit: Duration) -> Duration {
+        self.signal(signal);
+        let (status, took) = self.ended(limit);
+        assert!(status.success(), "{status}: {}", self.errors());
+        took
     }
 
     /// How it ended, and after how long a wait.

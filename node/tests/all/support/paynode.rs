@@ -15,14 +15,14 @@ use smt_ledger::{AccountProof, StateParts};
 use smt_trie::{HistoryLog, Trie};
 use smt_types::address::Hrp;
 use smt_types::batch::{self, BatchHeader, BatchPath};
-use smt_types::crypto::{Field, JubSecretKey, SecretKey};
+use smt_types::crypto::{JubSecretKey, SecretKey};
 use smt_types::receipt::AppliedPart;
-use smt_types::signer::Signer;
+use smt_types::signer::Keys;
 use smt_types::vote::Applied;
 use smt_types::{
     Address, Amount, BatchNumber, Bitmap, Bounded, Canonical, Committee, DenseTime, Digest, Epoch, Genesis, HandOver,
-    JubSignature, Lamport, NetworkId, Payment, PaymentId, Receipt, ReplicaIndex, ReplicaKeys, Seq, ShardAddress,
-    Signature, SignedPayment, Slot, SnapshotHeader,
+    Lamport, NetworkId, Payment, PaymentId, Receipt, ReplicaIndex, ReplicaKeys, Seq, ShardAddress, Signature,
+    SignedPayment, Slot, SnapshotHeader,
 };
 use smt_wallet::endpoint::{CallError, Endpoint};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -84,16 +84,12 @@ impl PayNode {
         let keys: Vec<_> = (0..3u8).map(|i| SecretKey::from_seed([variant * 3 + i + 1; 32])).collect();
         let replicas: Vec<_> = keys.iter().map(|key| ReplicaKeys::prove(key, &jub(key))).collect();
         let funded = payer().public().address();
-        let genesis = Genesis {
-            network: NetworkId(number | DEVELOPMENT_NUMBERS),
-            purpose: smt_types::Purpose::Development,
-            level: 0,
-            epoch_ms: 1_000,
-            committees: Bounded::new(vec![Bounded::new(replicas).unwrap()]).unwrap(),
-            accounts: Bounded::new(vec![(funded, Amount(1_000))]).unwrap(),
-            faucets: Bounded::default(),
-            rules: smt_types::Rules::PAYMENTS,
-        };
+        let genesis = Genesis::development(
+            NetworkId(number | DEVELOPMENT_NUMBERS),
+            0,
+            Bounded::new(vec![Bounded::new(replicas).unwrap()]).unwrap(),
+            Bounded::new(vec![(funded, Amount(1_000))]).unwrap(),
+        );
         let committee = genesis.check().unwrap().remove(0);
         let state = State { balances: BTreeMap::from([(funded, 1_000)]), ..State::default() };
         PayNode { genesis, committee, keys, state: Mutex::new(state) }
@@ -176,6 +172,59 @@ impl PayNode {
         receipt.to_bytes()
     }
 
+    /// Gives seat 2 new keys with epoch 5.
+    pub fn replace_seat(&self) {
+        let (new, old) = (SecretKey::from_seed([99; 32]), self.keys[2].public());
+        let change = smt_types::SeatChange { seat: ReplicaIndex(2), old, new: ReplicaKeys::prove(&new, &jub(&new)) };
+        let next = smt_types::Succession::new(self.committee.clone().into()).after(&change, Epoch(6)).unwrap();
+        let header = SnapshotHeader { epoch: Epoch(5), next: next.element(), ..self.signed_state().header };
+        let sign = |(key, seat)| header.sign(ReplicaIndex(seat), &Keys(SecretKey::clone(key), jub(key)));
+        let signatures = Bounded::truncated(self.keys.iter().zip(0..2).map(sign).collect());
+        let members = Bounded::truncated(next.members().to_vec());
+        self.state().hand_over = Some(HandOver { header, signatures, members });
+    }
+
+    /// The present state as its committee signs it: all payments are of epoch 1.
+    pub fn signed_state(&self) -> Signed {
+        let state = self.state();
+        let next = |address: &Address| state.applied.get(address).map_or(0, Vec::len) as u64;
+        let leaf = |(address, balance): (&Address, &u64)| {
+            let account = smt_ledger::Account { balance: Amount(*balance), next_seq: Seq(next(address)) };
+            (address.0, smt_trie::Leaf { value: account.to_bytes(), sum: *balance })
+        };
+        let accounts = Trie::build(smt_trie::Settings::small(0), state.balances.iter().map(leaf)).unwrap();
+        let paid = state.applied.values().flatten().map(|signed| &signed.payment);
+        let entry = |payment: &Payment| match state.void.contains(&payment.seq) {
+            true => Entry { slot: payment.slot(), fate: Fate::Void },
+            false => Entry { slot: payment.slot(), fate: Fate::Payment(payment.id()) },
+        };
+        let transactions = Transactions::new(Epoch(1), &paid.map(entry).collect::<Vec<_>>()).unwrap();
+        let mut history = HistoryLog::new();
+        history.append(&transactions.entry().0).unwrap();
+        let parts = StateParts {
+            accounts: Digest(accounts.root().hash),
+            supply: Amount(accounts.root().sum),
+            outbox: Digest::default(),
+            cursors: Digest::default(),
+            history: commitment(history.history()),
+            objects: Digest::default(),
+            log: Default::default(),
+        };
+        let committee = state.hand_over.as_ref().map_or(self.committee.clone(), |last| last.successor().unwrap());
+        let header = SnapshotHeader::genesis(&committee, parts.digest(), parts.supply);
+        let header = SnapshotHeader { epoch: Epoch(committee.since().0 + 1), lamport: Lamport(9), ..header };
+        let signatures = self.keys.iter().zip(0..2).map(|(key, replica)| {
+            let signed = header.sign(ReplicaIndex(replica), &Keys(SecretKey::clone(key), jub(key)));
+            schema::HeaderSignature {
+                replica,
+                ed25519: HexBytes(signed.ed25519.0.to_vec()),
+                jub: HexBytes(signed.jub.0.to_vec()),
+            }
+        });
+        let signatures = signatures.collect();
+        Signed { header, signatures, accounts, parts, transactions, history }
+    }
+
     fn take(&self, signed: &SignedPayment) -> Result<Submitted, RpcError> {
         let (payment, mut state) = (&signed.payment, self.state());
         let (payer, seq) = (payment.payer.address(), payment.seq);
@@ -221,22 +270,6 @@ fn example<T: Describe + serde::de::DeserializeOwned>() -> T {
     serde_json::from_value(T::example()).unwrap()
 }
 
-/// A replica's two keys.
-struct Replica<'a>(&'a SecretKey, JubSecretKey);
-
-impl Signer for Replica<'_> {
-    fn key(&self) -> smt_types::PublicKey {
-        self.0.public()
-    }
-
-    fn sign(&self, digest: &Digest) -> Signature {
-        self.0.sign(digest.as_bytes())
-    }
-    fn sign_jub(&self, message: &Field) -> JubSignature {
-        self.1.sign(message)
-    }
-}
-
 /// A state of the network, signed: the header, two signatures, and what the header's state root is of.
 pub struct Signed {
     pub header: SnapshotHeader,
@@ -245,61 +278,6 @@ pub struct Signed {
     parts: StateParts,
     transactions: Transactions,
     history: HistoryLog,
-}
-
-impl PayNode {
-    /// Gives seat 2 new keys with epoch 5.
-    pub fn replace_seat(&self) {
-        let (new, old) = (SecretKey::from_seed([99; 32]), self.keys[2].public());
-        let change = smt_types::SeatChange { seat: ReplicaIndex(2), old, new: ReplicaKeys::prove(&new, &jub(&new)) };
-        let next = smt_types::Succession::new(self.committee.clone().into()).after(&change, Epoch(6)).unwrap();
-        let header = SnapshotHeader { epoch: Epoch(5), next: next.element(), ..self.signed_state().header };
-        let sign = |(key, seat)| header.sign(ReplicaIndex(seat), &Replica(key, jub(key)));
-        let signatures = Bounded::truncated(self.keys.iter().zip(0..2).map(sign).collect());
-        let members = Bounded::truncated(next.members().to_vec());
-        self.state().hand_over = Some(HandOver { header, signatures, members });
-    }
-
-    /// The present state as its committee signs it: all payments are of epoch 1.
-    pub fn signed_state(&self) -> Signed {
-        let state = self.state();
-        let next = |address: &Address| state.applied.get(address).map_or(0, Vec::len) as u64;
-        let leaf = |(address, balance): (&Address, &u64)| {
-            let account = smt_ledger::Account { balance: Amount(*balance), next_seq: Seq(next(address)) };
-            (address.0, smt_trie::Leaf { value: account.to_bytes(), sum: *balance })
-        };
-        let accounts = Trie::build(smt_trie::Settings::small(0), state.balances.iter().map(leaf)).unwrap();
-        let paid = state.applied.values().flatten().map(|signed| &signed.payment);
-        let entry = |payment: &Payment| match state.void.contains(&payment.seq) {
-            true => Entry { slot: payment.slot(), fate: Fate::Void },
-            false => Entry { slot: payment.slot(), fate: Fate::Payment(payment.id()) },
-        };
-        let transactions = Transactions::new(Epoch(1), &paid.map(entry).collect::<Vec<_>>()).unwrap();
-        let mut history = HistoryLog::new();
-        history.append(&transactions.entry().0).unwrap();
-        let parts = StateParts {
-            accounts: Digest(accounts.root().hash),
-            supply: Amount(accounts.root().sum),
-            outbox: Digest::default(),
-            cursors: Digest::default(),
-            history: commitment(history.history()),
-            objects: Digest::default(),
-            log: Default::default(),
-        };
-        let committee = state.hand_over.as_ref().map_or(self.committee.clone(), |last| last.successor().unwrap());
-        let header = SnapshotHeader::genesis(&committee, parts.digest(), parts.supply);
-        let header = SnapshotHeader { epoch: Epoch(committee.since().0 + 1), lamport: Lamport(9), ..header };
-        let signatures = self.keys.iter().zip(0..2).map(|(key, replica)| {
-            let signed = header.sign(ReplicaIndex(replica), &Replica(key, jub(key)));
-            schema::HeaderSignature {
-                replica,
-                ed25519: HexBytes(signed.ed25519.0.to_vec()),
-                jub: HexBytes(signed.jub.0.to_vec()),
-            }
-        });
-        let signatures = signatures.collect();
-        Signed { header, signatures, accounts, parts, transactions, history }
-    }
 }
 
 impl Signed {

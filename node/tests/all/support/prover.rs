@@ -6,42 +6,15 @@ use ark_ec::{AffineRepr as _, CurveGroup as _};
 use ark_ff::{Field as _, UniformRand as _};
 use ark_groth16::{Proof, VerifyingKey};
 use ark_serialize::CanonicalDeserialize as _;
-use ark_std::rand::{Error, RngCore};
 use serde_json::Value;
 use smt_api::schema::{GlobalProofQuery, SubmitGlobalProof};
 use smt_api::wire::HexBytes;
 use smt_api::{ClientError, methods};
 use smt_node::prove::source::Source;
 use smt_types::hierarchy::global_root;
-use smt_types::{Canonical as _, Digest, Domain, ShardAddress, SnapshotHeader, hash};
-use smt_zk::{Proven, PublicState, artefacts};
+use smt_types::{Canonical as _, Digest, ShardAddress, SnapshotHeader};
+use smt_zk::{Proven, PublicState, Seeded, artefacts};
 use std::time::Duration;
-
-/// The numbers that the development keys are made from.
-struct Seeded(blake3::OutputReader);
-
-impl RngCore for Seeded {
-    fn next_u32(&mut self) -> u32 {
-        let mut bytes = [0; 4];
-        self.0.fill(&mut bytes);
-        u32::from_le_bytes(bytes)
-    }
-
-    fn next_u64(&mut self) -> u64 {
-        let mut bytes = [0; 8];
-        self.0.fill(&mut bytes);
-        u64::from_le_bytes(bytes)
-    }
-
-    fn fill_bytes(&mut self, bytes: &mut [u8]) {
-        self.0.fill(bytes);
-    }
-
-    fn try_fill_bytes(&mut self, bytes: &mut [u8]) -> Result<(), Error> {
-        self.0.fill(bytes);
-        Ok(())
-    }
-}
 
 pub struct Prover {
     pub source: Source,
@@ -57,7 +30,7 @@ impl Prover {
     /// A valid proof of any state.
     fn forge(&self, state: PublicState) -> Proven {
         let key = VerifyingKey::<Bn254>::deserialize_compressed(self.source.key.bytes.as_slice()).unwrap();
-        let mut random = Seeded(hash::hasher(Domain::DevelopmentSeed).update(&artefacts::INSECURE_SEED).finalize_xof());
+        let mut random = Seeded::new(&artefacts::INSECURE_SEED);
         let [alpha, beta, delta] = [(); 3].map(|()| Fr::rand(&mut random));
         let public = key.gamma_abc_g1[0] + key.gamma_abc_g1[1] * state.hash().to_ark();
         let c = (G1Affine::generator() * (Fr::ONE - alpha * beta) - public) * delta.inverse().unwrap();

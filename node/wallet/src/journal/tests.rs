@@ -4,7 +4,7 @@ use super::*;
 use proptest::prelude::*;
 use smt_base::durable::crash;
 use smt_types::crypto::SecretKey;
-use smt_types::{Amount, Bounded, Lamport, Payment};
+use smt_types::{Amount, Payment};
 use std::collections::BTreeSet;
 use std::fs;
 use std::sync::{Arc, Barrier};
@@ -16,16 +16,7 @@ fn key() -> SecretKey {
 }
 
 fn signed(seq: u64, amount: u64) -> SignedPayment {
-    let payment = Payment {
-        network: NETWORK,
-        payer: key().public(),
-        seq: Seq(seq),
-        payee: Address([9; 32]),
-        amount: Amount(amount),
-        memo: Bounded::default(),
-        after: Lamport(0),
-    };
-    payment.sign(&key())
+    Payment::new(NETWORK, key().public(), Seq(seq), Address([9; 32]), Amount(amount)).sign(&key())
 }
 
 fn open(dir: &Path) -> Journal {

@@ -1,13 +1,12 @@
 //! Snapshots: cutting, checking and putting together again, and every alteration refused.
 
 use crate::fuzz_bodies::chunks;
-use crate::reference;
+use crate::reference::{Reference, cases, flipped, random_key, trie_of};
 
 use std::slice::from_ref;
 
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
-use reference::{Reference, cases, flipped, random_key, trie_of};
 use smt_trie_proof::{
     CHUNK_ENTRIES_MAX, Chunk, ChunkDecodeError, ChunkEntry, ChunkError, DecodeError, Key, KeyPath, Nodes, ProofError,
     Root, ShapeError, SubtreeError, chunk_at, subtree_root,

@@ -3,15 +3,7 @@
 //! The oracles are the reference trie and lists of entries, which share no code with what is fuzzed. Random bytes are
 //! hardly ever an encoding, so all targets but `decode` take an input in one of two forms: [`encoding`].
 
-#![allow(
-    dead_code,
-    unreachable_pub,
-    clippy::unwrap_used,
-    clippy::indexing_slicing,
-    clippy::arithmetic_side_effects,
-    clippy::cast_possible_truncation,
-    reason = "test code, of which every user takes a part"
-)]
+#![allow(dead_code, unreachable_pub, reason = "test code, of which every user takes a part")]
 
 use std::sync::OnceLock;
 
@@ -213,5 +205,26 @@ pub fn history(bytes: &[u8]) {
             assert!(entries[..size as usize].starts_with(&old_entries[..first as usize]));
             assert_eq!(bytes, genuine(first));
         }
+    }
+}
+
+/// Numbers from a seed (splitmix64).
+#[derive(Clone, Debug)]
+pub struct Random(pub u64);
+
+impl Random {
+    /// Any number.
+    #[allow(clippy::should_implement_trait, reason = "a generator has no end")]
+    pub fn next(&mut self) -> u64 {
+        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
+        let mut z = self.0;
+        z = (z ^ z >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+        z = (z ^ z >> 27).wrapping_mul(0x94d0_49bb_1331_11eb);
+        z ^ z >> 31
+    }
+
+    /// Below `end`; 0 if that is 0.
+    pub fn below(&mut self, end: usize) -> usize {
+        (self.next() % end.max(1) as u64) as usize
     }
 }

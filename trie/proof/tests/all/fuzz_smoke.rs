@@ -1,26 +1,10 @@
 //! The fuzz targets on valid encodings altered at random, the same in every run.
 
-use crate::fuzz_bodies;
+use crate::fuzz_bodies::{self, Random, STEP, alter, cases};
 
-use fuzz_bodies::{STEP, alter, cases};
 use smt_trie_proof::prove;
 
-/// Numbers from a seed (splitmix64).
-struct Random(u64);
-
 impl Random {
-    fn next(&mut self) -> u64 {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut z = self.0;
-        z = (z ^ z >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        z = (z ^ z >> 27).wrapping_mul(0x94d0_49bb_1331_11eb);
-        z ^ z >> 31
-    }
-
-    fn below(&mut self, bound: usize) -> usize {
-        (self.next() % bound.max(1) as u64) as usize
-    }
-
     /// A step of [`alter`], with a number at some border as often as with any.
     fn step(&mut self) -> [u8; STEP] {
         let border = [0, 1, 2, 3, 0x7f, 0x80, 105, 106, 161, 162, 0xff][self.below(11)];

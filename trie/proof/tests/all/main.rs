@@ -7,6 +7,7 @@
     reason = "tests"
 )]
 
+mod cases;
 mod chunk;
 mod fuzz_bodies;
 mod fuzz_smoke;

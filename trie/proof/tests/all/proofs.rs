@@ -1,10 +1,9 @@
 //! Honest proofs answer, altered, misdirected and malformed ones fail; openings show every sum.
 
-use crate::reference;
+use crate::cases::config;
+use crate::reference::{self, Reference, cases, flipped, random_key, trie_of};
 
 use proptest::prelude::*;
-use proptest::test_runner::RngSeed;
-use reference::{Reference, cases, flipped, random_key, trie_of};
 use smt_trie_proof::{
     DecodeError, EMPTY_HASH, InnerNode, Key, KeyPath, LeafNode, Nodes, PROOF_BYTES_MAX, Proof, ProofError, Root, Skip,
     Slot, SumsError, prove, prove_sums, verify_sums,
@@ -404,16 +403,6 @@ fn money_that_is_there_twice_is_seen_where_sums_are_opened() {
         let refused = verify_sums(&prove_sums(&trie, key), &root, key);
         assert_eq!(refused, Err(SumsError::Sum { stated: 100, children: 200 }));
     }
-}
-
-/// The same cases in every run; `PROPTEST_RNG_SEED=<n>` draws others, and a failure repeats by it.
-fn config(cases: u32) -> ProptestConfig {
-    let mut config = ProptestConfig::with_cases(cases);
-    config.failure_persistence = None;
-    if config.rng_seed == RngSeed::Random {
-        config.rng_seed = RngSeed::Fixed(1);
-    }
-    config
 }
 
 proptest! {

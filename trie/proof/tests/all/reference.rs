@@ -3,15 +3,7 @@
 //! It shares no code with the crate but the types of [`Nodes`]: trits come from tripling the key, preimages are
 //! put together byte by byte.
 
-#![allow(
-    dead_code,
-    unreachable_pub,
-    clippy::unwrap_used,
-    clippy::indexing_slicing,
-    clippy::arithmetic_side_effects,
-    clippy::cast_possible_truncation,
-    reason = "test code, of which every test uses a part"
-)]
+#![allow(dead_code, unreachable_pub, reason = "test code, of which every test uses a part")]
 
 use std::collections::BTreeMap;
 

@@ -1,57 +1,19 @@
 //! The vectors that `scripts/vectors_trie.py` computes from the written rules, against proofs without a trie of ours.
 
+use crate::cases::{ChunksCase, EntryCase, HistoryCase, RootCase, bytes32};
 use crate::fuzz_bodies::chunks;
-use crate::reference;
+use crate::reference::Reference;
 
 use std::collections::BTreeMap;
 
-use reference::Reference;
 use serde::Deserialize;
 use smt_trie_proof::{Chunk, ConsistencyProof, HistoryLog, HistoryNodes as _, InclusionProof, Root};
-
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct EntryCase {
-    key: String,
-    value: String,
-    sum: String,
-}
-
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct RootCase {
-    name: String,
-    root_depth: u8,
-    entries: Vec<EntryCase>,
-    hash: String,
-    sum: String,
-}
-
-#[derive(Deserialize)]
-struct ChunksCase {
-    trie: String,
-    entries_max: usize,
-    chunks: Vec<String>,
-}
-
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct HistoryCase {
-    entries: Vec<String>,
-    root: String,
-    inclusion: Vec<String>,
-    consistency: Vec<String>,
-}
 
 fn read<T: for<'a> Deserialize<'a>>(name: &str) -> Vec<T> {
     let path = format!("{}/../vectors/{name}", env!("CARGO_MANIFEST_DIR"));
     let cases: Vec<T> = serde_json::from_str(&std::fs::read_to_string(path).unwrap()).unwrap();
     assert!(!cases.is_empty(), "{name} is empty");
     cases
-}
-
-fn bytes32(text: &str) -> [u8; 32] {
-    hex::decode(text).unwrap().try_into().unwrap()
 }
 
 fn tries() -> BTreeMap<String, Reference> {

@@ -3,6 +3,7 @@
 use super::equation::{Opened, number, put};
 use super::random::Random;
 use super::{Attempt, Kind, Source};
+use crate::trapdoor::{g1, g2};
 use ark_bn254::{Fq, Fq2, Fr, G1Affine, G2Affine};
 use ark_ec::{AffineRepr as _, CurveGroup as _};
 use ark_ff::{AdditiveGroup as _, BigInt as Limbs, BigInteger as _, Field as _, PrimeField as _};
@@ -156,14 +157,6 @@ pub(crate) fn class(polynomial: &Polynomial) -> Fq {
     if value < BigInt::ZERO { -magnitude } else { magnitude }
 }
 
-fn g1(random: &mut Random) -> G1Affine {
-    (G1Affine::generator() * random.fr()).into_affine()
-}
-
-fn g2(random: &mut Random) -> G2Affine {
-    (G2Affine::generator() * random.fr()).into_affine()
-}
-
 /// `g1-points-2`.
 pub(crate) struct Points;
 
@@ -173,7 +166,7 @@ impl Source for Points {
     }
 
     fn attempt(&self, kind: Kind, random: &mut Random) -> Attempt {
-        let [one, two] = [0; 2].map(|_| if random.below(16) == 0 { G1Affine::identity() } else { g1(random) });
+        let [one, two] = [0; 2].map(|_| if random.below(16) == 0 { G1Affine::identity() } else { g1(random.fr()) });
         let honest = [G1Points::words(&one), G1Points::words(&two)];
         if kind != Kind::Own {
             return alter(&G1Points, &honest.concat(), kind, random);
@@ -220,7 +213,7 @@ impl Source for Unbound {
     }
 
     fn attempt(&self, kind: Kind, random: &mut Random) -> Attempt {
-        let words = [0; 2].map(|_| G1Points::words(&g1(random))).concat();
+        let words = [0; 2].map(|_| G1Points::words(&g1(random.fr()))).concat();
         alter(self, &words, if kind == Kind::Own { Kind::Stale } else { kind }, random)
     }
 }
@@ -235,7 +228,7 @@ impl Source for Lines {
 
     fn attempt(&self, kind: Kind, random: &mut Random) -> Attempt {
         let claim = &self.0;
-        let point = g2(random);
+        let point = g2(random.fr());
         let b = [point.x, point.y];
         if kind != Kind::Own {
             return alter(claim, &claim.words(&point).unwrap(), kind, random);
@@ -252,7 +245,7 @@ impl Source for Lines {
             // A point of another twist.
             2 => lines([b[0], b[1] + by]).map(|lines| claim.words_of([b[0], b[1] + by], &lines)),
             3 => Some(claim.words_of([b[0], -b[1]], &honest)),
-            4 => lines([g2(random).x, b[1]]).map(|lines| claim.words_of(b, &lines)),
+            4 => lines([g2(random.fr()).x, b[1]]).map(|lines| claim.words_of(b, &lines)),
             // Of the twist, and not of the subgroup, which the whole loop alone looks at.
             _ => (0..64)
                 .find_map(|_| G2Affine::get_point_from_x_unchecked(Fq2::new(random.fq(), random.fq()), false))

@@ -3,8 +3,8 @@
 use super::claims::{class, move_limb, near, plus_r};
 use super::equation::{Opened, other_number, put};
 use super::random::Random;
-use super::trapdoor::Trapdoor;
 use super::{Attempt, Bits, Kind, Source};
+use crate::trapdoor::Trapdoor;
 use ark_bn254::{Fq, Fq12, Fr};
 use ark_ec::CurveGroup as _;
 use ark_ff::{AdditiveGroup as _, BigInt as Limbs, Field as _, PrimeField as _};

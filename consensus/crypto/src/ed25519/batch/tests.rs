@@ -1,5 +1,4 @@
 //! Every engine beside single checks, on signatures and keys with parts of small order.
-#![allow(clippy::arithmetic_side_effects, reason = "tests")]
 
 use super::*;
 use crate::ed25519::{SMALL_ORDER_Y, Signature};

@@ -1,12 +1,10 @@
 //! Tests discovery among real swarms, one of which answers from a script.
-#![allow(clippy::arithmetic_side_effects, reason = "tests")]
 
 use super::*;
 use crate::peers::{self, AddressRecord, Authenticator, PeerBook};
 use smt_base::clock::Clock;
-use smt_genesis::Shape;
 use smt_genesis::keys::ReplicaSecrets;
-use smt_genesis::network_of;
+use smt_genesis::{Shape, network_of};
 use smt_gossip::{Bytes, EventReceiver, SwarmConfig, SwarmEvent, keypair_from_seed, spawn};
 use smt_types::{Digest, ReplicaIndex, ShardAddress};
 use std::net::SocketAddr;

@@ -1,13 +1,11 @@
 //! Tests the plan against simulated replicas: which it sends requests to, which it believes, and what it does when they disconnect.
-#![allow(clippy::arithmetic_side_effects, reason = "tests")]
 
 use super::*;
 use crate::sync::file::{Part, Writer};
 use crate::sync::state::{ImportError, ShardState};
 use smt_consensus::{Ledger as _, Network};
-use smt_genesis::Shape;
 use smt_genesis::keys::ReplicaSecrets;
-use smt_genesis::network_of;
+use smt_genesis::{Shape, network_of};
 use smt_ledger::ShardLedger;
 use smt_ledger::snapshot::Head;
 use smt_types::cut::{CutVote, Decision, Phase, PhaseCertificate};
