@@ -126,6 +126,8 @@ def test():
 def main():
     root = Path(__file__).resolve().parent.parent
     listing = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
+    if not (root / ".git").exists():  # an unpacked archive
+        listing = ["find", ".", "(", "-name", "target", "-o", "-name", "node_modules", ")", "-prune", "-o", "-type", "f", "-printf", "%P\\0"]
     names = subprocess.check_output(listing, cwd=root, text=True).split("\0")
     found = list(check(root, [Path(name) for name in names if (root / name).is_file()]))
     for line in found:

@@ -8,7 +8,7 @@
 //! **Written bytes** are those of `/proc/PID/io`: pages that the process made dirty in the page cache and bytes past it. The file system's
 //! own journal is not among them.
 
-use procfs_core::process::{Io, Schedstat, Stat, Status};
+use procfs_core::process::{Io, Schedstat, Stat};
 use procfs_core::{ExplicitSystemInfo, FromRead, FromReadSI, KernelStats};
 use rustix::param::clock_ticks_per_second;
 use std::collections::BTreeMap;
@@ -62,13 +62,13 @@ impl Reading {
         // Threads first: what they have by then is surely in the process's count, which is read after them.
         let threads = threads(pid)?;
         let stat: Stat = read(format!("/proc/{pid}/stat"))?;
-        let status: Status = read(format!("/proc/{pid}/status"))?;
-        let bytes = |kib: Option<u64>| kib.unwrap_or(0).saturating_mul(1024);
+        let status = std::fs::read_to_string(format!("/proc/{pid}/status"))?;
+        let bytes = |field| smt_base::resources::status_bytes(&status, field).unwrap_or(0);
         Ok(Reading {
             cpu: cpu(&stat),
             threads,
-            resident: bytes(status.vmrss),
-            resident_max: bytes(status.vmhwm),
+            resident: bytes("VmRSS:"),
+            resident_max: bytes("VmHWM:"),
             written: read::<Io>(format!("/proc/{pid}/io")).ok().map(|io| io.write_bytes),
         })
     }

@@ -1,7 +1,7 @@
 //! Reads the process's resource use from `/proc`, if it exists.
 
 use procfs_core::FromRead as _;
-use procfs_core::process::{Stat, Status};
+use procfs_core::process::Stat;
 use std::fs;
 
 /// The unit of CPU time in `/proc` on Linux is a hundredth of a second.
@@ -24,16 +24,24 @@ pub struct Process {
     pub max_fds: Option<u64>,
 }
 
+/// A size in the text of `/proc/PID/status`. The library's parser demands fields that sandboxes such as gVisor leave out.
+#[must_use]
+pub fn status_bytes(status: &str, field: &str) -> Option<u64> {
+    let line = status.lines().find_map(|line| line.strip_prefix(field))?;
+    line.split_whitespace().next()?.parse::<u64>().ok()?.checked_mul(1024)
+}
+
 impl Process {
     /// The present values.
     #[must_use]
     pub fn read() -> Process {
-        let (stat, status) = (Stat::from_file("/proc/self/stat").ok(), Status::from_file("/proc/self/status").ok());
+        let stat = Stat::from_file("/proc/self/stat").ok();
+        let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
         Process {
             cpu_s: stat.as_ref().map(|stat| (stat.utime as f64 + stat.stime as f64) / TICKS_PER_S),
             children_cpu_s: stat.map(|stat| (stat.cutime as f64 + stat.cstime as f64) / TICKS_PER_S),
-            resident_bytes: status.as_ref().and_then(|status| status.vmrss?.checked_mul(1024)),
-            resident_max_bytes: status.and_then(|status| status.vmhwm?.checked_mul(1024)),
+            resident_bytes: status_bytes(&status, "VmRSS:"),
+            resident_max_bytes: status_bytes(&status, "VmHWM:"),
             // Without the descriptor used to read the directory.
             open_fds: fs::read_dir("/proc/self/fd").ok().map(|fds| (fds.count() as u64).saturating_sub(1)),
             max_fds: rlimit::getrlimit(rlimit::Resource::NOFILE).ok().map(|(soft, _)| soft),

@@ -295,12 +295,12 @@ impl Local {
     /// The epochs whose cuts credited payments from other shards. Payments without a credit are left out.
     pub(crate) async fn credited_epochs(&self, ids: BTreeSet<PaymentId>) -> BTreeMap<PaymentId, Epoch> {
         // Ask the core first: what it has indexed by then is in the store.
+        let wanted = ids.clone();
         let asked = self.handle.ask(move |replica, _| {
-            let found: BTreeMap<_, _> =
-                ids.iter().filter_map(|id| Some((*id, replica.credited_unindexed(id)?))).collect();
-            (ids, found)
+            wanted.into_iter().filter_map(|id| Some((id, replica.credited_unindexed(&id)?))).collect()
         });
-        let Ok((ids, mut found)) = asked.await else { return BTreeMap::new() };
+        // If the core is too busy to answer, the store still has all but the newest credits.
+        let mut found: BTreeMap<_, _> = asked.await.unwrap_or_default();
         let reader = self.committed();
         let open: Vec<PaymentId> = ids.into_iter().filter(|id| !found.contains_key(id)).collect();
         let stored = open.iter().filter_map(|id| Some((*id, archive::credited(&reader, id)?.2)));

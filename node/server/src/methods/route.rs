@@ -33,6 +33,15 @@ pub struct NodeBackend {
     pub(crate) local: Arc<Local>,
 }
 
+/// Which other nodes are asked for a payment.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Search {
+    /// One replica of each shard. That finds all recent payments, and is cheap enough to poll.
+    EachShard,
+    /// Also every connected replica, if the first ones have deleted old payments or never had them.
+    EveryReplica,
+}
+
 impl NodeBackend {
     /// Answers from `local`, and forwards requests for other shards through it.
     #[must_use]
@@ -77,9 +86,8 @@ impl NodeBackend {
         }
     }
 
-    /// A payment's record, from whichever node has it: this one, one replica of each shard, or, if those have deleted old payments or
-    /// never had them, any connected replica.
-    pub(super) async fn find(&self, id: &PaymentId) -> Result<schema::Transaction, RpcError> {
+    /// A payment's record, from whichever node has it: this one, or those that `search` names.
+    pub(super) async fn find(&self, id: &PaymentId, search: Search) -> Result<schema::Transaction, RpcError> {
         let params = schema::ById { id: (*id).into() };
         let mut failure = match self.local.answer_here::<GetTransaction>(params.clone()).await {
             Err(error) if error.kind == ErrorKind::Pruned => error,
@@ -101,7 +109,7 @@ impl NodeBackend {
                 Err(error) => failure = worse(failure, error),
             }
         }
-        if failure.kind == ErrorKind::Pruned {
+        if failure.kind == ErrorKind::Pruned && search == Search::EveryReplica {
             let connected = self.local.handle.swarm().connected();
             for (node, _) in self.local.view.peer_book.all().into_iter().filter(|(_, peer)| connected.contains(peer)) {
                 match self.local.ask_replica(node, GetTransaction::NAME, &params, QUESTION).await {
@@ -174,7 +182,7 @@ impl Backend for NodeBackend {
     }
 
     async fn get_transaction(&self, params: schema::ById) -> Result<schema::Transaction, RpcError> {
-        self.with_credit(self.find(&params.id.into()).await?).await
+        self.with_credit(self.find(&params.id.into(), Search::EveryReplica).await?).await
     }
 
     async fn get_transactions(&self, params: schema::ByIds) -> Result<schema::Transactions, RpcError> {
@@ -189,7 +197,7 @@ impl Backend for NodeBackend {
 
     async fn get_receipt(&self, params: schema::ById) -> Result<schema::ReceiptReply, RpcError> {
         let id: PaymentId = params.id.into();
-        let home = smt_api::convert::shard(&self.find(&id).await?.shard, self.level())?;
+        let home = smt_api::convert::shard(&self.find(&id, Search::EveryReplica).await?.shard, self.level())?;
         self.answer::<GetReceipt>((!self.takes_part(home)).then_some(home), params).await
     }
 
@@ -263,7 +271,7 @@ impl Backend for NodeBackend {
 
     async fn get_payment_proof(&self, params: schema::ById) -> Result<schema::PaymentProof, RpcError> {
         let id: PaymentId = params.id.into();
-        let found = self.find(&id).await?;
+        let found = self.find(&id, Search::EachShard).await?;
         if found.stage == Stage::Void {
             return Err(RpcError::new(ErrorKind::SlotVoid, "the payment's slot is void: it will never be applied"));
         }
@@ -273,7 +281,7 @@ impl Backend for NodeBackend {
 
     async fn get_seq_proof(&self, params: schema::ById) -> Result<schema::SeqProof, RpcError> {
         let id: PaymentId = params.id.into();
-        let home = smt_api::convert::shard(&self.find(&id).await?.shard, self.level())?;
+        let home = smt_api::convert::shard(&self.find(&id, Search::EachShard).await?.shard, self.level())?;
         self.answer::<GetSeqProof>((!self.here(home)).then_some(home), params).await
     }
 

@@ -4,7 +4,7 @@
 //! A subscription must not fall silent while its shard goes on. So it ends with `behind` if it is fed by this node and that is behind, or by
 //! another shard of which no replica can answer.
 
-use super::route::{NodeBackend, QUESTION};
+use super::route::{NodeBackend, QUESTION, Search};
 use futures::FutureExt as _;
 use smt_api::backend::{Backend as _, EventSink};
 use smt_api::error::{ErrorKind, RpcError};
@@ -105,7 +105,7 @@ impl NodeBackend {
         const WAY: [Stage; 5] = [Stage::Received, Stage::Certified, Stage::Final, Stage::Snapshotted, Stage::Credited];
         let (mut sent, mut is_proven) = (0, false);
         loop {
-            let found = self.find(&id).await;
+            let found = self.find(&id, Search::EachShard).await;
             // Until the payment is found, the shard that does not answer may be any other than its own.
             let found = if sent > 0 { unless_behind(found)? } else { found };
             if let Ok(found) = found
