@@ -28,7 +28,7 @@ use smt_types::crypto::SecretKey;
 use smt_types::evidence::Evidence;
 use smt_types::header::CertifiedHeader;
 use smt_types::{
-    Address, Amount, Bounded, Canonical, Digest, Epoch, Lamport, Payment, PaymentId, ReplicaIndex, Seq, ShardAddress,
+    Address, Amount, Bounded, Canonical, Digest, Epoch, Payment, PaymentId, ReplicaIndex, Seq, ShardAddress,
     SignedPayment, Slot,
 };
 use std::collections::{BTreeMap, BTreeSet};
@@ -295,12 +295,12 @@ impl Local {
     /// The epochs whose cuts credited payments from other shards. Payments without a credit are left out.
     pub(crate) async fn credited_epochs(&self, ids: BTreeSet<PaymentId>) -> BTreeMap<PaymentId, Epoch> {
         // Ask the core first: what it has indexed by then is in the store.
+        let wanted = ids.clone();
         let asked = self.handle.ask(move |replica, _| {
-            let found: BTreeMap<_, _> =
-                ids.iter().filter_map(|id| Some((*id, replica.credited_unindexed(id)?))).collect();
-            (ids, found)
+            wanted.into_iter().filter_map(|id| Some((id, replica.credited_unindexed(&id)?))).collect()
         });
-        let Ok((ids, mut found)) = asked.await else { return BTreeMap::new() };
+        // If the core is too busy to answer, the store still has all but the newest credits.
+        let mut found: BTreeMap<_, _> = asked.await.unwrap_or_default();
         let reader = self.committed();
         let open: Vec<PaymentId> = ids.into_iter().filter(|id| !found.contains_key(id)).collect();
         let stored = open.iter().filter_map(|id| Some((*id, archive::credited(&reader, id)?.2)));
@@ -387,15 +387,13 @@ impl Local {
         let signed = {
             let _turn = self.faucet_lock.lock().await;
             let account = self.handle.ask(move |replica, _| replica.ledger().account(&payer.address())).await?;
-            let payment = Payment {
-                network: self.view.genesis.network,
+            let payment = Payment::new(
+                self.view.genesis.network,
                 payer,
-                seq: account.unwrap_or_default().next_seq,
+                account.unwrap_or_default().next_seq,
                 payee,
-                amount: Amount(amount),
-                memo: Bounded::default(),
-                after: Lamport(0),
-            };
+                Amount(amount),
+            );
             let signed: SignedPayment = payment.sign(&faucet.key);
             smt_api::convert::check_payment(&signed, &payer.address(), self.view.genesis.network)?;
             self.submit_one(signed.clone(), WaitFor::Final, patience).await?;
