@@ -95,7 +95,7 @@ fn key(dir: PathBuf, signer: &Signer) -> Result<Signing, Failure> {
         durable::create(&path, hex::encode(seed.as_bytes()).as_bytes())
             .map_err(|error| Failure::file(&path, &error))?;
         say(&format!(
-            "A new key signs your operations: {}. Who has it owns the objects that you create.",
+            "A new key signs your operations: {}. Its holder owns the objects that you create.",
             path.display()
         ));
     }

@@ -218,7 +218,7 @@ metrics! {
     Gauge "smt_convictions": "Kinds of evidence of misbehaviour in the own shard; above 0, a replica has signed conflicting records",
         |s| of_core(s, |core| float(core.convictions));
     Gauge "smt_global_epoch": "Smallest shard epoch in the newest global cut", |s| known(s.cut.as_ref().map(|cut| float(cut.epoch.0)));
-    Gauge "smt_cut_open_parts": "Silent shards and triangles in the newest global cut, which stand in it with an older state",
+    Gauge "smt_cut_open_parts": "Silent shards and triangles in the newest global cut, which are represented by an older state",
         |s| known(s.cut.as_ref().map(|cut| float(cut.open)));
     Gauge "smt_supply_units" by "place": "Base units in the newest global cut: `balances` + `in_flight` - `early` never changes",
         supply;
@@ -233,7 +233,7 @@ metrics! {
     Gauge "smt_contested_slots": "Slots for which a payer has signed two payments", |s| of_core(s, |core| float(core.contested));
     Gauge "smt_log_position": "Newest entry of the log of operations on shared objects that this replica has run", |s| of_core(s, |core| float(core.log.0));
     Gauge "smt_log_sequencer": "Index of the replica that puts operations in order; it changes when that replica has failed", |s| of_core(s, |core| float(core.log.1));
-    Gauge "smt_log_patience": "How patient the others are with it: they wait 250 ms, and twice as long for each step. Above 0, it was doubted lately",
+    Gauge "smt_log_patience": "How often the timeout for the sequencer, 250 ms, has been doubled. Above 0, the sequencer was suspected recently",
         |s| of_core(s, |core| float(core.log.2));
     Gauge "smt_core_answer_seconds": "Time in which the core's thread answered this request; above 1 s, this and all values of the core are absent",
         |s| of_core(s, |core| core.answer_s);

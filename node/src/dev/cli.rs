@@ -294,7 +294,7 @@ fn print_human(network: &DevNetwork, started: Instant, provable: &Provable<'_>) 
     if let Some((_, first)) = network.endpoints().first() {
         text.push_str(&format!("in your browser: {}\n\n", url(*first)));
     }
-    text.push_str("endpoints (each takes payments and questions for every shard)\n");
+    text.push_str("endpoints (each takes payments and queries for every shard)\n");
     for (node, addr) in network.endpoints() {
         text.push_str(&format!("  shard {:<6} replica {}  {}\n", node.shard.to_string(), node.replica, url(addr)));
     }

@@ -34,7 +34,7 @@ pub(super) struct Fetch {
     /// The key of that value, a text
     #[arg(long, value_name = "TEXT", requires = "object")]
     key: Option<String>,
-    /// Include a link to this earlier file of the same shard, for `light verify --after` and `light audit`. Unless told otherwise, fetch the
+    /// Include a link to this earlier file of the same shard, for `light verify --after` and `light audit`. By default, fetch the
     /// account, payment or value that it shows
     #[arg(long, value_name = "OLD")]
     after: Option<PathBuf>,

@@ -100,7 +100,7 @@ pub struct RunCommand {
     /// Address for JSON-RPC clients. Port 0 lets the system choose [default: from the address book, or 127.0.0.1:9401]
     #[arg(long, value_name = "ADDRESS:PORT")]
     rpc: Option<SocketAddr>,
-    /// Address for peers [default: from the address book, or /ip4/127.0.0.1/tcp/9400]
+    /// Address for peers [default: from the address book, or /ip4/127.0.0.1/tcp/9400; a free port for a follower]
     #[arg(long, value_name = "MULTIADDR")]
     listen: Option<String>,
     /// Delete payments older than N epochs; at least 64. 0 keeps all. Balances, proofs and votes do not need old
