@@ -18,7 +18,7 @@ sys.dont_write_bytecode = True
 import generated  # noqa: E402
 from blake3 import blake3  # noqa: E402
 
-FOLDER = "consensus/types"
+FOLDER = "consensus"
 CRYPTO = generated.ROOT / FOLDER / "crypto/vectors"
 
 # The table of hash domains, name and context.
@@ -705,7 +705,7 @@ FILES = {
     "crypto/vectors/addresses.json": addresses_file,
     "crypto/vectors/ed25519.json": ed25519_file,
     "crypto/vectors/jub.json": jub_file,
-    "vectors/records.json": records_file,
+    "types/vectors/records.json": records_file,
 }
 
 
