@@ -2,7 +2,7 @@
 
 use crate::result::Machine;
 use anyhow::{Context, Result};
-use procfs_core::{FromRead as _, Meminfo};
+use smt_base::resources::size_bytes;
 use std::os::linux::fs::MetadataExt;
 use std::path::Path;
 
@@ -23,7 +23,7 @@ pub fn describe(directory: &Path) -> Result<Machine> {
         cpu: line("model name").unwrap_or("unknown CPU").to_owned(),
         cores: u32::try_from(cores).unwrap_or(u32::MAX),
         kernel: read("/proc/sys/kernel/osrelease")?.trim().to_owned(),
-        memory_bytes: Meminfo::from_file("/proc/meminfo")?.mem_total,
+        memory_bytes: size_bytes(&read("/proc/meminfo")?, "MemTotal:").context("no MemTotal in /proc/meminfo")?,
         file_system: file_system(directory)?,
         simd: format!("processor has {}; built for {}", list(&found), built_for()),
     })

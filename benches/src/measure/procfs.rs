@@ -63,7 +63,7 @@ impl Reading {
         let threads = threads(pid)?;
         let stat: Stat = read(format!("/proc/{pid}/stat"))?;
         let status = std::fs::read_to_string(format!("/proc/{pid}/status"))?;
-        let bytes = |field| smt_base::resources::status_bytes(&status, field).unwrap_or(0);
+        let bytes = |field| smt_base::resources::size_bytes(&status, field).unwrap_or(0);
         Ok(Reading {
             cpu: cpu(&stat),
             threads,

@@ -24,10 +24,10 @@ pub struct Process {
     pub max_fds: Option<u64>,
 }
 
-/// A size in the text of `/proc/PID/status`. The library's parser demands fields that sandboxes such as gVisor leave out.
+/// A size in the text of `/proc/PID/status` or `/proc/meminfo`. The library's parsers demand fields that sandboxes such as gVisor leave out.
 #[must_use]
-pub fn status_bytes(status: &str, field: &str) -> Option<u64> {
-    let line = status.lines().find_map(|line| line.strip_prefix(field))?;
+pub fn size_bytes(text: &str, field: &str) -> Option<u64> {
+    let line = text.lines().find_map(|line| line.strip_prefix(field))?;
     line.split_whitespace().next()?.parse::<u64>().ok()?.checked_mul(1024)
 }
 
@@ -40,11 +40,23 @@ impl Process {
         Process {
             cpu_s: stat.as_ref().map(|stat| (stat.utime as f64 + stat.stime as f64) / TICKS_PER_S),
             children_cpu_s: stat.map(|stat| (stat.cutime as f64 + stat.cstime as f64) / TICKS_PER_S),
-            resident_bytes: status_bytes(&status, "VmRSS:"),
-            resident_max_bytes: status_bytes(&status, "VmHWM:"),
+            resident_bytes: size_bytes(&status, "VmRSS:"),
+            resident_max_bytes: size_bytes(&status, "VmHWM:"),
             // Without the descriptor used to read the directory.
             open_fds: fs::read_dir("/proc/self/fd").ok().map(|fds| (fds.count() as u64).saturating_sub(1)),
             max_fds: rlimit::getrlimit(rlimit::Resource::NOFILE).ok().map(|(soft, _)| soft),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::size_bytes;
+
+    #[test]
+    fn a_size_is_found_whatever_else_is_missing() {
+        assert_eq!(size_bytes("Name:\tsmt-node\nVmRSS:\t  12 kB\n", "VmRSS:"), Some(12 << 10));
+        assert_eq!(size_bytes("MemTotal:  2048 kB\nMemFree:  1 kB\n", "MemTotal:"), Some(2 << 20));
+        assert_eq!(size_bytes("VmRSS:\t12 kB\n", "VmHWM:"), None);
     }
 }
