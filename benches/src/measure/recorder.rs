@@ -333,8 +333,9 @@ mod tests {
 
     #[test]
     fn seconds_get_cores_and_memory() {
-        let origin = Instant::now();
         let recorder = Recorder::start(vec![watch(true)]).unwrap();
+        // After the first reading, however long that takes: a second gets figures only if a reading precedes it.
+        let origin = Instant::now();
         burn(Duration::from_millis(1100));
         drop(recorder.snapshot());
         let mut seconds = vec![
@@ -342,7 +343,7 @@ mod tests {
             Second { at_s: 0, ..Second::default() },
             Second { at_s: 7, ..Second::default() },
         ];
-        recorder.fill(&mut seconds, origin.checked_add(Duration::from_millis(1)).unwrap());
+        recorder.fill(&mut seconds, origin);
         assert_eq!(seconds[0].replica_cores, None);
         assert!(seconds[1].replica_cores.unwrap() > 0.05, "{seconds:?}");
         assert!(seconds[1].replica_rss_bytes.unwrap() > 0);
