@@ -65,6 +65,9 @@ pub struct GenesisCommand {
     /// Create a network without shared objects.
     #[arg(long)]
     payments_only: bool,
+    /// Give the network the limits and prices of a public one. Without it nothing costs money, which is safe only among friends.
+    #[arg(long)]
+    public_limits: bool,
     /// Address or host name of all replicas, or a list with one for each, shard by shard. A replica with a host name
     /// listens on all addresses of its machine.
     #[arg(long, value_name = "HOST,…", value_delimiter = ',', default_value = "127.0.0.1")]
@@ -154,7 +157,8 @@ impl GenesisCommand {
             Some(_) => Rules::FLOATS,
             None => Rules::OBJECTS,
         };
-        Ok(Plan { shards: self.shards, replicas: self.replicas, epoch_ms: self.epoch_ms, named, origin, rules })
+        let limits = if self.public_limits { smt_types::Limits::PUBLIC } else { smt_types::Limits::DEVELOPMENT };
+        Ok(Plan { shards: self.shards, replicas: self.replicas, epoch_ms: self.epoch_ms, named, origin, rules, limits })
     }
 
     fn number(&self) -> anyhow::Result<u32> {

@@ -77,6 +77,7 @@ pub(super) fn set_up(seed: u64, accounts: usize, payments: usize) -> Result<Setu
         level: shard.level(),
         committees: committees.into_iter().map(Arc::new).collect(),
         supply: state.supply,
+        limits: genesis.limits,
         genesis_headers: state.headers,
     });
     let members = nodes.into_iter().zip(secrets).map(|(node, secrets)| {

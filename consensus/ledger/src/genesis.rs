@@ -37,7 +37,7 @@ impl GenesisState {
             let committee = committee.ok_or(LedgerError::Committee { index, want: shard })?;
             let own = |(address, _): &(Address, Amount)| shard.contains(address);
             let balances = std::iter::from_fn(|| accounts.next_if(own));
-            let (_, snapshot) = ShardLedger::with_balances(shard, genesis.rules, balances)?;
+            let (_, snapshot) = ShardLedger::with_balances(shard, genesis, balances)?;
             let header = SnapshotHeader::genesis(committee, snapshot.state, snapshot.supply);
             headers.push(SnapshotHeader { rules: genesis.rules, ..header });
         }

@@ -20,7 +20,7 @@ use smt_types::credit::{Channel, Credit};
 use smt_types::header::LinkChanges;
 use smt_types::log::Entry;
 use smt_types::{
-    Address, Amount, CutValue, Digest, Epoch, Genesis, LogPoint, OperationId, PaymentId, PublicKey, Rules, Seq,
+    Address, Amount, CutValue, Digest, Epoch, Genesis, Limits, LogPoint, OperationId, PaymentId, PublicKey, Rules, Seq,
     ShardAddress, Slot,
 };
 use std::cell::RefCell;
@@ -34,6 +34,7 @@ use std::mem::take;
 #[derive(Clone, Debug)]
 pub struct ShardLedger {
     pub(crate) shard: ShardAddress,
+    pub(crate) limits: Limits,
     pub(crate) epoch: Epoch,
     /// The accounts twice: committed to, and for quick look-ups.
     pub(crate) trie: Trie,
@@ -65,19 +66,21 @@ impl ShardLedger {
     /// # Errors
     /// [`LedgerError::Accounts`] for a genesis that [`Genesis::check_shape`] refuses.
     pub fn genesis(genesis: &Genesis, shard: ShardAddress) -> Result<(ShardLedger, Snapshot), LedgerError> {
-        ShardLedger::with_balances(shard, genesis.rules, genesis.accounts_of(shard))
+        ShardLedger::with_balances(shard, genesis, genesis.accounts_of(shard))
     }
 
     /// A ledger at epoch 0 with these balances.
     pub(crate) fn with_balances(
         shard: ShardAddress,
-        rules: Rules,
+        genesis: &Genesis,
         balances: impl Iterator<Item = (Address, Amount)>,
     ) -> Result<(ShardLedger, Snapshot), LedgerError> {
         let accounts = balances.map(|(address, balance)| (address, Account { balance, next_seq: Seq(0) })).collect();
         let levels = SierpinskiClock::new(shard.level());
+        let Genesis { rules, limits, .. } = *genesis;
         let objects = rules.has_objects().then(|| (rules, States::new(), LogPoint::default()));
-        let parts = CutParts { epoch: Epoch(0), links: BTreeMap::new(), history: History::new(), levels, objects };
+        let parts =
+            CutParts { limits, epoch: Epoch(0), links: BTreeMap::new(), history: History::new(), levels, objects };
         let ledger = ShardLedger::from_parts(shard, accounts, parts)?;
         let snapshot = Snapshot {
             state: ledger.state_root(),
@@ -108,13 +111,14 @@ impl ShardLedger {
         for (address, account) in accounts {
             table.insert(address, account);
         }
-        let CutParts { epoch, links, history, levels, objects } = parts;
-        let objects = objects.map(|objects| Objects::new(shard, epoch, objects)).transpose()?;
+        let CutParts { limits, epoch, links, history, levels, objects } = parts;
+        let objects = objects.map(|objects| Objects::new(shard, limits, epoch, objects)).transpose()?;
         let small = || Trie::with_settings(Settings::small(0));
         let (mut outboxes, mut cursors) = (small(), small());
         put_links(&mut outboxes, &mut cursors, &links).map_err(refused)?;
         Ok(ShardLedger {
             shard,
+            limits,
             epoch,
             root: trie.root(),
             trie,
@@ -261,7 +265,7 @@ impl ShardLedger {
     pub(crate) fn meta_write(&self, saved: Saved) -> Write {
         let (history, levels) = (self.history.clone(), self.levels.clone());
         let log = self.objects.as_ref().map(|objects| (objects.rules(), objects.parts().1));
-        Meta { shard: self.shard, epoch: self.epoch, history, levels, saved, log }.write()
+        Meta { shard: self.shard, limits: self.limits, epoch: self.epoch, history, levels, saved, log }.write()
     }
 
     fn base(&self) -> Base<'_> {
@@ -297,7 +301,7 @@ impl ShardLedger {
         match (rules, &mut self.objects) {
             (Some(rules), Some(objects)) => objects.change_rules(rules),
             (Some(rules), None) if rules.has_objects() => {
-                let objects = Objects::new(self.shard, epoch, (rules, States::new(), LogPoint::default()));
+                let objects = Objects::new(self.shard, self.limits, epoch, (rules, States::new(), LogPoint::default()));
                 self.objects = Some(objects.expect("an empty trie can always be built"));
             }
             _ => {}
@@ -436,6 +440,7 @@ impl Ledger for ShardLedger {
 
 /// What a cut is made of beside accounts.
 pub(crate) struct CutParts {
+    pub(crate) limits: Limits,
     pub(crate) epoch: Epoch,
     pub(crate) links: BTreeMap<ShardAddress, Link>,
     pub(crate) history: History,

@@ -55,7 +55,14 @@ impl ShardLedger {
         let links = read_links(shard, reader)?;
         let objects =
             meta.log.map(|(rules, end)| (rules, archive::rows(reader, Column::Object, &[], &[]).collect(), end));
-        let parts = CutParts { epoch: meta.epoch, links, history: meta.history, levels: meta.levels, objects };
+        let parts = CutParts {
+            limits: meta.limits,
+            epoch: meta.epoch,
+            links,
+            history: meta.history,
+            levels: meta.levels,
+            objects,
+        };
         let mut ledger = ShardLedger::from_parts(shard, accounts, parts)?;
         ledger.saved = meta.saved;
         Ok(ledger)

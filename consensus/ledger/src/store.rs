@@ -21,19 +21,20 @@ use smt_consensus::ports::{Column, Reader, Write};
 use smt_trie::History;
 use smt_types::clock::SierpinskiClock;
 use smt_types::credit::Credit;
-use smt_types::{Address, Epoch, LogPoint, Rules, ShardAddress};
+use smt_types::{Address, Epoch, Limits, LogPoint, Rules, ShardAddress};
 use std::collections::BTreeMap;
 
 /// Key of the one record in the meta column.
 const META_KEY: &[u8] = b"cut";
 
-/// Longest meta record: shard 5 B, epoch 8 B, history 8 B and at most 48 hashes, at most 9 levels of two entries of
+/// Longest meta record: shard 5 B, limits 37 B, epoch 8 B, history 8 B and at most 48 hashes, at most 9 levels of two entries of
 /// 40 B, and their count; what is saved of the accounts, 20 B; the end of the log, 41 B.
-const META_BYTES_MAX: usize = 5 + 8 + 8 + 48 * 32 + 4 + 9 * 2 * 40 + 20 + 41;
+const META_BYTES_MAX: usize = 5 + 37 + 8 + 8 + 48 * 32 + 4 + 9 * 2 * 40 + 20 + 41;
 
 #[derive(BorshSerialize, BorshDeserialize)]
 pub(crate) struct Meta {
     pub(crate) shard: ShardAddress,
+    pub(crate) limits: Limits,
     pub(crate) epoch: Epoch,
     pub(crate) history: History,
     pub(crate) levels: SierpinskiClock,

@@ -1,7 +1,7 @@
 //! A replica's network and parameters.
 
 use smt_types::message::NodeId;
-use smt_types::{Amount, Committee, NetworkId, ShardAddress};
+use smt_types::{Amount, Committee, Limits, NetworkId, ShardAddress};
 use std::sync::Arc;
 
 /// What is the same for every replica of a network.
@@ -15,6 +15,8 @@ pub struct Network {
     pub committees: Vec<Arc<Committee>>,
     /// Genesis supply.
     pub supply: Amount,
+    /// The bounds of each shard, and prices.
+    pub limits: Limits,
     /// The unsigned epoch-0 headers, in shard order.
     pub genesis_headers: Vec<smt_types::SnapshotHeader>,
 }

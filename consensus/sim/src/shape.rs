@@ -92,6 +92,7 @@ fn build(level: u8, replicas: usize, rules: Rules) -> Shape {
         accounts: Bounded::truncated(accounts),
         faucets: Bounded::default(),
         rules,
+        limits: smt_types::Limits::DEVELOPMENT,
     };
     let state = GenesisState::build(&genesis, &committees).expect("the genesis is well formed");
     let network = Network {
@@ -99,6 +100,7 @@ fn build(level: u8, replicas: usize, rules: Rules) -> Shape {
         level,
         committees: committees.into_iter().map(Arc::new).collect(),
         supply: state.supply,
+        limits: genesis.limits,
         genesis_headers: state.headers,
     };
     Shape { level, replicas, shards, network: Arc::new(network), genesis, owners }

@@ -4,7 +4,7 @@ use crate::address::Hrp;
 use crate::codec::{Bounded, DecodeError};
 use crate::committee::{Committee, CommitteeError, MAX_REPLICAS};
 use crate::hash::{self, Digest, Domain};
-use crate::{Address, Amount, Canonical, NetworkId, ReplicaKeys, Rules, ShardAddress};
+use crate::{Address, Amount, Canonical, Limits, NetworkId, ReplicaKeys, Rules, ShardAddress};
 use borsh::{BorshDeserialize, BorshSerialize};
 
 /// Deepest hierarchy: 3^9 = 19,683 shards.
@@ -49,6 +49,8 @@ pub struct Genesis {
     pub faucets: Bounded<Address, 19_683>,
     /// The rules it starts with.
     pub rules: Rules,
+    /// The bounds of each shard, and prices.
+    pub limits: Limits,
 }
 
 /// Why a genesis is refused.
@@ -96,7 +98,17 @@ impl Genesis {
         accounts: Bounded<(Address, Amount), MAX_GENESIS_ACCOUNTS>,
     ) -> Genesis {
         let (purpose, faucets, rules) = (Purpose::Development, Bounded::default(), Rules::PAYMENTS);
-        Genesis { network, purpose, level, epoch_ms: 1_000, committees, accounts, faucets, rules }
+        Genesis {
+            network,
+            purpose,
+            level,
+            epoch_ms: 1_000,
+            committees,
+            accounts,
+            faucets,
+            rules,
+            limits: Limits::DEVELOPMENT,
+        }
     }
 
     /// Reads a genesis file.

@@ -6,7 +6,7 @@
 //! | --- | --- |
 //! | [`crypto`] | hashes, canonical codec, keys, signatures, addresses |
 //! | [`ids`], [`amount`], [`clock`] | newtypes for values that must not be swapped |
-//! | [`committee`], [`genesis`] | who may sign for a shard, and where the network starts |
+//! | [`committee`], [`genesis`], [`limits`] | who may sign for a shard, where the network starts, and its bounds and prices |
 //! | [`payment`], [`batch`], [`vote`], [`receipt`] | certification |
 //! | [`report`], [`cut`], [`header`], [`credit`] | epoch cut, snapshot header, payments between shards |
 //! | [`operation`], [`log`] | operations on shared objects, and their order |
@@ -27,7 +27,7 @@ pub mod genesis;
 pub mod header;
 pub mod hierarchy;
 pub mod ids;
-mod limits;
+pub mod limits;
 pub mod log;
 pub mod message;
 pub mod operation;
@@ -47,6 +47,7 @@ pub use cut::CutValue;
 pub use genesis::{Genesis, Purpose};
 pub use header::SnapshotHeader;
 pub use ids::{BatchNumber, Epoch, NetworkId, ReplicaIndex, Rules, Seq, View};
+pub use limits::{Limits, Prices};
 pub use log::{LogHead, LogPoint};
 pub use operation::{Operation, OperationId, SignedOperation};
 pub use payment::{Payment, PaymentId, SignedPayment, Slot};

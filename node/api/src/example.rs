@@ -146,6 +146,7 @@ pub fn genesis() -> (Genesis, GenesisState) {
         accounts: Bounded::truncated(accounts),
         faucets: Bounded::default(),
         rules: Rules::PAYMENTS,
+        limits: smt_types::Limits::DEVELOPMENT,
     };
     let committees = genesis.check().expect("nine replicas with different seeds are three committees");
     let state = GenesisState::build(&genesis, &committees).expect("three balances make a state");

@@ -38,6 +38,7 @@ pub fn network_of(genesis: &Genesis) -> Result<(Network, Digest), NetworkError> 
         level: genesis.level,
         committees: committees.into_iter().map(Arc::new).collect(),
         supply,
+        limits: genesis.limits,
         genesis_headers: headers,
     };
     Ok((network, genesis_hash))

@@ -5,7 +5,7 @@ use crate::{NetworkError, Shape, accounts, network_of};
 use smt_types::genesis::{MAX_GENESIS_ACCOUNTS, VERIFYING_KEY_BYTES};
 use smt_types::hash::{self, Domain};
 use smt_types::message::NodeId;
-use smt_types::{Address, Amount, Bounded, Digest, Genesis, NetworkId, Purpose, Rules, ShardAddress};
+use smt_types::{Address, Amount, Bounded, Digest, Genesis, Limits, NetworkId, Purpose, Rules, ShardAddress};
 use std::collections::BTreeMap;
 use zeroize::Zeroizing;
 
@@ -30,6 +30,8 @@ pub struct Plan {
     pub origin: Origin,
     /// The rules that the network starts with.
     pub rules: Rules,
+    /// The bounds of each shard, and prices.
+    pub limits: Limits,
 }
 
 /// The source of a network's keys.
@@ -164,6 +166,7 @@ impl Plan {
             accounts: Bounded::truncated(money),
             faucets: Bounded::truncated(faucets),
             rules: self.rules,
+            limits: self.limits,
         };
         let (_, genesis_hash) = network_of(&genesis)?;
         Ok(Made { genesis, genesis_hash, members })
@@ -191,7 +194,7 @@ impl Plan {
         };
         let size = (self.shards, self.replicas, self.epoch_ms);
         let named: Vec<(Address, Amount)> = self.named.iter().map(|(address, amount)| (*address, *amount)).collect();
-        let all = ("network of processes", size, seed, (accounts, balance), named, self.rules);
+        let all = ("network of processes", size, seed, (accounts, balance), named, self.rules, self.limits);
         let [a, b, c, d, ..] = hash::hash_of(Domain::DevelopmentSeed, &all).0;
         NetworkId(u32::from_le_bytes([a, b, c, d]) | DEVELOPMENT_NUMBERS)
     }

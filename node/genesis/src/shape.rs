@@ -167,6 +167,7 @@ impl Shape {
             accounts: Bounded::truncated(accounts),
             faucets: Bounded::truncated(faucets),
             rules: Rules::FLOATS,
+            limits: smt_types::Limits::DEVELOPMENT,
         }
     }
 }

@@ -26,6 +26,7 @@ pub(crate) struct Fetch {
     pub(crate) handle: Arc<ReplicaHandle>,
     pub(crate) peer_book: Arc<PeerBook>,
     pub(crate) dir: PathBuf,
+    pub(crate) limits: smt_types::Limits,
 }
 
 impl Fetch {
@@ -33,7 +34,7 @@ impl Fetch {
     pub(crate) async fn run(self) {
         let node = self.handle.node();
         let (swarm, peer_book) = (self.handle.swarm().clone(), self.peer_book.clone());
-        let search = Search { node, swarm, peer_book, roster: self.handle.gate.roster().clone() };
+        let search = Search { node, swarm, peer_book, roster: self.handle.gate.roster().clone(), limits: self.limits };
         let mut pause = LOOK;
         // Its newest cut, if it was behind at the last check.
         let mut stood = None;

@@ -172,7 +172,8 @@ impl ExportCommand {
             );
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
-        let search = Search { node, swarm: swarm.clone(), peer_book: peer_book.clone(), roster };
+        let search =
+            Search { node, swarm: swarm.clone(), peer_book: peer_book.clone(), roster, limits: network.limits };
         let report = |step| {
             if let Step::Progress(accounts, percent) = step {
                 eprintln!("{accounts} accounts, {percent} %");

@@ -12,7 +12,7 @@ use smt_trie::{Key, Leaf, Proof, Settings, Trie, View};
 use smt_types::credit::Credit;
 use smt_types::log::Entry;
 use smt_types::operation::outcome_digest;
-use smt_types::{Address, Digest, Domain, Epoch, LogPoint, OperationId, Rules, ShardAddress, hash};
+use smt_types::{Address, Digest, Domain, Epoch, Limits, LogPoint, OperationId, Rules, ShardAddress, hash};
 use std::collections::VecDeque;
 use std::ops::Bound;
 
@@ -114,6 +114,7 @@ impl Objects {
     /// Objects at the cut of `epoch`.
     pub(crate) fn new(
         shard: ShardAddress,
+        limits: Limits,
         epoch: Epoch,
         (rules, states, end): (Rules, States, LogPoint),
     ) -> Result<Objects, LedgerError> {
@@ -121,7 +122,7 @@ impl Objects {
         trie.retain(epoch.0);
         let root = Digest(trie.root().hash);
         let cuts = VecDeque::from([Cut { epoch, end: end.position, states: states.clone(), replaced: 0 }]);
-        let live = LiveObjects::new(shard, rules, states, end.position);
+        let live = LiveObjects::new(shard, limits, rules, states, end.position);
         Ok(Objects { live, ahead: VecDeque::new(), trie, root, end, cuts, rules })
     }
 

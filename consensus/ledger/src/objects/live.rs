@@ -14,7 +14,7 @@ use super::state::{Bytes, Changes, SAVED, StateEntry, States, apply, before_own,
 use smt_consensus::ports::Ran;
 use smt_types::log::{MAX_ENTRY_ITEMS, ordinal};
 use smt_types::operation::{Cause, Outcome};
-use smt_types::{Address, Canonical, Digest, Domain, OperationId, PublicKey, Rules, Seq, ShardAddress, hash};
+use smt_types::{Address, Canonical, Digest, Domain, Limits, OperationId, PublicKey, Rules, Seq, ShardAddress, hash};
 use std::ops::Bound;
 use std::sync::Arc;
 
@@ -23,6 +23,7 @@ use std::sync::Arc;
 #[derive(Clone, Debug)]
 pub struct LiveObjects {
     shard: ShardAddress,
+    pub(super) limits: Limits,
     table: Address,
     pub(crate) registry: Address,
     pub(crate) states: States,
@@ -79,9 +80,9 @@ pub(super) fn caller_key(object: &Address, caller: &PublicKey) -> Vec<u8> {
 
 impl LiveObjects {
     /// The live state whose last entry is number `ran`.
-    pub(crate) fn new(shard: ShardAddress, rules: Rules, states: States, ran: u64) -> LiveObjects {
+    pub(crate) fn new(shard: ShardAddress, limits: Limits, rules: Rules, states: States, ran: u64) -> LiveObjects {
         let engine_cache = Arc::new(EngineCache::new(rules.has_floats()));
-        LiveObjects { shard, table: built_in(shard), registry: registry_of(shard), states, engine_cache, ran }
+        LiveObjects { shard, limits, table: built_in(shard), registry: registry_of(shard), states, engine_cache, ran }
     }
 
     /// Which modules are valid depends on the rules, so all are compiled again.
@@ -92,6 +93,12 @@ impl LiveObjects {
     /// The same objects in another state, whose last entry is number `ran`.
     pub(crate) fn at(&self, states: States, ran: u64) -> LiveObjects {
         LiveObjects { states, ran, ..self.clone() }
+    }
+
+    /// The bounds of the shard, and prices.
+    #[must_use]
+    pub fn limits(&self) -> Limits {
+        self.limits
     }
 
     /// Position of the last entry that has been run.

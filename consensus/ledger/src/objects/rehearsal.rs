@@ -34,7 +34,7 @@ pub fn rehearse(
     time_us: u64,
 ) -> Result<Rehearsal, Failure> {
     let (object, owner) = (Address([1; 32]), Address([2; 32]));
-    let mut live = LiveObjects::new(ShardAddress::ROOT, rules, States::new(), 0);
+    let mut live = LiveObjects::new(ShardAddress::ROOT, smt_types::Limits::DEVELOPMENT, rules, States::new(), 0);
     let [old, new] = [old, new].map(|module| (hash::hash(Domain::Program, module), module));
     let mut changes = Changes::new();
     for (program, module) in [old, new] {

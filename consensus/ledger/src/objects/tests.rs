@@ -48,7 +48,7 @@ const BOB: u8 = 2;
 
 impl World {
     fn new(rules: Rules) -> World {
-        let live = LiveObjects::new(ShardAddress::ROOT, rules, States::new(), 0);
+        let live = LiveObjects::new(ShardAddress::ROOT, smt_types::Limits::DEVELOPMENT, rules, States::new(), 0);
         World { rules, live, entries: Vec::new(), fuel: u64::MAX }
     }
 
@@ -77,7 +77,13 @@ impl World {
         let entry = Entry { signed: SignedEntryHeader { header, signature }, items: Bounded::truncated(items) };
         self.entries.push(entry.clone());
         // A replica that has just started has compiled nothing.
-        let mut other = LiveObjects::new(ShardAddress::ROOT, self.rules, self.live.states.clone(), self.live.ran);
+        let mut other = LiveObjects::new(
+            ShardAddress::ROOT,
+            smt_types::Limits::DEVELOPMENT,
+            self.rules,
+            self.live.states.clone(),
+            self.live.ran,
+        );
         let (ran, again) = (self.live.run(&entry), other.run(&entry));
         assert!(ran.ran == again.ran && self.live.states == other.states, "a restart makes a difference");
         ran.ran

@@ -174,11 +174,11 @@ impl Assembly {
         }
     }
 
-    /// Builds the ledger. Cost: a hash a trie node, some microseconds an account.
+    /// Builds the ledger. `limits`: those of the genesis. Cost: a hash a trie node, some microseconds an account.
     ///
     /// # Errors
     /// [`SnapshotError::Incomplete`] if chunks are missing.
-    pub fn finish(self) -> Result<(Head, ShardLedger), SnapshotError> {
+    pub fn finish(self, limits: smt_types::Limits) -> Result<(Head, ShardLedger), SnapshotError> {
         let start = self.start();
         if self.missing(&start).is_some() || !self.objects.is_whole {
             return Err(SnapshotError::Incomplete);
@@ -188,6 +188,7 @@ impl Assembly {
         accounts.dedup_by_key(|(address, _)| *address);
         let header = &head.opening.certified.header;
         let parts = CutParts {
+            limits,
             epoch: header.epoch,
             links: head.opening.links(),
             history: head.history.clone(),

@@ -64,6 +64,8 @@ pub struct Search {
     pub peer_book: Arc<PeerBook>,
     /// The committees that the node knows. The search adds nothing: what it learns is part of its result.
     pub roster: Roster,
+    /// The limits of the genesis.
+    pub limits: smt_types::Limits,
 }
 
 /// A request and its outcome.
@@ -166,7 +168,8 @@ impl Search {
         sources: &[NodeId],
         checker: &CachedChecker,
     ) -> Result<ShardState, SearchError> {
-        let built = tokio::task::spawn_blocking(move || assembly.finish()).await;
+        let limits = self.limits;
+        let built = tokio::task::spawn_blocking(move || assembly.finish(limits)).await;
         let (head, ledger): (Head, ShardLedger) = built.map_err(|_| SearchError::Stopped)??;
         let mut unconsumed = Vec::new();
         for link in head.opening.links.0.iter().filter(|link| link.sent.count > 0) {

@@ -99,7 +99,7 @@ impl ShardState {
                 Part::End(_) | Part::Head(_) | Part::HandOver(_) => return Err(order()),
             }
         }
-        let (head, ledger) = assembly.finish().map_err(refused)?;
+        let (head, ledger) = assembly.finish(network.limits).map_err(refused)?;
         Ok(ShardState { head, ledger, unconsumed, hand_overs })
     }
 }

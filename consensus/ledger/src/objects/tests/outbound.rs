@@ -226,8 +226,13 @@ fn cuts_and_entries_give_the_same_states_in_every_order() {
     let point = |count: usize| LogPoint { position: first + count as u64, entry: Digest::ZERO };
     // Each cut holds so many entries, and is executed after so many.
     let run = |cuts: [(usize, usize); 3]| {
-        let mut objects =
-            Objects::new(ShardAddress::ROOT, Epoch(0), (Rules::OBJECTS, start.clone(), point(0))).unwrap();
+        let mut objects = Objects::new(
+            ShardAddress::ROOT,
+            smt_types::Limits::DEVELOPMENT,
+            Epoch(0),
+            (Rules::OBJECTS, start.clone(), point(0)),
+        )
+        .unwrap();
         let execute = |((end, after), epoch)| {
             let ran = (objects.live().ran - first) as usize;
             entries[ran..after].iter().for_each(|entry| drop(objects.run(entry)));
