@@ -59,6 +59,7 @@ pub use live::{LiveObjects, Queried, built_in, registry_of};
 pub use program::Program;
 pub use registry::{MAX_REGISTRY_FUEL, PART_BYTES, RegistryMethod};
 pub use rehearsal::{Rehearsal, program_hash, rehearse};
+pub use size::row_cost;
 pub use state::{MAX_KEY_BYTES, MAX_VALUE_BYTES, StateEntry};
 
 pub(crate) use cuts::{Objects, Settled, Settlement, root};

@@ -101,6 +101,18 @@ impl LiveObjects {
         self.limits
     }
 
+    /// The weight of an object or a key when the shard's capacity is shared. It is at least 1.
+    #[must_use]
+    pub fn units(&self, _holder: &Address) -> u32 {
+        1
+    }
+
+    /// Whether a key may call the registry.
+    #[must_use]
+    pub fn may_call_registry(&self, _caller: &Address) -> bool {
+        true
+    }
+
     /// Position of the last entry that has been run.
     #[must_use]
     pub fn ran(&self) -> u64 {

@@ -220,6 +220,12 @@ impl Queues<'_> {
         count
     }
 
+    /// Whether the payee's quota has room for this payment or message in its queue.
+    #[allow(dead_code, reason = "deliveries do not ask yet")]
+    pub(super) fn has_room(&self, _credit: &Credit) -> bool {
+        true
+    }
+
     /// Does what a program has asked for.
     pub(super) fn grant(&mut self, object: &Address, request: &Request) {
         match request {

@@ -11,16 +11,23 @@ use std::collections::BTreeMap;
 /// Most bytes of an object's state.
 pub(super) const STATE_BYTES_MAX: u64 = 256 << 20;
 
-/// What an entry counts beside its key and value: about what maps and trie need for it.
-const ENTRY_BYTES: usize = 128;
+/// What a row costs beside its key and value: about what maps and trie need for it.
+const ROW_BYTES: u64 = 512;
+
+/// The memory that a replica needs for a row, in bytes. `key_len` includes the object's address.
+#[must_use]
+pub fn row_cost(key_len: usize, value_len: usize) -> u64 {
+    let bytes = u64::try_from(key_len.saturating_add(value_len)).unwrap_or(u64::MAX);
+    ROW_BYTES.saturating_add(bytes).saturating_add(bytes / 2)
+}
 
 /// For each object whose size changes: the key of its size, the size before, and the size after.
 fn sizes(states: &States, changes: &Changes) -> impl Iterator<Item = (Bytes, u64, u64)> {
     let mut growth: BTreeMap<&[u8; 32], i64> = BTreeMap::new();
     for (full, value) in changes {
         let is_own = |(object, key): &(&[u8; 32], &[u8])| **object != [0; 32] && key.first() >= Some(&FIRST_KEY_BYTE);
-        let Some((object, key)) = full.split_first_chunk().filter(is_own) else { continue };
-        let size = |value: &Bytes| i64::try_from([ENTRY_BYTES, key.len(), value.len()].iter().sum::<usize>()).ok();
+        let Some((object, _)) = full.split_first_chunk().filter(is_own) else { continue };
+        let size = |value: &Bytes| i64::try_from(row_cost(full.len(), value.len())).ok();
         let [old, new] = [states.get(full), value.as_ref()].map(|value| value.and_then(size).unwrap_or(0));
         let sum = growth.entry(object).or_default();
         *sum = sum.saturating_add(new).saturating_sub(old);
