@@ -442,6 +442,7 @@ def genesis_hash(H, file, headers, key_hash):
     need(r.number(2) == 0, "rules")
     r.take(16)
     need(r.number(1) == 0, "prices follow")
+    need(r.number(4) == 0, "fee accounts follow")
     r.end()
     named, digests = zip(*map(header_digest, headers))
     need(list(named) == committees, "another committee")

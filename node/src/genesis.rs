@@ -5,9 +5,10 @@ use clap::Args;
 use smt_base::durable;
 use smt_base::host::is_place;
 use smt_genesis::address_book::{AddressBook, Place};
+use smt_genesis::limits::{Wanted, explain};
 use smt_genesis::plan::{DEVELOPMENT_NUMBERS, LOAD_ACCOUNTS_MAX, Made, Origin, Plan};
 use smt_genesis::shape::check_size;
-use smt_genesis::{GENESIS_FILE, KEYS_DIR, KeyFile, LIGHT_KEY_FILE, NETWORK_FILE};
+use smt_genesis::{FEES_DIR, GENESIS_FILE, KEYS_DIR, KeyFile, LIGHT_KEY_FILE, NETWORK_FILE};
 use smt_types::address::Hrp;
 use smt_types::genesis::VERIFYING_KEY_BYTES;
 use smt_types::{Address, Amount, Canonical, NetworkId, Purpose, Rules};
@@ -26,11 +27,11 @@ const PROGRESS: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(5)]
 ///
 /// With --seed it is a development network: INSECURE, because anybody can derive all keys from the seed. Each replica
 /// has a faucet account, and --accounts adds accounts for load tests. Without --seed, keys are random, and --account
-/// distributes the money. Existing files are never overwritten.
+/// distributes the money. Such a network has public limits: payments cost a fee, and storage locks a deposit. Existing files are never overwritten.
 #[derive(Debug, Args)]
 pub struct GenesisCommand {
-    /// Directory for the new files: genesis.bin, network.toml, keys/SHARD-REPLICA.key and, if the network has its own
-    /// key for state proofs, light.key.
+    /// Directory for the new files: genesis.bin, network.toml, keys/SHARD-REPLICA.key, with prices the keys of the
+    /// fee accounts fees/SHARD.key and, if the network has its own key for state proofs, light.key.
     #[arg(long, value_name = "DIR")]
     out: PathBuf,
     /// Number of shards: 1, 3, 9 or 27.
@@ -65,9 +66,28 @@ pub struct GenesisCommand {
     /// Create a network without shared objects.
     #[arg(long)]
     payments_only: bool,
-    /// Give the network the limits and prices of a public one. Without it nothing costs money, which is safe only among friends.
+    /// Give the network the limits and prices of a public one. This is the default without --seed.
     #[arg(long)]
     public_limits: bool,
+    /// Charge nothing, which is safe only among people who trust each other. This is the default with --seed.
+    #[arg(long, conflicts_with = "public_limits")]
+    free: bool,
+    /// The fee of each payment, in base units [default: a hundredth of --unit-price]
+    #[arg(long, value_name = "B")]
+    fee: Option<u64>,
+    /// The deposit for 64 KiB of storage in an empty shard, in base units [default: so high that the whole supply cannot
+    /// buy all units of a shard; with --seed at most 2000000]
+    #[arg(long, value_name = "B")]
+    unit_price: Option<u64>,
+    /// Units of 64 KiB that each shard has for programs and objects. Replicas keep them in memory [default: 32768]
+    #[arg(long, value_name = "N")]
+    units: Option<u32>,
+    /// Fuel that the objects of a shard may use in a second [default: 100000000; five times as much without prices]
+    #[arg(long, value_name = "N")]
+    fuel_per_second: Option<u64>,
+    /// Bytes that they may store in a second [default: 4194304; five times as much without prices]
+    #[arg(long, value_name = "N")]
+    bytes_per_second: Option<u64>,
     /// Address or host name of all replicas, or a list with one for each, shard by shard. A replica with a host name
     /// listens on all addresses of its machine.
     #[arg(long, value_name = "HOST,…", value_delimiter = ',', default_value = "127.0.0.1")]
@@ -100,8 +120,8 @@ impl GenesisCommand {
             nodes.len()
         );
         let [genesis_file, network_file, keys] = [GENESIS_FILE, NETWORK_FILE, KEYS_DIR].map(|name| self.out.join(name));
-        let light_key = self.out.join(LIGHT_KEY_FILE);
-        for path in [&genesis_file, &network_file, &light_key, &keys] {
+        let [light_key, fees] = [LIGHT_KEY_FILE, FEES_DIR].map(|name| self.out.join(name));
+        for path in [&genesis_file, &network_file, &light_key, &keys, &fees] {
             ensure!(fs::symlink_metadata(path).is_err(), "{} already exists and is not overwritten", path.display());
         }
         let made = plan.make(progress(started))?;
@@ -117,6 +137,7 @@ impl GenesisCommand {
             };
             file.create(&keys.join(KeyFile::name(*node)))?;
         }
+        made.write_fee_keys(&fees).with_context(|| format!("writing the keys in {}", fees.display()))?;
         if let Purpose::Proven(key) = &made.genesis.purpose {
             publish(&light_key, key.as_slice())?;
         }
@@ -157,8 +178,18 @@ impl GenesisCommand {
             Some(_) => Rules::FLOATS,
             None => Rules::OBJECTS,
         };
-        let limits = if self.public_limits { smt_types::Limits::PUBLIC } else { smt_types::Limits::DEVELOPMENT };
+        let limits = self.limits()?;
         Ok(Plan { shards: self.shards, replicas: self.replicas, epoch_ms: self.epoch_ms, named, origin, rules, limits })
+    }
+
+    fn limits(&self) -> anyhow::Result<Wanted> {
+        let GenesisCommand { fuel_per_second, bytes_per_second, fee, unit_price, units: units_max, .. } = *self;
+        let is_public = self.public_limits || (self.seed.is_none() && !self.free);
+        ensure!(
+            is_public || (fee, unit_price, units_max) == (None, None, None),
+            "--fee, --unit-price and --units are for a network with prices: use --public-limits"
+        );
+        Ok(Wanted { is_public, fuel_per_second, bytes_per_second, fee, unit_price, units_max })
     }
 
     fn number(&self) -> anyhow::Result<u32> {
@@ -199,7 +230,7 @@ impl GenesisCommand {
     }
 
     fn print(&self, made: &Made, started: Instant) -> anyhow::Result<()> {
-        let Made { genesis, genesis_hash, members } = made;
+        let Made { genesis, genesis_hash, members, fee_seeds } = made;
         let dir = self.out.display();
         let first = members.keys().next().map(|node| KeyFile::name(*node)).unwrap_or_default();
         let insecure = if genesis.is_development() {
@@ -207,16 +238,24 @@ impl GenesisCommand {
         } else {
             ""
         };
+        let supply = genesis.supply().unwrap_or(Amount::ZERO);
+        let mut bounds = explain(&genesis.limits, supply);
+        if !fee_seeds.is_empty() {
+            bounds += &format!(
+                "\nThe keys of the fee accounts are in {dir}/{FEES_DIR}, not encrypted. No replica needs them. Move each into a wallet:\n  \
+                 smt-node wallet import --key-file {dir}/{FEES_DIR}/SHARD.key\n"
+            );
+        }
         let text = format!(
             "genesis  {genesis_hash}\nnetwork  {}\nreplicas {} in {} shards, epochs of {} ms\naccounts {}, {} base units in all\n\
-             made in  {} ms\n{insecure}\nstart each replica with its own key file and state directory:\n  \
+             made in  {} ms\n\nlimits\n{bounds}{insecure}\nstart each replica with its own key file and state directory:\n  \
              smt-node run --genesis {dir}/{GENESIS_FILE} --network {dir}/{NETWORK_FILE} --keys {dir}/{KEYS_DIR}/{first} --state STATE\n",
             genesis.network,
             members.len(),
             self.shards,
             genesis.epoch_ms,
             genesis.accounts.len(),
-            genesis.supply().unwrap_or(Amount::ZERO).0,
+            supply,
             started.elapsed().as_millis(),
         );
         let mut out = std::io::stdout().lock();

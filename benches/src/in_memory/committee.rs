@@ -78,6 +78,7 @@ pub(super) fn set_up(seed: u64, accounts: usize, payments: usize) -> Result<Setu
         committees: committees.into_iter().map(Arc::new).collect(),
         supply: state.supply,
         limits: genesis.limits,
+        fee_accounts: genesis.fee_accounts.to_vec(),
         genesis_headers: state.headers,
     });
     let members = nodes.into_iter().zip(secrets).map(|(node, secrets)| {

@@ -133,6 +133,9 @@ pub struct Options {
     #[serde(skip)]
     #[arg(long, value_name = "FILE", env = "BENCH_SHAPER", default_value = "scripts/shaper")]
     pub shaper: PathBuf,
+    /// Give the network the limits and prices of a public one.
+    #[arg(long, conflicts_with = "endpoints")]
+    pub public_limits: bool,
     /// Use the network with these JSON-RPC endpoints instead of starting one: all replicas of it.
     #[arg(long, value_name = "HOST:PORT,…", value_delimiter = ',')]
     pub endpoints: Vec<SocketAddr>,
@@ -208,8 +211,8 @@ impl Options {
 
     /// The network to make.
     pub fn shape(&self) -> Shape {
-        let Options { shards, replicas, seed, epoch_ms, balance, .. } = *self;
-        Shape { shards, replicas, seed, epoch_ms, accounts: self.accounts(), balance, nonce: 0 }
+        let Options { shards, replicas, seed, epoch_ms, balance, public_limits, .. } = *self;
+        Shape { shards, replicas, seed, epoch_ms, accounts: self.accounts(), balance, nonce: 0, public_limits }
     }
 
     /// Where its replicas run.

@@ -28,7 +28,7 @@ const READY: Duration = Duration::from_secs(120);
 pub struct Spec {
     /// The `smt-node` program.
     pub node: PathBuf,
-    /// Seed of keys and accounts, numbers of shards, replicas and load accounts, length of an epoch.
+    /// Seed of keys and accounts, numbers of shards, replicas and load accounts, length of an epoch, limits.
     pub shape: Shape,
     /// Where replicas run.
     pub layout: Layout,
@@ -220,8 +220,9 @@ pub(crate) fn program(named: Option<&Path>) -> Result<PathBuf> {
 
 /// What the network is made of, in flags that `smt-node genesis` and `smt-node dev` share.
 fn shape_flags(spec: &Spec) -> String {
-    let Shape { shards, replicas, seed, epoch_ms, accounts, balance, nonce: _ } = spec.shape;
+    let Shape { shards, replicas, seed, epoch_ms, accounts, balance, nonce: _, public_limits } = spec.shape;
+    let limits = if public_limits { " --public-limits" } else { "" };
     format!(
-        "--shards {shards} --replicas {replicas} --seed {seed} --epoch-ms {epoch_ms} --accounts {accounts} --balance {balance}"
+        "--shards {shards} --replicas {replicas} --seed {seed} --epoch-ms {epoch_ms} --accounts {accounts} --balance {balance}{limits}"
     )
 }

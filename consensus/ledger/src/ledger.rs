@@ -17,6 +17,7 @@ use smt_consensus::table::{PREFETCH_MAX, Table};
 use smt_trie::{History, Root, Settings, Trie};
 use smt_types::clock::SierpinskiClock;
 use smt_types::credit::{Channel, Credit};
+use smt_types::genesis::GenesisError;
 use smt_types::header::LinkChanges;
 use smt_types::log::Entry;
 use smt_types::{
@@ -35,6 +36,8 @@ use std::mem::take;
 pub struct ShardLedger {
     pub(crate) shard: ShardAddress,
     pub(crate) limits: Limits,
+    /// Collects the fees; `None` without prices.
+    pub(crate) fee_account: Option<Address>,
     pub(crate) epoch: Epoch,
     /// The accounts twice: committed to, and for quick look-ups.
     pub(crate) trie: Trie,
@@ -79,8 +82,16 @@ impl ShardLedger {
         let levels = SierpinskiClock::new(shard.level());
         let Genesis { rules, limits, .. } = *genesis;
         let objects = rules.has_objects().then(|| (rules, States::new(), LogPoint::default()));
-        let parts =
-            CutParts { limits, epoch: Epoch(0), links: BTreeMap::new(), history: History::new(), levels, objects };
+        let fee_account = genesis.fee_account(shard);
+        let parts = CutParts {
+            limits,
+            fee_account,
+            epoch: Epoch(0),
+            links: BTreeMap::new(),
+            history: History::new(),
+            levels,
+            objects,
+        };
         let ledger = ShardLedger::from_parts(shard, accounts, parts)?;
         let snapshot = Snapshot {
             state: ledger.state_root(),
@@ -111,14 +122,19 @@ impl ShardLedger {
         for (address, account) in accounts {
             table.insert(address, account);
         }
-        let CutParts { limits, epoch, links, history, levels, objects } = parts;
+        let CutParts { limits, fee_account, epoch, links, history, levels, objects } = parts;
+        if limits.prices.is_some() != fee_account.is_some_and(|account| shard.contains(&account)) {
+            return Err(GenesisError::FeeAccounts.into());
+        }
         let objects = objects.map(|objects| Objects::new(shard, limits, epoch, objects)).transpose()?;
+        let objects = objects.map(|objects| objects.with_fee_account(fee_account));
         let small = || Trie::with_settings(Settings::small(0));
         let (mut outboxes, mut cursors) = (small(), small());
         put_links(&mut outboxes, &mut cursors, &links).map_err(refused)?;
         Ok(ShardLedger {
             shard,
             limits,
+            fee_account,
             epoch,
             root: trie.root(),
             trie,
@@ -129,7 +145,7 @@ impl ShardLedger {
             cursors,
             history,
             levels,
-            live: Live::new(),
+            live: Live::new(limits.fee()),
             planned: RefCell::new(None),
             saved,
             past: Past::default(),
@@ -265,7 +281,8 @@ impl ShardLedger {
     pub(crate) fn meta_write(&self, saved: Saved) -> Write {
         let (history, levels) = (self.history.clone(), self.levels.clone());
         let log = self.objects.as_ref().map(|objects| (objects.rules(), objects.parts().1));
-        Meta { shard: self.shard, limits: self.limits, epoch: self.epoch, history, levels, saved, log }.write()
+        let ShardLedger { shard, limits, fee_account, epoch, .. } = *self;
+        Meta { shard, limits, fee_account, epoch, history, levels, saved, log }.write()
     }
 
     fn base(&self) -> Base<'_> {
@@ -275,6 +292,8 @@ impl ShardLedger {
             links: &self.links,
             levels: &self.levels,
             supply: self.supply(),
+            fee: self.limits.fee(),
+            fee_account: self.fee_account,
         }
     }
 
@@ -302,7 +321,8 @@ impl ShardLedger {
             (Some(rules), Some(objects)) => objects.change_rules(rules),
             (Some(rules), None) if rules.has_objects() => {
                 let objects = Objects::new(self.shard, self.limits, epoch, (rules, States::new(), LogPoint::default()));
-                self.objects = Some(objects.expect("an empty trie can always be built"));
+                self.objects =
+                    Some(objects.expect("an empty trie can always be built").with_fee_account(self.fee_account));
             }
             _ => {}
         }
@@ -377,7 +397,9 @@ impl Ledger for ShardLedger {
             None => self.base().plan(value, payments, credits, &sent)?,
         };
         sent.retain(Credit::is_payment);
-        let arrivals = Arrivals { joined: take(&mut plan.joined), credited: take(&mut plan.credited), paid: sent };
+        let fees = self.fee_account.filter(|_| plan.fees > Amount::ZERO).map(|account| (account, plan.fees));
+        let arrivals =
+            Arrivals { joined: take(&mut plan.joined), credited: take(&mut plan.credited), paid: sent, fees };
         let brought = objects::arrivals(value.epoch, value.dense.time_us, &plan.for_objects);
         let settle = |objects: &Objects| objects.settle(value.log.end, brought);
         let objects = self.objects.as_ref().map_or_else(Settlement::default, settle);
@@ -392,7 +414,7 @@ impl Ledger for ShardLedger {
     }
 
     fn drop_live(&mut self) {
-        self.live = Live::new();
+        self.live = Live::new(self.limits.fee());
     }
 
     fn rules(&self) -> Rules {
@@ -441,6 +463,7 @@ impl Ledger for ShardLedger {
 /// What a cut is made of beside accounts.
 pub(crate) struct CutParts {
     pub(crate) limits: Limits,
+    pub(crate) fee_account: Option<Address>,
     pub(crate) epoch: Epoch,
     pub(crate) links: BTreeMap<ShardAddress, Link>,
     pub(crate) history: History,

@@ -23,7 +23,8 @@
 //! `execution.rs` hashes it in slices. The rules: `docs/internals/protocol.md`, 4.5.
 //!
 //! # Invariants
-//! Σ account balances = trie sum = header supply, in 64 bits · supply changes by Σ consumed − Σ sent alone · per-level sums
+//! Σ account balances = trie sum = header supply, in 64 bits · supply changes by Σ consumed − Σ sent alone, since fees stay in the shard ·
+//! per-level sums
 //! are those of the channels of their triangles · cursors and outboxes only grow · live balances are unsigned.
 //!
 //! # Dependencies

@@ -1,7 +1,8 @@
 //! The live state: the cut, and what this replica has applied since.
 //!
 //! A payment is debited when it is applied and credited when it is final. So only money is spent here that no void can take back, and a
-//! payment signed as applied never falls out of the live state because another one did.
+//! payment signed as applied never falls out of the live state because another one did. The fee is debited with the amount, and reaches the fee
+//! account only in a cut.
 
 use crate::account::Account;
 use crate::history::{Entry, Fate};
@@ -29,6 +30,8 @@ impl Transfer {
 /// Accounts that differ from the cut, and the payments that changed them.
 #[derive(Clone, Debug)]
 pub(crate) struct Live {
+    /// The fee of each payment.
+    fee: Amount,
     overlay: Table<Address, LiveAccount>,
     /// In the order in which they were applied here.
     ahead: Vec<(Slot, Transfer)>,
@@ -37,8 +40,8 @@ pub(crate) struct Live {
 }
 
 impl Live {
-    pub(crate) fn new() -> Live {
-        Live { overlay: Table::new(), ahead: Vec::new(), credited: Vec::new() }
+    pub(crate) fn new(fee: Amount) -> Live {
+        Live { fee, overlay: Table::new(), ahead: Vec::new(), credited: Vec::new() }
     }
 
     /// The payments applied and in no cut, in (payer, seq) order. For queries: sorts them.
@@ -71,7 +74,7 @@ impl Live {
             return Err(ApplyError::Seq { next: payer.next_seq });
         }
         let unfunded = ApplyError::Unfunded { balance: payer.balance };
-        payer.balance = payer.balance.checked_sub(transfer.amount).ok_or(unfunded)?;
+        payer.balance = payer.balance.after_paying(transfer.amount, self.fee).ok_or(unfunded)?;
         payer.next_seq = payer.next_seq.next().ok_or(unfunded)?;
         self.overlay.insert(slot.payer, payer);
         if transfer.inside {

@@ -57,6 +57,7 @@ impl ShardLedger {
             meta.log.map(|(rules, end)| (rules, archive::rows(reader, Column::Object, &[], &[]).collect(), end));
         let parts = CutParts {
             limits: meta.limits,
+            fee_account: meta.fee_account,
             epoch: meta.epoch,
             links,
             history: meta.history,

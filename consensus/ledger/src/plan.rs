@@ -21,6 +21,9 @@ pub(crate) struct Base<'a> {
     pub(crate) links: &'a BTreeMap<ShardAddress, Link>,
     pub(crate) levels: &'a SierpinskiClock,
     pub(crate) supply: Amount,
+    /// The fee of each payment, and the account that collects it. Without prices there is none, and the fee is 0.
+    pub(crate) fee: Amount,
+    pub(crate) fee_account: Option<Address>,
 }
 
 /// The new values of all that a cut changes.
@@ -39,6 +42,8 @@ pub(crate) struct Plan {
     pub(crate) credited: Vec<(ShardAddress, u64, Credit)>,
     /// Payments and messages for this shard's objects. Those of one sender are in its order.
     pub(crate) for_objects: Vec<Credit>,
+    /// What the fee account collects.
+    pub(crate) fees: Amount,
     pub(crate) levels: SierpinskiClock,
     pub(crate) supply: Amount,
 }
@@ -98,19 +103,24 @@ impl Base<'_> {
             outgoing: Vec::new(),
             credited: Vec::new(),
             for_objects: Vec::new(),
+            fees: Amount::ZERO,
         };
         for of_payer in slots.chunk_by(|one, next| one.slot.payer == next.slot.payer) {
             planner.pass(of_payer)?;
         }
         for credit in sent {
-            planner.add(credit.payer, i128::from(credit.amount.0).saturating_neg());
+            let debit = planner.charge(credit.amount, credit.content.fee(self.fee))?;
+            planner.add(credit.payer, debit.saturating_neg());
             planner.send(credit.clone())?;
         }
         planner.consume(value, credits)?;
+        if let Some(account) = self.fee_account {
+            planner.add(account, planner.fees.0.into());
+        }
         let levels = planner.levels(value)?;
         let supply = planner.supply()?;
         let accounts = planner.accounts()?;
-        let Planner { links, outgoing, credited, for_objects, .. } = planner;
+        let Planner { links, outgoing, credited, for_objects, fees, .. } = planner;
         let entry = |passed: &Passed<'_>| {
             let fate = passed.payment.map_or(Fate::Void, |joining| Fate::Payment(joining.id));
             Entry { slot: passed.slot, fate }
@@ -120,7 +130,7 @@ impl Base<'_> {
             passed.payment.map(|Joining { id, index, .. }| Joined { slot: passed.slot, id, index })
         }));
         let entries = slots.iter().map(entry).collect();
-        Ok(Plan { joined, entries, accounts, links, outgoing, credited, for_objects, levels, supply })
+        Ok(Plan { joined, entries, accounts, links, outgoing, credited, for_objects, fees, levels, supply })
     }
 
     /// The slots this cut passes, ascending, each with its payment or none where it is void.
@@ -196,6 +206,7 @@ struct Planner<'a> {
     outgoing: Vec<(ShardAddress, u64, Credit)>,
     credited: Vec<(ShardAddress, u64, Credit)>,
     for_objects: Vec<Credit>,
+    fees: Amount,
 }
 
 impl Planner<'_> {
@@ -209,6 +220,12 @@ impl Planner<'_> {
         if amount != 0 {
             self.changes.push(Change { address, amount, next_seq: Seq(0) });
         }
+    }
+
+    /// Collects the fee of a payment. Returns what its payer loses.
+    fn charge(&mut self, amount: Amount, fee: Amount) -> Result<i128, CutError> {
+        self.fees = self.fees.checked_add(fee).ok_or(CutError::Overflow)?;
+        Ok(i128::from(amount.0).saturating_add(fee.0.into()))
     }
 
     /// Credits a payee of this shard.
@@ -227,7 +244,7 @@ impl Planner<'_> {
                 return Err(CutError::Gap { slot, next });
             }
             next = next.next().ok_or(CutError::Overflow)?;
-            let debit = payment.map_or(0, |joining| i128::from(joining.amount.0));
+            let debit = payment.map_or(Ok(0), |joining| self.charge(joining.amount, self.base.fee))?;
             let amount = i128::from(take(&mut balance).0).saturating_sub(debit);
             self.changes.push(Change { address: slot.payer, amount, next_seq: next });
             let Some(Joining { id, payee, amount, memo, .. }) = payment else { continue };

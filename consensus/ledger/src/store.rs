@@ -7,7 +7,7 @@
 //! | `Outbox` | destination as above, number u64 big endian | [`Credit`] |
 //! | `HistoryNode` | height u8, index u64 big endian | hash of that complete subtree of the history |
 //! | `Object` | object ‖ key | value |
-//! | `LedgerMeta` | `cut` | shard, epoch, history accumulator, per-level sums, end of the log |
+//! | `LedgerMeta` | `cut` | shard, limits, fee account, epoch, history accumulator, per-level sums, end of the log |
 //!
 //! All values are canonical bytes. The ledger never reads outbox credits back: the protocol reads them from the store when it sends them.
 
@@ -27,14 +27,15 @@ use std::collections::BTreeMap;
 /// Key of the one record in the meta column.
 const META_KEY: &[u8] = b"cut";
 
-/// Longest meta record: shard 5 B, limits 37 B, epoch 8 B, history 8 B and at most 48 hashes, at most 9 levels of two entries of
+/// Longest meta record: shard 5 B, limits 37 B, fee account 33 B, epoch 8 B, history 8 B and at most 48 hashes, at most 9 levels of two entries of
 /// 40 B, and their count; what is saved of the accounts, 20 B; the end of the log, 41 B.
-const META_BYTES_MAX: usize = 5 + 37 + 8 + 8 + 48 * 32 + 4 + 9 * 2 * 40 + 20 + 41;
+const META_BYTES_MAX: usize = 5 + 37 + 33 + 8 + 8 + 48 * 32 + 4 + 9 * 2 * 40 + 20 + 41;
 
 #[derive(BorshSerialize, BorshDeserialize)]
 pub(crate) struct Meta {
     pub(crate) shard: ShardAddress,
     pub(crate) limits: Limits,
+    pub(crate) fee_account: Option<Address>,
     pub(crate) epoch: Epoch,
     pub(crate) history: History,
     pub(crate) levels: SierpinskiClock,

@@ -126,6 +126,8 @@ pub enum HistoryRow {
     Credit(ShardAddress, u64),
     /// A payment of an object of this shard. No batch has it, so the row does. Tag 2.
     Paid(Credit),
+    /// The fee account, and the sum of the fees of a cut. Tag 3.
+    Fees(Address, smt_types::Amount),
 }
 
 /// Key of a payment an account made: address ‖ epoch ‖ 0 ‖ seq, numbers big endian, so that key order is time order.

@@ -1,7 +1,7 @@
 //! A replica's network and parameters.
 
 use smt_types::message::NodeId;
-use smt_types::{Amount, Committee, Limits, NetworkId, ShardAddress};
+use smt_types::{Address, Amount, Committee, Limits, NetworkId, ShardAddress};
 use std::sync::Arc;
 
 /// What is the same for every replica of a network.
@@ -17,6 +17,8 @@ pub struct Network {
     pub supply: Amount,
     /// The bounds of each shard, and prices.
     pub limits: Limits,
+    /// The accounts that collect the fees, in shard order; empty without prices.
+    pub fee_accounts: Vec<Address>,
     /// The unsigned epoch-0 headers, in shard order.
     pub genesis_headers: Vec<smt_types::SnapshotHeader>,
 }
@@ -26,6 +28,12 @@ impl Network {
     #[must_use]
     pub fn committee(&self, shard: ShardAddress) -> Option<&Arc<Committee>> {
         (shard.level() == self.level).then(|| self.committees.get(usize::try_from(shard.index()).ok()?)).flatten()
+    }
+
+    /// The account that collects the fees of a shard; `None` without prices.
+    #[must_use]
+    pub fn fee_account(&self, shard: ShardAddress) -> Option<Address> {
+        self.fee_accounts.get(usize::try_from(shard.index()).ok()?).copied()
     }
 }
 

@@ -122,12 +122,14 @@ pub enum Reject {
         ahead: u64,
     },
     /// Held for funds that did not come in time.
-    #[error("balance {balance} does not cover {amount}")]
+    #[error("balance {balance} does not cover the amount {amount} and the fee {fee}")]
     InsufficientFunds {
         /// The balance now.
         balance: Amount,
         /// The payment's amount.
         amount: Amount,
+        /// The network's fee.
+        fee: Amount,
     },
     /// Held too long, or no quorum in time. Ends this node's effort, not the payment.
     #[error("not certified in time: {waiting_for}")]

@@ -12,7 +12,7 @@ use crate::ports::{Column, Reader, Write};
 use crate::table::Table;
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_types::credit::Credit;
-use smt_types::{Address, Canonical, Digest, Epoch, PaymentId, ShardAddress, Slot};
+use smt_types::{Address, Amount, Canonical, Digest, Epoch, PaymentId, ShardAddress, Slot};
 use std::collections::VecDeque;
 
 /// Longest row of [`Column::Unindexed`]: the payments and credits of the largest cut.
@@ -25,13 +25,14 @@ const SLICE_ROWS: usize = 1024;
 const PACE_US: u64 = 10_000;
 
 /// The debt of a cut as it is stored: batches; payments as (number of the batch among those, index), by slot; consumed credits as (source,
-/// first number, how many); payments of objects.
+/// first number, how many); payments of objects; the fee account and its fees.
 #[derive(Debug, Default, BorshSerialize, BorshDeserialize)]
 struct Debt {
     batches: Vec<Digest>,
     payments: Vec<(u16, u16)>,
     credits: Vec<(ShardAddress, u64, u64)>,
     paid: Vec<Credit>,
+    fees: Option<(Address, Amount)>,
 }
 
 /// A payment that joined: what its rows are made of.
@@ -66,6 +67,8 @@ enum Row {
     ObjectPayer(u32),
     /// The same.
     ObjectPayee(u32, u32),
+    /// The last that the fee account receives in the cut.
+    Fees,
 }
 
 /// A cut whose rows are not all in the store.
@@ -77,6 +80,8 @@ pub(crate) struct Owed {
     credits: Vec<(ShardAddress, u64, Credit)>,
     /// Payments of this shard's objects.
     paid: Vec<Credit>,
+    /// The fee account and what it has collected.
+    fees: Option<(Address, Amount)>,
     by_id: Table<PaymentId, u32>,
     credited: Table<PaymentId, ()>,
     /// The rows that are not written, each with the beginning of its key; the smallest last. `None` before the first slice.
@@ -90,6 +95,7 @@ impl Owed {
         payments: Vec<JoinedPayment>,
         credits: Vec<(ShardAddress, u64, Credit)>,
         paid: Vec<Credit>,
+        fees: Option<(Address, Amount)>,
     ) -> Owed {
         let mut by_id = Table::new();
         by_id.reserve(payments.len());
@@ -101,7 +107,7 @@ impl Owed {
         for (_, _, credit) in &credits {
             credited.insert(credit.payment, ());
         }
-        Owed { epoch, batches, payments, credits, paid, by_id, credited, unwritten: None }
+        Owed { epoch, batches, payments, credits, paid, fees, by_id, credited, unwritten: None }
     }
 
     /// The debt as one row: open in [`Column::Unindexed`], paid in [`Column::Indexed`].
@@ -114,7 +120,7 @@ impl Owed {
             }
         }
         let payments = self.payments.iter().map(|payment| payment.position).collect();
-        let debt = Debt { batches: self.batches.clone(), payments, credits, paid: self.paid.clone() };
+        let debt = Debt { batches: self.batches.clone(), payments, credits, paid: self.paid.clone(), fees: self.fees };
         archive::put(column, archive::epoch_key(self.epoch), &debt)
     }
 
@@ -134,7 +140,7 @@ impl Owed {
             let numbers = first..first.saturating_add(count);
             credits.extend(numbers.filter_map(|n| Some((source, n, archive::credit(reader, source, n)?))));
         }
-        Some(Owed::new(epoch, debt.batches, payments, credits, debt.paid))
+        Some(Owed::new(epoch, debt.batches, payments, credits, debt.paid, debt.fees))
     }
 
     /// The batch and index of each payment of this cut.
@@ -155,6 +161,11 @@ impl Owed {
     /// The payments of this shard's objects.
     pub(crate) fn paid(&self) -> &[Credit] {
         &self.paid
+    }
+
+    /// The fee account, if it has collected something.
+    pub(crate) fn fee_account(&self) -> Option<Address> {
+        self.fees.map(|(account, _)| account)
     }
 
     fn position_of(&self, payment: &JoinedPayment) -> Option<(Digest, u16)> {
@@ -228,6 +239,9 @@ impl Owed {
                 add(Column::History, credit.payee.0, Row::ObjectPayee(number, nth));
             }
         }
+        if let Some(account) = self.fee_account() {
+            add(Column::History, account.0, Row::Fees);
+        }
         rows.sort_unstable_by_key(|(key, _)| std::cmp::Reverse(*key));
         rows
     }
@@ -267,6 +281,10 @@ impl Owed {
             Row::ObjectPayee(number, nth) => {
                 let credit = self.paid.get(number as usize)?;
                 history(archive::received_key(&credit.payee, epoch, nth.into()), HistoryRow::Paid(credit.clone()))
+            }
+            Row::Fees => {
+                let (account, sum) = self.fees?;
+                history(archive::received_key(&account, epoch, u64::MAX), HistoryRow::Fees(account, sum))
             }
         })
     }
@@ -379,7 +397,7 @@ mod tests {
             position: (0, n),
         };
         let payments = (0..5_000).map(payment).collect();
-        let mut owed = Owed::new(Epoch(1), vec![Digest::ZERO], payments, Vec::new(), Vec::new());
+        let mut owed = Owed::new(Epoch(1), vec![Digest::ZERO], payments, Vec::new(), Vec::new(), None);
         let (mut keys, mut slice_of, mut slices) = (BTreeSet::new(), BTreeMap::new(), 0);
         while !owed.is_paid() {
             owed.pay(Address::default().shard(0), |write| {

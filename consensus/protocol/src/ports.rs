@@ -183,6 +183,8 @@ pub struct Arrivals {
     pub credited: Vec<(ShardAddress, u64, Credit)>,
     /// Payments of this shard's objects, in the order of the log.
     pub paid: Vec<Credit>,
+    /// The fee account and what it collects with this cut, unless that is nothing.
+    pub fees: Option<(Address, Amount)>,
 }
 
 /// A shard's state at a cut, as its header commits to it.

@@ -93,6 +93,7 @@ fn build(level: u8, replicas: usize, rules: Rules) -> Shape {
         faucets: Bounded::default(),
         rules,
         limits: smt_types::Limits::DEVELOPMENT,
+        fee_accounts: Bounded::default(),
     };
     let state = GenesisState::build(&genesis, &committees).expect("the genesis is well formed");
     let network = Network {
@@ -101,6 +102,7 @@ fn build(level: u8, replicas: usize, rules: Rules) -> Shape {
         committees: committees.into_iter().map(Arc::new).collect(),
         supply: state.supply,
         limits: genesis.limits,
+        fee_accounts: genesis.fee_accounts.to_vec(),
         genesis_headers: state.headers,
     };
     Shape { level, replicas, shards, network: Arc::new(network), genesis, owners }

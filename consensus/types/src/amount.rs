@@ -23,6 +23,12 @@ impl Amount {
         self.0.checked_sub(other.0).map(Amount)
     }
 
+    /// What is left of this balance after a payment of `amount` and its `fee`; `None` unless it covers both.
+    #[must_use]
+    pub fn after_paying(self, amount: Amount, fee: Amount) -> Option<Amount> {
+        self.checked_sub(amount)?.checked_sub(fee)
+    }
+
     /// Reads a decimal string without sign, space or leading zero (`"0"` itself is fine).
     #[must_use]
     pub fn parse(text: &str) -> Option<Amount> {

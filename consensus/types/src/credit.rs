@@ -27,6 +27,14 @@ pub enum Content {
     Message(u32, Bounded<u8, MAX_SENT_BYTES>),
 }
 
+impl Content {
+    /// What its sender pays beside the amount, where a payment costs `fee`. Returned payments and messages are free.
+    #[must_use]
+    pub fn fee(&self, fee: Amount) -> Amount {
+        if matches!(self, Content::Memo(_)) { fee } else { Amount::ZERO }
+    }
+}
+
 impl Default for Content {
     fn default() -> Content {
         Content::Memo(Bounded::default())

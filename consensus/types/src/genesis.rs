@@ -4,6 +4,7 @@ use crate::address::Hrp;
 use crate::codec::{Bounded, DecodeError};
 use crate::committee::{Committee, CommitteeError, MAX_REPLICAS};
 use crate::hash::{self, Digest, Domain};
+use crate::limits::OutOfRange;
 use crate::{Address, Amount, Canonical, Limits, NetworkId, ReplicaKeys, Rules, ShardAddress};
 use borsh::{BorshDeserialize, BorshSerialize};
 
@@ -51,6 +52,8 @@ pub struct Genesis {
     pub rules: Rules,
     /// The bounds of each shard, and prices.
     pub limits: Limits,
+    /// The accounts that collect the fees: a key of each shard, in shard order. Empty on a network without prices.
+    pub fee_accounts: Bounded<Address, 19_683>,
 }
 
 /// Why a genesis is refused.
@@ -86,6 +89,12 @@ pub enum GenesisError {
     /// Rules that this program does not know.
     #[error("the network has rules {0}; this program knows rules up to {known}", known = Rules::NEWEST)]
     Rules(Rules),
+    /// A limit or price that no network can work with.
+    #[error(transparent)]
+    Limits(#[from] OutOfRange),
+    /// Fee accounts that do not match the prices or the shards.
+    #[error("a network with prices needs one fee account for each shard, a key of that shard; one without has none")]
+    FeeAccounts,
 }
 
 impl Genesis {
@@ -108,7 +117,25 @@ impl Genesis {
             faucets,
             rules,
             limits: Limits::DEVELOPMENT,
+            fee_accounts: Bounded::default(),
         }
+    }
+
+    /// The same network with other limits, for tests and measurements: nobody has the keys of its fee accounts.
+    #[must_use]
+    pub fn with_limits(self, limits: Limits) -> Genesis {
+        let ownerless = |shard: ShardAddress| {
+            let address = |n: u64| Address(hash::hash_of(Domain::DevelopmentSeed, &("fees", shard, n)).0);
+            (0..u64::MAX).map(address).find(|address| can_collect(shard, address)).unwrap_or_default()
+        };
+        let shards = ShardAddress::all(self.level).filter(|_| limits.prices.is_some());
+        Genesis { limits, fee_accounts: Bounded::truncated(shards.map(ownerless).collect()), ..self }
+    }
+
+    /// The account that collects the fees of a shard; `None` without prices.
+    #[must_use]
+    pub fn fee_account(&self, shard: ShardAddress) -> Option<Address> {
+        self.fee_accounts.get(usize::try_from(shard.index()).ok()?).copied()
     }
 
     /// Reads a genesis file.
@@ -147,7 +174,7 @@ impl Genesis {
         if self.is_development() { Hrp::Dev } else { Hrp::Main }
     }
 
-    /// Everything but the keys: shape, order, supply.
+    /// Everything but the keys: shape, order, supply, limits.
     ///
     /// # Errors
     /// [`GenesisError`] naming the first fault.
@@ -168,7 +195,13 @@ impl Genesis {
         if let Some(index) = self.accounts.windows(2).position(|pair| matches!(pair, [(a, _), (b, _)] if a >= b)) {
             return Err(GenesisError::Order(index));
         }
-        self.supply().map(|_| ())
+        self.limits.check(self.supply()?)?;
+        let mut named = ShardAddress::all(self.level).zip(self.fee_accounts.iter());
+        let count = if self.limits.prices.is_some() { want } else { 0 };
+        if self.fee_accounts.len() != count || !named.all(|(shard, address)| can_collect(shard, address)) {
+            return Err(GenesisError::FeeAccounts);
+        }
+        Ok(())
     }
 
     /// Sum of all balances.
@@ -192,4 +225,9 @@ impl Genesis {
     pub fn accounts_of(&self, shard: ShardAddress) -> impl Iterator<Item = (Address, Amount)> + '_ {
         self.accounts.iter().copied().filter(move |(address, _)| address.shard(shard.level()) == shard)
     }
+}
+
+/// An object cannot be a fee account: its program would never learn of the money.
+fn can_collect(shard: ShardAddress, address: &Address) -> bool {
+    shard.contains(address) && !address.is_object()
 }

@@ -2,6 +2,7 @@
 
 use crate::Amount;
 use borsh::{BorshDeserialize, BorshSerialize};
+use std::ops::RangeInclusive;
 
 /// Longest message, in bytes.
 pub const MAX_MESSAGE_BYTES: usize = 4 << 20;
@@ -34,6 +35,28 @@ pub struct Prices {
     pub units_max: u32,
 }
 
+/// A limit or price that no network can work with.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{name} is {got}, but must be between {} and {}", allowed.start(), allowed.end())]
+pub struct OutOfRange {
+    /// Which one, in words.
+    pub name: &'static str,
+    /// Its value.
+    pub got: u64,
+    /// What it may be.
+    pub allowed: RangeInclusive<u64>,
+}
+
+impl Prices {
+    /// The deposits for all units of a shard together.
+    #[must_use]
+    pub fn cost_of_all(&self) -> u128 {
+        let units_below = |sixteenths: u32| u128::from(self.units_max).saturating_mul(sixteenths.into()).div_ceil(16);
+        let weight = |step: u32| units_below(step.saturating_add(1)).saturating_sub(units_below(step)) << step;
+        (0..16).map(weight).sum::<u128>().saturating_mul(self.unit_price.0.into())
+    }
+}
+
 impl Limits {
     /// For a network that strangers use.
     pub const PUBLIC: Limits = Limits {
@@ -49,5 +72,24 @@ impl Limits {
     #[must_use]
     pub fn fee(&self) -> Amount {
         self.prices.map_or(Amount::ZERO, |prices| prices.fee)
+    }
+
+    /// Checks that a network with this supply can work with them.
+    ///
+    /// # Errors
+    /// The first value that is out of its range.
+    pub fn check(&self, supply: Amount) -> Result<(), OutOfRange> {
+        let within = |name, got, allowed: RangeInclusive<u64>| {
+            if allowed.contains(&got) { Ok(()) } else { Err(OutOfRange { name, got, allowed }) }
+        };
+        // A second holds at least one call with all its fuel, and its longest arguments.
+        within("the fuel per second", self.fuel_per_second, 1_000_000..=100_000_000_000)?;
+        within("the number of bytes per second", self.bytes_per_second, 64 << 10..=1 << 30)?;
+        let Some(Prices { fee, unit_price, units_max }) = self.prices else { return Ok(()) };
+        // Without a fee accounts have no bound, and with the whole supply as fee nobody can pay.
+        within("the fee", fee.0, 1..=supply.0.saturating_sub(1))?;
+        // It doubles sixteen times.
+        within("the price of a unit", unit_price.0, 1..=u64::MAX >> 16)?;
+        within("the number of units", units_max.into(), 1..=1 << 20)
     }
 }

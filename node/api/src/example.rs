@@ -147,6 +147,7 @@ pub fn genesis() -> (Genesis, GenesisState) {
         faucets: Bounded::default(),
         rules: Rules::PAYMENTS,
         limits: smt_types::Limits::DEVELOPMENT,
+        fee_accounts: Bounded::default(),
     };
     let committees = genesis.check().expect("nine replicas with different seeds are three committees");
     let state = GenesisState::build(&genesis, &committees).expect("three balances make a state");

@@ -7,6 +7,7 @@
 mod admin;
 mod bulk;
 mod global;
+mod limits;
 mod objects;
 mod rules;
 mod seats;
@@ -17,6 +18,7 @@ pub use global::{
     GlobalProof, GlobalProofQuery, HandOvers, HandOversQuery, Link, LinkQuery, PaymentProof, SubmitGlobalProof,
     TakenGlobalProof,
 };
+pub use limits::{LimitsInfo, PricesInfo};
 pub use objects::{
     AnswerEvent, CallerQuery, CallerReply, OPERATIONS_LIMIT_MAX, ObjectAnswer, ObjectEvent, ObjectInfo,
     ObjectProofQuery, ObjectQuery, ObjectState, ObjectStateQuery, OperationQuery, OperationRecord, OperationResult,
@@ -402,6 +404,9 @@ pub struct HistoryEntry {
     pub counterparty: AddressText,
     /// Base units.
     pub amount: Decimal<u64>,
+    /// The fee that the account has paid beside the amount; absent if there was none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub fee: Option<Decimal<u64>>,
     /// The payer's seq.
     pub seq: Decimal<u64>,
     /// The stage on the account's side.
@@ -411,6 +416,10 @@ pub struct HistoryEntry {
     /// True if it returns a payment that an object has not accepted. The memo is then that of the refused payment.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub returned: Option<bool>,
+    /// True if it is no payment, but the sum of the fees that a fee account has collected in `epoch`. The id is then zeros, and the
+    /// counterparty is the account itself.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub collected: Option<bool>,
     /// Epoch of the account's shard that has the payment.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub epoch: Option<Decimal<u64>>,
@@ -701,6 +710,8 @@ pub struct NodeInfo {
     /// Free disk space for the state directory, bytes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub disk_free_bytes: Option<Decimal<u64>>,
+    /// The network's limits and prices.
+    pub limits: LimitsInfo,
     /// Present on networks with a faucet.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub faucet: Option<FaucetInfo>,

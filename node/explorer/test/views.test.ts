@@ -69,7 +69,7 @@ test("the first view needs three requests in a row, and a click goes into a tria
 
 test("on a network of value the page asks for no secrets", { skip: skip || skipBrowser }, async () => {
   const net = join(folder, "value");
-  await command("genesis", "--out", net, "--shards", "1", "--account", `${Key.make().address("smt")}=1`);
+  await command("genesis", "--out", net, "--shards", "1", "--account", `${Key.make().address("smt")}=1000`);
   rmSync(join(net, "network.toml"));
   const { node, rpc } = await run(net, readdirSync(join(net, "keys"))[0]!);
   await open(`${rpc}#/wallet`, async (tab) => {

@@ -3,6 +3,7 @@
 //! | module | purpose |
 //! | --- | --- |
 //! | [`plan`] | creates a genesis and the replicas' secrets |
+//! | [`limits`] | chooses limits and prices, and explains them |
 //! | [`accounts`] | funded accounts for load tests |
 //! | [`key_file`] | a replica's secrets as a file |
 //! | [`address_book`] | the address book `network.toml` |
@@ -16,6 +17,7 @@ pub mod accounts;
 pub mod address_book;
 pub mod key_file;
 pub mod keys;
+pub mod limits;
 pub mod network;
 pub mod network_key;
 pub mod plan;
@@ -37,3 +39,5 @@ pub const LIGHT_KEY_FILE: &str = "light.key";
 pub const NETWORK_FILE: &str = "network.toml";
 /// Directory of the key files.
 pub const KEYS_DIR: &str = "keys";
+/// Directory of the keys of the fee accounts.
+pub const FEES_DIR: &str = "fees";

@@ -39,6 +39,7 @@ pub fn network_of(genesis: &Genesis) -> Result<(Network, Digest), NetworkError> 
         committees: committees.into_iter().map(Arc::new).collect(),
         supply,
         limits: genesis.limits,
+        fee_accounts: genesis.fee_accounts.to_vec(),
         genesis_headers: headers,
     };
     Ok((network, genesis_hash))

@@ -1,12 +1,17 @@
 //! Creates a genesis and the replicas' secrets.
 
 use crate::keys::{ReplicaSecrets, ReplicaSeeds};
+use crate::limits::Wanted;
 use crate::{NetworkError, Shape, accounts, network_of};
+use smt_base::durable;
+use smt_types::crypto::SecretKey;
 use smt_types::genesis::{MAX_GENESIS_ACCOUNTS, VERIFYING_KEY_BYTES};
 use smt_types::hash::{self, Domain};
 use smt_types::message::NodeId;
 use smt_types::{Address, Amount, Bounded, Digest, Genesis, Limits, NetworkId, Purpose, Rules, ShardAddress};
 use std::collections::BTreeMap;
+use std::io;
+use std::path::Path;
 use zeroize::Zeroizing;
 
 /// Maximum number of load accounts per shard.
@@ -31,7 +36,7 @@ pub struct Plan {
     /// The rules that the network starts with.
     pub rules: Rules,
     /// The bounds of each shard, and prices.
-    pub limits: Limits,
+    pub limits: Wanted,
 }
 
 /// The source of a network's keys.
@@ -71,6 +76,25 @@ pub struct Made {
     pub genesis_hash: Digest,
     /// The secrets of all replicas.
     pub members: BTreeMap<NodeId, MemberKeys>,
+    /// The seeds of the fee accounts; none without prices.
+    pub fee_seeds: BTreeMap<ShardAddress, Zeroizing<[u8; 32]>>,
+}
+
+impl Made {
+    /// Writes the key of each fee account to `dir/SHARD.key`, in hex as wallets import it. Only the owner can read the files.
+    ///
+    /// # Errors
+    /// A file exists or cannot be written.
+    pub fn write_fee_keys(&self, dir: &Path) -> io::Result<()> {
+        for (shard, seed) in &self.fee_seeds {
+            durable::make_dir(dir)?;
+            durable::create(
+                &dir.join(format!("{shard}.key")),
+                Zeroizing::new(hex::encode(seed.as_slice())).as_bytes(),
+            )?;
+        }
+        Ok(())
+    }
 }
 
 /// Why a network cannot be created.
@@ -153,8 +177,14 @@ impl Plan {
             let own = members.iter().filter(|(node, _)| node.shard == shard);
             Bounded::truncated(own.map(|(_, keys)| ReplicaSecrets::new(&keys.seeds).public()).collect())
         };
+        // A sum that does not fit is refused below.
+        let supply = Amount(money.iter().fold(0, |sum, (_, amount)| amount.0.saturating_add(sum)));
+        let limits = self.limits.limits(supply, matches!(self.origin, Origin::Seed { .. }));
+        let priced = ShardAddress::all(shape.level()).filter(|_| limits.prices.is_some());
+        let fee_seeds: BTreeMap<_, _> =
+            priced.map(|shard| Ok((shard, self.fee_seed(shard)?))).collect::<Result<_, PlanError>>()?;
         let genesis = Genesis {
-            network: self.network(),
+            network: self.network(limits),
             purpose: match &self.origin {
                 Origin::Seed { .. } => Purpose::Development,
                 Origin::System { verifying_key: None, .. } => Purpose::Value,
@@ -166,10 +196,25 @@ impl Plan {
             accounts: Bounded::truncated(money),
             faucets: Bounded::truncated(faucets),
             rules: self.rules,
-            limits: self.limits,
+            limits,
+            fee_accounts: Bounded::truncated(fee_seeds.values().map(|seed| address_of(seed)).collect()),
         };
         let (_, genesis_hash) = network_of(&genesis)?;
-        Ok(Made { genesis, genesis_hash, members })
+        Ok(Made { genesis, genesis_hash, members, fee_seeds })
+    }
+
+    /// The seed of a key in `shard`, for its fees.
+    fn fee_seed(&self, shard: ShardAddress) -> Result<Zeroizing<[u8; 32]>, PlanError> {
+        if let Origin::Seed { .. } = self.origin {
+            return Ok(Zeroizing::new(self.shape().fee_account(shard).seed));
+        }
+        let mut seed = Zeroizing::new([0; 32]);
+        loop {
+            getrandom::fill(seed.as_mut()).map_err(PlanError::Random)?;
+            if shard.contains(&address_of(&seed)) {
+                return Ok(seed);
+            }
+        }
     }
 
     fn check_count(&self, replicas: usize) -> Result<(), PlanError> {
@@ -187,15 +232,19 @@ impl Plan {
 
     /// A development network's number is a hash of all its parameters, so that a payment for one network is invalid in
     /// others.
-    fn network(&self) -> NetworkId {
+    fn network(&self, limits: Limits) -> NetworkId {
         let (seed, accounts, balance) = match self.origin {
             Origin::Seed { seed, accounts, balance } => (seed, accounts, balance),
             Origin::System { network, .. } => return network,
         };
         let size = (self.shards, self.replicas, self.epoch_ms);
         let named: Vec<(Address, Amount)> = self.named.iter().map(|(address, amount)| (*address, *amount)).collect();
-        let all = ("network of processes", size, seed, (accounts, balance), named, self.rules, self.limits);
+        let all = ("network of processes", size, seed, (accounts, balance), named, self.rules, limits);
         let [a, b, c, d, ..] = hash::hash_of(Domain::DevelopmentSeed, &all).0;
         NetworkId(u32::from_le_bytes([a, b, c, d]) | DEVELOPMENT_NUMBERS)
     }
+}
+
+fn address_of(seed: &[u8; 32]) -> Address {
+    SecretKey::from_seed(*seed).public().address()
 }

@@ -2,6 +2,7 @@
 
 use crate::accounts::addresses as load_addresses;
 use crate::keys::{ReplicaSecrets, development_seed};
+use crate::limits::Wanted;
 use serde::{Deserialize, Serialize};
 use smt_base::config::Broken;
 use smt_types::crypto::SecretKey;
@@ -41,15 +42,21 @@ pub struct Shape {
     /// A random number that distinguishes networks of the same shape and keys; 0 for a reproducible network.
     #[serde(default)]
     pub nonce: u32,
+    /// Whether it has the limits and prices of a public network.
+    #[serde(default)]
+    pub public_limits: bool,
 }
 
 impl fmt::Display for Shape {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Shape { shards, replicas, seed, epoch_ms, accounts, balance, nonce: _ } = self;
+        let Shape { shards, replicas, seed, epoch_ms, accounts, balance, nonce: _, public_limits } = self;
         let plural = if *shards == 1 { "shard" } else { "shards" };
         write!(f, "{shards} {plural} × {replicas} replicas, seed {seed}, epochs of {epoch_ms} ms")?;
         if *accounts > 0 {
             write!(f, ", {accounts} load accounts of {balance} base units per shard")?;
+        }
+        if *public_limits {
+            write!(f, ", public limits")?;
         }
         Ok(())
     }
@@ -69,7 +76,7 @@ impl Shape {
     /// A shape without load accounts.
     #[must_use]
     pub fn new(shards: u16, replicas: u8, seed: u64, epoch_ms: u32) -> Shape {
-        Shape { shards, replicas, seed, epoch_ms, accounts: 0, balance: 0, nonce: 0 }
+        Shape { shards, replicas, seed, epoch_ms, accounts: 0, balance: 0, nonce: 0, public_limits: false }
     }
 
     /// Allowed numbers of shards: 3^h for h up to 3.
@@ -110,6 +117,8 @@ impl Shape {
         };
         let digest =
             if self.nonce == 0 { digest } else { hash::hash_of(Domain::DevelopmentSeed, &(digest, self.nonce)) };
+        let digest =
+            if self.public_limits { hash::hash_of(Domain::DevelopmentSeed, &(digest, "public")) } else { digest };
         let [a, b, c, d, ..] = digest.0;
         // Development networks have numbers in the upper half of the range.
         NetworkId(u32::from_le_bytes([a, b, c, d]) | 0x8000_0000)
@@ -128,6 +137,12 @@ impl Shape {
     #[must_use]
     pub fn faucet(&self, node: NodeId) -> DevAccount {
         self.account_in("faucet", usize::from(node.replica.0), node.shard)
+    }
+
+    /// The account that collects the fees of a shard, on a network with prices.
+    #[must_use]
+    pub fn fee_account(&self, shard: ShardAddress) -> DevAccount {
+        self.account_in("fees", 0, shard)
     }
 
     fn account_in(&self, what: &str, number: usize, shard: ShardAddress) -> DevAccount {
@@ -158,6 +173,8 @@ impl Shape {
         let load = load_addresses(self.seed, self.level(), self.accounts, |_| {});
         accounts.extend(load.into_iter().map(|address| (address, Amount(self.balance))));
         accounts.sort_unstable_by_key(|(address, _)| *address);
+        let supply = Amount(accounts.iter().fold(0, |sum, (_, amount)| amount.0.saturating_add(sum)));
+        let priced = ShardAddress::all(self.level()).filter(|_| self.public_limits);
         Genesis {
             network: self.network(),
             purpose: smt_types::Purpose::Development,
@@ -167,7 +184,10 @@ impl Shape {
             accounts: Bounded::truncated(accounts),
             faucets: Bounded::truncated(faucets),
             rules: Rules::FLOATS,
-            limits: smt_types::Limits::DEVELOPMENT,
+            limits: Wanted { is_public: self.public_limits, ..Wanted::default() }.limits(supply, true),
+            fee_accounts: Bounded::truncated(
+                priced.map(|shard| self.fee_account(shard).key.public().address()).collect(),
+            ),
         }
     }
 }

@@ -27,6 +27,7 @@ pub(crate) struct Fetch {
     pub(crate) peer_book: Arc<PeerBook>,
     pub(crate) dir: PathBuf,
     pub(crate) limits: smt_types::Limits,
+    pub(crate) fee_account: Option<smt_types::Address>,
 }
 
 impl Fetch {
@@ -34,7 +35,14 @@ impl Fetch {
     pub(crate) async fn run(self) {
         let node = self.handle.node();
         let (swarm, peer_book) = (self.handle.swarm().clone(), self.peer_book.clone());
-        let search = Search { node, swarm, peer_book, roster: self.handle.gate.roster().clone(), limits: self.limits };
+        let search = Search {
+            node,
+            swarm,
+            peer_book,
+            roster: self.handle.gate.roster().clone(),
+            limits: self.limits,
+            fee_account: self.fee_account,
+        };
         let mut pause = LOOK;
         // Its newest cut, if it was behind at the last check.
         let mut stood = None;

@@ -6,7 +6,7 @@ use smt_types::credit::{Content, Credit, MAX_CREDIT_BYTES};
 use smt_types::{Address, Amount, Batch, Canonical, Digest, Epoch, PaymentId, Seq};
 use std::collections::BTreeMap;
 
-/// A payment in an account's history.
+/// A payment in an account's history, or the fees that it has collected in a cut.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HistoryEntry {
     /// Whether the account is the payer.
@@ -25,6 +25,8 @@ pub struct HistoryEntry {
     pub memo: Vec<u8>,
     /// Whether it returns a payment that an object has not accepted.
     pub returned: bool,
+    /// Whether it is the sum of a cut's fees. It then has no id, seq or memo, and the counterparty is the account itself.
+    pub collected: bool,
 }
 
 /// Longest stored row, bytes.
@@ -62,10 +64,15 @@ impl<'a> HistoryReader<'a> {
                     epoch,
                     memo: payment.memo.to_vec(),
                     returned: false,
+                    collected: false,
                 })
             }
             HistoryRow::Credit(source, number) => of_credit(&archive::credit(self.reader, source, number)?, out, epoch),
             HistoryRow::Paid(credit) => of_credit(&credit, out, epoch),
+            HistoryRow::Fees(counterparty, amount) => {
+                let (id, seq, memo) = (PaymentId(Digest::ZERO), Seq(0), Vec::new());
+                Some(HistoryEntry { out, id, counterparty, amount, seq, epoch, memo, returned: false, collected: true })
+            }
         }
     }
 }
@@ -74,5 +81,15 @@ fn of_credit(credit: &Credit, out: bool, epoch: Epoch) -> Option<HistoryEntry> {
     let Credit { payer, seq, payment: id, payee, amount, .. } = *credit;
     let counterparty = if out { payee } else { payer };
     let returned = matches!(credit.content, Content::Returned(_));
-    Some(HistoryEntry { out, id, counterparty, amount, seq, epoch, memo: credit.memo()?.to_vec(), returned })
+    Some(HistoryEntry {
+        out,
+        id,
+        counterparty,
+        amount,
+        seq,
+        epoch,
+        memo: credit.memo()?.to_vec(),
+        returned,
+        collected: false,
+    })
 }

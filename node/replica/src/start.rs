@@ -436,7 +436,8 @@ pub async fn start(
         let (handle, peer_book) = (handle.clone(), from.peer_book.clone());
         tasks.push(tokio::spawn(Folding { handle, peer_book, hierarchy, clock, inbox: to_fold }.run()));
     }
-    let fetch = Fetch { handle: handle.clone(), peer_book: from.peer_book, dir: from.dir, limits: from.network.limits };
+    let (limits, fee_account) = (from.network.limits, from.network.fee_account(handle.node().shard));
+    let fetch = Fetch { handle: handle.clone(), peer_book: from.peer_book, dir: from.dir, limits, fee_account };
     tasks.push(tokio::spawn(fetch.run()));
     Ok(Started { handle, thread, tasks })
 }

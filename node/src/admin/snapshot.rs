@@ -172,8 +172,8 @@ impl ExportCommand {
             );
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
-        let search =
-            Search { node, swarm: swarm.clone(), peer_book: peer_book.clone(), roster, limits: network.limits };
+        let (limits, fee_account) = (network.limits, network.fee_account(node.shard));
+        let search = Search { node, swarm: swarm.clone(), peer_book: peer_book.clone(), roster, limits, fee_account };
         let report = |step| {
             if let Step::Progress(accounts, percent) = step {
                 eprintln!("{accounts} accounts, {percent} %");

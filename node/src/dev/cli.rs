@@ -6,6 +6,7 @@ use super::state::StateDir;
 use crate::prove::child;
 use smt_base::config::{ConfigError, Layered};
 use smt_base::process::{self, Interrupts};
+use smt_genesis::limits::explain;
 use smt_genesis::shape::{ACCOUNT_AMOUNT, Shape};
 
 use anyhow::Context;
@@ -65,6 +66,10 @@ pub struct DevCommand {
     /// Balance of each of these accounts, in base units [default: 1000000000]
     #[arg(long, value_name = "B")]
     balance: Option<u64>,
+    /// Behave like a public network: payments cost a fee, storage locks a deposit, and objects get a fifth of the fuel
+    /// and bytes per second [default: false]
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true", require_equals = true)]
+    public_limits: Option<bool>,
     /// Address that the endpoints listen on; 0.0.0.0 for all, as in a container. Anybody who can reach it controls the
     /// network, so expose it only to machines you trust [default: 127.0.0.1]
     #[arg(long, value_name = "ADDRESS")]
@@ -104,6 +109,7 @@ impl DevCommand {
             ("--epoch-ms", "epoch_ms", self.epoch_ms.map(Value::from)),
             ("--accounts", "accounts", self.accounts.map(Value::from)),
             ("--balance", "balance", self.balance.map(Value::from)),
+            ("--public-limits", "public_limits", self.public_limits.map(Value::from)),
             ("--host", "host", self.host.map(|host| Value::from(host.to_string()))),
             ("--rpc-port", "rpc_port", self.rpc_port.map(Value::from)),
             ("--exact-ports", "exact_ports", self.exact_ports.map(Value::from)),
@@ -138,12 +144,13 @@ impl DevCommand {
     }
 
     async fn serve(self, settings: &DevSettings, started: Instant) -> anyhow::Result<ExitCode> {
-        let DevSettings { shards, replicas, seed, host, rpc_port, exact_ports, accounts, .. } = *settings;
+        let DevSettings { shards, replicas, seed, host, rpc_port, exact_ports, accounts, public_limits, .. } =
+            *settings;
         let epoch_ms = settings.epoch_ms();
         let balance = if accounts > 0 { settings.balance } else { 0 };
         let nonce =
             getrandom::u32().map_err(|error| anyhow::anyhow!("cannot get random bytes from the system: {error}"))?;
-        let shape = Shape { shards, replicas, seed, epoch_ms, accounts, balance, nonce: nonce.max(1) };
+        let shape = Shape { shards, replicas, seed, epoch_ms, accounts, balance, nonce: nonce.max(1), public_limits };
         process::raise_open_files();
         let state = StateDir::prepare(settings.state.as_deref(), &shape, settings.epoch_ms == 0, self.fresh)?;
         let DevSettings { retain_epochs, disk_reserve_mib, .. } = *settings;
@@ -293,6 +300,10 @@ fn print_human(network: &DevNetwork, started: Instant, provable: &Provable<'_>) 
     ));
     if let Some((_, first)) = network.endpoints().first() {
         text.push_str(&format!("in your browser: {}\n\n", url(*first)));
+    }
+    if network.shape().public_limits {
+        let genesis = network.genesis();
+        text.push_str(&format!("limits\n{}\n", explain(&genesis.limits, genesis.supply()?)));
     }
     text.push_str("endpoints (each takes payments and queries for every shard)\n");
     for (node, addr) in network.endpoints() {

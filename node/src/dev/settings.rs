@@ -29,6 +29,8 @@ pub struct DevSettings {
     pub accounts: u32,
     /// Balance of each load account, in base units.
     pub balance: u64,
+    /// Use the limits and prices of a public network.
+    pub public_limits: bool,
     /// Address that the endpoints listen on.
     pub host: IpAddr,
     /// Port of the first endpoint; 0 lets the system choose.
@@ -57,6 +59,7 @@ impl Default for DevSettings {
             epoch_ms: 0,
             accounts: 0,
             balance: 1_000_000_000,
+            public_limits: false,
             host: Ipv4Addr::LOCALHOST.into(),
             rpc_port: 9100,
             exact_ports: false,

@@ -8,7 +8,7 @@ use super::size;
 use super::state::{Bytes, Changes, FIRST_KEY_BYTE, MAX_KEY_BYTES, MAX_VALUE_BYTES, StateEntry, States, before_own};
 use smt_consensus::planted::{Bug, planted};
 use smt_types::operation::{Failure, MAX_ANSWER_BYTES, MAX_FAILURE_BYTES, Notes, Outcome};
-use smt_types::{Address, Digest};
+use smt_types::{Address, Amount, Digest};
 use std::fmt::Debug;
 use std::ops::Bound;
 
@@ -40,6 +40,8 @@ pub struct Context {
     pub time_us: u64,
     /// 32 bytes that differ for each operation. The sequencer can choose among many: no lottery may rest on them. Zeros in a query.
     pub seed: Digest,
+    /// The fee of each payment.
+    pub fee: Amount,
 }
 
 /// Ranges of keys, first and last, that a call has read.

@@ -126,6 +126,12 @@ impl Objects {
         Ok(Objects { live, ahead: VecDeque::new(), trie, root, end, cuts, rules })
     }
 
+    /// The same objects in a shard with this fee account.
+    pub(crate) fn with_fee_account(mut self, account: Option<Address>) -> Objects {
+        self.live.fee_account = account;
+        self
+    }
+
     /// Root of the object trie, and end of the log, at the newest cut.
     pub(crate) fn parts(&self) -> (Digest, LogPoint) {
         (self.root, self.end)

@@ -94,6 +94,9 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
             with(&mut caller, |call| call.pay(HOST_FUEL, 0).map(|()| call.fuel()))
         })?
         .func_wrap("smt", "balance", |mut caller: Caller<'_, Run>| with(&mut caller, |call| Ok(call.balance()?.0)))?
+        .func_wrap("smt", "fee", |mut caller: Caller<'_, Run>| {
+            with(&mut caller, |call| call.pay(HOST_FUEL, 0).map(|()| call.context.fee.0))
+        })?
         .func_wrap("smt", "pay", |mut caller: Caller<'_, Run>, payee: u32, amount: u64, at: u32, length: u32| {
             let (payee, memo) = (address(&caller, payee)?, get(&caller, at, length, MAX_ARGUMENT_BYTES)?);
             with(&mut caller, |call| call.transfer(payee, Amount(amount), memo))

@@ -24,6 +24,7 @@ use std::sync::Arc;
 pub struct LiveObjects {
     shard: ShardAddress,
     pub(super) limits: Limits,
+    pub(super) fee_account: Option<Address>,
     table: Address,
     pub(crate) registry: Address,
     pub(crate) states: States,
@@ -82,7 +83,16 @@ impl LiveObjects {
     /// The live state whose last entry is number `ran`.
     pub(crate) fn new(shard: ShardAddress, limits: Limits, rules: Rules, states: States, ran: u64) -> LiveObjects {
         let engine_cache = Arc::new(EngineCache::new(rules.has_floats()));
-        LiveObjects { shard, limits, table: built_in(shard), registry: registry_of(shard), states, engine_cache, ran }
+        LiveObjects {
+            shard,
+            limits,
+            fee_account: None,
+            table: built_in(shard),
+            registry: registry_of(shard),
+            states,
+            engine_cache,
+            ran,
+        }
     }
 
     /// Which modules are valid depends on the rules, so all are compiled again.
@@ -111,6 +121,12 @@ impl LiveObjects {
     #[must_use]
     pub fn may_call_registry(&self, _caller: &Address) -> bool {
         true
+    }
+
+    /// The account that collects the shard's fees; `None` without prices.
+    #[must_use]
+    pub fn fee_account(&self) -> Option<Address> {
+        self.fee_account
     }
 
     /// Position of the last entry that has been run.
@@ -203,7 +219,7 @@ impl LiveObjects {
                 call.base.extend(SAVED);
             }
         }
-        call.context.owner = found.owner;
+        (call.context.owner, call.context.fee) = (found.owner, self.limits.fee());
         call.fuel = call.fuel.min(found.program.fuel_max());
         call.objects = Some(Box::new(self.clone()));
         call.run(&*found.program, method, arguments)

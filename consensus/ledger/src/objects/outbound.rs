@@ -53,7 +53,7 @@ impl Call {
         Ok(self.counters().balance)
     }
 
-    /// Pays from the object's balance. An amount of 0 does nothing.
+    /// Pays the amount and the fee from the object's balance. An amount of 0 does nothing.
     pub(super) fn transfer(&mut self, payee: Address, amount: Amount, memo: Vec<u8>) -> Result<(), Failure> {
         self.act(SEND_FUEL, memo.len())?;
         if amount == Amount::ZERO {
@@ -81,9 +81,9 @@ impl Call {
     }
 
     fn send(&mut self, payee: Address, amount: Amount, content: Content) -> Result<(), Failure> {
-        let mut counters = self.counters();
-        let Some(credit) = counters.send(self.context.object, payee, amount, content) else {
-            let text = format!("the object has {} and cannot pay {}", counters.balance.0, amount.0);
+        let (mut counters, fee) = (self.counters(), self.context.fee);
+        let Some(credit) = counters.send(self.context.object, payee, amount, content, fee) else {
+            let text = format!("the object has {} and cannot pay {amount} and the fee of {fee}", counters.balance);
             return Err(refuse("insufficient_funds", text));
         };
         self.set_counters(counters);

@@ -43,10 +43,17 @@ pub(super) struct Counters {
 }
 
 impl Counters {
-    /// The next payment or message of `payer`. `None` if the balance does not cover it.
-    pub(super) fn send(&mut self, payer: Address, payee: Address, amount: Amount, content: Content) -> Option<Credit> {
-        let seq = Seq(self.sent);
-        (self.balance, self.sent) = (self.balance.checked_sub(amount)?, self.sent.checked_add(1)?);
+    /// The next payment or message of `payer`. `fee`: that of the network. `None` if the balance does not cover it.
+    pub(super) fn send(
+        &mut self,
+        payer: Address,
+        payee: Address,
+        amount: Amount,
+        content: Content,
+        fee: Amount,
+    ) -> Option<Credit> {
+        let (seq, left) = (Seq(self.sent), self.balance.after_paying(amount, content.fee(fee))?);
+        (self.balance, self.sent) = (left, self.sent.checked_add(1)?);
         let payment = PaymentId(hash::hash_of(Domain::ObjectPayment, &(payer, seq)));
         Some(Credit { payer, seq, payment, payee, amount, content })
     }

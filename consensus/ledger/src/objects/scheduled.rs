@@ -92,7 +92,8 @@ impl LiveObjects {
             && !planted(Bug::KeepRefusedPayment)
         {
             let content = Content::Returned(memo.clone());
-            let back = self.queues(done).count(&payee, |counters| counters.send(payee, payer, amount, content));
+            let back =
+                self.queues(done).count(&payee, |counters| counters.send(payee, payer, amount, content, Amount::ZERO));
             called.notes.sent.extend(back);
         }
         called.notes.due = Some(DueCall { credit: Some(credit), method, arguments });

@@ -127,7 +127,13 @@ impl LiveObjects {
             upgrade.undo();
             return (Changes::new(), 0);
         };
-        let context = Context { object: *object, owner: instance.owner, caller: instance.owner, ..context };
+        let context = Context {
+            object: *object,
+            owner: instance.owner,
+            caller: instance.owner,
+            fee: self.limits.fee(),
+            ..context
+        };
         let called = Call::new(context, &self.states, MAX_FUEL).run(&*new, UPGRADE, &[0x80]);
         let error = match &called.outcome {
             Ok(answer) if answer == DONE => {

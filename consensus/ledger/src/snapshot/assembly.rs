@@ -174,11 +174,15 @@ impl Assembly {
         }
     }
 
-    /// Builds the ledger. `limits`: those of the genesis. Cost: a hash a trie node, some microseconds an account.
+    /// Builds the ledger. `limits` and `fee_account`: those of the genesis. Cost: a hash a trie node, some microseconds an account.
     ///
     /// # Errors
     /// [`SnapshotError::Incomplete`] if chunks are missing.
-    pub fn finish(self, limits: smt_types::Limits) -> Result<(Head, ShardLedger), SnapshotError> {
+    pub fn finish(
+        self,
+        limits: smt_types::Limits,
+        fee_account: Option<Address>,
+    ) -> Result<(Head, ShardLedger), SnapshotError> {
         let start = self.start();
         if self.missing(&start).is_some() || !self.objects.is_whole {
             return Err(SnapshotError::Incomplete);
@@ -189,6 +193,7 @@ impl Assembly {
         let header = &head.opening.certified.header;
         let parts = CutParts {
             limits,
+            fee_account,
             epoch: header.epoch,
             links: head.opening.links(),
             history: head.history.clone(),

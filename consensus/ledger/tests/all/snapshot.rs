@@ -158,7 +158,7 @@ fn a_state_comes_over_in_any_order_while_the_shard_goes_on() {
             assembly.take(chunk, None).unwrap();
         }
         assert_eq!((assembly.missing(&assembly.start()), assembly.percent()), (None, 100));
-        let (_, ledger) = assembly.finish(smt_types::Limits::DEVELOPMENT).unwrap();
+        let (_, ledger) = assembly.finish(smt_types::Limits::DEVELOPMENT, None).unwrap();
         assert_eq!((ledger.writes(), ledger.epoch()), (want, Epoch(2)));
 
         // A store that held an earlier cut holds this one.
@@ -271,7 +271,7 @@ fn false_chunks_leave_nothing_behind_and_gaps_are_seen() {
     }
     assert_eq!(assembly.missing(&start), Some(start));
     assert!((50..100).contains(&assembly.percent()));
-    assert!(matches!(assembly.finish(smt_types::Limits::DEVELOPMENT), Err(SnapshotError::Incomplete)));
+    assert!(matches!(assembly.finish(smt_types::Limits::DEVELOPMENT, None), Err(SnapshotError::Incomplete)));
 }
 
 #[test]

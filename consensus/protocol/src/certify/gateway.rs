@@ -119,7 +119,7 @@ impl Certify {
     fn is_held(&self, cx: &Cx<'_>, payment: &SignedPayment, slot: &Slot) -> bool {
         let live = cx.ledger.account(&slot.payer).unwrap_or_default();
         if slot.seq <= live.next_seq {
-            return live.balance < payment.payment.amount;
+            return live.balance.after_paying(payment.payment.amount, cx.id.network.limits.fee()).is_none();
         }
         let Some(before) = slot.seq.0.checked_sub(1).map(|seq| Slot { payer: slot.payer, seq: Seq(seq) }) else {
             return false;
@@ -198,9 +198,8 @@ impl Certify {
             if !free || pending.in_batch || pending.not_before > cx.now {
                 break;
             }
-            let (Some(rest), Some(after)) = (left.checked_sub(pending.payment.payment.amount), next.next()) else {
-                break;
-            };
+            let rest = left.after_paying(pending.payment.payment.amount, cx.id.network.limits.fee());
+            let (Some(rest), Some(after)) = (rest, next.next()) else { break };
             if batch.len() >= full {
                 return true;
             }
@@ -407,7 +406,7 @@ impl Certify {
         } else if tried || !held {
             Some(Reject::Expired { waiting_for: "a quorum of votes" })
         } else if is_next {
-            Some(Reject::InsufficientFunds { balance: live.balance, amount })
+            Some(Reject::InsufficientFunds { balance: live.balance, amount, fee: cx.id.network.limits.fee() })
         } else {
             Some(Reject::Expired { waiting_for: "an earlier payment of the same payer" })
         };

@@ -248,7 +248,7 @@ impl Certify {
             } else if payment.payment.check_form(&slot.payer).is_err() {
                 Some(VoteRefusal::Frozen)
             } else {
-                match (left.checked_sub(payment.payment.amount), next.next()) {
+                match (left.after_paying(payment.payment.amount, network.limits.fee()), next.next()) {
                     (Some(rest), Some(after)) => {
                         runs.insert(slot.payer, (after, rest));
                         bits.set(index);

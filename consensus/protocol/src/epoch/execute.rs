@@ -103,10 +103,10 @@ impl Parts {
             return;
         }
         match cx.ledger.begin_cut(value, &named.payments, &credits, cx.id.params.cut_slice) {
-            Ok(Arrivals { joined, credited, paid }) => {
+            Ok(Arrivals { joined, credited, paid, fees }) => {
                 let mut payments = Vec::with_capacity(joined.len());
                 payments.extend(joined.iter().filter_map(|joined| named.joined(joined)));
-                epoch.executing = Some(Owed::new(value.epoch, named.batches, payments, credited, paid));
+                epoch.executing = Some(Owed::new(value.epoch, named.batches, payments, credited, paid, fees));
                 if let Some(Reconfiguration::Rules(rules)) = epoch.announced {
                     cx.ledger.change_rules(rules);
                 }
@@ -174,6 +174,7 @@ impl Parts {
             certify.look_at(credit.payee);
         }
         owed.paid().iter().for_each(|credit| certify.look_at(credit.payee));
+        owed.fee_account().into_iter().for_each(|account| certify.look_at(account));
         certify.index.owe(cx, owed);
         certify.close_batches(cx, value);
         certify.note_passed(cx);

@@ -201,5 +201,13 @@ fn network(level: u8) -> Arc<Network> {
     let genesis = |committee: &Arc<Committee>| SnapshotHeader::genesis(committee, Digest::ZERO, Amount(START));
     let genesis_headers: Vec<SnapshotHeader> = committees.iter().map(genesis).collect();
     let supply = Amount(START * committees.len() as u64);
-    Arc::new(Network { id, level, committees, supply, limits: smt_types::Limits::DEVELOPMENT, genesis_headers })
+    Arc::new(Network {
+        id,
+        level,
+        committees,
+        supply,
+        limits: smt_types::Limits::DEVELOPMENT,
+        fee_accounts: Vec::new(),
+        genesis_headers,
+    })
 }

@@ -141,7 +141,7 @@ pub(crate) fn chunk(bytes: &[u8]) -> Answer {
     let slots = assembly.take(bytes, None).map_err(text)?;
     if assembly.missing(&assembly.start()).is_none() {
         assembly.take_objects(objects.clone(), true).map_err(text)?;
-        assembly.finish(smt_types::Limits::DEVELOPMENT).map_err(text)?;
+        assembly.finish(smt_types::Limits::DEVELOPMENT, None).map_err(text)?;
         return Ok("all accounts".to_owned());
     }
     Ok(format!("{slots} accounts"))

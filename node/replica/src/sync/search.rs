@@ -66,6 +66,8 @@ pub struct Search {
     pub roster: Roster,
     /// The limits of the genesis.
     pub limits: smt_types::Limits,
+    /// The shard's fee account, from the genesis.
+    pub fee_account: Option<smt_types::Address>,
 }
 
 /// A request and its outcome.
@@ -168,8 +170,8 @@ impl Search {
         sources: &[NodeId],
         checker: &CachedChecker,
     ) -> Result<ShardState, SearchError> {
-        let limits = self.limits;
-        let built = tokio::task::spawn_blocking(move || assembly.finish(limits)).await;
+        let Search { limits, fee_account, .. } = *self;
+        let built = tokio::task::spawn_blocking(move || assembly.finish(limits, fee_account)).await;
         let (head, ledger): (Head, ShardLedger) = built.map_err(|_| SearchError::Stopped)??;
         let mut unconsumed = Vec::new();
         for link in head.opening.links.0.iter().filter(|link| link.sent.count > 0) {

@@ -99,7 +99,8 @@ impl ShardState {
                 Part::End(_) | Part::Head(_) | Part::HandOver(_) => return Err(order()),
             }
         }
-        let (head, ledger) = assembly.finish(network.limits).map_err(refused)?;
+        let fee_account = network.fee_account(assembly.head().opening.certified.header.shard);
+        let (head, ledger) = assembly.finish(network.limits, fee_account).map_err(refused)?;
         Ok(ShardState { head, ledger, unconsumed, hand_overs })
     }
 }

@@ -49,9 +49,10 @@ pub fn reject(reject: &Reject) -> RpcError {
         Reject::SeqTooHigh { next, ahead, .. } => {
             RpcError::new(ErrorKind::SeqTooHigh, text).with("next_seq", next).with("ahead_max", ahead)
         }
-        Reject::InsufficientFunds { balance, .. } => {
-            RpcError::new(ErrorKind::InsufficientFunds, text).with("balance", balance)
-        }
+        Reject::InsufficientFunds { balance, amount, fee } => RpcError::new(ErrorKind::InsufficientFunds, text)
+            .with("balance", balance)
+            .with("amount", amount)
+            .with("fee", fee),
         Reject::Expired { waiting_for } => RpcError::new(ErrorKind::Expired, text).with("waiting_for", waiting_for),
         Reject::Overloaded { held } => RpcError::new(ErrorKind::Overloaded, text).with("held", held),
         Reject::NotVoting(_) => RpcError::new(ErrorKind::ShardUnavailable, text),

@@ -6,6 +6,7 @@ use smt_api::openrpc::API_VERSION;
 use smt_api::schema;
 use smt_api::stage::Stage;
 use smt_api::wire::Decimal;
+use smt_types::limits::UNIT_BYTES;
 use smt_types::{Address, Lamport, ShardAddress};
 
 impl Local {
@@ -40,9 +41,27 @@ impl Local {
             payments: Decimal(self.handle.pulse().reached(Stage::Final)),
             peers: u32::try_from(self.handle.swarm().connected().len()).unwrap_or(u32::MAX),
             disk_free_bytes: self.watch.disk_free_bytes().map(Decimal),
+            limits: self.limits_info(),
             faucet: self.faucet_info(),
             object: built_in(smt_ledger::objects::built_in),
             registry: built_in(smt_ledger::objects::registry_of),
         })
+    }
+
+    fn limits_info(&self) -> schema::LimitsInfo {
+        let (genesis, shard) = (&self.view.genesis, self.handle.node().shard);
+        let prices =
+            genesis.limits.prices.zip(genesis.fee_account(shard)).map(|(prices, account)| schema::PricesInfo {
+                fee: Decimal(prices.fee.0),
+                fee_account: smt_api::convert::address_text(&account, self.view.hrp()),
+                unit_price: Decimal(prices.unit_price.0),
+                units_max: prices.units_max,
+                unit_bytes: u32::try_from(UNIT_BYTES).unwrap_or(u32::MAX),
+            });
+        schema::LimitsInfo {
+            fuel_per_second: Decimal(genesis.limits.fuel_per_second),
+            bytes_per_second: Decimal(genesis.limits.bytes_per_second),
+            prices,
+        }
     }
 }

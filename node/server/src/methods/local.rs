@@ -227,15 +227,18 @@ impl Local {
         let is_kept = |key: &[u8]| archive::read_history_key(key).is_some_and(|(epoch, _, _)| epoch >= pruned);
         let last = rows.last().filter(|(key, _)| rows.len() == limit && is_kept(key));
         let next = last.map(|(key, _)| hex::encode(key));
+        let fee = self.view.genesis.limits.prices.map(|prices| Decimal(prices.fee.0));
         let entries = entries.into_iter().filter(|row| row.epoch >= pruned).map(|row| schema::HistoryEntry {
             id: row.id.into(),
             direction: if row.out { Direction::Out } else { Direction::In },
             counterparty: address_text(&row.counterparty, hrp),
             amount: Decimal(row.amount.0),
+            fee: fee.filter(|_| row.out && !row.returned),
             seq: Decimal(row.seq.0),
             stage: stage(&row),
             memo: HexBytes(row.memo),
             returned: row.returned.then_some(true),
+            collected: row.collected.then_some(true),
             epoch: Some(Decimal(row.epoch.0)),
         });
         let first_epoch = Some(self.first_kept()).filter(|first| first.0 > 0).map(|first| Decimal(first.0));

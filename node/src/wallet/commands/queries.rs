@@ -93,13 +93,20 @@ pub(super) fn history(context: &Context, flags: History) -> Result<Report, Failu
         })
         .collect();
     lines.extend(page.entries.iter().map(|entry| {
+        if entry.collected == Some(true) {
+            return format!("+{} in fees of epoch {}", entry.amount, entry.epoch.map_or(0, |epoch| epoch.0));
+        }
         let (sign, side) = match entry.direction {
             Direction::Out => ('-', "to"),
             Direction::In => ('+', "from"),
         };
         let memo = memo_text(&entry.memo.0) + if entry.returned == Some(true) { "  (returned)" } else { "" };
         let stage = entry.stage.word();
-        format!("{sign}{} {side} {}  {stage}  seq {}  {}{memo}", entry.amount, entry.counterparty, entry.seq, entry.id)
+        let fee = entry.fee.map(|fee| format!(" and a fee of {fee}")).unwrap_or_default();
+        format!(
+            "{sign}{}{fee} {side} {}  {stage}  seq {}  {}{memo}",
+            entry.amount, entry.counterparty, entry.seq, entry.id
+        )
     }));
     if lines.is_empty() {
         lines.push("no payments".into());
@@ -176,10 +183,12 @@ fn own_payments(
             direction: Direction::Out,
             counterparty: payee.into(),
             amount: Decimal(payment.amount.0),
+            fee: network.genesis().limits.prices.map(|prices| Decimal(prices.fee.0)),
             seq: Decimal(seq.0),
             stage: Stage::Final,
             memo: HexBytes(payment.memo.to_vec()),
             returned: None,
+            collected: None,
             epoch: Some(Decimal(epoch)),
         });
     }

@@ -291,7 +291,7 @@ fn a_state_comes_from_all_who_are_honest_and_liars_are_named() {
     assert!(served[&node(0)] <= ASKS_PER_PEER, "not asked again after its first answer: {served:?}");
     assert!(served[&node(1)] > 1 && served[&node(2)] > 1, "{served:?}");
     assert!(matches!(news[..2], [News::Far, News::Began]));
-    let (_, ledger) = plan.into_assembly().unwrap().finish(smt_types::Limits::DEVELOPMENT).unwrap();
+    let (_, ledger) = plan.into_assembly().unwrap().finish(smt_types::Limits::DEVELOPMENT, None).unwrap();
     assert_eq!((ledger.epoch().0, ledger.writes()), (22, shard.held[&Epoch(22)].writes()));
 }
 
@@ -331,7 +331,10 @@ fn what_is_there_is_used_again_and_a_cut_that_nobody_serves_is_given_up() {
     };
     let (_, news) = drive(&mut plan, now, answer, |news| matches!(news, News::Complete));
     assert!(news.iter().any(|news| matches!(news, News::Began)), "another cut");
-    assert_eq!(Some(plan.into_assembly().unwrap().finish(smt_types::Limits::DEVELOPMENT).unwrap().1.epoch()), second);
+    assert_eq!(
+        Some(plan.into_assembly().unwrap().finish(smt_types::Limits::DEVELOPMENT, None).unwrap().1.epoch()),
+        second
+    );
 }
 
 #[test]

@@ -1,0 +1,109 @@
+//! Chooses a network's limits and prices, and explains them.
+
+use smt_types::limits::UNIT_BYTES;
+use smt_types::{Amount, Limits, Prices};
+
+/// Memory that an account takes at each replica of its shard, in bytes.
+const ACCOUNT_BYTES: u64 = 451;
+
+/// The highest default price of a unit on a development network: one of its funded accounts can buy 500.
+const AFFORDABLE: u64 = 2_000_000;
+
+/// The limits that a user has asked for. The rest is that of [`Limits::PUBLIC`] or [`Limits::DEVELOPMENT`], or follows from the supply.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Wanted {
+    /// Whether the network has prices, and the rates of a public one.
+    pub is_public: bool,
+    /// See [`Limits::fuel_per_second`].
+    pub fuel_per_second: Option<u64>,
+    /// See [`Limits::bytes_per_second`].
+    pub bytes_per_second: Option<u64>,
+    /// The fee. By default a hundredth of the price of a unit, because an account takes about that share of a unit's memory.
+    pub fee: Option<u64>,
+    /// The first price of a unit. By default the lowest round one at which the whole supply cannot buy all units of a shard.
+    pub unit_price: Option<u64>,
+    /// See [`Prices::units_max`].
+    pub units_max: Option<u32>,
+}
+
+impl Wanted {
+    /// The limits of a network with this supply. On a development network, storage stays affordable however large that is.
+    #[must_use]
+    pub fn limits(&self, supply: Amount, is_development: bool) -> Limits {
+        let usual = if self.is_public { Limits::PUBLIC } else { Limits::DEVELOPMENT };
+        let prices = usual.prices.map(|usual| {
+            let units_max = self.units_max.unwrap_or(usual.units_max);
+            let exceeds =
+                |price: &u64| Prices { unit_price: Amount(*price), units_max, ..usual }.cost_of_all() > supply.0.into();
+            let round = (0..19).flat_map(|digits| [1u64, 2, 5].map(|first| first.saturating_mul(10u64.pow(digits))));
+            let safe = round.filter(exceeds).min().unwrap_or(u64::MAX);
+            let affordable = if is_development { AFFORDABLE } else { u64::MAX };
+            let unit_price = self.unit_price.unwrap_or(safe.min(affordable));
+            Prices {
+                fee: Amount(self.fee.unwrap_or(unit_price.div_ceil(100))),
+                unit_price: Amount(unit_price),
+                units_max,
+            }
+        });
+        Limits {
+            fuel_per_second: self.fuel_per_second.unwrap_or(usual.fuel_per_second),
+            bytes_per_second: self.bytes_per_second.unwrap_or(usual.bytes_per_second),
+            prices,
+        }
+    }
+}
+
+/// What these limits bound in a network with this supply, as indented lines for a person.
+#[must_use]
+pub fn explain(limits: &Limits, supply: Amount) -> String {
+    let (fuel, bytes) = (limits.fuel_per_second, size(limits.bytes_per_second.into()));
+    let rates = format!("  objects   use at most {fuel} fuel and store at most {bytes} a second, in each shard\n");
+    let Some(prices @ Prices { fee, unit_price, units_max }) = limits.prices else {
+        return rates
+            + "  prices    none: anybody can fill the memory with accounts and objects, so let only people you trust use it\n";
+    };
+    let (unit, all) = (size(UNIT_BYTES.into()), size(u128::from(units_max).saturating_mul(UNIT_BYTES.into())));
+    let cost = prices.cost_of_all();
+    let reach = if cost > supply.0.into() { "more than the supply" } else { "WHICH THE SUPPLY CAN PAY" };
+    let daily = supply.0.div_ceil(1_000_000).max(fee.0);
+    let growth = size(u128::from(daily.checked_div(fee.0).unwrap_or(0)).saturating_mul(ACCOUNT_BYTES.into()));
+    format!(
+        "{rates}  storage   {units_max} units of {unit} in each shard, {all}. A unit locks {unit_price} base units at first, and twice as much\n            \
+         with each sixteenth that is in use. All units of a shard lock {cost}, {reach}\n  \
+         payments  cost a fee of {fee}, which goes to the fee account of the payer's shard\n  \
+         accounts  take {ACCOUNT_BYTES} bytes for ever, and each has cost a fee. So they grow by at most {growth} a day\n            \
+         for each {daily} base units a day that strangers get\n"
+    )
+}
+
+/// Bytes in the largest unit that leaves two digits, rounded up.
+fn size(bytes: u128) -> String {
+    let fits = |(shift, _): &(u32, &str)| bytes >> shift >= 10 || (bytes > 0 && bytes.trailing_zeros() >= *shift);
+    let (shift, unit) = [(30, "GiB"), (20, "MiB"), (10, "KiB")].into_iter().find(fits).unwrap_or((0, "bytes"));
+    format!("{} {unit}", bytes.div_ceil(1 << shift))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_supply_cannot_buy_a_shard_unless_developers_could_not_afford_storage() {
+        let public = Wanted { is_public: true, ..Wanted::default() };
+        for supply in [2, 1_000, 9_010_000_000_000, u64::MAX].map(Amount) {
+            let limits = public.limits(supply, false);
+            assert_eq!(limits.check(supply), Ok(()));
+            assert!(limits.prices.unwrap().cost_of_all() > supply.0.into());
+            assert!(explain(&limits, supply).contains("more than the supply"));
+        }
+        let usual = public.limits(Amount(9_010_000_000_000), true);
+        assert_eq!(usual.prices, Some(Prices { fee: Amount(1_000), unit_price: Amount(100_000), units_max: 1 << 15 }));
+        assert_eq!(usual.prices.unwrap().cost_of_all(), 100_000 * 2_048 * 65_535);
+        let text = explain(&usual, Amount(9_010_000_000_000));
+        assert!(text.contains("units of 64 KiB in each shard, 2 GiB") && text.contains("3969 KiB a day"), "{text}");
+        let rich = public.limits(Amount(1 << 60), true);
+        assert_eq!(rich.prices.unwrap().unit_price, Amount(AFFORDABLE));
+        assert!(explain(&rich, Amount(1 << 60)).contains("THE SUPPLY CAN PAY"));
+        assert_eq!(Wanted::default().limits(Amount(5), true), Limits::DEVELOPMENT);
+    }
+}
