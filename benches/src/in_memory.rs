@@ -237,7 +237,7 @@ impl Run {
                 _ => {}
             }
         }
-        Ok(())
+        effects.run.map_or(Ok(()), |job| self.step(index, Input::Ran(job.run()), "ran"))
     }
 
     fn figures(&self, payments: usize, used: Duration) -> Figures {

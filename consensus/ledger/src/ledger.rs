@@ -12,14 +12,15 @@ use crate::saved::Saved;
 use crate::snapshot::Held;
 use crate::store::{self, Meta};
 use crate::{AccountProof, ObjectProof, history};
-use smt_consensus::ports::{ApplyError, Arrivals, CutError, Known, Ledger, LiveAccount, Ran, Snapshot, Task, Write};
+use smt_consensus::ports::{
+    ApplyError, Arrivals, CutError, Known, Ledger, LiveAccount, ObjectChanges, Runner, Snapshot, Task, Write,
+};
 use smt_consensus::table::{PREFETCH_MAX, Table};
 use smt_trie::{History, Root, Settings, Trie};
 use smt_types::clock::SierpinskiClock;
 use smt_types::credit::{Channel, Credit};
 use smt_types::genesis::GenesisError;
 use smt_types::header::LinkChanges;
-use smt_types::log::Entry;
 use smt_types::{
     Address, Amount, CutValue, Digest, Epoch, Genesis, Limits, LogPoint, OperationId, PaymentId, PublicKey, Rules, Seq,
     ShardAddress, Slot,
@@ -27,6 +28,7 @@ use smt_types::{
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::mem::take;
+use std::sync::Arc;
 
 /// A shard's accounts, outboxes, cursors and history at the newest cut, and the live balances above it.
 ///
@@ -455,8 +457,14 @@ impl Ledger for ShardLedger {
         self.live_objects().map(|live| live.tasks(time_us, limit)).unwrap_or_default()
     }
 
-    fn run(&mut self, entry: &Entry) -> Vec<Ran> {
-        self.objects.as_mut().map(|objects| objects.run(entry)).unwrap_or_default()
+    fn lend_objects(&mut self) -> Option<Arc<dyn Runner>> {
+        self.objects.as_mut().map(Objects::lend)
+    }
+
+    fn return_objects(&mut self, changes: ObjectChanges) {
+        if let Some(objects) = &mut self.objects {
+            objects.take_back(changes);
+        }
     }
 }
 

@@ -20,6 +20,7 @@
 //! | the shard | `live` | the live state: finds an object's program and calls it |
 //! | | `scheduled`, `upgrade` | work without a client: queued calls, and converting state |
 //! | | `entry` | runs a log entry |
+//! | | `runs` | runs entries on a copy of the live state, off the core's thread |
 //! | | `rehearsal` | a dry run of an upgrade |
 //! | cuts | `cuts` | the state at each cut, its trie and its proofs |
 
@@ -40,6 +41,7 @@ mod program;
 mod queue;
 mod registry;
 mod rehearsal;
+mod runs;
 mod scheduled;
 mod size;
 mod state;
@@ -62,6 +64,7 @@ pub use rehearsal::{Rehearsal, program_hash, rehearse};
 pub use size::row_cost;
 pub use state::{MAX_KEY_BYTES, MAX_VALUE_BYTES, StateEntry};
 
-pub(crate) use cuts::{Objects, Settled, Settlement, root};
+pub(crate) use cuts::{Objects, Settlement, root};
 pub(crate) use queue::arrivals;
+pub(crate) use runs::Settled;
 pub(crate) use state::States;

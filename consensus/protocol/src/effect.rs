@@ -4,6 +4,7 @@
 //! then may anything in `out` leave. Several steps may share one batch (group commit) if everything they send waits for it.
 //! Only rows of the index may follow later ([`crate::index::is_deferrable`]): nothing that is sent depends on them.
 
+use crate::executor::{Job, Results};
 use crate::ports::Write;
 use crate::verify::verified::{Submission, Verified};
 use smt_types::evidence::Evidence;
@@ -40,6 +41,8 @@ pub enum Input {
     Approve(Vec<Reconfiguration>),
     /// This replica has a new connection to another one.
     Met(NodeId),
+    /// The executor has run a job of [`Effects::run`].
+    Ran(Results),
     /// Time has passed.
     Tick,
 }
@@ -372,6 +375,8 @@ pub struct Effects {
     pub sync: bool,
     /// What follows.
     pub out: Vec<Effect>,
+    /// A job for the executor, whose results must come back as [`Input::Ran`]. It may begin before the writes, since nothing leaves with it.
+    pub run: Option<Job>,
     /// Why the message of this step has changed nothing. For logs.
     pub ignored: Option<Ignored>,
 }

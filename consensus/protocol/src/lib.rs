@@ -12,8 +12,9 @@
 //! | [`hierarchy`] | the snapshots of all shards, folded into one cut per round |
 //! | [`roster`] | the committees of all shards, as hand-overs have shown them |
 //! | [`verify`] | the gate: signature checks that turn a foreign [`smt_types::message::Message`] into a [`Verified`] one |
-//! | [`effect`] | what goes into a step and comes out of it |
 //! | [`archive`] | keys and values of stored records |
+//! | [`executor`] | jobs by which the driver runs programs outside the core |
+//! | [`effect`] | what goes into a step and comes out of it |
 //! | `clocks`, `context` | what all parts of a replica share |
 //! | `remote_headers`, `fetch`, [`index`] | headers of other shards; what is asked of others; look-ups of old payments |
 //! | [`links`], [`certify`], [`epoch`] | credits between shards; payments until they are final; the cut |
@@ -31,6 +32,7 @@ pub mod config;
 mod context;
 pub mod effect;
 pub mod epoch;
+pub mod executor;
 mod fetch;
 pub mod follow;
 pub mod hierarchy;

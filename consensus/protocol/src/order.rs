@@ -6,9 +6,11 @@
 //! | [`failover`] | when to suspect the sequencer, and what a cut decides about the log |
 //! | [`pool`] | operations that wait |
 //! | [`tasks`] | work that no client asks for: deliveries, scheduled calls, upgrades |
+//! | [`backlog`] | final entries that wait for the executor |
 //! | [`gateway`] | clients' operations, and sending them again |
-//! | [`member`] | making entries, voting, running what is final |
+//! | [`member`] | making entries, voting, answering what has run |
 
+pub mod backlog;
 pub mod failover;
 pub(crate) mod gateway;
 pub mod log;
@@ -24,6 +26,7 @@ use crate::effect::Token;
 use crate::epoch::EpochState;
 use crate::fetch::Missing;
 use crate::ports::Column;
+use backlog::{Backlog, last_taken};
 use failover::{Progress, suspects_from};
 use log::{Link, Log, LogReport};
 use pool::Pool;
@@ -49,6 +52,7 @@ pub(crate) struct Order {
     pub(crate) log: Log,
     /// The entries that the log holds beyond the newest cut.
     entries: BTreeMap<u64, Arc<Entry>>,
+    backlog: Backlog,
     pool: Pool,
     tasks: Tasks,
     /// Operations of this replica's clients that others have not been sent.
@@ -60,7 +64,7 @@ pub(crate) struct Order {
     newest: Option<LogCertificate>,
     /// The newest vote of each other member.
     seen: BTreeMap<ReplicaIndex, LogVote>,
-    /// When this replica executed the cut that appointed the sequencer, and when an entry last became final here.
+    /// When this replica executed the cut that appointed the sequencer, and when an entry last became final or ran here.
     appointed_at: u64,
     final_at: u64,
     pub(crate) flush_at: Option<u64>,
@@ -76,6 +80,7 @@ impl Order {
         Order {
             log: Log::new(&id.committee, id.node.replica, LogHead::default()),
             entries: BTreeMap::new(),
+            backlog: Backlog::default(),
             pool: Pool::default(),
             tasks: Tasks::default(),
             fresh: Vec::new(),
@@ -136,7 +141,7 @@ impl Order {
         let suspecting = epoch.reports.values().filter(|report| report.doubt).count();
         let Order { appointed_at, final_at, .. } = *self;
         let progress = Progress { appointed_at, final_at, waiting_since: self.waiting_since(), suspecting };
-        let is_late = || suspects_from(&self.log, &progress).is_some_and(|from| from <= cx.now);
+        let is_late = || suspects_from(&self.log, &progress).is_some_and(|from| from <= self.caught_up_at(cx));
         cx.ledger.rules().has_objects() && (epoch.announced.is_some() || is_late())
     }
 
@@ -144,7 +149,7 @@ impl Order {
     pub(crate) fn missing(
         &self,
         cx: &Cx<'_>,
-        named: impl Iterator<Item = smt_types::LogPoint>,
+        mut named: impl Iterator<Item = smt_types::LogPoint>,
         missing: &mut Vec<Missing>,
     ) {
         if !cx.ledger.rules().has_objects() {
@@ -152,10 +157,12 @@ impl Order {
         }
         let (ready, last) = (self.log.ready(), self.log.last_final());
         let is_open = self.waiting_since().is_some() || self.log.end().position > last.position;
-        let is_stalled = is_open && cx.now >= self.final_at.saturating_add(STALLED_US) && !self.log.is_sequencer();
+        let is_idle = self.caught_up_at(cx) >= self.final_at.saturating_add(STALLED_US);
+        let is_stalled = is_open && is_idle && !self.log.is_sequencer();
         let is_awaited = self.awaited.0 > ready.position && cx.now < self.awaited.1;
-        let mut named = named.chain([last]);
-        if is_stalled || is_awaited || named.any(|point| !self.log.proves(point)) {
+        let has_room = || !self.is_running() || self.log.first_missing() <= last_taken(cx, 0);
+        let is_behind = (is_stalled || is_awaited || !self.log.proves(last)) && has_room();
+        if is_behind || named.any(|point| !self.log.proves(point)) {
             missing.push((Ask::Log(self.log.cut().term, self.log.first_missing()), None));
         }
     }

@@ -9,6 +9,8 @@ use smt_types::{
     Address, Amount, CutValue, Digest, Epoch, OperationId, Payment, PaymentId, PublicKey, Rules, Seq, ShardAddress,
     SignedPayment, Slot,
 };
+use std::any::Any;
+use std::sync::Arc;
 
 /// Declares the columns and their list.
 macro_rules! columns {
@@ -216,6 +218,16 @@ pub struct Ran {
     pub notes: Notes,
 }
 
+/// What entries have done to the objects. Only the ledger that has lent them can read it.
+pub type ObjectChanges = Arc<dyn Any + Send + Sync>;
+
+/// A copy of a shard's live objects, which any thread can run entries on.
+pub trait Runner: Send + Sync {
+    /// Runs the first of the log's next `entries`, and further ones until they have done some milliseconds' work. Returns the operations of
+    /// each. Those that are not in turn change nothing and are left out. The cuts that the entries deliver must have been executed.
+    fn run(&self, entries: &[Arc<Entry>]) -> (Vec<Vec<Ran>>, ObjectChanges);
+}
+
 /// Work for the log that no client asks for: a delivery, a call from an object's queue, or the next steps of upgrades.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Task {
@@ -381,8 +393,10 @@ pub trait Ledger {
     /// Up to `limit` tasks that can be done at `time_us`, the most urgent first.
     fn tasks(&self, time_us: u64, limit: usize) -> Vec<Task>;
 
-    /// Runs the next entry of the log on the live state. Operations that are not the next of their callers change nothing and are not among the
-    /// answers. A cut takes what entries up to its end have done, all of which have been run by then. The cuts that the entry delivers
-    /// must have been executed.
-    fn run(&mut self, entry: &Entry) -> Vec<Ran>;
+    /// A copy of the live objects for the executor; `None` on networks without them. They stay as they are until [`Ledger::return_objects`]:
+    /// what cuts bring for them meanwhile is added then.
+    fn lend_objects(&mut self) -> Option<Arc<dyn Runner>>;
+
+    /// Takes what entries have done to that copy. A cut takes the changes of the entries up to its end, all of which are back by then.
+    fn return_objects(&mut self, changes: ObjectChanges);
 }

@@ -170,6 +170,12 @@ impl<L: Ledger> Replica<L> {
         self.parts.order.log.cut()
     }
 
+    /// Entries that are final and held here, and have not run yet.
+    #[must_use]
+    pub fn backlog(&self) -> u64 {
+        self.parts.order.log.ready().position.saturating_sub(self.ledger.ran())
+    }
+
     /// The payment that holds a slot here: applied, else certified, else locked.
     #[must_use]
     pub fn holder(&self, slot: &Slot) -> Option<PaymentId> {

@@ -18,6 +18,7 @@
 //! | a client's operation on an object | `Order::on_operate` | `order/gateway.rs` |
 //! | `Operations` | `Order::on_operations` | `order/gateway.rs` |
 //! | `Entry`, `LogVote`, `LogCertificate` | `Order::on_entry`, `on_vote`, `on_certificate` | `order/member.rs` |
+//! | results of the executor | `Order::on_results` | `order/member.rs` |
 //! | `Ask`, `Evidence` | `Parts::on_ask`, `on_evidence` | `parts.rs` |
 //! | `Records` | `Parts::on_records` | `right_to_vote.rs` |
 //! | `Time` | `Parts::on_time` | `time_exchange.rs` |
@@ -153,6 +154,12 @@ impl<L: Ledger> Replica<L> {
             Input::Await(position) => parts.order.on_await(&mut cx, position),
             Input::Approve(approved) => parts.epoch.approved = approved,
             Input::Met(peer) => on_met(&mut cx, peer),
+            Input::Ran(results) => {
+                parts.order.on_results(&mut cx, results);
+                if parts.epoch.decision.is_some() {
+                    parts.poll_epoch(&mut cx);
+                }
+            }
             Input::Tick => {}
         }
         // Handlers may arm timers for now; a bound keeps one step finite whatever they do.
@@ -274,7 +281,8 @@ fn on_message(parts: &mut Parts, cx: &mut Cx<'_>, from: NodeId, message: Message
         Message::Operations(operations) => return order.on_operations(cx, from, operations.into_inner()),
         // The cut may wait for an entry.
         Message::Entry(entry, vote) => {
-            order.on_entry(cx, from, *entry, vote.map(|vote| *vote));
+            let named = parts.epoch.named_entries(cx).map(|point| point.position).max().unwrap_or(0);
+            order.on_entry(cx, from, *entry, vote.map(|vote| *vote), named);
             parts.epoch.waits_for_log()
         }
         Message::LogVote(vote) => return order.on_vote(cx, *vote),

@@ -77,6 +77,10 @@ impl Network {
                 Effect::Publish(_) | Effect::Done(..) => {}
             }
         }
+        // A node runs programs on another thread.
+        if let Some(job) = effects.run {
+            self.step(at, Input::Ran(job.run()));
+        }
     }
 
     fn send(&mut self, from: usize, to: usize, message: Message) {

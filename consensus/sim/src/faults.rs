@@ -104,6 +104,8 @@ pub struct Faults {
     pub outage: Option<(Outage, u64)>,
     /// Whether as many replicas as each committee bears die at some time and never come back.
     pub deaths: bool,
+    /// Longest time that the executor takes for a job, unless it straggles.
+    pub job_max: u64,
     /// Bytes of entries in one answer.
     pub answer_bytes: usize,
 }

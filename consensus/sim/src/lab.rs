@@ -8,6 +8,7 @@ use crate::store::Store;
 use crate::watch::{Broken, Watch};
 use crate::world::START_US;
 use smt_consensus::config::Params;
+use smt_consensus::executor::Job;
 use smt_consensus::verify::Refused;
 use smt_consensus::{Done, Effect, Effects, Event, Input, Replica, Stage, Unordered, follow};
 use smt_ledger::ShardLedger;
@@ -16,6 +17,7 @@ use smt_types::{
     Address, Amount, Canonical, Digest, Domain, Payment, PaymentId, Reconfiguration, ReplicaIndex, Seq,
     SignedOperation, SignedPayment, hash,
 };
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 /// One replica with its disk.
@@ -30,6 +32,10 @@ pub struct Node {
     pub machine: Machine,
     /// How far its clock is ahead, microseconds. To set it back, restart the replica.
     pub ahead_us: i64,
+    /// Whether its executor waits for [`Lab::run_job`]. Otherwise it runs each job at once.
+    pub is_slow: bool,
+    /// Jobs that wait for its executor. They outlive a crash, so that their results can come too late.
+    pub jobs: VecDeque<Job>,
     /// What its operator has approved.
     approved: Vec<Reconfiguration>,
     /// When it asks for news next, if it follows.
@@ -135,6 +141,8 @@ impl Lab {
             replica: None,
             machine: Machine::new(&self.shape, id, node as u64),
             ahead_us: 0,
+            is_slow: false,
+            jobs: VecDeque::new(),
             approved: Vec::new(),
             follows_at: 0,
             trail: Digest::ZERO,
@@ -170,6 +178,8 @@ impl Lab {
             replica: node.replica.as_ref().map(|replica| replica.copy(Box::new(StandIn::new(node.machine.keys)))),
             machine: node.machine.copy(),
             ahead_us: node.ahead_us,
+            is_slow: node.is_slow,
+            jobs: node.jobs.clone(),
             approved: node.approved.clone(),
             follows_at: node.follows_at,
             trail: node.trail,
@@ -248,7 +258,19 @@ impl Lab {
         self.start(node);
     }
 
+    /// The executor of a replica runs its oldest job. Returns whether it had one.
+    pub fn run_job(&mut self, node: usize) -> bool {
+        let Some(job) = self.places[node].jobs.pop_front() else { return false };
+        self.take(node, Input::Ran(job.run()));
+        true
+    }
+
     fn step(&mut self, node: usize, input: Input) {
+        self.take(node, input);
+        while !self.places[node].is_slow && self.run_job(node) {}
+    }
+
+    fn take(&mut self, node: usize, input: Input) {
         match &input {
             Input::Message(from, message) if self.watch.is_some() => {
                 self.note(node, &(*from, message.to_bytes()).to_bytes());
@@ -275,6 +297,7 @@ impl Lab {
             self.broken = watch.step(at.id, &effects, &at.store).err();
         }
         let id = at.id;
+        at.jobs.extend(effects.run);
         for effect in effects.out {
             match effect {
                 Effect::Send(to, ask @ Message::Ask(_)) if follows => self.ask_member(node, to, ask),

@@ -13,6 +13,7 @@ use crate::shape::{Shape, shape};
 use crate::store::Store;
 use crate::watch::{self, Broken, Fact, Watch};
 use smt_consensus::config::Params;
+use smt_consensus::executor::Job;
 use smt_consensus::prune::Pruner;
 use smt_consensus::verify::Refused;
 use smt_consensus::{Effect, Effects, Input, Ledger, Replica};
@@ -28,6 +29,7 @@ use std::sync::Arc;
 
 mod calls;
 mod corrupt;
+mod executor;
 mod lasting;
 mod looking;
 mod pace;
@@ -50,6 +52,7 @@ const LOG_LINES: usize = 20_000;
 enum Event {
     Deliver { to: usize, from: usize, sender: NodeId, message: Rc<Message> },
     Submit { to: usize, payment: Box<SignedPayment> },
+    Ran { node: usize, job: Job },
     Tick { node: usize },
     Flush { node: usize, life: u64 },
     Restart { node: usize, life: u64 },
@@ -224,6 +227,8 @@ pub struct World {
     pruning: Random,
     /// Draws wrong clocks, deaths and outages.
     lasting: Random,
+    /// Draws how long executors take.
+    running: Random,
     /// The delays of links, by sender and receiver; machines beyond its size share those of earlier ones.
     links: Vec<Vec<u64>>,
     /// Kinds of messages that an outage loses now.
@@ -274,6 +279,8 @@ impl World {
         faults.draw_kept(&mut pruning);
         let mut lasting = Random::new(seed.rotate_left(48) ^ 0x1a57);
         faults.draw_lasting(liars > 0, &mut lasting);
+        let mut running = Random::new(seed.rotate_left(16) ^ 0xe8ec);
+        faults.job_max = running.pick(&[200, 200, 5_000, 50_000]);
         if lying_sequencer {
             faults.call_every = 300_000;
         }
@@ -297,6 +304,7 @@ impl World {
             random,
             pruning,
             lasting,
+            running,
             lost_kinds: &[],
             queue: BinaryHeap::new(),
             order: 0,
@@ -416,6 +424,7 @@ impl World {
             match entry.event {
                 Event::Deliver { to, from, sender, message } => self.deliver(to, from, sender, message)?,
                 Event::Submit { to, payment } => self.submit(to, *payment)?,
+                Event::Ran { node, job } => self.ran(node, &job)?,
                 Event::Tick { node } => self.tick(node)?,
                 Event::Flush { node, life } => self.flush(node, life)?,
                 Event::Restart { node, life } => self.restart(node, life)?,

@@ -2,7 +2,7 @@
 //!
 //! Group commit: the thread steps through all queued inputs, writes their results as one atomic set, and syncs it if a
 //! step asked for that. Only then does it send messages, so one sync serves all of them. Rows of the index go to another thread
-//! afterwards ([`indexer`](crate::indexer)).
+//! afterwards ([`indexer`](crate::indexer)). Final entries go to the thread for programs before the commit, so they run during the sync.
 
 use crate::batcher::Pace;
 use crate::disk_space::{DiskSpace, free_bytes};
@@ -15,6 +15,7 @@ use crate::job::{Adoption, Job, Question};
 use crate::operations::Waiting;
 use crate::payments::{Checked, Replies, Room};
 use crate::peers::{Contact, PeerBook};
+use crate::programs::Programs;
 use crate::sync::{self, StateServer};
 use crate::watches::SubmitError;
 use smt_api::stage::{Stage, core_stage, end_stage};
@@ -50,6 +51,7 @@ pub(crate) struct Core {
     pub(crate) replica: Replica<ShardLedger>,
     pub(crate) disk: Disk,
     pub(crate) indexer: Indexer,
+    pub(crate) programs: Programs,
     pub(crate) jobs: Receiver<Job>,
     pub(crate) swarm: SwarmHandle,
     pub(crate) peer_book: Arc<PeerBook>,
@@ -73,6 +75,10 @@ pub(crate) struct Core {
     pub(crate) disk_space: DiskSpace,
     /// Hand-overs that have come during a pause. The roster knows them, so nobody would be asked for them again.
     pub(crate) deferred: BTreeMap<(ShardAddress, Epoch), Job>,
+    /// Results of programs that have come during a pause. The core waits for them, and nobody would repeat them.
+    pub(crate) deferred_results: Vec<Job>,
+    /// Why another thread of the replica has failed.
+    pub(crate) failure: Option<String>,
     /// Dropped when the thread ends.
     pub(crate) _alive: watch::Sender<()>,
     pub(crate) questions: Vec<Question>,
@@ -93,7 +99,7 @@ impl Core {
         let _guard = PanicGuard(self.status.clone());
         let outcome = self.serve();
         let reason = match outcome {
-            Ok(()) => "stopped".to_owned(),
+            Ok(()) => self.failure.take().unwrap_or_else(|| "stopped".to_owned()),
             Err(failure) => {
                 error!(node = %self.replica.me(), error = %failure, "the store failed; this replica stops");
                 failure.to_string()
@@ -161,7 +167,8 @@ impl Core {
             Some(reason) => error!(%node, %reason, "the replica pauses"),
             None => {
                 warn!(%node, "there is enough disk space again: the replica continues");
-                for job in std::mem::take(&mut self.deferred).into_values() {
+                let results = std::mem::take(&mut self.deferred_results);
+                for job in std::mem::take(&mut self.deferred).into_values().chain(results) {
                     self.take(job, effects);
                 }
                 // As after any absence, ask the others what they know about it and its peers.
@@ -186,6 +193,10 @@ impl Core {
                 }
                 None
             }
+            Job::Ran(_) => {
+                self.deferred_results.push(job);
+                None
+            }
             Job::Evidence(..) | Job::Met(_) | Job::Await(_) | Job::Approve(_) => None,
             // Their clients are told that nobody answers here.
             Job::Operate(_) | Job::Confirm(_) => None,
@@ -199,7 +210,7 @@ impl Core {
                 adoption.done.send(false).ok();
                 None
             }
-            Job::Ask(_) | Job::Sync(..) | Job::Expect(_) | Job::StepBack(_) | Job::Stop => Some(job),
+            Job::Ask(_) | Job::Sync(..) | Job::Expect(_) | Job::StepBack(_) | Job::Fail(_) | Job::Stop => Some(job),
         }
     }
 
@@ -232,6 +243,7 @@ impl Core {
             }
             Job::Approve(changes) => self.take_input(Input::Approve(changes), effects),
             Job::Await(position) => self.take_input(Input::Await(position), effects),
+            Job::Ran(results) => self.take_input(Input::Ran(results), effects),
             Job::Evidence(evidence, replica) => {
                 let mut step = Effects::default();
                 self.replica.report_evidence(*evidence, replica, &self.disk, &mut step);
@@ -258,6 +270,11 @@ impl Core {
             Job::StepBack(reason) => {
                 self.replica.step_back(reason, effects);
                 true
+            }
+            Job::Fail(reason) => {
+                error!(node = %self.replica.me(), %reason, "this replica stops");
+                self.failure = Some(reason);
+                false
             }
             Job::Stop => false,
         }
@@ -320,6 +337,9 @@ impl Core {
 
     /// Adds a step's effects to those of its group.
     fn add_step(&mut self, mut step: Effects, effects: &mut Effects) {
+        if let Some(job) = step.run {
+            self.programs.run(job);
+        }
         // The group keeps the rows of the index. All other writes are read by the next steps.
         effects.writes.extend(step.writes.extract_if(.., |write| index::is_deferrable(write)));
         self.disk.push(step.writes);

@@ -3,9 +3,9 @@
 
 use smt_api::stage::{STAGES_FOLLOWED, Stage};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
-/// Written only by the core's thread. Times are microseconds of the process's clock.
+/// Written by the core's thread, but for the time of programs. Times are microseconds of the process's clock.
 #[derive(Debug)]
 pub struct Gauges {
     /// When the replica started.
@@ -18,6 +18,8 @@ pub struct Gauges {
     behind: AtomicU64,
     /// Time of the newest cut; 0 before the first.
     cut_us: AtomicU64,
+    /// Time that the thread for programs has worked since the start.
+    programs_us: AtomicU64,
     /// Number of payments that have reached each of [`STAGES_FOLLOWED`] since the start.
     stages: [AtomicU64; STAGES_FOLLOWED.len()],
 }
@@ -35,6 +37,8 @@ pub struct Pulse {
     pub behind: u64,
     /// See [`Gauges`].
     pub cut_us: u64,
+    /// See [`Gauges`].
+    pub programs_us: u64,
     /// See [`Gauges`].
     pub stages: [u64; STAGES_FOLLOWED.len()],
 }
@@ -61,6 +65,7 @@ impl Gauges {
             beat_us: AtomicU64::default(),
             behind: AtomicU64::default(),
             cut_us: AtomicU64::default(),
+            programs_us: AtomicU64::default(),
             stages: Default::default(),
         }
     }
@@ -79,6 +84,11 @@ impl Gauges {
         self.beat_us.store(now_us, Ordering::Relaxed);
         self.behind.store(behind, Ordering::Relaxed);
         self.cut_us.store(cut_us, Ordering::Relaxed);
+    }
+
+    /// Called after each job of the thread for programs.
+    pub(crate) fn ran_programs(&self, time: Duration) {
+        self.programs_us.fetch_add(u64::try_from(time.as_micros()).unwrap_or(0), Ordering::Relaxed);
     }
 
     /// Counts payments that have reached a stage.
@@ -101,6 +111,7 @@ impl Gauges {
             beat_us: read(&self.beat_us),
             behind: read(&self.behind),
             cut_us: read(&self.cut_us),
+            programs_us: read(&self.programs_us),
             stages: self.stages.each_ref().map(read),
         }
     }

@@ -4,6 +4,7 @@ use crate::operations::{Call, Outcome};
 use crate::payments::Checked;
 use crate::sync;
 use smt_api::{ErrorKind, RpcError};
+use smt_consensus::executor::Results;
 use smt_consensus::{Replica, Verified, Write};
 use smt_ledger::ShardLedger;
 use smt_store::disk::Disk;
@@ -27,6 +28,8 @@ pub enum Job {
     Confirm(oneshot::Sender<Outcome>),
     /// A position of the log that a client waits for.
     Await(u64),
+    /// What programs have made of final entries.
+    Ran(Results),
     /// Evidence of misbehaviour found while verifying messages.
     Evidence(Box<Evidence>, ReplicaIndex),
     /// A query about the state.
@@ -43,6 +46,8 @@ pub enum Job {
     Approve(Vec<smt_types::Reconfiguration>),
     /// Another running node uses this replica's key.
     StepBack(String),
+    /// Commit and end, because another thread of the replica has failed for this reason.
+    Fail(String),
     /// Commit and end.
     Stop,
 }

@@ -16,6 +16,7 @@ use crate::job::Job;
 use crate::operations::{Operations, Waiting};
 use crate::payments::{Payments, Replies};
 use crate::peers::{self, Authenticator, PeerBook};
+use crate::programs::Programs;
 use crate::signature_cache::SignatureCache;
 use crate::sync::StateServer;
 use smt_base::clock::Clock;
@@ -383,9 +384,16 @@ pub async fn start(
         folded: Folded::new(round_us(from.params.epoch_us)),
     });
     let (queries, asks) = mpsc::channel(follower::WAITING_MAX);
+    // Weak, because the core ends when its last handle is gone.
+    let to_core = Arc::downgrade(&handle);
+    let hand_on =
+        move |job| to_core.upgrade().map(|handle| handle.jobs.clone()).is_some_and(|jobs| jobs.send(job).is_ok());
+    let programs =
+        Programs::start(node, gauges.clone(), hand_on).map_err(|source| StartError::Thread { node, source })?;
     let core = Core {
         replica,
         indexer: Indexer::start(node, store.clone()).map_err(|source| StartError::Thread { node, source })?,
+        programs,
         disk: Disk::new(store),
         jobs: queue,
         swarm,
@@ -405,6 +413,8 @@ pub async fn start(
         operations_pace: handle.operations.pace(),
         disk_space: DiskSpace::new(from.disk_reserve_mib),
         deferred: Default::default(),
+        deferred_results: Vec::new(),
+        failure: None,
         _alive: alive,
         questions: Vec::new(),
         sync_requests: Vec::new(),

@@ -36,6 +36,8 @@ pub struct CoreSample {
     pub convictions: usize,
     /// Entries of the log of operations that have run; the sequencer's index, and the patience with it.
     pub log: (u64, u8, u8),
+    /// Final entries that have not run yet.
+    pub backlog: u64,
     /// First epoch of the committee.
     pub committee_since: u64,
     /// Each seat that has reported, with the number of changes that it approves.
@@ -232,6 +234,10 @@ metrics! {
     Gauge "smt_live_payments": "Payments in these batches", |s| of_core(s, |core| float(core.live.1));
     Gauge "smt_contested_slots": "Slots for which a payer has signed two payments", |s| of_core(s, |core| float(core.contested));
     Gauge "smt_log_position": "Newest entry of the log of operations on shared objects that this replica has run", |s| of_core(s, |core| float(core.log.0));
+    Gauge "smt_log_backlog": "Final entries that wait for the thread that runs programs. If it stays above 8, this machine is slower than the sequencer's",
+        |s| of_core(s, |core| float(core.backlog));
+    Counter "smt_programs_busy_seconds_total": "Time in which the thread that runs programs has worked; at a rate near 1, operations and cuts wait for it",
+        |s| one(float(s.pulse.programs_us) / 1e6);
     Gauge "smt_log_sequencer": "Index of the replica that puts operations in order; it changes when that replica has failed", |s| of_core(s, |core| float(core.log.1));
     Gauge "smt_log_patience": "How often the timeout for the sequencer, 250 ms, has been doubled. Above 0, the sequencer was suspected recently",
         |s| of_core(s, |core| float(core.log.2));

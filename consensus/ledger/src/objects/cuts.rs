@@ -3,18 +3,18 @@
 //! The live state runs ahead of the cuts, so [`Objects`] keeps each entry's changes until a cut includes it. It also keeps recent cuts, for
 //! proofs, replays and state sync.
 
-use super::live::{Done, LiveObjects};
+use super::live::LiveObjects;
+use super::runs::{Lent, Run, Runs, Settled};
 use super::state::{Bytes, Changes, StateEntry, States, apply, full_key};
 use crate::error::LedgerError;
 use smt_consensus::planted::{Bug, planted};
-use smt_consensus::ports::Ran;
+use smt_consensus::ports::{ObjectChanges, Runner};
 use smt_trie::{Key, Leaf, Proof, Settings, Trie, View};
 use smt_types::credit::Credit;
-use smt_types::log::Entry;
-use smt_types::operation::outcome_digest;
-use smt_types::{Address, Digest, Domain, Epoch, Limits, LogPoint, OperationId, Rules, ShardAddress, hash};
+use smt_types::{Address, Digest, Domain, Epoch, Limits, LogPoint, Rules, ShardAddress, hash};
 use std::collections::VecDeque;
 use std::ops::Bound;
+use std::sync::Arc;
 
 /// Bytes of replaced keys and values that are remembered, for proofs about earlier cuts.
 const PAST_MAX: usize = 64 << 20;
@@ -24,19 +24,6 @@ const PAST_CUTS_MAX: usize = 4_096;
 
 /// Entries of objects' states, in key order.
 pub type Page = Vec<StateEntry>;
-
-/// An operation that has run: its id, its ordinal, and the hash of its outcome.
-pub(crate) type Settled = (OperationId, u64, Digest);
-
-/// What an entry of the log has done.
-#[derive(Clone, Debug)]
-struct Run {
-    position: u64,
-    changes: Changes,
-    /// Payments and messages of objects.
-    sent: Vec<Credit>,
-    operations: Vec<Settled>,
-}
 
 /// What a cut does to the objects.
 #[derive(Clone, Debug, Default)]
@@ -72,6 +59,8 @@ struct Cut {
 #[derive(Clone, Debug)]
 pub(crate) struct Objects {
     live: LiveObjects,
+    /// While the executor works on a copy of the live state: the arrivals that cuts have brought since, which that copy lacks.
+    lent: Option<Changes>,
     /// Entries that no cut holds.
     ahead: VecDeque<Run>,
     trie: Trie,
@@ -123,7 +112,7 @@ impl Objects {
         let root = Digest(trie.root().hash);
         let cuts = VecDeque::from([Cut { epoch, end: end.position, states: states.clone(), replaced: 0 }]);
         let live = LiveObjects::new(shard, limits, rules, states, end.position);
-        Ok(Objects { live, ahead: VecDeque::new(), trie, root, end, cuts, rules })
+        Ok(Objects { live, lent: None, ahead: VecDeque::new(), trie, root, end, cuts, rules })
     }
 
     /// The same objects in a shard with this fee account.
@@ -153,20 +142,27 @@ impl Objects {
         &self.live
     }
 
-    /// Runs the next entry.
-    pub(crate) fn run(&mut self, entry: &Entry) -> Vec<Ran> {
-        let Done { ran, changed, .. } = self.live.run(entry);
-        let with_value = |key: Bytes| {
-            let value = self.live.states.get(&key).cloned();
-            (key, value)
-        };
-        self.ahead.push_back(Run {
-            position: entry.signed.header.position,
-            changes: changed.into_iter().map(with_value).collect(),
-            sent: ran.iter().flat_map(|ran| ran.notes.sent.clone()).collect(),
-            operations: ran.iter().map(|ran| (ran.id, ran.ordinal, outcome_digest(&ran.outcome))).collect(),
-        });
-        ran
+    /// A copy of the live state to run the next entries on.
+    pub(crate) fn lend(&mut self) -> Arc<dyn Runner> {
+        self.lent.get_or_insert_default();
+        Arc::new(Lent(self.live.clone()))
+    }
+
+    /// Goes on from what entries have made of that copy. They cannot have seen the arrivals that it lacks, so the order does not matter.
+    pub(crate) fn take_back(&mut self, changes: ObjectChanges) {
+        let Runs { live, runs } =
+            Arc::unwrap_or_clone(changes.downcast().expect("a ledger gets back what it has lent"));
+        self.live = live;
+        self.live.apply(self.lent.take().unwrap_or_default());
+        self.ahead.extend(runs);
+    }
+
+    /// Runs the next entry at once.
+    #[cfg(test)]
+    pub(crate) fn run(&mut self, entry: &smt_types::log::Entry) -> Vec<smt_consensus::ports::Ran> {
+        let (ran, changes) = self.lend().run(&[Arc::new(entry.clone())]);
+        self.take_back(changes);
+        ran.concat()
     }
 
     /// The entries of a cut whose log ends at `end`. All of them have been run.
@@ -207,7 +203,10 @@ impl Objects {
     /// The trie has all of a cut's changes. Returns them, for the store.
     pub(crate) fn finish(&mut self, epoch: Epoch, settlement: Settlement) -> Vec<(Vec<u8>, Option<Vec<u8>>)> {
         let Settlement { end, states, changed, arrivals, .. } = settlement;
-        self.live.apply(arrivals);
+        match &mut self.lent {
+            Some(waiting) => waiting.extend(arrivals),
+            None => drop(self.live.apply(arrivals)),
+        }
         (self.root, self.end) = (Digest(self.trie.root().hash), end);
         self.ahead.drain(..self.ahead.partition_point(|run| run.position <= end.position));
         if changed.is_empty() {

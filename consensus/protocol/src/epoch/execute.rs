@@ -92,16 +92,15 @@ impl Parts {
         cx.ask_within(0);
     }
 
-    /// Begins to execute the decision if everything that it names is here.
+    /// Begins to execute the decision if everything that it names is here, and its entries have run.
     pub(super) fn try_execute(&mut self, cx: &mut Cx<'_>) {
         let Parts { certify, epoch, links, order, .. } = self;
         let is_here = |value: &CutValue| value.bits.iter().all(|e| certify.batches.contains_key(&e.header));
         let waiting = epoch.decision.as_ref().filter(|_| epoch.executing.is_none() && epoch.unknown_rules().is_none());
-        let Some(Decision { value, .. }) = waiting.filter(|decision| is_here(&decision.value)) else { return };
+        // The log comes first: every payment's message leads here while the cut waits for the executor, and the rest costs much more.
+        let waiting = waiting.filter(|decision| order.cover(cx, &decision.value) && is_here(&decision.value));
+        let Some(Decision { value, .. }) = waiting else { return };
         let (Some(named), Some(credits)) = (Named::of(certify, value), links.credits_of(cx, value)) else { return };
-        if !order.cover(cx, value) {
-            return;
-        }
         match cx.ledger.begin_cut(value, &named.payments, &credits, cx.id.params.cut_slice) {
             Ok(Arrivals { joined, credited, paid, fees }) => {
                 let mut payments = Vec::with_capacity(joined.len());

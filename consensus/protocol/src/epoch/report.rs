@@ -40,7 +40,7 @@ impl EpochState {
 
 impl Parts {
     pub(crate) fn on_epoch_timer(&mut self, cx: &mut Cx<'_>) {
-        if self.epoch.executing.is_some() {
+        if self.epoch.executing.is_some() || (self.epoch.decision.is_some() && self.order.is_running()) {
             // The report for the next cut can only follow this one. It must not wait for another epoch to begin.
             cx.arm(PACE_US, Timer::Epoch);
             return;

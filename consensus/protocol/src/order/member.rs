@@ -1,5 +1,6 @@
 //! What a member does for the log: the sequencer makes entries, all vote and run what is final.
 
+use super::backlog::{last_taken, waits_for_cut};
 use super::gateway::{UNSIGNED, is_member};
 use super::log::{Counted, Link, Taken};
 use super::pool::{Waiting, key_of};
@@ -8,13 +9,13 @@ use crate::archive;
 use crate::clocks::{Limit, Stamp};
 use crate::context::Cx;
 use crate::effect::{Done, Effect, Ignored, Unordered};
+use crate::executor::Results;
 use crate::planted::{Bug, planted};
 use crate::ports::{Column, Ran};
 use smt_types::cut::Phase;
 use smt_types::evidence::Evidence;
 use smt_types::log::{Entry, EntryHeader, Item, LogCertificate, LogVote, MAX_ENTRY_ITEMS, SignedEntryHeader};
 use smt_types::message::{Message, NodeId};
-use smt_types::operation::Notes;
 use smt_types::{Address, Bounded, CutValue, LogPoint, Seq};
 use std::sync::Arc;
 
@@ -28,18 +29,17 @@ const AGAIN_US: u64 = 125_000;
 const OLD_US: u64 = 30_000_000;
 
 impl Order {
-    /// Votes for what may be voted for, runs what is final, and makes entries, until nothing is left to do.
+    /// Votes for what may be voted for and makes entries, until nothing is left to do. What is final then goes to the executor.
     pub(crate) fn go_on(&mut self, cx: &mut Cx<'_>) {
         loop {
             while let Some(vote) = self.next_vote(cx) {
                 self.send_vote(cx, vote);
             }
-            let before = cx.ledger.ran();
-            self.run(cx);
-            if !self.make_entry(cx) && cx.ledger.ran() == before {
+            if !self.make_entry(cx) {
                 break;
             }
         }
+        self.run(cx);
         self.tasks.watch(cx);
         if self.log.is_sequencer() {
             self.tasks.arm(cx);
@@ -51,7 +51,7 @@ impl Order {
 
     /// Puts tasks and ready operations into an entry, if it is this replica's turn and there is room. Entry and own vote are one synced record.
     fn make_entry(&mut self, cx: &mut Cx<'_>) -> bool {
-        if self.flush_at.is_some() || !cx.is_working() {
+        if self.flush_at.is_some() || !cx.is_working() || self.is_far_ahead(cx) {
             return false;
         }
         let Some(end) = self.log.next_entry() else { return false };
@@ -130,8 +130,9 @@ impl Order {
         is_held
     }
 
-    /// An entry from the sequencer, or from somebody who was asked. `first`: the sequencer's own vote.
-    pub(crate) fn on_entry(&mut self, cx: &mut Cx<'_>, from: NodeId, entry: Entry, first: Option<LogVote>) {
+    /// An entry from the sequencer, or from somebody who was asked. `first`: the sequencer's own vote. `named`: the last position that the cut
+    /// under way needs.
+    pub(crate) fn on_entry(&mut self, cx: &mut Cx<'_>, from: NodeId, entry: Entry, first: Option<LogVote>, named: u64) {
         let header = &entry.signed.header;
         let point = Link::of(header).point;
         if self.log.holds(point) || point.position <= self.log.cut().end.position {
@@ -157,7 +158,7 @@ impl Order {
                 return;
             }
             cx.clocks.merge_within(cx.now, Limit::Merge, stamp);
-            if !self.hold(cx, &entry) {
+            if point.position > last_taken(cx, named) || !self.hold(cx, &entry) {
                 cx.ignore(if is_open { Ignored::Full } else { Ignored::Decided });
                 return;
             }
@@ -284,30 +285,25 @@ impl Order {
 
     // --- running --------------------------------------------------------------------------------------------------
 
-    /// Runs the entries that are final, and answers clients.
-    fn run(&mut self, cx: &mut Cx<'_>) {
-        while cx.ledger.ran() < self.log.ready().position {
-            let next = cx.ledger.ran().saturating_add(1);
-            let Some(entry) = self.entries.get(&next).cloned() else { break };
-            if waits_for_cut(cx, &entry) {
-                break;
-            }
-            let ran = cx.ledger.run(&entry);
+    /// The executor has run entries: their clients are answered. Results may be stale, because a job can outlive the state that it was made from.
+    pub(crate) fn on_results(&mut self, cx: &mut Cx<'_>, results: Results) {
+        let Results { id, entries, mut writes, objects } = results;
+        if self.backlog.job.take_if(|job| *job == id).is_none() {
+            return;
+        }
+        cx.ledger.return_objects(objects);
+        cx.effects.writes.append(&mut writes);
+        self.final_at = cx.now;
+        for (entry, ran) in entries {
             self.answer_clients(cx, &entry, ran);
-            self.final_at = cx.now;
             if has_tasks(&entry) {
                 self.tasks.ran(cx.now);
             }
         }
+        self.go_on(cx);
     }
 
     fn answer_clients(&mut self, cx: &mut Cx<'_>, entry: &Entry, ran: Vec<Ran>) {
-        for Ran { ordinal, id, outcome, notes } in &ran {
-            cx.write(archive::put(Column::Outcome, id.0.0.to_vec(), &(ordinal, outcome)));
-            if *notes != Notes::default() {
-                cx.write(archive::put(Column::Outcome, archive::notes_key(id), notes));
-            }
-        }
         let mut ran = ran.into_iter().peekable();
         for (ordinal, item) in entry.numbered() {
             let ran = ran.next_if(|ran| ran.ordinal == ordinal);
@@ -337,7 +333,7 @@ impl Order {
 
     // --- cuts -----------------------------------------------------------------------------------------------------
 
-    /// A cut is decided. Whether all entries up to the end of its log are here; then they have been run.
+    /// A cut is decided. Whether all entries up to the end of its log are here and have run.
     pub(crate) fn cover(&mut self, cx: &mut Cx<'_>, value: &CutValue) -> bool {
         let is_here = self.log.cover(value.log.end).is_ok();
         if is_here {
@@ -388,11 +384,6 @@ impl Order {
 /// A sequencer lists tasks before operations.
 fn has_tasks(entry: &Entry) -> bool {
     entry.items.first().is_some_and(|item| item.signed().is_none())
-}
-
-/// Whether an entry delivers from a cut that this replica has not executed (rule cut-first).
-fn waits_for_cut(cx: &Cx<'_>, entry: &Entry) -> bool {
-    entry.needs_cut_after(cx.ledger.epoch()) && !planted(Bug::DeliverBeforeCut)
 }
 
 /// Whether an entry is stamped long before the newest cut. A lying sequencer must not keep deadlines from passing (rule recent).

@@ -71,6 +71,7 @@ impl World {
         replica.step(now, input, &host.store, &mut effects);
         self.watch.writes(host.me, &effects.writes, &host.store)?;
         let was = host.me;
+        self.keeps_to_its_executor(node, &effects.writes)?;
         self.take_role(node);
         self.done(node, was, effects);
         self.arm(node);
@@ -81,7 +82,10 @@ impl World {
     pub(super) fn done(&mut self, node: usize, was: NodeId, effects: Effects) {
         self.counts.steps += 1;
         self.digest_effects(node, &effects);
-        let Effects { writes, sync, out, ignored } = effects;
+        let Effects { writes, sync, out, run, ignored } = effects;
+        if let Some(job) = run {
+            self.hand_to_executor(node, job);
+        }
         if self.log.is_some() {
             if let Some(reason) = ignored {
                 self.note(|w| format!("{} ignores it: {reason}", w.nodes[node].me));

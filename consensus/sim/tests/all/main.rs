@@ -11,6 +11,7 @@
 mod batches;
 mod byzantine;
 mod closings;
+mod executor;
 mod hierarchy;
 mod liars;
 mod objects;

@@ -294,6 +294,23 @@ fn a_payment_reaches_its_program_once_whenever_the_sequencer_dies() {
 }
 
 #[test]
+fn a_payment_that_a_cut_brings_while_the_executor_works_reaches_its_program() {
+    let mut lab = Lab::new(0);
+    let (object, payer) = (create(&mut lab, trader::MODULE), lab.owner(0, 0));
+    lab.submit(1, &pay(&payer, 0, object, 100));
+    // All report, and only then does an entry become final: the cut does not wait for it.
+    lab.live(1_000_000, |mail| !matches!(mail.message, Message::Proposal(_)));
+    lab.places.iter_mut().for_each(|at| at.is_slow = true);
+    lab.confirm(1, 1);
+    lab.live(10_000, |mail| !matches!(mail.message, Message::Proposal(_)));
+    lab.live(50_000, |_| true);
+    assert_eq!((lab.replica(1).decided(), lab.replica(1).backlog()), (Epoch(1), 1));
+    lab.places.iter_mut().for_each(|at| at.is_slow = false);
+    lab.live(2_000_000, |_| true);
+    assert_eq!([0, 1, 2].map(|node| counts(&lab, node, &object).held), [50; 3]);
+}
+
+#[test]
 fn a_delivery_gets_no_vote_from_a_replica_that_lacks_its_cut() {
     let mut lab = Lab::new(0);
     let (object, payer) = (create(&mut lab, trader::MODULE), lab.owner(0, 0));

@@ -81,6 +81,7 @@ impl Local {
                 contested: replica.contested(),
                 convictions: replica.misbehaviour(),
                 log: (replica.ledger().ran(), log.sequencer.0, log.patience),
+                backlog: replica.backlog(),
                 committee_since: replica.committee().since().0,
                 approvals: reports.map(|(seat, (_, all))| (format!("{shard}/{seat}"), all.len())).collect(),
                 ..CoreSample::default()
