@@ -9,13 +9,15 @@
 //! | --- | --- | --- |
 //! | data | `state` | the map that holds all objects' state, and the layout of its keys |
 //! | | `failure`, `built_in` | the errors of a call; CBOR for built-in programs |
-//! | | `description` | what an object offers, and whether a new version is compatible |
 //! | | `instance` | an object's program, owner and pending upgrade |
 //! | | `queue`, `size` | each object's balance and pending calls; the limit on its state |
 //! | one call | `call` | context, fuel, reads and writes |
 //! | | `outbound` | payments, messages, nested and scheduled calls |
-//! | programs | `program` | the trait that all programs implement |
-//! | | `host`, `engine`, `engine_cache` | WebAssembly: host functions, compiling and running, compiled modules |
+//! | programs | `defect`, `structure` | why a module is refused; the limits on its structure |
+//! | | `description` | what an object offers, and whether a new version is compatible |
+//! | | `program` | the trait that all programs implement |
+//! | | `limiter`, `host`, `engine` | WebAssembly: an instance's memory, host functions, compiling and running |
+//! | | `programs` | the compiled modules of a state |
 //! | | `key_value`, `registry` | the built-in table; publishing programs and creating objects |
 //! | the shard | `live` | the live state: finds an object's program and calls it |
 //! | | `scheduled`, `upgrade` | work without a client: queued calls, and converting state |
@@ -27,17 +29,19 @@
 mod built_in;
 mod call;
 mod cuts;
+mod defect;
 mod description;
 mod engine;
-mod engine_cache;
 mod entry;
 mod failure;
 mod host;
 mod instance;
 mod key_value;
+mod limiter;
 mod live;
 mod outbound;
 mod program;
+mod programs;
 mod queue;
 mod registry;
 mod rehearsal;
@@ -45,6 +49,7 @@ mod runs;
 mod scheduled;
 mod size;
 mod state;
+mod structure;
 #[cfg(test)]
 mod tests;
 mod upgrade;
@@ -52,7 +57,7 @@ mod upgrade;
 pub use call::{Call, Context, MAX_FUEL};
 pub use cuts::{Page, trie_key, value_digest};
 pub use description::{Description, Field, FieldKind, Method, MethodKind, Named, Plain, Type, UPGRADE};
-pub use engine::{MAX_MODULE_BYTES, call_once, describe};
+pub use engine::{call_once, describe};
 pub use entry::{Replay, Touched};
 pub use failure::{invalid_arguments, refuse, unknown_method};
 pub use instance::{Instance, Step, Upgrade};
@@ -63,6 +68,7 @@ pub use registry::{MAX_REGISTRY_FUEL, PART_BYTES, RegistryMethod};
 pub use rehearsal::{Rehearsal, program_hash, rehearse};
 pub use size::row_cost;
 pub use state::{MAX_KEY_BYTES, MAX_VALUE_BYTES, StateEntry};
+pub use structure::MAX_MODULE_BYTES;
 
 pub(crate) use cuts::{Objects, Settlement, root};
 pub(crate) use queue::arrivals;

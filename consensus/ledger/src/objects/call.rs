@@ -13,7 +13,7 @@ use std::fmt::Debug;
 use std::ops::Bound;
 
 /// Most bytes of a call's log, and of all its events.
-const MAX_LOG_BYTES: usize = 4 << 10;
+pub(super) const MAX_LOG_BYTES: usize = 4 << 10;
 const MAX_EVENT_BYTES: usize = 64 << 10;
 
 /// Fuel of a call, of reading an entry, and of changing one. Each byte that is moved costs [`BYTE_FUEL`] besides.
@@ -21,6 +21,9 @@ pub(super) const CALL_FUEL: u64 = 10_000;
 pub(super) const READ_FUEL: u64 = 2_000;
 pub(super) const WRITE_FUEL: u64 = 5_000;
 pub(crate) const BYTE_FUEL: u64 = 2;
+
+/// Fuel of passing over an entry that the call has removed.
+const SKIP_FUEL: u64 = 16;
 
 /// Most fuel that a call may have. The ledger runs no call for longer, whatever its caller allows.
 pub const MAX_FUEL: u64 = 1_000_000;
@@ -86,7 +89,7 @@ pub(crate) struct Called {
     /// None if it has failed.
     pub(crate) changes: Changes,
     pub(crate) reads: Reads,
-    /// Fuel it has used.
+    /// Fuel it has used: at least [`CALL_FUEL`], however early it has failed and however little it has brought.
     pub(crate) fuel: u64,
     pub(crate) notes: Notes,
     /// None if it has failed.
@@ -97,7 +100,7 @@ impl Called {
     /// An operation that has failed before its program was called.
     pub(crate) fn failed(failure: Failure) -> Called {
         let (changes, reads, notes) = (Changes::new(), Reads::new(), Notes::default());
-        Called { outcome: Err(failure), changes, reads, fuel: 0, notes, requests: Vec::new() }
+        Called { outcome: Err(failure), changes, reads, fuel: CALL_FUEL, notes, requests: Vec::new() }
     }
 }
 
@@ -118,10 +121,12 @@ impl Call {
             bytes => Err(refuse("answer_too_long", format!("the answer has {bytes} bytes"))),
         });
         let Call { mut changes, reads, fuel: left, mut notes, states, requests, .. } = self;
-        changes.retain(|key, value| states.get(key) != value.as_ref());
-        let fuel = fuel.saturating_sub(left);
+        let fuel = fuel.saturating_sub(left).max(CALL_FUEL);
         match outcome {
-            Ok(answer) => Called { outcome: Ok(answer), changes, reads, fuel, notes, requests },
+            Ok(answer) => {
+                changes.retain(|key, value| states.get(key) != value.as_ref());
+                Called { outcome: Ok(answer), changes, reads, fuel, notes, requests }
+            }
             Err(mut failure) => {
                 truncate(&mut failure.kind, MAX_FAILURE_BYTES / 4);
                 truncate(&mut failure.text, MAX_FAILURE_BYTES);
@@ -170,9 +175,10 @@ impl Call {
     /// A key that no program can have; out of fuel.
     pub fn read(&mut self, key: &[u8]) -> Result<Option<Vec<u8>>, Failure> {
         let full = self.full_key(key)?;
+        self.pay(READ_FUEL, key.len())?;
         let value = self.get(&full).cloned();
         self.reads.push((full.clone(), full));
-        self.pay(READ_FUEL, key.len().saturating_add(value.as_ref().map_or(0, |value| value.len())))?;
+        self.pay(0, value.as_ref().map_or(0, |value| value.len()))?;
         Ok(value.map(|value| value.to_vec()))
     }
 
@@ -183,31 +189,35 @@ impl Call {
     pub fn next(&mut self, key: &[u8], prefix: usize) -> Result<Option<StateEntry>, Failure> {
         let first = if key.is_empty() { before_own(&self.base) } else { self.full_key(key)? };
         let prefix = [&self.base, key.get(..prefix).ok_or_else(bad_key)?].concat();
-        let mut from: Bytes = first.as_slice().into();
-        let found = loop {
-            let behind = (Bound::Excluded(&*from), Bound::Unbounded);
-            let old = self.states.range::<_, [u8]>(behind).next();
-            let new = self.changes.range::<[u8], _>(behind).next();
-            let (next, value) = match (old, new) {
-                (Some((old, value)), None) => (old, Some(value)),
-                (Some((old, value)), Some((new, _))) if old < new => (old, Some(value)),
-                (_, Some((new, value))) => (new, value.as_ref()),
-                (None, None) => break None,
-            };
-            match value {
-                _ if !next.starts_with(&prefix) => break None,
-                Some(value) => break Some((next.clone(), value.clone())),
-                // Removed by this call.
-                None => from = next.clone(),
-            }
-        };
+        self.pay(READ_FUEL, 0)?;
+        let (found, skipped) = self.first_behind(&first, &prefix);
         // No key with this prefix is behind it.
         let end = || [prefix.as_slice(), &[u8::MAX; MAX_KEY_BYTES]].concat();
         self.reads.push((first, found.as_ref().map_or_else(end, |(key, _)| key.to_vec())));
-        let key = |full: &Bytes| full.get(self.base.len()..).unwrap_or_default().to_vec();
-        let found = found.map(|(full, value)| (key(&full), value.to_vec()));
-        self.pay(READ_FUEL, found.as_ref().map_or(0, |(key, value)| key.len().saturating_add(value.len())))?;
-        Ok(found)
+        let found = found.as_ref().map(|(full, value)| (full.get(self.base.len()..).unwrap_or_default(), value));
+        let bytes = found.map_or(0, |(key, value)| key.len().saturating_add(value.len()));
+        self.pay(SKIP_FUEL.saturating_mul(skipped), bytes)?;
+        Ok(found.map(|(key, value)| (key.to_vec(), value.to_vec())))
+    }
+
+    /// The first entry behind a full key that begins with `prefix`, and how many that the call has removed lie before it.
+    fn first_behind(&self, key: &[u8], prefix: &[u8]) -> (Option<(Bytes, Bytes)>, u64) {
+        let behind = (Bound::Excluded(key), Bound::Unbounded);
+        let mut old = self.states.range::<_, [u8]>(behind).peekable();
+        let (mut found, mut skipped) = (None, 0u64);
+        for (key, value) in self.changes.range::<[u8], _>(behind) {
+            if !key.starts_with(prefix) || old.peek().is_some_and(|(old, _)| *old < key) {
+                break;
+            }
+            if let Some(value) = value {
+                found = Some((key, value));
+                break;
+            }
+            old.next_if(|(old, _)| *old == key);
+            skipped = skipped.saturating_add(1);
+        }
+        let found = found.or_else(|| old.next().filter(|(key, _)| key.starts_with(prefix)));
+        (found.map(|(key, value)| (key.clone(), value.clone())), skipped)
     }
 
     /// Sets the value at a key, or removes it.
@@ -255,16 +265,11 @@ impl Call {
         Ok(())
     }
 
-    /// Adds a line for people to the call's log. What is too long is cut off.
-    ///
-    /// # Errors
-    /// Out of fuel.
-    pub fn log(&mut self, line: &str) -> Result<(), Failure> {
-        self.pay(0, line.len())?;
+    /// Adds a line for people to the call's log. What is too long is cut off. The caller pays for it.
+    pub(super) fn note(&mut self, line: &str) {
         self.notes.log.push_str(line);
         self.notes.log.push('\n');
         truncate(&mut self.notes.log, MAX_LOG_BYTES);
-        Ok(())
     }
 }
 

@@ -1,6 +1,9 @@
 //! What an object offers: the JSON text that its module carries, and whether a new version fits the old one.
 
-use serde::Deserialize;
+use super::defect::Defect;
+use super::structure::at_most;
+use serde::de::{Error, IntoDeserializer, MapAccess, Visitor};
+use serde::{Deserialize, Deserializer};
 use std::collections::BTreeSet;
 use std::fmt;
 use std::ops::RangeInclusive;
@@ -10,6 +13,12 @@ const ABI: u32 = 1;
 
 /// Longest description, in bytes.
 const MAX_BYTES: usize = 32 << 10;
+
+const FIELDS_MAX: usize = 64;
+const METHODS_MAX: usize = 256;
+
+/// Most types inside each other.
+const NESTING_MAX: usize = 16;
 
 /// Longest name of a field of the state, in bytes.
 const MAX_NAME_BYTES: usize = 64;
@@ -125,8 +134,7 @@ pub enum Plain {
 }
 
 /// A type of data.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
-#[serde(untagged, deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Type {
     /// A type without parts.
     Plain(Plain),
@@ -161,29 +169,95 @@ pub enum Type {
     },
 }
 
+/// By hand, because serde's untagged enums copy and read a nested type once more at each level.
+impl<'de> Deserialize<'de> for Type {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Type, D::Error> {
+        deserializer.deserialize_any(TypeVisitor)
+    }
+}
+
+struct TypeVisitor;
+
+impl<'de> Visitor<'de> for TypeVisitor {
+    type Value = Type;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a type")
+    }
+
+    fn visit_str<E: Error>(self, name: &str) -> Result<Type, E> {
+        Plain::deserialize(name.into_deserializer()).map(Type::Plain)
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Type, A::Error> {
+        let (mut option, mut list, mut tuple) = (None, None, None::<Box<[Type]>>);
+        let (mut record, mut fields, mut choice, mut cases) = (None, None::<Box<[Named]>>, None, None);
+        while let Some(key) = map.next_key()? {
+            let is_repeated = match key {
+                "option" => option.replace(map.next_value()?).is_some(),
+                "list" => list.replace(map.next_value()?).is_some(),
+                "tuple" => tuple.replace(map.next_value()?).is_some(),
+                "record" => record.replace(map.next_value()?).is_some(),
+                "fields" => fields.replace(map.next_value()?).is_some(),
+                "choice" => choice.replace(map.next_value()?).is_some(),
+                "cases" => cases.replace(map.next_value()?).is_some(),
+                _ => return Err(Error::custom(format!("a type has no `{key}`"))),
+            };
+            if is_repeated {
+                return Err(Error::custom(format!("a type has `{key}` twice")));
+            }
+        }
+        match (option, list, tuple, (record, fields), (choice, cases)) {
+            (Some(option), None, None, (None, None), (None, None)) => Ok(Type::Option { option }),
+            (None, Some(list), None, (None, None), (None, None)) => Ok(Type::List { list }),
+            (None, None, Some(tuple), (None, None), (None, None)) => Ok(Type::Tuple { tuple: tuple.into() }),
+            (None, None, None, (Some(record), Some(fields)), (None, None)) => {
+                Ok(Type::Record { record, fields: fields.into() })
+            }
+            (None, None, None, (None, None), (Some(choice), Some(cases))) => Ok(Type::Choice { choice, cases }),
+            _ => Err(Error::custom("a type is one of option, list, tuple, record with fields, and choice with cases")),
+        }
+    }
+}
+
 impl Description {
     /// Reads the text that a module carries.
     ///
     /// # Errors
     /// What is wrong with it.
     pub fn read(text: &str) -> Result<Description, String> {
-        if text.len() > MAX_BYTES {
-            return Err(format!("the description has {} bytes; at most {MAX_BYTES} are allowed", text.len()));
-        }
+        Description::parse(text).map_err(|defect| defect.to_string())
+    }
+
+    pub(super) fn parse(text: &str) -> Result<Description, Defect> {
+        at_most(text.len(), MAX_BYTES, "bytes of description", "Shorten the doc comments of its methods")?;
         let found: Description =
-            serde_json::from_str(text).map_err(|error| format!("the description cannot be read: {error}"))?;
+            serde_json::from_str(text).map_err(|error| Defect::found("the description cannot be read", error))?;
         if found.abi != ABI {
-            return Err(format!("the module is made for interface {}; this network has {ABI}", found.abi));
+            return Err(Defect::new(format!("the module is made for interface {}; this network has {ABI}", found.abi)));
         }
+        at_most(found.state.len(), FIELDS_MAX, "fields", "Group some of them in a struct")?;
+        at_most(found.methods.len(), METHODS_MAX, "methods", "Split the program")?;
+        let depth = found.types().map(Type::depth).max().unwrap_or(0);
+        at_most(depth, NESTING_MAX, "types inside each other", "Flatten the type")?;
         let ids: BTreeSet<u32> = found.methods.iter().map(|method| method.id).collect();
         if ids.len() < found.methods.len() {
-            return Err("two methods have the same id".to_owned());
+            return Err(Defect::new("two methods have the same id"));
         }
         let is_good = |name: &str| (1..=MAX_NAME_BYTES).contains(&name.len()) && name.bytes().all(|byte| byte >= b' ');
         match found.state.iter().find(|field| !is_good(&field.name)) {
-            Some(field) => Err(format!("{:?} cannot be a field's name", field.name)),
+            Some(field) => {
+                Err(Defect::new(format!("\"{}\" cannot be a field's name", field.name.as_bytes().escape_ascii())))
+            }
             None => Ok(found),
         }
+    }
+
+    /// The types of all fields, arguments and answers.
+    fn types(&self) -> impl Iterator<Item = &Type> {
+        let stored = self.state.iter().flat_map(|field| field.key.iter().chain([&field.of]));
+        let arguments = self.methods.iter().flat_map(|method| &method.arguments).map(|argument| &argument.of);
+        stored.chain(arguments).chain(self.methods.iter().map(|method| &method.returns))
     }
 
     /// A method by its id.
@@ -250,6 +324,17 @@ impl Method {
 }
 
 impl Type {
+    /// How many types lie inside each other, this one included.
+    fn depth(&self) -> usize {
+        let inner = match self {
+            Type::Plain(_) | Type::Choice { .. } => None,
+            Type::Option { option: inner } | Type::List { list: inner } => Some(inner.depth()),
+            Type::Tuple { tuple } => tuple.iter().map(Type::depth).max(),
+            Type::Record { fields, .. } => fields.iter().map(|field| field.of.depth()).max(),
+        };
+        inner.unwrap_or(0).saturating_add(1)
+    }
+
     /// Whether a reader of this type understands all that a writer of `other` writes. A client ignores fields that were `added` at a record's end; a
     /// program would lose them.
     fn reads(&self, other: &Type, added: bool) -> bool {

@@ -4,50 +4,55 @@
 //! instance, so nothing is left over for the next one.
 //!
 //! Fuel, limits and the engine's exact version are part of the network's rules, because a call must fail in the same way on every replica.
+//! For the same reason, an outcome never depends on the machine:
+//!
+//! | what happens | result |
+//! | --- | --- |
+//! | a module traps, or the engine refuses it | a failure in our own words |
+//! | the engine panics while it compiles a module or first starts it | `bad_module`: only the module can be the cause |
+//! | the machine has no memory left | a panic, which stops the replica |
+//! | a host function panics, or the engine does during a call | the same, because the panic is not caught |
 
 use super::call::{Call, Context, MAX_FUEL};
+use super::defect::Defect;
 use super::description::{Description, Method, MethodKind};
 use super::failure::{failure, invalid_arguments, out_of_fuel, refuse, unknown_method};
 use super::host::{self, Run, Stopped};
 use super::program::Program;
 use super::state::States;
+use super::structure::{PAGE_FUEL, Structure};
 use smt_types::operation::{Cause, Failure, Outcome};
 use std::fmt;
 use std::mem::take;
-use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use wasmi::errors::ErrorKind;
 use wasmi::{
-    CompilationMode, Config, EnforcedLimits, Engine, Error, Instance, Linker, Store, StoreLimits, StoreLimitsBuilder,
-    TrapCode,
+    CompilationMode, Config, CustomFuelCosts, Engine, Error, Linker, OperatorCost, Store, TrapCode, TypedFunc,
 };
 
-/// Longest module, in bytes.
-pub const MAX_MODULE_BYTES: usize = 128 << 10;
-
-/// Most memory of a call, in bytes.
-const MEMORY_BYTES_MAX: usize = 8 << 20;
-
-/// Most entries of a module's table of functions.
-const TABLE_MAX: usize = 10_000;
-
-/// Functions that may be active at once.
+/// Functions that may be active at once, and the bytes of their locals and operands.
 const DEPTH_MAX: usize = 512;
+const STACK_BYTES_MAX: usize = 256 << 10;
 
-/// Fuel for each page of memory that an instance starts with.
-const PAGE_FUEL: u64 = 2_000;
+/// Bytes that an instruction fills, copies or adds to the memory for one unit of fuel.
+const BYTES_PER_FUEL: u32 = 16;
 
-/// Fuel that starting an instance may use when a module is checked.
-const START_FUEL: u64 = 1_000_000;
+const _: () = assert!(PAGE_FUEL * BYTES_PER_FUEL as u64 == 64 << 10);
 
-/// The section of a module that has its description.
-const DESCRIPTION_SECTION: &str = "smt.object";
+/// A module whose only function is invalid. The engine keeps its compiler's buffers for the next function, unless that one fails. They can
+/// be several times as large as the code, so compiling this last frees them.
+const INVALID: &[u8] = b"\0asm\x01\0\0\0\x01\x04\x01\x60\0\0\x03\x02\x01\0\x0a\x05\x01\x03\0\x1a\x0b";
+
+/// How the engine's errors and panics say that an allocation has failed.
+const NO_MEMORY: &str = "out of system memory";
 
 /// A compiled module.
 pub(crate) struct Module {
     module: wasmi::Module,
     linker: Linker<Run>,
     text: String,
-    /// Length of its code. Starting an instance takes the longer, the more tables and data the code has.
-    bytes: usize,
+    /// Fuel of starting an instance.
+    pub(super) start_fuel: u64,
     pub(crate) description: Description,
 }
 
@@ -60,13 +65,24 @@ impl fmt::Debug for Module {
 /// An engine with the functions that modules import. Each module has its own: an engine keeps the code of all its modules until it ends.
 fn linker(floats: bool) -> Linker<Run> {
     let mut config = Config::default();
+    // The other two prices are for compiling during a call.
+    let copying = CustomFuelCosts {
+        bytes_copied_per_fuel: BYTES_PER_FUEL,
+        fuel_per_bytes_translated: 0,
+        fuel_per_bytes_validated: 0,
+    };
     config
         .consume_fuel(true)
+        .operator_cost(instruction_fuel())
+        .fuel_cost(copying)
         .compilation_mode(CompilationMode::Eager)
-        .enforced_limits(EnforcedLimits::strict())
+        .ignore_custom_sections(true)
         .set_max_recursion_depth(DEPTH_MAX)
+        .set_max_stack_height(STACK_BYTES_MAX)
+        .set_max_cached_stacks(0)
         .allow_start_fn(false)
         .floats(floats)
+        .wasm_multi_value(false)
         .wasm_tail_call(false)
         .wasm_multi_memory(false)
         .wasm_custom_page_sizes(false)
@@ -74,62 +90,107 @@ fn linker(floats: bool) -> Linker<Run> {
     host::functions(&Engine::new(&config)).expect("no function is defined twice")
 }
 
+/// The instructions that cost more than 1. Each price is for the worst case, which `scripts/fuzz programs` measures.
+fn instruction_fuel() -> OperatorCost {
+    let mut cost = OperatorCost::default();
+    macro_rules! prices {
+        ($($price:literal: $($name:ident)*;)*) => { $($(cost.$name = $price;)*)* };
+    }
+    prices! {
+        // They need no other instruction to bring an operand, and in a random order the processor mispredicts each of them.
+        2: i32_eqz i64_eqz i32_clz i32_ctz i32_popcnt i64_clz i64_ctz i64_popcnt i32_wrap_i64 i64_extend_i32_s
+            i32_extend8_s i32_extend16_s i64_extend8_s i64_extend16_s i64_extend32_s ref_is_null
+            f32_abs f32_neg f64_abs f64_neg i32_reinterpret_f32 i64_reinterpret_f64 f32_reinterpret_i32 f64_reinterpret_i64
+            memory_size table_size ref_func data_drop elem_drop;
+        // A load can miss the processor's caches.
+        3: i32_load i64_load f32_load f64_load i32_load8_s i32_load8_u i32_load16_s i32_load16_u
+            i64_load8_s i64_load8_u i64_load16_s i64_load16_u i64_load32_s i64_load32_u;
+        4: call br_table table_get table_set
+            i32_div_s i32_div_u i32_rem_s i32_rem_u i64_div_s i64_div_u i64_rem_s i64_rem_u
+            f32_ceil f32_floor f32_trunc f32_nearest f64_ceil f64_floor f64_trunc f64_nearest f32_demote_f64 f64_promote_f32
+            i32_trunc_f32_s i32_trunc_f32_u i32_trunc_f64_s i32_trunc_f64_u
+            i64_trunc_f32_s i64_trunc_f32_u i64_trunc_f64_s i64_trunc_f64_u
+            i32_trunc_sat_f32_s i32_trunc_sat_f32_u i32_trunc_sat_f64_s i32_trunc_sat_f64_u
+            i64_trunc_sat_f32_s i64_trunc_sat_f32_u i64_trunc_sat_f64_s i64_trunc_sat_f64_u
+            f32_convert_i32_s f32_convert_i32_u f32_convert_i64_s f32_convert_i64_u
+            f64_convert_i32_s f64_convert_i32_u f64_convert_i64_s f64_convert_i64_u;
+        // Some processors are slow with subnormal numbers.
+        10: f32_mul f32_div f32_sqrt f64_mul f64_div f64_sqrt;
+        10: call_indirect memory_grow memory_fill memory_copy memory_init table_grow table_fill table_copy table_init;
+    }
+    cost
+}
+
 impl Module {
-    /// Compiles a module and starts it once. Cost: some 40 µs a kilobyte.
-    ///
-    /// # Errors
-    /// Refused, with what is wrong with it.
-    pub(crate) fn new(bytes: &[u8], floats: bool) -> Result<Module, Failure> {
-        let bad = |text: String| refuse("bad_module", text);
-        if bytes.len() > MAX_MODULE_BYTES {
-            return Err(bad(format!("the module has {} bytes; at most {MAX_MODULE_BYTES} are allowed", bytes.len())));
-        }
+    /// Checks a module's structure and compiles it. Cost: some 40 µs a kilobyte.
+    pub(super) fn new(bytes: &[u8], floats: bool) -> Result<Module, Defect> {
+        let Structure { description, start_fuel, .. } = Structure::check(bytes)?;
+        let text = description.ok_or_else(|| Defect::new("the module has no `#[shared_object]`"))?;
+        let text = str::from_utf8(text).map_err(|_| Defect::new("the description is not UTF-8"))?;
+        let description = Description::parse(text)?;
         let linker = linker(floats);
-        let module = guarded(|| wasmi::Module::new(linker.engine(), bytes))?.map_err(|error| {
+        let compile = |bytes| guarded(|| wasmi::Module::new(linker.engine(), bytes));
+        let module = compile(bytes)?.map_err(|error| {
+            let is_exhausted =
+                matches!(error.kind(), ErrorKind::Translation(why) if why.to_string().contains(NO_MEMORY));
+            stop_if(is_exhausted);
             let hint = if floats { "" } else { " (this network's programs have no floating-point numbers)" };
-            bad(format!("not a valid module{hint}: {error}"))
+            Defect::found(format!("not a valid module{hint}"), error)
         })?;
-        let section = module.custom_sections().find(|section| section.name() == DESCRIPTION_SECTION);
-        let section = section.ok_or_else(|| bad("the module has no `#[shared_object]`".into()))?;
-        let text = String::from_utf8_lossy(section.data()).into_owned();
-        let description = Description::read(&text).map_err(bad)?;
-        let module = Module { module, linker, text, bytes: bytes.len(), description };
-        let mut store = module.store(Run { limits: limits(), ..Run::default() });
-        let started = guarded(|| {
-            store.set_fuel(START_FUEL)?;
-            module.instance(&mut store)?.get_typed_func::<(u32, u32), u32>(&store, "call").map(|_| ())
-        });
-        started?.map_err(|error| bad(format!("the module does not start: {error}")))?;
-        Ok(module)
+        drop(compile(INVALID));
+        Ok(Module { module, linker, text: text.to_owned(), start_fuel, description })
+    }
+
+    /// Starts an instance and drops it. If that works once, it works for every call.
+    pub(super) fn try_start(&self) -> Result<(), Defect> {
+        let mut store = self.store(Run::default());
+        let started = guarded(|| self.start(&mut store));
+        stop_if(store.data().limiter.is_exhausted);
+        let text = "the module does not start. It must export `memory` and `call`, and import only host functions";
+        started?.map(|_| ()).map_err(|error| Defect::found(text, error))
     }
 
     fn store(&self, run: Run) -> Store<Run> {
         let mut store = Store::new(self.linker.engine(), run);
-        store.limiter(|run| &mut run.limits);
+        store.limiter(|run| &mut run.limiter);
         store
     }
 
-    fn instance(&self, store: &mut Store<Run>) -> Result<Instance, Error> {
+    /// Starts an instance, and returns its function `call`.
+    fn start(&self, store: &mut Store<Run>) -> Result<TypedFunc<(u32, u32), u32>, Error> {
         let instance = self.linker.instantiate_and_start(&mut *store, &self.module)?;
         let memory = instance.get_memory(&*store, "memory").ok_or_else(|| Error::new("it exports no memory"))?;
         store.data_mut().memory = Some(memory);
-        let price = PAGE_FUEL.saturating_mul(memory.size(&*store));
-        let left = store.get_fuel()?.checked_sub(price).ok_or(TrapCode::OutOfFuel)?;
-        store.set_fuel(left)?;
-        Ok(instance)
+        instance.get_typed_func(&*store, "call")
     }
 
     fn enter(&self, store: &mut Store<Run>, method: u32) -> Result<u32, Error> {
+        let call = self.start(store)?;
         store.set_fuel(store.data().call.fuel())?;
-        let instance = self.instance(store)?;
         let length = u32::try_from(store.data().arguments.len()).unwrap_or(u32::MAX);
-        instance.get_typed_func::<(u32, u32), u32>(&*store, "call")?.call(store, (method, length))
+        call.call(store, (method, length))
     }
 }
 
-/// Runs the engine. Everybody runs the same modules, so if the engine ever panics on one, all replicas would end.
-fn guarded<T>(act: impl FnOnce() -> T) -> Result<T, Failure> {
-    catch_unwind(AssertUnwindSafe(act)).map_err(|_| failure(Cause::Trapped, "the engine has failed on this module"))
+/// Lets the engine work on a module that nobody has vouched for. All replicas get the same modules, so a panic would stop them all.
+fn guarded<T>(act: impl FnOnce() -> T) -> Result<T, Defect> {
+    catch_unwind(AssertUnwindSafe(act)).map_err(|panic| {
+        if panic.downcast_ref::<String>().is_some_and(|text| text.ends_with(NO_MEMORY)) {
+            resume_unwind(panic);
+        }
+        Defect::new("the engine has failed on this module")
+    })
+}
+
+/// Stops the replica if an allocation has failed. The others may have had the memory, so it must not record a failure.
+fn stop_if(is_exhausted: bool) {
+    assert!(!is_exhausted, "this machine has no memory left for a program");
+}
+
+/// Compiles and starts a module as the newest rules do.
+fn checked(bytes: &[u8]) -> Result<Module, Defect> {
+    let module = Module::new(bytes, true)?;
+    module.try_start().map(|()| module)
 }
 
 /// Calls a method of a module on an empty state, for tests of the engine.
@@ -137,27 +198,25 @@ fn guarded<T>(act: impl FnOnce() -> T) -> Result<T, Failure> {
 /// # Errors
 /// Why the module is refused, or why the call has failed.
 pub fn call_once(module: &[u8], method: u32, arguments: &[u8]) -> Outcome {
-    let module = Module::new(module, true)?;
-    Call::new(Context::default(), &States::new(), MAX_FUEL).run(&module, method, arguments).outcome
+    Call::new(Context::default(), &States::new(), MAX_FUEL).run(&checked(module)?, method, arguments).outcome
 }
 
 /// What a module offers.
 ///
 /// # Errors
-/// Refused, with what is wrong with it.
+/// The refusal that a network would give, followed by the engine's explanation if there is one.
 pub fn describe(bytes: &[u8]) -> Result<Description, Failure> {
-    Module::new(bytes, true).map(|module| module.description)
+    Ok(checked(bytes)?.description)
 }
 
 impl Program for Module {
     fn call(&self, method: u32, arguments: &[u8], call: &mut Call) -> Outcome {
-        call.pay(0, self.bytes / 4)?;
-        let run = Run { call: take(call), arguments: arguments.to_vec(), limits: limits(), ..Run::default() };
-        let mut store = self.store(run);
-        // Without an answer of the engine, all fuel is used and nothing has changed: the call stays in the store.
-        let result = guarded(|| self.enter(&mut store, method))?;
+        call.pay(self.start_fuel, 0)?;
+        let mut store = self.store(Run { call: take(call), arguments: arguments.to_vec(), ..Run::default() });
+        let result = self.enter(&mut store, method);
         let left = store.get_fuel().unwrap_or_default();
-        let Run { call: back, answer, .. } = store.into_data();
+        let Run { call: back, answer, limiter, .. } = store.into_data();
+        stop_if(limiter.is_exhausted);
         *call = back;
         call.set_fuel(left);
         match result {
@@ -187,16 +246,6 @@ impl Program for Module {
     }
 }
 
-fn limits() -> StoreLimits {
-    StoreLimitsBuilder::new()
-        .memory_size(MEMORY_BYTES_MAX)
-        .table_elements(TABLE_MAX)
-        .instances(1)
-        .memories(1)
-        .tables(1)
-        .build()
-}
-
 /// A program's refusal. Two words are those of the SDK.
 fn refusal(method: u32, answer: &[u8]) -> Failure {
     let (kind, text): (String, String) = ciborium::from_reader(answer).unwrap_or_default();
@@ -209,17 +258,24 @@ fn refusal(method: u32, answer: &[u8]) -> Failure {
 
 /// Why the engine has ended a call.
 fn why(error: Error) -> Failure {
-    let trapped = |text: &str| failure(Cause::Trapped, text);
-    match error.as_trap_code() {
-        Some(TrapCode::OutOfFuel) => out_of_fuel(),
-        Some(TrapCode::StackOverflow) => trapped("too deep a recursion"),
-        Some(TrapCode::MemoryOutOfBounds) => {
-            trapped("memory out of bounds; most often too deep a recursion: the stack has 64 KiB")
-        }
-        Some(code) => trapped(&code.to_string()),
-        None => {
-            let text = error.to_string();
-            error.downcast::<Stopped>().map_or_else(|| trapped(&text), |stopped| stopped.0)
-        }
+    let code = error.as_trap_code();
+    stop_if(code == Some(TrapCode::OutOfSystemMemory));
+    if let Some(Stopped(failure)) = error.downcast() {
+        return failure;
     }
+    let text = match code {
+        Some(TrapCode::OutOfFuel) => return out_of_fuel(),
+        Some(TrapCode::StackOverflow) => "too deep a recursion",
+        Some(TrapCode::MemoryOutOfBounds) => {
+            "memory out of bounds; most often too deep a recursion: the stack has 64 KiB"
+        }
+        Some(TrapCode::UnreachableCodeReached) => "the program has reached an `unreachable` instruction",
+        Some(TrapCode::IntegerDivisionByZero) => "division by zero",
+        Some(TrapCode::IntegerOverflow | TrapCode::BadConversionToInteger) => "the result does not fit an integer",
+        Some(TrapCode::TableOutOfBounds | TrapCode::IndirectCallToNull | TrapCode::BadSignature) => {
+            "the table has no such function"
+        }
+        _ => "the engine has stopped the program",
+    };
+    failure(Cause::Trapped, text)
 }

@@ -106,6 +106,7 @@ impl LiveObjects {
     /// run there.
     #[must_use]
     pub fn replay(mut self, entries: impl Iterator<Item = Entry>, ordinal: u64) -> Option<Replay> {
+        self = self.with_removed_programs()?;
         let (position, index) = position_of(ordinal);
         for entry in entries {
             if entry.signed.header.position < position {

@@ -4,15 +4,16 @@
 //! and leaves the work to a method of [`Call`].
 
 use super::built_in::answer;
-use super::call::Call;
+use super::call::{Call, MAX_LOG_BYTES};
 use super::failure::{failure, refuse};
+use super::limiter::Limiter;
 use super::state::{MAX_KEY_BYTES, MAX_VALUE_BYTES};
 use smt_types::operation::{Cause, Failure, MAX_ANSWER_BYTES, MAX_ARGUMENT_BYTES};
 use smt_types::{Address, Amount};
 use std::fmt;
 use std::mem::take;
 use wasmi::errors::HostError;
-use wasmi::{Caller, Engine, Error, Linker, Memory, StoreLimits, TrapCode};
+use wasmi::{Caller, Engine, Error, Linker, Memory, TrapCode};
 
 /// Fuel of calling the host, beside what it does.
 const HOST_FUEL: u64 = 100;
@@ -24,7 +25,7 @@ pub(super) struct Run {
     pub(super) arguments: Vec<u8>,
     pub(super) answer: Vec<u8>,
     pub(super) memory: Option<Memory>,
-    pub(super) limits: StoreLimits,
+    pub(super) limiter: Limiter,
 }
 
 /// What ended a call from outside the module.
@@ -83,10 +84,13 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
             with(&mut caller, |call| call.emit(name, event))
         })?
         .func_wrap("smt", "log", |mut caller: Caller<'_, Run>, at: u32, length: u32| {
+            with(&mut caller, |call| call.pay(HOST_FUEL, length as usize))?;
             let line = text(&caller, at, length, MAX_VALUE_BYTES)?;
-            with(&mut caller, |call| call.pay(HOST_FUEL, 0).and_then(|()| call.log(&line)))
+            caller.data_mut().call.note(&line);
+            Ok::<_, Error>(())
         })?
-        .func_wrap("smt", "panicked", |caller: Caller<'_, Run>, at: u32, length: u32| -> Result<(), Error> {
+        .func_wrap("smt", "panicked", |mut caller: Caller<'_, Run>, at: u32, length: u32| -> Result<(), Error> {
+            with(&mut caller, |call| call.pay(HOST_FUEL, length as usize))?;
             let text = text(&caller, at, length, MAX_VALUE_BYTES)?;
             Err(stopped(failure(Cause::Panicked, text.lines().collect::<Vec<_>>().join(" "))))
         })?
@@ -162,7 +166,7 @@ fn memory(caller: &Caller<'_, Run>) -> Result<Memory, Error> {
     caller.data().memory.ok_or_else(|| Error::new("no memory is exported"))
 }
 
-/// A range of the module's memory. The caller pays for it.
+/// A range of the module's memory. The caller pays for it, or ends the call.
 fn get(caller: &Caller<'_, Run>, at: u32, length: u32, max: usize) -> Result<Vec<u8>, Error> {
     let (at, length) = (at as usize, length as usize);
     if length > max {
@@ -172,8 +176,11 @@ fn get(caller: &Caller<'_, Run>, at: u32, length: u32, max: usize) -> Result<Vec
     range.map(<[u8]>::to_vec).ok_or_else(|| TrapCode::MemoryOutOfBounds.into())
 }
 
+/// The same as a text. No use of it keeps more than a log does, so the rest is not decoded.
 fn text(caller: &Caller<'_, Run>, at: u32, length: u32, max: usize) -> Result<String, Error> {
-    get(caller, at, length, max).map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
+    let mut bytes = get(caller, at, length, max)?;
+    bytes.truncate(MAX_LOG_BYTES.saturating_add(char::MAX.len_utf8()));
+    Ok(String::from_utf8_lossy(&bytes).into_owned())
 }
 
 fn address(caller: &Caller<'_, Run>, at: u32) -> Result<Address, Error> {

@@ -2,13 +2,13 @@
 
 use super::call::{Call, Called, Context, MAX_FUEL, Reads, Shard};
 use super::engine::Module;
-use super::engine_cache::EngineCache;
 use super::failure::{failure, unknown_method, unknown_object};
 use super::instance::{Instance, Upgrade};
 use super::key_value::KeyValue;
 use super::program::Program;
+use super::programs::Programs;
 use super::queue::Queues;
-use super::registry::{self, Registry, instance_key};
+use super::registry::{self, Registry, instance_key, program_prefix};
 use super::size;
 use super::state::{Bytes, Changes, SAVED, StateEntry, States, apply, before_own, full_key};
 use smt_consensus::ports::Ran;
@@ -17,6 +17,9 @@ use smt_types::operation::{Cause, Outcome};
 use smt_types::{Address, Canonical, Digest, Domain, Limits, OperationId, PublicKey, Rules, Seq, ShardAddress, hash};
 use std::ops::Bound;
 use std::sync::Arc;
+
+/// Most removed programs that a replay compiles again.
+const REMOVED_MAX: usize = 8;
 
 /// What all operations up to an entry of the log have made of a shard's objects. A copy costs nothing and stays as it is: readers on other threads
 /// take one.
@@ -28,7 +31,8 @@ pub struct LiveObjects {
     table: Address,
     pub(crate) registry: Address,
     pub(crate) states: States,
-    pub(crate) engine_cache: Arc<EngineCache>,
+    /// The programs that `states` has published.
+    pub(crate) programs: Programs,
     pub(crate) ran: u64,
 }
 
@@ -80,29 +84,53 @@ pub(super) fn caller_key(object: &Address, caller: &PublicKey) -> Vec<u8> {
 }
 
 impl LiveObjects {
-    /// The live state whose last entry is number `ran`.
+    /// The live state whose last entry is number `ran`. Compiles all its programs.
     pub(crate) fn new(shard: ShardAddress, limits: Limits, rules: Rules, states: States, ran: u64) -> LiveObjects {
-        let engine_cache = Arc::new(EngineCache::new(rules.has_floats()));
-        LiveObjects {
+        let mut live = LiveObjects {
             shard,
             limits,
             fee_account: None,
             table: built_in(shard),
             registry: registry_of(shard),
             states,
-            engine_cache,
+            programs: Programs::new(rules),
             ran,
-        }
+        };
+        live.uncompiled().iter().for_each(|program| live.compile(program));
+        live
     }
 
-    /// Which modules are valid depends on the rules, so all are compiled again.
+    /// Modules that are published from now on are checked by `rules`.
     pub(crate) fn change_rules(&mut self, rules: Rules) {
-        self.engine_cache = Arc::new(EngineCache::new(rules.has_floats()));
+        self.programs.rules = rules;
     }
 
-    /// The same objects in another state, whose last entry is number `ran`.
+    /// The same objects in an earlier state, whose last entry is number `ran`. It lacks the programs that have been removed since:
+    /// see [`LiveObjects::with_removed_programs`].
     pub(crate) fn at(&self, states: States, ran: u64) -> LiveObjects {
         LiveObjects { states, ran, ..self.clone() }
+    }
+
+    /// Compiles the programs that this earlier state has and the newest lacks. `None` if they are too many for a reader to wait for.
+    pub(super) fn with_removed_programs(mut self) -> Option<LiveObjects> {
+        let removed = Some(self.uncompiled()).filter(|removed| removed.len() <= REMOVED_MAX)?;
+        removed.iter().for_each(|program| self.compile(program));
+        Some(self)
+    }
+
+    /// The published programs that are not compiled.
+    fn uncompiled(&self) -> Vec<Digest> {
+        let prefix = program_prefix(&self.registry);
+        let rows = self.states.range::<_, [u8]>((Bound::Included(&*prefix), Bound::Unbounded));
+        let programs = rows.map_while(|(key, _)| key.strip_prefix(&*prefix)?.try_into().ok().map(Digest));
+        programs.filter(|program| self.programs.get(program).is_none()).collect()
+    }
+
+    fn compile(&mut self, program: &Digest) {
+        if let Some(bytes) = self.program(program) {
+            // The registry has checked it. A state that nobody has certified can hold anything, and its objects then have no program.
+            drop(self.programs.insert(*program, &bytes));
+        }
     }
 
     /// The bounds of the shard, and prices.
@@ -171,9 +199,9 @@ impl LiveObjects {
         registry::module(&self.registry, &self.states, program)
     }
 
-    /// A published program. It is compiled when it is first needed.
+    /// A published program.
     pub(crate) fn module(&self, program: &Digest) -> Option<Arc<Module>> {
-        self.engine_cache.find(program, || self.program(program))
+        self.programs.get(program)
     }
 
     pub(super) fn find(&self, object: &Address) -> Option<Found> {
@@ -182,7 +210,7 @@ impl LiveObjects {
             return built_in(Arc::new(KeyValue));
         }
         if *object == self.registry {
-            return built_in(Arc::new(Registry { shard: self.shard, engine_cache: self.engine_cache.clone() }));
+            return built_in(Arc::new(Registry { shard: self.shard, programs: self.programs.clone() }));
         }
         let Instance { program, owner, upgrade, .. } = self.instance(object)?;
         Some(Found { program: self.module(&program)?, owner, upgrade })
@@ -198,10 +226,22 @@ impl LiveObjects {
         }
     }
 
-    /// Enters changes. Returns their keys.
+    /// Enters changes, compiles the programs that they publish, and drops those that they remove. Returns their keys.
     pub(crate) fn apply(&mut self, mut changes: Changes) -> Vec<Bytes> {
         changes.extend(size::rows(&self.states, &changes));
-        apply(&mut self.states, changes)
+        let keys = apply(&mut self.states, changes);
+        let prefix = program_prefix(&self.registry);
+        for key in &keys {
+            let Some(program) = key.strip_prefix(&*prefix).and_then(|hash| hash.try_into().ok()).map(Digest) else {
+                continue;
+            };
+            if !self.states.contains_key(key) {
+                self.programs.remove(&program);
+            } else if self.programs.get(&program).is_none() {
+                self.compile(&program);
+            }
+        }
+        keys
     }
 
     pub(super) fn queues<'a>(&'a mut self, done: &'a mut Done) -> Queues<'a> {

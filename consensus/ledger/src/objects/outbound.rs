@@ -17,6 +17,13 @@ pub(super) const SEND_FUEL: u64 = 25_000;
 /// Most objects in a chain of calls.
 const CHAIN_MAX: usize = 8;
 
+/// The refusal of a longer chain. It ends the whole operation, as a lack of fuel does: the first caller chooses how long the chain is, and
+/// must not choose which calls of another program fail.
+const TOO_DEEP: &str = "too_deep";
+
+/// Fuel of calling another object, for each entry that the operation has changed so far. That call copies and checks them all.
+const CHANGE_FUEL: u64 = 400;
+
 /// Most scheduled calls that wait at one object.
 const SCHEDULED_MAX: u32 = 10_000;
 
@@ -126,16 +133,18 @@ impl Call {
     /// Calls another object of the shard with the fuel that is left. If that call fails, it has changed nothing and this one goes on.
     ///
     /// # Errors
-    /// What ends this call too: no fuel is left.
+    /// What ends this call too: no fuel is left, or the chain is too long.
     pub(super) fn invoke(&mut self, object: Address, method: u32, arguments: &[u8]) -> Result<Outcome, Failure> {
-        // The other call works on a copy of the changes so far.
-        let copied = self.changes.len().saturating_mul(100);
-        self.pay(READ_FUEL, copied)?;
+        let changes = u64::try_from(self.changes.len()).unwrap_or(u64::MAX);
+        self.pay(CHANGE_FUEL.saturating_mul(changes).saturating_add(READ_FUEL), arguments.len())?;
         let objects = self.objects()?;
         let chain = [self.chain.as_slice(), &[self.context.object]].concat();
         let refused = match () {
             () if chain.contains(&object) => refuse("reentrant", "an object occurs only once in a chain of calls"),
-            () if chain.len() >= CHAIN_MAX => refuse("too_deep", format!("a chain has at most {CHAIN_MAX} objects")),
+            () if chain.len() >= CHAIN_MAX => {
+                let text = format!("a chain of calls has at most {CHAIN_MAX} objects. Send a message instead");
+                return Err(refuse(TOO_DEEP, text));
+            }
             () if !objects.contains(&object) => refuse("other_shard", "send a message to an object there"),
             () => {
                 let context = Context { object, caller: self.context.object, ..self.context };
@@ -160,9 +169,9 @@ impl Call {
         };
         Ok(Err(match failure.cause {
             Cause::OutOfFuel => return Err(out_of_fuel()),
+            Cause::Refused if failure.kind == TOO_DEEP => return Err(failure),
             Cause::Refused => failure,
             Cause::Upgrading => refuse("upgrading", failure.text),
-            // The engine's own words stay out of the state.
             Cause::Trapped => refuse("call_failed", "the other object has trapped"),
             Cause::UnknownMethod | Cause::InvalidArguments | Cause::Panicked => {
                 refuse("call_failed", format!("in the other object: {}", failure.text))

@@ -13,17 +13,16 @@
 use super::built_in::{answer, read};
 use super::call::Call;
 use super::description::UPGRADE;
-use super::engine_cache::EngineCache;
-use super::failure::{invalid_arguments, refuse, unknown_method, unknown_object};
+use super::failure::{invalid_arguments, out_of_fuel, refuse, unknown_method, unknown_object};
 use super::instance::{Instance, Step, Upgrade};
 use super::program::Program;
-use super::queue::scheduled_methods;
+use super::programs::Programs;
+use super::queue::{counters, scheduled_methods};
 use super::state::{Bytes, Changes, States, decode, full_key};
 use borsh::{BorshDeserialize, BorshSerialize};
 use ciborium::Value;
 use smt_types::operation::{Failure, Outcome};
 use smt_types::{Address, Canonical, Digest, Domain, ShardAddress, hash};
-use std::sync::Arc;
 
 /// Bytes of a part of a module: what fits an operation.
 pub const PART_BYTES: usize = 8_000;
@@ -31,10 +30,14 @@ pub const PART_BYTES: usize = 8_000;
 /// Most parts.
 const PARTS_MAX: u32 = 17;
 
-/// Fuel of compiling a module, for each byte.
-const COMPILE_FUEL: u64 = 40;
+/// Fuel of comparing two versions, for each byte of their descriptions, and for each scheduled call.
+const COMPARE_FUEL: usize = 16;
+const SCHEDULED_FUEL: usize = 200;
 
-/// Most fuel that a call of the registry may have: compiling the longest module takes 5 million.
+/// Fuel of trying an address for a new object. The more shards there are, the more tries it takes.
+const ADDRESS_FUEL: u64 = 50;
+
+/// Most fuel that a call of the registry may have: compiling the longest module takes 7 million.
 pub const MAX_REGISTRY_FUEL: u64 = 8_000_000;
 
 /// Methods of the registry.
@@ -66,7 +69,7 @@ struct Published {
 #[derive(Debug)]
 pub(crate) struct Registry {
     pub(crate) shard: ShardAddress,
-    pub(crate) engine_cache: Arc<EngineCache>,
+    pub(crate) programs: Programs,
 }
 
 fn key(name: &str, rest: &[&[u8]]) -> Vec<u8> {
@@ -98,6 +101,11 @@ pub(crate) fn turn_key(registry: &Address) -> Vec<u8> {
 
 pub(crate) fn instance(registry: &Address, states: &States, object: &Address) -> Option<Instance> {
     states.get(instance_key(registry, object).as_slice()).and_then(|bytes| decode(bytes))
+}
+
+/// Among all states: what the keys of all published programs begin with. The hash follows.
+pub(crate) fn program_prefix(registry: &Address) -> Vec<u8> {
+    full_key(registry, &key("program", &[]))
 }
 
 /// The bytes of a published program.
@@ -150,8 +158,7 @@ impl Registry {
         if hash::hash(Domain::Program, &bytes) != program {
             return Err(refuse("wrong_hash", "the parts are not those of this program"));
         }
-        call.pay(COMPILE_FUEL.saturating_mul(u64::try_from(bytes.len()).unwrap_or(u64::MAX)), 0)?;
-        self.engine_cache.compile(program, &bytes)?;
+        self.programs.check(call, &bytes)?;
         call.write(&place, Some(&Published { uploader, parts }.to_bytes()))?;
         answer(&())
     }
@@ -160,7 +167,8 @@ impl Registry {
         self.check_published(call, &program)?;
         let ordinal = call.context.ordinal;
         let address = |number: u32| Address::of_object(hash::hash_of(Domain::Object, &(self.shard, ordinal, number)).0);
-        let object = (0..=u32::MAX).map(address).find(|address| self.shard.contains(address)).unwrap_or_default();
+        let mut tries = (0..=u32::MAX).map_while(|number| call.pay(ADDRESS_FUEL, 0).ok().map(|()| address(number)));
+        let object = tries.find(|address| self.shard.contains(address)).ok_or_else(out_of_fuel)?;
         let instance = Instance::new(program, call.context.caller);
         call.write(&object_key(&object), Some(&instance.to_bytes()))?;
         answer(&Value::Bytes(object.0.to_vec()))
@@ -197,15 +205,14 @@ impl Registry {
             return Err(refuse("sealed", "the object is sealed: it keeps its program for ever"));
         }
         self.check_published(call, &program)?;
-        // From the state: what happens to be compiled already differs from replica to replica.
-        let module = |program: &Digest| {
-            let found = self.engine_cache.find(program, || module(&call.context.object, call.states(), program));
-            found.ok_or_else(|| refuse("unknown_program", "the program is not here"))
-        };
+        let module =
+            |program| self.programs.get(program).ok_or_else(|| refuse("unknown_program", "the program is not here"));
         let (old, new) = (module(&instance.program)?, module(&program)?);
+        let compared = old.description().len().saturating_add(new.description().len()).saturating_mul(COMPARE_FUEL);
+        let waiting = (counters(call.states(), &object).scheduled as usize).saturating_mul(SCHEDULED_FUEL);
+        call.pay(u64::try_from(compared.saturating_add(waiting)).unwrap_or(u64::MAX), 0)?;
         let mut against = new.description.against(&old.description);
         let scheduled = scheduled_methods(call.states(), &object);
-        call.pay(0, scheduled.len().saturating_mul(100))?;
         let gone = scheduled.into_iter().find(|method| !new.offers(*method));
         against.extend(gone.map(|method| format!("a call of method {method} is scheduled: keep that method")));
         if !against.is_empty() {

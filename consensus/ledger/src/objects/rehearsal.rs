@@ -38,7 +38,7 @@ pub fn rehearse(
     let [old, new] = [old, new].map(|module| (hash::hash(Domain::Program, module), module));
     let mut changes = Changes::new();
     for (program, module) in [old, new] {
-        live.engine_cache.compile(program, module)?;
+        live.programs.insert(program, module)?;
         changes.extend(Registry::published(&live.registry, &program));
     }
     let instance = Instance::new(old.0, owner);
@@ -50,7 +50,7 @@ pub fn rehearse(
     let mut arguments = Vec::new();
     ciborium::into_writer(&(bytes(&object.0), bytes(&new.0.0)), &mut arguments).map_err(unwritten)?;
     let context = Context { object: live.registry, caller: owner, time_us, ..Context::default() };
-    let registry = Registry { shard: ShardAddress::ROOT, engine_cache: live.engine_cache.clone() };
+    let registry = Registry { shard: ShardAddress::ROOT, programs: live.programs.clone() };
     let call = Call::new(context, &live.states, MAX_REGISTRY_FUEL);
     let called = call.run(&registry, RegistryMethod::Upgrade as u32, &arguments);
     called.outcome?;

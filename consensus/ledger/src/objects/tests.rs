@@ -76,7 +76,7 @@ impl World {
         let signature = SecretKey::from_seed([0; 32]).sign(&[]);
         let entry = Entry { signed: SignedEntryHeader { header, signature }, items: Bounded::truncated(items) };
         self.entries.push(entry.clone());
-        // A replica that has just started has compiled nothing.
+        // A replica that has just started compiles its programs from the state.
         let mut other = LiveObjects::new(
             ShardAddress::ROOT,
             smt_types::Limits::DEVELOPMENT,

@@ -9,7 +9,7 @@
 //!
 //! Mutators are refused until `Clear`. The saved state has the same keys behind a byte 1, which no program can write.
 
-use super::call::{BYTE_FUEL, Call, Context, MAX_FUEL};
+use super::call::{BYTE_FUEL, CALL_FUEL, Call, Context, MAX_FUEL};
 use super::description::UPGRADE;
 use super::instance::{Instance, Step};
 use super::live::LiveObjects;
@@ -76,8 +76,14 @@ impl LiveObjects {
         changed
     }
 
-    /// Does one step. Returns what it changes, and its fuel.
+    /// Does one step. Returns what it changes, and its fuel, which includes reading and writing the instance.
     fn step(&self, object: &Address, instance: &mut Instance, context: Context) -> (Changes, u64) {
+        let bytes = u64::try_from(instance.to_bytes().len()).unwrap_or(u64::MAX);
+        let (changes, fuel) = self.advance(object, instance, context);
+        (changes, fuel.saturating_add(CALL_FUEL).saturating_add(bytes.saturating_mul(BYTE_FUEL)))
+    }
+
+    fn advance(&self, object: &Address, instance: &mut Instance, context: Context) -> (Changes, u64) {
         let Some(upgrade) = &mut instance.upgrade else { return (Changes::new(), 0) };
         let saved = [&object.0[..], SAVED].concat();
         let (changes, next) = match &upgrade.step {
@@ -112,8 +118,10 @@ impl LiveObjects {
             Some(step) => upgrade.step = step,
             None => instance.upgrade = None,
         }
-        let size = |value: &Option<Bytes>| value.as_ref().map_or(0, |value| value.len());
-        let bytes: u64 = changes.values().map(|value| u64::try_from(size(value)).unwrap_or(u64::MAX)).sum();
+        let size = |(key, value): (&Bytes, &Option<Bytes>)| {
+            key.len().saturating_add(value.as_ref().map_or(0, |value| value.len()))
+        };
+        let bytes = u64::try_from(changes.iter().map(size).sum::<usize>()).unwrap_or(u64::MAX);
         let moved = u64::try_from(changes.len()).unwrap_or(u64::MAX).saturating_mul(MOVE_FUEL);
         (changes, moved.saturating_add(bytes.saturating_mul(BYTE_FUEL)))
     }

@@ -134,7 +134,6 @@ fn a_chain_has_each_object_once_and_at_most_eight() {
     let all = [(); 9].map(|()| (world.trader(), 0));
     for (chain, kind) in [
         (&all[..8], ""),
-        (&all, "too_deep"),
         (&[all[0], all[0]], "reentrant"),
         (&[all[0], all[1], all[2], all[1]], "reentrant"),
         (&[all[0], (PAYER, 0)], "unknown_object"),
@@ -142,6 +141,9 @@ fn a_chain_has_each_object_once_and_at_most_eight() {
     ] {
         assert_eq!(world.relay(chain).outcome, Ok(cbor(&kind)));
     }
+    let ran = world.relay(&all);
+    assert_eq!(kind(&ran.outcome), "too_deep", "no object of the chain can handle it");
+    assert_eq!(ran.notes.sent, []);
 }
 
 #[test]

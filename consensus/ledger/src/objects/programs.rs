@@ -1,0 +1,53 @@
+//! The compiled form of every program that a state has published, so that no call has to compile.
+
+use super::call::Call;
+use super::engine::Module;
+use imbl::OrdMap;
+use smt_types::operation::Failure;
+use smt_types::{Digest, Rules};
+use std::sync::Arc;
+
+/// Fuel of publishing a module, and for each of its bytes. It covers compiling twice: for the check, and when the program enters the state.
+const PUBLISH_FUEL: u64 = 100_000;
+const PUBLISH_BYTE_FUEL: u64 = 50;
+
+/// Compiled modules by hash. Like the state that it belongs to, a copy costs nothing and stays as it is. A module is freed with the last
+/// copy that has it.
+#[derive(Clone, Debug)]
+pub(crate) struct Programs {
+    /// Which modules are valid depends on them. Higher rules accept all that lower ones do.
+    pub(super) rules: Rules,
+    compiled: OrdMap<Digest, Arc<Module>>,
+}
+
+impl Programs {
+    pub(super) fn new(rules: Rules) -> Programs {
+        Programs { rules, compiled: OrdMap::new() }
+    }
+
+    pub(super) fn get(&self, program: &Digest) -> Option<Arc<Module>> {
+        self.compiled.get(program).cloned()
+    }
+
+    /// Takes the fuel of publishing a module, and checks that it compiles and starts. Nothing is kept, because the call can still fail.
+    ///
+    /// # Errors
+    /// Out of fuel, or `bad_module`. The engine's own explanation goes into the call's log, to which no cut commits.
+    pub(super) fn check(&self, call: &mut Call, bytes: &[u8]) -> Result<(), Failure> {
+        let length = u64::try_from(bytes.len()).unwrap_or(u64::MAX);
+        call.pay(PUBLISH_BYTE_FUEL.saturating_mul(length).saturating_add(PUBLISH_FUEL), 0)?;
+        let module = Module::new(bytes, self.rules.has_floats()).map_err(|defect| defect.refusal(call))?;
+        call.pay(module.start_fuel, 0)?;
+        module.try_start().map_err(|defect| defect.refusal(call))
+    }
+
+    /// Compiles a module whose hash is `program`, and keeps it.
+    pub(super) fn insert(&mut self, program: Digest, bytes: &[u8]) -> Result<(), Failure> {
+        self.compiled.insert(program, Arc::new(Module::new(bytes, self.rules.has_floats())?));
+        Ok(())
+    }
+
+    pub(super) fn remove(&mut self, program: &Digest) {
+        self.compiled.remove(program);
+    }
+}

@@ -1,0 +1,177 @@
+//! The limits on a module's structure. They are checked before it is compiled, in one pass that allocates next to nothing.
+//!
+//! Within them, compiling takes time and memory in proportion to the module's length, and no instruction does more than a few steps for
+//! its fuel. Without them it is easy to do worse: with multiple results, a branch of two bytes compiles to 32 copies.
+
+use super::defect::Defect;
+use wasmparser::{BinaryReaderError, BlockType, ElementItems, FunctionBody, Operator, Parser, Payload};
+
+/// Longest module, in bytes.
+pub const MAX_MODULE_BYTES: usize = 128 << 10;
+
+/// Most memory of a call, in pages of 64 KiB.
+pub(super) const PAGES_MAX: u32 = 128;
+
+/// Most entries of a module's table of functions, and of all its element segments together.
+pub(super) const ELEMENTS_MAX: u32 = 10_000;
+
+/// Most blocks inside each other. A `match` compiles to one for each arm, and a program may have 256 methods.
+const NESTING_MAX: u32 = 512;
+
+const FUNCTIONS_MAX: u32 = 2_048;
+const PARAMETERS_MAX: u32 = 32;
+const LOCALS_MAX: u32 = 1_024;
+const IMPORTS_MAX: u32 = 32;
+const EXPORTS_MAX: u32 = 16;
+
+/// Most types, globals, element segments and data segments, each.
+const ITEMS_MAX: u32 = 512;
+
+/// Fuel of starting an instance: for each page of its memory, the same as `memory.grow` takes.
+pub(super) const PAGE_FUEL: u64 = 4_096;
+
+/// The same for each function, global or segment, and for each element.
+const ITEM_FUEL: u64 = 16;
+const ELEMENT_FUEL: u64 = 2;
+
+/// The section of a module that has its description.
+const DESCRIPTION_SECTION: &str = "smt.object";
+
+/// What the check learns about a module.
+#[derive(Default)]
+pub(super) struct Structure<'a> {
+    pub(super) description: Option<&'a [u8]>,
+    /// Fuel of starting an instance.
+    pub(super) start_fuel: u64,
+    elements: u64,
+}
+
+impl From<BinaryReaderError> for Defect {
+    fn from(error: BinaryReaderError) -> Defect {
+        Defect::found("not a valid module", error)
+    }
+}
+
+impl<'a> Structure<'a> {
+    /// Checks the limits. Whether the module is valid is left to the engine.
+    pub(super) fn check(bytes: &'a [u8]) -> Result<Structure<'a>, Defect> {
+        let length = at_most(bytes.len(), MAX_MODULE_BYTES, "bytes", "Split the program, or use fewer libraries")?;
+        // Each instance gets a copy of the data.
+        let mut structure = Structure { start_fuel: length / 2, ..Structure::default() };
+        for payload in Parser::new(0).parse_all(bytes) {
+            structure.section(payload?)?;
+        }
+        Ok(structure)
+    }
+
+    fn section(&mut self, payload: Payload<'a>) -> Result<(), Defect> {
+        match payload {
+            Payload::TypeSection(types) => {
+                at_most(types.count(), ITEMS_MAX, "function types", "Split the program")?;
+                for function in types.into_iter_err_on_gc_types() {
+                    let function = function?;
+                    at_most(function.params().len(), PARAMETERS_MAX, "parameters in a function", "Pass a struct")?;
+                    at_most(function.results().len(), 1, "results in a function or block", MULTI_VALUE)?;
+                }
+            }
+            Payload::ImportSection(imports) => {
+                self.items(imports.count(), IMPORTS_MAX, "imports", "Import each host function once")?;
+            }
+            Payload::ExportSection(exports) => {
+                self.items(exports.count(), EXPORTS_MAX, "exports", "Only `call` and `memory` are needed")?;
+            }
+            Payload::FunctionSection(all) => {
+                self.items(all.count(), FUNCTIONS_MAX, "functions", "Split the program")?
+            }
+            Payload::GlobalSection(all) => self.items(all.count(), ITEMS_MAX, "globals", "Keep them in memory")?,
+            Payload::DataSection(all) => self.items(all.count(), ITEMS_MAX, "data segments", "Merge them")?,
+            Payload::DataCountSection { count, .. } => _ = at_most(count, ITEMS_MAX, "data segments", "Merge them")?,
+            Payload::MemorySection(memories) => {
+                at_most(memories.count(), 1, "memories", "Merge them")?;
+                for memory in memories {
+                    let pages = at_most(memory?.initial, PAGES_MAX, "pages of memory", "Keep large data in the state")?;
+                    self.add(pages, PAGE_FUEL);
+                }
+            }
+            Payload::TableSection(tables) => {
+                at_most(tables.count(), 1, "tables", "Merge them")?;
+                for table in tables {
+                    let entries = at_most(table?.ty.initial, ELEMENTS_MAX, "table entries", "Split the program")?;
+                    self.add(entries / 4, 1);
+                }
+            }
+            Payload::ElementSection(segments) => {
+                self.items(segments.count(), ITEMS_MAX, "element segments", "Merge them")?;
+                for segment in segments {
+                    let count = match segment?.items {
+                        ElementItems::Functions(items) => items.count(),
+                        ElementItems::Expressions(_, items) => items.count(),
+                    };
+                    let sum = self.elements.saturating_add(count.into());
+                    self.elements = at_most(sum, ELEMENTS_MAX, "elements", "Split the program")?;
+                    self.add(count.into(), ELEMENT_FUEL);
+                }
+            }
+            Payload::StartSection { .. } => {
+                return Err(Defect::new("the module has a start function. Do its work in `call`"));
+            }
+            Payload::CodeSectionStart { count, .. } => {
+                _ = at_most(count, FUNCTIONS_MAX, "functions", "Split the program")?
+            }
+            Payload::CodeSectionEntry(body) => function(&body)?,
+            Payload::CustomSection(section) if section.name() == DESCRIPTION_SECTION => {
+                self.description.get_or_insert(section.data());
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    /// Things that each instance has to set up.
+    fn items(&mut self, count: u32, max: u32, what: &str, advice: &str) -> Result<(), Defect> {
+        at_most(count, max, what, advice).map(|count| self.add(count, ITEM_FUEL))
+    }
+
+    fn add(&mut self, count: u64, price: u64) {
+        self.start_fuel = self.start_fuel.saturating_add(count.saturating_mul(price));
+    }
+}
+
+const MULTI_VALUE: &str = "Compile it without multi-value";
+
+fn function(body: &FunctionBody<'_>) -> Result<(), Defect> {
+    let mut locals = 0u64;
+    for group in body.get_locals_reader()? {
+        locals = locals.saturating_add(group?.0.into());
+    }
+    at_most(locals, LOCALS_MAX, "locals in a function", "Split the function")?;
+    let (mut operators, mut depth) = (body.get_operators_reader()?, 0u32);
+    while !operators.eof() {
+        match operators.read()? {
+            Operator::Block { blockty } | Operator::Loop { blockty } | Operator::If { blockty } => {
+                if matches!(blockty, BlockType::FuncType(_)) {
+                    return Err(Defect::new(format!("the module has a block with a function type. {MULTI_VALUE}")));
+                }
+                depth = depth.saturating_add(1);
+                at_most(depth, NESTING_MAX, "nested blocks", "Split the function, or its longest `match`")?;
+            }
+            Operator::End => depth = depth.saturating_sub(1),
+            _ => {}
+        }
+    }
+    Ok(())
+}
+
+/// Returns `count`, unless it is above `max`.
+pub(super) fn at_most(
+    count: impl TryInto<u64>,
+    max: impl TryInto<u64>,
+    what: &str,
+    advice: &str,
+) -> Result<u64, Defect> {
+    let (count, max) = (count.try_into().unwrap_or(u64::MAX), max.try_into().unwrap_or(u64::MAX));
+    if count > max {
+        return Err(Defect::new(format!("the module has {count} {what}; the limit is {max}. {advice}")));
+    }
+    Ok(count)
+}
