@@ -440,7 +440,7 @@ def genesis_hash(H, file, headers, key_hash):
     supply = sum((r.take(32), r.number(8))[1] for _ in range(r.number(4)))
     r.take(32 * r.number(4))
     need(r.number(2) == 0, "rules")
-    r.take(16)
+    r.take(20)
     need(r.number(1) == 0, "prices follow")
     need(r.number(4) == 0, "fee accounts follow")
     r.end()

@@ -3,7 +3,7 @@
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_consensus::ports::LiveAccount;
 use smt_trie::Leaf;
-use smt_types::{Amount, Canonical, Digest, Domain, LogPoint, Seq, hash};
+use smt_types::{Address, Amount, Canonical, Digest, Domain, LogPoint, Seq, hash};
 
 /// Length of an account's canonical bytes.
 pub(crate) const ACCOUNT_BYTES: usize = 16;
@@ -18,6 +18,12 @@ pub struct Account {
 }
 
 impl Account {
+    /// What a cut keeps of the account at `address`. An empty one at an object's address is deleted: it has no seq that must be remembered,
+    /// and a payment that comes back must not leave an account behind.
+    pub(crate) fn kept_at(self, address: &Address) -> Option<Account> {
+        (self.balance != Amount::ZERO || !address.is_object()).then_some(self)
+    }
+
     /// The account's leaf in the trie.
     pub(crate) fn leaf(&self) -> Leaf {
         Leaf { value: self.to_bytes(), sum: self.balance.0 }

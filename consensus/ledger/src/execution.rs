@@ -46,7 +46,8 @@ impl Execution {
     pub(crate) fn enter(&mut self, trie: &mut Trie, objects: Option<&mut Objects>) -> bool {
         let Some(start) = self.starts.next() else { return true };
         let accounts = self.plan.accounts.iter().skip(start).take(self.slice);
-        let leaves: Vec<_> = accounts.map(|(address, account)| (address.0, Some(account.leaf()))).collect();
+        let leaves: Vec<_> =
+            accounts.map(|(address, account)| (address.0, account.kept_at(address).map(|kept| kept.leaf()))).collect();
         trie.update(&leaves).expect("the plan has checked keys and sums");
         let entries = self.plan.entries.iter().skip(start).take(self.slice);
         self.transactions.add(entries).expect("the plan has each slot once");

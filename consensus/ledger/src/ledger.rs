@@ -271,12 +271,17 @@ impl ShardLedger {
             if epoch == self.epoch { (self.parts(), BTreeMap::new()) } else { self.past.at(epoch)? };
         // Those that the next cut adds are not in the table yet.
         let present = self.trie.iter().map(|(key, _)| Address(*key));
-        let accounts = present.filter_map(|address| {
+        // Those that it deletes may have left the trie.
+        let next = self.execution.iter().flat_map(|execution| &execution.plan.accounts).map(|(address, _)| *address);
+        let present = present.chain(next.filter(|address| self.trie.get(&address.0).is_none()));
+        let then = |address| {
             let account = changed.remove(&address).unwrap_or_else(|| self.accounts.get(&address).copied());
             Some((address, account?))
-        });
-        // Accounts never go, so all that have changed are among the present ones.
-        Some(CutAccounts { shard: self.shard, parts, accounts: accounts.collect() })
+        };
+        let mut accounts: Vec<_> = present.filter_map(then).collect();
+        // What is left has been deleted since.
+        accounts.extend(changed.into_iter().filter_map(|(address, account)| Some((address, account?))));
+        Some(CutAccounts { shard: self.shard, parts, accounts })
     }
 
     /// The store's record of the newest cut.
@@ -307,8 +312,10 @@ impl ShardLedger {
         let mut before = Vec::with_capacity(plan.accounts.len());
         for changed in plan.accounts.chunks(PREFETCH_MAX) {
             self.accounts.prefetch(changed.iter().map(|(address, _)| address));
-            before
-                .extend(changed.iter().map(|(address, account)| (*address, self.accounts.insert(*address, *account))));
+            before.extend(changed.iter().map(|(address, account)| match account.kept_at(address) {
+                Some(account) => (*address, self.accounts.insert(*address, account)),
+                None => (*address, self.accounts.remove(address)),
+            }));
         }
         self.past.push(self.epoch, parts, before);
         (self.epoch, self.root, self.levels) = (epoch, self.trie.root(), plan.levels);
@@ -373,7 +380,7 @@ impl Ledger for ShardLedger {
         if self.planned.borrow().as_ref().is_some_and(|planned| planned.key == key) {
             return Ok(());
         }
-        let plan = self.base().plan(value, payments, credits, &[])?;
+        let plan = self.base().plan(value, payments, credits, &[], usize::MAX)?;
         *self.planned.borrow_mut() = Some(Planned { key, plan });
         Ok(())
     }
@@ -394,10 +401,14 @@ impl Ledger for ShardLedger {
         let key = Planned::key(value, payments, credits);
         // The check could not know what objects send: their entries need not have been final then.
         let mut sent = self.objects.as_ref().map(|objects| objects.sent(value.log.end)).unwrap_or_default();
-        let mut plan = match self.planned.take().filter(|planned| planned.key == key && sent.is_empty()) {
+        // Nor how many arrivals those entries leave waiting.
+        let room = self.objects.as_ref().map_or(usize::MAX, |objects| objects.room(value.log.end));
+        let holds = |planned: &Planned| planned.key == key && sent.is_empty() && planned.plan.for_objects.len() <= room;
+        let mut plan = match self.planned.take().filter(holds) {
             Some(planned) => planned.plan,
-            None => self.base().plan(value, payments, credits, &sent)?,
+            None => self.base().plan(value, payments, credits, &sent, room)?,
         };
+        sent.append(&mut plan.returned);
         sent.retain(Credit::is_payment);
         let fees = self.fee_account.filter(|_| plan.fees > Amount::ZERO).map(|account| (account, plan.fees));
         let arrivals =

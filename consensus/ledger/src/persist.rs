@@ -25,14 +25,12 @@ impl ShardLedger {
         writes
     }
 
-    /// What makes a store that holds another cut hold this one: [`ShardLedger::writes`], and the end of changes since then. Accounts
-    /// are never removed, so a later cut has at least the pages of an earlier one.
+    /// What makes a store that holds another cut hold this one: [`ShardLedger::writes`], and the end of the other cut's accounts and objects.
     #[must_use]
     pub fn replacing(&self, reader: &dyn Reader) -> Vec<Write> {
-        let old = archive::rows(reader, Column::AccountDelta, &[], &[]);
-        let mut writes: Vec<Write> = old.map(|(key, _)| archive::delete(Column::AccountDelta, key)).collect();
-        let old = archive::rows(reader, Column::Object, &[], &[]);
-        writes.extend(old.map(|(key, _)| archive::delete(Column::Object, key)));
+        let old = |column| archive::rows(reader, column, &[], &[]).map(move |(key, _)| archive::delete(column, key));
+        let mut writes: Vec<Write> =
+            [Column::Account, Column::AccountDelta, Column::Object].into_iter().flat_map(old).collect();
         writes.append(&mut self.writes());
         writes
     }

@@ -40,10 +40,12 @@ pub(crate) struct Plan {
     pub(crate) outgoing: Vec<(ShardAddress, u64, Credit)>,
     /// Consumed credits: source, number, credit.
     pub(crate) credited: Vec<(ShardAddress, u64, Credit)>,
-    /// Payments and messages for this shard's objects. Those of one sender are in its order.
+    /// Payments and messages for this shard's objects. Those of one sender are in its order. Folded returns come last.
     pub(crate) for_objects: Vec<Credit>,
     /// What the fee account collects.
     pub(crate) fees: Amount,
+    /// The returns of those that have found no room.
+    pub(crate) returned: Vec<Credit>,
     pub(crate) levels: SierpinskiClock,
     pub(crate) supply: Amount,
 }
@@ -87,13 +89,15 @@ impl Base<'_> {
     }
 
     /// Checks a cut and computes what it changes. `sent`: what objects have sent in its entries of the log. That never makes a cut
-    /// invalid: objects spend only what earlier cuts have credited to them.
+    /// invalid: objects spend only what earlier cuts have credited to them. `room`: how many more arrivals can wait. Nor does that: a return
+    /// takes back only what this cut has credited.
     pub(crate) fn plan(
         &self,
         value: &CutValue,
         payments: &[Known<'_>],
         credits: &[(ShardAddress, Vec<Credit>)],
         sent: &[Credit],
+        room: usize,
     ) -> Result<Plan, CutError> {
         let slots = self.slots(value, payments)?;
         let mut planner = Planner {
@@ -117,6 +121,7 @@ impl Base<'_> {
         if let Some(account) = self.fee_account {
             planner.add(account, planner.fees.0.into());
         }
+        let returned = planner.admit(room)?;
         let levels = planner.levels(value)?;
         let supply = planner.supply()?;
         let accounts = planner.accounts()?;
@@ -130,7 +135,7 @@ impl Base<'_> {
             passed.payment.map(|Joining { id, index, .. }| Joined { slot: passed.slot, id, index })
         }));
         let entries = slots.iter().map(entry).collect();
-        Ok(Plan { joined, entries, accounts, links, outgoing, credited, for_objects, fees, levels, supply })
+        Ok(Plan { joined, entries, accounts, links, outgoing, credited, for_objects, fees, returned, levels, supply })
     }
 
     /// The slots this cut passes, ascending, each with its payment or none where it is void.
@@ -207,6 +212,13 @@ struct Planner<'a> {
     credited: Vec<(ShardAddress, u64, Credit)>,
     for_objects: Vec<Credit>,
     fees: Amount,
+}
+
+/// One arrival for several returns to an object, under the id of the first. `None` if their sum exceeds any supply.
+fn fold(returns: &[Credit]) -> Option<Credit> {
+    let amount = returns.iter().try_fold(Amount::ZERO, |sum, credit| sum.checked_add(credit.amount))?;
+    let messages = u64::try_from(returns.iter().filter(|credit| !credit.is_payment()).count()).ok()?;
+    Some(Credit { amount, content: Content::Undelivered(messages), ..*returns.first()? })
 }
 
 impl Planner<'_> {
@@ -298,6 +310,39 @@ impl Planner<'_> {
             }
         }
         Ok(())
+    }
+
+    /// Keeps as many arrivals as there is room for, payments before messages, and sends the others back. Returns those returns.
+    ///
+    /// A return cannot go back again. Those of messages, and those of payments that find no room, become one arrival for each object.
+    fn admit(&mut self, room: usize) -> Result<Vec<Credit>, CutError> {
+        let brought = take(&mut self.for_objects);
+        let mut payments = 0..room;
+        let mut messages = brought.iter().filter(|credit| credit.is_payment()).count()..room;
+        let (mut admitted, mut returned) = (Vec::new(), Vec::new());
+        for credit in brought {
+            let place = match credit.content {
+                Content::Memo(_) | Content::Returned(_) => payments.next(),
+                Content::Message(..) => messages.next(),
+                Content::Undelivered(_) => None,
+            };
+            if place.is_some() {
+                admitted.push(credit);
+            } else if let Some(back) = credit.returned() {
+                self.add(back.payer, i128::from(back.amount.0).saturating_neg());
+                self.send(back.clone())?;
+                returned.push(back);
+            } else {
+                self.for_objects.push(credit);
+            }
+        }
+        let mut returns = take(&mut self.for_objects);
+        returns.sort_by_key(|credit| credit.payee);
+        for of_object in returns.chunk_by(|one, next| one.payee == next.payee) {
+            admitted.push(fold(of_object).ok_or(CutError::Overflow)?);
+        }
+        self.for_objects = admitted;
+        Ok(returned)
     }
 
     /// What the changed links have sent and received in this epoch, by peer.

@@ -7,7 +7,7 @@
 //! | column | key | value |
 //! | --- | --- | --- |
 //! | `Account` | page, u32 big endian | accounts ascending by address, 1,024 in each page but the last |
-//! | `AccountDelta` | epoch, u64 big endian | the accounts a cut changed, as they are after it, ascending |
+//! | `AccountDelta` | epoch, u64 big endian | the accounts a cut changed, as they are after it, ascending; a deleted one is empty |
 //!
 //! The meta record, part of the same write set, has base, page count and epoch.
 
@@ -75,15 +75,17 @@ impl Saved {
 
     /// Writes all of `trie` as the base of `epoch`, and forgets the changes before.
     fn fold(&mut self, epoch: Epoch, trie: &Trie, writes: &mut Vec<Write>) {
-        // Accounts are never removed, so a new base has at least the pages of the old one.
+        let new = Saved::whole(epoch, trie.len());
         Saved::pages(trie, writes);
+        writes
+            .extend((new.pages..self.pages).map(|page| archive::delete(Column::Account, page.to_be_bytes().to_vec())));
         let old = self.base.0.saturating_add(1)..epoch.0;
         writes.extend(old.map(|epoch| Write {
             column: Column::AccountDelta,
             key: epoch_key(Epoch(epoch)),
             value: None,
         }));
-        *self = Saved::whole(epoch, trie.len());
+        *self = new;
     }
 
     /// Writes what the cut of `epoch` has changed; `trie` is the state after it.
@@ -139,12 +141,8 @@ impl Saved {
         if u64::try_from(changes) != Ok(self.changes) {
             return Err(wrong_key("account changes"));
         }
-        for (address, account) in &mut base {
-            if let Some(newer) = later.remove(address) {
-                *account = newer;
-            }
-        }
-        base.extend(later);
+        base.retain(|(address, _)| !later.contains_key(address));
+        base.extend(later.into_iter().filter(|(address, account)| account.kept_at(address).is_some()));
         base.sort_unstable_by_key(|(address, _)| *address);
         Ok(base)
     }

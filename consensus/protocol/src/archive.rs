@@ -130,7 +130,8 @@ pub enum HistoryRow {
     Fees(Address, smt_types::Amount),
 }
 
-/// Key of a payment an account made: address ‖ epoch ‖ 0 ‖ seq, numbers big endian, so that key order is time order.
+/// Key of a payment an account made: address ‖ epoch ‖ 0 ‖ seq, numbers big endian, so that key order is time order. For an object, the
+/// number within the cut takes the place of the seq.
 #[must_use]
 pub fn paid_key(payer: &Address, epoch: Epoch, seq: Seq) -> Vec<u8> {
     history_key(payer, epoch, 0, seq.0)

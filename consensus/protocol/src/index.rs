@@ -12,7 +12,7 @@ use crate::ports::{Column, Reader, Write};
 use crate::table::Table;
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_types::credit::Credit;
-use smt_types::{Address, Amount, Canonical, Digest, Epoch, PaymentId, ShardAddress, Slot};
+use smt_types::{Address, Amount, Canonical, Digest, Epoch, PaymentId, Seq, ShardAddress, Slot};
 use std::collections::VecDeque;
 
 /// Longest row of [`Column::Unindexed`]: the payments and credits of the largest cut.
@@ -276,7 +276,8 @@ impl Owed {
             }
             Row::ObjectPayer(number) => {
                 let credit = self.paid.get(number as usize)?;
-                history(archive::paid_key(&credit.payer, epoch, credit.seq), HistoryRow::Paid(credit.clone()))
+                // Not by its seq: a return has that of the original.
+                history(archive::paid_key(&credit.payer, epoch, Seq(number.into())), HistoryRow::Paid(credit.clone()))
             }
             Row::ObjectPayee(number, nth) => {
                 let credit = self.paid.get(number as usize)?;
@@ -384,7 +385,7 @@ pub fn joined(reader: &dyn Reader, epoch: Epoch) -> Option<Vec<(Slot, PaymentId)
 #[cfg(test)]
 mod tests {
     use super::*;
-    use smt_types::{Domain, Seq, hash};
+    use smt_types::{Domain, hash};
     use std::collections::{BTreeMap, BTreeSet};
 
     #[test]

@@ -19,14 +19,19 @@ use crate::remote_headers::RemoteHeaders;
 use smt_types::batch::MAX_BATCH_PAYMENTS;
 use smt_types::credit::{Channel, Credit, CreditBundle, MAX_BUNDLE_CREDITS, MAX_CREDIT_BYTES};
 use smt_types::header::CertifiedHeader;
+use smt_types::limits::MAX_ARRIVALS;
 use smt_types::message::{Ask, Message, NodeId};
 use smt_types::report::{MAX_CUT_BATCHES, SourceCount};
 use smt_types::{Bounded, Canonical, CutValue, Digest, Epoch, ReplicaIndex, ShardAddress, SnapshotHeader};
 use std::collections::BTreeMap;
 
-/// Credits that one header may add: as many as a cut can hold payments, and as many again from objects. A source shows its headers one after
-/// another, so this is enough however long a shard was away.
-const STAGED_MAX: usize = MAX_CUT_BATCHES * MAX_BATCH_PAYMENTS as usize + MAX_SENT_BY_OBJECTS;
+/// Credits that one header may add: as many as a cut can hold payments, as many again from objects, and the returns. A source shows its headers
+/// one after another, so this is enough however long a shard was away.
+const STAGED_MAX: usize = MAX_CUT_BATCHES * MAX_BATCH_PAYMENTS as usize + MAX_SENT_BY_OBJECTS + RETURNED_MAX;
+
+/// A cut can return all that it consumes, and its log all that was waiting to be delivered.
+#[expect(clippy::cast_possible_truncation, reason = "both are small constants")]
+const RETURNED_MAX: usize = CONSUMED_MAX as usize + MAX_ARRIVALS as usize;
 
 /// Most payments and messages that objects can send with one cut. Their price in fuel sees to that.
 pub const MAX_SENT_BY_OBJECTS: usize = 1 << 21;

@@ -183,7 +183,7 @@ pub struct Arrivals {
     pub joined: Vec<Joined>,
     /// Credits consumed with this cut: (source, number of the credit, credit).
     pub credited: Vec<(ShardAddress, u64, Credit)>,
-    /// Payments of this shard's objects, in the order of the log.
+    /// Payments of this shard's objects, in the order of the log, and then those that the cut returns.
     pub paid: Vec<Credit>,
     /// The fee account and what it collects with this cut, unless that is nothing.
     pub fees: Option<(Address, Amount)>,

@@ -25,6 +25,11 @@ pub enum Content {
     Returned(Bounded<u8, MAX_MEMO_BYTES>),
     /// A method of the payee, and its arguments. Both sides are objects, and the amount is 0. Tag 2.
     Message(u32, Bounded<u8, MAX_SENT_BYTES>),
+    /// So many messages of the payee have come back without having run. No program is called for that, and it is never returned itself. Tag 3.
+    ///
+    /// Between shards it stands for one message, and the amount is 0. The payee's cut folds several into one, together with the amounts of
+    /// returned payments that find no room.
+    Undelivered(u64),
 }
 
 impl Content {
@@ -42,12 +47,12 @@ impl Default for Content {
 }
 
 /// One credit. Those to another shard are numbered 0, 1, 2, … per destination. Within a cut, signed payments come first, in (payer, seq) order.
-/// Those of objects follow in the order of the log.
+/// Those of objects follow in the order of the log, and then what the cut itself returns.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 pub struct Credit {
     /// The paying account, in the issuing shard.
     pub payer: Address,
-    /// The payer's payment number.
+    /// The payer's payment number. A return keeps that of the original.
     pub seq: Seq,
     /// The payment.
     pub payment: PaymentId,
@@ -65,7 +70,7 @@ impl Credit {
     pub fn memo(&self) -> Option<&[u8]> {
         match &self.content {
             Content::Memo(memo) | Content::Returned(memo) => Some(memo),
-            Content::Message(..) => None,
+            Content::Message(..) | Content::Undelivered(_) => None,
         }
     }
 
@@ -73,6 +78,25 @@ impl Credit {
     #[must_use]
     pub fn is_payment(&self) -> bool {
         self.memo().is_some()
+    }
+
+    /// The credit that takes this one back to its payer. `None` if it is a return itself, so nothing goes back and forth.
+    #[must_use]
+    pub fn returned(&self) -> Option<Credit> {
+        let content = match &self.content {
+            Content::Memo(memo) => Content::Returned(memo.clone()),
+            Content::Message(..) => Content::Undelivered(1),
+            Content::Returned(_) | Content::Undelivered(_) => return None,
+        };
+        Some(self.passed_on(self.payer, content))
+    }
+
+    /// The credit with which the payee passes this one on. Its id is H(ObjectPayment, this id), so the payee needs no counter, and need not
+    /// even exist. Other ids in that domain hash 40 bytes.
+    #[must_use]
+    pub fn passed_on(&self, payee: Address, content: Content) -> Credit {
+        let payment = PaymentId(hash::hash_of(Domain::ObjectPayment, &self.payment));
+        Credit { payer: self.payee, seq: self.seq, payment, payee, amount: self.amount, content }
     }
 }
 

@@ -10,6 +10,9 @@ pub const MAX_MESSAGE_BYTES: usize = 4 << 20;
 /// Most source shards a report or cut names.
 pub const MAX_SOURCES: usize = 19_683;
 
+/// The highest [`Limits::arrivals_max`].
+pub const MAX_ARRIVALS: u32 = 1 << 16;
+
 /// Bytes of a unit of storage.
 pub const UNIT_BYTES: u64 = 64 << 10;
 
@@ -20,6 +23,8 @@ pub struct Limits {
     pub fuel_per_second: u64,
     /// Bytes that their entries store in such a second.
     pub bytes_per_second: u64,
+    /// Payments and messages that wait to be delivered to its objects, at most [`MAX_ARRIVALS`]. Any more go back to their senders.
+    pub arrivals_max: u32,
     /// What payments and storage cost. Without prices both are free.
     pub prices: Option<Prices>,
 }
@@ -62,11 +67,13 @@ impl Limits {
     pub const PUBLIC: Limits = Limits {
         fuel_per_second: 100_000_000,
         bytes_per_second: 4 << 20,
+        arrivals_max: MAX_ARRIVALS,
         prices: Some(Prices { fee: Amount(10), unit_price: Amount(1_000), units_max: 1 << 15 }),
     };
 
     /// For development: five times the rates of [`Limits::PUBLIC`], and nothing costs money.
-    pub const DEVELOPMENT: Limits = Limits { fuel_per_second: 500_000_000, bytes_per_second: 20 << 20, prices: None };
+    pub const DEVELOPMENT: Limits =
+        Limits { fuel_per_second: 500_000_000, bytes_per_second: 20 << 20, prices: None, ..Limits::PUBLIC };
 
     /// The fee of each payment; 0 without prices.
     #[must_use]
@@ -85,6 +92,7 @@ impl Limits {
         // A second holds at least one call with all its fuel, and its longest arguments.
         within("the fuel per second", self.fuel_per_second, 1_000_000..=100_000_000_000)?;
         within("the number of bytes per second", self.bytes_per_second, 64 << 10..=1 << 30)?;
+        within("the number of waiting arrivals", self.arrivals_max.into(), 1..=MAX_ARRIVALS.into())?;
         let Some(Prices { fee, unit_price, units_max }) = self.prices else { return Ok(()) };
         // Without a fee accounts have no bound, and with the whole supply as fee nobody can pay.
         within("the fee", fee.0, 1..=supply.0.saturating_sub(1))?;

@@ -52,7 +52,7 @@ pub fn position_of(ordinal: u64) -> (u64, u16) {
 pub enum Item {
     /// An operation. Tag 0.
     Operation(SignedOperation),
-    /// Moves payments and messages that cuts have brought for objects into the queues of these objects. Tag 1.
+    /// Moves payments and messages that cuts have brought for objects into the queues of these objects, or returns them. Tag 1.
     Deliver {
         /// The last of those cuts. A replica must have executed it before it votes for the entry or runs it.
         epoch: Epoch,
@@ -86,13 +86,13 @@ impl Item {
         }
     }
 
-    /// The id that its outcome has if it runs at `ordinal`. A delivery has no outcome.
+    /// The id that its outcome has if it runs at `ordinal`. A delivery has one only if it returns something.
     #[must_use]
     pub fn id(&self, ordinal: u64) -> Option<OperationId> {
         match self {
             Item::Operation(signed) => Some(signed.operation.id()),
             Item::Due { object, .. } => Some(OperationId(hash::hash_of(Domain::DueCall, &(object, ordinal)))),
-            Item::Deliver { .. } => None,
+            Item::Deliver { .. } => Some(OperationId(hash::hash_of(Domain::DueCall, &(Address::default(), ordinal)))),
         }
     }
 }

@@ -49,6 +49,7 @@ impl Wanted {
             fuel_per_second: self.fuel_per_second.unwrap_or(usual.fuel_per_second),
             bytes_per_second: self.bytes_per_second.unwrap_or(usual.bytes_per_second),
             prices,
+            ..usual
         }
     }
 }

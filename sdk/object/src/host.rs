@@ -48,6 +48,7 @@ mod module {
             pub(super) fn balance() -> u64;
             pub(super) fn pay(payee: &Address, amount: u64, memo: *const u8, len: usize);
             pub(super) fn send(object: &Address, method: u32, at: *const u8, len: usize);
+            pub(super) fn undelivered() -> u64;
             pub(super) fn invoke(object: &Address, method: u32, at: *const u8, len: usize) -> usize;
             pub(super) fn schedule(time: u64, every: u64, method: u32, at: *const u8, len: usize) -> u64;
             pub(super) fn cancel(number: u64);
@@ -119,6 +120,10 @@ mod module {
         unsafe { smt::send(object, method, bytes.as_ptr(), bytes.len()) }
     }
 
+    pub fn undelivered() -> u64 {
+        unsafe { smt::undelivered() }
+    }
+
     pub fn invoke(object: &Address, method: u32, bytes: &[u8]) -> Vec<u8> {
         arguments(unsafe { smt::invoke(object, method, bytes.as_ptr(), bytes.len()) })
     }
@@ -166,6 +171,7 @@ mod stand_in {
         pub(crate) balance: u64,
         pub(crate) paid: Vec<(Address, u64)>,
         pub(crate) messages: Vec<(Address, u32, Vec<u8>)>,
+        pub(crate) undelivered: u64,
         /// By time and number: the period, the method and its arguments.
         pub(crate) scheduled: BTreeMap<(u64, u64), (u64, u32, Vec<u8>)>,
         pub(crate) calls: u64,
@@ -261,6 +267,11 @@ mod stand_in {
     pub fn send(object: &Address, method: u32, bytes: &[u8]) {
         assert!(bytes.len() <= 1024, "a message has at most 1 KiB");
         with(SEND, |world| world.messages.push((*object, method, bytes.to_vec())));
+    }
+
+    /// How many messages have come back.
+    pub fn undelivered() -> u64 {
+        with(READ, |world| world.undelivered)
     }
 
     /// Calls another object. Returns a byte 0 and the answer, or a byte 1 and the refusal.

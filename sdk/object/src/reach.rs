@@ -13,7 +13,8 @@ pub struct Payment {
     pub amount: u64,
     /// The payer's memo. Bytes that are not UTF-8 become U+FFFD.
     pub memo: String,
-    /// This object has paid the money to another one, which has not accepted it. It stays here even if the receiver fails.
+    /// This object has paid the money to another one, which has not accepted it. It stays here even if the receiver fails. If there
+    /// is no room for the call, the money is added to [`balance`] without one.
     pub returned: bool,
 }
 
@@ -68,10 +69,16 @@ pub fn call<T: Data>(object: Address, method: u32, arguments: impl Arguments) ->
     Err(Refusal { kind, text })
 }
 
-/// Sends a message to an object of any shard: its method runs once, with this object as `caller()`. Messages and payments to one object arrive in
-/// the order in which they were sent. Nothing comes back, not even an error. The arguments have at most 1 KiB.
+/// Sends a message to an object of any shard: its method runs once, with this object as `caller()`, or else [`undelivered`] counts it. Messages
+/// and payments to one object run in the order in which they were sent. No result comes back, not even an error. The arguments have at most 1 KiB.
 pub fn send(object: Address, method: u32, arguments: impl Arguments) {
     host::send(&object, method, &arguments.array());
+}
+
+/// How many of this object's messages have come back without having run, since it was created. A message comes back, some epochs after it was
+/// sent, if there is no object at its address, or no room for it. To find out which one it was, let the other object reply to each.
+pub fn undelivered() -> u64 {
+    host::undelivered()
 }
 
 /// Has a mutator of this object called once, when `now()` has reached `time`. There, `caller()` is the object itself. Returns a number for

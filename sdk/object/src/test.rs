@@ -128,6 +128,11 @@ impl<T: Object> Local<T> {
         &self.world.messages
     }
 
+    /// So many of its messages come back without having run.
+    pub fn return_messages(&mut self, count: u64) {
+        self.world.undelivered += count;
+    }
+
     /// Puts another object at an address, where this one can call it. [`Local::take`] returns it.
     pub fn put<U: Object>(&mut self, address: Address, other: Local<U>) {
         self.world.others.insert(address, Some((call::run::<U>, other.world)));

@@ -18,6 +18,7 @@ const IMPORTS: &[(&str, &str)] = &[
     ("balance", "(result i64)"),
     ("pay", "(param i32 i64 i32 i32)"),
     ("send", "(param i32 i32 i32 i32)"),
+    ("undelivered", "(result i64)"),
     ("invoke", "(param i32 i32 i32 i32) (result i32)"),
     ("schedule", "(param i64 i64 i32 i32 i32) (result i64)"),
     ("cancel", "(param i64)"),

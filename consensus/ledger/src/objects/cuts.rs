@@ -4,6 +4,7 @@
 //! proofs, replays and state sync.
 
 use super::live::LiveObjects;
+use super::queue;
 use super::runs::{Lent, Run, Runs, Settled};
 use super::state::{Bytes, Changes, StateEntry, States, apply, full_key};
 use crate::error::LedgerError;
@@ -173,6 +174,14 @@ impl Objects {
     /// The payments and messages that objects send with a cut whose log ends at `end`.
     pub(crate) fn sent(&self, end: LogPoint) -> Vec<Credit> {
         self.runs(end).flat_map(|run| run.sent.clone()).collect()
+    }
+
+    /// How many more arrivals can wait at the end of a cut's log. The live state cannot tell, because replicas have run it to different
+    /// entries (rule cut-first).
+    pub(crate) fn room(&self, end: LogPoint) -> usize {
+        let delivered = self.runs(end).map(|run| queue::delivered(&run.changes)).sum();
+        let waiting = queue::waiting(self.newest()).saturating_sub(delivered);
+        (self.live.limits.arrivals_max as usize).saturating_sub(waiting)
     }
 
     /// What a cut changes whose log ends at `end`. `arrivals`: what it brings for objects.

@@ -77,10 +77,7 @@ impl LiveObjects {
         let mut called = match *item {
             Item::Operation(ref signed) => self.operate(&signed.operation, id?, context)?,
             Item::Due { object, call } => self.run_due(call, Context { object, ..context }, done)?,
-            Item::Deliver { epoch } => {
-                self.deliver(epoch, done);
-                return None;
-            }
+            Item::Deliver { epoch } => self.deliver(epoch, done)?,
         };
         done.fuel = done.fuel.saturating_add(called.fuel);
         done.changed.extend(self.apply(take(&mut called.changes)));

@@ -109,6 +109,7 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
             let (object, arguments) = (address(&caller, object)?, get(&caller, at, length, MAX_ARGUMENT_BYTES)?);
             with(&mut caller, |call| call.message(object, method, arguments))
         })?
+        .func_wrap("smt", "undelivered", |mut caller: Caller<'_, Run>| with(&mut caller, Call::undelivered))?
         .func_wrap("smt", "invoke", invoke)?
         .func_wrap("smt", "schedule", schedule)?
         .func_wrap("smt", "cancel", |mut caller: Caller<'_, Run>, number: u64| {

@@ -52,12 +52,22 @@ impl Call {
         if self.is_query { Err(read_only()) } else { self.pay(price, bytes) }
     }
 
-    /// What the object can spend.
-    pub(super) fn balance(&mut self) -> Result<Amount, Failure> {
+    /// The object's counters, as a program reads them.
+    fn read_counters(&mut self) -> Result<Counters, Failure> {
         self.pay(READ_FUEL, 0)?;
         let key = counters_key(&self.context.object);
         self.reads.push((key.to_vec(), key.to_vec()));
-        Ok(self.counters().balance)
+        Ok(self.counters())
+    }
+
+    /// What the object can spend.
+    pub(super) fn balance(&mut self) -> Result<Amount, Failure> {
+        Ok(self.read_counters()?.balance)
+    }
+
+    /// How many of its messages have come back without having run.
+    pub(super) fn undelivered(&mut self) -> Result<u64, Failure> {
+        Ok(self.read_counters()?.undelivered)
     }
 
     /// Pays the amount and the fee from the object's balance. An amount of 0 does nothing.

@@ -25,7 +25,7 @@ use smt_types::{Address, Amount, Canonical, Domain, Epoch, PaymentId, Seq, hash}
 use std::ops::Bound;
 
 /// Most arrivals that one `Deliver` item moves.
-const DELIVER_MAX: usize = 128;
+const DELIVER_MAX: usize = 512;
 
 /// What the ledger counts for an object.
 #[derive(Clone, Copy, Debug, Default, BorshSerialize, BorshDeserialize)]
@@ -40,6 +40,8 @@ pub(super) struct Counters {
     pub(super) scheduled: u32,
     /// When its last message would have left, had all left at the steady rate.
     pub(super) messages_us: u64,
+    /// Its messages that have come back without having run.
+    pub(super) undelivered: u64,
 }
 
 impl Counters {
@@ -131,6 +133,16 @@ pub(crate) fn arrivals(epoch: Epoch, time_us: u64, credits: &[Credit]) -> Change
     credits.iter().zip(0..).map(row).collect()
 }
 
+/// How many arrivals wait. Cost: reads their keys.
+pub(super) fn waiting(states: &States) -> usize {
+    states.range(key(b'a', &[])..key(b'b', &[])).count()
+}
+
+/// How many arrivals an entry has taken. Only cuts add any.
+pub(super) fn delivered(changes: &Changes) -> usize {
+    changes.range(key(b'a', &[])..key(b'b', &[])).count()
+}
+
 /// The values of the keys that begin with `prefix`, in key order.
 fn rows<T: Canonical>(states: &States, prefix: Bytes) -> impl Iterator<Item = T> {
     let rows = states.range::<_, Bytes>((Bound::Included(prefix.clone()), Bound::Unbounded));
@@ -212,23 +224,26 @@ impl Queues<'_> {
         answer
     }
 
-    /// Moves the oldest arrivals of cuts up to `epoch` into queues. Returns how many. Each keeps the time of its cut, and so its order.
-    pub(super) fn deliver(&mut self, epoch: Epoch) -> usize {
+    /// Removes the oldest arrivals of cuts up to `epoch`. Returns each with the time of its cut.
+    pub(super) fn take_arrivals(&mut self, epoch: Epoch) -> Vec<(u64, Credit)> {
         let arrivals = rows::<Arrival>(self.states, key(b'a', &[])).take_while(|arrival| arrival.epoch <= epoch);
         let arrivals: Vec<Arrival> = arrivals.take(DELIVER_MAX).collect();
-        let count = arrivals.len();
-        for Arrival { epoch, number, time_us, credit } in arrivals {
-            let object = credit.payee;
-            let call = self.count(&object, Counters::next_call);
+        let take = |Arrival { epoch, number, time_us, credit }| {
             self.remove(arrival_key(epoch, number));
-            self.push(&object, &Queued { time_us, call, source: Source::Credit(credit) });
-            self.keep_turn(&object);
-        }
-        count
+            (time_us, credit)
+        };
+        arrivals.into_iter().map(take).collect()
+    }
+
+    /// Adds an arrival to its payee's queue. It keeps the time of its cut, and so its order.
+    pub(super) fn enqueue(&mut self, time_us: u64, credit: Credit) {
+        let object = credit.payee;
+        let call = self.count(&object, Counters::next_call);
+        self.push(&object, &Queued { time_us, call, source: Source::Credit(credit) });
+        self.keep_turn(&object);
     }
 
     /// Whether the payee's quota has room for this payment or message in its queue.
-    #[allow(dead_code, reason = "deliveries do not ask yet")]
     pub(super) fn has_room(&self, _credit: &Credit) -> bool {
         true
     }

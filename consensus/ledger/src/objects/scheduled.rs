@@ -1,5 +1,5 @@
 //! Runs the log items that no client has signed (`docs/internals/protocol.md`, 9.5). `Deliver` moves incoming payments and messages into
-//! queues, and `Due` runs the first call of a queue.
+//! queues or returns them, and `Due` runs the first call of a queue.
 
 use super::built_in::answer;
 use super::call::{Call, Called, Context, MAX_FUEL, Shard, WRITE_FUEL};
@@ -11,8 +11,8 @@ use smt_consensus::planted::{Bug, planted};
 use smt_consensus::ports::Task;
 use smt_types::credit::{Content, Credit};
 use smt_types::log::Item;
-use smt_types::operation::DueCall;
-use smt_types::{Address, Amount, Epoch};
+use smt_types::operation::{DueCall, Notes};
+use smt_types::{Address, Amount, Bounded, Epoch};
 
 /// How long an object that is being upgraded waits for its next turn, microseconds.
 const CLOSED_US: u64 = 250_000;
@@ -38,10 +38,53 @@ impl LiveObjects {
         queue::counters(&self.states, object).scheduled
     }
 
-    /// Runs a `Deliver` item.
-    pub(super) fn deliver(&mut self, epoch: Epoch, done: &mut Done) {
-        let moved = u64::try_from(self.queues(done).deliver(epoch)).unwrap_or(u64::MAX);
-        done.fuel = done.fuel.saturating_add(moved.saturating_mul(WRITE_FUEL));
+    /// How many of an object's messages have come back without having run.
+    #[must_use]
+    pub fn undelivered(&self, object: &Address) -> u64 {
+        queue::counters(&self.states, object).undelivered
+    }
+
+    /// How many payments and messages wait to be delivered. Cost: reads a key for each.
+    #[must_use]
+    pub fn arrivals(&self) -> usize {
+        queue::waiting(&self.states)
+    }
+
+    /// Runs a `Deliver` item. What finds no object, or no room in its queue, goes back at once, and leaves no row. Only then the item has an
+    /// outcome, whose notes are the returns.
+    pub(super) fn deliver(&mut self, epoch: Epoch, done: &mut Done) -> Option<Called> {
+        let mut sent = Vec::new();
+        for (time_us, credit) in self.queues(done).take_arrivals(epoch) {
+            done.fuel = done.fuel.saturating_add(WRITE_FUEL);
+            let exists = self.has(&credit.payee);
+            let calls = !matches!(credit.content, Content::Undelivered(_));
+            if exists && calls && self.queues(done).has_room(&credit) {
+                self.queues(done).enqueue(time_us, credit);
+            } else if let Some(back) = credit.returned() {
+                sent.push(back);
+            } else if exists {
+                self.keep(&credit, done);
+            } else if credit.amount != Amount::ZERO {
+                sent.push(credit.passed_on(self.heir(&credit.payee), Content::Returned(Bounded::default())));
+            }
+        }
+        let notes = Notes { sent, ..Notes::default() };
+        (!notes.sent.is_empty()).then(|| Called { outcome: Ok(Vec::new()), notes, ..Called::failed(unknown_object()) })
+    }
+
+    /// Who gets the payments that come back to an object that has been removed. They never go any further from there.
+    fn heir(&self, _object: &Address) -> Address {
+        self.fee_account.unwrap_or(self.registry)
+    }
+
+    /// Enters a credit into its payee's counters.
+    fn keep(&mut self, credit: &Credit, done: &mut Done) {
+        self.queues(done).count(&credit.payee, |counters| {
+            counters.balance = counters.balance.checked_add(credit.amount).expect("the object's account holds both");
+            if let Content::Undelivered(messages) = credit.content {
+                counters.undelivered = counters.undelivered.saturating_add(messages);
+            }
+        });
     }
 
     /// Runs a `Due` item. Nothing happens unless `call` is the first in the queue of the context's object, and its time has come.
@@ -62,7 +105,7 @@ impl LiveObjects {
                 Content::Message(method, arguments) => {
                     (credit.payer, DueCall { credit: Some(credit), method, arguments: arguments.into_inner() })
                 }
-                Content::Memo(_) | Content::Returned(_) => return Some(self.receive(credit, context, done)),
+                _ => return Some(self.receive(credit, context, done)),
             },
         };
         let call = Call::new(Context { caller, ..context }, &self.states, MAX_FUEL);
@@ -74,9 +117,7 @@ impl LiveObjects {
     /// Adds a payment to the balance of its payee and calls the receiver. The money goes back unless that succeeds.
     fn receive(&mut self, credit: Credit, context: Context, done: &mut Done) -> Called {
         let Credit { payer, payee, amount, .. } = credit;
-        self.queues(done).count(&payee, |counters| {
-            counters.balance = counters.balance.checked_add(amount).expect("the object's account holds both");
-        });
+        self.keep(&credit, done);
         let memo = String::from_utf8_lossy(credit.memo().unwrap_or_default());
         let is_returned = matches!(credit.content, Content::Returned(_));
         let arguments = answer(&((amount.0, memo, is_returned),)).unwrap_or_default();
@@ -88,13 +129,11 @@ impl LiveObjects {
             Some((None, _)) => (0, Called::failed(refuse("no_receiver", "the program takes no payments"))),
             None => (0, Called::failed(unknown_object())),
         };
-        if let (Err(_), Content::Memo(memo)) = (&called.outcome, &credit.content)
-            && !planted(Bug::KeepRefusedPayment)
-        {
-            let content = Content::Returned(memo.clone());
-            let back =
-                self.queues(done).count(&payee, |counters| counters.send(payee, payer, amount, content, Amount::ZERO));
-            called.notes.sent.extend(back);
+        if let Some(back) = credit.returned().filter(|_| called.outcome.is_err() && !planted(Bug::KeepRefusedPayment)) {
+            self.queues(done).count(&payee, |counters| {
+                counters.balance = counters.balance.checked_sub(amount).expect("a failed call has spent nothing");
+            });
+            called.notes.sent.push(back);
         }
         called.notes.due = Some(DueCall { credit: Some(credit), method, arguments });
         called

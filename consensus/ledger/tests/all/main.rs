@@ -4,6 +4,7 @@
 mod common;
 mod cuts;
 mod network;
+mod returns;
 mod snapshot;
 mod state;
 mod store;

@@ -70,7 +70,7 @@ impl Watch {
     }
 
     /// A replica has executed a cut.
-    pub(super) fn cut(&mut self, node: NodeId, decision: &Decision, store: &Store) -> Check {
+    pub(super) fn cut(&mut self, node: NodeId, decision: &Decision, delivered: usize, store: &Store) -> Check {
         let value = &decision.value;
         let (epoch, digest) = (value.epoch, value.digest());
         let values = &self.cuts.values[&node.shard];
@@ -117,7 +117,7 @@ impl Watch {
             }
         }
         self.cuts.stamp(value.dense, digest)?;
-        self.execute(value)?;
+        self.execute(value, delivered)?;
         self.log_of(value)?;
         self.voids_nothing_final(value)?;
         if let Some(values) = self.cuts.values.get_mut(&node.shard) {

@@ -66,7 +66,13 @@ impl Model {
             (header.shard, vec![totals])
         });
         let accounts = shape.genesis.accounts.iter().map(start).collect();
-        Model { level: shape.level, accounts, totals: totals.collect(), ..Model::default() }
+        Model {
+            level: shape.level,
+            accounts,
+            totals: totals.collect(),
+            objects: Objects::new(shape.genesis.limits),
+            ..Model::default()
+        }
     }
 
     /// The newest agreed epoch of a shard.
@@ -109,6 +115,7 @@ impl Model {
     fn pay(&mut self, payer: Address, credit @ (_, payee, paid): Outgoing, totals: &mut Totals) {
         let (shard, home, amount) = (payer.shard(self.level), payee.shard(self.level), i128::from(paid));
         self.accounts.entry(payer).or_default().balance -= amount;
+        self.objects.paid(payer, credit);
         if home == shard {
             self.accounts.entry(payee).or_default().balance += amount;
             self.objects.credited(credit);
@@ -120,8 +127,8 @@ impl Model {
         }
     }
 
-    /// Executes the next cut of a shard.
-    fn execute(&mut self, value: &CutValue, payments: &BTreeMap<Slot, Outgoing>) -> Check {
+    /// Executes the next cut of a shard, whose log has `delivered` so many arrivals.
+    fn execute(&mut self, value: &CutValue, payments: &BTreeMap<Slot, Outgoing>, delivered: usize) -> Check {
         let (shard, epoch) = (value.shard, value.epoch);
         let mut totals = self.totals[&shard].last().cloned().unwrap_or_default();
         let mut voids = value.voids.iter().peekable();
@@ -176,6 +183,10 @@ impl Model {
             }
             totals.received.insert(source.source, (source.count, sum));
         }
+        for back in self.objects.admit(shard, delivered) {
+            self.pay(back.payer, (back.payment, back.payee, back.amount.0), &mut totals);
+        }
+        self.objects.fold(shard);
         for slot in payments.keys() {
             let balance = self.account(&slot.payer).balance;
             hold!(
@@ -215,9 +226,9 @@ impl Watch {
         Ok(found)
     }
 
-    pub(super) fn execute(&mut self, value: &CutValue) -> Check {
+    pub(super) fn execute(&mut self, value: &CutValue, delivered: usize) -> Check {
         let payments = self.joining(value.shard, &value.bits)?;
-        self.model.execute(value, &payments)
+        self.model.execute(value, &payments, delivered)
     }
 
     /// Invariant 14: every union of two honest reports is a non-negative, gapless set.

@@ -66,6 +66,8 @@ impl Watch {
             let got = ledger.cut_account(address).unwrap_or_default();
             let same = i128::from(got.balance.0) == account.balance && got.next_seq.0 == account.next;
             hold!("3 conservation", same, "{node} keeps {got:?} for {address:?}, the plain ledger {account:?}");
+            let is_left = address.is_object() && account.balance == 0 && ledger.cut_account(address).is_some();
+            hold!(super::objects::NAME, !is_left, "{node} keeps an empty account for {address:?}");
         }
         let supply: i128 = self.model.accounts_of(node.shard).map(|(_, account)| account.balance).sum();
         hold!("3 conservation", i128::from(ledger.supply().0) == supply, "{node}: supply {:?}", ledger.supply());

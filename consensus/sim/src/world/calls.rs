@@ -112,7 +112,8 @@ impl World {
         task.map(|task| format!("{task:?} is not done")).or_else(|| self.watch.model.objects.open())
     }
 
-    /// At the end each trader has what its account has, each scheduled call has run once, and each message has been heard in its order.
+    /// At the end each trader has what its account has, each scheduled call has run once, and each message has been heard in its order, or
+    /// counted as undelivered.
     pub(super) fn traders_agree(&self) -> Result<(), Broken> {
         let (mut told, mut heard) = (0, 0);
         for object in &self.traders {
@@ -120,12 +121,16 @@ impl World {
             let live = own.filter_map(ShardLedger::live_objects).max_by_key(|live| live.ran()).unwrap();
             let counts = trader::counts(live, object).unwrap();
             let (balance, account) = (live.balance(object).0, self.watch.model.account(object).balance);
-            let is_whole = counts.held == balance && i128::from(balance) == account;
+            let (folded, undelivered) = self.watch.model.objects.folded(object);
+            // The program can spend money that it has not counted.
+            let is_whole = counts.held.wrapping_add(folded) == balance && i128::from(balance) == account;
             hold!("3 conservation", is_whole, "{object:?} can spend {balance} of {account}, and has {counts:?}");
-            hold!(watch::objects::NAME, counts.faults == 0 && counts.rung == counts.planned, "{object:?}: {counts:?}");
-            (told, heard) = (told + counts.told, heard + counts.heard);
+            // It takes a gap in the numbers of messages for a fault.
+            let is_right = counts.faults <= self.watch.model.objects.missed(object) && counts.rung == counts.planned;
+            hold!(watch::objects::NAME, is_right && live.undelivered(object) == undelivered, "{object:?}: {counts:?}");
+            (told, heard) = (told + counts.told, heard + counts.heard + undelivered);
         }
-        hold!(watch::objects::NAME, told == heard, "{told} messages were sent, {heard} have arrived");
+        hold!(watch::objects::NAME, told == heard, "{told} messages were sent, {heard} have arrived or come back");
         Ok(())
     }
 

@@ -311,6 +311,28 @@ fn a_payment_that_a_cut_brings_while_the_executor_works_reaches_its_program() {
 }
 
 #[test]
+fn a_payment_to_an_address_without_an_object_comes_back_and_leaves_no_account() {
+    let mut lab = Lab::new(0);
+    let (nobody, payer) = (Address::of_object([1; 32]), lab.owner(0, 0));
+    let before = (lab.balance(0, &payer.address), lab.replica(0).ledger().account_count());
+    lab.submit(1, &pay(&payer, 0, nobody, 100));
+    let is_held = (0..40).any(|_| {
+        lab.live(100_000, |_| true);
+        lab.replica(0).ledger().cut_account(&nobody).is_some()
+    });
+    assert!(is_held);
+    let held = lab.replica(0).ledger();
+    let (epoch, proof) = (held.epoch(), held.account_proof(&nobody).unwrap());
+    lab.live(2_500_000, |_| true);
+    lab.restart(1);
+    for node in 0..3 {
+        assert_eq!((lab.balance(node, &payer.address), lab.replica(node).ledger().account_count()), before);
+    }
+    let earlier = lab.replica(0).ledger().accounts_at(epoch).unwrap().build().unwrap();
+    assert_eq!(earlier.account_proof(&nobody), proof, "an earlier cut still has it");
+}
+
+#[test]
 fn a_delivery_gets_no_vote_from_a_replica_that_lacks_its_cut() {
     let mut lab = Lab::new(0);
     let (object, payer) = (create(&mut lab, trader::MODULE), lab.owner(0, 0));

@@ -158,7 +158,8 @@ impl Local {
         let (live, cut, incoming, epoch, lamport) = found.await?;
         let live = match live {
             Some(live) => live,
-            None if !incoming.is_empty() => smt_consensus::ports::LiveAccount::default(),
+            // An object's account is deleted while it is empty.
+            None if !incoming.is_empty() || address.is_object() => smt_consensus::ports::LiveAccount::default(),
             None => {
                 let text = format!("{} has never received a payment", address.to_bech32(hrp));
                 return Err(RpcError::new(ErrorKind::UnknownAccount, text));

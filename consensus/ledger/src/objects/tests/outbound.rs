@@ -74,9 +74,51 @@ fn a_payment_that_is_not_accepted_goes_back_whole_and_only_once() {
             ran.notes.sent.iter().map(|back| (back.payee, back.amount.0, back.content.clone())).collect();
         assert_eq!(sent, [(PAYER, amount, Content::Returned(memo.clone()))]);
         assert_eq!(world.live.balance(&object), Amount::ZERO);
+        assert_ne!(ran.notes.sent[0].payment, PaymentId(Digest::ZERO));
     }
     assert_eq!(world.bring(&[credit(counter, 7, Content::Returned(memo))])[0].notes.sent, []);
     assert_eq!(world.live.balance(&counter), Amount(7));
+}
+
+#[test]
+fn what_finds_no_object_goes_back_without_a_turn_or_a_row() {
+    let mut world = World::new(Rules::OBJECTS);
+    let trader = world.trader();
+    let rows = world.live.states.len();
+    let stray = |number: u32| {
+        let nobody = Address::of_object(smt_types::hash::hash_of(smt_types::Domain::Object, &number).0);
+        let stray =
+            if number.is_multiple_of(2) { message(nobody, 5, &(0,)) } else { credit(nobody, 1, Content::default()) };
+        Credit { payer: trader, ..stray }
+    };
+    let strays: Vec<Credit> = (0..1_000).map(stray).collect();
+    let position = world.live.ran;
+    let ran = world.bring(&[strays.clone(), vec![credit(trader, 100, Content::default())]].concat());
+    assert!(world.live.ran - position <= 4, "the payment behind them takes {} entries", world.live.ran - position);
+    let returns: Vec<Credit> = strays.iter().filter_map(Credit::returned).collect();
+    assert!(ran.iter().flat_map(|ran| &ran.notes.sent).take(1_000).eq(&returns));
+    assert_eq!((world.counts(trader)[0], world.live.states.len()), (100, rows));
+}
+
+#[test]
+fn a_return_never_goes_back_and_a_program_can_count_its_messages() {
+    let mut world = World::new(Rules::OBJECTS);
+    let nobody = Address::of_object([1; 32]);
+    assert_eq!(world.bring(&[credit(nobody, 0, Content::Undelivered(1))]), []);
+    for content in [Content::Undelivered(1), Content::Returned(Bounded::default())] {
+        let [passed] = &world.bring(&[credit(nobody, 7, content)]).remove(0).notes.sent[..] else { panic!() };
+        assert!(passed.payee != PAYER && passed.amount == Amount(7) && passed.returned().is_none(), "{passed:?}");
+    }
+    let body = "(i64.store (i32.const 0) (call $undelivered)) (call $answer (i32.const 0) (i32.const 8))";
+    let program = world.publish(&smt_attacks::Source::new(&[(1, body)]).module()).unwrap();
+    let answer = world.registry(ANN, RegistryMethod::Create, &(bytes(&program.0),)).unwrap();
+    let object = Address(answer[2..].try_into().unwrap());
+    assert_eq!(
+        world.bring(&[credit(object, 9, Content::Undelivered(3)), credit(object, 0, Content::Undelivered(1))]),
+        []
+    );
+    assert_eq!(world.try_call(ANN, object, 1, &NONE).unwrap(), 4u64.to_le_bytes());
+    assert_eq!(world.live.balance(&object), Amount(9));
 }
 
 #[test]
@@ -238,7 +280,7 @@ fn cuts_and_entries_give_the_same_states_in_every_order() {
         let execute = |((end, after), epoch)| {
             let ran = (objects.live().ran - first) as usize;
             entries[ran..after].iter().for_each(|entry| drop(objects.run(entry)));
-            let sent = objects.sent(point(end));
+            let sent = (objects.sent(point(end)), objects.room(point(end)));
             let settlement = objects.settle(point(end), queue::arrivals(Epoch(epoch), epoch, &credits));
             objects.enter(&settlement, 0, usize::MAX);
             objects.finish(Epoch(epoch), settlement);
