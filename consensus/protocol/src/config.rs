@@ -70,6 +70,8 @@ pub struct Params {
     pub ask_us: u64,
     /// Bytes of log entries after which an answer ends.
     pub answer_bytes: usize,
+    /// Bytes of log entries that have not run, from which on a replica takes only those that a cut needs.
+    pub backlog_bytes: usize,
 }
 
 impl Default for Params {
@@ -88,6 +90,7 @@ impl Default for Params {
             cut_slice: 2_048,
             ask_us: 200_000,
             answer_bytes: ANSWER_BYTES,
+            backlog_bytes: 64 << 20,
         }
     }
 }

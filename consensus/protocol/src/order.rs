@@ -26,7 +26,7 @@ use crate::effect::Token;
 use crate::epoch::EpochState;
 use crate::fetch::Missing;
 use crate::ports::Column;
-use backlog::{Backlog, last_taken};
+use backlog::Backlog;
 use failover::{Progress, suspects_from};
 use log::{Link, Log, LogReport};
 use pool::Pool;
@@ -160,7 +160,7 @@ impl Order {
         let is_idle = self.caught_up_at(cx) >= self.final_at.saturating_add(STALLED_US);
         let is_stalled = is_open && is_idle && !self.log.is_sequencer();
         let is_awaited = self.awaited.0 > ready.position && cx.now < self.awaited.1;
-        let has_room = || !self.is_running() || self.log.first_missing() <= last_taken(cx, 0);
+        let has_room = || !self.is_running() || !self.is_full(cx);
         let is_behind = (is_stalled || is_awaited || !self.log.proves(last)) && has_room();
         if is_behind || named.any(|point| !self.log.proves(point)) {
             missing.push((Ask::Log(self.log.cut().term, self.log.first_missing()), None));

@@ -82,6 +82,8 @@ pub struct Lab {
     pub broken: Option<Broken>,
     /// Accounts and payments of a cut that a replica hashes at a time, from its next start on.
     pub cut_slice: usize,
+    /// Its [`Params::backlog_bytes`], likewise.
+    pub backlog_bytes: usize,
     /// Whether published headers arrive.
     pub gossips: bool,
 }
@@ -112,6 +114,7 @@ impl Lab {
             watch: None,
             broken: None,
             cut_slice: Params::default().cut_slice,
+            backlog_bytes: Params::default().backlog_bytes,
             gossips: true,
         };
         for shard in &shape.shards {
@@ -195,6 +198,7 @@ impl Lab {
             broken: self.broken.clone(),
             gossips: self.gossips,
             cut_slice: self.cut_slice,
+            backlog_bytes: self.backlog_bytes,
         }
     }
 
@@ -234,8 +238,8 @@ impl Lab {
     /// Starts a replica from its store.
     pub fn start(&mut self, node: usize) {
         self.note(node, b"start");
-        let cut_slice = self.cut_slice;
-        let params = Params { batch_delay_us: 1_000, cut_slice, ..Params::default() };
+        let Lab { cut_slice, backlog_bytes, .. } = *self;
+        let params = Params { batch_delay_us: 1_000, cut_slice, backlog_bytes, ..Params::default() };
         let at = &mut self.places[node];
         let now = self.now.saturating_add_signed(at.ahead_us);
         at.replica = Some(at.machine.start(&self.shape, &at.store, params, now).unwrap());

@@ -5,11 +5,14 @@ use super::log::OPEN_MAX;
 use crate::context::Cx;
 use crate::executor::{Job, JobId};
 use crate::planted::{Bug, planted};
-use smt_types::log::Entry;
+use smt_types::log::{Entry, Item};
 use std::collections::VecDeque;
 
-/// Entries that a member holds beyond the last one that it has run, unless the cut under way names more.
-pub const BACKLOG_MAX: u64 = 256;
+/// Final entries that have not run, from which on a member votes for no more.
+pub const BACKLOG_MAX: u64 = 32;
+
+/// Most entries of a job.
+const JOB_MAX: u64 = 256;
 
 /// What waits for the executor.
 #[derive(Clone, Debug, Default)]
@@ -34,7 +37,7 @@ impl Order {
             return;
         }
         let first = ran.saturating_add(1);
-        let positions = first..=ready.min(ran.saturating_add(BACKLOG_MAX));
+        let positions = first..=ready.min(ran.saturating_add(JOB_MAX));
         let runnable = |position| self.entries.get(&position).filter(|entry| !waits_for_cut(cx, entry)).cloned();
         let entries: Vec<_> = positions.map_while(runnable).collect();
         let Some(last) = entries.last().map(|entry| entry.signed.header.position) else { return };
@@ -59,12 +62,19 @@ impl Order {
     pub(super) fn is_far_ahead(&self, cx: &Cx<'_>) -> bool {
         self.log.end().position >= cx.ledger.ran().saturating_add(OPEN_MAX)
     }
-}
 
-/// The last position at which a member takes an entry in. `named`: the last one that the cut under way needs. A member that has refused an
-/// entry gets it with a later cut.
-pub(super) fn last_taken(cx: &Cx<'_>, named: u64) -> u64 {
-    cx.ledger.ran().saturating_add(BACKLOG_MAX).max(named)
+    /// Whether this member's votes have to wait for its executor. So the log keeps to the pace of a quorum, whose cuts wait for the backlog.
+    pub(super) fn is_far_behind(&self, cx: &Cx<'_>) -> bool {
+        self.is_running() && self.log.ready().position >= cx.ledger.ran().saturating_add(BACKLOG_MAX)
+    }
+
+    /// Whether the entries that have not run here fill their share of memory. Then a member takes only those that the cut under way names.
+    pub(super) fn is_full(&self, cx: &Cx<'_>) -> bool {
+        let entries = self.entries.range(cx.ledger.ran().saturating_add(1)..);
+        let arguments = |item: &Item| item.signed().map_or(0, |signed| signed.operation.arguments.len());
+        let sizes = entries.flat_map(|(_, entry)| entry.items.iter().map(arguments));
+        sizes.map(|bytes| bytes.saturating_add(size_of::<Item>())).sum::<usize>() >= cx.id.params.backlog_bytes
+    }
 }
 
 /// Whether an entry delivers from a cut that this replica has not executed (rule cut-first).

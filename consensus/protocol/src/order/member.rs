@@ -1,6 +1,6 @@
 //! What a member does for the log: the sequencer makes entries, all vote and run what is final.
 
-use super::backlog::{last_taken, waits_for_cut};
+use super::backlog::waits_for_cut;
 use super::gateway::{UNSIGNED, is_member};
 use super::log::{Counted, Link, Taken};
 use super::pool::{Waiting, key_of};
@@ -158,7 +158,7 @@ impl Order {
                 return;
             }
             cx.clocks.merge_within(cx.now, Limit::Merge, stamp);
-            if point.position > last_taken(cx, named) || !self.hold(cx, &entry) {
+            if (point.position > named && self.is_full(cx)) || !self.hold(cx, &entry) {
                 cx.ignore(if is_open { Ignored::Full } else { Ignored::Decided });
                 return;
             }
@@ -171,7 +171,7 @@ impl Order {
 
     /// Signs the next vote that this replica may give, and stores it.
     fn next_vote(&mut self, cx: &mut Cx<'_>) -> Option<LogVote> {
-        let (phase, point) = self.log.next_vote().filter(|_| cx.is_working())?;
+        let (phase, point) = self.log.next_vote().filter(|_| cx.is_working() && !self.is_far_behind(cx))?;
         let waits = |entry: &Arc<Entry>| waits_for_cut(cx, entry) || (phase == Phase::Prepare && is_old(cx, entry));
         if !self.is_stamped(point.position) || self.entries.get(&point.position).is_some_and(waits) {
             return None;

@@ -9,7 +9,9 @@ impl World {
 
     pub(super) fn params(&self) -> Params {
         let Faults { batch_max, batch_delay: batch_delay_us, cut_slice, answer_bytes, .. } = self.faults;
-        Params { batch_max, batch_delay_us, cut_slice, answer_bytes, ..Params::default() }
+        // Where entries are fetched quickly, replicas that are behind also run out of memory for them.
+        let backlog_bytes = if answer_bytes < 1 << 20 { usize::MAX } else { 64 << 10 };
+        Params { batch_max, batch_delay_us, cut_slice, answer_bytes, backlog_bytes, ..Params::default() }
     }
 
     pub(super) fn restart(&mut self, node: usize, life: u64) -> Result<(), Broken> {

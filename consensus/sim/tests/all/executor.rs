@@ -60,12 +60,28 @@ fn a_dead_sequencer_is_replaced_once_the_backlog_has_run() {
 }
 
 #[test]
-fn a_slow_member_holds_a_bounded_backlog_and_catches_up() {
+fn the_log_keeps_to_the_pace_of_a_quorum() {
     let mut lab = Lab::new(0);
+    set_slow(&mut lab, true);
+    lab.places[0].is_slow = false;
+    (0..100).for_each(|seq| call(&mut lab, 0, seq));
+    assert_eq!(ran(&lab, 0), BACKLOG_MAX + OPEN_MAX, "the last ones became final with a cut");
+    set_slow(&mut lab, false);
+    lab.live(2_000_000, |_| true);
+    assert_eq!((lab.done.len(), lab.replica(0).log_head().term), (100, Epoch(0)));
+}
+
+#[test]
+fn a_slow_member_holds_few_entries_beyond_the_next_cut_and_catches_up() {
+    let mut lab = Lab::new(0);
+    lab.backlog_bytes = 4_096;
+    lab.restart(2);
+    lab.live(100_000, |_| true);
     lab.places[2].is_slow = true;
-    (0..BACKLOG_MAX + 100).for_each(|seq| call(&mut lab, 1, seq));
-    assert!(ran(&lab, 0) > BACKLOG_MAX, "{}", ran(&lab, 0));
-    assert_eq!(lab.replica(2).backlog(), BACKLOG_MAX);
+    (0..300).for_each(|seq| call(&mut lab, 1, seq));
+    let first_cut = archive::decision(&lab.places[0].store, Epoch(1)).unwrap().value.log.end.position;
+    let holds = |position| archive::entry(&lab.places[2].store, position, Epoch(0)).is_some();
+    assert_eq!((ran(&lab, 0), (1..=300).filter(|position| holds(*position)).count() as u64), (300, first_cut));
     set_slow(&mut lab, false);
     lab.live(3_000_000, |_| true);
     assert_eq!((ran(&lab, 2), lab.replica(2).decided()), (ran(&lab, 0), lab.replica(0).decided()));
