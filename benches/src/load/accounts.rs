@@ -195,7 +195,7 @@ impl Accounts {
         add(&mut self.next_seq, account, 1);
     }
 
-    /// How the balance must differ from the one at the start, and the next seq.
+    /// How the balance must differ from the one at the start, apart from fees, and the next seq.
     pub fn expected(&self, account: u32) -> (i128, u64) {
         let get = |list: &[u64]| i128::from(list.get(index(account)).copied().unwrap_or_default());
         (get(&self.received).saturating_sub(get(&self.sent)), self.next_seq(account))

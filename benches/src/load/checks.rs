@@ -163,7 +163,8 @@ fn balances(target: &Target, ledger: &LoadLedger, initial: &Initial) -> Check {
             let endpoint = target.endpoints.iter().find(|endpoint| endpoint.shard == shard).context("no endpoint")?;
             let (balance, seq) = target.account(&client(endpoint.rpc), &accounts.address(*account))?;
             let (change, want_seq) = accounts.expected(*account);
-            let want = i128::from(initial.of(*account)).saturating_add(change);
+            let fees = i128::from(accounts.paid(*account)).saturating_mul(target.genesis.limits.fee().0.into());
+            let want = i128::from(initial.of(*account)).saturating_add(change).saturating_sub(fees);
             ensure!(
                 (i128::from(balance), seq) == (want, want_seq),
                 "account {account} has balance {balance} and next seq {seq}, our ledger says {want} and {want_seq}"

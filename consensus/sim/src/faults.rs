@@ -88,6 +88,8 @@ pub struct Faults {
     pub call_every: u64,
     /// Whether each shard gets objects that hold money, call each other and act by themselves.
     pub traders: bool,
+    /// Whether payments cost a fee, and storage a deposit: with seeds 1, 5, 9 and so on.
+    pub prices: bool,
     /// Accounts and payments of a cut that a replica hashes at a time.
     pub cut_slice: usize,
     /// Epochs that are kept beyond those that are still needed; older ones are deleted.

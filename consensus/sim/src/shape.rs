@@ -4,8 +4,7 @@ use crate::keys;
 use smt_consensus::Network;
 use smt_ledger::GenesisState;
 use smt_types::codec::Bounded;
-use smt_types::{Address, Amount, Committee, Genesis, NetworkId, PublicKey, Rules, ShardAddress};
-use std::collections::BTreeMap;
+use smt_types::{Address, Amount, Committee, Genesis, Limits, NetworkId, Prices, PublicKey, Rules, ShardAddress};
 use std::sync::{Arc, Mutex, PoisonError};
 
 /// The number of every simulated network.
@@ -16,6 +15,15 @@ pub const OWNERS: usize = 10;
 
 /// What each owner starts with.
 pub const START: u64 = 400;
+
+/// The same on a network with prices, where the fees of a run take about half.
+pub const PRICED_START: u64 = 700;
+
+/// The limits of a network with prices. The first owner of each shard collects its fees, so that account pays and is paid too.
+pub const PRICED: Limits = Limits {
+    prices: Some(Prices { fee: Amount(2), unit_price: Amount(1), units_max: 1 << 15 }),
+    ..Limits::DEVELOPMENT
+};
 
 /// An account's owner.
 #[derive(Clone, Copy, Debug)]
@@ -54,12 +62,24 @@ pub fn shape(level: u8, replicas: usize) -> Arc<Shape> {
 /// The same with other rules at genesis.
 #[must_use]
 pub fn shape_under(level: u8, replicas: usize, rules: Rules) -> Arc<Shape> {
-    static SHAPES: Mutex<BTreeMap<(u8, usize, Rules), Arc<Shape>>> = Mutex::new(BTreeMap::new());
-    let mut shapes = SHAPES.lock().unwrap_or_else(PoisonError::into_inner);
-    shapes.entry((level, replicas, rules)).or_insert_with(|| Arc::new(build(level, replicas, rules))).clone()
+    shape_with(level, replicas, rules, Limits::DEVELOPMENT)
 }
 
-fn build(level: u8, replicas: usize, rules: Rules) -> Shape {
+/// The same with other limits too.
+#[must_use]
+pub fn shape_with(level: u8, replicas: usize, rules: Rules, limits: Limits) -> Arc<Shape> {
+    static SHAPES: Mutex<Vec<Arc<Shape>>> = Mutex::new(Vec::new());
+    let mut shapes = SHAPES.lock().unwrap_or_else(PoisonError::into_inner);
+    let is_it = |shape: &&Arc<Shape>| {
+        (shape.level, shape.replicas, shape.genesis.rules, shape.genesis.limits) == (level, replicas, rules, limits)
+    };
+    shapes.iter().find(is_it).cloned().unwrap_or_else(|| {
+        shapes.push(Arc::new(build(level, replicas, rules, limits)));
+        shapes[shapes.len() - 1].clone()
+    })
+}
+
+fn build(level: u8, replicas: usize, rules: Rules, limits: Limits) -> Shape {
     let shards: Vec<ShardAddress> = ShardAddress::all(level).collect();
     let mut owners: Vec<Owner> = Vec::new();
     let mut number = 0;
@@ -72,7 +92,10 @@ fn build(level: u8, replicas: usize, rules: Rules) -> Shape {
             owners.push(Owner { key, address, shard });
         }
     }
-    let mut accounts: Vec<(Address, Amount)> = owners.iter().map(|owner| (owner.address, Amount(START))).collect();
+    let start = if limits.prices.is_some() { PRICED_START } else { START };
+    let first_owner = |shard| owners.iter().find(|owner| owner.shard == shard).map(|owner| owner.address);
+    let fee_accounts = shards.iter().filter_map(|shard| limits.prices.and(first_owner(*shard))).collect();
+    let mut accounts: Vec<(Address, Amount)> = owners.iter().map(|owner| (owner.address, Amount(start))).collect();
     accounts.sort_unstable();
     let keys_of =
         |shard: usize| (0..replicas).map(|r| keys::replica_keys((shard * replicas + r) as u64)).collect::<Vec<_>>();
@@ -92,8 +115,8 @@ fn build(level: u8, replicas: usize, rules: Rules) -> Shape {
         accounts: Bounded::truncated(accounts),
         faucets: Bounded::default(),
         rules,
-        limits: smt_types::Limits::DEVELOPMENT,
-        fee_accounts: Bounded::default(),
+        limits,
+        fee_accounts: Bounded::truncated(fee_accounts),
     };
     let state = GenesisState::build(&genesis, &committees).expect("the genesis is well formed");
     let network = Network {

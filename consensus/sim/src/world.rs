@@ -9,7 +9,7 @@ use crate::liars::Liar;
 use crate::machine::Machine;
 use crate::random::Random;
 use crate::run::Options;
-use crate::shape::{Shape, shape};
+use crate::shape::{PRICED, Shape, shape_with};
 use crate::store::Store;
 use crate::watch::{self, Broken, Fact, Watch};
 use smt_consensus::config::Params;
@@ -284,7 +284,9 @@ impl World {
         if lying_sequencer {
             faults.call_every = 300_000;
         }
-        let shape = shape(faults.level, faults.replicas);
+        faults.prices = seed % 4 == 1;
+        let limits = if faults.prices { PRICED } else { smt_types::Limits::DEVELOPMENT };
+        let shape = shape_with(faults.level, faults.replicas, smt_types::Rules::OBJECTS, limits);
         let mut nodes = Vec::new();
         for shard in &shape.shards {
             for replica in 0..shape.replicas {

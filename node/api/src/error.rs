@@ -103,8 +103,8 @@ kinds! {
     SeqTooHigh = "seq_too_high", -32003, true;
     /// The amount is zero.
     AmountZero = "amount_zero", -32000, false;
-    /// The balance is too low, and no money arrived while the node held the payment. The same bytes may be sent again
-    /// when the account has money.
+    /// The balance does not cover the amount and the fee, and no money arrived while the node held the payment. The same
+    /// bytes may be sent again when the account has money.
     InsufficientFunds = "insufficient_funds", -32003, true;
     /// Payer and payee are the same account.
     SelfPayment = "self_payment", -32000, false;

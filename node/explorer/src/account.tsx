@@ -29,10 +29,10 @@ export function Payments({ address }: { address: string }) {
         <thead><tr><th>Payment</th><th>With</th><th>Amount</th><th>Stage</th><th>Memo</th></tr></thead>
         <tbody>
           {reply.entries.map((entry) => (
-            <tr key={`${entry.id} ${entry.direction}`}>
-              <td>{entry.returned ? "returned" : isObject(entry.direction === "out" ? address : entry.counterparty) ? "by an object" : <Name of={entry.id} to="payment" />}</td>
+            <tr key={`${entry.id} ${entry.direction} ${entry.collected && entry.epoch}`}>
+              <td>{entry.collected ? `fees of epoch ${entry.epoch}` : entry.returned ? "returned" : isObject(entry.direction === "out" ? address : entry.counterparty) ? "by an object" : <Name of={entry.id} to="payment" />}</td>
               <td><Name of={entry.counterparty} to="account" /></td>
-              <td>{entry.direction === "out" ? "−" : "+"}<Amount of={entry.amount} /></td>
+              <td>{entry.direction === "out" ? "−" : "+"}<Amount of={entry.amount} />{entry.fee && <> and a fee of <Amount of={entry.fee} /></>}</td>
               <td>{entry.stage}</td>
               <td class="memo"><bdi>{memo(entry.memo)}</bdi></td>
             </tr>

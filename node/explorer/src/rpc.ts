@@ -18,6 +18,7 @@ export interface NodeInfo {
   payments: string;
   peers: number;
   disk_free_bytes?: string;
+  limits: { prices?: { fee: string } };
   faucet?: { amount_default: string; amount_max: string };
   object?: string;
   registry?: string;
@@ -59,7 +60,7 @@ export interface Account {
 }
 
 export interface History {
-  entries: { id: string; direction: "in" | "out"; counterparty: string; amount: string; stage: string; memo: string; returned?: boolean; epoch?: string }[];
+  entries: { id: string; direction: "in" | "out"; counterparty: string; amount: string; fee?: string; stage: string; memo: string; returned?: boolean; collected?: boolean; epoch?: string }[];
   next?: string;
   first_epoch?: string;
 }

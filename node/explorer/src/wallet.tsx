@@ -26,7 +26,7 @@ function useKey(): [Key | undefined, (key: Key | undefined) => void] {
 
 const text = (error: unknown) => (error instanceof SmtError ? foreign(error.message) : String(error));
 
-function Pay({ wallet, prefix }: { wallet: Wallet; prefix: string }) {
+function Pay({ wallet, prefix, fee }: { wallet: Wallet; prefix: string; fee: string | undefined }) {
   const [said, setSaid] = useState<{ error?: string; id?: string; waits?: boolean }>({});
   const submit = async (event: Event) => {
     event.preventDefault();
@@ -50,6 +50,7 @@ function Pay({ wallet, prefix }: { wallet: Wallet; prefix: string }) {
       <label>To <input name="payee" required autocomplete="off" spellcheck={false} placeholder={`${prefix}1…`} /></label>
       <label>Amount <input name="amount" required inputMode="numeric" autocomplete="off" /></label>
       <label>Memo <input name="memo" maxLength={64} autocomplete="off" /></label>
+      {fee && <p class="quiet">Each payment also costs a fee of <Amount of={fee} />.</p>}
       <button disabled={said.waits}>Pay</button>
       <p role="status">
         {said.waits && "Waiting for a quorum …"}
@@ -99,7 +100,7 @@ function Opened({ wallet, address, info, secret, forget }: { wallet: Wallet; add
       <p>Your address: <a href={`#/account/${address}`} id="address">{address}</a></p>
       {error?.retryable && !account ? <Trouble of={error} what="Your balance" /> : <p>You have <output id="balance"><Amount of={account?.balance ?? 0n} /></output>.</p>}
       {info.faucet && <p><button onClick={() => void take()}>Get money from the faucet</button> <span role="status">{said}</span></p>}
-      <Pay wallet={wallet} prefix={info.address_prefix} />
+      <Pay wallet={wallet} prefix={info.address_prefix} fee={info.limits.prices?.fee} />
       <Payments address={address} />
       <details><summary>The secret key</summary><p><code>{secret}</code></p><button onClick={forget}>Delete it from this browser</button></details>
     </>

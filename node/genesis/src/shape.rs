@@ -16,10 +16,16 @@ use std::ops::RangeInclusive;
 pub const ACCOUNT_AMOUNT: u64 = 1_000_000_000;
 /// Balance of each replica's faucet account, in base units.
 pub const FAUCET_AMOUNT: u64 = 1_000_000_000_000;
-/// The faucet's default payment.
+/// The faucet's default payment on a network without prices.
 pub const FAUCET_DEFAULT: u64 = 1_000_000;
 /// The faucet's largest payment.
 pub const FAUCET_MAX: u64 = 1_000_000_000;
+
+/// The faucet's default payment on a network with these limits: with prices, enough for 200 units of storage.
+#[must_use]
+pub fn faucet_default(limits: &smt_types::Limits) -> u64 {
+    limits.prices.map_or(0, |prices| prices.unit_price.0.saturating_mul(200)).clamp(FAUCET_DEFAULT, FAUCET_MAX)
+}
 
 /// Everything that determines a development network's genesis: equal shapes give equal networks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -5,7 +5,7 @@ use smt_api::config::RpcConfig;
 use smt_api::methods::CUT_AGE_SECONDS;
 use smt_base::clock::Clock;
 use smt_genesis::keys::ReplicaSecrets;
-use smt_genesis::shape::{FAUCET_DEFAULT, FAUCET_MAX, Shape};
+use smt_genesis::shape::{FAUCET_MAX, Shape, faucet_default};
 use smt_genesis::{NetworkError, network_of};
 use smt_gossip::{Multiaddr, PeerAddr};
 use smt_replica::ReplicaHandle;
@@ -232,8 +232,8 @@ impl DevNetwork {
     }
 
     async fn launch(&mut self, node: NodeId, opened: Opened, listener: Listener) -> Result<(), DevError> {
-        let faucet =
-            FaucetKey { key: self.shape.faucet(node).key, amount_default: FAUCET_DEFAULT, amount_max: FAUCET_MAX };
+        let amount_default = faucet_default(&self.genesis().limits);
+        let faucet = FaucetKey { key: self.shape.faucet(node).key, amount_default, amount_max: FAUCET_MAX };
         let front = Front { listener, config: self.rpc.clone(), faucet: Some(faucet) };
         let member = Member::start(opened, self.view.clone(), front, self.retain_epochs).await?;
         let listen = member.replica().swarm().listen_addr().clone();

@@ -11,9 +11,11 @@ use smt_base::output::{Failure, Report, duration, finish};
 use smt_genesis::network_key::checked;
 use smt_types::address::Hrp;
 use smt_types::crypto::Field;
-use smt_types::genesis::VERIFYING_KEY_BYTES;
+use smt_types::genesis::{MAX_GENESIS_BYTES, VERIFYING_KEY_BYTES};
 use smt_types::{Address, Digest};
-use smt_verify::{Account, LinkError, ObjectEntry, Payment, Refused, Shown, Turnover, Verified, VerifyingKey};
+use smt_verify::{
+    Account, AuditError, LinkError, ObjectEntry, Payment, Refused, Shown, Turnover, Verified, VerifyingKey,
+};
 use smt_zk::Proven;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -67,6 +69,10 @@ struct Audit {
     /// The account's earlier and later proof files and those of the payments that it has made in between, in any order
     #[arg(value_name = "FILE", num_args = 2..)]
     files: Vec<PathBuf>,
+    /// The network's genesis file, which names the fee of each payment. It may come from anybody: it is checked against the
+    /// genesis hash. Without it, fees count as lost money
+    #[arg(long, value_name = "FILE")]
+    genesis_file: Option<PathBuf>,
     /// The genesis hash, from a source you trust
     #[arg(long, value_name = "HASH", value_parser = parse_digest)]
     genesis: Digest,
@@ -321,7 +327,16 @@ fn audit(flags: &Audit) -> Result<Report, Failure> {
     payments.sort_by_key(|(payment, ..)| payment.seq);
     payments.dedup_by(|(one, _, path), (other, ..)| one == other && path.follows(&after.1).is_ok());
     let payments: Vec<_> = payments.into_iter().map(|(.., path)| path).collect();
-    let Turnover { paid, received } = smt_verify::audit(&before.1, &after.1, &payments).map_err(refused)?;
+    let fee = flags.genesis_file.as_deref().map(|file| fee_of(file, flags.genesis)).transpose()?;
+    let explained = |error| match error {
+        AuditError::Balance if fee.is_none() => {
+            refused(format!("{error}. If the network charges fees, add --genesis-file"))
+        }
+        error => refused(error),
+    };
+    let Turnover { paid, fees, received } =
+        smt_verify::audit(&before.1, &after.1, &payments, fee.unwrap_or(0)).map_err(explained)?;
+    let in_fees = if fees > 0 { format!(" and {fees} in fees") } else { String::new() };
     let (address, count) = (checker.address(&after.0.address), payments.len());
     let warning = Date::of(Some(after.1.header.time_us)).warning;
     let [(start, before), (end, after)] = [before, after].map(|(account, path)| {
@@ -333,15 +348,22 @@ fn audit(flags: &Audit) -> Result<Report, Failure> {
         format!("verified: {address} had {start}"),
         format!("and {end}:"),
         format!(
-            "it paid {paid} in {count} of its own payments, so it must have received {received}; no file shows from whom"
+            "it paid {paid} in {count} of its own payments{in_fees}, so it must have received {received}; no file shows from whom"
         ),
     ];
     lines.extend(warning.map(str::to_owned));
     let json = json!({
         "address": address, "payments": count, "paid": paid.to_string(), "received": received.to_string(),
+        "fees": fee.map(|_| fees.to_string()),
         "before": before, "after": after, "old": warning.is_some(), "forgeable": flags.kind.development,
     });
     Ok(checker.report(lines.join("\n"), json))
+}
+
+/// The fee that the genesis with this hash names.
+fn fee_of(file: &Path, hash: Digest) -> Result<u64, Failure> {
+    let bytes = durable::read(file, MAX_GENESIS_BYTES).map_err(|error| Failure::file(file, &error))?;
+    Ok(smt_wallet::network::read_genesis(&bytes, Some(hash))?.0.limits.fee().0)
 }
 
 fn export(flags: &Export) -> Result<Report, Failure> {

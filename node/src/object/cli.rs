@@ -82,6 +82,9 @@ pub struct Dev {
     /// Begin with a new object, even if the folder has one
     #[arg(long)]
     pub fresh: bool,
+    /// Try the program under the limits and prices of a public network
+    #[arg(long)]
+    pub public_limits: bool,
     /// The key that signs.
     #[command(flatten)]
     pub signer: Signer,

@@ -64,7 +64,7 @@ pub(super) fn run(flags: &Dev, rpc: Option<String>, signer: &Signing) -> Result<
     let folder = flags.folder.as_path();
     let mut seen = changed(folder);
     let (module, _) = described(folder)?;
-    let (session, _network) = connect(rpc)?;
+    let (session, _network) = connect(rpc, flags.public_limits)?;
     let (object, mut program) = start(&session, signer, flags, &module)?;
     let served: Served = Arc::new((folder.join("web"), Mutex::new(Value::Null)));
     let mut version = 0u32;
@@ -131,15 +131,21 @@ fn log(session: &Session, object: &Address, query: &mut OperationsQuery) {
 }
 
 /// The node that was given or that runs here, or a new network.
-fn connect(rpc: Option<String>) -> Result<(Session, Option<Network>), Failure> {
+fn connect(rpc: Option<String>, public_limits: bool) -> Result<(Session, Option<Network>), Failure> {
     match Session::open(Remote::new(rpc.clone())) {
+        Ok(session) if public_limits && session.info.limits.prices.is_none() => {
+            let text =
+                "--public-limits: the network that is running has no prices. Stop it, or start it with the same flag";
+            return Err(Failure::text(Exit::Usage, "network", text));
+        }
         Ok(session) => return Ok((session, None)),
         Err(failure) if rpc.is_some() => return Err(failure),
         Err(_) => say("No network runs here: starting one with `smt-node dev --shards 1`."),
     }
     let failed = |error: std::io::Error| Failure::text(Exit::Failed, "network", format!("smt-node dev: {error}"));
     let mut command = Command::new(std::env::current_exe().map_err(failed)?);
-    let child = command.args(["dev", "--shards", "1"]).stdin(Stdio::null()).stdout(Stdio::null()).spawn();
+    command.args(["dev", "--shards", "1"]).args(public_limits.then_some("--public-limits"));
+    let child = command.stdin(Stdio::null()).stdout(Stdio::null()).spawn();
     let mut network = Network(child.map_err(failed)?);
     let started = Instant::now();
     loop {

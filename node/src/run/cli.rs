@@ -9,7 +9,7 @@ use smt_base::durable;
 use smt_base::host::{multiaddr, socket_addr};
 use smt_base::process::{self, Interrupts};
 use smt_genesis::address_book::Place;
-use smt_genesis::shape::{FAUCET_DEFAULT, FAUCET_MAX};
+use smt_genesis::shape::{FAUCET_MAX, faucet_default};
 use smt_replica::peers::{Discovery, Names, NetworkView, PeerBook, Records};
 use smt_replica::start::{self, StartReplica};
 use smt_server::member::{Front, Member, params, partners};
@@ -377,7 +377,8 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
     if let Err(error) = durable::sweep(&state) {
         tracing::warn!(%error, "cannot remove temporary files from {}", state.display());
     }
-    let faucet = faucet.map(|key| FaucetKey { key, amount_default: FAUCET_DEFAULT, amount_max: FAUCET_MAX });
+    let amount_default = faucet_default(&view.genesis.limits);
+    let faucet = faucet.map(|key| FaucetKey { key, amount_default, amount_max: FAUCET_MAX });
     // We hold the store's lock, so no other running node's token is replaced.
     let admin = Admin::create(&state, format!("http://{}", listener.local_addr()))?;
     let listener = listener.with_admin(admin);

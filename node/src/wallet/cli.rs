@@ -130,12 +130,25 @@ pub struct What {
     /// Address of the payee
     #[arg(long, value_name = "ADDRESS")]
     pub to: String,
-    /// Amount in base units
-    #[arg(long, value_name = "UNITS", value_parser = parse_amount)]
-    pub amount: Amount,
+    /// Amount in base units, or `all` for the whole balance less the fee. The network's fee is paid on top
+    #[arg(long, value_name = "UNITS", value_parser = parse_sum)]
+    pub amount: Sum,
     /// Note to the payee, at most 64 bytes
     #[arg(long, value_name = "TEXT", default_value = "")]
     pub memo: String,
+}
+
+/// How much to pay.
+#[derive(Clone, Copy, Debug)]
+pub enum Sum {
+    /// This amount.
+    Of(Amount),
+    /// The whole balance, less the fee.
+    All,
+}
+
+fn parse_sum(text: &str) -> Result<Sum, String> {
+    if text == "all" { Ok(Sum::All) } else { parse_amount(text).map(Sum::Of) }
 }
 
 /// When to stop waiting.

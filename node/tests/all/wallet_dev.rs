@@ -2,6 +2,8 @@
 
 use crate::support::net::{PROGRAM, Process, turn};
 use serde_json::Value;
+use smt_api::methods::GetNodeInfo;
+use smt_api::schema::Empty;
 use std::fs;
 use std::io::Write as _;
 use std::path::Path;
@@ -157,4 +159,31 @@ fn from_key_to_receipt() {
         home.refused(&send, 1, kind);
     }
     home.done(&format!("wallet --json send --from bob --to {here} --amount 10 --passphrase-file pass"));
+}
+
+#[test]
+fn with_a_fee_all_can_be_paid_and_histories_add_up() {
+    let _turn = turn();
+    let state = tempfile::tempdir().unwrap();
+    let mut process = Process::on(state.path(), &["--shards", "1", "--epoch-ms", "200", "--public-limits"], |_| {});
+    let line = process.ready();
+    let text = |value: &Value| value.as_str().unwrap().to_owned();
+    let number = |value: &Value| value.as_str().map_or(0, |text| text.parse::<u64>().unwrap());
+    let home = Home { dir: tempfile::tempdir().unwrap(), url: text(&line["rpc"][0]["url"]) };
+    home.secret("key", &text(&line["keys"][0]["seed"]));
+    let [payer, payee] = [0, 1].map(|key| text(&line["keys"][key]["address"]));
+    let info = smt_api::client::Client::new(&home.url).call::<GetNodeInfo>(&Empty {}).unwrap();
+    let prices = info.limits.prices.unwrap();
+    let (fee, start) = (prices.fee.0, number(&line["keys"][0]["balance"]));
+
+    let send = format!("wallet --json send --key-file key --to {payee} --wait snapshotted --amount");
+    home.refused(&format!("{send} {}", start - fee + 1), 1, "insufficient_funds");
+    assert_eq!(number(&home.done(&format!("{send} 5"))["fee"]), fee);
+    assert_eq!(number(&home.done(&format!("{send} all"))["amount"]), start - 5 - 2 * fee);
+    let sum = |account: &str, field: &str| -> u64 {
+        let history = home.done(&format!("wallet --json history {account}"));
+        history["entries"].as_array().unwrap().iter().map(|entry| number(&entry[field])).sum()
+    };
+    assert_eq!(sum(&payer, "amount") + sum(&payer, "fee"), start);
+    assert_eq!((sum(&payee, "fee"), sum(&prices.fee_account.0, "amount")), (0, 2 * fee));
 }

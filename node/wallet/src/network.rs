@@ -348,6 +348,12 @@ impl Network {
         &self.genesis
     }
 
+    /// The fee of each payment. It comes from the pinned genesis, so no endpoint can misstate it.
+    #[must_use]
+    pub fn fee(&self) -> smt_types::Amount {
+        self.genesis.limits.fee()
+    }
+
     /// The directory of its journals.
     #[must_use]
     pub fn dir(&self) -> &Path {

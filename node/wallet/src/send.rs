@@ -99,10 +99,11 @@ impl Sender<'_> {
         let has_cleared = !plan.resend.is_empty();
         let resent = self.clear(plan.resend, patience)?;
         let account = if has_cleared { self.account(&payer)? } else { account };
-        if account.balance < request.amount {
+        let (balance, amount, fee) = (account.balance, request.amount, self.network.fee());
+        if balance.after_paying(amount, fee).is_none() {
             return Err(SendError::Refused {
                 kind: ErrorKind::InsufficientFunds.word(),
-                message: format!("the account has {}, the payment needs {}", account.balance, request.amount),
+                message: format!("the account has {balance}, the payment needs {amount} and a fee of {fee}"),
             });
         }
         let memo = Bounded::new(request.memo.clone()).map_err(|memo| FormError::MemoTooLong(memo.len()))?;

@@ -46,6 +46,7 @@ mod module {
             pub(super) fn panicked(at: *const u8, len: usize) -> !;
             pub(super) fn fuel() -> u64;
             pub(super) fn balance() -> u64;
+            pub(super) fn fee() -> u64;
             pub(super) fn pay(payee: &Address, amount: u64, memo: *const u8, len: usize);
             pub(super) fn send(object: &Address, method: u32, at: *const u8, len: usize);
             pub(super) fn undelivered() -> u64;
@@ -112,6 +113,10 @@ mod module {
         unsafe { smt::balance() }
     }
 
+    pub fn fee() -> u64 {
+        unsafe { smt::fee() }
+    }
+
     pub fn pay(payee: &Address, amount: u64, memo: &str) {
         unsafe { smt::pay(payee, amount, memo.as_ptr(), memo.len()) }
     }
@@ -169,6 +174,7 @@ mod stand_in {
         pub(crate) answer: Vec<u8>,
         pub(crate) fuel: u64,
         pub(crate) balance: u64,
+        pub(crate) fee: u64,
         pub(crate) paid: Vec<(Address, u64)>,
         pub(crate) messages: Vec<(Address, u32, Vec<u8>)>,
         pub(crate) undelivered: u64,
@@ -254,11 +260,18 @@ mod stand_in {
         with(READ, |world| world.balance)
     }
 
+    /// The fee of a payment.
+    pub fn fee() -> u64 {
+        with(100, |world| world.fee)
+    }
+
     /// Pays. Ends the call if that is not possible.
     pub fn pay(payee: &Address, amount: u64, memo: &str) {
         with(SEND, |world| {
             assert!(memo.len() <= 64 && *payee != world.context.object, "bad_payment");
-            world.balance = world.balance.checked_sub(amount).expect("insufficient_funds");
+            let fee = if amount > 0 { world.fee } else { 0 };
+            world.balance =
+                amount.checked_add(fee).and_then(|cost| world.balance.checked_sub(cost)).expect("insufficient_funds");
             world.paid.extend((amount > 0).then_some((*payee, amount)));
         });
     }

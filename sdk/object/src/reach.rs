@@ -44,9 +44,14 @@ pub fn balance() -> u64 {
     host::balance()
 }
 
-/// Pays an account or object of any shard. The money arrives within one or two epochs. An amount of 0 does nothing.
+/// What each [`pay`] costs the object beside its amount, in base units. It never changes, and is 0 on a network without prices.
+pub fn fee() -> u64 {
+    host::fee()
+}
+
+/// Pays an account or object of any shard, and the network's [`fee`]. The money arrives within one or two epochs. An amount of 0 does nothing.
 ///
-/// Ends the call with `insufficient_funds` if the balance is too low, and with `bad_payment` if the memo has more than 64 bytes or the payee is
+/// Ends the call with `insufficient_funds` unless the balance covers both, and with `bad_payment` if the memo has more than 64 bytes or the payee is
 /// this object.
 pub fn pay(payee: Address, amount: u64, memo: &str) {
     host::pay(&payee, amount, memo);

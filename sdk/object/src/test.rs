@@ -46,6 +46,13 @@ impl<T: Object> Local<T> {
         Local { world, of: PhantomData }
     }
 
+    /// The same object in a network where each payment costs this fee. Otherwise payments are free.
+    #[must_use]
+    pub fn with_fee(mut self, fee: u64) -> Self {
+        self.world.fee = fee;
+        self
+    }
+
     /// Runs a mutator. As in the network, nothing that it changed is kept if it returns an error or panics.
     pub fn by<A: Outcome>(&mut self, caller: Address, mutator: impl FnOnce(&mut T) -> A) -> A {
         self.begin(caller);

@@ -49,6 +49,14 @@ class Wallet:
         """Returns what can be spent now."""
         return self._account(self._load())[0]
 
+    def fee(self) -> int:
+        """Returns what each payment costs beside its amount, according to the endpoint."""
+        return int(self._connection.network().get("limits", {}).get("prices", {}).get("fee", 0))
+
+    def payable(self) -> int:
+        """Returns the most that one payment can carry now: the balance less the fee."""
+        return max(self.balance() - self.fee(), 0)
+
     def pay(self, payee: Address, amount: int, memo: str = "", wait: str = "final") -> Payment:
         """Pays, and waits until the payment is `final`, `snapshotted` or `credited`. After the error `paid` it is final, but no further."""
         t.tuple(t.u64, t.string, t.choice("final", "snapshotted", "credited")).write([amount, memo, wait], "")
@@ -82,8 +90,8 @@ class Wallet:
                 if seq >= journal["next"]:
                     self._settle(journal, other)
             balance, seq, lamport = self._account(journal)
-            if balance < amount:
-                raise SmtError("insufficient_funds", f"the account has {balance}, the payment needs {amount}")
+            if balance < amount + self.fee():
+                raise SmtError("insufficient_funds", f"the account has {balance}, the payment needs {amount} and a fee of {self.fee()}")
             head = struct.pack("<I32sQ", self._connection.network()["network"], self._key.public_key, seq)
             journal["open"][name] = seq, self._key.sign("smt 2026-11-20 payment", head + terms + struct.pack("<Q", lamport))
             self._save(journal)

@@ -34,6 +34,8 @@ pub struct Network {
     pub number: u32,
     /// What its addresses begin with.
     pub prefix: Prefix,
+    /// What each payment costs beside its amount.
+    pub fee: u64,
 }
 
 #[derive(Default)]
@@ -240,5 +242,6 @@ fn endpoint(text: &str) -> Result<Uri> {
 
 fn network(info: &Value) -> Result<Network> {
     let prefix = Prefix::parse(&field::<String>(info, "address_prefix")?).map_err(|_| unreadable("address_prefix"))?;
-    Ok(Network { number: field(info, "network")?, prefix })
+    let fee = info.pointer("/limits/prices").map_or(Ok(0), |prices| field(prices, "fee"))?;
+    Ok(Network { number: field(info, "network")?, prefix, fee })
 }

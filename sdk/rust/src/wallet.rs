@@ -80,7 +80,17 @@ impl Wallet {
         self.account(&self.load()?).map(|[balance, ..]| balance)
     }
 
-    /// Pays, and waits until the payment has reached a stage. After the error `paid` it is final, but no further.
+    /// What each payment costs beside its amount, according to the endpoint.
+    pub fn fee(&self) -> Result<u64> {
+        Ok(self.connection.network()?.fee)
+    }
+
+    /// The most that one payment can carry now: the balance less the fee.
+    pub fn payable(&self) -> Result<u64> {
+        Ok(self.balance()?.saturating_sub(self.fee()?))
+    }
+
+    /// Pays the amount and the fee, and waits until the payment has reached a stage. After the error `paid` it is final, but no further.
     pub fn pay(&self, payee: Address, amount: u64, memo: &str, wait: Stage) -> Result<Payment> {
         if memo.len() > MEMO_BYTES_MAX {
             let text = format!("a memo has at most {MEMO_BYTES_MAX} bytes, not {}", memo.len());
@@ -129,8 +139,9 @@ impl Wallet {
                 }
             }
             let [balance, seq, lamport] = self.account(&journal)?;
-            if balance < amount {
-                let text = format!("the account has {balance}, the payment needs {amount}");
+            if amount.checked_add(network.fee).is_none_or(|cost| balance < cost) {
+                let text =
+                    format!("the account has {balance}, the payment needs {amount} and a fee of {}", network.fee);
                 return Err(Error::new("insufficient_funds", text));
             }
             let (network, payer) = (network.number.to_le_bytes(), self.key.public_key());

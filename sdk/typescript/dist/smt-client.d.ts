@@ -22,6 +22,17 @@ interface Network {
     level: number;
     /** Address of the built-in table. */
     object?: string;
+    /** `prices` is absent if payments and storage are free. */
+    limits?: {
+        fuel_per_second: string;
+        bytes_per_second: string;
+        prices?: {
+            fee: string;
+            unit_price: string;
+            units_max: number;
+            unit_bytes: number;
+        };
+    };
     faucet?: {
         address: string;
         amount_default: string;
@@ -260,7 +271,11 @@ declare class Wallet {
     address(): Promise<Address>;
     /** What can be spent now. */
     balance(): Promise<bigint>;
-    /** Pays, and waits until the payment is final or has reached `wait`. After the error `paid` it is final, but no further. */
+    /** What each payment costs beside its amount, according to the endpoint. */
+    fee(): Promise<bigint>;
+    /** The most that one payment can carry now: the balance less the fee. */
+    payable(): Promise<bigint>;
+    /** Pays the amount and the fee, and waits until the payment is final or has reached `wait`. After the error `paid` it is final, but no further. */
     pay(payee: Address, amount: bigint, { memo, wait }?: {
         memo?: string | undefined;
         wait?: Stage | undefined;

@@ -15,6 +15,8 @@ export interface Network {
   level: number;
   /** Address of the built-in table. */
   object?: string;
+  /** `prices` is absent if payments and storage are free. */
+  limits?: { fuel_per_second: string; bytes_per_second: string; prices?: { fee: string; unit_price: string; units_max: number; unit_bytes: number } };
   faucet?: { address: string; amount_default: string; amount_max: string };
 }
 

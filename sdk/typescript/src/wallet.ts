@@ -75,7 +75,18 @@ export class Wallet {
     return (await this.#account(await this.#load())).balance;
   }
 
-  /** Pays, and waits until the payment is final or has reached `wait`. After the error `paid` it is final, but no further. */
+  /** What each payment costs beside its amount, according to the endpoint. */
+  async fee(): Promise<bigint> {
+    return BigInt((await this.#connection.network()).limits?.prices?.fee ?? 0);
+  }
+
+  /** The most that one payment can carry now: the balance less the fee. */
+  async payable(): Promise<bigint> {
+    const most = (await this.balance()) - (await this.fee());
+    return most > 0n ? most : 0n;
+  }
+
+  /** Pays the amount and the fee, and waits until the payment is final or has reached `wait`. After the error `paid` it is final, but no further. */
   async pay(payee: Address, amount: bigint, { memo = "", wait = "final" as Stage } = {}): Promise<Payment> {
     t.u64.write(amount, "");
     const text = utf8ToBytes(memo);
@@ -123,7 +134,10 @@ export class Wallet {
     if (!journal.open[name]) {
       for (const [other, [seq]] of Object.entries(journal.open)) if (seq >= journal.next) await this.#settle(journal, other);
       const { balance, seq, lamport } = await this.#account(journal);
-      if (balance < amount) throw new SmtError("insufficient_funds", `the account has ${balance}, the payment needs ${amount}`);
+      const fee = await this.fee();
+      if (balance < amount + fee) {
+        throw new SmtError("insufficient_funds", `the account has ${balance}, the payment needs ${amount} and a fee of ${fee}`);
+      }
       const record = concatBytes(little(4, network), this.#key.publicKey, little(8, seq), terms, little(8, lamport));
       journal.open[name] = [seq, bytesToHex(this.#key.sign("smt 2026-11-20 payment", record))];
       this.#store.setItem(await this.#place(), JSON.stringify(journal));

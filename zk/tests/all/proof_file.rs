@@ -321,7 +321,7 @@ fn payments_are_shown_in_every_later_state_and_balances_follow_from_them() {
     let last = follow(&network, &payment_path(&network, &paid[4], 4, &paid[3..])).unwrap();
     let all = [&shown[..], &[last]].concat();
     let after = follow(&network, &linked_path(&network, &succession, 1)).unwrap();
-    assert_eq!(audit(&before, &after, &all), Ok(Turnover { paid: 51, received: 7 }));
+    assert_eq!(audit(&before, &after, &all, 0), Ok(Turnover { paid: 51, fees: 0, received: 7 }));
 
     for byte in (0..paths[1].len()).step_by(3) {
         let mut altered = paths[1].clone();

@@ -15,6 +15,8 @@ use alloc::vec::Vec;
 pub struct Turnover {
     /// Base units that its payments took.
     pub paid: u128,
+    /// Base units that their fees took.
+    pub fees: u128,
     /// Base units that came in.
     pub received: u128,
 }
@@ -55,11 +57,11 @@ pub enum AuditError {
 }
 
 /// Compares two states of an account, the earlier first, with all its payments between them in order of their seq. All paths must have
-/// been verified under one genesis hash.
+/// been verified under one genesis hash. `fee`: the fee of each payment, which that genesis names.
 ///
 /// # Errors
 /// [`AuditError`].
-pub fn audit(before: &Path, after: &Path, payments: &[Path]) -> Result<Turnover, AuditError> {
+pub fn audit(before: &Path, after: &Path, payments: &[Path], fee: u64) -> Result<Turnover, AuditError> {
     let (Shown::Account(first), Shown::Account(last)) = (&before.shown, &after.shown) else {
         return Err(AuditError::Files);
     };
@@ -72,10 +74,10 @@ pub fn audit(before: &Path, after: &Path, payments: &[Path]) -> Result<Turnover,
         path.follows(after).map_err(|error| AuditError::PaymentLink(payment.seq, error))?;
         Ok(payment)
     };
-    turnover(first, last, &payments.iter().map(linked).collect::<Result<Vec<_>, _>>()?)
+    turnover(first, last, &payments.iter().map(linked).collect::<Result<Vec<_>, _>>()?, fee)
 }
 
-fn turnover(before: &Account, after: &Account, payments: &[Payment]) -> Result<Turnover, AuditError> {
+fn turnover(before: &Account, after: &Account, payments: &[Payment], fee: u64) -> Result<Turnover, AuditError> {
     if before.entry.is_some() && after.entry.is_none() {
         return Err(AuditError::Gone);
     }
@@ -95,8 +97,9 @@ fn turnover(before: &Account, after: &Account, payments: &[Payment]) -> Result<T
     if let Some(payment) = given.next() {
         return Err(AuditError::Foreign(payment.seq));
     }
-    let received = (u128::from(end) + paid).checked_sub(u128::from(start)).ok_or(AuditError::Balance)?;
-    Ok(Turnover { paid, received })
+    let fees = u128::from(next - first) * u128::from(fee);
+    let received = (u128::from(end) + paid + fees).checked_sub(u128::from(start)).ok_or(AuditError::Balance)?;
+    Ok(Turnover { paid, fees, received })
 }
 
 #[cfg(test)]
@@ -115,14 +118,18 @@ mod tests {
     fn what_is_left_over_came_in() {
         let (before, after) = (account(3, Some((100, 2))), account(9, Some((95, 4))));
         let both = [payment(2, 4), payment(3, 9)];
-        assert_eq!(turnover(&before, &after, &both), Ok(Turnover { paid: 20, received: 15 }));
-        assert_eq!(turnover(&before, &before, &[]), Ok(Turnover { paid: 0, received: 0 }));
-        assert_eq!(turnover(&account(1, None), &account(2, Some((5, 0))), &[]), Ok(Turnover { paid: 0, received: 5 }));
+        assert_eq!(turnover(&before, &after, &both, 0), Ok(Turnover { paid: 20, fees: 0, received: 15 }));
+        assert_eq!(turnover(&before, &after, &both, 3), Ok(Turnover { paid: 20, fees: 6, received: 21 }));
+        assert_eq!(turnover(&before, &before, &[], 3), Ok(Turnover { paid: 0, fees: 0, received: 0 }));
+        assert_eq!(
+            turnover(&account(1, None), &account(2, Some((5, 0))), &[], 3),
+            Ok(Turnover { paid: 0, fees: 0, received: 5 })
+        );
     }
 
     #[test]
     fn histories_that_cannot_be_are_refused() {
-        let refused = |before, after| turnover(&before, &after, &[]).unwrap_err();
+        let refused = |before, after| turnover(&before, &after, &[], 0).unwrap_err();
         let back = refused(account(3, Some((100, 5))), account(9, Some((100, 3))));
         assert_eq!(back, AuditError::Seq { before: 5, after: 3 });
         assert_eq!(refused(account(3, Some((0, 5))), account(9, None)), AuditError::Gone);
@@ -133,12 +140,13 @@ mod tests {
     fn missing_and_foreign_payments_are_refused() {
         let (before, after) = (account(3, Some((100, 2))), account(9, Some((95, 4))));
         let [second, third] = [payment(2, 4), payment(3, 9)];
-        let refused = |payments: &[Payment]| turnover(&before, &after, payments).unwrap_err();
+        let refused = |payments: &[Payment]| turnover(&before, &after, payments, 0).unwrap_err();
         assert_eq!(refused(&[second]), AuditError::Payment(3));
         assert_eq!(refused(&[third, second]), AuditError::Payment(2));
         assert_eq!(refused(&[Payment { payer: [8; 32], ..second }, third]), AuditError::Payment(2));
         assert_eq!(refused(&[payment(2, 3), third]), AuditError::Payment(2), "the earlier state has it already");
         assert_eq!(refused(&[second, third, payment(4, 9)]), AuditError::Foreign(4));
-        assert_eq!(turnover(&account(3, Some((116, 2))), &after, &[second, third]), Err(AuditError::Balance));
+        assert_eq!(turnover(&account(3, Some((116, 2))), &after, &[second, third], 0), Err(AuditError::Balance));
+        assert_eq!(turnover(&account(3, Some((122, 2))), &after, &[second, third], 3), Err(AuditError::Balance));
     }
 }

@@ -3,6 +3,7 @@
 
 mod common;
 mod cuts;
+mod fees;
 mod network;
 mod returns;
 mod snapshot;

@@ -7,6 +7,7 @@ use crate::hold;
 use crate::shape::Shape;
 use crate::watch::objects::Objects;
 use crate::watch::{Broken, Check, KnownBatch, Watch};
+use smt_types::credit::Content;
 use smt_types::message::NodeId;
 use smt_types::report::{BatchBits, Report, SourceCount};
 use smt_types::{Address, CutValue, Digest, Epoch, PaymentId, Seq, ShardAddress, Slot};
@@ -39,6 +40,11 @@ pub(super) type Outgoing = (PaymentId, Address, u64);
 #[derive(Clone, Debug, Default)]
 pub struct Model {
     level: u8,
+    /// The fee of a payment, and who collects it in each shard.
+    fee: i128,
+    fee_accounts: Vec<Address>,
+    /// The fees that each account has paid.
+    pub fees: BTreeMap<Address, i128>,
     accounts: BTreeMap<Address, Account>,
     /// Credits by (source, destination), in number order.
     outboxes: BTreeMap<(ShardAddress, ShardAddress), Vec<Outgoing>>,
@@ -68,6 +74,8 @@ impl Model {
         let accounts = shape.genesis.accounts.iter().map(start).collect();
         Model {
             level: shape.level,
+            fee: shape.genesis.limits.fee().0.into(),
+            fee_accounts: shape.genesis.fee_accounts.to_vec(),
             accounts,
             totals: totals.collect(),
             objects: Objects::new(shape.genesis.limits),
@@ -111,6 +119,14 @@ impl Model {
         Ok(())
     }
 
+    /// Moves the fee of a payment to the fee account of its payer's shard.
+    fn charge(&mut self, payer: Address) {
+        let Some(collector) = self.fee_accounts.get(payer.shard(self.level).index() as usize) else { return };
+        self.accounts.entry(payer).or_default().balance -= self.fee;
+        self.accounts.entry(*collector).or_default().balance += self.fee;
+        *self.fees.entry(payer).or_default() += self.fee;
+    }
+
     /// Moves money to a payee of the same shard, or into an outbox.
     fn pay(&mut self, payer: Address, credit @ (_, payee, paid): Outgoing, totals: &mut Totals) {
         let (shard, home, amount) = (payer.shard(self.level), payee.shard(self.level), i128::from(paid));
@@ -148,12 +164,16 @@ impl Model {
                 payer.next
             );
             payer.next += 1;
+            self.charge(slot.payer);
             self.pay(slot.payer, (*id, *payee, *paid), &mut totals);
         }
         for void in voids {
             self.void(void, epoch)?;
         }
         for credit in self.objects.cut(value) {
+            if matches!(credit.content, Content::Memo(_)) {
+                self.charge(credit.payer);
+            }
             self.pay(credit.payer, (credit.payment, credit.payee, credit.amount.0), &mut totals);
             hold!("3 conservation", self.account(&credit.payer).balance >= 0, "{credit:?} overdraws its object");
         }
@@ -199,6 +219,23 @@ impl Model {
         if let Some(list) = self.totals.get_mut(&shard) {
             list.push(totals);
         }
+        self.is_conserved()
+    }
+
+    /// All balances and all money on its way between shards are the supply of genesis, whatever fees, deposits and returns have moved.
+    fn is_conserved(&self) -> Check {
+        let sum = |channels: &BTreeMap<ShardAddress, (u64, u128)>| {
+            channels.values().map(|(_, sum)| *sum as i128).sum::<i128>()
+        };
+        let newest = self.totals.values().filter_map(|totals| totals.last());
+        let in_flight: i128 = newest.map(|totals| sum(&totals.sent) - sum(&totals.received)).sum();
+        let held: i128 = self.accounts.values().map(|account| account.balance).sum();
+        let supply: i128 = self.totals.values().map(|totals| totals[0].supply).sum();
+        hold!(
+            "3 conservation",
+            held + in_flight == supply,
+            "{held} in accounts and {in_flight} in flight, of {supply}"
+        );
         Ok(())
     }
 }
@@ -268,7 +305,8 @@ impl Watch {
             hold!(NAME, slot.seq == Seq(*seq), "a union of reports has {id} at {} before {seq}", slot.seq);
             *seq += 1;
             let amount = i128::from(*amount);
-            *change.entry(slot.payer).or_default() -= amount;
+            // The fee account gets nothing here: it cannot spend a fee before its cut.
+            *change.entry(slot.payer).or_default() -= amount + self.model.fee;
             *change.entry(*payee).or_default() += amount;
         }
         for source in sources {

@@ -74,10 +74,11 @@ impl Watch {
         Ok(())
     }
 
-    /// An account's address and cut state, for progress.
+    /// An account's next seq at the newest cut, and the most that it can pay beside the fee.
     #[must_use]
     pub fn spendable(&self, address: &Address) -> (u64, Amount) {
         let account = self.model.account(address);
-        (account.next, Amount(u64::try_from(account.balance).unwrap_or(0)))
+        let most = account.balance - i128::from(self.shape.genesis.limits.fee().0);
+        (account.next, Amount(u64::try_from(most).unwrap_or(0)))
     }
 }

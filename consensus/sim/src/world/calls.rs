@@ -122,8 +122,9 @@ impl World {
             let counts = trader::counts(live, object).unwrap();
             let (balance, account) = (live.balance(object).0, self.watch.model.account(object).balance);
             let (folded, undelivered) = self.watch.model.objects.folded(object);
-            // The program can spend money that it has not counted.
-            let is_whole = counts.held.wrapping_add(folded) == balance && i128::from(balance) == account;
+            // The program can spend money that it has not counted, and it counts no fees.
+            let fees = self.watch.model.fees.get(object).map_or(0, |fees| *fees as u64);
+            let is_whole = counts.held.wrapping_add(folded) == balance + fees && i128::from(balance) == account;
             hold!("3 conservation", is_whole, "{object:?} can spend {balance} of {account}, and has {counts:?}");
             // It takes a gap in the numbers of messages for a fault.
             let is_right = counts.faults <= self.watch.model.objects.missed(object) && counts.rung == counts.planned;

@@ -12,6 +12,7 @@ mod batches;
 mod byzantine;
 mod closings;
 mod executor;
+mod fees;
 mod hierarchy;
 mod liars;
 mod objects;

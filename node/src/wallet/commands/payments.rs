@@ -1,7 +1,7 @@
 //! Sending, signing and submitting payments.
 
 use super::{Context, bad_address, parse_address, read_input};
-use crate::wallet::cli::{Payer, Send, Sign, Submit, Until, Wait, What};
+use crate::wallet::cli::{Payer, Send, Sign, Submit, Sum, Until, Wait, What};
 use serde_json::json;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema::Stage;
@@ -9,9 +9,9 @@ use smt_base::durable;
 use smt_base::output::{Exit, Failure, Report, say};
 use smt_types::crypto::SecretKey;
 use smt_types::payment::{FormError, MAX_PAYMENT_BYTES};
-use smt_types::{Address, Bounded, Canonical, Lamport, NetworkId, Payment, PaymentId, Seq, SignedPayment};
+use smt_types::{Address, Amount, Bounded, Canonical, Lamport, NetworkId, Payment, PaymentId, Seq, SignedPayment};
 use smt_wallet::ReportedPayment;
-use smt_wallet::endpoint::CallError;
+use smt_wallet::endpoint::{CallError, Endpoint};
 use smt_wallet::journal::Journal;
 use smt_wallet::keystore::{KeyName, Keystore};
 use smt_wallet::network::{self, Network, NetworkError};
@@ -48,8 +48,21 @@ fn payer_key(context: &Context, payer: &Payer) -> Result<SecretKey, Failure> {
     signing_key(&context.dir, payer.from.as_ref(), payer.key_file.as_deref(), &payer.passphrase)
 }
 
-pub(super) fn request(what: &What, payee: Address, again: bool, seq: Option<u64>) -> Request {
-    Request { payee, amount: what.amount, memo: what.memo.clone().into_bytes(), again, seq: seq.map(Seq) }
+fn request(what: &What, payee: Address, amount: Amount, again: bool, seq: Option<u64>) -> Request {
+    Request { payee, amount, memo: what.memo.clone().into_bytes(), again, seq: seq.map(Seq) }
+}
+
+/// Names the fee before anything is signed.
+fn announce_fee(network: &Network) {
+    if network.fee() > Amount::ZERO {
+        say(&format!("this network charges a fee of {} for each payment", network.fee()));
+    }
+}
+
+/// The most that an account can pay. It is at least 1, so that an account without money is refused like any other that has too little.
+fn all_of(context: &Context, network: &Network, payer: &Address) -> Result<Amount, Failure> {
+    let balance = Amount(context.remote.account(&network.show(payer))?.balance.0);
+    Ok(balance.checked_sub(network.fee()).unwrap_or_default().max(Amount(1)))
 }
 
 pub(super) fn patience(until: &Until) -> Patience {
@@ -79,8 +92,14 @@ pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
     if let Some(wanted) = flags.network_id.map(NetworkId).filter(|wanted| *wanted != network.id()) {
         return Err(NetworkError::Number { found: network.id(), wanted }.into());
     }
-    let request = request(&flags.what, parse_address(network.hrp(), &flags.what.to)?, flags.again, flags.seq);
+    let payee = parse_address(network.hrp(), &flags.what.to)?;
+    announce_fee(&network);
     let key = payer_key(context, &flags.payer)?;
+    let amount = match flags.what.amount {
+        Sum::Of(amount) => amount,
+        Sum::All => all_of(context, &network, &key.public().address())?,
+    };
+    let request = request(&flags.what, payee, amount, flags.again, flags.seq);
     let journal = Journal::open(network.dir(), network.id(), key.public().address())?;
     let on_resend =
         |seq: Seq, id: PaymentId| say(&format!("sending again first: payment {id} at seq {seq}, signed before"));
@@ -140,6 +159,9 @@ pub(super) fn paid(sender: &Sender<'_>, sent: &Sent) -> Report {
     } else {
         format!("{stage}: {} to {payee}\nnot yet paid: wait for final", payment.amount)
     };
+    if network.fee() > Amount::ZERO {
+        human.push_str(&format!("\nfee {}", network.fee()));
+    }
     human.push_str(&format!("\npayment {id}\nseq {}", payment.seq));
     if sent.resumed {
         human.push_str("\nthis continued an earlier command; to pay again, repeat the command");
@@ -152,6 +174,7 @@ pub(super) fn paid(sender: &Sender<'_>, sent: &Sent) -> Report {
     let json = json!({
         "id": id.to_string(), "stage": stage, "paid": is_paid, "seq": payment.seq.to_string(),
         "payer": network.show(&payment.payer.address()), "payee": payee, "amount": payment.amount.to_string(),
+        "fee": network.fee().to_string(),
         "memo": hex::encode(&*payment.memo), "epoch": sent.epoch.map(|epoch| epoch.to_string()),
         "receipt": sent.receipt.as_ref().map(hex::encode), "resumed": sent.resumed, "resent": resent,
     });
@@ -160,15 +183,25 @@ pub(super) fn paid(sender: &Sender<'_>, sent: &Sent) -> Report {
 
 pub(super) fn sign(context: &Context, flags: &Sign) -> Result<Report, Failure> {
     let id = NetworkId(flags.network_id);
+    let Sum::Of(amount) = flags.what.amount else {
+        return Err(Failure::text(
+            Exit::Usage,
+            "no_amount",
+            "`sign` works offline and knows no balance: give a number",
+        ));
+    };
     let payee = match Network::known(&context.dir, id) {
-        Ok(network) => parse_address(network.hrp(), &flags.what.to)?,
+        Ok(network) => {
+            announce_fee(&network);
+            parse_address(network.hrp(), &flags.what.to)?
+        }
         // Signing works offline. Without a genesis, only the address's checksum can be checked.
         Err(NetworkError::Unknown(_)) => {
             Address::parse(&flags.what.to).map_err(|error| bad_address(error.to_string()))?.1
         }
         Err(error) => return Err(error.into()),
     };
-    let request = request(&flags.what, payee, flags.again, Some(flags.seq));
+    let request = request(&flags.what, payee, amount, flags.again, Some(flags.seq));
     let key = payer_key(context, &flags.payer)?;
     send::check(&key.public().address(), &request)?;
     let memo =
@@ -178,7 +211,7 @@ pub(super) fn sign(context: &Context, flags: &Sign) -> Result<Report, Failure> {
         payer: key.public(),
         seq: Seq(flags.seq),
         payee,
-        amount: flags.what.amount,
+        amount,
         memo,
         after: Lamport(flags.after),
     };

@@ -1,6 +1,7 @@
 use smt_object::*;
 
 /// Holds a buyer's money until the buyer releases it to the seller. After the deadline it goes back by itself.
+/// The network's fee comes out of the price, so that no deal spends the money of another.
 /// Trust only a sealed one: otherwise its owner can replace this program.
 #[shared_object]
 pub struct Escrow {
@@ -49,7 +50,8 @@ impl Escrow {
         // Money comes back if the payee is an object that does not take it. What a seller refuses is refunded.
         if payment.returned {
             let refund = if deal.stage == Stage::Released { schedule(deal.deadline, 5, (number,)) } else { 0 };
-            self.deals.set(number, &Deal { stage: Stage::Paid, refund, ..deal });
+            // It is less than the price, by the fee.
+            self.deals.set(number, &Deal { stage: Stage::Paid, refund, price: payment.amount, ..deal });
             return Ok(());
         }
         ensure!(deal.stage == Stage::Open && now() < deal.deadline, "not_open", "the deal takes no money any more");
@@ -79,7 +81,7 @@ impl Escrow {
     fn close(&mut self, number: u32, payee: Address, stage: Stage, deal: Deal) -> Result<()> {
         ensure!(deal.stage == Stage::Paid, "not_paid", "the deal holds no money");
         cancel(deal.refund);
-        pay(payee, deal.price, &number.to_string());
+        pay(payee, deal.price.saturating_sub(fee()), &number.to_string());
         self.deals.set(number, &Deal { stage, ..deal });
         Ok(())
     }
@@ -118,6 +120,14 @@ mod tests {
         assert_eq!(escrow.by(BUYER, |escrow| escrow.refund(0)).unwrap_err().kind, "too_early");
         escrow.pass(1);
         assert_eq!(escrow.paid(), [(BUYER, 100)]);
+    }
+
+    #[test]
+    fn the_fee_comes_out_of_the_price() {
+        let mut escrow = opened().with_fee(3);
+        escrow.pay(BUYER, 100, "0").unwrap();
+        escrow.by(BUYER, |escrow| escrow.release(0)).unwrap();
+        assert_eq!((escrow.paid(), escrow.balance()), (&[(SELLER, 97)][..], 0));
     }
 
     #[test]

@@ -17,9 +17,10 @@ impl Tournament {
         self.leader
     }
 
+    /// All that the players have paid, less the network's fee for paying it out.
     #[getter(2)]
     pub fn prize(&self) -> u64 {
-        balance()
+        balance().saturating_sub(fee())
     }
 
     /// The fee, and the end in milliseconds since 1970.
@@ -70,7 +71,7 @@ impl Tournament {
     pub fn finish(&mut self) -> Result<()> {
         ensure!(now() >= self.end, "too_early", "the tournament is not over");
         if let Some(winner) = self.leader {
-            pay(winner, balance(), "first prize");
+            pay(winner, self.prize(), "first prize");
         }
         Ok(())
     }
@@ -84,7 +85,7 @@ mod tests {
     #[test]
     fn the_leader_gets_all_fees_at_the_end() {
         let [referee, ann, bob, late] = [1, 2, 3, 4].map(user);
-        let mut cup = Local::<Tournament>::new(referee);
+        let mut cup = Local::<Tournament>::new(referee).with_fee(3);
         assert_eq!(cup.pay(ann, 10, "").unwrap_err().kind, "not_open");
         cup.by(referee, |cup| cup.announce(10, now() + 60_000)).unwrap();
         cup.pay(ann, 10, "").unwrap();
@@ -95,7 +96,7 @@ mod tests {
         assert_eq!(cup.by(ann, |cup| cup.award(ann, 1)).unwrap_err().kind, "not_owner");
         assert_eq!(cup.by(bob, |cup| cup.finish()).unwrap_err().kind, "too_early");
         cup.pass(60_000);
-        assert_eq!(cup.paid(), [(bob, 20)]);
+        assert_eq!((cup.paid(), cup.balance()), (&[(bob, 17)][..], 0));
         assert_eq!(cup.pay(late, 10, "").unwrap_err().kind, "not_open");
         assert_eq!(cup.by(referee, |cup| cup.award(ann, 1)).unwrap_err().kind, "not_open");
     }
