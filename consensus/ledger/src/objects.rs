@@ -10,9 +10,11 @@
 //! | data | `state` | the map that holds all objects' state, and the layout of its keys |
 //! | | `failure`, `built_in` | the errors of a call; CBOR for built-in programs |
 //! | | `instance` | an object's program, owner and pending upgrade |
-//! | | `queue`, `size` | each object's balance and pending calls; the limit on its state |
+//! | | `size`, `price` | what rows cost, and quotas; the price of storage |
+//! | | `queue`, `records` | each object's balance and pending calls; the registry's state |
 //! | one call | `call` | context, fuel, reads and writes |
 //! | | `outbound` | payments, messages, nested and scheduled calls |
+//! | | `charges`, `deposits` | who pays for a row, and whether a call fits; buying and releasing storage |
 //! | programs | `defect`, `structure` | why a module is refused; the limits on its structure |
 //! | | `description` | what an object offers, and whether a new version is compatible |
 //! | | `program` | the trait that all programs implement |
@@ -20,6 +22,7 @@
 //! | | `programs` | the compiled modules of a state |
 //! | | `key_value`, `registry` | the built-in table; publishing programs and creating objects |
 //! | the shard | `live` | the live state: finds an object's program and calls it |
+//! | | `quotas` | quotas for readers, and their audit |
 //! | | `scheduled`, `upgrade` | work without a client: queued calls, and converting state |
 //! | | `entry` | runs a log entry |
 //! | | `runs` | runs entries on a copy of the live state, off the core's thread |
@@ -28,8 +31,10 @@
 
 mod built_in;
 mod call;
+mod charges;
 mod cuts;
 mod defect;
+mod deposits;
 mod description;
 mod engine;
 mod entry;
@@ -40,9 +45,12 @@ mod key_value;
 mod limiter;
 mod live;
 mod outbound;
+mod price;
 mod program;
 mod programs;
 mod queue;
+mod quotas;
+mod records;
 mod registry;
 mod rehearsal;
 mod runs;
@@ -63,10 +71,12 @@ pub use failure::{invalid_arguments, refuse, unknown_method};
 pub use instance::{Instance, Step, Upgrade};
 pub use key_value::KeyValue;
 pub use live::{LiveObjects, Queried, built_in, registry_of};
+pub use price::{MAX_MEMO_UNITS, funding_memo, price_of};
 pub use program::Program;
-pub use registry::{MAX_REGISTRY_FUEL, PART_BYTES, RegistryMethod};
+pub use records::{PART_BYTES, program_cost};
+pub use registry::{MAX_REGISTRY_FUEL, NO_QUOTA, RegistryMethod};
 pub use rehearsal::{Rehearsal, program_hash, rehearse};
-pub use size::row_cost;
+pub use size::{OBJECT_BYTES, Quota, Usage, row_cost, units_for};
 pub use state::{MAX_KEY_BYTES, MAX_VALUE_BYTES, StateEntry};
 pub use structure::MAX_MODULE_BYTES;
 

@@ -4,7 +4,6 @@
 
 use super::failure::{out_of_fuel, read_only, refuse};
 use super::queue::Request;
-use super::size;
 use super::state::{Bytes, Changes, FIRST_KEY_BYTE, MAX_KEY_BYTES, MAX_VALUE_BYTES, StateEntry, States, before_own};
 use smt_consensus::planted::{Bug, planted};
 use smt_types::operation::{Failure, MAX_ANSWER_BYTES, MAX_FAILURE_BYTES, Notes, Outcome};
@@ -117,7 +116,7 @@ impl Call {
     /// Ends a call that began with `fuel`. If it has failed, its changes, events and payments are dropped.
     pub(super) fn finish(self, fuel: u64, answer: Outcome) -> Called {
         let outcome = answer.and_then(|answer| match answer.len() {
-            0..=MAX_ANSWER_BYTES => size::check(&self.states, &self.changes).map(|()| answer),
+            0..=MAX_ANSWER_BYTES => Ok(answer),
             bytes => Err(refuse("answer_too_long", format!("the answer has {bytes} bytes"))),
         });
         let Call { mut changes, reads, fuel: left, mut notes, states, requests, .. } = self;

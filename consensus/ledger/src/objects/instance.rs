@@ -15,13 +15,18 @@ pub struct Instance {
     pub upgrade: Option<Upgrade>,
     /// Why the last upgrade has failed.
     pub error: String,
-    /// Its owner has given up the right to upgrade it.
+    /// Its owner has given up the right to upgrade it, to remove it, and to release its storage.
     pub is_sealed: bool,
 }
 
 impl Instance {
     pub(super) fn new(program: Digest, owner: Address) -> Instance {
         Instance { program, owner, upgrade: None, error: String::new(), is_sealed: false }
+    }
+
+    /// Whether its owner has removed it. The record stays until its state is deleted.
+    pub(super) fn is_removed(&self) -> bool {
+        self.upgrade.as_ref().is_some_and(|upgrade| upgrade.step == Step::Remove)
     }
 }
 
@@ -32,6 +37,8 @@ pub struct Upgrade {
     pub program: Digest,
     /// What is done now.
     pub step: Step,
+    /// Bytes of the object's quota that are kept for its state and the saved copy, until the conversion has ended.
+    pub reserved: u64,
 }
 
 /// A step of an upgrade.
@@ -47,6 +54,8 @@ pub enum Step {
     Restore(Vec<u8>),
     /// Entries whose keys begin like this are being deleted.
     Clear(Vec<Vec<u8>>),
+    /// The object has been removed, and its state is being deleted.
+    Remove,
 }
 
 impl Upgrade {
@@ -55,7 +64,7 @@ impl Upgrade {
         self.step = match self.step {
             Step::Save(_) => Step::Clear(vec![SAVED.to_vec()]),
             Step::Convert(_) => Step::Undo,
-            Step::Undo | Step::Restore(_) | Step::Clear(_) => return false,
+            Step::Undo | Step::Restore(_) | Step::Clear(_) | Step::Remove => return false,
         };
         true
     }

@@ -1,6 +1,7 @@
 //! The live state of all objects: finds an object's program, calls it, and answers queries.
 
 use super::call::{Call, Called, Context, MAX_FUEL, Reads, Shard};
+use super::charges;
 use super::engine::Module;
 use super::failure::{failure, unknown_method, unknown_object};
 use super::instance::{Instance, Upgrade};
@@ -8,8 +9,9 @@ use super::key_value::KeyValue;
 use super::program::Program;
 use super::programs::Programs;
 use super::queue::Queues;
-use super::registry::{self, Registry, instance_key, program_prefix};
-use super::size;
+use super::records::{self, instance_key, program_prefix};
+use super::registry::Registry;
+use super::size::Storage;
 use super::state::{Bytes, Changes, SAVED, StateEntry, States, apply, before_own, full_key};
 use smt_consensus::ports::Ran;
 use smt_types::log::{MAX_ENTRY_ITEMS, ordinal};
@@ -139,16 +141,8 @@ impl LiveObjects {
         self.limits
     }
 
-    /// The weight of an object or a key when the shard's capacity is shared. It is at least 1.
-    #[must_use]
-    pub fn units(&self, _holder: &Address) -> u32 {
-        1
-    }
-
-    /// Whether a key may call the registry.
-    #[must_use]
-    pub fn may_call_registry(&self, _caller: &Address) -> bool {
-        true
+    pub(super) fn storage(&self) -> Storage {
+        Storage { table: self.table, registry: self.registry, prices: self.limits.prices }
     }
 
     /// The account that collects the shard's fees; `None` without prices.
@@ -177,14 +171,13 @@ impl LiveObjects {
     /// Whether there is an object at this address.
     #[must_use]
     pub fn has(&self, object: &Address) -> bool {
-        [self.table, self.registry].contains(object)
-            || self.states.contains_key(instance_key(&self.registry, object).as_slice())
+        [self.table, self.registry].contains(object) || self.instance(object).is_some_and(|found| !found.is_removed())
     }
 
-    /// An object that somebody has created.
+    /// An object that somebody has created. After its removal, this stays until its state is deleted.
     #[must_use]
     pub fn instance(&self, object: &Address) -> Option<Instance> {
-        registry::instance(&self.registry, &self.states, object)
+        records::instance(&self.registry, &self.states, object)
     }
 
     /// What an object offers, as JSON. `None` if there is no such object.
@@ -196,7 +189,7 @@ impl LiveObjects {
     /// The bytes of a published program.
     #[must_use]
     pub fn program(&self, program: &Digest) -> Option<Vec<u8>> {
-        registry::module(&self.registry, &self.states, program)
+        records::module(&self.registry, &self.states, program)
     }
 
     /// A published program.
@@ -210,9 +203,10 @@ impl LiveObjects {
             return built_in(Arc::new(KeyValue));
         }
         if *object == self.registry {
-            return built_in(Arc::new(Registry { shard: self.shard, programs: self.programs.clone() }));
+            let (shard, storage, programs) = (self.shard, self.storage(), self.programs.clone());
+            return built_in(Arc::new(Registry { shard, storage, programs }));
         }
-        let Instance { program, owner, upgrade, .. } = self.instance(object)?;
+        let Instance { program, owner, upgrade, .. } = self.instance(object).filter(|found| !found.is_removed())?;
         Some(Found { program: self.module(&program)?, owner, upgrade })
     }
 
@@ -228,7 +222,7 @@ impl LiveObjects {
 
     /// Enters changes, compiles the programs that they publish, and drops those that they remove. Returns their keys.
     pub(crate) fn apply(&mut self, mut changes: Changes) -> Vec<Bytes> {
-        changes.extend(size::rows(&self.states, &changes));
+        changes.extend(charges::rows(&self.storage(), &self.states, &changes));
         let keys = apply(&mut self.states, changes);
         let prefix = program_prefix(&self.registry);
         for key in &keys {
@@ -245,7 +239,7 @@ impl LiveObjects {
     }
 
     pub(super) fn queues<'a>(&'a mut self, done: &'a mut Done) -> Queues<'a> {
-        Queues { states: &mut self.states, changed: &mut done.changed }
+        Queues { storage: self.storage(), states: &mut self.states, changed: &mut done.changed }
     }
 
     /// Calls any method of an object's program.
@@ -262,7 +256,7 @@ impl LiveObjects {
         (call.context.owner, call.context.fee) = (found.owner, self.limits.fee());
         call.fuel = call.fuel.min(found.program.fuel_max());
         call.objects = Some(Box::new(self.clone()));
-        call.run(&*found.program, method, arguments)
+        charges::admit(&self.storage(), &self.states, call.run(&*found.program, method, arguments))
     }
 
     /// Calls a method that only reads. `None` if there is no such object. `time_us`: the time that it sees.

@@ -8,7 +8,6 @@
 //! | key | value |
 //! | --- | --- |
 //! | `a`, epoch, number | [`Arrival`] |
-//! | `b`, object | bytes of its program's state |
 //! | `c`, object | [`Counters`] |
 //! | `n` | the time of the newest entry |
 //! | `o`, object | the time of its turn, if its queue has a call |
@@ -16,7 +15,8 @@
 //! | `s`, object, call | time and method of a scheduled call |
 //! | `t`, time, object | the time and the object: the turns in their order |
 
-use super::state::{Bytes, Changes, States, decode};
+use super::size::{Charge, Storage, Tally, Usage, row_cost};
+use super::state::{Bytes, Changes, States, apply, decode};
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_consensus::ports::Task;
 use smt_types::credit::{Content, Credit};
@@ -75,6 +75,30 @@ pub(super) struct Queued {
     pub(super) source: Source,
 }
 
+impl Queued {
+    /// What its rows cost.
+    pub(super) fn cost(&self, object: &Address) -> u64 {
+        let index = match self.source {
+            Source::Schedule { method, .. } => {
+                row_cost(scheduled_key(object, self.call).len(), (self.time_us, method).to_bytes().len())
+            }
+            Source::Credit(_) => 0,
+        };
+        row_cost(queued_key(object, self.time_us, self.call).len(), self.to_bytes().len()).saturating_add(index)
+    }
+}
+
+/// Who pays for a row under the address of zeros: an object, for each call in its queue.
+pub(super) fn charge(full: &[u8], value: &[u8]) -> Option<Charge> {
+    let object = Address(*full.get(32..)?.strip_prefix(b"q")?.first_chunk()?);
+    let queued: Queued = decode(value)?;
+    let usage = match queued.source {
+        Source::Schedule { .. } => Usage { other: queued.cost(&object), ..Usage::default() },
+        Source::Credit(_) => Usage { arrivals: queued.cost(&object), ..Usage::default() },
+    };
+    Some((object, usage))
+}
+
 /// Why a call is in a queue.
 #[derive(Clone, Debug, BorshSerialize, BorshDeserialize)]
 pub(super) enum Source {
@@ -97,10 +121,6 @@ fn key(kind: u8, parts: &[&[u8]]) -> Bytes {
 
 pub(super) fn counters_key(object: &Address) -> Bytes {
     key(b'c', &[&object.0])
-}
-
-pub(super) fn size_key(object: &[u8]) -> Bytes {
-    key(b'b', &[object])
 }
 
 fn queued_key(object: &Address, time_us: u64, call: u64) -> Bytes {
@@ -183,6 +203,7 @@ pub(super) fn tasks(states: &States, until_us: u64, limit: usize) -> impl Iterat
 
 /// Changes the rows while an entry runs.
 pub(super) struct Queues<'a> {
+    pub(super) storage: Storage,
     pub(super) states: &'a mut States,
     /// Gets the keys that change.
     pub(super) changed: &'a mut Vec<Bytes>,
@@ -194,14 +215,21 @@ impl Queues<'_> {
     }
 
     fn put(&mut self, key: Bytes, value: &impl Canonical) {
-        self.states.insert(key.clone(), value.to_bytes().into());
-        self.changed.push(key);
+        self.set(key, Some(value.to_bytes().into()));
     }
 
     fn remove(&mut self, key: Bytes) {
-        if self.states.remove(&key).is_some() {
-            self.changed.push(key);
+        if self.states.contains_key(&key) {
+            self.set(key, None);
         }
+    }
+
+    /// Changes a row, and the usage of its holder.
+    fn set(&mut self, key: Bytes, value: Option<Bytes>) {
+        let [old, new] = [self.states.get(&key), value.as_ref()].map(|value| charge(&key, value?));
+        let mut tally = Tally::default();
+        tally.change(self.states, old, new);
+        self.changed.extend(apply(self.states, tally.rows().chain([(key, value)]).collect()));
     }
 
     /// The time of the entry.
@@ -243,9 +271,12 @@ impl Queues<'_> {
         self.keep_turn(&object);
     }
 
-    /// Whether the payee's quota has room for this payment or message in its queue.
-    pub(super) fn has_room(&self, _credit: &Credit) -> bool {
-        true
+    /// Whether the payee's quota has room for this payment or message in its queue. Programs cannot call the registry, so it has none for
+    /// messages: they could only keep out the payments that buy storage.
+    pub(super) fn has_room(&self, credit: &Credit) -> bool {
+        let queued = Queued { time_us: 0, call: 0, source: Source::Credit(credit.clone()) };
+        (credit.is_payment() || credit.payee != self.storage.registry)
+            && self.storage.has_room(self.states, &credit.payee, queued.cost(&credit.payee))
     }
 
     /// Does what a program has asked for.

@@ -1,34 +1,23 @@
 //! The built-in program through which clients publish programs, and create and upgrade objects.
 //!
-//! A module does not fit into one operation, so it is uploaded in parts. Its hash identifies it. `registry.json` describes the methods. The state:
-//!
-//! | key | value |
-//! | --- | --- |
-//! | `part`, program, uploader, number | a part of a module |
-//! | `program`, program | [`Published`] |
-//! | `object`, object | [`Instance`] |
-//! | `upgrade`, object | nothing: the object's upgrade is going on |
-//! | `turn` | the object whose upgrade has gone on last |
+//! A module does not fit into one operation, so it is uploaded in parts. Its hash identifies it. `registry.json` describes the methods, and
+//! `records.rs` the state. On a network with prices, a payment to the registry buys storage (`deposits.rs`).
 
 use super::built_in::{answer, read};
 use super::call::Call;
 use super::description::UPGRADE;
 use super::failure::{invalid_arguments, out_of_fuel, refuse, unknown_method, unknown_object};
 use super::instance::{Instance, Step, Upgrade};
+use super::price::read_memo;
 use super::program::Program;
 use super::programs::Programs;
-use super::queue::{counters, scheduled_methods};
-use super::state::{Bytes, Changes, States, decode, full_key};
-use borsh::{BorshDeserialize, BorshSerialize};
+use super::queue::{counters, counters_key, queue, scheduled_methods};
+use super::records::{PART_BYTES, PARTS_MAX, Published, former_key, key, object_key, part_key, program_key};
+use super::size::{Quota, Storage, quota_key, usage, users_key};
+use super::state::{Changes, decode, full_key};
 use ciborium::Value;
 use smt_types::operation::{Failure, Outcome};
-use smt_types::{Address, Canonical, Digest, Domain, ShardAddress, hash};
-
-/// Bytes of a part of a module: what fits an operation.
-pub const PART_BYTES: usize = 8_000;
-
-/// Most parts.
-const PARTS_MAX: u32 = 17;
+use smt_types::{Address, Amount, Canonical, Digest, Domain, Prices, ShardAddress, hash};
 
 /// Fuel of comparing two versions, for each byte of their descriptions, and for each scheduled call.
 const COMPARE_FUEL: usize = 16;
@@ -48,7 +37,7 @@ pub enum RegistryMethod {
     Upload = 1,
     /// `publish(program, parts)`.
     Publish = 2,
-    /// `create(program)`: answers the object's address.
+    /// `create(program)`: answers the object's address. With prices, it moves one unit from the caller's quota to the object's.
     Create = 3,
     /// `upgrade(object, program)`.
     Upgrade = 4,
@@ -56,65 +45,29 @@ pub enum RegistryMethod {
     Cancel = 5,
     /// `seal(object)`: it keeps its program for ever.
     Seal = 6,
+    /// `assign(object, units)`: moves free units from the caller's quota to an object's.
+    Assign = 7,
+    /// `release(holder, units)`: gives up free units of the caller or of the caller's object. Answers the amount that is paid for them.
+    Release = 8,
+    /// `remove(object)`: deletes an object in steps. Its units then go to the caller's quota.
+    Remove = 9,
+    /// `remove_program(program)`: deletes the caller's parts of a program, and the program if the caller has published it.
+    RemoveProgram = 10,
 }
 
-/// Who has uploaded a program, and in how many parts.
-#[derive(Clone, Copy, Debug, BorshSerialize, BorshDeserialize)]
-struct Published {
-    uploader: Address,
-    parts: u32,
-}
+/// The method that takes payments.
+const FUND: u32 = 11;
+
+/// The refusal of a key without a quota, which admission gives too.
+pub const NO_QUOTA: &str = "this key has no storage quota in this shard, so it cannot call the registry. \
+    Buy one with `smt-node object fund ADDRESS --units N`, or let `smt-node object publish` buy it";
 
 /// The program.
 #[derive(Debug)]
 pub(crate) struct Registry {
     pub(crate) shard: ShardAddress,
+    pub(crate) storage: Storage,
     pub(crate) programs: Programs,
-}
-
-fn key(name: &str, rest: &[&[u8]]) -> Vec<u8> {
-    [name.as_bytes(), &[0], &rest.concat()].concat()
-}
-
-fn part_key(program: &Digest, uploader: &Address, number: u32) -> Vec<u8> {
-    key("part", &[&program.0, &uploader.0, &number.to_be_bytes()])
-}
-
-fn object_key(object: &Address) -> Vec<u8> {
-    key("object", &[&object.0])
-}
-
-/// Among all states: key of an object's mark that an upgrade is going on. Without an object, what all these keys begin with.
-pub(crate) fn upgrade_key(registry: &Address, object: &[u8]) -> Vec<u8> {
-    full_key(registry, &key("upgrade", &[object]))
-}
-
-/// Key of an object's [`Instance`] among all states.
-pub(crate) fn instance_key(registry: &Address, object: &Address) -> Vec<u8> {
-    full_key(registry, &object_key(object))
-}
-
-/// Among all states: key of the object whose upgrade has gone on last.
-pub(crate) fn turn_key(registry: &Address) -> Vec<u8> {
-    full_key(registry, &key("turn", &[]))
-}
-
-pub(crate) fn instance(registry: &Address, states: &States, object: &Address) -> Option<Instance> {
-    states.get(instance_key(registry, object).as_slice()).and_then(|bytes| decode(bytes))
-}
-
-/// Among all states: what the keys of all published programs begin with. The hash follows.
-pub(crate) fn program_prefix(registry: &Address) -> Vec<u8> {
-    full_key(registry, &key("program", &[]))
-}
-
-/// The bytes of a published program.
-pub(crate) fn module(registry: &Address, states: &States, program: &Digest) -> Option<Vec<u8>> {
-    let get = |key: Vec<u8>| states.get(full_key(registry, &key).as_slice());
-    let published: Published = decode(get(key("program", &[&program.0]))?)?;
-    let parts: Option<Vec<&Bytes>> =
-        (0..published.parts).map(|number| get(part_key(program, &published.uploader, number))).collect();
-    Some(parts?.into_iter().flat_map(|part| part.iter().copied()).collect())
 }
 
 /// 32 bytes.
@@ -125,16 +78,15 @@ fn hash_of(value: Value) -> Option<[u8; 32]> {
 impl Registry {
     /// The mark that a program is published, for a rehearsal: its module is compiled already.
     pub(crate) fn published(registry: &Address, program: &Digest) -> Changes {
-        let published = Published { uploader: Address::default(), parts: 0 };
-        let place = full_key(registry, &key("program", &[&program.0]));
-        Changes::from([(place.into(), Some(published.to_bytes().into()))])
+        let place = full_key(registry, &program_key(program));
+        Changes::from([(place.into(), Some(Published::default().to_bytes().into()))])
     }
 
     fn upload(call: &mut Call, program: Digest, number: u32, part: &[u8]) -> Outcome {
         if number >= PARTS_MAX || part.is_empty() || part.len() > PART_BYTES {
             return Err(refuse("bad_part", format!("a module has up to {PARTS_MAX} parts of 1 to {PART_BYTES} bytes")));
         }
-        if call.read(&key("program", &[&program.0]))?.is_none() {
+        if call.read(&program_key(&program))?.is_none() {
             let uploader = call.context.caller;
             call.write(&part_key(&program, &uploader, number), Some(part))?;
         }
@@ -142,7 +94,7 @@ impl Registry {
     }
 
     fn publish(&self, call: &mut Call, program: Digest, parts: u32) -> Outcome {
-        let place = key("program", &[&program.0]);
+        let place = program_key(&program);
         if call.read(&place)?.is_some() {
             return answer(&());
         }
@@ -159,7 +111,8 @@ impl Registry {
             return Err(refuse("wrong_hash", "the parts are not those of this program"));
         }
         self.programs.check(call, &bytes)?;
-        call.write(&place, Some(&Published { uploader, parts }.to_bytes()))?;
+        let length = u64::try_from(bytes.len()).unwrap_or(u64::MAX);
+        call.write(&place, Some(&Published { uploader, parts, length }.to_bytes()))?;
         answer(&())
     }
 
@@ -171,18 +124,26 @@ impl Registry {
         let object = tries.find(|address| self.shard.contains(address)).ok_or_else(out_of_fuel)?;
         let instance = Instance::new(program, call.context.caller);
         call.write(&object_key(&object), Some(&instance.to_bytes()))?;
+        if self.storage.prices.is_some() {
+            call.assign(&object, 1)?;
+        }
         answer(&Value::Bytes(object.0.to_vec()))
     }
 
     fn check_published(&self, call: &mut Call, program: &Digest) -> Result<(), Failure> {
-        let found = call.read(&key("program", &[&program.0]))?;
+        let found = call.read(&program_key(program))?;
         found.map(|_| ()).ok_or_else(|| refuse("unknown_program", format!("program {program} was not published here")))
+    }
+
+    /// An object that somebody has created.
+    fn find(call: &mut Call, object: &Address) -> Result<Instance, Failure> {
+        let found = call.read(&object_key(object))?.and_then(|bytes| decode::<Instance>(&bytes));
+        found.filter(|found| !found.is_removed()).ok_or_else(unknown_object)
     }
 
     /// An object of the caller.
     fn own(call: &mut Call, object: &Address) -> Result<Instance, Failure> {
-        let found = call.read(&object_key(object))?.and_then(|bytes| decode::<Instance>(&bytes));
-        let found = found.ok_or_else(unknown_object)?;
+        let found = Registry::find(call, object)?;
         let is_own = found.owner == call.context.caller;
         if is_own { Ok(found) } else { Err(refuse("not_owner", "only the object's owner may do this")) }
     }
@@ -193,6 +154,12 @@ impl Registry {
         found.ok_or_else(|| refuse("upgrading", "an upgrade of this object is going on"))
     }
 
+    /// The same, if it is not sealed.
+    fn own_unsealed(call: &mut Call, object: &Address) -> Result<Instance, Failure> {
+        let found = Some(Registry::own_at_rest(call, object)?).filter(|found| !found.is_sealed);
+        found.ok_or_else(|| refuse("sealed", "the object is sealed: it keeps its program and its storage for ever"))
+    }
+
     fn seal(call: &mut Call, object: Address) -> Outcome {
         let instance = Instance { is_sealed: true, ..Registry::own_at_rest(call, &object)? };
         call.write(&object_key(&object), Some(&instance.to_bytes()))?;
@@ -200,10 +167,7 @@ impl Registry {
     }
 
     fn upgrade(&self, call: &mut Call, object: Address, program: Digest) -> Outcome {
-        let mut instance = Registry::own_at_rest(call, &object)?;
-        if instance.is_sealed {
-            return Err(refuse("sealed", "the object is sealed: it keeps its program for ever"));
-        }
+        let mut instance = Registry::own_unsealed(call, &object)?;
         self.check_published(call, &program)?;
         let module =
             |program| self.programs.get(program).ok_or_else(|| refuse("unknown_program", "the program is not here"));
@@ -226,7 +190,8 @@ impl Registry {
             let dropped: Vec<Vec<u8>> = new.description.dropped(&old.description).map(|name| key(name, &[])).collect();
             (!dropped.is_empty()).then_some(Step::Clear(dropped))
         };
-        instance.upgrade = step.map(|step| Upgrade { program, step });
+        let reserved = usage(call.states(), &object).state.saturating_mul(2);
+        instance.upgrade = step.map(|step| Upgrade { program, step, reserved });
         if instance.upgrade.is_some() {
             call.write(&key("upgrade", &[&object.0]), Some(&[]))?;
         }
@@ -244,13 +209,96 @@ impl Registry {
         call.write(&object_key(&object), Some(&instance.to_bytes()))?;
         answer(&())
     }
+
+    fn prices(&self) -> Result<Prices, Failure> {
+        self.storage.prices.ok_or_else(|| refuse("no_prices", "storage is free on this network, so it has no units"))
+    }
+
+    /// Takes a payment. If this fails, the whole amount goes back.
+    fn fund(&self, call: &mut Call, (amount, memo, is_returned): (u64, String, bool)) -> Outcome {
+        if !is_returned {
+            let prices = self.prices()?;
+            let usage = "the memo is an address without its prefix, and then perhaps a space and a number of units";
+            let (holder, target) = read_memo(&memo).ok_or_else(|| refuse("bad_memo", usage))?;
+            if holder.is_object() {
+                Registry::find(call, &holder)?;
+            }
+            call.buy(&prices, &holder, target, Amount(amount))?;
+        }
+        answer(&())
+    }
+
+    fn assign(&self, call: &mut Call, object: Address, units: u32) -> Outcome {
+        self.prices()?;
+        Registry::find(call, &object)?;
+        call.assign(&object, units)?;
+        answer(&())
+    }
+
+    fn release(&self, call: &mut Call, holder: Address, units: u32) -> Outcome {
+        let prices = self.prices()?;
+        if holder.is_object() {
+            Registry::own_unsealed(call, &holder)?;
+        } else if holder != call.context.caller {
+            return Err(refuse("not_owner", "only a key itself may release its units"));
+        }
+        answer(&call.release(&prices, &holder, units)?.0)
+    }
+
+    fn remove(&self, call: &mut Call, object: Address) -> Outcome {
+        let mut instance = Registry::own_unsealed(call, &object)?;
+        let balance = counters(call.states(), &object).balance;
+        if balance != Amount::ZERO {
+            return Err(refuse("not_empty", format!("the object has a balance of {balance}: pay it out first")));
+        }
+        if queue(call.states(), &object).next().is_some() {
+            let text = "calls wait in the object's queue: cancel its scheduled calls, and let the others run";
+            return Err(refuse("not_empty", text));
+        }
+        call.set_row(counters_key(&object), None)?;
+        if self.storage.prices.is_none() {
+            call.write(&former_key(&object), Some(&instance.owner.0))?;
+        }
+        instance.upgrade = Some(Upgrade { program: instance.program, step: Step::Remove, reserved: 0 });
+        call.write(&key("upgrade", &[&object.0]), Some(&[]))?;
+        call.write(&object_key(&object), Some(&instance.to_bytes()))?;
+        answer(&())
+    }
+
+    fn remove_program(&self, call: &mut Call, program: Digest) -> Outcome {
+        let caller = call.context.caller;
+        let published = call.read(&program_key(&program))?.and_then(|bytes| decode::<Published>(&bytes));
+        let is_publisher = published.is_some_and(|published| published.uploader == caller);
+        let users: u64 = call.tallied(&users_key(&program))?;
+        if is_publisher && users > 0 {
+            return Err(refuse("in_use", format!("objects still run this program ({users}): remove them first")));
+        }
+        for number in 0..PARTS_MAX {
+            call.write(&part_key(&program, &caller, number), None)?;
+        }
+        if is_publisher {
+            call.write(&program_key(&program), None)?;
+        }
+        if call.changes.is_empty() {
+            return Err(refuse("unknown_program", format!("this key has uploaded no part of program {program}")));
+        }
+        answer(&())
+    }
 }
 
 impl Program for Registry {
     fn call(&self, method: u32, arguments: &[u8], call: &mut Call) -> Outcome {
+        if method == FUND {
+            let (payment,) = ciborium::from_reader(arguments).map_err(|_| invalid_arguments("fund takes a payment"))?;
+            return self.fund(call, payment);
+        }
         // A program could multiply itself, or change another one in the middle of its call.
         if call.context.caller.is_object() {
             return Err(refuse("not_allowed", "a program cannot call the registry"));
+        }
+        let caller = call.context.caller;
+        if self.storage.capacity(&caller, call.tallied::<Quota>(&quota_key(&caller))?) == 0 {
+            return Err(refuse("no_quota", NO_QUOTA));
         }
         let hash = |value: Value| hash_of(value).ok_or_else(|| invalid_arguments("programs and objects have 32 bytes"));
         match method {
@@ -282,12 +330,36 @@ impl Program for Registry {
                 let (object,): (Value,) = read(arguments, 1, "seal takes [object]: bytes")?;
                 Registry::seal(call, Address(hash(object)?))
             }
+            7 => {
+                let (object, units) = read(arguments, 2, "assign takes [object, units]: bytes and a number")?;
+                self.assign(call, Address(hash(object)?), units)
+            }
+            8 => {
+                let (holder, units) = read(arguments, 2, "release takes [holder, units]: bytes and a number")?;
+                self.release(call, Address(hash(holder)?), units)
+            }
+            9 => {
+                let (object,): (Value,) = read(arguments, 1, "remove takes [object]: bytes")?;
+                self.remove(call, Address(hash(object)?))
+            }
+            10 => {
+                let (program,): (Value,) = read(arguments, 1, "remove_program takes [program]: bytes")?;
+                self.remove_program(call, Digest(hash(program)?))
+            }
             _ => Err(unknown_method(method)),
         }
     }
 
     fn description(&self) -> &str {
         include_str!("registry.json")
+    }
+
+    fn offers(&self, method: u32) -> bool {
+        ![UPGRADE, FUND].contains(&method)
+    }
+
+    fn receiver(&self) -> Option<u32> {
+        Some(FUND)
     }
 
     fn fuel_max(&self) -> u64 {

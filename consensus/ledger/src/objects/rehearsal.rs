@@ -5,7 +5,9 @@ use super::call::{Call, Context};
 use super::failure::refuse;
 use super::instance::Instance;
 use super::live::LiveObjects;
-use super::registry::{MAX_REGISTRY_FUEL, Registry, RegistryMethod, instance_key};
+use super::records::instance_key;
+use super::registry::{MAX_REGISTRY_FUEL, Registry, RegistryMethod};
+use super::size::{self, Quota, quota_key};
 use super::state::{Changes, MAX_KEY_BYTES, StateEntry, States, full_key};
 use ciborium::Value;
 use smt_types::operation::Failure;
@@ -34,9 +36,11 @@ pub fn rehearse(
     time_us: u64,
 ) -> Result<Rehearsal, Failure> {
     let (object, owner) = (Address([1; 32]), Address([2; 32]));
-    let mut live = LiveObjects::new(ShardAddress::ROOT, smt_types::Limits::DEVELOPMENT, rules, States::new(), 0);
+    let mut live = LiveObjects::new(ShardAddress::ROOT, smt_types::Limits::PUBLIC, rules, States::new(), 0);
     let [old, new] = [old, new].map(|module| (hash::hash(Domain::Program, module), module));
-    let mut changes = Changes::new();
+    // Whether the storage suffices is for the caller to say.
+    let boundless = size::row(&Quota { units: u32::MAX, ..Quota::default() });
+    let mut changes = Changes::from([object, owner].map(|holder| (quota_key(&holder), boundless.clone())));
     for (program, module) in [old, new] {
         live.programs.insert(program, module)?;
         changes.extend(Registry::published(&live.registry, &program));
@@ -50,7 +54,7 @@ pub fn rehearse(
     let mut arguments = Vec::new();
     ciborium::into_writer(&(bytes(&object.0), bytes(&new.0.0)), &mut arguments).map_err(unwritten)?;
     let context = Context { object: live.registry, caller: owner, time_us, ..Context::default() };
-    let registry = Registry { shard: ShardAddress::ROOT, programs: live.programs.clone() };
+    let registry = Registry { shard: ShardAddress::ROOT, storage: live.storage(), programs: live.programs.clone() };
     let call = Call::new(context, &live.states, MAX_REGISTRY_FUEL);
     let called = call.run(&registry, RegistryMethod::Upgrade as u32, &arguments);
     called.outcome?;

@@ -73,8 +73,8 @@ impl LiveObjects {
     }
 
     /// Who gets the payments that come back to an object that has been removed. They never go any further from there.
-    fn heir(&self, _object: &Address) -> Address {
-        self.fee_account.unwrap_or(self.registry)
+    fn heir(&self, object: &Address) -> Address {
+        self.fee_account.or_else(|| self.former_owner(object)).unwrap_or(self.registry)
     }
 
     /// Enters a credit into its payee's counters.

@@ -1,15 +1,32 @@
-//! Tracks and limits the size of each object's state. Scheduled calls run without a client, so without a limit one faulty program could
-//! fill the memory of all replicas.
+//! What rows cost, and how much of that each object or key may hold (`docs/internals/protocol.md`, "Storage quotas").
+//!
+//! Every row that a stranger can create has a *holder*, an object or a key, and counts in that holder's [`Usage`]. On a network with prices the
+//! bound is the holder's [`Quota`]. Without prices it is [`FREE_BYTES`], for each holder alone, so that nobody can fill somebody else's space.
+//!
+//! The rows are under the address of zeros. A row whose value would be all zeros is absent.
+//!
+//! | key | value |
+//! | --- | --- |
+//! | `b`, holder | [`Usage`] |
+//! | `p`, program | the number of objects that run it or are being upgraded to it |
+//! | `u` | the units of all quotas together |
+//! | `u`, holder | [`Quota`] |
 
-use super::failure::refuse;
-use super::queue::size_key;
-use super::state::{Bytes, Changes, FIRST_KEY_BYTE, States, decode};
-use smt_types::Canonical;
-use smt_types::operation::Failure;
+use super::state::{Bytes, States, decode};
+use borsh::{BorshDeserialize, BorshSerialize};
+use smt_types::limits::UNIT_BYTES;
+use smt_types::{Address, Amount, Canonical, Digest, Prices};
 use std::collections::BTreeMap;
 
-/// Most bytes of an object's state.
-pub(super) const STATE_BYTES_MAX: u64 = 256 << 20;
+/// Most bytes of each object and each key on a network without prices.
+pub(super) const FREE_BYTES: u64 = 256 << 20;
+
+/// Most bytes of each built-in object on a network with prices. Nobody pays for them.
+const BUILT_IN_BYTES: u64 = 256 * UNIT_BYTES;
+
+/// What an object costs before it stores anything: its instance at its longest, its counters, its turn and its quota. These rows change without
+/// a call that could fail, so they are paid for in advance.
+pub const OBJECT_BYTES: u64 = 12 << 10;
 
 /// What a row costs beside its key and value: about what maps and trie need for it.
 const ROW_BYTES: u64 = 512;
@@ -21,33 +38,149 @@ pub fn row_cost(key_len: usize, value_len: usize) -> u64 {
     ROW_BYTES.saturating_add(bytes).saturating_add(bytes / 2)
 }
 
-/// For each object whose size changes: the key of its size, the size before, and the size after.
-fn sizes(states: &States, changes: &Changes) -> impl Iterator<Item = (Bytes, u64, u64)> {
-    let mut growth: BTreeMap<&[u8; 32], i64> = BTreeMap::new();
-    for (full, value) in changes {
-        let is_own = |(object, key): &(&[u8; 32], &[u8])| **object != [0; 32] && key.first() >= Some(&FIRST_KEY_BYTE);
-        let Some((object, _)) = full.split_first_chunk().filter(is_own) else { continue };
-        let size = |value: &Bytes| i64::try_from(row_cost(full.len(), value.len())).ok();
-        let [old, new] = [states.get(full), value.as_ref()].map(|value| value.and_then(size).unwrap_or(0));
-        let sum = growth.entry(object).or_default();
-        *sum = sum.saturating_add(new).saturating_sub(old);
-    }
-    growth.into_iter().filter(|(_, growth)| *growth != 0).map(|(object, growth)| {
-        let key = size_key(object);
-        let before: u64 = states.get(&key).and_then(|bytes| decode(bytes)).unwrap_or(0);
-        (key, before, before.saturating_add_signed(growth))
-    })
+/// The memory that a replica needs for a compiled module of `length` bytes.
+pub(super) fn compiled_cost(length: u64) -> u64 {
+    length.saturating_mul(16).saturating_add(256 << 10)
 }
 
-/// Refuses changes with which an object grows beyond the bound.
-pub(super) fn check(states: &States, changes: &Changes) -> Result<(), Failure> {
-    if sizes(states, changes).any(|(_, before, after)| after > before.max(STATE_BYTES_MAX)) {
-        return Err(refuse("state_full", format!("an object's state has at most {} MiB", STATE_BYTES_MAX >> 20)));
-    }
-    Ok(())
+/// Storage that somebody has bought for an object or a key.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Quota {
+    /// Its size, in units of [`UNIT_BYTES`].
+    pub units: u32,
+    /// What the registry holds for these units.
+    pub deposit: Amount,
 }
 
-/// The rows with the sizes after these changes.
-pub(super) fn rows(states: &States, changes: &Changes) -> Changes {
-    sizes(states, changes).map(|(key, _, after)| (key, Some(after.to_bytes().into()))).collect()
+/// What the rows of a holder cost, in bytes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Usage {
+    /// An object's state, and the copy that an upgrade has saved.
+    pub state: u64,
+    /// The least that `state` counts as while an upgrade converts it. That keeps space for the copy, and for restoring it.
+    pub reserved: u64,
+    /// Payments and messages in an object's queue.
+    pub arrivals: u64,
+    /// An object itself and its scheduled calls; a key's parts and programs.
+    pub other: u64,
+}
+
+impl Usage {
+    /// All of it.
+    #[must_use]
+    pub fn bytes(&self) -> u64 {
+        self.state.max(self.reserved).saturating_add(self.arrivals).saturating_add(self.other)
+    }
+
+    fn combine(self, with: Usage, by: fn(u64, u64) -> u64) -> Usage {
+        Usage {
+            state: by(self.state, with.state),
+            reserved: by(self.reserved, with.reserved),
+            arrivals: by(self.arrivals, with.arrivals),
+            other: by(self.other, with.other),
+        }
+    }
+}
+
+/// The units that hold so many bytes.
+#[must_use]
+pub fn units_for(bytes: u64) -> u32 {
+    u32::try_from(bytes.div_ceil(UNIT_BYTES)).unwrap_or(u32::MAX)
+}
+
+/// Who pays for a row, and how much.
+pub(super) type Charge = (Address, Usage);
+
+fn key(kind: u8, rest: &[u8]) -> Bytes {
+    [&[0; 32][..], &[kind], rest].concat().into()
+}
+
+pub(super) fn usage_key(holder: &Address) -> Bytes {
+    key(b'b', &holder.0)
+}
+
+pub(super) fn users_key(program: &Digest) -> Bytes {
+    key(b'p', &program.0)
+}
+
+pub(super) fn units_key() -> Bytes {
+    key(b'u', &[])
+}
+
+pub(super) fn quota_key(holder: &Address) -> Bytes {
+    key(b'u', &holder.0)
+}
+
+/// The value of one of these rows.
+pub(super) fn value<T: Canonical + Default>(row: Option<&Bytes>) -> T {
+    row.and_then(|bytes| decode(bytes)).unwrap_or_default()
+}
+
+/// The row for such a value.
+pub(super) fn row<T: Canonical + Default + PartialEq>(value: &T) -> Option<Bytes> {
+    (*value != T::default()).then(|| value.to_bytes().into())
+}
+
+pub(super) fn usage(states: &States, holder: &Address) -> Usage {
+    value(states.get(&usage_key(holder)))
+}
+
+pub(super) fn quota(states: &States, holder: &Address) -> Quota {
+    value(states.get(&quota_key(holder)))
+}
+
+/// The usage of holders before and after some rows change.
+#[derive(Debug, Default)]
+pub(super) struct Tally(pub(super) BTreeMap<Address, (Usage, Usage)>);
+
+impl Tally {
+    /// A row of `states` that had the charge `old` gets the charge `new`.
+    pub(super) fn change(&mut self, states: &States, old: Option<Charge>, new: Option<Charge>) {
+        if old == new {
+            return;
+        }
+        for (charge, by) in [(old, u64::saturating_sub as fn(u64, u64) -> u64), (new, u64::saturating_add)] {
+            let Some((holder, cost)) = charge else { continue };
+            let (_, after) = self.0.entry(holder).or_insert_with(|| {
+                let before = usage(states, &holder);
+                (before, before)
+            });
+            *after = after.combine(cost, by);
+        }
+    }
+
+    /// The rows of the usages that have changed.
+    pub(super) fn rows(self) -> impl Iterator<Item = (Bytes, Option<Bytes>)> {
+        let changed = self.0.into_iter().filter(|(_, (before, after))| before != after);
+        changed.map(|(holder, (_, after))| (usage_key(&holder), row(&after)))
+    }
+}
+
+/// What decides about storage in a shard.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Storage {
+    pub(super) table: Address,
+    pub(super) registry: Address,
+    pub(super) prices: Option<Prices>,
+}
+
+impl Storage {
+    pub(super) fn is_built_in(&self, holder: &Address) -> bool {
+        [self.table, self.registry].contains(holder)
+    }
+
+    /// Most bytes of a holder with this quota.
+    pub(super) fn capacity(&self, holder: &Address, quota: Quota) -> u64 {
+        match self.prices {
+            None => FREE_BYTES,
+            Some(_) if self.is_built_in(holder) => BUILT_IN_BYTES,
+            Some(_) => u64::from(quota.units).saturating_mul(UNIT_BYTES),
+        }
+    }
+
+    /// Whether an arrival of `bytes` fits into an object's queue. Anybody can send them, so they get only a quarter of the object's space.
+    pub(super) fn has_room(&self, states: &States, object: &Address, bytes: u64) -> bool {
+        let (usage, capacity) = (usage(states, object), self.capacity(object, quota(states, object)));
+        usage.arrivals.saturating_add(bytes) <= capacity / 4 && usage.bytes().saturating_add(bytes) <= capacity
+    }
 }

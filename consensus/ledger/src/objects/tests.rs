@@ -3,6 +3,7 @@
 #![allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests")]
 
 mod outbound;
+mod quotas;
 
 use super::state::full_key;
 use super::*;
@@ -77,13 +78,8 @@ impl World {
         let entry = Entry { signed: SignedEntryHeader { header, signature }, items: Bounded::truncated(items) };
         self.entries.push(entry.clone());
         // A replica that has just started compiles its programs from the state.
-        let mut other = LiveObjects::new(
-            ShardAddress::ROOT,
-            smt_types::Limits::DEVELOPMENT,
-            self.rules,
-            self.live.states.clone(),
-            self.live.ran,
-        );
+        let mut other =
+            LiveObjects::new(ShardAddress::ROOT, self.live.limits, self.rules, self.live.states.clone(), self.live.ran);
         let (ran, again) = (self.live.run(&entry), other.run(&entry));
         assert!(ran.ran == again.ran && self.live.states == other.states, "a restart makes a difference");
         ran.ran

@@ -7,13 +7,18 @@
 //!              └ fails ─→ Undo ─→ Restore ─→ Clear
 //! ```
 //!
-//! Mutators are refused until `Clear`. The saved state has the same keys behind a byte 1, which no program can write.
+//! Mutators are refused until `Clear`. The saved state has the same keys behind a byte 1, which no program can write. The object's quota reserves
+//! space for it from the start, so only `Convert` can find the storage full.
+//!
+//! Removing an object also takes many entries, so it runs here as the step `Remove`.
 
 use super::call::{BYTE_FUEL, CALL_FUEL, Call, Context, MAX_FUEL};
+use super::charges::admit;
+use super::deposits::hand_back;
 use super::description::UPGRADE;
 use super::instance::{Instance, Step};
 use super::live::LiveObjects;
-use super::registry::{instance_key, turn_key, upgrade_key};
+use super::records::{instance_key, turn_key, upgrade_key};
 use super::state::{Bytes, Changes, SAVED};
 use smt_types::{Address, Canonical};
 use std::ops::Bound;
@@ -70,7 +75,8 @@ impl LiveObjects {
             if instance.upgrade.is_none() {
                 changes.insert(upgrade_key(&self.registry, &object.0).into(), None);
             }
-            changes.insert(instance_key(&self.registry, &object).into(), Some(instance.to_bytes().into()));
+            // Unless the step has deleted it.
+            changes.entry(instance_key(&self.registry, &object).into()).or_insert(Some(instance.to_bytes().into()));
             changed.extend(self.apply(changes));
         }
         changed
@@ -104,6 +110,14 @@ impl LiveObjects {
                 let (changes, last) = self.copy(&saved, &object.0, from);
                 (changes, Some(last.map_or_else(|| Step::Clear(vec![SAVED.to_vec()]), Step::Restore)))
             }
+            Step::Remove => match self.delete(&object.0, OWN) {
+                changes if changes.is_empty() => {
+                    let mut changes = hand_back(&self.states, object, &instance.owner);
+                    changes.insert(instance_key(&self.registry, object).into(), None);
+                    (changes, None)
+                }
+                changes => (changes, Some(Step::Remove)),
+            },
             Step::Clear(prefixes) => match prefixes.split_first() {
                 None => (Changes::new(), None),
                 Some((first, rest)) => {
@@ -143,6 +157,7 @@ impl LiveObjects {
             ..context
         };
         let called = Call::new(context, &self.states, MAX_FUEL).run(&*new, UPGRADE, &[0x80]);
+        let called = admit(&self.storage(), &self.states, called);
         let error = match &called.outcome {
             Ok(answer) if answer == DONE => {
                 let dropped = new.description.dropped(&old.description).map(|name| [name.as_bytes(), &[0]].concat());

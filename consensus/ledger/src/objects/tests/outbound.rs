@@ -327,7 +327,7 @@ fn a_full_state_does_not_grow_until_something_is_removed() {
     let mut world = World::new(Rules::OBJECTS);
     let table = built_in(ShardAddress::ROOT);
     world.call::<()>(ANN, table, 1, &("a", "text"));
-    let rest = vec![0; size::STATE_BYTES_MAX as usize - 300];
+    let rest = vec![0; (size::FREE_BYTES as usize - 1_400) / 3 * 2];
     world.live.apply(Changes::from([(full_key(&table, b"rest").into(), Some(rest.into()))]));
     assert_eq!(kind(&world.try_call(ANN, table, 1, &("b", "text"))), "state_full");
     world.call::<()>(ANN, table, 1, &("a", "same"));

@@ -1,0 +1,103 @@
+//! Charges each row to its holder, and fails the calls that do not fit.
+//!
+//! A holder's usage is a function of the rows alone, [`charge`]. So no code that writes a row has to think of quotas, and `audit` can count
+//! them again.
+
+use super::call::Called;
+use super::failure::refuse;
+use super::queue::{self, Request};
+use super::records::{self, programs_used};
+use super::size::{self, Charge, Storage, Tally, Usage, quota_key, row_cost, units_for, users_key};
+use super::state::{Bytes, Changes, FIRST_KEY_BYTE, SAVED, States};
+use smt_types::Address;
+use smt_types::operation::{Failure, Notes};
+use std::collections::BTreeMap;
+
+/// Who pays for a row. Nobody does for the rows that have bounds of their own, such as lanes and arrivals that are not delivered yet.
+pub(super) fn charge(storage: &Storage, full: &[u8], value: &[u8]) -> Option<Charge> {
+    let (object, key) = full.split_first_chunk().map(|(object, key)| (Address(*object), key))?;
+    if object == Address::default() {
+        return queue::charge(full, value);
+    }
+    if object == storage.registry {
+        return records::charge(key, value, row_cost(full.len(), value.len()));
+    }
+    // A saved row costs as much as its original, so that an upgrade knows what to reserve.
+    let own = key.strip_prefix(SAVED).unwrap_or(key);
+    let state = row_cost(object.0.len().saturating_add(own.len()), value.len());
+    (*own.first()? >= FIRST_KEY_BYTE).then_some((object, Usage { state, ..Usage::default() }))
+}
+
+fn tally(storage: &Storage, states: &States, changes: &Changes) -> Tally {
+    let mut tally = Tally::default();
+    for (full, value) in changes {
+        let [old, new] = [states.get(full), value.as_ref()].map(|value| charge(storage, full, value?));
+        tally.change(states, old, new);
+    }
+    tally
+}
+
+/// The rows that count these changes: usages, and the users of programs.
+pub(super) fn rows(storage: &Storage, states: &States, changes: &Changes) -> Changes {
+    let mut users: BTreeMap<Bytes, u64> = BTreeMap::new();
+    for (full, value) in changes {
+        for (value, step) in [(states.get(full), -1), (value.as_ref(), 1)] {
+            for program in value.into_iter().flat_map(|value| programs_used(&storage.registry, full, value)) {
+                let count = users.entry(users_key(&program)).or_insert_with_key(|key| size::value(states.get(key)));
+                *count = count.saturating_add_signed(step);
+            }
+        }
+    }
+    let users = users.into_iter().map(|(key, count)| (key, size::row(&count)));
+    users.filter(|(key, row)| states.get(key) != row.as_ref()).chain(tally(storage, states, changes).rows()).collect()
+}
+
+/// Refuses changes and scheduled calls with which a holder grows beyond its bound. Shrinking always works.
+fn check(
+    storage: &Storage,
+    states: &States,
+    changes: &Changes,
+    requests: &[(Address, Request)],
+) -> Result<(), Failure> {
+    let mut tally = tally(storage, states, changes);
+    for (object, request) in requests {
+        let Request::Schedule(queued) = request else { continue };
+        tally.change(states, None, Some((*object, Usage { other: queued.cost(object), ..Usage::default() })));
+    }
+    for (holder, (before, after)) in tally.0 {
+        if after.bytes() <= before.bytes() {
+            continue;
+        }
+        let key = quota_key(&holder);
+        let quota = size::value(changes.get(&key).map_or_else(|| states.get(&key), Option::as_ref));
+        let capacity = storage.capacity(&holder, quota);
+        if after.bytes() > capacity {
+            return Err(state_full(storage, &holder, after.bytes(), capacity));
+        }
+    }
+    Ok(())
+}
+
+/// The call as it is if it fits, and else as a failure.
+pub(super) fn admit(storage: &Storage, states: &States, called: Called) -> Called {
+    let Err(failure) = check(storage, states, &called.changes, &called.requests) else { return called };
+    let notes = Notes { log: called.notes.log, ..Notes::default() };
+    Called { reads: called.reads, fuel: called.fuel, notes, ..Called::failed(failure) }
+}
+
+fn state_full(storage: &Storage, holder: &Address, bytes: u64, capacity: u64) -> Failure {
+    let (whose, shrink) = if holder.is_object() {
+        ("the object's", "Delete entries")
+    } else {
+        ("your key's", "Remove programs with `smt-node object remove`")
+    };
+    let buy = match storage.prices.filter(|_| !storage.is_built_in(holder)) {
+        Some(_) => format!(", or buy more with `smt-node object fund ADDRESS --units {}`", units_for(bytes)),
+        None => String::new(),
+    };
+    let (needed, has) = (bytes.div_ceil(1 << 10), capacity >> 10);
+    refuse(
+        "state_full",
+        format!("{whose} storage is full: it has {has} KiB and would need {needed} KiB. {shrink}{buy}"),
+    )
+}

@@ -1,0 +1,125 @@
+//! Quotas as the rest of a node sees them, and the check that their books are right.
+
+use super::charges::charge;
+use super::live::LiveObjects;
+use super::queue;
+use super::records::{self, former_key, program_key, programs_used};
+use super::size::{self, Quota, Tally, Usage, units_key, users_key};
+use super::state::{Bytes, States, decode, full_key};
+use smt_types::{Address, Amount, Canonical, Digest};
+use std::collections::BTreeMap;
+
+impl LiveObjects {
+    /// The storage that was bought for an object or a key.
+    #[must_use]
+    pub fn quota(&self, holder: &Address) -> Quota {
+        size::quota(&self.states, holder)
+    }
+
+    /// What its rows cost.
+    #[must_use]
+    pub fn usage(&self, holder: &Address) -> Usage {
+        size::usage(&self.states, holder)
+    }
+
+    /// Most bytes that its rows may cost.
+    #[must_use]
+    pub fn capacity(&self, holder: &Address) -> u64 {
+        self.storage().capacity(holder, self.quota(holder))
+    }
+
+    /// The weight of an object or a key when the shard's capacity is shared. It is at least 1.
+    #[must_use]
+    pub fn units(&self, holder: &Address) -> u32 {
+        self.quota(holder).units.max(1)
+    }
+
+    /// The units of all quotas together.
+    #[must_use]
+    pub fn units_in_use(&self) -> u32 {
+        size::value(self.states.get(&units_key()))
+    }
+
+    /// Whether a key may call the registry.
+    #[must_use]
+    pub fn may_call_registry(&self, caller: &Address) -> bool {
+        self.capacity(caller) > 0
+    }
+
+    /// The first `limit` programs of which a key has uploaded parts, published or not.
+    #[must_use]
+    pub fn uploads(&self, uploader: &Address, limit: usize) -> Vec<Digest> {
+        records::uploads(&self.registry, &self.states, uploader, limit)
+    }
+
+    /// Who has removed this object. Only networks without prices remember that, because they have no fee account for money that returns to it.
+    #[must_use]
+    pub fn former_owner(&self, object: &Address) -> Option<Address> {
+        decode(self.states.get(full_key(&self.registry, &former_key(object)).as_slice())?)
+    }
+
+    /// Counts all rows again. Each holder's usage must be the cost of its rows and fit its quota, the units must add up and stay below the cap,
+    /// the registry's balance must hold all deposits, and each object's account its balance. `account`: a balance at the newest cut.
+    ///
+    /// Cost: reads every row.
+    ///
+    /// # Errors
+    /// The first of these that does not hold.
+    pub fn audit(&self, account: impl Fn(&Address) -> Amount) -> Result<(), String> {
+        let (storage, nothing) = (self.storage(), States::new());
+        let (mut tally, mut users) = (Tally::default(), BTreeMap::new());
+        for (key, value) in &self.states {
+            tally.change(&nothing, None, charge(&storage, key, value));
+            for program in programs_used(&self.registry, key, value) {
+                let count: &mut u64 = users.entry(program).or_default();
+                *count = count.saturating_add(1);
+            }
+        }
+        let exists = |holder: &Address| !holder.is_object() || self.has(holder) || self.instance(holder).is_some();
+        for (holder, (_, usage)) in &tally.0 {
+            let (bytes, capacity) = (usage.bytes(), self.capacity(holder));
+            require(exists(holder), || format!("{holder:?} has rows, and is no object"))?;
+            require(bytes <= capacity, || format!("{holder:?} uses {bytes} bytes of {capacity}"))?;
+        }
+        for program in users.keys() {
+            let is_there = self.states.contains_key(full_key(&self.registry, &program_key(program)).as_slice());
+            require(is_there, || format!("an object runs {program}, which is not published"))?;
+        }
+        let users = users.iter().map(|(program, count)| (users_key(program), Some(count.to_bytes().into())));
+        let counted: BTreeMap<Bytes, Option<Bytes>> = tally.rows().chain(users).collect();
+        let stored = self.ledger_rows(b'b').chain(self.ledger_rows(b'p'));
+        let stored: BTreeMap<Bytes, Option<Bytes>> =
+            stored.map(|(key, row)| (key.clone(), Some(row.clone()))).collect();
+        if let Some(key) = counted.keys().chain(stored.keys()).find(|key| counted.get(*key) != stored.get(*key)) {
+            return Err(format!("the row {key:?} has {:?}, counted is {:?}", stored.get(key), counted.get(key)));
+        }
+        let holders = |kind| self.ledger_rows(kind).filter_map(|(key, _)| key.get(33..)?.try_into().ok().map(Address));
+        let (mut units, mut deposits) = (0u64, 0u128);
+        for holder in holders(b'u') {
+            require(exists(&holder), || format!("{holder:?} has a quota, and is no object"))?;
+            let quota = self.quota(&holder);
+            (units, deposits) =
+                (units.saturating_add(quota.units.into()), deposits.saturating_add(quota.deposit.0.into()));
+        }
+        let (in_use, cap) = (self.units_in_use(), storage.prices.map_or(0, |prices| prices.units_max));
+        let is_right = units == u64::from(in_use) && in_use <= cap;
+        require(is_right, || format!("quotas have {units} units, {in_use} are on record, and the cap is {cap}"))?;
+        let held = queue::counters(&self.states, &self.registry).balance;
+        require(u128::from(held.0) >= deposits, || format!("the registry has {held} for deposits of {deposits}"))?;
+        holders(b'c').try_for_each(|object| {
+            let (balance, account) = (queue::counters(&self.states, &object).balance, account(&object));
+            require(self.has(&object), || format!("{object:?} has counters, and is no object"))?;
+            require(balance <= account, || format!("{object:?} can spend {balance}, and its account has {account}"))
+        })
+    }
+
+    /// The rows of one kind under the address of zeros.
+    fn ledger_rows(&self, kind: u8) -> impl Iterator<Item = (&Bytes, &Bytes)> {
+        let prefix: Bytes = full_key(&Address::default(), &[kind]).into();
+        self.states.range::<_, Bytes>(prefix.clone()..).take_while(move |(key, _)| key.starts_with(&prefix))
+    }
+}
+
+fn require(holds: bool, otherwise: impl FnOnce() -> String) -> Result<(), String> {
+    if holds { Ok(()) } else { Err(otherwise()) }
+}

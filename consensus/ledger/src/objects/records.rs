@@ -1,0 +1,135 @@
+//! The registry's state.
+//!
+//! | key | value | holder |
+//! | --- | --- | --- |
+//! | `part`, uploader, program, number | a part of a module | the uploader |
+//! | `program`, program | [`Published`] | the uploader |
+//! | `object`, object | [`Instance`] | the object |
+//! | `upgrade`, object | nothing: the object's upgrade or removal is going on | the object |
+//! | `turn` | the object whose upgrade has gone on last | |
+//! | `former`, object | the owner of an object that was removed, on a network without prices | that owner |
+
+use super::instance::Instance;
+use super::size::{Charge, OBJECT_BYTES, Usage, compiled_cost, row_cost};
+use super::state::{Bytes, States, decode, full_key};
+use borsh::{BorshDeserialize, BorshSerialize};
+use smt_types::{Address, Canonical, Digest};
+use std::ops::Bound;
+
+/// Bytes of a part of a module: what fits an operation.
+pub const PART_BYTES: usize = 8_000;
+
+/// Most parts.
+pub(super) const PARTS_MAX: u32 = 17;
+
+/// Who has uploaded a program, in how many parts, and its length.
+#[derive(Clone, Copy, Debug, Default, BorshSerialize, BorshDeserialize)]
+pub(super) struct Published {
+    pub(super) uploader: Address,
+    pub(super) parts: u32,
+    pub(super) length: u64,
+}
+
+pub(super) fn key(name: &str, rest: &[&[u8]]) -> Vec<u8> {
+    [name.as_bytes(), &[0], &rest.concat()].concat()
+}
+
+pub(super) fn part_key(program: &Digest, uploader: &Address, number: u32) -> Vec<u8> {
+    key("part", &[&uploader.0, &program.0, &number.to_be_bytes()])
+}
+
+pub(super) fn program_key(program: &Digest) -> Vec<u8> {
+    key("program", &[&program.0])
+}
+
+pub(super) fn object_key(object: &Address) -> Vec<u8> {
+    key("object", &[&object.0])
+}
+
+pub(super) fn former_key(object: &Address) -> Vec<u8> {
+    key("former", &[&object.0])
+}
+
+/// Among all states: key of an object's mark that an upgrade is going on. Without an object, what all these keys begin with.
+pub(crate) fn upgrade_key(registry: &Address, object: &[u8]) -> Vec<u8> {
+    full_key(registry, &key("upgrade", &[object]))
+}
+
+/// Key of an object's [`Instance`] among all states.
+pub(crate) fn instance_key(registry: &Address, object: &Address) -> Vec<u8> {
+    full_key(registry, &object_key(object))
+}
+
+/// Among all states: key of the object whose upgrade has gone on last.
+pub(crate) fn turn_key(registry: &Address) -> Vec<u8> {
+    full_key(registry, &key("turn", &[]))
+}
+
+pub(crate) fn instance(registry: &Address, states: &States, object: &Address) -> Option<Instance> {
+    states.get(instance_key(registry, object).as_slice()).and_then(|bytes| decode(bytes))
+}
+
+/// Among all states: what the keys of all published programs begin with. The hash follows.
+pub(crate) fn program_prefix(registry: &Address) -> Vec<u8> {
+    full_key(registry, &key("program", &[]))
+}
+
+/// The bytes of a published program.
+pub(crate) fn module(registry: &Address, states: &States, program: &Digest) -> Option<Vec<u8>> {
+    let get = |key: Vec<u8>| states.get(full_key(registry, &key).as_slice());
+    let published: Published = decode(get(program_key(program))?)?;
+    let parts: Option<Vec<&Bytes>> =
+        (0..published.parts).map(|number| get(part_key(program, &published.uploader, number))).collect();
+    Some(parts?.into_iter().flat_map(|part| part.iter().copied()).collect())
+}
+
+/// The first `limit` programs of which a key has uploaded parts, published or not.
+pub(super) fn uploads(registry: &Address, states: &States, uploader: &Address, limit: usize) -> Vec<Digest> {
+    let prefix = full_key(registry, &key("part", &[&uploader.0]));
+    let rows = states.range::<_, [u8]>((Bound::Included(prefix.as_slice()), Bound::Unbounded));
+    let programs = rows.map_while(|(key, _)| key.strip_prefix(prefix.as_slice())?.first_chunk().copied().map(Digest));
+    let mut last = None;
+    programs.filter(|program| last.replace(*program) != Some(*program)).take(limit).collect()
+}
+
+/// The bytes of its uploader's quota that a published module of `length` bytes takes.
+#[must_use]
+pub fn program_cost(length: usize) -> u64 {
+    let (name, nobody) = (Digest::ZERO, Address::default());
+    let row = |key: &[u8], value: usize| row_cost(full_key(&nobody, key).len(), value);
+    let part = |start: usize| row(&part_key(&name, &nobody, 0), length.saturating_sub(start).min(PART_BYTES));
+    let published = row(&program_key(&name), Published::default().to_bytes().len());
+    let compiled = compiled_cost(u64::try_from(length).unwrap_or(u64::MAX));
+    (0..length).step_by(PART_BYTES).map(part).chain([published, compiled]).fold(0, u64::saturating_add)
+}
+
+/// Who pays for the row of the registry with this key, whose plain cost is `cost`.
+pub(super) fn charge(key: &[u8], value: &[u8], cost: u64) -> Option<Charge> {
+    let address = |bytes: &[u8]| bytes.first_chunk().copied().map(Address);
+    let other = |other| Usage { other, ..Usage::default() };
+    let (name, rest) = key.split_at(key.iter().position(|byte| *byte == 0)?);
+    match name {
+        b"part" => Some((address(rest.get(1..)?)?, other(cost))),
+        b"program" => {
+            let Published { uploader, length, .. } = decode(value)?;
+            Some((uploader, other(cost.saturating_add(compiled_cost(length)))))
+        }
+        b"object" => {
+            let closed = decode::<Instance>(value)?.upgrade.filter(|upgrade| !upgrade.is_open());
+            let reserved = closed.map_or(0, |upgrade| upgrade.reserved);
+            Some((address(rest.get(1..)?)?, Usage { reserved, ..other(OBJECT_BYTES) }))
+        }
+        b"former" => Some((address(value)?, other(cost))),
+        _ => None,
+    }
+}
+
+/// The programs that a row of all states keeps from being removed: those of an instance.
+pub(super) fn programs_used(registry: &Address, full: &[u8], value: &[u8]) -> impl Iterator<Item = Digest> + use<> {
+    let is_instance = full.strip_prefix(&registry.0[..]).is_some_and(|key| key.starts_with(b"object\0"));
+    let instance = is_instance.then(|| decode::<Instance>(value)).flatten();
+    let programs = |Instance { program, upgrade, .. }| {
+        [Some(program), upgrade.map(|upgrade| upgrade.program).filter(|new| *new != program)]
+    };
+    instance.into_iter().flat_map(programs).flatten()
+}
