@@ -11,6 +11,7 @@ use crate::plan::{Base, Planned};
 use crate::saved::Saved;
 use crate::snapshot::Held;
 use crate::store::{self, Meta};
+use crate::tries::build_trie;
 use crate::{AccountProof, ObjectProof, history};
 use smt_consensus::ports::{
     ApplyError, Arrivals, CutError, Known, Ledger, LiveAccount, ObjectChanges, Runner, Snapshot, Task, Write,
@@ -118,11 +119,13 @@ impl ShardLedger {
         }
         let settings = Settings { root_depth: shard.level(), ..Settings::default() };
         let leaves = accounts.iter().map(|(address, account)| (address.0, account.leaf()));
-        let trie = Trie::build(settings, leaves).map_err(refused)?;
-        let saved = Saved::whole(parts.epoch, accounts.len());
+        let trie = build_trie(settings, leaves).map_err(refused)?;
+        let saved = Saved::default().whole(parts.epoch, accounts.len());
         let mut table = Table::new();
         for (address, account) in accounts {
-            table.insert(address, account);
+            if table.insert(address, account).is_some() {
+                return Err(refused(smt_trie::UpdateError::DuplicateKey { key: address.0 }));
+            }
         }
         let CutParts { limits, fee_account, epoch, links, history, levels, objects } = parts;
         if limits.prices.is_some() != fee_account.is_some_and(|account| shard.contains(&account)) {
@@ -324,7 +327,8 @@ impl ShardLedger {
         writes.extend(plan.outgoing.iter().map(|(peer, number, credit)| store::outbox_write(*peer, *number, credit)));
         writes.extend(plan.links.iter().map(|(peer, link)| store::link_write(*peer, link)));
         if let Some(state) = &mut self.objects {
-            writes.extend(state.finish(epoch, objects).into_iter().map(store::object_write));
+            writes
+                .extend(state.finish(epoch, objects).into_iter().map(|row| store::object_write(self.saved.side, row)));
         }
         match (rules, &mut self.objects) {
             (Some(rules), Some(objects)) => objects.change_rules(rules),

@@ -49,6 +49,7 @@ mod proof;
 mod saved;
 pub mod snapshot;
 mod store;
+mod tries;
 
 pub use account::{Account, StateParts};
 pub use error::LedgerError;

@@ -27,7 +27,8 @@
 //! | | `entry` | runs a log entry |
 //! | | `runs` | runs entries on a copy of the live state, off the core's thread |
 //! | | `rehearsal` | a dry run of an upgrade |
-//! | cuts | `cuts` | the state at each cut, its trie and its proofs |
+//! | cuts | `pinned` | the rows of a cut that is served to other nodes |
+//! | | `cuts` | the state at each cut, its trie and its proofs |
 
 mod built_in;
 mod call;
@@ -45,6 +46,7 @@ mod key_value;
 mod limiter;
 mod live;
 mod outbound;
+mod pinned;
 mod price;
 mod program;
 mod programs;
@@ -63,7 +65,7 @@ mod tests;
 mod upgrade;
 
 pub use call::{Call, Context, MAX_FUEL};
-pub use cuts::{Page, trie_key, value_digest};
+pub use cuts::{trie_key, value_digest};
 pub use description::{Description, Field, FieldKind, Method, MethodKind, Named, Plain, Type, UPGRADE};
 pub use engine::{call_once, describe};
 pub use entry::{Replay, Touched};
@@ -80,7 +82,8 @@ pub use size::{OBJECT_BYTES, Quota, Usage, row_cost, units_for};
 pub use state::{MAX_KEY_BYTES, MAX_VALUE_BYTES, StateEntry};
 pub use structure::MAX_MODULE_BYTES;
 
-pub(crate) use cuts::{Objects, Settlement, root};
+pub(crate) use cuts::{Objects, Settlement};
+pub(crate) use pinned::Pinned;
 pub(crate) use queue::arrivals;
 pub(crate) use runs::Settled;
-pub(crate) use state::States;
+pub(crate) use state::{States, row_key};

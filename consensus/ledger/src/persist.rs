@@ -1,38 +1,67 @@
 //! Writes a whole ledger to a store, and opens it again. `store.rs` defines the rows.
+//!
+//! A state can be larger than a write set, so it replaces the one in a store in three steps. A crash before the last leaves the old state.
+//!
+//! 1. [`ShardLedger::spare_rows`] clears the side of the store that is not in use.
+//! 2. [`ShardLedger::move_beside`] chooses that side, and [`ShardLedger::bulk`] fills it. The store's replica may run meanwhile.
+//! 3. [`ShardLedger::replacing`] changes sides, in one small set. Step 1 then frees the old state's space.
 
 use crate::error::LedgerError;
 use crate::history;
 use crate::ledger::{CutParts, ShardLedger};
 use crate::objects::LiveObjects;
-use crate::saved::Saved;
 use crate::store::{link_write, object_write, read_links, read_meta};
 use smt_consensus::archive;
-use smt_consensus::ports::{Column, Reader, Write};
+use smt_consensus::ports::{Reader, Write};
 use smt_types::ShardAddress;
 
 impl ShardLedger {
-    /// Everything that [`ShardLedger::open`] reads, and the history nodes that later proofs need: for an empty store. A cut writes its changes
-    /// alone.
+    /// Everything that [`ShardLedger::open`] reads, and the history nodes that later proofs need: for an empty store. It is a copy of the
+    /// whole state, so a node writes [`ShardLedger::bulk`] in parts instead. A cut writes its changes alone.
     #[must_use]
     pub fn writes(&self) -> Vec<Write> {
-        let mut writes = Vec::new();
-        Saved::pages(&self.trie, &mut writes);
-        writes.extend(self.links.iter().map(|(peer, link)| link_write(*peer, link)));
-        writes.extend(self.history.peaks().map(|(height, index, peak)| history::node_write(height, index, peak)));
-        let states = self.live_objects().into_iter().flat_map(LiveObjects::all);
-        writes.extend(states.map(|(key, value)| object_write((key.to_vec(), Some(value.to_vec())))));
-        writes.push(self.meta_write(Saved::whole(self.epoch, self.trie.len())));
-        writes
+        self.bulk().chain(self.summary()).collect()
     }
 
-    /// What makes a store that holds another cut hold this one: [`ShardLedger::writes`], and the end of the other cut's accounts and objects.
+    /// The accounts and the objects' rows, made one at a time. They have no effect on a store until [`ShardLedger::replacing`] follows.
+    pub fn bulk(&self) -> impl Iterator<Item = Write> {
+        let rows = self.live_objects().into_iter().flat_map(LiveObjects::all);
+        let rows = rows.map(|(key, value)| object_write(self.saved.side, (key.to_vec(), Some(value.to_vec()))));
+        self.saved.pages(&self.trie).chain(rows)
+    }
+
+    /// Channels, history, and the meta record.
+    fn summary(&self) -> impl Iterator<Item = Write> {
+        let links = self.links.iter().map(|(peer, link)| link_write(*peer, link));
+        let peaks = self.history.peaks().map(|(height, index, peak)| history::node_write(height, index, peak));
+        links.chain(peaks).chain([self.meta_write(self.saved.whole(self.epoch, self.trie.len()))])
+    }
+
+    /// Deletes all rows on the side that the store of `shard` does not use: an old state, or a part of a fetched one.
+    ///
+    /// # Errors
+    /// [`LedgerError`] if the store holds no ledger of that shard.
+    pub fn spare_rows(shard: ShardAddress, reader: &dyn Reader) -> Result<impl Iterator<Item = Write>, LedgerError> {
+        let spare = read_meta(shard, reader)?.saved.side.other();
+        let delete =
+            move |column| archive::rows(reader, column, &[], &[]).map(move |(key, _)| archive::delete(column, key));
+        Ok([spare.accounts(), spare.objects()].into_iter().flat_map(delete))
+    }
+
+    /// Makes all writes of this ledger go to the side that the store does not use.
+    ///
+    /// # Errors
+    /// [`LedgerError`] if the store holds no ledger of this shard.
+    pub fn move_beside(&mut self, reader: &dyn Reader) -> Result<(), LedgerError> {
+        self.saved.side = read_meta(self.shard, reader)?.saved.side.other();
+        Ok(())
+    }
+
+    /// The write set that makes this ledger the store's state, once the store has all of [`ShardLedger::bulk`].
     #[must_use]
     pub fn replacing(&self, reader: &dyn Reader) -> Vec<Write> {
-        let old = |column| archive::rows(reader, column, &[], &[]).map(move |(key, _)| archive::delete(column, key));
-        let mut writes: Vec<Write> =
-            [Column::Account, Column::AccountDelta, Column::Object].into_iter().flat_map(old).collect();
-        writes.append(&mut self.writes());
-        writes
+        let old = read_meta(self.shard, reader).into_iter().flat_map(|old| old.saved.without_changes(old.epoch));
+        old.chain(self.summary()).collect()
     }
 
     /// Reads the ledger of `shard` back, live = cut. The caller compares [`ShardLedger::state_root`] with the header of
@@ -51,8 +80,8 @@ impl ShardLedger {
         }
         let accounts = meta.saved.load(meta.epoch, reader)?;
         let links = read_links(shard, reader)?;
-        let objects =
-            meta.log.map(|(rules, end)| (rules, archive::rows(reader, Column::Object, &[], &[]).collect(), end));
+        let rows = archive::rows(reader, meta.saved.side.objects(), &[], &[]);
+        let objects = meta.log.map(|(rules, end)| (rules, rows.collect(), end));
         let parts = CutParts {
             limits: meta.limits,
             fee_account: meta.fee_account,

@@ -9,7 +9,7 @@
 //! | `Account` | page, u32 big endian | accounts ascending by address, 1,024 in each page but the last |
 //! | `AccountDelta` | epoch, u64 big endian | the accounts a cut changed, as they are after it, ascending; a deleted one is empty |
 //!
-//! The meta record, part of the same write set, has base, page count and epoch.
+//! The meta record, part of the same write set, has base, page count and epoch, and the [`Side`] that the pages are on.
 
 use crate::account::{ACCOUNT_BYTES, Account};
 use crate::error::{LedgerError, read, wrong_key};
@@ -38,9 +38,33 @@ const FOLD_EPOCHS: u64 = 4096;
 /// Longest row of changes: every account of a large shard at once.
 const DELTA_BYTES_MAX: usize = 1 << 30;
 
+/// A store has two places for pages of accounts and rows of objects. One is in use. A fetched state is written to the other, in as many
+/// write sets as it takes, and then one small set changes sides. So a crash leaves the old state or the new one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Default, BorshSerialize, BorshDeserialize)]
+pub(crate) enum Side {
+    #[default]
+    First,
+    Second,
+}
+
+impl Side {
+    pub(crate) fn other(self) -> Side {
+        if self == Side::First { Side::Second } else { Side::First }
+    }
+
+    pub(crate) fn accounts(self) -> Column {
+        if self == Side::First { Column::Account } else { Column::SecondAccount }
+    }
+
+    pub(crate) fn objects(self) -> Column {
+        if self == Side::First { Column::Object } else { Column::SecondObject }
+    }
+}
+
 /// What is on disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Saved {
+    pub(crate) side: Side,
     /// Epoch of the base.
     base: Epoch,
     /// Its pages.
@@ -50,41 +74,35 @@ pub(crate) struct Saved {
 }
 
 impl Saved {
-    /// A base of that many accounts, and no changes.
-    pub(crate) fn whole(epoch: Epoch, accounts: usize) -> Saved {
+    /// A base of that many accounts, and no changes, on the same side.
+    pub(crate) fn whole(self, epoch: Epoch, accounts: usize) -> Saved {
         let pages = u32::try_from(accounts.div_ceil(PAGE_ACCOUNTS)).unwrap_or(u32::MAX);
-        Saved { base: epoch, pages, changes: 0 }
+        Saved { side: self.side, base: epoch, pages, changes: 0 }
     }
 
-    /// Writes all accounts of `trie` as pages.
-    pub(crate) fn pages(trie: &Trie, writes: &mut Vec<Write>) {
-        let mut page: Vec<(Address, Account)> = Vec::with_capacity(PAGE_ACCOUNTS);
-        let mut accounts = trie.iter();
-        for number in 0u32.. {
-            page.extend(accounts.by_ref().take(PAGE_ACCOUNTS).map(|(key, entry)| {
-                // The trie holds what `Account::leaf` has made.
-                (Address(*key), Account::from_bytes(entry.value, entry.value.len()).unwrap_or_default())
-            }));
-            if page.is_empty() {
-                return;
-            }
-            writes.push(put(Column::Account, number.to_be_bytes().to_vec(), &page));
-            page.clear();
-        }
+    /// All accounts of `trie` as pages.
+    pub(crate) fn pages(self, trie: &Trie) -> impl Iterator<Item = Write> {
+        // The trie holds what `Account::leaf` has made.
+        let read = |value: &[u8]| Account::from_bytes(value, value.len()).unwrap_or_default();
+        let mut accounts = trie.iter().map(move |(key, entry)| (Address(*key), read(entry.value)));
+        (0u32..).map_while(move |number| {
+            let page: Vec<(Address, Account)> = accounts.by_ref().take(PAGE_ACCOUNTS).collect();
+            (!page.is_empty()).then(|| put(self.side.accounts(), number.to_be_bytes().to_vec(), &page))
+        })
+    }
+
+    /// Deletes the changes since the base, up to those of `epoch`.
+    pub(crate) fn without_changes(self, epoch: Epoch) -> impl Iterator<Item = Write> {
+        let epochs = self.base.0.saturating_add(1)..=epoch.0;
+        epochs.map(|epoch| archive::delete(Column::AccountDelta, epoch_key(Epoch(epoch))))
     }
 
     /// Writes all of `trie` as the base of `epoch`, and forgets the changes before.
     fn fold(&mut self, epoch: Epoch, trie: &Trie, writes: &mut Vec<Write>) {
-        let new = Saved::whole(epoch, trie.len());
-        Saved::pages(trie, writes);
-        writes
-            .extend((new.pages..self.pages).map(|page| archive::delete(Column::Account, page.to_be_bytes().to_vec())));
-        let old = self.base.0.saturating_add(1)..epoch.0;
-        writes.extend(old.map(|epoch| Write {
-            column: Column::AccountDelta,
-            key: epoch_key(Epoch(epoch)),
-            value: None,
-        }));
+        let (new, column) = (self.whole(epoch, trie.len()), self.side.accounts());
+        writes.extend(self.pages(trie));
+        writes.extend((new.pages..self.pages).map(|page| archive::delete(column, page.to_be_bytes().to_vec())));
+        writes.extend(self.without_changes(Epoch(epoch.0.saturating_sub(1))));
         *self = new;
     }
 
@@ -114,7 +132,7 @@ impl Saved {
     pub(crate) fn load(&self, epoch: Epoch, reader: &dyn Reader) -> Result<Vec<(Address, Account)>, LedgerError> {
         let mut base: Vec<(Address, Account)> = Vec::new();
         let mut expected = 0u32;
-        for (key, value) in archive::rows(reader, Column::Account, &[], &[]) {
+        for (key, value) in archive::rows(reader, self.side.accounts(), &[], &[]) {
             if key != expected.to_be_bytes() {
                 return Err(wrong_key("account page"));
             }

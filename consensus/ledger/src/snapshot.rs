@@ -4,25 +4,27 @@
 //! | --- | --- |
 //! | [`Opening`]: header, what S is the hash of, all channels | q signatures; S; the channels' two tries are built again |
 //! | [`Head`]: an opening, the history, the decision | the history's commitment in S; q commit votes |
-//! | chunks of the account trie | each by its own way to the accounts' root, see [`smt_trie::Span`] |
-//! | pages of objects' states | the objects' root, once the last page is there |
+//! | [`StateChunk`] of accounts or objects | its own way to the root of its trie, see [`smt_trie::Span`]; rows by the hashes in their leaves |
 //! | [`Unconsumed`]: credits that another shard has still to get | the outbox's chain |
 //!
-//! So each part is verified on arrival and may come from any peer. Only objects' pages are verified together, and must come from one peer.
-//! [`Assembly`] puts the parts together and knows what is missing. Locks, votes and keys are not part of the state.
+//! So each part is verified on arrival and may come from any peer. [`Coverage`] verifies chunks and knows what is missing, and [`Assembly`]
+//! also keeps their content and builds the ledger. Locks, votes and keys are not part of the state.
 //!
 //! Once a committee is known to have closed, only its closing header is accepted, because its old keys may have leaked since.
 //!
-//! [`ShardLedger::hold`] keeps a cut readable while later ones are executed, until [`ShardLedger::release`]. Cost: see
-//! [`smt_trie::Trie::retain`].
+//! [`ShardLedger::hold`] keeps a cut readable while later ones are executed, until [`ShardLedger::release`]. That costs the rows
+//! that have been replaced since, and old versions of the tries ([`ShardLedger::held_bytes`]).
 
 mod assembly;
+mod chunk;
+mod coverage;
 mod held;
 mod serve;
 mod unconsumed;
 
-pub use crate::objects::Page;
 pub use assembly::Assembly;
+pub use chunk::{MAX_CHUNK_BYTES, StateChunk, Tree};
+pub use coverage::{Coverage, Fresh};
 pub use held::Held;
 pub use unconsumed::Unconsumed;
 
@@ -43,9 +45,6 @@ use crate::ShardLedger;
 /// Longest canonical [`Head`].
 pub const MAX_HEAD_BYTES: usize = MAX_MESSAGE_BYTES;
 
-/// Bytes of a page of objects' states, about.
-const OBJECT_BYTES: usize = 1 << 20;
-
 /// A certified header opened: what its S is the hash of, and the channels to all other shards.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Opening {
@@ -57,7 +56,7 @@ pub struct Opening {
     pub links: LinkChanges,
 }
 
-/// The beginning of a snapshot: everything but the accounts.
+/// The beginning of a snapshot: everything but accounts and objects.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Head {
     /// The state's small parts.
@@ -103,10 +102,10 @@ pub enum SnapshotError {
     #[error("the credits to shard {0} are not those of its outbox")]
     Outbox(ShardAddress),
     /// Bytes that are no chunk.
-    #[error("malformed chunk of accounts")]
+    #[error("malformed chunk")]
     Malformed(#[from] smt_trie::ChunkDecodeError),
-    /// A chunk that is not of these accounts.
-    #[error("a chunk is not of the accounts that the header commits to")]
+    /// A chunk that is not of this state.
+    #[error("a chunk is not of the state that the header commits to")]
     Chunk(#[from] smt_trie::ChunkError),
     /// A chunk of another key range than the one asked for.
     #[error("a chunk does not cover the range that was asked for")]
@@ -114,10 +113,10 @@ pub enum SnapshotError {
     /// A leaf that is no account.
     #[error("the snapshot's trie holds something that is no account")]
     Leaf,
-    /// Objects' states without an end.
-    #[error("the objects' states do not end")]
-    Objects,
-    /// Not all accounts are there.
+    /// Rows that are not those of their chunk's leaves.
+    #[error("the rows of a chunk are not those that the header commits to")]
+    Rows,
+    /// Not all chunks are there.
     #[error("accounts or objects are missing from the snapshot")]
     Incomplete,
     /// They make no ledger.

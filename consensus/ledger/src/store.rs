@@ -7,6 +7,7 @@
 //! | `Outbox` | destination as above, number u64 big endian | [`Credit`] |
 //! | `HistoryNode` | height u8, index u64 big endian | hash of that complete subtree of the history |
 //! | `Object` | object ‖ key | value |
+//! | `SecondAccount`, `SecondObject` | as `Account` and `Object` | the same on the store's other side, see `saved.rs` |
 //! | `LedgerMeta` | `cut` | shard, limits, fee account, epoch, history accumulator, per-level sums, end of the log |
 //!
 //! All values are canonical bytes. The ledger never reads outbox credits back: the protocol reads them from the store when it sends them.
@@ -14,7 +15,7 @@
 use crate::account::Account;
 use crate::error::{LedgerError, read, wrong_key};
 use crate::link::{LINK_BYTES, Link};
-use crate::saved::Saved;
+use crate::saved::{Saved, Side};
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_consensus::archive::{self, put};
 use smt_consensus::ports::{Column, Reader, Write};
@@ -28,8 +29,8 @@ use std::collections::BTreeMap;
 const META_KEY: &[u8] = b"cut";
 
 /// Longest meta record: shard 5 B, limits 37 B, fee account 33 B, epoch 8 B, history 8 B and at most 48 hashes, at most 9 levels of two entries of
-/// 40 B, and their count; what is saved of the accounts, 20 B; the end of the log, 41 B.
-const META_BYTES_MAX: usize = 5 + 37 + 33 + 8 + 8 + 48 * 32 + 4 + 9 * 2 * 40 + 20 + 41;
+/// 40 B, and their count; what is saved of the accounts, 21 B; the end of the log, 41 B.
+const META_BYTES_MAX: usize = 5 + 37 + 33 + 8 + 8 + 48 * 32 + 4 + 9 * 2 * 40 + 21 + 41;
 
 #[derive(BorshSerialize, BorshDeserialize)]
 pub(crate) struct Meta {
@@ -50,8 +51,8 @@ impl Meta {
     }
 }
 
-pub(crate) fn object_write((key, value): (Vec<u8>, Option<Vec<u8>>)) -> Write {
-    Write { column: Column::Object, key, value }
+pub(crate) fn object_write(side: Side, (key, value): (Vec<u8>, Option<Vec<u8>>)) -> Write {
+    Write { column: side.objects(), key, value }
 }
 
 fn peer_key(peer: ShardAddress) -> Vec<u8> {

@@ -112,6 +112,10 @@ pub enum Column {
     LogCut = 47,
     /// The ledger: object ‖ key → value at the newest cut.
     Object = 48,
+    /// The ledger: as `Account`. Each fetched state changes sides between the two.
+    SecondAccount = 56,
+    /// The ledger: as `Object`, on the side of `SecondAccount`.
+    SecondObject = 57,
     /// Single values of the node that runs the core: what its data directory is for.
     Meta = 64,
     /// State of other parts of that node.

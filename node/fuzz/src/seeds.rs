@@ -9,7 +9,7 @@ use smt_genesis::{AddressBook, KeyFile};
 use smt_ledger::history::{StoredHistory, Transactions};
 use smt_ledger::light;
 use smt_ledger::objects::built_in;
-use smt_ledger::snapshot::{Head, Page};
+use smt_ledger::snapshot::{Head, StateChunk, Tree};
 use smt_replica::peers::Records;
 use smt_replica::sync;
 use smt_replica::sync::file::{Part, Writer};
@@ -55,9 +55,8 @@ pub(crate) struct State {
     pub(crate) rows: Vec<Write>,
     /// Of its newest certified cut.
     pub(crate) head: Head,
-    chunk: Vec<u8>,
-    /// States of its objects.
-    pub(crate) objects: Page,
+    /// All its accounts, and all rows of its objects.
+    pub(crate) chunks: [StateChunk; 2],
     /// One of each kind that went over the network, the shortest.
     messages: Vec<Message>,
     paths: Vec<Vec<u8>>,
@@ -108,8 +107,7 @@ fn build() -> State {
     let (epoch, path) = (ledger.epoch(), smt_trie::KeyPath::new(&owners[0].address.0));
     let header = archive::header(&place.store, shard, epoch).unwrap();
     let head = ledger.held().unwrap().head(header, archive::decision(&place.store, epoch).unwrap());
-    let chunk = ledger.held_chunk(&path).unwrap().encode();
-    let (objects, _) = ledger.held_objects(&[]).unwrap();
+    let chunks = Tree::ALL.map(|tree| ledger.held_chunk(tree, &path).unwrap());
     let rows = place.store.rows();
     let rows = rows.map(|(column, key, value)| Write { column, key: key.to_vec(), value: Some(value.to_vec()) });
     State {
@@ -118,8 +116,7 @@ fn build() -> State {
         rows: rows.collect(),
         store: place.store.clone(),
         head,
-        chunk,
-        objects,
+        chunks,
         messages: heard.into_inner().into_values().collect(),
         paths: paths(&lab, &first),
     }
@@ -173,7 +170,7 @@ pub fn of(target: &str) -> Vec<Vec<u8>> {
         "hierarchy" => words().iter().map(Canonical::to_bytes).collect(),
         "sync-ask" => asks().iter().map(|ask| ask.encode().to_vec()).chain([candidate()]).collect(),
         "sync-answer" => answers().iter().map(Canonical::to_bytes).collect(),
-        "chunk" => vec![state.chunk.clone()],
+        "chunk" => state.chunks.iter().map(Canonical::to_bytes).collect(),
         "address-record" => records().page(None),
         "rpc" => RPC.iter().map(|body| body.as_bytes().to_vec()).collect(),
         "payment" => vec![payment().to_bytes()],
@@ -279,21 +276,21 @@ fn asks() -> Vec<sync::Ask> {
     vec![
         sync::Ask::Standing,
         sync::Ask::Hold(epoch),
-        sync::Ask::accounts(epoch, &smt_trie::KeyPath::new(&[9; 32])),
+        sync::Ask::chunk(epoch, Tree::Accounts, &smt_trie::KeyPath::new(&[9; 32])),
         sync::Ask::Outbox(shard, Some(3)),
         sync::Ask::Follow(message::Ask::Cut(epoch)),
     ]
 }
 
 fn answers() -> Vec<sync::Answer> {
-    let State { head, chunk, objects, messages, .. } = state();
+    let State { head, chunks: [accounts, objects], messages, .. } = state();
     vec![
         sync::Answer::Standing(sync::Standing { decided: Epoch(9), oldest: Epoch(1), held: Some(Epoch(8)) }),
         sync::Answer::Head(Box::new(head.clone())),
-        sync::Answer::Accounts(chunk.clone()),
+        sync::Answer::Chunk(accounts.clone()),
         sync::Answer::Messages(messages.iter().take(2).cloned().collect()),
         sync::Answer::Gone,
-        sync::Answer::Objects(objects.clone(), true),
+        sync::Answer::Chunk(objects.clone()),
     ]
 }
 
@@ -362,11 +359,11 @@ fn key_file() -> KeyFile {
 }
 
 fn snapshot(file: &Path) {
-    let State { head, chunk, objects, .. } = state();
+    let State { head, chunks: [accounts, objects], .. } = state();
     let mut writer = Writer::create(file).unwrap();
     writer.append(&Part::Head(Box::new(head.clone()))).unwrap();
-    writer.append(&Part::Accounts(chunk.clone())).unwrap();
-    writer.append(&Part::Objects(objects.clone(), true)).unwrap();
+    writer.append(&Part::Chunk(accounts.clone())).unwrap();
+    writer.append(&Part::Chunk(objects.clone())).unwrap();
     writer.finish().unwrap();
 }
 

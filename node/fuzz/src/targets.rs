@@ -62,7 +62,7 @@ targets! {
     "hierarchy" wire::hierarchy, 16 * KIB, MIB, 60_000: "a message between replicas of different shards, about cuts";
     "sync-ask" wire::sync_ask, 16 * KIB, MIB, 200_000: "a question about a shard's state, or a forwarded call";
     "sync-answer" wire::sync_answer, 64 * KIB, 2 * MIB, 60_000: "its answer, with the state's head and header checked";
-    "chunk" wire::chunk, 64 * KIB, 4 * MIB, 20_000: "accounts of a fetched state";
+    "chunk" wire::chunk, 64 * KIB, 4 * MIB, 20_000: "accounts or objects of a fetched state";
     "address-record" wire::address_record, KIB, MIB, 10_000: "a replica's signed addresses";
     // From clients.
     "rpc" wire::rpc, 16 * KIB, MIB, 40_000: "a JSON-RPC body with the parameters of its calls";

@@ -280,8 +280,8 @@ impl Core {
         }
     }
 
-    /// Continues from a later cut that was fetched from others: one synced write set, then the same steps as at a
-    /// start. The replica's own votes and its open batches remain in its store.
+    /// Continues from a later cut that was fetched from others, and whose bulk the store has: one synced write set, then the same
+    /// steps as at a start. The replica's own votes and its open batches remain in its store.
     fn adopt(&mut self, adoption: Adoption) -> Result<(), StoreError> {
         let Adoption { ledger, writes, done } = adoption;
         let is_news = ledger.epoch() > self.replica.decided();
@@ -308,7 +308,7 @@ impl Core {
                 _ => None,
             };
             let epoch = replica.decided().0;
-            self.replica = replica;
+            (self.replica, self.state_server) = (replica, StateServer::default());
             // Clients with pending payments and operations are told to retry.
             (self.replies, self.waiting) = (Replies::default(), Waiting::default());
             self.with_status(|status| (status.epoch, status.voting, status.not_voting) = (epoch, false, not_voting));
@@ -385,6 +385,7 @@ impl Core {
         self.room.set(self.replica.room(), self.replica.batch_wait_us());
         self.operations_pace.set(self.replica.entry_wait_us());
         self.gauges.beat(self.clock.now(), self.replica.behind(), self.replica.cut_time_us());
+        self.gauges.serves(self.state_server.held_bytes(), self.state_server.needed_from());
         Ok(())
     }
 

@@ -5,8 +5,8 @@
 
 use std::path::Path;
 
-/// Default space to keep free. It suffices for the store's background writes (memory tables, merged tables beside the
-/// old ones) and for a fetched state.
+/// Default space to keep free. It suffices for the store's background writes: memory tables, and merged tables beside the
+/// old ones.
 pub const DISK_RESERVE_MIB: u32 = 1024;
 
 /// Interval between checks, microseconds. No disk fills the reserve in that time.

@@ -2,6 +2,7 @@
 //! it is stuck.
 
 use smt_api::stage::{STAGES_FOLLOWED, Stage};
+use smt_types::Epoch;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
@@ -20,6 +21,10 @@ pub struct Gauges {
     cut_us: AtomicU64,
     /// Time that the thread for programs has worked since the start.
     programs_us: AtomicU64,
+    /// Memory of old versions of the tries, for a cut that is served to other nodes.
+    held_bytes: AtomicU64,
+    /// The oldest cut that nodes may have fetched here and are catching up from; 0 if there is none.
+    needed_from: AtomicU64,
     /// Number of payments that have reached each of [`STAGES_FOLLOWED`] since the start.
     stages: [AtomicU64; STAGES_FOLLOWED.len()],
 }
@@ -39,6 +44,10 @@ pub struct Pulse {
     pub cut_us: u64,
     /// See [`Gauges`].
     pub programs_us: u64,
+    /// See [`Gauges`].
+    pub held_bytes: u64,
+    /// See [`Gauges`].
+    pub needed_from: Option<Epoch>,
     /// See [`Gauges`].
     pub stages: [u64; STAGES_FOLLOWED.len()],
 }
@@ -66,6 +75,8 @@ impl Gauges {
             behind: AtomicU64::default(),
             cut_us: AtomicU64::default(),
             programs_us: AtomicU64::default(),
+            held_bytes: AtomicU64::default(),
+            needed_from: AtomicU64::default(),
             stages: Default::default(),
         }
     }
@@ -91,6 +102,12 @@ impl Gauges {
         self.programs_us.fetch_add(u64::try_from(time.as_micros()).unwrap_or(0), Ordering::Relaxed);
     }
 
+    /// Called after each group of inputs, with what serving the state takes.
+    pub(crate) fn serves(&self, held_bytes: usize, needed_from: Option<Epoch>) {
+        self.held_bytes.store(u64::try_from(held_bytes).unwrap_or(u64::MAX), Ordering::Relaxed);
+        self.needed_from.store(needed_from.map_or(0, |epoch| epoch.0), Ordering::Relaxed);
+    }
+
     /// Counts payments that have reached a stage.
     pub(crate) fn reached(&self, stage: Stage, payments: usize) {
         let counters = STAGES_FOLLOWED.iter().zip(&self.stages);
@@ -112,6 +129,8 @@ impl Gauges {
             behind: read(&self.behind),
             cut_us: read(&self.cut_us),
             programs_us: read(&self.programs_us),
+            held_bytes: read(&self.held_bytes),
+            needed_from: Some(Epoch(read(&self.needed_from))).filter(|epoch| epoch.0 > 0),
             stages: self.stages.each_ref().map(read),
         }
     }

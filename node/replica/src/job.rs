@@ -61,7 +61,7 @@ impl Job {
 
 /// A verified state of a later cut, fetched from others.
 pub struct Adoption {
-    /// Its state.
+    /// Its state. The store has its [`bulk`](ShardLedger::bulk) already.
     pub ledger: ShardLedger,
     /// The other rows.
     pub writes: Vec<Write>,

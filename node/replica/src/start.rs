@@ -244,7 +244,8 @@ pub fn open(mut from: StartReplica, context: &StoreContext) -> Result<Opened, St
         Ok(ledger) => ledger,
         Err(smt_ledger::LedgerError::Empty) => {
             let (ledger, _) = ShardLedger::genesis(&from.genesis, node.shard).map_err(ledger_error)?;
-            disk.push(ledger.writes());
+            store.commit_in_parts(&mut ledger.bulk(), &|| true).map_err(store_error)?;
+            disk.push(ledger.replacing(&disk));
             disk.commit(Durability::Synced).map_err(store_error)?;
             ledger
         }
@@ -446,8 +447,7 @@ pub async fn start(
         let (handle, peer_book) = (handle.clone(), from.peer_book.clone());
         tasks.push(tokio::spawn(Folding { handle, peer_book, hierarchy, clock, inbox: to_fold }.run()));
     }
-    let (limits, fee_account) = (from.network.limits, from.network.fee_account(handle.node().shard));
-    let fetch = Fetch { handle: handle.clone(), peer_book: from.peer_book, dir: from.dir, limits, fee_account };
+    let fetch = Fetch { handle: handle.clone(), peer_book: from.peer_book, dir: from.dir, network: from.network };
     tasks.push(tokio::spawn(fetch.run()));
     Ok(Started { handle, thread, tasks })
 }

@@ -3,17 +3,19 @@
 //! | module | does |
 //! | --- | --- |
 //! | [`wire`] | requests and answers |
+//! | [`lease`] | how long a replica serves one cut |
 //! | [`serve`] | serves the state of one cut while later ones are executed |
 //! | [`plan`] | decides what to request from which replica, without any I/O |
 //! | [`file`](mod@file) | the file format of snapshots |
-//! | [`state`] | a complete, verified state, from peers or from a file |
-//! | [`search`] | fetches a state and keeps its parts |
+//! | [`state`] | reads a complete file, and writes its state to a store |
+//! | [`search`] | fetches a state into a file |
 //!
 //! All data is verified against a header signed by a quorum of the shard's committee before it is kept ([`smt_ledger::snapshot`]), so it may
 //! come from anybody. Afterwards the replica catches up with the later cuts as after a short absence, and asks its
 //! peers whether it may vote. A snapshot never includes votes.
 
 pub mod file;
+pub(crate) mod lease;
 pub mod plan;
 pub mod search;
 pub(crate) mod serve;

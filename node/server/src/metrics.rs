@@ -208,6 +208,8 @@ metrics! {
     Gauge "smt_epoch": "Newest epoch that this replica has decided", |s| count(s.status.epoch);
     Gauge "smt_epochs_behind": "Epochs that the shard has decided, but not this replica",
         |s| count(s.pulse.behind);
+    Gauge "smt_held_cut_bytes": "Memory of old trie versions for a cut that other nodes fetch; at most 512 MiB and 384 bytes per account and row",
+        |s| count(s.pulse.held_bytes);
     Gauge "smt_cut_age_seconds": "Time since this node executed its newest cut, or since its start",
         |s| one(s.cut_age_s);
     Gauge "smt_committee_reachable": "Connected replicas of the own committee, including this one",

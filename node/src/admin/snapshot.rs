@@ -8,13 +8,12 @@ use smt_base::clock::Clock;
 use smt_base::process;
 use smt_consensus::{Ledger as _, Roster, archive, links};
 use smt_gossip::{Multiaddr, PeerAddr, SwarmConfig, SwarmHandle, keypair_from_seed};
-use smt_ledger::ShardLedger;
-use smt_ledger::snapshot::{Assembly, Unconsumed};
+use smt_ledger::snapshot::{Coverage, Unconsumed};
 use smt_replica::disk_space::DISK_RESERVE_MIB;
 use smt_replica::hand_overs;
 use smt_replica::peers::{self, Authenticator, Names, PeerBook};
 use smt_replica::start::{self, StartReplica};
-use smt_replica::sync::file::{FileError, Part, Reader, Writer};
+use smt_replica::sync::file::{Part, Writer};
 use smt_replica::sync::search::{Search, Step};
 use smt_replica::sync::state::ShardState;
 use smt_server::member::params;
@@ -35,7 +34,7 @@ const CACHE_BYTES: usize = 64 << 20;
 
 /// Export a shard's state to a file, or create a store from such a file.
 ///
-/// A snapshot holds the state of one cut: accounts, credits on their way to other shards, history, and the changes of the shard's
+/// A snapshot holds the state of one cut: accounts, objects, credits on their way to other shards, history, and the changes of the shard's
 /// committee since genesis. Export and
 /// import check all of it against a snapshot header that a quorum of the shard's committee has signed. It holds no
 /// keys, votes or locks. A replica that starts from a snapshot votes only when its peers confirm that it cannot
@@ -172,25 +171,16 @@ impl ExportCommand {
             );
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
-        let (limits, fee_account) = (network.limits, network.fee_account(node.shard));
-        let search = Search { node, swarm: swarm.clone(), peer_book: peer_book.clone(), roster, limits, fee_account };
+        let search = Search { node, swarm: swarm.clone(), peer_book: peer_book.clone(), roster };
         let report = |step| {
-            if let Step::Progress(accounts, percent) = step {
-                eprintln!("{accounts} accounts, {percent} %");
+            if let Step::Progress(progress) = step {
+                eprintln!("{progress}");
             }
         };
         let found = search.run(Epoch(0), true, part, &report).await?;
         swarm.shutdown().await;
-        let Some(mut state) = found else { bail!("the shard has no certified cut yet") };
-        // The accounts are in the file already.
-        let mut output = writer_behind(part)?;
-        state.ledger.hold();
-        write_objects(&state.ledger, &mut output)?;
-        for credits in &state.unconsumed {
-            output.append(&Part::Unconsumed(Box::new(credits.clone())))?;
-        }
-        output.finish()?;
-        Ok((node.shard.to_string(), state.ledger.epoch().0, state.ledger.account_count()))
+        let Some(state) = found else { bail!("the shard has no certified cut yet") };
+        Ok((node.shard.to_string(), state.epoch.0, state.accounts))
     }
 }
 
@@ -247,14 +237,13 @@ fn offline(files: ReplicaFiles, state: &Path, part: &Path) -> anyhow::Result<(St
     let hand_overs = archive::hand_overs(&disk, shard).into_iter().filter(|hand_over| hand_over.header.epoch <= epoch);
     let succession = Succession::restore(committee, hand_overs);
     let mut output = Writer::begin(part, succession.hand_overs(), &head)?;
-    let mut assembly = Assembly::new(head);
-    while let Some(path) = assembly.missing(&assembly.start()) {
-        let bytes = ledger.held_chunk(&path).context("a held cut lacks accounts")?.encode();
-        assembly.take(&bytes, Some(&path))?;
-        output.append(&Part::Accounts(bytes))?;
+    let mut coverage = Coverage::new(head);
+    while let Some((tree, path)) = coverage.first_missing() {
+        let chunk = ledger.held_chunk(tree, &path).context("a held cut lacks a chunk")?;
+        coverage.take(&chunk, Some((tree, path)))?;
+        output.append(&Part::Chunk(chunk))?;
     }
-    write_objects(ledger, &mut output)?;
-    for link in assembly.head().opening.links.0.iter().filter(|link| link.sent.count > 0) {
+    for link in coverage.head().opening.links.0.iter().filter(|link| link.sent.count > 0) {
         let consumed = replica.consumed_by(link.peer);
         if consumed.count >= link.sent.count {
             continue;
@@ -262,27 +251,15 @@ fn offline(files: ReplicaFiles, state: &Path, part: &Path) -> anyhow::Result<(St
         let mut credits = Unconsumed::new(link.peer, consumed);
         let next = |credits: &Unconsumed| links::credits_for(&disk, shard, shard, link.peer, credits.next());
         while let Some(bundle) = next(&credits)
-            && credits.take(assembly.head(), bundle)
+            && credits.take(coverage.head(), bundle)
         {}
-        match credits.verify(assembly.head(), &succession, &RealChecker) {
+        match credits.verify(coverage.head(), &succession, &RealChecker) {
             Ok(()) => output.append(&Part::Unconsumed(Box::new(credits)))?,
             Err(error) => eprintln!("left out: {error}"),
         }
     }
     output.finish()?;
     Ok((shard.to_string(), epoch.0, ledger.account_count()))
-}
-
-/// The states of the held cut's objects.
-fn write_objects(ledger: &ShardLedger, output: &mut Writer) -> anyhow::Result<()> {
-    let (mut from, mut is_last) = (Vec::new(), ledger.live_objects().is_none());
-    while !is_last {
-        let page;
-        (page, is_last) = ledger.held_objects(&from).context("a held cut lacks objects")?;
-        from = page.last().map_or(Vec::new(), |(last, _)| [last.as_slice(), &[0]].concat());
-        output.append(&Part::Objects(page, is_last))?;
-    }
-    Ok(())
 }
 
 impl ImportCommand {
@@ -300,8 +277,9 @@ impl ImportCommand {
         );
         let context = StoreContext::new(CACHE_BYTES, CACHE_BYTES / 2);
         Store::create(state, &context, &start::identity(genesis_hash, node), |store| {
+            store.commit_in_parts(&mut snapshot.bulk(), &|| true)?;
             let mut disk = Disk::new(store);
-            disk.push(snapshot.ledger.writes());
+            disk.push(snapshot.ledger.replacing(&disk));
             disk.push(snapshot.writes(node.replica, Epoch(0)));
             disk.commit(Durability::Synced)
         })?;
@@ -313,14 +291,4 @@ impl ImportCommand {
 fn print(text: &str) -> anyhow::Result<()> {
     let mut out = std::io::stdout().lock();
     writeln!(out, "{text}").and_then(|()| out.flush()).context("writing to standard output")
-}
-
-/// Continues an unfinished snapshot file after its last complete record.
-///
-/// # Errors
-/// [`FileError`].
-fn writer_behind(file: &Path) -> Result<Writer, FileError> {
-    let mut reader = Reader::open(file)?;
-    while reader.part()?.is_some() {}
-    Writer::resume(file, reader.at(), reader.count())
 }

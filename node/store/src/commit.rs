@@ -14,6 +14,9 @@ use crate::{Column, StoreError};
 /// holds at most 262,144 payments of some 700 bytes outside of cuts.
 pub const MAX_WRITE_SET_BYTES: usize = 1024 * 1024 * 1024;
 
+/// Bytes after which [`Store::commit_in_parts`](crate::Store::commit_in_parts) begins another set. Other commits wait for one set.
+pub(super) const PART_BYTES: usize = 2 << 20;
+
 /// When a commit returns.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Durability {
@@ -93,7 +96,7 @@ impl WriteSet {
         self.bytes
     }
 
-    fn push(&mut self, column: Column, key: &[u8], value: Option<&[u8]>) {
+    pub(super) fn push(&mut self, column: Column, key: &[u8], value: Option<&[u8]>) {
         self.count = self.count.saturating_add(1);
         self.records.push(u8::from(value.is_some()));
         self.push_length(key.len().saturating_add(1));

@@ -52,6 +52,7 @@ use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 
 use rocksdb::{DB, ReadOptions};
+use smt_consensus::Write;
 
 use commit::Writer;
 pub use files::{LOCK_FILE, LockFile};
@@ -231,6 +232,31 @@ impl Store {
     /// [`StoreError::Write`] for the first failed write or sync, [`StoreError::Failed`] afterwards.
     pub fn commit(&self, set: WriteSet, durability: Durability) -> Result<(), StoreError> {
         self.writer.commit(&self.db, &self.dir, set, durability)
+    }
+
+    /// Commits any number of writes with a few megabytes of memory, in order and not atomically. The next synced commit makes them durable.
+    /// It asks `goes_on` before each set, and returns whether it has written everything.
+    ///
+    /// # Errors
+    /// As [`Store::commit`].
+    pub fn commit_in_parts(
+        &self,
+        writes: &mut dyn Iterator<Item = Write>,
+        goes_on: &dyn Fn() -> bool,
+    ) -> Result<bool, StoreError> {
+        while goes_on() {
+            let mut set = WriteSet::new();
+            while set.bytes() < commit::PART_BYTES
+                && let Some(Write { column, key, value }) = writes.next()
+            {
+                set.push(column, &key, value.as_deref());
+            }
+            if set.is_empty() {
+                return Ok(true);
+            }
+            self.commit(set, Durability::Buffered)?;
+        }
+        Ok(false)
     }
 
     /// Rewrites all tables without deleted and replaced data. Takes as long as writing the store, and temporarily the

@@ -4,27 +4,29 @@
 //! proofs, replays and state sync.
 
 use super::live::LiveObjects;
+use super::pinned::Pinned;
 use super::queue;
 use super::runs::{Lent, Run, Runs, Settled};
-use super::state::{Bytes, Changes, StateEntry, States, apply, full_key};
+use super::size::row_cost;
+use super::state::{Bytes, Changes, States, apply, full_key, row_key};
 use crate::error::LedgerError;
+use crate::tries::build_trie;
 use smt_consensus::planted::{Bug, planted};
 use smt_consensus::ports::{ObjectChanges, Runner};
 use smt_trie::{Key, Leaf, Proof, Settings, Trie, View};
 use smt_types::credit::Credit;
 use smt_types::{Address, Digest, Domain, Epoch, Limits, LogPoint, Rules, ShardAddress, hash};
 use std::collections::VecDeque;
-use std::ops::Bound;
 use std::sync::Arc;
 
-/// Bytes of replaced keys and values that are remembered, for proofs about earlier cuts.
-const PAST_MAX: usize = 64 << 20;
+/// Most memory for earlier cuts, which serve proofs and replays.
+const PAST_BYTES_MAX: u64 = 256 << 20;
+
+/// What a changed row costs beside its old version: copies of the nodes above it, in the map and in the trie.
+const PATH_BYTES: u64 = 1 << 10;
 
 /// Cuts that are remembered.
 const PAST_CUTS_MAX: usize = 4_096;
-
-/// Entries of objects' states, in key order.
-pub type Page = Vec<StateEntry>;
 
 /// What a cut does to the objects.
 #[derive(Clone, Debug, Default)]
@@ -52,8 +54,8 @@ struct Cut {
     /// Position of the last entry of the log that it holds.
     end: u64,
     states: States,
-    /// Bytes that it has replaced.
-    replaced: usize,
+    /// The memory that it takes to keep the cut before it too.
+    replaced: u64,
 }
 
 /// A shard's objects.
@@ -71,13 +73,15 @@ pub(crate) struct Objects {
     end: LogPoint,
     /// The newest cut that has changed something, and those before it, the oldest first. The trie retains their versions.
     cuts: VecDeque<Cut>,
+    /// The version of the trie that a held cut needs, however old it is.
+    pinned: Option<u64>,
     rules: Rules,
 }
 
 /// Key of a piece of state in the object trie.
 #[must_use]
 pub fn trie_key(object: &Address, key: &[u8]) -> Key {
-    hash::hash(Domain::ObjectKey, &full_key(object, key)).0
+    row_key(&full_key(object, key))
 }
 
 /// What stands for a value in the object trie.
@@ -86,18 +90,8 @@ pub fn value_digest(value: &[u8]) -> Digest {
     hash::hash(Domain::ObjectValue, value)
 }
 
-fn leaf(value: &[u8]) -> Leaf {
-    Leaf { value: value_digest(value).0.to_vec(), sum: 0 }
-}
-
-fn trie_of(states: &States) -> Result<Trie, smt_trie::UpdateError> {
-    let leaves = states.iter().map(|(key, value)| (hash::hash(Domain::ObjectKey, key).0, leaf(value)));
-    Trie::build(Settings::small(0), leaves)
-}
-
-/// Root of the object trie over these states.
-pub(crate) fn root(states: &States) -> Digest {
-    Digest(trie_of(states).expect("keys differ, and values are short and without a sum").root().hash)
+fn leaf(value: &[u8]) -> Leaf<[u8; 32]> {
+    Leaf { value: value_digest(value).0, sum: 0 }
 }
 
 impl Objects {
@@ -108,12 +102,14 @@ impl Objects {
         epoch: Epoch,
         (rules, states, end): (Rules, States, LogPoint),
     ) -> Result<Objects, LedgerError> {
-        let mut trie = trie_of(&states).map_err(|source| LedgerError::Accounts { shard, source })?;
+        let leaves = states.iter().map(|(key, value)| (row_key(key), leaf(value)));
+        let mut trie =
+            build_trie(Settings::small(0), leaves).map_err(|source| LedgerError::Accounts { shard, source })?;
         trie.retain(epoch.0);
         let root = Digest(trie.root().hash);
         let cuts = VecDeque::from([Cut { epoch, end: end.position, states: states.clone(), replaced: 0 }]);
         let live = LiveObjects::new(shard, limits, rules, states, end.position);
-        Ok(Objects { live, lent: None, ahead: VecDeque::new(), trie, root, end, cuts, rules })
+        Ok(Objects { live, lent: None, ahead: VecDeque::new(), trie, root, end, cuts, pinned: None, rules })
     }
 
     /// The same objects in a shard with this fee account.
@@ -205,7 +201,7 @@ impl Objects {
     pub(crate) fn enter(&mut self, settlement: &Settlement, start: usize, count: usize) {
         let changed = settlement.changed.iter().skip(start).take(count);
         let leaf = |key| settlement.states.get(key).map(|value| leaf(value));
-        let leaves: Vec<_> = changed.map(|key| (hash::hash(Domain::ObjectKey, key).0, leaf(key))).collect();
+        let leaves: Vec<_> = changed.map(|key| (row_key(key), leaf(key))).collect();
         self.trie.update(&leaves).expect("values are short and without a sum");
     }
 
@@ -222,7 +218,7 @@ impl Objects {
             return Vec::new();
         }
         let old = |key: &Bytes| self.newest().get(key).map_or(0, |value| value.len());
-        let replaced = changed.iter().map(|key| key.len().saturating_add(old(key))).sum();
+        let replaced = changed.iter().map(|key| row_cost(key.len(), old(key)).saturating_add(PATH_BYTES)).sum();
         let values = changed.iter().map(|key| (key.to_vec(), states.get(key).map(|value| value.to_vec()))).collect();
         self.trie.retain(epoch.0);
         self.cuts.push_back(Cut { epoch, end: end.position, states, replaced });
@@ -232,13 +228,14 @@ impl Objects {
 
     /// Forgets the oldest cuts beyond the limits.
     fn forget(&mut self) {
-        let mut replaced: usize = self.cuts.iter().skip(1).map(|cut| cut.replaced).sum();
-        while (replaced > PAST_MAX || self.cuts.len() > PAST_CUTS_MAX) && self.cuts.len() > 1 {
+        let mut replaced: u64 = self.cuts.iter().skip(1).map(|cut| cut.replaced).sum();
+        while (replaced > PAST_BYTES_MAX || self.cuts.len() > PAST_CUTS_MAX) && self.cuts.len() > 1 {
             self.cuts.pop_front();
             let Some(oldest) = self.cuts.front() else { break };
             replaced = replaced.saturating_sub(oldest.replaced);
-            self.trie.prune(oldest.epoch.0);
         }
+        let oldest = self.cuts.front().map(|cut| cut.epoch.0);
+        self.trie.prune(oldest.into_iter().chain(self.pinned).min().unwrap_or_default());
     }
 
     /// The trie and the states at the cut of `epoch`. `None` if they are not remembered.
@@ -262,17 +259,24 @@ impl Objects {
         Some((value, view.prove(&trie_key(object, key))))
     }
 
-    /// The state at the cut of `epoch`, from a key on, up to about `bytes`; and whether that is all.
-    pub(crate) fn page(&self, epoch: Epoch, from: &[u8], bytes: usize) -> Option<(Page, bool)> {
-        let (_, states) = self.at(epoch)?;
-        let (mut page, mut length) = (Vec::new(), 0usize);
-        for (key, value) in states.range::<_, [u8]>((Bound::Included(from), Bound::Unbounded)) {
-            if length >= bytes {
-                return Some((page, false));
-            }
-            length = length.saturating_add(key.len()).saturating_add(value.len());
-            page.push((key.to_vec(), value.to_vec()));
-        }
-        Some((page, true))
+    /// Keeps the newest cut readable until [`Objects::unpin`], whatever is forgotten meanwhile.
+    pub(crate) fn pin(&mut self) -> Option<Pinned> {
+        let cut = self.cuts.back()?;
+        self.pinned = Some(cut.epoch.0);
+        Some(Pinned::new(cut.epoch.0, cut.states.clone()))
+    }
+
+    pub(crate) fn unpin(&mut self) {
+        self.pinned = None;
+        self.forget();
+    }
+
+    /// The trie at the pinned cut.
+    pub(crate) fn view(&self, pinned: &Pinned) -> Option<View<'_>> {
+        self.trie.view(pinned.version)
+    }
+
+    pub(crate) fn trie(&self) -> &Trie {
+        &self.trie
     }
 }

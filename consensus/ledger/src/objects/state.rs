@@ -8,7 +8,7 @@
 //! | the address of zeros, … | balances and queues of all objects (`queue.rs`), quotas (`size.rs`) |
 
 use imbl::OrdMap;
-use smt_types::{Address, Canonical};
+use smt_types::{Address, Canonical, Domain, hash};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -43,6 +43,11 @@ pub(crate) fn before_own(base: &[u8]) -> Vec<u8> {
 
 pub(crate) fn full_key(object: &Address, key: &[u8]) -> Vec<u8> {
     [&object.0[..], key].concat()
+}
+
+/// Key of a row in the object trie. `full`: object ‖ key.
+pub(crate) fn row_key(full: &[u8]) -> smt_trie::Key {
+    hash::hash(Domain::ObjectKey, full).0
 }
 
 /// Enters changes. Returns their keys.

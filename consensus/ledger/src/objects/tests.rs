@@ -32,6 +32,13 @@ fn cbor(value: &impl Serialize) -> Vec<u8> {
     bytes
 }
 
+/// Root of the object trie over these states, built at once.
+fn root(states: &States) -> Digest {
+    let leaves =
+        states.iter().map(|(key, value)| (row_key(key), smt_trie::Leaf { value: value_digest(value).0, sum: 0 }));
+    Digest(smt_trie::Trie::build(smt_trie::Settings::small(0), leaves).unwrap().root().hash)
+}
+
 fn bytes(bytes: &[u8]) -> Value {
     Value::Bytes(bytes.to_vec())
 }

@@ -1,16 +1,33 @@
 //! Serves a snapshot: holds a cut, and reads its parts while later cuts are executed.
 
+use super::chunk::{StateChunk, Tree};
 use super::held::Held;
-use super::{OBJECT_BYTES, Page};
 use crate::ledger::ShardLedger;
 use crate::link::link_changes;
-use smt_trie::{CHUNK_ENTRIES_MAX, Chunk, KeyPath, chunk_at};
+use crate::objects::{Objects, Pinned};
+use smt_trie::{CHUNK_ENTRIES_MAX, KeyPath, Nodes as _, Trie, View, chunk_at};
+use smt_types::Bounded;
 
-/// Accounts of a chunk, about: some hundred kilobytes, and less than a millisecond to read from the trie.
-const CHUNK_ACCOUNTS: usize = 4096;
+/// Most leaves of a chunk if keys are spread evenly: about a millisecond to read from the trie.
+const CHUNK_LEAVES: usize = 4096;
+
+/// Most bytes of a chunk's rows if they are spread evenly.
+const CHUNK_ROW_BYTES: usize = 2 << 20;
+
+/// The same if a program has chosen its keys so that they are not.
+const CHUNK_ROW_BYTES_MAX: usize = 4 << 20;
+
+/// Bytes of a leaf or an inner node of a trie.
+const CELL_BYTES: usize = 128;
+
+/// What the old versions of the tries may take for a held cut of any size.
+const VERSION_BYTES: usize = 512 << 20;
+
+/// What they may take in addition for each of its accounts and rows, because a larger state takes longer to fetch.
+const VERSION_BYTES_PER_LEAF: usize = 384;
 
 impl ShardLedger {
-    /// Keeps the newest cut readable from now on, instead of one held before.
+    /// Keeps the newest cut readable from now on, instead of one held before. See [`Held::prepare`].
     ///
     /// # Panics
     /// If the next cut is being executed: the trie then has a part of it.
@@ -23,15 +40,18 @@ impl ShardLedger {
             parts: self.parts(),
             links: link_changes(&self.links),
             history: self.history.clone(),
-            resident_bytes: self.trie.stats().resident_bytes,
+            objects: self.objects.as_mut().and_then(Objects::pin),
+            leaves: self.tries().map(Trie::len).sum(),
+            cells: self.cells(),
         });
     }
 
-    /// Lets the held cut go.
-    pub fn release(&mut self) {
-        if self.held.take().is_some() {
-            self.trie.prune(u64::MAX);
-        }
+    /// Lets the held cut go, and returns it: dropping it takes a moment for each row, which another thread can spend.
+    pub fn release(&mut self) -> Option<Held> {
+        let held = self.held.take()?;
+        self.trie.prune(u64::MAX);
+        self.objects.iter_mut().for_each(Objects::unpin);
+        Some(held)
     }
 
     /// The held cut.
@@ -40,29 +60,103 @@ impl ShardLedger {
         self.held.as_ref()
     }
 
-    /// By how many bytes the account trie has grown since the cut was held: what it costs to keep, and new accounts.
+    /// By how many bytes the tries have grown since the cut was held: old versions, and new leaves. This is the one cost of a held cut that
+    /// grows with time. Its rows cost no more than they did when it was the newest.
     #[must_use]
     pub fn held_bytes(&self) -> usize {
-        let since = self.held.as_ref().map(|held| held.resident_bytes);
-        since.map_or(0, |since| self.trie.stats().resident_bytes.saturating_sub(since))
+        self.held.as_ref().map_or(0, |held| self.cells().saturating_sub(held.cells).saturating_mul(CELL_BYTES))
     }
 
-    /// The held cut's objects' states from a key on, about a megabyte, and whether that is all. `None` if no cut is held, or objects have changed
-    /// too much since.
+    /// The value of [`ShardLedger::held_bytes`] above which the cut is to be released.
     #[must_use]
-    pub fn held_objects(&self, from: &[u8]) -> Option<(Page, bool)> {
-        self.objects.as_ref()?.page(self.held.as_ref()?.epoch, from, OBJECT_BYTES)
+    pub fn held_bytes_max(&self) -> usize {
+        let leaves = self.held.as_ref().map_or(0, |held| held.leaves);
+        leaves.saturating_mul(VERSION_BYTES_PER_LEAF).saturating_add(VERSION_BYTES)
     }
 
-    /// The chunk of the held cut's accounts around a path; `None` if no cut is held, or it has no accounts.
+    /// The chunk of the held cut around a path; `None` if no cut is held, or that trie is empty.
     #[must_use]
-    pub fn held_chunk(&self, path: &KeyPath) -> Option<Chunk> {
-        let view = self.trie.view(self.held.as_ref()?.epoch.0)?;
-        // The first depth at which an even spread leaves no more than wanted in a slot.
-        let (mut slot, mut accounts) = (self.shard.level(), view.len());
-        while accounts > CHUNK_ACCOUNTS {
-            (slot, accounts) = (slot.saturating_add(1), accounts / 3);
+    pub fn held_chunk(&self, tree: Tree, path: &KeyPath) -> Option<StateChunk> {
+        let held = self.held.as_ref()?;
+        match tree {
+            Tree::Accounts => {
+                let view = self.trie.view(held.epoch.0)?;
+                let chunk = chunk_at(&view, path, slot(&view, 0), CHUNK_ENTRIES_MAX)?;
+                Some(StateChunk { tree, leaves: chunk.encode(), rows: Bounded::default() })
+            }
+            Tree::Objects => {
+                let pinned = held.objects.as_ref()?;
+                object_chunk(&self.objects.as_ref()?.view(pinned)?, pinned, path)
+            }
         }
-        chunk_at(&view, path, slot, CHUNK_ENTRIES_MAX)
+    }
+
+    fn tries(&self) -> impl Iterator<Item = &Trie> {
+        self.objects.iter().map(Objects::trie).chain([&self.trie])
+    }
+
+    fn cells(&self) -> usize {
+        self.tries().map(Trie::stats).flat_map(|stats| [stats.leaves, stats.nodes]).sum()
+    }
+}
+
+/// The first depth at which an even spread leaves no more than a chunk in a slot. `bytes`: those of all rows.
+fn slot(view: &View<'_>, mut bytes: usize) -> u8 {
+    let (mut slot, mut leaves) = (view.root_depth(), view.len());
+    while leaves > CHUNK_LEAVES || bytes > CHUNK_ROW_BYTES {
+        (slot, leaves, bytes) = (slot.saturating_add(1), leaves / 3, bytes / 3);
+    }
+    slot
+}
+
+fn object_chunk(view: &View<'_>, pinned: &Pinned, path: &KeyPath) -> Option<StateChunk> {
+    let (slot, mut leaves_max) = (slot(view, pinned.bytes()), CHUNK_ENTRIES_MAX);
+    while leaves_max > 0 {
+        let chunk = chunk_at(view, path, slot, leaves_max)?;
+        let (first, count) = (chunk.entries().first()?, chunk.entries().len());
+        if let Some(rows) = pinned.rows(&first.key, count, CHUNK_ROW_BYTES_MAX) {
+            return Some(StateChunk { tree: Tree::Objects, leaves: chunk.encode(), rows: Bounded::truncated(rows) });
+        }
+        leaves_max = count / 2;
+    }
+    None
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use smt_types::{Epoch, Genesis, LogPoint, NetworkId, ShardAddress};
+    use std::sync::Arc;
+
+    /// A cut that gives 100 rows a value of 64 KiB, as far as objects go.
+    fn overwrite(ledger: &mut ShardLedger, byte: u8) {
+        let value: Arc<[u8]> = vec![byte; 64 << 10].into();
+        let changes = (1..=100u8).map(|key| (vec![key; 33].into(), Some(value.clone()))).collect();
+        let objects = ledger.objects.as_mut().unwrap();
+        let settlement = objects.settle(LogPoint::default(), changes);
+        objects.enter(&settlement, 0, usize::MAX);
+        objects.finish(Epoch(byte.into()), settlement);
+    }
+
+    #[test]
+    fn a_held_cut_outlasts_the_remembered_ones_at_a_cost_that_is_counted() {
+        let genesis = Genesis::development(NetworkId(7), 0, Bounded::default(), Bounded::default());
+        let mut ledger = ShardLedger::genesis(&genesis, ShardAddress::ROOT).unwrap().0;
+        overwrite(&mut ledger, 1);
+        ledger.hold();
+        let chunk = |ledger: &ShardLedger| ledger.held_chunk(Tree::Objects, &KeyPath::new(&[0; 32]));
+        let is_remembered =
+            |ledger: &ShardLedger| ledger.objects.as_ref().unwrap().prove(Epoch(1), &Default::default(), &[]).is_some();
+        let first = chunk(&ledger).unwrap();
+        // Each cut replaces 6.25 MiB, which count as 9.5.
+        for byte in 2..=30 {
+            overwrite(&mut ledger, byte);
+        }
+        assert!(!is_remembered(&ledger));
+        assert_eq!(chunk(&ledger), Some(first));
+        assert!((29 * 100 * CELL_BYTES..29 * 200 * CELL_BYTES).contains(&ledger.held_bytes()));
+        let cells = ledger.cells();
+        ledger.release();
+        assert!(chunk(&ledger).is_none() && ledger.cells() < cells);
     }
 }

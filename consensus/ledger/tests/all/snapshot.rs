@@ -3,8 +3,11 @@
 use crate::common::{NETWORK, Owner, Random, genesis, keys, owners, value};
 use crate::store::Store;
 
-use smt_consensus::ports::{Known, Ledger};
-use smt_ledger::snapshot::{Assembly, Head, Opening, SnapshotError, Unconsumed};
+use smt_consensus::ports::{Column, Known, Ledger, Write};
+use smt_ledger::objects::trie_key;
+use smt_ledger::snapshot::{
+    Assembly, Coverage, Head, MAX_CHUNK_BYTES, Opening, SnapshotError, StateChunk, Tree, Unconsumed,
+};
 use smt_ledger::{GenesisState, ShardLedger};
 use smt_trie::KeyPath;
 use smt_types::credit::{Channel, CreditBundle};
@@ -62,6 +65,11 @@ fn decide(committee: &Committee, value: CutValue) -> Decision {
 impl World {
     /// With `count` accounts beside those of the owners.
     fn new(count: usize) -> World {
+        World::with_rows(count, Vec::new())
+    }
+
+    /// With these rows of objects too.
+    fn with_rows(count: usize, rows: Vec<Write>) -> World {
         let owners = owners(1, 2);
         let mut random = Random::new(5);
         let mut accounts: Vec<(Address, Amount)> =
@@ -75,7 +83,10 @@ impl World {
         let genesis = genesis(1, accounts);
         let committees = genesis.check().unwrap();
         let mut header = GenesisState::build(&genesis, &committees).unwrap().headers[0].clone();
-        let mut ledger = ShardLedger::genesis(&genesis, HERE).unwrap().0;
+        let mut store = Store::default();
+        store.write(ShardLedger::genesis(&genesis, HERE).unwrap().0.writes());
+        store.write(rows);
+        let mut ledger = ShardLedger::open(HERE, &store).unwrap();
         let mut changes = smt_types::header::LinkChanges::default();
         let committee = committees.into_iter().next().unwrap();
         let mut last = value(HERE, 1, &[], &[]);
@@ -114,30 +125,30 @@ impl World {
     }
 }
 
-/// All chunks, one after the other.
-fn chunks(ledger: &ShardLedger, assembly: &Assembly) -> Vec<Vec<u8>> {
-    let (mut at, mut chunks) = (assembly.start(), Vec::new());
-    while let Some(chunk) = ledger.held_chunk(&at) {
-        let verified =
-            chunk.clone().verify(&smt_trie::Root { hash: parts(assembly).0, sum: parts(assembly).1 }).unwrap();
-        chunks.push(chunk.encode());
-        match verified.span().until {
-            Some(until) => at = until,
-            None => break,
-        }
-    }
-    chunks
+const OBJECT: Address = Address([9; 32]);
+
+/// Rows of one object, with keys that `is_wanted`.
+fn rows(count: usize, value_bytes: usize, is_wanted: impl Fn(&[u8]) -> bool) -> Vec<Write> {
+    let keys = (1u32 << 31..).map(u32::to_be_bytes).filter(|key| is_wanted(key)).take(count);
+    let value = |key: [u8; 4]| Some(vec![key[3]; value_bytes]);
+    keys.map(|key| Write { column: Column::Object, key: [&OBJECT.0[..], &key].concat(), value: value(key) }).collect()
 }
 
-fn parts(assembly: &Assembly) -> ([u8; 32], u64) {
-    let parts = &assembly.head().opening.parts;
-    (parts.accounts.0, parts.supply.0)
+/// All chunks, one after the other.
+fn chunks(ledger: &ShardLedger, head: &Head) -> Vec<StateChunk> {
+    let (mut coverage, mut chunks) = (Coverage::new(head.clone()), Vec::new());
+    while let Some((tree, path)) = coverage.first_missing() {
+        let chunk = ledger.held_chunk(tree, &path).unwrap();
+        coverage.take(&chunk, Some((tree, path))).unwrap();
+        chunks.push(chunk);
+    }
+    chunks
 }
 
 #[test]
 fn a_state_comes_over_in_any_order_while_the_shard_goes_on() {
     for count in [0, 1, 20_000] {
-        let mut world = World::new(count);
+        let mut world = World::with_rows(count, rows(count / 2, 10, |_| true));
         let head = world.head();
         world.verify(&head).unwrap();
         assert_eq!(Head::from_bytes(&head.to_bytes(), smt_ledger::snapshot::MAX_HEAD_BYTES).unwrap(), head);
@@ -147,30 +158,66 @@ fn a_state_comes_over_in_any_order_while_the_shard_goes_on() {
         world.ledger.decide(&value(HERE, 3, &[], &[]), &[Known::from(&payment)], &[], &mut Vec::new()).unwrap();
         assert_ne!(world.ledger.state_root(), root);
 
+        let mut chunks = chunks(&world.ledger, &head);
         let mut assembly = Assembly::new(head);
-        let mut chunks = chunks(&world.ledger, &assembly);
-        assert_eq!(chunks.len() > 1, count == 20_000);
+        assert_eq!(chunks.len() > 2, count == 20_000);
         Random::new(9).shuffle(&mut chunks);
-        for (index, chunk) in chunks.iter().enumerate() {
-            assert!(assembly.missing(&assembly.start()).is_some() || index > 0);
-            assembly.take(chunk, None).unwrap();
-            // Twice does no harm.
-            assembly.take(chunk, None).unwrap();
+        for chunk in &chunks {
+            assert!(assembly.coverage().first_missing().is_some());
+            assembly.take(chunk).unwrap();
+            // Twice takes no more memory.
+            assembly.take(chunk).unwrap();
         }
-        assert_eq!((assembly.missing(&assembly.start()), assembly.percent()), (None, 100));
+        let coverage = assembly.coverage();
+        assert_eq!((coverage.first_missing(), coverage.percent()), (None, 100));
+        assert_eq!(Tree::ALL.map(|tree| coverage.count(tree)), [count + 2, count / 2]);
         let (_, ledger) = assembly.finish(smt_types::Limits::DEVELOPMENT, None).unwrap();
         assert_eq!((ledger.writes(), ledger.epoch()), (want, Epoch(2)));
-
-        // A store that held an earlier cut holds this one.
-        let mut store = Store::default();
-        let early = World::new(count);
-        store.write(ShardLedger::genesis(&genesis(1, Vec::new()), HERE).unwrap().0.writes());
-        store.write(early.ledger.writes());
-        store.write(ledger.replacing(&store));
-        assert_eq!(ShardLedger::open(HERE, &store).unwrap().state_root(), root);
         world.ledger.release();
-        assert!(world.ledger.held().is_none() && world.ledger.held_chunk(&KeyPath::new(&[0; 32])).is_none());
+        assert!(
+            world.ledger.held().is_none() && world.ledger.held_chunk(Tree::Accounts, &KeyPath::new(&[0; 32])).is_none()
+        );
     }
+}
+
+#[test]
+fn a_store_has_the_old_state_until_the_last_write_set_of_the_new_one() {
+    let mut store = Store::default();
+    let mut old = World::with_rows(3_000, rows(7, 1, |_| true)).ledger;
+    store.write(old.writes());
+    // Each state is smaller than the one before, and the last lands where a crash has left a part of another.
+    for (accounts, count) in [(1_100, 5), (0, 2)] {
+        let (payer, mut writes) = (&owners(1, 2)[0][0], Vec::new());
+        let payment = payer.pay(2, payer.address, 1);
+        old.decide(&value(HERE, 3, &[], &[]), &[Known::from(&payment)], &[], &mut writes).unwrap();
+        store.write(writes);
+        let root = |store: &Store| ShardLedger::open(HERE, store).unwrap().state_root();
+        let mut lost = World::with_rows(2_100, rows(9, 3, |_| true)).ledger;
+        lost.move_beside(&store).unwrap();
+        store.write(lost.bulk().take(11).collect());
+        assert_eq!(root(&store), old.state_root());
+
+        let mut new = World::with_rows(accounts, rows(count, 2, |_| true)).ledger;
+        store.write(ShardLedger::spare_rows(HERE, &store).unwrap().collect());
+        new.move_beside(&store).unwrap();
+        store.write(new.bulk().collect());
+        assert_eq!(root(&store), old.state_root());
+        store.write(new.replacing(&store));
+        assert_eq!(root(&store), new.state_root());
+        store.write(ShardLedger::spare_rows(HERE, &store).unwrap().collect());
+        let is_row = |(column, _): &&(Column, Vec<u8>)| [Column::Object, Column::SecondObject].contains(column);
+        assert_eq!((root(&store), store.0.keys().filter(is_row).count()), (new.state_root(), count));
+        old = ShardLedger::open(HERE, &store).unwrap();
+    }
+}
+
+#[test]
+fn rows_that_crowd_one_part_of_the_trie_still_fit_into_answers() {
+    let mut world = World::with_rows(0, rows(120, 64 << 10, |key| trie_key(&OBJECT, key)[0] == 0));
+    let head = world.head();
+    let chunks = chunks(&world.ledger, &head);
+    assert_eq!(chunks.iter().map(|chunk| chunk.rows.len()).sum::<usize>(), 120);
+    assert!(chunks.iter().all(|chunk| chunk.to_bytes().len() <= MAX_CHUNK_BYTES));
 }
 
 #[test]
@@ -254,23 +301,34 @@ fn of_a_closed_committee_only_the_closing_state_is_taken() {
 
 #[test]
 fn false_chunks_leave_nothing_behind_and_gaps_are_seen() {
-    let mut world = World::new(20_000);
-    let mut assembly = Assembly::new(world.head());
-    let chunks = chunks(&world.ledger, &assembly);
-    let start = assembly.start();
-    for at in [0, 1, 40, chunks[0].len() / 2, chunks[0].len() - 1] {
-        let mut bytes = chunks[0].clone();
-        bytes[at] ^= 1;
-        assert!(assembly.take(&bytes, Some(&start)).is_err(), "byte {at}");
+    let mut world = World::with_rows(5_000, rows(5_000, 10, |_| true));
+    let head = world.head();
+    let (all, mut assembly) = (chunks(&world.ledger, &head), Assembly::new(head.clone()));
+    for tree in Tree::ALL {
+        let mut coverage = Coverage::new(head.clone());
+        let chunks: Vec<&StateChunk> = all.iter().filter(|chunk| chunk.tree == tree).collect();
+        let (start, length) = (coverage.start(tree).0, chunks[0].to_bytes().len());
+        for at in [0, 5, 6, 45, length / 2, length - 60, length - 1] {
+            let mut bytes = chunks[0].to_bytes();
+            bytes[at] ^= 1;
+            let Ok(chunk) = StateChunk::from_bytes(&bytes, MAX_CHUNK_BYTES) else { continue };
+            assert!(coverage.take(&chunk, Some((tree, start))).is_err(), "byte {at}");
+        }
+        // A row too few, or one too many.
+        let mut rows = chunks[0].rows.to_vec();
+        if rows.pop().is_none() {
+            rows.push((vec![1], vec![1]));
+        }
+        let altered = StateChunk { rows: Bounded::truncated(rows), ..chunks[0].clone() };
+        assert!(matches!(coverage.take(&altered, None), Err(SnapshotError::Rows)));
+        assert!(matches!(coverage.take(chunks[1], Some((tree, start))), Err(SnapshotError::Position)));
+        assert_eq!((coverage.count(tree), coverage.missing(tree, &start)), (0, Some(start)));
+        for chunk in chunks.iter().skip(usize::from(tree == Tree::Objects)) {
+            assembly.take(chunk).unwrap();
+        }
     }
-    assert!(assembly.take(&chunks[0][..chunks[0].len() - 1], None).is_err());
-    assert!(matches!(assembly.take(&chunks[1], Some(&start)), Err(SnapshotError::Position)));
-    assert_eq!((assembly.accounts(), assembly.missing(&start)), (0, Some(start)));
-    for chunk in chunks.iter().skip(1) {
-        assembly.take(chunk, None).unwrap();
-    }
-    assert_eq!(assembly.missing(&start), Some(start));
-    assert!((50..100).contains(&assembly.percent()));
+    assert_eq!(assembly.coverage().first_missing(), Some((Tree::Objects, KeyPath::new(&[0; 32]))));
+    assert!((50..100).contains(&assembly.coverage().percent()));
     assert!(matches!(assembly.finish(smt_types::Limits::DEVELOPMENT, None), Err(SnapshotError::Incomplete)));
 }
 

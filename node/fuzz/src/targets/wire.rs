@@ -7,7 +7,7 @@ use smt_consensus::verify::Gate;
 use smt_genesis::keys::ReplicaSecrets;
 use smt_genesis::{Shape, network_of};
 use smt_gossip::{NetworkTag, PeerId, keypair_from_seed};
-use smt_ledger::snapshot::Assembly;
+use smt_ledger::snapshot::{Assembly, MAX_CHUNK_BYTES, StateChunk};
 use smt_replica::peers::{Authenticator, PeerBook, Records, tag};
 use smt_replica::sync;
 use smt_sim::keys::StandIn;
@@ -136,15 +136,14 @@ pub(crate) fn sync_answer(bytes: &[u8]) -> Answer {
 }
 
 pub(crate) fn chunk(bytes: &[u8]) -> Answer {
-    let State { head, objects, .. } = state();
-    let mut assembly = Assembly::new(head.clone());
-    let slots = assembly.take(bytes, None).map_err(text)?;
-    if assembly.missing(&assembly.start()).is_none() {
-        assembly.take_objects(objects.clone(), true).map_err(text)?;
-        assembly.finish(smt_types::Limits::DEVELOPMENT, None).map_err(text)?;
-        return Ok("all accounts".to_owned());
+    let State { head, chunks, .. } = state();
+    let (mut assembly, chunk) = (Assembly::new(head.clone()), exact::<StateChunk>(bytes, MAX_CHUNK_BYTES)?);
+    assembly.take(&chunk).map_err(text)?;
+    for other in chunks.iter().filter(|other| other.tree != chunk.tree) {
+        assembly.take(other).map_err(text)?;
     }
-    Ok(format!("{slots} accounts"))
+    assembly.finish(smt_types::Limits::DEVELOPMENT, None).map_err(text)?;
+    Ok(format!("{:?}", chunk.tree))
 }
 
 pub(crate) fn address_record(bytes: &[u8]) -> Answer {

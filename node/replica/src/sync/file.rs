@@ -1,30 +1,29 @@
 //! The file format of snapshots.
 //!
 //! ```text
-//! file   = "smt-snapshot 2\n\0" · record …
+//! file   = "smt-snapshot 3\n\0" · record …
 //! record = tag u8 · length u32 LE · body
 //! ```
 //!
 //! | tag | body |
 //! | --- | --- |
 //! | 1 | canonical [`Head`]: the first record after the hand-overs, and the only one of its kind |
-//! | 2 | an encoded chunk of accounts |
+//! | 2 | canonical [`StateChunk`]: accounts or rows of objects, in any order |
 //! | 3 | canonical [`Unconsumed`]: credits to one other shard |
 //! | 4 | number of the records before, u32 LE: the end |
-//! | 5 | states of shared objects in key order, and whether these are the last ones |
-//! | 6 | canonical [`HandOver`]: those of the shard from genesis to the head's committee stand first, oldest first |
+//! | 5 | canonical [`HandOver`]: those of the shard from genesis to the head's committee stand first, oldest first |
 //!
 //! Records have no checksums: each is verified against the head, and the head by its committee's signatures. While a
 //! state is being fetched, the file has no end record, and a partial last record is removed after a crash.
 
-use smt_ledger::snapshot::{Head, MAX_HEAD_BYTES, Page, Unconsumed};
+use smt_ledger::snapshot::{Head, MAX_CHUNK_BYTES, MAX_HEAD_BYTES, StateChunk, Unconsumed};
 use smt_types::seat::{MAX_HAND_OVER_BYTES, MAX_HAND_OVERS};
 use smt_types::{Canonical, DecodeError, HandOver};
 use std::fs::{File, OpenOptions};
 use std::io::{self, BufReader, BufWriter, Read, Seek as _, SeekFrom, Write as _};
 use std::path::{Path, PathBuf};
 
-const MAGIC: &[u8; 16] = b"smt-snapshot 2\n\0";
+const MAGIC: &[u8; 16] = b"smt-snapshot 3\n\0";
 
 /// Longest body in bytes.
 const BODY_BYTES_MAX: usize = 320 << 20;
@@ -32,16 +31,14 @@ const BODY_BYTES_MAX: usize = 320 << 20;
 /// A record.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Part {
-    /// The state without its accounts and credits.
+    /// The state without its accounts, objects and credits.
     Head(Box<Head>),
-    /// An encoded chunk of accounts.
-    Accounts(Vec<u8>),
+    /// Accounts or rows of objects.
+    Chunk(StateChunk),
     /// Credits to another shard.
     Unconsumed(Box<Unconsumed>),
     /// The end, with the number of records before.
     End(u32),
-    /// States of shared objects, and whether these are the last ones.
-    Objects(Page, bool),
     /// A change of the shard's committee.
     HandOver(Box<HandOver>),
 }
@@ -89,25 +86,20 @@ impl Part {
     fn encode(&self) -> (u8, Vec<u8>) {
         match self {
             Part::Head(head) => (1, head.to_bytes()),
-            Part::Accounts(bytes) => (2, bytes.clone()),
+            Part::Chunk(chunk) => (2, chunk.to_bytes()),
             Part::Unconsumed(credits) => (3, credits.to_bytes()),
             Part::End(count) => (4, count.to_le_bytes().to_vec()),
-            Part::Objects(page, is_last) => (5, smt_types::codec::to_bytes(&(page, is_last))),
-            Part::HandOver(hand_over) => (6, hand_over.to_bytes()),
+            Part::HandOver(hand_over) => (5, hand_over.to_bytes()),
         }
     }
 
-    fn decode(tag: u8, body: Vec<u8>) -> Result<Part, Option<DecodeError>> {
+    fn decode(tag: u8, body: &[u8]) -> Result<Part, Option<DecodeError>> {
         match tag {
-            1 => Ok(Part::Head(Box::new(Head::from_bytes(&body, MAX_HEAD_BYTES)?))),
-            2 => Ok(Part::Accounts(body)),
-            3 => Ok(Part::Unconsumed(Box::new(Unconsumed::from_bytes(&body, BODY_BYTES_MAX)?))),
-            4 => Ok(Part::End(u32::from_bytes(&body, 4)?)),
-            5 => {
-                let (page, is_last) = <(Page, bool)>::from_bytes(&body, BODY_BYTES_MAX)?;
-                Ok(Part::Objects(page, is_last))
-            }
-            6 => Ok(Part::HandOver(Box::new(HandOver::from_bytes(&body, MAX_HAND_OVER_BYTES)?))),
+            1 => Ok(Part::Head(Box::new(Head::from_bytes(body, MAX_HEAD_BYTES)?))),
+            2 => Ok(Part::Chunk(StateChunk::from_bytes(body, MAX_CHUNK_BYTES)?)),
+            3 => Ok(Part::Unconsumed(Box::new(Unconsumed::from_bytes(body, BODY_BYTES_MAX)?))),
+            4 => Ok(Part::End(u32::from_bytes(body, 4)?)),
+            5 => Ok(Part::HandOver(Box::new(HandOver::from_bytes(body, MAX_HAND_OVER_BYTES)?))),
             _ => Err(None),
         }
     }
@@ -187,7 +179,7 @@ impl Reader {
             Ok(_) => return Err(torn),
             Err(source) => return Err(FileError::Io { operation: "reading", file: file(), source }),
         }
-        let part = Part::decode(tag, body).map_err(damaged)?;
+        let part = Part::decode(tag, &body).map_err(damaged)?;
         self.at = self.at.saturating_add(5).saturating_add(u64::from(length));
         self.count = self.count.saturating_add(1);
         Ok(Some(part))
@@ -289,6 +281,7 @@ impl Writer {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use smt_ledger::snapshot::Tree;
 
     fn parts(file: &Path) -> Result<Vec<Part>, FileError> {
         let mut reader = Reader::open(file)?;
@@ -300,7 +293,8 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("snapshot");
         let mut writer = Writer::create(&file).unwrap();
-        let chunks = [Part::Accounts(vec![1; 300]), Part::Accounts(Vec::new()), Part::Accounts(vec![3; 7])];
+        let chunk = |leaves| Part::Chunk(StateChunk { tree: Tree::Accounts, leaves, rows: Default::default() });
+        let chunks = [vec![1; 300], Vec::new(), vec![3; 7]].map(chunk);
         chunks.iter().for_each(|part| writer.append(part).unwrap());
         // Simulate a crash that leaves half a record.
         let whole = std::fs::metadata(&file).unwrap().len();

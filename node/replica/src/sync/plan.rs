@@ -3,7 +3,7 @@
 //! 1. *Look*: ask all replicas of the shard how far they are. If the shard is near, catch up with decided cuts instead.
 //! 2. *Book*: ask all to hold a certain coming cut, so that several offer the same state. If it does not come, they
 //!    hold their newest. If several already hold the same cut, take that one.
-//! 3. *Fetch*: get the cut's head, then its accounts from all replicas that hold it, each a different part. A replica
+//! 3. *Fetch*: get the cut's head, then its chunks from all replicas that hold it, each a different part. A replica
 //!    that sends invalid data is never asked again. When nobody holds the cut any more, start again with another.
 //!
 //! Replicas may lie about their progress. A claim counts only if more replicas support it than may be faulty. A replica
@@ -12,21 +12,25 @@
 //! A head that names an unknown committee may be honest, so its sender is asked for hand-overs. A state whose committee is known to have closed
 //! since is given up.
 //!
-//! Accounts are fetched in parallel *ranges* of the key space. Each range is read from left to right with one request
-//! at a time, and each answer tells where the next one starts. States of shared objects come in pages from one replica.
+//! Both tries are fetched in parallel *ranges* of their key space. Each range is read from left to right with one request
+//! at a time, and each answer tells where the next one starts.
+//!
+//! A liar can also send valid chunks slowly. So the fastest replica gets the next request, and a cut that only liars may hold is given up
+//! if it comes too slowly while other replicas could serve another.
 
 use super::wire::{Answer, Ask, Standing};
-use smt_ledger::snapshot::{Assembly, SnapshotError};
+use smt_ledger::snapshot::{Coverage, SnapshotError, StateChunk, Tree};
 use smt_trie::KeyPath;
 use smt_types::message::{self, Message, NodeId};
 use smt_types::{Bounded, Checker, Epoch, Succession};
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 /// Up to this distance, the replica catches up cut by cut.
 const NEAR_EPOCHS: u64 = 64;
 /// The same for a replica with only the genesis state, which lacks all batches of those cuts.
 const NEAR_GENESIS: u64 = 8;
-/// Maximum age of a held cut to fetch. Each epoch of age is one more to catch up with.
+/// Maximum age of a held cut to fetch without trying to book a newer one. Each epoch of age is one more to catch up with.
 const FRESH_EPOCHS: u64 = 48;
 /// How far ahead to book a cut: the request must reach all replicas before.
 const BOOKED_AHEAD: u64 = 2;
@@ -42,10 +46,15 @@ const BOOKED_MAX: Time = 20_000;
 /// How long a replica that did not answer is left alone. It doubles up to sixteen times this.
 const PAUSE: Time = 500;
 
-/// Maximum number of concurrent account requests to one replica.
+/// Maximum number of concurrent requests for chunks to one replica.
 const ASKS_PER_PEER: usize = 2;
 /// Number of trits that number the ranges.
 const RANGE_TRITS: u8 = 3;
+
+/// How often the speed of the fetch is judged.
+const WINDOW: Time = 20_000;
+/// Fewest new bytes in that time.
+const WINDOW_BYTES_MIN: usize = 4 << 20;
 
 /// Why a request has no answer.
 pub type Lost = String;
@@ -57,11 +66,11 @@ pub enum News {
     Near,
     /// The state must be fetched: a certified header proves a cut that the replica cannot reach by itself.
     Far,
-    /// The head of another cut has arrived, and its accounts are being fetched.
+    /// The head of another cut has arrived, and its chunks are being fetched.
     Began,
-    /// A verified chunk of accounts, encoded.
-    Chunk(Vec<u8>),
-    /// All accounts have arrived.
+    /// A verified chunk.
+    Chunk(StateChunk),
+    /// All chunks have arrived.
     Complete,
     /// A replica has sent invalid data and is not asked again.
     Dropped(NodeId, String),
@@ -78,6 +87,8 @@ struct Peer {
     requests: usize,
     failures: u32,
     paused_until: Time,
+    /// Bytes per second of its last chunk, if it has sent one in this window.
+    speed: Option<u64>,
     is_false: bool,
     /// It has named an unknown committee, and is to be asked for hand-overs.
     knows_more: bool,
@@ -88,6 +99,7 @@ impl Peer {
     fn fail(&mut self, now: Time) {
         self.paused_until = now.saturating_add(PAUSE.saturating_mul(1 << self.failures.min(4)));
         self.failures = self.failures.saturating_add(1);
+        self.speed = Some(self.speed.unwrap_or(0) / 8);
     }
 
     fn may(&self, now: Time) -> bool {
@@ -127,15 +139,15 @@ pub struct Plan<'a> {
     checker: &'a dyn Checker,
     peers: BTreeMap<NodeId, Peer>,
     stage: Stage,
-    assembly: Option<Assembly>,
-    /// Ranges being requested, with their paths.
-    ranges: BTreeMap<u8, KeyPath>,
-    /// Who sends the objects' states, and whether a page is being requested.
-    objects: Option<(NodeId, bool)>,
+    coverage: Option<Coverage>,
+    /// Ranges being requested, each with its path and since when.
+    ranges: BTreeMap<(Tree, u8), (KeyPath, Time)>,
+    /// Since when new bytes are counted, and their number.
+    window: (Time, usize),
 }
 
 impl<'a> Plan<'a> {
-    /// For a replica whose newest cut is `own`. `is_wanted`: fetch a later state even if it is near. `assembly`: a
+    /// For a replica whose newest cut is `own`. `is_wanted`: fetch a later state even if it is near. `coverage`: a
     /// partly fetched state of an earlier run.
     #[must_use]
     pub fn new(
@@ -143,10 +155,10 @@ impl<'a> Plan<'a> {
         is_wanted: bool,
         succession: Succession,
         checker: &'a dyn Checker,
-        assembly: Option<Assembly>,
+        coverage: Option<Coverage>,
     ) -> Plan<'a> {
         let (peers, ranges) = (BTreeMap::new(), BTreeMap::new());
-        Plan { own, is_wanted, succession, checker, peers, stage: Stage::Look(None), assembly, ranges, objects: None }
+        Plan { own, is_wanted, succession, checker, peers, stage: Stage::Look(None), coverage, ranges, window: (0, 0) }
     }
 
     /// Updates the connected replicas.
@@ -179,33 +191,44 @@ impl<'a> Plan<'a> {
     }
 
     fn drop_closed(&mut self) {
-        let is_void = |assembly: &Assembly| {
-            let header = &assembly.head().opening.certified.header;
+        let is_void = |coverage: &Coverage| {
+            let header = &coverage.head().opening.certified.header;
             self.succession.hand_over_after(header.epoch).is_some_and(|hand_over| hand_over.header != *header)
         };
-        if self.assembly.as_ref().is_some_and(is_void) {
-            (self.assembly, self.stage) = (None, Stage::Look(None));
+        if self.coverage.as_ref().is_some_and(is_void) {
+            (self.coverage, self.stage) = (None, Stage::Look(None));
         }
     }
 
     /// The partly fetched state.
     #[must_use]
-    pub fn assembly(&self) -> Option<&Assembly> {
-        self.assembly.as_ref()
+    pub fn coverage(&self) -> Option<&Coverage> {
+        self.coverage.as_ref()
     }
 
     /// The complete state, after [`News::Complete`].
     #[must_use]
-    pub fn into_assembly(self) -> Option<Assembly> {
-        self.assembly
+    pub fn into_coverage(self) -> Option<Coverage> {
+        self.coverage
     }
 
     /// Replicas that hold the fetched cut.
     #[must_use]
     pub fn sources(&self) -> Vec<NodeId> {
-        let Some(epoch) = self.assembly.as_ref().map(epoch_of) else { return Vec::new() };
-        let holding = self.peers.iter().filter(|(_, peer)| peer.is_connected && !peer.is_false && peer.holds(epoch));
-        holding.map(|(node, _)| *node).collect()
+        let Some(epoch) = self.coverage.as_ref().map(epoch_of) else { return Vec::new() };
+        self.usable().filter(|(_, peer)| peer.holds(epoch)).map(|(node, _)| *node).collect()
+    }
+
+    /// Replicas that are connected and have sent nothing invalid, the fastest first. Those that have not been tried count as fast.
+    #[must_use]
+    pub fn ranked(&self) -> Vec<NodeId> {
+        let mut peers: Vec<_> = self.usable().collect();
+        peers.sort_by_key(|(_, peer)| Reverse(peer.speed.unwrap_or(u64::MAX)));
+        peers.into_iter().map(|(node, _)| *node).collect()
+    }
+
+    fn usable(&self) -> impl Iterator<Item = (&NodeId, &Peer)> {
+        self.peers.iter().filter(|(_, peer)| peer.is_connected && !peer.is_false)
     }
 
     /// The requests to send now. Report the outcome of each with [`Plan::answered`].
@@ -238,7 +261,13 @@ impl<'a> Plan<'a> {
                 }
                 Vec::new()
             }
-            Stage::Fetch => self.ask_accounts(now),
+            Stage::Fetch => {
+                if self.gives_up(now) {
+                    Vec::new()
+                } else {
+                    self.ask_chunks(now)
+                }
+            }
         }
     }
 
@@ -253,31 +282,55 @@ impl<'a> Plan<'a> {
         requests
     }
 
-    fn ask_accounts(&mut self, now: Time) -> Vec<(NodeId, Ask)> {
-        let Some(assembly) = &self.assembly else { return Vec::new() };
-        let epoch = epoch_of(assembly);
+    fn begin_fetch(&mut self, now: Time) {
+        (self.stage, self.window) = (Stage::Fetch, (now, 0));
+    }
+
+    /// Judges a window that has ended. Leaves the sources alone for a while if they are too slow, and few enough to be liars.
+    fn gives_up(&mut self, now: Time) -> bool {
+        let (since, bytes) = self.window;
+        if now < since.saturating_add(WINDOW) {
+            return false;
+        }
+        self.window = (now, 0);
+        let sources = self.sources();
+        let are_few = sources.len() <= self.succession.newest().liars().max(1) && sources.len() < self.usable().count();
+        let gives_up = are_few && bytes < WINDOW_BYTES_MIN;
+        for (node, peer) in &mut self.peers {
+            peer.speed = None;
+            if gives_up && sources.contains(node) {
+                peer.paused_until = now.saturating_add(BOOKED_MAX);
+            }
+        }
+        if gives_up {
+            self.stage = Stage::Look(None);
+        }
+        gives_up
+    }
+
+    fn ask_chunks(&mut self, now: Time) -> Vec<(NodeId, Ask)> {
+        let Some(coverage) = &self.coverage else { return Vec::new() };
+        let (epoch, ranked) = (epoch_of(coverage), self.ranked());
         let mut requests = Vec::new();
-        let mut ranges = (0..3u8.pow(u32::from(RANGE_TRITS))).filter_map(|range| {
-            let path = missing_in(assembly, range).filter(|_| !self.ranges.contains_key(&range))?;
-            Some((range, path))
-        });
+        let ranges = (0..3u8.pow(u32::from(RANGE_TRITS))).flat_map(|range| Tree::ALL.map(|tree| (tree, range)));
+        let mut ranges = ranges
+            .filter(|range| !self.ranges.contains_key(range))
+            .filter_map(|(tree, range)| Some((tree, range, missing_in(coverage, tree, range)?)));
         let mut given = Vec::new();
         // One for each replica in turn, to spread the load.
-        for _ in 0..ASKS_PER_PEER {
-            for (node, peer) in &mut self.peers {
-                if peer.may(now)
-                    && peer.holds(epoch)
-                    && peer.requests < ASKS_PER_PEER
-                    && let Some((range, path)) = ranges.next()
-                {
-                    peer.requests = peer.requests.saturating_add(1);
-                    given.push((range, path));
-                    requests.push((*node, Ask::accounts(epoch, &path)));
-                }
+        for node in (0..ASKS_PER_PEER).flat_map(|_| &ranked) {
+            if let Some(peer) = self.peers.get_mut(node)
+                && peer.may(now)
+                && peer.holds(epoch)
+                && peer.requests < ASKS_PER_PEER
+                && let Some((tree, range, path)) = ranges.next()
+            {
+                peer.requests = peer.requests.saturating_add(1);
+                given.push(((tree, range), (path, now)));
+                requests.push((*node, Ask::chunk(epoch, tree, &path)));
             }
         }
         self.ranges.extend(given);
-        requests.extend(self.ask_objects(now, epoch));
         // Other replicas may hold it by now.
         let mut others = Vec::new();
         for (node, peer) in self.peers.iter_mut().filter(|(_, peer)| peer.may(now) && !peer.holds(epoch)) {
@@ -286,8 +339,7 @@ impl<'a> Plan<'a> {
                 others.push((*node, Ask::Standing));
             }
         }
-        let is_idle = self.ranges.is_empty() && self.objects.is_none_or(|(_, is_asked)| !is_asked);
-        if requests.is_empty() && is_idle && self.sources().is_empty() {
+        if self.ranges.is_empty() && self.sources().is_empty() {
             // Keep what has arrived: a replica that is left alone may still hold the cut.
             self.stage = Stage::Look(None);
         }
@@ -295,35 +347,12 @@ impl<'a> Plan<'a> {
         requests
     }
 
-    /// The next page of objects' states. All pages come from one replica; if it fails, another one starts again.
-    fn ask_objects(&mut self, now: Time, epoch: Epoch) -> Option<(NodeId, Ask)> {
-        let assembly = self.assembly.as_mut().filter(|assembly| assembly.missing_objects().is_some())?;
-        let may_send = |peer: &Peer| peer.may(now) && peer.holds(epoch);
-        let sender = match self.objects {
-            Some((_, true)) => return None,
-            Some((sender, false)) if self.peers.get(&sender).is_some_and(may_send) => sender,
-            _ => {
-                assembly.drop_objects();
-                *self.peers.iter().find(|(_, peer)| may_send(peer))?.0
-            }
-        };
-        let from = Bounded::truncated(assembly.missing_objects()?);
-        let peer = self.peers.get_mut(&sender)?;
-        peer.requests = peer.requests.saturating_add(1);
-        self.objects = Some((sender, true));
-        Some((sender, Ask::Objects(epoch, from)))
-    }
-
     /// Handles the outcome of a request.
     pub fn answered(&mut self, now: Time, from: NodeId, ask: &Ask, outcome: Result<Answer, Lost>) -> Vec<News> {
         let Some(peer) = self.peers.get_mut(&from) else { return Vec::new() };
         peer.requests = peer.requests.saturating_sub(1);
-        if let Ask::Accounts(_, path) = ask {
-            self.ranges.retain(|_, asked| asked.to_bytes() != *path);
-        }
-        if let (Ask::Objects(..), Some((_, is_asked))) = (ask, &mut self.objects) {
-            *is_asked = false;
-        }
+        let is_answered = |(of, _): &(Tree, u8), (asked, _): &mut (KeyPath, Time)| matches!(ask, Ask::Chunk(_, tree, path) if of == tree && asked.to_bytes() == *path);
+        let asked_at = self.ranges.extract_if(.., is_answered).last().map_or(now, |(_, (_, since))| since);
         if peer.is_false {
             // The replica was excluded after this request.
             return Vec::new();
@@ -345,8 +374,8 @@ impl<'a> Plan<'a> {
                 match head.verify(&self.succession, self.checker) {
                     Ok(()) if is_asked => {
                         peer.failures = 0;
-                        self.assembly = Some(Assembly::new(*head));
-                        self.stage = Stage::Fetch;
+                        self.coverage = Some(Coverage::new(*head));
+                        self.begin_fetch(now);
                         let mut news = vec![News::Far, News::Began];
                         news.extend(self.completion());
                         news
@@ -361,30 +390,21 @@ impl<'a> Plan<'a> {
                     Err(error) => self.drop_peer(from, error.to_string()),
                 }
             }
-            (Ask::Accounts(epoch, path), Answer::Accounts(bytes)) => {
-                let asked = KeyPath::from_bytes(path);
+            (Ask::Chunk(epoch, tree, path), Answer::Chunk(chunk)) => {
+                let asked = KeyPath::from_bytes(path).map(|path| (*tree, path));
                 // For a cut that is no longer fetched.
-                let Some(assembly) = self.assembly.as_mut().filter(|assembly| epoch_of(assembly) == *epoch) else {
+                let Some(coverage) = self.coverage.as_mut().filter(|coverage| epoch_of(coverage) == *epoch) else {
                     return Vec::new();
                 };
-                match assembly.take(&bytes, asked.as_ref()) {
-                    Ok(_) => {
+                match coverage.take(&chunk, asked).map(|fresh| fresh.bytes()) {
+                    Ok(fresh) => {
+                        let bytes = u64::try_from(chunk.bytes()).unwrap_or(u64::MAX);
+                        peer.speed = bytes.saturating_mul(1_000).checked_div(now.saturating_sub(asked_at).max(1));
                         peer.failures = 0;
-                        let mut news = vec![News::Chunk(bytes)];
+                        self.window.1 = self.window.1.saturating_add(fresh);
+                        let mut news = vec![News::Chunk(chunk)];
                         news.extend(self.completion());
                         news
-                    }
-                    Err(error) => self.drop_peer(from, error.to_string()),
-                }
-            }
-            (Ask::Objects(epoch, _), Answer::Objects(page, is_last)) => {
-                let Some(assembly) = self.assembly.as_mut().filter(|assembly| epoch_of(assembly) == *epoch) else {
-                    return Vec::new();
-                };
-                match assembly.take_objects(page, is_last) {
-                    Ok(()) => {
-                        peer.failures = 0;
-                        self.completion().into_iter().collect()
                     }
                     Err(error) => self.drop_peer(from, error.to_string()),
                 }
@@ -408,7 +428,7 @@ impl<'a> Plan<'a> {
                 peer.fail(now);
                 Vec::new()
             }
-            (Ask::Accounts(..) | Ask::Objects(..), Answer::Gone) => {
+            (Ask::Chunk(..), Answer::Gone) => {
                 peer.standing = None;
                 peer.fail(now);
                 Vec::new()
@@ -425,9 +445,7 @@ impl<'a> Plan<'a> {
     }
 
     fn completion(&mut self) -> Option<News> {
-        let assembly = self.assembly.as_ref()?;
-        let is_complete = assembly.missing(&assembly.start()).is_none() && assembly.missing_objects().is_none();
-        is_complete.then(|| {
+        self.coverage.as_ref()?.first_missing().is_none().then(|| {
             self.stage = Stage::Done;
             News::Complete
         })
@@ -435,9 +453,8 @@ impl<'a> Plan<'a> {
 
     /// Decides the next stage from the known answers.
     fn choose(&mut self, now: Time) -> Vec<News> {
-        let usable = || self.peers.values().filter(|peer| peer.is_connected && !peer.is_false);
-        let known: Vec<Standing> = usable().filter_map(|peer| peer.stands(now)).collect();
-        let (count, all) = (known.len(), usable().count());
+        let known: Vec<Standing> = self.usable().filter_map(|(_, peer)| peer.stands(now)).collect();
+        let (count, all) = (known.len(), self.usable().count());
         // Supported by more replicas than may be faulty.
         let believed = |epochs: &[Epoch]| epochs.get(self.succession.newest().liars()).or(epochs.last()).copied();
         let mut decided: Vec<Epoch> = known.iter().map(|standing| standing.decided).collect();
@@ -459,7 +476,14 @@ impl<'a> Plan<'a> {
                     self.stage = Stage::Done;
                     return vec![News::Near];
                 }
-                if !self.take_held(&known, newest, false) {
+                // An earlier run has fetched all of a state. It needs no holder, only the cuts after it.
+                if let Some(whole) = self.coverage.take_if(|coverage| coverage.first_missing().is_none())
+                    && oldest.0 <= epoch_of(&whole).0.saturating_add(1)
+                {
+                    (self.coverage, self.stage) = (Some(whole), Stage::Done);
+                    return vec![News::Far, News::Complete];
+                }
+                if !self.take_held(now, &known, newest, false) {
                     self.stage = Stage::Book(Epoch(newest.0.saturating_add(BOOKED_AHEAD)), now, None);
                 }
             }
@@ -474,7 +498,7 @@ impl<'a> Plan<'a> {
                 // A cut that another reader has booked may be held instead.
                 let is_late = now >= since.saturating_add(BOOKED_MAX / 2);
                 if holding >= all || has_waited || is_late {
-                    self.take_held(&known, newest, is_late);
+                    self.take_held(now, &known, newest, is_late);
                 }
             }
             _ => return Vec::new(),
@@ -484,8 +508,8 @@ impl<'a> Plan<'a> {
     }
 
     /// Selects the cut that most replicas hold, if it is recent enough. A partly fetched one comes first. A cut that only liars may hold
-    /// is the last resort, when it `is_late`: they could withhold the rest of it for ever.
-    fn take_held(&mut self, known: &[Standing], newest: Epoch, is_late: bool) -> bool {
+    /// is the last resort, when it `is_late`: they could withhold the rest of it. So is an old one that other readers keep in use.
+    fn take_held(&mut self, now: Time, known: &[Standing], newest: Epoch, is_late: bool) -> bool {
         let mut offered: BTreeMap<Epoch, usize> = BTreeMap::new();
         for epoch in known.iter().filter_map(|standing| standing.held).filter(|epoch| !self.is_closed(*epoch)) {
             let count = offered.entry(epoch).or_default();
@@ -495,13 +519,13 @@ impl<'a> Plan<'a> {
         if !is_late || offered.values().any(|count| *count > liars) {
             offered.retain(|_, count| *count > liars);
         }
-        if let Some(begun) = self.assembly.as_ref().map(epoch_of)
+        if let Some(begun) = self.coverage.as_ref().map(epoch_of)
             && offered.contains_key(&begun)
         {
-            self.stage = Stage::Fetch;
+            self.begin_fetch(now);
             return true;
         }
-        let fresh = |epoch: &Epoch| *epoch > self.own && newest.0.saturating_sub(epoch.0) <= FRESH_EPOCHS;
+        let fresh = |epoch: &Epoch| *epoch > self.own && (is_late || newest.0.saturating_sub(epoch.0) <= FRESH_EPOCHS);
         let best = offered.iter().filter(|(epoch, _)| fresh(epoch)).max_by_key(|(epoch, count)| (**count, **epoch));
         let Some((epoch, _)) = best else { return false };
         self.stage = Stage::Head(*epoch);
@@ -509,21 +533,21 @@ impl<'a> Plan<'a> {
     }
 }
 
-fn epoch_of(assembly: &Assembly) -> Epoch {
-    assembly.head().opening.certified.header.epoch
+fn epoch_of(coverage: &Coverage) -> Epoch {
+    coverage.head().opening.certified.header.epoch
 }
 
 /// The first missing path of a range.
-fn missing_in(assembly: &Assembly, range: u8) -> Option<KeyPath> {
-    let depth = assembly.head().opening.certified.header.shard.level();
+fn missing_in(coverage: &Coverage, tree: Tree, range: u8) -> Option<KeyPath> {
+    let (start, depth) = coverage.start(tree);
     let start_of = |number: u8| {
         let trits = (0..RANGE_TRITS).map(|position| {
             let weight = 3u8.pow(u32::from(RANGE_TRITS.saturating_sub(position).saturating_sub(1)));
             (depth.saturating_add(position), number.checked_div(weight).unwrap_or_default() % 3)
         });
-        trits.fold(assembly.start(), |path, (position, trit)| path.with_trit(position, trit))
+        trits.fold(start, |path, (position, trit)| path.with_trit(position, trit))
     };
-    let path = assembly.missing(&start_of(range))?;
+    let path = coverage.missing(tree, &start_of(range))?;
     let next = range.saturating_add(1);
     let is_last = next >= 3u8.pow(u32::from(RANGE_TRITS));
     (is_last || path < start_of(next)).then_some(path)

@@ -1,18 +1,17 @@
-//! Fetches a state as [`super::plan`] decides, and keeps the received parts in a file.
+//! Fetches a state into a snapshot file, as [`super::plan`] decides. Each chunk is verified and written at once, so this takes a few
+//! megabytes of memory for a state of any size.
 //!
-//! After a crash, the next search continues from the file if a replica still holds that cut. The file is verified like
+//! After a crash, the next search continues from the file if it is complete or a replica still holds that cut. The file is verified like
 //! data from peers.
 
 use super::file::{FileError, Part, Reader, Writer};
 use super::plan::{News, Plan};
-use super::state::ShardState;
 use super::wire::{Answer, Ask};
 use crate::peers::PeerBook;
 use futures::future::BoxFuture;
 use smt_consensus::Roster;
 use smt_gossip::SwarmHandle;
-use smt_ledger::ShardLedger;
-use smt_ledger::snapshot::{Assembly, Head, SnapshotError, Unconsumed};
+use smt_ledger::snapshot::{Coverage, Head, SnapshotError, Tree, Unconsumed};
 use smt_types::message::NodeId;
 use smt_types::{CachedChecker, Epoch, ShardAddress, Succession};
 use std::path::Path;
@@ -23,6 +22,9 @@ use tracing::{info, warn};
 
 /// Time limit for an answer.
 const PATIENCE: Duration = Duration::from_secs(10);
+
+/// Time limit for all credits to one shard from one replica.
+const CREDITS_PATIENCE: Duration = Duration::from_secs(60);
 
 /// How often to decide what to do next if nothing happens.
 const TICK: Duration = Duration::from_millis(25);
@@ -37,12 +39,9 @@ pub enum SearchError {
     /// The received parts cannot be stored.
     #[error(transparent)]
     File(#[from] FileError),
-    /// The state needs a newer program, or verified parts do not fit together. No peer is at fault.
+    /// The state needs a newer program. No peer is at fault.
     #[error(transparent)]
     Snapshot(#[from] SnapshotError),
-    /// The node has stopped.
-    #[error("the node has stopped")]
-    Stopped,
 }
 
 /// A progress report.
@@ -50,8 +49,34 @@ pub enum SearchError {
 pub enum Step {
     /// The state must be fetched.
     Needed,
-    /// Number of accounts received, and the percentage of the state.
-    Progress(usize, u8),
+    /// Parts of it have arrived.
+    Progress(Progress),
+}
+
+/// How much of a state has arrived.
+#[derive(Clone, Copy, Debug)]
+pub struct Progress {
+    /// The epoch of its cut.
+    pub epoch: Epoch,
+    /// Accounts.
+    pub accounts: usize,
+    /// Rows of objects.
+    pub rows: usize,
+    /// The percentage of the state.
+    pub percent: u8,
+}
+
+impl Progress {
+    fn of(coverage: &Coverage) -> Progress {
+        let [accounts, rows] = Tree::ALL.map(|tree| coverage.count(tree));
+        Progress { epoch: coverage.head().opening.certified.header.epoch, accounts, rows, percent: coverage.percent() }
+    }
+}
+
+impl std::fmt::Display for Progress {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{} accounts, {} rows of objects, {} %", self.accounts, self.rows, self.percent)
+    }
 }
 
 /// A search for a shard's state.
@@ -62,19 +87,15 @@ pub struct Search {
     pub swarm: SwarmHandle,
     /// The known replicas.
     pub peer_book: Arc<PeerBook>,
-    /// The committees that the node knows. The search adds nothing: what it learns is part of its result.
+    /// The committees that the node knows. The search adds nothing: what it learns goes into the file.
     pub roster: Roster,
-    /// The limits of the genesis.
-    pub limits: smt_types::Limits,
-    /// The shard's fee account, from the genesis.
-    pub fee_account: Option<smt_types::Address>,
 }
 
 /// A request and its outcome.
 type Asked = (NodeId, Ask, Result<Answer, String>);
 
 impl Search {
-    /// Fetches the state of a cut later than `own` and keeps its parts in `file`. Returns `None` if the replica can
+    /// Fetches the state of a cut later than `own` into `file`, which is a complete snapshot then. Returns `None` if the replica can
     /// catch up by itself, unless `is_wanted`.
     ///
     /// # Errors
@@ -85,7 +106,7 @@ impl Search {
         is_wanted: bool,
         file: &'a Path,
         report: &'a (dyn Fn(Step) + Sync),
-    ) -> BoxFuture<'a, Result<Option<ShardState>, SearchError>> {
+    ) -> BoxFuture<'a, Result<Option<Progress>, SearchError>> {
         // Boxed, so that it is not compiled in the crate of the commands, which is not optimised.
         Box::pin(self.fetch(own, is_wanted, file, report))
     }
@@ -96,16 +117,16 @@ impl Search {
         is_wanted: bool,
         file: &Path,
         report: &(dyn Fn(Step) + Sync),
-    ) -> Result<Option<ShardState>, SearchError> {
+    ) -> Result<Option<Progress>, SearchError> {
         let (node, checker) = (self.node, CachedChecker::default());
         let Some(known) = self.roster.of(node.shard) else { return Ok(None) };
         let mut succession = Succession::clone(&known);
         let kept = block_in_place(|| kept(file, own, &mut succession, &checker));
-        let (assembly, mut output) = kept.unzip();
-        if let Some(assembly) = &assembly {
-            info!(%node, accounts = assembly.accounts(), "continuing with the state that an earlier run has fetched in part");
+        let (coverage, mut output) = kept.unzip();
+        if let Some(coverage) = &coverage {
+            info!(%node, has = %Progress::of(coverage), "continuing with the state that an earlier run has fetched in part");
         }
-        let mut plan = Plan::new(own, is_wanted, succession, &checker, assembly);
+        let mut plan = Plan::new(own, is_wanted, succession, &checker, coverage);
         let started = Instant::now();
         let now = || u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX);
         let mut asked: JoinSet<Asked> = JoinSet::new();
@@ -128,9 +149,9 @@ impl Search {
                     News::Near => return Ok(None),
                     News::Far => report(Step::Needed),
                     News::Began => output = self.begin(&plan, file)?,
-                    News::Chunk(bytes) => {
+                    News::Chunk(chunk) => {
                         if let Some(writer) = &mut output {
-                            block_in_place(|| writer.append(&Part::Accounts(bytes)))?;
+                            block_in_place(|| writer.append(&Part::Chunk(chunk)))?;
                         }
                     }
                     News::Dropped(peer, why) => {
@@ -138,84 +159,86 @@ impl Search {
                     }
                     News::Unusable(error) => return Err(error.into()),
                     News::Complete => {
-                        let (sources, succession) = (plan.sources(), plan.succession().clone());
-                        let Some(assembly) = plan.into_assembly() else { return Ok(None) };
-                        info!(%node, accounts = assembly.accounts(), ms = now(), "received all accounts");
-                        return self.finish(assembly, &succession, &sources, &checker).await.map(Some);
+                        let Some((coverage, writer)) = plan.coverage().zip(output) else { return Ok(None) };
+                        let progress = Progress::of(coverage);
+                        info!(%node, has = %progress, ms = now(), "received all accounts and objects");
+                        self.finish(coverage.head(), plan.succession(), plan.ranked(), &checker, writer).await?;
+                        return Ok(Some(progress));
                     }
                 }
             }
             if reported.elapsed() >= TELL
-                && let Some(assembly) = plan.assembly()
+                && let Some(coverage) = plan.coverage()
             {
                 reported = Instant::now();
-                report(Step::Progress(assembly.accounts(), assembly.percent()));
+                report(Step::Progress(Progress::of(coverage)));
             }
         }
     }
 
     fn begin(&self, plan: &Plan<'_>, file: &Path) -> Result<Option<Writer>, SearchError> {
-        let Some(head) = plan.assembly().map(Assembly::head) else { return Ok(None) };
+        let Some(head) = plan.coverage().map(Coverage::head) else { return Ok(None) };
         let (node, epoch) = (self.node, head.opening.certified.header.epoch.0);
         let from: Vec<String> = plan.sources().iter().map(ToString::to_string).collect();
         info!(%node, epoch, ?from, "fetching the state of a certified cut");
         Ok(Some(Writer::begin(file, plan.succession().hand_overs(), head)?))
     }
 
-    /// Builds the ledger and fetches the unconsumed credits.
+    /// Fetches the unconsumed credits, and ends the file.
     async fn finish(
-        &self,
-        assembly: Assembly,
-        succession: &Succession,
-        sources: &[NodeId],
-        checker: &CachedChecker,
-    ) -> Result<ShardState, SearchError> {
-        let Search { limits, fee_account, .. } = *self;
-        let built = tokio::task::spawn_blocking(move || assembly.finish(limits, fee_account)).await;
-        let (head, ledger): (Head, ShardLedger) = built.map_err(|_| SearchError::Stopped)??;
-        let mut unconsumed = Vec::new();
-        for link in head.opening.links.0.iter().filter(|link| link.sent.count > 0) {
-            match self.unconsumed(&head, succession, link.peer, link.sent.count, sources, checker).await {
-                Some(credits) => unconsumed.extend(credits),
-                None => warn!(shard = %link.peer, "credits to a shard are missing: other replicas must send them"),
-            }
-        }
-        Ok(ShardState { head, ledger, unconsumed, hand_overs: succession.hand_overs().cloned().collect() })
-    }
-
-    /// Credits that another shard has not consumed, from the first replica that has them all; `None` if it has consumed
-    /// all `sent`.
-    async fn unconsumed(
         &self,
         head: &Head,
         succession: &Succession,
-        destination: ShardAddress,
-        sent: u64,
-        sources: &[NodeId],
+        sources: Vec<NodeId>,
         checker: &CachedChecker,
-    ) -> Option<Option<Unconsumed>> {
-        for source in sources {
-            let mut credits: Option<Unconsumed> = None;
-            loop {
-                let ask = Ask::Outbox(destination, credits.as_ref().map(Unconsumed::next));
-                let (_, _, answer) = self.ask(*source, ask).await;
-                let Ok(Answer::Outbox(start, batch)) = answer else { break };
-                if credits.is_none() && start.count >= sent {
-                    return Some(None);
-                }
-                let have = credits.get_or_insert_with(|| Unconsumed::new(destination, start));
-                if batch.is_none_or(|batch| !have.take(head, *batch)) {
-                    break;
-                }
-            }
-            if let Some(credits) = credits {
-                match credits.verify(head, succession, checker) {
-                    Ok(()) => return Some(Some(credits)),
+        mut writer: Writer,
+    ) -> Result<(), SearchError> {
+        let mut sources: Vec<(Duration, NodeId)> = sources.into_iter().map(|node| (Duration::ZERO, node)).collect();
+        'links: for link in head.opening.links.0.iter().filter(|link| link.sent.count > 0) {
+            // A replica that has taken long is asked last, so that it cannot delay each link.
+            sources.sort_by_key(|(spent, _)| *spent);
+            for (spent, source) in &mut sources {
+                let started = Instant::now();
+                let asked = self.unconsumed(head, link.peer, link.sent.count, *source);
+                let answer = tokio::time::timeout(CREDITS_PATIENCE, asked).await;
+                *spent = spent.saturating_add(started.elapsed());
+                let Ok(Some(credits)) = answer else { continue };
+                let Some(credits) = credits else { continue 'links };
+                match block_in_place(|| credits.verify(head, succession, checker)) {
+                    Ok(()) => {
+                        block_in_place(|| writer.append(&Part::Unconsumed(Box::new(credits))))?;
+                        continue 'links;
+                    }
                     Err(error) => info!(%source, %error, "a replica lacks some of the credits"),
                 }
             }
+            warn!(shard = %link.peer, "credits to a shard are missing: other replicas must send them");
         }
-        None
+        Ok(block_in_place(|| writer.finish())?)
+    }
+
+    /// What `source` has of the credits that another shard has not consumed, unverified. `Some(None)` if that shard has consumed all `sent`.
+    async fn unconsumed(
+        &self,
+        head: &Head,
+        destination: ShardAddress,
+        sent: u64,
+        source: NodeId,
+    ) -> Option<Option<Unconsumed>> {
+        let mut credits: Option<Unconsumed> = None;
+        loop {
+            let ask = Ask::Outbox(destination, credits.as_ref().map(Unconsumed::next));
+            let (_, _, answer) = self.ask(source, ask).await;
+            let Ok(Answer::Outbox(start, batch)) = answer else { break };
+            if credits.is_none() && start.count >= sent {
+                return Some(None);
+            }
+            let have = credits.get_or_insert_with(|| Unconsumed::new(destination, start));
+            if batch.is_none_or(|batch| !have.take(head, *batch)) {
+                break;
+            }
+        }
+        credits.map(Some)
     }
 
     /// Sends a request to one replica.
@@ -240,9 +263,9 @@ impl Search {
     }
 }
 
-/// The state that an earlier run has partly fetched, if it is ahead of ours, and the file, positioned after its last
-/// complete record. The file's hand-overs are added to `succession`.
-fn kept(file: &Path, own: Epoch, succession: &mut Succession, checker: &CachedChecker) -> Option<(Assembly, Writer)> {
+/// The state that an earlier run has fetched, as far as it has, if it is ahead of ours; and the file, positioned after its last
+/// valid chunk. The file's hand-overs are added to `succession`.
+fn kept(file: &Path, own: Epoch, succession: &mut Succession, checker: &CachedChecker) -> Option<(Coverage, Writer)> {
     let mut reader = Reader::open(file).ok()?;
     let (hand_overs, head) = reader.beginning().ok()??;
     for hand_over in hand_overs.iter().skip(succession.hand_overs().count()) {
@@ -251,14 +274,14 @@ fn kept(file: &Path, own: Epoch, succession: &mut Succession, checker: &CachedCh
     if head.opening.certified.header.epoch <= own || head.verify(succession, checker).is_err() {
         return None;
     }
-    let mut assembly = Assembly::new(head);
+    let mut coverage = Coverage::new(head);
     let (mut at, mut count) = (reader.at(), reader.count());
-    while let Ok(Some(Part::Accounts(bytes))) = reader.part() {
-        if assembly.take(&bytes, None).is_err() {
+    while let Ok(Some(Part::Chunk(chunk))) = reader.part() {
+        if coverage.take(&chunk, None).is_err() {
             break;
         }
         (at, count) = (reader.at(), reader.count());
     }
     let writer = Writer::resume(file, at, count).ok()?;
-    Some((assembly, writer))
+    Some((coverage, writer))
 }

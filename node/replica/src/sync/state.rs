@@ -1,7 +1,7 @@
-//! A shard's complete, verified state, ready for a store, a core or a file.
+//! A shard's complete, verified state, read from a file and ready for a store or a core.
 
 use super::file::{FileError, Part, Reader};
-use smt_consensus::{Network, Write, adopt, archive};
+use smt_consensus::{Column, Network, Write, adopt, archive};
 use smt_ledger::ShardLedger;
 use smt_ledger::snapshot::{Assembly, Head, SnapshotError, Unconsumed};
 use smt_types::seat::SeatError;
@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 
 /// A shard's verified state with its unconsumed credits.
 pub struct ShardState {
-    /// Everything except accounts and credits.
+    /// Everything except accounts, objects and credits.
     pub head: Head,
     /// The ledger.
     pub ledger: ShardLedger,
@@ -55,19 +55,27 @@ pub enum ImportError {
 }
 
 impl ShardState {
-    /// The rows beside the ledger's for the store of replica `me`, whose newest cut was that of `before`.
+    /// The rows that can be too many for one write set: [`ShardLedger::bulk`], and credits. A store may get them at any time, because nothing
+    /// reads a credit before a header counts it.
+    pub fn bulk(&self) -> impl Iterator<Item = Write> {
+        let credits = self.unconsumed.iter().flat_map(Unconsumed::writes);
+        self.ledger.bulk().chain(credits.filter(|write| write.column == Column::Outbox))
+    }
+
+    /// The rows that go into one set with [`ShardLedger::replacing`], in the store of replica `me`, whose newest cut was that of `before`.
     #[must_use]
     pub fn writes(&self, me: ReplicaIndex, before: Epoch) -> Vec<Write> {
         let opening = &self.head.opening;
         let mut writes = adopt::cut(me, before, &opening.certified, &opening.links, &self.head.decision);
-        writes.extend(self.unconsumed.iter().flat_map(Unconsumed::writes));
+        let credits = self.unconsumed.iter().flat_map(Unconsumed::writes);
+        writes.extend(credits.filter(|write| write.column != Column::Outbox));
         writes.extend(self.hand_overs.iter().map(archive::put_hand_over));
         writes
     }
 
-    /// Reads a snapshot and verifies all of it: signatures, accounts, credits and completeness.
+    /// Reads a snapshot and verifies all of it: signatures, accounts, objects, credits and completeness.
     ///
-    /// Takes some hashes per account, and memory for the state.
+    /// Takes some hashes per account and row, and memory for the state, once.
     ///
     /// # Errors
     /// [`ImportError`].
@@ -87,19 +95,16 @@ impl ShardState {
             let count = reader.count();
             let torn = FileError::Torn { file: file.to_owned(), bytes: reader.at() };
             match reader.part()?.ok_or(torn)? {
-                Part::Accounts(bytes) => {
-                    assembly.take(&bytes, None).map_err(refused)?;
-                }
-                Part::Objects(page, is_last) => assembly.take_objects(page, is_last).map_err(refused)?,
+                Part::Chunk(chunk) => assembly.take(&chunk).map_err(refused)?,
                 Part::Unconsumed(credits) => {
-                    credits.verify(assembly.head(), &succession, checker).map_err(refused)?;
+                    credits.verify(assembly.coverage().head(), &succession, checker).map_err(refused)?;
                     unconsumed.push(*credits);
                 }
                 Part::End(before) if before == count && reader.part()?.is_none() => break,
                 Part::End(_) | Part::Head(_) | Part::HandOver(_) => return Err(order()),
             }
         }
-        let fee_account = network.fee_account(assembly.head().opening.certified.header.shard);
+        let fee_account = network.fee_account(assembly.coverage().head().opening.certified.header.shard);
         let (head, ledger) = assembly.finish(network.limits, fee_account).map_err(refused)?;
         Ok(ShardState { head, ledger, unconsumed, hand_overs })
     }

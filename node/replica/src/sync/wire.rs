@@ -2,21 +2,17 @@
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_gossip::{Bytes, RESPONSE_BYTES_MAX};
-use smt_ledger::objects::MAX_KEY_BYTES;
-use smt_ledger::snapshot::{Head, Page};
+use smt_ledger::snapshot::{Head, StateChunk, Tree};
 use smt_trie::{KeyPath, PATH_BYTES};
 use smt_types::credit::{Channel, CreditBundle};
 use smt_types::message::{self, Message};
-use smt_types::{Bounded, Canonical, Epoch, ShardAddress};
+use smt_types::{Canonical, Epoch, ShardAddress};
 
 /// First byte of a request. Forwarded calls of clients are JSON, which begins with another byte.
 pub const MARK: u8 = 1;
 
 /// Longest request in bytes.
 const ASK_BYTES_MAX: usize = 16 << 10;
-
-/// Longest key of an object's state with its object, and a byte to go on behind it.
-const KEY_BYTES_MAX: usize = 32 + MAX_KEY_BYTES + 1;
 
 /// A request to a replica about its shard's state.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -27,14 +23,12 @@ pub enum Ask {
     Hold(Epoch),
     /// The head of the held cut's snapshot. Answer: `Head`.
     Head(Epoch),
-    /// Accounts of the held cut around a path. Answer: `Accounts`.
-    Accounts(Epoch, [u8; PATH_BYTES]),
+    /// Accounts or objects of the held cut around a path. Answer: `Chunk`.
+    Chunk(Epoch, Tree, [u8; PATH_BYTES]),
     /// Credits to another shard, from this number on or from the first unconsumed one. Answer: `Outbox`.
     Outbox(ShardAddress, Option<u64>),
     /// From followers: a replica's query after an absence. Answer: `Messages`.
     Follow(message::Ask),
-    /// States of the held cut's objects from a key on. Answer: `Objects`.
-    Objects(Epoch, Bounded<u8, KEY_BYTES_MAX>),
 }
 
 /// A replica's progress and what it offers.
@@ -55,23 +49,21 @@ pub enum Answer {
     Standing(Standing),
     /// To `Head`.
     Head(Box<Head>),
-    /// To `Accounts`: an encoded chunk.
-    Accounts(Vec<u8>),
+    /// To `Chunk`.
+    Chunk(StateChunk),
     /// To `Outbox`: the link as far as its destination is known to have consumed it, and credits if there are any.
     Outbox(Channel, Option<Box<CreditBundle>>),
     /// To `Follow`: messages as a replica would get them.
     Messages(Vec<Message>),
     /// The requested data does not exist, or no longer.
     Gone,
-    /// To `Objects`: some states in key order, and whether these are the last ones.
-    Objects(Page, bool),
 }
 
 impl Ask {
-    /// A request for the accounts around a path.
+    /// A request for the chunk around a path.
     #[must_use]
-    pub fn accounts(epoch: Epoch, path: &KeyPath) -> Ask {
-        Ask::Accounts(epoch, path.to_bytes())
+    pub fn chunk(epoch: Epoch, tree: Tree, path: &KeyPath) -> Ask {
+        Ask::Chunk(epoch, tree, path.to_bytes())
     }
 
     /// Encodes the request.
@@ -108,7 +100,7 @@ mod tests {
     fn questions_are_told_from_calls_and_read_whole() {
         let path = KeyPath::new(&[7; 32]);
         let root = ShardAddress::ROOT;
-        for ask in [Ask::Standing, Ask::accounts(Epoch(9), &path), Ask::Outbox(root, Some(u64::MAX))] {
+        for ask in [Ask::Standing, Ask::chunk(Epoch(9), Tree::Objects, &path), Ask::Outbox(root, Some(u64::MAX))] {
             let bytes = ask.encode();
             assert!(bytes.len() <= ASK_BYTES_MAX);
             assert_eq!(Ask::decode(&bytes), Some(ask));

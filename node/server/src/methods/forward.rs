@@ -2,7 +2,7 @@
 
 use super::local::Local;
 use super::receipts::Wanted;
-use super::state::{self, STATE_REQUESTS_MAX};
+use super::state::Turns;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::value::{RawValue, to_raw_value};
@@ -196,15 +196,10 @@ impl Local {
 /// Answers forwarded calls from the local replica alone.
 pub(crate) fn answerer(local: Arc<Local>) -> impl Fn(Forwarded) + Send + Sync {
     let permits = Arc::new(Semaphore::new(ANSWERS_MAX));
-    let [for_replicas, for_other_peers] = STATE_REQUESTS_MAX.map(|permits| Arc::new(Semaphore::new(permits)));
+    let turns = Turns::default();
     move |forwarded: Forwarded| {
         if let Some(ask) = sync::Ask::decode(&forwarded.body) {
-            let permits = if forwarded.is_guest { &for_other_peers } else { &for_replicas };
-            // Answers are large, so their number is limited. Refused nodes ask again.
-            if let Ok(permit) = permits.clone().try_acquire_owned() {
-                tokio::spawn(state::answer(local.handle.clone(), local.view.clock, ask, forwarded.reply, permit));
-            }
-            return;
+            return turns.answer(local.handle.clone(), local.view.clock, ask, forwarded);
         }
         let Ok(permit) = permits.clone().try_acquire_owned() else {
             // Dropping the slot tells the sender at once.

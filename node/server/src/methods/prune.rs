@@ -7,7 +7,7 @@ use super::local::Local;
 use smt_consensus::prune::{Horizon, Pruner};
 use smt_store::disk::Disk;
 use smt_store::{Durability, StoreError};
-use smt_types::Epoch;
+use smt_types::{Epoch, ShardAddress};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::task::block_in_place;
@@ -32,6 +32,7 @@ pub(crate) async fn run(local: Arc<Local>, retained: u64) {
             return;
         }
         let horizon = block_in_place(|| Horizon::new(&disk, node.shard, Epoch(status.epoch), retained));
+        let horizon = sparing(horizon, node.shard, local.handle.pulse().needed_from);
         let mut rows = 0usize;
         loop {
             match block_in_place(|| slice(&mut disk, &mut pruner, &horizon)) {
@@ -49,6 +50,16 @@ pub(crate) async fn run(local: Arc<Local>, retained: u64) {
             debug!(%node, first = horizon.epoch.0, rows, "deleted old epochs");
         }
     }
+}
+
+/// The horizon, but not beyond a cut that other nodes have fetched here: they need all later epochs to catch up.
+fn sparing(mut horizon: Horizon, here: ShardAddress, needed_from: Option<Epoch>) -> Horizon {
+    if let Some(needed_from) = needed_from {
+        for first in [&mut horizon.epoch, &mut horizon.whole].into_iter().chain(horizon.headers.get_mut(&here)) {
+            *first = needed_from.min(*first);
+        }
+    }
+    horizon
 }
 
 /// Deletes the next slice. Returns the number of rows, 0 if nothing is left to delete.

@@ -125,13 +125,9 @@ impl Shard {
                 Answer::Standing(Standing { decided: self.ledger.epoch(), oldest: Epoch(1), held: served })
             }
             Ask::Head(epoch) if is_served(epoch) => Answer::Head(Box::new(self.heads[epoch].clone())),
-            Ask::Accounts(epoch, path) if is_served(epoch) => {
-                let path = KeyPath::from_bytes(path).unwrap();
-                Answer::Accounts(self.held[epoch].held_chunk(&path).unwrap().encode())
+            Ask::Chunk(epoch, tree, path) if is_served(epoch) => {
+                Answer::Chunk(self.held[epoch].held_chunk(*tree, &KeyPath::from_bytes(path).unwrap()).unwrap())
             }
-            Ask::Objects(epoch, from) if is_served(epoch) => self.held[epoch]
-                .held_objects(from)
-                .map_or(Answer::Gone, |(page, is_last)| Answer::Objects(page, is_last)),
             Ask::Follow(_) => {
                 let hand_overs = self.succession.hand_overs().cloned();
                 Answer::Messages(hand_overs.map(|hand_over| Message::HandOver(Box::new(hand_over))).collect())
@@ -224,10 +220,9 @@ fn two_liars_of_nine_lead_nobody_astray() {
 #[test]
 fn a_replica_that_withholds_a_part_of_its_cut_is_left_alone() {
     type Lie = fn(&Ask) -> Option<Answer>;
-    let lies: [Lie; 3] = [
+    let lies: [Lie; 2] = [
         |ask| matches!(ask, Ask::Head(_)).then_some(Answer::Gone),
-        |ask| matches!(ask, Ask::Accounts(..) | Ask::Objects(..)).then_some(Answer::Gone),
-        |ask| matches!(ask, Ask::Objects(..)).then(|| Answer::Objects(vec![(vec![1], vec![1])], false)),
+        |ask| matches!(ask, Ask::Chunk(..)).then_some(Answer::Gone),
     ];
     let mut shard = Shard::new(100);
     shard.run_to(20);
@@ -273,7 +268,7 @@ fn a_state_comes_from_all_who_are_honest_and_liars_are_named() {
             }
             let held = shard.heads.keys().next().copied();
             let mut answer = shard.answer(ask, held);
-            let Answer::Accounts(bytes) = &mut answer else { return Ok(answer) };
+            let Answer::Chunk(StateChunk { leaves: bytes, .. }) = &mut answer else { return Ok(answer) };
             let count = served.entry(to).or_default();
             *count += 1;
             let middle = bytes.len() / 2;
@@ -291,8 +286,8 @@ fn a_state_comes_from_all_who_are_honest_and_liars_are_named() {
     assert!(served[&node(0)] <= ASKS_PER_PEER, "not asked again after its first answer: {served:?}");
     assert!(served[&node(1)] > 1 && served[&node(2)] > 1, "{served:?}");
     assert!(matches!(news[..2], [News::Far, News::Began]));
-    let (_, ledger) = plan.into_assembly().unwrap().finish(smt_types::Limits::DEVELOPMENT, None).unwrap();
-    assert_eq!((ledger.epoch().0, ledger.writes()), (22, shard.held[&Epoch(22)].writes()));
+    let coverage = plan.coverage().unwrap();
+    assert_eq!((epoch_of(coverage).0, coverage.count(Tree::Accounts)), (22, shard.ledger.account_count()));
 }
 
 #[test]
@@ -309,17 +304,17 @@ fn what_is_there_is_used_again_and_a_cut_that_nobody_serves_is_given_up() {
         chunks.get() == 5
     };
     let (now, _) = drive(&mut plan, 0, |_, _, ask| Ok(shard.answer(ask, Some(first))), few);
-    let assembly = plan.into_assembly().unwrap();
-    let have = assembly.accounts();
+    let coverage = plan.into_coverage().unwrap();
+    let have = coverage.count(Tree::Accounts);
     assert!(have > 0);
 
     // After a restart, the same cut is still held, and only the rest is requested.
-    let mut plan = Plan::new(Epoch(0), false, genesis.clone(), &checker, Some(assembly));
+    let mut plan = Plan::new(Epoch(0), false, genesis.clone(), &checker, Some(coverage));
     plan.connected(&[node(1)]);
     let (mut paths, mut second) = (BTreeSet::new(), None);
     let answer = |_, _, ask: &Ask| {
         assert!(second.is_some() || !matches!(ask, Ask::Head(_)), "the head is there");
-        if let Ask::Accounts(_, path) = ask {
+        if let Ask::Chunk(_, _, path) = ask {
             assert!(second.is_some() || paths.insert(*path), "asked twice");
         }
         // Then the cut is released. The shard has continued, and holds another cut on request.
@@ -331,10 +326,55 @@ fn what_is_there_is_used_again_and_a_cut_that_nobody_serves_is_given_up() {
     };
     let (_, news) = drive(&mut plan, now, answer, |news| matches!(news, News::Complete));
     assert!(news.iter().any(|news| matches!(news, News::Began)), "another cut");
-    assert_eq!(
-        Some(plan.into_assembly().unwrap().finish(smt_types::Limits::DEVELOPMENT, None).unwrap().1.epoch()),
-        second
-    );
+    assert_eq!(plan.coverage().map(epoch_of), second);
+
+    // After a crash while the state was stored, nobody has to hold it any more.
+    let mut plan = Plan::new(Epoch(0), false, genesis, &checker, plan.into_coverage());
+    plan.connected(&[node(1)]);
+    let (_, news) = drive(&mut plan, 0, |_, _, ask| Ok(shard.answer(ask, None)), |news| matches!(news, News::Complete));
+    assert!(matches!(news[..], [News::Far, News::Complete]));
+}
+
+#[test]
+fn an_old_cut_that_strangers_keep_in_use_is_taken() {
+    let mut shard = Shard::new(100);
+    shard.run_to(20);
+    let old = shard.hold();
+    shard.run_to(21 + FRESH_EPOCHS);
+    let mut plan = Plan::new(Epoch(0), false, shard.succession.clone(), &RealChecker, None);
+    plan.connected(&[node(1), node(2)]);
+    let (now, _) =
+        drive(&mut plan, 0, |_, _, ask| Ok(shard.answer(ask, Some(old))), |news| matches!(news, News::Complete));
+    assert!(now >= BOOKED_MAX / 2, "it tries to book a newer one first");
+}
+
+#[test]
+fn a_replica_that_sends_valid_chunks_slowly_cannot_stall_the_fetch() {
+    let mut shard = Shard::new(30_000);
+    shard.run_to(20);
+    let first = shard.hold();
+    shard.run_to(22);
+    let second = shard.hold();
+    // The second replica holds the same cut, or none until another one is booked.
+    for mut served in [Some(first), None] {
+        let mut plan = Plan::new(Epoch(0), false, shard.succession.clone(), &RealChecker, None);
+        plan.connected(&[node(1), node(2)]);
+        let (mut late, mut asked_slow): (Vec<(Time, NodeId, Ask)>, usize) = (Vec::new(), 0);
+        let is_complete = (0..40_000).step_by(20).any(|now| {
+            for (to, ask) in plan.next(now) {
+                served = served.or(matches!(ask, Ask::Hold(_)).then_some(second));
+                let is_slow = to == node(1) && matches!(ask, Ask::Chunk(..));
+                asked_slow += usize::from(is_slow);
+                late.push((now + if is_slow { 9_000 } else { 20 }, to, ask));
+            }
+            let due: Vec<_> = late.extract_if(.., |(at, ..)| *at <= now).collect();
+            due.into_iter().any(|(_, to, ask)| {
+                let answer = shard.answer(&ask, if to == node(1) { Some(first) } else { served });
+                plan.answered(now, to, &ask, Ok(answer)).iter().any(|news| matches!(news, News::Complete))
+            })
+        });
+        assert!(is_complete && asked_slow <= 3 * ASKS_PER_PEER, "{asked_slow} requests, {served:?}");
+    }
 }
 
 #[test]
@@ -358,12 +398,9 @@ fn a_state_of_an_unknown_committee_is_taken_with_its_hand_overs_and_kept_in_a_fi
         let (file, all) = (dir.path().join("snapshot"), shard.succession.hand_overs().collect::<Vec<_>>());
         let mut writer = Writer::begin(&file, hand_overs.iter().map(|at| all[*at]), &shard.heads[&held]).unwrap();
         for news in &news {
-            if let News::Chunk(bytes) = news {
-                writer.append(&Part::Accounts(bytes.clone())).unwrap();
+            if let News::Chunk(chunk) = news {
+                writer.append(&Part::Chunk(chunk.clone())).unwrap();
             }
-        }
-        if let Some((page, is_last)) = shard.ledger.held_objects(&[]) {
-            writer.append(&Part::Objects(page, is_last)).unwrap();
         }
         writer.finish().unwrap();
         ShardState::read(&file, &shard.network, &RealChecker)
@@ -390,9 +427,9 @@ fn a_state_is_given_up_when_its_committee_closes() {
     let mut served = first;
     let answer = |_, _, ask: &Ask| {
         served = if matches!(ask, Ask::Hold(_)) { Epoch(22) } else { served };
-        assert!(!matches!(ask, Ask::Head(epoch) | Ask::Accounts(epoch, _) if *epoch == first));
+        assert!(!matches!(ask, Ask::Head(epoch) | Ask::Chunk(epoch, ..) if *epoch == first));
         Ok(shard.answer(ask, Some(served)))
     };
     drive(&mut plan, now, answer, |news| matches!(news, News::Complete));
-    assert_eq!(plan.assembly().map(epoch_of), Some(Epoch(22)));
+    assert_eq!(plan.coverage().map(epoch_of), Some(Epoch(22)));
 }

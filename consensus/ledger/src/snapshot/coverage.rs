@@ -1,0 +1,204 @@
+//! Verifies chunks, in any order and from anybody, and tracks which parts of a state they cover. It keeps none of their content.
+
+use super::chunk::{StateChunk, Tree};
+use super::{Head, SnapshotError};
+use crate::account::{ACCOUNT_BYTES, Account};
+use crate::objects::{StateEntry, row_key, value_digest};
+use smt_trie::{Chunk, ChunkEntry, KeyPath, Root, Span};
+use smt_types::{Address, Amount, Canonical, ShardAddress};
+use std::collections::BTreeMap;
+
+/// Which parts of a snapshot have been verified.
+#[derive(Debug)]
+pub struct Coverage {
+    head: Head,
+    accounts: Spans,
+    objects: Spans,
+}
+
+/// What a verified chunk holds that no chunk before it did.
+#[derive(Debug, Default)]
+pub struct Fresh<'a> {
+    pub(super) accounts: Vec<(Address, Account)>,
+    pub(super) rows: Vec<&'a StateEntry>,
+}
+
+impl Fresh<'_> {
+    /// Its size in bytes.
+    #[must_use]
+    pub fn bytes(&self) -> usize {
+        let rows = self.rows.iter().flat_map(|(key, value)| [key.len(), value.len()]);
+        rows.fold(size_of_val(self.accounts.as_slice()), usize::saturating_add)
+    }
+}
+
+impl Coverage {
+    /// Nothing but the head, which has been verified.
+    #[must_use]
+    pub fn new(head: Head) -> Coverage {
+        let (parts, shard) = (&head.opening.parts, head.opening.certified.header.shard);
+        let accounts = Spans::new(Root { hash: parts.accounts.0, sum: parts.supply.0 }, shard);
+        let objects = Spans::new(Root { hash: parts.objects.0, sum: 0 }, ShardAddress::ROOT);
+        Coverage { head, accounts, objects }
+    }
+
+    /// The head.
+    #[must_use]
+    pub fn head(&self) -> &Head {
+        &self.head
+    }
+
+    /// The head alone.
+    #[must_use]
+    pub fn into_head(self) -> Head {
+        self.head
+    }
+
+    /// Number of the accounts or rows that are covered.
+    #[must_use]
+    pub fn count(&self, tree: Tree) -> usize {
+        self.spans(tree).count
+    }
+
+    /// How much is covered of the trie that lacks most, in hundredths of its key space. Keys are spread evenly.
+    #[must_use]
+    pub fn percent(&self) -> u8 {
+        self.accounts.percent().min(self.objects.percent())
+    }
+
+    /// The first path of a trie, and the depth of its root.
+    #[must_use]
+    pub fn start(&self, tree: Tree) -> (KeyPath, u8) {
+        let spans = self.spans(tree);
+        (spans.start, spans.depth)
+    }
+
+    /// The first path of a trie from `from` on that nothing covers; `None` if all behind is covered.
+    #[must_use]
+    pub fn missing(&self, tree: Tree, from: &KeyPath) -> Option<KeyPath> {
+        self.spans(tree).missing(from)
+    }
+
+    /// The first place that nothing covers; `None` if the state is complete.
+    #[must_use]
+    pub fn first_missing(&self) -> Option<(Tree, KeyPath)> {
+        Tree::ALL.into_iter().find_map(|tree| Some((tree, self.missing(tree, &self.start(tree).0)?)))
+    }
+
+    /// Verifies a chunk and counts it as covered; with `asked`, only one that covers that place.
+    ///
+    /// # Errors
+    /// [`SnapshotError`]. Nothing changes then, and the chunk's sender is at fault.
+    pub fn take<'a>(
+        &mut self,
+        chunk: &'a StateChunk,
+        asked: Option<(Tree, KeyPath)>,
+    ) -> Result<Fresh<'a>, SnapshotError> {
+        let spans = match chunk.tree {
+            Tree::Accounts => &mut self.accounts,
+            Tree::Objects => &mut self.objects,
+        };
+        let verified = Chunk::decode(&chunk.leaves)?.verify(&spans.root)?;
+        let (span, leaves) = (*verified.span(), verified.entries());
+        if asked.is_some_and(|(tree, path)| tree != chunk.tree || !span.contains(&path)) {
+            return Err(SnapshotError::Position);
+        }
+        let is_fresh = |leaf: &&ChunkEntry| spans.lacks(&KeyPath::new(&leaf.key));
+        let mut fresh = Fresh::default();
+        match chunk.tree {
+            Tree::Accounts if chunk.rows.is_empty() => {
+                fresh.accounts = leaves.iter().filter(is_fresh).map(account).collect::<Result<_, _>>()?;
+            }
+            Tree::Objects if are_rows_of(&chunk.rows, leaves) => {
+                let pairs = leaves.iter().zip(chunk.rows.iter());
+                fresh.rows = pairs.filter(|(leaf, _)| is_fresh(leaf)).map(|(_, row)| row).collect();
+            }
+            _ => return Err(SnapshotError::Rows),
+        }
+        spans.count = spans.count.saturating_add(fresh.accounts.len()).saturating_add(fresh.rows.len());
+        spans.cover(span);
+        Ok(fresh)
+    }
+
+    fn spans(&self, tree: Tree) -> &Spans {
+        match tree {
+            Tree::Accounts => &self.accounts,
+            Tree::Objects => &self.objects,
+        }
+    }
+}
+
+fn account(leaf: &ChunkEntry) -> Result<(Address, Account), SnapshotError> {
+    let account = Account::from_bytes(&leaf.value, ACCOUNT_BYTES).map_err(|_| SnapshotError::Leaf)?;
+    // The header's supply is the trie's sum, so each balance has to be its leaf's.
+    if account.balance == Amount(leaf.sum) { Ok((Address(leaf.key), account)) } else { Err(SnapshotError::Leaf) }
+}
+
+fn are_rows_of(rows: &[StateEntry], leaves: &[ChunkEntry]) -> bool {
+    let fits = |((key, value), leaf): (&StateEntry, &ChunkEntry)| {
+        leaf.key == row_key(key) && leaf.value == value_digest(value).0
+    };
+    rows.len() == leaves.len() && rows.iter().zip(leaves).all(fits)
+}
+
+/// The covered parts of one trie.
+#[derive(Debug)]
+struct Spans {
+    root: Root,
+    depth: u8,
+    start: KeyPath,
+    /// Where each part begins and ends. Parts that touch are joined.
+    covered: BTreeMap<KeyPath, Option<KeyPath>>,
+    /// Leaves in them.
+    count: usize,
+}
+
+impl Spans {
+    /// For a trie whose keys all begin with `prefix`.
+    fn new(root: Root, prefix: ShardAddress) -> Spans {
+        let (depth, zeros) = (prefix.level(), KeyPath::new(&[0; 32]));
+        let start = (0..depth).fold(zeros, |path, at| path.with_trit(at, prefix.trit(at).unwrap_or_default()));
+        // An empty trie has no chunk.
+        let covered = (root == Root::EMPTY).then_some((start, None)).into_iter().collect();
+        Spans { root, depth, start, covered, count: 0 }
+    }
+
+    fn cover(&mut self, span: Span) {
+        let Span { mut from, mut until } = span;
+        let before_end = until.map_or_else(|| self.covered.range(..), |until| self.covered.range(..=until));
+        let near = before_end.rev().take_while(|(_, end)| end.is_none_or(|end| end >= from));
+        for first in near.map(|(first, _)| *first).collect::<Vec<_>>() {
+            let end = self.covered.remove(&first).flatten();
+            from = from.min(first);
+            until = until.zip(end).map(|(a, b)| a.max(b));
+        }
+        self.covered.insert(from, until);
+    }
+
+    fn missing(&self, from: &KeyPath) -> Option<KeyPath> {
+        match self.covered.range(..=*from).next_back() {
+            Some((_, None)) => None,
+            Some((_, Some(end))) if end > from => Some(*end),
+            _ => Some(*from),
+        }
+    }
+
+    fn lacks(&self, path: &KeyPath) -> bool {
+        self.missing(path) == Some(*path)
+    }
+
+    fn percent(&self) -> u8 {
+        const TRITS: u8 = 12;
+        let position = |path: &KeyPath| {
+            (0..TRITS).fold(0u64, |position, trit| {
+                position.saturating_mul(3).saturating_add(path.trit(self.depth.saturating_add(trit)).into())
+            })
+        };
+        let all = 3u64.pow(TRITS.into());
+        let part = |(from, until): (&KeyPath, &Option<KeyPath>)| {
+            until.as_ref().map_or(all, position).saturating_sub(position(from))
+        };
+        let covered: u64 = self.covered.iter().map(part).sum();
+        covered.saturating_mul(100).checked_div(all).and_then(|part| u8::try_from(part).ok()).unwrap_or(100)
+    }
+}
