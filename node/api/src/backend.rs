@@ -97,10 +97,7 @@ impl EventSink {
         if self.is_closed() {
             return false;
         }
-        let Ok(charge) = self.memory.take(event.bytes()) else {
-            self.end("slow_reader");
-            return false;
-        };
+        let Some(charge) = self.hold(event.bytes()) else { return false };
         match self.events.try_send((event, charge)) {
             Ok(()) => true,
             Err(mpsc::error::TrySendError::Full(_)) => {
@@ -117,6 +114,12 @@ impl EventSink {
         // The permit is returned at once; nobody else can take it.
         drop(self.events.reserve().await);
         self.send(event)
+    }
+
+    /// Counts `bytes` that are kept for the subscription as memory of its connection. Ends the subscription if that has no more.
+    #[must_use]
+    pub fn hold(&self, bytes: usize) -> Option<Charge> {
+        self.memory.take(bytes).inspect_err(|_| self.end("slow_reader")).ok()
     }
 
     /// Ends the subscription after the queued events. The first reason counts.

@@ -921,10 +921,7 @@ impl Event {
         match self {
             Event::Stages(text) => text.bytes(),
             // Hex doubles their length.
-            Event::Operation(operation) => {
-                let answer = operation.answer.as_ref().map_or(0, |answer| answer.0.len());
-                answer.saturating_add(operation.arguments.0.len()).saturating_mul(2).saturating_add(1_024)
-            }
+            Event::Operation(operation) => operation.bytes().saturating_mul(2).saturating_add(1_024),
             Event::Answer(event) => {
                 let answer = event.answer.as_ref().map_or(0, |answer| answer.0.len());
                 answer.saturating_mul(2).saturating_add(1_024)

@@ -2,12 +2,14 @@
 //!
 //! | module | purpose |
 //! | --- | --- |
+//! | `getters` | the threads that run getters and replays |
 //! | [`http`] | accepts connections, enforces limits and dispatches calls; it does not know the node behind it |
 //! | [`metrics`] | the table of metrics, and their text |
 //! | [`methods`] | what each method does: answers it from the local replica or forwards it to another shard |
 //! | [`member`] | starts and stops store, replica, swarm and endpoint together |
 #![cfg_attr(test, allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests"))]
 
+mod getters;
 pub mod http;
 pub mod member;
 pub mod methods;

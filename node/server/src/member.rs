@@ -108,11 +108,12 @@ impl Member {
     ) -> Result<Member, MemberError> {
         let Front { listener, config, faucet } = front;
         let rpc = listener.local_addr();
+        let clients = crate::http::threads::handle().map_err(|error| MemberError::Serve(rpc, error))?;
         let mut local: Option<Arc<Local>> = None;
         let Started { handle, thread, mut tasks } = start::start(opened, |handle| -> Answerer {
             let made = Arc::new(Local::new(handle.clone(), view, faucet));
             local = Some(made.clone());
-            Arc::new(forward::answerer(made))
+            Arc::new(forward::answerer(made, clients))
         })
         .await?;
         let Some(local) = local else { unreachable!("a replica that has started has been given its answerer") };

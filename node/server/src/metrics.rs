@@ -80,6 +80,8 @@ pub struct Sample {
     pub refused: Vec<(&'static str, u64)>,
     /// Payments not answered by the core yet, and those among them whose signatures are not verified yet.
     pub waiting: (usize, usize),
+    /// Getters and replays that wait for a thread.
+    pub getters_waiting: usize,
     /// Counters of commits.
     pub store: StoreCounters,
     /// Size of the store's tables.
@@ -276,6 +278,7 @@ metrics! {
     Gauge "smt_clock_ahead_seconds": "How far this clock is ahead of the peers' clocks; negative if it is behind", |s| known(s.status.clock.ahead_us.map(|ahead| ahead as f64 / 1e6));
     Gauge "smt_rpc_connections": "Open connections of clients", |s| count(s.traffic.connections);
     Gauge "smt_rpc_held_bytes": "Memory held for running requests and unsent replies and events; at most `memory_bytes_max`", |s| count(s.traffic.held);
+    Gauge "smt_getters_waiting": "Getters and replays that wait for a thread; at most 8,192", |s| count(s.getters_waiting);
     Counter "smt_rpc_calls_total" by "method": "Calls of clients", |s| counts(&s.traffic.calls);
     Counter "smt_rpc_errors_total" by "kind": "Calls that failed, by kind of error", |s| counts(&s.traffic.errors);
     Gauge "smt_uptime_seconds": "Time since the start of the process", |s| one(s.uptime_s);

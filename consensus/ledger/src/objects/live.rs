@@ -57,6 +57,15 @@ pub struct Queried {
     reads: Reads,
 }
 
+impl Queried {
+    /// The memory that it takes, about.
+    #[must_use]
+    pub fn bytes(&self) -> usize {
+        let range = |(first, last): &(Vec<u8>, Vec<u8>)| [first.len(), last.len(), 64].iter().sum::<usize>();
+        self.reads.iter().map(range).chain(self.outcome.iter().map(Vec::len)).sum()
+    }
+}
+
 /// A program, and the object that runs it.
 pub(super) struct Found {
     pub(super) program: Arc<dyn Program>,

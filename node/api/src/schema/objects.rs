@@ -104,6 +104,17 @@ pub struct OperationRecord {
     pub sent: Option<Vec<Sent>>,
 }
 
+impl OperationRecord {
+    /// Bytes of all its parts that a program can make long, about.
+    #[must_use]
+    pub fn bytes(&self) -> usize {
+        let events = self.events.iter().flatten().flat_map(|event| [128, event.name.len(), event.value.0.len()]);
+        let (log, sent) = (self.log.iter().flatten().map(String::len), self.sent.iter().flatten().map(|_| 256));
+        let answer = self.answer.iter().map(|answer| answer.0.len());
+        events.chain(log).chain(sent).chain(answer).chain([self.arguments.0.len()]).sum()
+    }
+}
+
 /// What has caused an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]

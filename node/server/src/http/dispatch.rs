@@ -4,6 +4,7 @@ use super::caller::Client;
 use super::rate::RateLimit;
 use super::request::{self, Call, Request};
 use super::subscriptions::Subscriptions;
+use crate::getters;
 use axum::body::Bytes;
 use futures::FutureExt;
 use futures::future::{BoxFuture, join_all};
@@ -30,6 +31,9 @@ const ID_BYTES_MAX: usize = 256;
 
 /// Results up to this length are always sent, even if the client's memory is used up. Bytes.
 const SHORT: usize = 1 << 10;
+
+/// A getter or a replay costs a unit of the rate limit for so many microseconds that it runs: about what a query takes.
+const UNIT_US: u128 = 50;
 
 /// A back end without its type, so that the server is compiled once and not for each back end.
 trait Handler: Send + Sync {
@@ -271,7 +275,13 @@ impl Dispatcher {
         let work = AssertUnwindSafe(self.route(row, params, caller)?).catch_unwind();
         let limit = Duration::from_millis(u64::from(self.config.call_timeout_ms));
         Ok(Box::pin(async move {
-            match tokio::time::timeout(limit, work).await {
+            let (outcome, spent) = getters::timed(tokio::time::timeout(limit, work)).await;
+            self.rate.owe(
+                caller.client,
+                u32::try_from(spent.as_micros() / UNIT_US).unwrap_or(u32::MAX),
+                Instant::now(),
+            );
+            match outcome {
                 Ok(Ok(outcome)) => outcome,
                 Ok(Err(_panic)) => {
                     tracing::error!(method = row.name, "a method of the JSON-RPC back end panicked");

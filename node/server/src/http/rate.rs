@@ -48,7 +48,16 @@ impl RateLimit {
     /// # Errors
     /// How long to wait before the next call.
     pub(crate) fn take(&self, client: Client, cost: u32, now: Instant) -> Result<(), Duration> {
-        if !self.applies(client) {
+        self.add(client, cost, now, false)
+    }
+
+    /// Charges `cost` units for work that is done already.
+    pub(crate) fn owe(&self, client: Client, cost: u32, now: Instant) {
+        self.add(client, cost, now, true).unwrap_or_default();
+    }
+
+    fn add(&self, client: Client, cost: u32, now: Instant, is_done: bool) -> Result<(), Duration> {
+        if !self.applies(client) || (is_done && cost == 0) {
             return Ok(());
         }
         let price =
@@ -63,7 +72,7 @@ impl RateLimit {
         }
         let bucket = buckets.entry(key).or_insert(Bucket { full_at: now });
         let owed = bucket.full_at.saturating_duration_since(now);
-        if owed >= self.burst && !owed.is_zero() {
+        if owed >= self.burst && !owed.is_zero() && !is_done {
             return Err(owed.saturating_sub(self.burst).max(Duration::from_millis(1)));
         }
         bucket.full_at = bucket.full_at.max(now).checked_add(price).unwrap_or(bucket.full_at);
@@ -95,6 +104,14 @@ mod tests {
         let later = start + Duration::from_millis(100);
         limit.take(client, 1, later).unwrap();
         assert!(limit.take(client, 1, later).is_err());
+    }
+
+    #[test]
+    fn work_that_is_done_is_paid_off_before_the_next_call() {
+        let (limit, client, now) = (limit(10, 1_000), client("192.0.2.1"), Instant::now());
+        limit.owe(client, 20, now);
+        limit.owe(client, 20, now);
+        assert_eq!(limit.take(client, 1, now), Err(Duration::from_secs(3)));
     }
 
     #[test]

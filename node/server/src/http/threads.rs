@@ -13,6 +13,9 @@ use tokio::runtime::{Builder, Handle, Runtime};
 /// How long reads may take at the end.
 const LAST_READS: Duration = Duration::from_secs(1);
 
+/// Most threads beside the workers. A long read of the store hands its worker's other tasks to such a thread, and they wait if none is free.
+const READERS_MAX: usize = 8;
+
 /// One runtime for all endpoints of the process. It starts with the first one and ends with the process.
 static RUNTIME: Mutex<Option<Runtime>> = Mutex::new(None);
 
@@ -20,7 +23,7 @@ static RUNTIME: Mutex<Option<Runtime>> = Mutex::new(None);
 ///
 /// # Errors
 /// The threads cannot be started.
-pub(super) fn handle() -> io::Result<Handle> {
+pub(crate) fn handle() -> io::Result<Handle> {
     let mut runtime = RUNTIME.lock().unwrap_or_else(PoisonError::into_inner);
     if let Some(runtime) = &*runtime {
         return Ok(runtime.handle().clone());
@@ -28,6 +31,7 @@ pub(super) fn handle() -> io::Result<Handle> {
 
     let new = Builder::new_multi_thread()
         .worker_threads(half_of_cores())
+        .max_blocking_threads(READERS_MAX)
         .enable_all()
         .thread_name("rpc")
         .on_thread_start(lower_priority)

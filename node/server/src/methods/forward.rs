@@ -24,6 +24,7 @@ use smt_types::message::NodeId;
 use smt_types::{Canonical as _, ReplicaIndex, ShardAddress};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
+use tokio::runtime::Handle;
 use tokio::sync::Semaphore;
 use tracing::debug;
 
@@ -193,8 +194,8 @@ impl Local {
     }
 }
 
-/// Answers forwarded calls from the local replica alone.
-pub(crate) fn answerer(local: Arc<Local>) -> impl Fn(Forwarded) + Send + Sync {
+/// Answers forwarded calls from the local replica alone. They are work for clients, so they run on the runtime `clients`, within its limits.
+pub(crate) fn answerer(local: Arc<Local>, clients: Handle) -> impl Fn(Forwarded) + Send + Sync {
     let permits = Arc::new(Semaphore::new(ANSWERS_MAX));
     let turns = Turns::default();
     move |forwarded: Forwarded| {
@@ -206,6 +207,7 @@ pub(crate) fn answerer(local: Arc<Local>) -> impl Fn(Forwarded) + Send + Sync {
             return;
         };
         let (handle, local) = (&local.handle, local.clone());
+        let _runtime = clients.enter();
         handle.spawn(async move {
             if let Some(progress) = Progress::decode(&forwarded.body) {
                 local.seat_service.note_progress(progress);

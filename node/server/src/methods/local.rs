@@ -57,6 +57,7 @@ pub struct Local {
     faucet: Option<FaucetKey>,
     /// One faucet payment at a time: the next seq is free only when the previous payment is certified.
     faucet_lock: tokio::sync::Mutex<()>,
+    pub(super) replay_lock: tokio::sync::Mutex<()>,
     pub(crate) tally: Tally,
     pub(super) fresh: Fresh,
     pub(crate) watch: Watch,
@@ -81,6 +82,7 @@ impl Local {
             view,
             faucet,
             faucet_lock,
+            replay_lock: tokio::sync::Mutex::new(()),
             tally,
             fresh,
             watch,

@@ -48,6 +48,7 @@ impl Local {
             received,
             refused: refused.into_iter().map(|(kind, count)| (kind.word(), count)).collect(),
             waiting: (payments.waiting(), payments.unchecked()),
+            getters_waiting: crate::getters::waiting(),
             store: store.counters(),
             store_bytes: store.table_bytes(),
             cache_bytes: store.cache_bytes(),

@@ -2,9 +2,11 @@
 
 use super::convert;
 use super::local::{Local, past};
+use crate::getters;
 use smt_api::backend::EventSink;
 use smt_api::check::Check as _;
 use smt_api::error::{ErrorKind, RpcError};
+use smt_api::memory::Charge;
 use smt_api::schema::{self, Event, OperationRecord, Origin, ReadMode};
 use smt_api::wire::{Decimal, HexBytes};
 use smt_consensus::{Done, Replica, Unordered, archive};
@@ -12,6 +14,7 @@ use smt_ledger::ShardLedger;
 use smt_ledger::objects::{LiveObjects, Queried, Touched};
 use smt_replica::job::Job;
 use smt_replica::operations::Outcome;
+use smt_store::disk::Committed;
 use smt_types::credit::{Content, Credit};
 use smt_types::log::{Entry, Item, ordinal, position_of};
 use smt_types::operation::{Cause, DueCall, Failure, MAX_OPERATION_BYTES, Notes};
@@ -98,13 +101,6 @@ impl Local {
         self.records(position_of(ordinal).0, newest, is_wanted)?.pop()
     }
 
-    /// The entry of the log at a position. `newest`: the term that goes on after the newest cut.
-    fn entry(&self, position: u64, newest: Epoch) -> Option<Entry> {
-        let reader = self.committed();
-        let term = archive::log_cut(&reader, position).map_or(newest, |(_, _, _, term)| term);
-        archive::entry(&reader, position, term)
-    }
-
     /// Operations in an entry of the log, chosen by ordinal and item; `None` if the entry is not here.
     fn records(
         &self,
@@ -113,7 +109,7 @@ impl Local {
         is_wanted: impl Fn(u64, &Item) -> bool,
     ) -> Option<Vec<OperationRecord>> {
         let epoch = archive::log_cut(&self.committed(), position).map(|(epoch, ..)| epoch);
-        let entry = self.entry(position, newest)?;
+        let entry = entry(&self.committed(), position, newest)?;
         let time_us = entry.signed.header.dense.time_us;
         let wanted = entry.numbered().filter(|(ordinal, item)| is_wanted(*ordinal, item));
         Some(wanted.filter_map(|(ordinal, item)| self.operation_record(ordinal, item, time_us, epoch)).collect())
@@ -197,8 +193,7 @@ impl Local {
                 if operations.len() >= limit || bytes >= PAGE_BYTES {
                     return Ok(schema::Operations { operations, next: record.ordinal });
                 }
-                let answer = record.answer.as_ref().map_or(0, |answer| answer.0.len());
-                bytes = bytes.saturating_add(record.arguments.0.len()).saturating_add(answer);
+                bytes = bytes.saturating_add(record.bytes());
                 operations.push(record);
             }
         }
@@ -214,18 +209,27 @@ impl Local {
         if let Some(after) = params.after {
             self.until_ran(position_of(after.0).0).await?;
         }
-        let live = self.objects_with(&object).await?;
+        let (live, queried) = self.query(object, params.method, params.arguments.0).await?;
         let newest = live.last_ordinal();
-        let queried = self.query(&live, &object, params.method, &params.arguments.0)?;
         let answer = queried.outcome.map_err(|failure| failed(&failure, newest))?;
         Ok(schema::ObjectAnswer { answer: HexBytes(answer), ordinal: Decimal(newest) })
     }
 
-    /// Calls a method that only reads, on this thread.
-    fn query(&self, live: &LiveObjects, object: &Address, method: u32, arguments: &[u8]) -> Result<Queried, RpcError> {
-        let now = self.view.clock.now();
-        let queried = tokio::task::block_in_place(|| live.query(object, method, arguments, now));
-        queried.ok_or_else(|| unordered(&Unordered::UnknownObject))
+    /// Calls a method that only reads. Also returns the state that it has read: the newest when its turn came, so that calls that wait keep
+    /// no old state in memory.
+    async fn query(
+        &self,
+        object: Address,
+        method: u32,
+        arguments: Vec<u8>,
+    ) -> Result<(LiveObjects, Queried), RpcError> {
+        let (objects, clock) = (self.handle.objects.clone(), self.view.clock);
+        let query = move || {
+            let live = objects.borrow().clone()?;
+            let queried = live.query(&object, method, &arguments, clock.now())?;
+            Some((live, queried))
+        };
+        getters::run(object, query).await?.ok_or_else(|| unordered(&Unordered::UnknownObject))
     }
 
     /// Sends the answer of a method that only reads, and again whenever it has changed. The method is called anew only if something that it has read
@@ -236,21 +240,31 @@ impl Local {
         sink: &EventSink,
     ) -> Result<(), RpcError> {
         let mut news = self.handle.objects.clone();
-        let mut last: Option<(LiveObjects, Queried)> = None;
+        let mut last: Option<(LiveObjects, Queried, Charge)> = None;
         loop {
             news.mark_unchanged();
             let live = self.objects_with(&object).await?;
             let mut pause = WATCH_PAUSE;
             // Otherwise what it has read would stay in memory, however often it was replaced since.
-            if let Some((earlier, queried)) = &mut last
+            if let Some((earlier, queried, _)) = &mut last
                 && live.reads_same(earlier, queried)
             {
                 *earlier = live;
             } else {
-                let queried = self.query(&live, &object, method, &arguments)?;
+                // Neither state stays in memory while the call waits.
+                drop(live);
+                let before = last.take().map(|(_, queried, charge)| (queried.outcome, charge));
+                let (live, queried) = loop {
+                    match self.query(object, method, arguments.clone()).await {
+                        Err(error) if error.kind == ErrorKind::Overloaded => tokio::time::sleep(BEHIND).await,
+                        queried => break queried?,
+                    }
+                };
+                let is_new = before.is_none_or(|(outcome, _)| outcome != queried.outcome);
+                let Some(charge) = sink.hold(queried.bytes().saturating_add(arguments.len())) else { return Ok(()) };
                 // By fuel, not by the clock: on a busy machine that would hold answers up for seconds.
                 pause = pause.max(Duration::from_micros(queried.fuel / WATCH_FUEL));
-                if last.as_ref().is_none_or(|(_, before)| before.outcome != queried.outcome) {
+                if is_new {
                     let newest = live.last_ordinal();
                     let (answer, error) = answer_or_error(queried.outcome.clone(), newest);
                     let event = schema::AnswerEvent { ordinal: Decimal(newest), answer, error };
@@ -258,7 +272,7 @@ impl Local {
                         return Ok(());
                     }
                 }
-                last = Some((live, queried));
+                last = Some((live, queried, charge));
             }
             tokio::time::sleep(pause).await;
             // Closed when the replica stops: the next turn reports that.
@@ -321,6 +335,8 @@ impl Local {
         let (object, number) = (self.address(&params.object)?, params.ordinal.0);
         self.objects_with(&object).await?;
         let (position, _) = position_of(number);
+        // One at a time, because each keeps an old state in memory.
+        let _turn = self.replay_lock.lock().await;
         let found =
             self.handle.ask(move |replica, _| (replica.log_head().term, replica.ledger().objects_before(position)));
         let (newest, before) = found.await?;
@@ -331,8 +347,13 @@ impl Local {
         let operation = self.operation_at(number, newest, Some(object)).ok_or_else(unknown)?;
         let forgotten = || past::pruned("the state before that operation is no longer in memory", self.first_kept());
         let before = before.ok_or_else(forgotten)?;
-        let entries = (before.ran().saturating_add(1)..=position).map_while(|position| self.entry(position, newest));
-        let replay = tokio::task::block_in_place(|| before.replay(entries, number)).ok_or_else(unknown)?;
+        let handle = self.handle.clone();
+        let replay = move || {
+            let positions = before.ran().saturating_add(1)..=position;
+            before.replay(positions.map_while(|position| entry(&Committed(handle.store()), position, newest)), number)
+        };
+        // A replay runs the calls of all objects before it, so replays count as one object.
+        let replay = getters::run(Address::default(), replay).await?.ok_or_else(unknown)?;
         let touched = |(key, before, after): Touched| schema::Touched {
             key: HexBytes(key),
             before: before.map(HexBytes),
@@ -410,6 +431,12 @@ impl Local {
             light: self.light_object(object, key.0).await.map(HexBytes),
         })
     }
+}
+
+/// The entry of the log at a position. `newest`: the term that goes on after the newest cut.
+fn entry(reader: &Committed<'_>, position: u64, newest: Epoch) -> Option<Entry> {
+    let term = archive::log_cut(reader, position).map_or(newest, |(_, _, _, term)| term);
+    archive::entry(reader, position, term)
 }
 
 /// The error for an operation that has not run in time.

@@ -1,0 +1,225 @@
+//! The threads that run getters and replays for clients.
+//!
+//! A getter may run for milliseconds and take 32 MiB, so the process has a fixed number of threads for them, with a low priority. Objects
+//! share the threads by the time that their calls have taken (start-time fair queueing). So a cheap getter does not wait for the queue of an
+//! expensive one.
+
+use smt_api::error::{ErrorKind, RpcError};
+use smt_base::process::{half_of_cores, lower_priority};
+use smt_types::Address;
+use std::cell::Cell;
+use std::collections::{BTreeMap, VecDeque};
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::sync::{Condvar, LazyLock, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+use tokio::sync::oneshot;
+
+/// Most calls that wait. Each subscription to a getter may have one, and an endpoint has 4,096 of those by default.
+const WAITING_MAX: usize = 8_192;
+
+/// A call that waits. Answers how long it has run.
+type Job = Box<dyn FnOnce() -> Duration + Send>;
+
+/// The calls of one object.
+#[derive(Default)]
+struct Line {
+    jobs: VecDeque<Job>,
+    running: usize,
+    /// Its position in virtual time: where it entered, plus the time that its calls have taken.
+    served: Duration,
+}
+
+/// All calls that wait.
+#[derive(Default)]
+struct Queue {
+    lines: BTreeMap<Address, Line>,
+    waiting: usize,
+    /// The position of the line that was served last.
+    now: Duration,
+}
+
+impl Queue {
+    /// Adds a call. If too many wait, the newest of the longest line is dropped.
+    fn push(&mut self, object: Address, job: Job) {
+        let line = self.lines.entry(object).or_default();
+        line.served = line.served.max(self.now);
+        line.jobs.push_back(job);
+        if self.waiting < WAITING_MAX {
+            self.waiting = self.waiting.saturating_add(1);
+        } else if let Some(longest) = self.lines.values_mut().max_by_key(|line| (line.jobs.len(), line.served)) {
+            longest.jobs.pop_back();
+        }
+    }
+
+    /// The next call. An object runs at most `running_max` at once.
+    fn pop(&mut self, running_max: usize) -> Option<(Address, Job)> {
+        // An idle line is kept while it is ahead, or a pause would wipe out its debt.
+        let (now, is_crowded) = (self.now, self.lines.len() > WAITING_MAX.saturating_mul(2));
+        self.lines.retain(|_, line| !line.jobs.is_empty() || line.running > 0 || (line.served > now && !is_crowded));
+        let ready = self.lines.iter_mut().filter(|(_, line)| !line.jobs.is_empty() && line.running < running_max);
+        let Some((object, line)) = ready.min_by_key(|(_, line)| line.served) else {
+            // Nobody has had to wait for them.
+            self.lines.retain(|_, line| line.running > 0);
+            return None;
+        };
+        line.running = line.running.saturating_add(1);
+        (self.now, self.waiting) = (now.max(line.served), self.waiting.saturating_sub(1));
+        Some((*object, line.jobs.pop_front()?))
+    }
+
+    fn finish(&mut self, object: &Address, took: Duration) {
+        if let Some(line) = self.lines.get_mut(object) {
+            (line.running, line.served) = (line.running.saturating_sub(1), line.served.saturating_add(took));
+        }
+    }
+}
+
+#[derive(Default)]
+struct Pool {
+    queue: Mutex<Queue>,
+    has_work: Condvar,
+}
+
+/// One pool for all replicas of the process. It starts with the first call.
+static POOL: LazyLock<Pool> = LazyLock::new(|| {
+    let threads = half_of_cores().clamp(2, 4);
+    for _ in 0..threads {
+        // One thread is always left for other objects.
+        let work = move || POOL.work(threads.saturating_sub(1));
+        if let Err(error) = std::thread::Builder::new().name("getters".into()).stack_size(STACK_BYTES).spawn(work) {
+            tracing::error!(%error, "cannot start a thread for getters");
+        }
+    }
+    Pool::default()
+});
+
+/// A chain of calls between objects nests on the stack.
+const STACK_BYTES: usize = 8 << 20;
+
+impl Pool {
+    fn lock(&self) -> MutexGuard<'_, Queue> {
+        self.queue.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn work(&self, running_max: usize) {
+        lower_priority();
+        let mut queue = self.lock();
+        loop {
+            let Some((object, job)) = queue.pop(running_max) else {
+                queue = self.has_work.wait(queue).unwrap_or_else(PoisonError::into_inner);
+                continue;
+            };
+            drop(queue);
+            let took = job();
+            queue = self.lock();
+            queue.finish(&object, took);
+        }
+    }
+}
+
+tokio::task_local! {
+    /// The time that the pool has spent for the request that is being processed.
+    static SPENT: Cell<Duration>;
+}
+
+/// Runs `work` in the pool, in the turn of `object`. It does not run if the future is dropped before.
+///
+/// # Errors
+/// `overloaded` if too many calls wait.
+pub(crate) async fn run<T: Send + 'static>(
+    object: Address,
+    work: impl FnOnce() -> T + Send + 'static,
+) -> Result<T, RpcError> {
+    let (reply, answer) = oneshot::channel();
+    let job = move || {
+        if reply.is_closed() {
+            return Duration::ZERO;
+        }
+        let began = Instant::now();
+        let result = catch_unwind(AssertUnwindSafe(work));
+        let took = began.elapsed();
+        drop(reply.send((result, took)));
+        took
+    };
+    POOL.lock().push(object, Box::new(job));
+    POOL.has_work.notify_one();
+    let Ok((result, took)) = answer.await else {
+        let text =
+            format!("{WAITING_MAX} reads wait at this node, most of them for this object: try again in a moment");
+        return Err(RpcError::new(ErrorKind::Overloaded, text).with("max", WAITING_MAX));
+    };
+    // Subscriptions and other nodes' requests have no client to charge.
+    SPENT.try_with(|spent| spent.set(spent.get().saturating_add(took))).unwrap_or_default();
+    Ok(result.unwrap_or_else(|panic| resume_unwind(panic)))
+}
+
+/// Runs a request. Also returns how long the pool has worked for it.
+pub(crate) async fn timed<T>(request: impl Future<Output = T>) -> (T, Duration) {
+    SPENT.scope(Cell::default(), async { (request.await, SPENT.with(Cell::get)) }).await
+}
+
+/// The number of calls that wait.
+pub(crate) fn waiting() -> usize {
+    POOL.lock().waiting
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::collections::BTreeSet;
+
+    const HONEST: Address = Address([255; 32]);
+
+    fn taking(micros: u64) -> Job {
+        Box::new(move || Duration::from_micros(micros))
+    }
+
+    /// Runs the next call, and names its object.
+    fn serve(queue: &mut Queue) -> Address {
+        let (object, job) = queue.pop(1).unwrap();
+        queue.finish(&object, job());
+        object
+    }
+
+    #[test]
+    fn cheap_getter_passes_the_queues_of_expensive_ones() {
+        let mut queue = Queue::default();
+        (0..1_000).for_each(|number| queue.push(Address([number as u8 % 10; 32]), taking(5_000)));
+        (0..40).for_each(|_| queue.push(HONEST, taking(100)));
+        let served: Vec<Address> = (0..50).map(|_| serve(&mut queue)).collect();
+        assert_eq!(served.iter().filter(|object| **object == HONEST).count(), 40);
+    }
+
+    #[test]
+    fn full_queue_drops_calls_of_the_longest_line() {
+        let mut queue = Queue::default();
+        (0..2 * WAITING_MAX).for_each(|_| queue.push(Address([1; 32]), taking(5_000)));
+        queue.push(HONEST, taking(100));
+        assert_eq!(queue.lines.values().map(|line| line.jobs.len()).sum::<usize>(), WAITING_MAX);
+        assert_eq!((queue.waiting, serve(&mut queue), serve(&mut queue)), (WAITING_MAX, Address([1; 32]), HONEST));
+    }
+
+    #[test]
+    fn one_object_does_not_take_all_threads_and_idle_lines_are_forgotten() {
+        let mut queue = Queue::default();
+        (0..2).for_each(|_| queue.push(HONEST, taking(100)));
+        let (object, job) = queue.pop(1).unwrap();
+        assert!(queue.pop(1).is_none());
+        queue.finish(&object, job());
+        serve(&mut queue);
+        assert!(queue.pop(1).is_none() && queue.lines.is_empty());
+    }
+
+    #[tokio::test]
+    async fn many_calls_run_on_few_threads_and_their_time_is_counted() {
+        let call = |number: u8| {
+            run(Address([number; 32]), || {
+                std::thread::sleep(Duration::from_millis(1));
+                std::thread::current().id()
+            })
+        };
+        let (threads, spent) = timed(futures::future::join_all((0..100).map(call))).await;
+        let threads: BTreeSet<String> = threads.into_iter().map(|thread| format!("{:?}", thread.unwrap())).collect();
+        assert!(threads.len() <= 4 && spent >= Duration::from_millis(100), "{threads:?} {spent:?}");
+    }
+}
