@@ -517,7 +517,8 @@ def main():
     half = H("BuiltInObject", le(0, 5) + le(0, 4))[:16]
     table = half + bytes(255 - byte for byte in half)
     arguments = b"\x82" + b"\x66colour" + b"\x63red"
-    called = le(7, 4) + table + payer_key + le(0, 8) + le(1_000_000, 8) + le(1, 4) + le(len(arguments), 4) + arguments
+    called = le(7, 4) + table + payer_key + le(0x1122334455667788, 8) + le(0, 8) + le(1_800_000_120_000_000, 8)
+    called += le(1_000_000, 8) + le(1, 4) + le(len(arguments), 4) + arguments
     same("the object, text", bech32m("smtdev", table))
     same("operation", called)
     same("its id", H("Operation", called))

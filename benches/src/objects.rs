@@ -18,10 +18,12 @@ use smt_api::error::RpcError;
 use smt_api::methods;
 use smt_api::schema::{Empty, OperationsQuery, ReadMode, ReadObject};
 use smt_api::wire::{AddressText, Decimal, HexBytes};
+use smt_base::clock::Clock;
 use smt_genesis::{Shape, load_account};
 use smt_harness::{eventually, probe};
 use smt_ledger::objects::{KeyValue, MAX_FUEL};
 use smt_types::crypto::SecretKey;
+use smt_types::operation::CALL_US;
 use smt_types::{Address, Amount, Bounded, Canonical as _, NetworkId, Operation, Payment, Seq, ShardAddress};
 use tokio_tungstenite::tungstenite::Message;
 
@@ -80,8 +82,16 @@ struct Call {
     object: Address,
     method: u32,
     arguments: Vec<u8>,
-    /// The next seq at this object.
-    seq: u64,
+    lane: Lane,
+}
+
+/// A client's lane at an object.
+#[derive(Clone, Copy, Debug, Default)]
+struct Lane {
+    number: u64,
+    next: u64,
+    /// When its last operation expires, microseconds since 1970.
+    expires_us: u64,
 }
 
 /// A call that was answered.
@@ -126,11 +136,19 @@ impl Client {
             }
             Kind::Operation | Kind::Program => {
                 let call = if kind == Kind::Operation { &mut self.table } else { &mut self.program };
+                let now = Clock::start().now();
+                // The shard forgets a lane whose operations have expired.
+                if call.lane.expires_us < now.saturating_add(CALL_US / 2) {
+                    (call.lane.number, call.lane.next) = (now, 0);
+                }
+                call.lane.expires_us = now.saturating_add(CALL_US);
                 let operation = Operation {
                     network: self.network,
                     object: call.object,
                     caller: self.key.public(),
-                    seq: next(&mut call.seq),
+                    lane: call.lane.number,
+                    seq: next(&mut call.lane.next),
+                    expires_us: call.lane.expires_us,
                     fuel: MAX_FUEL,
                     method: call.method,
                     arguments: Bounded::truncated(call.arguments.clone()),
@@ -276,7 +294,7 @@ impl Bench {
         let key = |number| load_account(shape.seed, ShardAddress::ROOT, number);
         let payee = key(3 * CLIENTS).public().address();
         let method = KeyValue::method("add").unwrap_or_default();
-        let table = Call { object: address, method, arguments: cbor(&json!([KEY, 1])), seq: 0 };
+        let table = Call { object: address, method, arguments: cbor(&json!([KEY, 1])), lane: Lane::default() };
         let clients = (0..3 * CLIENTS).map(|number| Client {
             key: key(number),
             network: NetworkId(info.network),
@@ -382,7 +400,7 @@ impl Bench {
 
     /// From now on, operations on programs are these calls.
     fn aim(&mut self, object: Address, method: u32, arguments: &Value) {
-        let program = Call { object, method, arguments: cbor(arguments), seq: 0 };
+        let program = Call { object, method, arguments: cbor(arguments), lane: Lane::default() };
         self.clients.iter_mut().for_each(|client| client.program = program.clone());
     }
 
@@ -396,7 +414,7 @@ impl Bench {
         let mut filler = self.clients.first().context("no clients")?.clone();
         for from in (0..entries).step_by(usize::try_from(each)?) {
             filler.program =
-                Call { object: scores, method: 3, arguments: cbor(&json!([from, each])), seq: filler.program.seq };
+                Call { object: scores, method: 3, arguments: cbor(&json!([from, each])), lane: filler.program.lane };
             let filled = post(*self.endpoints().first().context("no endpoints")?, &filler.next(Kind::Program, 1))?;
             ensure!(filled.get("result").is_some(), "the map cannot be filled: {filled}");
         }
@@ -407,11 +425,6 @@ impl Bench {
         ];
         for (name, object, method, arguments) in calls {
             self.aim(object, method, &arguments);
-            if object == scores
-                && let Some(first) = self.clients.first_mut()
-            {
-                first.program.seq = filler.program.seq;
-            }
             let payment = self.cost(Kind::Payment, options.rate, seconds)?;
             let program = self.cost(Kind::Program, options.rate, seconds)?;
             println!(
@@ -447,7 +460,7 @@ impl Bench {
                     break;
                 }
                 maker.program =
-                    Call { object: scores, method: *method, arguments: cbor(arguments), seq: u64::from(count) };
+                    Call { object: scores, method: *method, arguments: cbor(arguments), lane: Lane::default() };
                 let failed = post(rpc, &maker.next(Kind::Program, 1))?;
                 ensure!(failed.get("error").is_some(), "method {method} has succeeded: {failed}");
                 count = count.saturating_add(1);

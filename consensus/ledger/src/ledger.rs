@@ -14,7 +14,7 @@ use crate::store::{self, Meta};
 use crate::tries::build_trie;
 use crate::{AccountProof, ObjectProof, history};
 use smt_consensus::ports::{
-    ApplyError, Arrivals, CutError, Known, Ledger, LiveAccount, ObjectChanges, Runner, Snapshot, Task, Write,
+    ApplyError, Arrivals, CutError, Known, LaneState, Ledger, LiveAccount, ObjectChanges, Runner, Snapshot, Task, Write,
 };
 use smt_consensus::table::{PREFETCH_MAX, Table};
 use smt_trie::{History, Root, Settings, Trie};
@@ -23,8 +23,8 @@ use smt_types::credit::{Channel, Credit};
 use smt_types::genesis::GenesisError;
 use smt_types::header::LinkChanges;
 use smt_types::{
-    Address, Amount, CutValue, Digest, Epoch, Genesis, Limits, LogPoint, OperationId, PaymentId, PublicKey, Rules, Seq,
-    ShardAddress, Slot,
+    Address, Amount, CutValue, Digest, Epoch, Genesis, LaneId, Limits, LogPoint, PaymentId, Rules, Seq, ShardAddress,
+    Slot,
 };
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -460,8 +460,12 @@ impl Ledger for ShardLedger {
         self.epoch
     }
 
-    fn caller(&self, object: &Address, caller: &PublicKey) -> Option<(Seq, OperationId)> {
-        self.live_objects()?.caller(object, caller)
+    fn lane(&self, lane: &LaneId) -> Option<LaneState> {
+        self.live_objects()?.lane(lane)
+    }
+
+    fn log_time_us(&self) -> u64 {
+        self.live_objects().map_or(0, LiveObjects::time_us)
     }
 
     fn ran(&self) -> u64 {

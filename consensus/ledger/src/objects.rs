@@ -12,6 +12,7 @@
 //! | | `instance` | an object's program, owner and pending upgrade |
 //! | | `size`, `price` | what rows cost, and quotas; the price of storage |
 //! | | `queue`, `records` | each object's balance and pending calls; the registry's state |
+//! | | `lanes` | the next seq of each lane of operations, until they have expired |
 //! | one call | `call` | context, fuel, reads and writes |
 //! | | `outbound` | payments, messages, nested and scheduled calls |
 //! | | `charges`, `deposits` | who pays for a row, and whether a call fits; buying and releasing storage |
@@ -43,6 +44,7 @@ mod failure;
 mod host;
 mod instance;
 mod key_value;
+mod lanes;
 mod limiter;
 mod live;
 mod outbound;

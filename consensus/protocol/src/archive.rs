@@ -523,6 +523,18 @@ pub fn first_kept(reader: &dyn Reader) -> Epoch {
     pruned(reader).max(fetched.unwrap_or_default())
 }
 
+/// A time of the log from which on the outcomes of all operations are here, microseconds. `None` if no such time is known.
+#[must_use]
+pub(crate) fn outcomes_since_us(reader: &dyn Reader) -> Option<u64> {
+    let first = first_kept(reader);
+    if first == Epoch(0) {
+        return Some(0);
+    }
+    // The entries of earlier cuts may be stamped ahead of this one.
+    let cut = decision(reader, first.max(thinned(reader)))?;
+    Some(cut.value.dense.time_us.saturating_add(2 * smt_types::clock::MAX_DRIFT_US))
+}
+
 /// Whether the cut of `epoch` came with a fetched state: its batches were never here.
 #[must_use]
 pub fn is_fetched(reader: &dyn Reader, epoch: Epoch) -> bool {

@@ -188,25 +188,34 @@ pub enum Unordered {
     /// The shard has no such object.
     #[error("there is no such object")]
     UnknownObject,
-    /// Another operation of this caller has used the seq.
-    #[error("seq {got} is used, the caller's next at this object is {next}")]
+    /// Another operation has used the seq in this lane.
+    #[error("seq {got} is used, the next of this lane is {next}")]
     SeqUsed {
         /// The operation's.
         got: Seq,
         /// The caller's next.
         next: Seq,
     },
-    /// This replica no longer knows what has been run at the seq, and what came of it.
+    /// It can no longer run, and this replica lacks outcomes of the time in which it could.
     #[error(
-        "seq {got} is used, by this operation or another one, and the outcome is no longer here; the next is {next}"
+        "the operation cannot run any more, and this node no longer knows whether it has run; ask a node with a longer history"
     )]
-    Forgotten {
-        /// The operation's.
-        got: Seq,
-        /// The caller's next.
-        next: Seq,
+    Forgotten,
+    /// The log's time has passed its expiry, and it has not run.
+    #[error("the operation has expired without running, and will never run")]
+    NeverRan,
+    /// It has expired by this replica's clock, but not by the log's time yet. A confirmation moves that time; then ask again.
+    #[error("the operation has expired, and its outcome is not final yet; send the same bytes again")]
+    Overdue,
+    /// It expires more than [`LIFETIME_US`](smt_types::operation::LIFETIME_US) from now.
+    #[error(
+        "the operation expires {ahead_s} s from now, and at most ten minutes are allowed; is the caller's clock right?"
+    )]
+    ExpiresTooLate {
+        /// Seconds until it expires.
+        ahead_s: u64,
     },
-    /// Another operation of this caller waits at the seq.
+    /// Another operation waits at the seq in this lane.
     #[error("another operation {other} waits at seq {seq}")]
     SeqConflict {
         /// The seq.
@@ -224,7 +233,7 @@ pub enum Unordered {
         /// How far ahead may be held.
         ahead: u64,
     },
-    /// Not in the log in time. The same bytes may be sent again.
+    /// This replica has stopped trying. The same bytes may be sent again.
     #[error("the operation was not ordered in time")]
     Expired,
     /// The pool is full.

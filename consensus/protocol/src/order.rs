@@ -35,7 +35,7 @@ use smt_types::message::{Ask, Message, NodeId};
 use smt_types::{Epoch, LogHead, ReplicaIndex, SignedOperation};
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use tasks::Tasks;
+use tasks::{Tasks, entry_time};
 
 /// How often a replica looks after what waits, microseconds.
 const LOOK_US: u64 = 25_000;
@@ -132,15 +132,15 @@ impl Order {
     }
 
     /// Since when the oldest operation or task has waited that the sequencer could have listed.
-    fn waiting_since(&self) -> Option<u64> {
-        self.pool.waiting_since().into_iter().chain(self.tasks.waiting_since()).min()
+    fn waiting_since(&self, cx: &Cx<'_>) -> Option<u64> {
+        self.pool.waiting_since(entry_time(cx)).into_iter().chain(self.tasks.waiting_since()).min()
     }
 
     /// Whether this replica wants another sequencer now. After an announcement everybody does: the change holds from the end of a term on.
     pub(crate) fn suspects(&self, cx: &Cx<'_>, epoch: &EpochState) -> bool {
         let suspecting = epoch.reports.values().filter(|report| report.doubt).count();
         let Order { appointed_at, final_at, .. } = *self;
-        let progress = Progress { appointed_at, final_at, waiting_since: self.waiting_since(), suspecting };
+        let progress = Progress { appointed_at, final_at, waiting_since: self.waiting_since(cx), suspecting };
         let is_late = || suspects_from(&self.log, &progress).is_some_and(|from| from <= self.caught_up_at(cx));
         cx.ledger.rules().has_objects() && (epoch.announced.is_some() || is_late())
     }
@@ -156,7 +156,7 @@ impl Order {
             return;
         }
         let (ready, last) = (self.log.ready(), self.log.last_final());
-        let is_open = self.waiting_since().is_some() || self.log.end().position > last.position;
+        let is_open = self.waiting_since(cx).is_some() || self.log.end().position > last.position;
         let is_idle = self.caught_up_at(cx) >= self.final_at.saturating_add(STALLED_US);
         let is_stalled = is_open && is_idle && !self.log.is_sequencer();
         let is_awaited = self.awaited.0 > ready.position && cx.now < self.awaited.1;

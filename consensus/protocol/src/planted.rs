@@ -68,6 +68,8 @@ pub enum Bug {
     LiveObjectState,
     /// Operations run whatever their seq is.
     IgnoreOperationSeq,
+    /// A lane is forgotten when its last operation expires, although an earlier one has not.
+    ForgetLaneEarly,
     /// A replica votes for a delivery and runs it before it has executed the cut that it names.
     DeliverBeforeCut,
     /// A call that fails sends its payments nonetheless.
@@ -112,7 +114,7 @@ pub enum Bug {
 
 impl Bug {
     /// Those that simulated networks catch.
-    pub const ALL: [Bug; 25] = [
+    pub const ALL: [Bug; 26] = [
         Bug::SkipVoteSync,
         Bug::SkipAppliedSync,
         Bug::RecomputeVote,
@@ -134,6 +136,7 @@ impl Bug {
         Bug::FollowSlowly,
         Bug::LiveObjectState,
         Bug::IgnoreOperationSeq,
+        Bug::ForgetLaneEarly,
         Bug::DeliverBeforeCut,
         Bug::PayDespiteFailure,
         Bug::KeepRefusedPayment,

@@ -6,7 +6,7 @@ use smt_types::header::LinkChanges;
 use smt_types::log::{Entry, Item};
 use smt_types::operation::{Notes, Outcome};
 use smt_types::{
-    Address, Amount, CutValue, Digest, Epoch, OperationId, Payment, PaymentId, PublicKey, Rules, Seq, ShardAddress,
+    Address, Amount, CutValue, Digest, Epoch, LaneId, OperationId, Payment, PaymentId, Rules, Seq, ShardAddress,
     SignedPayment, Slot,
 };
 use std::any::Any;
@@ -232,6 +232,17 @@ pub trait Runner: Send + Sync {
     fn run(&self, entries: &[Arc<Entry>]) -> (Vec<Vec<Ran>>, ObjectChanges);
 }
 
+/// A lane in the live state.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct LaneState {
+    /// The seq that runs next.
+    pub next: Seq,
+    /// The log's time at which the lane is forgotten and `next` is 0 again, microseconds. `u64::MAX` if `next` is 0 already.
+    pub until_us: u64,
+    /// Whether the object takes operations. During an upgrade it does not.
+    pub is_open: bool,
+}
+
 /// Work for the log that no client asks for: a delivery, a call from an object's queue, or the next steps of upgrades.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Task {
@@ -388,8 +399,11 @@ pub trait Ledger {
     /// The newest cut's epoch.
     fn epoch(&self) -> Epoch;
 
-    /// The caller's next seq at an object, in the live state, and the id of its last operation there. `None` if the shard has no such object.
-    fn caller(&self, object: &Address, caller: &PublicKey) -> Option<(Seq, OperationId)>;
+    /// A lane in the live state. `None` if the shard has no such object.
+    fn lane(&self, lane: &LaneId) -> Option<LaneState>;
+
+    /// The log's time: that of the last entry that has been run, microseconds.
+    fn log_time_us(&self) -> u64;
 
     /// Position of the last entry of the log that has been run.
     fn ran(&self) -> u64;

@@ -1,14 +1,15 @@
 //! Callers of shared objects: each calls one object through any replica, in its own order, and repeats the same bytes
-//! until somebody answers.
+//! until somebody answers. One in each shard is hasty: its operations expire within seconds, and it replays old ones.
 
 use crate::keys;
 use crate::random::Random;
 use crate::shape::{NETWORK, Shape};
 use crate::trader::{self, Call};
+use crate::world::START_US;
 use smt_consensus::{Done, Unordered};
 use smt_ledger::objects::{MAX_REGISTRY_FUEL, RegistryMethod, built_in, registry_of};
 use smt_types::message::NodeId;
-use smt_types::operation::Operation;
+use smt_types::operation::{LIFETIME_US, Operation};
 use smt_types::{Address, Bounded, PublicKey, ReplicaIndex, Seq, ShardAddress, SignedOperation};
 
 /// Callers of each shard.
@@ -22,6 +23,12 @@ const OPEN_MAX: usize = 4;
 
 /// The key of the table in which all callers count.
 pub const COUNT: &str = "count";
+
+/// The time that a caller gives an operation unless it is hasty, microseconds: more than any outage lasts.
+const PATIENT_US: u64 = LIFETIME_US - 30_000_000;
+
+/// The times that a hasty caller gives.
+const HASTY_US: [u64; 4] = [20_000, 200_000, 1_000_000, 4_000_000];
 
 /// An operation and what is known of it.
 #[derive(Clone, Debug)]
@@ -42,7 +49,9 @@ pub struct Caller {
     pub object: Address,
     /// Its shard.
     pub shard: ShardAddress,
-    /// What it has called, by seq.
+    /// Whether its operations expire within seconds. Nothing waits for them.
+    pub is_hasty: bool,
+    /// What it has called, in order.
     pub called: Vec<Called>,
 }
 
@@ -52,20 +61,27 @@ pub fn callers(shape: &Shape, traders: bool) -> Vec<Caller> {
     let of = |&shard: &ShardAddress| {
         let caller = move |(object, number): (Address, u64)| {
             let key = keys::public_key(4, u64::from(shard.index()) * CALLERS as u64 + number);
-            Caller { key, object, shard, called: Vec::new() }
+            Caller { key, object, shard, is_hasty: number == CALLERS as u64 - 1, called: Vec::new() }
         };
         [built_in(shard); CALLERS].into_iter().chain(traders.then(|| registry_of(shard))).zip(0..).map(caller)
     };
     shape.shards.iter().flat_map(of).collect()
 }
 
-/// Signs a call.
+/// Signs a call in lane 0. It can run during the first nine minutes of a simulation.
 #[must_use]
 pub fn sign(caller: PublicKey, object: Address, seq: u64, (method, values): Call) -> SignedOperation {
     let mut arguments = Vec::new();
     ciborium::into_writer(&values, &mut arguments).unwrap();
     let (seq, fuel, arguments) = (Seq(seq), MAX_REGISTRY_FUEL, Bounded::truncated(arguments));
-    keys::sign_operation(Operation { network: NETWORK, object, caller, seq, fuel, method, arguments })
+    let (lane, expires_us) = (0, START_US + PATIENT_US);
+    keys::sign_operation(Operation { network: NETWORK, object, caller, lane, seq, expires_us, fuel, method, arguments })
+}
+
+/// The same operation with another expiry.
+#[must_use]
+pub fn expiring(signed: SignedOperation, expires_us: u64) -> SignedOperation {
+    keys::sign_operation(Operation { expires_us, ..signed.operation })
 }
 
 /// Signs a call of the built-in table's `add`.
@@ -85,7 +101,7 @@ impl Caller {
     pub fn draw(&self, traders: &[Address], shape: &Shape, now: u64, random: &mut Random) -> Option<SignedOperation> {
         let seq = self.called.len();
         let call = if self.is_counting() {
-            return Some(add(self.key, self.object, seq as u64, COUNT, 1));
+            (3, vec![if self.is_hasty { "hasty" } else { COUNT }.into(), 1.into()])
         } else if traders.contains(&self.object) {
             trader::any(traders, shape, now, random)
         } else {
@@ -93,10 +109,16 @@ impl Caller {
             let upgraded = traders.iter().find(|trader| self.shard.contains(trader) && random.chance(20));
             first.into_iter().nth(seq).or(upgraded.map(|object| trader::upgrade(object, trader::MODULE)))?
         };
-        Some(sign(self.key, self.object, seq as u64, call))
+        let last = self.called.last().map(|last| &last.signed.operation);
+        let (lifetime_us, left_us) =
+            if self.is_hasty { (random.pick(&HASTY_US), 0) } else { (PATIENT_US, PATIENT_US / 2) };
+        let kept = last.filter(|last| last.expires_us > now + left_us);
+        let (lane, seq) = kept.map_or((seq as u64, 0), |last| (last.lane, last.seq.0 + 1));
+        let operation = sign(self.key, self.object, seq, call).operation;
+        Some(keys::sign_operation(Operation { lane, expires_us: now + lifetime_us, ..operation }))
     }
 
-    /// Makes a new call if few are open, and repeats those. Answers operations by their seqs, each with a replica that is to take it.
+    /// Makes a new call if few are open, and repeats those. Answers operations by their indices, each with a replica that is to take it.
     pub fn call(
         &mut self,
         new: Option<SignedOperation>,
@@ -110,7 +132,8 @@ impl Caller {
         }
         let gateway = ReplicaIndex(random.index(shape.replicas) as u8);
         let open = (first..self.called.len()).filter(|seq| !self.called[*seq].is_answered);
-        open.map(|seq| (NodeId { shard: self.shard, replica: gateway }, seq)).collect()
+        let replayed = (self.is_hasty && first > 0).then(|| first - 1 - random.index(first.min(8)));
+        open.chain(replayed).map(|seq| (NodeId { shard: self.shard, replica: gateway }, seq)).collect()
     }
 
     /// An answer has come. If it is the first to name a new object, returns a caller for that.
@@ -118,8 +141,8 @@ impl Caller {
         let called = &mut self.called[seq];
         let creates = called.signed.operation.method == RegistryMethod::Create as u32;
         let is_new = creates && !called.is_answered && self.object == registry_of(self.shard);
-        // Whoever no longer knows the outcome says at least that it has run.
-        called.is_answered |= matches!(answer, Ok(_) | Err(Unordered::Forgotten { .. }));
+        // Only a hasty caller's operations can end without having run.
+        called.is_answered |= matches!(answer, Ok(_) | Err(Unordered::Forgotten | Unordered::NeverRan));
         let address = answer.as_ref().ok().filter(|_| is_new)?.outcome.as_ref().unwrap();
         Some(Caller { object: Address(*address.last_chunk()?), called: Vec::new(), ..*self })
     }

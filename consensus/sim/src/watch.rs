@@ -7,7 +7,7 @@
 //! | [`cuts`] | agreement, 2 confluence (equal cut, equal S), 12 clock laws, 3 and 4 on global cuts |
 //! | [`finals`] | 13: a final payment is in its epoch's cut |
 //! | [`unlock`] | contested slots: the rule of the cut, the freeze, nothing final is void |
-//! | [`order`] | 15 one log, 16 suspicions hold until their cut; 17 is checked where callers hear ([`crate::world`]) |
+//! | [`order`] | 15 one log, 16 suspicions hold until their cut, 25 an operation runs at most once; 17 is checked where callers hear ([`crate::world`]) |
 //! | [`objects`] | 18: payments and messages reach programs once and in order |
 //! | [`seats`] | 19 to 21: what a closing cut holds, who signs before and after it, and that a global cut shows it |
 //! | [`states`] | 2 (equal applied set, equal live balances), 7 trie root independent of order |

@@ -49,7 +49,7 @@ pub use header::SnapshotHeader;
 pub use ids::{BatchNumber, Epoch, NetworkId, ReplicaIndex, Rules, Seq, View};
 pub use limits::{Limits, Prices};
 pub use log::{LogHead, LogPoint};
-pub use operation::{Operation, OperationId, SignedOperation};
+pub use operation::{LaneId, Operation, OperationId, SignedOperation};
 pub use payment::{Payment, PaymentId, SignedPayment, Slot};
 pub use receipt::Receipt;
 pub use seat::{HandOver, Reconfiguration, SeatChange, Succession};

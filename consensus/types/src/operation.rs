@@ -1,8 +1,9 @@
 //! Operations on shared objects, and what comes of them.
 //!
-//! Byte layout of an operation (all integers little endian): network u32 · object 32 B · caller's key 32 B · seq u64 · fuel u64 · method u32 ·
-//! length of the arguments u32 and that many bytes (≤ 8,192). Its id is the hash of these bytes in [`Domain::Operation`]; the caller signs the
-//! 32 bytes of the id with ed25519. A signed operation is the operation followed by the 64-byte signature.
+//! Byte layout of an operation (all integers little endian): network u32 · object 32 B · caller's key 32 B · lane u64 · seq u64 · expiry u64 ·
+//! fuel u64 · method u32 · length of the arguments u32 and that many bytes (≤ 8,192). Its id is the hash of these bytes in
+//! [`Domain::Operation`]; the caller signs the 32 bytes of the id with ed25519. A signed operation is the operation followed by the 64-byte
+//! signature.
 
 use crate::codec::Bounded;
 use crate::credit::Credit;
@@ -15,7 +16,13 @@ use std::fmt;
 pub const MAX_ARGUMENT_BYTES: usize = 8 << 10;
 
 /// Longest signed operation, in bytes.
-pub const MAX_OPERATION_BYTES: usize = 4 + 32 + 32 + 8 + 8 + 4 + 4 + MAX_ARGUMENT_BYTES + 64;
+pub const MAX_OPERATION_BYTES: usize = 4 + 32 + 32 + 4 * 8 + 4 + 4 + MAX_ARGUMENT_BYTES + 64;
+
+/// An operation runs at most so long before it expires, microseconds. That bounds how long a shard remembers its lane.
+pub const LIFETIME_US: u64 = 600_000_000;
+
+/// The time that clients give an operation, microseconds.
+pub const CALL_US: u64 = 120_000_000;
 
 /// Most bytes of an answer.
 pub const MAX_ANSWER_BYTES: usize = 256 << 10;
@@ -39,7 +46,18 @@ impl fmt::Display for OperationId {
     }
 }
 
-/// What a caller signs: call `method` of `object` as my operation number `seq` there.
+/// One sequence of a caller's operations at an object. They run in the order of their seqs, and lanes do not wait for each other.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize)]
+pub struct LaneId {
+    /// The object.
+    pub object: Address,
+    /// The caller's public key.
+    pub caller: [u8; 32],
+    /// The number that the caller has drawn.
+    pub lane: u64,
+}
+
+/// What a caller signs: call `method` of `object` as operation number `seq` of my `lane`, unless it has expired.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 pub struct Operation {
     /// The network.
@@ -48,8 +66,12 @@ pub struct Operation {
     pub object: Address,
     /// The caller's key.
     pub caller: PublicKey,
-    /// The caller's own number at this object, from 0, without gaps.
+    /// Its lane: a random number, so that two clients with one key never meet.
+    pub lane: u64,
+    /// Its number in the lane, from 0, without gaps.
     pub seq: Seq,
+    /// From this time of the log on it can never run, microseconds since 1970.
+    pub expires_us: u64,
     /// Most fuel that it may use.
     pub fuel: u64,
     /// The method's id.
@@ -63,6 +85,18 @@ impl Operation {
     #[must_use]
     pub fn id(&self) -> OperationId {
         OperationId(hash::hash_of(Domain::Operation, self))
+    }
+
+    /// Its lane.
+    #[must_use]
+    pub fn lane_id(&self) -> LaneId {
+        LaneId { object: self.object, caller: *self.caller.as_bytes(), lane: self.lane }
+    }
+
+    /// Whether it may run at this time of the log: before it expires, and at most [`LIFETIME_US`] before.
+    #[must_use]
+    pub fn is_timely(&self, time_us: u64) -> bool {
+        (1..=LIFETIME_US).contains(&self.expires_us.saturating_sub(time_us))
     }
 
     /// Signs with the caller's key. Whoever calls this makes sure that `key` is the caller's.
@@ -97,7 +131,7 @@ pub enum Cause {
     Panicked,
     /// The engine has stopped it: too deep a recursion, say. Tag 5.
     Trapped,
-    /// The object is being upgraded. Tag 6.
+    /// Another program has called an object that is being upgraded. Operations wait instead. Tag 6.
     Upgrading,
 }
 

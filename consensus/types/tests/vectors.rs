@@ -223,6 +223,10 @@ fn log_records() {
         let signed: SignedOperation = exact(&data(row, "bytes"));
         assert_eq!(signed.operation.id().to_string(), text(row, "id"));
         assert_eq!((signed.operation.seq, signed.operation.method), (Seq(seq), method));
+        assert_eq!(
+            (signed.operation.lane, signed.operation.expires_us),
+            (0x0102_0304_0506_0708, 1_770_000_120_000_000)
+        );
         assert_eq!(signed.operation.clone().sign(&caller), signed);
         assert!(data(row, "bytes").len() <= MAX_OPERATION_BYTES);
     }

@@ -94,12 +94,12 @@ kinds! {
     /// The key of the payer or caller has small order, so anyone could sign for it.
     WeakKey = "weak_key", -32000, false;
     /// Another payment of this payer has used this seq; the message names it. (Sending the same payment again is no
-    /// error: the answer is its stage.) For an operation: another one of this caller at this object.
+    /// error: the answer is its stage.) For an operation: another one in its lane.
     SeqUsed = "seq_used", -32003, false;
     /// Another payment of this payer is locked at this seq, but not applied yet; the message names it. Send that one
-    /// again. Never sign a second payment with the same seq. For an operation: another one of this caller is pending at this seq.
+    /// again. Never sign a second payment with the same seq. For an operation: another one is pending at this seq of its lane.
     SeqConflict = "seq_conflict", -32003, false;
-    /// The seq is too far ahead of the next one of the payer, or of the caller at this object.
+    /// The seq is too far ahead of the next one of the payer, or of the operation's lane.
     SeqTooHigh = "seq_too_high", -32003, true;
     /// The amount is zero.
     AmountZero = "amount_zero", -32000, false;
@@ -125,10 +125,18 @@ kinds! {
     UnknownObject = "unknown_object", -32001, false;
     /// This node does not know the operation: it has not run, or was deleted.
     UnknownOperation = "unknown_operation", -32001, false;
+    /// The operation has expired without running, and will never run. It is safe to make the call again, if you trust the endpoint.
+    OperationExpired = "operation_expired", -32003, false;
+    /// The operation cannot run any more, but it may have run: this node lacks outcomes from the ten minutes before its expiry. Send the same
+    /// bytes to a node with a longer history, or read the object's state. Do not simply sign the call again.
+    OutcomeUnknown = "outcome_unknown", -32001, false;
+    /// The operation expires more than ten minutes from now, probably because the caller's clock is ahead. Compute the expiry from `time_us` of
+    /// `smt_nodeInfo`. These bytes can run once their time has come.
+    ExpiresTooLate = "expires_too_late", -32000, false;
     /// The signed operation has more bytes than are allowed.
     OperationTooLong = "operation_too_long", -32000, false;
     /// The object's program has refused the operation. `data.details.refusal` is the program's own code for the reason. The operation has used its
-    /// seq and changed nothing, as with the next six kinds.
+    /// seq and changed nothing, as with the next five kinds.
     Refused = "refused", -32003, false;
     /// The object's program has no such method.
     NoSuchMethod = "no_such_method", -32003, false;
@@ -140,7 +148,7 @@ kinds! {
     Panicked = "panicked", -32003, false;
     /// The engine has stopped the program, for example because it recursed too deeply.
     Trapped = "trapped", -32003, false;
-    /// The object is being upgraded. Wait a moment, then sign the operation again with the next seq.
+    /// The object's upgrade has not finished yet. Operations never fail this way: they wait until the upgrade is done, or until they expire.
     Upgrading = "upgrading", -32003, false;
     /// The program was not published in this shard.
     UnknownProgram = "unknown_program", -32001, false;

@@ -207,9 +207,11 @@ macro_rules! for_each_method {
                 "smt_submitOperation", SubmitOperation, submit_operation, Followers, Past,
                     schema::SubmitOperation => schema::OperationResult,
                     Write, 10, None, &[WrongNetwork, BadSignature, WeakKey, OperationTooLong, NoObjects, UnknownObject, SeqUsed, SeqConflict,
-                                       SeqTooHigh, Pruned, Refused, NoSuchMethod, InvalidArguments, OutOfFuel, Panicked, Trapped, Upgrading, Expired, ShardUnavailable],
+                                       SeqTooHigh, ExpiresTooLate, OperationExpired, OutcomeUnknown, Refused, NoSuchMethod, InvalidArguments, OutOfFuel,
+                                       Panicked, Trapped, Expired, ShardUnavailable],
                     "Submits a signed operation on a shared object and answers when it has run. All replicas run the same operations in the \
-             same order. Sending the same bytes again is always safe: the answer is the same.";
+             same order. Sending the same bytes again is always safe: the answer is the same. After the operation's expiry the node only \
+             looks its outcome up by id, in a confirmed read.";
                 "smt_getOperation", GetOperation, get_operation, Followers, Past,
                     schema::OperationQuery => schema::OperationRecord,
                     Read, 2, None, &[BadAddress, WrongPrefix, NoObjects, UnknownObject, UnknownOperation, ShardUnavailable],
@@ -240,10 +242,6 @@ macro_rules! for_each_method {
                     schema::ReplayQuery => schema::Replayed,
                     Read, 50, None, &[BadAddress, WrongPrefix, NoObjects, UnknownObject, UnknownOperation, Pruned, ShardUnavailable],
                     "Replays an operation from the last few minutes, and returns the entries that it read and changed.";
-                "smt_getCaller", GetCaller, get_caller, Followers, Present,
-                    schema::CallerQuery => schema::CallerReply,
-                    Read, 1, None, &[BadAddress, WrongPrefix, WeakKey, NoObjects, UnknownObject, ShardUnavailable],
-                    "The seq for a caller's next operation at a shared object.";
                 "smt_getObjectProof", GetObjectProof, get_object_proof, Followers, Past,
                     schema::ObjectProofQuery => schema::Proof,
                     Read, 5, None, &[BadAddress, WrongPrefix, NoObjects, UnknownObject, NotYet, ShardUnavailable],

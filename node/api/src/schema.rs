@@ -20,10 +20,10 @@ pub use global::{
 };
 pub use limits::{LimitsInfo, PricesInfo};
 pub use objects::{
-    AnswerEvent, CallerQuery, CallerReply, OPERATIONS_LIMIT_MAX, ObjectAnswer, ObjectEvent, ObjectInfo,
-    ObjectProofQuery, ObjectQuery, ObjectState, ObjectStateQuery, OperationQuery, OperationRecord, OperationResult,
-    Operations, OperationsQuery, Origin, ProgramQuery, ProgramReply, ReadMode, ReadObject, ReplayQuery, Replayed, Sent,
-    StateEntry, SubmitOperation, Touched,
+    AnswerEvent, OPERATIONS_LIMIT_MAX, ObjectAnswer, ObjectEvent, ObjectInfo, ObjectProofQuery, ObjectQuery,
+    ObjectState, ObjectStateQuery, OperationQuery, OperationRecord, OperationResult, Operations, OperationsQuery,
+    Origin, ProgramQuery, ProgramReply, ReadMode, ReadObject, ReplayQuery, Replayed, Sent, StateEntry, SubmitOperation,
+    Touched,
 };
 pub use seats::{Change, OwnApproval, Seat, SeatCandidate, Seats};
 
@@ -699,6 +699,8 @@ pub struct NodeInfo {
     pub readiness: Readiness,
     /// Why it is not ready; empty when it is.
     pub readiness_reasons: Vec<String>,
+    /// The shard's time by this node, microseconds since 1970. Compute an operation's expiry from it: your own clock may be wrong.
+    pub time_us: Decimal<u64>,
     /// Milliseconds since the start of the process.
     pub uptime_ms: Decimal<u64>,
     /// Largest Lamport value of this replica.

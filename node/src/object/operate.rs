@@ -1,18 +1,18 @@
-//! Operations that are signed here, each of which runs exactly once.
+//! Operations that are signed here. Each call is signed once, in a lane of its own, so it runs at most once.
 //!
 //! A signed operation is written down before it is sent, and struck out when its outcome is known. If a command ends before that, the next one goes on
-//! with the same bytes, which run at most once. `fuel` has a random part above its maximum: otherwise two equal calls at one seq would be one.
+//! with the same bytes.
 
 use super::session::{Session, failed, usage};
-use smt_api::error::ErrorKind;
 use smt_api::methods;
-use smt_api::schema::{CallerQuery, OperationResult, SubmitOperation, TIMEOUT_MS_MAX};
-use smt_api::wire::{AddressText, Hex32, HexBytes};
+use smt_api::schema::{Empty, OperationResult, SubmitOperation, TIMEOUT_MS_MAX};
+use smt_api::wire::HexBytes;
+use smt_base::clock::Clock;
 use smt_base::output::{Exit, Failure, chain, say};
 use smt_ledger::objects::MAX_REGISTRY_FUEL;
 use smt_types::crypto::SecretKey;
-use smt_types::operation::{MAX_ARGUMENT_BYTES, MAX_OPERATION_BYTES};
-use smt_types::{Address, Bounded, Canonical as _, NetworkId, Operation, SignedOperation};
+use smt_types::operation::{CALL_US, MAX_ARGUMENT_BYTES, MAX_OPERATION_BYTES};
+use smt_types::{Address, Bounded, Canonical as _, NetworkId, Operation, Seq, SignedOperation};
 use std::fs::File;
 use std::io::{self, Read, Seek, Write};
 use std::time::{Duration, Instant};
@@ -22,6 +22,9 @@ const PAUSE: Duration = Duration::from_millis(200);
 
 /// Longest time that a call may take by default.
 pub(super) const PATIENCE: Duration = Duration::from_secs(30);
+
+/// How far a node's time may be ahead of this machine's, microseconds. A node that lies about it could hold a call back for so long.
+const AHEAD_US_MAX: u64 = 3_600_000_000;
 
 /// A key that signs operations, for one command at a time.
 #[derive(Debug)]
@@ -80,13 +83,15 @@ impl Session {
             network: NetworkId(self.info.network),
             object,
             caller: signer.key.public(),
-            seq: Default::default(),
-            fuel: 0,
+            lane: 0,
+            seq: Seq(0),
+            expires_us: 0,
+            fuel: MAX_REGISTRY_FUEL,
             method,
             arguments,
         };
-        let mut signed = match signer.unfinished().map_err(unwritten)? {
-            Some(left) if (Operation { seq: wanted.seq, fuel: 0, ..left.operation.clone() }) == wanted => {
+        let signed = match signer.unfinished().map_err(unwritten)? {
+            Some(left) if (Operation { lane: 0, expires_us: 0, ..left.operation.clone() }) == wanted => {
                 say("This goes on with the same call of an earlier command, whose outcome was not known.");
                 left
             }
@@ -96,34 +101,29 @@ impl Session {
                 {
                     return Err(Failure::text(Exit::Unfinished, "unfinished", "an earlier call has no outcome yet"));
                 }
-                self.sign(signer, &wanted)?
+                self.sign(signer, wanted)?
             }
         };
-        loop {
-            signer.note(Some(&signed)).map_err(unwritten)?;
-            match self.send(&signed, deadline) {
-                // Another operation has run at this seq, so this one never will.
-                Err(failure) if failure.kind == ErrorKind::SeqUsed.word() => {
-                    std::thread::sleep(PAUSE);
-                    signed = self.sign(signer, &wanted)?;
-                }
-                Err(failure) if failure.exit == Exit::Unfinished => return Err(failure),
-                outcome => {
-                    signer.note(None).map_err(unwritten)?;
-                    return outcome;
-                }
-            }
+        signer.note(Some(&signed)).map_err(unwritten)?;
+        let outcome = self.send(&signed, deadline);
+        if !outcome.as_ref().is_err_and(|failure| failure.exit == Exit::Unfinished) {
+            signer.note(None).map_err(unwritten)?;
         }
+        outcome
     }
 
-    /// Signs an operation at the caller's next seq.
-    fn sign(&self, signer: &Signing, wanted: &Operation) -> Result<SignedOperation, Failure> {
-        let caller = Hex32(*wanted.caller.as_bytes());
-        let query = CallerQuery { object: AddressText(self.show(&wanted.object)), caller };
-        let seq = smt_types::Seq(self.remote.call::<methods::GetCaller>(&query)?.next_seq.0);
-        let random = getrandom::u32().map_err(|error| Failure::text(Exit::Failed, "random", error.to_string()))?;
-        let fuel = MAX_REGISTRY_FUEL.saturating_add(random.into());
-        Ok(Operation { seq, fuel, ..wanted.clone() }.sign(&signer.key))
+    /// Signs an operation in a new lane. It expires by the node's time.
+    fn sign(&self, signer: &Signing, wanted: Operation) -> Result<SignedOperation, Failure> {
+        let time_us = self.remote.call::<methods::GetNodeInfo>(&Empty {})?.time_us.0;
+        let ahead_us = time_us.saturating_sub(Clock::start().now());
+        if ahead_us > AHEAD_US_MAX {
+            let minutes = ahead_us / 60_000_000;
+            let text =
+                format!("this machine's clock is {minutes} minutes behind the node's; set the one that is wrong");
+            return Err(Failure::text(Exit::Failed, "wrong_clock", text));
+        }
+        let lane = getrandom::u64().map_err(|error| Failure::text(Exit::Failed, "random", error.to_string()))?;
+        Ok(Operation { lane, expires_us: time_us.saturating_add(CALL_US), ..wanted }.sign(&signer.key))
     }
 
     /// Sends the same bytes until they are answered.

@@ -4,7 +4,7 @@ use crate::support::join::{BALANCE, Home, Network, SEED};
 use crate::support::net::{Caller, Endpoint, LONG, Local, Rng, cbor, eventually, from_cbor, seed};
 use crate::support::socket::Socket;
 use serde_json::{Value, json};
-use smt_api::schema::{CallerQuery, ObjectProofQuery, OperationQuery, OperationsQuery, ReadObject, SubmitOperation};
+use smt_api::schema::{ObjectProofQuery, OperationQuery, OperationsQuery, ReadObject, SubmitOperation};
 use smt_api::wire::{AddressText, Decimal, Hex32, HexBytes};
 use smt_api::{ErrorKind, methods};
 use smt_ledger::{MAX_OBJECT_PROOF_BYTES, ObjectProof};
@@ -138,6 +138,10 @@ fn each_mistake_has_an_error_of_its_own() {
     assert_eq!(kind(&changed(&caller, &|operation| operation.object = Address([7; 32]))), ErrorKind::UnknownObject);
     assert_eq!(kind(&changed(&caller, &|operation| operation.seq.0 = 0)), ErrorKind::SeqUsed);
     assert_eq!(kind(&changed(&caller, &|operation| operation.seq.0 = 9_999)), ErrorKind::SeqTooHigh);
+    assert_eq!(kind(&changed(&caller, &|operation| operation.expires_us += 120_000_000)), ErrorKind::ExpiresTooLate);
+    // The log is idle, so the node has to move its time first.
+    let now = endpoint.info().unwrap().time_us.0;
+    assert_eq!(kind(&changed(&caller, &|operation| operation.expires_us = now)), ErrorKind::OperationExpired);
     let mut forged = caller.sign("get", &json!(["n"]));
     forged.signature.0[3] ^= 1;
     assert_eq!(kind(&forged), ErrorKind::BadSignature);
@@ -158,8 +162,7 @@ fn each_mistake_has_an_error_of_its_own() {
     let number = smt_types::Bounded::new(cbor(&json!(["word", 1])).0).unwrap();
     let add = |operation: &mut smt_types::Operation| (operation.method, operation.arguments) = (3, number.clone());
     assert_eq!(failed(&add), ErrorKind::Refused);
-    let query = CallerQuery { object: caller.object.clone(), caller: Hex32(*caller.key.public().as_bytes()) };
-    assert_eq!(endpoint.client.call::<methods::GetCaller>(&query).unwrap().next_seq.0, 5);
+    assert_eq!((caller.seq, caller.call(endpoint, "get", &json!(["word"])).0), (5, json!("x")));
 
     // A network that was made without objects.
     let home = Home::made("1", 3, SEED, 300, "--payments-only");

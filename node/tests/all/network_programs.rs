@@ -96,22 +96,16 @@ fn a_live_upgrade_converts_all_names_while_people_watch() {
     std::thread::scope(|scope| {
         let watchers: Vec<_> =
             net.endpoints.iter().map(|at| scope.spawn(|| watch(at, &room, 2, &latest, &is_over))).collect();
-        // Payments go on, and somebody writes whenever the room is open.
+        // Payments go on, and somebody writes. A message waits while the room is closed.
         let writer = scope.spawn(|| {
             let mut caller = Caller { object: room.clone(), ..Caller::new(&net.endpoints[1], Rng(key ^ 1).key()) };
-            let (mut posted, mut refused) = (0, 0);
+            let mut posted = 0;
             while !is_written.load(Ordering::Relaxed) {
-                let signed = caller.sign("4", &json!([format!("message {posted}")]));
-                match net.endpoints[1].operate(&signed) {
-                    Ok(_) => (caller.seq, posted) = (caller.seq + 1, posted + 1),
-                    Err(error) if error.kind() == Some(ErrorKind::Upgrading) => {
-                        (caller.seq, refused) = (caller.seq + 1, refused + 1)
-                    }
-                    Err(error) => assert!(error.retryable(), "{error}"),
-                }
+                caller.call(&net.endpoints[1], "4", &json!([format!("message {posted}")]));
+                posted += 1;
                 std::thread::sleep(Duration::from_millis(20));
             }
-            (posted, refused)
+            posted
         });
         let payer = scope.spawn(|| {
             let [alice, bob] = net.pair(ShardAddress::ROOT);
@@ -135,8 +129,8 @@ fn a_live_upgrade_converts_all_names_while_people_watch() {
         println!("{names} names converted in {:?}, the rehearsal included", start.elapsed());
         std::thread::sleep(Duration::from_millis(500));
         is_written.store(true, Ordering::Relaxed);
-        let ((posted, refused), longest) = (writer.join().unwrap(), payer.join().unwrap());
-        println!("{posted} messages, {refused} refused meanwhile; the slowest payment took {longest:?}");
+        let (posted, longest) = (writer.join().unwrap(), payer.join().unwrap());
+        println!("{posted} messages; the slowest payment took {longest:?}");
         assert!(posted > 0 && longest < LONG);
         std::thread::sleep(Duration::from_secs(1));
         is_over.store(true, Ordering::Relaxed);

@@ -61,7 +61,6 @@ impl Backend for Examples {
         get_program: ProgramQuery => ProgramReply,
         get_object_state: ObjectStateQuery => ObjectState,
         replay_operation: ReplayQuery => Replayed,
-        get_caller: CallerQuery => CallerReply,
         get_object_proof: ObjectProofQuery => Proof,
         get_payment_proof: ById => PaymentProof,
         get_seq_proof: ById => SeqProof,

@@ -1,16 +1,16 @@
 //! Runs an entry of the log on the live state: its items in order, then pending upgrades. Also replays past operations.
 
 use super::call::{Call, Called, Context, MAX_FUEL, Shard};
-use super::live::{Done, LiveObjects, caller_key};
+use super::lanes;
+use super::live::{Done, LiveObjects};
 use super::outbound::SEND_FUEL;
 use super::state::{Bytes, FIRST_KEY_BYTE, States};
 use smt_consensus::links::MAX_SENT_BY_OBJECTS;
 use smt_consensus::order::log::UNCUT_MAX;
-use smt_consensus::planted::{Bug, planted};
 use smt_consensus::ports::Ran;
 use smt_types::log::{Entry, Item, MAX_ENTRY_ITEMS, ordinal, position_of};
 use smt_types::operation::Outcome;
-use smt_types::{Canonical, Domain, Operation, OperationId, hash};
+use smt_types::{Domain, Operation, OperationId, hash};
 use std::collections::BTreeSet;
 use std::mem::take;
 use std::ops::Bound;
@@ -41,8 +41,8 @@ pub struct Replay {
 const TOUCHED_MAX: usize = 1_000;
 
 impl LiveObjects {
-    /// Runs the next entry. Items of unknown objects, those before or after their turn, and those for which the entry has no fuel left are as
-    /// if they were not there.
+    /// Runs the next entry. Items of objects that are unknown or being upgraded, those before or after their turn or time, and those for which
+    /// the entry has no fuel left are as if they were not there.
     pub(crate) fn run(&mut self, entry: &Entry) -> Done {
         let (mut done, context) = self.run_items(entry, usize::MAX);
         done.changed.extend(self.upgrade(context(MAX_ENTRY_ITEMS.saturating_sub(1))));
@@ -55,6 +55,7 @@ impl LiveObjects {
         let (mut done, header) = (Done::default(), &entry.signed.header);
         let (position, digest) = (header.position, header.digest());
         let time_us = self.queues(&mut done).begin(header.dense.time_us);
+        done.changed.extend(self.apply(lanes::ended(&self.states, time_us)));
         let context = move |index| {
             let seed = hash::hash_of(Domain::OperationSeed, &(digest, index));
             Context { ordinal: ordinal(position, index), time_us, seed, ..Context::default() }
@@ -75,7 +76,7 @@ impl LiveObjects {
         }
         let id = item.id(context.ordinal);
         let mut called = match *item {
-            Item::Operation(ref signed) => self.operate(&signed.operation, id?, context)?,
+            Item::Operation(ref signed) => self.operate(&signed.operation, context)?,
             Item::Due { object, call } => self.run_due(call, Context { object, ..context }, done)?,
             Item::Deliver { epoch } => self.deliver(epoch, done)?,
         };
@@ -87,15 +88,13 @@ impl LiveObjects {
         Some((id?, called))
     }
 
-    /// Calls an operation's method; `None` if it is not its caller's next one, or if there is no such object.
-    fn operate(&self, operation: &Operation, id: OperationId, context: Context) -> Option<Called> {
+    /// Calls an operation's method; `None` if it may not run now.
+    fn operate(&self, operation: &Operation, context: Context) -> Option<Called> {
         let (object, caller) = (operation.object, operation.caller);
-        let (next, _) = self.caller(&object, &caller)?;
-        let is_next = next == operation.seq || planted(Bug::IgnoreOperationSeq);
-        let after = next.next().filter(|_| is_next)?;
+        let lane = lanes::advance(&self.states, operation, context.time_us).filter(|_| self.is_open(&object))?;
         let call = Call::new(Context { object, caller: caller.address(), ..context }, &self.states, operation.fuel);
         let mut called = self.call(call, operation.method, &operation.arguments);
-        called.changes.insert(caller_key(&object, &caller).into(), Some((after, id).to_bytes().into()));
+        called.changes.extend(lane);
         Some(called)
     }
 

@@ -6,17 +6,18 @@ use super::engine::Module;
 use super::failure::{failure, unknown_method, unknown_object};
 use super::instance::{Instance, Upgrade};
 use super::key_value::KeyValue;
+use super::lanes;
 use super::program::Program;
 use super::programs::Programs;
-use super::queue::Queues;
+use super::queue::{self, Queues};
 use super::records::{self, instance_key, program_prefix};
 use super::registry::Registry;
 use super::size::Storage;
 use super::state::{Bytes, Changes, SAVED, StateEntry, States, apply, before_own, full_key};
-use smt_consensus::ports::Ran;
+use smt_consensus::ports::{LaneState, Ran};
 use smt_types::log::{MAX_ENTRY_ITEMS, ordinal};
 use smt_types::operation::{Cause, Outcome};
-use smt_types::{Address, Canonical, Digest, Domain, Limits, OperationId, PublicKey, Rules, Seq, ShardAddress, hash};
+use smt_types::{Address, Digest, Domain, LaneId, Limits, Rules, Seq, ShardAddress, hash};
 use std::ops::Bound;
 use std::sync::Arc;
 
@@ -88,10 +89,6 @@ pub fn built_in(shard: ShardAddress) -> Address {
 #[must_use]
 pub fn registry_of(shard: ShardAddress) -> Address {
     built_in_objects(shard).nth(1).unwrap_or_default()
-}
-
-pub(super) fn caller_key(object: &Address, caller: &PublicKey) -> Vec<u8> {
-    [&object.0[..], &[0], caller.as_bytes()].concat()
 }
 
 impl LiveObjects {
@@ -219,14 +216,27 @@ impl LiveObjects {
         Some(Found { program: self.module(&program)?, owner, upgrade })
     }
 
-    /// The caller's next seq at an object and the id of its last operation there. `None` if there is no such object.
+    /// The log's time: that of the last entry that has been run, microseconds.
     #[must_use]
-    pub fn caller(&self, object: &Address, caller: &PublicKey) -> Option<(Seq, OperationId)> {
-        let stored = self.states.get(caller_key(object, caller).as_slice());
-        match stored {
-            Some(bytes) => Some(Canonical::from_bytes(bytes, bytes.len()).unwrap_or_default()),
-            None => self.has(object).then(Default::default),
+    pub fn time_us(&self) -> u64 {
+        queue::time_us(&self.states)
+    }
+
+    /// Whether there is an object at this address that takes operations now.
+    pub(super) fn is_open(&self, object: &Address) -> bool {
+        match self.instance(object) {
+            Some(instance) => instance.upgrade.is_none_or(|upgrade| upgrade.is_open()),
+            None => self.has(object),
         }
+    }
+
+    /// A lane. `None` if there is no such object.
+    #[must_use]
+    pub fn lane(&self, lane: &LaneId) -> Option<LaneState> {
+        let is_open = self.is_open(&lane.object);
+        let row = lanes::row(&self.states, lane, self.time_us());
+        let (next, until_us) = row.map_or((Seq(0), u64::MAX), |row| (row.next, row.until_us));
+        (is_open || self.has(&lane.object)).then_some(LaneState { next, until_us, is_open })
     }
 
     /// Enters changes, compiles the programs that they publish, and drops those that they remove. Returns their keys.

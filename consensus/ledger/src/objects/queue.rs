@@ -183,6 +183,11 @@ pub(super) fn counters(states: &States, object: &Address) -> Counters {
     states.get(&counters_key(object)).and_then(|bytes| decode(bytes)).unwrap_or_default()
 }
 
+/// The time of the newest entry.
+pub(super) fn time_us(states: &States) -> u64 {
+    states.get(&key(b'n', &[])).and_then(|bytes| decode(bytes)).unwrap_or(0)
+}
+
 /// The oldest delivery, then up to `limit` calls that are due at `until_us`: the first of each object in the order of their turns, then the second.
 pub(super) fn tasks(states: &States, until_us: u64, limit: usize) -> impl Iterator<Item = Task> {
     let deliver =
@@ -234,7 +239,7 @@ impl Queues<'_> {
 
     /// The time of the entry.
     fn now(&self) -> u64 {
-        self.get(&key(b'n', &[])).unwrap_or(0)
+        time_us(self.states)
     }
 
     /// An entry with this stamp begins. Returns its time, which never goes back: a false stamp must not undo a deadline.

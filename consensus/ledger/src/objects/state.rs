@@ -2,10 +2,9 @@
 //!
 //! | key | value |
 //! | --- | --- |
-//! | object, `0`, a caller's public key | the seq of that caller's next operation, and the id of its last |
 //! | object, `1`, key | the state from before an upgrade (`upgrade.rs`) |
 //! | object, a key that begins with `2` or more | the program's own data |
-//! | the address of zeros, … | balances and queues of all objects (`queue.rs`), quotas (`size.rs`) |
+//! | the address of zeros, … | balances and queues of all objects (`queue.rs`), quotas (`size.rs`), lanes (`lanes.rs`) |
 
 use imbl::OrdMap;
 use smt_types::{Address, Canonical, Domain, hash};

@@ -2,6 +2,7 @@
 
 #![allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests")]
 
+mod lanes;
 mod outbound;
 mod quotas;
 
@@ -13,9 +14,9 @@ use serde::de::DeserializeOwned;
 use smt_consensus::ports::Ran;
 use smt_types::crypto::SecretKey;
 use smt_types::log::{Entry, EntryHeader, Item, SignedEntryHeader, ordinal};
-use smt_types::operation::{Cause, Failure, Outcome};
+use smt_types::operation::{CALL_US, Cause, Failure, Outcome};
 use smt_types::{
-    Address, Bounded, DenseTime, Digest, Epoch, Lamport, NetworkId, Operation, ReplicaIndex, Rules, ShardAddress,
+    Address, Bounded, DenseTime, Digest, Epoch, Lamport, NetworkId, Operation, ReplicaIndex, Rules, Seq, ShardAddress,
     SignedOperation,
 };
 
@@ -94,9 +95,9 @@ impl World {
 
     fn sign(&self, caller: u8, object: Address, method: u32, arguments: &impl Serialize) -> SignedOperation {
         let key = SecretKey::from_seed([caller; 32]);
-        let (seq, _) = self.live.caller(&object, &key.public()).unwrap();
+        let (lane, seq, expires_us) = (self.live.ran, Seq(0), self.live.time_us() + CALL_US);
         let (network, fuel, arguments) = (NetworkId(7), self.fuel, Bounded::new(cbor(arguments)).unwrap());
-        Operation { network, object, caller: key.public(), seq, fuel, method, arguments }.sign(&key)
+        Operation { network, object, caller: key.public(), lane, seq, expires_us, fuel, method, arguments }.sign(&key)
     }
 
     fn try_call(&mut self, caller: u8, object: Address, method: u32, arguments: &impl Serialize) -> Outcome {
@@ -234,8 +235,10 @@ fn a_long_upgrade_converts_the_state_while_getters_go_on() {
     let earlier = world.live.clone();
     world.registry(ANN, RegistryMethod::Upgrade, &upgrade).unwrap();
     assert!(world.live.is_upgrading());
-    let closed = world.try_call(BOB, room, 4, &("hi",)).unwrap_err();
-    assert_eq!(closed.cause, Cause::Upgrading);
+    let early = world.sign(BOB, room, 4, &("hi",));
+    assert_eq!(world.run(vec![early.clone()]), [], "an operation waits");
+    let lane = world.live.lane(&early.operation.lane_id()).unwrap();
+    assert_eq!((lane.next, lane.is_open), (Seq(0), false));
     let mut entries = 0;
     while world.live.is_upgrading() {
         if !world.live.instance(&room).unwrap().upgrade.unwrap().is_open() {

@@ -7,7 +7,7 @@
 //!              └ fails ─→ Undo ─→ Restore ─→ Clear
 //! ```
 //!
-//! Mutators are refused until `Clear`. The saved state has the same keys behind a byte 1, which no program can write. The object's quota reserves
+//! Operations wait until `Clear`. The saved state has the same keys behind a byte 1, which no program can write. The object's quota reserves
 //! space for it from the start, so only `Convert` can find the storage full.
 //!
 //! Removing an object also takes many entries, so it runs here as the step `Remove`.

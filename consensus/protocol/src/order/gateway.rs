@@ -1,16 +1,18 @@
 //! Clients' operations: admitted, sent to all members, answered when they have been run here.
 
 use super::Order;
-use super::pool::{Waiting, key_of};
+use super::pool::Waiting;
+use super::tasks::entry_time;
 use crate::archive;
 use crate::context::{Cx, Identity, Timer};
 use crate::effect::{Done, Effect, Ignored, Token, Unordered};
+use crate::ports::LaneState;
 use crate::verify::Verified;
 use smt_types::message::{MAX_OPERATIONS, Message, NodeId};
-use smt_types::operation::Operation;
-use smt_types::{Bounded, Epoch, OperationId, PublicKey, Seq, Signature, SignedOperation};
+use smt_types::operation::{LIFETIME_US, Operation};
+use smt_types::{Bounded, OperationId, PublicKey, Seq, Signature, SignedOperation};
 
-/// How far ahead of a caller's next seq an operation may be.
+/// How far ahead of its lane's next seq an operation may be.
 const AHEAD_MAX: u64 = 1_024;
 
 /// Operations a second from which on an entry waits no longer for others.
@@ -24,14 +26,14 @@ impl Order {
     pub(crate) fn on_operate(&mut self, cx: &mut Cx<'_>, token: Token, operation: Verified<SignedOperation>) {
         let signed = operation.into_inner();
         let (id, me) = (signed.operation.id(), cx.me().replica);
-        let next = match self.admit(cx, &signed.operation, id) {
-            Ok(Ok(next)) => next,
+        let state = match self.admit(cx, &signed.operation, id) {
+            Ok(Ok(state)) => state,
             Ok(Err(done)) => return cx.out(Effect::Done(token, Ok(done))),
             Err(refused) => return cx.out(Effect::Done(token, Err(refused))),
         };
-        let (key, seq) = (key_of(&signed.operation.object, &signed.operation.caller), signed.operation.seq);
+        let (key, seq) = (signed.operation.lane_id(), signed.operation.seq);
         if self.pool.get_mut(&key, seq).is_none() {
-            self.pool.insert(cx.now, me, signed.clone(), Some(next));
+            self.pool.insert(cx.now, me, signed.clone(), Some(state));
             self.arrivals.count(cx.now);
             self.fresh.push(signed);
         }
@@ -41,8 +43,13 @@ impl Order {
         self.flush_soon(cx);
     }
 
-    /// Whether an operation may wait here: the caller's next seq; or what came of it.
-    fn admit(&mut self, cx: &Cx<'_>, operation: &Operation, id: OperationId) -> Result<Result<Seq, Done>, Unordered> {
+    /// Whether an operation may wait here: the state of its lane; or what came of it.
+    fn admit(
+        &mut self,
+        cx: &Cx<'_>,
+        operation: &Operation,
+        id: OperationId,
+    ) -> Result<Result<LaneState, Done>, Unordered> {
         let network = &cx.id.network;
         if !cx.ledger.rules().has_objects() {
             return Err(Unordered::NoObjects);
@@ -57,30 +64,27 @@ impl Order {
         if home != cx.me().shard {
             return Err(Unordered::WrongShard { home, here: cx.me().shard });
         }
-        let (next, last) = cx.ledger.caller(&operation.object, &operation.caller).ok_or(Unordered::UnknownObject)?;
-        let seq = operation.seq;
-        if seq < next {
-            return match archive::outcome(cx.reader, &id) {
-                Some((ordinal, outcome)) => Ok(Err(Done { id, ordinal, outcome })),
-                // Outcomes come neither with a fetched state nor back once they are deleted. The last operation is known nonetheless.
-                None if last == id => Err(Unordered::Forgotten { got: seq, next }),
-                None if seq.next() != Some(next) && archive::first_kept(cx.reader) > Epoch(0) => {
-                    Err(Unordered::Forgotten { got: seq, next })
-                }
-                None => Err(Unordered::SeqUsed { got: seq, next }),
-            };
-        }
-        let (me, size, key) = (cx.me().replica, cx.id.committee.size(), key_of(&operation.object, &operation.caller));
+        let (key, seq, time_us) = (operation.lane_id(), operation.seq, entry_time(cx));
+        let state = match cx.ledger.lane(&key) {
+            Some(state) if seq >= state.next && operation.is_timely(time_us) => state,
+            state => {
+                let Some((ordinal, outcome)) = archive::outcome(cx.reader, &id) else {
+                    return Err(why_not(cx, operation, state, time_us));
+                };
+                return Ok(Err(Done { id, ordinal, outcome }));
+            }
+        };
+        let (me, size, next) = (cx.me().replica, cx.id.committee.size(), state.next);
         match self.pool.get_mut(&key, seq).map(|waiting| waiting.id) {
             Some(other) if other != id => Err(Unordered::SeqConflict { seq, other }),
-            Some(_) => Ok(Ok(next)),
+            Some(_) => Ok(Ok(state)),
             None if seq.0.saturating_sub(next.0) > AHEAD_MAX => {
                 Err(Unordered::SeqTooHigh { got: seq, next, ahead: AHEAD_MAX })
             }
-            None if !self.pool.has_room(me, size, &key, seq, Some(next)) => {
+            None if !self.pool.has_room(me, size, &key, seq, Some(state)) => {
                 Err(Unordered::Overloaded { held: self.pool.len() })
             }
-            None => Ok(Ok(next)),
+            None => Ok(Ok(state)),
         }
     }
 
@@ -116,14 +120,16 @@ impl Order {
             network: cx.id.network.id,
             object: smt_types::Address::default(),
             caller: keys.ed25519,
+            lane: 0,
             // Never used twice: a restart takes longer than a microsecond.
             seq: Seq(cx.now),
+            expires_us: 0,
             fuel: 0,
             method: 0,
             arguments: Bounded::default(),
         };
         let signature = cx.id.signer.sign(&operation.id().0);
-        let (key, seq) = (key_of(&operation.object, &operation.caller), operation.seq);
+        let (key, seq) = (operation.lane_id(), operation.seq);
         let signed = SignedOperation { operation, signature };
         self.pool.insert(cx.now, me.replica, signed.clone(), None);
         self.fresh.push(signed);
@@ -179,23 +185,25 @@ impl Order {
 
     /// Keeps an operation until it has been run. Returns whether it is new here.
     pub(super) fn take_operation(&mut self, cx: &mut Cx<'_>, from: NodeId, signed: SignedOperation) -> bool {
-        let operation = &signed.operation;
-        let next = if is_member(cx, &operation.caller) {
+        let (operation, key) = (&signed.operation, signed.operation.lane_id());
+        let state = if is_member(cx, &operation.caller) {
             None
         } else {
-            // Of an unknown object, and what is passed or far ahead: nobody ever runs it.
-            let caller = cx.ledger.caller(&operation.object, &operation.caller);
-            let near = |next: &Seq| operation.seq >= *next && operation.seq.0.saturating_sub(next.0) <= AHEAD_MAX;
-            match caller.map(|(next, _)| next).filter(near) {
-                Some(next) => Some(next),
-                None => return false,
+            // Of an unknown object, and what is passed or far ahead by its seq or its time: nobody runs it.
+            let is_near =
+                |state: &LaneState| operation.seq.0.checked_sub(state.next.0).is_some_and(|ahead| ahead <= AHEAD_MAX);
+            match cx.ledger.lane(&key).filter(is_near) {
+                Some(state) if operation.is_timely(entry_time(cx)) => Some(state),
+                _ => return false,
             }
         };
-        let key = key_of(&operation.object, &operation.caller);
+        if let Some(Waiting { tokens, .. }) = state.and_then(|_| self.pool.give_way(operation, entry_time(cx))) {
+            tokens.into_iter().for_each(|token| cx.out(Effect::Done(token, Err(Unordered::Expired))));
+        }
         let is_new = self.pool.get_mut(&key, operation.seq).is_none()
-            && self.pool.has_room(from.replica, cx.id.committee.size(), &key, operation.seq, next);
+            && self.pool.has_room(from.replica, cx.id.committee.size(), &key, operation.seq, state);
         if is_new {
-            self.pool.insert(cx.now, from.replica, signed, next);
+            self.pool.insert(cx.now, from.replica, signed, state);
             self.arrivals.count(cx.now);
         }
         is_new
@@ -204,8 +212,14 @@ impl Order {
     /// Looks after what waits: sends it again, or gives it up.
     pub(crate) fn on_look_timer(&mut self, cx: &mut Cx<'_>) {
         self.is_looking = false;
-        for Waiting { tokens, .. } in self.pool.expired(cx.now) {
-            tokens.into_iter().for_each(|token| cx.out(Effect::Done(token, Err(Unordered::Expired))));
+        let time_us = entry_time(cx);
+        for Waiting { tokens, signed, .. } in self.pool.expired(cx.now, time_us) {
+            let is_overdue = (1..=time_us).contains(&signed.operation.expires_us);
+            let why = if is_overdue { Unordered::Overdue } else { Unordered::Expired };
+            tokens.into_iter().for_each(|token| cx.out(Effect::Done(token, Err(why.clone()))));
+        }
+        if self.pool.review(cx.now, |lane| cx.ledger.lane(lane)) {
+            self.flush_soon(cx);
         }
         let (me, sequencer) = (cx.me().replica, self.log.cut().sequencer);
         let (own, others) = self.pool.again(cx.now, me);
@@ -219,6 +233,23 @@ impl Order {
         }
         self.send_open_entries(cx);
         self.look(cx);
+    }
+}
+
+/// Why an operation without an outcome here cannot wait in the pool. `state`: that of its lane.
+fn why_not(cx: &Cx<'_>, operation: &Operation, state: Option<LaneState>, time_us: u64) -> Unordered {
+    let Operation { seq, expires_us, .. } = *operation;
+    // Outcomes come neither with a fetched state nor back once they are deleted.
+    let unless_forgotten = |why| match archive::outcomes_since_us(cx.reader) {
+        Some(since_us) if since_us <= expires_us.saturating_sub(LIFETIME_US) => why,
+        _ => Unordered::Forgotten,
+    };
+    match state {
+        _ if expires_us <= cx.ledger.log_time_us() => unless_forgotten(Unordered::NeverRan),
+        Some(LaneState { next, .. }) if seq < next => unless_forgotten(Unordered::SeqUsed { got: seq, next }),
+        None => Unordered::UnknownObject,
+        Some(_) if expires_us <= time_us => Unordered::Overdue,
+        Some(_) => Unordered::ExpiresTooLate { ahead_s: expires_us.saturating_sub(time_us) / 1_000_000 },
     }
 }
 

@@ -3,7 +3,8 @@
 use super::backlog::waits_for_cut;
 use super::gateway::{UNSIGNED, is_member};
 use super::log::{Counted, Link, Taken};
-use super::pool::{Waiting, key_of};
+use super::pool::Waiting;
+use super::tasks::entry_time;
 use super::{Order, entry_row};
 use crate::archive;
 use crate::clocks::{Limit, Stamp};
@@ -16,7 +17,7 @@ use smt_types::cut::Phase;
 use smt_types::evidence::Evidence;
 use smt_types::log::{Entry, EntryHeader, Item, LogCertificate, LogVote, MAX_ENTRY_ITEMS, SignedEntryHeader};
 use smt_types::message::{Message, NodeId};
-use smt_types::{Address, Bounded, CutValue, LogPoint, Seq};
+use smt_types::{Address, Bounded, CutValue, LogPoint};
 use std::sync::Arc;
 
 /// Bytes of an entry's operations, about.
@@ -58,10 +59,9 @@ impl Order {
         // The ledger names the same tasks until their entry has run.
         let is_listed = self.entries.range(cx.ledger.ran().saturating_add(1)..).any(|(_, entry)| has_tasks(entry));
         let mut items = if is_listed { Vec::new() } else { self.tasks.items(cx) };
-        // The end of all numbers stands for an object that is unknown.
-        let next = |object: &_, caller: &_| cx.ledger.caller(object, caller).map_or(Seq(u64::MAX), |(next, _)| next);
         let room = usize::from(MAX_ENTRY_ITEMS).saturating_sub(items.len());
-        items.extend(self.pool.take_ready(room, ENTRY_BYTES, next).into_iter().map(Item::Operation));
+        let ready = self.pool.take_ready((cx.now, entry_time(cx)), room, ENTRY_BYTES, |lane| cx.ledger.lane(lane));
+        items.extend(ready.into_iter().map(Item::Operation));
         let Ok(count @ 1..) = u16::try_from(items.len()) else { return false };
         let Some(Stamp { lamport, dense }) = cx.clocks.stamp(cx.now) else { return false };
         let me = cx.me();
@@ -308,10 +308,11 @@ impl Order {
         for (ordinal, item) in entry.numbered() {
             let ran = ran.next_if(|ran| ran.ordinal == ordinal);
             let Some(operation) = item.signed().map(|signed| &signed.operation) else { continue };
-            let key = key_of(&operation.object, &operation.caller);
+            let key = operation.lane_id();
             let Some(Ran { id, outcome, .. }) = ran else {
                 // A confirmation has no outcome. Other operations without one wait for another entry.
                 if !is_member(cx, &operation.caller) && operation.object != Address::default() {
+                    self.pool.update(cx.now, &key, cx.ledger.lane(&key));
                     self.pool.unlist(&key, operation.seq);
                 } else if let Some(Waiting { tokens, id, .. }) = self.pool.remove(&key, operation.seq) {
                     let done = Done { id, ordinal, outcome: Ok(Vec::new()) };
@@ -320,7 +321,7 @@ impl Order {
                 continue;
             };
             let next = operation.seq.next().unwrap_or(operation.seq);
-            for waiting in self.pool.passed(cx.now, &key, next) {
+            for waiting in self.pool.passed(cx.now, &key, operation.seq, cx.ledger.lane(&key)) {
                 let done = if waiting.id == id {
                     Ok(Done { id, ordinal, outcome: outcome.clone() })
                 } else {

@@ -31,8 +31,8 @@ pub(super) struct Tasks {
 }
 
 /// The earliest time that this replica's next entry can have.
-fn entry_time(cx: &Cx<'_>) -> u64 {
-    cx.now.max(cx.clocks.last().dense.time_us)
+pub(super) fn entry_time(cx: &Cx<'_>) -> u64 {
+    cx.now.max(cx.clocks.last().dense.time_us).max(cx.ledger.log_time_us())
 }
 
 impl Tasks {

@@ -14,10 +14,11 @@ use smt_types::log::{Entry, LogVote};
 use smt_types::message::NodeId;
 use smt_types::operation::{Notes, Outcome};
 use smt_types::report::Report;
-use smt_types::{Canonical, CutValue, Digest, Epoch, LogHead, ShardAddress};
-use std::collections::BTreeMap;
+use smt_types::{Canonical, CutValue, Digest, Epoch, LogHead, OperationId, ShardAddress};
+use std::collections::{BTreeMap, BTreeSet};
 
 const NAME: &str = "15 one log";
+const ONCE: &str = "25 an operation runs at most once";
 const SUSPICION: &str = "16 a suspicion lasts until its cut";
 
 /// What the log has done.
@@ -27,6 +28,8 @@ pub struct Ordered {
     ran: BTreeMap<(ShardAddress, u64), (Vec<u8>, Outcome)>,
     /// Ordinals by operation.
     ordinals: BTreeMap<Vec<u8>, u64>,
+    /// Operations of which a replica has said that they never run.
+    expired: BTreeSet<Vec<u8>>,
     /// Epoch of the newest suspecting report of each replica, until it has executed that cut; with the committee, since a seat may pass on.
     suspecting: BTreeMap<(NodeId, Digest), Epoch>,
     /// The newest agreed cut's log.
@@ -38,6 +41,17 @@ impl Ordered {
     #[must_use]
     pub fn count(&self) -> usize {
         self.ran.len()
+    }
+
+    /// A replica tells a client that an operation has expired without running.
+    ///
+    /// # Errors
+    /// It has run.
+    pub fn never_runs(&mut self, node: NodeId, id: OperationId) -> Check {
+        let ordinal = self.ordinals.get(&id.0.0[..]);
+        hold!(ONCE, ordinal.is_none(), "{node} calls an operation expired that has run at {ordinal:?}");
+        self.expired.insert(id.0.0.to_vec());
+        Ok(())
     }
 
     /// Cuts that have appointed another sequencer.
@@ -115,7 +129,12 @@ impl Watch {
             return Err((NAME, format!("{node} stores a damaged outcome")));
         };
         let first = *self.ordered.ordinals.entry(id.to_vec()).or_insert(ordinal);
-        hold!(NAME, first == ordinal, "{node} runs an operation at {ordinal} that has run at {first}");
+        hold!(ONCE, first == ordinal, "{node} runs an operation at {ordinal} that has run at {first}");
+        hold!(
+            ONCE,
+            !self.ordered.expired.contains(id),
+            "{node} runs an operation at {ordinal} that was called expired"
+        );
         let ran = (id.to_vec(), outcome);
         let known = self.ordered.ran.entry((node.shard, ordinal)).or_insert_with(|| ran.clone());
         hold!(

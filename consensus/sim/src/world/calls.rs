@@ -13,7 +13,7 @@ const TRADE_EVERY_US: u64 = 400_000;
 /// What a token stands for.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Call {
-    /// An operation: caller and seq.
+    /// An operation: caller and index.
     Operation(usize, usize),
     /// A confirmation, which must show all up to this ordinal.
     Confirmation(u64),
@@ -24,6 +24,9 @@ pub(super) enum Call {
 impl World {
     /// A caller calls, or asks for a confirmation.
     pub(super) fn calls(&mut self, caller: usize) -> Result<(), Broken> {
+        if self.calm && self.callers[caller].is_hasty {
+            return Ok(());
+        }
         let floor = self.heard.get(&self.callers[caller].shard).copied().unwrap_or(0);
         let new = self.callers[caller].draw(&self.traders, &self.shape, self.now, &mut self.calling);
         let sent = self.callers[caller].call(new.filter(|_| !self.calm), floor, &self.shape, &mut self.calling);
@@ -69,6 +72,10 @@ impl World {
                     self.at(0, Event::Call { caller: self.callers.len() });
                     self.callers.push(new);
                 }
+                if *answer == Err(Unordered::NeverRan) {
+                    self.count("expired operation");
+                    self.watch.ordered.never_runs(id, self.callers[caller].called[seq].signed.operation.id())?;
+                }
                 if let Ok(done) = answer {
                     let called = &self.callers[caller].called[seq];
                     hold!(
@@ -92,7 +99,7 @@ impl World {
 
     /// An operation that nobody has answered, and replicas that count otherwise than the log.
     pub(super) fn open_calls(&self) -> Option<String> {
-        for (number, caller) in self.callers.iter().enumerate() {
+        for (number, caller) in self.callers.iter().enumerate().filter(|(_, caller)| !caller.is_hasty) {
             if let Some(seq) = caller.called.iter().position(|called| !called.is_answered) {
                 return Some(format!("operation {seq} of caller {number} of shard {} has no answer", caller.shard));
             }
@@ -150,7 +157,7 @@ impl World {
             };
             let count: Option<String> = ciborium::from_reader(answer.as_slice()).unwrap();
             let count: usize = count.map_or(0, |text| text.parse().unwrap());
-            let counting = self.callers.iter().filter(|caller| caller.object == object);
+            let counting = self.callers.iter().filter(|caller| caller.object == object && !caller.is_hasty);
             let want: usize = counting.map(|caller| caller.called.len()).sum();
             hold!(
                 "15 one log",

@@ -130,6 +130,7 @@ impl World {
     /// A caller that sends each operation once, to every replica that is up. If one expires, all later ones wait in vain.
     pub(super) fn stray(&mut self, shard: ShardAddress, every: u64, seq: u64) -> Result<(), Broken> {
         let signed = callers::add(keys::public_key(5, every), built_in(shard), seq, "stray", 1);
+        let signed = callers::expiring(signed, self.now + smt_types::operation::CALL_US);
         for node in self.machines(|node| node.id.shard == shard) {
             self.operate(node, calls::Call::Stray, signed.clone())?;
         }

@@ -2,12 +2,13 @@
 
 use smt_consensus::{Done, Event, Ledger as _, Stage, Unordered};
 use smt_ledger::objects::{built_in, program_hash, registry_of};
-use smt_sim::callers::{COUNT, add, sign};
+use smt_sim::callers::{COUNT, add, expiring, sign};
 use smt_sim::keys;
 use smt_sim::lab::{Lab, Mail, pay};
 use smt_sim::trader::{self, Call};
 use smt_types::message::Message;
-use smt_types::{Address, Bounded, Epoch, Operation, Seq, ShardAddress, SignedOperation};
+use smt_types::operation::LIFETIME_US;
+use smt_types::{Address, Epoch, LaneId, Operation, ShardAddress, SignedOperation};
 
 fn call(seq: u64) -> SignedOperation {
     call_of(0, seq)
@@ -61,6 +62,61 @@ fn the_same_bytes_have_the_same_answer_everywhere_and_after_a_restart() {
     let other = keys::sign_operation(smt_types::Operation { fuel: 1, ..other.operation });
     lab.operate(0, 10, &other);
     assert!(matches!(lab.done.last().unwrap().2, Err(Unordered::SeqUsed { .. })));
+}
+
+/// Sends an operation to a replica, and returns the answer that comes within 50 ms.
+fn ask(lab: &mut Lab, node: usize, signed: &SignedOperation) -> Result<Done, Unordered> {
+    lab.done.clear();
+    lab.operate(node, 1, signed);
+    lab.live(50_000, |_| true);
+    lab.done.pop().unwrap().2
+}
+
+#[test]
+fn after_its_expiry_an_operation_has_its_outcome_or_has_never_run() {
+    let mut lab = Lab::new(0);
+    let [ran, held] = [0, 1].map(|caller| expiring(call_of(caller, 0), lab.now + 500_000));
+    let first = ask(&mut lab, 1, &ran);
+    lab.live(1_500_000, |_| true);
+    assert_eq!(ask(&mut lab, 2, &held), Err(Unordered::Overdue), "the log's time has stood still");
+    lab.confirm(2, 2);
+    lab.live(50_000, |_| true);
+    assert_eq!(ask(&mut lab, 2, &held), Err(Unordered::NeverRan));
+    assert_eq!(lab.replica(2).ledger().lane(&ran.operation.lane_id()).unwrap().next.0, 0, "the lane is forgotten");
+    assert!(first.is_ok() && ask(&mut lab, 2, &ran) == first);
+    let early = expiring(call(0), lab.now + LIFETIME_US + 1_000_000);
+    assert!(matches!(ask(&mut lab, 2, &early), Err(Unordered::ExpiresTooLate { .. })));
+}
+
+#[test]
+fn two_clients_with_one_key_do_not_meet() {
+    let mut lab = Lab::new(0);
+    for lane in [1, 2] {
+        lab.operate(lane, 0, &keys::sign_operation(Operation { lane: lane as u64, ..call(0).operation }));
+    }
+    lab.live(50_000, |_| true);
+    assert_eq!(answers(&lab).iter().map(|(_, sum)| sum).sum::<u8>(), 1 + 2);
+}
+
+/// Clocks differ, so the sequencer refuses or cannot run what the others accept.
+#[test]
+fn operations_at_the_edge_of_their_time_depose_no_sequencer() {
+    for ahead_us in [2_000_000, -2_000_000] {
+        let mut lab = Lab::new(0);
+        lab.live(100_000, |_| true);
+        let early = expiring(call_of(1, 0), lab.now + 1_000_000);
+        ask(&mut lab, 1, &early).unwrap();
+        for node in if ahead_us > 0 { 0..1 } else { 1..3 } {
+            lab.places[node].ahead_us = 2_000_000;
+        }
+        let expires_us =
+            lab.now.saturating_add_signed(if ahead_us > 0 { 1_500_000 } else { LIFETIME_US as i64 + 1_900_000 });
+        lab.operate(1, 0, &expiring(call(0), expires_us));
+        // Its lane is about to be forgotten.
+        lab.operate(1, 0, &call_of(1, 1));
+        lab.live(3_000_000, |mail| !matches!(&mail.message, Message::Report(report) if report.doubt));
+        assert!(lab.mail.is_empty(), "{ahead_us}: {:?}", lab.mail);
+    }
 }
 
 #[test]
@@ -141,11 +197,8 @@ fn a_confirmation_asked_for_at_the_start_comes_once_the_replica_votes() {
 fn what_an_entry_has_no_fuel_for_runs_in_the_next_one() {
     let mut lab = Lab::new(0);
     let operation = |seq, method, arguments: &[ciborium::Value]| {
-        let mut bytes = Vec::new();
-        ciborium::into_writer(&arguments, &mut bytes).unwrap();
-        let (object, arguments) = (built_in(ShardAddress::ROOT), Bounded::truncated(bytes));
-        let (network, caller, seq) = (smt_sim::shape::NETWORK, keys::public_key(4, 0), Seq(seq));
-        keys::sign_operation(Operation { network, object, caller, seq, fuel: 1_000_000, method, arguments })
+        let signed = sign(keys::public_key(4, 0), built_in(ShardAddress::ROOT), seq, (method, arguments.to_vec()));
+        keys::sign_operation(Operation { fuel: 1_000_000, ..signed.operation })
     };
     for seq in 0..30 {
         lab.operate(1, seq, &operation(seq, 1, &[format!("{seq}").into(), "x".repeat(8_000).into()]));
@@ -186,7 +239,7 @@ fn a_sequencer_restored_from_a_copy_stops_the_cuts_with_an_alarm() {
 /// Makes a call at replica 1, and returns its answer.
 fn run(lab: &mut Lab, object: Address, call: Call) -> Vec<u8> {
     let caller = keys::public_key(4, 0);
-    let (seq, _) = lab.replica(1).ledger().caller(&object, &caller).unwrap();
+    let seq = lab.replica(1).ledger().lane(&LaneId { object, caller: *caller.as_bytes(), lane: 0 }).unwrap().next;
     lab.done.clear();
     lab.operate(1, 0, &sign(caller, object, seq.0, call));
     lab.live(20_000, |_| true);
@@ -217,6 +270,12 @@ fn an_upgrade_goes_on_when_the_sequencer_dies() {
     lab.live(500_000, |_| true);
     run(&mut lab, registry_of(ShardAddress::ROOT), trader::upgrade(&room, &new));
     assert!(has_tasks(&lab, 1), "it takes several entries");
+    let mut calm = lab.copy();
+    calm.done.clear();
+    calm.operate(2, 9, &sign(keys::public_key(4, 0), room, 1, (4, vec!["hello".into()])));
+    calm.live(3_000_000, |_| true);
+    assert!(calm.done[0].2.as_ref().unwrap().outcome.is_ok(), "an operation waits for the upgrade");
+    assert_eq!(calm.replica(1).log_head().term, Epoch(0));
     // No client waits for anything.
     lab.stop(0);
     lab.live(3_000_000, |_| true);

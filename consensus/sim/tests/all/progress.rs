@@ -7,7 +7,7 @@ mod recovery;
 
 use smt_consensus::{Event, Ledger as _, Stage, archive};
 use smt_ledger::objects::built_in;
-use smt_sim::callers::{COUNT, add};
+use smt_sim::callers::{COUNT, add, expiring};
 use smt_sim::keys::{StandIn, public_key};
 use smt_sim::lab::{Lab, pay};
 use smt_sim::shape::Owner;
@@ -31,7 +31,11 @@ const SECOND: u64 = 1_000_000;
 
 /// An operation on the table of the first shard.
 fn call(lab: &Lab, caller: u64, seq: u64) -> SignedOperation {
-    add(public_key(4, caller), built_in(lab.places[0].id.shard), seq, COUNT, 1)
+    let signed = add(public_key(4, caller), built_in(lab.places[0].id.shard), seq, COUNT, 1);
+    // Clients go by the shard's time, which is a day ahead in some tests.
+    let cuts = lab.places.iter().filter_map(|place| Some(place.replica.as_ref()?.cut_time_us()));
+    let minutes = cuts.max().unwrap_or(0).saturating_sub(lab.now) / (60 * SECOND);
+    expiring(signed.clone(), signed.operation.expires_us + minutes * 60 * SECOND)
 }
 
 fn is_answered(lab: &Lab, token: u64) -> bool {

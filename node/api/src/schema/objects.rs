@@ -70,7 +70,10 @@ pub struct OperationRecord {
     pub origin: Origin,
     /// Address of the signer, the payer or the sender of the message. For a scheduled call, the object itself.
     pub caller: AddressText,
-    /// The caller's number for it at this object. For an unsigned operation, its number in the object's queue.
+    /// The lane of a signed operation.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub lane: Option<Decimal<u64>>,
+    /// Its number in its lane. For an unsigned operation, its number in the object's queue.
     pub seq: Decimal<u64>,
     /// Id of the method.
     pub method: u32,
@@ -328,23 +331,6 @@ pub struct Replayed {
     pub fuel: Decimal<u64>,
     /// Entries that it has read or changed, in the order of their keys.
     pub touched: Vec<Touched>,
-}
-
-/// Request of `smt_getCaller`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct CallerQuery {
-    /// Address of the object.
-    pub object: AddressText,
-    /// Public key of the caller.
-    pub caller: Hex32,
-}
-
-/// Reply of `smt_getCaller`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct CallerReply {
-    /// The seq for the caller's next operation at this object.
-    pub next_seq: Decimal<u64>,
 }
 
 /// Request of `smt_getObjectProof`.

@@ -9,7 +9,6 @@ use std::time::Duration;
 
 impl Check for schema::ByAddress {}
 impl Check for schema::ById {}
-impl Check for schema::CallerQuery {}
 impl Check for schema::Empty {}
 impl Check for schema::GlobalCutQuery {}
 impl Check for schema::GlobalProofQuery {}

@@ -23,11 +23,19 @@ const MAYBE_MISSED: [ErrorKind; 9] = [
 ];
 
 impl Local {
+    /// The time by the peers' clocks, as far as it is known, microseconds.
+    pub(super) fn peers_time_us(&self) -> u64 {
+        let ahead_us = self.handle.clock().ahead_us.unwrap_or(0);
+        self.view.clock.now().saturating_add_signed(ahead_us.saturating_neg())
+    }
+
     /// Why this node is behind, if it is. Never waits.
     pub(crate) fn behind(&self) -> Option<Behind> {
-        let ahead_us = self.handle.clock().ahead_us.unwrap_or(0);
-        let now_us = self.view.clock.now().saturating_add_signed(ahead_us.saturating_neg());
-        Behind::judge(&self.handle.pulse(), now_us, u64::from(self.view.genesis.epoch_ms).saturating_mul(1000))
+        Behind::judge(
+            &self.handle.pulse(),
+            self.peers_time_us(),
+            u64::from(self.view.genesis.epoch_ms).saturating_mul(1000),
+        )
     }
 
     /// # Errors

@@ -36,6 +36,8 @@ impl Local {
             epoch_ms: view.genesis.epoch_ms,
             readiness: health.readiness,
             readiness_reasons: health.reasons,
+            // If all clocks were set back, the shard's time waits for them.
+            time_us: Decimal(self.peers_time_us().max(self.handle.pulse().cut_us)),
             uptime_ms: Decimal(view.clock.uptime_ms()),
             lamport: Decimal(lamport.0),
             payments: Decimal(self.handle.pulse().reached(Stage::Final)),

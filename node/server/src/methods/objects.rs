@@ -18,7 +18,7 @@ use smt_store::disk::Committed;
 use smt_types::credit::{Content, Credit};
 use smt_types::log::{Entry, Item, ordinal, position_of};
 use smt_types::operation::{Cause, DueCall, Failure, MAX_OPERATION_BYTES, Notes};
-use smt_types::{Address, Canonical, DecodeError, Epoch, OperationId, PublicKey, Seq, SignedOperation};
+use smt_types::{Address, Canonical, DecodeError, Epoch, OperationId, Seq, SignedOperation};
 use std::time::Duration;
 
 /// How long a read waits for an operation that this replica lacks.
@@ -60,13 +60,28 @@ impl Local {
                 want: self.view.genesis.network.0,
             }));
         }
-        let (object, caller, seq) = (signed.operation.object, signed.operation.caller, signed.operation.seq);
-        self.objects_with(&object).await?;
-        match tokio::time::timeout(patience, self.handle.operate(signed)).await {
+        let (lane, seq) = (signed.operation.lane_id(), signed.operation.seq);
+        // If the object is gone, the core may still know the outcome.
+        if let Err(error) = self.objects_with(&lane.object).await
+            && (error.kind != ErrorKind::UnknownObject || self.handle.node().is_follower())
+        {
+            return Err(error);
+        }
+        let outcome = async {
+            match self.handle.operate(signed.clone()).await {
+                // An idle log's time stands still, and only that time can make the expiry final.
+                Some(Outcome::Core(Err(Unordered::Overdue))) => match self.handle.confirm().await {
+                    Some(Outcome::Core(Ok(_))) => self.handle.operate(signed).await,
+                    failed => failed,
+                },
+                outcome => outcome,
+            }
+        };
+        match tokio::time::timeout(patience, outcome).await {
             Ok(Some(Outcome::Core(Ok(done)))) => self.result(done),
             Ok(Some(Outcome::Core(Err(Unordered::Expired)))) | Err(_) => {
-                let next = self.objects_with(&object).await?.caller(&object, &caller);
-                Err(late(seq, next.map_or(seq, |(next, _)| next)))
+                let state = self.handle.live_objects()?.and_then(|live| live.lane(&lane));
+                Err(late(seq, state.map_or(seq, |state| state.next)))
             }
             Ok(Some(Outcome::Core(Err(error)))) => Err(unordered(&error)),
             Ok(Some(Outcome::Signature)) => {
@@ -157,6 +172,7 @@ impl Local {
             ordinal: Decimal(ordinal),
             origin,
             caller: text(&caller),
+            lane: item.signed().map(|signed| Decimal(signed.operation.lane)),
             seq: Decimal(seq),
             method,
             arguments: HexBytes(arguments.to_vec()),
@@ -363,15 +379,6 @@ impl Local {
         Ok(schema::Replayed { operation, fuel: Decimal(replay.fuel), touched })
     }
 
-    pub(crate) async fn get_caller(&self, params: schema::CallerQuery) -> Result<schema::CallerReply, RpcError> {
-        let object = self.address(&params.object)?;
-        let weak = |_| RpcError::new(ErrorKind::WeakKey, "the caller's key has small order");
-        let caller = PublicKey::from_bytes(params.caller.0).map_err(weak)?;
-        let found = self.objects_with(&object).await?.caller(&object, &caller);
-        let (next, _) = found.ok_or_else(|| unordered(&Unordered::UnknownObject))?;
-        Ok(schema::CallerReply { next_seq: Decimal(next.0) })
-    }
-
     /// Waits until an entry of the log has been run here.
     async fn until_ran(&self, position: u64) -> Result<(), RpcError> {
         let ran = |live: &Option<LiveObjects>| live.as_ref().map_or(0, LiveObjects::ran);
@@ -442,7 +449,7 @@ fn entry(reader: &Committed<'_>, position: u64, newest: Epoch) -> Option<Entry> 
 /// The error for an operation that has not run in time.
 fn late(seq: Seq, next: Seq) -> RpcError {
     if next < seq {
-        let text = format!("seq {seq} waits for the caller's seqs from {next} on, which have not run");
+        let text = format!("seq {seq} waits for its lane's seqs from {next} on, which have not run");
         return RpcError::new(ErrorKind::Expired, text).with("next_seq", next);
     }
     let text = "the operation has not run in time; it may still run: send the same bytes again";
@@ -499,12 +506,14 @@ fn unordered(why: &Unordered) -> RpcError {
         Unordered::WrongNetwork { want, .. } => RpcError::new(ErrorKind::WrongNetwork, text).with("network", want),
         Unordered::UnknownObject => RpcError::new(ErrorKind::UnknownObject, text),
         Unordered::SeqUsed { next, .. } => RpcError::new(ErrorKind::SeqUsed, text).with("next_seq", next),
-        Unordered::Forgotten { next, .. } => RpcError::new(ErrorKind::Pruned, text).with("next_seq", next),
+        Unordered::Forgotten => RpcError::new(ErrorKind::OutcomeUnknown, text),
+        Unordered::NeverRan => RpcError::new(ErrorKind::OperationExpired, text),
+        Unordered::ExpiresTooLate { .. } => RpcError::new(ErrorKind::ExpiresTooLate, text),
         Unordered::SeqConflict { other, .. } => RpcError::new(ErrorKind::SeqConflict, text).with("other", other),
         Unordered::SeqTooHigh { next, ahead, .. } => {
             RpcError::new(ErrorKind::SeqTooHigh, text).with("next_seq", next).with("ahead_max", ahead)
         }
-        Unordered::Expired => RpcError::new(ErrorKind::Expired, text),
+        Unordered::Expired | Unordered::Overdue => RpcError::new(ErrorKind::Expired, text),
         Unordered::Overloaded { held } => RpcError::new(ErrorKind::Overloaded, text).with("held", held),
         Unordered::NotVoting(_) => RpcError::new(ErrorKind::ShardUnavailable, text),
         other => RpcError::new(ErrorKind::Internal, other.to_string()),

@@ -9,9 +9,9 @@ use crate::metrics::{self, Sample};
 use smt_api::backend::{Backend, EventSink, Health};
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::methods::{
-    CallFaucet, GetAccount, GetAccountHistory, GetCaller, GetNodeInfo, GetObject, GetObjectProof, GetObjectState,
-    GetOperation, GetOperations, GetPaymentProof, GetProgram, GetProof, GetReceipt, GetSeqProof, GetTransaction,
-    GetTransactions, MethodDef as _, ReadObject, ReplayOperation, SubmitOperation,
+    CallFaucet, GetAccount, GetAccountHistory, GetNodeInfo, GetObject, GetObjectProof, GetObjectState, GetOperation,
+    GetOperations, GetPaymentProof, GetProgram, GetProof, GetReceipt, GetSeqProof, GetTransaction, GetTransactions,
+    MethodDef as _, ReadObject, ReplayOperation, SubmitOperation,
 };
 use smt_api::schema;
 use smt_api::stage::{Stage, rank};
@@ -259,10 +259,6 @@ impl Backend for NodeBackend {
 
     async fn replay_operation(&self, params: schema::ReplayQuery) -> Result<schema::Replayed, RpcError> {
         self.answer::<ReplayOperation>(self.elsewhere(&params.object)?, params).await
-    }
-
-    async fn get_caller(&self, params: schema::CallerQuery) -> Result<schema::CallerReply, RpcError> {
-        self.answer::<GetCaller>(self.elsewhere(&params.object)?, params).await
     }
 
     async fn get_object_proof(&self, params: schema::ObjectProofQuery) -> Result<schema::Proof, RpcError> {

@@ -162,7 +162,10 @@ pub struct Caller {
     pub key: SecretKey,
     pub network: NetworkId,
     pub object: AddressText,
+    pub lane: u64,
     pub seq: u64,
+    /// The same for all its operations, so that a test can sign the same bytes twice.
+    pub expires_us: u64,
 }
 
 /// Arguments or an answer of the built-in object.
@@ -181,7 +184,8 @@ impl Caller {
     pub fn new(endpoint: &Endpoint, key: SecretKey) -> Caller {
         let info = endpoint.info().unwrap();
         let object = info.object.expect("the network has objects");
-        Caller { key, network: NetworkId(info.network), object, seq: 0 }
+        let (lane, expires_us) = (info.time_us.0, info.time_us.0 + 540_000_000);
+        Caller { key, network: NetworkId(info.network), object, lane, seq: 0, expires_us }
     }
 
     /// The next operation.
@@ -190,7 +194,9 @@ impl Caller {
             network: self.network,
             object: Address::parse(&self.object.0).unwrap().1,
             caller: self.key.public(),
+            lane: self.lane,
             seq: Seq(self.seq),
+            expires_us: self.expires_us,
             fuel: 1_000_000,
             method: method.parse().ok().or_else(|| KeyValue::method(method)).unwrap(),
             arguments: Bounded::new(cbor(arguments).0).unwrap(),
