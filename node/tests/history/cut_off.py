@@ -51,7 +51,6 @@ def cut_off(net, check):
         "smt_getObject": {"object": table},
         "smt_getObjectState": {"object": table},
         "smt_getOperations": {"object": table},
-        "smt_getCaller": {"object": table, "caller": key.public_key.hex()},
         "smt_getAccount": {"address": account},
         "smt_getAccountHistory": {"address": account},
         "smt_getTransactions": {"ids": ["00" * 32]},

@@ -1,6 +1,7 @@
 import contextlib
 import itertools
 import json
+import os
 import random
 import re
 import threading
@@ -19,8 +20,12 @@ SILENCE_SECONDS = 30
 PATIENCE_SECONDS = 30
 #: These errors say that an endpoint has no recent state of the shard.
 OUT_OF_DATE = {"behind", "shard_unavailable"}
+#: These say that it lacks the history.
+FORGOTTEN = {"outcome_unknown", "pruned"}
 #: After these errors another endpoint may do better.
-ELSEWHERE = OUT_OF_DATE | {"disconnected", "internal", "no_answer", "pruned", "timeout"}
+ELSEWHERE = OUT_OF_DATE | FORGOTTEN | {"disconnected", "internal", "no_answer", "timeout"}
+#: How far a node's time may be ahead of this machine's. A node that lies about it could hold a call back for so long.
+AHEAD_SECONDS_MAX = 3600
 
 
 class Connection:
@@ -37,6 +42,7 @@ class Connection:
         self._lock = threading.Lock()
         self._turn = 0
         self._idle = []
+        self._process = os.getpid()
         self._info = None
         self._ended = None
         #: What the clients of each object have in common.
@@ -77,7 +83,7 @@ class Connection:
                 return self.call(method, params)
             except SmtError as error:
                 if "refusal" not in error.details:
-                    error.retryable |= error.kind == open or error.kind == "pruned" and next(pruned) < len(self.endpoints)
+                    error.retryable |= error.kind == open or error.kind in FORGOTTEN and next(pruned) < len(self.endpoints)
                 raise
 
         return self.repeat(attempt, seconds)
@@ -128,6 +134,13 @@ class Connection:
                         failed(error)
                 self._rest(error, turn, pauses)
 
+    def _ahead_seconds(self):
+        """Returns how far the shard's time is ahead of `time.time()`."""
+        ahead = int(self.insist("smt_nodeInfo")["time_us"]) / 1e6 - time.time()
+        if ahead > AHEAD_SECONDS_MAX:
+            raise SmtError("wrong_clock", f"this machine's clock is {ahead // 60:.0f} minutes behind the node's; set the one that is wrong")
+        return ahead
+
     def _rest(self, error, turn, pauses):
         if error.kind in ELSEWHERE:
             self._leave(turn)
@@ -146,6 +159,9 @@ class Connection:
     def _socket(self, reuse):
         self._check_open()
         with self._lock:
+            # A forked process must not read its parent's answers.
+            if self._process != os.getpid():
+                self._process, self._idle = os.getpid(), []
             turn = self._turn
             socket, since = self._idle.pop() if self._idle else (None, 0)
         url = self.endpoints[turn % len(self.endpoints)]

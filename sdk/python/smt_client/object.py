@@ -1,3 +1,4 @@
+import os
 import secrets
 import struct
 import threading
@@ -7,14 +8,15 @@ from typing import Callable, Generic, Iterator, TypeVar
 
 import cbor2
 
-from .connection import Connection
+from .connection import PATIENCE_SECONDS, Connection
 from .error import SmtError, node_error
 from .form import Form
 from .key import Address, Key, address_bytes
 
 ARGUMENT_BYTES_MAX = 8192
 FUEL_MAX = 1_000_000
-UPGRADING_SECONDS = 0.2
+#: A call expires so long after it is signed.
+CALL_SECONDS = 120
 T = TypeVar("T")
 
 
@@ -33,11 +35,22 @@ class Operation:
     error: SmtError | None
 
 
+@dataclass
+class _Lane:
+    """Calls that run in the order of their seqs. Its number is random, so no other client with the same key uses it."""
+
+    number: int
+    #: How far the shard's time is ahead of `time.time()`.
+    ahead: float
+    next: int = 0
+    signed_at: float = 0
+
+
 class _Caller:
     """The calls of one key to one object go one after the other."""
 
     def __init__(self):
-        self.lock, self.next = threading.Lock(), None
+        self.lock, self.lane = threading.Lock(), None
 
 
 class _Shared:
@@ -65,11 +78,15 @@ class SharedObject:
         return Answer(self, {"method": method, "arguments": self._encode(form, values).hex()}, returns)
 
     def change(self, method: int, form: Form, values: list, returns: Form):
-        """Calls a method that may change the object. It takes effect exactly once: a signed call waits for a definite answer."""
+        """Calls a method that may change the object. It is signed once, so it takes effect at most once.
+
+        If it cannot run within two minutes, it fails as `operation_expired`, without effect, or as `outcome_unknown` if no node can tell.
+        """
         arguments = self._encode(form, values)
         if self._key is None:
             raise SmtError("no_key", "changing an object needs a key")
-        caller = self._shared.callers.setdefault(self._key.public_key, _Caller())
+        # A forked process must not go on with its parent's lane.
+        caller = self._shared.callers.setdefault((os.getpid(), self._key.public_key), _Caller())
         with caller.lock:
             return self._answer(returns, lambda: self._operate(caller, method, arguments))
 
@@ -88,28 +105,38 @@ class SharedObject:
             yield Operation(event["id"], int(event["ordinal"]), *call, int(event["time_us"]) / 1000, *outcome)
 
     def _operate(self, caller, method, arguments):
-        """Sends the same bytes until their fate is known. Signs anew only if they can have no effect any more."""
+        """Signs a call and submits it. Only a call that is known to have run leaves its lane to the next one."""
         connection, key = self._connection, self._key
-        # Whatever interrupts this call, the next one then asks for its seq.
-        seq, caller.next = caller.next, None
-        if seq is None:
-            seq = int(connection.insist("smt_getCaller", {"object": self._address, "caller": key.public_key.hex()})["next_seq"])
-        while True:
-            # The random part keeps equal calls of two clients with one key apart.
-            fuel = FUEL_MAX + secrets.randbits(32)
-            head = struct.pack("<I32s32sQQII", connection.network()["network"], self._bytes, key.public_key, seq, fuel, method, len(arguments))
-            params = {"operation": key.sign("smt 2026-12-22 operation", head + arguments)}
+        lane, caller.lane = caller.lane, None
+        # The shard forgets a lane whose calls have all expired.
+        if lane is None or time.time() > lane.signed_at + CALL_SECONDS / 2:
+            lane = _Lane(secrets.randbits(64), connection._ahead_seconds())
+        network, seq = connection.network()["network"], lane.next
+        lane.next, lane.signed_at = seq + 1, time.time()
+        expires = int((lane.signed_at + lane.ahead + CALL_SECONDS) * 1e6)
+        head = struct.pack("<I32s32sQQQQII", network, self._bytes, key.public_key, lane.number, seq, expires, FUEL_MAX, method, len(arguments))
+        try:
+            reply = self._submit({"operation": key.sign("smt 2026-12-22 operation", head + arguments)})
+        except SmtError as error:
+            if "ordinal" in error.details:
+                caller.lane = lane
+            raise
+        caller.lane = lane
+        return reply
+
+    def _submit(self, params):
+        """Sends the same bytes until they expire, and then for half a minute more: an expired operation is answered with its outcome."""
+        for seconds in CALL_SECONDS, PATIENCE_SECONDS:
             try:
                 # At `seq_conflict` ours may still win in other replicas.
-                reply = connection.submit("smt_submitOperation", params, float("inf"), "seq_conflict")
-                caller.next = seq + 1
-                return reply
+                return self._connection.submit("smt_submitOperation", params, seconds, "seq_conflict")
             except SmtError as error:
-                if "refusal" in error.details or error.kind not in ("seq_used", "upgrading"):
-                    raise
-                if error.kind == "upgrading":
-                    time.sleep(UPGRADING_SECONDS)
-                seq = max(seq + 1, int(error.details.get("next_seq", 0)))
+                last = error
+            if not last.retryable:
+                if last.kind != "outcome_unknown" or "refusal" in last.details:
+                    raise last
+                break
+        raise SmtError("outcome_unknown", f"no node has told whether the call has run: {last.message}", False, params) from last
 
     def _answer(self, form, call):
         try:

@@ -19,7 +19,7 @@ const PAUSE_MS_MAX: u64 = 2_000;
 const OUT_OF_DATE: &[&str] = &["behind", "shard_unavailable"];
 /// After these errors another endpoint may do better.
 const ELSEWHERE: &[&str] =
-    &["behind", "disconnected", "internal", "no_answer", "pruned", "shard_unavailable", "timeout"];
+    &["behind", "disconnected", "internal", "no_answer", "outcome_unknown", "pruned", "shard_unavailable", "timeout"];
 
 /// Connects to one of several endpoints of a network, and to the next if that one fails. Clones are the same connection.
 ///
@@ -59,11 +59,25 @@ struct Pool {
 pub(crate) struct Shared {
     /// No read may be older than this ordinal.
     pub(crate) newest: AtomicU64,
-    pub(crate) callers: Mutex<BTreeMap<[u8; 32], Arc<NextSeq>>>,
+    pub(crate) callers: Mutex<BTreeMap<Caller, Arc<LastLane>>>,
 }
 
-/// A key's next seq, if it is known. A call holds the lock until it has its answer.
-type NextSeq = Mutex<Option<u64>>;
+/// A process and a key. A forked process must not go on with its parent's lane.
+type Caller = (u32, [u8; 32]);
+
+/// The lane of a caller's last call, if that has run. A call holds the lock until it has its answer.
+type LastLane = Mutex<Option<Lane>>;
+
+/// Calls that run in the order of their seqs. Its number is random, so no other client with the same key uses it.
+#[derive(Clone, Copy)]
+pub(crate) struct Lane {
+    pub(crate) number: [u8; 8],
+    pub(crate) next: u64,
+    /// How far the shard's time is ahead of this machine's.
+    pub(crate) ahead_us: i64,
+    /// When its last call was signed, by this machine's clock.
+    pub(crate) signed_at_us: i64,
+}
 
 impl Connection {
     /// Takes URLs with `ws`, `wss`, `http` or `https`. The first call connects.
@@ -108,7 +122,8 @@ impl Connection {
         let mut others = 1..self.0.endpoints.len();
         self.repeat(patience, || {
             self.call(method, params).map_err(|mut error| {
-                error.retryable |= error.is(&[open]) || error.is(&["pruned"]) && others.next().is_some();
+                error.retryable |=
+                    error.is(&[open]) || error.is(&["outcome_unknown", "pruned"]) && others.next().is_some();
                 error
             })
         })

@@ -1,6 +1,6 @@
 //! Calls of a shared object, and what happens to it.
 
-use crate::connection::Shared;
+use crate::connection::{Lane, PATIENCE, Shared};
 use crate::data::encode;
 use crate::error::{check, field, hex_field};
 use crate::key::random;
@@ -9,11 +9,14 @@ use serde_json::{Value, json};
 use std::marker::PhantomData;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::SeqCst;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 const ARGUMENT_BYTES_MAX: usize = 8_192;
 const FUEL_MAX: u64 = 1_000_000;
-const UPGRADING: Duration = Duration::from_millis(200);
+/// A call expires so long after it is signed.
+const CALL_US: i64 = 120_000_000;
+/// How far a node's time may be ahead of this machine's. A node that lies about it could hold a call back for so long.
+const AHEAD_US_MAX: i64 = 3_600_000_000;
 
 /// Generated clients stand on this.
 #[derive(Clone)]
@@ -33,7 +36,7 @@ pub struct Operation {
     pub ordinal: u64,
     /// Who has signed it, paid, or sent the message.
     pub caller: Address,
-    /// The caller's number for it.
+    /// Its number in its lane, or in the object's queue if nobody has signed it.
     pub seq: u64,
     /// The method's id.
     pub method: u32,
@@ -56,7 +59,9 @@ impl SharedObject {
         Answer { of: self.clone(), method, arguments: self.encode(arguments).map(hex::encode), returns: PhantomData }
     }
 
-    /// Calls a method that may change the object. It takes effect exactly once: a signed call waits for a definite answer.
+    /// Calls a method that may change the object. It is signed once, so it takes effect at most once.
+    ///
+    /// If it cannot run within two minutes, it fails as `operation_expired`, without effect, or as `outcome_unknown` if no node can tell.
     pub fn change<T: Data>(&self, method: u32, arguments: &[&dyn Data]) -> Result<T> {
         let arguments = self.encode(arguments)?;
         let key = self.key.as_ref().ok_or_else(|| Error::new("no_key", "changing an object needs a key"))?;
@@ -89,36 +94,59 @@ impl SharedObject {
         }))
     }
 
-    /// Sends the same bytes until their fate is known. Signs anew only if they can have no effect any more.
+    /// Signs a call and submits it. Only a call that is known to have run leaves its lane to the next one.
     fn operate(&self, key: &Key, method: u32, arguments: &[u8]) -> Result<Value> {
         let (network, public) = (self.connection.network()?.number, key.public_key());
-        let caller = lock(&self.shared.callers).entry(public).or_default().clone();
-        let mut next = lock(&caller);
-        let who = json!({ "object": self.address.to_string(), "caller": hex::encode(public) });
-        let mut seq =
-            next.take().map_or_else(|| field(&self.connection.insist("smt_getCaller", &who)?, "next_seq"), Ok)?;
-        loop {
-            // The random part keeps equal calls of two clients with one key apart.
-            let fuel = FUEL_MAX + u64::from(u32::from_le_bytes(random()));
-            let [network, method, length] = [network, method, arguments.len() as u32].map(u32::to_le_bytes);
-            let record = [
-                &network[..],
-                &self.address.bytes,
-                &public,
-                &seq.to_le_bytes(),
-                &fuel.to_le_bytes(),
-                &method,
-                &length,
-                arguments,
-            ];
-            let params = json!({ "operation": key.sign("smt 2026-12-22 operation", &record) });
-            seq = seq.saturating_add(1);
-            // At `seq_conflict` ours may still win in other replicas.
-            match self.connection.submit("smt_submitOperation", &params, Duration::MAX, "seq_conflict") {
-                Err(error) if error.is(&["seq_used"]) => seq = seq.max(error.number("next_seq").unwrap_or(0)),
-                Err(error) if error.is(&["upgrading"]) => std::thread::sleep(UPGRADING),
-                definite => return definite.inspect(|_| *next = Some(seq)),
+        let caller = lock(&self.shared.callers).entry((std::process::id(), public)).or_default().clone();
+        let mut last = lock(&caller);
+        // The shard forgets a lane whose calls have all expired.
+        let kept = last.take().filter(|lane| now_us() <= lane.signed_at_us + CALL_US / 2);
+        let lane = kept.map_or_else(|| self.new_lane(), Ok)?;
+        let signed_at_us = now_us();
+        let expires_us = (signed_at_us + CALL_US).saturating_add(lane.ahead_us);
+        let [network, method, length] = [network, method, arguments.len() as u32].map(u32::to_le_bytes);
+        let record = [
+            &network[..],
+            &self.address.bytes,
+            &public,
+            &lane.number,
+            &lane.next.to_le_bytes(),
+            &expires_us.to_le_bytes(),
+            &FUEL_MAX.to_le_bytes(),
+            &method,
+            &length,
+            arguments,
+        ];
+        let outcome = self.submit(key.sign("smt 2026-12-22 operation", &record));
+        let has_run = outcome.as_ref().err().is_none_or(|error| error.number("ordinal").is_some());
+        *last = has_run.then_some(Lane { next: lane.next + 1, signed_at_us, ..lane });
+        outcome
+    }
+
+    fn new_lane(&self) -> Result<Lane> {
+        let time_us: i64 = field(&self.connection.insist("smt_nodeInfo", &json!({}))?, "time_us")?;
+        let ahead_us = time_us.saturating_sub(now_us());
+        if ahead_us > AHEAD_US_MAX {
+            let minutes = ahead_us / 60_000_000;
+            let text =
+                format!("this machine's clock is {minutes} minutes behind the node's; set the one that is wrong");
+            return Err(Error::new("wrong_clock", text));
+        }
+        Ok(Lane { number: random(), next: 0, ahead_us, signed_at_us: 0 })
+    }
+
+    /// Sends the same bytes until they expire, and then for half a minute more: an expired operation is answered with its outcome.
+    fn submit(&self, operation: String) -> Result<Value> {
+        let params = json!({ "operation": operation });
+        // At `seq_conflict` ours may still win in other replicas.
+        let submit = |patience| self.connection.submit("smt_submitOperation", &params, patience, "seq_conflict");
+        let until_expiry = submit(Duration::from_micros(CALL_US.unsigned_abs()));
+        match until_expiry.or_else(|error| if error.retryable { submit(PATIENCE) } else { Err(error) }) {
+            Err(error) if error.retryable || error.is(&["outcome_unknown"]) => {
+                let text = format!("no node has told whether the call has run: {}", error.message);
+                Err(Error { details: [("operation".into(), operation)].into(), ..Error::new("outcome_unknown", text) })
             }
+            definite => definite,
         }
     }
 
@@ -143,6 +171,11 @@ impl SharedObject {
         let value = ciborium::from_reader(answer(&reply?)?.as_slice()).map_err(|error| other(error.to_string()))?;
         T::read(value, self.address.prefix).map_err(|error| other(error.message))
     }
+}
+
+/// This machine's time, microseconds since 1970.
+fn now_us() -> i64 {
+    SystemTime::UNIX_EPOCH.elapsed().map_or(0, |time| time.as_micros() as i64)
 }
 
 fn answer(reply: &Value) -> Result<Vec<u8>> {

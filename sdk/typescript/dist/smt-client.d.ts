@@ -69,7 +69,7 @@ declare function element(digest: Uint8Array, records: Uint8Array[]): bigint;
 /** A call has failed. Act on `kind`; `message` is for people. */
 declare class SmtError extends Error {
     /** The program's own word if the program has refused the call. Otherwise a word of the node (`docs/reference/errors.md`)
-     * or of this client: `disconnected`, `no_answer`, `closed`, `invalid_value`, `unexpected_answer`, `no_key`, `paid`. */
+     * or of this client: `disconnected`, `no_answer`, `closed`, `invalid_value`, `unexpected_answer`, `no_key`, `paid`, `wrong_clock`. */
     readonly kind: string;
     /** The same call can succeed later. */
     readonly retryable: boolean;
@@ -79,7 +79,7 @@ declare class SmtError extends Error {
     readonly name = "SmtError";
     constructor(
     /** The program's own word if the program has refused the call. Otherwise a word of the node (`docs/reference/errors.md`)
-     * or of this client: `disconnected`, `no_answer`, `closed`, `invalid_value`, `unexpected_answer`, `no_key`, `paid`. */
+     * or of this client: `disconnected`, `no_answer`, `closed`, `invalid_value`, `unexpected_answer`, `no_key`, `paid`, `wrong_clock`. */
     kind: string, message: string, 
     /** The same call can succeed later. */
     retryable?: boolean, details?: Readonly<Record<string, string>>, 
@@ -177,6 +177,7 @@ interface Operation {
     id: string;
     ordinal: bigint;
     caller: Address;
+    /** Its number in its lane, or in the object's queue if nobody has signed it. */
     seq: bigint;
     method: number;
     /** CBOR, as is `answer`. */
@@ -202,8 +203,9 @@ declare class SharedObject {
     /** Without a key it can only read. */
     constructor(connection: Connection, address: Address, key?: Key);
     /**
-     * Calls a method that may change the object. Takes effect exactly once, however often connections and nodes fail meanwhile: once sent, it
-     * waits for a definite answer. If no node can be reached for half a minute before that, it fails as `disconnected`, without effect.
+     * Calls a method that may change the object. Takes effect at most once, however often connections and nodes fail meanwhile. If it cannot run
+     * within two minutes, it fails as `operation_expired`, without effect, or as `outcome_unknown` if no node can tell. If no node can be reached
+     * for half a minute before it is signed, it fails as `disconnected`, without effect.
      */
     change<A extends unknown[], T>(method: number, form: Form<A>, values: A, returns: Form<T>): Promise<T>;
     /** Calls a method that only reads. */

@@ -48,10 +48,14 @@ const PAUSE_MS_MAX = 2_000;
 const PATIENCE_MS = 30_000;
 /** These errors say that an endpoint has no recent state of the shard. */
 export const OUT_OF_DATE = ["behind", "shard_unavailable"];
+/** These say that it lacks the history. */
+const FORGOTTEN = ["outcome_unknown", "pruned"];
 /** After these errors another endpoint may do better. */
-const ELSEWHERE = [...OUT_OF_DATE, "internal", "pruned", "timeout"];
+const ELSEWHERE = [...OUT_OF_DATE, "internal", "timeout", ...FORGOTTEN];
 /** Enough for a few endpoints. */
 const PRUNED_MAX = 8;
+/** How far a node's time may be ahead of this device's. A node that lies about it could hold a call back for so long. */
+const AHEAD_MS_MAX = 3_600_000;
 
 export const sleep = (ms: number) => new Promise<void>((wake) => setTimeout(wake, ms));
 
@@ -95,11 +99,11 @@ export class Connection {
   }
 
   /** Sends the same signed bytes until the answer is definite. `open`: one more kind of error that is not. @internal */
-  submit(method: string, params: object, patienceMs: number, open: string): Promise<any> {
+  submit(method: string, params: object, patienceMs: number | undefined, open: string): Promise<any> {
     // Others may know what one replica has forgotten.
     let pruned = this.endpoints > 1 ? PRUNED_MAX : 0;
     const failed = (error: SmtError) => {
-      const isOpen = error.details.refusal === undefined && (error.kind === open || (error.kind === "pruned" && pruned-- > 0));
+      const isOpen = error.details.refusal === undefined && (error.kind === open || (FORGOTTEN.includes(error.kind) && pruned-- > 0));
       throw isOpen ? new SmtError(error.kind, error.message, true, error.details, error.stage) : error;
     };
     return this.repeat(() => this.call(method, params).catch(failed), patienceMs);
@@ -127,6 +131,14 @@ export class Connection {
       this.#info = undefined;
       throw error;
     }));
+  }
+
+  /** How far the shard's time is ahead of `Date.now()`. @internal */
+  async aheadMs(): Promise<number> {
+    const aheadMs = Math.floor(Number((await this.insist("smt_nodeInfo")).time_us) / 1000) - Date.now();
+    if (Number.isNaN(aheadMs)) throw new SmtError("unexpected_answer", "the node's reply has no valid `time_us`");
+    if (aheadMs <= AHEAD_MS_MAX) return aheadMs;
+    throw new SmtError("wrong_clock", `this device's clock is ${Math.floor(aheadMs / 60_000)} minutes behind the node's; set the one that is wrong`);
   }
 
   /**

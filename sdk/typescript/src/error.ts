@@ -4,7 +4,7 @@ export class SmtError extends Error {
 
   constructor(
     /** The program's own word if the program has refused the call. Otherwise a word of the node (`docs/reference/errors.md`)
-     * or of this client: `disconnected`, `no_answer`, `closed`, `invalid_value`, `unexpected_answer`, `no_key`, `paid`. */
+     * or of this client: `disconnected`, `no_answer`, `closed`, `invalid_value`, `unexpected_answer`, `no_key`, `paid`, `wrong_clock`. */
     readonly kind: string,
     message: string,
     /** The same call can succeed later. */

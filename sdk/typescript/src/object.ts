@@ -1,6 +1,6 @@
 import { bytesToHex, concatBytes, hexToBytes } from "@noble/hashes/utils.js";
 import { decode, encode } from "./cbor.js";
-import { type Connection, sleep } from "./connection.js";
+import { type Connection } from "./connection.js";
 import { SmtError } from "./error.js";
 import { type Address, type Form } from "./form.js";
 import { addressBytes, addressPrefix, type Key, little } from "./key.js";
@@ -21,6 +21,7 @@ export interface Operation {
   id: string;
   ordinal: bigint;
   caller: Address;
+  /** Its number in its lane, or in the object's queue if nobody has signed it. */
   seq: bigint;
   method: number;
   /** CBOR, as is `answer`. */
@@ -45,51 +46,40 @@ export interface ObjectProof {
 interface Call {
   method: number;
   arguments: Uint8Array;
-  /** Place in the order of calls. */
-  number: number;
   done: (result: { answer: string; ordinal: string }) => void;
   failed: (error: unknown) => void;
 }
 
 const UNDER_WAY_MAX = 64;
-/** Pause before a call is signed anew because of an upgrade. */
-const UPGRADING_MS = 200;
+/** A call expires so long after it is signed. */
+const CALL_MS = 120_000;
 const ARGUMENT_BYTES_MAX = 8_192;
 /** A call gets no more than this, whatever it asks for. */
 const FUEL_MAX = 1_000_000;
 
+/** Calls that run in the order of their seqs. Its number is random, so no other client with the same key uses it. */
+interface Lane {
+  number: Uint8Array;
+  next: number;
+  underWay: number;
+  /** How far the shard's time is ahead of `Date.now()`. */
+  aheadMs: number;
+  /** When its last call was signed, by `Date.now()`. */
+  signedAt: number;
+}
+
 /**
- * The calls of one key to one object: each takes effect exactly once.
+ * The calls of one key to one object. Each is signed once, whatever an endpoint answers, so it takes effect at most once.
  *
- * A signed operation can run only at its seq, and at most once. So the same bytes are sent again, to whichever endpoint, until the answer is
- * definite. Three kinds of answers are:
- * - It ran, with an answer or an error. Errors of operations that ran name their ordinal.
- * - `seq_used`: another operation ran at this seq, so this one never will. Only now the call is signed anew. This happens when a second
- *   client uses the same key. `upgrading` is treated alike: the operation ran without effect, because its program is being replaced.
- * - The operation is malformed, or its object does not exist: it never ran.
- *
- * Two others are not:
- * - `seq_conflict`: another operation waits at this seq in one replica, but ours may wait in others, and win.
- * - `pruned`: this replica no longer knows whether ours ran. Others may know. If none does, the program that calls is told so.
- *
- * Two clients with one key can make the same call at the same seq. If both signed the same bytes, it would run once and answer both. So the
- * fuel, which is cut down to the most that a call can get, has a random part.
- *
- * Calls run in the order in which they were made, because their seqs rise. But when one loses its seq to another client, those sent after it
- * cannot be called back. Then nothing more is sent until they are settled. After that one call is under way at a time, as at the start, and
- * one more with each that succeeds. Who needs the order in this case too awaits each call before making the next.
+ * Calls run in the order in which they were made, because they share a lane. A new lane begins after a call that is not known to have run,
+ * because those behind it may wait in vain, and after an idle minute, because the shard forgets a lane whose calls have all expired.
  */
 class Caller {
   readonly #connection: Connection;
   readonly #object: Address;
   readonly #key: Key;
-  /** Seq of the next operation; unknown at first. */
-  #next?: bigint;
-  #calls = 0;
-  #waiting: Call[] = [];
-  #underWay = 0;
-  #underWayMax = 1;
-  #lost: Call[] = [];
+  readonly #waiting: Call[] = [];
+  #lane?: Lane;
   #sending = false;
 
   constructor(connection: Connection, object: Address, key: Key) {
@@ -100,7 +90,7 @@ class Caller {
 
   call(method: number, args: Uint8Array): Promise<{ answer: string; ordinal: string }> {
     return new Promise((done, failed) => {
-      this.#waiting.push({ method, arguments: args, number: this.#calls++, done, failed });
+      this.#waiting.push({ method, arguments: args, done, failed });
       void this.#send();
     });
   }
@@ -109,11 +99,12 @@ class Caller {
     if (this.#sending) return;
     this.#sending = true;
     try {
-      const ready = () => this.#waiting.length > 0 && this.#underWay < this.#underWayMax;
-      while (ready()) {
+      while (this.#waiting.length > 0) {
         const { network } = await this.#connection.network();
-        this.#next ??= await this.#askSeq();
-        if (ready()) void this.#run(this.#waiting.shift()!, network, this.#next++);
+        if (this.#lane?.underWay === 0 && Date.now() > this.#lane.signedAt + CALL_MS / 2) this.#lane = undefined;
+        const lane = (this.#lane ??= await this.#newLane());
+        if (lane.underWay >= UNDER_WAY_MAX) break;
+        void this.#run(this.#waiting.shift()!, network, lane);
       }
     } catch (error) {
       for (const call of this.#waiting.splice(0)) call.failed(error);
@@ -122,52 +113,50 @@ class Caller {
     }
   }
 
-  async #askSeq(): Promise<bigint> {
-    const caller = bytesToHex(this.#key.publicKey);
-    return BigInt((await this.#connection.insist("smt_getCaller", { object: this.#object, caller })).next_seq);
+  async #newLane(): Promise<Lane> {
+    const aheadMs = await this.#connection.aheadMs();
+    return { number: crypto.getRandomValues(new Uint8Array(8)), next: 0, underWay: 0, aheadMs, signedAt: Date.now() };
   }
 
-  async #run(call: Call, network: number, seq: bigint): Promise<void> {
-    this.#underWay++;
-    const record = concatBytes(
-      little(4, network),
-      addressBytes(this.#object),
-      this.#key.publicKey,
-      little(8, seq),
-      little(8, FUEL_MAX + crypto.getRandomValues(new Uint32Array(1))[0]!),
-      little(4, call.method),
-      little(4, call.arguments.length),
-      call.arguments,
-    );
-    const operation = bytesToHex(this.#key.sign("smt 2026-12-22 operation", record));
+  async #run(call: Call, network: number, lane: Lane): Promise<void> {
+    lane.underWay++;
+    lane.signedAt = Date.now();
     try {
-      call.done(await this.#connection.submit("smt_submitOperation", { operation }, Infinity, "seq_conflict"));
-      if (this.#lost.length === 0) this.#underWayMax = Math.min(this.#underWayMax + 1, UNDER_WAY_MAX);
+      const record = concatBytes(
+        little(4, network),
+        addressBytes(this.#object),
+        this.#key.publicKey,
+        lane.number,
+        little(8, lane.next++),
+        little(8, BigInt(lane.signedAt + lane.aheadMs + CALL_MS) * 1000n),
+        little(8, FUEL_MAX),
+        little(4, call.method),
+        little(4, call.arguments.length),
+        call.arguments,
+      );
+      call.done(await this.#submit(bytesToHex(this.#key.sign("smt 2026-12-22 operation", record))));
     } catch (error) {
-      if (error instanceof SmtError && isLost(error)) {
-        if (hasRun(error)) await sleep(UPGRADING_MS);
-        this.#lost.push(call);
-        this.#underWayMax = 1;
-        const next = BigInt(error.details.next_seq ?? 0);
-        if (this.#next !== undefined && this.#next < next) this.#next = next;
-      } else {
-        // What never ran has left its seq free.
-        if (!(error instanceof SmtError && hasRun(error))) this.#next = undefined;
-        call.failed(error);
-      }
+      const hasRun = error instanceof SmtError && error.details.ordinal !== undefined;
+      if (!hasRun && this.#lane === lane) this.#lane = undefined;
+      call.failed(error);
     }
-    if (--this.#underWay === 0) {
-      this.#waiting.unshift(...this.#lost.splice(0).sort((a, b) => a.number - b.number));
-    }
+    lane.underWay--;
     void this.#send();
   }
+
+  /** Sends the same bytes until they expire, and then for half a minute more: an expired operation is answered with its outcome. */
+  async #submit(operation: string): Promise<{ answer: string; ordinal: string }> {
+    // At `seq_conflict` ours may still win in other replicas.
+    const submit = (patienceMs?: number) => this.#connection.submit("smt_submitOperation", { operation }, patienceMs, "seq_conflict");
+    try {
+      return await submit(CALL_MS).catch((error) => (error.retryable ? submit() : Promise.reject(error)));
+    } catch (error) {
+      const { kind, message, retryable, details } = error as SmtError;
+      if (!retryable && (kind !== "outcome_unknown" || details.refusal !== undefined)) throw error;
+      throw new SmtError("outcome_unknown", `no node has told whether the call has run: ${message}`, false, { operation });
+    }
+  }
 }
-
-const hasRun = (error: SmtError) => error.details.ordinal !== undefined;
-
-/** The operation has no effect, and the call needs another one. A program's own word may be the same; then there is a `refusal`. */
-const isLost = (error: SmtError) =>
-  hasRun(error) ? error.kind === "upgrading" && error.details.refusal === undefined : error.kind === "seq_used";
 
 /** What all clients of one object have in common on one connection. */
 class Shared {
@@ -200,8 +189,9 @@ export class SharedObject {
   }
 
   /**
-   * Calls a method that may change the object. Takes effect exactly once, however often connections and nodes fail meanwhile: once sent, it
-   * waits for a definite answer. If no node can be reached for half a minute before that, it fails as `disconnected`, without effect.
+   * Calls a method that may change the object. Takes effect at most once, however often connections and nodes fail meanwhile. If it cannot run
+   * within two minutes, it fails as `operation_expired`, without effect, or as `outcome_unknown` if no node can tell. If no node can be reached
+   * for half a minute before it is signed, it fails as `disconnected`, without effect.
    */
   async change<A extends unknown[], T>(method: number, form: Form<A>, values: A, returns: Form<T>): Promise<T> {
     const args = this.#encode(form, values);

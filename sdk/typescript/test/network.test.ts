@@ -78,7 +78,7 @@ test("calls of several clients take effect exactly once and in order while conne
   assert.equal(seen.length, answers.length);
   assert.ok(seen.every(({ ordinal }, at) => at === 0 || ordinal > seen[at - 1]!.ordinal));
   const calls = seen.map((operation) => decode(operation.arguments) as [string, number]);
-  for (const who of [0, 1]) {
+  for (const who of clients.keys()) {
     assert.deepEqual(calls.filter(([key]) => key === name(who)).map(([, at]) => at), Array.from({ length: each }, (_, at) => at));
   }
 });
@@ -95,10 +95,11 @@ test("a replica shows what it has answered", { skip }, async () => {
   const [key, connection] = [Key.make(), new Connection(network.endpoints[0]!, { WebSocket: WebSocket as unknown as typeof globalThis.WebSocket })];
   connections.push(connection);
   const table = new Table(connection, address, key);
-  const caller = Buffer.from(key.publicKey).toString("hex");
   for (let made = 1; made <= 500; made++) {
     await table.add("shown", 1n);
-    assert.equal((await connection.call("smt_getCaller", { object: address, caller })).next_seq, String(made));
+    // Without `after`, so that the replica does not wait.
+    const { answer } = await connection.call("smt_readObject", { object: address, method: 4, arguments: "816573686f776e" });
+    assert.equal(decode(Buffer.from(answer, "hex")), String(made));
   }
 });
 

@@ -45,6 +45,8 @@ export async function serve(answer: (method: string, params: any, notify: Notify
 
 export const refuse = (kind: string, retryable = false, details = {}) => ({ code: -32003, message: kind, data: { kind, retryable, details } });
 
+export const nodeInfo = (time = Date.now()) => ({ network: 7, address_prefix: "smtdev", time_us: `${time}000` });
+
 /** A shared object as in `docs/reference/rpc.md`: a total (method 1) that grows (method 2). Several endpoints can serve one. */
 export class Counter {
   total = 0;
@@ -58,8 +60,7 @@ export class Counter {
 
   answer = async (method: string, params: any, notify: Notify, socket: WebSocket): Promise<unknown> => {
     const ordinal = () => String(this.log.length * 1024);
-    if (method === "smt_nodeInfo") return { network: 7, address_prefix: "smtdev" };
-    if (method === "smt_getCaller") return { next_seq: String(this.#next.get(params.caller) ?? 0) };
+    if (method === "smt_nodeInfo") return nodeInfo();
     if (method === "smt_getOperations") return { operations: [], next: String((this.log.length + 1) * 1024) };
     if (method === "smt_readObject") return { answer: bytesToHex(encode(this.total)), ordinal: ordinal() };
     if (method === "smt_subscribe") {
@@ -80,19 +81,19 @@ export class Counter {
     if (Math.random() < this.faults) socket.terminate();
     const bytes = hexToBytes(params.operation);
     const view = new DataView(bytes.buffer);
-    const [caller, seq] = [bytesToHex(bytes.slice(36, 68)), Number(view.getBigUint64(68, true))];
+    const [lane, seq] = [bytesToHex(bytes.slice(36, 76)), Number(view.getBigUint64(76, true))];
     const id = bytesToHex(digest("smt 2026-12-22 operation", bytes.slice(0, -64)));
-    const place = `${caller} ${seq}`;
+    const place = `${lane} ${seq}`;
     const waits = this.#waiting.get(place);
     if (waits && waits.id !== id) throw refuse("seq_conflict");
-    if (seq >= this.#next.get(caller)! || !this.#next.has(caller)) this.#waiting.set(place, { id, by: (decode(bytes.slice(92, -64)) as Plain[])[0] as number });
+    if (seq >= this.#next.get(lane)! || !this.#next.has(lane)) this.#waiting.set(place, { id, by: (decode(bytes.slice(108, -64)) as Plain[])[0] as number });
     for (let wait = 0; wait < 100; wait++) {
       await new Promise((wake) => setTimeout(wake, 3 * Math.random()));
-      this.#run(caller);
-      if (seq < this.#next.get(caller)!) break;
+      this.#run(lane);
+      if (seq < this.#next.get(lane)!) break;
     }
     if (Math.random() < this.faults) socket.terminate();
-    const next = this.#next.get(caller) ?? 0;
+    const next = this.#next.get(lane) ?? 0;
     if (seq >= next) throw refuse("timeout", true);
     const [at, ran] = [this.log.findIndex((entry) => entry.id === id) + 1, this.log.find((entry) => entry.id === id)];
     if (!ran) throw refuse("seq_used", false, { next_seq: String(next) });
@@ -100,14 +101,15 @@ export class Counter {
     return { answer: bytesToHex(encode(ran.answer)), ordinal: String(at * 1024) };
   };
 
-  #run(caller: string): void {
-    for (let seq = this.#next.get(caller) ?? 0; ; seq++) {
-      this.#next.set(caller, seq);
-      const ready = this.#waiting.get(`${caller} ${seq}`);
+  /** `lane`: the caller's key and the lane's number. */
+  #run(lane: string): void {
+    for (let seq = this.#next.get(lane) ?? 0; ; seq++) {
+      this.#next.set(lane, seq);
+      const ready = this.#waiting.get(`${lane} ${seq}`);
       if (!ready) return;
-      this.#waiting.delete(`${caller} ${seq}`);
+      this.#waiting.delete(`${lane} ${seq}`);
       if (ready.by !== 13) this.total += ready.by;
-      this.log.push({ ...ready, caller, seq, answer: this.total });
+      this.log.push({ ...ready, caller: lane.slice(0, 64), seq, answer: this.total });
       for (const push of this.#changed) push();
     }
   }

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { WebSocket } from "ws";
 import { addressBytes, addressText, Connection, decode, encode, Key, SharedObject, SmtError, t, verifyReceipt, Wallet } from "../src/index.js";
-import { Counter, refuse, serve } from "./stand-in.js";
+import { Counter, nodeInfo, refuse, serve } from "./stand-in.js";
 
 // From the worked example of docs/reference/formats.md.
 const PAYER = "smtdev1zwsumhkqpnw07erxnejhrws5dey4wnw8qx4h7q72jtudfhkkl04syqgkvk";
@@ -13,7 +13,7 @@ const TABLE = "smtdev1rhz7wmqew6laj2e2q8euvs8vszjg9282ker2egyh69njjwg5n7uqfvw94p
 const PAYMENT =
   "070000008a88e3dd7409f195fd52db2d3cba5d72ca6709bf1d94121bf3748801b40f6f5c000000000000000080b13bbc8cd1c1ecabd4a0b69fa37d459810c374d808bf2e4bd6507773735f67e803000000000000030000007465610000000000000000385f4ab35cb811adaff7688788ceabea95b8b9248878a2328c6659d83543d051e623b53071dd0c1264f543169671f69ca0d3c79f25630d512140c371e97e5706";
 const OPERATION =
-  "070000001dc5e76c1976bfd92b2a01f3c640ec80a482a8eab646aca097d1672939149fb88a88e3dd7409f195fd52db2d3cba5d72ca6709bf1d94121bf3748801b40f6f5c000000000000000040420f0000000000010000000c0000008266636f6c6f7572637265644274cf7dc9b2f1672364c5435d29eac7dea5390e768aaceed1535233c1dada84b4ce1c7ce92e9fc6146b6e36b9a1a3d406d98119abfa8647bbf52f364e3e6605";
+  "070000001dc5e76c1976bfd92b2a01f3c640ec80a482a8eab646aca097d1672939149fb88a88e3dd7409f195fd52db2d3cba5d72ca6709bf1d94121bf3748801b40f6f5c88776655443322110000000000000000008ebf2f1765060040420f0000000000010000000c0000008266636f6c6f757263726564b4c585cd785b2a3e9e802193525fdaea032c3bf99b2dc15a692c23a9a8344a213a51df54e635adb2b171b6b6f937bfd4e1138f73b9bd3e540873a4470b1c1b0c";
 
 const key = Key.import("01".repeat(32));
 const connect = (...servers: { url: string }[]) =>
@@ -125,18 +125,16 @@ test("a payment without a definite answer is continued, also by another wallet w
 test("an operation has the bytes of the worked example", async () => {
   let sent = "";
   const server = await serve((method, params) => {
-    if (method === "smt_nodeInfo") return { network: 7, address_prefix: "smtdev" };
-    if (method === "smt_getCaller") return { next_seq: "0" };
+    if (method === "smt_nodeInfo") return nodeInfo();
     sent = params.operation;
     return { answer: "f6", ordinal: "1024" };
   });
   const connection = connect(server);
   await new SharedObject(connection, TABLE, key).change(1, t.tuple(t.string, t.string), ["colour", "red"], t.unit);
-  // The fuel has a random part, and so the signature differs.
-  const [from, to] = [2 * 76, 2 * 84];
-  const record = sent.slice(0, from) + OPERATION.slice(from, to) + sent.slice(to, -128);
-  assert.equal(bytesToHex(key.sign("smt 2026-12-22 operation", hexToBytes(record))), OPERATION);
-  assert.ok(Buffer.from(sent, "hex").readBigUInt64LE(76) >= 1_000_000n);
+  // Lane and expiry differ, and so does the signature.
+  const record = hexToBytes(sent.slice(0, -128));
+  for (const at of [68, 84]) record.set(hexToBytes(OPERATION).slice(at, at + 8), at);
+  assert.equal(bytesToHex(key.sign("smt 2026-12-22 operation", record)), OPERATION);
   connection.close();
   server.close();
 });
@@ -195,7 +193,7 @@ test("calls take effect exactly once and in order, whatever is cut", async () =>
   servers.forEach((server) => server.close());
 });
 
-test("two clients with one key share its seqs", async () => {
+test("two clients with one key do not meet", async () => {
   const counter = new Counter(0.005);
   const server = await serve(counter.answer);
   const connections = [connect(server), connect(server)];
@@ -203,7 +201,6 @@ test("two clients with one key share its seqs", async () => {
   const order: number[][] = [[], []];
   await Promise.all(
     tabs.map(async (tab, which) => {
-      // Calls that are awaited keep their order even here.
       for (let at = 0; at < 40; at++) order[which]!.push(await add(tab, 1));
       await Promise.all(Array.from({ length: 100 }, () => add(tab, 1)));
     }),
@@ -229,18 +226,60 @@ test("a refusal has the program's word as kind, and is not repeated", async () =
   server.close();
 });
 
-test("a call that meets an upgrade is signed anew", async () => {
-  const seqs: bigint[] = [];
+/** Lane, seq and expiry in milliseconds. */
+const place = (operation: string) => {
+  const [lane, seq, expires] = [68, 76, 84].map((at) => Buffer.from(operation, "hex").readBigUInt64LE(at));
+  return { lane, seq: Number(seq), expires: Number(expires! / 1000n) };
+};
+
+test("no answer makes a client sign a call again, and one without an outcome ends its lane", async () => {
+  const sent: string[] = [];
+  let error: object | undefined;
   const server = await serve((method, params) => {
-    if (method === "smt_nodeInfo") return { network: 7, address_prefix: "smtdev" };
-    if (method === "smt_getCaller") return { next_seq: "0" };
-    seqs.push(Buffer.from(params.operation, "hex").readBigUInt64LE(68));
-    if (seqs.length < 3) throw refuse("upgrading", false, { ordinal: "1024" });
+    if (method === "smt_nodeInfo") return nodeInfo();
+    sent.push(params.operation);
+    if (error) throw error;
     return { answer: "05", ordinal: "2048" };
   });
   const connection = connect(server);
-  assert.equal(await add(new SharedObject(connection, TABLE, key), 5), 5);
-  assert.deepEqual(seqs, [0n, 1n, 2n]);
+  const object = new SharedObject(connection, TABLE, key);
+  await add(object, 5);
+  error = refuse("upgrading", false, { ordinal: "1024" });
+  await assert.rejects(add(object, 5), kind("upgrading"));
+  for (const word of ["seq_used", "operation_expired", "outcome_unknown"]) {
+    error = refuse(word);
+    await assert.rejects(add(object, 5), kind(word));
+  }
+  assert.deepEqual(sent.map((operation) => place(operation).seq), [0, 1, 2, 0, 0]);
+  assert.equal(new Set(sent.map((operation) => place(operation).lane)).size, 3);
+  connection.close();
+  server.close();
+});
+
+test("a call expires by the node's time, and one without an answer ends as unknown", async (context) => {
+  const [sent, now] = [[] as string[], Date.now];
+  let [ahead, passed, isDown] = [-86_400_000, 0, false];
+  context.mock.method(Date, "now", () => now() + passed);
+  const server = await serve((method, params) => {
+    if (method === "smt_nodeInfo") return nodeInfo(Date.now() + ahead);
+    sent.push(params.operation);
+    if (!isDown) return { answer: "05", ordinal: "2048" };
+    passed += 61_000;
+    throw refuse("timeout", true);
+  });
+  const connection = connect(server);
+  const object = new SharedObject(connection, TABLE, key);
+  for (ahead of [-86_400_000, 3_000_000]) {
+    await add(object, 5);
+    const { seq, expires } = place(sent.pop()!);
+    assert.ok(seq === 0 && Math.abs(expires - (Date.now() + ahead + 120_000)) < 10_000);
+    passed += 61_000;
+  }
+  ahead = 3_700_000;
+  await assert.rejects(add(object, 5), kind("wrong_clock"));
+  [ahead, isDown] = [0, true];
+  await assert.rejects(add(object, 5), (error: SmtError) => error.kind === "outcome_unknown" && !error.retryable && error.details.operation === sent[0]);
+  assert.deepEqual([sent.length, new Set(sent).size], [3, 1]);
   connection.close();
   server.close();
 });
