@@ -125,7 +125,7 @@ fn object_chunk(view: &View<'_>, pinned: &Pinned, path: &KeyPath) -> Option<Stat
 #[cfg(test)]
 mod tests {
     use super::*;
-    use smt_types::{Epoch, Genesis, LogPoint, NetworkId, ShardAddress};
+    use smt_types::{Epoch, Genesis, LogPoint, NetworkId, Rules, ShardAddress};
     use std::sync::Arc;
 
     /// A cut that gives 100 rows a value of 64 KiB, as far as objects go.
@@ -141,6 +141,7 @@ mod tests {
     #[test]
     fn a_held_cut_outlasts_the_remembered_ones_at_a_cost_that_is_counted() {
         let genesis = Genesis::development(NetworkId(7), 0, Bounded::default(), Bounded::default());
+        let genesis = Genesis { rules: Rules::NEWEST, ..genesis };
         let mut ledger = ShardLedger::genesis(&genesis, ShardAddress::ROOT).unwrap().0;
         overwrite(&mut ledger, 1);
         ledger.hold();

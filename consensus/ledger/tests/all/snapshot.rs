@@ -80,7 +80,7 @@ impl World {
                 accounts.push((address, Amount(u64::try_from(random.below(1 << 20)).unwrap())));
             }
         }
-        let genesis = genesis(1, accounts);
+        let genesis = smt_types::Genesis { rules: smt_types::Rules::NEWEST, ..genesis(1, accounts) };
         let committees = genesis.check().unwrap();
         let mut header = GenesisState::build(&genesis, &committees).unwrap().headers[0].clone();
         let mut store = Store::default();
@@ -183,10 +183,10 @@ fn a_state_comes_over_in_any_order_while_the_shard_goes_on() {
 #[test]
 fn a_store_has_the_old_state_until_the_last_write_set_of_the_new_one() {
     let mut store = Store::default();
-    let mut old = World::with_rows(3_000, rows(7, 1, |_| true)).ledger;
-    store.write(old.writes());
-    // Each state is smaller than the one before, and the last lands where a crash has left a part of another.
+    store.write(World::with_rows(3_000, rows(7, 1, |_| true)).ledger.writes());
+    // Each state is smaller than the one before, and lands where a crash has left a part of another.
     for (accounts, count) in [(1_100, 5), (0, 2)] {
+        let mut old = ShardLedger::open(HERE, &store).unwrap();
         let (payer, mut writes) = (&owners(1, 2)[0][0], Vec::new());
         let payment = payer.pay(2, payer.address, 1);
         old.decide(&value(HERE, 3, &[], &[]), &[Known::from(&payment)], &[], &mut writes).unwrap();
@@ -207,7 +207,6 @@ fn a_store_has_the_old_state_until_the_last_write_set_of_the_new_one() {
         store.write(ShardLedger::spare_rows(HERE, &store).unwrap().collect());
         let is_row = |(column, _): &&(Column, Vec<u8>)| [Column::Object, Column::SecondObject].contains(column);
         assert_eq!((root(&store), store.0.keys().filter(is_row).count()), (new.state_root(), count));
-        old = ShardLedger::open(HERE, &store).unwrap();
     }
 }
 
