@@ -34,17 +34,19 @@ impl Execution {
     pub(crate) fn new(epoch: Epoch, plan: Plan, objects: Settlement, supply: Amount, slice: usize) -> Execution {
         let operations = objects.operations.len();
         let transactions = Transactions::none(epoch, plan.entries.len().saturating_add(operations));
-        let all = plan.accounts.len().max(plan.entries.len()).max(objects.len()).max(operations).max(1);
+        let all = plan.accounts.len().max(plan.entries.len()).max(operations).max(1);
         // Payees may be entered before those who pay them. The sum on the way still fits if the supplies of both cuts
         // together do. If not, there is one slice.
-        let slice = if supply.checked_add(plan.supply).is_some() { slice.clamp(1, all) } else { all };
+        let slice = if supply.checked_add(plan.supply).is_some() { slice.max(1) } else { usize::MAX };
         Execution { epoch, plan, objects, rules: None, transactions, slice, starts: (0..all).step_by(slice) }
     }
 
     /// Enters the next slice, its accounts into `trie` and its values into `objects`. Returns whether the cut is to be finished now: after several
     /// slices that is a step of its own.
     pub(crate) fn enter(&mut self, trie: &mut Trie, objects: Option<&mut Objects>) -> bool {
-        let Some(start) = self.starts.next() else { return true };
+        // Objects' rows differ in size, so they may need slices beyond the others' last one.
+        let beyond = (!self.objects.is_entered()).then_some(usize::MAX);
+        let Some(start) = self.starts.next().or(beyond) else { return true };
         let accounts = self.plan.accounts.iter().skip(start).take(self.slice);
         let leaves: Vec<_> =
             accounts.map(|(address, account)| (address.0, account.kept_at(address).map(|kept| kept.leaf()))).collect();
@@ -52,10 +54,10 @@ impl Execution {
         let entries = self.plan.entries.iter().skip(start).take(self.slice);
         self.transactions.add(entries).expect("the plan has each slot once");
         if let Some(objects) = objects {
-            objects.enter(&self.objects, start, self.slice);
+            objects.enter(&mut self.objects, self.slice);
             let operations = self.objects.operations.iter().skip(start).take(self.slice);
             self.transactions.add_operations(operations).expect("each operation runs once");
         }
-        start == 0 && self.starts.len() == 0
+        start == 0 && self.starts.len() == 0 && self.objects.is_entered()
     }
 }

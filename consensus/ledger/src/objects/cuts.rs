@@ -8,7 +8,7 @@ use super::pinned::Pinned;
 use super::queue;
 use super::runs::{Lent, Run, Runs, Settled};
 use super::size::row_cost;
-use super::state::{Bytes, Changes, States, apply, full_key, row_key};
+use super::state::{Bytes, Changes, States, full_key, row_key};
 use crate::error::LedgerError;
 use crate::tries::build_trie;
 use smt_consensus::planted::{Bug, planted};
@@ -28,22 +28,36 @@ const PATH_BYTES: u64 = 1 << 10;
 /// Cuts that are remembered.
 const PAST_CUTS_MAX: usize = 4_096;
 
+/// Entering a changed row takes about as long as hashing and copying so many bytes.
+const ROW_WORK: usize = 2_048;
+
+/// The same for finding that a row has not changed.
+const LOOK_WORK: usize = 256;
+
+/// A key and its new value; none if it is deleted.
+type Row = (Vec<u8>, Option<Vec<u8>>);
+
 /// What a cut does to the objects.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Settlement {
     end: LogPoint,
+    /// Those of the cut before, with the changes that are entered.
     states: States,
-    /// Keys that differ from the cut before.
-    changed: Vec<Bytes>,
+    /// Changes that are not entered yet. Some restore the value of the cut before.
+    open: Changes,
+    /// The entered rows that differ from the cut before, for the store.
+    changed: Vec<Row>,
+    /// See [`Cut::replaced`].
+    replaced: u64,
     /// Rows of the payments and messages that it brings for objects. Only these are not in the live state yet.
     arrivals: Changes,
     pub(crate) operations: Vec<Settled>,
 }
 
 impl Settlement {
-    /// Number of changes of the trie.
-    pub(crate) fn len(&self) -> usize {
-        self.changed.len()
+    /// Whether the trie has all of its changes.
+    pub(crate) fn is_entered(&self) -> bool {
+        self.open.is_empty()
     }
 }
 
@@ -182,14 +196,12 @@ impl Objects {
 
     /// What a cut changes whose log ends at `end`. `arrivals`: what it brings for objects.
     pub(crate) fn settle(&self, end: LogPoint, arrivals: Changes) -> Settlement {
-        let mut changes = arrivals.clone();
         let last = if planted(Bug::LiveObjectState) { LogPoint { position: u64::MAX, ..end } } else { end };
-        changes.extend(self.runs(last).flat_map(|run| run.changes.clone()));
-        let mut states = self.newest().clone();
-        changes.retain(|key, value| states.get(key) != value.as_ref());
-        let changed = apply(&mut states, changes);
+        let mut open = arrivals.clone();
+        let changes = self.runs(last).flat_map(|run| &run.changes);
+        open.extend(changes.map(|(key, value)| (key.clone(), value.clone())));
         let operations = self.runs(end).flat_map(|run| run.operations.iter().copied()).collect();
-        Settlement { end, states, changed, arrivals, operations }
+        Settlement { end, states: self.newest().clone(), open, arrivals, operations, ..Settlement::default() }
     }
 
     /// The states at the newest cut.
@@ -197,17 +209,34 @@ impl Objects {
         self.cuts.back().map_or(&self.live.states, |cut| &cut.states)
     }
 
-    /// Enters some of a cut's changes into the trie.
-    pub(crate) fn enter(&mut self, settlement: &Settlement, start: usize, count: usize) {
-        let changed = settlement.changed.iter().skip(start).take(count);
-        let leaf = |key| settlement.states.get(key).map(|value| leaf(value));
-        let leaves: Vec<_> = changed.map(|key| (row_key(key), leaf(key))).collect();
+    /// Enters the next changes of a cut into its states and into the trie: `count` small rows, or fewer large ones.
+    pub(crate) fn enter(&mut self, settlement: &mut Settlement, count: usize) {
+        let Settlement { states, open, changed, replaced, .. } = settlement;
+        let (mut leaves, mut work) = (Vec::new(), count.saturating_mul(ROW_WORK));
+        while work > 0
+            && let Some((key, value)) = open.pop_first()
+        {
+            let old = states.get(&key);
+            if old == value.as_ref() {
+                work = work.saturating_sub(LOOK_WORK);
+                continue;
+            }
+            let length = |value: Option<&Bytes>| value.map_or(0, |value| value.len());
+            work = work.saturating_sub(ROW_WORK).saturating_sub(length(value.as_ref()));
+            *replaced = replaced.saturating_add(row_cost(key.len(), length(old))).saturating_add(PATH_BYTES);
+            leaves.push((row_key(&key), value.as_deref().map(leaf)));
+            changed.push((key.to_vec(), value.as_deref().map(<[u8]>::to_vec)));
+            match value {
+                Some(value) => drop(states.insert(key, value)),
+                None => drop(states.remove(&key)),
+            }
+        }
         self.trie.update(&leaves).expect("values are short and without a sum");
     }
 
     /// The trie has all of a cut's changes. Returns them, for the store.
-    pub(crate) fn finish(&mut self, epoch: Epoch, settlement: Settlement) -> Vec<(Vec<u8>, Option<Vec<u8>>)> {
-        let Settlement { end, states, changed, arrivals, .. } = settlement;
+    pub(crate) fn finish(&mut self, epoch: Epoch, settlement: Settlement) -> Vec<Row> {
+        let Settlement { end, states, changed, replaced, arrivals, .. } = settlement;
         match &mut self.lent {
             Some(waiting) => waiting.extend(arrivals),
             None => drop(self.live.apply(arrivals)),
@@ -217,13 +246,10 @@ impl Objects {
         if changed.is_empty() {
             return Vec::new();
         }
-        let old = |key: &Bytes| self.newest().get(key).map_or(0, |value| value.len());
-        let replaced = changed.iter().map(|key| row_cost(key.len(), old(key)).saturating_add(PATH_BYTES)).sum();
-        let values = changed.iter().map(|key| (key.to_vec(), states.get(key).map(|value| value.to_vec()))).collect();
         self.trie.retain(epoch.0);
         self.cuts.push_back(Cut { epoch, end: end.position, states, replaced });
         self.forget();
-        values
+        changed
     }
 
     /// Forgets the oldest cuts beyond the limits.
@@ -278,5 +304,28 @@ impl Objects {
 
     pub(crate) fn trie(&self) -> &Trie {
         &self.trie
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_slice_of_a_cut_has_few_large_rows() {
+        let cut = |count| {
+            let empty = (Rules::OBJECTS, States::new(), LogPoint::default());
+            let mut objects = Objects::new(ShardAddress::ROOT, Limits::DEVELOPMENT, Epoch(0), empty).unwrap();
+            let rows = (1..=8u8).map(|byte| (vec![byte; 33].into(), Some(vec![byte; 64 << 10].into())));
+            let (mut settlement, mut slices) = (objects.settle(LogPoint::default(), rows.collect()), 0u32);
+            while !settlement.is_entered() {
+                objects.enter(&mut settlement, count);
+                slices = slices.saturating_add(1);
+            }
+            (slices, (objects.finish(Epoch(1), settlement), objects.parts()))
+        };
+        let ((one, whole), (many, sliced)) = (cut(usize::MAX), cut(64));
+        assert_eq!((one, many), (1, 4));
+        assert!(whole == sliced);
     }
 }

@@ -133,8 +133,8 @@ mod tests {
         let value: Arc<[u8]> = vec![byte; 64 << 10].into();
         let changes = (1..=100u8).map(|key| (vec![key; 33].into(), Some(value.clone()))).collect();
         let objects = ledger.objects.as_mut().unwrap();
-        let settlement = objects.settle(LogPoint::default(), changes);
-        objects.enter(&settlement, 0, usize::MAX);
+        let mut settlement = objects.settle(LogPoint::default(), changes);
+        objects.enter(&mut settlement, usize::MAX);
         objects.finish(Epoch(byte.into()), settlement);
     }
 

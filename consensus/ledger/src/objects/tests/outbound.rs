@@ -281,8 +281,8 @@ fn cuts_and_entries_give_the_same_states_in_every_order() {
             let ran = (objects.live().ran - first) as usize;
             entries[ran..after].iter().for_each(|entry| drop(objects.run(entry)));
             let sent = (objects.sent(point(end)), objects.room(point(end)));
-            let settlement = objects.settle(point(end), queue::arrivals(Epoch(epoch), epoch, &credits));
-            objects.enter(&settlement, 0, usize::MAX);
+            let mut settlement = objects.settle(point(end), queue::arrivals(Epoch(epoch), epoch, &credits));
+            objects.enter(&mut settlement, usize::MAX);
             objects.finish(Epoch(epoch), settlement);
             (objects.parts().0, sent)
         };
