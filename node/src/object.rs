@@ -8,6 +8,8 @@
 //! | `values` | arguments and answers between CBOR and JSON |
 //! | `template` | the folder of a new program |
 //! | `build` | compiles a program to a module |
+//! | `registry` | calls the registry; asks the user |
+//! | `purchase`, `storage` | buys storage; `show`, `fund`, `release` and `remove` |
 //! | `publish` | uploads programs, creates and upgrades objects |
 //! | `look` | `watch`, `logs` and `replay` |
 //! | `client` | writes clients in TypeScript, Python and Rust |
@@ -19,7 +21,10 @@ mod dev;
 mod look;
 mod operate;
 mod publish;
+mod purchase;
+mod registry;
 mod session;
+mod storage;
 mod template;
 mod values;
 
@@ -68,7 +73,14 @@ fn run(command: ObjectCommand) -> Result<Report, Failure> {
         Action::Dev(flags) => dev::run(&flags, rpc.clone(), &key(&flags.signer)?),
         Action::Build(flags) => compile(&flags),
         Action::Publish(flags) => publish::run(&session()?, &key(&flags.signer)?, &flags),
-        Action::Create(flags) => publish::create(&session()?, &key(&flags.signer)?, &flags.program),
+        Action::Create(flags) => publish::create(&session()?, &key(&flags.signer)?, &flags),
+        Action::Show(flags) => {
+            let (session, own) = (session()?, || Ok(key(&flags.signer)?.key.public().address()));
+            storage::show(&session, &flags.holder.as_ref().map_or_else(own, |name| storage::holder(&session, name))?)
+        }
+        Action::Fund(flags) => storage::fund(&session()?, &key(&flags.signer)?, &flags),
+        Action::Release(flags) => storage::release(&session()?, &key(&flags.signer)?, &flags),
+        Action::Remove(flags) => storage::remove(&session()?, &key(&flags.signer)?, &flags),
         Action::Call(flags) => call(&session()?, &flags, || key(&flags.signer)),
         Action::Watch(flags) => look::watch(&session()?, &flags, json),
         Action::Logs(flags) => look::logs(&session()?, &flags, json),
@@ -77,7 +89,7 @@ fn run(command: ObjectCommand) -> Result<Report, Failure> {
     }
 }
 
-/// The key that signs: a wallet's, or one for objects alone. That one needs no passphrase, as it never holds money.
+/// The key that signs: a wallet's, or one for objects alone. That one needs no passphrase, as calls need no money.
 fn key(dir: PathBuf, signer: &Signer) -> Result<Signing, Failure> {
     durable::make_dir(&dir).map_err(|error| Failure::file(&dir, &error))?;
     let open = dir.join(OPEN_FILE);
@@ -85,7 +97,7 @@ fn key(dir: PathBuf, signer: &Signer) -> Result<Signing, Failure> {
     let open = open.map_err(|error| Failure::file(&dir, &error))?;
     if signer.from.is_some() || signer.key_file.is_some() {
         let key = signing_key(&dir, signer.from.as_ref(), signer.key_file.as_deref(), &signer.passphrase)?;
-        return Ok(Signing { key, open });
+        return Ok(Signing { key, wallet_dir: dir, open });
     }
     let path = dir.join(KEY_FILE);
     // Two commands may begin at once.
@@ -100,7 +112,7 @@ fn key(dir: PathBuf, signer: &Signer) -> Result<Signing, Failure> {
         ));
     }
     open.unlock().map_err(|error| Failure::file(&dir, &error))?;
-    Ok(Signing { key: SecretKey::from_seed(*read_seed(&path)?.as_bytes()), open })
+    Ok(Signing { key: SecretKey::from_seed(*read_seed(&path)?.as_bytes()), wallet_dir: dir, open })
 }
 
 fn call(session: &Session, flags: &Call, key: impl Fn() -> Result<Signing, Failure>) -> Result<Report, Failure> {

@@ -244,6 +244,15 @@ impl ShardLedger {
         self.objects.as_ref().map(Objects::live)
     }
 
+    /// Checks quotas, deposits and the objects' balances: see [`LiveObjects::audit`].
+    ///
+    /// # Errors
+    /// What is wrong with them.
+    pub fn audit_objects(&self) -> Result<(), String> {
+        let account = |address: &Address| self.cut_account(address).unwrap_or_default().balance;
+        self.live_objects().map_or(Ok(()), |live| live.audit(account))
+    }
+
     /// All objects as they were some time before an entry of the log, to run it again. `None` if that is not remembered: it is for some minutes, and
     /// not beyond the start of the process.
     #[must_use]

@@ -234,6 +234,10 @@ macro_rules! for_each_method {
                     schema::ProgramQuery => schema::ProgramReply,
                     Read, 10, None, &[NoObjects, UnknownProgram, ShardUnavailable],
                     "A program that was published in the node's shard.";
+                "smt_getQuota", GetQuota, get_quota, Followers, Present,
+                    schema::ByAddress => schema::QuotaInfo,
+                    Read, 2, None, &[BadAddress, WrongPrefix, NoObjects, ShardUnavailable],
+                    "The storage of an object, or of a key in the node's shard: units, use, deposit, and the present price.";
                 "smt_getObjectState", GetObjectState, get_object_state, Followers, Present,
                     schema::ObjectStateQuery => schema::ObjectState,
                     Read, 20, None, &[BadAddress, WrongPrefix, NoObjects, UnknownObject, ShardUnavailable],

@@ -11,6 +11,7 @@ mod limits;
 mod objects;
 mod rules;
 mod seats;
+mod storage;
 
 pub use admin::{LogFilter, LogFilterSet};
 pub use bulk::{ByIds, Counters, IDS_PER_CALL_MAX, RefusedCount, StagesEvent, StagesText, Transactions};
@@ -26,6 +27,7 @@ pub use objects::{
     Touched,
 };
 pub use seats::{Change, OwnApproval, Seat, SeatCandidate, Seats};
+pub use storage::{QUOTA_PROGRAMS_MAX, QuotaInfo};
 
 use crate::describe::{inline_schema, names};
 use crate::error::RpcError;

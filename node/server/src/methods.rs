@@ -11,7 +11,7 @@
 //! | `freshness`, `guard` | detect that this node is behind, and keep it from serving old state |
 //! | [`bulk`], [`submit`] | sort payments by shard, and submit them in their own shard |
 //! | [`lookup`], [`receipts`], `batches`, `seq` | look up payments, their receipts, and proofs of used seqs |
-//! | `objects` | operations and reads on shared objects |
+//! | `objects`, `storage` | operations and reads on shared objects; their quotas |
 //! | `cuts`, `link` | global cuts and headers, and links between two states of a shard |
 //! | `subscribe`, `epochs` | subscriptions |
 //! | `state` | serves the shard's state to other nodes |
@@ -42,6 +42,7 @@ mod seats;
 mod seq;
 mod shuffle;
 mod state;
+mod storage;
 pub mod submit;
 mod subscribe;
 

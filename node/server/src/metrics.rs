@@ -70,6 +70,8 @@ pub struct Sample {
     pub pulse: Pulse,
     /// Values of the core's thread, if it has answered.
     pub core: Option<CoreSample>,
+    /// Units of storage that are sold, and the deposit for the next one, on a network with prices.
+    pub storage: Option<(u32, Option<u64>)>,
     /// Age of the newest cut, seconds.
     pub cut_age_s: f64,
     /// Number of reachable replicas of the own committee, including this one, and the quorum.
@@ -242,6 +244,10 @@ metrics! {
         |s| of_core(s, |core| float(core.backlog));
     Counter "smt_programs_busy_seconds_total": "Time in which the thread that runs programs has worked; at a rate near 1, operations and cuts wait for it",
         |s| one(float(s.pulse.programs_us) / 1e6);
+    Gauge "smt_storage_units": "Units of storage that the shard has sold, out of `units_max` of the genesis; absent without prices",
+        |s| known(s.storage.map(|(units, _)| f64::from(units)));
+    Gauge "smt_storage_unit_price": "Deposit for the next unit of storage; absent without prices, and when all units are sold",
+        |s| known(s.storage.and_then(|(_, price)| price).map(float));
     Gauge "smt_log_sequencer": "Index of the replica that puts operations in order; it changes when that replica has failed", |s| of_core(s, |core| float(core.log.1));
     Gauge "smt_log_patience": "How often the timeout for the sequencer, 250 ms, has been doubled. Above 0, the sequencer was suspected recently",
         |s| of_core(s, |core| float(core.log.2));

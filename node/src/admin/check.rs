@@ -200,7 +200,7 @@ fn contents(store: Store, node: NodeId, network: &Network, batches: &Batches, fi
     } else {
         Err(format!("the accounts have root {root}, the header of epoch {epoch} commits to {}", newest.state))
     };
-    note(findings, "state", state);
+    note(findings, "state", state.and_then(|sound| ledger.audit_objects().map(|()| sound)));
     if let Some(outcome) = seats(&disk, network) {
         note(findings, "seats", outcome);
     }

@@ -35,6 +35,14 @@ pub enum Action {
     Publish(Publish),
     /// Create another object that runs a published program
     Create(Create),
+    /// Show an object or a key, with its storage and deposit
+    Show(Show),
+    /// Buy storage for an object or a key. Anybody may pay for it
+    Fund(Fund),
+    /// Give up storage that is not in use, and get its deposit back
+    Release(Release),
+    /// Delete an object or a program, and get its deposit back
+    Remove(Remove),
     /// Call a method. Without a method, list what the object offers
     Call(Call),
     /// Show the answer of a method that only reads, and again whenever it changes
@@ -110,7 +118,10 @@ pub struct Publish {
     /// Upgrade this object instead of creating one. First the upgrade is tried out on a copy of its state
     #[arg(long, value_name = "OBJECT")]
     pub upgrade: Option<String>,
-    /// Upgrade without asking
+    /// The new object's storage.
+    #[command(flatten)]
+    pub quota: FirstQuota,
+    /// Upgrade and pay without asking
     #[arg(long)]
     pub yes: bool,
     /// The key that signs.
@@ -124,6 +135,80 @@ pub struct Create {
     /// Hash of the program, as `publish` has shown it
     #[arg(value_name = "PROGRAM")]
     pub program: String,
+    /// The new object's storage.
+    #[command(flatten)]
+    pub quota: FirstQuota,
+    /// Pay without asking
+    #[arg(long)]
+    pub yes: bool,
+    /// The key that signs.
+    #[command(flatten)]
+    pub signer: Signer,
+}
+
+/// Units of storage of a new object, unless the user names a number: 1 MiB, or some 1,500 small entries.
+pub(super) const FIRST_UNITS: u32 = 16;
+
+/// The storage of a new object.
+#[derive(Debug, Args)]
+#[group(skip)]
+pub struct FirstQuota {
+    /// Storage of a new object on a network with prices, in units of 64 KiB
+    #[arg(long, value_name = "N", default_value_t = FIRST_UNITS, value_parser = clap::value_parser!(u32).range(1..))]
+    pub units: u32,
+}
+
+/// Flags of `object show`.
+#[derive(Debug, Args)]
+pub struct Show {
+    /// Address of an object or a key, or `table` or `registry` [default: the key that signs]
+    #[arg(value_name = "ADDRESS")]
+    pub holder: Option<String>,
+    /// The key that signs.
+    #[command(flatten)]
+    pub signer: Signer,
+}
+
+/// Flags of `object fund`.
+#[derive(Debug, Args)]
+pub struct Fund {
+    /// Address of an object or a key [default: the key that signs]
+    #[arg(value_name = "ADDRESS")]
+    pub holder: Option<String>,
+    /// The size that its quota is to have, in units of 64 KiB. Only what is missing is bought
+    #[arg(long, value_name = "N")]
+    pub units: u32,
+    /// Pay without asking
+    #[arg(long)]
+    pub yes: bool,
+    /// The key that pays.
+    #[command(flatten)]
+    pub signer: Signer,
+}
+
+/// Flags of `object release`.
+#[derive(Debug, Args)]
+pub struct Release {
+    /// Address of an object that you own [default: the key that signs]
+    #[arg(value_name = "OBJECT")]
+    pub holder: Option<String>,
+    /// Number of units to give up [default: all that are free]
+    #[arg(long, value_name = "N")]
+    pub units: Option<u32>,
+    /// The key that signs.
+    #[command(flatten)]
+    pub signer: Signer,
+}
+
+/// Flags of `object remove`.
+#[derive(Debug, Args)]
+pub struct Remove {
+    /// Address of an object that you own, or the hash of a program that you have uploaded
+    #[arg(value_name = "OBJECT|PROGRAM")]
+    pub name: String,
+    /// Delete an object without asking
+    #[arg(long)]
+    pub yes: bool,
     /// The key that signs.
     #[command(flatten)]
     pub signer: Signer,

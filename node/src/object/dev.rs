@@ -2,8 +2,9 @@
 //! its state stays.
 
 use super::build::described;
-use super::cli::Dev;
+use super::cli::{Dev, FIRST_UNITS};
 use super::operate::Signing;
+use super::registry::{bytes, call};
 use super::session::Session;
 use super::{look, publish};
 use axum::Router;
@@ -16,7 +17,7 @@ use smt_api::methods;
 use smt_api::schema::OperationsQuery;
 use smt_api::wire::{AddressText, Decimal};
 use smt_base::output::{Exit, Failure, Report, say};
-use smt_ledger::objects::program_hash;
+use smt_ledger::objects::{RegistryMethod, program_hash};
 use smt_types::{Address, Digest};
 use smt_wallet::remote::Remote;
 use std::path::{Component, Path, PathBuf};
@@ -97,8 +98,13 @@ pub(super) fn run(flags: &Dev, rpc: Option<String>, signer: &Signing) -> Result<
         let upgraded = described(folder).and_then(|(module, _)| {
             let next = program_hash(&module);
             if next != program {
+                publish::provide(&session, signer, (Some(&module), 0), (None, false))?;
                 publish::upload(&session, signer, &module)?;
-                publish::upgrade(&session, signer, &object, next)?;
+                let upgraded = publish::upgrade(&session, signer, &object, next);
+                // Otherwise the versions would fill the key's storage. One that an object still runs is refused, and stays.
+                let unused = if upgraded.is_ok() { program } else { next };
+                drop(call(&session, signer, RegistryMethod::RemoveProgram, &(bytes(&unused.0),)));
+                upgraded?;
             }
             Ok(next)
         });
@@ -164,6 +170,7 @@ fn connect(rpc: Option<String>, public_limits: bool) -> Result<(Session, Option<
 /// The folder's object, upgraded to the program; a new one if there is none in this network, or if the program does not fit it.
 fn start(session: &Session, signer: &Signing, flags: &Dev, module: &[u8]) -> Result<(Address, Digest), Failure> {
     let path = flags.folder.join("target/smt-object.json");
+    publish::provide(session, signer, (Some(module), 0), (None, false))?;
     let program = publish::upload(session, signer, module)?;
     let genesis_hash = hex::encode(session.info.genesis_hash.0);
     let remembered = std::fs::read(&path).ok().and_then(|bytes| serde_json::from_slice::<Remembered>(&bytes).ok());
@@ -179,7 +186,8 @@ fn start(session: &Session, signer: &Signing, flags: &Dev, module: &[u8]) -> Res
             }
         }
     }
-    let object = publish::create_object(session, signer, program)?;
+    publish::provide(session, signer, (None, FIRST_UNITS), (None, false))?;
+    let object = publish::create_object(session, signer, program, FIRST_UNITS)?;
     let remembered = Remembered { genesis_hash, object: session.show(&object) };
     let text = serde_json::to_vec(&remembered).unwrap_or_default();
     let folder = flags.folder.join("target");

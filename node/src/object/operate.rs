@@ -15,6 +15,7 @@ use smt_types::operation::{CALL_US, MAX_ARGUMENT_BYTES, MAX_OPERATION_BYTES};
 use smt_types::{Address, Bounded, Canonical as _, NetworkId, Operation, Seq, SignedOperation};
 use std::fs::File;
 use std::io::{self, Read, Seek, Write};
+use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 /// Pause before the same bytes are sent again.
@@ -30,6 +31,8 @@ const AHEAD_US_MAX: u64 = 3_600_000_000;
 #[derive(Debug)]
 pub(super) struct Signing {
     pub(super) key: SecretKey,
+    /// The wallet whose journal records the key's payments.
+    pub(super) wallet_dir: PathBuf,
     /// Locked while an operation is under way. It holds that operation.
     pub(super) open: File,
 }

@@ -1,8 +1,10 @@
 //! Uploads programs, creates objects and upgrades them.
 
 use super::build::described;
-use super::cli::Publish;
-use super::operate::{PATIENCE, Signing};
+use super::cli::{Create, Publish};
+use super::operate::Signing;
+use super::purchase::{Purchase, units};
+use super::registry::{bytes, call, confirm};
 use super::session::{Known, Session, usage};
 use super::values;
 use serde_json::json;
@@ -14,11 +16,10 @@ use smt_base::durable;
 use smt_base::output::{Exit, Failure, Report, say};
 use smt_ledger::objects::{
     Description, Field, FieldKind, MAX_MODULE_BYTES, PART_BYTES, Plain, RegistryMethod, Rehearsal, StateEntry, Type,
-    describe, program_hash, rehearse,
+    UPGRADE, describe, program_cost, program_hash, rehearse, row_cost, units_for,
 };
 use smt_types::{Address, Digest, Rules};
 use std::collections::BTreeMap;
-use std::io::{IsTerminal, Write};
 use std::time::{Duration, Instant, SystemTime};
 
 /// How often the progress of an upgrade is looked at.
@@ -34,18 +35,28 @@ pub(super) fn run(session: &Session, signer: &Signing, flags: &Publish) -> Resul
         durable::read(&flags.program, MAX_MODULE_BYTES).map_err(|error| Failure::file(&flags.program, &error))?
     };
     let Some(object) = &flags.upgrade else {
+        if session.prices().is_some() {
+            // Before any money is locked for it.
+            describe(&module).map_err(|failure| Failure::text(Exit::Failed, &failure.kind, failure.text))?;
+        }
+        provide(session, signer, (Some(&module), flags.quota.units), (None, flags.yes))?;
         let program = upload(session, signer, &module)?;
-        return create(session, signer, &program.to_string());
+        return Ok(created(session, &create_object(session, signer, program, flags.quota.units)?, program));
     };
     let object = session.find(object)?;
     if object.info.owner.as_ref().is_some_and(|owner| owner.0 != session.show(&signer.key.public().address())) {
         return Err(Failure::text(Exit::Failed, "not_owner", "only the object's owner may upgrade it"));
     }
-    say(&try_out(session, &object, &module)?);
-    if !flags.yes && !confirmed()? {
-        return Err(Failure::text(Exit::Failed, "not_confirmed", "nothing was changed"));
+    if object.info.sealed && object.info.program.is_some() {
+        return Err(Failure::text(Exit::Failed, "sealed", "the object is sealed: it keeps its program for ever"));
     }
+    let (changes, growth) = try_out(session, &object, &module)?;
+    say(&changes);
+    let quota = session.quota(&object.address)?;
+    let missing = units_for(quota.used_bytes.0.saturating_add(growth)).saturating_sub(quota.units);
+    provide(session, signer, (Some(&module), missing), (Some("Upgrade the object?"), flags.yes))?;
     let program = upload(session, signer, &module)?;
+    assign(session, signer, &object.address, missing)?;
     upgrade(session, signer, &object.address, program)?;
     let address = session.show(&object.address);
     Ok(Report::new(
@@ -54,39 +65,46 @@ pub(super) fn run(session: &Session, signer: &Signing, flags: &Publish) -> Resul
     ))
 }
 
-/// Asks on the terminal.
-fn confirmed() -> Result<bool, Failure> {
-    if !std::io::stdin().is_terminal() {
-        return Err(usage("there is no terminal to ask: add --yes"));
-    }
-    let failed = |error: std::io::Error| Failure::text(Exit::Failed, "terminal", error.to_string());
-    eprint!("Upgrade the object? [y/N] ");
-    std::io::stderr().flush().map_err(failed)?;
-    let mut answer = String::new();
-    std::io::stdin().read_line(&mut answer).map_err(failed)?;
-    Ok(["y", "yes"].contains(&answer.trim().to_lowercase().as_str()))
-}
-
-fn call(
+/// Says what storage a command needs, asks, and buys what the key lacks. `module`: what it publishes; `object_units`: what it passes on to an object.
+/// `question` is asked even if there is nothing to pay.
+pub(super) fn provide(
     session: &Session,
     signer: &Signing,
-    method: RegistryMethod,
-    arguments: &impl serde::Serialize,
-) -> Result<Vec<u8>, Failure> {
-    let mut bytes = Vec::new();
-    ciborium::into_writer(arguments, &mut bytes).map_err(|error| usage(error.to_string()))?;
-    let done = session.operate(signer, (session.registry()?, method as u32, bytes), PATIENCE)?;
-    Ok(done.answer.0)
+    (module, object_units): (Option<&[u8]>, u32),
+    (question, yes): (Option<&str>, bool),
+) -> Result<(), Failure> {
+    let mut purchase = None;
+    if session.prices().is_some() {
+        let new = module.filter(|module| !is_published(session, program_hash(module)));
+        let program_bytes = new.map_or(0, |module| program_cost(module.len()));
+        let needs = [("program", units_for(program_bytes)), ("object", object_units)];
+        for (what, count) in needs.into_iter().filter(|(_, count)| *count > 0) {
+            say(&format!("The {what} takes {} of storage.", units(count)));
+        }
+        purchase = Purchase::quote_for_key(session, signer, program_bytes, object_units)?;
+    }
+    let pay = purchase.as_ref().map(|purchase| format!("Lock {}?", purchase.deposit));
+    let questions: Vec<&str> = question.into_iter().chain(pay.as_deref()).collect();
+    confirm(&questions.join(" "), yes || questions.is_empty())?;
+    purchase.map_or(Ok(()), |purchase| purchase.make(session, signer))
 }
 
-fn bytes(bytes: &[u8]) -> ciborium::Value {
-    ciborium::Value::Bytes(bytes.to_vec())
+fn is_published(session: &Session, program: Digest) -> bool {
+    session.remote.call::<methods::GetProgram>(&ProgramQuery { program: program.into() }).is_ok()
+}
+
+/// Moves units from the signer's quota to an object's, on a network with prices.
+fn assign(session: &Session, signer: &Signing, object: &Address, count: u32) -> Result<(), Failure> {
+    if count > 0 && session.prices().is_some() {
+        call(session, signer, RegistryMethod::Assign, &(bytes(&object.0), count))?;
+    }
+    Ok(())
 }
 
 /// Publishes a program, unless it is published already.
 pub(super) fn upload(session: &Session, signer: &Signing, module: &[u8]) -> Result<Digest, Failure> {
     let program = program_hash(module);
-    if session.remote.call::<methods::GetProgram>(&ProgramQuery { program: program.into() }).is_ok() {
+    if is_published(session, program) {
         return Ok(program);
     }
     let parts: Vec<&[u8]> = module.chunks(PART_BYTES).collect();
@@ -97,18 +115,36 @@ pub(super) fn upload(session: &Session, signer: &Signing, module: &[u8]) -> Resu
     Ok(program)
 }
 
-/// Creates an object.
-pub(super) fn create(session: &Session, signer: &Signing, program: &str) -> Result<Report, Failure> {
-    let program = Digest::from_hex(program).ok_or_else(|| usage("a program is named by 64 hex digits"))?;
-    let address = session.show(&create_object(session, signer, program)?);
-    let human = format!("object   {address}\nprogram  {program}");
-    Ok(Report::new(human, json!({ "object": address, "program": program.to_string() })))
+/// Creates another object of a published program.
+pub(super) fn create(session: &Session, signer: &Signing, flags: &Create) -> Result<Report, Failure> {
+    let program = Digest::from_hex(&flags.program).ok_or_else(|| usage("a program is named by 64 hex digits"))?;
+    // Before any money is locked for it.
+    session.remote.call::<methods::GetProgram>(&ProgramQuery { program: program.into() })?;
+    provide(session, signer, (None, flags.quota.units), (None, flags.yes))?;
+    Ok(created(session, &create_object(session, signer, program, flags.quota.units)?, program))
 }
 
-pub(super) fn create_object(session: &Session, signer: &Signing, program: Digest) -> Result<Address, Failure> {
+fn created(session: &Session, object: &Address, program: Digest) -> Report {
+    let address = session.show(object);
+    let human = format!("object   {address}\nprogram  {program}");
+    Report::new(human, json!({ "object": address, "program": program.to_string() }))
+}
+
+/// Creates an object with so many units from the signer's quota.
+pub(super) fn create_object(
+    session: &Session,
+    signer: &Signing,
+    program: Digest,
+    count: u32,
+) -> Result<Address, Failure> {
     let answer = call(session, signer, RegistryMethod::Create, &(bytes(&program.0),))?;
     let address = values::read(&Type::Plain(Plain::Address), &answer, session.hrp);
-    session.parse(address.as_str().unwrap_or_default())
+    let object = session.parse(address.as_str().unwrap_or_default())?;
+    // `create` has moved the first one.
+    if let Err(failure) = assign(session, signer, &object, count.saturating_sub(1)) {
+        say(&format!("The object may have only one unit of storage; `object fund` buys more: {}", failure.message));
+    }
+    Ok(object)
 }
 
 /// Upgrades an object and waits until that is done.
@@ -132,8 +168,9 @@ pub(super) fn upgrade(session: &Session, signer: &Signing, object: &Address, pro
     }
 }
 
-/// Upgrades a copy of an object's state. Returns what that changes, for people.
-fn try_out(session: &Session, object: &Known, module: &[u8]) -> Result<String, Failure> {
+/// Upgrades a copy of an object's state. Returns what that changes, for people, and the bytes that it needs meanwhile: for the saved
+/// state, and for all entries that it writes.
+fn try_out(session: &Session, object: &Known, module: &[u8]) -> Result<(String, u64), Failure> {
     let program = object.info.program.ok_or_else(|| usage("a built-in object cannot be upgraded"))?;
     let old = session.remote.call::<methods::GetProgram>(&ProgramQuery { program: Hex32(program.0) })?.module.0;
     let mut state: Vec<StateEntry> = Vec::new();
@@ -164,7 +201,11 @@ fn try_out(session: &Session, object: &Known, module: &[u8]) -> Result<String, F
     if entries > 0 {
         lines.push(format!("It takes {entries} entries of the log. Until then, the object cannot be changed."));
     }
-    Ok(lines.join("\n"))
+    let saved = before.iter().filter(|_| new.method(UPGRADE).is_some());
+    let written = after.iter().filter(|(key, value)| before.get(*key) != Some(*value));
+    let cost =
+        |(key, value): (&Vec<u8>, &Vec<u8>)| row_cost(object.address.0.len().saturating_add(key.len()), value.len());
+    Ok((lines.join("\n"), saved.chain(written).map(cost).sum()))
 }
 
 type State = BTreeMap<Vec<u8>, Vec<u8>>;

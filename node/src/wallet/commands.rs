@@ -5,7 +5,7 @@ mod payments;
 mod proofs;
 mod queries;
 
-pub(crate) use payments::signing_key;
+pub(crate) use payments::{pay, signing_key};
 pub use proofs::verify;
 
 use super::cli::{Action, Common, ReceiptAction, ReceiptCommand, WalletCommand};

@@ -37,6 +37,7 @@ mod network_processes;
 mod network_programs;
 mod network_proofs;
 mod network_seats;
+mod network_storage;
 mod network_sync;
 mod objects_guide;
 mod operate;

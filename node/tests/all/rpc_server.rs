@@ -59,6 +59,7 @@ impl Backend for Examples {
         read_object: ReadObject => ObjectAnswer,
         get_object: ObjectQuery => ObjectInfo,
         get_program: ProgramQuery => ProgramReply,
+        get_quota: ByAddress => QuotaInfo,
         get_object_state: ObjectStateQuery => ObjectState,
         replay_operation: ReplayQuery => Replayed,
         get_object_proof: ObjectProofQuery => Proof,

@@ -2,6 +2,7 @@
 
 use super::charges::charge;
 use super::live::LiveObjects;
+use super::price::price_of;
 use super::queue;
 use super::records::{self, former_key, program_key, programs_used};
 use super::size::{self, Quota, Tally, Usage, units_key, users_key};
@@ -38,6 +39,12 @@ impl LiveObjects {
     #[must_use]
     pub fn units_in_use(&self) -> u32 {
         size::value(self.states.get(&units_key()))
+    }
+
+    /// The deposit for the next unit. `None` if storage is free, or if all of it is sold.
+    #[must_use]
+    pub fn unit_price(&self) -> Option<Amount> {
+        price_of(&self.limits.prices?, self.units_in_use(), 1)
     }
 
     /// Whether a key may call the registry.

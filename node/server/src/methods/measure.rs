@@ -38,6 +38,7 @@ impl Local {
         let (received, refused) = self.tally.read();
         let payments = self.handle.payments();
         let store = self.handle.store();
+        let priced = self.handle.live_objects().ok().flatten().filter(|live| live.limits().prices.is_some());
         Sample {
             health: Some(signs.health()),
             cut_age_s: seconds(signs.pulse.idle_us()),
@@ -45,6 +46,7 @@ impl Local {
             status: signs.status,
             pulse: signs.pulse,
             core,
+            storage: priced.map(|live| (live.units_in_use(), live.unit_price().map(|price| price.0))),
             received,
             refused: refused.into_iter().map(|(kind, count)| (kind.word(), count)).collect(),
             waiting: (payments.waiting(), payments.unchecked()),

@@ -499,7 +499,7 @@ fn failed(failure: &Failure, ordinal: u64) -> RpcError {
 }
 
 /// The error for an operation that is not in the log.
-fn unordered(why: &Unordered) -> RpcError {
+pub(super) fn unordered(why: &Unordered) -> RpcError {
     let text = why.to_string();
     match why {
         Unordered::NoObjects => RpcError::new(ErrorKind::NoObjects, text),

@@ -10,8 +10,8 @@ use smt_api::backend::{Backend, EventSink, Health};
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::methods::{
     CallFaucet, GetAccount, GetAccountHistory, GetNodeInfo, GetObject, GetObjectProof, GetObjectState, GetOperation,
-    GetOperations, GetPaymentProof, GetProgram, GetProof, GetReceipt, GetSeqProof, GetTransaction, GetTransactions,
-    MethodDef as _, ReadObject, ReplayOperation, SubmitOperation,
+    GetOperations, GetPaymentProof, GetProgram, GetProof, GetQuota, GetReceipt, GetSeqProof, GetTransaction,
+    GetTransactions, MethodDef as _, ReadObject, ReplayOperation, SubmitOperation,
 };
 use smt_api::schema;
 use smt_api::stage::{Stage, rank};
@@ -251,6 +251,12 @@ impl Backend for NodeBackend {
 
     async fn get_program(&self, params: schema::ProgramQuery) -> Result<schema::ProgramReply, RpcError> {
         self.local.answer_here::<GetProgram>(params).await
+    }
+
+    async fn get_quota(&self, params: schema::ByAddress) -> Result<schema::QuotaInfo, RpcError> {
+        // A key can have a quota in every shard.
+        let is_object = self.address(&params.address)?.is_object();
+        self.answer::<GetQuota>(self.elsewhere(&params.address)?.filter(|_| is_object), params).await
     }
 
     async fn get_object_state(&self, params: schema::ObjectStateQuery) -> Result<schema::ObjectState, RpcError> {

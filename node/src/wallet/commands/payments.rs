@@ -1,10 +1,10 @@
 //! Sending, signing and submitting payments.
 
-use super::{Context, bad_address, parse_address, read_input};
+use super::{Context, bad_address, introduced, parse_address, read_input};
 use crate::wallet::cli::{Payer, Send, Sign, Submit, Sum, Until, Wait, What};
 use serde_json::json;
 use smt_api::error::{ErrorKind, RpcError};
-use smt_api::schema::Stage;
+use smt_api::schema::{Stage, WaitFor};
 use smt_base::durable;
 use smt_base::output::{Exit, Failure, Report, say};
 use smt_types::crypto::SecretKey;
@@ -15,6 +15,7 @@ use smt_wallet::endpoint::{CallError, Endpoint};
 use smt_wallet::journal::Journal;
 use smt_wallet::keystore::{KeyName, Keystore};
 use smt_wallet::network::{self, Network, NetworkError};
+use smt_wallet::remote::Remote;
 use smt_wallet::secret::{PassphraseSource, read_seed};
 use smt_wallet::send::{self, Patience, Request, SendError, Sender, Sent};
 use std::path::Path;
@@ -101,12 +102,22 @@ pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
     };
     let request = request(&flags.what, payee, amount, flags.again, flags.seq);
     let journal = Journal::open(network.dir(), network.id(), key.public().address())?;
-    let on_resend =
-        |seq: Seq, id: PaymentId| say(&format!("sending again first: payment {id} at seq {seq}, signed before"));
     let sender = Sender { endpoint: &context.remote, network: &network, journal, on_resend: &on_resend };
     let patience = patience(&flags.until);
     let sent = sender.send(&key, &request, patience);
     told(&sender, sent.and_then(|sent| until_proven(context, &flags.until, patience.deadline, sent)))
+}
+
+/// Sends a payment for another command, and waits until it is final. Until the caller notes the report, an equal request continues this payment.
+pub(crate) fn pay(wallet_dir: &Path, remote: &Remote, key: &SecretKey, request: &Request) -> Result<Report, Failure> {
+    let network = introduced(Network::contact(wallet_dir, remote, None)?);
+    let journal = Journal::open(network.dir(), network.id(), key.public().address())?;
+    let sender = Sender { endpoint: remote, network: &network, journal, on_resend: &on_resend };
+    told(&sender, sender.send(key, request, Patience::new(WaitFor::Final, Duration::from_secs(30))))
+}
+
+fn on_resend(seq: Seq, id: PaymentId) {
+    say(&format!("sending again first: payment {id} at seq {seq}, signed before"));
 }
 
 pub(super) fn submit(context: &Context, flags: &Submit) -> Result<Report, Failure> {

@@ -1,0 +1,30 @@
+//! Storage quotas.
+
+use crate::wire::{AddressText, Decimal, Hex32};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// Most programs that a reply of `smt_getQuota` lists.
+pub const QUOTA_PROGRAMS_MAX: usize = 100;
+
+/// Reply of `smt_getQuota`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct QuotaInfo {
+    /// Address of the object or key.
+    pub address: AddressText,
+    /// Units of storage that were bought for it. Always 0 on a network without prices.
+    pub units: u32,
+    /// What the registry holds for these units, in base units.
+    pub deposit: Decimal<u64>,
+    /// Bytes that it uses.
+    pub used_bytes: Decimal<u64>,
+    /// Bytes that it may use.
+    pub capacity_bytes: Decimal<u64>,
+    /// Units of all quotas in the shard.
+    pub units_in_use: u32,
+    /// The deposit for the next unit. Absent if storage is free, or if all of it is sold.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub price: Option<Decimal<u64>>,
+    /// Hashes of the programs that a key has uploaded, published or not; at most 100.
+    pub programs: Vec<Hex32>,
+}

@@ -1,0 +1,150 @@
+//! Buys storage.
+//!
+//! Nothing is bought twice. The payment goes through the wallet's journal, so a repeated command continues it. And its memo names the size
+//! that the quota is to have, so the registry would return a second payment.
+
+use super::operate::{PATIENCE, Signing};
+use super::session::{Session, usage};
+use crate::wallet::commands::pay;
+use smt_api::error::ErrorKind;
+use smt_api::methods;
+use smt_api::schema::{ByAddress, QuotaInfo};
+use smt_api::wire::AddressText;
+use smt_base::output::{Exit, Failure, say};
+use smt_ledger::objects::{MAX_MEMO_UNITS, funding_memo, price_of, registry_of, units_for};
+use smt_types::limits::UNIT_BYTES;
+use smt_types::{Address, Amount, Prices};
+use smt_wallet::send::Request;
+use std::time::{Duration, Instant};
+
+/// Pause between two looks at a quota.
+const LOOK: Duration = Duration::from_millis(100);
+
+impl Session {
+    /// `None` if storage is free.
+    pub(super) fn prices(&self) -> Option<Prices> {
+        self.info.limits.prices.as_ref().map(|prices| Prices {
+            fee: Amount(prices.fee.0),
+            unit_price: Amount(prices.unit_price.0),
+            units_max: prices.units_max,
+        })
+    }
+
+    pub(super) fn quota(&self, holder: &Address) -> Result<QuotaInfo, Failure> {
+        Ok(self.remote.call::<methods::GetQuota>(&ByAddress { address: AddressText(self.show(holder)) })?)
+    }
+
+    /// Waits until a quota is as wanted. `None` if it is not after `patience`.
+    pub(super) fn await_quota(
+        &self,
+        holder: &Address,
+        patience: Duration,
+        is_wanted: impl Fn(&QuotaInfo) -> bool,
+    ) -> Result<Option<QuotaInfo>, Failure> {
+        let started = Instant::now();
+        loop {
+            let quota = Some(self.quota(holder)?).filter(&is_wanted);
+            if quota.is_some() || started.elapsed() > patience {
+                return Ok(quota);
+            }
+            std::thread::sleep(LOOK);
+        }
+    }
+}
+
+/// Units with their size, for people.
+pub(super) fn units(count: u32) -> String {
+    let kib = u64::from(count).saturating_mul(UNIT_BYTES >> 10);
+    format!("{count} {} ({kib} KiB)", if count == 1 { "unit" } else { "units" })
+}
+
+/// The units that a quota lacks, and their price.
+#[derive(Debug)]
+pub(super) struct Purchase {
+    holder: Address,
+    /// The units that the quota has afterwards.
+    target: u32,
+    pub(super) deposit: Amount,
+    fee: Amount,
+}
+
+impl Purchase {
+    /// Says what it takes to give a quota `target` units. `None` if it has them, or if storage is free.
+    pub(super) fn quote(session: &Session, holder: Address, target: u32) -> Result<Option<Purchase>, Failure> {
+        let Some(prices) = session.prices() else { return Ok(None) };
+        let quota = session.quota(&holder)?;
+        let missing = target.saturating_sub(quota.units);
+        if missing == 0 {
+            return Ok(None);
+        }
+        let deposit = price_of(&prices, quota.units_in_use, missing).ok_or_else(|| {
+            let left = prices.units_max.saturating_sub(quota.units_in_use);
+            let text = format!(
+                "this shard cannot sell {missing} more units; it has {left} left. Ask for fewer, or use another shard"
+            );
+            Failure::text(Exit::Failed, "shard_full", text)
+        })?;
+        if target > MAX_MEMO_UNITS {
+            return Err(usage(format!("this command buys quotas of up to {MAX_MEMO_UNITS} units")));
+        }
+        say(&format!(
+            "Buying {} of storage locks a deposit of {deposit}. The payment's fee is {}.\n\
+             The owner gets a deposit back with `object release` or `object remove`, unless the object is sealed.",
+            units(missing),
+            prices.fee
+        ));
+        Ok(Some(Purchase { holder, target, deposit, fee: prices.fee }))
+    }
+
+    /// The same for the signer's key: it needs `program_bytes` more, and `object_units` to pass on to an object.
+    pub(super) fn quote_for_key(
+        session: &Session,
+        signer: &Signing,
+        program_bytes: u64,
+        object_units: u32,
+    ) -> Result<Option<Purchase>, Failure> {
+        if session.prices().is_none() {
+            return Ok(None);
+        }
+        let key = signer.key.public().address();
+        // A key without a unit of its own could not call the registry again.
+        let own = units_for(session.quota(&key)?.used_bytes.0.saturating_add(program_bytes)).max(1);
+        let purchase = Purchase::quote(session, key, own.saturating_add(object_units))?;
+        if purchase.is_none() {
+            say("Your key's quota has enough free units, so this locks no more money.");
+        }
+        Ok(purchase)
+    }
+
+    /// Pays with the signer's key, and waits until the quota has grown.
+    pub(super) fn make(&self, session: &Session, signer: &Signing) -> Result<(), Failure> {
+        // Computed here, so that a node cannot name another payee.
+        let inside = if self.holder.is_object() { self.holder } else { session.registry()? };
+        let payee = registry_of(inside.shard(session.info.level));
+        let memo = funding_memo(&self.holder, Some(self.target)).into_bytes();
+        let request = Request { payee, amount: self.deposit, memo, again: false, seq: None };
+        let paid = pay(&signer.wallet_dir, &session.remote, &signer.key, &request);
+        let paid = paid.map_err(|failure| self.explain(session, signer, failure))?;
+        let grown = session.await_quota(&self.holder, PATIENCE, |quota| quota.units >= self.target)?;
+        paid.reported.map_or(Ok(()), |payment| payment.note())?;
+        grown.map(drop).ok_or_else(|| {
+            let text = "the payment is final, but the quota has not reached its size: the shard is busy, or the price has risen. \
+                        The registry returns what it does not use. Repeat the command to buy what is missing";
+            Failure::text(Exit::Unfinished, "not_funded", text)
+        })
+    }
+
+    /// Says what to do if the key lacks money.
+    fn explain(&self, session: &Session, signer: &Signing, failure: Failure) -> Failure {
+        if ![ErrorKind::InsufficientFunds, ErrorKind::UnknownAccount].iter().any(|kind| failure.kind == kind.word()) {
+            return failure;
+        }
+        let Purchase { holder, target, deposit, fee } = self;
+        let (key, holder) = (session.show(&signer.key.public().address()), session.show(holder));
+        let text = format!(
+            "the key {key} has too little money for a deposit of {deposit} and a fee of {fee}. Send it money, sign with another key \
+             (--from NAME), or let somebody else pay: smt-node object fund {holder} --units {target} --from NAME"
+        );
+        Failure::text(Exit::Failed, ErrorKind::InsufficientFunds.word(), text)
+    }
+}
