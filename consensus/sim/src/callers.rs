@@ -97,6 +97,12 @@ impl Caller {
         self.object == built_in(self.shard)
     }
 
+    /// The address of its key.
+    #[must_use]
+    pub fn address(&self) -> Address {
+        self.key.address()
+    }
+
     /// What it would call next.
     pub fn draw(&self, traders: &[Address], shape: &Shape, now: u64, random: &mut Random) -> Option<SignedOperation> {
         let seq = self.called.len();
@@ -107,7 +113,10 @@ impl Caller {
         } else {
             let first = [trader::publish(trader::MODULE), vec![trader::create(trader::MODULE); TRADERS]].concat();
             let upgraded = traders.iter().find(|trader| self.shard.contains(trader) && random.chance(20));
-            first.into_iter().nth(seq).or(upgraded.map(|object| trader::upgrade(object, trader::MODULE)))?
+            let has_prices = shape.genesis.limits.prices.is_some();
+            let resized = traders.iter().find(|trader| has_prices && self.shard.contains(trader) && random.chance(100));
+            let resize = resized.map(|object| trader::resize(object, random));
+            first.into_iter().nth(seq).or(upgraded.map(|object| trader::upgrade(object, trader::MODULE))).or(resize)?
         };
         let last = self.called.last().map(|last| &last.signed.operation);
         let (lifetime_us, left_us) =

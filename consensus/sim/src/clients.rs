@@ -6,12 +6,16 @@ use crate::keys;
 use crate::random::Random;
 use crate::shape::{NETWORK, Owner, Shape};
 use crate::watch::Watch;
+use smt_ledger::objects::{funding_memo, registry_of};
 use smt_types::codec::Bounded;
 use smt_types::message::NodeId;
 use smt_types::{Address, Amount, Lamport, Payment, ReplicaIndex, Seq, SignedPayment};
 
 /// Payments an owner has open at most.
 const OPEN_MAX: usize = 12;
+
+/// Units of storage that a sponsor buys: enough for the trader's program and its objects, and some to move and release.
+const SPONSORED_UNITS: u32 = 40;
 
 /// One owner.
 #[derive(Debug)]
@@ -71,6 +75,21 @@ impl Client {
                 return other.address;
             }
         }
+    }
+
+    /// Signs the payment that buys storage for a key of its shard. It pays too much, so that the registry gives change.
+    pub fn sponsor(&mut self, holder: &Address, watch: &mut Watch) {
+        let payment = keys::sign_payment(Payment {
+            network: NETWORK,
+            payer: self.owner.key,
+            seq: Seq(self.signed.len() as u64),
+            payee: registry_of(self.owner.shard),
+            amount: Amount(2 * u64::from(SPONSORED_UNITS)),
+            memo: Bounded::truncated(funding_memo(holder, Some(SPONSORED_UNITS)).into_bytes()),
+            after: Lamport(0),
+        });
+        watch.signed(&payment);
+        self.signed.push(payment);
     }
 
     /// Signs a burst and sends it.

@@ -40,6 +40,12 @@ pub fn upgrade(object: &Address, module: &[u8]) -> Call {
     (RegistryMethod::Upgrade as u32, vec![bytes(&object.0), bytes(&program_hash(module).0)])
 }
 
+/// A call of the registry that gives an object more storage, or releases some.
+pub fn resize(object: &Address, random: &mut Random) -> Call {
+    let method = random.pick(&[RegistryMethod::Assign, RegistryMethod::Release]);
+    (method as u32, vec![bytes(&object.0), random.between(1, 5).into()])
+}
+
 /// Schedules `count` calls.
 #[must_use]
 pub fn plan(time_us: u64, count: u64, how: u8) -> Call {

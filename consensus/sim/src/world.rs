@@ -338,6 +338,7 @@ impl World {
     }
 
     fn prepare(&mut self) {
+        self.sponsor_publishers();
         for node in 0..self.nodes.len() {
             let delay = self.random.below(100_000);
             self.at(delay, Event::Restart { node, life: 0 });

@@ -57,8 +57,11 @@ impl Watch {
         Ok(())
     }
 
-    /// A ledger at the newest agreed cut holds what the plain one holds.
+    /// A ledger's quotas and deposits are what a recount gives. At the newest agreed cut, it holds what the plain one holds.
     pub fn ledger(&self, node: NodeId, ledger: &ShardLedger) -> Check {
+        if !self.liars.contains(&node) {
+            ledger.audit_objects().map_err(|fault| ("storage is paid for", format!("{node}: {fault}")))?;
+        }
         if self.liars.contains(&node) || ledger.epoch() != self.model.epoch(node.shard) {
             return Ok(());
         }

@@ -3,7 +3,7 @@
 use super::*;
 use crate::trader;
 use smt_consensus::{Done, Unordered};
-use smt_ledger::objects::LiveObjects;
+use smt_ledger::objects::{LiveObjects, registry_of};
 use smt_types::SignedOperation;
 use smt_types::log::position_of;
 
@@ -29,6 +29,7 @@ impl World {
         }
         let floor = self.heard.get(&self.callers[caller].shard).copied().unwrap_or(0);
         let new = self.callers[caller].draw(&self.traders, &self.shape, self.now, &mut self.calling);
+        let new = new.filter(|_| self.may_call(&self.callers[caller]));
         let sent = self.callers[caller].call(new.filter(|_| !self.calm), floor, &self.shape, &mut self.calling);
         for (gateway, seq) in sent {
             let signed = self.callers[caller].called[seq].signed.clone();
@@ -46,6 +47,22 @@ impl World {
         let wait = self.calling.wait(self.client_pause(every));
         self.at(wait, Event::Call { caller });
         Ok(())
+    }
+
+    /// On a network with prices, the last owner of each shard buys storage for the key that publishes there. It is that owner's first payment.
+    pub(super) fn sponsor_publishers(&mut self) {
+        let publishers = self.callers.iter().filter(|caller| caller.object == registry_of(caller.shard));
+        for publisher in publishers.filter(|_| self.faults.prices) {
+            let sponsor = self.clients.iter_mut().rfind(|client| client.owner.shard == publisher.shard).unwrap();
+            sponsor.sponsor(&publisher.address(), &mut self.watch);
+        }
+    }
+
+    /// A publisher waits for that storage.
+    fn may_call(&self, caller: &Caller) -> bool {
+        let own = self.ledgers().filter(|ledger| ledger.shard() == caller.shard);
+        caller.object != registry_of(caller.shard)
+            || own.filter_map(ShardLedger::live_objects).any(|live| live.may_call_registry(&caller.address()))
     }
 
     pub(super) fn operate(&mut self, node: usize, call: Call, signed: SignedOperation) -> Result<(), Broken> {
