@@ -10,7 +10,7 @@
 //! | [`order`] | 15 one log, 16 suspicions hold until their cut, 25 an operation runs at most once; 17 is checked where callers hear ([`crate::world`]) |
 //! | [`objects`] | 18: payments and messages reach programs once and in order |
 //! | [`seats`] | 19 to 21: what a closing cut holds, who signs before and after it, and that a global cut shows it |
-//! | [`states`] | 2 (equal applied set, equal live balances), 7 trie root independent of order |
+//! | [`states`] | 2 (equal applied set, equal live balances), 7 trie root independent of order, 27 storage is paid for |
 //!
 //! 22 to 24 need the true time, and are checked in [`crate::world`].
 //!

@@ -1,4 +1,4 @@
-//! Invariant 2 for live states, invariant 7, and the plain ledger against the real ones. Nothing is expected of a liar.
+//! Invariant 2 for live states, invariants 7 and 27, and the plain ledger against the real ones. Nothing is expected of a liar.
 
 use crate::hold;
 use crate::random::Random;
@@ -60,7 +60,7 @@ impl Watch {
     /// A ledger's quotas and deposits are what a recount gives. At the newest agreed cut, it holds what the plain one holds.
     pub fn ledger(&self, node: NodeId, ledger: &ShardLedger) -> Check {
         if !self.liars.contains(&node) {
-            ledger.audit_objects().map_err(|fault| ("storage is paid for", format!("{node}: {fault}")))?;
+            ledger.audit_objects().map_err(|fault| ("27 storage is paid for", format!("{node}: {fault}")))?;
         }
         if self.liars.contains(&node) || ledger.epoch() != self.model.epoch(node.shard) {
             return Ok(());
