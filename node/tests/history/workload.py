@@ -70,7 +70,7 @@ class Workload:
                 ordinal, *answer = cells.change(*MUTATORS[method], arguments, t.list(t.u64))
             except SmtError as error:
                 if error.kind != "too_little":
-                    # After a retryable error nothing was signed: the client could not learn its seq.
+                    # After a retryable error nothing was signed: the client could not learn the node's time.
                     self.failures += [] if error.retryable else [str(error)]
                     continue
                 ordinal, answer = int(error.details["ordinal"]), None
