@@ -33,6 +33,15 @@ pub(crate) fn forgotten_key(epoch: Epoch, header: &Digest) -> Vec<u8> {
     key
 }
 
+/// The writes by which a batch leaves the live window with the cut of `epoch`.
+pub(crate) fn forget(header: &Digest, number: (ReplicaIndex, BatchNumber), epoch: Epoch) -> [Write; 3] {
+    [
+        delete(Column::Live, header.0.to_vec()),
+        put(Column::Forgotten, forgotten_key(epoch, header), &number),
+        put(Column::Forgotten, last_forgotten_key(header), &epoch),
+    ]
+}
+
 /// Key of (epoch, view).
 #[must_use]
 pub fn view_key(epoch: Epoch, view: View) -> Vec<u8> {
@@ -52,15 +61,20 @@ pub fn phase_key(epoch: Epoch, view: View, phase: Phase) -> Vec<u8> {
     key
 }
 
-/// Key of (gateway, number) in the committee that begins with epoch `since`.
+/// Key of a gateway's watermark in the committee that begins with epoch `since`. The keys of its numbers begin with it.
+pub(crate) fn watermark_key(since: Epoch, gateway: ReplicaIndex) -> Vec<u8> {
+    [epoch_key(since), vec![gateway.0]].concat()
+}
+
+/// Key of (gateway, number) in that committee.
 #[must_use]
 pub fn number_key(since: Epoch, gateway: ReplicaIndex, number: BatchNumber) -> Vec<u8> {
-    let mut key = vec![gateway.0];
-    key.extend(number.0.to_be_bytes());
-    if since > Epoch(0) {
-        key.extend(epoch_key(since));
-    }
-    key
+    [watermark_key(since, gateway), number.0.to_be_bytes().to_vec()].concat()
+}
+
+/// Key in [`Column::Forgotten`] of the epoch in which a batch was forgotten last: behind all notes.
+pub(crate) fn last_forgotten_key(header: &Digest) -> Vec<u8> {
+    forgotten_key(Epoch(u64::MAX), header)
 }
 
 /// Key of (header digest, replica).
@@ -230,24 +244,29 @@ pub fn number(reader: &dyn Reader, since: Epoch, gateway: ReplicaIndex, number: 
     get(reader, Column::Number, &number_key(since, gateway, number))
 }
 
-/// The highest batch number known of a gateway. Numbers have no gaps at a gateway itself; elsewhere the answer may be lower
-/// than the highest one stored.
+/// The highest number of a gateway whose row has been deleted. Up to it, a number without a row may have been voted on.
+#[must_use]
+pub fn watermark(reader: &dyn Reader, since: Epoch, gateway: ReplicaIndex) -> Option<BatchNumber> {
+    get(reader, Column::Number, &watermark_key(since, gateway))
+}
+
+/// The highest batch number known of a gateway. Its row is never deleted. Cost: two look-ups for each doubling of the numbers that are kept.
 #[must_use]
 pub fn newest_number(reader: &dyn Reader, since: Epoch, gateway: ReplicaIndex) -> Option<BatchNumber> {
-    let has = |number: u64| self::number(reader, since, gateway, BatchNumber(number)).is_some();
-    if !has(0) {
-        return None;
+    let prefix = watermark_key(since, gateway);
+    let first_from = |number: u64| {
+        let rows = reader.range(Column::Number, &prefix, &number_key(since, gateway, BatchNumber(number)), 1);
+        rows.first().and_then(|(key, _)| number_of(key))
+    };
+    let (mut newest, mut step) = (first_from(watermark(reader, since, gateway).unwrap_or_default().0)?, 1u64);
+    // Steps double until one finds nothing, and are halved from then on.
+    let mut is_bounded = false;
+    while step > 0 {
+        let later = newest.checked_add(step).and_then(first_from);
+        (newest, is_bounded) = (later.unwrap_or(newest), is_bounded || later.is_none());
+        step = if is_bounded { step / 2 } else { step.saturating_mul(2) };
     }
-    let (mut low, mut high) = (0u64, 1u64);
-    while has(high) {
-        low = high;
-        high = high.saturating_mul(2);
-    }
-    while high.saturating_sub(low) > 1 {
-        let middle = low.saturating_add(high.saturating_sub(low) / 2);
-        if has(middle) { low = middle } else { high = middle }
-    }
-    Some(BatchNumber(low))
+    Some(BatchNumber(newest))
 }
 
 /// Why a key of this store does not vote any more.
@@ -630,6 +649,12 @@ pub fn payment(reader: &dyn Reader, id: &PaymentId) -> Option<(Digest, u16, Epoc
 #[must_use]
 pub fn void(reader: &dyn Reader, id: &PaymentId) -> Option<(Digest, u16, Epoch)> {
     get(reader, Column::Void, &id.0.0)
+}
+
+/// The rows of such a payment: by its id, and by the epoch with which it is deleted.
+pub(crate) fn put_void(id: &PaymentId, (batch, index): (Digest, u16), epoch: Epoch) -> [Write; 2] {
+    let by_epoch = [&epoch_key(epoch)[..], &id.0.0].concat();
+    [put(Column::Void, id.0.0.to_vec(), &(batch, index, epoch)), put(Column::Voided, by_epoch, &())]
 }
 
 /// A credit received from another shard: kept as long as the history that points to it.

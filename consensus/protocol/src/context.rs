@@ -250,6 +250,13 @@ impl Cx<'_> {
         archive::number(self.reader, self.id.committee.since(), gateway, number)
     }
 
+    /// Whether the row of a number may have been deleted. Such a number counts as answered (rule one-vote).
+    pub(crate) fn is_number_deleted(&self, gateway: ReplicaIndex, number: BatchNumber) -> bool {
+        // In this order: another thread deletes the row and raises the watermark, in one write.
+        let is_below = || archive::watermark(self.reader, self.id.committee.since(), gateway) >= Some(number);
+        self.numbered(gateway, number).is_none() && is_below()
+    }
+
     /// The highest batch number known of a gateway in this committee.
     pub(crate) fn newest_number(&self, gateway: ReplicaIndex) -> Option<BatchNumber> {
         archive::newest_number(self.reader, self.id.committee.since(), gateway)

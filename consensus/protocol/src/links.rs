@@ -231,7 +231,8 @@ impl Links {
             cx.ignore(Ignored::OtherCommittee);
             return false;
         }
-        self.remote_headers.take(cx, &batch.header, true);
+        let has_news = outbox.count > cx.ledger.cursor(source).count;
+        self.remote_headers.take(cx, &batch.header, has_news);
         self.on_header(cx, &batch.header);
         // Our cut will be stamped above this header. A source whose clock is ahead waits until ours has come near.
         let stamp = Stamp::new(header.lamport, header.dense);

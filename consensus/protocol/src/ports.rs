@@ -33,7 +33,7 @@ columns! {
 pub enum Column {
     /// header digest → (batch, own vote if any).
     Batch = 1,
-    /// (gateway, number) big endian → header digest. Behind them the first epoch of the committee, unless it is that of genesis.
+    /// (first epoch of the committee, gateway, number) big endian → header digest. Without the number → the highest one that is deleted.
     Number = 2,
     /// header digest → (): batches not forgotten yet.
     Live = 3,
@@ -74,10 +74,13 @@ pub enum Column {
     Seen = 23,
     /// `pruned` → first epoch not deleted; `gap`, epoch of a fetched state → epoch of the newest cut before it.
     Kept = 24,
-    /// (epoch big endian, header digest) → (gateway, number): batches forgotten with the cut of that epoch.
+    /// (epoch big endian, header digest) → (gateway, number): batches forgotten with the cut of that epoch. (The highest
+    /// epoch, header digest) → the last such epoch: a batch can be taken back and forgotten again.
     Forgotten = 25,
-        /// (shard level, shard index, closing epoch) big endian → hand-over. Never deleted.
-        HandOver = 26,
+    /// (shard level, shard index, closing epoch) big endian → hand-over. Never deleted.
+    HandOver = 26,
+    /// (epoch big endian, payment id) → (): the rows of `Void` by epoch, so that they are found again to be deleted.
+    Voided = 27,
     /// The ledger: page → all accounts at an earlier cut.
     Account = 32,
     /// The ledger: (destination, number) big endian → credit.

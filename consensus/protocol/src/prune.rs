@@ -5,17 +5,22 @@
 //! than the [`Horizon`] is deleted, in slices, also after a crash. The first write says from which epoch on everything is there
 //! ([`archive::pruned`]); readers take nothing of earlier ones for complete.
 //!
-//! What stays, however old: the newest record of each kind that this replica has signed, evidence, void slots, batches that are not forgotten,
-//! hand-overs and closing headers, credits that their shard has not consumed with the headers that show them, and one row for each batch that a gateway has made
-//! ([`Column::Number`]): a number is voted on once, ever. For provers, the own header of each round in which a committee of any shard has closed
-//! stays too: no proof can skip such a round, however late it is made.
+//! A batch's number goes with it, and raises its gateway's watermark ([`archive::watermark`]). No number up to that is voted on again.
+//!
+//! What stays, however old: the newest record of each kind that this replica has signed, each gateway's newest batch, evidence, batches that are
+//! not forgotten, hand-overs and closing headers, the nodes of the history, and credits that their shard has not consumed with the headers that
+//! show them. For provers, the own header of each round in which a committee of any shard has closed stays too: no proof can skip such a round,
+//! however late it is made.
+
+mod retention;
+
+pub use retention::{Retention, Written};
 
 use crate::archive::{self, shard_key};
 use crate::index::Owed;
 use crate::ports::{Column, Reader, Write};
 use smt_types::batch::MAX_BATCH_PAYMENTS;
 use smt_types::committee::MAX_REPLICAS;
-use smt_types::header::CertifiedHeader;
 use smt_types::hierarchy::round_us;
 use smt_types::log::Entry;
 use smt_types::message::MAX_MESSAGE_BYTES;
@@ -37,6 +42,10 @@ const SLICE_ROWS: usize = 1024;
 /// Batches deleted at once, each with some rows beside it; and rows looked at that may be long.
 const SLICE_LONG: usize = 64;
 
+/// Entries of the log read at once, and the bytes of entries after which a slice ends.
+const PAGE_ENTRIES: usize = 8;
+const SLICE_BYTES: usize = 4 << 20;
+
 /// Rows that an epoch mostly has in a column at most.
 const ROWS_A_NUMBER: u64 = 8;
 
@@ -53,6 +62,8 @@ pub struct Horizon {
     pub whole: Epoch,
     /// By shard, the first header that stays; with those before go our credits that they show as consumed.
     pub headers: BTreeMap<ShardAddress, Epoch>,
+    /// By shard, a later epoch before which such credits go already: they are many, and provers need only the headers.
+    pub credits: BTreeMap<ShardAddress, Epoch>,
 }
 
 impl Horizon {
@@ -61,13 +72,13 @@ impl Horizon {
     pub fn new(reader: &dyn Reader, here: ShardAddress, decided: Epoch, retained: u64) -> Horizon {
         let whole = if retained == 0 { WHOLE_EPOCHS } else { retained };
         let others = archive::remote_shards(reader).into_iter().map(|(shard, remote)| (shard, remote.newest));
-        let headers = others.chain([(here, decided)]).map(|(shard, newest)| {
-            let first = newest.0.saturating_sub(whole.max(HEADERS_MIN));
-            (shard, Epoch(first))
-        });
+        let newest: Vec<(ShardAddress, Epoch)> = others.chain([(here, decided)]).collect();
+        let keeping =
+            |epochs| newest.iter().map(|(shard, newest)| (*shard, Epoch(newest.0.saturating_sub(epochs)))).collect();
+        let (headers, credits) = (keeping(whole.max(HEADERS_MIN)), keeping(whole));
         let whole = Epoch(decided.0.saturating_sub(whole));
         let epoch = if retained == 0 { Epoch(0) } else { whole };
-        Horizon { epoch, whole, headers: headers.collect() }
+        Horizon { epoch, whole, headers, credits }
     }
 }
 
@@ -91,6 +102,10 @@ pub struct Pruner {
     /// Where to go on in a column below a prefix: everything before has been deleted or spared. Looking from the start would read the marks of
     /// all deleted rows.
     passed: BTreeMap<(Column, Vec<u8>), Vec<u8>>,
+    /// By shard: the next of its headers to be read, and how many of our credits those before show as consumed.
+    consumed: BTreeMap<ShardAddress, (Epoch, u64)>,
+    /// Own headers that were spared for the credits that they show. They go once a later header shows those.
+    spared: BTreeSet<Epoch>,
 }
 
 type Row = (Vec<u8>, Vec<u8>);
@@ -101,7 +116,7 @@ impl Pruner {
     pub fn new(here: ShardAddress) -> Pruner {
         // The row with the empty key stays: it is no vote for a position.
         let passed = BTreeMap::from([((Column::LogVote, Vec::new()), vec![0])]);
-        Pruner { here, round_us: None, owed: None, passed }
+        Pruner { here, round_us: None, owed: None, passed, consumed: BTreeMap::new(), spared: BTreeSet::new() }
     }
 
     /// Keeps the headers that provers need, in a network with epochs of `epoch_us`.
@@ -122,7 +137,15 @@ impl Pruner {
             return vec![archive::put_thinned(horizon.whole)];
         }
         // Index rows are found by what is in the batches, so those go later.
-        let steps = [Pruner::index, Pruner::batches, Pruner::log, Pruner::cuts, Pruner::headers];
+        let steps = [
+            Pruner::index,
+            Pruner::voids,
+            Pruner::batches,
+            Pruner::log,
+            Pruner::cuts,
+            Pruner::credits,
+            Pruner::headers,
+        ];
         steps.iter().map(|step| step(self, reader, horizon)).find(|writes| !writes.is_empty()).unwrap_or_default()
     }
 
@@ -165,39 +188,58 @@ impl Pruner {
         writes
     }
 
+    fn voids(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
+        let rows = self.old(reader, Column::Voided, &[], horizon.epoch.0, SLICE_ROWS);
+        self.pass(Column::Voided, &[], &rows);
+        let both = |(key, _): Row| {
+            let id = key.last_chunk::<32>().map(|id| archive::delete(Column::Void, id.to_vec()));
+            id.into_iter().chain([archive::delete(Column::Voided, key)])
+        };
+        rows.into_iter().flat_map(both).collect()
+    }
+
     fn batches(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
         let rows = self.old(reader, Column::Forgotten, &[], horizon.epoch.0, SLICE_LONG);
         self.pass(Column::Forgotten, &[], &rows);
-        let since = || {
-            archive::hand_overs(reader, self.here).pop().and_then(|last| last.header.epoch.next()).unwrap_or_default()
-        };
-        let mut newest: BTreeMap<ReplicaIndex, Option<BatchNumber>> = BTreeMap::new();
+        if rows.is_empty() {
+            return Vec::new();
+        }
+        // The first epochs of the committees, the newest first.
+        let closed = archive::hand_overs(reader, self.here).into_iter().rev();
+        let committees: Vec<Epoch> = closed.filter_map(|last| last.header.epoch.next()).chain([Epoch(0)]).collect();
+        let mut newest: BTreeMap<(Epoch, ReplicaIndex), Option<BatchNumber>> = BTreeMap::new();
+        let mut watermarks: BTreeMap<(Epoch, ReplicaIndex), BatchNumber> = BTreeMap::new();
         let mut writes = Vec::new();
         for (key, value) in rows {
             let digest = key.last_chunk::<32>().map(|bytes| Digest(*bytes));
-            if let (Some(digest), Ok((gateway, number))) =
-                (digest, <(ReplicaIndex, BatchNumber)>::from_bytes(&value, 16))
-            {
-                let newest = newest.entry(gateway).or_insert_with(|| archive::newest_number(reader, since(), gateway));
-                if reader.get(Column::Live, &digest.0).is_some() {
-                    // Taken back since. It leaves another note when it is forgotten once more.
-                } else if *newest == Some(number) {
-                    // The gateway may ask for what it has signed last. Looked at again with the next epochs.
+            let note = digest.zip(<(ReplicaIndex, BatchNumber)>::from_bytes(&value, 16).ok());
+            if let Some((digest, (gateway, number))) = note.filter(|(digest, _)| is_last_note(reader, &key, digest)) {
+                // None has it if another batch had the number first.
+                let has_it = |since: &Epoch| archive::number(reader, *since, gateway, number) == Some(digest);
+                let since = committees.iter().copied().find(has_it);
+                let is_newest = since.is_some_and(|since| {
+                    let find = || archive::newest_number(reader, since, gateway);
+                    *newest.entry((since, gateway)).or_insert_with(find) == Some(number)
+                });
+                if is_newest {
+                    // The gateway goes on from it, and may ask for what it has signed last. Looked at again with the next epochs.
                     let later = archive::forgotten_key(horizon.epoch, &digest);
                     writes.push(Write { column: Column::Forgotten, key: later, value: Some(value) });
                 } else {
-                    let key = digest.0.to_vec();
-                    for (column, most) in
-                        [(Column::Applied, MAX_REPLICAS), (Column::Certificate, usize::from(MAX_BATCH_PAYMENTS))]
-                    {
-                        let rows = reader.range(column, &key, &key, most);
-                        writes.extend(rows.into_iter().map(|(key, _)| archive::delete(column, key)));
+                    writes.extend(batch_rows(reader, &digest));
+                    if let Some(since) = since {
+                        writes.push(archive::delete(Column::Number, archive::number_key(since, gateway, number)));
+                        let stored = || archive::watermark(reader, since, gateway).unwrap_or_default();
+                        let watermark = watermarks.entry((since, gateway)).or_insert_with(stored);
+                        *watermark = number.max(*watermark);
                     }
-                    writes.push(archive::delete(Column::Batch, key));
                 }
             }
             writes.push(archive::delete(Column::Forgotten, key));
         }
+        let raise =
+            |((since, gateway), number)| archive::put(Column::Number, archive::watermark_key(since, gateway), &number);
+        writes.extend(watermarks.into_iter().map(raise));
         writes
     }
 
@@ -205,41 +247,46 @@ impl Pruner {
     fn log(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
         let [first, whole] =
             [horizon.epoch, horizon.whole.max(horizon.epoch)].map(|epoch| first_position(reader, epoch));
-        for (column, end, limit) in
-            [(Column::LogVote, whole, SLICE_ROWS), (Column::Entry, first, 1), (Column::LogCut, first, SLICE_ROWS)]
-        {
-            let rows = self.old(reader, column, &[], end, limit);
-            self.pass(column, &[], &rows);
-            let mut writes = Vec::new();
-            for (key, value) in rows {
-                if column == Column::Entry
-                    && let Ok(entry) = Entry::from_bytes(&value, MAX_MESSAGE_BYTES)
-                {
-                    for (id, ..) in archive::outcomes(reader, &entry) {
-                        writes.push(archive::delete(Column::Outcome, id.0.0.to_vec()));
-                        writes.push(archive::delete(Column::Outcome, archive::notes_key(&id)));
-                    }
-                }
-                writes.push(archive::delete(column, key));
+        let mut writes = self.take(reader, Column::LogVote, &[], whole);
+        let mut bytes = 0usize;
+        while writes.len() < SLICE_ROWS && bytes < SLICE_BYTES {
+            let rows = self.old(reader, Column::Entry, &[], first, PAGE_ENTRIES);
+            self.pass(Column::Entry, &[], &rows);
+            if rows.is_empty() {
+                writes.extend(self.take(reader, Column::LogCut, &[], first));
+                break;
             }
-            if !writes.is_empty() {
-                return writes;
+            for (key, value) in rows {
+                let entry = Entry::from_bytes(&value, MAX_MESSAGE_BYTES).ok();
+                for (id, _, outcome) in entry.iter().flat_map(|entry| archive::outcomes(reader, entry)) {
+                    bytes = bytes.saturating_add(outcome.map_or(0, |answer| answer.len()));
+                    writes.push(archive::delete(Column::Outcome, id.0.0.to_vec()));
+                    writes.push(archive::delete(Column::Outcome, archive::notes_key(&id)));
+                }
+                bytes = bytes.saturating_add(value.len());
+                writes.push(archive::delete(Column::Entry, key));
             }
         }
-        Vec::new()
+        writes
+    }
+
+    /// Deletes a slice of short rows with `prefix` and a number before `end`.
+    fn take(&mut self, reader: &dyn Reader, column: Column, prefix: &[u8], end: u64) -> Vec<Write> {
+        let rows = self.old(reader, column, prefix, end, SLICE_ROWS);
+        self.pass(column, prefix, &rows);
+        rows.into_iter().map(|(key, _)| archive::delete(column, key)).collect()
     }
 
     fn cuts(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
         for column in BY_EPOCH {
             loop {
                 let mut rows = self.old(reader, column, &[], horizon.whole.max(horizon.epoch).0, SLICE_LONG);
+                // The newest row stays. It is not passed, because it goes once there is a newer one.
+                rows.pop_if(|(key, _)| reader.range(column, &[], &[key.as_slice(), &[0]].concat(), 1).is_empty());
                 if rows.is_empty() {
                     break;
                 }
                 self.pass(column, &[], &rows);
-                if self.old(reader, column, &[], u64::MAX, 1).is_empty() {
-                    rows.pop();
-                }
                 // A cut says what has become of the slots of its epoch, and is needed as long as there are payments of it.
                 let has_payments = |key: &[u8]| {
                     let is_kept = key >= archive::epoch_key(horizon.epoch).as_slice();
@@ -257,9 +304,38 @@ impl Pruner {
         Vec::new()
     }
 
+    /// Our credits that old headers of other shards show as consumed. They are payments too, so they stay if all payments do.
+    fn credits(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
+        let here = self.here;
+        for (shard, first) in horizon.headers.iter().filter(|(shard, _)| **shard != here && horizon.epoch > Epoch(0)) {
+            let end = *horizon.credits.get(shard).unwrap_or(first).max(first);
+            let (next, consumed) = self.consumed.entry(*shard).or_default();
+            while *next < end {
+                let left = usize::try_from(end.0.saturating_sub(next.0)).unwrap_or(usize::MAX);
+                let headers = archive::headers(reader, *shard, *next, left.min(SLICE_LONG));
+                *next = headers.last().and_then(|last| last.header.epoch.next()).map_or(end, |after| after.min(end));
+                let changes = headers.iter().filter(|old| old.header.epoch < end).flat_map(|old| old.changes.0.iter());
+                *consumed = changes
+                    .filter(|change| change.peer == here)
+                    .map(|change| change.received.count)
+                    .fold(*consumed, u64::max);
+            }
+            let consumed = *consumed;
+            let writes = self.take(reader, Column::Outbox, &shard_key(*shard), consumed);
+            if !writes.is_empty() {
+                return writes;
+            }
+        }
+        Vec::new()
+    }
+
     fn headers(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
         let changes = reader.range(Column::LastChange, &[], &[], usize::MAX);
         let shown: BTreeSet<Epoch> = changes.iter().filter_map(|(_, value)| Epoch::from_bytes(value, 8).ok()).collect();
+        if !self.spared.is_subset(&shown) {
+            self.spared.clear();
+            self.passed.remove(&(Column::Header, shard_key(self.here)));
+        }
         for (shard, first) in &horizon.headers {
             let prefix = shard_key(*shard);
             loop {
@@ -267,20 +343,14 @@ impl Pruner {
                 if rows.is_empty() {
                     break;
                 }
-                // Counts only grow: the newest header that names our credits says it for all.
-                let consumed = rows.iter().rev().find_map(|(_, value)| self.consumed(value));
-                // They are payments too.
-                let consumed = consumed.filter(|_| horizon.epoch > Epoch(0)).unwrap_or_default();
-                let credits = self.old(reader, Column::Outbox, &prefix, consumed, SLICE_ROWS);
-                if !credits.is_empty() {
-                    self.pass(Column::Outbox, &prefix, &credits);
-                    return credits.into_iter().map(|(key, _)| archive::delete(Column::Outbox, key)).collect();
-                }
                 self.pass(Column::Header, &prefix, &rows);
                 let ends = self.closing_rounds(reader);
+                let epoch = |key: &[u8]| archive::number_of(key).map(Epoch);
+                if *shard == self.here {
+                    self.spared.extend(rows.iter().filter_map(|(key, _)| epoch(key)).filter(|old| shown.contains(old)));
+                }
                 let is_spared =
                     |epoch| *shard == self.here && (shown.contains(&epoch) || self.stands_at(reader, epoch, &ends));
-                let epoch = |key: &[u8]| key.last_chunk::<8>().map(|bytes| Epoch(u64::from_be_bytes(*bytes)));
                 let old = rows.into_iter().filter(|(key, _)| {
                     epoch(key).is_none_or(|epoch| !is_spared(epoch) && !archive::has_hand_over(reader, *shard, epoch))
                 });
@@ -311,10 +381,24 @@ impl Pruner {
         let stamp = |at: usize| headers.get(at).map_or(u64::MAX, |certified| certified.header.dense.time_us);
         ends.iter().any(|end| (stamp(0)..stamp(1)).contains(end))
     }
+}
 
-    /// How many of our credits the shard of a stored header has consumed, if it says.
-    fn consumed(&self, header: &[u8]) -> Option<u64> {
-        let certified = CertifiedHeader::from_bytes(header, MAX_MESSAGE_BYTES).ok()?;
-        certified.changes.0.iter().find(|change| change.peer == self.here).map(|change| change.received.count)
+/// Whether a batch has not been taken back since the note with this key. If it has, it leaves another note when it is forgotten once more.
+fn is_last_note(reader: &dyn Reader, key: &[u8], digest: &Digest) -> bool {
+    // In the order in which a batch moves, so that none is missed on its way.
+    let last = || reader.get(Column::Forgotten, &archive::last_forgotten_key(digest));
+    let is_passed =
+        |last: Vec<u8>| Epoch::from_bytes(&last, 8).is_ok_and(|last| *archive::forgotten_key(last, digest) <= *key);
+    reader.get(Column::Live, &digest.0).is_none() && last().is_none_or(is_passed)
+}
+
+/// The deletions of a batch, with the votes and applied records for it.
+fn batch_rows(reader: &dyn Reader, digest: &Digest) -> Vec<Write> {
+    let key = digest.0.to_vec();
+    let mut writes = vec![archive::delete(Column::Forgotten, archive::last_forgotten_key(digest))];
+    for (column, most) in [(Column::Applied, MAX_REPLICAS), (Column::Certificate, usize::from(MAX_BATCH_PAYMENTS))] {
+        writes.extend(reader.range(column, &key, &key, most).into_iter().map(|(key, _)| archive::delete(column, key)));
     }
+    writes.push(archive::delete(Column::Batch, key));
+    writes
 }

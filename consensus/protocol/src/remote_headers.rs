@@ -20,7 +20,7 @@ pub(crate) struct RemoteHeaders {
 }
 
 impl RemoteHeaders {
-    /// Stores a certified header of another shard. Returns whether it was new. Very old ones are stored only if they have `credits`: or
+    /// Stores a certified header of another shard. Returns whether it was new. Very old ones are stored only if they have new `credits`: or
     /// anybody could fill the disk with history.
     pub(crate) fn take(&mut self, cx: &mut Cx<'_>, certified: &CertifiedHeader, credits: bool) -> bool {
         let (shard, epoch) = (certified.header.shard, certified.header.epoch);

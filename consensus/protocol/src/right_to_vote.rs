@@ -52,6 +52,7 @@ impl Parts {
         }
         if let Some(batch) = &records.batch
             && cx.numbered(cx.me().replica, batch.header.number) != Some(batch.header.digest())
+            && !cx.is_number_deleted(cx.me().replica, batch.header.number)
         {
             cx.lost_record("a batch");
         }

@@ -197,6 +197,8 @@ pub struct Counts {
     pub operations: u64,
     /// Payments and messages that have reached objects.
     pub delivered: u64,
+    /// Those that cuts have returned, because too many were waiting.
+    pub overflowed: u64,
     /// Shards whose log has got another sequencer.
     pub handed_over: u64,
     /// Seats replaced.
@@ -286,6 +288,8 @@ impl World {
         }
         faults.prices = seed % 4 == 1;
         let limits = if faults.prices { PRICED } else { smt_types::Limits::DEVELOPMENT };
+        // So few that ordinary traffic makes cuts return payments and messages.
+        let limits = if faults.traders && seed.is_multiple_of(2) { smt_types::Limits { arrivals_max: 2, ..limits } } else { limits };
         let shape = shape_with(faults.level, faults.replicas, smt_types::Rules::OBJECTS, limits);
         let mut nodes = Vec::new();
         for shard in &shape.shards {

@@ -13,6 +13,7 @@ use crate::methods::{FaucetKey, Local, NodeBackend, forward, prune};
 use futures::future::BoxFuture;
 use smt_api::config::RpcConfig;
 use smt_consensus::Params;
+use smt_consensus::prune::Retention;
 use smt_genesis::keys::ReplicaSecrets;
 use smt_replica::ReplicaHandle;
 use smt_replica::ingress::Answerer;
@@ -86,8 +87,7 @@ pub struct Member {
 }
 
 impl Member {
-    /// Starts swarm, core and endpoint of an opened replica. The caller then adds peers to the swarm. `retained`:
-    /// number of epochs to keep; 0 for all.
+    /// Starts swarm, core and endpoint of an opened replica. The caller then adds peers to the swarm.
     ///
     /// # Errors
     /// [`MemberError`].
@@ -95,16 +95,16 @@ impl Member {
         opened: Opened,
         view: Arc<NetworkView>,
         front: Front,
-        retained: u64,
+        retention: Retention,
     ) -> BoxFuture<'static, Result<Member, MemberError>> {
-        Box::pin(Member::launch(opened, view, front, retained))
+        Box::pin(Member::launch(opened, view, front, retention))
     }
 
     async fn launch(
         opened: Opened,
         view: Arc<NetworkView>,
         front: Front,
-        retained: u64,
+        retention: Retention,
     ) -> Result<Member, MemberError> {
         let Front { listener, config, faucet } = front;
         let rpc = listener.local_addr();
@@ -121,7 +121,7 @@ impl Member {
         tokio::task::block_in_place(|| local.restore_proof());
         tokio::spawn(keep_up(Arc::downgrade(&local)));
         tasks.push(tokio::spawn(watch::run(local.clone())));
-        tasks.push(tokio::spawn(prune::run(local.clone(), retained)));
+        tasks.push(tokio::spawn(prune::run(local.clone(), retention)));
         let backend = Arc::new(NodeBackend::new(local.clone()));
         let server = listener.serve(backend, config).map_err(|error| MemberError::Serve(rpc, error))?;
         Ok(Member { handle, thread, tasks, server, local })

@@ -6,6 +6,7 @@ use super::state::StateDir;
 use crate::prove::child;
 use smt_base::config::{ConfigError, Layered};
 use smt_base::process::{self, Interrupts};
+use smt_consensus::prune::Retention;
 use smt_genesis::limits::explain;
 use smt_genesis::shape::{ACCOUNT_AMOUNT, Shape};
 
@@ -83,6 +84,10 @@ pub struct DevCommand {
     /// Delete payments older than N epochs; at least 64. 0 keeps all [default: 0]
     #[arg(long, value_name = "N")]
     retain_epochs: Option<u64>,
+    /// Delete the oldest epochs, down to 64, when those that are kept have taken more than SIZE to write, such as 12GiB.
+    /// 0 sets no limit [default: 0]
+    #[arg(long, value_name = "SIZE", value_parser = crate::run::settings::size)]
+    retain_bytes: Option<u64>,
     /// Stop accepting payments when less than N MiB of disk space is free [default: 1024]
     #[arg(long, value_name = "N")]
     disk_reserve_mib: Option<u32>,
@@ -114,6 +119,7 @@ impl DevCommand {
             ("--rpc-port", "rpc_port", self.rpc_port.map(Value::from)),
             ("--exact-ports", "exact_ports", self.exact_ports.map(Value::from)),
             ("--retain-epochs", "retain_epochs", self.retain_epochs.map(Value::from)),
+            ("--retain-bytes", "retain_bytes", self.retain_bytes.map(Value::from)),
             ("--disk-reserve-mib", "disk_reserve_mib", self.disk_reserve_mib.map(Value::from)),
             ("--circuits", "circuits", self.circuits.as_ref().map(path)),
             ("--log", "log", log.map(Value::from)),
@@ -153,9 +159,10 @@ impl DevCommand {
         let shape = Shape { shards, replicas, seed, epoch_ms, accounts, balance, nonce: nonce.max(1), public_limits };
         process::raise_open_files();
         let state = StateDir::prepare(settings.state.as_deref(), &shape, settings.epoch_ms == 0, self.fresh)?;
-        let DevSettings { retain_epochs, disk_reserve_mib, .. } = *settings;
+        let DevSettings { retain_epochs, retain_bytes, disk_reserve_mib, .. } = *settings;
+        let retention = Retention { epochs: retain_epochs, bytes: retain_bytes };
         let rpc = settings.rpc.clone();
-        let options = DevOptions { host, rpc_port, next_port: !exact_ports, rpc, retain_epochs, disk_reserve_mib };
+        let options = DevOptions { host, rpc_port, next_port: !exact_ports, rpc, retention, disk_reserve_mib };
         let mut interrupts = Interrupts::new()?;
         let network = tokio::select! {
             network = DevNetwork::start(options, state) => network?,

@@ -4,6 +4,7 @@ use super::state::StateDir;
 use smt_api::config::RpcConfig;
 use smt_api::methods::CUT_AGE_SECONDS;
 use smt_base::clock::Clock;
+use smt_consensus::prune::Retention;
 use smt_genesis::keys::ReplicaSecrets;
 use smt_genesis::shape::{FAUCET_MAX, Shape, faucet_default};
 use smt_genesis::{NetworkError, network_of};
@@ -43,8 +44,8 @@ pub struct DevOptions {
     pub next_port: bool,
     /// Settings of the endpoints.
     pub rpc: RpcConfig,
-    /// Number of epochs to keep; 0 for all.
-    pub retain_epochs: u64,
+    /// How much of the past each replica keeps.
+    pub retention: Retention,
     /// MiB of disk space to keep free.
     pub disk_reserve_mib: u32,
 }
@@ -110,7 +111,7 @@ pub struct DevNetwork {
     view: Arc<NetworkView>,
     context: StoreContext,
     rpc: RpcConfig,
-    retain_epochs: u64,
+    retention: Retention,
     disk_reserve_mib: u32,
     members: BTreeMap<NodeId, DevReplica>,
     /// Last field, dropped last: dropping it may delete the directory.
@@ -149,7 +150,7 @@ impl DevNetwork {
             context: StoreContext::new(CACHE_BYTES, WRITE_BUFFER_BYTES),
             state,
             rpc: options.rpc.clone(),
-            retain_epochs: options.retain_epochs,
+            retention: options.retention,
             disk_reserve_mib: options.disk_reserve_mib,
             members: BTreeMap::new(),
         };
@@ -235,7 +236,7 @@ impl DevNetwork {
         let amount_default = faucet_default(&self.genesis().limits);
         let faucet = FaucetKey { key: self.shape.faucet(node).key, amount_default, amount_max: FAUCET_MAX };
         let front = Front { listener, config: self.rpc.clone(), faucet: Some(faucet) };
-        let member = Member::start(opened, self.view.clone(), front, self.retain_epochs).await?;
+        let member = Member::start(opened, self.view.clone(), front, self.retention).await?;
         let listen = member.replica().swarm().listen_addr().clone();
         self.members.insert(node, DevReplica { listen, rpc: member.rpc(), running: Some(member) });
         Ok(())

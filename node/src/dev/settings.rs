@@ -39,6 +39,8 @@ pub struct DevSettings {
     pub exact_ports: bool,
     /// Delete payments older than this many epochs; 0 keeps all.
     pub retain_epochs: u64,
+    /// Keep only the epochs in which the store has written its last so many bytes, but at least 64; 0 sets no limit.
+    pub retain_bytes: u64,
     /// Pause when fewer MiB of disk space are free.
     pub disk_reserve_mib: u32,
     /// Directory of compiled circuits. With it, the network's state is proven.
@@ -64,6 +66,7 @@ impl Default for DevSettings {
             rpc_port: 9100,
             exact_ports: false,
             retain_epochs: 0,
+            retain_bytes: 0,
             disk_reserve_mib: DISK_RESERVE_MIB,
             circuits: None,
             log: "warn".to_owned(),

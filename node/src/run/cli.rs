@@ -8,6 +8,7 @@ use smt_base::config::{ConfigError, Layered};
 use smt_base::durable;
 use smt_base::host::{multiaddr, socket_addr};
 use smt_base::process::{self, Interrupts};
+use smt_consensus::prune::Retention;
 use smt_genesis::address_book::Place;
 use smt_genesis::shape::{FAUCET_MAX, faucet_default};
 use smt_replica::peers::{Discovery, Names, NetworkView, PeerBook, Records};
@@ -107,6 +108,10 @@ pub struct RunCommand {
     /// payments [default: 0]
     #[arg(long, value_name = "N")]
     retain_epochs: Option<u64>,
+    /// Delete the oldest epochs, down to 64, when those that are kept have taken more than SIZE to write, such as 12GiB.
+    /// 0 sets no limit [default: 0]
+    #[arg(long, value_name = "SIZE", value_parser = crate::run::settings::size)]
+    retain_bytes: Option<u64>,
     /// Pause when less than N MiB of disk space is free. A paused replica still answers queries; it continues when
     /// there is space [default: 1024]
     #[arg(long, value_name = "N")]
@@ -141,6 +146,7 @@ impl RunCommand {
             ("--rpc", "rpc_addr", self.rpc.map(|addr| Value::from(addr.to_string()))),
             ("--listen", "listen", self.listen.clone().map(Value::from)),
             ("--retain-epochs", "retain_epochs", self.retain_epochs.map(Value::from)),
+            ("--retain-bytes", "retain_bytes", self.retain_bytes.map(Value::from)),
             ("--disk-reserve-mib", "disk_reserve_mib", self.disk_reserve_mib.map(Value::from)),
             ("--wire-version-max", "wire_version_max", self.wire_version_max.map(Value::from)),
             ("--circuits", "circuits", path(&self.circuits)),
@@ -383,7 +389,8 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
     let admin = Admin::create(&state, format!("http://{}", listener.local_addr()))?;
     let listener = listener.with_admin(admin);
     let front = Front { listener, config: settings.rpc.clone(), faucet };
-    let mut member = Member::start(opened, view.clone(), front, settings.retain_epochs).await?;
+    let retention = Retention { epochs: settings.retain_epochs, bytes: settings.retain_bytes };
+    let mut member = Member::start(opened, view.clone(), front, retention).await?;
     member.attend(Approvals::of(&state), candidate);
     let swarm = member.replica().swarm().clone();
     match view.records.load(&state) {

@@ -39,6 +39,8 @@ pub struct RunSettings {
     pub listen: Option<String>,
     /// Delete payments older than this many epochs; 0 keeps all.
     pub retain_epochs: u64,
+    /// Keep only the epochs in which the store has written its last so many bytes, but at least 64; 0 sets no limit.
+    pub retain_bytes: u64,
     /// Pause when fewer MiB of disk space are free.
     pub disk_reserve_mib: u32,
     /// The newest wire version to use.
@@ -65,6 +67,7 @@ impl Default for RunSettings {
             rpc_addr: None,
             listen: None,
             retain_epochs: 0,
+            retain_bytes: 0,
             disk_reserve_mib: DISK_RESERVE_MIB,
             wire_version_max: PROTOCOL_VERSION,
             circuits: None,
@@ -129,6 +132,15 @@ pub(crate) fn check_retained(epochs: u64) -> Result<(), Broken> {
     }
     // A replica that was offline for so long still needs them to catch up.
     Err(Broken::new("retain_epochs", epochs, format!("must be at least {RETAINED_MIN}, or 0 to keep all")))
+}
+
+/// Parses a number of bytes, which may end in `KiB`, `MiB`, `GiB` or `TiB`.
+pub(crate) fn size(text: &str) -> Result<u64, &'static str> {
+    let units = [("KiB", 10), ("MiB", 20), ("GiB", 30), ("TiB", 40)];
+    let (digits, shift) =
+        units.iter().find_map(|(unit, shift)| Some((text.strip_suffix(unit)?, *shift))).unwrap_or((text, 0));
+    let bytes = digits.trim_end().parse::<u64>().ok().and_then(|number| number.checked_mul(1 << shift));
+    bytes.ok_or("expected a number of bytes, or a size such as 512MiB or 12GiB")
 }
 
 /// Parses `/ip4/…/tcp/…/p2p/…`, also with a host name.

@@ -16,7 +16,7 @@ const WRITE_BUFFER_BYTES_MAX: usize = 32 * MIB;
 const BLOCK_BYTES: usize = 16 * 1024;
 
 /// Minimum length of values, mostly batches, that are written to separate files. Compaction then only moves a pointer.
-/// Replaced and deleted values stay on disk until their whole file is unused.
+/// Replaced and deleted values stay on disk until their whole file is unused, or a [`Reclaimer`](crate::Reclaimer) has the others moved.
 const BLOB_BYTES_MIN: u64 = 4 * 1024;
 
 /// Log size, in write buffers, that causes a flush of the oldest data, so that a restart replays a bounded log.

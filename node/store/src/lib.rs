@@ -39,6 +39,7 @@ pub mod disk;
 mod error;
 mod files;
 mod frames;
+mod space;
 mod wal;
 
 pub use column::{Column, KeyRange, Order};
@@ -46,6 +47,7 @@ pub use commit::{Durability, MAX_WRITE_SET_BYTES, StoreCounters, WriteSet};
 pub use context::StoreContext;
 pub use error::StoreError;
 pub use files::FORMAT_VERSION;
+pub use space::Reclaimer;
 pub use wal::Tear;
 
 use std::ops::ControlFlow;

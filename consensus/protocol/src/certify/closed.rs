@@ -8,7 +8,6 @@ use crate::clocks::{Limit, Stamp};
 use crate::context::{Cx, Timer};
 use crate::effect::Ignored;
 use crate::fetch::Missing;
-use crate::ports::Column;
 use smt_types::batch::Batch;
 use smt_types::message::{Ask, Message, NodeId};
 use smt_types::vote::Applied;
@@ -89,8 +88,7 @@ impl Certify {
     /// Drops them all. `decided`: the newest cut.
     pub(super) fn forget_closed(&mut self, cx: &mut Cx<'_>, decided: Epoch) {
         for (digest, ClosedBatch { gateway, number, .. }) in std::mem::take(&mut self.closed) {
-            cx.write(archive::delete(Column::Live, digest.0.to_vec()));
-            cx.write(archive::put(Column::Forgotten, archive::forgotten_key(decided, &digest), &(gateway, number)));
+            cx.effects.writes.extend(archive::forget(&digest, (gateway, number), decided));
         }
     }
 }

@@ -63,9 +63,7 @@ impl Certify {
             load.batches = load.batches.saturating_sub(1);
             load.payments = load.payments.saturating_sub(usize::from(header.count));
         }
-        cx.write(archive::delete(Column::Live, digest.0.to_vec()));
-        let note = archive::forgotten_key(decided, &digest);
-        cx.write(archive::put(Column::Forgotten, note, &(header.gateway, header.number)));
+        cx.effects.writes.extend(archive::forget(&digest, (header.gateway, header.number), decided));
         self.slots.prefetch_values(&state.slots, SlotState::touch);
         for (index, (slot, id)) in state.slots.iter().zip(&state.ids).enumerate() {
             let Some(entry) = self.slots.get_mut(slot) else { continue };
@@ -81,18 +79,12 @@ impl Certify {
 
     /// Takes in a batch that this replica does not vote on, or not again: with all that is stored of it.
     pub(crate) fn take_back(&mut self, cx: &mut Cx<'_>, digest: Digest, batch: Batch) {
-        let stored = archive::batch(cx.reader, &digest);
-        let is_first = cx.numbered(batch.header.gateway, batch.header.number) == Some(digest);
-        let is_deleted = is_first && stored.is_none();
-        let (batch, vote) = stored.unwrap_or((batch, None));
+        let (batch, vote) = archive::batch(cx.reader, &digest).unwrap_or((batch, None));
         self.restore_batch(cx, digest, batch, vote.clone());
         if let Some(state) = self.batches.get_mut(&digest) {
             state.voted = true;
         }
-        // Its vote may have been deleted with an epoch. A row without it would say that there was none.
-        if !is_deleted {
-            self.keep_batch(cx, &digest, vote);
-        }
+        self.keep_batch(cx, &digest, vote);
     }
 
     /// After a start: reads the live batches.

@@ -439,12 +439,11 @@ impl Certify {
 
     /// A vote with our signature that somebody else holds: the store must have it.
     pub(crate) fn check_own_vote(&self, cx: &mut Cx<'_>, vote: &Vote) {
-        let stored = archive::batch(cx.reader, &vote.header);
-        if stored.is_none() && cx.numbered(vote.gateway, vote.number) == Some(vote.header) {
-            // Batch and number are written together, and only batches are deleted.
+        let stored = archive::batch(cx.reader, &vote.header).and_then(|(_, own)| own);
+        if stored.is_none() && cx.is_number_deleted(vote.gateway, vote.number) {
+            // Vote and number are deleted together. The batch may have come again since.
             return;
         }
-        let stored = stored.and_then(|(_, own)| own);
         let live = self.batches.get(&vote.header).and_then(|s| s.votes.get(&cx.me().replica));
         let same = live.is_some_and(|part| part.bits == vote.bits) || stored.is_some_and(|own| own.bits == vote.bits);
         if !same {

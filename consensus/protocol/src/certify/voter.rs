@@ -36,13 +36,14 @@ impl Certify {
         if let Some(other) = known.filter(|known| *known != digest) {
             self.two_batches(cx, &batch, other);
         }
-        if known.is_some() && live.is_none() && self.is_needed(cx, fetcher, &batch, &digest) {
+        let is_used = known.is_some() || cx.is_number_deleted(number.0, number.1);
+        if is_used && live.is_none() && self.is_needed(cx, fetcher, &batch, &digest) {
             // Forgotten, or another one has its number. It gets no vote, but what a quorum has certified or decided must be executed here too.
             self.take_back(cx, digest, batch);
             self.merge_early(cx, fetcher.take_early(&digest));
             return true;
         }
-        if known.is_some() && (live != Some(false) || known != Some(digest)) && !planted(Bug::RecomputeVote) {
+        if is_used && (live != Some(false) || known != Some(digest)) && !planted(Bug::RecomputeVote) {
             cx.ignore(Ignored::Known);
             if let Some(first) = first {
                 // The batch had come from somebody else, without it.

@@ -5,7 +5,7 @@ use crate::certify::Certify;
 use crate::context::Cx;
 use crate::effect::{Event, Reject, Stage};
 use crate::planted::{Bug, planted};
-use crate::ports::{Column, Ledger};
+use crate::ports::Ledger;
 use smt_types::report::{BatchBits, MAX_CONTESTED, Report};
 use smt_types::{Address, Bitmap, CutValue, Digest, PaymentId, Seq, Slot};
 use std::collections::{BTreeMap, BTreeSet};
@@ -156,7 +156,7 @@ impl Certify {
             if let Some(state) = self.batches.get_mut(&digest) {
                 state.decided_at = state.decided_at.max(value.epoch);
             }
-            cx.write(archive::put(Column::Void, id.0.0.to_vec(), &(digest, index, value.epoch)));
+            cx.effects.writes.extend(archive::put_void(&id, (digest, index), value.epoch));
             let payments = vec![(id, index)];
             cx.event(Event::Stages { stage: Stage::Void, batch: digest, epoch: value.epoch, payments });
         }

@@ -86,6 +86,7 @@ impl World {
         (self.counts.operations, self.counts.handed_over) =
             (self.watch.ordered.count() as u64, self.watch.ordered.terms() as u64);
         self.counts.delivered = self.watch.model.objects.delivered;
+        self.counts.overflowed = self.watch.model.objects.overflowed;
         (self.counts.replaced, self.counts.upgraded) = (self.watch.seats.replaced(), self.watch.seats.upgrades);
         self.counts_agree()?;
         self.traders_agree()?;

@@ -28,7 +28,7 @@ impl World {
             Epoch(needed.saturating_sub(retained))
         };
         let headers = needed.keys().map(|shard| (*shard, old(*shard))).collect();
-        let horizon = Horizon { epoch: old(id.shard), whole: old(id.shard), headers };
+        let horizon = Horizon { epoch: old(id.shard), whole: old(id.shard), headers, ..Horizon::default() };
         let mut deleted = 0u64;
         for _ in 0..slices {
             let writes = pruner.next(&*store, &horizon);

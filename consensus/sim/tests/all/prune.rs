@@ -4,13 +4,18 @@ use smt_consensus::ports::Column;
 use smt_consensus::prune::{Horizon, Pruner};
 use smt_consensus::replica::Voting;
 use smt_consensus::{Ledger as _, archive, index};
-use smt_sim::forge;
+use smt_ledger::objects::built_in;
+use smt_sim::callers::{COUNT, add};
 use smt_sim::lab::{Lab, pay};
 use smt_sim::random::Random;
 use smt_sim::store::Store;
+use smt_sim::{forge, keys};
 use smt_types::cut::Phase;
 use smt_types::message::{Message, Records};
-use smt_types::{Bitmap, Bounded, Digest, Epoch, PaymentId, ReplicaIndex, Seq, ShardAddress, View};
+use smt_types::{
+    Address, BatchNumber, Bitmap, Bounded, Digest, Epoch, PaymentId, ReplicaIndex, Seq, ShardAddress, View,
+};
+use std::collections::BTreeMap;
 
 /// Epochs that are kept here.
 const RETAINED: u64 = 3;
@@ -78,10 +83,10 @@ fn everything_old_goes_but_what_somebody_may_still_ask_for() {
     let newest = archive::newest_number(store, smt_types::Epoch(0), ReplicaIndex(0)).unwrap();
     let newest = archive::number(store, smt_types::Epoch(0), ReplicaIndex(0), newest).unwrap();
     assert!(before.len(Column::Batch) > 1 && archive::batch(store, &newest).is_some());
-    for (column, rows) in [(Column::Batch, 1), (Column::Certificate, 1), (Column::Forgotten, 1), (Column::Applied, 3)] {
+    for (column, rows) in [(Column::Batch, 1), (Column::Certificate, 1), (Column::Forgotten, 2), (Column::Applied, 3)] {
         assert_eq!(store.len(column), rows, "{column:?}");
     }
-    assert_eq!(store.len(Column::Number), before.len(Column::Number));
+    assert_eq!(store.len(Column::Number), 2, "its number, and the watermark");
     for column in [Column::Cut, Column::OwnHeader, Column::Report, Column::Prepared] {
         let old =
             store.rows().filter(|(of, key, _)| *of == column && *key < archive::epoch_key(horizon.epoch).as_slice());
@@ -242,4 +247,75 @@ fn what_was_deleted_is_not_taken_for_lost_and_what_is_lost_is() {
     );
     lab.hand(1, 0, Message::Applied(Box::new(lost)));
     assert!(matches!(lab.replica(0).voting(), Voting::No(_)), "a lost record is still found out");
+}
+
+#[test]
+fn a_deleted_number_gets_no_second_vote() {
+    let (mut lab, _) = aged();
+    let horizon = horizon(&lab, 1);
+    let (since, gateway) = (Epoch(0), ReplicaIndex(0));
+    let store = &mut lab.places[1].store;
+    let first = archive::number(store, since, gateway, BatchNumber(0)).unwrap();
+    let (batch, _) = archive::batch(store, &first).unwrap();
+    prune(store, &horizon, usize::MAX);
+    assert_eq!(archive::number(store, since, gateway, BatchNumber(0)), None);
+    lab.restart(1);
+    lab.live(1_000_000, |_| true);
+    let (a, b) = (lab.owner(0, 0), lab.owner(0, 1));
+    let rival = forge::batch(&lab, 0, 0, vec![pay(&a, 2, b.address, 9)]);
+    for batch in [batch, rival] {
+        let digest = batch.header.digest();
+        lab.hand(0, 1, Message::Batch(Box::new(batch), None));
+        assert!(!lab.mail.iter().any(|mail| matches!(mail.message, Message::Vote(..))));
+        assert!(!archive::has_batch(&lab.places[1].store, &digest));
+    }
+}
+
+/// Payments inside and between shards, to nobody and at void slots, and operations, in every epoch.
+#[test]
+fn under_steady_traffic_only_the_history_grows() {
+    let mut lab = Lab::new(1);
+    let (here, there) = (lab.places[0].id.shard, lab.places[3].id.shard);
+    let (a, b, far, cheat) = (lab.owner(0, 0), lab.owner(0, 1), lab.owner(3, 0), lab.owner(0, 2));
+    let stray =
+        |shard: ShardAddress| (0..=255).map(|byte| Address::of_object([byte; 32])).find(|to| shard.contains(to));
+    let mut pruner = Pruner::new(here);
+    let mut sizes: Vec<BTreeMap<Column, (usize, usize)>> = Vec::new();
+    for round in 0..60 {
+        lab.submit(0, &pay(&a, round, far.address, 1));
+        lab.submit(1, &pay(&b, round, stray(if round % 2 == 0 { here } else { there }).unwrap(), 1));
+        lab.submit(3, &pay(&far, round, a.address, 1));
+        lab.operate(2, round, &add(keys::public_key(4, 0), built_in(here), round, COUNT, 1));
+        // Each replica locks another payment, so that none is certified.
+        let seq = lab.replica(0).ledger().cut_seq(&cheat.address).0;
+        (0..3).for_each(|node| lab.submit(node, &pay(&cheat, seq, a.address, 1 + node as u64)));
+        lab.live(1_000_000, |_| true);
+        let (decided, store) = (lab.replica(0).decided(), &mut lab.places[0].store);
+        let horizon = Horizon::new(store, here, decided, RETAINED);
+        let horizon = Horizon { headers: horizon.credits.clone(), ..horizon };
+        while let writes @ [_, ..] = pruner.next(&*store, &horizon).as_slice() {
+            store.write(writes);
+        }
+        let mut size = BTreeMap::<Column, (usize, usize)>::new();
+        for (column, key, value) in store.rows() {
+            let (rows, bytes) = size.entry(column).or_default();
+            (*rows, *bytes) = (*rows + 1, *bytes + key.len() + value.len());
+        }
+        sizes.push(size);
+    }
+    let most = |rounds: std::ops::Range<usize>, column: &Column| {
+        let sizes = sizes[rounds].iter().filter_map(|size| size.get(column));
+        sizes.fold((0, 0), |most, size| (size.0.max(most.0), size.1.max(most.1)))
+    };
+    for column in Column::ALL.iter().filter(|column| **column != Column::HistoryNode) {
+        let (early, late) = (most(20..36, column), most(44..60, column));
+        // One row an epoch would be 24 more.
+        assert!(late.0 <= early.0 + 4 && late.1 <= early.1 + early.1 / 8, "{column:?}: {early:?}, and then {late:?}");
+    }
+    for column in [Column::Void, Column::Outbox, Column::Inbox, Column::Outcome, Column::Number, Column::History] {
+        assert!(most(44..60, &column).0 > 0, "{column:?}");
+    }
+    let nodes = sizes[59][&Column::HistoryNode];
+    assert!(nodes.0 as u64 <= 2 * lab.replica(0).decided().0 && nodes.1 == 41 * nodes.0, "{nodes:?}");
+    assert_eq!(*lab.replica(0).voting(), Voting::Yes);
 }

@@ -1,0 +1,126 @@
+//! How many epochs a replica keeps: a number of them, or those in which it has written a number of bytes.
+//!
+//! The bytes are counted as they are written, not read off the disk. A store frees space long after a deletion, so a rule that deleted until
+//! the files are small enough would always delete too much.
+
+use super::RETAINED_MIN;
+use crate::archive;
+use crate::ports::{Column, Reader, Write};
+use smt_types::{Canonical, Epoch};
+
+/// Spans that are told apart. So less than a hundredth of the bytes goes too early, unless one epoch has more.
+const SPANS_MAX: usize = 256;
+
+/// Key in [`Column::Kept`] of the spans.
+const WRITTEN: &[u8] = b"written";
+
+/// What an operator wants kept. Whichever limit is reached first applies.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Retention {
+    /// Most epochs; 0 for no limit.
+    pub epochs: u64,
+    /// Most bytes that the store has written in them; 0 for no limit.
+    pub bytes: u64,
+}
+
+impl Retention {
+    /// The number of epochs to keep now, as [`Horizon::new`](super::Horizon::new) takes it: at least [`RETAINED_MIN`], or 0 without a limit.
+    #[must_use]
+    pub fn epochs(&self, written: &Written, decided: Epoch) -> u64 {
+        let by_bytes = (self.bytes > 0).then(|| decided.0.saturating_sub(written.first_within(self.bytes).0));
+        let limits = by_bytes.into_iter().chain((self.epochs > 0).then_some(self.epochs));
+        limits.min().map_or(0, |epochs| epochs.max(RETAINED_MIN))
+    }
+}
+
+/// How many bytes a store has written in the epochs that it keeps.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Written {
+    /// Spans of epochs, the oldest first: the epoch with which each ends, and its bytes.
+    spans: Vec<(Epoch, u64)>,
+}
+
+impl Written {
+    /// What a store has recorded. Without a record, its `bytes` are taken to be spread evenly over its epochs up to `decided`.
+    #[must_use]
+    pub fn restore(reader: &dyn Reader, decided: Epoch, bytes: u64) -> Written {
+        let stored = reader.get(Column::Kept, WRITTEN).and_then(|row| Vec::from_bytes(&row, row.len()).ok());
+        let evenly = || {
+            const SPANS: u64 = SPANS_MAX as u64;
+            let epochs = decided.0.saturating_sub(archive::pruned(reader).0);
+            let end = |later: u64| Epoch(decided.0.saturating_sub(epochs.saturating_mul(later) / SPANS));
+            (0..SPANS).rev().map(|later| (end(later), bytes / SPANS)).collect()
+        };
+        Written { spans: stored.unwrap_or_else(evenly) }
+    }
+
+    /// Whether a store has a record.
+    #[must_use]
+    pub fn is_stored(reader: &dyn Reader) -> bool {
+        reader.get(Column::Kept, WRITTEN).is_some()
+    }
+
+    /// Its record.
+    #[must_use]
+    pub fn write(&self) -> Write {
+        archive::put(Column::Kept, WRITTEN.to_vec(), &self.spans)
+    }
+
+    /// Deletes the record, when a replica stops counting.
+    #[must_use]
+    pub fn delete() -> Write {
+        archive::delete(Column::Kept, WRITTEN.to_vec())
+    }
+
+    /// So many more `bytes` have been written by the time of the cut of `decided`.
+    pub fn add(&mut self, decided: Epoch, bytes: u64) {
+        self.spans.push((decided, bytes));
+        if self.spans.len() <= SPANS_MAX {
+            return;
+        }
+        let pairs = self.spans.iter().zip(self.spans.iter().skip(1));
+        let sums = pairs.map(|((_, one), (end, next))| (one.saturating_add(*next), *end));
+        if let Some((index, (bytes, end))) = sums.enumerate().min_by_key(|(_, (bytes, _))| *bytes) {
+            self.spans.splice(index..index.saturating_add(2), [(end, bytes)]);
+        }
+    }
+
+    /// Epochs before `first` have been deleted. Returns how many bytes were written in them.
+    pub fn forget(&mut self, first: Epoch) -> u64 {
+        let old = self.spans.iter().take_while(|(end, _)| *end < first).count();
+        self.spans.drain(..old).map(|(_, bytes)| bytes).fold(0, u64::saturating_add)
+    }
+
+    /// The first epoch from which on at most `limit` bytes were written; 0 if all that are counted fit.
+    fn first_within(&self, limit: u64) -> Epoch {
+        let mut sum = 0u64;
+        let too_much = self.spans.iter().rev().find(|(_, bytes)| {
+            sum = sum.saturating_add(*bytes);
+            sum > limit
+        });
+        too_much.and_then(|(end, _)| end.next()).unwrap_or_default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_bytes_that_are_kept_stay_just_below_the_limit_but_for_the_last_epochs() {
+        let (retention, mut written) = (Retention { epochs: 0, bytes: 100_000 }, Written::default());
+        let mut first = 0;
+        for (epochs, bytes, kept) in [(1..=3_000, 100, 990..=1_000), (3_001..=3_100, 50_000, 64..=64)] {
+            let last = *epochs.end();
+            for epoch in epochs {
+                written.add(Epoch(epoch), bytes);
+                first = first.max(epoch.saturating_sub(retention.epochs(&written, Epoch(epoch))));
+                written.forget(Epoch(first));
+                assert!(written.spans.len() <= SPANS_MAX);
+            }
+            assert!(kept.contains(&(last - first)), "{first}");
+        }
+        assert_eq!(Retention::default().epochs(&written, Epoch(3_100)), 0);
+        assert_eq!(Retention { epochs: 70, bytes: u64::MAX }.epochs(&written, Epoch(3_100)), 70);
+    }
+}
