@@ -170,7 +170,10 @@ fn summary(totals: &Totals, started: Instant) {
     );
     let (operations, logs) = totals.operations;
     println!("{operations} operations on objects, {logs} logs that got another sequencer");
-    println!("{} payments and messages have reached objects", totals.delivered);
+    println!(
+        "{} payments and messages have reached objects, {} have found a shard full",
+        totals.delivered, totals.overflowed
+    );
     println!("{} seats replaced, {} shards have changed their rules", totals.changes.0, totals.changes.1);
     for (kind, count) in &totals.faults {
         println!("  {count:>10} {kind}");

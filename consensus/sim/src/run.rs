@@ -125,6 +125,8 @@ pub struct Totals {
     pub operations: (u64, u64),
     /// Payments and messages that have reached objects.
     pub delivered: u64,
+    /// Those that cuts have returned, because too many were waiting.
+    pub overflowed: u64,
     /// Seats replaced, and shards that have changed their rules.
     pub changes: (u64, u64),
     /// Cuts agreed.
@@ -158,6 +160,7 @@ impl Totals {
         self.operations.0 += outcome.counts.operations;
         self.operations.1 += outcome.counts.handed_over;
         self.delivered += outcome.counts.delivered;
+        self.overflowed += outcome.counts.overflowed;
         self.changes.0 += outcome.counts.replaced;
         self.changes.1 += outcome.counts.upgraded;
         self.cuts += outcome.counts.cuts;

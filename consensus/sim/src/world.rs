@@ -289,7 +289,11 @@ impl World {
         faults.prices = seed % 4 == 1;
         let limits = if faults.prices { PRICED } else { smt_types::Limits::DEVELOPMENT };
         // So few that ordinary traffic makes cuts return payments and messages.
-        let limits = if faults.traders && seed.is_multiple_of(2) { smt_types::Limits { arrivals_max: 2, ..limits } } else { limits };
+        let limits = if faults.traders && seed.is_multiple_of(2) {
+            smt_types::Limits { arrivals_max: 2, ..limits }
+        } else {
+            limits
+        };
         let shape = shape_with(faults.level, faults.replicas, smt_types::Rules::OBJECTS, limits);
         let mut nodes = Vec::new();
         for shard in &shape.shards {

@@ -38,6 +38,8 @@ pub struct CoreSample {
     pub log: (u64, u8, u8),
     /// Final entries that have not run yet.
     pub backlog: u64,
+    /// Payments and messages that wait to be delivered to objects.
+    pub arrivals: u64,
     /// First epoch of the committee.
     pub committee_since: u64,
     /// Each seat that has reported, with the number of changes that it approves.
@@ -242,6 +244,8 @@ metrics! {
     Gauge "smt_log_position": "Newest entry of the log of operations on shared objects that this replica has run", |s| of_core(s, |core| float(core.log.0));
     Gauge "smt_log_backlog": "Final entries that wait for the thread that runs programs. If it stays above 8, this machine is slower than the sequencer's",
         |s| of_core(s, |core| float(core.backlog));
+    Gauge "smt_arrivals_waiting": "Payments and messages that wait to be delivered to objects. Beyond 65,536 they go back to their senders",
+        |s| of_core(s, |core| float(core.arrivals));
     Counter "smt_programs_busy_seconds_total": "Time in which the thread that runs programs has worked; at a rate near 1, operations and cuts wait for it",
         |s| one(float(s.pulse.programs_us) / 1e6);
     Gauge "smt_storage_units": "Units of storage that the shard has sold, out of `units_max` of the genesis; absent without prices",

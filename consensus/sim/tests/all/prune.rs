@@ -259,6 +259,7 @@ fn a_deleted_number_gets_no_second_vote() {
     let (batch, _) = archive::batch(store, &first).unwrap();
     prune(store, &horizon, usize::MAX);
     assert_eq!(archive::number(store, since, gateway, BatchNumber(0)), None);
+    store.sync();
     lab.restart(1);
     lab.live(1_000_000, |_| true);
     let (a, b) = (lab.owner(0, 0), lab.owner(0, 1));

@@ -14,6 +14,7 @@ fn two_hundred_seeds_pass() {
     assert!(totals.failed.is_empty(), "{} seeds failed", totals.failed.len());
     assert_eq!(totals.passed, 200);
     assert!(totals.delivered > 5_000, "objects get payments and messages: {}", totals.delivered);
+    assert!(totals.overflowed > 200, "cuts return what finds no room: {}", totals.overflowed);
     assert!(totals.changes.0 > 80 && totals.changes.1 > 10, "seats and rules change: {:?}", totals.changes);
     assert!(totals.deleted > 10_000, "old epochs are deleted under way: {} rows", totals.deleted);
 }

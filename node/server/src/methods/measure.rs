@@ -85,6 +85,7 @@ impl Local {
                 convictions: replica.misbehaviour(),
                 log: (replica.ledger().ran(), log.sequencer.0, log.patience),
                 backlog: replica.backlog(),
+                arrivals: replica.ledger().live_objects().map_or(0, |live| live.arrivals() as u64),
                 committee_since: replica.committee().since().0,
                 approvals: reports.map(|(seat, (_, all))| (format!("{shard}/{seat}"), all.len())).collect(),
                 ..CoreSample::default()
