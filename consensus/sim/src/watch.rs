@@ -86,7 +86,7 @@ pub fn facts(writes: &[Write]) -> Vec<Fact> {
     let (mut found, mut delivered) = (Vec::new(), 0);
     for write in writes {
         let Some(value) = &write.value else {
-            delivered += usize::from(write.column == Column::Object && objects::is_arrival(&write.key));
+            delivered += usize::from(objects::is_arrival(&write.key));
             continue;
         };
         match write.column {

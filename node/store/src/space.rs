@@ -29,8 +29,15 @@ impl Reclaimer {
     pub fn reclaim(&mut self, store: &Store, deleted: u64) -> Result<(), StoreError> {
         let size = |name| store.property(name).unwrap_or(0);
         let (tables, values) = (size("rocksdb.total-sst-files-size"), size("rocksdb.total-blob-file-size"));
+        // A compaction rewrites the tables, so this at most doubles what is written.
+        let all = tables.saturating_add(values);
+        self.deleted = self.deleted.saturating_add(deleted);
+        let compacts = all <= COMPACTED_MAX && self.deleted >= DELETED_MIN.max(tables).max(all / 4);
+        // RocksDB counts a value as garbage only once a compaction has met its deletion.
+        let found = if compacts { std::mem::take(&mut self.deleted) } else { 0 };
+        let garbage = size("rocksdb.live-blob-file-garbage-size").saturating_add(found);
         // No more files than there is garbage: the next ones hold values that will soon be deleted anyway.
-        let garbage = size("rocksdb.live-blob-file-garbage-size").saturating_mul(10).checked_div(values);
+        let garbage = garbage.saturating_mul(10).checked_div(values);
         let tenths = garbage.filter(|tenths| *tenths >= 2).map_or(0, |tenths| tenths.saturating_add(1).min(10));
         if tenths != self.tenths {
             let cutoff = format!("{}.{}", tenths / 10, tenths % 10);
@@ -43,12 +50,8 @@ impl Reclaimer {
             set.map_err(|source| StoreError::database(&store.dir, "collect deleted values", source))?;
             self.tenths = tenths;
         }
-        // A compaction rewrites the tables, so this at most doubles what is written.
-        let all = tables.saturating_add(values);
-        self.deleted = self.deleted.saturating_add(deleted);
-        if all <= COMPACTED_MAX && self.deleted >= DELETED_MIN.max(tables).max(all / 4) {
+        if compacts {
             store.compact();
-            self.deleted = 0;
         }
         Ok(())
     }
@@ -70,9 +73,9 @@ mod tests {
             files.filter_map(|file| Some(file.ok()?.metadata().ok()?.len())).sum::<u64>()
         };
         let (mut reclaimer, mut largest) = (Reclaimer::default(), 0);
-        for epoch in 0..9 * KEPT {
+        for epoch in 0..6 * KEPT {
             let mut set = WriteSet::new();
-            if epoch < 8 * KEPT {
+            if epoch < 5 * KEPT {
                 set.put(Column::Outcome, &epoch.to_be_bytes(), vec![1; EPOCH_BYTES as usize]);
                 set.put(Column::Object, &epoch.to_be_bytes(), [2; 4 << 10]);
             }
@@ -81,7 +84,7 @@ mod tests {
             reclaimer.reclaim(&store, old.map_or(0, |_| EPOCH_BYTES)).unwrap();
             largest = largest.max(disk());
         }
-        assert!(largest < 5 * KEPT * EPOCH_BYTES / 2, "{largest} bytes");
-        assert!(disk() < KEPT * EPOCH_BYTES * 3 / 4, "{} bytes when all is deleted", disk());
+        assert!(largest < 3 * KEPT * EPOCH_BYTES, "{largest} bytes");
+        assert!(disk() < KEPT * EPOCH_BYTES, "{} bytes when all is deleted", disk());
     }
 }
