@@ -27,7 +27,7 @@
 //! | | `scheduled`, `upgrade` | work without a client: queued calls, and converting state |
 //! | | `entry` | runs a log entry |
 //! | | `runs` | runs entries on a copy of the live state, off the core's thread |
-//! | | `rehearsal` | a dry run of an upgrade |
+//! | | `rehearsal`, `trial` | a dry run of an upgrade; objects without a log, for tests |
 //! | cuts | `pinned` | the rows of a cut that is served to other nodes |
 //! | | `cuts` | the state at each cut, its trie and its proofs |
 
@@ -64,6 +64,7 @@ mod state;
 mod structure;
 #[cfg(test)]
 mod tests;
+mod trial;
 mod upgrade;
 
 pub use call::{Call, Context, MAX_FUEL};
@@ -80,9 +81,10 @@ pub use program::Program;
 pub use records::{PART_BYTES, program_cost};
 pub use registry::{MAX_REGISTRY_FUEL, NO_QUOTA, RegistryMethod};
 pub use rehearsal::{Rehearsal, program_hash, rehearse};
-pub use size::{OBJECT_BYTES, Quota, Usage, row_cost, units_for};
+pub use size::{OBJECT_BYTES, Quota, Usage, compiled_cost, row_cost, units_for};
 pub use state::{MAX_KEY_BYTES, MAX_VALUE_BYTES, StateEntry};
 pub use structure::MAX_MODULE_BYTES;
+pub use trial::{Trial, Tried};
 
 pub(crate) use cuts::{Objects, Settlement};
 pub(crate) use pinned::Pinned;

@@ -6,6 +6,7 @@
 //! | [`mutate`] | alters inputs, reproducibly from a seed |
 //! | [`memory`] | measures the memory that an input takes |
 //! | `targets` | the table, and what each target reads and checks |
+//! | [`programs`] | measures the time and memory of valid programs against their fuel and price |
 //! | [`seeds`] | the valid inputs of `corpus/`, from a simulated network |
 //!
 //! A target reads its input as the program does, and checks that each value has one encoding. Its answer says how far the input came. An input
@@ -26,6 +27,7 @@
 pub mod corpus;
 pub mod memory;
 pub mod mutate;
+pub mod programs;
 pub mod seeds;
 pub mod session;
 mod targets;

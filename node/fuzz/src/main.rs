@@ -2,6 +2,7 @@
 #![allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "sums of a report")]
 
 use clap::Parser;
+use smt_fuzz::programs::{self, Measured, Meter, RATIO_MAX};
 use smt_fuzz::session::Session;
 use smt_fuzz::{TARGETS, Target, corpus, seeds};
 use std::collections::VecDeque;
@@ -11,6 +12,9 @@ use std::time::{Duration, Instant};
 
 /// Longest time for a target before the next one runs.
 const TURN: Duration = Duration::from_secs(5);
+
+/// The target that measures valid programs. It runs alone, and only when it is named.
+const PROGRAMS: &str = "programs";
 
 /// Alter valid inputs of every decoder of untrusted bytes. None may panic, take more memory than its input justifies, or run too long.
 #[derive(Parser)]
@@ -23,7 +27,7 @@ struct Cli {
     /// The same seed alters in the same ways
     #[arg(long, default_value_t = 1)]
     seed: u64,
-    /// Run this one input of the one target named, in hex
+    /// Run this one input of the one target named, in hex; for `programs`, the name or number of a case
     #[arg(long, value_name = "HEX")]
     input: Option<String>,
     /// List the targets
@@ -36,6 +40,9 @@ struct Cli {
 
 fn main() -> ExitCode {
     let cli = Cli::parse();
+    if cli.targets == [PROGRAMS] {
+        return measure(&cli);
+    }
     if let Some(unknown) = cli.targets.iter().find(|name| TARGETS.iter().all(|target| target.name != **name)) {
         eprintln!("smt-fuzz: no target {unknown}; --list shows all");
         return ExitCode::from(2);
@@ -45,6 +52,9 @@ fn main() -> ExitCode {
     let wanted: Vec<&'static Target> = wanted.collect();
     if cli.list {
         wanted.iter().for_each(|target| println!("{:<16} {}", target.name, target.about));
+        println!(
+            "{PROGRAMS:<16} valid programs: their time for a unit of fuel, and their memory. Only when named alone"
+        );
         return ExitCode::SUCCESS;
     }
     if cli.write_corpus {
@@ -55,6 +65,47 @@ fn main() -> ExitCode {
         return one(&wanted, input);
     }
     run(&wanted, cli.seed, Duration::from_secs(cli.minutes * 60))
+}
+
+/// The cases that are written by hand, and then random programs until the time is over.
+fn measure(cli: &Cli) -> ExitCode {
+    let (meter, started) = (Meter::default(), Instant::now());
+    let plain = (0..20).map(|_| meter.plain_ns()).fold(f64::MAX, f64::min);
+    println!(
+        "the plain loop takes {plain:.2} ns a fuel, so the bound of {RATIO_MAX}× is {:.1} ns here",
+        plain * RATIO_MAX
+    );
+    let mut broken = 0;
+    for name in cli.input.clone().map_or_else(|| programs::written().collect(), |name| vec![name]) {
+        let Some(measured) = meter.measure(&name) else {
+            eprintln!("smt-fuzz: no case {name}");
+            return ExitCode::from(2);
+        };
+        println!("{measured}");
+        broken += usize::from(!measured.is_bounded());
+    }
+    if cli.input.is_none() {
+        let has_time = |_: &u64| started.elapsed() < Duration::from_secs(cli.minutes * 60);
+        let seeds = (0..).map(|number| cli.seed << 32 | number).take_while(has_time);
+        let all = seeds.filter_map(|seed| meter.measure(&seed.to_string()));
+        let all: Vec<Measured> = all.collect();
+        for measured in all.iter().filter(|measured| !measured.is_bounded()) {
+            println!("{measured}");
+            broken += 1;
+        }
+        let worked = all.iter().filter(|measured| measured.has_worked()).count();
+        println!(
+            "{} random programs, of which {worked} used at least half of their fuel. The slowest, and the largest:",
+            all.len()
+        );
+        let most = |of: fn(&Measured) -> f64| all.iter().max_by(|one, other| of(one).total_cmp(&of(other)));
+        for measured in [most(|measured| measured.ratios[1]), most(|measured| measured.memory[0])].into_iter().flatten()
+        {
+            println!("{measured}");
+        }
+    }
+    println!("{broken} broken");
+    if broken == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
 fn one(wanted: &[&'static Target], input: &str) -> ExitCode {

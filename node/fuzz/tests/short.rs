@@ -1,9 +1,13 @@
-//! Runs each target on its corpus and some thousand mutated inputs, the same in each run.
+//! Runs each target on its corpus and some thousand mutated inputs, the same in each run. Measures costly and random programs.
 #![allow(missing_docs, reason = "tests")]
 
-use smt_fuzz::memory::most_held;
+use smt_attacks::{Source, WORK, deep_stack};
+use smt_fuzz::memory::{most_held, scarce};
+use smt_fuzz::programs::{self, Measured, Meter};
 use smt_fuzz::session::Session;
 use smt_fuzz::{TARGETS, corpus};
+use smt_ledger::objects::Trial;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 
 #[test]
 fn no_input_breaks_a_decoder() {
@@ -37,4 +41,50 @@ fn memory_given_back_counts_too() {
     });
     assert_eq!(length, 1 << 20);
     assert!((5 << 20..6 << 20).contains(&held), "{held}");
+}
+
+/// Measures cases, and fails with all that exceed a bound.
+fn measure(names: impl Iterator<Item = String>) -> Vec<Measured> {
+    let meter = Meter::default();
+    let all: Vec<Measured> = names.map(|name| meter.measure(&name).expect("the case exists")).collect();
+    all.iter().for_each(|measured| println!("{measured}"));
+    let broken: Vec<String> = all.iter().filter(|measured| !measured.is_bounded()).map(Measured::to_string).collect();
+    assert!(broken.is_empty(), "{}", broken.join("\n"));
+    all
+}
+
+#[test]
+fn no_costly_program_takes_more_time_or_memory_than_it_pays_for() {
+    measure(programs::written());
+}
+
+#[test]
+fn no_random_program_takes_more_time_or_memory_than_it_pays_for() {
+    let all = measure((0..60).map(|seed: u64| seed.to_string()));
+    let worked = all.iter().filter(|measured| measured.has_worked()).count();
+    assert!(worked >= all.len() / 3, "only {worked} have used their fuel");
+}
+
+#[test]
+fn a_machine_without_memory_stops_instead_of_failing_a_call() {
+    let growing = Source::new(&[(WORK, "(drop (memory.grow (i32.const 100)))")]);
+    let table = Source {
+        more: "(table 0 funcref)".into(),
+        ..Source::new(&[(WORK, "(drop (table.grow (ref.null func) (i32.const 10000)))")])
+    };
+    let large = Source { pages: 100, ..Source::new(&[(WORK, "")]) };
+    let stops = |work: &mut dyn FnMut()| scarce(32 << 10, || catch_unwind(AssertUnwindSafe(work)).is_err());
+    for source in [growing, table, deep_stack(1_024)]
+        .map(|source| Source { pages: 0, ..source })
+        .into_iter()
+        .chain([large.clone()])
+    {
+        let mut trial = Trial::default();
+        let program = trial.publish(&source.module()).unwrap();
+        let object = trial.create(&program).unwrap();
+        assert!(stops(&mut || drop(trial.call(object, WORK, &[]))), "{:?}", source.methods);
+    }
+    let mut trial = Trial::default();
+    let publish = trial.upload(&large.module());
+    assert!(stops(&mut || drop(publish(&mut trial))));
 }

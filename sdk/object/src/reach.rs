@@ -60,8 +60,8 @@ pub fn pay(payee: Address, amount: u64, memo: &str) {
 /// Calls a method of another object in this shard, by its id, and returns the answer. There, `caller()` is this object.
 ///
 /// # Errors
-/// The other program's refusal, or `call_failed`, `reentrant`, `too_deep`, `other_shard`, `unknown_object`, `upgrading`. That call has then
-/// changed nothing.
+/// The other program's refusal, or `call_failed`, `reentrant`, `other_shard`, `unknown_object`, `upgrading`. That call has then
+/// changed nothing. A chain of more than 8 objects is no error that you can handle: the whole operation fails with `too_deep`.
 ///
 /// # Panics
 /// If the answer is not a `T`.

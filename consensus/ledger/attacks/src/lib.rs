@@ -1,7 +1,10 @@
 //! Programs that try to exhaust a shard. Tests run each alone, and `smt-bench hostile` runs all at once.
 
+pub mod binary;
+mod costly;
 mod source;
 
+pub use costly::{COSTLY, Costly, described};
 pub use source::{Source, data, while_fuel};
 
 /// In the programs below, the method that schedules [`WORK`] to repeat for ever.

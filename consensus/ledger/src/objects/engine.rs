@@ -39,6 +39,9 @@ const BYTES_PER_FUEL: u32 = 16;
 
 const _: () = assert!(PAGE_FUEL * BYTES_PER_FUEL as u64 == 64 << 10);
 
+/// Decoding a byte of a refusal costs as much as moving so many.
+const REFUSAL_WEIGHT: usize = 8;
+
 /// A module whose only function is invalid. The engine keeps its compiler's buffers for the next function, unless that one fails. They can
 /// be several times as large as the code, so compiling this last frees them.
 const INVALID: &[u8] = b"\0asm\x01\0\0\0\x01\x04\x01\x60\0\0\x03\x02\x01\0\x0a\x05\x01\x03\0\x1a\x0b";
@@ -90,22 +93,27 @@ fn linker(floats: bool) -> Linker<Run> {
     host::functions(&Engine::new(&config)).expect("no function is defined twice")
 }
 
-/// The instructions that cost more than 1. Each price is for the worst case, which `scripts/fuzz programs` measures.
+/// The instructions whose price is not the engine's own, which is 1 for nearly all. Each price is for the worst case, which `scripts/fuzz programs` measures.
 fn instruction_fuel() -> OperatorCost {
     let mut cost = OperatorCost::default();
     macro_rules! prices {
         ($($price:literal: $($name:ident)*;)*) => { $($(cost.$name = $price;)*)* };
     }
     prices! {
-        // They need no other instruction to bring an operand, and in a random order the processor mispredicts each of them.
-        2: i32_eqz i64_eqz i32_clz i32_ctz i32_popcnt i64_clz i64_ctz i64_popcnt i32_wrap_i64 i64_extend_i32_s
+        // These can make the engine copy an operand.
+        1: block drop;
+        2: loop_ i64_const f32_const f64_const;
+        3: local_tee select typed_select;
+        8: call;
+        // These need no other instruction to bring an operand, and in a random order the processor mispredicts each of them.
+        2: global_get global_set if_ i32_eqz i64_eqz i32_clz i32_ctz i32_popcnt i64_clz i64_ctz i64_popcnt i32_wrap_i64 i64_extend_i32_s
             i32_extend8_s i32_extend16_s i64_extend8_s i64_extend16_s i64_extend32_s ref_is_null
             f32_abs f32_neg f64_abs f64_neg i32_reinterpret_f32 i64_reinterpret_f64 f32_reinterpret_i32 f64_reinterpret_i64
             memory_size table_size ref_func data_drop elem_drop;
         // A load can miss the processor's caches.
         3: i32_load i64_load f32_load f64_load i32_load8_s i32_load8_u i32_load16_s i32_load16_u
             i64_load8_s i64_load8_u i64_load16_s i64_load16_u i64_load32_s i64_load32_u;
-        4: call br_table table_get table_set
+        4: br_table table_get table_set
             i32_div_s i32_div_u i32_rem_s i32_rem_u i64_div_s i64_div_u i64_rem_s i64_rem_u
             f32_ceil f32_floor f32_trunc f32_nearest f64_ceil f64_floor f64_trunc f64_nearest f32_demote_f64 f64_promote_f32
             i32_trunc_f32_s i32_trunc_f32_u i32_trunc_f64_s i32_trunc_f64_u
@@ -221,7 +229,9 @@ impl Program for Module {
         call.set_fuel(left);
         match result {
             Ok(0) => Ok(answer),
-            Ok(_) => Err(refusal(method, &answer)),
+            Ok(_) => {
+                call.pay(0, answer.len().saturating_mul(REFUSAL_WEIGHT)).and_then(|()| Err(refusal(method, &answer)))
+            }
             Err(error) => {
                 let failure = why(error);
                 if failure.cause == Cause::OutOfFuel {

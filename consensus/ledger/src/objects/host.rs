@@ -8,7 +8,7 @@ use super::call::{Call, MAX_LOG_BYTES};
 use super::failure::{failure, refuse};
 use super::limiter::Limiter;
 use super::state::{MAX_KEY_BYTES, MAX_VALUE_BYTES};
-use smt_types::operation::{Cause, Failure, MAX_ANSWER_BYTES, MAX_ARGUMENT_BYTES};
+use smt_types::operation::{Cause, Failure, MAX_ANSWER_BYTES, MAX_ARGUMENT_BYTES, MAX_FAILURE_BYTES};
 use smt_types::{Address, Amount};
 use std::fmt;
 use std::mem::take;
@@ -92,7 +92,7 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
         .func_wrap("smt", "panicked", |mut caller: Caller<'_, Run>, at: u32, length: u32| -> Result<(), Error> {
             with(&mut caller, |call| call.pay(HOST_FUEL, length as usize))?;
             let text = text(&caller, at, length, MAX_VALUE_BYTES)?;
-            Err(stopped(failure(Cause::Panicked, text.lines().collect::<Vec<_>>().join(" "))))
+            Err(stopped(failure(Cause::Panicked, text.lines().take(MAX_FAILURE_BYTES).collect::<Vec<_>>().join(" "))))
         })?
         .func_wrap("smt", "fuel", |mut caller: Caller<'_, Run>| {
             with(&mut caller, |call| call.pay(HOST_FUEL, 0).map(|()| call.fuel()))

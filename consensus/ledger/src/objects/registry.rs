@@ -20,7 +20,7 @@ use smt_types::operation::{Failure, Outcome};
 use smt_types::{Address, Amount, Canonical, Digest, Domain, Prices, ShardAddress, hash};
 
 /// Fuel of comparing two versions, for each byte of their descriptions, and for each scheduled call.
-const COMPARE_FUEL: usize = 16;
+const COMPARE_FUEL: usize = 64;
 const SCHEDULED_FUEL: usize = 200;
 
 /// Fuel of trying an address for a new object. The more shards there are, the more tries it takes.

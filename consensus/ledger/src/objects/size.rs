@@ -39,7 +39,8 @@ pub fn row_cost(key_len: usize, value_len: usize) -> u64 {
 }
 
 /// The memory that a replica needs for a compiled module of `length` bytes.
-pub(super) fn compiled_cost(length: u64) -> u64 {
+#[must_use]
+pub fn compiled_cost(length: u64) -> u64 {
     length.saturating_mul(16).saturating_add(256 << 10)
 }
 

@@ -21,6 +21,7 @@ const NESTING_MAX: u32 = 512;
 const FUNCTIONS_MAX: u32 = 2_048;
 const PARAMETERS_MAX: u32 = 32;
 const LOCALS_MAX: u32 = 1_024;
+const ALL_LOCALS_MAX: u32 = 32_768;
 const IMPORTS_MAX: u32 = 32;
 const EXPORTS_MAX: u32 = 16;
 
@@ -44,6 +45,7 @@ pub(super) struct Structure<'a> {
     /// Fuel of starting an instance.
     pub(super) start_fuel: u64,
     elements: u64,
+    locals: u64,
 }
 
 impl From<BinaryReaderError> for Defect {
@@ -118,7 +120,10 @@ impl<'a> Structure<'a> {
             Payload::CodeSectionStart { count, .. } => {
                 _ = at_most(count, FUNCTIONS_MAX, "functions", "Split the program")?
             }
-            Payload::CodeSectionEntry(body) => function(&body)?,
+            Payload::CodeSectionEntry(body) => {
+                let sum = self.locals.saturating_add(function(&body)?);
+                self.locals = at_most(sum, ALL_LOCALS_MAX, "locals in all functions", "Split the program")?;
+            }
             Payload::CustomSection(section) if section.name() == DESCRIPTION_SECTION => {
                 self.description.get_or_insert(section.data());
             }
@@ -139,7 +144,8 @@ impl<'a> Structure<'a> {
 
 const MULTI_VALUE: &str = "Compile it without multi-value";
 
-fn function(body: &FunctionBody<'_>) -> Result<(), Defect> {
+/// Checks a function. Returns the number of its locals.
+fn function(body: &FunctionBody<'_>) -> Result<u64, Defect> {
     let mut locals = 0u64;
     for group in body.get_locals_reader()? {
         locals = locals.saturating_add(group?.0.into());
@@ -159,7 +165,7 @@ fn function(body: &FunctionBody<'_>) -> Result<(), Defect> {
             _ => {}
         }
     }
-    Ok(())
+    Ok(locals)
 }
 
 /// Returns `count`, unless it is above `max`.

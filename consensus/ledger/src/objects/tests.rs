@@ -2,6 +2,7 @@
 
 #![allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests")]
 
+mod engine;
 mod lanes;
 mod outbound;
 mod quotas;

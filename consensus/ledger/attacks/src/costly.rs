@@ -1,0 +1,305 @@
+//! Valid modules that take as much time for their fuel, or as much memory for their length, as we know how to.
+//!
+//! Method 1 fills the state, and method 2 does the work. Its arguments are two addresses: another object of the same program, and the
+//! built-in table. Method 3 is there to be called by method 2.
+#![allow(clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "small numbers of our own")]
+
+use crate::binary::{CUSTOM, Sections, instructions, sized};
+use crate::source::{Source, data, while_fuel};
+
+/// A name, and what makes the module.
+pub type Costly = (&'static str, fn() -> Vec<u8>);
+
+/// Bytes of code that leave room for the rest of a module.
+const LONG: usize = 130_000;
+
+/// A number in `$i` that the processor cannot predict.
+const SHUFFLE: &str = "(local.set $i (i32.add (i32.mul (local.get $i) (i32.const 1664525)) (i32.const 1013904223)))";
+
+/// Makes the 256 bytes at 256 a key that differs from the others only at its end, by `$i`.
+const KEY: &str = "(i32.store8 (i32.const 256) (i32.const 9)) (i32.store (i32.const 508) (local.get $i))";
+const WRITE: &str = "(call $write (i32.const 256) (i32.const 256) (i32.const 0) (i32.const 1))";
+const REMOVE: &str = "(call $remove (i32.const 256) (i32.const 256))";
+const NEXT: &str = "(drop (call $next (i32.const 0) (i32.const 0) (i32.const 0) (i32.const 0) (i32.const 0)))";
+const NO_UTF8: &str = "(memory.fill (i32.const 0) (i32.const 255) (i32.const 65536))";
+
+/// All of them.
+pub const COSTLY: &[Costly] = &[
+    // Instructions.
+    ("unary", || long(&["i32.clz", "i32.ctz", "i32.popcnt", "i32.eqz", "i32.extend8_s", "i32.extend16_s"])),
+    ("tees", || long(&["local.tee 0", "local.tee 1", "i32.clz", "loop end", "global.set 0 global.get 0"])),
+    ("binary", || {
+        long(&[
+            "local.get 0 i32.add",
+            "local.get 1 i32.xor",
+            "i32.const 3 i32.mul",
+            "i32.const 5 i32.rotl",
+            "i32.const 9 i32.or",
+        ])
+    }),
+    ("mixed", || {
+        long(&[
+            "local.tee 1",
+            "loop end",
+            "local.get 0 block end drop",
+            "global.get 0 i32.add",
+            "local.get 1 i32.sub",
+            "i32.const 1 local.set 1",
+            "local.get 0 local.set 1",
+            "block br 0 end",
+            "local.get 1 local.get 0 local.set 1 i32.xor",
+            "local.get 0 local.get 1 select",
+            "local.get 0 if end",
+            "i32.popcnt",
+            "local.get 0 i32.eqz i32.or",
+            "memory.size i32.add",
+            "global.get 0 drop",
+        ])
+    }),
+    ("arguments", || {
+        let kinds = ["i32.const 0", "i32.const 1", "local.get 0", "local.get 1"].map(instructions);
+        let (mut noise, end) = (noise(LONG), instructions("call 1"));
+        let mut call = || {
+            let arguments: Vec<u8> = noise.by_ref().take(32).flat_map(|x| kinds[x % kinds.len()].clone()).collect();
+            [arguments, end.clone()].concat()
+        };
+        let code: Vec<u8> = (0..1_000).flat_map(|_| call()).collect();
+        with_code(&format!("(func (param{}))", " i32".repeat(32)), &code)
+    }),
+    ("loops", || long(&["loop end"])),
+    ("preserved-locals", || long(&["local.get 0 local.get 1 block end drop drop"])),
+    ("branches", || long(&["local.get 1 br_if 0"])),
+    ("wide-constants", || long(&["drop i32.const 0 local.get 1 br_if 0"])),
+    ("returns", || long(&["local.get 1 if local.get 0 return end"])),
+    ("divisions", || long(&["i64.extend_i32_u i64.const -1 i64.xor i64.const 3 i64.div_u i32.wrap_i64"])),
+    ("conversions", || {
+        long(&[
+            "f64.convert_i32_u f64.nearest i32.trunc_sat_f64_u",
+            "f32.convert_i32_s f32.ceil f32.sqrt i32.trunc_sat_f32_s",
+        ])
+    }),
+    ("subnormals", || {
+        let work = [
+            "(f64.reinterpret_i64 (i64.add (local.get $x) (i64.const 77)))",
+            &" f64.const 1.0001 f64.div f64.const 1.0001 f64.mul".repeat(50),
+            " drop",
+        ];
+        forever(&work.concat()).module()
+    }),
+    ("branch-table", || {
+        let targets: String = (0..256).map(|target| format!(" {target}")).collect();
+        let jump = format!("(br_table {targets} (i32.shr_u (local.get $i) (i32.const 24)))");
+        forever(&[SHUFFLE, &" block".repeat(256), &jump, &" end".repeat(256)].concat()).module()
+    }),
+    ("long-branch-table", || {
+        let targets = [vec![0x0e], sized(&noise(LONG).map(|x| u8::from(x % 2 == 0)).collect::<Vec<_>>()), vec![0]];
+        with_code(
+            "",
+            &[instructions("block (result i32) i32.const 0 local.get 0"), targets.concat(), instructions("end drop")]
+                .concat()[..],
+        )
+    }),
+    ("tall-stack", || {
+        with_code(
+            "",
+            &[instructions("local.get 1").repeat(16_000), instructions("block end select").repeat(8_000)].concat(),
+        )
+    }),
+    ("unreachable-calls", || {
+        let wide = format!("(func (param{}))", " i64".repeat(32));
+        with_code(&wide, &[instructions("unreachable"), instructions("call 1").repeat(LONG / 2)].concat())
+    }),
+    // Calls.
+    ("calls", || Source { more: "(func $g)".into(), ..forever(&"(call $g)".repeat(100)) }.module()),
+    ("indirect-calls", || {
+        let names: String = (0..256).map(|index| format!(" $g{index}")).collect();
+        let functions: String = (0..256).map(|index| format!("(func $g{index})")).collect();
+        let work = format!("{SHUFFLE} (call_indirect (i32.shr_u (local.get $i) (i32.const 24)))");
+        Source { more: format!("{functions} (table funcref (elem {names}))"), ..forever(&work) }.module()
+    }),
+    ("many-locals", || {
+        Source { more: format!("(func $g (local{}))", " i64".repeat(1_024)), ..forever("(call $g)") }.module()
+    }),
+    ("recursion", || crate::deep_stack(0).module()),
+    ("full-stack", || crate::deep_stack(1_024).module()),
+    // Memory and tables.
+    ("pointer-chase", || {
+        let link = "(i32.store (i32.shl (local.get $i) (i32.const 6)) (i32.shl (i32.and
+            (i32.add (i32.mul (local.get $i) (i32.const 1664525)) (i32.const 1013904223)) (i32.const 32767)) (i32.const 6)))";
+        let chase = format!(
+            "(local.set $i (i32.const 0)) (loop $l local.get $i {} local.set $i br $l)",
+            "i32.load ".repeat(200)
+        );
+        Source { pages: 32, ..once(&[times(32_768, link), chase].concat()) }.module()
+    }),
+    ("scattered-loads", || {
+        let load = "(local.set $i (i32.add (local.get $i) (i32.load (i32.shr_u (local.get $i) (i32.const 10)))))";
+        Source { pages: 65, ..forever(&[SHUFFLE, load].concat()) }.module()
+    }),
+    ("touched-pages", || {
+        let touch = "(i32.store (i32.shl (local.get $i) (i32.const 12)) (i32.const 1))";
+        Source { pages: 128, ..once(&times(2_048, touch)) }.module()
+    }),
+    ("growth", || once("(drop (memory.grow (i32.const 127)))").module()),
+    ("growth-in-steps", || once(&times(127, "(drop (memory.grow (i32.const 1)))")).module()),
+    ("refused-growth", || forever(&"(drop (memory.grow (i32.const 999)))".repeat(20)).module()),
+    ("long-copies", || {
+        Source { pages: 64, ..forever("(memory.copy (i32.const 1) (i32.const 0) (i32.const 4000000))") }.module()
+    }),
+    ("short-copies", || {
+        let copy = "(memory.copy (i32.const 4090) (i32.const 4089) (i32.const 15)) (memory.fill (i32.const 4090) (i32.const 1) (i32.const 15))";
+        forever(&copy.repeat(20)).module()
+    }),
+    ("table-copies", || {
+        let work = "(table.init $e (i32.const 0) (i32.const 0) (i32.const 9999)) (table.copy (i32.const 1) (i32.const 0) (i32.const 9999))
+            (table.fill (i32.const 0) (ref.func 0) (i32.const 9999))";
+        Source { more: format!("(table 10000 funcref) (elem $e func{})", " 0".repeat(10_000)), ..forever(work) }
+            .module()
+    }),
+    ("table-growth", || {
+        Source {
+            more: "(table 0 funcref)".into(),
+            ..forever(&"(drop (table.grow (ref.null func) (i32.const 1)))".repeat(20))
+        }
+        .module()
+    }),
+    // Starting an instance.
+    ("nothing", || once("").module()),
+    ("elements", || Source { more: elements(), ..once("") }.module()),
+    ("functions", || Source { more: "(func)".repeat(2_047), ..once("") }.module()),
+    ("functions-with-locals", || {
+        let mut sections = Sections::of(&Source { more: "(func)".repeat(2_047), ..once("") }.module());
+        let locals = b"\x01\x80\x08\x7e\x0b";
+        sections.change_bodies(|index, body| if index < 31 { locals.to_vec() } else { body.to_vec() });
+        sections.module()
+    }),
+    ("everything", || {
+        let types = (0..500).map(|bits| (0..9).map(move |bit| [" i32", " i64"][bits >> bit & 1]).collect::<String>());
+        let types: String = types.map(|parameters| format!("(type (func (param{parameters})))")).collect();
+        let items = "(global i32 (i32.const 0)) (data \"\") (elem func)".repeat(511);
+        let nested = ["(func", &" block".repeat(512), &" end".repeat(512), ")"].concat();
+        Source { more: [types, items, "(func)".repeat(2_046), nested, elements()].concat(), ..once("") }.module()
+    }),
+    ("long-types", || described(&wide(r#""u8""#, 6_400))),
+    ("nested-types", || {
+        described(&wide(&[r#"{"tuple":["#.repeat(14), r#""u8""#.into(), "]}".repeat(14)].concat(), 180))
+    }),
+    ("short-cases", || described(&format!(r#"{{"choice":"","cases":[{}""]}}"#, r#""a","#.repeat(8_000)))),
+    // Host functions.
+    ("context", || {
+        forever("(call $context (i32.const 0)) (call $arguments (i32.const 0)) (drop (call $fuel))").module()
+    }),
+    ("answers", || Source { pages: 4, ..forever("(call $answer (i32.const 0) (i32.const 262144))") }.module()),
+    ("refusal", || {
+        // A text in 250,000 empty pieces.
+        let work = "(memory.fill (i32.const 2) (i32.const 0x60) (i32.const 250000)) (call $answer (i32.const 0) (i32.const 250002))
+            (return (i32.const 1))";
+        Source { pages: 4, more: data(0, &[0x82, 0x7f]), ..once(work) }.module()
+    }),
+    ("short-lines", || forever("(call $log (i32.const 0) (i32.const 1))").module()),
+    ("invalid-lines", || {
+        once(&[NO_UTF8, "(loop $l (call $log (i32.const 0) (i32.const 4096)) (br $l))"].concat()).module()
+    }),
+    ("panic", || {
+        once("(memory.fill (i32.const 0) (i32.const 10) (i32.const 4096)) (call $panicked (i32.const 0) (i32.const 4096))").module()
+    }),
+    ("events", || forever("(call $emit (i32.const 0) (i32.const 256) (i32.const 0) (i32.const 0))").module()),
+    ("writes", || once(&while_fuel(6_000, &[KEY, WRITE].concat())).module()),
+    ("reads", || {
+        filled(&while_fuel(
+            6_000,
+            &[KEY, "(drop (call $read (i32.const 256) (i32.const 256) (i32.const 0) (i32.const 0)))"].concat(),
+        ))
+    }),
+    ("next-over-removed", || {
+        filled(&[times(90, &[KEY, REMOVE].concat()), format!("(loop $l {NEXT} (br $l))")].concat())
+    }),
+    ("schedules", || {
+        let schedule =
+            "(call $cancel (call $schedule (i64.const 0) (i64.const 1) (i32.const 2) (i32.const 0) (i32.const 0)))";
+        once(&while_fuel(40_000, schedule)).module()
+    }),
+    ("messages", || {
+        let send = "(call $send (i32.const 0) (i32.const 3) (i32.const 0) (i32.const 0))";
+        once(&["(call $arguments (i32.const 0))", &while_fuel(30_000, send)].concat()).module()
+    }),
+    ("invocations", || invoking("", 0, 3, 0)),
+    ("invocations-with-changes", || invoking(&times(90, &[KEY, WRITE].concat()), 0, 3, 0)),
+    ("unknown-methods", || invoking("", 0, 99, 8_192)),
+    ("tiny-arguments", || invoking("(i32.store (i32.const 64) (i32.const 0xf01f9981))", 32, 4, 8_180)),
+];
+
+fn once(work: &str) -> Source {
+    Source::new(&[(2, work), (3, "")])
+}
+
+fn forever(work: &str) -> Source {
+    once(&format!("(loop $forever {work} (br $forever))"))
+}
+
+/// Repeats `body` for each `$i` below `count`.
+fn times(count: u32, body: &str) -> String {
+    format!(
+        "(loop $times {body} (br_if $times (i32.lt_u (local.tee $i (i32.add (local.get $i) (i32.const 1))) (i32.const {count}))))"
+    )
+}
+
+fn noise(count: usize) -> impl Iterator<Item = usize> {
+    let next = |x: &u64| Some(x.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1));
+    std::iter::successors(Some(1), next).map(|x| usize::from(x.to_be_bytes()[0])).take(count)
+}
+
+/// Calls for ever a function that has `code` between `local.get 0` and its end, and returns an `i32`. `more` follows that function.
+fn with_code(more: &str, code: &[u8]) -> Vec<u8> {
+    let more =
+        format!("(func $f (param i32) (result i32) (local i32) local.get 0) (global (mut i32) (i32.const 0)) {more}");
+    let mut sections = Sections::of(&Source { more, ..forever("(drop (call $f (i32.const 7)))") }.module());
+    sections.change_bodies(|index, body| {
+        let (start, end) = body.split_at(body.len() - 1);
+        if index == 0 { [start, code, end].concat() } else { body.to_vec() }
+    });
+    sections.module()
+}
+
+/// The same with as many of these pieces as fit, in a random order. Each takes an `i32` and leaves one.
+fn long(pieces: &[&str]) -> Vec<u8> {
+    let pieces: Vec<Vec<u8>> = pieces.iter().map(|piece| instructions(piece)).collect();
+    let mut code = Vec::new();
+    for piece in noise(LONG).map(|x| &pieces[x % pieces.len()]) {
+        if code.len() < LONG {
+            code.extend_from_slice(piece);
+        }
+    }
+    with_code("", &code)
+}
+
+fn elements() -> String {
+    format!("(table funcref (elem{}))", " 0".repeat(10_000))
+}
+
+/// A tuple of `count` times this type.
+fn wide(of: &str, count: usize) -> String {
+    format!(r#"{{"tuple":[{}]}}"#, vec![of; count].join(","))
+}
+
+/// A module whose one field has this type.
+#[must_use]
+pub fn described(of: &str) -> Vec<u8> {
+    let methods = r#"[[2,"","mutator","",[],"unit"]]"#;
+    let text = format!(r#"{{"abi":1,"name":"","text":"","state":[["a","value",null,{of}]],"methods":{methods}}}"#);
+    let mut sections = Sections::of(&once("").module());
+    *sections.get(CUSTOM) = [sized(b"smt.object"), text.into_bytes()].concat();
+    sections.module()
+}
+
+/// Does `work` on a state with 150 long keys.
+fn filled(work: &str) -> Vec<u8> {
+    Source::new(&[(1, &times(150, &[KEY, WRITE].concat())), (2, work)]).module()
+}
+
+/// Does `first`, and then keeps calling a method of the object whose address is at `object`, with the `length` bytes at 64.
+fn invoking(first: &str, object: u32, method: u32, length: u32) -> Vec<u8> {
+    let invoke =
+        format!("(drop (call $invoke (i32.const {object}) (i32.const {method}) (i32.const 64) (i32.const {length})))");
+    once(&["(call $arguments (i32.const 0))", first, &while_fuel(70_000, &invoke)].concat()).module()
+}

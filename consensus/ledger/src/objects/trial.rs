@@ -1,0 +1,102 @@
+//! Objects without a log, for tests and measurements of programs.
+
+use super::built_in::answer;
+use super::call::{Call, Context, Shard};
+use super::live::{Done, LiveObjects};
+use super::records::PART_BYTES;
+use super::registry::RegistryMethod;
+use super::rehearsal::program_hash;
+use super::state::States;
+use ciborium::Value;
+use smt_types::operation::{Failure, Outcome};
+use smt_types::{Address, Digest, Limits, Rules, ShardAddress};
+
+/// The caller of everything: the address of a key.
+const OWNER: Address = Address([2; 32]);
+
+/// The only shard of a network without prices, in which one key calls objects directly. A copy costs nothing.
+#[derive(Clone, Debug)]
+pub struct Trial {
+    pub(super) live: LiveObjects,
+    ordinal: u64,
+}
+
+/// What came of a call, and its fuel.
+pub type Tried = (Outcome, u64);
+
+impl Default for Trial {
+    fn default() -> Trial {
+        let live = LiveObjects::new(ShardAddress::ROOT, Limits::DEVELOPMENT, Rules::NEWEST, States::new(), 0);
+        Trial { live, ordinal: 0 }
+    }
+}
+
+fn bytes(bytes: &[u8]) -> Value {
+    Value::Bytes(bytes.to_vec())
+}
+
+impl Trial {
+    /// Calls a method with all the fuel that it may have, and enters its changes.
+    pub fn call(&mut self, object: Address, method: u32, arguments: &[u8]) -> Tried {
+        self.ordinal = self.ordinal.saturating_add(1);
+        let context = Context { object, caller: OWNER, ordinal: self.ordinal, ..Context::default() };
+        let called = self.live.call(Call::new(context, &self.live.states, u64::MAX), method, arguments);
+        self.live.apply(called.changes);
+        for (object, request) in &called.requests {
+            self.live.queues(&mut Done::default()).grant(object, request);
+        }
+        (called.outcome, called.fuel)
+    }
+
+    pub(super) fn registry(&mut self, method: RegistryMethod, arguments: &[Value]) -> Tried {
+        self.call(self.live.registry, method as u32, &answer(arguments).unwrap_or_default())
+    }
+
+    /// Uploads the parts of a module. Returns what publishes it.
+    pub fn upload(&mut self, module: &[u8]) -> impl Fn(&mut Trial) -> Tried + use<> {
+        let (program, parts) = (program_hash(module), module.chunks(PART_BYTES).zip(0u32..));
+        let count = Value::from(parts.clone().last().map_or(0, |(_, number)| number.saturating_add(1)));
+        for (part, number) in parts {
+            // If a part is refused, publishing fails.
+            drop(self.registry(RegistryMethod::Upload, &[bytes(&program.0), number.into(), bytes(part)]));
+        }
+        move |trial| trial.registry(RegistryMethod::Publish, &[bytes(&program.0), count.clone()])
+    }
+
+    /// Uploads and publishes a module.
+    ///
+    /// # Errors
+    /// The registry's refusal.
+    pub fn publish(&mut self, module: &[u8]) -> Result<Digest, Failure> {
+        self.upload(module)(self).0.map(|_| program_hash(module))
+    }
+
+    /// Creates an object of a published program.
+    ///
+    /// # Errors
+    /// The registry's refusal.
+    pub fn create(&mut self, program: &Digest) -> Result<Address, Failure> {
+        let answer = self.registry(RegistryMethod::Create, &[bytes(&program.0)]).0?;
+        Ok(Address(answer.last_chunk().copied().unwrap_or_default()))
+    }
+
+    /// Begins an upgrade.
+    pub fn upgrade(&mut self, object: &Address, program: &Digest) -> Tried {
+        self.registry(RegistryMethod::Upgrade, &[bytes(&object.0), bytes(&program.0)])
+    }
+
+    /// Does the remaining steps of an object's upgrade. Returns their fuel.
+    pub fn finish_upgrade(&mut self, object: Address) -> u64 {
+        let mut fuel = 0u64;
+        while let Some(mut instance) = self.live.instance(&object).filter(|i| i.upgrade.is_some()) {
+            let (mut changes, used) = self.live.step(&object, &mut instance, Context::default());
+            changes.insert(
+                super::records::instance_key(&self.live.registry, &object).into(),
+                Some(smt_types::Canonical::to_bytes(&instance).into()),
+            );
+            self.live.apply(changes);
+            fuel = fuel.saturating_add(used);
+        }
+        fuel
+    }
+}
