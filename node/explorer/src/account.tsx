@@ -51,6 +51,10 @@ export function Payments({ address }: { address: string }) {
 
 export function AccountPage({ address, info }: { address: string; info: NodeInfo }) {
   const { reply: account, error } = useReply<Account>("smt_getAccount", { address }, 1000);
+  if (error?.kind === "unknown_account" && isObject(address)) {
+    // An object has an account only while it has money.
+    return <main><h1>Account</h1><p><code>{address}</code></p><p>This object has no money.</p><Proven address={address} info={info} /><Payments address={address} /></main>;
+  }
   if (!account) {
     const what = error?.kind === "unknown_account" ? <p>This address has never been paid.</p> : <Trouble of={error} what="This account" />;
     return <main><h1>Account</h1><p><code>{address}</code></p>{what}</main>;

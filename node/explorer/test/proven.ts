@@ -14,15 +14,17 @@ import { open, openWallet } from "./tab.js";
 
 const skipProofs = !circuits && "SMT_CIRCUITS names no folder with circuits";
 
-test("what objects take, pay, refuse and keep is proven, across shards and a kill", { skip: skip || skipBrowser || skipCompiler || skipProofs }, async () => {
+test("what objects take, pay, refuse and keep is proven, with fees and deposits, across shards and a kill", { skip: skip || skipBrowser || skipCompiler || skipProofs }, async () => {
   const state = mkdtempSync(join(tmpdir(), "smt-proven-"));
   const run = async () => {
-    const node = start(["dev", "--json", "--circuits", circuits!, "--state", state, "--rpc-port", "0"], { stdio: ["ignore", "pipe", "inherit"] });
+    const node = start(["dev", "--json", "--public-limits", "--circuits", circuits!, "--state", state, "--rpc-port", "0"], { stdio: ["ignore", "pipe", "inherit"] });
     const [line] = await once(createInterface(node.stdout!), "line");
     const urls: string[] = JSON.parse(line).rpc.map(({ url }: { url: string }) => url);
-    return { urls, kill: () => (node.kill("SIGKILL"), once(node, "exit")) };
+    return { urls, seed: JSON.parse(line).keys[0].seed as string, kill: () => (node.kill("SIGKILL"), once(node, "exit")) };
   };
   let network = await run();
+  const owner = ["--key-file", join(state, "owner")];
+  writeFileSync(owner[1]!, network.seed, { mode: 0o600 });
   const connect = (url: string) => new Connection(url, { WebSocket: WebSocket as unknown as typeof globalThis.WebSocket });
   await open(network.urls[0]!, async (tab) => {
     tab.setDefaultTimeout(240_000);
@@ -31,7 +33,7 @@ test("what objects take, pay, refuse and keep is proven, across shards and a kil
     // The first shard has the lowest third of all addresses, and the last one the highest.
     const far = addressBytes(player)[0]! < 128 ? -1 : 0;
     const elsewhere = network.urls.at(far)!;
-    const cup = await publish("tournament", elsewhere);
+    const cup = await publish("tournament", elsewhere, ...owner, "--yes");
     const pay = async (payee: string, amount: string) => {
       await tab.fill("[name=payee]", payee);
       await tab.fill("[name=amount]", amount);
@@ -40,19 +42,22 @@ test("what objects take, pay, refuse and keep is proven, across shards and a kil
     };
 
     // This program refuses the first amount, and runs out of fuel with the second. Its upgrade counts ten steps.
-    const trader = await publish("trader", elsewhere);
+    const trader = await publish("trader", elsewhere, ...owner, "--yes");
     let connection = connect(elsewhere);
     const failures: unknown[] = [];
     new SharedObject(connection, trader).operations(0n).watch(({ error }) => failures.push(error?.kind));
-    await pay(trader, "101");
-    await pay(trader, "103");
-    await tab.locator("tr", { hasText: /returned.*\+103/ }).waitFor();
+    // It pays half of each back first, so the other half has to cover the fee.
+    const fee = BigInt((await connection.network()).limits!.prices!.fee);
+    assert.equal(fee, 1000n);
+    await pay(trader, "4101");
+    await pay(trader, "4103");
+    await tab.locator("tr", { hasText: /returned.*\+4\D103/ }).waitFor();
     assert.deepEqual(failures, ["on_request", "out_of_fuel"]);
     connection.close();
-    await command("object", "publish", `${EXAMPLES}/trader`, "--upgrade", trader, "--yes", "--rpc", elsewhere);
+    await command("object", "publish", `${EXAMPLES}/trader`, "--upgrade", trader, "--yes", "--rpc", elsewhere, ...owner);
 
-    await command("object", "call", cup, "announce", "250", String(Date.now() + 10_000), "--rpc", elsewhere);
-    await pay(cup, "250");
+    await command("object", "call", cup, "announce", String(250n + fee), String(Date.now() + 10_000), "--rpc", elsewhere, ...owner);
+    await pay(cup, String(250n + fee));
     await tab.click("text=See its way");
     await tab.locator(".steps .done", { hasText: "credited" }).waitFor();
     await tab.locator(".steps .done", { hasText: "proven" }).waitFor();
@@ -62,9 +67,10 @@ test("what objects take, pay, refuse and keep is proven, across shards and a kil
     network = await run();
     await tab.goto(`${network.urls[0]}#/account/${player}`);
     await tab.locator("tr", { hasText: /by an object.*\+250.*proven.*first prize/ }).waitFor();
+    // Neither has any money left, and so neither has an account.
     for (const object of [cup, trader]) {
       await tab.goto(`${network.urls[0]}#/account/${object}`);
-      await tab.locator("main", { hasText: object }).locator(".good", { hasText: /it had 0/ }).waitFor();
+      await tab.locator("main", { hasText: object }).locator(".good", { hasText: /it did not exist/ }).waitFor();
     }
 
     // Entries of an object under the same proof, once this replica has it.

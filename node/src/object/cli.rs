@@ -90,7 +90,7 @@ pub struct Dev {
     /// Begin with a new object, even if the folder has one
     #[arg(long)]
     pub fresh: bool,
-    /// Try the program under the limits and prices of a public network
+    /// Try the program under the limits and prices of a public network. The faucet pays for its storage
     #[arg(long)]
     pub public_limits: bool,
     /// The key that signs.

@@ -14,7 +14,7 @@ use axum::response::{IntoResponse, Response};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use smt_api::methods;
-use smt_api::schema::OperationsQuery;
+use smt_api::schema::{ByAddress, Faucet, OperationsQuery, TIMEOUT_MS_MAX, WaitFor};
 use smt_api::wire::{AddressText, Decimal};
 use smt_base::output::{Exit, Failure, Report, say};
 use smt_ledger::objects::{RegistryMethod, program_hash};
@@ -66,6 +66,7 @@ pub(super) fn run(flags: &Dev, rpc: Option<String>, signer: &Signing) -> Result<
     let mut seen = changed(folder);
     let (module, _) = described(folder)?;
     let (session, _network) = connect(rpc, flags.public_limits)?;
+    take_money(&session, signer)?;
     let (object, mut program) = start(&session, signer, flags, &module)?;
     let served: Served = Arc::new((folder.join("web"), Mutex::new(Value::Null)));
     let mut version = 0u32;
@@ -98,7 +99,7 @@ pub(super) fn run(flags: &Dev, rpc: Option<String>, signer: &Signing) -> Result<
         let upgraded = described(folder).and_then(|(module, _)| {
             let next = program_hash(&module);
             if next != program {
-                publish::provide(&session, signer, (Some(&module), 0), (None, false))?;
+                publish::provide(&session, signer, (Some(&module), 0), (None, is_play_money(&session)))?;
                 publish::upload(&session, signer, &module)?;
                 let upgraded = publish::upgrade(&session, signer, &object, next);
                 // Otherwise the versions would fill the key's storage. One that an object still runs is refused, and stays.
@@ -121,6 +122,24 @@ pub(super) fn run(flags: &Dev, rpc: Option<String>, signer: &Signing) -> Result<
             Err(failure) => say(&failure.message),
         }
     }
+}
+
+/// Whether deposits need no question, because a faucet hands the money out.
+fn is_play_money(session: &Session) -> bool {
+    session.info.faucet.is_some()
+}
+
+/// Fills the signer's account from the faucet, if storage costs money and the account is low.
+fn take_money(session: &Session, signer: &Signing) -> Result<(), Failure> {
+    let Some(faucet) = session.info.faucet.as_ref().filter(|_| session.prices().is_some()) else { return Ok(()) };
+    let address = AddressText(session.show(&signer.key.public().address()));
+    let account = session.remote.call::<methods::GetAccount>(&ByAddress { address: address.clone() });
+    if !account.is_ok_and(|account| account.balance.0 > faucet.amount_max.0 / 2) {
+        say(&format!("Taking {} from the faucet, for deposits and fees.", faucet.amount_max));
+        let (amount, wait, timeout_ms) = (Some(faucet.amount_max), Some(WaitFor::Credited), Some(TIMEOUT_MS_MAX));
+        session.remote.call::<methods::CallFaucet>(&Faucet { address, amount, wait, timeout_ms })?;
+    }
+    Ok(())
 }
 
 /// Prints what has happened to the object since the last look.
@@ -170,7 +189,7 @@ fn connect(rpc: Option<String>, public_limits: bool) -> Result<(Session, Option<
 /// The folder's object, upgraded to the program; a new one if there is none in this network, or if the program does not fit it.
 fn start(session: &Session, signer: &Signing, flags: &Dev, module: &[u8]) -> Result<(Address, Digest), Failure> {
     let path = flags.folder.join("target/smt-object.json");
-    publish::provide(session, signer, (Some(module), 0), (None, false))?;
+    publish::provide(session, signer, (Some(module), 0), (None, is_play_money(session)))?;
     let program = publish::upload(session, signer, module)?;
     let genesis_hash = hex::encode(session.info.genesis_hash.0);
     let remembered = std::fs::read(&path).ok().and_then(|bytes| serde_json::from_slice::<Remembered>(&bytes).ok());
@@ -186,7 +205,7 @@ fn start(session: &Session, signer: &Signing, flags: &Dev, module: &[u8]) -> Res
             }
         }
     }
-    publish::provide(session, signer, (None, FIRST_UNITS), (None, false))?;
+    publish::provide(session, signer, (None, FIRST_UNITS), (None, is_play_money(session)))?;
     let object = publish::create_object(session, signer, program, FIRST_UNITS)?;
     let remembered = Remembered { genesis_hash, object: session.show(&object) };
     let text = serde_json::to_vec(&remembered).unwrap_or_default();

@@ -25,8 +25,8 @@ const objectEnv = { CARGO_NET_OFFLINE: "true", CARGO_TARGET_DIR: resolve("../../
 export const command = async (...args: string[]) => (await promisify(execFile)(binary!, args, { env: objectEnv })).stdout;
 
 /** Publishes an example program and returns the address of its object. */
-export async function publish(program: string, endpoint: string): Promise<Address> {
-  return JSON.parse(await command("object", "publish", `${EXAMPLES}/${program}`, "--json", "--rpc", endpoint.replace("ws", "http"))).object;
+export async function publish(program: string, endpoint: string, ...flags: string[]): Promise<Address> {
+  return JSON.parse(await command("object", "publish", `${EXAMPLES}/${program}`, "--json", "--rpc", endpoint.replace("ws", "http"), ...flags)).object;
 }
 
 const started: ChildProcess[] = [];

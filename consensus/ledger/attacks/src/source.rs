@@ -16,6 +16,7 @@ const IMPORTS: &[(&str, &str)] = &[
     ("emit", "(param i32 i32 i32 i32)"),
     ("fuel", "(result i64)"),
     ("balance", "(result i64)"),
+    ("fee", "(result i64)"),
     ("pay", "(param i32 i64 i32 i32)"),
     ("send", "(param i32 i32 i32 i32)"),
     ("undelivered", "(result i64)"),

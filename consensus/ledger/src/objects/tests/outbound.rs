@@ -334,3 +334,31 @@ fn a_full_state_does_not_grow_until_something_is_removed() {
     world.call::<bool>(ANN, table, 2, &("a",));
     world.call::<()>(ANN, table, 1, &("b", "text"));
 }
+
+#[test]
+fn a_payment_of_an_object_costs_the_fee_and_a_message_does_not() {
+    // The memory is zeros, which is the address of a key. The message goes to an object.
+    let pay = |amount: &str| format!("(call $pay (i32.const 0) {amount} (i32.const 0) (i32.const 0))");
+    let (all, most) = (pay("(call $balance)"), pay("(i64.sub (call $balance) (call $fee))"));
+    let send = "(call $send (i32.const 64) (i32.const 1) (i32.const 0) (i32.const 0))";
+    let methods = [(1, ""), (2, &*all), (3, &*pay("(i64.const -1)")), (4, &*most), (5, send)]
+        .map(|(id, body)| (id, body.to_owned()));
+    let more = smt_attacks::data(64, &Address::of_object([1; 32]).0);
+    let source =
+        smt_attacks::Source { methods: methods.into(), more, receiver: Some(1), ..smt_attacks::Source::new(&[]) };
+    let mut world = World::new(Rules::OBJECTS);
+    let program = world.publish(&source.module()).unwrap();
+    let answer = world.registry(ANN, RegistryMethod::Create, &(bytes(&program.0),)).unwrap();
+    let object = Address(answer[2..].try_into().unwrap());
+    world.bring(&[credit(object, 100, Content::default())]);
+
+    world.live.limits = smt_types::Limits::PUBLIC;
+    for method in [2, 3] {
+        assert_eq!(kind(&world.try_call(ANN, object, method, &NONE)), "insufficient_funds");
+    }
+    for (method, amount) in [(4, 90), (5, 0)] {
+        let signed = world.sign(ANN, object, method, &NONE);
+        let [sent] = &world.items(vec![Item::Operation(signed)]).remove(0).notes.sent[..] else { panic!() };
+        assert_eq!((sent.amount, world.live.balance(&object)), (Amount(amount), Amount::ZERO));
+    }
+}
