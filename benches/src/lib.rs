@@ -7,12 +7,14 @@
 //! | [`load`] | payments on a schedule, read back and accounted for; the run from end to end |
 //! | [`network`] | the network under load: separate processes, or one that is there |
 //! | [`objects`] | operations on a shared object, beside payments |
+//! | [`hostile`] | payments and a chat while strangers try to exhaust the shard |
 //! | [`testnet`] | a network under load whose replicas are killed, upgraded or replaced |
 //! | [`proofs`] | what a recursive proof costs |
 //! | [`measure`] | what the kernel and the machine say about a run |
 //! | [`result`] | one run's outcome: the JSON file |
 //! | [`report`] | that outcome as a file, a page and a table |
 
+pub mod hostile;
 pub mod in_memory;
 pub mod interrupt;
 pub mod load;

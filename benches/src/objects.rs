@@ -6,8 +6,7 @@
 //! repetition, and every replica has to have the same history in the end.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::io::{Read as _, Write as _};
-use std::net::{SocketAddr, TcpStream};
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
@@ -28,8 +27,8 @@ use smt_types::{Address, Amount, Bounded, Canonical as _, NetworkId, Operation, 
 use tokio_tungstenite::tungstenite::Message;
 
 use crate::measure::procfs::Reading;
-use crate::network::processes::{Layout, Processes, Spec, program};
-use crate::network::target::client;
+use crate::network::processes::{Layout, Processes, Spec, example, program};
+use crate::network::target::{client, post};
 
 /// Clients at each replica.
 const CLIENTS: u32 = 4;
@@ -166,19 +165,6 @@ fn next(seq: &mut u64) -> Seq {
     let taken = *seq;
     *seq = seq.saturating_add(1);
     Seq(taken)
-}
-
-/// One request, answered before this returns.
-fn post(rpc: SocketAddr, request: &str) -> Result<Value> {
-    let mut stream = TcpStream::connect(rpc)?;
-    stream.set_read_timeout(Some(LONG))?;
-    let length = request.len();
-    let head = format!("POST / HTTP/1.1\r\nhost: {rpc}\r\nconnection: close\r\ncontent-length: {length}\r\n\r\n");
-    write!(stream, "{head}{request}")?;
-    let mut text = String::new();
-    stream.read_to_string(&mut text)?;
-    let (_, body) = text.split_once("\r\n\r\n").context("no answer")?;
-    serde_json::from_str(body).with_context(|| format!("an answer is no JSON: {body}"))
 }
 
 fn cbor(value: &Value) -> Vec<u8> {
@@ -387,8 +373,7 @@ impl Bench {
 
     /// Publishes an example program and creates an object.
     fn publish(&self, node: &Path, dir: &Path, name: &str) -> Result<Address> {
-        let module = node.ancestors().nth(2).context("where are the programs?")?.join(format!("programs/{name}.wasm"));
-        ensure!(module.exists(), "{} is missing: run scripts/test programs first", module.display());
+        let module = example(node, name)?;
         let rpc = self.endpoints().first().context("no endpoints")?.to_string();
         let mut command = std::process::Command::new(node);
         command.args(["object", "publish", "--json", "--rpc", &format!("http://{rpc}"), "--wallet-dir"]).arg(dir);

@@ -5,7 +5,7 @@ use clap::Args;
 use smt_base::durable;
 use smt_base::host::is_place;
 use smt_genesis::address_book::{AddressBook, Place};
-use smt_genesis::limits::{Wanted, explain};
+use smt_genesis::limits::{Wanted, explain, explain_bounds};
 use smt_genesis::plan::{DEVELOPMENT_NUMBERS, LOAD_ACCOUNTS_MAX, Made, Origin, Plan};
 use smt_genesis::shape::check_size;
 use smt_genesis::{FEES_DIR, GENESIS_FILE, KEYS_DIR, KeyFile, LIGHT_KEY_FILE, NETWORK_FILE};
@@ -239,7 +239,7 @@ impl GenesisCommand {
             ""
         };
         let supply = genesis.supply().unwrap_or(Amount::ZERO);
-        let mut bounds = explain(&genesis.limits, supply);
+        let mut bounds = explain(&genesis.limits, supply) + &explain_bounds(genesis);
         if !fee_seeds.is_empty() {
             bounds += &format!(
                 "\nThe keys of the fee accounts are in {dir}/{FEES_DIR}, not encrypted. No replica needs them. Move each into a wallet:\n  \

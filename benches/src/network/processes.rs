@@ -218,6 +218,13 @@ pub(crate) fn program(named: Option<&Path>) -> Result<PathBuf> {
     Ok(node)
 }
 
+/// The module of an example program, in the build directory of `node`.
+pub(crate) fn example(node: &Path, name: &str) -> Result<PathBuf> {
+    let module = node.ancestors().nth(2).context("where are the programs?")?.join(format!("programs/{name}.wasm"));
+    ensure!(module.exists(), "{} is missing: run scripts/test programs first", module.display());
+    Ok(module)
+}
+
 /// What the network is made of, in flags that `smt-node genesis` and `smt-node dev` share.
 fn shape_flags(spec: &Spec) -> String {
     let Shape { shards, replicas, seed, epoch_ms, accounts, balance, nonce: _, public_limits } = spec.shape;

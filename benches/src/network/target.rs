@@ -1,10 +1,13 @@
 //! A network's genesis, endpoints and accounts.
 
 use std::fs;
-use std::net::SocketAddr;
+use std::io::{Read as _, Write as _};
+use std::net::{SocketAddr, TcpStream};
 use std::path::Path;
+use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
+use serde_json::Value;
 use smt_api::client::Client;
 use smt_api::methods::{GetAccount, GetGenesis, GetNodeInfo};
 use smt_api::schema::{ByAddress, Empty};
@@ -151,6 +154,19 @@ impl Target {
 /// A client of an endpoint.
 pub fn client(rpc: SocketAddr) -> Client {
     Client::new(format!("http://{rpc}"))
+}
+
+/// Sends a JSON-RPC request or batch over a connection of its own, and waits for the reply.
+pub(crate) fn post(rpc: SocketAddr, request: &str) -> Result<Value> {
+    let mut stream = TcpStream::connect(rpc)?;
+    stream.set_read_timeout(Some(Duration::from_secs(60)))?;
+    let length = request.len();
+    let head = format!("POST / HTTP/1.1\r\nhost: {rpc}\r\nconnection: close\r\ncontent-length: {length}\r\n\r\n");
+    write!(stream, "{head}{request}")?;
+    let mut text = String::new();
+    stream.read_to_string(&mut text)?;
+    let (_, body) = text.split_once("\r\n\r\n").context("no answer")?;
+    serde_json::from_str(body).with_context(|| format!("an answer is no JSON: {body}"))
 }
 
 pub(super) fn read(file: &Path) -> Result<(Genesis, Vec<Committee>)> {

@@ -1,10 +1,26 @@
 //! Chooses a network's limits and prices, and explains them.
 
 use smt_types::limits::UNIT_BYTES;
-use smt_types::{Amount, Limits, Prices};
+use smt_types::{Amount, Genesis, Limits, Prices};
 
 /// Memory that an account takes at each replica of its shard, in bytes.
 const ACCOUNT_BYTES: u64 = 451;
+
+/// The storage of the two built-in objects together.
+const BUILT_IN_UNITS: u64 = 512;
+
+/// Lanes take at most the bytes of so many seconds of the budget.
+const LANE_SECONDS: u64 = 180;
+
+/// Memory of the longest message that waits to be delivered.
+const ARRIVAL_BYTES: u64 = 2_560;
+
+/// Disk that a payment takes until it is pruned.
+const PAYMENT_DISK_BYTES: u64 = 900;
+
+/// Memory of clients, pools, caches and recent cuts; disk of logs, and of files that RocksDB has not deleted yet.
+const OTHER_MEMORY: u64 = 3 << 30;
+const OTHER_DISK: u64 = 1 << 30;
 
 /// The highest default price of a unit on a development network: one of its funded accounts can buy 500.
 const AFFORDABLE: u64 = 2_000_000;
@@ -54,6 +70,67 @@ impl Wanted {
     }
 }
 
+/// The most memory and disk that a replica needs. `docs/operate/limits.md` derives the formulas.
+#[derive(Clone, Copy, Debug)]
+pub struct Bounds {
+    /// The largest state of a shard, with the accounts of the genesis, in bytes of memory.
+    state: u64,
+    bytes_per_second: u64,
+    epoch_ms: u32,
+}
+
+impl Bounds {
+    /// Those of the shard with the most accounts. `None` without prices, because then anybody can create accounts and objects.
+    #[must_use]
+    pub fn of(genesis: &Genesis) -> Option<Bounds> {
+        let Limits { bytes_per_second, arrivals_max, prices, .. } = genesis.limits;
+        let shards =
+            genesis.accounts.chunk_by(|(one, _), (next, _)| one.shard(genesis.level) == next.shard(genesis.level));
+        let accounts = u64::try_from(shards.map(<[_]>::len).max().unwrap_or(0)).unwrap_or(u64::MAX);
+        let state = sum([
+            (accounts, ACCOUNT_BYTES),
+            (u64::from(prices?.units_max).saturating_add(BUILT_IN_UNITS), UNIT_BYTES),
+            (bytes_per_second, LANE_SECONDS),
+            (arrivals_max.into(), ARRIVAL_BYTES),
+        ]);
+        Some(Bounds { state, bytes_per_second, epoch_ms: genesis.epoch_ms })
+    }
+
+    /// Memory: the state, twice as much again while another replica fetches it, and all that does not depend on the genesis.
+    #[must_use]
+    pub fn memory_bytes(&self) -> u64 {
+        sum([(self.state, 3), (OTHER_MEMORY, 1)])
+    }
+
+    /// Disk with `--retain-bytes`, at so many payments a second.
+    #[must_use]
+    pub fn disk_bytes(&self, retain_bytes: u64, payments_per_second: u64) -> u64 {
+        // A replica that serves its state keeps later epochs for 3.4 terms.
+        let served_s = (self.state / 2_000_000).saturating_add(120).saturating_mul(34) / 10;
+        let kept_s = served_s.max(u64::from(self.epoch_ms).saturating_mul(64) / 1_000);
+        let written = sum([(self.bytes_per_second, 1), (payments_per_second, PAYMENT_DISK_BYTES)]);
+        let retained = retain_bytes.max(written.saturating_mul(kept_s));
+        sum([(self.state, 3), (retained / 2, 3), (OTHER_DISK, 1)])
+    }
+}
+
+/// The sum of products.
+fn sum<const N: usize>(terms: [(u64, u64); N]) -> u64 {
+    terms.into_iter().fold(0, |sum, (count, each)| sum.saturating_add(count.saturating_mul(each)))
+}
+
+/// What a replica needs at most, as an indented line for a person. Empty if there is no bound.
+#[must_use]
+pub fn explain_bounds(genesis: &Genesis) -> String {
+    let line = |bounds: Bounds| {
+        let [memory, disk] = [bounds.memory_bytes(), bounds.disk_bytes(0, 1_000)].map(|bytes| size(bytes.into()));
+        format!(
+            "  replicas  need at most {memory} of memory and, with --retain-bytes and 1,000 payments a second, {disk} of disk\n"
+        )
+    };
+    Bounds::of(genesis).map(line).unwrap_or_default()
+}
+
 /// What these limits bound in a network with this supply, as indented lines for a person.
 #[must_use]
 pub fn explain(limits: &Limits, supply: Amount) -> String {
@@ -87,6 +164,15 @@ fn size(bytes: u128) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// `docs/operate/limits.md` has these figures.
+    #[test]
+    fn a_public_network_has_the_bounds_of_the_guide_and_a_free_one_has_none() {
+        let free = crate::Shape::new(1, 3, 1, 1_000);
+        let text = explain_bounds(&crate::Shape { public_limits: true, ..free }.genesis());
+        assert!(text.contains("12 GiB of memory") && text.contains("51 GiB of disk"), "{text}");
+        assert!(Bounds::of(&free.genesis()).is_none());
+    }
 
     #[test]
     fn the_supply_cannot_buy_a_shard_unless_developers_could_not_afford_storage() {

@@ -1,0 +1,328 @@
+//! Three replica processes with public limits under all attacks at once, beside payments, a chat and a new replica that fetches the state.
+//!
+//! With `--steady` nobody attacks, and the run shows whether memory and disk stay flat under load.
+
+mod attacks;
+mod usage;
+mod user;
+
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread::{Scope, ScopedJoinHandle};
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, Result, anyhow, ensure};
+use clap::{Args as _, FromArgMatches as _};
+use serde_json::json;
+use smt_genesis::limits::Bounds;
+use smt_genesis::{Shape, load_account};
+use smt_harness::{Home, Process, Ready, probe};
+use smt_ledger::objects::{KeyValue, built_in};
+use smt_types::{Address, Genesis, ShardAddress};
+
+use crate::load::schedule::{to_f64, to_u64};
+use crate::load::{self, tps};
+use crate::network::processes::{Layout, Processes, Spec, example, program};
+use crate::network::target::Target;
+use crate::result::{Outcome, Verdict};
+use attacks::{ATTACKS, Round};
+use usage::{Usage, growth};
+use user::User;
+
+/// Accounts that pay. Those behind them belong to the chat's owner and the attackers, and later ones have no money.
+const PAYERS: u32 = 20_000;
+const FUNDED: u32 = PAYERS + 32;
+
+/// Units of storage of the chat, 16 MiB. They are also its weight when the shard is busy.
+const CHAT_UNITS: u32 = 256;
+
+/// Its methods.
+const LATEST: u32 = 2;
+const POST: u32 = 4;
+
+/// What each replica keeps of old epochs.
+const RETAIN_BYTES: u64 = 512 << 20;
+
+/// Flags of `smt-bench hostile`.
+#[derive(Clone, Debug, clap::Args)]
+pub struct Options {
+    /// A smoke test of some seconds at a low rate, in which latencies and growth are not judged.
+    #[arg(long)]
+    pub short: bool,
+    /// No attacks: payments and operations at a steady rate with epochs of 200 ms, to see whether memory and disk stay flat.
+    #[arg(long)]
+    pub steady: bool,
+    /// Seconds [default: 600, with --steady 1200, with --short 8].
+    #[arg(long, value_name = "S", value_parser = clap::value_parser!(u32).range(4..86_400))]
+    pub duration: Option<u32>,
+    /// Payments a second [default: a quarter of the highest rate, with --steady 1000, with --short 100].
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
+    pub rate: Option<u32>,
+    /// The smt-node program [default: beside this one].
+    #[arg(long, value_name = "FILE")]
+    pub node: Option<PathBuf>,
+    /// Keep the replicas' states and logs in this directory.
+    #[arg(long, value_name = "DIR")]
+    pub state: Option<PathBuf>,
+    /// Write the figures to this file, with memory and disk for each second.
+    #[arg(long, value_name = "FILE")]
+    pub json: Option<PathBuf>,
+}
+
+/// The network under attack.
+struct Bench<'a> {
+    options: &'a Options,
+    home: Home,
+    /// The process and the state directory of each replica.
+    replicas: Vec<(u32, PathBuf)>,
+    genesis: Genesis,
+    endpoints: Vec<SocketAddr>,
+    is_over: AtomicBool,
+}
+
+/// What honest users and operators have seen.
+struct Seen {
+    payments: Outcome,
+    /// The time of each call of the chat.
+    chat: Vec<Duration>,
+    /// How long a new replica took to catch up, and the most memory that it had.
+    fetch: Option<(Duration, u64)>,
+    usage: Vec<Usage>,
+}
+
+fn join<T>(thread: ScopedJoinHandle<'_, Result<T>>) -> Result<T> {
+    thread.join().unwrap_or_else(|_| Err(anyhow!("a thread panicked")))
+}
+
+impl Bench<'_> {
+    fn start<'a>(options: &'a Options, node: PathBuf, dir: &Path) -> Result<(Bench<'a>, Processes)> {
+        let shape = Shape::new(1, 3, 1, if options.steady { 200 } else { 1_000 });
+        let shape = Shape { accounts: FUNDED, balance: 1 << 44, public_limits: true, ..shape };
+        let retain = ["--retain-bytes".into(), RETAIN_BYTES.to_string().into()];
+        let spec = Spec { node, shape, layout: Layout::Processes };
+        let processes = Processes::start(&spec, dir, &|_, words| [words, retain.to_vec()].concat())?;
+        let Target { genesis, endpoints, .. } = Target::of(&processes)?;
+        let endpoints = endpoints.iter().map(|endpoint| endpoint.rpc).collect();
+        let home = Home { program: spec.node, dir: dir.to_owned() };
+        let state = |((_, pid), replica)| (pid, home.state(format!("root/{replica}")));
+        let replicas = processes.pids().into_iter().zip(0..3).map(state).collect();
+        Ok((Bench { options, home, replicas, genesis, endpoints, is_over: AtomicBool::new(false) }, processes))
+    }
+
+    /// Users take the replicas in turn.
+    fn user(&self, number: u32) -> Result<User> {
+        let rpc = self.endpoints.get(usize::try_from(number % 3)?).context("no such replica")?;
+        let key = load_account(1, ShardAddress::ROOT, PAYERS.saturating_add(number));
+        Ok(User::new(key, self.genesis.network, *rpc))
+    }
+
+    /// Runs `smt-bench tps` with these flags, and fails if one of its checks does.
+    fn pay(&self, flags: &str) -> Result<Outcome> {
+        let endpoints: Vec<String> = self.endpoints.iter().map(ToString::to_string).collect();
+        let (endpoints, epoch_ms) = (endpoints.join(","), self.genesis.epoch_ms);
+        let payers = if self.options.short { 500 } else { PAYERS };
+        let line = format!("tps --short --accounts {payers} --endpoints {endpoints} --epoch-ms {epoch_ms} {flags}");
+        let matches =
+            load::options::Options::augment_args(clap::Command::new("tps")).try_get_matches_from(line.split(' '))?;
+        let mut options = load::options::Options::from_arg_matches(&matches)?;
+        options.genesis = Some(self.home.path("net/genesis.bin"));
+        let outcome = tps::run(&options)?;
+        ensure!(outcome.complete, "payments have stopped: {}", outcome.stopped.unwrap_or_default());
+        let failed: Vec<_> =
+            outcome.checks.all().into_iter().filter(|(_, check)| check.verdict == Verdict::Fail).collect();
+        ensure!(failed.is_empty(), "checks of the payments have failed: {failed:?}");
+        Ok(outcome)
+    }
+
+    fn rate(&self) -> Result<f64> {
+        let Options { rate, short, steady, .. } = *self.options;
+        if let Some(rate) = rate.or(short.then_some(100)).or(steady.then_some(1_000)) {
+            return Ok(rate.into());
+        }
+        let highest = self.pay("--find-max --rate 4000")?.certified_per_second;
+        println!("the highest rate of payments is {highest:.0} a second");
+        Ok((highest / 4.0).round())
+    }
+
+    /// Calls `round` after each `pause` on a new thread, until the run is over. A round that fails ends the thread.
+    fn every<'scope, T: Send + 'scope>(
+        &'scope self,
+        scope: &'scope Scope<'scope, '_>,
+        pause: Duration,
+        mut round: impl FnMut(u32) -> Result<T> + Send + 'scope,
+    ) -> ScopedJoinHandle<'scope, Result<Vec<T>>> {
+        scope.spawn(move || {
+            let numbers = (0..).take_while(|_| !self.is_over.load(Ordering::Relaxed));
+            let paced = |number| {
+                let began = Instant::now();
+                let done = round(number);
+                std::thread::sleep(pause.saturating_sub(began.elapsed()));
+                done
+            };
+            numbers.map(paced).collect()
+        })
+    }
+
+    /// Prepares all attacks. Together they buy half of the shard's storage.
+    fn arm(&self) -> Result<Vec<Round>> {
+        let units_max = self.genesis.limits.prices.map_or(0, |prices| prices.units_max);
+        std::thread::scope(|scope| {
+            let prepare = |(attack, number): (&'static attacks::Attack, u32)| {
+                let units = (units_max / 32).saturating_mul(attack.share);
+                scope.spawn(move || attack.prepare(self.user(number)?, units).context(attack.name))
+            };
+            let threads: Vec<_> = ATTACKS.iter().zip(1..).map(prepare).collect();
+            threads.into_iter().map(join).collect()
+        })
+    }
+
+    /// Starts a follower after `delay`, and waits until it has caught up.
+    fn fetch(&self, delay: Duration) -> Result<(Duration, u64)> {
+        std::thread::sleep(delay);
+        let (home, began, patience) = (&self.home, Instant::now(), delay.div_f64(2.0).max(Duration::from_secs(60)));
+        let mut command = home.node("follower", "--follow root --rpc 127.0.0.1:0 --listen /ip4/127.0.0.1/tcp/0");
+        command.arg("--network").arg(home.path("net/network.toml"));
+        let follower = Process::spawn("the new replica", command, Some(&home.path("log/follower.log")))?;
+        let epoch = |rpc: &str| probe::metrics(rpc, "smt_epoch ")?.first().map(|(_, epoch)| *epoch).context("no epoch");
+        let (own, other) = (follower.ready::<Ready>(patience)?.rpc, self.endpoints.first().context("no replica")?);
+        smt_harness::eventually("the new replica has caught up", patience, || {
+            let (newest, own) = (epoch(&format!("http://{other}"))?, epoch(&own)?);
+            ensure!(own + 2.0 >= newest, "it is at epoch {own} of {newest}");
+            Ok(())
+        })?;
+        Ok((began.elapsed(), Usage::of(&[(follower.pid(), home.state("follower"))])?.memory_peak))
+    }
+
+    /// Runs the attacks' rounds, payments and the chat together.
+    fn watch(&self, rounds: Vec<Round>, chat: Address, rate: f64, seconds: u32) -> Result<Seen> {
+        let users = (100..103).map(|number| self.user(number)).collect::<Result<Vec<_>>>()?;
+        std::thread::scope(|scope| {
+            let attack = |((mut round, attack), index): ((Round, &'static attacks::Attack), u32)| {
+                // A new key for each round.
+                let stranger = move |number: u32| self.user(number.saturating_mul(16).saturating_add(index));
+                self.every(scope, attack.pause, move |number| round(&stranger(number)?, number).context(attack.name))
+            };
+            let mut others: Vec<_> = rounds.into_iter().zip(ATTACKS).zip(1_000..).map(attack).collect();
+            if self.options.steady {
+                others.push(self.every(scope, Duration::from_millis(250), |number| {
+                    let add = (
+                        built_in(ShardAddress::ROOT),
+                        KeyValue::method("add").unwrap_or_default(),
+                        vec!["n".into(), 1.into()],
+                    );
+                    self.user(number.saturating_add(1_000))?.fire(std::iter::repeat_n(add, 50))
+                }));
+            }
+            let chatter = |user: User| {
+                self.every(scope, Duration::from_millis(500), move |number| {
+                    let began = Instant::now();
+                    match number % 2 {
+                        0 => drop(user.call(chat, POST, &["hello, how is everybody today?".into()])?),
+                        _ => user.read(chat, LATEST, &[20.into()])?,
+                    }
+                    Ok(began.elapsed())
+                })
+            };
+            let chatters: Vec<_> = users.into_iter().map(chatter).collect();
+            let usage = self.every(scope, Duration::from_secs(1), move |_| Usage::of(&self.replicas));
+            let delay = Duration::from_secs((seconds / 2).into());
+            let fetch = (!self.options.steady).then(|| scope.spawn(move || self.fetch(delay)));
+            let payments = self.pay(&format!("--live-signed --rate {rate} --duration {seconds}"));
+            let fetch = fetch.map(join).transpose();
+            self.is_over.store(true, Ordering::Relaxed);
+            others.into_iter().try_for_each(|thread| join(thread).map(drop))?;
+            let chat = chatters.into_iter().map(join).collect::<Result<Vec<_>>>().context("the chat")?.concat();
+            Ok(Seen { payments: payments?, chat, fetch: fetch?, usage: join(usage)? })
+        })
+    }
+}
+
+fn p99_ms(payments: &Outcome) -> f64 {
+    payments.latency_ms.r#final.as_ref().map_or(f64::NAN, |latency| latency.p99)
+}
+
+fn mib(bytes: u64) -> f64 {
+    to_f64(bytes) / f64::from(1 << 20)
+}
+
+/// Prints the figures. Fails if a payment was lost, or a replica has passed the bounds of the genesis.
+fn report(bench: &Bench<'_>, calm: Option<&Outcome>, seen: Seen) -> Result<()> {
+    let Seen { payments, mut chat, fetch, usage } = seen;
+    let judged = |is_held: bool| match is_held {
+        _ if bench.options.short => "not judged",
+        true => "held",
+        false => "MISSED",
+    };
+    let (counts, p99) = (&payments.counts, p99_ms(&payments));
+    println!("payments: {} of {} are final, p99 {p99:.1} ms", counts.r#final, counts.offered);
+    if let Some(calm) = calm.map(p99_ms) {
+        println!("  {:.2} times the {calm:.1} ms without attacks (bound 2): {}", p99 / calm, judged(p99 <= 2.0 * calm));
+    }
+    chat.sort_unstable();
+    let [median, longest] =
+        [chat.get(chat.len() / 2), chat.last()].map(|time| time.map_or(f64::NAN, Duration::as_secs_f64));
+    println!(
+        "chat: {} calls, median {median:.3} s, longest {longest:.3} s (bound 1): {}",
+        chat.len(),
+        judged(longest <= 1.0)
+    );
+    if let Some((time, memory)) = fetch {
+        println!("a new replica has caught up after {:.0} s, with at most {:.0} MiB", time.as_secs_f64(), mib(memory));
+    }
+    let bounds = Bounds::of(&bench.genesis).context("the network has no prices")?;
+    let series = |of: fn(&Usage) -> u64| usage.iter().map(of).collect::<Vec<_>>();
+    let (memory, disk) = (series(|usage| usage.memory), series(|usage| usage.disk));
+    let peaks = [series(|usage| usage.memory_peak), disk.clone()].map(|values| values.into_iter().max().unwrap_or(0));
+    let limits = [bounds.memory_bytes(), bounds.disk_bytes(RETAIN_BYTES, to_u64(payments.certified_per_second))];
+    for (((name, values), peak), limit) in [("memory", memory), ("disk", disk)].into_iter().zip(peaks).zip(limits) {
+        println!("{name} of a replica: at most {:.0} MiB (bound {:.0})", mib(peak), mib(limit));
+        if bench.options.steady {
+            let growth = growth(&values);
+            println!(
+                "  the last quarter has {growth:.3} times that of the third (bound 1.05): {}",
+                judged(growth <= 1.05)
+            );
+        }
+        ensure!(peak <= limit, "the {name} of a replica has passed the bound that follows from the genesis");
+    }
+    if let Some(path) = &bench.options.json {
+        let figures = json!({
+            "p99_ms": p99, "calm_p99_ms": calm.map(p99_ms), "chat_longest_s": longest, "payments": payments.seconds,
+            "fetch_s": fetch.map(|(time, _)| time.as_secs_f64()), "usage": usage,
+        });
+        crate::report::json::save(path, &serde_json::to_string_pretty(&figures)?)?;
+    }
+    ensure!(counts.r#final == counts.offered, "not all payments have become final: {counts:?}");
+    Ok(())
+}
+
+/// Runs the benchmark and prints its figures. A missed bound on latency or growth is no error.
+///
+/// # Errors
+/// A replica has ended or passed its bounds, a payment or a call of the chat has failed, or the new replica has not caught up.
+pub fn run(options: &Options) -> Result<()> {
+    let temporary = tempfile::tempdir().context("making a directory")?;
+    let node = program(options.node.as_deref())?;
+    let module = std::fs::read(example(&node, "chat")?)?;
+    let (bench, mut processes) = Bench::start(options, node, options.state.as_deref().unwrap_or(temporary.path()))?;
+    let mut owner = bench.user(0)?;
+    owner.buy(CHAT_UNITS.saturating_add(32))?;
+    let chat = owner.create(&owner.publish(&module)?, CHAT_UNITS)?;
+    let rate = bench.rate()?;
+    let usual = if options.steady { 1_200 } else { 600 };
+    let seconds = options.duration.unwrap_or(if options.short { 8 } else { usual });
+    let (mut rounds, mut calm) = (Vec::new(), None);
+    if !options.steady {
+        rounds = bench.arm()?;
+        let flags = format!("--live-signed --rate {rate} --duration {}", seconds.min(60));
+        calm = (!options.short).then(|| bench.pay(&flags)).transpose()?;
+        println!("attacks: {}", ATTACKS.iter().map(|attack| attack.name).collect::<Vec<_>>().join(", "));
+    }
+    println!("{rate:.0} payments a second for {seconds} s");
+    let seen = bench.watch(rounds, chat, rate, seconds);
+    if let Some(failure) = processes.failure() {
+        anyhow::bail!(failure);
+    }
+    report(&bench, calm.as_ref(), seen?)
+}

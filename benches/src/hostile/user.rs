@@ -1,0 +1,156 @@
+//! Somebody with a key, who buys storage, publishes programs and calls objects.
+
+use std::net::SocketAddr;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use anyhow::{Context, Result, ensure};
+use ciborium::Value as Cbor;
+use serde_json::{Value, json};
+use smt_api::client::Client;
+use smt_base::clock::Clock;
+use smt_harness::eventually;
+use smt_ledger::objects::{MAX_REGISTRY_FUEL, PART_BYTES, RegistryMethod, funding_memo, program_hash, registry_of};
+use smt_types::crypto::SecretKey;
+use smt_types::operation::CALL_US;
+use smt_types::{Address, Amount, Bounded, Canonical as _, NetworkId, Operation, Payment, Seq, ShardAddress};
+
+use crate::network::target::{client, post};
+
+/// What is paid for storage. The registry pays back what it does not need.
+const OFFER: Amount = Amount(1 << 43);
+
+/// Longest wait for the registry to sell storage.
+const PATIENCE: Duration = Duration::from_secs(60);
+
+/// Calls of one request.
+const BATCH: usize = 50;
+
+/// Every call has a lane of its own, which costs the shard most.
+static LANES: AtomicU64 = AtomicU64::new(0);
+
+/// A key and its endpoint, in a network of one shard.
+pub(super) struct User {
+    key: SecretKey,
+    network: NetworkId,
+    rpc: SocketAddr,
+    client: Client,
+    /// The seq of its next payment.
+    payments: u64,
+}
+
+pub(super) fn bytes(bytes: &[u8]) -> Cbor {
+    Cbor::Bytes(bytes.to_vec())
+}
+
+fn encode(arguments: &[Cbor]) -> Vec<u8> {
+    let mut encoded = Vec::new();
+    // Writing to memory cannot fail.
+    ciborium::into_writer(arguments, &mut encoded).unwrap_or_default();
+    encoded
+}
+
+pub(super) fn registry() -> Address {
+    registry_of(ShardAddress::ROOT)
+}
+
+fn text(address: &Address) -> String {
+    smt_api::convert::address_text(address, smt_types::address::Hrp::Dev).0
+}
+
+impl User {
+    pub(super) fn new(key: SecretKey, network: NetworkId, rpc: SocketAddr) -> User {
+        User { key, network, rpc, client: client(rpc), payments: 0 }
+    }
+
+    /// Pays, and waits until that is final.
+    pub(super) fn pay(&mut self, payee: Address, amount: Amount, memo: Vec<u8>) -> Result<()> {
+        let payment = Payment::new(self.network, self.key.public(), Seq(self.payments), payee, amount);
+        let payment = Payment { memo: Bounded::truncated(memo), ..payment }.sign(&self.key);
+        self.payments = self.payments.saturating_add(1);
+        let params = json!({ "payment": hex::encode(payment.to_bytes()), "wait": "final" });
+        Ok(self.client.call_value("smt_submitTransaction", params).map(drop)?)
+    }
+
+    /// Buys storage until its own quota has `units`.
+    pub(super) fn buy(&mut self, units: u32) -> Result<()> {
+        let own = self.key.public().address();
+        self.pay(registry(), OFFER, funding_memo(&own, Some(units)).into())?;
+        eventually("the registry has sold storage", PATIENCE, || {
+            let quota = self.client.call_value("smt_getQuota", json!({ "address": text(&own) }))?;
+            ensure!(quota.get("units").and_then(Value::as_u64) == Some(units.into()), "the quota is {quota}");
+            Ok(())
+        })
+    }
+
+    /// The parameters of `smt_submitOperation` for a new call.
+    fn sign(&self, object: Address, method: u32, arguments: &[Cbor], timeout_ms: u32) -> Value {
+        let operation = Operation {
+            network: self.network,
+            object,
+            caller: self.key.public(),
+            lane: LANES.fetch_add(1, Ordering::Relaxed),
+            seq: Seq(0),
+            expires_us: Clock::start().now().saturating_add(CALL_US),
+            fuel: MAX_REGISTRY_FUEL,
+            method,
+            arguments: Bounded::truncated(encode(arguments)),
+        };
+        json!({ "operation": hex::encode(operation.sign(&self.key).to_bytes()), "timeout_ms": timeout_ms })
+    }
+
+    /// Calls a mutator, and returns its answer.
+    pub(super) fn call(&self, object: Address, method: u32, arguments: &[Cbor]) -> Result<Vec<u8>> {
+        let result = self.client.call_value("smt_submitOperation", self.sign(object, method, arguments, 30_000))?;
+        Ok(hex::decode(result.get("answer").and_then(Value::as_str).context("a result without an answer")?)?)
+    }
+
+    /// Sends calls without waiting for their outcomes.
+    pub(super) fn fire(&self, calls: impl Iterator<Item = (Address, u32, Vec<Cbor>)>) -> Result<()> {
+        let sign = |(object, method, arguments): (_, _, Vec<Cbor>)| self.sign(object, method, &arguments, 1);
+        self.batch("smt_submitOperation", &calls.map(sign).collect::<Vec<_>>())
+    }
+
+    /// Calls a getter.
+    pub(super) fn read(&self, object: Address, method: u32, arguments: &[Cbor]) -> Result<()> {
+        Ok(self.client.call_value("smt_readObject", reading(object, method, arguments)).map(drop)?)
+    }
+
+    /// Calls a getter `count` times at once, whatever it answers.
+    pub(super) fn read_many(&self, object: Address, method: u32, count: usize) -> Result<()> {
+        self.batch("smt_readObject", &vec![reading(object, method, &[]); count])
+    }
+
+    fn batch(&self, method: &str, all: &[Value]) -> Result<()> {
+        let request = |params: &Value| json!({ "jsonrpc": "2.0", "id": 1, "method": method, "params": params });
+        let send = |some: &[Value]| post(self.rpc, &some.iter().map(request).collect::<Value>().to_string()).map(drop);
+        all.chunks(BATCH).try_for_each(send)
+    }
+
+    /// Publishes a module, and returns its hash.
+    pub(super) fn publish(&self, module: &[u8]) -> Result<Cbor> {
+        let (program, mut parts) = (bytes(&program_hash(module).0), 0u32);
+        for part in module.chunks(PART_BYTES) {
+            self.call(registry(), RegistryMethod::Upload as u32, &[program.clone(), parts.into(), bytes(part)])?;
+            parts = parts.saturating_add(1);
+        }
+        self.call(registry(), RegistryMethod::Publish as u32, &[program.clone(), parts.into()])?;
+        Ok(program)
+    }
+
+    /// Creates an object with `units` of storage from the user's own quota.
+    pub(super) fn create(&self, program: &Cbor, units: u32) -> Result<Address> {
+        let answer = self.call(registry(), RegistryMethod::Create as u32, std::slice::from_ref(program))?;
+        let answer: Cbor = ciborium::from_reader(answer.as_slice())?;
+        let object = answer.as_bytes().and_then(|bytes| bytes.as_slice().try_into().ok()).context("no address")?;
+        let object = Address(object);
+        if let more @ 1.. = units.saturating_sub(1) {
+            self.call(registry(), RegistryMethod::Assign as u32, &[bytes(&object.0), more.into()])?;
+        }
+        Ok(object)
+    }
+}
+
+fn reading(object: Address, method: u32, arguments: &[Cbor]) -> Value {
+    json!({ "object": text(&object), "method": method, "arguments": hex::encode(encode(arguments)) })
+}
