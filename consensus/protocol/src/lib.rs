@@ -53,7 +53,7 @@ pub mod table;
 mod time_exchange;
 pub mod verify;
 
-pub use certify::pool::{BURST_MAX, ROOM_MIN};
+pub use certify::pool::{BURST_MAX, RESERVE, ROOM_MIN};
 pub use config::{Config, Network, Params};
 pub use effect::{Done, Effect, Effects, Event, Ignored, Input, Reject, Stage, Unordered};
 pub use ports::{Column, Ledger, Reader, Snapshot, Write};

@@ -6,17 +6,22 @@
 //!
 //! A payment holds one of [`WAITING_MAX`] permits from its submission to the core's answer. If verification or the core
 //! is stuck, clients are refused and nothing grows.
+//!
+//! When the core's queue is full, payers who have waited come first: a single payment whose payer has not paid for [`WAITED_S`] seconds
+//! may use the queue's reserve.
 
 use crate::batcher::{Batcher, Pace};
 use crate::watches::{SubmitError, Ticket};
 use smt_api::stage::core_stage;
 use smt_consensus::verify::{Gate, Submission};
-use smt_consensus::{Reject, Stage, Verified};
+use smt_consensus::{RESERVE, Reject, Stage, Verified};
 use smt_types::Address;
 use smt_types::message::NodeId;
 use std::collections::HashMap;
+use std::hash::{BuildHasher as _, RandomState};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::time::Instant;
 
 /// Maximum number of client payments waiting for the core's answer.
 pub const WAITING_MAX: usize = 16_384;
@@ -26,6 +31,43 @@ pub const CHECKED_MAX: usize = 1 << INDEX_BITS;
 
 /// Number of bits in a token for the payment's index in its call.
 const INDEX_BITS: u32 = 10;
+
+/// Seconds after its last payment from which on a payer may use the reserve.
+pub const WAITED_S: u64 = 2;
+
+/// Number of slots in [`Payers`].
+const PAYER_SLOTS: usize = 1 << 16;
+
+/// Which payers have paid lately. Payers whose addresses hash to the same slot count as one, so the table has a fixed size.
+#[derive(Debug)]
+struct Payers {
+    /// From when on each may use the reserve, in seconds since `start`.
+    slots: Vec<AtomicU64>,
+    /// Random, so that nobody can choose another payer's slot.
+    hasher: RandomState,
+    start: Instant,
+}
+
+impl Payers {
+    fn new() -> Payers {
+        let slots = std::iter::repeat_with(AtomicU64::default).take(PAYER_SLOTS).collect();
+        Payers { slots, hasher: RandomState::new(), start: Instant::now() }
+    }
+
+    fn slot(&self, payer: &Address) -> Option<&AtomicU64> {
+        self.slots.get(usize::try_from(self.hasher.hash_one(payer) % PAYER_SLOTS as u64).ok()?)
+    }
+
+    /// These have signed payments just now.
+    fn note(&self, payers: impl Iterator<Item = Address>) {
+        let from = self.start.elapsed().as_secs().saturating_add(WAITED_S);
+        payers.filter_map(|payer| self.slot(&payer)).for_each(|slot| slot.store(from, Ordering::Relaxed));
+    }
+
+    fn has_waited(&self, payer: &Address) -> bool {
+        self.slot(payer).is_some_and(|slot| slot.load(Ordering::Relaxed) <= self.start.elapsed().as_secs())
+    }
+}
 
 /// Counts payments on their way to the core.
 #[derive(Debug, Default)]
@@ -117,6 +159,7 @@ pub struct Checked {
 pub struct Payments {
     calls: Batcher<Call>,
     gauge: Arc<Gauge>,
+    payers: Arc<Payers>,
 }
 
 impl Payments {
@@ -132,17 +175,21 @@ impl Payments {
         hand_on: impl Fn(Vec<Checked>) -> bool + Send + 'static,
     ) -> std::io::Result<Payments> {
         let gauge = Arc::new(Gauge { room: AtomicUsize::new(room), ..Gauge::default() });
+        let payers = Arc::new(Payers::new());
+        let noted = payers.clone();
         let calls = Batcher::start(format!("verify {node}"), move |calls| {
             let checked = check(&gate, calls);
+            noted.note(checked.iter().flat_map(Checked::payers));
             // Waiting for the core is right: the permits stay taken, so clients are refused meanwhile.
             checked.is_empty() || hand_on(checked)
         })?;
-        Ok(Payments { calls, gauge })
+        Ok(Payments { calls, gauge, payers })
     }
 
     /// Queues payments in order as far as there are permits, and refuses the others. The results go to `ticket`.
     pub(super) fn submit(&self, mut payments: Vec<Submission>, ticket: Ticket) {
-        let permits = self.take(payments.len().min(CHECKED_MAX));
+        let has_waited = matches!(&payments[..], [only] if self.payers.has_waited(&only.slot().payer));
+        let permits = self.take(payments.len().min(CHECKED_MAX), if has_waited { RESERVE } else { 0 });
         let (missing, mut outcomes) = (permits.count, vec![None; permits.count]);
         outcomes.resize(payments.len(), Some(Err(SubmitError::Busy)));
         payments.truncate(missing);
@@ -160,7 +207,7 @@ impl Payments {
         Room(self.gauge.clone(), self.calls.pace.clone())
     }
 
-    /// Whether any further payment would be refused now.
+    /// Whether any further payment would be refused now, unless it may use the reserve.
     #[must_use]
     pub fn is_full(&self) -> bool {
         self.gauge.free() == 0
@@ -168,8 +215,8 @@ impl Payments {
 
     /// Takes at most `wanted` permits. Payments in excess are refused before their signatures are verified, so that
     /// refusals stay cheap under overload.
-    fn take(&self, wanted: usize) -> Permits {
-        let room = self.gauge.room();
+    fn take(&self, wanted: usize, reserve: usize) -> Permits {
+        let room = self.gauge.room().saturating_add(reserve).min(WAITING_MAX);
         let free = |waiting: usize| wanted.min(room.saturating_sub(waiting));
         let grown = |waiting: usize| Some(waiting.saturating_add(free(waiting)));
         let before = self.gauge.waiting.fetch_update(Ordering::AcqRel, Ordering::Acquire, grown);

@@ -13,7 +13,7 @@ use smt_api::methods::{COMMON_ERRORS, CUT_AGE_EPOCHS, CUT_AGE_SECONDS, METHODS, 
 use smt_api::openrpc::{self, API_VERSION};
 use smt_api::schema::{HISTORY_LIMIT_MAX, IDS_PER_CALL_MAX, PAYMENTS_PER_CALL_MAX, TIMEOUT_MS_DEFAULT, TIMEOUT_MS_MAX};
 use smt_api::stage::{GIVEN_UP_KEPT, GIVEN_UP_MAX};
-use smt_consensus::{BURST_MAX, Params, ROOM_MIN};
+use smt_consensus::{BURST_MAX, Params, RESERVE, ROOM_MIN};
 use smt_ledger::history::MAX_SEQ_PROOF_BYTES;
 use smt_ledger::objects::{MAX_FUEL, MAX_KEY_BYTES, MAX_REGISTRY_FUEL, PART_BYTES};
 use smt_ledger::{MAX_ACCOUNT_PROOF_BYTES, MAX_OBJECT_PROOF_BYTES};
@@ -97,6 +97,7 @@ fn constants() -> Placeholders {
         PART_BYTES,
         PATH_TRITS,
         PAYMENTS_PER_CALL_MAX,
+        RESERVE,
         ROOM_MIN,
         ROOT_DEPTH_MAX,
         SKIP_TRITS_MAX,

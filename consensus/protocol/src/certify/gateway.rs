@@ -90,7 +90,10 @@ impl Certify {
         if let Some(other) = other.filter(|other| other != id) {
             return Err(Reject::SeqConflict { seq: slot.seq, other });
         }
-        if self.pool.room(cx.id.params.hold_max) == 0 {
+        // A full queue still takes a payment that can go at once, if its payer has made none since the newest cut.
+        let max = cx.id.params.hold_max;
+        let has_waited = || slot.seq == cx.ledger.cut_seq(&slot.payer) && !self.is_held(cx, payment, &slot);
+        if self.pool.room(max) == 0 && !(has_waited() && self.pool.has_reserve_for(&slot.payer, max)) {
             return Err(Reject::Overloaded { held: self.pool.len() });
         }
         Ok(())

@@ -44,6 +44,9 @@ pub const ROOM_MIN: usize = 1_024;
 /// Payments that find room where the queue was empty a moment ago: nobody waits behind them yet.
 pub const BURST_MAX: usize = 8_192;
 
+/// Payments beyond its room that a full queue takes from payers who have not paid lately.
+pub const RESERVE: usize = 256;
+
 /// Length of the windows in which a [`Rate`] counts, microseconds.
 const WINDOW_US: u64 = 100_000;
 
@@ -98,13 +101,22 @@ impl Pool {
     /// Payments that may still come in, where the queue may hold `max` at most. At the rate at which payments leave, the queue must be empty
     /// within [`WAIT_US`]: a longer one only makes everybody late (Nichols and Jacobson, "Controlling Queue Delay", ACM Queue 2012).
     pub(crate) fn room(&self, max: usize) -> usize {
+        self.room_beyond(max, 0)
+    }
+
+    /// Whether a payer who has nothing in the queue finds a place in the reserve.
+    pub(crate) fn has_reserve_for(&self, payer: &Address, max: usize) -> bool {
+        self.payers.get(payer).is_none_or(|queue| queue.waiting.is_empty()) && self.room_beyond(max, RESERVE) > 0
+    }
+
+    fn room_beyond(&self, max: usize, more: usize) -> usize {
         let soon = self.departures.per_second().saturating_mul(WAIT_US) / 1_000_000;
         // Held payments keep nobody waiting. They have the rest of `max`, and cannot shut out what could go at once.
         let moving = self.payments.saturating_sub(self.held);
         let (since, newest) = self.busy;
         let least = if moving == 0 || newest.saturating_sub(since) < WAIT_US { BURST_MAX } else { ROOM_MIN };
         let limit = usize::try_from(soon).unwrap_or(max).max(least).min(max);
-        limit.saturating_sub(moving).min(max.saturating_sub(self.payments))
+        limit.saturating_add(more).saturating_sub(moving).min(max.saturating_add(more).saturating_sub(self.payments))
     }
 
     /// Number of payments.
@@ -247,6 +259,16 @@ mod tests {
         let first = SecretKey::from_seed([2; 32]).public().address();
         assert!(pool.remove(&Slot { payer: first, seq: Seq(0) }).unwrap().held);
         assert_eq!((pool.room(MAX), pool.room(1_050)), (ROOM_MIN - 24, 3));
+    }
+
+    #[test]
+    fn a_full_queue_has_a_reserve_for_other_payers() {
+        let (mut pool, other) = (Pool::default(), Address([9; 32]));
+        fill(&mut pool, 100, true, 0);
+        let flooder = SecretKey::from_seed([2; 32]).public().address();
+        assert_eq!((pool.room(100), pool.has_reserve_for(&flooder, 100), pool.has_reserve_for(&other, 100)), (0, false, true));
+        fill(&mut pool, RESERVE as u64, false, 0);
+        assert!(!pool.has_reserve_for(&other, 100));
     }
 
     #[test]

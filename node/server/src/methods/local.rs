@@ -121,7 +121,8 @@ impl Local {
             self.tally.refused(ErrorKind::ShardUnavailable, payments);
             return Err(convert::refusal(&SubmitError::DiskFull));
         }
-        if self.handle.payments().is_full() {
+        // A single payment may find a place in the reserve.
+        if payments != 1 && self.handle.payments().is_full() {
             self.tally.refused(ErrorKind::Overloaded, payments);
             return Err(convert::refusal(&SubmitError::Busy));
         }
