@@ -13,6 +13,7 @@ use crate::snapshot::Held;
 use crate::store::{self, Meta};
 use crate::tries::build_trie;
 use crate::{AccountProof, ObjectProof, history};
+use smt_consensus::budget::Budget;
 use smt_consensus::ports::{
     ApplyError, Arrivals, CutError, Known, LaneState, Ledger, LiveAccount, ObjectChanges, Runner, Snapshot, Task, Write,
 };
@@ -22,6 +23,8 @@ use smt_types::clock::SierpinskiClock;
 use smt_types::credit::{Channel, Credit};
 use smt_types::genesis::GenesisError;
 use smt_types::header::LinkChanges;
+use smt_types::log::Item;
+use smt_types::operation::Operation;
 use smt_types::{
     Address, Amount, CutValue, Digest, Epoch, Genesis, LaneId, Limits, LogPoint, PaymentId, Rules, Seq, ShardAddress,
     Slot,
@@ -483,6 +486,32 @@ impl Ledger for ShardLedger {
 
     fn tasks(&self, time_us: u64, limit: usize) -> Vec<Task> {
         self.live_objects().map(|live| live.tasks(time_us, limit)).unwrap_or_default()
+    }
+
+    fn tasks_from(&self, first: &Item, time_us: u64, limit: usize) -> Vec<Item> {
+        self.live_objects().map(|live| live.tasks_from(first, time_us, limit)).unwrap_or_default()
+    }
+
+    fn budget(&self) -> Budget {
+        self.live_objects().map(LiveObjects::budget).unwrap_or_default()
+    }
+
+    fn uncut_bytes(&self) -> u64 {
+        self.objects.as_ref().map_or(0, Objects::uncut_bytes)
+    }
+
+    fn holder(&self, operation: &Operation) -> Address {
+        let is_registry = self.live_objects().is_some_and(|live| live.registry == operation.object);
+        if is_registry { operation.caller.address() } else { operation.object }
+    }
+
+    fn units(&self, holder: &Address) -> u32 {
+        self.live_objects().map_or(1, |live| live.units(holder))
+    }
+
+    fn has_quota(&self, operation: &Operation) -> bool {
+        let registry = self.live_objects().filter(|live| live.registry == operation.object);
+        registry.is_none_or(|live| live.may_call_registry(&operation.caller.address()))
     }
 
     fn lend_objects(&mut self) -> Option<Arc<dyn Runner>> {

@@ -25,6 +25,7 @@
 //! | the shard | `live` | the live state: finds an object's program and calls it |
 //! | | `quotas` | quotas for readers, and their audit |
 //! | | `scheduled`, `upgrade` | work without a client: queued calls, and converting state |
+//! | | `usage` | the bytes that an item takes from the shard's budget |
 //! | | `entry` | runs a log entry |
 //! | | `runs` | runs entries on a copy of the live state, off the core's thread |
 //! | | `rehearsal`, `trial` | a dry run of an upgrade; objects without a log, for tests |
@@ -66,6 +67,7 @@ mod structure;
 mod tests;
 mod trial;
 mod upgrade;
+mod usage;
 
 pub use call::{Call, Context, MAX_FUEL};
 pub use cuts::{trie_key, value_digest};

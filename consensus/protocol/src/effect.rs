@@ -236,8 +236,11 @@ pub enum Unordered {
     /// This replica has stopped trying. The same bytes may be sent again.
     #[error("the operation was not ordered in time")]
     Expired,
-    /// The pool is full.
-    #[error("too many operations wait ({held})")]
+    /// A key without a quota calls the registry.
+    #[error("this key has no storage quota, so it cannot call the registry; buy one with `smt-node object fund`")]
+    NoQuota,
+    /// The pool is full, and no share holds more of it than this operation's.
+    #[error("too many operations wait ({held}), above all for this object; send the same bytes again later")]
     Overloaded {
         /// Operations held.
         held: usize,

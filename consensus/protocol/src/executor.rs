@@ -4,7 +4,7 @@
 //! [`Results`] as an input. A replica has one job out at a time, and ignores results that it does not wait for.
 
 use crate::archive;
-use crate::ports::{Column, ObjectChanges, Ran, Runner, Write};
+use crate::ports::{Column, Executed, ObjectChanges, Ran, Runner, Write};
 use smt_types::Epoch;
 use smt_types::log::Entry;
 use smt_types::operation::Notes;
@@ -34,7 +34,7 @@ pub struct Job {
 #[derive(Clone)]
 pub struct Results {
     pub(crate) id: JobId,
-    pub(crate) entries: Vec<(Arc<Entry>, Vec<Ran>)>,
+    pub(crate) entries: Vec<(Arc<Entry>, Executed)>,
     /// The rows of their outcomes.
     pub(crate) writes: Vec<Write>,
     pub(crate) objects: ObjectChanges,
@@ -50,15 +50,15 @@ impl Job {
     /// Runs the first entry, and further ones while that takes no more than some milliseconds' fuel. A pure function.
     #[must_use]
     pub fn run(&self) -> Results {
-        let (ran, objects) = self.runner.run(&self.entries);
+        let (executed, objects) = self.runner.run(&self.entries);
         let mut writes = Vec::new();
-        for Ran { ordinal, id, outcome, notes } in ran.iter().flatten() {
+        for Ran { ordinal, id, outcome, notes } in executed.iter().flat_map(|executed| &executed.ran) {
             writes.push(archive::put(Column::Outcome, id.0.0.to_vec(), &(ordinal, outcome)));
             if *notes != Notes::default() {
                 writes.push(archive::put(Column::Outcome, archive::notes_key(id), notes));
             }
         }
-        Results { id: self.id, entries: self.entries.iter().cloned().zip(ran).collect(), writes, objects }
+        Results { id: self.id, entries: self.entries.iter().cloned().zip(executed).collect(), writes, objects }
     }
 }
 

@@ -8,6 +8,7 @@
 //! | module | holds |
 //! | --- | --- |
 //! | [`config`], [`table`], [`planted`] | a replica's network and parameters; a hash map without iteration; known bugs for tests |
+//! | [`budget`] | the fuel and bytes that a shard's objects may use |
 //! | [`ports`] | what the core asks of a ledger and of a store |
 //! | [`hierarchy`] | the snapshots of all shards, folded into one cut per round |
 //! | [`roster`] | the committees of all shards, as hand-overs have shown them |
@@ -26,6 +27,7 @@
 
 pub mod adopt;
 pub mod archive;
+pub mod budget;
 pub mod certify;
 mod clocks;
 pub mod config;

@@ -4,19 +4,25 @@
 //! | --- | --- |
 //! | [`log`] | entries and votes: what this replica may sign, what is final |
 //! | [`failover`] | when to suspect the sequencer, and what a cut decides about the log |
+//! | [`shares`] | each quota's share of the budget |
+//! | [`delays`] | which waiting the sequencer is to blame for |
 //! | [`pool`] | operations that wait |
-//! | [`tasks`] | work that no client asks for: deliveries, scheduled calls, upgrades |
+//! | [`load`] | what entries have used, and what waits: operations, deliveries, scheduled calls, upgrades |
+//! | [`selection`] | which items go into the next entry |
 //! | [`backlog`] | final entries that wait for the executor |
 //! | [`gateway`] | clients' operations, and sending them again |
 //! | [`member`] | making entries, voting, answering what has run |
 
 pub mod backlog;
+mod delays;
 pub mod failover;
 pub(crate) mod gateway;
+mod load;
 pub mod log;
 pub(crate) mod member;
 pub(crate) mod pool;
-mod tasks;
+mod selection;
+mod shares;
 
 use crate::archive;
 use crate::certify::pool::Rate;
@@ -27,15 +33,17 @@ use crate::epoch::EpochState;
 use crate::fetch::Missing;
 use crate::ports::Column;
 use backlog::Backlog;
+use delays::Delays;
 use failover::{Progress, suspects_from};
+use load::entry_time;
 use log::{Link, Log, LogReport};
 use pool::Pool;
+use shares::Shares;
 use smt_types::log::{Entry, LogCertificate, LogVote};
 use smt_types::message::{Ask, Message, NodeId};
 use smt_types::{Epoch, LogHead, ReplicaIndex, SignedOperation};
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use tasks::{Tasks, entry_time};
 
 /// How often a replica looks after what waits, microseconds.
 const LOOK_US: u64 = 25_000;
@@ -46,6 +54,16 @@ const STALLED_US: u64 = 125_000;
 /// How long a position is looked for that only a client names, microseconds.
 const AWAIT_US: u64 = 1_000_000;
 
+/// When the sequencer looks for items again.
+#[derive(Clone, Debug, Default)]
+struct Pace {
+    /// When it last listed tasks.
+    tasks_at: u64,
+    /// When it last found too little in the buckets, unless operations have come since.
+    held_at: Option<u64>,
+    wake_at: u64,
+}
+
 /// All that one replica knows of the log and of operations on their way into it.
 #[derive(Clone, Debug)]
 pub(crate) struct Order {
@@ -54,7 +72,11 @@ pub(crate) struct Order {
     entries: BTreeMap<u64, Arc<Entry>>,
     backlog: Backlog,
     pool: Pool,
-    tasks: Tasks,
+    shares: Shares,
+    delays: Delays,
+    /// The newest cut, and whether this replica voted, when it last looked for tasks that a cut has made due.
+    watched: Option<(Epoch, bool)>,
+    pace: Pace,
     /// Operations of this replica's clients that others have not been sent.
     fresh: Vec<SignedOperation>,
     /// Clients that wait for a confirmation which is not signed yet.
@@ -82,7 +104,10 @@ impl Order {
             entries: BTreeMap::new(),
             backlog: Backlog::default(),
             pool: Pool::default(),
-            tasks: Tasks::default(),
+            shares: Shares::default(),
+            delays: Delays::default(),
+            watched: None,
+            pace: Pace::default(),
             fresh: Vec::new(),
             confirming: Vec::new(),
             arrivals: Rate::default(),
@@ -131,9 +156,14 @@ impl Order {
         self.appointed_at = cx.now;
     }
 
+    /// Operations in the pool.
+    pub(crate) fn pooled(&self) -> usize {
+        self.pool.len()
+    }
+
     /// Since when the oldest operation or task has waited that the sequencer could have listed.
     fn waiting_since(&self, cx: &Cx<'_>) -> Option<u64> {
-        self.pool.waiting_since(entry_time(cx)).into_iter().chain(self.tasks.waiting_since()).min()
+        self.delays.waiting_since(self.pool.waiting_since(entry_time(cx)))
     }
 
     /// Whether this replica wants another sequencer now. After an announcement everybody does: the change holds from the end of a term on.
@@ -199,7 +229,7 @@ impl Order {
     /// Has the next look at what waits soon.
     fn look(&mut self, cx: &mut Cx<'_>) {
         let is_open = self.log.end().position > self.log.last_final().position;
-        let is_waiting = self.pool.len() > 0 || is_open || self.tasks.waiting_since().is_some();
+        let is_waiting = self.pool.len() > 0 || is_open || self.delays.has_tasks();
         if is_waiting && !self.is_looking {
             self.is_looking = true;
             cx.arm(LOOK_US, Timer::Look);

@@ -1,13 +1,14 @@
 //! What the core asks of the world behind it: a [`Ledger`] for balances and cuts, a [`Reader`] for what is durable.
 
+use crate::budget::{Budget, Used};
 use smt_types::clock::SierpinskiClock;
 use smt_types::credit::{Channel, Credit};
 use smt_types::header::LinkChanges;
 use smt_types::log::{Entry, Item};
 use smt_types::operation::{Notes, Outcome};
 use smt_types::{
-    Address, Amount, CutValue, Digest, Epoch, LaneId, OperationId, Payment, PaymentId, Rules, Seq, ShardAddress,
-    SignedPayment, Slot,
+    Address, Amount, CutValue, Digest, Epoch, LaneId, Operation, OperationId, Payment, PaymentId, Rules, Seq,
+    ShardAddress, SignedPayment, Slot,
 };
 use std::any::Any;
 use std::sync::Arc;
@@ -225,14 +226,23 @@ pub struct Ran {
     pub notes: Notes,
 }
 
+/// What came of an entry.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Executed {
+    /// The operations that have run. Those that were not in turn have changed nothing and are left out.
+    pub ran: Vec<Ran>,
+    /// What each item has used.
+    pub used: Vec<Used>,
+}
+
 /// What entries have done to the objects. Only the ledger that has lent them can read it.
 pub type ObjectChanges = Arc<dyn Any + Send + Sync>;
 
 /// A copy of a shard's live objects, which any thread can run entries on.
 pub trait Runner: Send + Sync {
-    /// Runs the first of the log's next `entries`, and further ones until they have done some milliseconds' work. Returns the operations of
-    /// each. Those that are not in turn change nothing and are left out. The cuts that the entries deliver must have been executed.
-    fn run(&self, entries: &[Arc<Entry>]) -> (Vec<Vec<Ran>>, ObjectChanges);
+    /// Runs the first of the log's next `entries`, and further ones until they have done some milliseconds' work. The cuts that the entries
+    /// deliver must have been executed.
+    fn run(&self, entries: &[Arc<Entry>]) -> (Vec<Executed>, ObjectChanges);
 }
 
 /// A lane in the live state.
@@ -246,15 +256,13 @@ pub struct LaneState {
     pub is_open: bool,
 }
 
-/// Work for the log that no client asks for: a delivery, a call from an object's queue, or the next steps of upgrades.
+/// Work for the log that no client asks for: a delivery, a call from an object's queue, or the next step of an upgrade.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Task {
     /// From when on it can be done, microseconds since 1970.
     pub time_us: u64,
     /// The item that does it.
     pub item: Item,
-    /// How far it has come, if it takes the same item several times.
-    pub step: u64,
 }
 
 /// Why a payment cannot be applied now.
@@ -411,8 +419,27 @@ pub trait Ledger {
     /// Position of the last entry of the log that has been run.
     fn ran(&self) -> u64;
 
-    /// Up to `limit` tasks that can be done at `time_us`, the most urgent first.
+    /// What can be done at `time_us`: the oldest delivery, the next step of up to `limit` upgrades, and the first call of up to `limit` objects,
+    /// those first whose turn came first.
     fn tasks(&self, time_us: u64, limit: usize) -> Vec<Task>;
+
+    /// The item of such a task and those that can follow it in the same entry, up to `limit` in all.
+    fn tasks_from(&self, first: &Item, time_us: u64, limit: usize) -> Vec<Item>;
+
+    /// The buckets after the last entry that has been run.
+    fn budget(&self) -> Budget;
+
+    /// Bytes that the entries have used which have been run and are in no cut.
+    fn uncut_bytes(&self) -> u64;
+
+    /// Whose share of the budget an operation uses: its object's, or in the registry its caller's.
+    fn holder(&self, operation: &Operation) -> Address;
+
+    /// The weight of a holder's share; at least 1.
+    fn units(&self, holder: &Address) -> u32;
+
+    /// False for a call of the registry by a key that needs a quota and has none.
+    fn has_quota(&self, operation: &Operation) -> bool;
 
     /// A copy of the live objects for the executor; `None` on networks without them. They stay as they are until [`Ledger::return_objects`]:
     /// what cuts bring for them meanwhile is added then.

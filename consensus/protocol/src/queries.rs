@@ -114,6 +114,18 @@ impl<L: Ledger> Replica<L> {
         self.parts.certify.pool.len()
     }
 
+    /// Operations that wait for an entry of the log.
+    #[must_use]
+    pub fn pooled(&self) -> usize {
+        self.parts.order.pooled()
+    }
+
+    /// The bounds of the shard, and prices.
+    #[must_use]
+    pub fn limits(&self) -> smt_types::Limits {
+        self.id.network.limits
+    }
+
     /// Payments that the gateway's queue has room for.
     #[must_use]
     pub fn room(&self) -> usize {

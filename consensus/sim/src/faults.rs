@@ -90,6 +90,8 @@ pub struct Faults {
     pub traders: bool,
     /// Whether payments cost a fee, and storage a deposit: with seeds 1, 5, 9 and so on.
     pub prices: bool,
+    /// Whether the budget is tiny, and a stranger uses all of the first shard's.
+    pub hostile: bool,
     /// Accounts and payments of a cut that a replica hashes at a time.
     pub cut_slice: usize,
     /// Epochs that are kept beyond those that are still needed; older ones are deleted.
@@ -238,6 +240,14 @@ impl Faults {
         if has_liars && random.chance(300) {
             self.plot = Some(random.pick(&Lie::PLOTS));
             (self.quick_liars, self.link_max) = (true, random.pick(&[10_000, 40_000, 150_000]));
+        }
+    }
+
+    /// Seeds 3, 11, 19 and so on have a stranger, unless they have an outage. Honest callers then stay within their share of the tiny budget.
+    pub fn draw_hostile(&mut self, seed: u64) {
+        self.hostile = seed % 8 == 3 && self.outage.is_none();
+        if self.hostile {
+            (self.traders, self.call_every, self.answer_bytes) = (false, self.call_every.max(500_000), 1 << 20);
         }
     }
 

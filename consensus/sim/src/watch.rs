@@ -10,12 +10,14 @@
 //! | [`order`] | 15 one log, 16 suspicions hold until their cut, 25 an operation runs at most once; 17 is checked where callers hear ([`crate::world`]) |
 //! | [`objects`] | 18: payments and messages reach programs once and in order |
 //! | [`seats`] | 19 to 21: what a closing cut holds, who signs before and after it, and that a global cut shows it |
+//! | [`budget`] | 26: objects use no more fuel and bytes than genesis allows |
 //! | [`states`] | 2 (equal applied set, equal live balances), 7 trie root independent of order, 27 storage is paid for |
 //!
 //! 22 to 24 need the true time, and are checked in [`crate::world`].
 //!
 //! For honest replicas any evidence, fork, divergence or loss of the right to vote is a failure too.
 
+pub mod budget;
 pub mod cuts;
 pub mod finals;
 pub mod model;
@@ -133,6 +135,8 @@ pub struct Watch {
     pub(crate) listings: unlock::Listings,
     /// What the ordered logs have done.
     pub ordered: order::Ordered,
+    /// What objects have used.
+    pub budgets: budget::Budgets,
     /// What committees have done.
     pub seats: seats::Seats,
     /// Byzantine replicas: nothing is expected of them, and there may be evidence against them.
@@ -157,6 +161,7 @@ impl Watch {
             applied: finals::Finals::default(),
             listings: unlock::Listings::default(),
             ordered: order::Ordered::default(),
+            budgets: budget::Budgets::default(),
             seats: seats::Seats::default(),
             liars: BTreeSet::new(),
             shape,

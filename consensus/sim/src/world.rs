@@ -30,6 +30,7 @@ use std::sync::Arc;
 mod calls;
 mod corrupt;
 mod executor;
+mod hostile;
 mod lasting;
 mod looking;
 mod pace;
@@ -58,6 +59,7 @@ enum Event {
     Restart { node: usize, life: u64 },
     Burst { client: usize },
     Call { caller: usize },
+    Attack,
     Replace,
     Upgrade,
     Approve { node: usize },
@@ -294,6 +296,8 @@ impl World {
         } else {
             limits
         };
+        faults.draw_hostile(seed);
+        let limits = if faults.hostile { hostile::LIMITS } else { limits };
         let shape = shape_with(faults.level, faults.replicas, smt_types::Rules::OBJECTS, limits);
         let mut nodes = Vec::new();
         for shard in &shape.shards {
@@ -366,6 +370,9 @@ impl World {
         if self.faults.partition > 0 {
             let delay = self.random.wait(self.faults.partition);
             self.at(delay, Event::Partition);
+        }
+        if self.faults.hostile {
+            self.at(hostile::EVERY_US, Event::Attack);
         }
         self.at(1_000_000, Event::Look);
         self.at(self.end - self.now, Event::Outage);
@@ -441,6 +448,7 @@ impl World {
                 Event::Restart { node, life } => self.restart(node, life)?,
                 Event::Burst { client } => self.burst(client),
                 Event::Call { caller } => self.calls(caller)?,
+                Event::Attack => self.attack()?,
                 Event::Replace => self.replace(),
                 Event::Upgrade => self.upgrade(),
                 Event::Approve { node } => self.approve(node)?,

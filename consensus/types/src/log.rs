@@ -12,6 +12,9 @@ use borsh::{BorshDeserialize, BorshSerialize};
 /// Most items of an entry.
 pub const MAX_ENTRY_ITEMS: u16 = 1_024;
 
+/// The `call` of an [`Item::Due`] that does the next step of its object's upgrade. Calls have numbers from 1.
+pub const UPGRADE_STEP: u64 = 0;
+
 /// An entry of a shard's log. The digest names the whole log up to it, since each entry names the one before.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default, BorshSerialize, BorshDeserialize)]
 pub struct LogPoint {
@@ -61,7 +64,7 @@ pub enum Item {
     Due {
         /// The object.
         object: Address,
-        /// The call's number at the object.
+        /// The call's number at the object, or [`UPGRADE_STEP`].
         call: u64,
     },
 }

@@ -123,6 +123,8 @@ kinds! {
     NoObjects = "no_objects", -32004, false;
     /// There is no object at this address.
     UnknownObject = "unknown_object", -32001, false;
+    /// The caller's key has no storage quota in this shard, so it cannot call the registry. Buy one with `smt-node object fund`.
+    NoQuota = "no_quota", -32003, false;
     /// This node does not know the operation: it has not run, or was deleted.
     UnknownOperation = "unknown_operation", -32001, false;
     /// The operation has expired without running, and will never run. It is safe to make the call again, if you trust the endpoint.

@@ -55,7 +55,7 @@ impl Payers {
     }
 
     fn slot(&self, payer: &Address) -> Option<&AtomicU64> {
-        self.slots.get(usize::try_from(self.hasher.hash_one(payer) % PAYER_SLOTS as u64).ok()?)
+        self.slots.get(usize::try_from(self.hasher.hash_one(payer)).ok()? % PAYER_SLOTS)
     }
 
     /// These have signed payments just now.

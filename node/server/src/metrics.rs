@@ -40,6 +40,12 @@ pub struct CoreSample {
     pub backlog: u64,
     /// Payments and messages that wait to be delivered to objects.
     pub arrivals: u64,
+    /// What objects have used since genesis, what their buckets hold now, and the rates of those: each as fuel and bytes.
+    pub budget: [[f64; 2]; 3],
+    /// Bytes that entries in no cut have used.
+    pub uncut_bytes: u64,
+    /// Operations in the pool.
+    pub pooled: usize,
     /// First epoch of the committee.
     pub committee_since: u64,
     /// Each seat that has reported, with the number of changes that it approves.
@@ -186,6 +192,10 @@ fn of_core(sample: &Sample, value: impl Fn(&CoreSample) -> f64) -> Values {
     known(sample.core.as_ref().map(value))
 }
 
+fn budget(sample: &Sample, choose: impl Fn([[f64; 2]; 3]) -> [f64; 2]) -> Values {
+    by(sample.core.iter().flat_map(|core| ["fuel", "bytes"].into_iter().zip(choose(core.budget))))
+}
+
 fn supply(sample: &Sample) -> Values {
     let of = |cut: &Summary| {
         by([("balances", cut.supply as f64), ("in_flight", cut.in_flight as f64), ("early", cut.early as f64)])
@@ -255,6 +265,12 @@ metrics! {
     Gauge "smt_log_sequencer": "Index of the replica that puts operations in order; it changes when that replica has failed", |s| of_core(s, |core| float(core.log.1));
     Gauge "smt_log_patience": "How often the timeout for the sequencer, 250 ms, has been doubled. Above 0, the sequencer was suspected recently",
         |s| of_core(s, |core| float(core.log.2));
+    Counter "smt_budget_used_total" by "of": "What the shard's objects have used since genesis, of `fuel` and of `bytes`", |s| budget(s, |[used, ..]| used);
+    Gauge "smt_budget_left" by "of": "What the shard's buckets of `fuel` and `bytes` hold; below 0 if a call has overdrawn one. While one stays low, heavy users wait",
+        |s| budget(s, |[_, left, _]| left);
+    Gauge "smt_budget_per_second" by "of": "The rates at which these buckets fill, from genesis; also the most that they hold", |s| budget(s, |[.., rates]| rates);
+    Gauge "smt_log_uncut_bytes": "Bytes used by entries that are in no cut yet; at 128 MiB the log waits for a cut", |s| of_core(s, |core| float(core.uncut_bytes));
+    Gauge "smt_pool_operations": "Operations waiting for an entry of the log; at most 16,384", |s| of_core(s, |core| float(core.pooled));
     Gauge "smt_core_answer_seconds": "Time in which the core's thread answered this request; above 1 s, this and all values of the core are absent",
         |s| of_core(s, |core| core.answer_s);
     Counter "smt_store_commits_total" by "durability": "Writes to the store, `synced` and `buffered`",

@@ -44,6 +44,18 @@ pub fn plain_loop() -> Source {
     repeating(&while_fuel(10_000, &"(local.set $i (i32.add (local.get $i) (i32.const 1)))".repeat(1_000)))
 }
 
+/// Each call uses 200,000 units of fuel or answers 32 KiB, depending on its object's address. After `end_ms` it cancels its schedule.
+#[must_use]
+pub fn greedy_until(end_ms: u64) -> Source {
+    let cancel: String = (1..=4).map(|call| format!("(call $cancel (i64.const {call}))")).collect();
+    let burn = while_fuel(800_000, &"(local.set $x (i64.add (local.get $x) (i64.const 1)))".repeat(100));
+    repeating(&format!(
+        "{CONTEXT} (if (i64.gt_u (i64.load (i32.const 128)) (i64.const {end_ms})) (then {cancel})
+            (else (if (i32.and (i32.load8_u (i32.const 79)) (i32.const 1)) (then {burn})
+                (else (call $answer (i32.const 1024) (i32.const 32768))))))"
+    ))
+}
+
 /// Writes values of 64 KiB under new keys.
 #[must_use]
 pub fn large_values() -> Source {

@@ -173,7 +173,7 @@ impl Objects {
     pub(crate) fn run(&mut self, entry: &smt_types::log::Entry) -> Vec<smt_consensus::ports::Ran> {
         let (ran, changes) = self.lend().run(&[Arc::new(entry.clone())]);
         self.take_back(changes);
-        ran.concat()
+        ran.into_iter().flat_map(|executed| executed.ran).collect()
     }
 
     /// The entries of a cut whose log ends at `end`. All of them have been run.
@@ -202,6 +202,12 @@ impl Objects {
         open.extend(changes.map(|(key, value)| (key.clone(), value.clone())));
         let operations = self.runs(end).flat_map(|run| run.operations.iter().copied()).collect();
         Settlement { end, states: self.newest().clone(), open, arrivals, operations, ..Settlement::default() }
+    }
+
+    /// Bytes that the entries in no cut have used.
+    pub(crate) fn uncut_bytes(&self) -> u64 {
+        let [live, cut] = [&self.live.states, self.newest()].map(|states| super::queue::budget(states).total.bytes);
+        live.saturating_sub(cut)
     }
 
     /// The states at the newest cut.

@@ -1,25 +1,21 @@
-//! Runs an entry of the log on the live state: its items in order, then pending upgrades. Also replays past operations.
+//! Runs an entry of the log on the live state: its items in order, as far as the budget allows. Also replays past operations.
 
 use super::call::{Call, Called, Context, MAX_FUEL, Shard};
 use super::lanes;
 use super::live::{Done, LiveObjects};
 use super::outbound::SEND_FUEL;
 use super::state::{Bytes, FIRST_KEY_BYTE, States};
+use super::usage;
+use smt_consensus::budget::{Cost, ENTRY_BYTES, ENTRY_FUEL, Used};
 use smt_consensus::links::MAX_SENT_BY_OBJECTS;
 use smt_consensus::order::log::UNCUT_MAX;
 use smt_consensus::ports::Ran;
-use smt_types::log::{Entry, Item, MAX_ENTRY_ITEMS, ordinal, position_of};
+use smt_types::log::{Entry, Item, UPGRADE_STEP, ordinal, position_of};
 use smt_types::operation::Outcome;
 use smt_types::{Domain, Operation, OperationId, hash};
 use std::collections::BTreeSet;
 use std::mem::take;
 use std::ops::Bound;
-
-/// Fuel of an entry of the log. Once its operations have used so much, the rest of them wait for another entry.
-const ENTRY_FUEL: u64 = 10_000_000;
-
-/// The same for deliveries and calls from queues. Nobody waits for their answers, so they get less.
-const TASK_FUEL: u64 = 2_000_000;
 
 const _: () = assert!(UNCUT_MAX * (ENTRY_FUEL + MAX_FUEL) / SEND_FUEL <= MAX_SENT_BY_OBJECTS as u64);
 
@@ -42,10 +38,12 @@ const TOUCHED_MAX: usize = 1_000;
 
 impl LiveObjects {
     /// Runs the next entry. Items of objects that are unknown or being upgraded, those before or after their turn or time, and those for which
-    /// the entry has no fuel left are as if they were not there.
+    /// the buckets or the entry have nothing left change nothing, but their bytes count.
     pub(crate) fn run(&mut self, entry: &Entry) -> Done {
-        let (mut done, context) = self.run_items(entry, usize::MAX);
-        done.changed.extend(self.upgrade(context(MAX_ENTRY_ITEMS.saturating_sub(1))));
+        let (mut done, _) = self.run_items(entry, usize::MAX);
+        let mut budget = done.budget;
+        budget.spend(Cost { fuel: 0, bytes: ENTRY_BYTES }, &self.limits);
+        self.queues(&mut done).end(&budget);
         self.ran = entry.signed.header.position;
         done
     }
@@ -55,6 +53,7 @@ impl LiveObjects {
         let (mut done, header) = (Done::default(), &entry.signed.header);
         let (position, digest) = (header.position, header.digest());
         let time_us = self.queues(&mut done).begin(header.dense.time_us);
+        done.budget = self.budget().at(time_us);
         done.changed.extend(self.apply(lanes::ended(&self.states, time_us)));
         let context = move |index| {
             let seed = hash::hash_of(Domain::OperationSeed, &(digest, index));
@@ -69,14 +68,34 @@ impl LiveObjects {
         (done, context)
     }
 
-    /// Runs an item and enters its changes. Returns its call, if it has made one. `context` lacks the object and people.
+    /// Runs an item unless a bucket is empty or the entry has used its fuel, and takes what it has used from the buckets. Returns its call, if it has
+    /// made one. `context` lacks the object and people.
     fn run_item(&mut self, item: &Item, context: Context, done: &mut Done) -> Option<(OperationId, Called)> {
-        if done.fuel >= if item.signed().is_some() { ENTRY_FUEL } else { TASK_FUEL } {
-            return None;
+        let (fuel, changes, rows) = (done.fuel, done.changed.len(), self.states.len());
+        let may_run = done.budget.level_ns() > 0 && done.fuel < ENTRY_FUEL;
+        let called = if may_run { self.enter_item(item, context, done) } else { None };
+        let changed = done.changed.get(changes..).unwrap_or_default();
+        let (has_run, mut cost) = (!changed.is_empty(), Cost::of_listing(item));
+        cost.fuel = done.fuel.saturating_sub(fuel);
+        if has_run {
+            let of_call = called.as_ref().map_or(0, |(_, called)| usage::of_call(item, called));
+            let bytes = cost.bytes.saturating_add(of_call).saturating_add(usage::of_rows(&self.states, changed, rows));
+            cost.bytes = bytes.max(usage::least(item, context.time_us));
         }
+        done.budget.spend(cost, &self.limits);
+        done.used.push(Used { cost, has_run });
+        called
+    }
+
+    /// Does what an item says, and enters its changes.
+    fn enter_item(&mut self, item: &Item, context: Context, done: &mut Done) -> Option<(OperationId, Called)> {
         let id = item.id(context.ordinal);
         let mut called = match *item {
             Item::Operation(ref signed) => self.operate(&signed.operation, context)?,
+            Item::Due { object, call: UPGRADE_STEP } => {
+                self.upgrade(Context { object, ..context }, done);
+                return None;
+            }
             Item::Due { object, call } => self.run_due(call, Context { object, ..context }, done)?,
             Item::Deliver { epoch } => self.deliver(epoch, done)?,
         };

@@ -14,6 +14,7 @@ use super::records::{self, instance_key, program_prefix};
 use super::registry::Registry;
 use super::size::Storage;
 use super::state::{Bytes, Changes, SAVED, StateEntry, States, apply, before_own, full_key};
+use smt_consensus::budget::{Budget, Used};
 use smt_consensus::ports::{LaneState, Ran};
 use smt_types::log::{MAX_ENTRY_ITEMS, ordinal};
 use smt_types::operation::{Cause, Outcome};
@@ -46,6 +47,9 @@ pub(crate) struct Done {
     /// Keys that it has changed.
     pub(crate) changed: Vec<Bytes>,
     pub(super) fuel: u64,
+    /// What each item has used, and the buckets after that.
+    pub(super) used: Vec<Used>,
+    pub(super) budget: Budget,
 }
 
 /// The answer of a method that only reads.
@@ -155,6 +159,12 @@ impl LiveObjects {
     #[must_use]
     pub fn fee_account(&self) -> Option<Address> {
         self.fee_account
+    }
+
+    /// The buckets after the last entry.
+    #[must_use]
+    pub fn budget(&self) -> Budget {
+        super::queue::budget(&self.states)
     }
 
     /// Position of the last entry that has been run.

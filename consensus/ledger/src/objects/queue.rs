@@ -9,6 +9,7 @@
 //! | --- | --- |
 //! | `a`, epoch, number | [`Arrival`] |
 //! | `c`, object | [`Counters`] |
+//! | `f` | the shard's [`Budget`] |
 //! | `n` | the time of the newest entry |
 //! | `o`, object | the time of its turn, if its queue has a call |
 //! | `q`, object, time, call | [`Queued`] |
@@ -18,6 +19,7 @@
 use super::size::{Charge, Storage, Tally, Usage, row_cost};
 use super::state::{Bytes, Changes, States, apply, decode};
 use borsh::{BorshDeserialize, BorshSerialize};
+use smt_consensus::budget::Budget;
 use smt_consensus::ports::Task;
 use smt_types::credit::{Content, Credit};
 use smt_types::log::Item;
@@ -188,22 +190,19 @@ pub(super) fn time_us(states: &States) -> u64 {
     states.get(&key(b'n', &[])).and_then(|bytes| decode(bytes)).unwrap_or(0)
 }
 
-/// The oldest delivery, then up to `limit` calls that are due at `until_us`: the first of each object in the order of their turns, then the second.
+pub(super) fn budget(states: &States) -> Budget {
+    states.get(&key(b'f', &[])).and_then(|bytes| decode(bytes)).unwrap_or_default()
+}
+
+/// The oldest delivery, then the first calls of up to `limit` objects whose turn has come at `until_us`, in the order of their turns.
 pub(super) fn tasks(states: &States, until_us: u64, limit: usize) -> impl Iterator<Item = Task> {
-    let deliver =
-        |Arrival { epoch, number, time_us, .. }| Task { time_us, item: Item::Deliver { epoch }, step: number };
+    let deliver = |Arrival { epoch, time_us, .. }| Task { time_us, item: Item::Deliver { epoch } };
     let delivery = rows(states, key(b'a', &[])).next().map(deliver);
-    let turns = rows::<(u64, Address)>(states, key(b't', &[]));
-    let turns: Vec<_> = turns.take_while(|(time_us, _)| *time_us <= until_us).take(limit).collect();
-    let share = limit.checked_div(turns.len()).unwrap_or(0);
-    let mut calls = Vec::new();
-    for (time_us, object) in turns {
-        let due = queue(states, &object).take_while(|queued| queued.time_us <= until_us).take(share);
-        let task = |(Queued { call, .. }, step)| Task { time_us, item: Item::Due { object, call }, step };
-        calls.extend(due.zip(0..).map(task));
-    }
-    calls.sort_by_key(|task| task.step);
-    delivery.into_iter().chain(calls)
+    let turns = rows::<(u64, Address)>(states, key(b't', &[])).take_while(move |(time_us, _)| *time_us <= until_us);
+    let first = |(time_us, object)| {
+        queue(states, &object).next().map(|Queued { call, .. }| Task { time_us, item: Item::Due { object, call } })
+    };
+    delivery.into_iter().chain(turns.take(limit).filter_map(first))
 }
 
 /// Changes the rows while an entry runs.
@@ -247,6 +246,11 @@ impl Queues<'_> {
         let now = self.now().max(stamp_us);
         self.put(key(b'n', &[]), &now);
         now
+    }
+
+    /// An entry ends, and leaves the buckets so.
+    pub(super) fn end(&mut self, budget: &Budget) {
+        self.put(key(b'f', &[]), budget);
     }
 
     /// Changes an object's counters.

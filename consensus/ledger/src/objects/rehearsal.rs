@@ -4,11 +4,12 @@ use super::built_in::unwritten;
 use super::call::{Call, Context};
 use super::failure::refuse;
 use super::instance::Instance;
-use super::live::LiveObjects;
+use super::live::{Done, LiveObjects};
 use super::records::instance_key;
 use super::registry::{MAX_REGISTRY_FUEL, Registry, RegistryMethod};
 use super::size::{self, Quota, quota_key};
 use super::state::{Changes, MAX_KEY_BYTES, StateEntry, States, full_key};
+use super::upgrade::ENTRY_STEPS;
 use ciborium::Value;
 use smt_types::operation::Failure;
 use smt_types::{Address, Canonical, Digest, Domain, Rules, ShardAddress, hash};
@@ -62,7 +63,9 @@ pub fn rehearse(
 
     let mut entries = 0;
     while live.is_upgrading() && entries < ENTRIES_MAX {
-        live.upgrade(Context { time_us, ..Context::default() });
+        for _ in 0..ENTRY_STEPS {
+            live.upgrade(Context { object, time_us, ..Context::default() }, &mut Done::default());
+        }
         entries = entries.saturating_add(1);
     }
     let error = live.instance(&object).map(|instance| instance.error).unwrap_or_default();

@@ -2,7 +2,7 @@
 
 use super::live::{Done, LiveObjects};
 use super::state::{Bytes, Changes};
-use smt_consensus::ports::{ObjectChanges, Ran, Runner};
+use smt_consensus::ports::{Executed, ObjectChanges, Ran, Runner};
 use smt_types::credit::Credit;
 use smt_types::log::Entry;
 use smt_types::operation::outcome_digest;
@@ -53,7 +53,7 @@ impl Run {
 pub(super) struct Lent(pub(super) LiveObjects);
 
 impl Runner for Lent {
-    fn run(&self, entries: &[Arc<Entry>]) -> (Vec<Vec<Ran>>, ObjectChanges) {
+    fn run(&self, entries: &[Arc<Entry>]) -> (Vec<Executed>, ObjectChanges) {
         let mut live = self.0.clone();
         let (mut ran, mut runs, mut fuel, mut bytes) = (Vec::new(), Vec::new(), 0u64, 0usize);
         for entry in entries {
@@ -61,7 +61,7 @@ impl Runner for Lent {
             runs.push(Run::of(&live, &done));
             fuel = fuel.saturating_add(done.fuel);
             bytes = done.ran.iter().map(stored_bytes).fold(bytes, usize::saturating_add);
-            ran.push(done.ran);
+            ran.push(Executed { ran: done.ran, used: done.used });
             if fuel >= JOB_FUEL || bytes >= JOB_BYTES {
                 break;
             }

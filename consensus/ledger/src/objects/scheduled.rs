@@ -7,10 +7,11 @@ use super::failure::{refuse, unknown_object};
 use super::live::{Done, LiveObjects};
 use super::outbound::SEND_FUEL;
 use super::queue::{self, Queued, Source};
+use super::upgrade::ENTRY_STEPS;
 use smt_consensus::planted::{Bug, planted};
 use smt_consensus::ports::Task;
 use smt_types::credit::{Content, Credit};
-use smt_types::log::Item;
+use smt_types::log::{Item, UPGRADE_STEP};
 use smt_types::operation::{DueCall, Notes};
 use smt_types::{Address, Amount, Bounded, Epoch};
 
@@ -18,12 +19,22 @@ use smt_types::{Address, Amount, Bounded, Epoch};
 const CLOSED_US: u64 = 250_000;
 
 impl LiveObjects {
-    /// Up to `limit` tasks that can be done at `time_us`, the most urgent first.
+    /// What can be done at `time_us`: the next step of up to `limit` upgrades, the oldest delivery, and the first call of up to `limit` objects.
     pub(crate) fn tasks(&self, time_us: u64, limit: usize) -> Vec<Task> {
-        // Upgrades go on with every entry, so any item will do. No call has the number 0.
-        let item = Item::Due { object: self.registry, call: 0 };
-        let upgrades = self.is_upgrading().then_some(Task { time_us: 0, item, step: self.ran });
-        upgrades.into_iter().chain(queue::tasks(&self.states, time_us, limit)).take(limit).collect()
+        let step = |object| Task { time_us: 0, item: Item::Due { object, call: UPGRADE_STEP } };
+        self.upgrading().take(limit).map(step).chain(queue::tasks(&self.states, time_us, limit)).collect()
+    }
+
+    /// The item of such a task and those that can follow it in the same entry, up to `limit` in all.
+    pub(crate) fn tasks_from(&self, first: &Item, time_us: u64, limit: usize) -> Vec<Item> {
+        match *first {
+            Item::Due { call: UPGRADE_STEP, .. } => vec![first.clone(); ENTRY_STEPS.min(limit)],
+            Item::Due { object, .. } => {
+                let due = queue::queue(&self.states, &object).take_while(|queued| queued.time_us <= time_us);
+                due.take(limit).map(|Queued { call, .. }| Item::Due { object, call }).collect()
+            }
+            Item::Deliver { .. } | Item::Operation(_) => vec![first.clone()],
+        }
     }
 
     /// What an object's program can spend.

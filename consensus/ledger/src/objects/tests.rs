@@ -2,6 +2,7 @@
 
 #![allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests")]
 
+mod budget;
 mod engine;
 mod lanes;
 mod outbound;
@@ -62,9 +63,11 @@ impl World {
         World { rules, live, entries: Vec::new(), fuel: u64::MAX }
     }
 
-    /// An entry with these operations.
+    /// An entry with these operations, and the next steps of the upgrades that are going on.
     fn run(&mut self, operations: Vec<SignedOperation>) -> Vec<Outcome> {
-        self.items(operations.into_iter().map(Item::Operation).collect()).into_iter().map(|ran| ran.outcome).collect()
+        let step = |object| vec![Item::Due { object, call: smt_types::log::UPGRADE_STEP }; upgrade::ENTRY_STEPS];
+        let items = operations.into_iter().map(Item::Operation).chain(self.live.upgrading().flat_map(step)).collect();
+        self.items(items).into_iter().map(|ran| ran.outcome).collect()
     }
 
     /// An entry with these items, a second after the last.

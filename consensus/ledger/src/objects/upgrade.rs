@@ -1,6 +1,6 @@
 //! Runs the upgrades that convert an object's state.
 //!
-//! A conversion can take longer than one operation may, so each log entry does a part of it. The old state is kept until it has succeeded:
+//! A conversion can take longer than one operation may, so it is done in steps, each an item of the log. The old state is kept until it has succeeded:
 //!
 //! ```text
 //! Save ─→ Convert ─→ Clear        getters: old state and program until conversion is done, then the new ones
@@ -17,14 +17,14 @@ use super::charges::admit;
 use super::deposits::hand_back;
 use super::description::UPGRADE;
 use super::instance::{Instance, Step};
-use super::live::LiveObjects;
+use super::live::{Done, LiveObjects};
 use super::records::{instance_key, turn_key, upgrade_key};
 use super::state::{Bytes, Changes, SAVED};
 use smt_types::{Address, Canonical};
 use std::ops::Bound;
 
-/// Fuel that one entry of the log spends on upgrades.
-const ENTRY_UPGRADE_FUEL: u64 = 4_000_000;
+/// Steps of one upgrade that the sequencer puts into an entry.
+pub(super) const ENTRY_STEPS: usize = 4;
 
 /// Fuel of copying or deleting an entry of a state.
 const MOVE_FUEL: u64 = 1_000;
@@ -33,7 +33,7 @@ const MOVE_FUEL: u64 = 1_000;
 const MOVE_MAX: usize = 1_000;
 
 /// Bytes that are copied in one go, about.
-const MOVE_BYTES: usize = 1 << 20;
+const MOVE_BYTES: usize = 256 << 10;
 
 /// Most calls of `upgrade`: enough for some five million entries.
 const CONVERT_MAX: u32 = 100_000;
@@ -45,41 +45,36 @@ const OWN: &[u8] = &[2];
 const DONE: &[u8] = &[0xf5];
 
 impl LiveObjects {
-    /// The object whose upgrade goes on next: the one behind that of the last step.
-    fn upgrading(&self) -> Option<Address> {
+    /// The objects that are being upgraded, beginning behind that of the last step.
+    pub(super) fn upgrading(&self) -> impl Iterator<Item = Address> {
         let last = self.states.get(turn_key(&self.registry).as_slice()).map_or(&[][..], |last| last);
-        let prefix = upgrade_key(&self.registry, &[]);
         let behind = |last: &[u8]| {
-            let last = upgrade_key(&self.registry, last);
-            let (key, _) = self.states.range::<_, [u8]>((Bound::Excluded(&*last), Bound::Unbounded)).next()?;
-            key.strip_prefix(prefix.as_slice())?.try_into().ok().map(Address)
+            let prefix = upgrade_key(&self.registry, &[]);
+            let first: Bytes = upgrade_key(&self.registry, last).into();
+            let rows = self.states.range((Bound::Excluded(first), Bound::Unbounded));
+            rows.map_while(move |(key, _)| key.strip_prefix(prefix.as_slice())?.try_into().ok().map(Address))
         };
-        behind(last).or_else(|| behind(&[]))
+        behind(last).chain(behind(&[]).take_while(move |object| object.0.as_slice() <= last))
     }
 
     /// Whether an upgrade waits for the next entry of the log.
     pub(crate) fn is_upgrading(&self) -> bool {
-        self.upgrading().is_some()
+        self.upgrading().next().is_some()
     }
 
-    /// Goes on with upgrades, a step of each in turn. Returns what that has changed.
-    pub(crate) fn upgrade(&mut self, context: Context) -> Vec<Bytes> {
-        let (mut changed, mut fuel) = (Vec::new(), 0u64);
-        while fuel < ENTRY_UPGRADE_FUEL
-            && let Some(object) = self.upgrading()
-        {
-            let Some(mut instance) = self.instance(&object) else { break };
-            let (mut changes, used) = self.step(&object, &mut instance, context);
-            fuel = fuel.saturating_add(used).saturating_add(MOVE_FUEL);
-            changes.insert(turn_key(&self.registry).into(), Some(object.0.as_slice().into()));
-            if instance.upgrade.is_none() {
-                changes.insert(upgrade_key(&self.registry, &object.0).into(), None);
-            }
-            // Unless the step has deleted it.
-            changes.entry(instance_key(&self.registry, &object).into()).or_insert(Some(instance.to_bytes().into()));
-            changed.extend(self.apply(changes));
+    /// Does the next step of the upgrade of the context's object, if it has one.
+    pub(super) fn upgrade(&mut self, context: Context, done: &mut Done) {
+        let object = context.object;
+        let Some(mut instance) = self.instance(&object).filter(|instance| instance.upgrade.is_some()) else { return };
+        let (mut changes, fuel) = self.step(&object, &mut instance, context);
+        changes.insert(turn_key(&self.registry).into(), Some(object.0.as_slice().into()));
+        if instance.upgrade.is_none() {
+            changes.insert(upgrade_key(&self.registry, &object.0).into(), None);
         }
-        changed
+        // Unless the step has deleted it.
+        changes.entry(instance_key(&self.registry, &object).into()).or_insert(Some(instance.to_bytes().into()));
+        done.fuel = done.fuel.saturating_add(fuel);
+        done.changed.extend(self.apply(changes));
     }
 
     /// Does one step. Returns what it changes, and its fuel, which includes reading and writing the instance.

@@ -266,7 +266,10 @@ mod tests {
         let (mut pool, other) = (Pool::default(), Address([9; 32]));
         fill(&mut pool, 100, true, 0);
         let flooder = SecretKey::from_seed([2; 32]).public().address();
-        assert_eq!((pool.room(100), pool.has_reserve_for(&flooder, 100), pool.has_reserve_for(&other, 100)), (0, false, true));
+        assert_eq!(
+            (pool.room(100), pool.has_reserve_for(&flooder, 100), pool.has_reserve_for(&other, 100)),
+            (0, false, true)
+        );
         fill(&mut pool, RESERVE as u64, false, 0);
         assert!(!pool.has_reserve_for(&other, 100));
     }

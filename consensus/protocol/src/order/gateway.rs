@@ -1,8 +1,9 @@
 //! Clients' operations: admitted, sent to all members, answered when they have been run here.
 
 use super::Order;
-use super::pool::Waiting;
-use super::tasks::entry_time;
+use super::load::{entry_time, share_of};
+use super::pool::{Claim, Waiting};
+use super::shares::Share;
 use crate::archive;
 use crate::context::{Cx, Identity, Timer};
 use crate::effect::{Done, Effect, Ignored, Token, Unordered};
@@ -10,7 +11,7 @@ use crate::ports::LaneState;
 use crate::verify::Verified;
 use smt_types::message::{MAX_OPERATIONS, Message, NodeId};
 use smt_types::operation::{LIFETIME_US, Operation};
-use smt_types::{Bounded, OperationId, PublicKey, Seq, Signature, SignedOperation};
+use smt_types::{Bounded, OperationId, PublicKey, ReplicaIndex, Seq, Signature, SignedOperation};
 
 /// How far ahead of its lane's next seq an operation may be.
 const AHEAD_MAX: u64 = 1_024;
@@ -33,7 +34,7 @@ impl Order {
         };
         let (key, seq) = (signed.operation.lane_id(), signed.operation.seq);
         if self.pool.get_mut(&key, seq).is_none() {
-            self.pool.insert(cx.now, me, signed.clone(), Some(state));
+            self.keep(cx, me, signed.clone(), Some(state));
             self.arrivals.count(cx.now);
             self.fresh.push(signed);
         }
@@ -74,17 +75,26 @@ impl Order {
                 return Ok(Err(Done { id, ordinal, outcome }));
             }
         };
-        let (me, size, next) = (cx.me().replica, cx.id.committee.size(), state.next);
+        let (me, next) = (cx.me().replica, state.next);
         match self.pool.get_mut(&key, seq).map(|waiting| waiting.id) {
             Some(other) if other != id => Err(Unordered::SeqConflict { seq, other }),
             Some(_) => Ok(Ok(state)),
             None if seq.0.saturating_sub(next.0) > AHEAD_MAX => {
                 Err(Unordered::SeqTooHigh { got: seq, next, ahead: AHEAD_MAX })
             }
-            None if !self.pool.has_room(me, size, &key, seq, Some(state)) => {
+            None if !cx.ledger.has_quota(operation) => Err(Unordered::NoQuota),
+            None if !self.pool.has_room(&claim(cx, me, operation), &key, seq, Some(state)) => {
                 Err(Unordered::Overloaded { held: self.pool.len() })
             }
             None => Ok(Ok(state)),
+        }
+    }
+
+    /// Puts an operation into the pool. The clients of one that has to make room for it may send theirs again.
+    fn keep(&mut self, cx: &mut Cx<'_>, from: ReplicaIndex, signed: SignedOperation, state: Option<LaneState>) {
+        let displaced = self.pool.insert(cx.now, &claim(cx, from, &signed.operation), signed, state);
+        for token in displaced.into_iter().flat_map(|waiting| waiting.tokens) {
+            cx.out(Effect::Done(token, Err(Unordered::Overloaded { held: self.pool.len() })));
         }
     }
 
@@ -131,7 +141,7 @@ impl Order {
         let signature = cx.id.signer.sign(&operation.id().0);
         let (key, seq) = (operation.lane_id(), operation.seq);
         let signed = SignedOperation { operation, signature };
-        self.pool.insert(cx.now, me.replica, signed.clone(), None);
+        self.keep(cx, me.replica, signed.clone(), None);
         self.fresh.push(signed);
         if let Some(waiting) = self.pool.get_mut(&key, seq) {
             waiting.tokens.append(&mut self.confirming);
@@ -156,7 +166,7 @@ impl Order {
         if self.flush_at.is_none_or(|due| due > cx.now) {
             return;
         }
-        self.flush_at = None;
+        (self.flush_at, self.pace.held_at) = (None, None);
         if cx.is_working() {
             self.sign_confirmation(cx);
         }
@@ -201,9 +211,9 @@ impl Order {
             tokens.into_iter().for_each(|token| cx.out(Effect::Done(token, Err(Unordered::Expired))));
         }
         let is_new = self.pool.get_mut(&key, operation.seq).is_none()
-            && self.pool.has_room(from.replica, cx.id.committee.size(), &key, operation.seq, state);
+            && self.pool.has_room(&claim(cx, from.replica, operation), &key, operation.seq, state);
         if is_new {
-            self.pool.insert(cx.now, from.replica, signed, state);
+            self.keep(cx, from.replica, signed, state);
             self.arrivals.count(cx.now);
         }
         is_new
@@ -251,6 +261,13 @@ fn why_not(cx: &Cx<'_>, operation: &Operation, state: Option<LaneState>, time_us
         Some(_) if expires_us <= time_us => Unordered::Overdue,
         Some(_) => Unordered::ExpiresTooLate { ahead_s: expires_us.saturating_sub(time_us) / 1_000_000 },
     }
+}
+
+fn claim(cx: &Cx<'_>, from: ReplicaIndex, operation: &Operation) -> Claim {
+    let share = share_of(cx, operation);
+    // A member signs few confirmations, and each serves many clients.
+    let weight = if let Share::Quota(holder) = &share { cx.ledger.units(holder) } else { u32::MAX };
+    Claim { from, members: cx.id.committee.size(), share, weight }
 }
 
 /// Whether a key is that of a member: its operations only take a place in the log.

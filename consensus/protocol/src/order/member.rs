@@ -2,9 +2,9 @@
 
 use super::backlog::waits_for_cut;
 use super::gateway::{UNSIGNED, is_member};
+use super::load::needs_cut;
 use super::log::{Counted, Link, Taken};
 use super::pool::Waiting;
-use super::tasks::entry_time;
 use super::{Order, entry_row};
 use crate::archive;
 use crate::clocks::{Limit, Stamp};
@@ -12,16 +12,13 @@ use crate::context::Cx;
 use crate::effect::{Done, Effect, Ignored, Unordered};
 use crate::executor::Results;
 use crate::planted::{Bug, planted};
-use crate::ports::{Column, Ran};
+use crate::ports::{Column, Executed, Ran};
 use smt_types::cut::Phase;
 use smt_types::evidence::Evidence;
-use smt_types::log::{Entry, EntryHeader, Item, LogCertificate, LogVote, MAX_ENTRY_ITEMS, SignedEntryHeader};
+use smt_types::log::{Entry, EntryHeader, Item, LogCertificate, LogVote, SignedEntryHeader};
 use smt_types::message::{Message, NodeId};
 use smt_types::{Address, Bounded, CutValue, LogPoint};
 use std::sync::Arc;
-
-/// Bytes of an entry's operations, about.
-const ENTRY_BYTES: usize = 1 << 20;
 
 /// First wait before open entries are sent again, microseconds. Doubles up to two seconds.
 const AGAIN_US: u64 = 125_000;
@@ -41,9 +38,9 @@ impl Order {
             }
         }
         self.run(cx);
-        self.tasks.watch(cx);
+        self.watch(cx);
         if self.log.is_sequencer() {
-            self.tasks.arm(cx);
+            self.arm(cx);
         }
         self.look(cx);
     }
@@ -52,16 +49,11 @@ impl Order {
 
     /// Puts tasks and ready operations into an entry, if it is this replica's turn and there is room. Entry and own vote are one synced record.
     fn make_entry(&mut self, cx: &mut Cx<'_>) -> bool {
-        if self.flush_at.is_some() || !cx.is_working() || self.is_far_ahead(cx) {
+        if self.flush_at.is_some() || !cx.is_working() || self.is_far_ahead(cx) || needs_cut(cx) {
             return false;
         }
         let Some(end) = self.log.next_entry() else { return false };
-        // The ledger names the same tasks until their entry has run.
-        let is_listed = self.entries.range(cx.ledger.ran().saturating_add(1)..).any(|(_, entry)| has_tasks(entry));
-        let mut items = if is_listed { Vec::new() } else { self.tasks.items(cx) };
-        let room = usize::from(MAX_ENTRY_ITEMS).saturating_sub(items.len());
-        let ready = self.pool.take_ready((cx.now, entry_time(cx)), room, ENTRY_BYTES, |lane| cx.ledger.lane(lane));
-        items.extend(ready.into_iter().map(Item::Operation));
+        let items = self.select(cx);
         let Ok(count @ 1..) = u16::try_from(items.len()) else { return false };
         let Some(Stamp { lamport, dense }) = cx.clocks.stamp(cx.now) else { return false };
         let me = cx.me();
@@ -172,7 +164,8 @@ impl Order {
     /// Signs the next vote that this replica may give, and stores it.
     fn next_vote(&mut self, cx: &mut Cx<'_>) -> Option<LogVote> {
         let (phase, point) = self.log.next_vote().filter(|_| cx.is_working() && !self.is_far_behind(cx))?;
-        let waits = |entry: &Arc<Entry>| waits_for_cut(cx, entry) || (phase == Phase::Prepare && is_old(cx, entry));
+        let is_unfit = |entry: &Entry| is_old(cx, entry) || needs_cut(cx) || self.overdraws(cx, point.position);
+        let waits = |entry: &Arc<Entry>| waits_for_cut(cx, entry) || (phase == Phase::Prepare && is_unfit(entry));
         if !self.is_stamped(point.position) || self.entries.get(&point.position).is_some_and(waits) {
             return None;
         }
@@ -188,6 +181,13 @@ impl Order {
         }
         self.count(cx, vote);
         Some(vote)
+    }
+
+    /// Whether the entries up to a position overdraw the byte bucket too far. Items are stored even if the buckets keep them from running, so
+    /// only votes can stop a lying sequencer from filling the disks (rule overdraft).
+    fn overdraws(&self, cx: &Cx<'_>, position: u64) -> bool {
+        let entries = self.entries.range(cx.ledger.ran().saturating_add(1)..).take_while(|(at, _)| **at <= position);
+        cx.ledger.budget().is_overdrawn_by(entries.map(|(_, entry)| &**entry), &cx.id.network.limits)
     }
 
     /// Stores the newest quorum of prepare votes. Every vote that rests on it does so, since liars need not repeat theirs after a restart.
@@ -294,11 +294,9 @@ impl Order {
         cx.ledger.return_objects(objects);
         cx.effects.writes.append(&mut writes);
         self.final_at = cx.now;
-        for (entry, ran) in entries {
+        for (entry, Executed { ran, used }) in entries {
             self.answer_clients(cx, &entry, ran);
-            if has_tasks(&entry) {
-                self.tasks.ran(cx.now);
-            }
+            self.charge(cx, &entry, &used);
         }
         self.go_on(cx);
     }
@@ -366,6 +364,7 @@ impl Order {
         self.again = (0, 0);
         self.newest = None;
         self.pool.unlist_all();
+        self.delays.restart();
         let old = cx.id.peer(before.sequencer);
         while let Some((_, entry)) = open.pop_first() {
             for signed in entry.items.iter().filter_map(Item::signed) {
@@ -380,11 +379,6 @@ impl Order {
         let header = &self.entries.get(&position)?.signed.header;
         Some(Stamp::new(header.lamport, header.dense))
     }
-}
-
-/// A sequencer lists tasks before operations.
-fn has_tasks(entry: &Entry) -> bool {
-    entry.items.first().is_some_and(|item| item.signed().is_none())
 }
 
 /// Whether an entry is stamped long before the newest cut. A lying sequencer must not keep deadlines from passing (rule recent).

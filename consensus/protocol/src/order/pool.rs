@@ -2,19 +2,31 @@
 //!
 //! Members suspect a sequencer that lets operations wait. So an operation counts as waiting only if the sequencer can surely run it: it is
 //! the next of its lane, its object is open, and it is timely by any honest clock ([`Lane::is_waiting`]).
+//!
+//! Each member may fill an equal portion of the pool. When its portion is full, the share that holds most of it for its weight has to give up
+//! its newest operation. So no flood crowds out the operations of a share that holds less.
 
+use super::delays::Ready;
+use super::shares::{Line, Share, Work};
 use crate::effect::Token;
 use crate::planted::{Bug, planted};
 use crate::ports::LaneState;
 use smt_types::clock::MAX_DRIFT_US;
 use smt_types::{LaneId, Operation, OperationId, ReplicaIndex, Seq, SignedOperation};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Most operations in the pool.
 const POOL_MAX: usize = 16_384;
 
-/// One part in so many of a member's share is for operations that others have to come before. Those may never come.
+/// One part in so many of a member's portion is for operations that others have to come before. Those may never come.
 const EARLY_PART: usize = 4;
+
+/// Such operations that a share may hold even if others have used that part up.
+const EARLY_MIN: usize = 16;
+
+/// How often every operation is sent again, and how many of each share after that. The sequencer lists no more at a time under load.
+const TRIES_ALL: u32 = 2;
+const AGAIN_MAX: usize = 64;
 
 /// How long an operation is kept, microseconds.
 const KEEP_US: u64 = 20_000_000;
@@ -33,6 +45,8 @@ pub(crate) struct Waiting {
     /// Who has sent it here; this replica if a client has.
     from: ReplicaIndex,
     since: u64,
+    /// Its number in the order of arrival.
+    number: u64,
     /// When it is sent again, and how often it has been.
     due: u64,
     tries: u32,
@@ -49,14 +63,36 @@ pub(crate) struct Waiting {
 struct Lane {
     /// What the ledger last said of it. `None` for a member's own operations, which only take a place in the log, in any order.
     state: Option<LaneState>,
+    share: Share,
     operations: BTreeMap<Seq, Waiting>,
+    /// Where the search for an operation to list goes on; `None` to begin at the first.
+    resume: Option<Seq>,
     /// Since when its next operation is here, and its object open.
     ready_since: Option<u64>,
-    /// Its place in the line.
+    /// Its place in its share's line.
     place: Option<u64>,
 }
 
 impl Lane {
+    /// Moves `resume` to the first operation that no entry names. Returns whether that one can run after those before it.
+    fn find_unlisted(&mut self, time_us: u64) -> bool {
+        let first = self.state.map_or(Seq(0), |state| state.next);
+        let mut seq = self.resume.map_or(first, |resume| resume.max(first));
+        for (found, waiting) in self.operations.range(seq..) {
+            let may_run =
+                |state: LaneState| state.is_open && *found == seq && waiting.signed.operation.is_timely(time_us);
+            if !self.state.is_none_or(may_run) {
+                break;
+            }
+            if !waiting.is_listed {
+                self.resume = Some(*found);
+                return true;
+            }
+            seq = found.next().unwrap_or(*found);
+        }
+        false
+    }
+
     /// Whether the sequencer is to blame if its next operation does not run. `time_us`: the shard's time here.
     fn is_waiting(&self, time_us: u64) -> bool {
         let (Some(state), Some(first)) = (self.state, self.operations.values().next()) else { return true };
@@ -66,21 +102,76 @@ impl Lane {
     }
 }
 
+/// For whom an operation takes a place in the pool.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Claim {
+    /// Who has sent it here; this replica if a client has.
+    pub(crate) from: ReplicaIndex,
+    /// The size of the committee.
+    pub(crate) members: usize,
+    pub(crate) share: Share,
+    pub(crate) weight: u32,
+}
+
+impl Claim {
+    /// Most operations of a member's portion.
+    fn portion_max(&self) -> usize {
+        POOL_MAX.checked_div(self.members).unwrap_or(POOL_MAX)
+    }
+}
+
+/// How much so many operations count for a share of this weight.
+fn load(count: usize, weight: u32) -> u64 {
+    crate::budget::scale(u64::try_from(count).unwrap_or(u64::MAX), 1 << 20, weight.into())
+}
+
+/// What a share holds of a portion: its weight, and its operations by their numbers.
+type Holding = (u32, BTreeMap<u64, (LaneId, Seq)>);
+
 /// Operations that came from one member.
-#[derive(Clone, Copy, Debug, Default)]
-struct Share {
+#[derive(Clone, Debug, Default)]
+struct Portion {
     all: usize,
     early: usize,
+    holdings: BTreeMap<Share, Holding>,
+    /// The same shares by their loads.
+    loads: BTreeSet<(u64, Share)>,
+}
+
+impl Portion {
+    fn change(&mut self, share: Share, change: impl FnOnce(&mut Holding)) {
+        let holding = self.holdings.entry(share).or_default();
+        self.loads.remove(&(load(holding.1.len(), holding.0), share));
+        change(holding);
+        if holding.1.is_empty() {
+            self.holdings.remove(&share);
+        } else {
+            self.loads.insert((load(holding.1.len(), holding.0), share));
+        }
+    }
+
+    fn count(&self, share: &Share) -> usize {
+        self.holdings.get(share).map_or(0, |(_, operations)| operations.len())
+    }
+
+    /// The newest operation of the share with the highest load, if that is higher than the claim's would be.
+    fn displaced_by(&self, claim: &Claim) -> Option<(LaneId, Seq)> {
+        let own = load(self.count(&claim.share).saturating_add(1), claim.weight);
+        let (_, heaviest) = self.loads.last().filter(|(load, share)| *load > own && *share != claim.share)?;
+        self.holdings.get(heaviest)?.1.values().next_back().copied()
+    }
 }
 
 /// All operations that wait.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Pool {
     lanes: BTreeMap<LaneId, Lane>,
-    /// Lanes that may have operations for the next entry, by place.
-    line: BTreeMap<u64, LaneId>,
+    /// For each share, the lanes that may have operations for the next entry, by place. They take turns.
+    lines: BTreeMap<Share, BTreeMap<u64, LaneId>>,
     count: usize,
-    shares: BTreeMap<ReplicaIndex, Share>,
+    /// Operations that have ever come.
+    arrived: u64,
+    portions: BTreeMap<ReplicaIndex, Portion>,
 }
 
 impl Pool {
@@ -88,18 +179,12 @@ impl Pool {
         self.count
     }
 
-    /// Whether a member may put an operation in: each has its share. `state`: that of its lane, none for a member's own.
-    pub(crate) fn has_room(
-        &self,
-        from: ReplicaIndex,
-        members: usize,
-        key: &LaneId,
-        seq: Seq,
-        state: Option<LaneState>,
-    ) -> bool {
-        let most = POOL_MAX.checked_div(members).unwrap_or(POOL_MAX);
-        let share = self.shares.get(&from).copied().unwrap_or_default();
-        share.all < most && (share.early < most / EARLY_PART || self.is_in_turn(key, seq, state))
+    /// Whether an operation finds a place. `state`: that of its lane, none for a member's own.
+    pub(crate) fn has_room(&self, claim: &Claim, key: &LaneId, seq: Seq, state: Option<LaneState>) -> bool {
+        let Some(portion) = self.portions.get(&claim.from) else { return true };
+        let may_be_early = portion.early < claim.portion_max() / EARLY_PART || portion.count(&claim.share) < EARLY_MIN;
+        (portion.all < claim.portion_max() || portion.displaced_by(claim).is_some())
+            && (may_be_early || self.is_in_turn(key, seq, state))
     }
 
     fn is_in_turn(&self, key: &LaneId, seq: Seq, state: Option<LaneState>) -> bool {
@@ -113,30 +198,57 @@ impl Pool {
         self.lanes.get_mut(key)?.operations.get_mut(&seq)
     }
 
-    /// Adds an operation at a seq where none waits. `state` as above.
-    pub(crate) fn insert(&mut self, now: u64, from: ReplicaIndex, signed: SignedOperation, state: Option<LaneState>) {
+    /// Adds an operation at a seq where none waits. `state` as above. Returns the operation that has to give up its place.
+    pub(crate) fn insert(
+        &mut self,
+        now: u64,
+        claim: &Claim,
+        signed: SignedOperation,
+        state: Option<LaneState>,
+    ) -> Option<Waiting> {
+        let Claim { from, share, weight, .. } = *claim;
+        let full = self.portions.get(&from).filter(|portion| portion.all >= claim.portion_max());
+        let displaced = full.and_then(|portion| portion.displaced_by(claim)).and_then(|(key, seq)| {
+            self.stall(&key, seq);
+            self.remove(&key, seq)
+        });
         let operation = &signed.operation;
-        let (key, seq, id) = (operation.lane_id(), operation.seq, operation.id());
+        let (key, seq, id, number) = (operation.lane_id(), operation.seq, operation.id(), self.arrived);
         if state.is_some() {
             self.update(now, &key, state);
         }
         let is_in_turn = self.is_in_turn(&key, seq, state);
-        let share = self.shares.entry(from).or_default();
-        (share.all, share.early) = (share.all.saturating_add(1), share.early.saturating_add(1));
-        self.count = self.count.saturating_add(1);
-        let new = Lane { state, operations: BTreeMap::new(), ready_since: None, place: None };
+        let portion = self.portions.entry(from).or_default();
+        (portion.all, portion.early) = (portion.all.saturating_add(1), portion.early.saturating_add(1));
+        portion.change(share, |holding| {
+            holding.0 = weight;
+            holding.1.insert(number, (key, seq));
+        });
+        (self.count, self.arrived) = (self.count.saturating_add(1), number.saturating_add(1));
+        let new = Lane { state, share, operations: BTreeMap::new(), resume: None, ready_since: None, place: None };
         let lane = self.lanes.entry(key).or_insert(new);
         if state.is_none_or(|state| state.is_open && state.next == seq) {
             lane.ready_since.get_or_insert(now);
         }
         let (due, tokens) = (now.saturating_add(AGAIN_US), Vec::new());
-        let waiting =
-            Waiting { signed, id, from, since: now, due, tries: 0, is_in_turn: false, is_listed: false, tokens };
+        let waiting = Waiting {
+            signed,
+            id,
+            from,
+            since: now,
+            number,
+            due,
+            tries: 0,
+            is_in_turn: false,
+            is_listed: false,
+            tokens,
+        };
         lane.operations.insert(seq, waiting);
         if is_in_turn {
             self.follow(&key, seq);
         }
         self.line_up(key);
+        displaced
     }
 
     /// Takes note of what the ledger says of a caller's lane. `None`: its object is gone.
@@ -187,8 +299,8 @@ impl Pool {
             }
             waiting.is_in_turn = true;
             next = found.next();
-            if let Some(share) = self.shares.get_mut(&waiting.from) {
-                share.early = share.early.saturating_sub(1);
+            if let Some(portion) = self.portions.get_mut(&waiting.from) {
+                portion.early = portion.early.saturating_sub(1);
             }
         }
     }
@@ -197,19 +309,22 @@ impl Pool {
     pub(crate) fn remove(&mut self, key: &LaneId, seq: Seq) -> Option<Waiting> {
         let lane = self.lanes.get_mut(key)?;
         let waiting = lane.operations.remove(&seq)?;
+        lane.resume = None;
         if lane.state.is_none() {
             lane.ready_since = lane.operations.values().map(|waiting| waiting.since).min();
         }
+        let share = lane.share;
         if lane.operations.is_empty() {
-            if let Some(place) = lane.place {
-                self.line.remove(&place);
-            }
+            self.leave_line(key);
             self.lanes.remove(key);
         }
         self.count = self.count.saturating_sub(1);
-        if let Some(share) = self.shares.get_mut(&waiting.from) {
-            share.all = share.all.saturating_sub(1);
-            share.early = share.early.saturating_sub(usize::from(!waiting.is_in_turn));
+        if let Some(portion) = self.portions.get_mut(&waiting.from) {
+            portion.change(share, |holding| {
+                holding.1.remove(&waiting.number);
+            });
+            portion.all = portion.all.saturating_sub(1);
+            portion.early = portion.early.saturating_sub(usize::from(!waiting.is_in_turn));
         }
         Some(waiting)
     }
@@ -238,11 +353,28 @@ impl Pool {
         self.remove(&key, rival.seq)
     }
 
+    /// Something has changed in a lane, so it may have an operation to list.
     fn line_up(&mut self, key: LaneId) {
+        let Some(lane) = self.lanes.get_mut(&key) else { return };
+        lane.resume = None;
+        self.join_line(key);
+    }
+
+    fn join_line(&mut self, key: LaneId) {
         if let Some(lane) = self.lanes.get_mut(&key).filter(|lane| lane.place.is_none()) {
-            let place = self.line.last_key_value().map_or(0, |(last, _)| last.saturating_add(1));
+            let line = self.lines.entry(lane.share).or_default();
+            let place = line.last_key_value().map_or(0, |(last, _)| last.saturating_add(1));
             lane.place = Some(place);
-            self.line.insert(place, key);
+            line.insert(place, key);
+        }
+    }
+
+    fn leave_line(&mut self, key: &LaneId) {
+        let Some(lane) = self.lanes.get_mut(key) else { return };
+        let (Some(place), Some(line)) = (lane.place.take(), self.lines.get_mut(&lane.share)) else { return };
+        line.remove(&place);
+        if line.is_empty() {
+            self.lines.remove(&lane.share);
         }
     }
 
@@ -261,44 +393,52 @@ impl Pool {
         keys.into_iter().for_each(|key| self.line_up(key));
     }
 
-    /// Up to `count` operations and about `bytes` bytes for an entry of the time `time_us`, each lane's in order. `state`: a lane in the
-    /// live state.
-    pub(crate) fn take_ready(
+    /// The shares that may have operations for the next entry.
+    pub(crate) fn shares(&self) -> impl Iterator<Item = Share> {
+        self.lines.keys().copied()
+    }
+
+    fn first_lane(&self, share: &Share) -> Option<LaneId> {
+        self.lines.get(share)?.values().next().copied()
+    }
+
+    /// Whether a share has an operation for an entry of the time `time_us`. `state`: a lane in the live state.
+    pub(crate) fn has_ready(
         &mut self,
+        share: &Share,
         (now, time_us): (u64, u64),
-        count: usize,
-        bytes: usize,
         state: impl Fn(&LaneId) -> Option<LaneState>,
-    ) -> Vec<SignedOperation> {
-        let (mut ready, mut length) = (Vec::new(), 0usize);
-        while let Some((place, key)) = self.line.first_key_value().map(|(place, key)| (*place, *key)) {
+    ) -> bool {
+        while let Some(key) = self.first_lane(share) {
             self.update(now, &key, state(&key));
-            let Some(lane) = self.lanes.get_mut(&key) else {
-                self.line.remove(&place);
-                continue;
-            };
-            let mut seq = lane.state.map_or(Seq(0), |state| state.next);
-            for (found, waiting) in lane.operations.range_mut(seq..) {
-                let may_run =
-                    |state: LaneState| state.is_open && *found == seq && waiting.signed.operation.is_timely(time_us);
-                if !lane.state.is_none_or(may_run) {
-                    break;
-                }
-                seq = found.next().unwrap_or(*found);
-                if waiting.is_listed {
-                    continue;
-                }
-                if ready.len() >= count || length >= bytes {
-                    return ready;
-                }
-                length = length.saturating_add(waiting.signed.operation.arguments.len()).saturating_add(256);
-                waiting.is_listed = true;
-                ready.push(waiting.signed.clone());
+            if self.lanes.get_mut(&key).is_some_and(|lane| lane.find_unlisted(time_us)) {
+                return true;
             }
-            lane.place = None;
-            self.line.remove(&place);
+            self.leave_line(&key);
         }
-        ready
+        false
+    }
+
+    /// Lists the operation that [`Pool::has_ready`] has just found. Its lane goes to the end of the line.
+    pub(crate) fn take(&mut self, share: &Share) -> Option<SignedOperation> {
+        let key = self.first_lane(share)?;
+        self.leave_line(&key);
+        self.join_line(key);
+        let lane = self.lanes.get_mut(&key)?;
+        let waiting = lane.operations.get_mut(&lane.resume?)?;
+        waiting.is_listed = true;
+        Some(waiting.signed.clone())
+    }
+
+    /// The shares with operations that could be run. `time_us`: the shard's time here.
+    pub(super) fn ready(&self, time_us: u64) -> BTreeMap<Line, Ready> {
+        let mut all = BTreeMap::new();
+        for lane in self.lanes.values().filter(|lane| lane.is_waiting(time_us)) {
+            let Some(since) = lane.ready_since else { continue };
+            let ready = all.entry((lane.share, Work::Operations)).or_insert(Ready { since, lanes: 0 });
+            *ready = Ready { since: since.min(ready.since), lanes: ready.lanes.saturating_add(1) };
+        }
+        all
     }
 
     /// Since when the oldest operation has waited that could be run. `time_us`: the shard's time here.
@@ -308,9 +448,17 @@ impl Pool {
 
     /// Operations to be sent again: those of this replica's clients, and those of others that could be run. A liar may send much that never could.
     pub(crate) fn again(&mut self, now: u64, me: ReplicaIndex) -> (Vec<SignedOperation>, Vec<SignedOperation>) {
-        let (mut own, mut others) = (Vec::new(), Vec::new());
-        for waiting in self.lanes.values_mut().flat_map(|lane| lane.operations.values_mut()) {
-            if waiting.due <= now {
+        let (mut own, mut others, mut old) = (Vec::new(), Vec::new(), BTreeMap::<Share, usize>::new());
+        for lane in self.lanes.values_mut() {
+            for waiting in lane.operations.values_mut() {
+                let is_left_out = waiting.tries >= TRIES_ALL && {
+                    let count = old.entry(lane.share).or_default();
+                    *count = count.saturating_add(usize::from(waiting.is_in_turn));
+                    *count > AGAIN_MAX
+                };
+                if is_left_out || waiting.due > now {
+                    continue;
+                }
                 waiting.tries = waiting.tries.saturating_add(1);
                 waiting.due = now.saturating_add(AGAIN_US << waiting.tries.min(4));
                 if waiting.from == me {
@@ -345,8 +493,8 @@ impl Pool {
         let Some(lane) = lane else { return };
         for (_, waiting) in lane.operations.range_mut(seq..).take_while(|(_, waiting)| waiting.is_in_turn) {
             waiting.is_in_turn = false;
-            if let Some(share) = self.shares.get_mut(&waiting.from) {
-                share.early = share.early.saturating_add(1);
+            if let Some(portion) = self.portions.get_mut(&waiting.from) {
+                portion.early = portion.early.saturating_add(1);
             }
         }
         if lane.operations.values().next().is_none_or(|first| !first.is_in_turn) {

@@ -128,6 +128,9 @@ impl Watch {
         let Ok((ordinal, outcome)) = <(u64, Outcome)>::from_bytes(value, usize::MAX) else {
             return Err((NAME, format!("{node} stores a damaged outcome")));
         };
+        if !self.ordered.ordinals.contains_key(id) {
+            self.budgets.stores(node.shard, value.len());
+        }
         let first = *self.ordered.ordinals.entry(id.to_vec()).or_insert(ordinal);
         hold!(ONCE, first == ordinal, "{node} runs an operation at {ordinal} that has run at {first}");
         hold!(

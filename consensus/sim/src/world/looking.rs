@@ -4,6 +4,7 @@ use super::*;
 
 impl World {
     pub(super) fn look(&mut self) -> Result<(), Broken> {
+        self.keeps_budget()?;
         let ledgers: Vec<(NodeId, &ShardLedger)> =
             self.nodes.iter().filter_map(|node| Some((node.id, node.replica.as_ref()?.ledger()))).collect();
         self.watch.live_states(&ledgers)?;
@@ -88,6 +89,7 @@ impl World {
         self.counts.delivered = self.watch.model.objects.delivered;
         self.counts.overflowed = self.watch.model.objects.overflowed;
         (self.counts.replaced, self.counts.upgraded) = (self.watch.seats.replaced(), self.watch.seats.upgrades);
+        self.watch.budgets.cover_stores()?;
         self.counts_agree()?;
         self.traders_agree()?;
         for node in 0..self.nodes.len() {

@@ -9,6 +9,7 @@
 )]
 
 mod batches;
+mod budget;
 mod byzantine;
 mod closings;
 mod executor;

@@ -210,7 +210,9 @@ fn what_an_entry_has_no_fuel_for_runs_in_the_next_one() {
         lab.operate(1, seq, &operation(seq, 5, &["".into(), 30.into()]));
     }
     lab.live(500_000, |_| true);
-    assert_eq!(lab.done.len(), 330);
+    assert!((140..200).contains(&lab.done.len()), "{} answers from 30 MiB of the budget", lab.done.len() - 30);
+    lab.live(2_500_000, |_| true);
+    assert_eq!((lab.done.len(), lab.replica(1).log_head().term), (330, Epoch(0)));
     assert!(lab.done.iter().all(|(_, _, answer)| answer.as_ref().unwrap().outcome.is_ok()));
     assert!(lab.replica(0).ledger().ran() - first >= 4, "{}", lab.replica(0).ledger().ran() - first);
 }
@@ -237,17 +239,21 @@ fn a_sequencer_restored_from_a_copy_stops_the_cuts_with_an_alarm() {
 }
 
 /// Makes a call at replica 1, and returns its answer.
-fn run(lab: &mut Lab, object: Address, call: Call) -> Vec<u8> {
+pub(crate) fn run(lab: &mut Lab, object: Address, call: Call) -> Vec<u8> {
     let caller = keys::public_key(4, 0);
     let seq = lab.replica(1).ledger().lane(&LaneId { object, caller: *caller.as_bytes(), lane: 0 }).unwrap().next;
     lab.done.clear();
     lab.operate(1, 0, &sign(caller, object, seq.0, call));
-    lab.live(20_000, |_| true);
+    for _ in 0..50 {
+        if lab.done.is_empty() {
+            lab.live(20_000, |_| true);
+        }
+    }
     lab.done.last().unwrap().2.as_ref().unwrap().outcome.clone().unwrap()
 }
 
 /// Publishes a module and creates an object.
-fn create(lab: &mut Lab, module: &[u8]) -> Address {
+pub(crate) fn create(lab: &mut Lab, module: &[u8]) -> Address {
     let registry = registry_of(ShardAddress::ROOT);
     trader::publish(module).into_iter().for_each(|call| drop(run(lab, registry, call)));
     Address(*run(lab, registry, trader::create(module)).last_chunk().unwrap())

@@ -5,6 +5,7 @@ use super::local::Local;
 use crate::metrics::{CoreSample, PeerSample, Sample};
 use smt_base::resources::Process;
 use smt_consensus::Ledger as _;
+use smt_consensus::budget::Cost;
 use std::time::{Duration, Instant};
 
 /// Longest wait for the core's thread.
@@ -75,7 +76,12 @@ impl Local {
 
     async fn measure_core(&self) -> Option<CoreSample> {
         let asked = Instant::now();
-        let read = self.handle.ask(|replica, _| {
+        let now = self.view.clock.now();
+        let read = self.handle.ask(move |replica, _| {
+            let (budget, limits) = (replica.ledger().budget().at(now), replica.limits());
+            let rates = Cost { fuel: limits.fuel_per_second, bytes: limits.bytes_per_second };
+            let [used, [fuel, bytes], rates @ [fuel_max, bytes_max]] =
+                [budget.total, budget.taken(&limits), rates].map(|cost| [cost.fuel as f64, cost.bytes as f64]);
             let (log, shard) = (replica.log_head(), replica.me().shard);
             let reports = replica.reported().iter();
             CoreSample {
@@ -86,6 +92,9 @@ impl Local {
                 log: (replica.ledger().ran(), log.sequencer.0, log.patience),
                 backlog: replica.backlog(),
                 arrivals: replica.ledger().live_objects().map_or(0, |live| live.arrivals() as u64),
+                budget: [used, [fuel_max - fuel, bytes_max - bytes], rates],
+                uncut_bytes: replica.ledger().uncut_bytes(),
+                pooled: replica.pooled(),
                 committee_since: replica.committee().since().0,
                 approvals: reports.map(|(seat, (_, all))| (format!("{shard}/{seat}"), all.len())).collect(),
                 ..CoreSample::default()

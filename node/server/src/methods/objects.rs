@@ -514,6 +514,7 @@ pub(super) fn unordered(why: &Unordered) -> RpcError {
             RpcError::new(ErrorKind::SeqTooHigh, text).with("next_seq", next).with("ahead_max", ahead)
         }
         Unordered::Expired | Unordered::Overdue => RpcError::new(ErrorKind::Expired, text),
+        Unordered::NoQuota => RpcError::new(ErrorKind::NoQuota, text),
         Unordered::Overloaded { held } => RpcError::new(ErrorKind::Overloaded, text).with("held", held),
         Unordered::NotVoting(_) => RpcError::new(ErrorKind::ShardUnavailable, text),
         other => RpcError::new(ErrorKind::Internal, other.to_string()),

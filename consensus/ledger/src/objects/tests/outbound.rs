@@ -26,11 +26,13 @@ impl World {
     fn work(&mut self) -> Vec<Ran> {
         let mut ran = Vec::new();
         loop {
-            let tasks = self.live.tasks((self.live.ran + 1) * 1_000_000, 64);
+            let time_us = (self.live.ran + 1) * 1_000_000;
+            let tasks = self.live.tasks(time_us, 16);
             if tasks.is_empty() {
                 return ran;
             }
-            ran.extend(self.items(tasks.into_iter().map(|task| task.item).collect()));
+            let items = tasks.iter().flat_map(|task| self.live.tasks_from(&task.item, time_us, 64)).collect();
+            ran.extend(self.items(items));
         }
     }
 

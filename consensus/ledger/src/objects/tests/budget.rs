@@ -1,0 +1,55 @@
+//! What entries take from the shard's buckets.
+
+use super::*;
+use smt_attacks::{START, Source};
+use smt_consensus::budget::OVERDRAFT_BYTES;
+use smt_types::Limits;
+
+const LIMITS: Limits = Limits { fuel_per_second: 3_000_000, bytes_per_second: 1 << 20, ..Limits::DEVELOPMENT };
+
+/// A world with small limits, and an object whose schedule has started.
+fn started(source: &Source) -> (World, Address) {
+    let mut world = World::new(Rules::OBJECTS);
+    let program = world.publish(&source.module()).unwrap();
+    let answer = world.registry(ANN, RegistryMethod::Create, &(bytes(&program.0),)).unwrap();
+    let object = Address(*answer.last_chunk().unwrap());
+    world.try_call(ANN, object, START, &[0u8; 0]).unwrap();
+    world.live.limits = LIMITS;
+    (world, object)
+}
+
+#[test]
+fn no_sequencer_gets_more_out_of_a_second_than_the_rates_and_one_call() {
+    let sources = [
+        smt_attacks::plain_loop(),
+        smt_attacks::overwrites(),
+        smt_attacks::long_answers(),
+        smt_attacks::stray_messages(1_024),
+    ];
+    for source in sources {
+        let (mut world, object) = started(&source);
+        let (before, mut stored) = (world.live.budget().total, 0);
+        for _ in 0..5 {
+            let ran = world.items((1..=4).cycle().take(12).map(|call| Item::Due { object, call }).collect());
+            assert!(!ran.is_empty());
+            stored += ran.iter().map(|ran| borsh::object_length(&(&ran.outcome, &ran.notes)).unwrap()).sum::<usize>();
+        }
+        let total = world.live.budget().total;
+        assert!(total.fuel - before.fuel <= 5 * LIMITS.fuel_per_second + MAX_FUEL + 25_000);
+        assert!((stored as u64..=6 * LIMITS.bytes_per_second).contains(&(total.bytes - before.bytes)));
+    }
+}
+
+#[test]
+fn items_that_do_nothing_count_and_too_many_get_no_vote() {
+    let (mut world, object) = started(&smt_attacks::plain_loop());
+    let mut early = world.sign(BOB, object, START, &(bytes(&[0; 8_000]),));
+    early.operation.seq = smt_types::Seq(7);
+    let before = world.live.budget();
+    let entries: Vec<Entry> =
+        (0..4).map(|_| (world.run(vec![early.clone(); 450]), world.entries.pop().unwrap()).1).collect();
+    assert!(world.live.budget().total.bytes - before.total.bytes > 4 * 450 * 8_000);
+    assert!(world.live.budget().taken(&LIMITS).bytes > LIMITS.bytes_per_second + OVERDRAFT_BYTES);
+    assert_eq!([3, 4].map(|count| before.is_overdrawn_by(entries[..count].iter(), &LIMITS)), [false, true]);
+    assert_eq!(world.items((1..=4).map(|call| Item::Due { object, call }).collect()), []);
+}

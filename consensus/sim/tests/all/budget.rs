@@ -1,0 +1,109 @@
+//! Strangers use all of a shard's budget, in the lab: who still gets served, and who gets blamed.
+
+use super::objects::{create, run};
+use smt_attacks::{START, WORK};
+use smt_consensus::{Ledger as _, Unordered};
+use smt_ledger::objects::{built_in, registry_of};
+use smt_sim::callers::{COUNT, add, expiring, sign};
+use smt_sim::lab::{Lab, pay};
+use smt_sim::shape::shape_with;
+use smt_sim::{keys, trader};
+use smt_types::operation::CALL_US;
+use smt_types::{Address, Epoch, Limits, Rules, ShardAddress};
+
+/// A fifth of a public network's fuel, so that the tests are quick. One call takes 50 ms of it.
+const LIMITS: Limits = Limits { fuel_per_second: 20_000_000, prices: None, ..Limits::PUBLIC };
+
+const HONEST: u64 = 1;
+
+fn lab() -> Lab {
+    Lab::of(&shape_with(0, 3, Rules::OBJECTS, LIMITS))
+}
+
+fn create_many(lab: &mut Lab, module: &[u8], count: usize) -> Vec<Address> {
+    let first = create(lab, module);
+    let next = |_| Address(*run(lab, registry_of(ShardAddress::ROOT), trader::create(module)).last_chunk().unwrap());
+    (1..count).map(next).chain([first]).collect()
+}
+
+/// Creates `count` objects of each kind: they use up fuel, bytes, and deliveries. Then starts their schedules.
+fn attackers(lab: &mut Lab, count: usize) -> Vec<Address> {
+    let kinds = [smt_attacks::plain_loop(), smt_attacks::overwrites(), smt_attacks::stray_messages(1_024)];
+    let objects: Vec<_> = kinds.iter().flat_map(|source| create_many(lab, &source.module(), count)).collect();
+    objects.iter().for_each(|object| lab.operate(1, 0, &sign(keys::public_key(6, 0), *object, 0, (START, Vec::new()))));
+    objects
+}
+
+/// Makes an honest call at a replica. Returns how long its answer takes, in microseconds.
+fn honest_call(lab: &mut Lab, node: usize, seq: u64) -> u64 {
+    let call = add(keys::public_key(4, 1), built_in(ShardAddress::ROOT), seq, COUNT, 1);
+    let start = lab.now;
+    lab.done.clear();
+    lab.operate(node, HONEST, &expiring(call, start + CALL_US));
+    loop {
+        lab.live(5_000, |_| true);
+        if let Some((.., answer)) = lab.done.iter().find(|(_, token, _)| *token == HONEST) {
+            assert!(answer.as_ref().is_ok_and(|done| done.outcome.is_ok()), "{answer:?}");
+            return lab.now - start;
+        }
+        assert!(lab.now < start + 5_000_000, "no answer");
+    }
+}
+
+#[test]
+fn honest_calls_and_payments_are_served_while_strangers_use_the_whole_budget() {
+    let mut lab = lab();
+    let (shop, payer) = (create(&mut lab, trader::MODULE), lab.owner(0, 0));
+    honest_call(&mut lab, 1, 0);
+    let objects = attackers(&mut lab, 8);
+    let (before, start, mut times_us) = (lab.replica(1).ledger().budget(), lab.now, Vec::new());
+    for round in 1..=40 {
+        for (node, object) in (0..3).cycle().zip(&objects) {
+            lab.operate(node, 0, &sign(keys::public_key(6, round), *object, 0, (WORK, Vec::new())));
+        }
+        let took = honest_call(&mut lab, round as usize % 3, round);
+        times_us.push(took);
+        lab.live(200_000u64.saturating_sub(took), |_| true);
+        if round == 25 {
+            lab.submit(1, &pay(&payer, 0, shop, 100));
+        }
+    }
+    // Until the sequencer has seen what each object's calls cost, one of them can overdraw the buckets.
+    let [first, later] = [&times_us[..20], &times_us[20..]].map(|times_us| *times_us.iter().max().unwrap());
+    assert!(first <= 250_000 && later <= 30_000, "{times_us:?}");
+    let ledger = lab.replica(1).ledger();
+    assert_eq!(trader::counts(ledger.live_objects().unwrap(), &shop).unwrap().held, 50, "paid three seconds ago");
+    assert_eq!((lab.replica(1).log_head().term, lab.replica(1).log_head().patience), (Epoch(0), 0));
+    let (total, seconds) = (ledger.budget().total, (lab.now - start) / 1_000_000);
+    let used = [
+        (total.fuel - before.total.fuel) / LIMITS.fuel_per_second,
+        (total.bytes - before.total.bytes) / LIMITS.bytes_per_second,
+    ];
+    assert!((seconds - 1..=seconds + 1).contains(used.iter().max().unwrap()), "{used:?} seconds' worth in {seconds} s");
+    assert!(ledger.ran() < 100 * seconds, "{} entries", ledger.ran());
+}
+
+#[test]
+fn empty_buckets_do_not_excuse_a_dead_sequencer() {
+    let mut lab = lab();
+    attackers(&mut lab, 1);
+    lab.live(1_500_000, |_| true);
+    lab.stop(0);
+    assert!(honest_call(&mut lab, 1, 0) < 3_000_000);
+}
+
+#[test]
+fn a_flood_for_many_objects_leaves_room_in_the_pool_for_another() {
+    let mut lab = lab();
+    let objects = create_many(&mut lab, &smt_attacks::plain_loop().module(), 6);
+    for (object, seq) in objects.iter().flat_map(|object| (0..1_000).map(move |seq| (*object, seq))) {
+        lab.operate(1, 0, &sign(keys::public_key(6, 0), object, seq, (WORK, Vec::new())));
+    }
+    assert!(matches!(lab.done.last().unwrap().2, Err(Unordered::Overloaded { .. })));
+    assert!(honest_call(&mut lab, 1, 0) <= 200_000);
+    // The log has no operations that did not run.
+    let before = lab.replica(1).ledger().budget().total.bytes;
+    lab.live(3_000_000, |_| true);
+    assert!(lab.replica(1).ledger().budget().total.bytes - before < 80 * (6 << 10));
+    assert_eq!(lab.replica(1).log_head().term, Epoch(0));
+}
