@@ -147,7 +147,8 @@ pub const COSTLY: &[Costly] = &[
         Source { pages: 64, ..forever("(memory.copy (i32.const 1) (i32.const 0) (i32.const 4000000))") }.module()
     }),
     ("short-copies", || {
-        let copy = "(memory.copy (i32.const 4090) (i32.const 4089) (i32.const 15)) (memory.fill (i32.const 4090) (i32.const 1) (i32.const 15))";
+        let copy = "(memory.copy (i32.const 4090) (i32.const 4089) (i32.const 15))
+            (memory.fill (i32.const 4090) (i32.const 1) (i32.const 15))";
         forever(&copy.repeat(20)).module()
     }),
     ("table-copies", || {

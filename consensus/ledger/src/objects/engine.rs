@@ -93,7 +93,8 @@ fn linker(floats: bool) -> Linker<Run> {
     host::functions(&Engine::new(&config)).expect("no function is defined twice")
 }
 
-/// The instructions whose price is not the engine's own, which is 1 for nearly all. Each price is for the worst case, which `scripts/fuzz programs` measures.
+/// The instructions whose price is not the engine's own, which is 1 for nearly all. Each price is for the worst case, which
+/// `scripts/fuzz programs` measures.
 fn instruction_fuel() -> OperatorCost {
     let mut cost = OperatorCost::default();
     macro_rules! prices {

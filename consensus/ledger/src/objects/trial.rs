@@ -87,16 +87,10 @@ impl Trial {
 
     /// Does the remaining steps of an object's upgrade. Returns their fuel.
     pub fn finish_upgrade(&mut self, object: Address) -> u64 {
-        let mut fuel = 0u64;
-        while let Some(mut instance) = self.live.instance(&object).filter(|i| i.upgrade.is_some()) {
-            let (mut changes, used) = self.live.step(&object, &mut instance, Context::default());
-            changes.insert(
-                super::records::instance_key(&self.live.registry, &object).into(),
-                Some(smt_types::Canonical::to_bytes(&instance).into()),
-            );
-            self.live.apply(changes);
-            fuel = fuel.saturating_add(used);
+        let mut done = Done::default();
+        while self.live.instance(&object).is_some_and(|instance| instance.upgrade.is_some()) {
+            self.live.upgrade(Context { object, ..Context::default() }, &mut done);
         }
-        fuel
+        done.fuel
     }
 }

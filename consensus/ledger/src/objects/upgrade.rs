@@ -78,7 +78,7 @@ impl LiveObjects {
     }
 
     /// Does one step. Returns what it changes, and its fuel, which includes reading and writing the instance.
-    pub(super) fn step(&self, object: &Address, instance: &mut Instance, context: Context) -> (Changes, u64) {
+    fn step(&self, object: &Address, instance: &mut Instance, context: Context) -> (Changes, u64) {
         let bytes = u64::try_from(instance.to_bytes().len()).unwrap_or(u64::MAX);
         let (changes, fuel) = self.advance(object, instance, context);
         (changes, fuel.saturating_add(CALL_FUEL).saturating_add(bytes.saturating_mul(BYTE_FUEL)))
