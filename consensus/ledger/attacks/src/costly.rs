@@ -192,10 +192,10 @@ pub const COSTLY: &[Costly] = &[
     }),
     ("answers", || Source { pages: 4, ..forever("(call $answer (i32.const 0) (i32.const 262144))") }.module()),
     ("refusal", || {
-        // A text in 250,000 empty pieces.
-        let work = "(memory.fill (i32.const 2) (i32.const 0x60) (i32.const 250000)) (call $answer (i32.const 0) (i32.const 250002))
+        // A text in 45,000 empty pieces.
+        let work = "(memory.fill (i32.const 2) (i32.const 0x60) (i32.const 45000)) (call $answer (i32.const 0) (i32.const 45002))
             (return (i32.const 1))";
-        Source { pages: 4, more: data(0, &[0x82, 0x7f]), ..once(work) }.module()
+        Source { more: data(0, &[0x82, 0x7f]), ..once(work) }.module()
     }),
     ("short-lines", || forever("(call $log (i32.const 0) (i32.const 1))").module()),
     ("invalid-lines", || {
