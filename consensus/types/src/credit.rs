@@ -21,7 +21,8 @@ pub const MAX_CREDIT_BYTES: usize = 32 + 8 + 32 + 32 + 8 + 1 + 4 + 4 + MAX_SENT_
 pub enum Content {
     /// The memo of a payment. Tag 0.
     Memo(Bounded<u8, MAX_MEMO_BYTES>),
-    /// The memo of a payment that an object has not accepted: this credit returns it, and is never returned itself. Tag 1.
+    /// The memo of a payment that an object has not accepted: this credit returns it, and is never returned itself. The registry returns an
+    /// object's change in the same way. Tag 1.
     Returned(Bounded<u8, MAX_MEMO_BYTES>),
     /// A method of the payee, and its arguments. Both sides are objects, and the amount is 0. Tag 2.
     Message(u32, Bounded<u8, MAX_SENT_BYTES>),

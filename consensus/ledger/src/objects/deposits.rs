@@ -11,6 +11,9 @@ use super::state::{Bytes, Changes, States};
 use smt_types::operation::Failure;
 use smt_types::{Address, Amount, Canonical, Prices};
 
+/// The memo of what is left of a payment that has bought units.
+const CHANGE: &str = "storage: change";
+
 impl Quota {
     fn plus(self, more: Quota) -> Option<Quota> {
         Some(Quota { units: self.units.checked_add(more.units)?, deposit: self.deposit.checked_add(more.deposit)? })
@@ -66,8 +69,13 @@ impl Call {
             });
         }
         let rest = amount.checked_sub(cost).ok_or_else(overflow)?;
-        // A rest that does not cover the fee of its way back joins the deposit.
-        let is_refunded = self.pay_out(prices, rest, "storage: change")? != Amount::ZERO;
+        let is_refunded = if self.context.caller.is_object() {
+            // A payment would come back if strangers have filled the object's queue, and then belong to nobody.
+            self.give_back(rest, CHANGE).map(|()| true)?
+        } else {
+            // A rest that does not cover the fee of its way back joins the deposit.
+            self.pay_out(prices, rest, CHANGE)? != Amount::ZERO
+        };
         self.give(holder, Quota { units, deposit: if is_refunded { cost } else { amount } })?;
         self.set_row(units_key(), size::row(&in_use.checked_add(units).ok_or_else(overflow)?))
     }

@@ -81,6 +81,15 @@ impl Call {
         self.send(payee, amount, Content::Memo(Bounded::truncated(memo)))
     }
 
+    /// Returns a part of the payment that this call receives. Like any return it costs no fee, and cannot be refused.
+    pub(super) fn give_back(&mut self, amount: Amount, memo: &str) -> Result<(), Failure> {
+        self.act(SEND_FUEL, memo.len())?;
+        if amount == Amount::ZERO {
+            return Ok(());
+        }
+        self.send(self.context.caller, amount, Content::Returned(Bounded::truncated(memo.into())))
+    }
+
     /// Sends a message to an object of any shard.
     pub(super) fn message(&mut self, to: Address, method: u32, arguments: Vec<u8>) -> Result<(), Failure> {
         self.act(SEND_FUEL, arguments.len())?;

@@ -164,6 +164,24 @@ fn a_payment_buys_units_at_a_rising_price_and_the_rest_goes_back() {
 }
 
 #[test]
+fn an_object_that_buys_units_gets_its_change_although_its_queue_is_full() {
+    let (mut market, object) = Market::with_object();
+    let (registry, memo) = (market.world.live.registry, funding_memo(&key(BOB), Some(1)));
+    let (seq, payment, content) = (Seq(0), PaymentId(Digest::ZERO), Content::Memo(Bounded::truncated(memo.into())));
+    let credit = Credit { payer: object, seq, payment, payee: registry, amount: Amount(5_000), content };
+    *market.accounts.entry(registry).or_default() += 5_000;
+    market.world.live.apply(queue::arrivals(Epoch(1), 0, &[credit]));
+    let items = vec![Item::Deliver { epoch: Epoch(1) }, Item::Due { object: registry, call: 2 }];
+    let change = market.items(items).remove(0).notes.sent;
+    market.bring(object, 1, "", 100);
+    *market.accounts.entry(object).or_default() += change[0].amount.0;
+    let epoch = Epoch(market.world.live.ran + 1);
+    market.world.live.apply(queue::arrivals(epoch, 0, &change));
+    market.items(vec![Item::Deliver { epoch }]);
+    assert_eq!(market.world.live.balance(&object), Amount(5_000 - 200));
+}
+
+#[test]
 fn runaway_state_ends_at_the_quota() {
     for attack in [smt_attacks::large_values(), smt_attacks::empty_values()] {
         let mut market = Market::new(Some(PRICES));
