@@ -476,6 +476,10 @@ impl Ledger for ShardLedger {
         self.live_objects()?.lane(lane)
     }
 
+    fn next_seq(&self, lane: &LaneId) -> Seq {
+        self.live_objects().map_or(Seq(0), |live| live.next_seq(lane))
+    }
+
     fn log_time_us(&self) -> u64 {
         self.live_objects().map_or(0, LiveObjects::time_us)
     }

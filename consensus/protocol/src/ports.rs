@@ -413,6 +413,9 @@ pub trait Ledger {
     /// A lane in the live state. `None` if the shard has no such object.
     fn lane(&self, lane: &LaneId) -> Option<LaneState>;
 
+    /// The seq that runs next in a lane. A lane outlasts its object, so this also tells what has run at one that has been removed.
+    fn next_seq(&self, lane: &LaneId) -> Seq;
+
     /// The log's time: that of the last entry that has been run, microseconds.
     fn log_time_us(&self) -> u64;
 

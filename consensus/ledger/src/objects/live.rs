@@ -249,6 +249,11 @@ impl LiveObjects {
         (is_open || self.has(&lane.object)).then_some(LaneState { next, until_us, is_open })
     }
 
+    /// The seq that runs next in a lane, whether or not its object still exists.
+    pub(crate) fn next_seq(&self, lane: &LaneId) -> Seq {
+        lanes::row(&self.states, lane, self.time_us()).map_or(Seq(0), |row| row.next)
+    }
+
     /// Enters changes, compiles the programs that they publish, and drops those that they remove. Returns their keys.
     pub(crate) fn apply(&mut self, mut changes: Changes) -> Vec<Bytes> {
         changes.extend(charges::rows(&self.storage(), &self.states, &changes));

@@ -249,6 +249,7 @@ impl Order {
 /// Why an operation without an outcome here cannot wait in the pool. `state`: that of its lane.
 fn why_not(cx: &Cx<'_>, operation: &Operation, state: Option<LaneState>, time_us: u64) -> Unordered {
     let Operation { seq, expires_us, .. } = *operation;
+    let next = cx.ledger.next_seq(&operation.lane_id());
     // Outcomes come neither with a fetched state nor back once they are deleted.
     let unless_forgotten = |why| match archive::outcomes_since_us(cx.reader) {
         Some(since_us) if since_us <= expires_us.saturating_sub(LIFETIME_US) => why,
@@ -256,7 +257,7 @@ fn why_not(cx: &Cx<'_>, operation: &Operation, state: Option<LaneState>, time_us
     };
     match state {
         _ if expires_us <= cx.ledger.log_time_us() => unless_forgotten(Unordered::NeverRan),
-        Some(LaneState { next, .. }) if seq < next => unless_forgotten(Unordered::SeqUsed { got: seq, next }),
+        _ if seq < next => unless_forgotten(Unordered::SeqUsed { got: seq, next }),
         None => Unordered::UnknownObject,
         Some(_) if expires_us <= time_us => Unordered::Overdue,
         Some(_) => Unordered::ExpiresTooLate { ahead_s: expires_us.saturating_sub(time_us) / 1_000_000 },

@@ -1,7 +1,7 @@
 //! Shared objects when replicas go and come back, in the lab: who waits for what, and for how long.
 
 use smt_consensus::{Done, Event, Ledger as _, Stage, Unordered};
-use smt_ledger::objects::{built_in, program_hash, registry_of};
+use smt_ledger::objects::{RegistryMethod, built_in, program_hash, registry_of};
 use smt_sim::callers::{COUNT, add, expiring, sign};
 use smt_sim::keys;
 use smt_sim::lab::{Lab, Mail, pay};
@@ -86,6 +86,20 @@ fn after_its_expiry_an_operation_has_its_outcome_or_has_never_run() {
     assert!(first.is_ok() && ask(&mut lab, 2, &ran) == first);
     let early = expiring(call(0), lab.now + LIFETIME_US + 1_000_000);
     assert!(matches!(ask(&mut lab, 2, &early), Err(Unordered::ExpiresTooLate { .. })));
+}
+
+/// Otherwise a replica that lacks an outcome would say of an operation that has run that its object is unknown.
+#[test]
+fn a_lane_tells_what_has_run_after_its_object_is_removed() {
+    let mut lab = Lab::new(0);
+    let object = create(&mut lab, &smt_attacks::Source::new(&[(1, "")]).module());
+    run(&mut lab, object, (1, Vec::new()));
+    run(&mut lab, registry_of(ShardAddress::ROOT), (RegistryMethod::Remove as u32, vec![trader::bytes(&object.0)]));
+    let [used, new] = [0, 1].map(|seq| ask(&mut lab, 2, &sign(keys::public_key(4, 0), object, seq, (2, Vec::new()))));
+    assert!(
+        matches!((&used, &new), (Err(Unordered::SeqUsed { .. }), Err(Unordered::UnknownObject))),
+        "{used:?} {new:?}"
+    );
 }
 
 #[test]

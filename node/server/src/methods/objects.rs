@@ -69,11 +69,14 @@ impl Local {
         }
         let outcome = async {
             match self.handle.operate(signed.clone()).await {
-                // An idle log's time stands still, and only that time can make the expiry final.
-                Some(Outcome::Core(Err(Unordered::Overdue))) => match self.handle.confirm().await {
-                    Some(Outcome::Core(Ok(_))) => self.handle.operate(signed).await,
-                    failed => failed,
-                },
+                // An idle log's time stands still, and only that time can make the expiry final. And a replica that is behind must not
+                // refuse for good what the others have accepted.
+                Some(Outcome::Core(Err(Unordered::Overdue | Unordered::NoQuota))) => {
+                    match self.handle.confirm().await {
+                        Some(Outcome::Core(Ok(_))) => self.handle.operate(signed).await,
+                        failed => failed,
+                    }
+                }
                 outcome => outcome,
             }
         };
