@@ -164,7 +164,8 @@ kinds! {
     /// Too few replicas of the shard answer for a quorum, or this one accepts no payments now. The payment may still be
     /// processed. Sending the same bytes again, here or to another replica, is safe.
     ShardUnavailable = "shard_unavailable", -32002, true;
-    /// The node has too much work queued; the message names the limit. It has not kept the payment.
+    /// The node has too much work queued; the message names the limit. It has not kept the payment or operation. Other replicas
+    /// may still hold an operation, so send the same bytes again.
     Overloaded = "overloaded", -32005, true;
     /// The node stopped retrying before the payment was certified or the operation was ordered. It may still go through, so resubmit the same bytes.
     Expired = "expired", -32003, true;

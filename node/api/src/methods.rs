@@ -208,7 +208,7 @@ macro_rules! for_each_method {
                     schema::SubmitOperation => schema::OperationResult,
                     Write, 10, None, &[WrongNetwork, BadSignature, WeakKey, OperationTooLong, NoObjects, UnknownObject, SeqUsed, SeqConflict,
                                        SeqTooHigh, ExpiresTooLate, OperationExpired, OutcomeUnknown, Refused, NoSuchMethod, InvalidArguments, OutOfFuel,
-                                       Panicked, Trapped, Expired, ShardUnavailable],
+                                       Panicked, Trapped, NoQuota, Expired, ShardUnavailable],
                     "Submits a signed operation on a shared object and answers when it has run. All replicas run the same operations in the \
              same order. Sending the same bytes again is always safe: the answer is the same. After the operation's expiry the node only \
              looks its outcome up by id, in a confirmed read.";
