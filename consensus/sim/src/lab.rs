@@ -84,6 +84,8 @@ pub struct Lab {
     pub cut_slice: usize,
     /// Its [`Params::backlog_bytes`], likewise.
     pub backlog_bytes: usize,
+    /// Its [`Params::hold_max`], likewise.
+    pub hold_max: usize,
     /// Whether published headers arrive.
     pub gossips: bool,
 }
@@ -115,6 +117,7 @@ impl Lab {
             broken: None,
             cut_slice: Params::default().cut_slice,
             backlog_bytes: Params::default().backlog_bytes,
+            hold_max: Params::default().hold_max,
             gossips: true,
         };
         for shard in &shape.shards {
@@ -199,6 +202,7 @@ impl Lab {
             gossips: self.gossips,
             cut_slice: self.cut_slice,
             backlog_bytes: self.backlog_bytes,
+            hold_max: self.hold_max,
         }
     }
 
@@ -238,8 +242,8 @@ impl Lab {
     /// Starts a replica from its store.
     pub fn start(&mut self, node: usize) {
         self.note(node, b"start");
-        let Lab { cut_slice, backlog_bytes, .. } = *self;
-        let params = Params { batch_delay_us: 1_000, cut_slice, backlog_bytes, ..Params::default() };
+        let Lab { cut_slice, backlog_bytes, hold_max, .. } = *self;
+        let params = Params { batch_delay_us: 1_000, cut_slice, backlog_bytes, hold_max, ..Params::default() };
         let at = &mut self.places[node];
         let now = self.now.saturating_add_signed(at.ahead_us);
         at.replica = Some(at.machine.start(&self.shape, &at.store, params, now).unwrap());

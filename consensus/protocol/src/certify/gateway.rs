@@ -92,8 +92,10 @@ impl Certify {
         }
         // A full queue still takes a payment that can go at once, if its payer has made none since the newest cut.
         let max = cx.id.params.hold_max;
-        let has_waited = || slot.seq == cx.ledger.cut_seq(&slot.payer) && !self.is_held(cx, payment, &slot);
-        if self.pool.room(max) == 0 && !(has_waited() && self.pool.has_reserve_for(&slot.payer, max)) {
+        let is_held = || self.is_held(cx, payment, &slot);
+        let has_waited = || slot.seq == cx.ledger.cut_seq(&slot.payer) && !is_held();
+        let is_full = self.pool.room(max) == 0 && !(has_waited() && self.pool.has_reserve_for(&slot.payer, max));
+        if is_full || (!self.pool.may_hold(max) && is_held()) {
             return Err(Reject::Overloaded { held: self.pool.len() });
         }
         Ok(())
@@ -108,7 +110,8 @@ impl Certify {
         not_before: u64,
     ) {
         let held = self.is_held(cx, &payment, &slot);
-        let pending = Pending { payment, id, since: cx.now, not_before, tries: 0, in_batch: false, held };
+        let pending =
+            Pending { payment, id, since: cx.now, not_before, tries: 0, in_batch: false, held, is_stuck: false };
         self.pool.arrivals.count(cx.now);
         let wait = cx.id.params.hold_us;
         if self.pool.first_wait().is_none() {
@@ -189,20 +192,30 @@ impl Certify {
     }
 
     /// Adds at most `room` of the payer's payments that can go into a batch now, in seq order. Returns whether room was too small.
-    fn ready_run(&mut self, cx: &Cx<'_>, payer: Address, room: usize, batch: &mut Vec<SignedPayment>) -> bool {
+    fn ready_run(&mut self, cx: &mut Cx<'_>, payer: Address, room: usize, batch: &mut Vec<SignedPayment>) -> bool {
         let live = cx.ledger.account(&payer).unwrap_or_default();
         let (mut next, mut left) = (live.next_seq, live.balance);
         let full = batch.len().saturating_add(room);
         loop {
             let slot = Slot { payer, seq: next };
-            let free = self.slots.get(&slot).is_none_or(|e| e.certified.is_none() && !e.forked);
-            let free = free && !self.is_frozen(&slot);
+            let (is_certified, is_forked) =
+                self.slots.get(&slot).map_or((false, false), |e| (e.certified.is_some(), e.forked));
+            if is_certified {
+                break;
+            }
+            if is_forked || self.is_frozen(&slot) {
+                self.stop_at(cx, &slot);
+                break;
+            }
             let Some(pending) = self.pool.get_mut(&slot) else { break };
-            if !free || pending.in_batch || pending.not_before > cx.now {
+            if pending.in_batch || pending.not_before > cx.now {
                 break;
             }
             let rest = left.after_paying(pending.payment.payment.amount, cx.id.network.limits.fee());
-            let (Some(rest), Some(after)) = (rest, next.next()) else { break };
+            let (Some(rest), Some(after)) = (rest, next.next()) else {
+                self.stop_at(cx, &slot);
+                break;
+            };
             if batch.len() >= full {
                 return true;
             }
@@ -211,6 +224,17 @@ impl Certify {
             (next, left) = (after, rest);
         }
         false
+    }
+
+    /// A payer's queue cannot go on at this slot, for a reason that costs the payer nothing. So it must not take the room of other payers.
+    fn stop_at(&mut self, cx: &mut Cx<'_>, slot: &Slot) {
+        for surplus in self.pool.stop_at(slot, cx.id.params.hold_max) {
+            self.give_up(
+                cx,
+                &surplus,
+                Reject::Expired { waiting_for: "funds, or an earlier payment of the same payer" },
+            );
+        }
     }
 
     /// Signs a batch over `payments`, votes on it, and sends it out. Header, payments and own vote are one synced record.

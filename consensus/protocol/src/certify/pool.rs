@@ -19,6 +19,15 @@ pub(crate) struct Pending {
     pub(crate) in_batch: bool,
     /// An earlier seq or its funds are missing. Nobody waits behind it.
     pub(crate) held: bool,
+    /// It came behind payments that could go, but its payer's queue has stopped before it. It counts as held.
+    pub(crate) is_stuck: bool,
+}
+
+impl Pending {
+    /// What it adds to the number of held payments.
+    fn as_held(&self) -> usize {
+        usize::from(self.held || self.is_stuck)
+    }
 }
 
 /// One payer's payments, ascending by seq; few, and mostly added at the end.
@@ -109,9 +118,29 @@ impl Pool {
         self.payers.get(payer).is_none_or(|queue| queue.waiting.is_empty()) && self.room_beyond(max, RESERVE) > 0
     }
 
+    /// Whether another held payment finds a place. They may never pay a fee, so they get only half of `max`.
+    pub(crate) fn may_hold(&self, max: usize) -> bool {
+        self.held < max / 2
+    }
+
+    /// A payer's queue cannot go on at `slot`, so its payments from there on count as held. Returns those that find no place as such.
+    pub(crate) fn stop_at(&mut self, slot: &Slot, max: usize) -> Vec<Slot> {
+        let Some(queue) = self.payers.get_mut(&slot.payer) else { return Vec::new() };
+        let first = queue.position(slot.seq).unwrap_or_else(|behind| behind);
+        let mut surplus = Vec::new();
+        for (seq, pending) in queue.waiting.iter_mut().skip(first).filter(|(_, pending)| pending.as_held() == 0) {
+            if self.held >= max / 2 && !pending.in_batch && pending.tries == 0 {
+                surplus.push(Slot { payer: slot.payer, seq: *seq });
+            } else {
+                (pending.is_stuck, self.held) = (true, self.held.saturating_add(1));
+            }
+        }
+        surplus
+    }
+
     fn room_beyond(&self, max: usize, more: usize) -> usize {
         let soon = self.departures.per_second().saturating_mul(WAIT_US) / 1_000_000;
-        // Held payments keep nobody waiting. They have the rest of `max`, and cannot shut out what could go at once.
+        // Held payments keep nobody waiting. They have only a part of `max`, and cannot shut out what could go at once.
         let moving = self.payments.saturating_sub(self.held);
         let (since, newest) = self.busy;
         let least = if moving == 0 || newest.saturating_sub(since) < WAIT_US { BURST_MAX } else { ROOM_MIN };
@@ -142,11 +171,11 @@ impl Pool {
         }
         self.busy.1 = pending.since;
         let queue = self.payers.entry(slot.payer).or_default();
-        self.held = self.held.saturating_add(usize::from(pending.held));
+        self.held = self.held.saturating_add(pending.as_held());
         match queue.position(slot.seq) {
             Ok(at) => {
                 if let Some((_, known)) = queue.waiting.get_mut(at) {
-                    self.held = self.held.saturating_sub(usize::from(known.held));
+                    self.held = self.held.saturating_sub(known.as_held());
                     *known = pending;
                 }
             }
@@ -161,12 +190,13 @@ impl Pool {
     /// Notes whether a payment is held, and whether it is behind others of its payer. Returns since when it is not behind others.
     pub(crate) fn look(&mut self, slot: &Slot, held: bool, is_behind: bool, now: u64) -> u64 {
         let Some(pending) = self.get_mut(slot) else { return now };
-        let before = std::mem::replace(&mut pending.held, held);
+        let before = pending.as_held();
+        pending.held = held;
         if is_behind {
             pending.since = now;
         }
-        let since = pending.since;
-        self.held = self.held.saturating_sub(usize::from(before)).saturating_add(usize::from(held));
+        let (since, after) = (pending.since, pending.as_held());
+        self.held = self.held.saturating_sub(before).saturating_add(after);
         since
     }
 
@@ -175,7 +205,7 @@ impl Pool {
         let at = queue.position(slot.seq).ok()?;
         let (_, pending) = queue.waiting.remove(at);
         self.payments = self.payments.saturating_sub(1);
-        self.held = self.held.saturating_sub(usize::from(pending.held));
+        self.held = self.held.saturating_sub(pending.as_held());
         if queue.waiting.is_empty() && !queue.in_line {
             self.payers.remove(&slot.payer);
         }
@@ -241,7 +271,7 @@ mod tests {
             let (slot, id) = (body.slot(), body.id());
             let payment = SignedPayment { payment: body, signature: smt_types::Signature([0; 64]) };
             let (since, not_before, tries, in_batch) = (now, 0, 0, false);
-            pool.insert(slot, Pending { payment, id, since, not_before, tries, in_batch, held }, 0);
+            pool.insert(slot, Pending { payment, id, since, not_before, tries, in_batch, held, is_stuck: false }, 0);
         }
     }
 

@@ -31,3 +31,24 @@ fn a_payment_waits_until_amount_and_fee_are_covered_and_fees_are_spent_after_the
         assert_eq!(balances, [2 * fee, 0, 3 * PRICED_START - 2 * fee], "replica {node}");
     }
 }
+
+#[test]
+fn payments_that_never_pay_a_fee_leave_the_room_of_a_gateway_to_others() {
+    // Each stranger's first payment takes all its money, or asks for more.
+    for amount in [PRICED_START - PRICED.fee().0, PRICED_START] {
+        let mut lab = Lab::of(&shape_with(0, 3, Rules::OBJECTS, PRICED));
+        lab.hold_max = 40;
+        lab.restart(0);
+        lab.live(1_500_000, |_| true);
+        let [first, second, honest] = [0, 1, 2].map(|n| lab.owner(0, n));
+        for stranger in [first, second] {
+            (0..40).for_each(|seq| lab.submit(0, &pay(&stranger, seq, honest.address, amount)));
+            lab.live(20_000, |_| true);
+        }
+        let payments: Vec<_> = (0..20).map(|seq| pay(&honest, seq, first.address, 1)).collect();
+        payments.iter().for_each(|payment| lab.submit(0, payment));
+        lab.live(50_000, |_| true);
+        let finals = lab.stages(0, Stage::Final);
+        assert!(payments.iter().all(|payment| finals.contains(&payment.payment.id())), "{amount}");
+    }
+}
