@@ -111,9 +111,14 @@ impl EventSink {
     /// The same, but waits for space in the queue: for events that can be read again and must not be lost. Use one task
     /// per sink.
     pub async fn send_in_turn(&self, event: Event) -> bool {
+        self.until_free().await;
+        self.send(event)
+    }
+
+    /// Waits until the queue has space for an event. That takes as long as the client likes.
+    pub async fn until_free(&self) {
         // The permit is returned at once; nobody else can take it.
         drop(self.events.reserve().await);
-        self.send(event)
     }
 
     /// Counts `bytes` that are kept for the subscription as memory of its connection. Ends the subscription if that has no more.

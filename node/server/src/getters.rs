@@ -1,4 +1,4 @@
-//! The threads that run getters and replays for clients.
+//! The threads that run getters, replays and scans of the log for clients.
 //!
 //! A getter may run for milliseconds and take 32 MiB, so the process has a fixed number of threads for them, with a low priority. Objects
 //! share the threads by the time that their calls have taken (start-time fair queueing). So a cheap getter does not wait for the queue of an
@@ -20,7 +20,18 @@ const WAITING_MAX: usize = 8_192;
 /// A call that waits. Answers how long it has run.
 type Job = Box<dyn FnOnce() -> Duration + Send>;
 
-/// The calls of one object.
+/// Whose line a call joins.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Turn {
+    /// The getters of an object.
+    Getters(Address),
+    /// The search for an object's operations. That reads those of all objects, so it must not delay its getters.
+    Scans(Address),
+    /// A replay runs the calls of all objects before it, so all replays share a line.
+    Replays,
+}
+
+/// The calls of one [`Turn`].
 #[derive(Default)]
 struct Line {
     jobs: VecDeque<Job>,
@@ -32,7 +43,7 @@ struct Line {
 /// All calls that wait.
 #[derive(Default)]
 struct Queue {
-    lines: BTreeMap<Address, Line>,
+    lines: BTreeMap<Turn, Line>,
     waiting: usize,
     /// The position of the line that was served last.
     now: Duration,
@@ -40,8 +51,8 @@ struct Queue {
 
 impl Queue {
     /// Adds a call. If too many wait, the newest of the longest line is dropped.
-    fn push(&mut self, object: Address, job: Job) {
-        let line = self.lines.entry(object).or_default();
+    fn push(&mut self, turn: Turn, job: Job) {
+        let line = self.lines.entry(turn).or_default();
         line.served = line.served.max(self.now);
         line.jobs.push_back(job);
         if self.waiting < WAITING_MAX {
@@ -52,23 +63,23 @@ impl Queue {
     }
 
     /// The next call. An object runs at most `running_max` at once.
-    fn pop(&mut self, running_max: usize) -> Option<(Address, Job)> {
+    fn pop(&mut self, running_max: usize) -> Option<(Turn, Job)> {
         // An idle line is kept while it is ahead, or a pause would wipe out its debt.
         let (now, is_crowded) = (self.now, self.lines.len() > WAITING_MAX.saturating_mul(2));
         self.lines.retain(|_, line| !line.jobs.is_empty() || line.running > 0 || (line.served > now && !is_crowded));
         let ready = self.lines.iter_mut().filter(|(_, line)| !line.jobs.is_empty() && line.running < running_max);
-        let Some((object, line)) = ready.min_by_key(|(_, line)| line.served) else {
+        let Some((turn, line)) = ready.min_by_key(|(_, line)| line.served) else {
             // Nobody has had to wait for them.
             self.lines.retain(|_, line| line.running > 0);
             return None;
         };
         line.running = line.running.saturating_add(1);
         (self.now, self.waiting) = (now.max(line.served), self.waiting.saturating_sub(1));
-        Some((*object, line.jobs.pop_front()?))
+        Some((*turn, line.jobs.pop_front()?))
     }
 
-    fn finish(&mut self, object: &Address, took: Duration) {
-        if let Some(line) = self.lines.get_mut(object) {
+    fn finish(&mut self, turn: &Turn, took: Duration) {
+        if let Some(line) = self.lines.get_mut(turn) {
             (line.running, line.served) = (line.running.saturating_sub(1), line.served.saturating_add(took));
         }
     }
@@ -105,14 +116,14 @@ impl Pool {
         lower_priority();
         let mut queue = self.lock();
         loop {
-            let Some((object, job)) = queue.pop(running_max) else {
+            let Some((turn, job)) = queue.pop(running_max) else {
                 queue = self.has_work.wait(queue).unwrap_or_else(PoisonError::into_inner);
                 continue;
             };
             drop(queue);
             let took = job();
             queue = self.lock();
-            queue.finish(&object, took);
+            queue.finish(&turn, took);
         }
     }
 }
@@ -122,12 +133,12 @@ tokio::task_local! {
     static SPENT: Cell<Duration>;
 }
 
-/// Runs `work` in the pool, in the turn of `object`. It does not run if the future is dropped before.
+/// Runs `work` in the pool, in its turn. It does not run if the future is dropped before.
 ///
 /// # Errors
 /// `overloaded` if too many calls wait.
 pub(crate) async fn run<T: Send + 'static>(
-    object: Address,
+    turn: Turn,
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, RpcError> {
     let (reply, answer) = oneshot::channel();
@@ -141,7 +152,7 @@ pub(crate) async fn run<T: Send + 'static>(
         drop(reply.send((result, took)));
         took
     };
-    POOL.lock().push(object, Box::new(job));
+    POOL.lock().push(turn, Box::new(job));
     POOL.has_work.notify_one();
     let Ok((result, took)) = answer.await else {
         let text =
@@ -168,14 +179,14 @@ mod tests {
     use super::*;
     use std::collections::BTreeSet;
 
-    const HONEST: Address = Address([255; 32]);
+    const HONEST: Turn = Turn::Getters(Address([255; 32]));
 
     fn taking(micros: u64) -> Job {
         Box::new(move || Duration::from_micros(micros))
     }
 
     /// Runs the next call, and names its object.
-    fn serve(queue: &mut Queue) -> Address {
+    fn serve(queue: &mut Queue) -> Turn {
         let (object, job) = queue.pop(1).unwrap();
         queue.finish(&object, job());
         object
@@ -184,19 +195,22 @@ mod tests {
     #[test]
     fn cheap_getter_passes_the_queues_of_expensive_ones() {
         let mut queue = Queue::default();
-        (0..1_000).for_each(|number| queue.push(Address([number as u8 % 10; 32]), taking(5_000)));
+        (0..1_000).for_each(|number| queue.push(Turn::Getters(Address([number as u8 % 10; 32])), taking(5_000)));
         (0..40).for_each(|_| queue.push(HONEST, taking(100)));
-        let served: Vec<Address> = (0..50).map(|_| serve(&mut queue)).collect();
+        let served: Vec<Turn> = (0..50).map(|_| serve(&mut queue)).collect();
         assert_eq!(served.iter().filter(|object| **object == HONEST).count(), 40);
     }
 
     #[test]
     fn full_queue_drops_calls_of_the_longest_line() {
         let mut queue = Queue::default();
-        (0..2 * WAITING_MAX).for_each(|_| queue.push(Address([1; 32]), taking(5_000)));
+        (0..2 * WAITING_MAX).for_each(|_| queue.push(Turn::Getters(Address([1; 32])), taking(5_000)));
         queue.push(HONEST, taking(100));
         assert_eq!(queue.lines.values().map(|line| line.jobs.len()).sum::<usize>(), WAITING_MAX);
-        assert_eq!((queue.waiting, serve(&mut queue), serve(&mut queue)), (WAITING_MAX, Address([1; 32]), HONEST));
+        assert_eq!(
+            (queue.waiting, serve(&mut queue), serve(&mut queue)),
+            (WAITING_MAX, Turn::Getters(Address([1; 32])), HONEST)
+        );
     }
 
     #[test]
@@ -213,7 +227,7 @@ mod tests {
     #[tokio::test]
     async fn many_calls_run_on_few_threads_and_their_time_is_counted() {
         let call = |number: u8| {
-            run(Address([number; 32]), || {
+            run(Turn::Getters(Address([number; 32])), || {
                 std::thread::sleep(Duration::from_millis(1));
                 std::thread::current().id()
             })

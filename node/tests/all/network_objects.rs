@@ -216,3 +216,23 @@ fn a_subscriber_that_comes_back_misses_nothing() {
         assert!(all.into_iter().eq((1..=40).map(|sum| json!(sum))));
     });
 }
+
+#[test]
+fn a_page_of_operations_scans_a_bounded_part_of_a_long_log() {
+    let local = Local::start(1, 3, 300);
+    let (endpoint, mut rng) = (&local.net.endpoints[0], Rng(seed("a_page_of_operations_scans_a_bounded_part", 3)));
+    let mut callers: Vec<Caller> = (0..16).map(|_| Caller::new(endpoint, rng.key())).collect();
+    let long = json!(["k", "v".repeat(8_000)]);
+    // More than 5 MiB.
+    std::thread::scope(|scope| {
+        for caller in &mut callers {
+            scope.spawn(|| (0..42).for_each(|_| drop(caller.call(endpoint, "put", &long))));
+        }
+    });
+    let (_, last) = callers[0].call(endpoint, "add", &json!(["n", 1]));
+    let object = endpoint.info().unwrap().registry.unwrap();
+    let query = OperationsQuery { object: object.clone(), from: None, limit: None };
+    let page = endpoint.client.call::<methods::GetOperations>(&query).unwrap();
+    assert!(page.operations.is_empty() && page.next.0 < last, "{} of {last}", page.next.0);
+    assert_eq!(history(endpoint, &object), []);
+}

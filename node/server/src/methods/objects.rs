@@ -2,23 +2,27 @@
 
 use super::convert;
 use super::local::{Local, past};
-use crate::getters;
+use crate::getters::{self, Turn};
 use smt_api::backend::EventSink;
 use smt_api::check::Check as _;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::memory::Charge;
 use smt_api::schema::{self, Event, OperationRecord, Origin, ReadMode};
 use smt_api::wire::{Decimal, HexBytes};
+use smt_consensus::budget::{Cost, ENTRY_BYTES};
 use smt_consensus::{Done, Replica, Unordered, archive};
 use smt_ledger::ShardLedger;
 use smt_ledger::objects::{LiveObjects, Queried, Touched};
+use smt_replica::ReplicaHandle;
 use smt_replica::job::Job;
 use smt_replica::operations::Outcome;
 use smt_store::disk::Committed;
+use smt_types::address::Hrp;
 use smt_types::credit::{Content, Credit};
 use smt_types::log::{Entry, Item, ordinal, position_of};
 use smt_types::operation::{Cause, DueCall, Failure, MAX_OPERATION_BYTES, Notes};
 use smt_types::{Address, Canonical, DecodeError, Epoch, OperationId, Seq, SignedOperation};
+use std::sync::Arc;
 use std::time::Duration;
 
 /// How long a read waits for an operation that this replica lacks.
@@ -36,8 +40,8 @@ const WATCH_FUEL: u64 = 10;
 /// Bytes of one page of operations or of a state, about.
 const PAGE_BYTES: usize = 1 << 20;
 
-/// Entries of the log that one call looks through.
-const ENTRIES_MAX: u64 = 4_096;
+/// Bytes of the log that one call looks through, about. Strangers choose how long entries are.
+const SCAN_BYTES: u64 = 4 << 20;
 
 impl Local {
     pub(crate) async fn submit_operation(
@@ -110,113 +114,28 @@ impl Local {
         let unknown = || RpcError::new(ErrorKind::UnknownOperation, format!("operation {id} has not run here"));
         let (ordinal, _) = archive::outcome(&self.committed(), &id).ok_or_else(unknown)?;
         let newest = self.handle.ask(|replica, _| replica.log_head().term).await?;
-        self.operation_at(ordinal, newest, object).ok_or_else(unknown)
-    }
-
-    /// The operation at an ordinal. With `object`, only if it is one of that object.
-    fn operation_at(&self, ordinal: u64, newest: Epoch, object: Option<Address>) -> Option<OperationRecord> {
-        let is_wanted = |found, item: &Item| found == ordinal && (object.is_none() || item.object() == object);
-        self.records(position_of(ordinal).0, newest, is_wanted)?.pop()
-    }
-
-    /// Operations in an entry of the log, chosen by ordinal and item; `None` if the entry is not here.
-    fn records(
-        &self,
-        position: u64,
-        newest: Epoch,
-        is_wanted: impl Fn(u64, &Item) -> bool,
-    ) -> Option<Vec<OperationRecord>> {
-        let epoch = archive::log_cut(&self.committed(), position).map(|(epoch, ..)| epoch);
-        let entry = entry(&self.committed(), position, newest)?;
-        let time_us = entry.signed.header.dense.time_us;
-        let wanted = entry.numbered().filter(|(ordinal, item)| is_wanted(*ordinal, item));
-        Some(wanted.filter_map(|(ordinal, item)| self.operation_record(ordinal, item, time_us, epoch)).collect())
-    }
-
-    /// An item with its outcome; `None` if it has not run at this ordinal.
-    fn operation_record(
-        &self,
-        ordinal: u64,
-        item: &Item,
-        time_us: u64,
-        epoch: Option<Epoch>,
-    ) -> Option<OperationRecord> {
-        let (reader, object) = (self.committed(), item.object()?);
-        let text = |address: &Address| smt_api::convert::address_text(address, self.view.hrp());
-        let (id, outcome) = archive::outcome_at(&reader, ordinal, item)?;
-        let (answer, error) = answer_or_error(outcome, ordinal);
-        let Notes { events, log, sent, due } = archive::notes(&reader, &id);
-        let credit = due.as_ref().and_then(|due| due.credit.as_ref());
-        let (origin, caller, seq, method, arguments) = match (item, &due) {
-            (Item::Operation(SignedOperation { operation, .. }), _) => {
-                (Origin::Signed, operation.caller.address(), operation.seq.0, operation.method, &*operation.arguments)
-            }
-            (Item::Due { call, .. }, Some(DueCall { method, arguments, .. })) => {
-                let (origin, caller) = match credit {
-                    Some(credit) if credit.is_payment() => (Origin::Payment, credit.payer),
-                    Some(credit) => (Origin::Message, credit.payer),
-                    None => (Origin::Schedule, object),
-                };
-                (origin, caller, *call, *method, arguments.as_slice())
-            }
-            _ => return None,
-        };
-        let event = |(by, name, value)| schema::ObjectEvent { object: text(&by), name, value: HexBytes(value) };
-        let one_sent = |credit: &Credit| schema::Sent {
-            id: credit.payment.into(),
-            from: text(&credit.payer),
-            to: text(&credit.payee),
-            amount: Decimal(credit.amount.0),
-            method: if let Content::Message(method, _) = credit.content { Some(method) } else { None },
-        };
-        Some(OperationRecord {
-            id: id.0.into(),
-            object: text(&object),
-            ordinal: Decimal(ordinal),
-            origin,
-            caller: text(&caller),
-            lane: item.signed().map(|signed| Decimal(signed.operation.lane)),
-            seq: Decimal(seq),
-            method,
-            arguments: HexBytes(arguments.to_vec()),
-            time_us: Decimal(time_us),
-            answer,
-            error,
-            epoch: epoch.map(|epoch| Decimal(epoch.0)),
-            events: (!events.is_empty()).then(|| events.into_iter().map(event).collect()),
-            log: (!log.is_empty()).then(|| log.lines().map(str::to_owned).collect()),
-            cause: credit.map(|credit| credit.payment.into()),
-            amount: credit.filter(|credit| credit.is_payment()).map(|credit| Decimal(credit.amount.0)),
-            sent: (!sent.is_empty()).then(|| sent.iter().map(one_sent).collect()),
-        })
+        self.log(newest).operation_at(ordinal, object).ok_or_else(unknown)
     }
 
     pub(crate) async fn get_operations(&self, params: schema::OperationsQuery) -> Result<schema::Operations, RpcError> {
         let object = self.address(&params.object)?;
         let ran = self.objects_with(&object).await?.ran();
-        let term = self.handle.ask(|replica, _| replica.log_head().term).await?;
         let (limit, end) =
             (usize::try_from(params.page_size()).unwrap_or(usize::MAX), ordinal(ran.saturating_add(1), 0));
         let from = params.from.map_or(0, |from| from.0).max(ordinal(1, 0));
         // Another replica may be ahead of this one.
         let from = if from == u64::MAX { end } else { from };
-        let (mut operations, first, mut bytes) = (Vec::new(), position_of(from).0, 0usize);
-        let mut next = from;
-        let is_own = |_, item: &Item| item.object() == Some(object);
-        for position in (first..=ran).take(usize::try_from(ENTRIES_MAX).unwrap_or(usize::MAX)) {
-            let Some(records) = tokio::task::block_in_place(|| self.records(position, term, is_own)) else {
-                return Err(past::pruned("older operations were deleted here, or never fetched", self.first_kept()));
-            };
-            next = ordinal(position.saturating_add(1), 0);
-            for record in records.into_iter().filter(|record| record.ordinal.0 >= from) {
-                if operations.len() >= limit || bytes >= PAGE_BYTES {
-                    return Ok(schema::Operations { operations, next: record.ordinal });
-                }
-                bytes = bytes.saturating_add(record.bytes());
-                operations.push(record);
-            }
+        // Subscriptions ask this all the time, so it must not reach the core.
+        if from >= end {
+            return Ok(schema::Operations { operations: Vec::new(), next: Decimal(from) });
         }
-        Ok(schema::Operations { operations, next: Decimal(next) })
+        let log = self.log(self.handle.ask(|replica, _| replica.log_head().term).await?);
+        let page = getters::run(Turn::Scans(object), move || log.page(object, from, ran, limit)).await?;
+        page.ok_or_else(|| past::pruned("older operations were deleted here, or never fetched", self.first_kept()))
+    }
+
+    fn log(&self, newest: Epoch) -> Log {
+        Log { handle: self.handle.clone(), hrp: self.view.hrp(), newest }
     }
 
     pub(crate) async fn read_object(&self, params: schema::ReadObject) -> Result<schema::ObjectAnswer, RpcError> {
@@ -248,7 +167,7 @@ impl Local {
             let queried = live.query(&object, method, &arguments, clock.now())?;
             Some((live, queried))
         };
-        getters::run(object, query).await?.ok_or_else(|| unordered(&Unordered::UnknownObject))
+        getters::run(Turn::Getters(object), query).await?.ok_or_else(|| unordered(&Unordered::UnknownObject))
     }
 
     /// Sends the answer of a method that only reads, and again whenever it has changed. The method is called anew only if something that it has read
@@ -270,9 +189,10 @@ impl Local {
             {
                 *earlier = live;
             } else {
-                // Neither state stays in memory while the call waits.
+                // No state stays in memory while the call waits for a slow client, or for its turn.
                 drop(live);
                 let before = last.take().map(|(_, queried, charge)| (queried.outcome, charge));
+                sink.until_free().await;
                 let (live, queried) = loop {
                     match self.query(object, method, arguments.clone()).await {
                         Err(error) if error.kind == ErrorKind::Overloaded => tokio::time::sleep(BEHIND).await,
@@ -287,7 +207,7 @@ impl Local {
                     let newest = live.last_ordinal();
                     let (answer, error) = answer_or_error(queried.outcome.clone(), newest);
                     let event = schema::AnswerEvent { ordinal: Decimal(newest), answer, error };
-                    if !sink.send_in_turn(Event::Answer(Box::new(event))).await {
+                    if !sink.send(Event::Answer(Box::new(event))) {
                         return Ok(());
                     }
                 }
@@ -363,16 +283,15 @@ impl Local {
             let text = format!("no operation of this object has the ordinal {number}, or it is no longer here");
             RpcError::new(ErrorKind::UnknownOperation, text)
         };
-        let operation = self.operation_at(number, newest, Some(object)).ok_or_else(unknown)?;
+        let log = self.log(newest);
+        let operation = log.operation_at(number, Some(object)).ok_or_else(unknown)?;
         let forgotten = || past::pruned("the state before that operation is no longer in memory", self.first_kept());
         let before = before.ok_or_else(forgotten)?;
-        let handle = self.handle.clone();
         let replay = move || {
             let positions = before.ran().saturating_add(1)..=position;
-            before.replay(positions.map_while(|position| entry(&Committed(handle.store()), position, newest)), number)
+            before.replay(positions.map_while(|position| Some(log.entry(position)?.0)), number)
         };
-        // A replay runs the calls of all objects before it, so replays count as one object.
-        let replay = getters::run(Address::default(), replay).await?.ok_or_else(unknown)?;
+        let replay = getters::run(Turn::Replays, replay).await?.ok_or_else(unknown)?;
         let touched = |(key, before, after): Touched| schema::Touched {
             key: HexBytes(key),
             before: before.map(HexBytes),
@@ -443,10 +362,115 @@ impl Local {
     }
 }
 
-/// The entry of the log at a position. `newest`: the term that goes on after the newest cut.
-fn entry(reader: &Committed<'_>, position: u64, newest: Epoch) -> Option<Entry> {
-    let term = archive::log_cut(reader, position).map_or(newest, |(_, _, _, term)| term);
-    archive::entry(reader, position, term)
+/// The stored log.
+struct Log {
+    handle: Arc<ReplicaHandle>,
+    hrp: Hrp,
+    /// The term that goes on after the newest cut.
+    newest: Epoch,
+}
+
+impl Log {
+    fn reader(&self) -> Committed<'_> {
+        Committed(self.handle.store())
+    }
+
+    /// The entry at a position, and the epoch of its cut if it is in one.
+    fn entry(&self, position: u64) -> Option<(Entry, Option<Epoch>)> {
+        let cut = archive::log_cut(&self.reader(), position);
+        let term = cut.map_or(self.newest, |(_, _, _, term)| term);
+        Some((archive::entry(&self.reader(), position, term)?, cut.map(|(epoch, ..)| epoch)))
+    }
+
+    /// The operation at an ordinal. With `object`, only if it is one of that object.
+    fn operation_at(&self, ordinal: u64, object: Option<Address>) -> Option<OperationRecord> {
+        let (entry, epoch) = self.entry(position_of(ordinal).0)?;
+        let (_, item) = entry.numbered().find(|(found, _)| *found == ordinal)?;
+        let item = Some(item).filter(|item| object.is_none() || item.object() == object)?;
+        self.operation_record(ordinal, item, entry.signed.header.dense.time_us, epoch)
+    }
+
+    /// Up to `limit` operations of an object, from an ordinal on and up to the entry `last`. `None` if an entry is not here.
+    fn page(&self, object: Address, from: u64, last: u64, limit: usize) -> Option<schema::Operations> {
+        let (mut operations, mut next, mut bytes, mut scanned) = (Vec::new(), from, 0usize, 0u64);
+        for position in position_of(from).0..=last {
+            let (entry, epoch) = self.entry(position)?;
+            let own = entry.numbered().filter(|(ordinal, item)| *ordinal >= from && item.object() == Some(object));
+            let time_us = entry.signed.header.dense.time_us;
+            for record in own.filter_map(|(ordinal, item)| self.operation_record(ordinal, item, time_us, epoch)) {
+                if operations.len() >= limit || bytes >= PAGE_BYTES {
+                    return Some(schema::Operations { operations, next: record.ordinal });
+                }
+                bytes = bytes.saturating_add(record.bytes());
+                operations.push(record);
+            }
+            next = ordinal(position.saturating_add(1), 0);
+            let sizes = entry.items.iter().map(|item| Cost::of_listing(item).bytes);
+            scanned = sizes.fold(scanned.saturating_add(ENTRY_BYTES), u64::saturating_add);
+            if scanned >= SCAN_BYTES {
+                break;
+            }
+        }
+        Some(schema::Operations { operations, next: Decimal(next) })
+    }
+
+    /// An item with its outcome; `None` if it has not run at this ordinal.
+    fn operation_record(
+        &self,
+        ordinal: u64,
+        item: &Item,
+        time_us: u64,
+        epoch: Option<Epoch>,
+    ) -> Option<OperationRecord> {
+        let (reader, object) = (self.reader(), item.object()?);
+        let text = |address: &Address| smt_api::convert::address_text(address, self.hrp);
+        let (id, outcome) = archive::outcome_at(&reader, ordinal, item)?;
+        let (answer, error) = answer_or_error(outcome, ordinal);
+        let Notes { events, log, sent, due } = archive::notes(&reader, &id);
+        let credit = due.as_ref().and_then(|due| due.credit.as_ref());
+        let (origin, caller, seq, method, arguments) = match (item, &due) {
+            (Item::Operation(SignedOperation { operation, .. }), _) => {
+                (Origin::Signed, operation.caller.address(), operation.seq.0, operation.method, &*operation.arguments)
+            }
+            (Item::Due { call, .. }, Some(DueCall { method, arguments, .. })) => {
+                let (origin, caller) = match credit {
+                    Some(credit) if credit.is_payment() => (Origin::Payment, credit.payer),
+                    Some(credit) => (Origin::Message, credit.payer),
+                    None => (Origin::Schedule, object),
+                };
+                (origin, caller, *call, *method, arguments.as_slice())
+            }
+            _ => return None,
+        };
+        let event = |(by, name, value)| schema::ObjectEvent { object: text(&by), name, value: HexBytes(value) };
+        let one_sent = |credit: &Credit| schema::Sent {
+            id: credit.payment.into(),
+            from: text(&credit.payer),
+            to: text(&credit.payee),
+            amount: Decimal(credit.amount.0),
+            method: if let Content::Message(method, _) = credit.content { Some(method) } else { None },
+        };
+        Some(OperationRecord {
+            id: id.0.into(),
+            object: text(&object),
+            ordinal: Decimal(ordinal),
+            origin,
+            caller: text(&caller),
+            lane: item.signed().map(|signed| Decimal(signed.operation.lane)),
+            seq: Decimal(seq),
+            method,
+            arguments: HexBytes(arguments.to_vec()),
+            time_us: Decimal(time_us),
+            answer,
+            error,
+            epoch: epoch.map(|epoch| Decimal(epoch.0)),
+            events: (!events.is_empty()).then(|| events.into_iter().map(event).collect()),
+            log: (!log.is_empty()).then(|| log.lines().map(str::to_owned).collect()),
+            cause: credit.map(|credit| credit.payment.into()),
+            amount: credit.filter(|credit| credit.is_payment()).map(|credit| Decimal(credit.amount.0)),
+            sent: (!sent.is_empty()).then(|| sent.iter().map(one_sent).collect()),
+        })
+    }
 }
 
 /// The error for an operation that has not run in time.
