@@ -30,8 +30,14 @@ impl LiveObjects {
     }
 
     /// The weight of an object or a key when the shard's capacity is shared. It is at least 1.
+    ///
+    /// All purchases wait in the registry's one queue, and each has cost a fee. So it weighs as much as its space, and cheap payments cannot
+    /// clog it in a busy shard. Calls of the table are free, so that gets no such weight.
     #[must_use]
     pub fn units(&self, holder: &Address) -> u32 {
+        if *holder == self.registry && self.limits.prices.is_some() {
+            return size::units_for(self.capacity(holder));
+        }
         self.quota(holder).units.max(1)
     }
 

@@ -258,6 +258,13 @@ fn a_sealed_object_keeps_its_storage() {
 }
 
 #[test]
+fn only_the_built_in_object_whose_calls_cost_a_fee_has_weight() {
+    let [priced, free] = [Some(PRICES), None].map(|prices| Market::new(prices).world.live);
+    let table = built_in(ShardAddress::ROOT);
+    assert_eq!([priced.units(&priced.registry), priced.units(&table), free.units(&free.registry)], [256, 1, 1]);
+}
+
+#[test]
 fn arrivals_fill_a_quarter_of_a_quota() {
     let (mut market, object) = Market::with_object();
     market.bring(object, 1, "", 100);
