@@ -11,7 +11,7 @@
 //! | a module traps, or the engine refuses it | a failure in our own words |
 //! | the engine panics while it compiles a module or first starts it | `bad_module`: only the module can be the cause |
 //! | the machine has no memory left | a panic, which stops the replica |
-//! | a host function panics, or the engine does during a call | the same, because the panic is not caught |
+//! | a host function panics, or the engine does during a call | the same; on x86-64 the process aborts, because the interpreter cannot unwind |
 
 use super::call::{Call, Context, MAX_FUEL};
 use super::defect::Defect;
