@@ -5,7 +5,7 @@ use clap::Args;
 use smt_base::durable;
 use smt_base::host::is_place;
 use smt_genesis::address_book::{AddressBook, Place};
-use smt_genesis::limits::{Wanted, explain, explain_bounds};
+use smt_genesis::limits::{Bounds, Wanted, explain, explain_bounds};
 use smt_genesis::plan::{DEVELOPMENT_NUMBERS, LOAD_ACCOUNTS_MAX, Made, Origin, Plan};
 use smt_genesis::shape::check_size;
 use smt_genesis::{FEES_DIR, GENESIS_FILE, KEYS_DIR, KeyFile, LIGHT_KEY_FILE, NETWORK_FILE};
@@ -53,7 +53,7 @@ pub struct GenesisCommand {
     /// Balance of each of these accounts, in base units.
     #[arg(long, value_name = "B", default_value_t = 1_000_000_000)]
     balance: u64,
-    /// Give this account a balance in base units. May be repeated.
+    /// Give this account a balance in base units. May be repeated. Without --seed, take the address from `wallet list --main`.
     #[arg(long = "account", value_name = "ADDRESS=AMOUNT")]
     named: Vec<String>,
     /// The network's number, 1 to 2147483647; random by default. Not with --seed.
@@ -246,10 +246,12 @@ impl GenesisCommand {
                  smt-node wallet import --key-file {dir}/{FEES_DIR}/SHARD.key\n"
             );
         }
+        let retain =
+            Bounds::of(genesis).map(|bounds| format!(" --retain-bytes {}", bounds.retention())).unwrap_or_default();
         let text = format!(
             "genesis  {genesis_hash}\nnetwork  {}\nreplicas {} in {} shards, epochs of {} ms\naccounts {}, {} base units in all\n\
              made in  {} ms\n\nlimits\n{bounds}{insecure}\nstart each replica with its own key file and state directory:\n  \
-             smt-node run --genesis {dir}/{GENESIS_FILE} --network {dir}/{NETWORK_FILE} --keys {dir}/{KEYS_DIR}/{first} --state STATE\n",
+             smt-node run --genesis {dir}/{GENESIS_FILE} --network {dir}/{NETWORK_FILE} --keys {dir}/{KEYS_DIR}/{first} --state STATE{retain}\n",
             genesis.network,
             members.len(),
             self.shards,
@@ -267,7 +269,13 @@ impl GenesisCommand {
 fn named_account(text: &str, wanted: Hrp) -> anyhow::Result<(Address, Amount)> {
     let (address, amount) = text.split_once('=').context("expected ADDRESS=AMOUNT")?;
     let (hrp, address) = Address::parse(address)?;
-    ensure!(hrp == wanted, "addresses of this network begin with {:?}", wanted.as_str());
+    let flag = if wanted == Hrp::Main { " --main" } else { "" };
+    ensure!(
+        hrp == wanted,
+        "addresses of this network begin with \"{}1\", not \"{}1\". `smt-node wallet list{flag}` shows your keys in that form",
+        wanted.as_str(),
+        hrp.as_str()
+    );
     let amount = amount.parse().context("the amount must be a whole number of base units")?;
     Ok((address, Amount(amount)))
 }

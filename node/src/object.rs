@@ -34,16 +34,15 @@ use crate::wallet::cli::Common;
 use crate::wallet::commands::{signing_key, wallet_dir};
 use build::described;
 use cli::{Action, Build, Call, Client, Signer};
-use operate::Signing;
+use operate::{Signing, locked};
 use serde_json::json;
 use session::{Known, Session, method, usage};
 use smt_base::durable;
 use smt_base::output::{Failure, Report, finish, say};
-use smt_ledger::objects::{Method, MethodKind, Type, UPGRADE, program_hash};
+use smt_ledger::objects::{Method, MethodKind, RegistryMethod, Type, UPGRADE, program_hash};
 use smt_types::crypto::SecretKey;
 use smt_wallet::remote::Remote;
 use smt_wallet::secret::{Seed, read_seed};
-use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
@@ -52,8 +51,8 @@ use values::text;
 /// Name of the file with the key for objects alone.
 const KEY_FILE: &str = "objects.key";
 
-/// Name of the file with the operation whose outcome is not known.
-const OPEN_FILE: &str = "objects.open";
+/// Name of the file that is locked while that key is made.
+const LOCK_FILE: &str = "objects.lock";
 
 impl ObjectCommand {
     /// Runs the command and prints its outcome. Blocks: not for an async context.
@@ -92,16 +91,13 @@ fn run(command: ObjectCommand) -> Result<Report, Failure> {
 /// The key that signs: a wallet's, or one for objects alone. That one needs no passphrase, as calls need no money.
 fn key(dir: PathBuf, signer: &Signer) -> Result<Signing, Failure> {
     durable::make_dir(&dir).map_err(|error| Failure::file(&dir, &error))?;
-    let open = dir.join(OPEN_FILE);
-    let open = File::options().read(true).write(true).create(true).truncate(false).open(&open);
-    let open = open.map_err(|error| Failure::file(&dir, &error))?;
     if signer.from.is_some() || signer.key_file.is_some() {
         let key = signing_key(&dir, signer.from.as_ref(), signer.key_file.as_deref(), &signer.passphrase)?;
-        return Ok(Signing { key, wallet_dir: dir, open });
+        return Ok(Signing { key, wallet_dir: dir });
     }
     let path = dir.join(KEY_FILE);
     // Two commands may begin at once.
-    open.lock().map_err(|error| Failure::file(&dir, &error))?;
+    let _lock = locked(&dir.join(LOCK_FILE)).map_err(|error| Failure::file(&dir, &error))?;
     if !path.exists() {
         let seed = Seed::generate()?;
         durable::create(&path, hex::encode(seed.as_bytes()).as_bytes())
@@ -111,8 +107,7 @@ fn key(dir: PathBuf, signer: &Signer) -> Result<Signing, Failure> {
             path.display()
         ));
     }
-    open.unlock().map_err(|error| Failure::file(&dir, &error))?;
-    Ok(Signing { key: SecretKey::from_seed(*read_seed(&path)?.as_bytes()), wallet_dir: dir, open })
+    Ok(Signing { key: SecretKey::from_seed(*read_seed(&path)?.as_bytes()), wallet_dir: dir })
 }
 
 fn call(session: &Session, flags: &Call, key: impl Fn() -> Result<Signing, Failure>) -> Result<Report, Failure> {
@@ -125,10 +120,13 @@ fn call(session: &Session, flags: &Call, key: impl Fn() -> Result<Signing, Failu
         return Ok(Report::new(text(&answer), json!({ "answer": answer })));
     }
     let patience = Duration::from_secs(flags.timeout.into());
-    let done = session.operate(&key()?, (object.address, method.id, arguments), patience)?;
+    let (signer, is_seal) = (key()?, object.address == session.registry()? && method.id == RegistryMethod::Seal as u32);
+    let sealed = flags.arguments.first().filter(|_| is_seal);
+    let sealed = sealed.map(|name| storage::confirm_seal(session, &signer, name, flags.yes)).transpose()?;
+    let done = session.operate(&signer, (object.address, method.id, arguments), patience)?;
     let answer = values::read(&method.returns, &done.answer.0, session.hrp);
     let json = json!({ "answer": answer, "id": done.id, "ordinal": done.ordinal });
-    Ok(Report::new(text(&answer), json))
+    Ok(Report::new(sealed.unwrap_or_else(|| text(&answer)), json))
 }
 
 /// A type with the fields of its records.

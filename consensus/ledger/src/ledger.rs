@@ -515,7 +515,9 @@ impl Ledger for ShardLedger {
 
     fn has_quota(&self, operation: &Operation) -> bool {
         let registry = self.live_objects().filter(|live| live.registry == operation.object);
-        registry.is_none_or(|live| live.may_call_registry(&operation.caller.address()))
+        registry.is_none_or(|live| {
+            live.may_call_registry(&operation.caller.address(), operation.method, &operation.arguments)
+        })
     }
 
     fn lend_objects(&mut self) -> Option<Arc<dyn Runner>> {

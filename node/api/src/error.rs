@@ -123,21 +123,24 @@ kinds! {
     NoObjects = "no_objects", -32004, false;
     /// There is no object at this address.
     UnknownObject = "unknown_object", -32001, false;
-    /// The caller's key has no storage quota in this shard, so it cannot call the registry. Buy one with `smt-node object fund`.
+    /// The caller's key has no storage quota in this shard, so the registry lets it only manage objects that it owns. Check that the
+    /// right key signs. `smt-node object fund` buys a quota.
     NoQuota = "no_quota", -32003, false;
     /// This node does not know the operation: it has not run, or was deleted.
     UnknownOperation = "unknown_operation", -32001, false;
-    /// The operation has expired without running, and will never run. It is safe to make the call again, if you trust the endpoint.
+    /// The operation has expired without running, and will never run. That is the endpoint's word, so leave it to the user or the
+    /// application to make the call again.
     OperationExpired = "operation_expired", -32003, false;
     /// The operation cannot run any more, but it may have run: this node lacks outcomes from the ten minutes before its expiry. Send the same
     /// bytes to a node with a longer history, or read the object's state. Do not simply sign the call again.
     OutcomeUnknown = "outcome_unknown", -32001, false;
     /// The operation expires more than ten minutes from now, probably because the caller's clock is ahead. Compute the expiry from `time_us` of
-    /// `smt_nodeInfo`. These bytes can run once their time has come.
+    /// `smt_nodeInfo`. Retrying does not help now, but the signature stays valid: whoever has these bytes can submit them in the ten minutes
+    /// before their expiry. So a call that is signed again is a second call.
     ExpiresTooLate = "expires_too_late", -32000, false;
     /// The signed operation has more bytes than are allowed.
     OperationTooLong = "operation_too_long", -32000, false;
-    /// The object's program has refused the operation. `data.details.refusal` is the program's own code for the reason. The operation has used its
+    /// The object's program has refused the operation. `data.details.refusal` is the program's own code for the reason, or [the ledger's](#refusals). The operation has used its
     /// seq and changed nothing, as with the next five kinds.
     Refused = "refused", -32003, false;
     /// The object's program has no such method.
@@ -150,8 +153,6 @@ kinds! {
     Panicked = "panicked", -32003, false;
     /// The engine has stopped the program, for example because it recursed too deeply.
     Trapped = "trapped", -32003, false;
-    /// The object's upgrade has not finished yet. Operations never fail this way: they wait until the upgrade is done, or until they expire.
-    Upgrading = "upgrading", -32003, false;
     /// The program was not published in this shard.
     UnknownProgram = "unknown_program", -32001, false;
     /// This node is [behind its shard](rpc.md#how-new-an-answer-is), or has not run the operation that the read names in `after`. Try another node, or

@@ -210,8 +210,8 @@ macro_rules! for_each_method {
                                        SeqTooHigh, ExpiresTooLate, OperationExpired, OutcomeUnknown, Refused, NoSuchMethod, InvalidArguments, OutOfFuel,
                                        Panicked, Trapped, NoQuota, Expired, ShardUnavailable],
                     "Submits a signed operation on a shared object and answers when it has run. All replicas run the same operations in the \
-             same order. Sending the same bytes again is always safe: the answer is the same. After the operation's expiry the node only \
-             looks its outcome up by id, in a confirmed read.";
+             same order. Sending the same bytes again is always safe: they run at most once. After the operation's expiry the node only \
+             looks its outcome up by id, in a confirmed read. It gives the same answer while it keeps that outcome, and `outcome_unknown` later.";
                 "smt_getOperation", GetOperation, get_operation, Followers, Past,
                     schema::OperationQuery => schema::OperationRecord,
                     Read, 2, None, &[BadAddress, WrongPrefix, NoObjects, UnknownObject, UnknownOperation, ShardUnavailable],

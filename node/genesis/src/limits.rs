@@ -18,6 +18,9 @@ const ARRIVAL_BYTES: u64 = 2_560;
 /// Disk that a payment takes until it is pruned.
 const PAYMENT_DISK_BYTES: u64 = 900;
 
+/// Payments a second for which the printed figures hold.
+const USUAL_PAYMENTS: u64 = 1_000;
+
 /// Memory of clients, pools, caches and recent cuts; disk of logs, and of files that RocksDB has not deleted yet.
 const OTHER_MEMORY: u64 = 3 << 30;
 const OTHER_DISK: u64 = 1 << 30;
@@ -102,14 +105,28 @@ impl Bounds {
         sum([(self.state, 3), (OTHER_MEMORY, 1)])
     }
 
-    /// Disk with `--retain-bytes`, at so many payments a second.
-    #[must_use]
-    pub fn disk_bytes(&self, retain_bytes: u64, payments_per_second: u64) -> u64 {
+    /// What a store may have to retain however low `--retain-bytes` is, at so many payments a second.
+    fn window_bytes(&self, payments_per_second: u64) -> u64 {
         // A replica that serves its state keeps later epochs for 3.4 terms.
         let served_s = (self.state / 2_000_000).saturating_add(120).saturating_mul(34) / 10;
         let kept_s = served_s.max(u64::from(self.epoch_ms).saturating_mul(64) / 1_000);
         let written = sum([(self.bytes_per_second, 1), (payments_per_second, PAYMENT_DISK_BYTES)]);
-        let retained = retain_bytes.max(written.saturating_mul(kept_s));
+        written.saturating_mul(kept_s)
+    }
+
+    /// The highest round value of `--retain-bytes` that does not raise the bound of the disk.
+    #[must_use]
+    pub fn retention(&self) -> String {
+        match self.window_bytes(USUAL_PAYMENTS) {
+            bytes if bytes >> 30 > 0 => format!("{}GiB", bytes >> 30),
+            bytes => format!("{}MiB", bytes >> 20),
+        }
+    }
+
+    /// Disk with `--retain-bytes`, at so many payments a second.
+    #[must_use]
+    pub fn disk_bytes(&self, retain_bytes: u64, payments_per_second: u64) -> u64 {
+        let retained = retain_bytes.max(self.window_bytes(payments_per_second));
         sum([(self.state, 3), (retained / 2, 3), (OTHER_DISK, 1)])
     }
 }
@@ -119,13 +136,17 @@ fn sum<const N: usize>(terms: [(u64, u64); N]) -> u64 {
     terms.into_iter().fold(0, |sum, (count, each)| sum.saturating_add(count.saturating_mul(each)))
 }
 
-/// What a replica needs at most, as an indented line for a person. Empty if there is no bound.
+/// What a replica needs at most, as indented lines for a person. Empty if there is no bound.
 #[must_use]
 pub fn explain_bounds(genesis: &Genesis) -> String {
     let line = |bounds: Bounds| {
-        let [memory, disk] = [bounds.memory_bytes(), bounds.disk_bytes(0, 1_000)].map(|bytes| size(bytes.into()));
+        let million = ACCOUNT_BYTES.saturating_mul(3_000_000);
+        let [memory, million, disk] =
+            [bounds.memory_bytes(), million, bounds.disk_bytes(0, USUAL_PAYMENTS)].map(|bytes| size(bytes.into()));
+        let retention = bounds.retention();
         format!(
-            "  replicas  need at most {memory} of memory and, with --retain-bytes and 1,000 payments a second, {disk} of disk\n"
+            "  replicas  need at most {memory} of memory, plus {million} for each million further accounts in their shard,\n            \
+             and {disk} of disk at {USUAL_PAYMENTS} payments a second, with --retain-bytes {retention} or less. Without it, the disk fills up\n"
         )
     };
     Bounds::of(genesis).map(line).unwrap_or_default()
@@ -145,12 +166,15 @@ pub fn explain(limits: &Limits, supply: Amount) -> String {
     let reach = if cost > supply.0.into() { "more than the supply" } else { "WHICH THE SUPPLY CAN PAY" };
     let daily = supply.0.div_ceil(1_000_000).max(fee.0);
     let growth = size(u128::from(daily.checked_div(fee.0).unwrap_or(0)).saturating_mul(ACCOUNT_BYTES.into()));
+    let accounts = supply.0.checked_div(fee.0).unwrap_or(0);
+    let most = size(u128::from(accounts).saturating_mul(ACCOUNT_BYTES.into()));
     format!(
         "{rates}  storage   {units_max} units of {unit} in each shard, {all}. A unit locks {unit_price} base units at first, and twice as much\n            \
          with each sixteenth that is in use. All units of a shard lock {cost}, {reach}\n  \
          payments  cost a fee of {fee}, which goes to the fee account of the payer's shard\n  \
          accounts  take {ACCOUNT_BYTES} bytes for ever, and each has cost a fee. So they grow by at most {growth} a day\n            \
-         for each {daily} base units a day that strangers get\n"
+         for each {daily} base units a day that strangers get. At this fee, the supply pays for\n            \
+         {accounts} accounts, which take {most}. A higher --fee allows fewer\n"
     )
 }
 
@@ -171,6 +195,7 @@ mod tests {
         let free = crate::Shape::new(1, 3, 1, 1_000);
         let text = explain_bounds(&crate::Shape { public_limits: true, ..free }.genesis());
         assert!(text.contains("12 GiB of memory") && text.contains("51 GiB of disk"), "{text}");
+        assert!(text.contains("1291 MiB for each million") && text.contains("--retain-bytes 27GiB"), "{text}");
         assert!(Bounds::of(&free.genesis()).is_none());
     }
 

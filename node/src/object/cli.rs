@@ -193,7 +193,7 @@ pub struct Release {
     #[arg(value_name = "OBJECT")]
     pub holder: Option<String>,
     /// Number of units to give up [default: all that are free]
-    #[arg(long, value_name = "N")]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     pub units: Option<u32>,
     /// The key that signs.
     #[command(flatten)]
@@ -229,7 +229,10 @@ pub struct Call {
     /// For getters: the answer includes every change that any client has seen before
     #[arg(long)]
     pub confirmed: bool,
-    /// Longest time to wait, in seconds
+    /// Seal an object without asking
+    #[arg(long)]
+    pub yes: bool,
+    /// Longest time to wait, in seconds. If the outcome is not known by then, repeat the command: it continues the same call
     #[arg(long, value_name = "SECONDS", default_value_t = 30)]
     pub timeout: u32,
     /// The key that signs.

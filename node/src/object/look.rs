@@ -8,7 +8,7 @@ use smt_api::methods;
 use smt_api::schema::{OperationRecord, OperationsQuery, ReplayQuery, Touched};
 use smt_api::wire::{AddressText, Decimal};
 use smt_base::output::{Failure, Report, say};
-use smt_ledger::objects::{FieldKind, MethodKind, Plain, Type};
+use smt_ledger::objects::{FieldKind, MethodKind, Named, Plain, Type};
 use std::io::Write;
 use std::time::Duration;
 
@@ -65,6 +65,14 @@ pub(super) fn watch(session: &Session, flags: &Watch, as_json: bool) -> Result<R
     }
 }
 
+/// An argument for people. Of a long string of bytes, such as a part of a module, they see only the length.
+fn argument((value, named): (&Value, &Named)) -> String {
+    match (value, &named.of) {
+        (Value::String(hex), Type::Plain(Plain::Bytes)) if hex.len() > 128 => format!("<{} bytes>", hex.len() / 2),
+        _ => value.to_string(),
+    }
+}
+
 /// An operation for people.
 pub(super) fn line(session: &Session, object: &Known, record: &OperationRecord) -> String {
     let method = object.description.method(record.method);
@@ -72,7 +80,8 @@ pub(super) fn line(session: &Session, object: &Known, record: &OperationRecord) 
         || record.amount.map_or(format!("method {}", record.method), |amount| format!("payment of {}", amount.0)),
         |method| {
             let arguments = values::read_arguments(method, &record.arguments.0, session.hrp);
-            let values = arguments.as_array().map(|all| all.iter().map(Value::to_string).collect::<Vec<_>>());
+            let values =
+                arguments.as_array().map(|all| all.iter().zip(&method.arguments).map(argument).collect::<Vec<_>>());
             format!("{}({})", method.name, values.unwrap_or_default().join(", "))
         },
     );

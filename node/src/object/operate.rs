@@ -1,13 +1,14 @@
 //! Operations that are signed here. Each call is signed once, in a lane of its own, so it runs at most once.
 //!
 //! A signed operation is written down before it is sent, and struck out when its outcome is known. If a command ends before that, the next one goes on
-//! with the same bytes.
+//! with the same bytes. There is one such note for each key and object, so only their calls wait for each other.
 
 use super::session::{Session, failed, usage};
 use smt_api::methods;
 use smt_api::schema::{Empty, OperationResult, SubmitOperation, TIMEOUT_MS_MAX};
 use smt_api::wire::HexBytes;
 use smt_base::clock::Clock;
+use smt_base::durable;
 use smt_base::output::{Exit, Failure, chain, say};
 use smt_ledger::objects::MAX_REGISTRY_FUEL;
 use smt_types::crypto::SecretKey;
@@ -15,7 +16,7 @@ use smt_types::operation::{CALL_US, MAX_ARGUMENT_BYTES, MAX_OPERATION_BYTES};
 use smt_types::{Address, Bounded, Canonical as _, NetworkId, Operation, Seq, SignedOperation};
 use std::fs::File;
 use std::io::{self, Read, Seek, Write};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 /// Pause before the same bytes are sent again.
@@ -27,31 +28,48 @@ pub(super) const PATIENCE: Duration = Duration::from_secs(30);
 /// How far a node's time may be ahead of this machine's, microseconds. A node that lies about it could hold a call back for so long.
 const AHEAD_US_MAX: u64 = 3_600_000_000;
 
-/// A key that signs operations, for one command at a time.
+/// The wallet's folder of notes.
+const NOTES_DIR: &str = "calls";
+
+/// A key that signs operations.
 #[derive(Debug)]
 pub(super) struct Signing {
     pub(super) key: SecretKey,
     /// The wallet whose journal records the key's payments.
     pub(super) wallet_dir: PathBuf,
-    /// Locked while an operation is under way. It holds that operation.
-    pub(super) open: File,
 }
 
-impl Signing {
+/// Opens or creates a file, and waits for its lock. Closing the file gives the lock up.
+pub(super) fn locked(path: &Path) -> io::Result<File> {
+    let file = File::options().read(true).write(true).create(true).truncate(false).open(path)?;
+    file.lock().map(|()| file)
+}
+
+/// The file with a key's operation on an object. It is locked while that operation is under way.
+struct Note(File);
+
+impl Note {
+    fn open(signer: &Signing, object: &Address) -> io::Result<Note> {
+        let dir = signer.wallet_dir.join(NOTES_DIR);
+        durable::make_dir(&dir)?;
+        let [key, object] = [signer.key.public().address().0, object.0].map(hex::encode);
+        locked(&dir.join(format!("{key}-{object}"))).map(Note)
+    }
+
     /// The operation that an earlier command has left.
     fn unfinished(&self) -> io::Result<Option<SignedOperation>> {
         let mut bytes = Vec::new();
-        (&self.open).rewind()?;
-        (&self.open).read_to_end(&mut bytes)?;
+        (&self.0).rewind()?;
+        (&self.0).read_to_end(&mut bytes)?;
         Ok(SignedOperation::from_bytes(&bytes, MAX_OPERATION_BYTES).ok())
     }
 
     /// Writes down an operation, or that there is none.
-    fn note(&self, operation: Option<&SignedOperation>) -> io::Result<()> {
-        self.open.set_len(0)?;
-        (&self.open).rewind()?;
-        (&self.open).write_all(&operation.map_or(Vec::new(), SignedOperation::to_bytes))?;
-        self.open.sync_data()
+    fn write(&self, operation: Option<&SignedOperation>) -> io::Result<()> {
+        self.0.set_len(0)?;
+        (&self.0).rewind()?;
+        (&self.0).write_all(&operation.map_or(Vec::new(), SignedOperation::to_bytes))?;
+        self.0.sync_data()
     }
 }
 
@@ -64,21 +82,10 @@ impl Session {
     pub(super) fn operate(
         &self,
         signer: &Signing,
-        call: (Address, u32, Vec<u8>),
-        patience: Duration,
-    ) -> Result<OperationResult, Failure> {
-        signer.open.lock().map_err(unwritten)?;
-        let done = self.finish(signer, call, patience);
-        signer.open.unlock().map_err(unwritten)?;
-        done
-    }
-
-    fn finish(
-        &self,
-        signer: &Signing,
         (object, method, arguments): (Address, u32, Vec<u8>),
         patience: Duration,
     ) -> Result<OperationResult, Failure> {
+        let note = Note::open(signer, &object).map_err(unwritten)?;
         let length = arguments.len();
         let long = |_| usage(format!("the arguments have {length} bytes; at most {MAX_ARGUMENT_BYTES} are allowed"));
         let (arguments, deadline) = (Bounded::new(arguments).map_err(long)?, Instant::now().checked_add(patience));
@@ -93,24 +100,32 @@ impl Session {
             method,
             arguments,
         };
-        let signed = match signer.unfinished().map_err(unwritten)? {
+        let signed = match note.unfinished().map_err(unwritten)? {
             Some(left) if (Operation { lane: 0, expires_us: 0, ..left.operation.clone() }) == wanted => {
                 say("This goes on with the same call of an earlier command, whose outcome was not known.");
                 left
             }
             left => {
-                if let Some(Err(failure)) = left.map(|left| self.send(&left, deadline))
+                if let Some(left) = left
+                    && let Err(failure) = self.send(&left, deadline)
                     && failure.exit == Exit::Unfinished
                 {
-                    return Err(Failure::text(Exit::Unfinished, "unfinished", "an earlier call has no outcome yet"));
+                    let text = format!(
+                        "this key's earlier call of method {} of {} has no outcome yet, so the new call was not sent. \
+                         Repeat the command when the node answers: it finishes the earlier call first. That call has met this: {}",
+                        left.operation.method,
+                        self.show(&object),
+                        failure.message.lines().next().unwrap_or_default()
+                    );
+                    return Err(Failure::text(Exit::Unfinished, "unfinished", text));
                 }
                 self.sign(signer, wanted)?
             }
         };
-        signer.note(Some(&signed)).map_err(unwritten)?;
+        note.write(Some(&signed)).map_err(unwritten)?;
         let outcome = self.send(&signed, deadline);
         if !outcome.as_ref().is_err_and(|failure| failure.exit == Exit::Unfinished) {
-            signer.note(None).map_err(unwritten)?;
+            note.write(None).map_err(unwritten)?;
         }
         outcome
     }

@@ -4,11 +4,10 @@ use super::build::described;
 use super::cli::{Create, Publish};
 use super::operate::Signing;
 use super::purchase::{Purchase, units};
-use super::registry::{bytes, call, confirm};
+use super::registry::{bytes, call, check_owner, confirm};
 use super::session::{Known, Session, usage};
 use super::values;
 use serde_json::json;
-use smt_api::error::ErrorKind;
 use smt_api::methods;
 use smt_api::schema::{ObjectStateQuery, ProgramQuery};
 use smt_api::wire::{AddressText, Hex32, HexBytes};
@@ -44,9 +43,7 @@ pub(super) fn run(session: &Session, signer: &Signing, flags: &Publish) -> Resul
         return Ok(created(session, &create_object(session, signer, program, flags.quota.units)?, program));
     };
     let object = session.find(object)?;
-    if object.info.owner.as_ref().is_some_and(|owner| owner.0 != session.show(&signer.key.public().address())) {
-        return Err(Failure::text(Exit::Failed, "not_owner", "only the object's owner may upgrade it"));
-    }
+    check_owner(session, signer, &object)?;
     if object.info.sealed && object.info.program.is_some() {
         return Err(Failure::text(Exit::Failed, "sealed", "the object is sealed: it keeps its program for ever"));
     }
@@ -161,7 +158,7 @@ pub(super) fn upgrade(session: &Session, signer: &Signing, object: &Address, pro
             }
             (Some(_), _) if started.elapsed() > UPGRADE_PATIENCE => {
                 let text = "the upgrade is still going on; `object call` shows when it is done";
-                return Err(Failure::text(Exit::Unfinished, ErrorKind::Upgrading.word(), text));
+                return Err(Failure::text(Exit::Unfinished, "upgrading", text));
             }
             (Some(_), _) => std::thread::sleep(LOOK),
         }

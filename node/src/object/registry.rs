@@ -1,7 +1,7 @@
 //! Calls the registry of the node's shard, and asks the user before a call that cannot be undone.
 
 use super::operate::{PATIENCE, Signing};
-use super::session::{Session, usage};
+use super::session::{Known, Session, usage};
 use smt_base::output::{Exit, Failure};
 use smt_ledger::objects::RegistryMethod;
 use std::io::{IsTerminal, Write};
@@ -16,6 +16,18 @@ pub(super) fn call(
     ciborium::into_writer(arguments, &mut bytes).map_err(|error| usage(error.to_string()))?;
     let done = session.operate(signer, (session.registry()?, method as u32, bytes), PATIENCE)?;
     Ok(done.answer.0)
+}
+
+/// Fails if the object belongs to another key than the signer's.
+pub(super) fn check_owner(session: &Session, signer: &Signing, object: &Known) -> Result<(), Failure> {
+    let key = session.show(&signer.key.public().address());
+    object.info.owner.as_ref().filter(|owner| owner.0 != key).map_or(Ok(()), |owner| {
+        let text = format!(
+            "only the object's owner {} may do this, but {key} signs. Name the owner's key with --from",
+            owner.0
+        );
+        Err(Failure::text(Exit::Failed, "not_owner", text))
+    })
 }
 
 /// A hash, an address or a part as an argument.

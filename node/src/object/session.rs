@@ -83,7 +83,7 @@ impl Session {
         let info = self.remote.call::<methods::GetObject>(&query).map_err(|error| match error.kind() {
             kind if kind == ErrorKind::UnknownObject.word() => {
                 let text = format!(
-                    "the network has no object {name}. One that was started without --state forgets its objects"
+                    "the network has no object {name}. Its owner may have removed it, or the network was restarted without --state"
                 );
                 Failure::text(Exit::Failed, kind, text)
             }

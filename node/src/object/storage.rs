@@ -1,13 +1,14 @@
-//! `show`, `fund`, `release` and `remove`: the storage of objects and keys.
+//! `show`, `fund`, `release`, `remove` and sealing: the storage of objects and keys.
 
 use super::cli::{Fund, Release, Remove};
 use super::operate::Signing;
 use super::purchase::{Purchase, units};
-use super::registry::{bytes, call, confirm};
+use super::registry::{bytes, call, check_owner, confirm};
 use super::session::{Session, usage};
 use serde_json::json;
+use smt_api::error::ErrorKind;
 use smt_api::schema::QuotaInfo;
-use smt_base::output::{Exit, Failure, Report};
+use smt_base::output::{Exit, Failure, Report, say};
 use smt_ledger::objects::{RegistryMethod, units_for};
 use smt_types::{Address, Digest};
 use std::time::Duration;
@@ -65,10 +66,14 @@ pub(super) fn show(session: &Session, holder: &Address) -> Result<Report, Failur
 pub(super) fn fund(session: &Session, signer: &Signing, flags: &Fund) -> Result<Report, Failure> {
     need_prices(session)?;
     let holder = holder_or_own(session, signer, flags.holder.as_deref())?;
-    if holder.is_object() && session.find(&session.show(&holder))?.info.program.is_none() {
+    let object = holder.is_object().then(|| session.find(&session.show(&holder))).transpose()?;
+    if object.as_ref().is_some_and(|object| object.info.program.is_none()) {
         return Err(usage("a built-in object has a fixed quota"));
     }
     if let Some(purchase) = Purchase::quote(session, holder, flags.units)? {
+        if object.is_some_and(|object| object.info.sealed) {
+            say("This object is sealed: nobody will ever get this deposit back.");
+        }
         confirm("Pay?", flags.yes)?;
         purchase.make(session, signer)?;
     }
@@ -79,19 +84,53 @@ pub(super) fn release(session: &Session, signer: &Signing, flags: &Release) -> R
     need_prices(session)?;
     let holder = holder_or_own(session, signer, flags.holder.as_deref())?;
     check_shard(session, &holder)?;
-    let count = flags.units.map_or_else(|| session.quota(&holder).map(|quota| free_units(&quota)), Ok)?;
+    if holder.is_object() {
+        check_owner(session, signer, &session.find(&session.show(&holder))?)?;
+    }
+    let free = free_units(&session.quota(&holder)?);
+    let count = flags.units.unwrap_or(free);
+    if count > free {
+        let text = format!(
+            "{} has only {} free. Leave out --units to release what is free",
+            session.show(&holder),
+            units(free)
+        );
+        return Err(Failure::text(Exit::Failed, "too_few_units", text));
+    }
     pay_back(session, signer, &holder, count, "")
+}
+
+/// Asks before an object is sealed. Returns what to tell the user afterwards.
+pub(super) fn confirm_seal(session: &Session, signer: &Signing, name: &str, yes: bool) -> Result<String, Failure> {
+    let object = session.find(name)?;
+    check_owner(session, signer, &object)?;
+    let deposit = session.quota(&object.address)?.deposit.0;
+    let locked = format!(". Its deposit of {deposit} stays locked, and so does that of its program");
+    let locked = if session.prices().is_some() { locked.as_str() } else { "" };
+    let effect = format!("it keeps its program and its storage for ever{locked}");
+    confirm(&format!("If you seal {name}, {effect}. Seal it?"), yes)?;
+    Ok(format!("{name} is sealed: {effect}"))
 }
 
 pub(super) fn remove(session: &Session, signer: &Signing, flags: &Remove) -> Result<Report, Failure> {
     let key = signer.key.public().address();
     if let Some(program) = Digest::from_hex(&flags.name) {
-        let before = free_units(&session.quota(&key)?);
+        let quota = session.quota(&key)?;
+        if quota.programs.is_empty() {
+            let text = format!(
+                "the key {} has no programs in this shard. This one was removed already, or is another key's: name that key with --from",
+                session.show(&key)
+            );
+            return Err(Failure::text(Exit::Failed, ErrorKind::UnknownProgram.word(), text));
+        }
+        let before = free_units(&quota);
         call(session, signer, RegistryMethod::RemoveProgram, &(bytes(&program.0),))?;
         let freed = free_units(&session.quota(&key)?).saturating_sub(before);
         return pay_back(session, signer, &key, freed, &format!("removed program {program}"));
     }
-    let object = session.find(&flags.name)?.address;
+    let found = session.find(&flags.name)?;
+    check_owner(session, signer, &found)?;
+    let object = found.address;
     check_shard(session, &object)?;
     let (address, freed) = (session.show(&object), session.quota(&object)?.units);
     confirm(&format!("Delete {address} and all its state for ever?"), flags.yes)?;
@@ -118,7 +157,8 @@ fn check_shard(session: &Session, holder: &Address) -> Result<(), Failure> {
 /// Releases units, and reports that after what else was `done`.
 fn pay_back(session: &Session, signer: &Signing, holder: &Address, count: u32, done: &str) -> Result<Report, Failure> {
     if count == 0 {
-        let human = if done.is_empty() { "the quota has no free units" } else { done };
+        let human =
+            if done.is_empty() { format!("{} has no free units", session.show(holder)) } else { done.to_owned() };
         return Ok(Report::new(human, json!({ "released": 0, "paid": "0" })));
     }
     let answer = call(session, signer, RegistryMethod::Release, &(bytes(&holder.0), count))?;

@@ -390,6 +390,11 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
     let listener = listener.with_admin(admin);
     let front = Front { listener, config: settings.rpc.clone(), faucet };
     let retention = Retention { epochs: settings.retain_epochs, bytes: settings.retain_bytes };
+    if view.genesis.limits.prices.is_some() && (settings.retain_epochs, settings.retain_bytes) == (0, 0) {
+        tracing::warn!(
+            "this node keeps its whole history, so strangers can fill its disk; unless it is an archive, set --retain-bytes"
+        );
+    }
     let mut member = Member::start(opened, view.clone(), front, retention).await?;
     member.attend(Approvals::of(&state), candidate);
     let swarm = member.replica().swarm().clone();

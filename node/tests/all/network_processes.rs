@@ -212,7 +212,7 @@ fn a_network_without_seed_has_its_own_keys_and_named_accounts() {
     };
     refused(genesis(&[]), &["no account has money", "--account"]);
     refused(genesis(&["--accounts", "5"]), &["--seed", "--account ADDRESS=AMOUNT"]);
-    refused(genesis(&["--account", &dev]), &["begin with \"smt\""]);
+    refused(genesis(&["--account", &dev]), &["begin with \"smt1\"", "--main"]);
     refused(genesis(&["--account", &main, "--account", &main]), &["twice"]);
     refused(genesis(&["--account", &main, "--network-id", "2147483648"]), &["2147483647"]);
     refused(genesis(&["--account", &main, "--epoch-ms", "5"]), &["--epoch-ms 5", "100 to 60000"]);

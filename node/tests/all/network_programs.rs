@@ -3,9 +3,9 @@
 use crate::support::net::{Caller, Endpoint, LONG, Local, PROGRAM, Rng, cbor, eventually, from_cbor, seed};
 use crate::support::socket::Socket;
 use serde_json::{Value, json};
+use smt_api::methods;
 use smt_api::schema::{ObjectQuery, ObjectStateQuery, WaitFor};
 use smt_api::wire::{AddressText, HexBytes};
-use smt_api::methods;
 use smt_types::ShardAddress;
 use std::path::PathBuf;
 use std::process::Command;

@@ -46,6 +46,23 @@ fn a_developer_locks_a_deposit_and_gets_it_back_and_users_need_no_money() {
     assert_eq!(before - balance(), 3 * prices.unit_price.0 + prices.fee.0, "the second command has paid nothing");
     assert_eq!(done(&["release", room])["released"], 4);
 
+    assert_eq!(run(&["release", room, "--units", "99"])["kind"], "too_few_units");
+    assert_eq!(run(&["call", "registry", "seal", room])["kind"], "usage", "it asks before it seals");
+    for command in [&["release", room][..], &["remove", room, "--yes"], &["call", "registry", "seal", room, "--yes"]] {
+        assert_eq!(object(endpoint, &stranger, command)["kind"], "not_owner");
+    }
+
+    // An owner whose key has no unit left gets the deposit back without paying.
+    let (own, other) = (net.person(ShardAddress::ROOT, 1), stranger.path().join("other.key"));
+    smt_base::durable::create(&other, hex::encode(own.key.seed()).as_bytes()).unwrap();
+    let by_other =
+        |words: &[&str]| object(endpoint, &stranger, &[words, &["--key-file", other.to_str().unwrap()]].concat());
+    let copy = by_other(&["create", program, "--units", "3", "--yes"]);
+    let copy = copy["object"].as_str().unwrap();
+    assert_eq!((&by_other(&["release"])["released"], &by_other(&["show"])["quota"]["units"]), (&json!(1), &json!(0)));
+    assert_eq!(by_other(&["release", copy])["released"], 2);
+    assert_eq!(by_other(&["remove", copy, "--yes"])["released"], 1);
+
     let upgraded = done(&["publish", chat2, "--upgrade", room, "--yes"]);
     let second = upgraded["program"].as_str().unwrap();
     assert_eq!(run(&["remove", second])["kind"], "in_use");
@@ -55,6 +72,7 @@ fn a_developer_locks_a_deposit_and_gets_it_back_and_users_need_no_money() {
     });
     assert_eq!(run(&["show", room])["kind"], "unknown_object");
     [program, second].into_iter().for_each(|program| drop(done(&["remove", program])));
+    assert_eq!(run(&["remove", program])["kind"], "unknown_program");
     assert_eq!(done(&["show"])["quota"]["units_in_use"], 0);
     // Three purchases and four releases.
     eventually("the deposits are back", LONG, || match start - balance() {

@@ -92,7 +92,7 @@ fn state_full(storage: &Storage, holder: &Address, bytes: u64, capacity: u64) ->
         ("your key's", "Remove programs with `smt-node object remove`")
     };
     let buy = match storage.prices.filter(|_| !storage.is_built_in(holder)) {
-        Some(_) => format!(", or buy more with `smt-node object fund ADDRESS --units {}`", units_for(bytes)),
+        Some(_) => format!(", or raise the quota to {} units with `smt-node object fund`", units_for(bytes)),
         None => String::new(),
     };
     let (needed, has) = (bytes.div_ceil(1 << 10), capacity >> 10);

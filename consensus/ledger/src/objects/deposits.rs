@@ -105,10 +105,8 @@ impl Call {
         let quota: Quota = self.tallied(&quota_key(holder))?;
         let free = quota.units.saturating_sub(units_for(usage(self.states(), holder).bytes()));
         let Some((taken, rest)) = quota.split(units).filter(|_| units <= free) else {
-            let text = format!(
-                "this takes {units} free units, and the quota has {free} of {} free. `smt-node object fund` buys more",
-                quota.units
-            );
+            let text =
+                format!("this takes {units} free units, but only {free} of the quota's {} are free", quota.units);
             return Err(refuse("too_few_units", text));
         };
         self.set_row(quota_key(holder), size::row(&rest)).map(|()| taken)

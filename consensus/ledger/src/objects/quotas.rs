@@ -5,6 +5,7 @@ use super::live::LiveObjects;
 use super::price::price_of;
 use super::queue;
 use super::records::{self, former_key, program_key, programs_used};
+use super::registry::managed_object;
 use super::size::{self, Quota, Tally, Usage, units_key, users_key};
 use super::state::{Bytes, States, decode, full_key};
 use smt_types::{Address, Amount, Canonical, Digest};
@@ -53,10 +54,11 @@ impl LiveObjects {
         price_of(&self.limits.prices?, self.units_in_use(), 1)
     }
 
-    /// Whether a key may call the registry.
+    /// Whether a key may make this call of the registry: it has a quota, or manages an object of its own.
     #[must_use]
-    pub fn may_call_registry(&self, caller: &Address) -> bool {
-        self.capacity(caller) > 0
+    pub fn may_call_registry(&self, caller: &Address, method: u32, arguments: &[u8]) -> bool {
+        let managed = || self.instance(&managed_object(method, arguments)?);
+        self.capacity(caller) > 0 || managed().is_some_and(|object| object.owner == *caller && !object.is_removed())
     }
 
     /// The first `limit` programs of which a key has uploaded parts, published or not.

@@ -59,8 +59,18 @@ pub enum RegistryMethod {
 const FUND: u32 = 11;
 
 /// The refusal of a key without a quota, which admission gives too.
-pub const NO_QUOTA: &str = "this key has no storage quota in this shard, so it cannot call the registry. \
-    Buy one with `smt-node object fund ADDRESS --units N`, or let `smt-node object publish` buy it";
+pub const NO_QUOTA: &str = "this key has no storage quota in this shard, so it can only manage objects that it owns. \
+    Check that the right key signs. To publish or create something, `smt-node object publish` and `create` buy what is missing";
+
+/// The object whose owner may make this call without a quota: the object's own deposit stands for the key, which thus never has to pay to
+/// get money back. It reads only the beginning of the arguments, in their shortest form, because admission asks too.
+pub(super) fn managed_object(method: u32, arguments: &[u8]) -> Option<Address> {
+    use RegistryMethod::{Cancel, Release, Remove, Seal};
+    // An array of one or two items, and a string of 32 bytes.
+    let [0x81 | 0x82, 0x58, 32, rest @ ..] = arguments else { return None };
+    let is_managing = [Cancel, Seal, Release, Remove].into_iter().any(|managing| managing as u32 == method);
+    rest.first_chunk().copied().map(Address).filter(|object| is_managing && object.is_object())
+}
 
 /// The program.
 #[derive(Debug)]
@@ -298,7 +308,8 @@ impl Program for Registry {
         }
         let caller = call.context.caller;
         if self.storage.capacity(&caller, call.tallied::<Quota>(&quota_key(&caller))?) == 0 {
-            return Err(refuse("no_quota", NO_QUOTA));
+            let object = managed_object(method, arguments).ok_or_else(|| refuse("no_quota", NO_QUOTA))?;
+            Registry::own(call, &object)?;
         }
         let hash = |value: Value| hash_of(value).ok_or_else(|| invalid_arguments("programs and objects have 32 bytes"));
         match method {

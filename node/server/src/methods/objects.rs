@@ -513,16 +513,20 @@ fn answer_or_error(outcome: smt_types::operation::Outcome, ordinal: u64) -> (Opt
 /// The error for an operation that has failed. It has used its seq.
 fn failed(failure: &Failure, ordinal: u64) -> RpcError {
     let kind = match failure.cause {
-        Cause::Refused => ErrorKind::Refused,
+        // Only calls between programs meet an upgrade, and they see it as a refusal.
+        Cause::Refused | Cause::Upgrading => ErrorKind::Refused,
         Cause::UnknownMethod => ErrorKind::NoSuchMethod,
         Cause::InvalidArguments => ErrorKind::InvalidArguments,
         Cause::OutOfFuel => ErrorKind::OutOfFuel,
         Cause::Panicked => ErrorKind::Panicked,
         Cause::Trapped => ErrorKind::Trapped,
-        Cause::Upgrading => ErrorKind::Upgrading,
     };
     let error = RpcError::new(kind, failure.text.clone()).with("ordinal", ordinal);
-    if failure.cause == Cause::Refused { error.with("refusal", &failure.kind) } else { error }
+    match failure.cause {
+        Cause::Refused => error.with("refusal", &failure.kind),
+        Cause::Upgrading => error.with("refusal", "upgrading"),
+        _ => error,
+    }
 }
 
 /// The error for an operation that is not in the log.
@@ -541,7 +545,7 @@ pub(super) fn unordered(why: &Unordered) -> RpcError {
             RpcError::new(ErrorKind::SeqTooHigh, text).with("next_seq", next).with("ahead_max", ahead)
         }
         Unordered::Expired | Unordered::Overdue => RpcError::new(ErrorKind::Expired, text),
-        Unordered::NoQuota => RpcError::new(ErrorKind::NoQuota, text),
+        Unordered::NoQuota => RpcError::new(ErrorKind::NoQuota, smt_ledger::objects::NO_QUOTA),
         Unordered::Overloaded { held } => RpcError::new(ErrorKind::Overloaded, text).with("held", held),
         Unordered::NotVoting(_) => RpcError::new(ErrorKind::ShardUnavailable, text),
         other => RpcError::new(ErrorKind::Internal, other.to_string()),
