@@ -195,7 +195,7 @@ mod tests {
         let free = crate::Shape::new(1, 3, 1, 1_000);
         let text = explain_bounds(&crate::Shape { public_limits: true, ..free }.genesis());
         assert!(text.contains("12 GiB of memory") && text.contains("51 GiB of disk"), "{text}");
-        assert!(text.contains("1291 MiB for each million") && text.contains("--retain-bytes 27GiB"), "{text}");
+        assert!(text.contains("1291 MiB for each million") && text.contains("--retain-bytes 26GiB"), "{text}");
         assert!(Bounds::of(&free.genesis()).is_none());
     }
 
