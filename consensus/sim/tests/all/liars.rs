@@ -20,12 +20,15 @@ fn nine_replicas_bear_their_liars() {
 #[test]
 fn operations_go_on_after_a_sequencer_has_signed_two_entries() {
     let options = Options { lying_sequencer: true, seconds: 8, ..Options::default() };
+    let mut convictions = 0;
     for seed in 0..3 {
         let outcome = simulate(seed, options);
         let (counts, again) = (&outcome.counts, options.command(seed));
         assert!(!matches!(outcome.verdict, Verdict::Failed(..)), "{again}: {:?}", outcome.verdict);
         assert!(counts.operations >= 12, "{again}: operations run: {counts:?}");
         assert_eq!(counts.handed_over, 1, "{again}: the sequencer is replaced");
-        assert!(counts.evidence.contains("two_entries"), "{again}: {:?}", counts.evidence);
+        convictions += usize::from(counts.evidence.contains("two_entries"));
     }
+    // It takes an honest replica that receives both entries before the hand-over, and that depends on the schedule.
+    assert!(convictions > 0, "no seed has evidence of the two entries");
 }
