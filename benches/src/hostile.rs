@@ -17,7 +17,7 @@ use clap::{Args as _, FromArgMatches as _};
 use serde_json::json;
 use smt_genesis::limits::Bounds;
 use smt_genesis::{Shape, load_account};
-use smt_harness::{Home, Process, Ready, probe};
+use smt_harness::{Home, Process, Ready, ports, probe};
 use smt_ledger::objects::{KeyValue, built_in};
 use smt_types::{Address, Genesis, ShardAddress};
 
@@ -181,7 +181,8 @@ impl Bench<'_> {
     fn fetch(&self, delay: Duration) -> Result<(Duration, u64)> {
         std::thread::sleep(delay);
         let (home, began, patience) = (&self.home, Instant::now(), delay.div_f64(2.0).max(Duration::from_secs(60)));
-        let mut command = home.node("follower", "--follow root --rpc 127.0.0.1:0 --listen /ip4/127.0.0.1/tcp/0");
+        let listen = format!("/ip4/127.0.0.1/tcp/{}", ports::reserve(1)?);
+        let mut command = home.node("follower", &format!("--follow root --rpc 127.0.0.1:0 --listen {listen}"));
         command.arg("--network").arg(home.path("net/network.toml"));
         let follower = Process::spawn("the new replica", command, Some(&home.path("log/follower.log")))?;
         let epoch = |rpc: &str| probe::metrics(rpc, "smt_epoch ")?.first().map(|(_, epoch)| *epoch).context("no epoch");
