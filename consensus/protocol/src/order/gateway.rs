@@ -222,6 +222,14 @@ impl Order {
     /// Looks after what waits: sends it again, or gives it up.
     pub(crate) fn on_look_timer(&mut self, cx: &mut Cx<'_>) {
         self.is_looking = false;
+        if self.pool.start_sweep(cx.now) {
+            self.sweep(cx);
+        }
+        self.send_open_entries(cx);
+        self.look(cx);
+    }
+
+    fn sweep(&mut self, cx: &mut Cx<'_>) {
         let time_us = entry_time(cx);
         for Waiting { tokens, signed, .. } in self.pool.expired(cx.now, time_us) {
             let is_overdue = (1..=time_us).contains(&signed.operation.expires_us);
@@ -241,8 +249,6 @@ impl Order {
                 cx.send(cx.id.peer(sequencer), message);
             }
         }
-        self.send_open_entries(cx);
-        self.look(cx);
     }
 }
 

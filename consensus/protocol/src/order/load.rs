@@ -42,7 +42,7 @@ impl Order {
 
     /// All that could run now.
     fn see(&mut self, cx: &Cx<'_>) -> BTreeMap<Line, Ready> {
-        let mut ready = self.pool.ready(entry_time(cx));
+        let mut ready: BTreeMap<Line, Ready> = self.pool.ready(entry_time(cx)).collect();
         let tasks = if cx.is_voting() { cx.ledger.tasks(agreed_us(cx), TASKS_MAX) } else { Vec::new() };
         ready.extend(tasks.iter().map(|task| (line_of(cx, &task.item), Ready { since: cx.now, lanes: 1 })));
         self.delays.see(&ready);

@@ -37,6 +37,10 @@ const AGAIN_US: u64 = 125_000;
 /// How far the sequencer's time may be from this replica's, microseconds.
 const MARGIN_US: u64 = 2 * MAX_DRIFT_US;
 
+/// Pause between two sweeps of the pool for each operation in it, microseconds. Sweeps then take a few per cent of a core at any size, and a
+/// full pool is swept well before a member suspects the sequencer.
+const SWEEP_US: u64 = 8;
+
 /// An operation that waits.
 #[derive(Clone, Debug)]
 pub(crate) struct Waiting {
@@ -67,7 +71,7 @@ struct Lane {
     operations: BTreeMap<Seq, Waiting>,
     /// Where the search for an operation to list goes on; `None` to begin at the first.
     resume: Option<Seq>,
-    /// Since when its next operation is here, and its object open.
+    /// Since when its next operation is here, and its object open. Only [`Pool::set_ready`] changes it.
     ready_since: Option<u64>,
     /// Its place in its share's line.
     place: Option<u64>,
@@ -168,6 +172,10 @@ pub(crate) struct Pool {
     lanes: BTreeMap<LaneId, Lane>,
     /// For each share, the lanes that may have operations for the next entry, by place. They take turns.
     lines: BTreeMap<Share, BTreeMap<u64, LaneId>>,
+    /// For each share, the lanes whose next operation could run, by their `ready_since`.
+    ready: BTreeMap<Share, BTreeSet<(u64, LaneId)>>,
+    /// When the next sweep is due.
+    sweep_at: u64,
     count: usize,
     /// Operations that have ever come.
     arrived: u64,
@@ -227,9 +235,7 @@ impl Pool {
         (self.count, self.arrived) = (self.count.saturating_add(1), number.saturating_add(1));
         let new = Lane { state, share, operations: BTreeMap::new(), resume: None, ready_since: None, place: None };
         let lane = self.lanes.entry(key).or_insert(new);
-        if state.is_none_or(|state| state.is_open && state.next == seq) {
-            lane.ready_since.get_or_insert(now);
-        }
+        let becomes_ready = lane.ready_since.is_none() && state.is_none_or(|state| state.is_open && state.next == seq);
         let (due, tokens) = (now.saturating_add(AGAIN_US), Vec::new());
         let waiting = Waiting {
             signed,
@@ -244,6 +250,9 @@ impl Pool {
             tokens,
         };
         lane.operations.insert(seq, waiting);
+        if becomes_ready {
+            self.set_ready(&key, Some(now));
+        }
         if is_in_turn {
             self.follow(&key, seq);
         }
@@ -251,16 +260,28 @@ impl Pool {
         displaced
     }
 
+    fn set_ready(&mut self, key: &LaneId, since: Option<u64>) {
+        let Some(lane) = self.lanes.get_mut(key).filter(|lane| lane.ready_since != since) else { return };
+        let ready = self.ready.entry(lane.share).or_default();
+        if let Some(before) = std::mem::replace(&mut lane.ready_since, since) {
+            ready.remove(&(before, *key));
+        }
+        ready.extend(since.map(|since| (since, *key)));
+        if ready.is_empty() {
+            self.ready.remove(&lane.share);
+        }
+    }
+
     /// Takes note of what the ledger says of a caller's lane. `None`: its object is gone.
     pub(crate) fn update(&mut self, now: u64, key: &LaneId, state: Option<LaneState>) {
-        let Some(Lane { state: Some(known), operations, ready_since, .. }) = self.lanes.get_mut(key) else { return };
+        let Some(Lane { state: Some(known), operations, .. }) = self.lanes.get_mut(key) else { return };
         let state = state.unwrap_or(LaneState { is_open: false, ..*known });
         let before = std::mem::replace(known, state);
         if (state.next, state.is_open) == (before.next, before.is_open) {
             return;
         }
         let is_ready = state.is_open && operations.contains_key(&state.next);
-        *ready_since = is_ready.then_some(now);
+        self.set_ready(key, is_ready.then_some(now));
         // The lane was forgotten, or its object has closed.
         if state.next < before.next || !state.is_open {
             self.stall(key, before.next);
@@ -310,11 +331,12 @@ impl Pool {
         let lane = self.lanes.get_mut(key)?;
         let waiting = lane.operations.remove(&seq)?;
         lane.resume = None;
-        if lane.state.is_none() {
-            lane.ready_since = lane.operations.values().map(|waiting| waiting.since).min();
+        let (share, is_empty) = (lane.share, lane.operations.is_empty());
+        if lane.state.is_none() || is_empty {
+            let oldest = lane.operations.values().map(|waiting| waiting.since).min();
+            self.set_ready(key, oldest);
         }
-        let share = lane.share;
-        if lane.operations.is_empty() {
+        if is_empty {
             self.leave_line(key);
             self.lanes.remove(key);
         }
@@ -431,19 +453,27 @@ impl Pool {
     }
 
     /// The shares with operations that could be run. `time_us`: the shard's time here.
-    pub(super) fn ready(&self, time_us: u64) -> BTreeMap<Line, Ready> {
-        let mut all = BTreeMap::new();
-        for lane in self.lanes.values().filter(|lane| lane.is_waiting(time_us)) {
-            let Some(since) = lane.ready_since else { continue };
-            let ready = all.entry((lane.share, Work::Operations)).or_insert(Ready { since, lanes: 0 });
-            *ready = Ready { since: since.min(ready.since), lanes: ready.lanes.saturating_add(1) };
-        }
-        all
+    pub(super) fn ready(&self, time_us: u64) -> impl Iterator<Item = (Line, Ready)> {
+        let is_waiting = move |key: &LaneId| self.lanes.get(key).is_some_and(|lane| lane.is_waiting(time_us));
+        self.ready.iter().filter_map(move |(share, lanes)| {
+            let (since, _) = lanes.iter().find(|(_, key)| is_waiting(key))?;
+            let lanes = u64::try_from(lanes.len()).unwrap_or(u64::MAX);
+            Some(((*share, Work::Operations), Ready { since: *since, lanes }))
+        })
     }
 
     /// Since when the oldest operation has waited that could be run. `time_us`: the shard's time here.
     pub(crate) fn waiting_since(&self, time_us: u64) -> Option<u64> {
-        self.lanes.values().filter_map(|lane| lane.ready_since.filter(|_| lane.is_waiting(time_us))).min()
+        self.ready(time_us).map(|(_, ready)| ready.since).min()
+    }
+
+    /// Whether it is time for a sweep: [`Pool::expired`], [`Pool::review`] and [`Pool::again`], which read the whole pool.
+    pub(crate) fn start_sweep(&mut self, now: u64) -> bool {
+        let is_due = now >= self.sweep_at;
+        if is_due {
+            self.sweep_at = now.saturating_add(SWEEP_US.saturating_mul(u64::try_from(self.count).unwrap_or(0)));
+        }
+        is_due
     }
 
     /// Operations to be sent again: those of this replica's clients, and those of others that could be run. A liar may send much that never could.
@@ -498,7 +528,7 @@ impl Pool {
             }
         }
         if lane.operations.values().next().is_none_or(|first| !first.is_in_turn) {
-            lane.ready_since = None;
+            self.set_ready(key, None);
         }
     }
 }
