@@ -21,7 +21,9 @@ pub fn half_of_cores() -> usize {
 /// Lowers the priority of this thread and of those that it starts. If the CPU is busy, each gets a third of another thread's share.
 pub fn lower_priority() {
     // Applies to this thread alone, on Linux. If the system refuses, the shares are equal.
-    if let Err(error) = rustix::process::nice(5) {
+    // Relative to the main thread: a thread inherits the priority of the one that starts it, which may be lowered already.
+    let main = rustix::process::getpriority_process(Some(rustix::process::getpid()));
+    if let Err(error) = main.and_then(|main| rustix::process::setpriority_process(None, main.saturating_add(5))) {
         tracing::debug!(%error, "cannot lower the priority of a thread");
     }
 }
