@@ -61,8 +61,11 @@ impl World {
     /// A publisher waits for that storage.
     fn may_call(&self, caller: &Caller) -> bool {
         let own = self.ledgers().filter(|ledger| ledger.shard() == caller.shard);
+        let upload = smt_ledger::objects::RegistryMethod::Upload as u32;
         caller.object != registry_of(caller.shard)
-            || own.filter_map(ShardLedger::live_objects).any(|live| live.may_call_registry(&caller.address()))
+            || own
+                .filter_map(ShardLedger::live_objects)
+                .any(|live| live.may_call_registry(&caller.address(), upload, &[]))
     }
 
     pub(super) fn operate(&mut self, node: usize, call: Call, signed: SignedOperation) -> Result<(), Broken> {
