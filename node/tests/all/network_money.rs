@@ -157,19 +157,22 @@ fn a_thousand_calls_at_one_time_do_not_hold_up_payments() {
     let (at, [alice, bob]) = (&net.endpoints[1], net.pair(ShardAddress::ROOT));
     let trader = publish(at, &wallet, "trader");
     let (mut planning, time) = (caller(at, &alice, &trader), now_ms() + 3_000);
-    (0..40).for_each(|_| drop(planning.call(at, "6", &(time, 25, 0))));
     let (mut before, mut during) = (Vec::new(), Vec::new());
-    for seq in 0.. {
-        let start = Instant::now();
-        at.pay(&net.sign(&alice, seq, &bob, 1), WaitFor::Final);
-        let took = start.elapsed();
-        match counts(at, &trader)[2] {
-            0 => before.push(took),
-            1..1_000 => during.push(took),
-            _ => break,
+    std::thread::scope(|scope| {
+        // On a busy machine the first calls are due before the last are scheduled. So the payments do not wait for this.
+        scope.spawn(|| (0..40).for_each(|_| drop(planning.call(at, "6", &(time, 25, 0)))));
+        for seq in 0.. {
+            let start = Instant::now();
+            at.pay(&net.sign(&alice, seq, &bob, 1), WaitFor::Final);
+            let took = start.elapsed();
+            match counts(at, &trader)[2] {
+                0 => before.push(took),
+                1..1_000 => during.push(took),
+                _ => break,
+            }
+            assert!(now_ms() < time + LONG.as_millis() as u64, "the calls do not run");
         }
-        assert!(now_ms() < time + LONG.as_millis() as u64, "the calls do not run");
-    }
+    });
     println!("all calls had run after {} ms", now_ms() - time);
     for (name, times) in [("before", &mut before), ("meanwhile", &mut during)] {
         times.sort();
