@@ -99,9 +99,13 @@ impl Bench<'_> {
     fn start<'a>(options: &'a Options, node: PathBuf, dir: &Path) -> Result<(Bench<'a>, Processes)> {
         let shape = Shape::new(1, 3, 1, if options.steady { 200 } else { 1_000 });
         let shape = Shape { accounts: FUNDED, balance: 1 << 44, public_limits: true, ..shape };
-        let retain = ["--retain-bytes".into(), RETAIN_BYTES.to_string().into()];
+        // Attackers and honest users share the loopback address, and so its connections.
+        let settings = dir.join("settings.toml");
+        std::fs::create_dir_all(dir)?;
+        std::fs::write(&settings, "[rpc]\nconnections_per_address_max = 256\n")?;
+        let flags = ["--retain-bytes".into(), RETAIN_BYTES.to_string().into(), "--config".into(), settings.into()];
         let spec = Spec { node, shape, layout: Layout::Processes };
-        let processes = Processes::start(&spec, dir, &|_, words| [words, retain.to_vec()].concat())?;
+        let processes = Processes::start(&spec, dir, &|_, words| [words, flags.to_vec()].concat())?;
         let Target { genesis, endpoints, .. } = Target::of(&processes)?;
         let endpoints = endpoints.iter().map(|endpoint| endpoint.rpc).collect();
         let home = Home { program: spec.node, dir: dir.to_owned() };
@@ -117,7 +121,7 @@ impl Bench<'_> {
         Ok(User::new(key, self.genesis.network, *rpc))
     }
 
-    /// Runs `smt-bench tps` with these flags, and fails if one of its checks does.
+    /// Runs `smt-bench tps` with these flags.
     fn pay(&self, flags: &str) -> Result<Outcome> {
         let endpoints: Vec<String> = self.endpoints.iter().map(ToString::to_string).collect();
         let (endpoints, epoch_ms) = (endpoints.join(","), self.genesis.epoch_ms);
@@ -127,11 +131,10 @@ impl Bench<'_> {
             load::options::Options::augment_args(clap::Command::new("tps")).try_get_matches_from(line.split(' '))?;
         let mut options = load::options::Options::from_arg_matches(&matches)?;
         options.genesis = Some(self.home.path("net/genesis.bin"));
+        // By the end of a long run, the replicas have deleted the receipts that would be checked.
+        options.every_receipt = (!self.options.short).then_some(0);
         let outcome = tps::run(&options)?;
         ensure!(outcome.complete, "payments have stopped: {}", outcome.stopped.unwrap_or_default());
-        let failed: Vec<_> =
-            outcome.checks.all().into_iter().filter(|(_, check)| check.verdict == Verdict::Fail).collect();
-        ensure!(failed.is_empty(), "checks of the payments have failed: {failed:?}");
         Ok(outcome)
     }
 
@@ -247,7 +250,7 @@ fn mib(bytes: u64) -> f64 {
     to_f64(bytes) / f64::from(1 << 20)
 }
 
-/// Prints the figures. Fails if a payment was lost, or a replica has passed the bounds of the genesis.
+/// Prints the figures. Fails if a payment was lost, a check has failed, or a replica has passed the bounds of the genesis.
 fn report(bench: &Bench<'_>, calm: Option<&Outcome>, seen: Seen) -> Result<()> {
     let Seen { payments, mut chat, fetch, usage } = seen;
     let judged = |is_held: bool| match is_held {
@@ -295,6 +298,9 @@ fn report(bench: &Bench<'_>, calm: Option<&Outcome>, seen: Seen) -> Result<()> {
         crate::report::json::save(path, &serde_json::to_string_pretty(&figures)?)?;
     }
     ensure!(counts.r#final == counts.offered, "not all payments have become final: {counts:?}");
+    let checks = calm.into_iter().chain([&payments]).flat_map(|outcome| outcome.checks.all());
+    let failed: Vec<_> = checks.filter(|(_, check)| check.verdict == Verdict::Fail).collect();
+    ensure!(failed.is_empty(), "checks of the payments have failed: {failed:?}");
     Ok(())
 }
 
