@@ -222,6 +222,9 @@ impl Order {
     /// Looks after what waits: sends it again, or gives it up.
     pub(crate) fn on_look_timer(&mut self, cx: &mut Cx<'_>) {
         self.is_looking = false;
+        if self.pool.review(cx.now, |lane| cx.ledger.lane(lane)) {
+            self.flush_soon(cx);
+        }
         if self.pool.start_sweep(cx.now) {
             self.sweep(cx);
         }
@@ -235,9 +238,6 @@ impl Order {
             let is_overdue = (1..=time_us).contains(&signed.operation.expires_us);
             let why = if is_overdue { Unordered::Overdue } else { Unordered::Expired };
             tokens.into_iter().for_each(|token| cx.out(Effect::Done(token, Err(why.clone()))));
-        }
-        if self.pool.review(cx.now, |lane| cx.ledger.lane(lane)) {
-            self.flush_soon(cx);
         }
         let (me, sequencer) = (cx.me().replica, self.log.cut().sequencer);
         let (own, others) = self.pool.again(cx.now, me);

@@ -24,9 +24,10 @@ const EARLY_PART: usize = 4;
 /// Such operations that a share may hold even if others have used that part up.
 const EARLY_MIN: usize = 16;
 
-/// How often every operation is sent again, and how many of each share after that. The sequencer lists no more at a time under load.
+/// How often every operation is sent again, and how many of each share after that. Others follow as these run. Each copy costs its
+/// receivers a signature check, and under load they have the operation already.
 const TRIES_ALL: u32 = 2;
-const AGAIN_MAX: usize = 64;
+const AGAIN_MAX: usize = 16;
 
 /// How long an operation is kept, microseconds.
 const KEEP_US: u64 = 20_000_000;
@@ -37,9 +38,8 @@ const AGAIN_US: u64 = 125_000;
 /// How far the sequencer's time may be from this replica's, microseconds.
 const MARGIN_US: u64 = 2 * MAX_DRIFT_US;
 
-/// Pause between two sweeps of the pool for each operation in it, microseconds. Sweeps then take a few per cent of a core at any size, and a
-/// full pool is swept well before a member suspects the sequencer.
-const SWEEP_US: u64 = 8;
+/// Pause between two sweeps of the pool for each operation in it, microseconds. Sweeps then take about 2 % of a core at any size.
+const SWEEP_US: u64 = 32;
 
 /// An operation that waits.
 #[derive(Clone, Debug)]
@@ -467,7 +467,7 @@ impl Pool {
         self.ready(time_us).map(|(_, ready)| ready.since).min()
     }
 
-    /// Whether it is time for a sweep: [`Pool::expired`], [`Pool::review`] and [`Pool::again`], which read the whole pool.
+    /// Whether it is time for a sweep: [`Pool::expired`] and [`Pool::again`], which read every operation.
     pub(crate) fn start_sweep(&mut self, now: u64) -> bool {
         let is_due = now >= self.sweep_at;
         if is_due {
@@ -484,7 +484,7 @@ impl Pool {
                 let is_left_out = waiting.tries >= TRIES_ALL && {
                     let count = old.entry(lane.share).or_default();
                     *count = count.saturating_add(usize::from(waiting.is_in_turn));
-                    *count > AGAIN_MAX
+                    !waiting.is_in_turn || *count > AGAIN_MAX
                 };
                 if is_left_out || waiting.due > now {
                     continue;
