@@ -186,7 +186,7 @@ impl Bench<'_> {
         let (home, began, patience) = (&self.home, Instant::now(), delay.div_f64(2.0).max(Duration::from_secs(60)));
         let listen = format!("/ip4/127.0.0.1/tcp/{}", ports::reserve(1)?);
         let mut command = home.node("follower", &format!("--follow root --rpc 127.0.0.1:0 --listen {listen}"));
-        command.arg("--network").arg(home.path("net/network.toml"));
+        command.arg("--address-book").arg(home.path("net/network.toml"));
         let follower = Process::spawn("the new replica", command, Some(&home.path("log/follower.log")))?;
         let epoch = |rpc: &str| probe::metrics(rpc, "smt_epoch ")?.first().map(|(_, epoch)| *epoch).context("no epoch");
         let (own, other) = (follower.ready::<Ready>(patience)?.rpc, self.endpoints.first().context("no replica")?);

@@ -251,7 +251,7 @@ impl GenesisCommand {
         let text = format!(
             "genesis  {genesis_hash}\nnetwork  {}\nreplicas {} in {} shards, epochs of {} ms\naccounts {}, {} base units in all\n\
              made in  {} ms\n\nlimits\n{bounds}{insecure}\nstart each replica with its own key file and state directory:\n  \
-             smt-node run --genesis {dir}/{GENESIS_FILE} --network {dir}/{NETWORK_FILE} --keys {dir}/{KEYS_DIR}/{first} --state STATE{retain}\n",
+             smt-node run --genesis {dir}/{GENESIS_FILE} --address-book {dir}/{NETWORK_FILE} --keys {dir}/{KEYS_DIR}/{first} --state STATE{retain}\n",
             genesis.network,
             members.len(),
             self.shards,

@@ -5,7 +5,7 @@
 x-replica: &replica
   image: smt-node
   depends_on: {genesis: {condition: service_completed_successfully}}
-  environment: {SMT_GENESIS: /net/genesis.bin, SMT_NETWORK: /net/network.toml, SMT_STATE: /state}
+  environment: {SMT_GENESIS: /net/genesis.bin, SMT_ADDRESS_BOOK: /net/network.toml, SMT_STATE: /state}
   healthcheck: {test: [CMD, smt-node, status, --state, /state], interval: 10s, start_period: 10s}
   restart: on-failure
   stop_grace_period: 10s

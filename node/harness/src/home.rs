@@ -65,7 +65,7 @@ impl<D: AsRef<Path>> Home<D> {
     /// A replica that takes its addresses and those of its peers from the address book.
     pub fn listed(&self, node: impl Display) -> Command {
         let mut command = self.replica(node, "");
-        command.arg("--network").arg(self.path("net/network.toml"));
+        command.arg("--address-book").arg(self.path("net/network.toml"));
         command
     }
 }

@@ -52,7 +52,7 @@ const LOOK: Duration = Duration::from_millis(200);
 
 /// Run one replica of a network made with `smt-node genesis`, or a follower of one shard.
 ///
-/// A replica finds the others through the address book of --network, or through any running replica given with
+/// A replica finds the others through --address-book, or through any running replica given with
 /// --bootnode. Replicas sign their addresses and pass them on. --listen and --announce set this replica's address. If
 /// `smt-node init` has created an identity in the state directory, it replaces that of the key file.
 ///
@@ -76,7 +76,7 @@ pub struct RunCommand {
     genesis: Option<PathBuf>,
     /// The network's address book. Not needed with --bootnode.
     #[arg(long, value_name = "FILE")]
-    network: Option<PathBuf>,
+    address_book: Option<PathBuf>,
     /// Address of a running replica, through which the others are found: /ip4/ADDRESS/tcp/PORT/p2p/PEER or
     /// /dns4/NAME/tcp/PORT/p2p/PEER. May be repeated.
     #[arg(long = "bootnode", value_name = "MULTIADDR")]
@@ -136,7 +136,7 @@ impl RunCommand {
         let texts = |texts: &Vec<String>| (!texts.is_empty()).then(|| Value::from(texts.clone()));
         let flags = [
             ("--genesis", "genesis", path(&self.genesis)),
-            ("--network", "network", path(&self.network)),
+            ("--address-book", "address_book", path(&self.address_book)),
             ("--keys", "keys", path(&self.keys)),
             ("--next-keys", "next_keys", path(&self.next_keys)),
             ("--follow", "follow", self.follow.clone().map(Value::from)),
@@ -317,13 +317,13 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
     let follow = settings.follow.clone();
     let keys = if follow.is_some() { PathBuf::new() } else { required(&settings.keys, "keys")?.to_owned() };
     let state = required(&settings.state, "state")?.to_owned();
-    let (network, dir) = (settings.network.clone(), state.clone());
+    let (book, dir) = (settings.address_book.clone(), state.clone());
     let bootnodes: Vec<PeerAddr> = settings.bootnodes.iter().filter_map(|text| bootnode(text)).collect();
     let clock = Clock::start();
     // Both block: they compute a hash for each account. Signals are still handled.
     let read = move || match follow {
-        Some(shard) => ReplicaFiles::follow(&genesis, network.as_deref(), &shard, &dir),
-        None => ReplicaFiles::read(&genesis, network.as_deref(), &keys, &dir),
+        Some(shard) => ReplicaFiles::follow(&genesis, book.as_deref(), &shard, &dir),
+        None => ReplicaFiles::read(&genesis, book.as_deref(), &keys, &dir),
     };
     let files = tokio::task::spawn_blocking(read).await??;
     let next_secrets = settings.next_keys.as_deref().map(|file| files.next_keys(file, &state)).transpose()?;
@@ -426,7 +426,7 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
     let is_kept = partners.iter().any(|other| view.records.of(*other).is_some());
     ensure!(
         !node.is_follower() || !fixed.is_empty() || is_kept,
-        "a follower must know a replica: add --bootnode or --network"
+        "a follower must know a replica: add --bootnode or --address-book"
     );
     let is_far = fixed.iter().any(|entry| names.of(&entry.addr).iter().any(|at| !at.ip().is_loopback()));
     for doubt in doubts(is_found_on_loopback, is_far, fixed.is_empty() && !is_kept) {
@@ -475,7 +475,7 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
 /// peer is given, and none is known from an earlier run.
 fn doubts(is_found_on_loopback: bool, is_far: bool, is_alone: bool) -> Vec<&'static str> {
     let alone =
-        is_alone.then_some("neither --network nor --bootnode is given: this replica waits for others to connect");
+        is_alone.then_some("neither --address-book nor --bootnode is given: this replica waits for others to connect");
     let hidden = (is_found_on_loopback && is_far).then_some(
         "this replica announces a loopback address, which other machines cannot reach: set --listen or --announce",
     );

@@ -20,7 +20,7 @@ pub struct RunSettings {
     /// The network's genesis file.
     pub genesis: Option<PathBuf>,
     /// The network's address book. Not needed with `bootnodes`.
-    pub network: Option<PathBuf>,
+    pub address_book: Option<PathBuf>,
     /// Replicas to start from, as multiaddrs that end in `/p2p/…`.
     pub bootnodes: Vec<String>,
     /// Addresses where peers reach this replica; by default the listen address.
@@ -57,7 +57,7 @@ impl Default for RunSettings {
     fn default() -> RunSettings {
         RunSettings {
             genesis: None,
-            network: None,
+            address_book: None,
             bootnodes: Vec::new(),
             announce: Vec::new(),
             keys: None,
@@ -90,7 +90,7 @@ impl Settings for RunSettings {
         let broken = |key: &str, text: &String, rule: &str| Err(Broken::new(key, format!("{text:?}"), rule));
         if let Some(text) = &self.listen {
             // With an address book, peers know the port: it must not change.
-            let is_right = socket_addr(text).is_some_and(|addr| self.network.is_none() || addr.port() != 0);
+            let is_right = socket_addr(text).is_some_and(|addr| self.address_book.is_none() || addr.port() != 0);
             if !is_right {
                 return broken("listen", text, RULE);
             }
@@ -171,7 +171,8 @@ mod tests {
         assert_eq!(load("SMT_BOOTNODES", two).unwrap().settings().bootnodes.len(), 2);
         // With an address book, the port must be fixed.
         let with_book = |port| {
-            let variables = [("SMT_NETWORK", "n.toml".to_owned()), ("SMT_LISTEN", format!("/ip4/0.0.0.0/tcp/{port}"))];
+            let variables =
+                [("SMT_ADDRESS_BOOK", "n.toml".to_owned()), ("SMT_LISTEN", format!("/ip4/0.0.0.0/tcp/{port}"))];
             let variables = variables.map(|(name, text)| (name.into(), text.into()));
             Layered::<RunSettings>::load(None, variables, Vec::new()).is_ok()
         };

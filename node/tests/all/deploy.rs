@@ -133,7 +133,7 @@ fn the_compose_file_makes_a_network_whose_replicas_are_where_it_puts_them() {
         let environment = service["environment"].as_object().unwrap();
         let environment = environment.iter().map(|(key, value)| (key.clone(), value.as_str().unwrap().to_owned()));
         let settings = settings(&texts(&service["command"]), &environment.collect());
-        for line in ["genesis = \"/net/genesis.bin\"", "network = \"/net/network.toml\"", "state = \"/state\""] {
+        for line in ["genesis = \"/net/genesis.bin\"", "address_book = \"/net/network.toml\"", "state = \"/state\""] {
             assert!(settings.lines().any(|other| other == line), "{line} is not in {settings}");
         }
         assert!(settings.contains(&format!("keys = \"/net/keys/{name}.key\"")), "{settings}");

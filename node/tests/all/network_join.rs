@@ -120,7 +120,7 @@ fn what_says_nothing_of_where_to_go_is_refused() {
     // Nobody given to go to, or nobody who could come: it runs, and says so.
     let mut alone = with(&["--listen", HERE]);
     alone.ready();
-    alone.wait_error("neither --network nor --bootnode");
+    alone.wait_error("neither --address-book nor --bootnode");
     drop(alone);
     let left = home.state(first).join(".tmp-0011223344556677");
     std::fs::write(&left, "half").unwrap();

@@ -22,7 +22,7 @@ fn book(home: &Home) -> AddressBook {
 
 fn run_with(genesis: &Path, network: &Path, keys: &Path, state: &Path) -> Command {
     let mut command = smt(&["run"]);
-    for (flag, path) in [("--genesis", genesis), ("--network", network), ("--keys", keys), ("--state", state)] {
+    for (flag, path) in [("--genesis", genesis), ("--address-book", network), ("--keys", keys), ("--state", state)] {
         command.arg(flag).arg(path);
     }
     command

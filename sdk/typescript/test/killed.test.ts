@@ -40,7 +40,7 @@ async function network() {
   const port = await freePorts();
   await command("genesis", "--out", FOLDER, "--shards", "1", "--seed", "1", "--base-port", String(port));
   const run = async (which: number) => {
-    const files = ["--genesis", `${FOLDER}/genesis.bin`, "--network", `${FOLDER}/network.toml`, "--keys", `${FOLDER}/keys/root-${which}.key`];
+    const files = ["--genesis", `${FOLDER}/genesis.bin`, "--address-book", `${FOLDER}/network.toml`, "--keys", `${FOLDER}/keys/root-${which}.key`];
     const log = openSync(`${FOLDER}/${which}.log`, "a");
     const node = start(["run", ...files, "--state", `${FOLDER}/state-${which}`], { stdio: ["ignore", "pipe", log] });
     const ended = once(node, "exit").then(() => assert.fail(`replica ${which} has ended; see ${FOLDER}/${which}.log`));
