@@ -3,6 +3,7 @@
 use crate::endpoint::CallError;
 use crate::journal::{Journal, JournalError, PlanError};
 use crate::keystore::KeystoreError;
+use crate::names::NamesError;
 use crate::network::{NetworkError, ProofError};
 use crate::secret::SecretError;
 use crate::send::{SendError, Waits};
@@ -83,6 +84,20 @@ impl From<NetworkError> for Failure {
             NetworkError::NoFile => "no_genesis_file",
             NetworkError::Damaged { .. } => "damaged",
             NetworkError::File { .. } => "file",
+        };
+        Failure::new(Exit::Failed, kind, &error)
+    }
+}
+
+impl From<NamesError> for Failure {
+    fn from(error: NamesError) -> Failure {
+        let kind = match error {
+            NamesError::Network(inner) => return inner.into(),
+            NamesError::Name(_) | NamesError::Local => "bad_name",
+            NamesError::Unknown { .. } => "unknown_network",
+            NamesError::Taken { .. } => "network_exists",
+            NamesError::Url(_) => "bad_url",
+            NamesError::TooMany => "too_many",
         };
         Failure::new(Exit::Failed, kind, &error)
     }

@@ -72,11 +72,10 @@ impl std::str::FromStr for KeyName {
     type Err = KeystoreError;
 
     fn from_str(text: &str) -> Result<Self, KeystoreError> {
-        let letter = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit();
-        let fits = text.bytes().all(|byte| letter(byte) || byte == b'-' || byte == b'_');
-        match text.as_bytes() {
-            [first, ..] if fits && letter(*first) && text.len() <= 64 => Ok(KeyName(text.to_owned())),
-            _ => Err(KeystoreError::Name(text.chars().take(80).collect())),
+        if crate::is_name(text) {
+            Ok(KeyName(text.to_owned()))
+        } else {
+            Err(KeystoreError::Name(text.chars().take(80).collect()))
         }
     }
 }

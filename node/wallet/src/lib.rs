@@ -5,6 +5,7 @@
 //! | [`secret`], [`keystore`] | reading secrets, storing keys encrypted |
 //! | [`journal`] | stores every signed payment before it is sent; knows the next seq |
 //! | [`network`] | the pinned genesis; verifies receipts offline |
+//! | [`names`] | the user's names for networks, with their endpoints and a default |
 //! | [`signed`] | what committees have signed about an account and its payments |
 //! | [`endpoint`], [`remote`] | the interface to a node |
 //! | [`send`] | sends payments, also after a crash |
@@ -16,13 +17,14 @@
 //! equal payment is signed only if the committee's signatures prove that the first will never be applied, or if the
 //! user demands it.
 //!
-//! The wallet's directory has `keys/<name>.json`, `networks/<number>/{pin.json, genesis}` and
+//! The wallet's directory has `keys/<name>.json`, `networks.json`, `networks/<number>/{pin.json, genesis}` and
 //! `networks/<number>/<address>/…` (see [`journal`]). Directories have mode 0700, files 0600.
 
 pub mod endpoint;
 mod failure;
 pub mod journal;
 pub mod keystore;
+pub mod names;
 pub mod network;
 pub mod remote;
 pub mod secret;
@@ -39,4 +41,10 @@ use smt_types::crypto::SecretKey;
 #[must_use]
 pub fn address_of(seed: &Seed) -> Address {
     SecretKey::from_seed(*seed.as_bytes()).public().address()
+}
+
+/// Whether a text may name a key or a network: 1 to 64 of `a–z 0–9 - _`, starting with a letter or digit.
+fn is_name(text: &str) -> bool {
+    let is_letter = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit();
+    text.len() <= 64 && text.starts_with(is_letter) && text.chars().all(|c| is_letter(c) || c == '-' || c == '_')
 }

@@ -256,6 +256,15 @@ impl Network {
         adopt(dir, network, hash, file, true)
     }
 
+    /// Pins the genesis with this hash, which the user has from a trusted source. Works offline.
+    ///
+    /// # Errors
+    /// [`NetworkError`].
+    pub fn pin(wallet_dir: &Path, hash: Digest, file: &[u8]) -> Result<Network, NetworkError> {
+        let network = Genesis::from_bytes(file, MAX_GENESIS_BYTES).map_err(GenesisError::from)?.network;
+        adopt(dir_for(wallet_dir, network, hash)?, network, hash, file, true)
+    }
+
     /// A network contacted before. Works offline.
     ///
     /// # Errors
@@ -402,10 +411,15 @@ fn meet(
     if let Some(wanted) = wanted.filter(|wanted| *wanted != found) {
         return Err(NetworkError::Hash { found, wanted: wanted.to_string() });
     }
+    Ok((network, dir_for(wallet_dir, network, found)?, found))
+}
+
+/// The directory of a network, unless its number is pinned to another genesis.
+fn dir_for(wallet_dir: &Path, network: NetworkId, found: Digest) -> Result<PathBuf, NetworkError> {
     let dir = network_dir(wallet_dir, network);
     match read_pin(&dir)? {
         Some(Pinned { hash: pinned, .. }) if pinned != found => Err(other_genesis(&dir, network, pinned, found)),
-        _ => Ok((network, dir, found)),
+        _ => Ok(dir),
     }
 }
 

@@ -1,0 +1,322 @@
+//! The user's names for networks.
+//!
+//! A name stands for a genesis hash and the endpoints that serve this network. All names and the default are in one file,
+//! `networks.json`, which is replaced as a whole under a lock. The genesis itself is pinned by [`network`](crate::network), so a named
+//! network's receipts and proofs can be verified offline.
+//!
+//! A name never changes its genesis hash: it must be removed first. The name `local` is built in. It stands for the node last started
+//! on this machine, whichever network that belongs to.
+
+use crate::network::{Network, NetworkError};
+use serde::{Deserialize, Serialize};
+use smt_base::durable;
+use smt_types::Digest;
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io;
+use std::os::unix::fs::OpenOptionsExt as _;
+use std::path::{Path, PathBuf};
+
+const FILE: &str = "networks.json";
+const LOCK_FILE: &str = "networks.lock";
+const LOCAL: &str = "local";
+
+/// Most names in a wallet.
+const NAMES_MAX: usize = 256;
+
+/// Most endpoints of a network. A command may try them all.
+const ENDPOINTS_MAX: usize = 8;
+
+/// Longest URL of an endpoint, in bytes.
+const URL_BYTES_MAX: usize = 512;
+
+/// Longest file, in bytes: room for all of the above.
+const FILE_BYTES_MAX: usize = 4 << 20;
+
+/// A network's name, with the same form as a key's.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(try_from = "String")]
+pub struct NetworkName(String);
+
+impl NetworkName {
+    /// The built-in name of the node on this machine.
+    #[must_use]
+    pub fn local() -> NetworkName {
+        NetworkName(LOCAL.to_owned())
+    }
+
+    fn is_local(&self) -> bool {
+        self.0 == LOCAL
+    }
+}
+
+impl TryFrom<String> for NetworkName {
+    type Error = NamesError;
+
+    fn try_from(text: String) -> Result<Self, NamesError> {
+        if crate::is_name(&text) {
+            Ok(NetworkName(text))
+        } else {
+            Err(NamesError::Name(text.chars().take(80).collect()))
+        }
+    }
+}
+
+impl std::str::FromStr for NetworkName {
+    type Err = NamesError;
+
+    fn from_str(text: &str) -> Result<Self, NamesError> {
+        text.to_owned().try_into()
+    }
+}
+
+impl std::fmt::Display for NetworkName {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+/// What a name stands for.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Named {
+    /// The hash that the user has given.
+    #[serde(with = "hash_text")]
+    pub genesis_hash: Digest,
+    /// URLs, in the order in which they are tried. Empty on a machine that only signs and verifies.
+    pub endpoints: Vec<String>,
+}
+
+/// The names of a wallet.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Names {
+    /// `None` until there is a network, or the user chooses `local`.
+    default: Option<NetworkName>,
+    networks: BTreeMap<NetworkName, Named>,
+}
+
+/// The outcome of [`save`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Saved {
+    /// The network's name.
+    pub name: NetworkName,
+    /// Whether commands use it without `--network`.
+    pub is_default: bool,
+}
+
+/// Why a name cannot be used or changed.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum NamesError {
+    /// Invalid name.
+    #[error("{0:?} is not a network name: 1 to 64 of a-z, 0-9, - and _, starting with a letter or digit")]
+    Name(String),
+    /// The built-in name cannot be added or removed.
+    #[error("the name {LOCAL} is built in: it stands for the node last started on this machine")]
+    Local,
+    /// No such name.
+    #[error(
+        "no network is named {name}; this wallet has {known}. Add it with: smt-node network add {name} URL --genesis-hash HASH"
+    )]
+    Unknown {
+        /// The requested name.
+        name: NetworkName,
+        /// The names that exist.
+        known: String,
+    },
+    /// The name stands for another genesis.
+    #[error(
+        "{name} is the network with genesis {pinned}. Choose another name, or first run: smt-node network remove {name}"
+    )]
+    Taken {
+        /// The name.
+        name: NetworkName,
+        /// Its genesis hash.
+        pinned: Digest,
+    },
+    /// Invalid endpoint.
+    #[error(
+        "{0:?} is not the URL of an endpoint: expected http://HOST:PORT or https://HOST, of at most {URL_BYTES_MAX} bytes"
+    )]
+    Url(String),
+    /// Too many names or endpoints.
+    #[error("a wallet has at most {NAMES_MAX} networks, and a network at most {ENDPOINTS_MAX} endpoints")]
+    TooMany,
+    /// The genesis is refused, or a file cannot be used.
+    #[error(transparent)]
+    Network(#[from] NetworkError),
+}
+
+impl Names {
+    /// The names in `wallet_dir`; none if it does not exist.
+    ///
+    /// # Errors
+    /// [`NamesError::Network`] if the file is damaged or cannot be read.
+    pub fn read(wallet_dir: &Path) -> Result<Names, NamesError> {
+        let path = wallet_dir.join(FILE);
+        match durable::read(&path, FILE_BYTES_MAX) {
+            Ok(bytes) => serde_json::from_slice(&bytes).map_err(|error| damaged(path, &error)),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Names::default()),
+            Err(source) => Err(NetworkError::File { path, source }.into()),
+        }
+    }
+
+    /// The name that commands use without `--network`.
+    #[must_use]
+    pub fn default_name(&self) -> NetworkName {
+        self.default.clone().unwrap_or_else(NetworkName::local)
+    }
+
+    /// All networks except `local`, in order of their names.
+    pub fn iter(&self) -> impl Iterator<Item = (&NetworkName, &Named)> {
+        self.networks.iter()
+    }
+
+    /// What a name stands for; `None` for `local`.
+    ///
+    /// # Errors
+    /// [`NamesError::Unknown`].
+    pub fn get(&self, name: &NetworkName) -> Result<Option<&Named>, NamesError> {
+        let found = self.networks.get(name);
+        if found.is_some() || name.is_local() {
+            return Ok(found);
+        }
+        let known: Vec<&str> = self.networks.keys().map(|name| name.0.as_str()).chain([LOCAL]).collect();
+        Err(NamesError::Unknown { name: name.clone(), known: known.join(", ") })
+    }
+
+    /// The name that this genesis has already, or the first free one for its kind of network.
+    fn name_for(&self, network: &Network) -> NetworkName {
+        let is_same =
+            |name: &&NetworkName| self.networks.get(name).is_some_and(|named| named.genesis_hash == network.hash());
+        if let Some(name) = self.default.iter().chain(self.networks.keys()).find(is_same) {
+            return name.clone();
+        }
+        let stem = match network.hrp().as_str() {
+            "smtdev" => "devnet",
+            "smt" => "mainnet",
+            _ => "testnet",
+        };
+        let (mut name, mut number) = (NetworkName(stem.to_owned()), 1u32);
+        while self.networks.contains_key(&name) {
+            number = number.saturating_add(1);
+            name = NetworkName(format!("{stem}-{number}"));
+        }
+        name
+    }
+}
+
+/// Checks `genesis_file` against `hash`, pins it and names it. Works offline, and repeating it changes nothing.
+///
+/// Without `name`, the network keeps the name that it has, or is called `testnet`, `mainnet` or `devnet`. `endpoints` go before those
+/// already known. The first network becomes the default.
+///
+/// # Errors
+/// [`NamesError`]. The names are then unchanged.
+pub fn save(
+    wallet_dir: &Path,
+    name: Option<&NetworkName>,
+    hash: Digest,
+    genesis_file: &[u8],
+    endpoints: &[String],
+) -> Result<Saved, NamesError> {
+    let endpoints = endpoints.iter().map(|url| endpoint(url)).collect::<Result<Vec<_>, _>>()?;
+    change(wallet_dir, |names| {
+        if name.is_some_and(NetworkName::is_local) {
+            return Err(NamesError::Local);
+        }
+        let taken = name.and_then(|name| names.networks.get_key_value(name));
+        if let Some((name, named)) = taken.filter(|(_, named)| named.genesis_hash != hash) {
+            return Err(NamesError::Taken { name: name.clone(), pinned: named.genesis_hash });
+        }
+        let network = Network::pin(wallet_dir, hash, genesis_file)?;
+        let name = name.cloned().unwrap_or_else(|| names.name_for(&network));
+        let known = names.networks.remove(&name).map(|named| named.endpoints).unwrap_or_default();
+        if endpoints.len() > ENDPOINTS_MAX || names.networks.len() >= NAMES_MAX {
+            return Err(NamesError::TooMany);
+        }
+        let mut merged = Vec::new();
+        for url in endpoints.into_iter().chain(known) {
+            if merged.len() < ENDPOINTS_MAX && !merged.contains(&url) {
+                merged.push(url);
+            }
+        }
+        names.networks.insert(name.clone(), Named { genesis_hash: hash, endpoints: merged });
+        let is_default = *names.default.get_or_insert_with(|| name.clone()) == name;
+        Ok(Saved { name, is_default })
+    })
+}
+
+/// Makes a network the default.
+///
+/// # Errors
+/// [`NamesError::Unknown`].
+pub fn make_default(wallet_dir: &Path, name: &NetworkName) -> Result<(), NamesError> {
+    change(wallet_dir, |names| {
+        names.get(name)?;
+        names.default = Some(name.clone());
+        Ok(())
+    })
+}
+
+/// Removes a name. The network's pinned genesis and its payments stay, so no seq is ever signed twice.
+///
+/// # Errors
+/// [`NamesError::Unknown`], [`NamesError::Local`].
+pub fn remove(wallet_dir: &Path, name: &NetworkName) -> Result<(), NamesError> {
+    change(wallet_dir, |names| {
+        names.get(name)?.ok_or(NamesError::Local)?;
+        names.networks.remove(name);
+        names.default.take_if(|default| default == name);
+        Ok(())
+    })
+}
+
+/// Checks the form of an endpoint's URL.
+///
+/// # Errors
+/// [`NamesError::Url`].
+pub fn endpoint(url: &str) -> Result<String, NamesError> {
+    let rest = url.strip_prefix("https://").or_else(|| url.strip_prefix("http://"));
+    let has_host = rest.is_some_and(|rest| !rest.is_empty() && !rest.starts_with(['/', ':']));
+    if has_host && url.len() <= URL_BYTES_MAX && url.bytes().all(|byte| byte.is_ascii_graphic()) {
+        Ok(url.to_owned())
+    } else {
+        Err(NamesError::Url(url.chars().take(80).collect()))
+    }
+}
+
+/// Reads, changes and replaces the file, while other processes wait.
+fn change<T>(wallet_dir: &Path, edit: impl FnOnce(&mut Names) -> Result<T, NamesError>) -> Result<T, NamesError> {
+    let lock = || {
+        durable::make_dir(wallet_dir)?;
+        let file = File::options().append(true).create(true).mode(0o600).open(wallet_dir.join(LOCK_FILE))?;
+        file.lock().map(|()| file)
+    };
+    let _lock = lock().map_err(|source| NetworkError::File { path: wallet_dir.to_owned(), source })?;
+    let mut names = Names::read(wallet_dir)?;
+    let outcome = edit(&mut names)?;
+    let path = wallet_dir.join(FILE);
+    let bytes = serde_json::to_vec_pretty(&names).map_err(|error| damaged(path.clone(), &error))?;
+    durable::replace(&path, &bytes).map_err(|source| NetworkError::File { path, source })?;
+    Ok(outcome)
+}
+
+fn damaged(path: PathBuf, error: &serde_json::Error) -> NamesError {
+    NetworkError::Damaged { path, reason: error.to_string() }.into()
+}
+
+/// A genesis hash as 64 hex digits.
+mod hash_text {
+    use serde::{Deserialize as _, Deserializer, Serializer, de::Error as _};
+    use smt_types::Digest;
+
+    pub(super) fn serialize<S: Serializer>(hash: &Digest, to: S) -> Result<S::Ok, S::Error> {
+        to.serialize_str(&hash.to_hex())
+    }
+
+    pub(super) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Digest, D::Error> {
+        Digest::from_hex(&String::deserialize(from)?).ok_or_else(|| D::Error::custom("expected 64 hex digits"))
+    }
+}
