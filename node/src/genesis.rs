@@ -205,7 +205,7 @@ impl GenesisCommand {
         let mut bytes = [0u8; 4];
         getrandom::fill(&mut bytes)
             .map_err(|error| anyhow::anyhow!("cannot get random bytes from the system: {error}"))?;
-        Ok((u32::from_le_bytes(bytes) % DEVELOPMENT_NUMBERS).max(1))
+        Ok(smt_types::NetworkKind::Value.number_from(u32::from_le_bytes(bytes)).0)
     }
 
     fn book(&self, made: &Made) -> anyhow::Result<AddressBook> {

@@ -9,6 +9,7 @@
 //! | [`Proven`] | a proof file: a state, its proof, and what opens the genesis hash |
 //! | [`tree`], [`Branch`] | separate proofs for each triangle |
 //! | [`ceremony`] | keys from a trusted set-up |
+//! | [`solo`] | keys that one person makes, for test networks |
 //! | [`verifier`] | hints for the circuits that verify a Groth16 proof |
 //!
 //! `tests/` compares `circuits/vectors` with this code, and `scripts/circuits --test` compares the compiled circuits with those files.
@@ -25,6 +26,7 @@ mod prover;
 mod r1cs;
 pub mod recursion;
 mod setup;
+pub mod solo;
 mod solver;
 mod state;
 mod statement;

@@ -1,4 +1,4 @@
-//! Groth16's set-up for development keys.
+//! Groth16's set-up for keys that one party makes: development keys, and those of [`crate::solo`].
 //!
 //! Makes the same keys as ark-groth16's generator from the same secrets; a test compares them. That generator first builds a constraint system
 //! of its own, which takes some 3 KB a constraint, and reports no progress.
@@ -26,7 +26,7 @@ const PART: usize = 1 << 15;
 pub struct Seeded(blake3::OutputReader);
 
 impl Seeded {
-    /// The numbers that the development key of this seed is made from.
+    /// The numbers that the key of this seed is made from.
     #[must_use]
     pub fn new(seed: &[u8; 32]) -> Seeded {
         Seeded(hash::hasher(Domain::DevelopmentSeed).update(seed).finalize_xof())
@@ -105,23 +105,32 @@ impl<G: CurveGroup<ScalarField = Fr>> Multiples<'_, G> {
     }
 }
 
-/// A key whose secrets follow from `seed`. `progress` hears what part of the work is done, 0 to 1.
-/// Memory: about 1 KB a constraint beside the constraints. Cost: some 50 µs a constraint.
-///
-/// # Errors
-/// [`SynthesisError`] for more constraints than BN254 has room for.
-#[expect(clippy::arithmetic_side_effects, reason = "field elements have no overflow")]
+/// A key whose secrets follow from `seed`. Otherwise like [`key_of`].
 pub(crate) fn key(
     r1cs: &R1cs,
     seed: &[u8; 32],
     progress: &mut dyn FnMut(f64),
 ) -> Result<ProvingKey<Bn254>, SynthesisError> {
-    const G2_WEIGHT: usize = 3;
     let mut random = Seeded::new(seed);
-    let [alpha, beta, delta] = [(); 3].map(|()| Fr::rand(&mut random));
+    key_of(r1cs, [(); 3].map(|()| Fr::rand(&mut random)), &mut random, progress)
+}
+
+/// A key with these secrets, and a point t from `random`. `progress` hears what part of the work is done, 0 to 1.
+/// Memory: about 1 KB a constraint beside the constraints. Cost: some 50 µs a constraint.
+///
+/// # Errors
+/// [`SynthesisError`] for more constraints than BN254 has room for.
+#[expect(clippy::arithmetic_side_effects, reason = "field elements have no overflow")]
+pub(crate) fn key_of(
+    r1cs: &R1cs,
+    [alpha, beta, delta]: [Fr; 3],
+    random: &mut Seeded,
+    progress: &mut dyn FnMut(f64),
+) -> Result<ProvingKey<Bn254>, SynthesisError> {
+    const G2_WEIGHT: usize = 3;
     let size = r1cs.constraints().saturating_add(r1cs.public);
     let domain = <GeneralEvaluationDomain<Fr>>::new(size).ok_or(SynthesisError::PolynomialDegreeTooLarge)?;
-    let t = domain.sample_element_outside_domain(&mut random);
+    let t = domain.sample_element_outside_domain(random);
     let vanishing = domain.evaluate_vanishing_polynomial(t);
     let AtPoint { a, b, c } = AtPoint::new(r1cs, &domain.evaluate_all_lagrange_coefficients(t));
     let per_delta = delta.inverse().ok_or(SynthesisError::DivisionByZero)?;

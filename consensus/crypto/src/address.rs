@@ -19,7 +19,7 @@ pub enum AddressError {
     #[error("not an address: {0}")]
     Form(String),
     /// Another network's, or no address at all.
-    #[error("address has prefix {found:?}, wanted \"smt\" or \"smtdev\"")]
+    #[error("address has prefix {found:?}, wanted \"smt\", \"smttest\" or \"smtdev\"")]
     Prefix {
         /// The prefix found.
         found: String,
@@ -46,18 +46,30 @@ pub enum AddressError {
 /// Which networks' accounts a text address names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Hrp {
-    /// `smt`.
+    /// `smt`: networks of value.
     Main,
+    /// `smttest`: test networks.
+    Test,
     /// `smtdev`: development networks.
     Dev,
 }
 
 impl Hrp {
+    /// All prefixes.
+    pub const ALL: [Hrp; 3] = [Hrp::Main, Hrp::Test, Hrp::Dev];
+
+    /// The prefix that is written so, in lower case.
+    #[must_use]
+    pub fn parse(text: &str) -> Option<Hrp> {
+        Hrp::ALL.into_iter().find(|hrp| hrp.as_str() == text)
+    }
+
     /// The prefix as it is written.
     #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
             Hrp::Main => "smt",
+            Hrp::Test => "smttest",
             Hrp::Dev => "smtdev",
         }
     }
@@ -101,14 +113,9 @@ impl Address {
     /// [`AddressError`]: prefix, form, checksum, length or spare bits, asked in this order.
     pub fn parse(text: &str) -> Result<(Hrp, Address), AddressError> {
         let prefix = text.rsplit_once('1').map(|(prefix, _)| prefix.to_ascii_lowercase());
-        let hrp = match prefix.as_deref() {
-            Some("smt") => Hrp::Main,
-            Some("smtdev") => Hrp::Dev,
-            Some(found) => {
-                return Err(AddressError::Prefix { found: found.chars().take(16).collect() });
-            }
-            None => return Err(AddressError::Form("no separator \"1\"".into())),
-        };
+        let prefix = prefix.ok_or_else(|| AddressError::Form("no separator \"1\"".into()))?;
+        let hrp =
+            Hrp::parse(&prefix).ok_or_else(|| AddressError::Prefix { found: prefix.chars().take(16).collect() })?;
         let checked = CheckedHrpstring::new::<Bech32m>(text).map_err(|e| match e {
             CheckedHrpstringError::Checksum(_) => AddressError::Checksum,
             other => AddressError::Form(other.to_string()),

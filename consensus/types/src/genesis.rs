@@ -5,7 +5,7 @@ use crate::codec::{Bounded, DecodeError};
 use crate::committee::{Committee, CommitteeError, MAX_REPLICAS};
 use crate::hash::{self, Digest, Domain};
 use crate::limits::OutOfRange;
-use crate::{Address, Amount, Canonical, Limits, NetworkId, ReplicaKeys, Rules, ShardAddress};
+use crate::{Address, Amount, Canonical, Limits, NetworkId, NetworkKind, ReplicaKeys, Rules, ShardAddress};
 use borsh::{BorshDeserialize, BorshSerialize};
 
 /// Deepest hierarchy: 3^9 = 19,683 shards.
@@ -29,6 +29,8 @@ pub enum Purpose {
     Development,
     /// Money of its own, and proofs of its state under this key, which has to be from a ceremony.
     Proven(Box<[u8; VERIFYING_KEY_BYTES]>),
+    /// Secret keys and worthless money. Its state is proven if it has a key, which one person may have made.
+    Test(Option<Box<[u8; VERIFYING_KEY_BYTES]>>),
 }
 
 /// The genesis file's content; the file is its canonical bytes.
@@ -63,6 +65,14 @@ pub enum GenesisError {
     /// The bytes are not a genesis file.
     #[error("not a genesis file: {0}")]
     Decode(#[from] DecodeError),
+    /// A test network without the number of one, or another network with such a number.
+    #[error("a {kind} network cannot have the number {network}, which is for {} networks", NetworkKind::of_number(*network))]
+    Number {
+        /// The network's number.
+        network: NetworkId,
+        /// Its kind.
+        kind: NetworkKind,
+    },
     /// A hierarchy deeper than [`MAX_LEVEL`].
     #[error("hierarchy of {0} levels, at most {MAX_LEVEL} are allowed")]
     Level(u8),
@@ -162,6 +172,25 @@ impl Genesis {
             .collect()
     }
 
+    /// The kind of network.
+    #[must_use]
+    pub fn kind(&self) -> NetworkKind {
+        match self.purpose {
+            Purpose::Value | Purpose::Proven(_) => NetworkKind::Value,
+            Purpose::Development => NetworkKind::Development,
+            Purpose::Test(_) => NetworkKind::Test,
+        }
+    }
+
+    /// The network's own key for proofs of its state. Development networks use built-in keys instead.
+    #[must_use]
+    pub fn verifying_key(&self) -> Option<&[u8; VERIFYING_KEY_BYTES]> {
+        match &self.purpose {
+            Purpose::Proven(key) | Purpose::Test(Some(key)) => Some(key),
+            Purpose::Value | Purpose::Development | Purpose::Test(None) => None,
+        }
+    }
+
     /// Whether this is a development network.
     #[must_use]
     pub fn is_development(&self) -> bool {
@@ -171,14 +200,19 @@ impl Genesis {
     /// Prefix of this network's addresses.
     #[must_use]
     pub fn hrp(&self) -> Hrp {
-        if self.is_development() { Hrp::Dev } else { Hrp::Main }
+        self.kind().hrp()
     }
 
-    /// Everything but the keys: shape, order, supply, limits.
+    /// Everything but the keys: number, shape, order, supply, limits.
     ///
     /// # Errors
     /// [`GenesisError`] naming the first fault.
     pub fn check_shape(&self) -> Result<(), GenesisError> {
+        // Users sign carelessly on a test network, and a signature names only the number.
+        let (network, kind) = (self.network, self.kind());
+        if (kind == NetworkKind::Test) != (NetworkKind::of_number(network) == NetworkKind::Test) {
+            return Err(GenesisError::Number { network, kind });
+        }
         if self.level > MAX_LEVEL {
             return Err(GenesisError::Level(self.level));
         }

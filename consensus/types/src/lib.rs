@@ -7,6 +7,7 @@
 //! | [`crypto`] | hashes, canonical codec, keys, signatures, addresses |
 //! | [`ids`], [`amount`], [`clock`] | newtypes for values that must not be swapped |
 //! | [`committee`], [`genesis`], [`limits`] | who may sign for a shard, where the network starts, and its bounds and prices |
+//! | [`kind`] | development networks, test networks and networks of value |
 //! | [`payment`], [`batch`], [`vote`], [`receipt`] | certification |
 //! | [`report`], [`cut`], [`header`], [`credit`] | epoch cut, snapshot header, payments between shards |
 //! | [`operation`], [`log`] | operations on shared objects, and their order |
@@ -27,6 +28,7 @@ pub mod genesis;
 pub mod header;
 pub mod hierarchy;
 pub mod ids;
+pub mod kind;
 pub mod limits;
 pub mod log;
 pub mod message;
@@ -47,6 +49,7 @@ pub use cut::CutValue;
 pub use genesis::{Genesis, Purpose};
 pub use header::SnapshotHeader;
 pub use ids::{BatchNumber, Epoch, NetworkId, ReplicaIndex, Rules, Seq, View};
+pub use kind::NetworkKind;
 pub use limits::{Limits, Prices};
 pub use log::{LogHead, LogPoint};
 pub use operation::{LaneId, Operation, OperationId, SignedOperation};

@@ -7,6 +7,7 @@
 mod admin;
 mod bulk;
 mod global;
+mod kind;
 mod limits;
 mod objects;
 mod rules;
@@ -19,6 +20,7 @@ pub use global::{
     GlobalProof, GlobalProofQuery, HandOvers, HandOversQuery, Link, LinkQuery, PaymentProof, SubmitGlobalProof,
     TakenGlobalProof,
 };
+pub use kind::NetworkKind;
 pub use limits::{LimitsInfo, PricesInfo};
 pub use objects::{
     AnswerEvent, OPERATIONS_LIMIT_MAX, ObjectAnswer, ObjectEvent, ObjectInfo, ObjectProofQuery, ObjectQuery,
@@ -673,7 +675,9 @@ pub struct ReplicaQuery {
 pub struct NodeInfo {
     /// Network number, part of every payment.
     pub network: u32,
-    /// Prefix of addresses.
+    /// What the network's keys and money are worth.
+    pub kind: NetworkKind,
+    /// Prefix of addresses: `smtdev`, `smttest` or `smt`, by the kind of network.
     pub address_prefix: String,
     /// The genesis hash.
     pub genesis_hash: Hex32,

@@ -27,7 +27,7 @@ pub use accounts::{load_account, load_accounts};
 pub use address_book::AddressBook;
 pub use key_file::KeyFile;
 pub use network::{NetworkError, network_of};
-pub use network_key::{NetworkKey, NetworkKeyError};
+pub use network_key::{NetworkKey, NetworkKeyError, Trust};
 pub use plan::{LOAD_ACCOUNTS_MAX, Origin, Plan};
 pub use shape::Shape;
 

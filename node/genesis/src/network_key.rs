@@ -2,14 +2,16 @@
 //!
 //! The genesis hash covers the key's hash. A development network uses the built-in key for its shape, with which
 //! anybody can forge proofs. A network of value has either no key, or one from a ceremony, stored in its genesis file.
+//! A test network may also have a key that its coordinator has made alone. [`Trust`] says whom a reader of proofs relies on.
 
 use ark_bn254::Bn254;
 use ark_serialize::CanonicalDeserialize as _;
 use smt_types::crypto::Field;
 use smt_types::genesis::VERIFYING_KEY_BYTES;
-use smt_types::{Digest, Genesis, Purpose};
+use smt_types::{Digest, Genesis, NetworkKind};
 use smt_verify::{Refused, Verified, VerifyingKey};
 use smt_zk::recursion;
+use std::fmt;
 
 /// A verified key.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -21,7 +23,46 @@ pub struct NetworkKey {
     /// The bytes in the genesis.
     pub bytes: Box<[u8; VERIFYING_KEY_BYTES]>,
     key: VerifyingKey,
-    is_development: bool,
+    trust: Trust,
+}
+
+/// Who could forge proofs under a key, and so whom their reader trusts. The key itself tells, so this is known offline.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Trust {
+    /// A built-in key, whose secrets are public.
+    Everybody,
+    /// A key of `smt-node zk setup`.
+    Coordinator,
+    /// Any other key. Only the ceremony's transcript shows that there was one.
+    Ceremony,
+}
+
+impl Trust {
+    /// One word, for JSON.
+    #[must_use]
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Trust::Everybody => "everybody",
+            Trust::Coordinator => "coordinator",
+            Trust::Ceremony => "ceremony",
+        }
+    }
+}
+
+impl fmt::Display for Trust {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Trust::Everybody => "development network: anybody can forge such a proof",
+            Trust::Coordinator => {
+                "you trust the network's committees and its coordinator, who made the key for proofs alone and can forge them if its \
+                 secrets were kept"
+            }
+            Trust::Ceremony => {
+                "you trust the network's committees, and that the key for proofs is from a ceremony in which at least one participant \
+                 deleted their secret"
+            }
+        })
+    }
 }
 
 /// Why a network cannot use a key.
@@ -39,6 +80,12 @@ pub enum NetworkKeyError {
         "anybody can forge proofs for this verifying key: it is a development key, or its ceremony began with a public secret"
     )]
     Development,
+    /// One person has made it, and the network's money is real.
+    #[error(
+        "one person has made this verifying key with `smt-node zk setup` and could forge proofs; that is for test networks only, \
+         and a network of value needs a key from a ceremony"
+    )]
+    Coordinator,
     /// No circuit fits the network's shape.
     #[error("there is no circuit for {shards} shards with {replicas} replicas each")]
     Shape {
@@ -57,13 +104,19 @@ impl NetworkKey {
     pub fn of(genesis: &Genesis) -> Result<Option<NetworkKey>, NetworkKeyError> {
         let replicas = genesis.committees.first().map_or(0, |committee| committee.len());
         let is_even = genesis.committees.iter().all(|committee| committee.len() == replicas);
-        match &genesis.purpose {
-            Purpose::Value => Ok(None),
-            Purpose::Development if is_even => Ok(NetworkKey::development(genesis.level, replicas)),
-            Purpose::Development => Ok(None),
-            Purpose::Proven(key) if is_even => NetworkKey::of_ceremony(genesis.level, replicas, key).map(Some),
-            Purpose::Proven(_) => Err(NetworkKeyError::Shape { shards: genesis.committees.len(), replicas }),
+        let Some(bytes) = genesis.verifying_key() else {
+            return Ok((genesis.is_development() && is_even)
+                .then(|| NetworkKey::development(genesis.level, replicas))
+                .flatten());
+        };
+        if !is_even {
+            return Err(NetworkKeyError::Shape { shards: genesis.committees.len(), replicas });
         }
+        let key = NetworkKey::own(genesis.level, replicas, bytes)?;
+        if key.trust == Trust::Coordinator && genesis.kind() == NetworkKind::Value {
+            return Err(NetworkKeyError::Coordinator);
+        }
+        Ok(Some(key))
     }
 
     /// The built-in development key for this shape, if there is one.
@@ -75,29 +128,31 @@ impl NetworkKey {
             vk_hash: Field::from_bytes(circuit.vk_hash).ok()?,
             bytes: Box::new(*circuit.key),
             key: VerifyingKey::read(circuit.key).ok()?,
-            is_development: true,
+            trust: Trust::Everybody,
         })
     }
 
-    /// A key from a ceremony.
+    /// A network's own key, from a ceremony or from its coordinator.
     ///
     /// # Errors
     /// [`NetworkKeyError`].
-    pub fn of_ceremony(
-        level: u8,
-        replicas: usize,
-        bytes: &[u8; VERIFYING_KEY_BYTES],
-    ) -> Result<NetworkKey, NetworkKeyError> {
+    pub fn own(level: u8, replicas: usize, bytes: &[u8; VERIFYING_KEY_BYTES]) -> Result<NetworkKey, NetworkKeyError> {
         let shape = || NetworkKeyError::Shape { shards: 3usize.saturating_pow(u32::from(level)), replicas };
         let circuit = smt_verify::circuit(level, replicas).ok_or_else(shape)?.name;
-        let (key, vk_hash) = checked(bytes)?;
-        Ok(NetworkKey { circuit, vk_hash, bytes: Box::new(*bytes), key, is_development: false })
+        let (key, vk_hash, trust) = checked(bytes)?;
+        Ok(NetworkKey { circuit, vk_hash, bytes: Box::new(*bytes), key, trust })
     }
 
-    /// The key's hash, if it is from a ceremony.
+    /// The key's hash, unless it is a built-in key.
     #[must_use]
-    pub fn ceremony(&self) -> Option<&Field> {
-        (!self.is_development).then_some(&self.vk_hash)
+    pub fn own_hash(&self) -> Option<&Field> {
+        (self.trust != Trust::Everybody).then_some(&self.vk_hash)
+    }
+
+    /// Whom a reader of proofs under this key trusts.
+    #[must_use]
+    pub fn trust(&self) -> Trust {
+        self.trust
     }
 
     /// Checks a proof file for the network with this genesis hash.
@@ -109,16 +164,17 @@ impl NetworkKey {
     }
 }
 
-/// Checks a key from elsewhere and computes its hash.
+/// Checks a key from elsewhere, computes its hash, and tells who has made it.
 ///
 /// # Errors
 /// [`NetworkKeyError`] for keys that allow forgery, development keys included.
-pub fn checked(bytes: &[u8; VERIFYING_KEY_BYTES]) -> Result<(VerifyingKey, Field), NetworkKeyError> {
+pub fn checked(bytes: &[u8; VERIFYING_KEY_BYTES]) -> Result<(VerifyingKey, Field, Trust), NetworkKeyError> {
     let key = VerifyingKey::read(bytes)?;
     let points = ark_groth16::VerifyingKey::<Bn254>::deserialize_compressed(bytes.as_slice());
     let points = points.map_err(|_| smt_verify::KeyError::Malformed)?;
     if smt_zk::ceremony::is_insecure(&points) {
         return Err(NetworkKeyError::Development);
     }
-    Ok((key, recursion::vk_hash(&points)?))
+    let trust = if smt_zk::solo::is_marked(&points) { Trust::Coordinator } else { Trust::Ceremony };
+    Ok((key, recursion::vk_hash(&points)?, trust))
 }

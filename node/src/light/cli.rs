@@ -8,11 +8,11 @@ use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 use smt_base::durable;
 use smt_base::output::{Failure, Report, duration, finish};
-use smt_genesis::network_key::checked;
+use smt_genesis::network_key::{Trust, checked};
 use smt_types::address::Hrp;
 use smt_types::crypto::Field;
 use smt_types::genesis::{MAX_GENESIS_BYTES, VERIFYING_KEY_BYTES};
-use smt_types::{Address, Digest};
+use smt_types::{Address, Digest, NetworkId, NetworkKind};
 use smt_verify::{
     Account, AuditError, LinkError, ObjectEntry, Payment, Refused, Shown, Turnover, Verified, VerifyingKey,
 };
@@ -106,9 +106,6 @@ struct Kind {
     development: bool,
 }
 
-/// Warning beside everything that the built-in keys prove.
-const FORGEABLE: &str = "development network: anybody can forge such a proof";
-
 /// Age from which a state is called old, seconds. Proofs normally follow each other within minutes.
 const OLD_S: u64 = 3600;
 
@@ -138,8 +135,8 @@ fn light_key(file: &Path) -> Result<[u8; VERIFYING_KEY_BYTES], Failure> {
 /// Checks files for one network.
 struct Checker {
     genesis: Digest,
-    /// The network's own key and its hash.
-    key: Option<(VerifyingKey, Field)>,
+    /// The network's own key, its hash, and who has made it.
+    key: Option<(VerifyingKey, Field, Trust)>,
 }
 
 impl Checker {
@@ -151,7 +148,7 @@ impl Checker {
     fn verify(&self, bytes: &[u8]) -> Result<Verified, Refused> {
         match &self.key {
             None => smt_verify::verify_development(bytes, &self.genesis.0),
-            Some((key, vk_hash)) => smt_verify::verify_under(key, vk_hash.as_bytes(), bytes, &self.genesis.0),
+            Some((key, vk_hash, _)) => smt_verify::verify_under(key, vk_hash.as_bytes(), bytes, &self.genesis.0),
         }
     }
 
@@ -161,25 +158,26 @@ impl Checker {
         path_of(file, verified.path)
     }
 
-    /// Builds a report and adds the warning about development keys.
-    fn report(&self, mut human: String, json: Value) -> Report {
-        if self.key.is_none() {
-            human.push('\n');
-            human.push_str(FORGEABLE);
-        }
-        Report::new(human, json)
+    fn trust(&self) -> Trust {
+        self.key.as_ref().map_or(Trust::Everybody, |(.., trust)| *trust)
     }
 
-    fn address(&self, address: &[u8; 32]) -> String {
-        // Built-in keys are for development networks.
-        Address(*address).to_bech32(if self.key.is_none() { Hrp::Dev } else { Hrp::Main })
+    /// An address of the network that a path belongs to.
+    fn address(&self, path: &smt_verify::Path, address: &[u8; 32]) -> String {
+        let hrp = match NetworkKind::of_number(NetworkId(path.header.network)) {
+            // Built-in keys are for development networks, and these have no other key.
+            _ if self.key.is_none() => Hrp::Dev,
+            NetworkKind::Test => Hrp::Test,
+            NetworkKind::Value | NetworkKind::Development => Hrp::Main,
+        };
+        Address(*address).to_bech32(hrp)
     }
 
     /// Describes what a path proves, for people and for programs.
-    fn describe(&self, shown: &Shown) -> (String, &'static str, Value) {
-        match shown {
+    fn describe(&self, path: &smt_verify::Path) -> (String, &'static str, Value) {
+        match &path.shown {
             Shown::Account(Account { address, epoch, entry }) => {
-                let address = self.address(address);
+                let address = self.address(path, address);
                 let (balance, next_seq) = entry.unwrap_or_default();
                 let human = match entry {
                     Some(_) => format!("{address} has {balance}, next seq {next_seq}, in epoch {epoch} of its shard"),
@@ -192,7 +190,7 @@ impl Checker {
                 (human, "account", json)
             }
             Shown::Payment(Payment { id, payer, seq, payee, amount, epoch }) => {
-                let [payer, payee] = [payer, payee].map(|address| self.address(address));
+                let [payer, payee] = [payer, payee].map(|address| self.address(path, address));
                 let id = Digest(*id).to_hex();
                 let human = format!(
                     "payment {id}: {payer} paid {amount} to {payee} with seq {seq}; in the cut of epoch {epoch} of the payer's shard"
@@ -204,7 +202,7 @@ impl Checker {
                 (human, "payment", json)
             }
             Shown::Object(ObjectEntry { object, epoch, key, value }) => {
-                let object = self.address(object);
+                let object = self.address(path, object);
                 let human = match value {
                     Some(value) => {
                         format!("object {object} had {} under {} in epoch {epoch} of its shard", text(value), text(key))
@@ -219,6 +217,15 @@ impl Checker {
             }
         }
     }
+}
+
+/// A report about a proof, which ends with whom its reader trusts.
+fn trusting(trust: Trust, human: String, mut json: Value) -> Report {
+    if let Some(json) = json.as_object_mut() {
+        json.insert("trust".to_owned(), trust.as_str().into());
+        json.insert("forgeable".to_owned(), (trust == Trust::Everybody).into());
+    }
+    Report::new(format!("{human}\n{trust}"), json)
 }
 
 /// Bytes of an object's state for people: a text in quotes if they are one, otherwise hex.
@@ -240,7 +247,7 @@ fn verify(flags: &Verify) -> Result<Report, Failure> {
     let mut json = json!({
         "number": state.number.to_string(), "epoch": state.epoch.to_string(), "time_us": time_us.map(|time| time.to_string()),
         "supply": state.supply.to_string(), "global_root": Digest(state.global_root).to_hex(),
-        "genesis_hash": flags.genesis.to_hex(), "bytes": bytes.len(), "old": date.warning.is_some(), "forgeable": flags.kind.development,
+        "genesis_hash": flags.genesis.to_hex(), "bytes": bytes.len(), "old": date.warning.is_some(),
     });
     let mut add = |text: String, name: &str, fields: Value| {
         lines.push(text);
@@ -249,7 +256,7 @@ fn verify(flags: &Verify) -> Result<Report, Failure> {
         }
     };
     if let Some(path) = &path {
-        let (text, name, fields) = checker.describe(&path.shown);
+        let (text, name, fields) = checker.describe(path);
         add(text, name, fields);
     }
     if let Some(old) = &flags.after {
@@ -261,7 +268,7 @@ fn verify(flags: &Verify) -> Result<Report, Failure> {
         add(format!("continues {old}, of epoch {epoch}"), "after", json!({ "epoch": epoch.to_string() }));
     }
     lines.extend(date.warning.map(str::to_owned));
-    Ok(checker.report(lines.join("\n"), json))
+    Ok(trusting(checker.trust(), lines.join("\n"), json))
 }
 
 /// The date of a file, by this machine's clock.
@@ -337,7 +344,7 @@ fn audit(flags: &Audit) -> Result<Report, Failure> {
     let Turnover { paid, fees, received } =
         smt_verify::audit(&before.1, &after.1, &payments, fee.unwrap_or(0)).map_err(explained)?;
     let in_fees = if fees > 0 { format!(" and {fees} in fees") } else { String::new() };
-    let (address, count) = (checker.address(&after.0.address), payments.len());
+    let (address, count) = (checker.address(&after.1, &after.0.address), payments.len());
     let warning = Date::of(Some(after.1.header.time_us)).warning;
     let [(start, before), (end, after)] = [before, after].map(|(account, path)| {
         let (balance, epoch, time_us) = (account.entry.unwrap_or_default().0, account.epoch, path.header.time_us);
@@ -355,9 +362,9 @@ fn audit(flags: &Audit) -> Result<Report, Failure> {
     let json = json!({
         "address": address, "payments": count, "paid": paid.to_string(), "received": received.to_string(),
         "fees": fee.map(|_| fees.to_string()),
-        "before": before, "after": after, "old": warning.is_some(), "forgeable": flags.kind.development,
+        "before": before, "after": after, "old": warning.is_some(),
     });
-    Ok(checker.report(lines.join("\n"), json))
+    Ok(trusting(checker.trust(), lines.join("\n"), json))
 }
 
 /// The fee that the genesis with this hash names.
@@ -370,13 +377,13 @@ fn export(flags: &Export) -> Result<Report, Failure> {
     let bytes = read(&flags.file)?;
     let bundle = bytes.get(..smt_verify::PROOF_FILE_BYTES).unwrap_or(&bytes);
     let proven = Proven::read(bundle).ok_or_else(|| refused("this is no proof file"))?;
-    let key = match flags.kind.key.as_deref().map(light_key).transpose()? {
-        Some(key) => key,
+    let (key, trust) = match flags.kind.key.as_deref().map(light_key).transpose()? {
+        Some(key) => (key, checked(&key).map_err(refused)?.2),
         None => {
             let circuits = smt_verify::CIRCUITS.iter();
             let circuit = circuits.into_iter().find(|circuit| &circuit.vk_hash == proven.state.vk_hash.as_bytes());
             let none = || refused("the proof needs another key: use --key with the network's light.key");
-            *circuit.ok_or_else(none)?.key
+            (*circuit.ok_or_else(none)?.key, Trust::Everybody)
         }
     };
     let key = ark_groth16::VerifyingKey::deserialize_compressed(key.as_slice()).map_err(refused)?;
@@ -389,5 +396,5 @@ fn export(flags: &Export) -> Result<Report, Failure> {
         "written to {0}; check with: snarkjs groth16 verify {0}/verification_key.json {0}/public.json {0}/proof.json",
         flags.out.display()
     );
-    Ok(Report::new(human, json!({ "out": flags.out.display().to_string() })))
+    Ok(trusting(trust, human, json!({ "out": flags.out.display().to_string() })))
 }

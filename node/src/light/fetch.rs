@@ -68,7 +68,7 @@ impl Subject {
 
     fn of_file(shown: &Shown, client: &Client) -> Result<Subject, Failure> {
         let prefix = client.call::<methods::GetNodeInfo>(&Empty {}).map_err(failed)?.address_prefix;
-        let hrp = if prefix == Hrp::Dev.as_str() { Hrp::Dev } else { Hrp::Main };
+        let hrp = Hrp::parse(&prefix).ok_or_else(|| invalid("it has an unknown address prefix"))?;
         Ok(match shown {
             Shown::Account(account) => Subject::Account(address_text(&Address(account.address), hrp)),
             Shown::Payment(payment) => Subject::Payment(Hex32(payment.id)),

@@ -46,7 +46,7 @@ impl Session {
     /// Asks the node which network it belongs to.
     pub(super) fn open(remote: Remote) -> Result<Session, Failure> {
         let info = remote.call::<methods::GetNodeInfo>(&Empty {})?;
-        let hrp = [Hrp::Main, Hrp::Dev].into_iter().find(|hrp| hrp.as_str() == info.address_prefix);
+        let hrp = Hrp::parse(&info.address_prefix);
         let hrp =
             hrp.ok_or_else(|| Failure::text(Exit::Failed, "protocol", "the node has an unknown address prefix"))?;
         if info.registry.is_none() {

@@ -104,7 +104,7 @@ impl ProveCommand {
             }
         };
         let mut usage = Usage::start();
-        let prover = match artefacts::open(&self.circuits, source.key.circuit, source.key.ceremony(), &mut reporter()) {
+        let prover = match artefacts::open(&self.circuits, source.key.circuit, source.key.own_hash(), &mut reporter()) {
             Ok(prover) => prover,
             // A full disk may have space later.
             Err(error @ ArtefactError::File { operation: "writing", .. }) => return Err(error.into()),

@@ -14,17 +14,15 @@ use smt_api::schema::{
 use smt_api::wire::{Decimal, HexBytes};
 use smt_api::{Client, methods};
 use smt_genesis::NetworkKey;
-use smt_genesis::plan::DEVELOPMENT_NUMBERS;
 use smt_ledger::{AccountProof, MAX_ACCOUNT_PROOF_BYTES, StateParts};
-use smt_types::address::Hrp;
 use smt_types::crypto::Field;
 use smt_types::header::{CertifiedHeader, LinkChanges};
 use smt_types::hierarchy::global_root;
 use smt_types::message::MAX_MESSAGE_BYTES;
 use smt_types::signer::RealChecker;
 use smt_types::{
-    Address, Amount, Bounded, Canonical as _, Committee, Digest, Domain, Epoch, HandOver, NetworkId, ReplicaKeys,
-    Rules, ShardAddress, SnapshotHeader, Succession, hash,
+    Address, Amount, Bounded, Canonical as _, Committee, Digest, Domain, Epoch, HandOver, NetworkId, NetworkKind,
+    ReplicaKeys, Rules, ShardAddress, SnapshotHeader, Succession, hash,
 };
 use smt_zk::{Origin, Proven, PublicState, Statement};
 use std::collections::BTreeMap;
@@ -115,7 +113,7 @@ impl Source {
                 .with_context(|| format!("there is no key for {} shards of {replicas} replicas", committees.len()))?,
             Some(HexBytes(bytes)) => {
                 let bytes = bytes.as_slice().try_into().context("the network's verifying key has a wrong length")?;
-                NetworkKey::of_ceremony(reply.level, replicas, bytes)?
+                NetworkKey::own(reply.level, replicas, bytes)?
             }
         };
         let mut source = Source {
@@ -175,7 +173,7 @@ impl Source {
         // An address without an account: the proof of its absence has all parts of the state too.
         let mut addresses = (0u64..).map(|number| Address(hash::hash_of(Domain::Address, &number).0));
         let address = addresses.find(|address| shard.contains(address)).context("every shard has addresses")?;
-        let hrp = if self.origin.network.0 >= DEVELOPMENT_NUMBERS { Hrp::Dev } else { Hrp::Main };
+        let hrp = NetworkKind::of_number(self.origin.network).hrp();
         let reply = self.client.call::<methods::GetProof>(&ByAddress { address: address_text(&address, hrp) })?;
         let SnapshotHeader { epoch, rules, next, .. } = SnapshotHeader::from_bytes(&reply.header.0, MAX_MESSAGE_BYTES)?;
         let parts = AccountProof::from_bytes(&reply.proof.0, MAX_ACCOUNT_PROOF_BYTES)?.parts;

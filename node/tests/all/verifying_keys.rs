@@ -48,7 +48,7 @@ fn a_light_client_takes_the_key_that_the_genesis_hash_names() {
     let proven = proven(&genesis, trapdoor);
     let bundle = proven.to_bytes();
     let key = NetworkKey::of(&genesis).unwrap().unwrap();
-    assert_eq!((key.circuit, key.ceremony()), ("recursive-1-3-2", Some(&key.vk_hash)));
+    assert_eq!((key.circuit, key.own_hash()), ("recursive-1-3-2", Some(&key.vk_hash)));
     assert_eq!(key.verify(&bundle, &hash).unwrap().state.number, 0);
 
     // Somebody with a key of his own, and a proof under it that says it is of this network.

@@ -116,8 +116,7 @@ fn borders_of_shards_lie_where_multiplication_puts_them() {
 
 proptest! {
     #[test]
-    fn text_round_trips(bytes: [u8; 32], dev: bool) {
-        let hrp = if dev { Hrp::Dev } else { Hrp::Main };
+    fn text_round_trips(bytes in any::<[u8; 32]>(), hrp in prop::sample::select(Hrp::ALL.to_vec())) {
         let text = Address(bytes).to_bech32(hrp);
         prop_assert_eq!(Address::parse(&text), Ok((hrp, Address(bytes))));
     }

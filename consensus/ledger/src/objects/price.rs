@@ -41,14 +41,14 @@ pub fn funding_memo(holder: &Address, units: Option<u32>) -> String {
     units.map_or_else(|| address.to_owned(), |units| format!("{address} {units}"))
 }
 
-/// Reads such a memo. The checksum may be that of either prefix.
+/// Reads such a memo. The checksum may be that of any prefix.
 pub(super) fn read_memo(memo: &str) -> Option<(Address, Option<u32>)> {
     let (address, units) = match memo.split_once(' ') {
         Some((address, units)) => (address, Some(units.parse().ok()?)),
         None => (memo, None),
     };
     let parse = |hrp: Hrp| Address::parse(&format!("{}1{address}", hrp.as_str())).ok();
-    [Hrp::Main, Hrp::Dev].into_iter().find_map(parse).map(|(_, holder)| (holder, units))
+    Hrp::ALL.into_iter().find_map(parse).map(|(_, holder)| (holder, units))
 }
 
 #[cfg(test)]
@@ -74,6 +74,7 @@ mod tests {
         let memo = funding_memo(&holder, Some(MAX_MEMO_UNITS));
         assert_eq!((memo.len(), read_memo(&memo)), (MAX_MEMO_BYTES, Some((holder, Some(MAX_MEMO_UNITS)))));
         assert_eq!(read_memo(&holder.to_bech32(Hrp::Dev)["smtdev1".len()..]), Some((holder, None)));
+        assert_eq!(read_memo(&holder.to_bech32(Hrp::Test)["smttest1".len()..]), Some((holder, None)));
         assert_eq!(read_memo(&memo.replacen('q', "p", 1)), None);
     }
 }

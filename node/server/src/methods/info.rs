@@ -22,6 +22,7 @@ impl Local {
         };
         Ok(schema::NodeInfo {
             network: view.genesis.network.0,
+            kind: view.genesis.kind().into(),
             address_prefix: view.hrp().as_str().to_owned(),
             genesis_hash: view.genesis_hash.into(),
             version: env!("CARGO_PKG_VERSION").to_owned(),

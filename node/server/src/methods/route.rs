@@ -21,7 +21,7 @@ use smt_genesis::NetworkKey;
 use smt_replica::peers::forwarded::CREDITED;
 use smt_types::committee::ReplicaKeys;
 use smt_types::message::NodeId;
-use smt_types::{Address, Canonical, PaymentId, Purpose, ReplicaIndex, ShardAddress};
+use smt_types::{Address, Canonical, PaymentId, ReplicaIndex, ShardAddress};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -399,10 +399,7 @@ impl Backend for NodeBackend {
             shards: shards.collect(),
             file_digest: view.genesis.file_digest().into(),
             file: (file.len() <= FILE_BYTES_MAX).then_some(HexBytes(file)),
-            verifying_key: match &view.genesis.purpose {
-                Purpose::Proven(key) => Some(HexBytes(key.to_vec())),
-                Purpose::Value | Purpose::Development => None,
-            },
+            verifying_key: view.genesis.verifying_key().map(|key| HexBytes(key.to_vec())),
             verifying_key_hash: match NetworkKey::of(&view.genesis) {
                 Ok(Some(key)) => Some(Hex32(*key.vk_hash.as_bytes())),
                 _ => None,

@@ -1,0 +1,145 @@
+//! The three kinds of network.
+//!
+//! | kind | replicas' keys | money | addresses | numbers |
+//! | --- | --- | --- | --- | --- |
+//! | value | secret | real | `smt1…` | 1 to 2³⁰ − 1 |
+//! | test | secret | worthless | `smttest1…` | 2³⁰ to 2³¹ − 1 |
+//! | development | known to everybody | worthless | `smtdev1…` | from 2³¹ |
+//!
+//! A signature names the network's number and nothing else about it. Each kind has its own numbers, so nothing that a user signs on a
+//! test network is valid on a network of value.
+
+use crate::NetworkId;
+use crate::address::Hrp;
+use std::fmt;
+use std::ops::RangeInclusive;
+use std::str::FromStr;
+
+/// What a network's keys and money are worth.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum NetworkKind {
+    /// Anybody can derive its keys.
+    Development,
+    /// Its keys are secret, and its money is worthless.
+    Test,
+    /// Its keys are secret, and its money is real.
+    Value,
+}
+
+/// A word that names no [`NetworkKind`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("the kind of a network is \"development\", \"test\" or \"value\"")]
+pub struct UnknownKind;
+
+impl NetworkKind {
+    /// All kinds.
+    pub const ALL: [NetworkKind; 3] = [NetworkKind::Development, NetworkKind::Test, NetworkKind::Value];
+
+    /// The kind's name in files, flags and JSON.
+    #[must_use]
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            NetworkKind::Development => "development",
+            NetworkKind::Test => "test",
+            NetworkKind::Value => "value",
+        }
+    }
+
+    /// The prefix of its addresses.
+    #[must_use]
+    pub const fn hrp(self) -> Hrp {
+        match self {
+            NetworkKind::Development => Hrp::Dev,
+            NetworkKind::Test => Hrp::Test,
+            NetworkKind::Value => Hrp::Main,
+        }
+    }
+
+    /// The kind whose addresses have this prefix.
+    #[must_use]
+    pub const fn of_hrp(hrp: Hrp) -> NetworkKind {
+        match hrp {
+            Hrp::Dev => NetworkKind::Development,
+            Hrp::Test => NetworkKind::Test,
+            Hrp::Main => NetworkKind::Value,
+        }
+    }
+
+    /// The numbers of such networks.
+    #[must_use]
+    pub const fn numbers(self) -> RangeInclusive<u32> {
+        match self {
+            NetworkKind::Value => 1..=0x3fff_ffff,
+            NetworkKind::Test => 0x4000_0000..=0x7fff_ffff,
+            NetworkKind::Development => 0x8000_0000..=u32::MAX,
+        }
+    }
+
+    /// The kind that a number belongs to. 0 counts as value, which calls for the most care.
+    #[must_use]
+    pub fn of_number(network: NetworkId) -> NetworkKind {
+        NetworkKind::ALL.into_iter().find(|kind| kind.numbers().contains(&network.0)).unwrap_or(NetworkKind::Value)
+    }
+
+    /// One of its numbers, chosen by random bits or by a hash.
+    #[must_use]
+    pub fn number_from(self, bits: u32) -> NetworkId {
+        // Each range ends with all bits that it may use.
+        let (first, last) = self.numbers().into_inner();
+        let bits = bits & last;
+        NetworkId(if bits < first { bits | first } else { bits })
+    }
+}
+
+impl fmt::Display for NetworkKind {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(self.as_str())
+    }
+}
+
+impl FromStr for NetworkKind {
+    type Err = UnknownKind;
+
+    fn from_str(text: &str) -> Result<NetworkKind, UnknownKind> {
+        NetworkKind::ALL.into_iter().find(|kind| kind.as_str() == text).ok_or(UnknownKind)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::genesis::GenesisError;
+    use crate::{Bounded, Canonical as _, Genesis, Purpose};
+
+    #[test]
+    fn name_prefix_and_number_each_tell_the_kind() {
+        for kind in NetworkKind::ALL {
+            assert_eq!(kind.to_string().parse(), Ok(kind));
+            assert_eq!(NetworkKind::of_hrp(kind.hrp()), kind);
+            for bits in [0, 1, 0x3fff_ffff, 0x4000_0000, 0x7fff_ffff, 0x8000_0000, 0xc000_0000, u32::MAX] {
+                let number = kind.number_from(bits);
+                assert!(kind.numbers().contains(&number.0), "{kind} {bits}");
+                assert_eq!(NetworkKind::of_number(number), kind);
+            }
+        }
+    }
+
+    #[test]
+    fn a_test_network_shares_its_number_with_no_other_kind() {
+        let committees = Bounded::truncated(vec![Bounded::default()]);
+        let base = Genesis::development(NetworkId(7), 0, committees, Bounded::default());
+        let test = NetworkKind::Test.number_from(7);
+        let with = |network, purpose| Genesis { network, purpose, ..base.clone() };
+        let good = with(test, Purpose::Test(None));
+        assert_eq!((good.check_shape(), good.hrp()), (Ok(()), Hrp::Test));
+        assert_eq!(good.to_bytes().get(4..6), Some([3, 0].as_slice()));
+        for bad in [
+            with(NetworkId(7), Purpose::Test(None)),
+            with(NetworkId(u32::MAX), Purpose::Test(None)),
+            with(test, Purpose::Value),
+            with(test, Purpose::Development),
+        ] {
+            assert_eq!(bad.check_shape(), Err(GenesisError::Number { network: bad.network, kind: bad.kind() }));
+        }
+    }
+}

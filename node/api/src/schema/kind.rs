@@ -1,0 +1,36 @@
+//! The kind of a network in JSON.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// What a network's keys and money are worth.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum NetworkKind {
+    /// Anybody can derive its keys. Addresses begin with `smtdev1`.
+    Development,
+    /// Its keys are secret, and its money is worthless. Addresses begin with `smttest1`.
+    Test,
+    /// Its keys are secret, and its money is real. Addresses begin with `smt1`.
+    Value,
+}
+
+impl From<smt_types::NetworkKind> for NetworkKind {
+    fn from(kind: smt_types::NetworkKind) -> NetworkKind {
+        match kind {
+            smt_types::NetworkKind::Development => NetworkKind::Development,
+            smt_types::NetworkKind::Test => NetworkKind::Test,
+            smt_types::NetworkKind::Value => NetworkKind::Value,
+        }
+    }
+}
+
+impl From<NetworkKind> for smt_types::NetworkKind {
+    fn from(kind: NetworkKind) -> smt_types::NetworkKind {
+        match kind {
+            NetworkKind::Development => smt_types::NetworkKind::Development,
+            NetworkKind::Test => smt_types::NetworkKind::Test,
+            NetworkKind::Value => smt_types::NetworkKind::Value,
+        }
+    }
+}
