@@ -63,11 +63,12 @@ impl Digest {
         hex::encode(self.0)
     }
 
-    /// Reads 64 hex characters; `None` for anything else.
+    /// Reads 64 hex characters, which may follow `0x`; `None` for anything else.
     #[must_use]
     pub fn from_hex(text: &str) -> Option<Digest> {
         let mut bytes = [0u8; 32];
-        hex::decode_to_slice(text, &mut bytes).ok()?;
+        let digits = text.strip_prefix("0x").or(text.strip_prefix("0X")).unwrap_or(text);
+        hex::decode_to_slice(digits, &mut bytes).ok()?;
         Some(Digest(bytes))
     }
 }

@@ -8,4 +8,5 @@ pub mod logging;
 pub mod output;
 pub mod process;
 pub mod resources;
+pub mod text;
 pub mod usage;

@@ -1,0 +1,51 @@
+//! Text that people type, paste or edit. What editors and other tools add to it changes nothing: a byte order mark at the start of a
+//! file, and `0x` before hex digits.
+
+/// Why a file is not text that this program reads.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum NotText {
+    /// It begins with the byte order mark of UTF-16, which Windows PowerShell writes.
+    #[error("it is UTF-16 text; save it as UTF-8")]
+    Utf16,
+    /// Any other bytes.
+    #[error("it is not text")]
+    Other,
+}
+
+/// The text of a file, without its byte order mark.
+///
+/// # Errors
+/// [`NotText`] unless it is UTF-8.
+pub fn decode(bytes: &[u8]) -> Result<&str, NotText> {
+    match (str::from_utf8(bytes), bytes) {
+        (Ok(text), _) => Ok(without_bom(text)),
+        (Err(_), [0xff, 0xfe, ..] | [0xfe, 0xff, ..]) => Err(NotText::Utf16),
+        (Err(_), _) => Err(NotText::Other),
+    }
+}
+
+/// The text without a byte order mark at its start.
+#[must_use]
+pub fn without_bom(text: &str) -> &str {
+    text.strip_prefix('\u{feff}').unwrap_or(text)
+}
+
+/// Hex digits without `0x` before them.
+#[must_use]
+pub fn without_0x(text: &str) -> &str {
+    text.strip_prefix("0x").or(text.strip_prefix("0X")).unwrap_or(text)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_byte_order_mark_is_dropped_and_utf_16_is_named() {
+        assert_eq!(decode(b"\xef\xbb\xbfword"), Ok("word"));
+        assert_eq!(decode(b"word"), Ok("word"));
+        assert_eq!(decode(b"\xff\xfew\0"), Err(NotText::Utf16));
+        assert_eq!(decode(b"\xfe\xff\0w"), Err(NotText::Utf16));
+        assert_eq!(decode(b"\xff"), Err(NotText::Other));
+    }
+}
