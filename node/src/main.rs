@@ -77,7 +77,7 @@ enum Command {
     Prove(ProveCommand),
     /// Fetch proofs of a network's state and check them offline.
     Light(LightCommand),
-    /// Verify, import and export the keys that state proofs are made with.
+    /// Make, verify, import and export the keys that state proofs are made with.
     Zk(ZkCommand),
     /// Write programs, and use the shared objects that run them.
     Object(ObjectCommand),

@@ -4,7 +4,7 @@
 //! | --- | --- | --- |
 //! | `NAME.r1cs` | the constraints; their hash is the one in `circuits/hashes.json` | `scripts/circuits --instance NAME` |
 //! | `NAME.wasm` | the witness program | the same |
-//! | `NAME-VK.key`, `NAME-VK.vk` | a key from a ceremony, and the verifying key in it (296 bytes); VK: the first digits of its hash | `smt-node zk import` |
+//! | `NAME-VK.key`, `NAME-VK.vk` | a network's own key, and the verifying key in it (296 bytes); VK: the first digits of its hash | `smt-node zk import` or `zk setup` |
 //! | `NAME-CONSTRAINTS.key` | the development key: ark-groth16's uncompressed bytes, then their BLAKE3; CONSTRAINTS: the first digits of the constraints' hash | the first prover |
 //!
 //! Neither the witness program nor the key need be trusted. Each witness is checked against all constraints, and a proof under another key does
@@ -54,8 +54,8 @@ pub enum ArtefactError {
         /// The hash in `circuits/hashes.json`.
         want: String,
     },
-    /// A ceremony's key is missing. It cannot be made again.
-    #[error("{} is missing or damaged; smt-node zk import makes it from the ceremony's file", .0.display())]
+    /// A network's own key is missing. It cannot be made again.
+    #[error("{} is missing or damaged; copy it from the network's coordinator, or make it from a ceremony's file with smt-node zk import", .0.display())]
     NoKey(PathBuf),
     /// The constraints, the program or the key.
     #[error(transparent)]
@@ -120,12 +120,12 @@ pub fn development_key(
     kept.map_or_else(|| make_key(file, r1cs, progress), Ok)
 }
 
-/// The file without its ending that keeps a ceremony's key with this hash.
-fn of_ceremony(folder: &Path, name: &str, vk_hash: &Field) -> PathBuf {
+/// The file without its ending that keeps a network's own key with this hash.
+fn of_network(folder: &Path, name: &str, vk_hash: &Field) -> PathBuf {
     folder.join(format!("{name}-{}", hex(vk_hash.as_bytes().get(..4).unwrap_or_default())))
 }
 
-/// Keeps a ceremony's key for provers of this circuit, and its verifying key for a genesis; names the latter's file.
+/// Keeps a network's own key for provers of this circuit, and its verifying key for a genesis; names the latter's file.
 ///
 /// # Errors
 /// [`ArtefactError::File`].
@@ -134,7 +134,7 @@ pub fn keep(folder: &Path, name: &str, key: &ProvingKey<Bn254>, vk_hash: &Field)
         let file = file.to_owned();
         move |source| ArtefactError::File { operation: "writing", file, source }
     };
-    let [proving, verifying] = ["key", "vk"].map(|kind| of_ceremony(folder, name, vk_hash).with_extension(kind));
+    let [proving, verifying] = ["key", "vk"].map(|kind| of_network(folder, name, vk_hash).with_extension(kind));
     write_key(&proving, key).map_err(failed(&proving))?;
     fs::write(&verifying, compressed(&key.vk)).map_err(failed(&verifying))?;
     Ok(verifying)
@@ -155,7 +155,7 @@ pub fn r1cs(folder: &Path, name: &str) -> Result<R1cs, ArtefactError> {
     Ok(R1cs::read(&bytes).map_err(ProveError::from)?)
 }
 
-/// Opens a circuit's prover, with the ceremony's key that has this hash or else the development key, which is made if the
+/// Opens a circuit's prover, with the network's own key that has this hash or else the development key, which is made if the
 /// folder has none that is whole. Memory and cost: as of [`Prover`], and for the key some 50 µs a constraint.
 ///
 /// # Errors
@@ -163,12 +163,12 @@ pub fn r1cs(folder: &Path, name: &str) -> Result<R1cs, ArtefactError> {
 pub fn open(
     folder: &Path,
     name: &str,
-    ceremony: Option<&Field>,
+    own: Option<&Field>,
     progress: &mut dyn FnMut(Progress),
 ) -> Result<Prover, ArtefactError> {
     progress(Progress::Reading);
-    let key_file = match ceremony {
-        Some(vk_hash) => of_ceremony(folder, name, vk_hash).with_extension("key"),
+    let key_file = match own {
+        Some(vk_hash) => of_network(folder, name, vk_hash).with_extension("key"),
         None => of_constraints(folder, name),
     };
     // First, while there is room for the whole file beside what it becomes.
@@ -177,7 +177,7 @@ pub fn open(
     let program = WitnessProgram::of_file(&program, &read(&program)?).map_err(ProveError::from)?;
     let key = match key.filter(|key| fits(key, &r1cs).is_ok()) {
         Some(key) => key,
-        None if ceremony.is_some() => return Err(ArtefactError::NoKey(key_file)),
+        None if own.is_some() => return Err(ArtefactError::NoKey(key_file)),
         None => make_key(key_file, &r1cs, progress)?,
     };
     Ok(Prover::new(r1cs, program, key)?)

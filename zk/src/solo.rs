@@ -40,8 +40,12 @@ pub fn key(r1cs: &R1cs, progress: &mut dyn FnMut(f64)) -> Result<ProvingKey<Bn25
     let mut seed = [0u8; 32];
     getrandom::fill(&mut seed).map_err(SoloError::Random)?;
     let random = &mut Seeded::new(&seed);
-    let secrets = [marked::<G1Affine>(random), marked::<G2Affine>(random), marked::<G2Affine>(random)];
-    Ok(setup::key_of(r1cs, secrets, random, progress).map_err(ProveError::Groth16)?)
+    Ok(setup::key_of(r1cs, secrets(random), random, progress).map_err(ProveError::Groth16)?)
+}
+
+/// Alpha, beta and delta of a key that has the mark.
+pub fn secrets(random: &mut Seeded) -> [Fr; 3] {
+    [marked::<G1Affine>(random), marked::<G2Affine>(random), marked::<G2Affine>(random)]
 }
 
 /// Whether [`key`] has made this key.

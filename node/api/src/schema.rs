@@ -787,6 +787,10 @@ pub struct GenesisReply {
     /// Absent if there is no key, which counts as 0 in the genesis hash.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub verifying_key_hash: Option<Hex32>,
+    /// Whom a reader of proofs trusts beside the committees, because they could forge proofs: `everybody` for a built-in key, the
+    /// `coordinator` of a test network, or all participants of a `ceremony` together. Absent if there is no key.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub trust: Option<String>,
 }
 
 /// A request without parameters.

@@ -52,6 +52,13 @@ pub fn raise_open_files() {
     }
 }
 
+/// Keeps a crash from writing this process's memory, and the secrets in it, to disk.
+pub fn forbid_core_dumps() {
+    if let Err(error) = rlimit::Resource::CORE.set(0, 0) {
+        tracing::warn!(%error, "cannot turn core dumps off");
+    }
+}
+
 /// Runs `stop` with a time limit. A second interrupt aborts at once, which is as safe as a power cut.
 pub async fn end(stop: impl Future<Output = ()>, interrupts: &mut Interrupts) {
     // End the process even if something blocks the regular shutdown.

@@ -24,7 +24,7 @@ pub fn provable<'a>(genesis: &Genesis, circuits: Option<&'a Path>) -> Result<(&'
         return Err(if genesis.is_development() {
             format!("there is no development key for {} shards with {replicas} replicas each", genesis.committees.len())
         } else {
-            "the genesis has no verifying key; create the network with `smt-node genesis --verifying-key`".to_owned()
+            "the genesis has no verifying key; the description of a network names it as verifying_key".to_owned()
         });
     };
     let Some(circuits) = circuits else {

@@ -120,7 +120,9 @@ impl ProveCommand {
             }
         }
         usage.stage("opening");
-        self.print_json(&json!({ "opened": source.key.circuit, "cost": usage.cost() }))?;
+        let trust = source.key.trust();
+        say(&format!("readers of these proofs are told: {trust}"));
+        self.print_json(&json!({ "opened": source.key.circuit, "trust": trust.as_str(), "cost": usage.cost() }))?;
         let mut left = self.count.unwrap_or(u64::MAX);
         let mut proven: Option<Instant> = None;
         while left > 0 {

@@ -360,6 +360,7 @@ fn realistic(key: &str, value: Value) -> Value {
         ("wait", Value::String(_)) => "final".into(),
         ("timeout_ms", _) => TIMEOUT_MS_DEFAULT.into(),
         ("address_prefix", Value::String(_)) => Hrp::Dev.as_str().into(),
+        ("trust", Value::String(_)) => smt_genesis::Trust::Everybody.as_str().into(),
         ("reason", Value::String(_)) => ErrorKind::InsufficientFunds.word().into(),
         ("subscription", Value::String(_)) => "1".into(),
         (_, value) => value,

@@ -2,11 +2,12 @@
 
 use super::ceremony::VerifySetup;
 use super::exchange::{Export, Import};
+use super::setup::Setup;
 use clap::{Args, Subcommand};
 use smt_base::output::finish;
 use std::process::ExitCode;
 
-/// Verify, import and export the keys that proofs of a network's state are made with.
+/// Make, verify, import and export the keys that proofs of a network's state are made with.
 ///
 /// Exit codes: 0 done; 1 refused or failed, with the reason; 2 wrong command line.
 #[derive(Debug, Args)]
@@ -21,6 +22,7 @@ pub struct ZkCommand {
 
 #[derive(Debug, Subcommand)]
 enum Action {
+    Setup(Setup),
     VerifySetup(VerifySetup),
     Import(Import),
     Export(Export),
@@ -31,6 +33,7 @@ impl ZkCommand {
     #[must_use]
     pub fn run(self) -> ExitCode {
         let outcome = match &self.action {
+            Action::Setup(flags) => flags.run(),
             Action::VerifySetup(flags) => flags.run(),
             Action::Import(flags) => flags.run(),
             Action::Export(flags) => flags.run(),

@@ -1,11 +1,11 @@
 //! `smt-node zk import` and `zk export`: between snarkjs files and the directory that provers read.
 
 use super::ceremony::read;
-use super::files::{create, is_free, progress};
+use super::files::{self, create, is_free, progress};
 use clap::Args;
 use serde_json::json;
 use smt_base::output::{Exit, Failure, Report};
-use smt_genesis::network_key::NetworkKeyError;
+use smt_genesis::network_key::{NetworkKeyError, Trust};
 use smt_zk::artefacts::{self, ArtefactError, Progress};
 use smt_zk::ceremony::{self, is_insecure};
 use smt_zk::recursion;
@@ -43,11 +43,11 @@ pub(super) struct Export {
     circuit: Circuit,
 }
 
-fn refused(error: impl std::error::Error) -> Failure {
+pub(super) fn refused(error: impl std::error::Error) -> Failure {
     Failure::new(Exit::Failed, "setup_refused", &error)
 }
 
-fn no_circuit(error: ArtefactError) -> Failure {
+pub(super) fn no_circuit(error: ArtefactError) -> Failure {
     Failure::new(Exit::Failed, "circuits", &error)
 }
 
@@ -66,12 +66,17 @@ impl Import {
             return Err(refused(NetworkKeyError::Development));
         }
         let file = artefacts::keep(circuits, name, &key, &hash).map_err(no_circuit)?;
+        let trust = Trust::Ceremony;
         let human = format!(
-            "wrote the verifying key {}; create a network for it with smt-node genesis --verifying-key\nwrote the proving key to {}",
+            "wrote the verifying key {}; name it as verifying_key in the description of the network\nwrote the proving key to {}\n\
+             Readers of proofs will be told: {trust}",
             file.display(),
             circuits.display()
         );
-        Ok(Report::new(human, json!({ "verifying_key": file.display().to_string(), "vk_hash": hash.to_decimal() })))
+        Ok(Report::new(
+            human,
+            json!({ "verifying_key": file.display().to_string(), "vk_hash": hash.to_decimal(), "trust": trust.as_str() }),
+        ))
     }
 }
 
@@ -86,7 +91,7 @@ impl Export {
             Progress::Reading => {}
         });
         let key = key.map_err(no_circuit)?;
-        create(&self.file, |out| ceremony::export(&key, &rows, out))?;
+        create(&self.file, |out| ceremony::export(&key, &rows, out).map_err(files::refused(&self.file)))?;
         let human = format!("to prove with it: snarkjs groth16 prove {} WITNESS PROOF PUBLIC", self.file.display());
         Ok(Report::new(human, json!({ "file": self.file.display().to_string() })))
     }

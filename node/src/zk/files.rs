@@ -48,24 +48,20 @@ pub(super) fn is_free(file: &Path) -> Result<(), Failure> {
 }
 
 /// Writes a new file, which appears when it is complete.
-pub(super) fn create(
+pub(super) fn create<T>(
     file: &Path,
-    write: impl FnOnce(&mut BufWriter<File>) -> Result<(), CeremonyError>,
-) -> Result<(), Failure> {
+    write: impl FnOnce(&mut BufWriter<File>) -> Result<T, Failure>,
+) -> Result<T, Failure> {
     is_free(file)?;
     let mut part = file.as_os_str().to_owned();
     part.push(".part");
     let part = Path::new(&part);
-    let write = || -> Result<(), CeremonyError> {
-        let mut out = BufWriter::new(File::create(part)?);
-        write(&mut out)?;
-        out.flush()?;
-        out.get_ref().sync_all()?;
-        Ok(fs::rename(part, file)?)
-    };
-    write().map_err(|error| {
-        // Incomplete, and large.
-        drop(fs::remove_file(part));
-        refused(file)(error)
-    })
+    let failed = |error: io::Error| Failure::file(file, &error);
+    let mut out = BufWriter::new(File::create(part).map_err(failed)?);
+    let written = write(&mut out).and_then(|result| {
+        out.flush().and_then(|()| out.get_ref().sync_all()).and_then(|()| fs::rename(part, file)).map_err(failed)?;
+        Ok(result)
+    });
+    // Incomplete, and perhaps large.
+    written.inspect_err(|_| drop(fs::remove_file(part)))
 }

@@ -4,11 +4,11 @@
 use crate::support::net::run;
 use crate::trapdoor::Trapdoor;
 use ark_serialize::CanonicalSerialize as _;
-use smt_genesis::{NetworkKey, NetworkKeyError};
+use smt_genesis::{NetworkKey, NetworkKeyError, Trust};
 use smt_ledger::GenesisState;
 use smt_types::genesis::VERIFYING_KEY_BYTES;
 use smt_types::signer::RealChecker;
-use smt_types::{Canonical as _, Genesis, Purpose};
+use smt_types::{Canonical as _, Genesis, NetworkKind, Purpose};
 use smt_verify::Refused;
 use smt_wallet::network::genesis_hash;
 use smt_zk::{Origin, Proven, Statement};
@@ -111,6 +111,60 @@ fn a_network_of_value_refuses_keys_that_everybody_can_forge_under() {
     // Without a key of its own it has none, not the built-in one.
     let without = Genesis { purpose: Purpose::Value, ..genesis(key_of(Trapdoor::new(1)), 3) };
     assert_eq!(NetworkKey::of(&without), Ok(None));
+}
+
+/// Secrets whose key has the mark of `smt-node zk setup`.
+fn of_coordinator() -> Trapdoor {
+    let trapdoor = Trapdoor::new(1);
+    let [alpha, beta, delta] = smt_zk::solo::secrets(&mut smt_zk::Seeded::new(&[5; 32]));
+    Trapdoor { alpha, beta, delta, ..trapdoor }
+}
+
+#[test]
+fn a_coordinators_key_is_for_test_networks_and_readers_are_told() {
+    let trapdoor = of_coordinator();
+    assert_eq!(NetworkKey::of(&genesis(key_of(trapdoor), 3)), Err(NetworkKeyError::Coordinator));
+    let test = |key| Genesis {
+        network: NetworkKind::Test.number_from(7),
+        purpose: Purpose::Test(key),
+        ..genesis(key_of(trapdoor), 3)
+    };
+    assert_eq!(NetworkKey::of(&test(None)), Ok(None));
+    let development = Box::new(*DEVELOPMENT.first_chunk().unwrap());
+    assert_eq!(NetworkKey::of(&test(Some(development))), Err(NetworkKeyError::Development));
+
+    let folder = tempfile::tempdir().unwrap();
+    let [file, key] = ["proof", "light.key"].map(|name| folder.path().join(name).to_str().unwrap().to_owned());
+    for (trapdoor, trust) in [(trapdoor, Trust::Coordinator), (Trapdoor::new(1), Trust::Ceremony)] {
+        let genesis = test(Some(key_of(trapdoor)));
+        fs::write(&file, proven(&genesis, trapdoor).to_bytes()).unwrap();
+        fs::write(&key, key_of(trapdoor).as_slice()).unwrap();
+        let hash = genesis_hash(&genesis).unwrap().to_hex();
+        let verify = |more: &[&str]| {
+            let output = run(&[&["light", "verify", &file, "--genesis", &hash, "--key", &key], more].concat());
+            String::from_utf8(output.stdout).unwrap()
+        };
+        assert!(verify(&[]).trim_end().ends_with(&trust.to_string()), "{}", verify(&[]));
+        let json: serde_json::Value = serde_json::from_str(&verify(&["--json"])).unwrap();
+        assert_eq!((json["trust"].as_str(), json["forgeable"].as_bool()), (Some(trust.as_str()), Some(false)));
+    }
+}
+
+#[test]
+fn setup_names_what_it_lacks_before_it_works() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = |name: &str| folder.path().join(name).to_str().unwrap().to_owned();
+    fs::write(path("taken"), "").unwrap();
+    for (shards, out, words) in [
+        ("1", "new", "only for 3 shards of 3 replicas"),
+        ("3", "taken", "is not overwritten"),
+        ("9", "new", "scripts/circuits --instance recursive-2-3-2"),
+    ] {
+        let refused = run(&["zk", "setup", "--shards", shards, "--circuits", &path(""), "--out", &path(out)]);
+        let text = String::from_utf8_lossy(&refused.stderr).into_owned();
+        assert!(!refused.status.success() && text.contains(words), "{text}");
+    }
+    assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 1);
 }
 
 #[test]

@@ -390,6 +390,7 @@ impl Backend for NodeBackend {
                 .filter_map(|index| committee.keys(index).map(|keys| replica(index, keys)))
                 .collect(),
         });
+        let key = NetworkKey::of(&view.genesis).ok().flatten();
         Ok(schema::GenesisReply {
             hash: view.genesis_hash.into(),
             network: view.genesis.network.0,
@@ -400,10 +401,8 @@ impl Backend for NodeBackend {
             file_digest: view.genesis.file_digest().into(),
             file: (file.len() <= FILE_BYTES_MAX).then_some(HexBytes(file)),
             verifying_key: view.genesis.verifying_key().map(|key| HexBytes(key.to_vec())),
-            verifying_key_hash: match NetworkKey::of(&view.genesis) {
-                Ok(Some(key)) => Some(Hex32(*key.vk_hash.as_bytes())),
-                _ => None,
-            },
+            verifying_key_hash: key.as_ref().map(|key| Hex32(*key.vk_hash.as_bytes())),
+            trust: key.map(|key| key.trust().as_str().to_owned()),
         })
     }
 

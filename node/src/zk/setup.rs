@@ -1,0 +1,82 @@
+//! `smt-node zk setup`: the key of a test network, made by its coordinator alone.
+
+use super::exchange::{no_circuit, refused};
+use super::files::{create, is_free, progress};
+use clap::Args;
+use serde_json::json;
+use smt_base::output::{Exit, Failure, Report, say};
+use smt_genesis::Trust;
+use smt_types::ShardAddress;
+use smt_verify::{CIRCUITS, Circuit};
+use smt_zk::{artefacts, recursion, solo};
+use std::io::Write as _;
+use std::path::PathBuf;
+
+/// Make the key for the proofs of a test network, without a ceremony.
+///
+/// The key's secrets are random. They are never written anywhere, and are gone when the command ends. Nobody else can check that, so
+/// readers of the network's proofs trust you, and `smt-node light verify` tells them so. Networks of value refuse such a key.
+#[derive(Debug, Args)]
+pub(super) struct Setup {
+    /// Number of shards of the network
+    #[arg(long, value_name = "N", default_value_t = 3)]
+    shards: u32,
+    /// Replicas per shard
+    #[arg(long, value_name = "N", default_value_t = 3)]
+    replicas: u8,
+    /// Directory of compiled circuits. The proving key is written there
+    #[arg(long, value_name = "DIR", env = "SMT_CIRCUITS")]
+    circuits: PathBuf,
+    /// File for the verifying key, which the network's description names
+    #[arg(long, value_name = "FILE")]
+    out: PathBuf,
+}
+
+impl Setup {
+    pub(super) fn run(&self) -> Result<Report, Failure> {
+        let name = self.circuit()?;
+        is_free(&self.out)?;
+        if !artefacts::is_there(&self.circuits, name) {
+            let folder = self.circuits.display();
+            let text =
+                format!("{folder} lacks the compiled circuit {name}; make it with scripts/circuits --instance {name}");
+            return Err(Failure::text(Exit::Failed, "circuits", text));
+        }
+        smt_base::process::forbid_core_dumps();
+        say(&format!("making a key for {name}; this takes minutes"));
+        // Inside `create`, so that a file that cannot be written is noticed before the work.
+        let (hash, proving) = create(&self.out, |out| {
+            let rows = artefacts::r1cs(&self.circuits, name).map_err(no_circuit)?;
+            let key = solo::key(&rows, &mut progress("key")).map_err(refused)?;
+            let hash = recursion::vk_hash(&key.vk).map_err(refused)?;
+            let kept = artefacts::keep(&self.circuits, name, &key, &hash).map_err(no_circuit)?;
+            let bytes = std::fs::read(&kept).map_err(|error| Failure::file(&kept, &error))?;
+            out.write_all(&bytes).map_err(|error| Failure::file(&self.out, &error))?;
+            Ok((hash, kept.with_extension("key")))
+        })?;
+        let (out, proving, trust) = (self.out.display(), proving.display(), Trust::Coordinator);
+        let human = format!(
+            "verifying key  {out}: name it as verifying_key in the description of a test network\n\
+             proving key    {proving}: copy it into the --circuits of each prover, and keep it, because it cannot be made again\n\
+             Both files are public. The secrets behind them were not stored.\n\
+             Readers of proofs will be told: {trust}"
+        );
+        let json = json!({
+            "verifying_key": out.to_string(), "proving_key": proving.to_string(), "circuit": name, "vk_hash": hash.to_decimal(),
+            "trust": trust.as_str(),
+        });
+        Ok(Report::new(human, json))
+    }
+
+    /// The name of the circuit for the network's shape.
+    fn circuit(&self) -> Result<&'static str, Failure> {
+        let shape = |circuit: &Circuit| (ShardAddress::count(circuit.level), circuit.replicas);
+        let words = |(shards, replicas)| format!("{shards} shards of {replicas} replicas");
+        let wanted = (self.shards, self.replicas);
+        CIRCUITS.iter().find(|circuit| shape(circuit) == wanted).map(|circuit| circuit.name).ok_or_else(|| {
+            let all: Vec<String> = CIRCUITS.iter().map(shape).map(words).collect();
+            let text = format!("there is no circuit for {}, only for {}", words(wanted), all.join(", "));
+            Failure::text(Exit::Usage, "circuits", text)
+        })
+    }
+}
