@@ -1,19 +1,19 @@
 //! The command line: parses it, sets up logging and runs the command.
 
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
-use smt_base::config::{ConfigError, Layered, Settings};
+use smt_base::config::{self, ConfigError, Layered, Settings};
 use smt_base::logging;
 use smt_node::admin::{
     ConfigCommand, DbCommand, LogLevelCommand, PeersCommand, RulesCommand, SeatCommand, SnapshotCommand, StatusCommand,
 };
-use smt_node::dev::DevCommand;
+use smt_node::dev::{DevCommand, DevSettings};
 use smt_node::genesis::GenesisCommand;
 use smt_node::init::InitCommand;
 use smt_node::light::LightCommand;
 use smt_node::object::ObjectCommand;
 use smt_node::prove::ProveCommand;
 use smt_node::reference::ReferenceCommand;
-use smt_node::run::RunCommand;
+use smt_node::run::{RunCommand, RunSettings};
 use smt_node::wallet::{ReceiptCommand, WalletCommand};
 use smt_node::zk::ZkCommand;
 use std::process::ExitCode;
@@ -145,8 +145,25 @@ fn with_settings<S: Settings>(
     };
     let filter = filter(layered.settings());
     match logging::set_up(&filter) {
-        Ok(()) => ended(run(&layered)),
+        Ok(()) => {
+            warn_of_strange_variables(layered.ignored());
+            ended(run(&layered))
+        }
         Err(error) => wrong(&format!("log is {filter:?} in {}: {error}", layered.origin("log"))),
+    }
+}
+
+/// Warns of those ignored variables that no other command reads either. `SMT_NODE` and `SMT_TEST_*` belong to the project's tests.
+fn warn_of_strange_variables(ignored: &[String]) {
+    fn reads(command: &clap::Command, name: &str) -> bool {
+        command.get_arguments().any(|arg| arg.get_env().is_some_and(|variable| variable == name))
+            || command.get_subcommands().any(|inner| reads(inner, name))
+    }
+    let settings = [config::variables::<DevSettings>(), config::variables::<RunSettings>()].concat();
+    for name in ignored.iter().filter(|name| *name != "SMT_NODE" && !name.starts_with("SMT_TEST_")) {
+        if !settings.contains(name) && !reads(&Cli::command(), name) {
+            tracing::warn!("the variable {name} is no setting of this program and is ignored");
+        }
     }
 }
 

@@ -80,13 +80,19 @@ impl<T, F: FnOnce(&str) -> Result<T, String>> Visitor<'_> for Text<F> {
     }
 }
 
+/// The interface has one form for bytes, without a prefix.
+fn refuse_0x(text: &str) -> Result<(), String> {
+    if smt_base::text::without_0x(text).len() < text.len() {
+        return Err(format!("{BAD_ENCODING}{} characters are not hex: leave out the prefix 0x", text.len()));
+    }
+    Ok(())
+}
+
 impl<'de> Deserialize<'de> for HexBytes {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         deserializer.deserialize_str(Text(|text: &str| {
             // The library would skip a prefix.
-            if text.starts_with("0x") || text.starts_with("0X") {
-                return Err(format!("{BAD_ENCODING}{} characters are not hex: leave out the prefix 0x", text.len()));
-            }
+            refuse_0x(text)?;
             let decoded = const_hex::decode(text).map(HexBytes);
             decoded.map_err(|error| format!("{BAD_ENCODING}{} characters are not hex: {error}", text.len()))
         }))
@@ -120,6 +126,7 @@ impl Serialize for Hex32 {
 impl<'de> Deserialize<'de> for Hex32 {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         deserializer.deserialize_str(Text(|text: &str| {
+            refuse_0x(text)?;
             let mut bytes = [0u8; 32];
             let decoded = hex::decode_to_slice(text, &mut bytes).map(|()| Hex32(bytes));
             decoded.map_err(|_| {

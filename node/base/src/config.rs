@@ -1,9 +1,12 @@
 //! Settings of a command from defaults, a TOML file, `SMT_*` environment variables and flags; later ones win.
 //!
-//! Unknown keys are errors. Each value knows its source, which errors, `smt-node config show --origin` and `smt-node
+//! Unknown keys in a file are errors. Each value knows its source, which errors, `smt-node config show --origin` and `smt-node
 //! dev --print-config` show. A key's variable is its path in upper case with underscores and the prefix `SMT_`:
 //! `SMT_EPOCH_MS`, `SMT_RPC_BATCH_CALLS_MAX`. There, commas separate the items of a list, and an empty variable counts
-//! as unset. Variables that an orchestrator sets for a service named `smt…` are ignored.
+//! as unset.
+//!
+//! The environment is shared with other commands and programs. So an unknown variable is an error only if it is probably a mistyped
+//! setting of this command. Others are [ignored](Layered::ignored).
 
 use crate::durable::MOUNTED_SECRETS;
 use crate::host::{is_host, is_origin, network};
@@ -23,11 +26,8 @@ const FILE_BYTES_MAX: u64 = 1 << 20;
 /// Prefix of all variables.
 const PREFIX: &str = "SMT_";
 
-/// Variables of the project's tests, which run this program too.
-const TEST_PREFIX: &str = "SMT_TEST_";
-
-/// Variables that are no settings.
-const OTHER_VARIABLES: &[&str] = &["SMT_CONFIG", "SMT_RPC", "SMT_WALLET_DIR", MOUNTED_SECRETS];
+/// Variables that commands with settings read, but that are no settings.
+const OTHER_VARIABLES: &[&str] = &["SMT_CONFIG", MOUNTED_SECRETS];
 
 /// A command's settings: numbers, texts, switches, lists of texts, and tables of those.
 pub trait Settings: Clone + Default + Serialize + DeserializeOwned {
@@ -85,7 +85,7 @@ pub enum ConfigError {
         detail: String,
     },
     /// An unknown key, probably a typo.
-    #[error("unknown key `{key}` in {origin}; known keys: {}", known.join(", "))]
+    #[error("unknown key `{key}` in {origin}; known keys: {}{}", known.join(", "), meant.as_ref().map(|meant| format!(". Did you mean {meant}?")).unwrap_or_default())]
     UnknownKey {
         /// The key.
         key: String,
@@ -93,6 +93,8 @@ pub enum ConfigError {
         origin: String,
         /// All keys known there.
         known: Vec<String>,
+        /// The one that it resembles.
+        meant: Option<String>,
     },
     /// A value of a wrong type or out of range.
     #[error("{key} is {value} in {origin}: {rule}")]
@@ -142,6 +144,7 @@ fn nest(path: &str, value: Value) -> Dict {
 pub struct Layered<S> {
     settings: S,
     figment: Figment,
+    ignored: Vec<String>,
 }
 
 impl<S: Settings> Layered<S> {
@@ -159,14 +162,15 @@ impl<S: Settings> Layered<S> {
         if let Some(file) = file {
             figment = figment.merge(read_file(file, &known)?);
         }
-        for layer in read_variables(variables, &known)? {
+        let (layers, ignored) = read_variables(variables, &known)?;
+        for layer in layers {
             figment = figment.merge(layer);
         }
         for (flag, path, value) in flags {
             figment = figment.merge(Layer::one(format!("flag {flag}"), path, value));
         }
         let settings = figment.extract::<S>().map_err(refused)?;
-        let layered = Layered { settings, figment };
+        let layered = Layered { settings, figment, ignored };
         let broken =
             |Broken { key, value, rule }| ConfigError::Value { origin: layered.origin(&key), key, value, rule };
         layered.settings.check().and_then(|()| check_endpoint(&layered.settings)).map_err(broken)?;
@@ -177,6 +181,12 @@ impl<S: Settings> Layered<S> {
     #[must_use]
     pub fn settings(&self) -> &S {
         &self.settings
+    }
+
+    /// The variables `SMT_*` that are neither settings of this command nor an orchestrator's.
+    #[must_use]
+    pub fn ignored(&self) -> &[String] {
+        &self.ignored
     }
 
     /// The source of a key's value.
@@ -278,13 +288,14 @@ fn read_file(file: &Path, known: &BTreeMap<String, serde_json::Value>) -> Result
     use std::io::Read as _;
     let failed = |source| ConfigError::Read { file: file.to_owned(), source };
     let syntax = |detail: String| ConfigError::Syntax { file: file.to_owned(), detail };
-    let mut text = String::new();
+    let mut bytes = Vec::new();
     let opened = std::fs::File::open(file).map_err(failed)?;
-    let length = opened.take(FILE_BYTES_MAX.saturating_add(1)).read_to_string(&mut text).map_err(failed)?;
+    let length = opened.take(FILE_BYTES_MAX.saturating_add(1)).read_to_end(&mut bytes).map_err(failed)?;
     if u64::try_from(length).unwrap_or(u64::MAX) > FILE_BYTES_MAX {
         return Err(ConfigError::TooLong { file: file.to_owned() });
     }
-    let table: toml::Table = toml::from_str(&text).map_err(|error| syntax(error.to_string()))?;
+    let text = crate::text::decode(&bytes).map_err(|error| syntax(error.to_string()))?;
+    let table: toml::Table = toml::from_str(text).map_err(|error| syntax(error.to_string()))?;
     let origin = format!("file {}", file.display());
     for (name, value) in &table {
         let paths: Vec<String> = match value {
@@ -299,30 +310,37 @@ fn read_file(file: &Path, known: &BTreeMap<String, serde_json::Value>) -> Result
             _ => paths.into_iter().find(|path| !known.contains_key(path) && !is_table(path)),
         };
         if let Some(key) = stray {
-            return Err(ConfigError::UnknownKey { key, origin, known: known.keys().cloned().collect() });
+            let meant = meant(&key, known.keys());
+            return Err(ConfigError::UnknownKey { key, origin, known: known.keys().cloned().collect(), meant });
         }
     }
     let values = Value::serialize(&table).map_err(|error| syntax(error.to_string()))?;
     Ok(Layer { origin, values: values.into_dict().unwrap_or_default() })
 }
 
+/// The layers of the variables that are settings, and the names of those that are ignored.
 fn read_variables(
     variables: impl IntoIterator<Item = (OsString, OsString)>,
     known: &BTreeMap<String, serde_json::Value>,
-) -> Result<Vec<Layer>, ConfigError> {
+) -> Result<(Vec<Layer>, Vec<String>), ConfigError> {
     let names: BTreeMap<String, (&str, &serde_json::Value)> =
         known.iter().map(|(path, example)| (variable(path), (path.as_str(), example))).collect();
-    let mut layers = Vec::new();
+    let (mut layers, mut ignored) = (Vec::new(), Vec::new());
     for (name, text) in variables {
         let name = name.to_string_lossy().into_owned();
-        let is_other = name.starts_with(TEST_PREFIX) || OTHER_VARIABLES.contains(&name.as_str());
+        let is_other = OTHER_VARIABLES.contains(&name.as_str());
         if !name.starts_with(PREFIX) || is_other || text.is_empty() || is_service(&name, &text.to_string_lossy()) {
             continue;
         }
         let Some((path, example)) = names.get(&name) else {
             let others = OTHER_VARIABLES.iter().map(|other| (*other).to_owned());
-            let known = names.into_keys().chain(others).collect();
-            return Err(ConfigError::UnknownKey { key: name, origin: "the environment".to_owned(), known });
+            let known: Vec<String> = names.keys().cloned().chain(others).collect();
+            let meant = meant(&name, &known);
+            if meant.is_some() {
+                return Err(ConfigError::UnknownKey { key: name, origin: "the environment".to_owned(), known, meant });
+            }
+            ignored.push(name);
+            continue;
         };
         let refuse = |rule: &str| ConfigError::Value {
             key: (*path).to_owned(),
@@ -346,7 +364,30 @@ fn read_variables(
         };
         layers.push(Layer::one(format!("environment {name}"), path, value));
     }
-    Ok(layers)
+    Ok((layers, ignored))
+}
+
+/// The known key or variable that `name` is probably a slip for. Apart from case and separators, it differs by one letter, or by two in a
+/// long name. Or it lacks the unit at the end, or has a command's name in front.
+fn meant<'a>(name: &str, known: impl IntoIterator<Item = &'a String>) -> Option<String> {
+    /// Letters from which a name is long.
+    const LONG: usize = 8;
+    let letters = |name: &str| name.strip_prefix(PREFIX).unwrap_or(name).replace(['_', '.', '-'], "").to_uppercase();
+    let name = letters(name);
+    let slips = |known: &String| {
+        let known = letters(known);
+        let lacks_unit = known.strip_prefix(&name).is_some_and(|rest| ["MS", "MIB", "MAX"].contains(&rest));
+        let has_command = name.strip_suffix(&known).is_some_and(|rest| ["DEV", "RUN", "JOIN", "NODE"].contains(&rest));
+        let slips = if lacks_unit || has_command { 1 } else { strsim::osa_distance(&name, &known) };
+        (slips <= if known.len() < LONG { 1 } else { 2 }).then_some(slips)
+    };
+    known.into_iter().filter_map(|known| Some((slips(known)?, known))).min().map(|(_, known)| known.clone())
+}
+
+/// The variables of all settings of a command.
+#[must_use]
+pub fn variables<S: Settings>() -> Vec<String> {
+    keys::<S>().keys().map(|path| variable(path)).collect()
 }
 
 /// Whether this is a variable that Kubernetes or Docker sets for a service. For `smt-node` those are

@@ -29,8 +29,8 @@ function useRoute(): string[] {
 
 /** Where something is that somebody looks for. Throws what to tell them if it is nothing. */
 async function find(text: string, { level, shard, address_prefix }: NodeInfo): Promise<string> {
-  if (/^[0-9a-f]{64}$/i.test(text)) {
-    const id = text.toLowerCase();
+  if (/^(0x)?[0-9a-f]{64}$/i.test(text)) {
+    const id = text.slice(-64).toLowerCase();
     // The page of a payment also says that nobody knows it.
     return Promise.any([
       connection.call("smt_getTransaction", { id }).then(() => `payment/${id}`),

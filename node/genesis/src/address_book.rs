@@ -134,8 +134,8 @@ impl AddressBook {
         let failed = |source| BookError::Read { file: file.to_owned(), source };
         let malformed = |detail: String| BookError::Malformed { file: file.to_owned(), detail };
         let bytes = smt_base::durable::read(file, BYTES_MAX).map_err(failed)?;
-        let text = String::from_utf8(bytes).map_err(|_| malformed("it is not text".to_owned()))?;
-        let table: toml::Table = toml::from_str(&text).map_err(|error| malformed(error.to_string()))?;
+        let text = smt_base::text::decode(&bytes).map_err(|error| malformed(error.to_string()))?;
+        let table: toml::Table = toml::from_str(text).map_err(|error| malformed(error.to_string()))?;
         // Check the version first: later versions may have other fields.
         match table.get("version").and_then(toml::Value::as_integer) {
             Some(found) if found != i64::from(VERSION) => {

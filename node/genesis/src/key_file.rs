@@ -163,7 +163,7 @@ impl KeyFile {
         }
         let bytes = Zeroizing::new(durable::read(file, BYTES_MAX).map_err(failed)?);
         let malformed = |detail: String| KeyFileError::Malformed { file: file.to_owned(), detail };
-        let text = std::str::from_utf8(&bytes).map_err(|_| malformed("it is not text".to_owned()))?;
+        let text = smt_base::text::decode(&bytes).map_err(|error| malformed(error.to_string()))?;
         // Only the message: the whole error quotes the line, and with it a secret.
         let fields: Fields = toml::from_str(text).map_err(|error| malformed(error.message().to_owned()))?;
         if fields.version != VERSION {
@@ -171,7 +171,7 @@ impl KeyFile {
         }
         let seed = |name: &str, text: &str| {
             let mut bytes = Zeroizing::new([0u8; 32]);
-            match hex::decode_to_slice(text, bytes.as_mut()) {
+            match hex::decode_to_slice(smt_base::text::without_0x(text), bytes.as_mut()) {
                 Ok(()) => Ok(bytes),
                 Err(_) => Err(malformed(format!("{name} is not 64 hex digits"))),
             }

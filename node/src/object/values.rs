@@ -119,7 +119,9 @@ fn plain(of: Plain, value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> Option<()> {
         Plain::Unit => value.as_null().map(|()| to.push(0xf6)),
         Plain::Bool => value.as_bool().map(|is| to.push(if is { 0xf5 } else { 0xf4 })),
         Plain::String => value.as_str().map(|text| run(TEXT, text.as_bytes(), to)),
-        Plain::Bytes => hex::decode(value.as_str()?).ok().map(|bytes| run(BYTES, &bytes, to)),
+        Plain::Bytes => {
+            hex::decode(smt_base::text::without_0x(value.as_str()?)).ok().map(|bytes| run(BYTES, &bytes, to))
+        }
         Plain::Address => {
             let (_, address) = Address::parse(value.as_str()?).ok().filter(|(found, _)| *found == hrp)?;
             run(BYTES, &address.0, to);

@@ -190,7 +190,7 @@ mod tests {
             ("SMT_ANNOUNCE", "node.example.com:9400", "/dns4/NAME/tcp/PORT"),
             ("SMT_LISTEN", "0.0.0.0:1", "/ip4/ADDRESS/tcp/PORT"),
             ("SMT_RETAIN_EPOCHS", "63", "at least 64"),
-            ("SMT_SHARDS", "3", "unknown key"),
+            ("SMT_BOOTNODE", "3", "Did you mean SMT_BOOTNODES?"),
             ("SMT_RPC_PING_MS", "0", "1 or more"),
         ] {
             let error = load(name, text).unwrap_err();

@@ -412,7 +412,14 @@ async fn other_paths_and_health() {
     let get = |path: &str| raw(addr, &request("GET", path, "host: localhost\r\n", b""));
     assert_eq!(get("/livez").0, 200);
     assert_eq!(get("/readyz").0, 200);
+    let head = |path: &str| raw(addr, &request("HEAD", path, "host: localhost\r\n", b""));
+    for path in ["/livez", "/readyz", "/metrics", "/openrpc.json", "/", "/nothing"] {
+        assert_eq!(head(path), (get(path).0, String::new()), "{path}");
+    }
+    let (_, reply) = post(addr, "\u{feff}{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"smt_nodeInfo\"}".as_bytes());
+    assert!(reply.contains("\"result\""), "{reply}");
     backend.not_ready.lock().unwrap().push("2 of 3 replicas of shard 0.1 do not answer".into());
+    assert_eq!(head("/readyz").0, 503);
     let (status, reply) = get("/readyz");
     let reply: Value = serde_json::from_str(&reply).unwrap();
     assert_eq!((status, &reply["readiness"], &reply["ready"]), (503, &json!("no_quorum"), &json!(false)));

@@ -3,6 +3,7 @@ use figment::value::Value;
 use smt_api::RpcConfig;
 use smt_base::config::*;
 use smt_node::dev::DevSettings;
+use smt_node::run::RunSettings;
 use std::ffi::OsString;
 use std::path::Path;
 
@@ -77,6 +78,41 @@ fn unknown_keys_are_named_with_their_layer_and_the_known_ones() {
     }
     // The wallet's variables are allowed.
     assert!(with_file("", &[("SMT_WALLET_DIR", "x"), ("SMT_RPC", "y")], Vec::new()).is_ok());
+}
+
+#[test]
+fn only_a_mistyped_setting_stops_a_command() {
+    fn load<S: Settings>(name: &str) -> Result<Vec<String>, String> {
+        let loaded = Layered::<S>::load(None, vars(&[(name, "x")]), Vec::new());
+        loaded.map(|layered| layered.ignored().to_vec()).map_err(|error| error.to_string())
+    }
+    let (dev, run) = (variables::<DevSettings>(), variables::<RunSettings>());
+    let others =
+        "NODE RPC NETWORK WALLET_DIR GENESIS_HASH TEST_SEED CPU CASES NAMES PORT UPDATE REPLAY HOME URL VERSION IMAGE";
+    let others: Vec<String> = others.split(' ').map(|name| format!("SMT_{name}")).collect();
+    for name in dev.iter().chain(&run).chain(&others) {
+        assert!(dev.contains(name) || load::<DevSettings>(name) == Ok(vec![name.clone()]), "dev: {name}");
+        assert!(run.contains(name) || load::<RunSettings>(name) == Ok(vec![name.clone()]), "run: {name}");
+    }
+    for (name, meant) in [
+        ("SMT_GENISIS", "SMT_GENESIS"),
+        ("SMT_STAET", "SMT_STATE"),
+        ("SMT_KEY", "SMT_KEYS"),
+        ("SMT_state", "SMT_STATE"),
+        ("SMT_BOOT_NODES", "SMT_BOOTNODES"),
+        ("SMT_ANOUNSE", "SMT_ANNOUNCE"),
+        ("SMT_DISK_RESERVE", "SMT_DISK_RESERVE_MIB"),
+        ("SMT_RUN_LISTEN", "SMT_LISTEN"),
+        ("SMT_CONFG", "SMT_CONFIG"),
+    ] {
+        let error = load::<RunSettings>(name).unwrap_err();
+        assert!(error.ends_with(&format!("Did you mean {meant}?")), "{error}");
+    }
+}
+
+#[test]
+fn a_file_may_begin_with_a_byte_order_mark() {
+    assert_eq!(with_file("\u{feff}shards = 9\r\n", &[], Vec::new()).unwrap().settings().shards, 9);
 }
 
 #[test]

@@ -27,7 +27,7 @@ impl From<SecretError> for Failure {
     fn from(error: SecretError) -> Failure {
         let kind = match error {
             SecretError::TooOpen(_) => "too_open",
-            SecretError::NotASeed { .. } => "not_a_key",
+            SecretError::NotASeed { .. } | SecretError::NotHex { .. } => "not_a_key",
             SecretError::Differ | SecretError::TooShort(_) => "bad_passphrase",
             _ => "secret",
         };

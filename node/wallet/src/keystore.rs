@@ -364,7 +364,8 @@ fn read(path: &Path) -> Result<(Sealed, Address), KeystoreError> {
 }
 
 fn parse(path: &Path, bytes: &[u8]) -> Result<(Sealed, Address), KeystoreError> {
-    let value: serde_json::Value = serde_json::from_slice(bytes).map_err(|error| damaged(path, error))?;
+    let text = smt_base::text::decode(bytes).map_err(|error| damaged(path, error))?;
+    let value: serde_json::Value = serde_json::from_str(text).map_err(|error| damaged(path, error))?;
     let version = value.pointer("/key/version").and_then(serde_json::Value::as_u64);
     let file: KeyFile = match serde_json::from_value(value) {
         Ok(file) => file,

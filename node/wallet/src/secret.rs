@@ -2,6 +2,7 @@
 //! environment, which other processes can read.
 
 use smt_base::durable::{self, MOUNTED_SECRETS};
+use smt_base::text::{self, NotText};
 use std::fs::File;
 use std::io::{self, IsTerminal};
 use std::path::{Path, PathBuf};
@@ -37,16 +38,19 @@ impl Seed {
         Ok(Seed(bytes))
     }
 
-    /// Reads 64 hex digits with white space around them.
+    /// Reads 64 hex digits, which may follow `0x`, with white space around them.
     ///
     /// # Errors
-    /// [`SecretError::NotASeed`] for anything else; the text is not part of the error.
+    /// [`SecretError::NotHex`] or [`SecretError::NotASeed`] for anything else; the text is not part of the error.
     pub fn from_hex(text: &str) -> Result<Seed, SecretError> {
         let mut bytes = Zeroizing::new([0u8; 32]);
-        let text = text.trim();
+        let text = text::without_0x(text.trim());
+        if let Some((_, place)) = text.chars().zip(1..).find(|(character, _)| !character.is_ascii_hexdigit()) {
+            return Err(SecretError::NotHex { place });
+        }
         match hex::decode_to_slice(text, bytes.as_mut()) {
             Ok(()) => Ok(Seed(bytes)),
-            Err(_) => Err(SecretError::NotASeed { characters: text.chars().count() }),
+            Err(_) => Err(SecretError::NotASeed { digits: text.len() }),
         }
     }
 
@@ -73,11 +77,17 @@ pub enum SecretError {
     /// The operating system gave no randomness.
     #[error("cannot get random bytes from the system: {0}")]
     Random(String),
-    /// Not a hex seed.
-    #[error("expected a key of 64 hex digits; got {characters} other characters")]
+    /// A seed of a wrong length.
+    #[error("expected a key of 64 hex digits, but it has {digits}")]
     NotASeed {
         /// Length of what was read.
-        characters: usize,
+        digits: usize,
+    },
+    /// A seed with other characters.
+    #[error("expected a key of 64 hex digits, but character {place} is not 0 to 9 or a to f")]
+    NotHex {
+        /// The place of the first one, from 1 and without `0x`.
+        place: usize,
     },
     /// Others can read the secret.
     #[error("others can read {path}; run: chmod 600 {path}. If it is mounted read-only, set {MOUNTED_SECRETS}=true", path = .0.display())]
@@ -92,8 +102,8 @@ pub enum SecretError {
         source: io::Error,
     },
     /// Not text.
-    #[error("{0} is not UTF-8 text")]
-    NotText(String),
+    #[error("cannot read {0}: {1}")]
+    NotText(String, NotText),
     /// There is neither a terminal nor another source.
     #[error("cannot ask for {0} without a terminal; use a file or a file descriptor (see --help)")]
     NoTerminal(&'static str),
@@ -196,9 +206,9 @@ fn bounded_text(source: impl io::Read, from: &str, max: usize) -> Result<Zeroizi
     let bytes = Zeroizing::new(
         durable::read_from(source, max).map_err(|source| SecretError::Read { from: from.to_owned(), source })?,
     );
-    match std::str::from_utf8(&bytes) {
+    match text::decode(&bytes) {
         Ok(text) => Ok(Zeroizing::new(text.to_owned())),
-        Err(_) => Err(SecretError::NotText(from.to_owned())),
+        Err(why) => Err(SecretError::NotText(from.to_owned(), why)),
     }
 }
 
@@ -233,6 +243,16 @@ mod tests {
     fn first_line_is_the_passphrase() {
         let file = file("correct horse \r\nbattery\n", 0o600);
         assert_eq!(source(file.path()).ask("a").unwrap().as_str(), "correct horse ");
+    }
+
+    #[test]
+    fn byte_order_mark_and_0x_are_no_part_of_a_secret() {
+        let passphrase = file("\u{feff}correct horse\r\n", 0o600);
+        assert_eq!(source(passphrase.path()).ask("a").unwrap().as_str(), "correct horse");
+        let key = file(&format!("\u{feff}0x{}\r\n", "0F".repeat(32)), 0o600);
+        assert_eq!(read_seed(key.path()).unwrap().as_bytes(), &[15; 32]);
+        fs::write(passphrase.path(), b"\xff\xfea\0").unwrap();
+        assert!(source(passphrase.path()).ask("a").unwrap_err().to_string().contains("UTF-16"));
     }
 
     #[test]
@@ -272,7 +292,7 @@ mod tests {
         assert_eq!(format!("{seed:?}"), "Seed(…)");
         for bad in ["", "0f", &"0g".repeat(32), &"0f".repeat(33)] {
             let error = Seed::from_hex(bad).unwrap_err();
-            assert!(matches!(error, SecretError::NotASeed { .. }));
+            assert!(matches!(error, SecretError::NotASeed { .. } | SecretError::NotHex { place: 2 }));
             assert!(bad.is_empty() || !error.to_string().contains("0f"));
         }
     }

@@ -12,12 +12,12 @@ Address = str
 
 
 class Key:
-    """An ed25519 key. Whoever has its secret, 64 hex digits, can pay and call in its name."""
+    """An ed25519 key. Whoever has its secret, 64 hex digits with or without `0x`, can pay and call in its name."""
 
     def __init__(self, secret: str):
-        if not re.fullmatch("[0-9a-fA-F]{64}", secret):
+        if not re.fullmatch("(0[xX])?[0-9a-fA-F]{64}", secret):
             raise SmtError("invalid_value", "a secret key has 64 hex digits")
-        self._secret = SigningKey(bytes.fromhex(secret))
+        self._secret = SigningKey(bytes.fromhex(secret[-64:]))
         self.public_key = bytes(self._secret.verify_key)
 
     @staticmethod

@@ -79,7 +79,7 @@ class Wallet:
         return self._connection.insist("smt_getReceipt", {"id": id})["receipt"]
 
     def faucet(self, amount: int):
-        """Takes money from the faucet of a development network."""
+        """Takes money from the faucet of a development or test network."""
         self._connection.call("smt_faucet", {"address": self.address(), "amount": str(amount)})
 
     def _pay(self, payee, amount, memo):

@@ -20,8 +20,9 @@ impl Key {
         Key(random::<32>().into())
     }
 
-    /// Reads a secret of 64 hex digits.
+    /// Reads a secret of 64 hex digits, with or without `0x`.
     pub fn import(secret: &str) -> Result<Key> {
+        let secret = secret.strip_prefix("0x").or(secret.strip_prefix("0X")).unwrap_or(secret);
         let secret: [u8; 32] = hex::FromHex::from_hex(secret)
             .map_err(|_| Error::new("invalid_value", "a secret key has 64 hex digits"))?;
         Ok(Key(secret.into()))

@@ -120,7 +120,7 @@ impl Wallet {
         field(&self.connection.insist("smt_getReceipt", &json!({ "id": id }))?, "receipt")
     }
 
-    /// Takes money from the faucet of a development network.
+    /// Takes money from the faucet of a development or test network.
     pub fn faucet(&self, amount: u64) -> Result<()> {
         let params = json!({ "address": self.address()?.to_string(), "amount": amount.to_string() });
         self.connection.call("smt_faucet", &params).map(drop)

@@ -151,7 +151,7 @@ declare class Key {
     readonly publicKey: Uint8Array;
     private constructor();
     static make(): Key;
-    /** `secret`: 64 hex digits. */
+    /** `secret`: 64 hex digits, with or without `0x`. */
     static import(secret: string): Key;
     export(): string;
     /** `prefix`: `address_prefix` of the network. */
@@ -286,7 +286,7 @@ declare class Wallet {
     reach({ bytes }: Payment, wait: Stage, patienceMs?: number): Promise<Payment>;
     /** Proof in hex that a payment is final, for `smt-node receipt verify`. Two proofs of one payment can have different signers. */
     receipt(id: string): Promise<string>;
-    /** Takes money from the faucet of a development network. */
+    /** Takes money from the faucet of a development or test network. */
     faucet(amount?: bigint): Promise<void>;
 }
 export { Connection, type ConnectionOptions, type Network };

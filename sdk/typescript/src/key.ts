@@ -28,10 +28,10 @@ export class Key {
     return new Key(utils.randomSecretKey());
   }
 
-  /** `secret`: 64 hex digits. */
+  /** `secret`: 64 hex digits, with or without `0x`. */
   static import(secret: string): Key {
-    if (!/^[0-9a-f]{64}$/i.test(secret)) throw new SmtError("invalid_value", "a secret key has 64 hex digits");
-    return new Key(hexToBytes(secret));
+    if (!/^(0x)?[0-9a-f]{64}$/i.test(secret)) throw new SmtError("invalid_value", "a secret key has 64 hex digits");
+    return new Key(hexToBytes(secret.slice(-64)));
   }
 
   export(): string {

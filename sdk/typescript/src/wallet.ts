@@ -110,7 +110,7 @@ export class Wallet {
     return (await this.#connection.insist("smt_getReceipt", { id })).receipt;
   }
 
-  /** Takes money from the faucet of a development network. */
+  /** Takes money from the faucet of a development or test network. */
   async faucet(amount?: bigint): Promise<void> {
     await this.#connection.call("smt_faucet", { address: await this.address(), ...(amount && { amount: String(amount) }) });
   }

@@ -117,14 +117,14 @@ impl Identity {
         }
         let bytes = Zeroizing::new(durable::read(&file, BYTES_MAX).map_err(failed)?);
         let malformed = |detail: &str| IdentityError::Malformed { file: file.clone(), detail: detail.to_owned() };
-        let text = std::str::from_utf8(&bytes).map_err(|_| malformed("it is not text"))?;
+        let text = smt_base::text::decode(&bytes).map_err(|error| malformed(&error.to_string()))?;
         // Only the message: the whole error quotes the line, and with it the secret.
         let fields: Fields = toml::from_str(text).map_err(|error| malformed(error.message()))?;
         if fields.version != VERSION {
             return Err(malformed(&format!("it has version {}, this program reads version {VERSION}", fields.version)));
         }
         let mut seed = Zeroizing::new([0u8; 32]);
-        hex::decode_to_slice(&fields.identity, seed.as_mut())
+        hex::decode_to_slice(smt_base::text::without_0x(&fields.identity), seed.as_mut())
             .map_err(|_| malformed("identity is not 64 hex digits"))?;
         Identity::new(seed).map(Some)
     }

@@ -2,6 +2,7 @@
 
 use serde::Deserialize;
 use smt_base::durable;
+use smt_base::text::without_0x;
 use smt_types::message::NodeId;
 use smt_types::{Canonical as _, Digest, PublicKey, ReplicaIndex, ReplicaKeys};
 use std::path::{Path, PathBuf};
@@ -43,7 +44,7 @@ impl FromStr for Fingerprint {
 
     fn from_str(text: &str) -> Result<Fingerprint, Self::Err> {
         let mut bytes = [0; 10];
-        hex::decode_to_slice(text.replace(['-', ' '], ""), &mut bytes)
+        hex::decode_to_slice(without_0x(text).replace(['-', ' '], ""), &mut bytes)
             .map_err(|_| "a fingerprint has 20 hex digits, such as 7f3a-91c2-04be-d815-60aa")?;
         Ok(Fingerprint(bytes))
     }
@@ -118,16 +119,15 @@ impl Request {
     }
 
     fn parse(bytes: &[u8]) -> Result<Request, String> {
-        let text = std::str::from_utf8(bytes).map_err(|_| "it is not text")?;
+        let text = smt_base::text::decode(bytes).map_err(|error| error.to_string())?;
         // Only the message: the whole error quotes a line, and the file may be a key file by mistake.
         let fields: Fields = toml::from_str(text).map_err(|error| error.message().to_owned())?;
         if fields.version != VERSION {
             return Err(format!("it has version {}, but this program reads version {VERSION}", fields.version));
         }
-        let mut genesis_hash = Digest([0; 32]);
-        hex::decode_to_slice(&fields.genesis, &mut genesis_hash.0).map_err(|_| "genesis is not 64 hex digits")?;
+        let genesis_hash = Digest::from_hex(&fields.genesis).ok_or("genesis is not 64 hex digits")?;
         let shard = fields.shard.parse().map_err(|error| format!("shard: {error}"))?;
-        let keys = hex::decode(&fields.keys).map_err(|error| format!("keys: {error}"))?;
+        let keys = hex::decode(without_0x(&fields.keys)).map_err(|error| format!("keys: {error}"))?;
         let keys = ReplicaKeys::from_bytes(&keys, BYTES_MAX).map_err(|error| format!("keys: {error}"))?;
         Ok(Request { genesis_hash, node: NodeId { shard, replica: ReplicaIndex(fields.replica) }, keys })
     }

@@ -33,6 +33,8 @@ pub(crate) enum Request<'a> {
 /// # Errors
 /// The body is no JSON, or nested too deeply.
 pub(crate) fn parse(body: &[u8], calls_max: usize) -> Result<Request<'_>, serde_json::Error> {
+    // A body may come from a file, as with `curl -d @FILE`.
+    let body = body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(body);
     let mut reader = serde_json::Deserializer::from_slice(body);
     let request = ShardState(calls_max).deserialize(&mut reader)?;
     reader.end()?;

@@ -272,9 +272,9 @@ fn http(header_timeout_ms: u32) -> hyper::server::conn::http1::Builder {
 /// Answers one request of a connection beyond the limit.
 async fn answer_excess(stream: TcpStream, shared: Arc<Shared>, error: RpcError) {
     let service = service_fn(|request: Request<Incoming>| {
-        let mut response = match (request.method(), request.uri().path()) {
-            (&Method::GET, "/livez") => live(&shared),
-            (&Method::GET, "/readyz") => ready(&shared),
+        let mut response = match request.uri().path() {
+            "/livez" if reads(&request) => live(&shared),
+            "/readyz" if reads(&request) => ready(&shared),
             _ => error_response(StatusCode::SERVICE_UNAVAILABLE, &error),
         };
         response.headers_mut().insert(header::CONNECTION, header::HeaderValue::from_static("close"));
@@ -343,10 +343,10 @@ async fn route(request: Request<Incoming>, peer: Peer, shared: &Arc<Shared>) -> 
         None
     };
     let path = request.uri().path().to_owned();
-    let get = request.method() == Method::GET;
+    let get = reads(&request);
     match path.as_str() {
         "/" if request.method() == Method::POST => call(request, client, &peer.memory, shared).await,
-        "/" | "/ws" if get && request.headers().contains_key(header::UPGRADE) => {
+        "/" | "/ws" if request.method() == Method::GET && request.headers().contains_key(header::UPGRADE) => {
             upgrade(request, client, peer, entry, shared).await
         }
         "/livez" if get => live(shared),
@@ -368,6 +368,11 @@ async fn route(request: Request<Incoming>, peer: Peer, shared: &Arc<Shared>) -> 
             error_response(StatusCode::NOT_FOUND, &RpcError::new(ErrorKind::InvalidRequest, text))
         }
     }
+}
+
+/// Whether a request is GET or HEAD. Both get the same response, and hyper leaves out the body for HEAD.
+fn reads(request: &Request<Incoming>) -> bool {
+    matches!(*request.method(), Method::GET | Method::HEAD)
 }
 
 fn live(shared: &Shared) -> Response<Body> {

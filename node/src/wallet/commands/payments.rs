@@ -246,8 +246,10 @@ pub(super) fn sign(context: &Context, flags: &Sign) -> Result<Report, Failure> {
 pub(super) fn read_payment(path: &Path) -> Result<SignedPayment, Failure> {
     let bad = |message: String| Failure::text(Exit::Failed, ErrorKind::BadEncoding.word(), message);
     let text = read_input(path, MAX_PAYMENT_BYTES.saturating_mul(2).saturating_add(64))?;
-    let bytes = hex::decode(text.trim_ascii())
-        .map_err(|error| bad(format!("{} is no signed payment in hex: {error}", path.display())))?;
+    let no_hex = |why: String| bad(format!("{} is no signed payment in hex: {why}", path.display()));
+    let text = smt_base::text::decode(&text).map_err(|error| no_hex(error.to_string()))?;
+    let bytes =
+        hex::decode(smt_base::text::without_0x(text.trim_ascii())).map_err(|error| no_hex(error.to_string()))?;
     let signed = SignedPayment::from_bytes(&bytes, MAX_PAYMENT_BYTES).map_err(|error| match error {
         smt_types::DecodeError::WeakKey => Failure::new(Exit::Failed, ErrorKind::WeakKey.word(), &error),
         other => bad(format!("{} is no signed payment: {other}", path.display())),
