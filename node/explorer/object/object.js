@@ -33,7 +33,7 @@ function example(type) {
   if (type.tuple) return type.tuple.map(example);
   if (type.record) return Object.fromEntries(type.fields.map((field) => [field.name, example(field.type)]));
   if (type.choice) return type.cases[0];
-  return { bool: true, string: "text", address: "smtdev1…" }[type] ?? 0;
+  return { bool: true, string: "text", address: "smt…" }[type] ?? 0;
 }
 
 /** An input for an argument, and what reads its value. */

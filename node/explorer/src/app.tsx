@@ -100,6 +100,7 @@ function App() {
     <>
       <header>
         <a class="brand" href="#/">smt-node</a>
+        {info?.kind === "test" && <span class="quiet">Test network: its money is worthless</span>}
         <nav aria-label="Pages">
           {PAGES.map(([at, name]) => <a key={at} href={`#/${at}`} aria-current={page === at ? "page" : undefined}>{name}</a>)}
         </nav>

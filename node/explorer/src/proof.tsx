@@ -11,8 +11,8 @@ const PLACE = "smt genesis";
 const pinned = () => kept(PLACE);
 
 /** What proofs are checked against: nothing if another network is pinned, or if this page does not know the network's keys. */
-const genesisToCheck = ({ address_prefix, genesis_hash }: NodeInfo) =>
-  address_prefix === "smtdev" && (pinned() ?? genesis_hash) === genesis_hash ? genesis_hash : undefined;
+const genesisToCheck = ({ kind, genesis_hash }: NodeInfo) =>
+  kind === "development" && (pinned() ?? genesis_hash) === genesis_hash ? genesis_hash : undefined;
 
 /** Age from which a state is called old, as in `smt-node light verify`. */
 const OLD_MS = 3_600_000;
@@ -43,7 +43,7 @@ export function Evidence({ of: { reply, error }, info, what, shows, then }: Evid
   useEffect(() => void (text && then?.()), [!text]);
   if (unable) return <p class="trouble" role="status">This browser cannot check the proof: {unable}.</p>;
   if (refused) return <p class="trouble" role="alert">The node's proof of this {what} is FALSE: {refused}.</p>;
-  if (text) return <p class="good">This browser has checked the proof: {text}. Its state is from {dateOf(shown!)}.</p>;
+  if (text) return <p class="good">This browser has checked the proof: {text}. Its state is from {dateOf(shown!)}. On a development network anybody can forge a proof.</p>;
   if (shown) return <p class="trouble" role="alert">The node's proof is about another {what}.</p>;
   return genesis ? <Trouble of={error} what="Its proof" /> : null;
 }
@@ -62,7 +62,7 @@ export function useProof(info: NodeInfo | undefined): Proven {
   const checked = useCheck(proof && dated(proof), info && genesisToCheck(info));
   const isFalse = checked?.refused !== undefined;
   useEffect(() => void document.documentElement.classList.toggle("false", isFalse), [isFalse]);
-  const none = info && info.address_prefix !== "smtdev" ? "This page knows the keys of development networks only. 'smt-node light verify' checks others." : undefined;
+  const none = info && info.kind !== "development" ? "This page knows the keys of development networks only. 'smt-node light verify' checks others, and says whom you then trust." : undefined;
   return { checked, foreign, none: none ?? (proof ? undefined : error?.kind === "not_yet" ? "There is no proof yet." : error?.message) };
 }
 

@@ -2,6 +2,7 @@
 
 export interface NodeInfo {
   network: number;
+  kind: "development" | "test" | "value";
   address_prefix: string;
   genesis_hash: string;
   version: string;

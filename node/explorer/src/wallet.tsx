@@ -61,7 +61,8 @@ function Pay({ wallet, prefix, fee }: { wallet: Wallet; prefix: string; fee: str
   );
 }
 
-function Open({ keep }: { keep: (key: Key) => void }) {
+/** `imports`: whether it accepts a key from elsewhere. A test network's page comes from a stranger, and a key is valid on every network. */
+function Open({ keep, imports }: { keep: (key: Key) => void; imports: boolean }) {
   const [error, setError] = useState("");
   const open = (key: () => Key) => {
     try {
@@ -79,11 +80,13 @@ function Open({ keep }: { keep: (key: Key) => void }) {
     <>
       <p>A key in this browser, for trying things out. It is stored unprotected: never use it on a network of value.</p>
       <button onClick={() => open(Key.make)}>Make a key</button>
-      <form onSubmit={submit}>
-        <label>Or import one <input name="secret" required autocomplete="off" spellcheck={false} placeholder="64 hex digits" /></label>
-        <button>Import</button>
-        <p role="status" class="trouble">{error}</p>
-      </form>
+      {imports && (
+        <form onSubmit={submit}>
+          <label>Or import one <input name="secret" required autocomplete="off" spellcheck={false} placeholder="64 hex digits" /></label>
+          <button>Import</button>
+          <p role="status" class="trouble">{error}</p>
+        </form>
+      )}
     </>
   );
 }
@@ -110,7 +113,7 @@ function Opened({ wallet, address, info, secret, forget }: { wallet: Wallet; add
 export function WalletPage({ info }: { info: NodeInfo }) {
   const [key, keep] = useKey();
   const wallet = useMemo(() => key && new Wallet(connection, key, localStorage), [key]);
-  if (info.address_prefix !== "smtdev") {
+  if (info.kind !== "development" && info.kind !== "test") {
     return <main><h1>Wallet</h1><p>This is a network of value. No web page should ask for its keys, and this one does not. Use <code>smt-node wallet</code>.</p></main>;
   }
   return (
@@ -119,7 +122,7 @@ export function WalletPage({ info }: { info: NodeInfo }) {
       {key && wallet ? (
         <Opened wallet={wallet} address={key.address(info.address_prefix)} info={info} secret={key.export()} forget={() => keep(undefined)} />
       ) : (
-        <Open keep={keep} />
+        <Open keep={keep} imports={info.kind === "development"} />
       )}
     </main>
   );
