@@ -6,14 +6,17 @@
 //! | [`run`], [`dev`] | run one replica; run a whole network in one process |
 //! | [`admin`] | what a node operator does beside a node: `status`, `peers`, `seat`, `rules`, `snapshot`, `db`, `config`, `log-level` |
 //! | [`wallet`], [`object`] | payments; programs and shared objects |
+//! | [`network`], [`completions`] | names for networks; completions for shells |
 //! | [`prove`], [`light`], [`zk`] | make proofs, verify them offline, and manage their keys |
 //! | [`reference`](mod@reference) | generates the reference pages of the book |
 
 pub mod admin;
+pub mod completions;
 pub mod dev;
 pub mod genesis;
 pub mod init;
 pub mod light;
+pub mod network;
 pub mod object;
 pub mod prove;
 pub mod reference;

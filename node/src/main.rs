@@ -6,10 +6,12 @@ use smt_base::logging;
 use smt_node::admin::{
     ConfigCommand, DbCommand, LogLevelCommand, PeersCommand, RulesCommand, SeatCommand, SnapshotCommand, StatusCommand,
 };
+use smt_node::completions::CompletionsCommand;
 use smt_node::dev::{DevCommand, DevSettings};
 use smt_node::genesis::GenesisCommand;
 use smt_node::init::InitCommand;
 use smt_node::light::LightCommand;
+use smt_node::network::NetworkCommand;
 use smt_node::object::ObjectCommand;
 use smt_node::prove::ProveCommand;
 use smt_node::reference::ReferenceCommand;
@@ -85,6 +87,10 @@ enum Command {
     Wallet(WalletCommand),
     /// Check receipts offline.
     Receipt(ReceiptCommand),
+    /// Name the networks that `wallet`, `object` and `light` use.
+    Network(NetworkCommand),
+    /// Print a script that completes commands and flags in your shell.
+    Completions(CompletionsCommand),
     /// Write the generated pages of the book's reference.
     #[command(hide = true)]
     Reference(ReferenceCommand),
@@ -121,6 +127,8 @@ fn main() -> ExitCode {
         Command::Object(object) => with_logging(log, || object.run()),
         Command::Wallet(wallet) => with_logging(log, || wallet.run()),
         Command::Receipt(receipt) => with_logging(log, || receipt.run()),
+        Command::Network(network) => with_logging(log, || network.run()),
+        Command::Completions(completions) => ended(completions.run(Cli::command()).map(|()| ExitCode::SUCCESS)),
         Command::Reference(reference) => ended(reference.run(Cli::command()).map(|()| ExitCode::SUCCESS)),
     }
 }

@@ -31,7 +31,7 @@ mod values;
 pub use cli::ObjectCommand;
 
 use crate::wallet::cli::Common;
-use crate::wallet::commands::{signing_key, wallet_dir};
+use crate::wallet::commands::signing_key;
 use build::described;
 use cli::{Action, Build, Call, Client, Signer};
 use operate::{Signing, locked};
@@ -41,7 +41,7 @@ use smt_base::durable;
 use smt_base::output::{Failure, Report, finish, say};
 use smt_ledger::objects::{Method, MethodKind, RegistryMethod, Type, UPGRADE, program_hash};
 use smt_types::crypto::SecretKey;
-use smt_wallet::remote::Remote;
+use smt_wallet::names::NetworkName;
 use smt_wallet::secret::{Seed, read_seed};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -64,12 +64,16 @@ impl ObjectCommand {
 }
 
 fn run(command: ObjectCommand) -> Result<Report, Failure> {
-    let ObjectCommand { common: Common { rpc, wallet_dir: dir, json }, action } = command;
-    let session = || Session::open(Remote::new(rpc.clone()));
-    let key = |signer: &Signer| key(wallet_dir(dir.clone())?, signer);
+    let ObjectCommand { common: Common { mut choice, rpc, json }, action } = command;
+    if matches!(action, Action::Dev(_)) {
+        // Each save costs an upgrade, so it uses a shared network only on request.
+        choice.network.get_or_insert_with(NetworkName::local);
+    }
+    let session = || Session::open(choice.remote(rpc.clone())?);
+    let key = |signer: &Signer| key(choice.dir()?, signer);
     match action {
         Action::New(flags) => template::create(&flags.folder),
-        Action::Dev(flags) => dev::run(&flags, rpc.clone(), &key(&flags.signer)?),
+        Action::Dev(flags) => dev::run(&flags, choice.remote(rpc.clone())?, &key(&flags.signer)?),
         Action::Build(flags) => compile(&flags),
         Action::Publish(flags) => publish::run(&session()?, &key(&flags.signer)?, &flags),
         Action::Create(flags) => publish::create(&session()?, &key(&flags.signer)?, &flags),
@@ -93,7 +97,7 @@ fn key(dir: PathBuf, signer: &Signer) -> Result<Signing, Failure> {
     durable::make_dir(&dir).map_err(|error| Failure::file(&dir, &error))?;
     if signer.from.is_some() || signer.key_file.is_some() {
         let key = signing_key(&dir, signer.from.as_ref(), signer.key_file.as_deref(), &signer.passphrase)?;
-        return Ok(Signing { key, wallet_dir: dir });
+        return Ok(Signing { key, wallet_dir: dir, sponsor: None });
     }
     let path = dir.join(KEY_FILE);
     // Two commands may begin at once.
@@ -107,7 +111,8 @@ fn key(dir: PathBuf, signer: &Signer) -> Result<Signing, Failure> {
             path.display()
         ));
     }
-    Ok(Signing { key: SecretKey::from_seed(*read_seed(&path)?.as_bytes()), wallet_dir: dir })
+    let key = SecretKey::from_seed(*read_seed(&path)?.as_bytes());
+    Ok(Signing { key, wallet_dir: dir, sponsor: Some(signer.passphrase.clone()) })
 }
 
 fn call(session: &Session, flags: &Call, key: impl Fn() -> Result<Signing, Failure>) -> Result<Report, Failure> {

@@ -1,5 +1,6 @@
 //! `smt-node wallet` and `smt-node receipt`: the command line of [`smt_wallet`].
 
+pub mod choice;
 pub mod cli;
 pub mod commands;
 

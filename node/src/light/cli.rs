@@ -3,11 +3,13 @@
 use super::fetch::{Fetch, fetch};
 use super::file::{parse_digest, path_of, read, refused};
 use super::snarkjs;
+use crate::wallet::choice::Choice;
+use crate::wallet::cli::Common;
 use ark_serialize::CanonicalDeserialize as _;
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 use smt_base::durable;
-use smt_base::output::{Failure, Report, duration, finish};
+use smt_base::output::{Exit, Failure, Report, duration, finish};
 use smt_genesis::network_key::{Trust, checked};
 use smt_types::address::Hrp;
 use smt_types::crypto::Field;
@@ -16,6 +18,7 @@ use smt_types::{Address, Digest, NetworkId, NetworkKind};
 use smt_verify::{
     Account, AuditError, LinkError, ObjectEntry, Payment, Refused, Shown, Turnover, Verified, VerifyingKey,
 };
+use smt_wallet::network::Network;
 use smt_zk::Proven;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -26,9 +29,9 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 /// Exit codes: 0 the proof is valid; 1 it is not, with the reason; 2 wrong command line.
 #[derive(Debug, Args)]
 pub struct LightCommand {
-    /// Print one line of JSON instead of text
-    #[arg(long, global = true)]
-    json: bool,
+    /// The network, the node and the form of the output.
+    #[command(flatten)]
+    common: Common,
     /// What to do.
     #[command(subcommand)]
     action: Action,
@@ -56,9 +59,9 @@ struct Verify {
     /// and the committee descends from the earlier one. Fetch the file with the same flag
     #[arg(long, value_name = "OLD")]
     after: Option<PathBuf>,
-    /// The genesis hash, from a source you trust
+    /// The genesis hash, from a source you trust [default: that of the chosen network]
     #[arg(long, value_name = "HASH", value_parser = parse_digest)]
-    genesis: Digest,
+    genesis: Option<Digest>,
     /// Which key proofs are checked with.
     #[command(flatten)]
     kind: Kind,
@@ -70,12 +73,12 @@ struct Audit {
     #[arg(value_name = "FILE", num_args = 2..)]
     files: Vec<PathBuf>,
     /// The network's genesis file, which names the fee of each payment. It may come from anybody: it is checked against the
-    /// genesis hash. Without it, fees count as lost money
+    /// genesis hash. Needed only with --key or --development: without it, fees then count as lost money
     #[arg(long, value_name = "FILE")]
     genesis_file: Option<PathBuf>,
-    /// The genesis hash, from a source you trust
+    /// The genesis hash, from a source you trust [default: that of the chosen network]
     #[arg(long, value_name = "HASH", value_parser = parse_digest)]
-    genesis: Digest,
+    genesis: Option<Digest>,
     /// Which key proofs are checked with.
     #[command(flatten)]
     kind: Kind,
@@ -94,11 +97,11 @@ struct Export {
     kind: Kind,
 }
 
-/// Which key proofs are checked with.
+/// Which key proofs are checked with: by default, the one in the wallet's copy of the genesis.
 #[derive(Debug, Args)]
-#[group(required = true, multiple = false)]
+#[group(multiple = false)]
 struct Kind {
-    /// The network's light.key. It may come from anybody: it is checked against the genesis hash
+    /// The network's light.key. It may come from anybody: it is checked against the genesis hash [default: the chosen network's key]
     #[arg(long, value_name = "FILE")]
     key: Option<PathBuf>,
     /// Accept proofs of a development network without its own key. INSECURE: anybody can forge them
@@ -116,13 +119,14 @@ impl LightCommand {
     /// Runs the command and prints its outcome.
     #[must_use]
     pub fn run(self) -> ExitCode {
+        let Common { choice, rpc, json } = self.common;
         let outcome = match &self.action {
-            Action::Verify(flags) => verify(flags),
-            Action::Fetch(flags) => fetch(flags),
-            Action::Audit(flags) => audit(flags),
-            Action::Export(flags) => export(flags),
+            Action::Verify(flags) => verify(&choice, flags),
+            Action::Fetch(flags) => fetch(&choice, rpc, flags),
+            Action::Audit(flags) => audit(&choice, flags),
+            Action::Export(flags) => export(&choice, flags),
         };
-        finish(outcome, self.json).into()
+        finish(outcome, json).into()
     }
 }
 
@@ -132,17 +136,43 @@ fn light_key(file: &Path) -> Result<[u8; VERIFYING_KEY_BYTES], Failure> {
     bytes.try_into().map_err(|_| refused(format!("{}: this is no light.key of smt-node genesis", file.display())))
 }
 
+/// A verifying key; `None` stands for the built-in ones.
+type Key = Option<[u8; VERIFYING_KEY_BYTES]>;
+
+impl Kind {
+    /// The key that the flags name. Without them, the key of a network that the wallet has pinned, and that network.
+    fn key(&self, choice: &Choice, genesis: Option<Digest>) -> Result<(Key, Option<Network>), Failure> {
+        if self.key.is_some() || self.development {
+            return Ok((self.key.as_deref().map(light_key).transpose()?, None));
+        }
+        let network =
+            choice.pinned(genesis, "without a network, give the genesis hash and --key FILE or --development")?;
+        let key = network.genesis().verifying_key().copied();
+        if key.is_none() && !network.genesis().is_development() {
+            return Err(refused("this network has no proofs: its genesis has no verifying key"));
+        }
+        Ok((key, Some(network)))
+    }
+}
+
 /// Checks files for one network.
 struct Checker {
     genesis: Digest,
     /// The network's own key, its hash, and who has made it.
     key: Option<(VerifyingKey, Field, Trust)>,
+    /// The fee of each payment, if the wallet has the genesis.
+    fee: Option<u64>,
 }
 
 impl Checker {
-    fn new(genesis: Digest, kind: &Kind) -> Result<Checker, Failure> {
-        let read = |file: &PathBuf| checked(&light_key(file)?).map_err(refused);
-        Ok(Checker { genesis, key: kind.key.as_ref().map(read).transpose()? })
+    fn new(choice: &Choice, genesis: Option<Digest>, kind: &Kind) -> Result<Checker, Failure> {
+        let (key, network) = kind.key(choice, genesis)?;
+        let no_hash = || Failure::text(Exit::Usage, "no_genesis", "--key and --development need --genesis HASH");
+        Ok(Checker {
+            genesis: network.as_ref().map(Network::hash).or(genesis).ok_or_else(no_hash)?,
+            key: key.as_ref().map(checked).transpose().map_err(refused)?,
+            fee: network.map(|network| network.fee().0),
+        })
     }
 
     fn verify(&self, bytes: &[u8]) -> Result<Verified, Refused> {
@@ -233,21 +263,21 @@ fn text(bytes: &[u8]) -> String {
     str::from_utf8(bytes).map_or_else(|_| hex::encode(bytes), |text| format!("{text:?}"))
 }
 
-fn verify(flags: &Verify) -> Result<Report, Failure> {
+fn verify(choice: &Choice, flags: &Verify) -> Result<Report, Failure> {
+    let checker = Checker::new(choice, flags.genesis, &flags.kind)?;
     let bytes = read(&flags.file)?;
-    let checker = Checker::new(flags.genesis, &flags.kind)?;
     let Verified { state, time_us, path } = checker.verify(&bytes).map_err(refused)?;
     let date = Date::of(time_us);
     let epoch = path.as_ref().map_or(state.epoch, |path| path.header.epoch);
     let mut lines = vec![
-        format!("verified: state {} of genesis {}", state.number, flags.genesis),
+        format!("verified: state {} of genesis {}", state.number, checker.genesis),
         format!("{}, epoch {epoch}", date.text),
         format!("supply {}, global root {}", state.supply, Digest(state.global_root)),
     ];
     let mut json = json!({
         "number": state.number.to_string(), "epoch": state.epoch.to_string(), "time_us": time_us.map(|time| time.to_string()),
         "supply": state.supply.to_string(), "global_root": Digest(state.global_root).to_hex(),
-        "genesis_hash": flags.genesis.to_hex(), "bytes": bytes.len(), "old": date.warning.is_some(),
+        "genesis_hash": checker.genesis.to_hex(), "bytes": bytes.len(), "old": date.warning.is_some(),
     });
     let mut add = |text: String, name: &str, fields: Value| {
         lines.push(text);
@@ -304,8 +334,8 @@ impl Date {
     }
 }
 
-fn audit(flags: &Audit) -> Result<Report, Failure> {
-    let checker = Checker::new(flags.genesis, &flags.kind)?;
+fn audit(choice: &Choice, flags: &Audit) -> Result<Report, Failure> {
+    let checker = Checker::new(choice, flags.genesis, &flags.kind)?;
     let (mut accounts, mut payments) = (Vec::new(), Vec::new());
     for file in &flags.files {
         let path = checker.path(file)?;
@@ -334,7 +364,7 @@ fn audit(flags: &Audit) -> Result<Report, Failure> {
     payments.sort_by_key(|(payment, ..)| payment.seq);
     payments.dedup_by(|(one, _, path), (other, ..)| one == other && path.follows(&after.1).is_ok());
     let payments: Vec<_> = payments.into_iter().map(|(.., path)| path).collect();
-    let fee = flags.genesis_file.as_deref().map(|file| fee_of(file, flags.genesis)).transpose()?;
+    let fee = flags.genesis_file.as_deref().map(|file| fee_of(file, checker.genesis)).transpose()?.or(checker.fee);
     let explained = |error| match error {
         AuditError::Balance if fee.is_none() => {
             refused(format!("{error}. If the network charges fees, add --genesis-file"))
@@ -373,11 +403,11 @@ fn fee_of(file: &Path, hash: Digest) -> Result<u64, Failure> {
     Ok(smt_wallet::network::read_genesis(&bytes, Some(hash))?.0.limits.fee().0)
 }
 
-fn export(flags: &Export) -> Result<Report, Failure> {
+fn export(choice: &Choice, flags: &Export) -> Result<Report, Failure> {
     let bytes = read(&flags.file)?;
     let bundle = bytes.get(..smt_verify::PROOF_FILE_BYTES).unwrap_or(&bytes);
     let proven = Proven::read(bundle).ok_or_else(|| refused("this is no proof file"))?;
-    let (key, trust) = match flags.kind.key.as_deref().map(light_key).transpose()? {
+    let (key, trust) = match flags.kind.key(choice, None)?.0 {
         Some(key) => (key, checked(&key).map_err(refused)?.2),
         None => {
             let circuits = smt_verify::CIRCUITS.iter();

@@ -1,9 +1,10 @@
 //! `smt-node light fetch`: assembles a proof file from a node's answers. It trusts them; `light verify` does not.
 
 use super::file::{parse_digest, path_of, read, refused};
+use crate::wallet::choice::Choice;
+use crate::wallet::commands::account_of;
 use clap::Args;
 use serde_json::json;
-use smt_api::client::find;
 use smt_api::convert::address_text;
 use smt_api::schema::{ByAddress, ById, Empty, GlobalProofQuery, LinkQuery, ObjectProofQuery};
 use smt_api::wire::{AddressText, Decimal, Hex32};
@@ -19,11 +20,8 @@ use std::path::{Path, PathBuf};
 
 #[derive(Debug, Args)]
 pub(super) struct Fetch {
-    /// URL of the node, http:// or https:// [default: the node last started on this machine at port 9100 or 9401]
-    #[arg(long, value_name = "URL", env = "SMT_RPC")]
-    rpc: Option<String>,
-    /// Include this account in the proof file
-    #[arg(long, value_name = "ADDRESS")]
+    /// Include this account in the proof file: the name of a key, or an address
+    #[arg(long, value_name = "NAME|ADDRESS")]
     account: Option<String>,
     /// Include this payment in the proof file
     #[arg(long, value_name = "ID", value_parser = parse_digest, conflicts_with = "account")]
@@ -58,17 +56,29 @@ fn invalid(error: impl std::fmt::Display) -> Failure {
     Failure::text(Exit::Failed, "not_fetched", format!("the node's answer is invalid: {error}"))
 }
 
+/// The prefix of the node's addresses.
+fn prefix(client: &Client) -> Result<Hrp, Failure> {
+    let prefix = client.call::<methods::GetNodeInfo>(&Empty {}).map_err(failed)?.address_prefix;
+    Hrp::parse(&prefix).ok_or_else(|| invalid("it has an unknown address prefix"))
+}
+
 impl Subject {
-    fn of_flags(flags: &Fetch) -> Option<Subject> {
+    fn of_flags(choice: &Choice, flags: &Fetch, client: &Client) -> Result<Option<Subject>, Failure> {
         let value = flags.object.clone().zip(flags.key.clone());
         let value = value.map(|(object, key)| ObjectProofQuery { object: object.into(), key: key.into_bytes().into() });
-        let account = flags.account.clone().map(|address| Subject::Account(address.into()));
-        account.or(flags.payment.map(|id| Subject::Payment(Hex32(id.0)))).or(value.map(Subject::Value))
+        let account = match &flags.account {
+            Some(name) if Address::parse(name).is_err() => {
+                let hrp = prefix(client)?;
+                Some(address_text(&account_of(&choice.dir()?, hrp, name)?, hrp))
+            }
+            address => address.clone().map(AddressText),
+        };
+        let payment = flags.payment.map(|id| Subject::Payment(Hex32(id.0)));
+        Ok(account.map(Subject::Account).or(payment).or(value.map(Subject::Value)))
     }
 
     fn of_file(shown: &Shown, client: &Client) -> Result<Subject, Failure> {
-        let prefix = client.call::<methods::GetNodeInfo>(&Empty {}).map_err(failed)?.address_prefix;
-        let hrp = Hrp::parse(&prefix).ok_or_else(|| invalid("it has an unknown address prefix"))?;
+        let hrp = prefix(client)?;
         Ok(match shown {
             Shown::Account(account) => Subject::Account(address_text(&Address(account.address), hrp)),
             Shown::Payment(payment) => Subject::Payment(Hex32(payment.id)),
@@ -95,17 +105,16 @@ impl Subject {
     }
 }
 
-pub(super) fn fetch(flags: &Fetch) -> Result<Report, Failure> {
+pub(super) fn fetch(choice: &Choice, rpc: Option<String>, flags: &Fetch) -> Result<Report, Failure> {
     let earlier = flags.after.as_deref().map(earlier).transpose()?;
     if flags.after.as_ref().is_some_and(|after| after.canonicalize().ok() == flags.out.canonicalize().ok()) {
         let text = "--out names the earlier file, which is needed to verify the link; write to another file";
         return Err(Failure::text(Exit::Failed, "not_fetched", text));
     }
-    let url = find(flags.rpc.as_deref()).map_err(|none| Failure::new(Exit::Unfinished, "unreachable", &none))?;
-    let client = Client::new(url);
+    let client = Client::new(choice.remote(rpc)?.url()?);
     // Asked first in any case: its errors say why a network has no proof.
     let newest = client.call::<methods::GetGlobalProof>(&GlobalProofQuery { headers: Some(true) }).map_err(failed)?;
-    let subject = match (Subject::of_flags(flags), &earlier) {
+    let subject = match (Subject::of_flags(choice, flags, &client)?, &earlier) {
         (None, Some(earlier)) => Some(Subject::of_file(&earlier.shown, &client)?),
         (subject, _) => subject,
     };

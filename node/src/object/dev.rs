@@ -61,11 +61,11 @@ struct Remembered {
 /// What the page asks for: where the object is, and its description.
 type Served = Arc<(PathBuf, Mutex<Value>)>;
 
-pub(super) fn run(flags: &Dev, rpc: Option<String>, signer: &Signing) -> Result<Report, Failure> {
+pub(super) fn run(flags: &Dev, remote: Remote, signer: &Signing) -> Result<Report, Failure> {
     let folder = flags.folder.as_path();
     let mut seen = changed(folder);
     let (module, _) = described(folder)?;
-    let (session, _network) = connect(rpc, flags.public_limits)?;
+    let (session, _network) = connect(remote, flags.public_limits)?;
     take_money(&session, signer)?;
     let (object, mut program) = start(&session, signer, flags, &module)?;
     let served: Served = Arc::new((folder.join("web"), Mutex::new(Value::Null)));
@@ -156,15 +156,16 @@ fn log(session: &Session, object: &Address, query: &mut OperationsQuery) {
 }
 
 /// The node that was given or that runs here, or a new network.
-fn connect(rpc: Option<String>, public_limits: bool) -> Result<(Session, Option<Network>), Failure> {
-    match Session::open(Remote::new(rpc.clone())) {
+fn connect(remote: Remote, public_limits: bool) -> Result<(Session, Option<Network>), Failure> {
+    let is_local = remote.is_local();
+    match Session::open(remote) {
         Ok(session) if public_limits && session.info.limits.prices.is_none() => {
             let text =
                 "--public-limits: the network that is running has no prices. Stop it, or start it with the same flag";
             return Err(Failure::text(Exit::Usage, "network", text));
         }
         Ok(session) => return Ok((session, None)),
-        Err(failure) if rpc.is_some() => return Err(failure),
+        Err(failure) if !is_local => return Err(failure),
         Err(_) => say("No network runs here: starting one with `smt-node dev --shards 1`."),
     }
     let failed = |error: std::io::Error| Failure::text(Exit::Failed, "network", format!("smt-node dev: {error}"));

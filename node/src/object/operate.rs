@@ -14,6 +14,7 @@ use smt_ledger::objects::MAX_REGISTRY_FUEL;
 use smt_types::crypto::SecretKey;
 use smt_types::operation::{CALL_US, MAX_ARGUMENT_BYTES, MAX_OPERATION_BYTES};
 use smt_types::{Address, Bounded, Canonical as _, NetworkId, Operation, Seq, SignedOperation};
+use smt_wallet::secret::PassphraseSource;
 use std::fs::File;
 use std::io::{self, Read, Seek, Write};
 use std::path::{Path, PathBuf};
@@ -37,6 +38,8 @@ pub(super) struct Signing {
     pub(super) key: SecretKey,
     /// The wallet whose journal records the key's payments.
     pub(super) wallet_dir: PathBuf,
+    /// For the key for objects alone, which may have no money: the passphrase of the wallet's key that then pays for its storage.
+    pub(super) sponsor: Option<PassphraseSource>,
 }
 
 /// Opens or creates a file, and waits for its lock. Closing the file gives the lock up.

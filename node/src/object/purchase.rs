@@ -5,13 +5,15 @@
 
 use super::operate::{PATIENCE, Signing};
 use super::session::{Session, usage};
-use crate::wallet::commands::pay;
+use crate::wallet::commands::{balance_of, only_key, pay, signing_key};
 use smt_api::error::ErrorKind;
 use smt_api::methods;
 use smt_api::schema::{ByAddress, QuotaInfo};
 use smt_api::wire::AddressText;
 use smt_base::output::{Exit, Failure, say};
 use smt_ledger::objects::{MAX_MEMO_UNITS, funding_memo, price_of, registry_of, units_for};
+use smt_types::address::Hrp;
+use smt_types::crypto::SecretKey;
 use smt_types::limits::UNIT_BYTES;
 use smt_types::{Address, Amount, Prices};
 use smt_wallet::send::Request;
@@ -116,14 +118,15 @@ impl Purchase {
         Ok(purchase)
     }
 
-    /// Pays with the signer's key, and waits until the quota has grown.
+    /// Pays with the signer's key or its sponsor, and waits until the quota has grown.
     pub(super) fn make(&self, session: &Session, signer: &Signing) -> Result<(), Failure> {
         // Computed here, so that a node cannot name another payee.
         let inside = if self.holder.is_object() { self.holder } else { session.registry()? };
         let payee = registry_of(inside.shard(session.info.level));
         let memo = funding_memo(&self.holder, Some(self.target)).into_bytes();
         let request = Request { payee, amount: self.deposit, memo, again: false, seq: None };
-        let paid = pay(&signer.wallet_dir, &session.remote, &signer.key, &request);
+        let sponsor = self.sponsor(session, signer)?;
+        let paid = pay(&signer.wallet_dir, &session.remote, sponsor.as_ref().unwrap_or(&signer.key), &request);
         let paid = paid.map_err(|failure| self.explain(session, signer, failure))?;
         let grown = session.await_quota(&self.holder, PATIENCE, |quota| quota.units >= self.target)?;
         paid.reported.map_or(Ok(()), |payment| payment.note())?;
@@ -134,6 +137,22 @@ impl Purchase {
         })
     }
 
+    /// The wallet's only key, if the user has named no key and only that one can pay.
+    fn sponsor(&self, session: &Session, signer: &Signing) -> Result<Option<SecretKey>, Failure> {
+        let Some(passphrase) = &signer.sponsor else { return Ok(None) };
+        let Ok(own) = only_key(&signer.wallet_dir) else { return Ok(None) };
+        let cost = self.deposit.checked_add(self.fee);
+        let can_pay = |address: &Address| {
+            balance_of(&session.remote, &session.show(address))
+                .map(|balance| cost.is_some_and(|cost| balance >= cost.0))
+        };
+        if can_pay(&signer.key.public().address())? || !can_pay(&own.address)? {
+            return Ok(None);
+        }
+        say(&format!("Your wallet's key {} pays.", own.name));
+        signing_key(&signer.wallet_dir, Some(&own.name), None, passphrase).map(Some)
+    }
+
     /// Says what to do if the key lacks money.
     fn explain(&self, session: &Session, signer: &Signing, failure: Failure) -> Failure {
         if ![ErrorKind::InsufficientFunds, ErrorKind::UnknownAccount].iter().any(|kind| failure.kind == kind.word()) {
@@ -141,8 +160,9 @@ impl Purchase {
         }
         let Purchase { holder, target, deposit, fee } = self;
         let (key, holder) = (session.show(&signer.key.public().address()), session.show(holder));
+        let faucet = if session.hrp == Hrp::Main { String::new() } else { format!(" (smt-node wallet faucet {key})") };
         let text = format!(
-            "the key {key} has too little money for a deposit of {deposit} and a fee of {fee}. Send it money, sign with another key \
+            "the key {key} has too little money for a deposit of {deposit} and a fee of {fee}. Send it money{faucet}, sign with another key \
              (--from NAME), or let somebody else pay: smt-node object fund {holder} --units {target} --from NAME"
         );
         Failure::text(Exit::Failed, ErrorKind::InsufficientFunds.word(), text)

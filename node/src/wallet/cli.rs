@@ -1,9 +1,11 @@
 //! The command line of `smt-node wallet …` and `smt-node receipt …`.
 
+use super::choice::Choice;
 use clap::{Args, Subcommand, ValueEnum};
 use smt_api::schema::WaitFor;
-use smt_types::{Amount, Digest};
+use smt_types::{Amount, Digest, NetworkKind, ShardAddress};
 use smt_wallet::keystore::KeyName;
+use smt_wallet::phrase::ACCOUNT_MAX;
 use smt_wallet::secret::PassphraseSource;
 use std::path::PathBuf;
 
@@ -20,13 +22,13 @@ pub struct WalletCommand {
     pub action: Action,
 }
 
-/// Flags of all commands that sign for a user.
+/// Flags that `wallet`, `object` and `light` share.
 #[derive(Debug, Args)]
 pub struct Common {
-    /// Directory for keys and signed payments [default: $XDG_DATA_HOME/smt/wallet]
-    #[arg(long, global = true, value_name = "DIR", env = "SMT_WALLET_DIR")]
-    pub wallet_dir: Option<PathBuf>,
-    /// URL of the node, http:// or https:// [default: the node last started on this machine at port 9100 or 9401]
+    /// The wallet and the network.
+    #[command(flatten)]
+    pub choice: Choice,
+    /// URL of a node, http:// or https://. Without --network, use whichever network it belongs to [default: the network's endpoints]
     #[arg(long, global = true, value_name = "URL", env = "SMT_RPC")]
     pub rpc: Option<String>,
     /// Print one line of JSON instead of text
@@ -37,14 +39,20 @@ pub struct Common {
 /// The wallet's commands.
 #[derive(Debug, Subcommand)]
 pub enum Action {
-    /// Create a key and store it encrypted
+    /// Create a key with a recovery phrase, and store both encrypted
     New(New),
+    /// Show a key's recovery phrase
+    Phrase(ShowPhrase),
+    /// Recover a key from its phrase, read from the terminal, a file or standard input
+    Recover(Recover),
     /// Import a key: 64 hex digits from the terminal, a file or standard input
     Import(Import),
     /// List the keys. Needs no passphrase
     List(List),
     /// Show the balance and incoming payments of accounts
     Balance(Balance),
+    /// Ask the network's faucet for money, and wait until you can spend it
+    Faucet(Faucet),
     /// Send a payment. After a crash or a timeout, repeat the same command: it continues the same payment
     Send(Send),
     /// List an account's payments, newest first
@@ -70,9 +78,57 @@ pub struct New {
     /// Where the passphrase comes from.
     #[command(flatten)]
     pub passphrase: PassphraseSource,
-    /// Show the address with the prefix of the main network
+    /// Write the recovery phrase to this new file [default: show it, if standard error is a terminal]
+    #[arg(long, value_name = "FILE")]
+    pub phrase_out: Option<PathBuf>,
+    /// Create a key whose account is in this shard, such as 0 or 12
+    #[arg(long, value_name = "SHARD")]
+    pub shard: Option<ShardAddress>,
+    /// The prefix of addresses.
+    #[command(flatten)]
+    pub prefix: Prefix,
+}
+
+/// The prefix of the addresses that a command shows.
+#[derive(Debug, Args)]
+#[group(skip)]
+pub struct Prefix {
+    /// Show addresses for this kind of network: development, test or value [default: that of the chosen network]
+    #[arg(long, value_name = "KIND")]
+    pub kind: Option<NetworkKind>,
+}
+
+/// Flags of `wallet phrase`.
+#[derive(Debug, Args)]
+pub struct ShowPhrase {
+    /// Name of the key [default: the wallet's only key]
+    pub name: Option<KeyName>,
+    /// Write the phrase to this new file instead of the terminal
+    #[arg(long, value_name = "FILE")]
+    pub out: Option<PathBuf>,
+    /// Where the passphrase comes from.
+    #[command(flatten)]
+    pub passphrase: PassphraseSource,
+}
+
+/// Flags of `wallet recover`.
+#[derive(Debug, Args)]
+pub struct Recover {
+    /// Name of the key [default: the first free one of key-1, key-2, …]
     #[arg(long)]
-    pub main: bool,
+    pub name: Option<KeyName>,
+    /// File with the recovery phrase, or - for standard input. By default, the terminal asks for it
+    #[arg(long, value_name = "FILE")]
+    pub phrase_file: Option<PathBuf>,
+    /// Which of the phrase's keys to derive. `wallet new` creates number 0
+    #[arg(long, value_name = "N", default_value_t = 0, value_parser = clap::value_parser!(u32).range(..=i64::from(ACCOUNT_MAX)))]
+    pub account: u32,
+    /// Where the new passphrase comes from.
+    #[command(flatten)]
+    pub passphrase: PassphraseSource,
+    /// The prefix of addresses.
+    #[command(flatten)]
+    pub prefix: Prefix,
 }
 
 /// Flags of `wallet import`.
@@ -87,17 +143,17 @@ pub struct Import {
     /// Where the passphrase comes from.
     #[command(flatten)]
     pub passphrase: PassphraseSource,
-    /// Show the address with the prefix of the main network
-    #[arg(long)]
-    pub main: bool,
+    /// The prefix of addresses.
+    #[command(flatten)]
+    pub prefix: Prefix,
 }
 
 /// Flags of `wallet list`.
 #[derive(Debug, Args)]
 pub struct List {
-    /// Show addresses with the prefix of the main network
-    #[arg(long)]
-    pub main: bool,
+    /// The prefix of addresses.
+    #[command(flatten)]
+    pub prefix: Prefix,
 }
 
 /// Flags of `wallet balance`.
@@ -108,12 +164,26 @@ pub struct Balance {
     pub accounts: Vec<String>,
 }
 
+/// Flags of `wallet faucet`.
+#[derive(Debug, Args)]
+pub struct Faucet {
+    /// Name of a key, or an address [default: the wallet's only key]
+    #[arg(value_name = "NAME|ADDRESS")]
+    pub account: Option<String>,
+    /// Amount in base units [default: the faucet's own]
+    #[arg(long, value_name = "UNITS", value_parser = parse_amount)]
+    pub amount: Option<Amount>,
+    /// Longest time to wait, in seconds
+    #[arg(long, value_name = "SECONDS", default_value_t = 90, value_parser = clap::value_parser!(u32).range(1..))]
+    pub timeout: u32,
+}
+
 /// The key that signs.
 #[derive(Debug, Args)]
 #[group(skip)]
 pub struct Payer {
-    /// Name of the signing key
-    #[arg(long, value_name = "NAME", required_unless_present = "key_file", conflicts_with = "key_file")]
+    /// Name of the signing key [default: the wallet's only key]
+    #[arg(long, value_name = "NAME", conflicts_with = "key_file")]
     pub from: Option<KeyName>,
     /// File with the signing key, unencrypted, for scripts: 64 hex digits, readable only by you. - for standard input
     #[arg(long, value_name = "FILE")]
@@ -192,9 +262,9 @@ pub struct Send {
 /// Flags of `wallet history`.
 #[derive(Debug, Args)]
 pub struct History {
-    /// Name of a key, or an address
+    /// Name of a key, or an address [default: the wallet's only key]
     #[arg(value_name = "NAME|ADDRESS")]
-    pub account: String,
+    pub account: Option<String>,
     /// Number of payments, 1 to 100
     #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u32).range(1..=100))]
     pub limit: u32,
@@ -223,9 +293,9 @@ pub struct Sign {
     /// The payment.
     #[command(flatten)]
     pub what: What,
-    /// Number of the network that the payment is for
+    /// Number of the network that the payment is for [default: that of the chosen network]
     #[arg(long, value_name = "N")]
-    pub network_id: u32,
+    pub network_id: Option<u32>,
     /// The account's next seq (`wallet balance` shows it)
     #[arg(long, value_name = "N")]
     pub seq: u64,
@@ -260,9 +330,6 @@ pub struct FetchGenesis {
     /// Fail if the genesis hash differs
     #[arg(long, value_name = "HASH", value_parser = parse_digest)]
     pub hash: Option<Digest>,
-    /// Read the genesis from this file. The node only confirms its hash
-    #[arg(long, value_name = "FILE")]
-    pub file: Option<PathBuf>,
 }
 
 /// Flags of `wallet forget`.
@@ -299,15 +366,15 @@ pub struct VerifyReceipt {
     /// File with the receipt in binary form, or - for standard input
     #[arg(value_name = "FILE")]
     pub file: PathBuf,
-    /// The network's genesis file [default: the wallet's copy for --genesis-hash]
-    #[arg(long, value_name = "FILE", required_unless_present = "genesis_hash")]
+    /// The network's genesis file [default: the wallet's copy, for --genesis-hash or the chosen network]
+    #[arg(long, value_name = "FILE")]
     pub genesis: Option<PathBuf>,
     /// Fail if the genesis has another hash
     #[arg(long, value_name = "HASH", value_parser = parse_digest)]
     pub genesis_hash: Option<Digest>,
-    /// Directory of the wallet [default: $XDG_DATA_HOME/smt/wallet]
-    #[arg(long, value_name = "DIR", env = "SMT_WALLET_DIR")]
-    pub wallet_dir: Option<PathBuf>,
+    /// The wallet and the network.
+    #[command(flatten)]
+    pub choice: Choice,
 }
 
 /// Stages to wait for.
@@ -345,6 +412,6 @@ fn parse_amount(text: &str) -> Result<Amount, String> {
         .ok_or_else(|| "expected a whole number of base units below 2^64, without sign or leading zeros".into())
 }
 
-fn parse_digest(text: &str) -> Result<Digest, String> {
+pub(crate) fn parse_digest(text: &str) -> Result<Digest, String> {
     Digest::from_hex(text).ok_or_else(|| "expected 64 hex digits".into())
 }

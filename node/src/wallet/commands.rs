@@ -1,21 +1,25 @@
 //! The wallet's commands.
 
+mod faucet;
 mod keys;
 mod payments;
 mod proofs;
 mod queries;
 
+pub(crate) use super::choice::wallet_dir;
 pub(crate) use payments::{pay, signing_key};
 pub use proofs::verify;
 
+use super::choice::Choice;
 use super::cli::{Action, Common, ReceiptAction, ReceiptCommand, WalletCommand};
 use smt_api::error::ErrorKind;
 use smt_base::durable;
 use smt_base::output::{Exit, Failure, Report, finish, say};
 use smt_types::address::Hrp;
 use smt_types::{Address, Digest};
-use smt_wallet::keystore::{KeyName, Keystore};
-use smt_wallet::network::Network;
+use smt_wallet::endpoint::{CallError, Endpoint as _};
+use smt_wallet::keystore::{KeyEntry, KeyName, Keystore};
+use smt_wallet::network::{Network, NetworkError};
 use smt_wallet::remote::Remote;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -23,22 +27,27 @@ use std::process::ExitCode;
 
 /// The wallet's directory and its endpoint.
 struct Context {
+    choice: Choice,
     dir: PathBuf,
     remote: Remote,
 }
 
 impl Context {
-    /// The endpoint's network. Prints a notice if it is new to the wallet. `wanted`: its genesis hash, if the user gave
-    /// one.
+    /// The endpoint's network. `wanted`: its genesis hash, if the user gave one.
     fn network(&self, wanted: Option<Digest>) -> Result<Network, Failure> {
-        Ok(introduced(Network::contact(&self.dir, &self.remote, wanted)?))
+        let network = contact(&self.dir, &self.remote, wanted)?;
+        match wanted.filter(|wanted| *wanted != network.hash()) {
+            Some(wanted) => Err(NetworkError::Hash { found: network.hash(), wanted: wanted.to_string() }.into()),
+            None => Ok(network),
+        }
     }
 }
 
-/// Prints a notice if the network is new to the wallet.
-fn introduced(network: Network) -> Network {
+/// The endpoint's network, which must be the named one, or else have the hash `wanted`. Prints a notice if it is new to the wallet.
+fn contact(wallet_dir: &Path, remote: &Remote, wanted: Option<Digest>) -> Result<Network, Failure> {
+    let network = Network::contact(wallet_dir, remote, remote.genesis_hash().or(wanted))?;
     network.news().into_iter().for_each(say);
-    network
+    Ok(network)
 }
 
 /// Runs a wallet command.
@@ -46,13 +55,16 @@ fn introduced(network: Network) -> Network {
 /// # Errors
 /// [`Failure`], with the exit code.
 pub fn run(command: WalletCommand) -> Result<Report, Failure> {
-    let Common { wallet_dir: dir, rpc, .. } = command.common;
-    let context = Context { dir: wallet_dir(dir)?, remote: Remote::new(rpc) };
+    let Common { choice, rpc, .. } = command.common;
+    let context = Context { dir: choice.dir()?, remote: choice.remote(rpc)?, choice };
     match command.action {
         Action::New(flags) => keys::new(&context, &flags),
+        Action::Phrase(flags) => keys::phrase(&context, &flags),
+        Action::Recover(flags) => keys::recover(&context, &flags),
         Action::Import(flags) => keys::import(&context, &flags),
         Action::List(flags) => keys::list(&context, &flags),
         Action::Balance(flags) => queries::balance(&context, &flags),
+        Action::Faucet(flags) => faucet::faucet(&context, &flags),
         Action::Send(flags) => payments::send(&context, &flags),
         Action::History(flags) => queries::history(&context, flags),
         Action::Receipt(flags) => proofs::receipt(&context, &flags),
@@ -83,19 +95,34 @@ impl ReceiptCommand {
     }
 }
 
-/// The wallet's directory: as given, or in the user's data directory.
-pub(crate) fn wallet_dir(given: Option<PathBuf>) -> Result<PathBuf, Failure> {
-    let set = |name: &str| std::env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
-    given
-        .or_else(|| set("XDG_DATA_HOME").map(|data| data.join("smt/wallet")))
-        .or_else(|| set("HOME").map(|home| home.join(".local/share/smt/wallet")))
-        .ok_or_else(|| Failure::text(Exit::Usage, "no_directory", "HOME is not set: use --wallet-dir"))
+/// The key that is meant when the user names none.
+pub(crate) fn only_key(wallet_dir: &Path) -> Result<KeyEntry, Failure> {
+    let text = match Keystore::open(wallet_dir)?.list()?.as_slice() {
+        [key] => return Ok(key.clone()),
+        [] => "the wallet has no key; create one with: smt-node wallet new".to_owned(),
+        keys => {
+            format!("the wallet has {} keys, so name one (see --help); `smt-node wallet list` shows them", keys.len())
+        }
+    };
+    Err(Failure::text(Exit::Usage, "no_key", text))
+}
+
+/// What an account can spend, according to the node.
+pub(crate) fn balance_of(remote: &Remote, address: &str) -> Result<u64, CallError> {
+    match remote.account(address) {
+        Err(CallError::Rpc(error)) if error.kind == ErrorKind::UnknownAccount => Ok(0),
+        account => Ok(account?.balance.0),
+    }
+}
+
+fn account_or_only_key(wallet_dir: &Path, hrp: Hrp, text: Option<&str>) -> Result<Address, Failure> {
+    text.map_or_else(|| Ok(only_key(wallet_dir)?.address), |text| account_of(wallet_dir, hrp, text))
 }
 
 /// The account of a key name or an address.
-fn account_of(context: &Context, network: &Network, text: &str) -> Result<Address, Failure> {
+pub(crate) fn account_of(wallet_dir: &Path, hrp: Hrp, text: &str) -> Result<Address, Failure> {
     if let Ok(name) = text.parse::<KeyName>() {
-        let keystore = Keystore::open(&context.dir)?;
+        let keystore = Keystore::open(wallet_dir)?;
         if keystore.path(&name).exists() {
             return Ok(keystore.find(&name)?.address);
         }
@@ -103,7 +130,7 @@ fn account_of(context: &Context, network: &Network, text: &str) -> Result<Addres
             return Err(keystore.find(&name).err().map_or_else(|| bad_address("no such key"), Failure::from));
         }
     }
-    parse_address(network.hrp(), text)
+    parse_address(hrp, text)
 }
 
 fn bad_address(message: impl Into<String>) -> Failure {
@@ -117,7 +144,7 @@ fn parse_address(wanted: Hrp, text: &str) -> Result<Address, Failure> {
             Exit::Failed,
             ErrorKind::WrongPrefix.word(),
             format!(
-                "address {text} belongs to another network: its prefix is {} instead of {}",
+                "address {text} belongs to another network: its prefix is {} instead of {}. --network chooses the network",
                 found.as_str(),
                 wanted.as_str()
             ),

@@ -53,6 +53,7 @@ mod upgrade;
 mod verifying_keys;
 mod wallet_cli;
 mod wallet_dev;
+mod wallet_names;
 mod wallet_network;
 mod wallet_send;
 mod wallet_trust;

@@ -4,6 +4,8 @@ use crate::network_programs::{module, object};
 use crate::support::net::{LONG, Process, eventually, turn};
 use serde_json::{Value, json};
 use smt_types::ShardAddress;
+use smt_wallet::keystore::{Cost, Keystore};
+use smt_wallet::secret::Seed;
 
 fn number(value: &Value) -> u64 {
     value.as_str().unwrap_or_else(|| panic!("{value}")).parse().unwrap()
@@ -79,4 +81,18 @@ fn a_developer_locks_a_deposit_and_gets_it_back_and_users_need_no_money() {
         lost if lost == 7 * prices.fee.0 => Ok(()),
         lost => Err(format!("{lost} are missing")),
     });
+
+    // A user who names no key: the key for objects has no money, so the wallet's only key pays.
+    let (seed, cost) = (Seed::new(*developer.key.seed()), Cost { memory_kib: 8, passes: 1, lanes: 1 });
+    let keys = Keystore::open(wallet.path()).unwrap();
+    keys.create(&"only".parse().unwrap(), &seed, &"correct horse".to_owned().into(), cost).unwrap();
+    let (pass, before) = (wallet.path().join("pass"), balance());
+    smt_base::durable::create(&pass, b"correct horse").unwrap();
+    let made =
+        object(endpoint, &wallet, &["fund", "--units", "1", "--yes", "--passphrase-file", pass.to_str().unwrap()]);
+    assert_eq!(
+        (&made["quota"]["units"], before - balance()),
+        (&json!(1), prices.unit_price.0 + prices.fee.0),
+        "{made}"
+    );
 }

@@ -72,6 +72,12 @@ fn a_light_client_takes_the_key_that_the_genesis_hash_names() {
     let hash = hash.to_hex();
     let verify = |file: &str, more: &[&str]| run(&[&["light", "verify", file, "--genesis", &hash], more].concat());
     assert!(verify(&bundle, &["--key", &key]).status.success());
+    // A named network supplies the hash and the key.
+    let (wallet, genesis) = (folder.path().join("wallet"), file("genesis", &genesis.to_bytes()));
+    let named = |words: &[&str]| run(&[words, &["--wallet-dir", wallet.to_str().unwrap()]].concat()).status.code();
+    assert_eq!(named(&["light", "verify", &bundle]), Some(2));
+    assert_eq!(named(&["network", "add", "real", "--genesis", &genesis, "--genesis-hash", &hash]), Some(0));
+    assert_eq!([&bundle, &forged].map(|file| named(&["light", "verify", file])), [Some(0), Some(1)]);
     for (file, more, why) in [
         (&bundle, ["--development", "--json"], "another verifying key"),
         (&bundle, ["--key", &forged_key], "another verifying key"),

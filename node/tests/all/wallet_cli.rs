@@ -55,12 +55,12 @@ impl Home {
         let head = ["smt-node".to_owned()].into_iter();
         match Program::try_parse_from(head.chain(words)).unwrap() {
             Program::Wallet(mut command) => {
-                command.common.wallet_dir = Some(wallet.into());
+                command.common.choice.wallet_dir = Some(wallet.into());
                 command.common.rpc.get_or_insert_with(|| self.url.clone());
                 commands::run(command)
             }
             Program::Receipt(ReceiptCommand { action: ReceiptAction::Verify(mut flags), .. }) => {
-                flags.wallet_dir = Some(wallet.into());
+                flags.choice.wallet_dir = Some(wallet.into());
                 commands::verify(&flags)
             }
         }
@@ -101,7 +101,7 @@ fn key_goes_in_pays_and_its_receipt_verifies_offline() {
     let kept = home.json("wallet import --name rich --key-file @key --passphrase-file @passphrase");
     assert_eq!(kept["address"], own().as_str());
     assert_eq!(home.json("wallet list")["keys"].as_array().unwrap().len(), 2);
-    assert!(home.json("wallet list --main")["keys"][1]["address"].as_str().unwrap().starts_with("smt1"));
+    assert!(home.json("wallet list --kind value")["keys"][1]["address"].as_str().unwrap().starts_with("smt1"));
 
     let balances = home.json("wallet balance");
     assert_eq!(balances["accounts"][0]["known"], false);
@@ -161,7 +161,8 @@ fn offline_signing_and_submitting_apart() {
     assert_eq!(home.json("wallet submit @paper-5")["id"], signed["id"]);
 
     let elsewhere =
-        format!("wallet sign --key-file @key --to {} --amount 5 --network-id 8 --seq 0 --out @other", payee());
+        format!("wallet sign --key-file @key --to {} --amount 5 --network-id 2147483656 --seq 0 --out @other", payee());
+    assert_eq!(home.fails(&elsewhere.replace("2147483656", "8")), failed("wrong_prefix"));
     home.json(&elsewhere);
     assert_eq!(home.fails("wallet submit @other"), failed("wrong_network"));
     let text = fs::read_to_string(home.path("paper-5")).unwrap();
@@ -268,14 +269,15 @@ fn command_line_takes_no_secret_and_refuses_bad_values() {
     for bad in [
         "wallet import --key 00",
         "wallet new --passphrase secret",
-        "wallet send --to a --amount 1",
         "wallet send --from a --key-file b --to a --amount 1",
         "wallet send --from a --to a --amount -1",
         "wallet send --from a --to a --amount 01",
         "wallet send --from ../a --to a --amount 1",
         "wallet send --from a --to a --amount 1 --wait paid",
         "wallet receipt 00",
-        "receipt verify file",
+        "wallet recover abandon about",
+        "wallet recover --account 2147483648",
+        "wallet balance --network ../a",
     ] {
         assert_eq!(parse(bad).expect_err(bad).exit_code(), 2, "{bad}");
     }

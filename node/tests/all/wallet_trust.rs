@@ -260,5 +260,6 @@ fn network_of_value_is_named_by_its_hash() {
     let error = Network::contact(dir.path(), &PayNode::new(7, 1), None).unwrap_err().to_string();
     assert!(!error.contains("forget"), "{error}");
     let named = tempfile::tempdir().unwrap();
-    Network::contact_with_file(named.path(), &node, None, &node.genesis.to_bytes()).unwrap();
+    Network::pin(named.path(), hash, &node.genesis.to_bytes()).unwrap();
+    Network::contact(named.path(), &node, None).unwrap();
 }

@@ -15,6 +15,9 @@ pub enum CallError {
     /// The answer is malformed: this is no smt-node.
     #[error("{0}")]
     Protocol(String),
+    /// The node belongs to another network than the one that was named.
+    #[error("{0}")]
+    OtherGenesis(String),
     /// The node's error.
     #[error(transparent)]
     Rpc(#[from] RpcError),
@@ -26,17 +29,18 @@ impl CallError {
     pub fn retryable(&self) -> bool {
         match self {
             CallError::Transport(_) => true,
-            CallError::Protocol(_) => false,
+            CallError::Protocol(_) | CallError::OtherGenesis(_) => false,
             CallError::Rpc(error) => error.retryable,
         }
     }
 
-    /// Stable name of the error: the node's own kind, `unreachable` or `not_a_node`.
+    /// Stable name of the error: the node's own kind, `unreachable`, `not_a_node` or `other_genesis`.
     #[must_use]
     pub fn kind(&self) -> &str {
         match self {
             CallError::Transport(_) => "unreachable",
             CallError::Protocol(_) => "not_a_node",
+            CallError::OtherGenesis(_) => "other_genesis",
             CallError::Rpc(error) => error.details.get("kind").map_or(error.kind.word(), String::as_str),
         }
     }

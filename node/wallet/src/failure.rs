@@ -28,6 +28,7 @@ impl From<SecretError> for Failure {
         let kind = match error {
             SecretError::TooOpen(_) => "too_open",
             SecretError::NotASeed { .. } | SecretError::NotHex { .. } => "not_a_key",
+            SecretError::WordCount(_) | SecretError::UnknownWord(_) | SecretError::Checksum => "bad_phrase",
             SecretError::Differ | SecretError::TooShort(_) => "bad_passphrase",
             _ => "secret",
         };
@@ -45,6 +46,7 @@ impl From<KeystoreError> for Failure {
             KeystoreError::Damaged { .. } | KeystoreError::Foreign(_) => "damaged",
             KeystoreError::Version { .. } => "newer_version",
             KeystoreError::Passphrase(_) => "wrong_passphrase",
+            KeystoreError::NoPhrase(_) => "no_phrase",
             KeystoreError::Secret(inner) => return inner.into(),
             _ => "keystore",
         };

@@ -1,12 +1,14 @@
 //! Encrypted keys, one file each.
 //!
-//! A file is canonical JSON with the version, address, Argon2id cost and salt, XChaCha20-Poly1305 nonce, encrypted seed
-//! with its tag (48 bytes) and a BLAKE3 checksum. The encryption key is Argon2id(passphrase in Unicode form NFC, salt);
-//! version, address and cost are associated data. The checksum only distinguishes a damaged file from a wrong
-//! passphrase. The file's name is the key's name.
+//! A file is canonical JSON with the version, address, Argon2id cost and salt, XChaCha20-Poly1305 nonce, encrypted secret
+//! with its tag, and a BLAKE3 checksum. The secret is the seed (32 bytes), followed by the entropy of its recovery phrase
+//! if the key was made here. The encryption key is Argon2id(passphrase in Unicode form NFC, salt); version, address and
+//! cost are associated data. The checksum only distinguishes a damaged file from a wrong passphrase. The file's name is
+//! the key's name.
 //!
 //! Files have mode 0600 in a directory of mode 0700. Files that others can read are refused.
 
+use crate::phrase::Phrase;
 use crate::secret::{Passphrase, SecretError, Seed};
 use argon2::{Algorithm, Argon2, Params, Version};
 use chacha20poly1305::aead::{Aead, KeyInit, Payload};
@@ -148,6 +150,9 @@ pub enum KeystoreError {
     /// The seed does not belong to the address in the file.
     #[error("key {0} does not belong to the address in its file")]
     Foreign(KeyName),
+    /// The key was not made by this wallet.
+    #[error("key {0} was imported or recovered, so this wallet has no recovery phrase for it")]
+    NoPhrase(KeyName),
     /// Argon2 failed, for example for lack of memory.
     #[error("cannot derive the encryption key: {0}")]
     Derive(String),
@@ -241,15 +246,41 @@ impl Keystore {
         passphrase: &Passphrase,
         cost: Cost,
     ) -> Result<KeyEntry, KeystoreError> {
+        self.store(name, seed.as_bytes(), crate::address_of(seed), passphrase, cost)
+    }
+
+    /// Encrypts the key of a phrase's account 0 into a new file, with the phrase.
+    ///
+    /// # Errors
+    /// As [`Keystore::create`].
+    pub fn create_with_phrase(
+        &self,
+        name: &KeyName,
+        phrase: &Phrase,
+        passphrase: &Passphrase,
+        cost: Cost,
+    ) -> Result<KeyEntry, KeystoreError> {
+        let seed = phrase.key(0);
+        let secret = Zeroizing::new([seed.as_bytes(), phrase.entropy().as_slice()].concat());
+        self.store(name, &secret, crate::address_of(&seed), passphrase, cost)
+    }
+
+    fn store(
+        &self,
+        name: &KeyName,
+        secret: &[u8],
+        address: Address,
+        passphrase: &Passphrase,
+        cost: Cost,
+    ) -> Result<KeyEntry, KeystoreError> {
         let path = self.path(name);
-        let address = crate::address_of(seed);
         if path.exists() {
             return Err(KeystoreError::Taken(name.clone()));
         }
         if let Some(held) = self.list()?.into_iter().find(|entry| entry.address == address) {
             return Err(KeystoreError::Held(held.name));
         }
-        let sealed = seal(&path, seed, address, &composed(passphrase), cost)?;
+        let sealed = seal(&path, secret, address, &composed(passphrase), cost)?;
         let bytes = file_bytes(sealed).map_err(|error| damaged(&path, error))?;
         durable::create(&path, &bytes).map_err(|source| match source.kind() {
             io::ErrorKind::AlreadyExists => KeystoreError::Taken(name.clone()),
@@ -300,13 +331,25 @@ impl Keystore {
     /// # Errors
     /// [`KeystoreError::Passphrase`] if the passphrase is wrong.
     pub fn unlock(&self, name: &KeyName, passphrase: &Passphrase) -> Result<Seed, KeystoreError> {
+        Ok(self.decrypt(name, passphrase)?.0)
+    }
+
+    /// Decrypts a key's recovery phrase.
+    ///
+    /// # Errors
+    /// As [`Keystore::unlock`], and [`KeystoreError::NoPhrase`].
+    pub fn phrase(&self, name: &KeyName, passphrase: &Passphrase) -> Result<Phrase, KeystoreError> {
+        self.decrypt(name, passphrase)?.1.ok_or_else(|| KeystoreError::NoPhrase(name.clone()))
+    }
+
+    fn decrypt(&self, name: &KeyName, passphrase: &Passphrase) -> Result<(Seed, Option<Phrase>), KeystoreError> {
         let path = self.path(name);
         if !path.exists() {
             return Err(KeystoreError::Unknown { name: name.clone(), dir: self.dir.clone() });
         }
         let (sealed, address) = read(&path)?;
         let nonce = unhex::<24>(&path, "nonce", &sealed.nonce)?;
-        let hidden = unhex::<48>(&path, "seed", &sealed.seed)?;
+        let hidden = hex::decode(&sealed.seed).map_err(|error| damaged(&path, format!("seed: {error}")))?;
         let salt = unhex::<16>(&path, "salt", &sealed.salt)?;
         let mut opened = None;
         for form in forms(passphrase) {
@@ -318,16 +361,12 @@ impl Keystore {
             }
         }
         let opened = opened.ok_or_else(|| KeystoreError::Passphrase(name.clone()))?;
-        let mut bytes = Zeroizing::new([0u8; 32]);
-        if opened.len() != bytes.len() {
-            return Err(KeystoreError::Foreign(name.clone()));
-        }
-        bytes.copy_from_slice(&opened);
+        let (bytes, entropy) = opened.split_first_chunk().ok_or_else(|| KeystoreError::Foreign(name.clone()))?;
         let seed = Seed::new(*bytes);
         if crate::address_of(&seed) != address {
             return Err(KeystoreError::Foreign(name.clone()));
         }
-        Ok(seed)
+        Ok((seed, Phrase::from_entropy(entropy)))
     }
 
     /// The file of a key, whether it exists or not.
@@ -399,7 +438,7 @@ fn parse(path: &Path, bytes: &[u8]) -> Result<(Sealed, Address), KeystoreError> 
 
 fn seal(
     path: &Path,
-    seed: &Seed,
+    secret: &[u8],
     address: Address,
     passphrase: &Passphrase,
     cost: Cost,
@@ -419,7 +458,7 @@ fn seal(
         nonce: hex::encode(nonce),
         seed: String::new(),
     };
-    let payload = Payload { msg: seed.as_bytes(), aad: &sealed.associated() };
+    let payload = Payload { msg: secret, aad: &sealed.associated() };
     let hidden = cipher(passphrase, &salt, cost)?
         .encrypt(&XNonce::from(nonce), payload)
         .map_err(|_| damaged(path, "encryption failed"))?;

@@ -3,6 +3,7 @@
 //! | module | purpose |
 //! | --- | --- |
 //! | [`secret`], [`keystore`] | reading secrets, storing keys encrypted |
+//! | [`phrase`] | recovery phrases, and the keys that follow from them |
 //! | [`journal`] | stores every signed payment before it is sent; knows the next seq |
 //! | [`network`] | the pinned genesis; verifies receipts offline |
 //! | [`names`] | the user's names for networks, with their endpoints and a default |
@@ -12,7 +13,7 @@
 //! | `failure` | the exit code and the advice for each error |
 //!
 //! Invariants: a secret is never on the command line, in the environment, in a message or in an unencrypted file that
-//! we write. A payment is on disk before it leaves the process and is always sent as the same bytes. No second payment
+//! the user has not asked for. A payment is on disk before it leaves the process and is always sent as the same bytes. No second payment
 //! is ever signed at its seq. A payment counts as paid only with a receipt verified against the pinned genesis. An
 //! equal payment is signed only if the committee's signatures prove that the first will never be applied, or if the
 //! user demands it.
@@ -26,6 +27,7 @@ pub mod journal;
 pub mod keystore;
 pub mod names;
 pub mod network;
+pub mod phrase;
 pub mod remote;
 pub mod secret;
 pub mod send;

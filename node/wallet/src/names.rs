@@ -10,7 +10,7 @@
 use crate::network::{Network, NetworkError};
 use serde::{Deserialize, Serialize};
 use smt_base::durable;
-use smt_types::Digest;
+use smt_types::{Digest, NetworkKind};
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io;
@@ -193,10 +193,10 @@ impl Names {
         if let Some(name) = self.default.iter().chain(self.networks.keys()).find(is_same) {
             return name.clone();
         }
-        let stem = match network.hrp().as_str() {
-            "smtdev" => "devnet",
-            "smt" => "mainnet",
-            _ => "testnet",
+        let stem = match network.genesis().kind() {
+            NetworkKind::Development => "devnet",
+            NetworkKind::Test => "testnet",
+            NetworkKind::Value => "mainnet",
         };
         let (mut name, mut number) = (NetworkName(stem.to_owned()), 1u32);
         while self.networks.contains_key(&name) {

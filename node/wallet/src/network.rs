@@ -74,7 +74,7 @@ pub enum NetworkError {
     /// A network of value whose genesis hash the user has not given.
     #[error(
         "network {0} is new to this wallet, and its money has value. Get its genesis hash from a source you trust, not from an \
-         endpoint, and run: smt-node wallet genesis --hash HASH"
+         endpoint, and run: smt-node network add NAME URL --genesis-hash HASH"
     )]
     Unnamed(NetworkId),
     /// The file has another hash than expected.
@@ -96,7 +96,7 @@ pub enum NetworkError {
     /// The endpoint does not send the genesis file.
     #[error(
         "the genesis file is too long for a reply of the endpoint; get it from where the network publishes it and run: \
-         smt-node wallet genesis --file FILE"
+         smt-node network add NAME URL --genesis-hash HASH --genesis FILE"
     )]
     NoFile,
     /// This network is unknown.
@@ -239,21 +239,6 @@ impl Network {
             }
             loaded => loaded,
         }
-    }
-
-    /// Like [`Network::contact`], with a genesis file from another source. It is checked against the hash that the
-    /// endpoint reports.
-    ///
-    /// # Errors
-    /// [`NetworkError`].
-    pub fn contact_with_file(
-        wallet_dir: &Path,
-        endpoint: &dyn Endpoint,
-        wanted: Option<Digest>,
-        file: &[u8],
-    ) -> Result<Network, NetworkError> {
-        let (network, dir, hash) = meet(wallet_dir, endpoint, wanted)?;
-        adopt(dir, network, hash, file, true)
     }
 
     /// Pins the genesis with this hash, which the user has from a trusted source. Works offline.

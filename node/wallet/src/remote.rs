@@ -1,38 +1,78 @@
 //! A node reached over JSON-RPC.
 
 use crate::endpoint::{CallError, Endpoint};
+use crate::names::{Named, NetworkName};
 use smt_api::methods::{self, MethodDef};
 use smt_api::schema::{
     Account, AccountHistory, ByAddress, ById, Empty, GenesisReply, HandOvers, HandOversQuery, History, NodeInfo, Proof,
-    SeqProof, Stage, SubmitTransaction, Submitted, TIMEOUT_MS_MAX, WaitFor,
+    Readiness, SeqProof, Stage, SubmitTransaction, Submitted, TIMEOUT_MS_MAX, WaitFor,
 };
 use smt_api::wire::{Hex32, HexBytes};
 use smt_api::{Client, ClientError, client};
-use smt_types::{Canonical, PaymentId, ShardAddress, SignedPayment};
+use smt_types::{Canonical, Digest, PaymentId, ShardAddress, SignedPayment};
 use std::sync::OnceLock;
 use std::time::Duration;
 
-/// A node reached over JSON-RPC.
+/// A node reached over JSON-RPC. It is chosen at the first call and then kept, so a command sees one node's state.
 #[derive(Clone, Debug)]
 pub struct Remote {
-    url: Option<String>,
+    target: Target,
     client: OnceLock<Client>,
 }
 
+#[derive(Clone, Debug)]
+enum Target {
+    /// This URL, or the node last started on this machine.
+    Node(Option<String>),
+    Network(NetworkName, Named),
+}
+
 impl Remote {
-    /// The node at `url`, or the one last started on this machine. Connects at the first call.
+    /// The node at `url`, or the one last started on this machine.
     #[must_use]
     pub fn new(url: Option<String>) -> Remote {
-        Remote { url, client: OnceLock::new() }
+        Remote { target: Target::Node(url), client: OnceLock::new() }
+    }
+
+    /// A network's first endpoint that is ready, or else the first that answers. Endpoints with another genesis are never used.
+    #[must_use]
+    pub fn named(name: NetworkName, named: Named) -> Remote {
+        Remote { target: Target::Network(name, named), client: OnceLock::new() }
+    }
+
+    /// The network's name, if it was chosen by one.
+    #[must_use]
+    pub fn name(&self) -> Option<&NetworkName> {
+        if let Target::Network(name, _) = &self.target { Some(name) } else { None }
+    }
+
+    /// The genesis hash that this name stands for.
+    #[must_use]
+    pub fn genesis_hash(&self) -> Option<Digest> {
+        if let Target::Network(_, named) = &self.target { Some(named.genesis_hash) } else { None }
+    }
+
+    /// Whether it is the node last started on this machine.
+    #[must_use]
+    pub fn is_local(&self) -> bool {
+        matches!(self.target, Target::Node(None))
+    }
+
+    /// The network's first endpoint that is wanted, or else the first that answers.
+    ///
+    /// # Errors
+    /// [`CallError`] if none answers.
+    pub fn preferring(&self, is_wanted: impl Fn(&NodeInfo) -> bool) -> Result<Remote, CallError> {
+        Ok(Remote { target: self.target.clone(), client: self.target.choose(is_wanted)?.into() })
     }
 
     fn client(&self) -> Result<&Client, CallError> {
-        if self.client.get().is_none() {
-            let url = client::find(self.url.as_deref()).map_err(|none| CallError::Transport(none.to_string()))?;
-            // If another thread was faster, its client serves as well.
-            drop(self.client.set(Client::new(url)));
+        if let Some(client) = self.client.get() {
+            return Ok(client);
         }
-        self.client.get().ok_or_else(|| CallError::Transport(client::NoNode.to_string()))
+        let client = self.target.choose(|info| info.readiness == Readiness::Ready)?;
+        // If another thread was faster, its client serves as well.
+        Ok(self.client.get_or_init(|| client))
     }
 
     /// The node's URL.
@@ -56,11 +96,56 @@ impl Remote {
     /// # Errors
     /// [`CallError`].
     pub fn call<M: MethodDef>(&self, params: &M::Params) -> Result<M::Reply, CallError> {
-        self.client()?.call::<M>(params).map_err(|error| match error {
+        Ok(self.client()?.call::<M>(params)?)
+    }
+}
+
+impl Target {
+    fn choose(&self, is_wanted: impl Fn(&NodeInfo) -> bool) -> Result<Client, CallError> {
+        let (name, Named { genesis_hash, endpoints }) = match self {
+            Target::Node(url) => {
+                return client::find(url.as_deref())
+                    .map(Client::new)
+                    .map_err(|none| CallError::Transport(none.to_string()));
+            }
+            Target::Network(name, named) => (name, named),
+        };
+        let (mut answering, mut reasons, mut may_answer) = (None, Vec::new(), false);
+        for url in endpoints {
+            let client = Client::new(url);
+            match client.call::<methods::GetNodeInfo>(&Empty {}) {
+                Ok(info) if info.genesis_hash.0 != genesis_hash.0 => {
+                    reasons.push(format!(
+                        "{url} serves another network: its genesis is {} instead of {genesis_hash}",
+                        info.genesis_hash
+                    ));
+                }
+                Ok(info) if is_wanted(&info) => return Ok(client),
+                Ok(_) => answering = answering.or(Some(client)),
+                Err(error) => {
+                    may_answer = true;
+                    reasons.push(CallError::from(error).to_string());
+                }
+            }
+        }
+        let text = format!("cannot reach network {name}: {}", reasons.join("; "));
+        answering.ok_or_else(|| match (reasons.is_empty(), may_answer) {
+            (true, _) => {
+                CallError::Protocol(format!("network {name} has no endpoint; name one with --network {name} --rpc URL"))
+            }
+            (false, true) => CallError::Transport(text),
+            (false, false) => CallError::OtherGenesis(text),
+        })
+    }
+}
+
+impl From<ClientError> for CallError {
+    fn from(error: ClientError) -> CallError {
+        match error {
             ClientError::Rpc(error) => CallError::Rpc(error),
             ClientError::Transport { url, source } => CallError::Transport(format!("no answer from {url}: {source}")),
             other => CallError::Protocol(other.to_string()),
-        })
+        }
     }
 }
 

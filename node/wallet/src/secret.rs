@@ -17,6 +17,9 @@ pub const PASSPHRASE_BYTES_MIN: usize = 8;
 /// Longest file that holds one hex key: 64 digits with room for white space.
 const KEY_FILE_BYTES_MAX: usize = 256;
 
+/// Longest file that holds a recovery phrase.
+const PHRASE_FILE_BYTES_MAX: usize = 1_024;
+
 /// The 32 secret bytes of an ed25519 key. Wiped from memory when dropped, never printed.
 #[derive(Clone)]
 pub struct Seed(Zeroizing<[u8; 32]>);
@@ -89,6 +92,15 @@ pub enum SecretError {
         /// The place of the first one, from 1 and without `0x`.
         place: usize,
     },
+    /// A phrase of the wrong length.
+    #[error("a recovery phrase has 12, 15, 18, 21 or 24 words, but this one has {0}")]
+    WordCount(usize),
+    /// The word at this position, counted from 1, is unknown.
+    #[error("word {0} of the recovery phrase is not in the English list of BIP-39; check its spelling")]
+    UnknownWord(usize),
+    /// The words do not fit together.
+    #[error("the recovery phrase has a wrong checksum: a word is wrong, or the words are in another order")]
+    Checksum,
     /// Others can read the secret.
     #[error("others can read {path}; run: chmod 600 {path}. If it is mounted read-only, set {MOUNTED_SECRETS}=true", path = .0.display())]
     TooOpen(PathBuf),
@@ -118,11 +130,11 @@ pub enum SecretError {
 /// Where a key's passphrase comes from; by default the terminal.
 #[derive(Clone, Debug, Default, clap::Args)]
 pub struct PassphraseSource {
-    /// Read the passphrase from this open file descriptor, up to the end of the line
-    #[arg(long, value_name = "N", conflicts_with = "passphrase_file")]
+    /// Read the passphrase from this open file descriptor, up to the end of the line. Overrides --passphrase-file
+    #[arg(long, value_name = "N")]
     pub passphrase_fd: Option<u16>,
     /// Read the passphrase from the first line of this file, which only you may be able to read
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", env = "SMT_PASSPHRASE_FILE")]
     pub passphrase_file: Option<PathBuf>,
 }
 
@@ -179,11 +191,18 @@ impl PassphraseSource {
 /// # Errors
 /// [`SecretError`]; also if others than the owner can read the file.
 pub fn read_seed(path: &Path) -> Result<Seed, SecretError> {
-    if path == Path::new("-") {
-        let text = bounded_text(io::stdin().lock(), "standard input", KEY_FILE_BYTES_MAX)?;
-        return Seed::from_hex(&text);
+    Seed::from_hex(&read_input(path, KEY_FILE_BYTES_MAX)?)
+}
+
+/// The text of a recovery phrase: from `path`, from standard input if that is `-`, or else from the terminal, without echo.
+///
+/// # Errors
+/// [`SecretError`]; also if others than the owner can read the file.
+pub fn read_words(path: Option<&Path>) -> Result<Zeroizing<String>, SecretError> {
+    match path {
+        Some(path) => read_input(path, PHRASE_FILE_BYTES_MAX),
+        None => prompt("the recovery phrase", "Recovery phrase, on one line: "),
     }
-    Seed::from_hex(&read_text(path, KEY_FILE_BYTES_MAX)?)
 }
 
 /// Asks for a hex seed on the terminal, without echo.
@@ -192,6 +211,10 @@ pub fn read_seed(path: &Path) -> Result<Seed, SecretError> {
 /// [`SecretError`].
 pub fn prompt_seed() -> Result<Seed, SecretError> {
     Seed::from_hex(&prompt("the key", "Key (64 hex digits): ")?)
+}
+
+fn read_input(path: &Path, max: usize) -> Result<Zeroizing<String>, SecretError> {
+    if path == Path::new("-") { bounded_text(io::stdin().lock(), "standard input", max) } else { read_text(path, max) }
 }
 
 fn read_text(path: &Path, max: usize) -> Result<Zeroizing<String>, SecretError> {

@@ -1,31 +1,108 @@
-//! Creating, importing and listing keys.
+//! Creating, recovering, importing and listing keys.
 
-use super::Context;
-use crate::wallet::cli::{Import, List, New};
+use super::{Context, only_key};
+use crate::wallet::cli::{Import, List, New, Prefix, Recover, ShowPhrase};
 use serde_json::json;
-use smt_base::output::{Failure, Report};
+use smt_base::durable;
+use smt_base::output::{Exit, Failure, Report, say};
+use smt_types::ShardAddress;
 use smt_types::address::Hrp;
+use smt_wallet::address_of;
+use smt_wallet::endpoint::Endpoint as _;
 use smt_wallet::keystore::{Cost, KeyEntry, KeyName, Keystore, KeystoreError};
-use smt_wallet::secret::{Seed, prompt_seed, read_seed};
+use smt_wallet::network::Network;
+use smt_wallet::phrase::Phrase;
+use smt_wallet::secret::{prompt_seed, read_seed, read_words};
+use std::io::{self, IsTerminal as _};
+use std::path::Path;
 
 pub(super) fn new(context: &Context, flags: &New) -> Result<Report, Failure> {
     let keystore = Keystore::open(&context.dir)?;
-    let name = free_name(&keystore, flags.name.as_ref())?;
+    let (name, hrp) = (free_name(&keystore, flags.name.as_ref())?, hrp(context, &flags.prefix)?);
     let passphrase = flags.passphrase.ask_new(name.as_str())?;
-    let entry = keystore.create(&name, &Seed::generate()?, &passphrase, Cost::DEFAULT)?;
-    Ok(kept(&keystore, &entry, flags.main))
+    let phrase = phrase_in(flags.shard.unwrap_or(ShardAddress::ROOT))?;
+    // The file comes first, so that a name that is taken leaves no key behind.
+    flags.phrase_out.as_deref().map(|path| write_phrase(&name, &phrase, path)).transpose()?;
+    let entry = keystore.create_with_phrase(&name, &phrase, &passphrase, Cost::DEFAULT)?;
+    if flags.phrase_out.is_none() && !show_phrase(&name, &phrase) {
+        say(&format!("back the key up: `smt-node wallet phrase {name}` shows its recovery phrase"));
+    }
+    Ok(kept(&keystore, &entry, hrp, "without its passphrase, only the recovery phrase restores it"))
+}
+
+/// A new phrase whose key is in this shard. Takes as many tries as there are shards, on average.
+fn phrase_in(shard: ShardAddress) -> Result<Phrase, Failure> {
+    if shard.level() > 5 {
+        say(&format!("searching for a key in shard {shard}, which can take minutes"));
+    }
+    loop {
+        let phrase = Phrase::generate()?;
+        if shard.contains(&address_of(&phrase.key(0))) {
+            return Ok(phrase);
+        }
+    }
+}
+
+pub(super) fn phrase(context: &Context, flags: &ShowPhrase) -> Result<Report, Failure> {
+    let keystore = Keystore::open(&context.dir)?;
+    let name = flags.name.as_ref().map_or_else(|| only_key(&context.dir), |name| Ok(keystore.find(name)?))?.name;
+    let phrase = keystore.phrase(&name, &flags.passphrase.ask(name.as_str())?)?;
+    match &flags.out {
+        Some(path) => write_phrase(&name, &phrase, path)?,
+        None if show_phrase(&name, &phrase) => {}
+        None => {
+            let text = "a recovery phrase is shown only on a terminal, so that it reaches no log; use --out FILE";
+            return Err(Failure::text(Exit::Usage, "no_terminal", text));
+        }
+    }
+    Ok(Report::new("", json!({ "name": name.as_str() })))
+}
+
+/// Shows a phrase if standard error is a terminal: anything else may be a log. Returns whether it is.
+fn show_phrase(name: &KeyName, phrase: &Phrase) -> bool {
+    let is_terminal = io::stderr().is_terminal();
+    if is_terminal {
+        say(&format!(
+            "Write down the recovery phrase of {name}. Anybody who knows these words can spend the key's money.\n "
+        ));
+        say(&phrase.words());
+        say(" ");
+    }
+    is_terminal
+}
+
+fn write_phrase(name: &KeyName, phrase: &Phrase, path: &Path) -> Result<(), Failure> {
+    durable::create(path, phrase.words().as_bytes()).map_err(|error| Failure::file(path, &error))?;
+    say(&format!("the recovery phrase of {name} is in {}, unencrypted; move it to a safe place", path.display()));
+    Ok(())
+}
+
+pub(super) fn recover(context: &Context, flags: &Recover) -> Result<Report, Failure> {
+    let keystore = Keystore::open(&context.dir)?;
+    let (name, hrp) = (free_name(&keystore, flags.name.as_ref())?, hrp(context, &flags.prefix)?);
+    let seed = Phrase::parse(&read_words(flags.phrase_file.as_deref())?)?.key(flags.account);
+    let entry = keystore.create(&name, &seed, &flags.passphrase.ask_new(name.as_str())?, Cost::DEFAULT);
+    let entry = entry.map_err(|error| match &error {
+        KeystoreError::Held(held) => {
+            let text =
+                format!("{error}. If you have lost its passphrase, first move {} away", keystore.path(held).display());
+            Failure::text(Exit::Failed, "key_exists", text)
+        }
+        _ => error.into(),
+    })?;
+    Ok(kept(&keystore, &entry, hrp, "keep the recovery phrase, as this file does not have it"))
 }
 
 pub(super) fn import(context: &Context, flags: &Import) -> Result<Report, Failure> {
     let keystore = Keystore::open(&context.dir)?;
-    let name = free_name(&keystore, flags.name.as_ref())?;
+    let (name, hrp) = (free_name(&keystore, flags.name.as_ref())?, hrp(context, &flags.prefix)?);
     let seed = match &flags.key_file {
         Some(path) => read_seed(path)?,
         None => prompt_seed()?,
     };
     let passphrase = flags.passphrase.ask_new(name.as_str())?;
     let entry = keystore.create(&name, &seed, &passphrase, Cost::DEFAULT)?;
-    Ok(kept(&keystore, &entry, flags.main))
+    Ok(kept(&keystore, &entry, hrp, "without its passphrase the key is lost"))
 }
 
 /// The requested name if it is free, or the first free `key-N`. Checked before asking for a passphrase.
@@ -47,22 +124,29 @@ pub(super) fn free_name(keystore: &Keystore, asked: Option<&KeyName>) -> Result<
     }
 }
 
-pub(super) fn hrp(main: bool) -> Hrp {
-    if main { Hrp::Main } else { Hrp::Dev }
+/// The prefix that was asked for, or that of the chosen network. Keys are of use without any node, so one that is down is no error.
+fn hrp(context: &Context, prefix: &Prefix) -> Result<Hrp, Failure> {
+    Ok(match (prefix.kind, context.remote.genesis_hash()) {
+        (Some(kind), _) => kind.hrp(),
+        (None, Some(hash)) => Network::by_hash(&context.dir, hash)?.hrp(),
+        (None, None) => {
+            context.remote.node_info().ok().and_then(|info| Hrp::parse(&info.address_prefix)).unwrap_or(Hrp::Dev)
+        }
+    })
 }
 
-pub(super) fn kept(keystore: &Keystore, entry: &KeyEntry, main: bool) -> Report {
-    let address = entry.address.to_bech32(hrp(main));
+fn kept(keystore: &Keystore, entry: &KeyEntry, hrp: Hrp, advice: &str) -> Report {
+    let address = entry.address.to_bech32(hrp);
     let file = keystore.path(&entry.name).display().to_string();
     Report::new(
-        format!("{}  {address}\nstored encrypted in {file}; without its passphrase the key is lost", entry.name),
+        format!("{}  {address}\nstored encrypted in {file}; {advice}", entry.name),
         json!({ "name": entry.name.as_str(), "address": address, "file": file }),
     )
 }
 
 pub(super) fn list(context: &Context, flags: &List) -> Result<Report, Failure> {
-    let entries = Keystore::open(&context.dir)?.list()?;
-    let show = |entry: &KeyEntry| (entry.name.to_string(), entry.address.to_bech32(hrp(flags.main)));
+    let (entries, hrp) = (Keystore::open(&context.dir)?.list()?, hrp(context, &flags.prefix)?);
+    let show = |entry: &KeyEntry| (entry.name.to_string(), entry.address.to_bech32(hrp));
     let shown: Vec<_> = entries.iter().map(show).collect();
     let human = match shown.as_slice() {
         [] => "no keys; create one with: smt-node wallet new".into(),

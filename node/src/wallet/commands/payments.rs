@@ -1,6 +1,6 @@
 //! Sending, signing and submitting payments.
 
-use super::{Context, bad_address, introduced, parse_address, read_input};
+use super::{Context, contact, only_key, parse_address, read_input};
 use crate::wallet::cli::{Payer, Send, Sign, Submit, Sum, Until, Wait, What};
 use serde_json::json;
 use smt_api::error::{ErrorKind, RpcError};
@@ -9,7 +9,9 @@ use smt_base::durable;
 use smt_base::output::{Exit, Failure, Report, say};
 use smt_types::crypto::SecretKey;
 use smt_types::payment::{FormError, MAX_PAYMENT_BYTES};
-use smt_types::{Address, Amount, Bounded, Canonical, Lamport, NetworkId, Payment, PaymentId, Seq, SignedPayment};
+use smt_types::{
+    Address, Amount, Bounded, Canonical, Lamport, NetworkId, NetworkKind, Payment, PaymentId, Seq, SignedPayment,
+};
 use smt_wallet::ReportedPayment;
 use smt_wallet::endpoint::{CallError, Endpoint};
 use smt_wallet::journal::Journal;
@@ -31,15 +33,12 @@ pub(crate) fn signing_key(
     key_file: Option<&Path>,
     passphrase: &PassphraseSource,
 ) -> Result<SecretKey, Failure> {
-    let seed = match (key_file, from) {
-        (Some(path), _) => read_seed(path)?,
-        (None, Some(name)) => {
+    let seed = match key_file {
+        Some(path) => read_seed(path)?,
+        None => {
             let keystore = Keystore::open(wallet_dir)?;
-            let _ = keystore.find(name)?;
-            keystore.unlock(name, &passphrase.ask(name.as_str())?)?
-        }
-        (None, None) => {
-            return Err(Failure::text(Exit::Usage, "no_key", "--from NAME or --key-file FILE is missing"));
+            let name = from.map_or_else(|| only_key(wallet_dir), |name| Ok(keystore.find(name)?))?.name;
+            keystore.unlock(&name, &passphrase.ask(name.as_str())?)?
         }
     };
     Ok(SecretKey::from_seed(*seed.as_bytes()))
@@ -94,6 +93,9 @@ pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
         return Err(NetworkError::Number { found: network.id(), wanted }.into());
     }
     let payee = parse_address(network.hrp(), &flags.what.to)?;
+    if let Some(name) = context.remote.name() {
+        say(&format!("paying in network {name}"));
+    }
     announce_fee(&network);
     let key = payer_key(context, &flags.payer)?;
     let amount = match flags.what.amount {
@@ -110,7 +112,7 @@ pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
 
 /// Sends a payment for another command, and waits until it is final. Until the caller notes the report, an equal request continues this payment.
 pub(crate) fn pay(wallet_dir: &Path, remote: &Remote, key: &SecretKey, request: &Request) -> Result<Report, Failure> {
-    let network = introduced(Network::contact(wallet_dir, remote, None)?);
+    let network = contact(wallet_dir, remote, None)?;
     let journal = Journal::open(network.dir(), network.id(), key.public().address())?;
     let sender = Sender { endpoint: remote, network: &network, journal, on_resend: &on_resend };
     told(&sender, sender.send(key, request, Patience::new(WaitFor::Final, Duration::from_secs(30))))
@@ -193,7 +195,11 @@ pub(super) fn paid(sender: &Sender<'_>, sent: &Sent) -> Report {
 }
 
 pub(super) fn sign(context: &Context, flags: &Sign) -> Result<Report, Failure> {
-    let id = NetworkId(flags.network_id);
+    let chosen = || context.choice.pinned(None, "give --network-id").map(|network| network.id());
+    let id = flags.network_id.map_or_else(chosen, |number| Ok(NetworkId(number)))?;
+    if context.choice.network.is_some() && context.remote.name().is_some() && chosen()? != id {
+        return Err(Failure::text(Exit::Failed, "wrong_network", "--network and --network-id name different networks"));
+    }
     let Sum::Of(amount) = flags.what.amount else {
         return Err(Failure::text(
             Exit::Usage,
@@ -206,10 +212,8 @@ pub(super) fn sign(context: &Context, flags: &Sign) -> Result<Report, Failure> {
             announce_fee(&network);
             parse_address(network.hrp(), &flags.what.to)?
         }
-        // Signing works offline. Without a genesis, only the address's checksum can be checked.
-        Err(NetworkError::Unknown(_)) => {
-            Address::parse(&flags.what.to).map_err(|error| bad_address(error.to_string()))?.1
-        }
+        // Signing works offline. Without a genesis, the number tells the kind of network.
+        Err(NetworkError::Unknown(_)) => parse_address(NetworkKind::of_number(id).hrp(), &flags.what.to)?,
         Err(error) => return Err(error.into()),
     };
     let request = request(&flags.what, payee, amount, flags.again, Some(flags.seq));

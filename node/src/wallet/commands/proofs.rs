@@ -1,6 +1,6 @@
 //! Receipts, the genesis, and forgetting a network.
 
-use super::{Context, introduced, memo_text, read_input, wallet_dir, write_out};
+use super::{Context, memo_text, read_input, write_out};
 use crate::wallet::cli::{FetchGenesis, FetchReceipt, Forget, VerifyReceipt};
 use serde_json::json;
 use smt_api::schema::Stage;
@@ -35,12 +35,9 @@ pub fn verify(flags: &VerifyReceipt) -> Result<Report, Failure> {
     let bytes = read_input(&flags.file, MAX_RECEIPT_BYTES)?;
     let (genesis, hash) = match (&flags.genesis, flags.genesis_hash) {
         (Some(path), wanted) => network::read_genesis(&read_input(path, MAX_GENESIS_BYTES)?, wanted)?,
-        (None, Some(hash)) => {
-            let network = Network::by_hash(&wallet_dir(flags.wallet_dir.clone())?, hash)?;
-            (network.genesis().clone(), hash)
-        }
-        (None, None) => {
-            return Err(Failure::text(Exit::Usage, "no_genesis", "--genesis or --genesis-hash is missing"));
+        (None, hash) => {
+            let network = flags.choice.pinned(hash, "give --genesis FILE")?;
+            (network.genesis().clone(), network.hash())
         }
     };
     let (_, shown) = network::verify_receipt(&genesis, &bytes)?;
@@ -80,15 +77,9 @@ pub(super) fn verified(genesis: &Genesis, hash: Digest, shown: &FinalPayment, by
 }
 
 pub(super) fn genesis(context: &Context, flags: &FetchGenesis) -> Result<Report, Failure> {
-    let network = match &flags.file {
-        Some(path) => {
-            let file = read_input(path, MAX_GENESIS_BYTES)?;
-            introduced(Network::contact_with_file(&context.dir, &context.remote, flags.hash, &file)?)
-        }
-        None => context.network(flags.hash)?,
-    };
+    let network = context.network(flags.hash)?;
     let bytes = network.genesis().to_bytes();
-    let trust = if flags.hash.is_some() {
+    let trust = if flags.hash.or(context.remote.genesis_hash()).is_some() {
         "as expected"
     } else {
         "according to the endpoint: compare it with a source you trust"

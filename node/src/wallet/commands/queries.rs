@@ -1,6 +1,6 @@
 //! Balances and history.
 
-use super::{Context, account_of, memo_text};
+use super::{Context, account_of, account_or_only_key, memo_text};
 use crate::wallet::cli::{Balance, History};
 use serde_json::{Value, json};
 use smt_api::error::ErrorKind;
@@ -19,7 +19,7 @@ pub(super) fn balance(context: &Context, flags: &Balance) -> Result<Report, Fail
     let accounts: Vec<(String, Address)> = if flags.accounts.is_empty() {
         Keystore::open(&context.dir)?.list()?.into_iter().map(|key| (key.name.to_string(), key.address)).collect()
     } else {
-        let find = |text: &String| account_of(context, &network, text).map(|address| (text.clone(), address));
+        let find = |text: &String| account_of(&context.dir, network.hrp(), text).map(|address| (text.clone(), address));
         flags.accounts.iter().map(find).collect::<Result<_, _>>()?
     };
     let (mut lines, mut values) = (Vec::new(), Vec::new());
@@ -69,7 +69,7 @@ pub(super) fn one_balance(
 
 pub(super) fn history(context: &Context, flags: History) -> Result<Report, Failure> {
     let network = context.network(None)?;
-    let address = account_of(context, &network, &flags.account)?;
+    let address = account_or_only_key(&context.dir, network.hrp(), flags.account.as_deref())?;
     let text = network.show(&address);
     let (is_newest, limit) = (flags.before.is_none(), usize::try_from(flags.limit).unwrap_or(usize::MAX));
     let mut page = match context.remote.history(&text, flags.before, flags.limit) {

@@ -63,6 +63,9 @@ struct State {
     void: BTreeSet<Seq>,
     /// What has closed the committee of genesis, for states; receipts stay those of that committee.
     hand_over: Option<HandOver>,
+    /// What its faucet can still give, if it has one.
+    faucet: Option<u64>,
+    is_behind: bool,
 }
 
 /// The node.
@@ -102,6 +105,29 @@ impl PayNode {
     /// The next submit calls go wrong like this, in order.
     pub fn fault(&self, faults: impl IntoIterator<Item = Fault>) {
         self.state().faults = faults.into_iter().collect();
+    }
+
+    /// Gives it a faucet with so much money.
+    pub fn open_faucet(&self, money: u64) {
+        self.state().faucet = Some(money);
+    }
+
+    /// From here on it reports that it is catching up.
+    pub fn fall_behind(&self) {
+        self.state().is_behind = true;
+    }
+
+    /// Adds to a balance.
+    pub fn credit(&self, address: Address, amount: u64) {
+        *self.state().balances.entry(address).or_default() += amount;
+    }
+
+    fn give(&self, request: &schema::Faucet) -> Result<Submitted, RpcError> {
+        let amount = request.amount.map_or(100, |amount| amount.0);
+        let left = self.state().faucet.ok_or_else(|| RpcError::new(ErrorKind::NotAvailable, "no faucet"))?;
+        self.open_faucet(left.checked_sub(amount).ok_or_else(|| RpcError::new(ErrorKind::FaucetLimit, "wait a day"))?);
+        self.credit(Address::parse(&request.address.0).unwrap().1, amount);
+        if let Some(Fault::Answer(error)) = self.state().faults.pop_front() { Err(error) } else { Ok(example()) }
     }
 
     /// From here on `smt_getAccount` says this next seq; `None` for the truth.
@@ -311,7 +337,15 @@ fn jub(key: &SecretKey) -> JubSecretKey {
 impl Endpoint for PayNode {
     fn node_info(&self) -> Result<NodeInfo, CallError> {
         let hash = smt_wallet::network::genesis_hash(&self.genesis).unwrap();
-        Ok(NodeInfo { network: self.genesis.network.0, genesis_hash: Hex32(hash.0), ..example() })
+        let state = self.state();
+        Ok(NodeInfo {
+            network: self.genesis.network.0,
+            address_prefix: self.genesis.hrp().as_str().to_owned(),
+            genesis_hash: Hex32(hash.0),
+            readiness: if state.is_behind { schema::Readiness::CatchingUp } else { schema::Readiness::Ready },
+            faucet: state.faucet.map(|_| example()),
+            ..example()
+        })
     }
 
     fn genesis(&self) -> Result<GenesisReply, CallError> {
@@ -477,6 +511,7 @@ fn call(node: &PayNode, method: &str, params: &Value) -> Result<Value, CallError
         "smt_getAccountHistory" => json!(node.history("", None, 1)?),
         "smt_getProof" => json!(node.proof(&text("address"))?),
         "smt_getSeqProof" => json!(node.seq_proof(id())?),
+        "smt_faucet" => json!(node.give(&serde_json::from_value(params.clone()).unwrap())?),
         "smt_getReceipt" => json!({ "receipt": hex::encode(node.receipt(id())?) }),
         "smt_submitTransaction" => {
             let bytes = hex::decode(text("payment")).unwrap();

@@ -1,0 +1,30 @@
+//! `smt-node completions`: scripts with which shells complete commands and flags.
+
+use clap::{Args, Command};
+use clap_complete::Shell;
+use std::io::{self, Write as _};
+
+/// Print a script that completes commands and flags in your shell.
+///
+/// For bash, add `source <(smt-node completions bash)` to ~/.bashrc. See docs/start/wallet.md for other shells.
+#[derive(Debug, Args)]
+pub struct CompletionsCommand {
+    /// Your shell
+    shell: Shell,
+}
+
+impl CompletionsCommand {
+    /// Prints the script. `program` is the whole command line.
+    ///
+    /// # Errors
+    /// If standard output cannot be written.
+    pub fn run(&self, mut program: Command) -> anyhow::Result<()> {
+        // The generator would panic on a closed pipe.
+        let (mut script, name) = (Vec::new(), program.get_name().to_owned());
+        clap_complete::generate(self.shell, &mut program, name, &mut script);
+        match io::stdout().write_all(&script) {
+            Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
+            written => Ok(written?),
+        }
+    }
+}

@@ -1,0 +1,141 @@
+//! `smt-node network`: the command line of [`smt_wallet::names`].
+
+use crate::wallet::cli::parse_digest;
+use crate::wallet::commands::wallet_dir;
+use clap::{Args, Subcommand};
+use serde_json::json;
+use smt_base::durable;
+use smt_base::output::{Failure, Report, finish, say};
+use smt_types::Digest;
+use smt_types::genesis::MAX_GENESIS_BYTES;
+use smt_wallet::endpoint::{CallError, Endpoint as _};
+use smt_wallet::names::{self, Named, Names, NetworkName};
+use smt_wallet::network::{Network, NetworkError};
+use smt_wallet::remote::Remote;
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+
+/// Name the networks that `wallet`, `object` and `light` use, and choose the default.
+///
+/// Exit codes: 0 done; 1 refused or failed; 2 wrong command line; 3 no endpoint has answered.
+#[derive(Debug, Args)]
+pub struct NetworkCommand {
+    /// Directory of the wallet [default: $XDG_DATA_HOME/smt/wallet]
+    #[arg(long, global = true, value_name = "DIR", env = "SMT_WALLET_DIR")]
+    pub wallet_dir: Option<PathBuf>,
+    /// Print one line of JSON instead of text
+    #[arg(long, global = true)]
+    json: bool,
+    /// What to do.
+    #[command(subcommand)]
+    action: Action,
+}
+
+#[derive(Debug, Subcommand)]
+enum Action {
+    /// Name a network, or add endpoints to it. The first network becomes the default
+    Add(Add),
+    /// List the networks. `*` marks the default
+    List,
+    /// Make a network the default
+    Use {
+        /// Its name, or `local` for the node last started on this machine
+        name: NetworkName,
+    },
+    /// Remove a network's name and endpoints. Keys and payments stay
+    Remove {
+        /// Its name
+        name: NetworkName,
+    },
+}
+
+#[derive(Debug, Args)]
+struct Add {
+    /// Your name for the network
+    name: NetworkName,
+    /// Its endpoints, http:// or https://. Commands use the first one that is ready
+    #[arg(value_name = "URL", required_unless_present = "genesis", value_parser = names::endpoint)]
+    endpoints: Vec<String>,
+    /// The genesis hash, from a source you trust
+    #[arg(long, value_name = "HASH", value_parser = parse_digest)]
+    genesis_hash: Digest,
+    /// Read the genesis from this file instead of fetching it. Works offline
+    #[arg(long, value_name = "FILE")]
+    genesis: Option<PathBuf>,
+    /// Make it the default
+    #[arg(long)]
+    default: bool,
+}
+
+impl NetworkCommand {
+    /// Runs the command and prints its outcome. Blocks: not for an async context.
+    #[must_use]
+    pub fn run(self) -> ExitCode {
+        finish(self.outcome(), self.json).into()
+    }
+
+    /// Runs the command. Each one reports the networks as they are afterwards.
+    ///
+    /// # Errors
+    /// [`Failure`], with the exit code.
+    pub fn outcome(&self) -> Result<Report, Failure> {
+        let dir = wallet_dir(self.wallet_dir.clone())?;
+        match &self.action {
+            Action::Add(flags) => add(&dir, flags)?,
+            Action::List => {}
+            Action::Use { name } => names::make_default(&dir, name)?,
+            Action::Remove { name } => names::remove(&dir, name)?,
+        }
+        list(&dir)
+    }
+}
+
+fn add(dir: &Path, flags: &Add) -> Result<(), Failure> {
+    let file = match &flags.genesis {
+        Some(path) => durable::read(path, MAX_GENESIS_BYTES).map_err(|error| Failure::file(path, &error))?,
+        None => fetch(flags)?,
+    };
+    names::save(dir, Some(&flags.name), flags.genesis_hash, &file, &flags.endpoints)?;
+    if flags.default {
+        names::make_default(dir, &flags.name)?;
+    }
+    Ok(())
+}
+
+/// The genesis file, not yet checked. Asks every endpoint, so that one of another network is refused now.
+fn fetch(flags: &Add) -> Result<Vec<u8>, Failure> {
+    let remote = |endpoints| Remote::named(flags.name.clone(), Named { genesis_hash: flags.genesis_hash, endpoints });
+    let (mut answering, mut silent) = (None, Vec::new());
+    for url in &flags.endpoints {
+        let remote = remote(vec![url.clone()]);
+        match remote.url() {
+            Ok(_) => answering = answering.or(Some(remote)),
+            Err(error @ CallError::OtherGenesis(_)) => return Err(error.into()),
+            Err(error) => silent.push(error.to_string()),
+        }
+    }
+    let remote = answering.ok_or_else(|| CallError::Transport(silent.join("; ")))?;
+    silent.iter().for_each(|reason| say(&format!("warning: {reason}")));
+    Ok(remote.genesis()?.file.ok_or(NetworkError::NoFile)?.0)
+}
+
+fn list(dir: &Path) -> Result<Report, Failure> {
+    let names = Names::read(dir)?;
+    let (default, local) = (names.default_name(), NetworkName::local());
+    let title = |name: &NetworkName| format!("{} {name}", if *name == default { '*' } else { ' ' });
+    let (mut lines, mut networks) = (Vec::new(), Vec::new());
+    for (name, Named { genesis_hash, endpoints }) in names.iter() {
+        // `wallet forget` may have set the genesis aside.
+        let network = Network::by_hash(dir, *genesis_hash).ok();
+        let (kind, number) = network.map(|network| (network.genesis().kind().as_str(), network.id().0)).unzip();
+        lines.push(title(name));
+        lines.extend(kind.map(|kind| format!("    kind      {kind}")));
+        lines.push(format!("    genesis   {genesis_hash}"));
+        lines.extend(endpoints.iter().map(|url| format!("    endpoint  {url}")));
+        networks.push(json!({
+            "name": name, "kind": kind, "network": number, "genesis_hash": genesis_hash.to_hex(), "endpoints": endpoints,
+        }));
+    }
+    lines.extend([title(&local), "    the node last started on this machine".to_owned()]);
+    Ok(Report::new(lines.join("\n"), json!({ "default": default, "networks": networks })))
+}

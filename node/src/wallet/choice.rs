@@ -1,0 +1,88 @@
+//! Which wallet and which network a command uses. `wallet`, `object`, `light` and `receipt` all choose here.
+//!
+//! | given | network | endpoint |
+//! | --- | --- | --- |
+//! | `--network` | that one | its first that is ready |
+//! | `--network` and `--rpc` | that one | the URL, if it serves this network |
+//! | `--rpc` | whichever the URL serves | the URL |
+//! | neither | the default | its first that is ready |
+//!
+//! Commands that verify offline never ask an endpoint, so `--rpc` does not change their network.
+
+use clap::Args;
+use smt_base::output::{Exit, Failure};
+use smt_types::Digest;
+use smt_wallet::names::{Named, Names, NetworkName};
+use smt_wallet::network::{Network, NetworkError};
+use smt_wallet::remote::Remote;
+use std::path::PathBuf;
+
+/// The wallet and the network.
+#[derive(Clone, Debug, Args)]
+pub struct Choice {
+    /// Directory for keys, networks and signed payments [default: $XDG_DATA_HOME/smt/wallet]
+    #[arg(long, global = true, value_name = "DIR", env = "SMT_WALLET_DIR")]
+    pub wallet_dir: Option<PathBuf>,
+    /// Name of the network; `local` is the node last started on this machine [default: see `smt-node network list`]
+    #[arg(long, global = true, value_name = "NAME", env = "SMT_NETWORK")]
+    pub network: Option<NetworkName>,
+}
+
+impl Choice {
+    /// The wallet's directory.
+    pub(crate) fn dir(&self) -> Result<PathBuf, Failure> {
+        wallet_dir(self.wallet_dir.clone())
+    }
+
+    /// The network that was named, or else the default; `None` for `local`.
+    fn named(&self) -> Result<Option<(NetworkName, Named)>, Failure> {
+        let names = match self.dir() {
+            // A user without a home has no default.
+            Err(_) if self.network.is_none() => return Ok(None),
+            dir => Names::read(&dir?)?,
+        };
+        let name = self.network.clone().unwrap_or_else(|| names.default_name());
+        Ok(names.get(&name)?.cloned().map(|named| (name, named)))
+    }
+
+    /// The node to call. Nothing is sent yet.
+    pub(crate) fn remote(&self, rpc: Option<String>) -> Result<Remote, Failure> {
+        let named = if rpc.is_some() && self.network.is_none() { None } else { self.named()? };
+        Ok(match named {
+            None => Remote::new(rpc),
+            Some((name, named)) => {
+                Remote::named(name, Named { endpoints: rpc.map_or(named.endpoints, |url| vec![url]), ..named })
+            }
+        })
+    }
+
+    /// The wallet's copy of a genesis: the one with `hash`, or else that of the chosen network. `advice`: what else the user can give.
+    pub(crate) fn pinned(&self, hash: Option<Digest>, advice: &str) -> Result<Network, Failure> {
+        let named = if hash.is_some() && self.network.is_none() { None } else { self.named()? };
+        let missing = |what: &str| Failure::text(Exit::Usage, "no_genesis", format!("{what}: {advice}"));
+        let hash = match (hash, named) {
+            (Some(hash), Some((name, named))) if hash != named.genesis_hash => {
+                let text = format!("network {name} has genesis {}, not {hash}", named.genesis_hash);
+                return Err(Failure::text(Exit::Failed, "other_genesis", text));
+            }
+            (Some(hash), _) => hash,
+            (None, Some((_, named))) => named.genesis_hash,
+            (None, None) => return Err(missing("no network is chosen (--network NAME)")),
+        };
+        match self.dir().map(|dir| Network::by_hash(&dir, hash)) {
+            Err(_) | Ok(Err(NetworkError::Unknown(_))) => {
+                Err(missing(&format!("this wallet does not have genesis {hash}")))
+            }
+            Ok(found) => Ok(found?),
+        }
+    }
+}
+
+/// The wallet's directory: as given, or in the user's data directory.
+pub(crate) fn wallet_dir(given: Option<PathBuf>) -> Result<PathBuf, Failure> {
+    let set = |name: &str| std::env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
+    given
+        .or_else(|| set("XDG_DATA_HOME").map(|data| data.join("smt/wallet")))
+        .or_else(|| set("HOME").map(|home| home.join(".local/share/smt/wallet")))
+        .ok_or_else(|| Failure::text(Exit::Usage, "no_directory", "HOME is not set: use --wallet-dir"))
+}

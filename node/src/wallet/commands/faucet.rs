@@ -1,0 +1,67 @@
+//! Asking a faucet for money.
+
+use super::{Context, account_or_only_key, balance_of};
+use crate::wallet::cli::Faucet;
+use serde_json::json;
+use smt_api::error::ErrorKind;
+use smt_api::methods::CallFaucet;
+use smt_api::schema::{self, TIMEOUT_MS_MAX, WaitFor};
+use smt_api::wire::Decimal;
+use smt_base::output::{Exit, Failure, Report, say};
+use smt_types::NetworkKind;
+use smt_wallet::endpoint::{CallError, Endpoint as _};
+use smt_wallet::network::Network;
+use smt_wallet::remote::Remote;
+use std::time::{Duration, Instant};
+
+/// Interval between two looks at the balance.
+const POLL: Duration = Duration::from_millis(200);
+
+pub(super) fn faucet(context: &Context, flags: &Faucet) -> Result<Report, Failure> {
+    let network = context.network(None)?;
+    let address = network.show(&account_or_only_key(&context.dir, network.hrp(), flags.account.as_deref())?);
+    let faucet = find(&context.remote, &network)?;
+    let before = balance_of(&context.remote, &address)?;
+    let patience = Duration::from_secs(flags.timeout.into());
+    let started = Instant::now();
+    say(&format!("asking the faucet at {}", faucet.url()?));
+    let request = schema::Faucet {
+        address: address.clone().into(),
+        amount: flags.amount.map(|amount| Decimal(amount.0)),
+        wait: Some(WaitFor::Credited),
+        timeout_ms: Some(flags.timeout.saturating_mul(1_000).min(TIMEOUT_MS_MAX)),
+    };
+    let id = match faucet.call::<CallFaucet>(&request) {
+        Ok(paid) => Some(paid.id),
+        // The payment goes on, and a second call would count against the limit.
+        Err(CallError::Rpc(error)) if error.kind == ErrorKind::Timeout => None,
+        Err(error) => return Err(error.into()),
+    };
+    // Later commands use this node, which may be a little behind the faucet's.
+    loop {
+        let balance = balance_of(&context.remote, &address).unwrap_or(before);
+        if let Some(received) = balance.checked_sub(before).filter(|received| *received > 0) {
+            let json =
+                json!({ "address": address, "id": id, "amount": received.to_string(), "balance": balance.to_string() });
+            return Ok(Report::new(format!("received {received}\n{address} has {balance}"), json));
+        }
+        if started.elapsed() >= patience {
+            let text = "the faucet has taken the request, but the balance has not grown yet. Check it with: smt-node wallet balance";
+            return Err(Failure::text(Exit::Unfinished, ErrorKind::Timeout.word(), text).with("id", json!(id)));
+        }
+        std::thread::sleep(POLL);
+    }
+}
+
+/// The network's first endpoint that has a faucet.
+fn find(remote: &Remote, network: &Network) -> Result<Remote, Failure> {
+    let none = |text: &str| Failure::text(Exit::Failed, ErrorKind::NotAvailable.word(), text);
+    if network.genesis().kind() == NetworkKind::Value {
+        return Err(none("this network's money has value, so it has no faucet"));
+    }
+    let remote = remote.preferring(|info| info.faucet.is_some())?;
+    if remote.node_info()?.faucet.is_some() {
+        return Ok(remote);
+    }
+    Err(none("no endpoint that answers has a faucet. If you know one that has, name it with --rpc URL"))
+}

@@ -1,0 +1,212 @@
+//! Named networks, recovery phrases, the faucet and completions, through the program itself.
+
+use crate::support::net::PROGRAM;
+use crate::support::paynode::{Fault, PayNode, payer, serve};
+use serde_json::{Value, json};
+use smt_api::{ErrorKind, RpcError};
+use smt_types::address::Hrp;
+use smt_types::{Address, Canonical as _, Purpose};
+use std::fs;
+use std::process::{Command, Output};
+use std::sync::Arc;
+
+/// Nobody listens there.
+const DOWN: &str = "http://127.0.0.1:1";
+
+/// A user's home folder, in which commands run.
+struct User(tempfile::TempDir);
+
+impl User {
+    fn new() -> User {
+        let user = User(tempfile::tempdir().unwrap());
+        user.secret("pass", "correct horse\n");
+        user.secret("key", &hex::encode(payer().seed()));
+        user
+    }
+
+    fn secret(&self, name: &str, text: &str) {
+        smt_base::durable::create(&self.0.path().join(name), text.as_bytes()).unwrap();
+    }
+
+    fn run(&self, line: &str) -> Output {
+        let mut command = Command::new(PROGRAM);
+        command.env_clear().env("HOME", self.0.path()).env("SMT_PASSPHRASE_FILE", "pass");
+        command.current_dir(&self.0).args(line.split(' ')).output().unwrap()
+    }
+
+    fn json(&self, line: &str) -> Value {
+        let output = self.run(&format!("{line} --json"));
+        serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{line}: {output:?}"))
+    }
+
+    fn done(&self, line: &str) -> Value {
+        let answer = self.json(line);
+        assert_eq!(answer["ok"], true, "{line}: {answer}");
+        answer
+    }
+
+    fn fails(&self, line: &str, kind: &str, words: &str) {
+        let answer = self.json(line);
+        assert!(answer["kind"] == kind && answer["message"].as_str().unwrap().contains(words), "{line}: {answer}");
+    }
+
+    fn balance(&self, flags: &str) -> Value {
+        let own = payer().public().address().to_bech32(Hrp::Dev);
+        self.done(format!("wallet balance {own} {flags}").trim_end())["accounts"][0]["balance"].clone()
+    }
+}
+
+/// A node, its URL and its genesis hash.
+fn served(node: PayNode) -> (Arc<PayNode>, String, String) {
+    let (hash, node) = (smt_wallet::network::genesis_hash(&node.genesis).unwrap(), Arc::new(node));
+    (node.clone(), serve(&node), hash.to_hex())
+}
+
+#[test]
+fn names_choose_the_network_and_the_first_is_the_default() {
+    let (user, (_, url, hash), (other, other_url, other_hash)) =
+        (User::new(), served(PayNode::new(7, 0)), served(PayNode::new(8, 0)));
+    other.credit(payer().public().address(), 1);
+    user.done(&format!("network add one {url} --genesis-hash {hash}"));
+    assert_eq!(user.done(&format!("network add two {other_url} --genesis-hash {other_hash}"))["default"], "one");
+    assert_eq!(
+        [user.balance(""), user.balance("--network two"), user.balance(&format!("--rpc {other_url}"))],
+        ["1000", "1001", "1001"]
+    );
+
+    // Signing and verifying take the network's number and genesis from its name.
+    let to = Address([9; 32]).to_bech32(Hrp::Dev);
+    let signed =
+        user.done(&format!("wallet sign --network two --key-file key --to {to} --amount 5 --seq 0 --out signed"));
+    user.fails("wallet submit signed", "wrong_network", "instead of");
+    user.done("network use two");
+    user.done("wallet submit signed");
+    user.done(&format!("wallet receipt {} --out receipt", signed["id"].as_str().unwrap()));
+    user.done("receipt verify receipt");
+    user.fails("receipt verify receipt --network one", "receipt_refused", "");
+    user.fails(
+        &format!("receipt verify receipt --network one --genesis-hash {other_hash}"),
+        "other_genesis",
+        "network one has",
+    );
+
+    assert_eq!(user.done("network remove two")["default"], "local");
+    user.fails("receipt verify receipt", "no_genesis", "--network");
+    for command in ["wallet balance", "object show table", "light fetch --out proof", "light verify key"] {
+        user.fails(&format!("{command} --network two"), "unknown_network", "this wallet has one, local");
+    }
+    user.fails("network use two", "unknown_network", "network add");
+    user.fails("network remove local", "bad_name", "built in");
+}
+
+#[test]
+fn endpoint_with_another_genesis_is_never_used() {
+    let (user, (node, url, hash), (_, other_url, other_hash)) =
+        (User::new(), served(PayNode::new(7, 0)), served(PayNode::new(8, 0)));
+    user.fails(&format!("network add one {url} {other_url} --genesis-hash {hash}"), "other_genesis", &other_hash);
+    user.fails(&format!("network add one {DOWN} --genesis-hash {hash}"), "unreachable", DOWN);
+    fs::write(user.0.path().join("genesis"), node.genesis.to_bytes()).unwrap();
+    user.fails(&format!("network add one --genesis genesis --genesis-hash {other_hash}"), "other_genesis", &hash);
+    assert_eq!(user.done("network list")["networks"], json!([]));
+
+    user.done(&format!("network add one {other_url} --genesis genesis --genesis-hash {hash}"));
+    for command in ["wallet balance", "wallet faucet", "object show table", "light fetch --out proof"] {
+        user.fails(command, "other_genesis", &other_url);
+    }
+    user.fails(&format!("network add one {other_url} --genesis-hash {other_hash}"), "network_exists", &hash);
+
+    // Endpoints that are down, foreign or behind give way to one that is ready.
+    let (behind, behind_url, _) = served(PayNode::new(7, 0));
+    behind.fall_behind();
+    behind.credit(payer().public().address(), 1);
+    user.done(&format!("network add one {DOWN} {behind_url} --genesis-hash {hash}"));
+    assert_eq!(user.balance(""), "1001");
+    let listed = user.done(&format!(
+        "network add one {DOWN} {other_url} {behind_url} {url} --genesis genesis --genesis-hash {hash}"
+    ));
+    assert_eq!(listed["networks"][0]["endpoints"], json!([DOWN, other_url, behind_url, url]));
+    assert_eq!(user.balance(""), "1000");
+    user.fails(&format!("wallet balance --network one --rpc {other_url}"), "other_genesis", &other_url);
+}
+
+#[test]
+fn saving_without_a_name_finds_one_and_keeps_it() {
+    let dir = tempfile::tempdir().unwrap();
+    let save = |number, port: u16| {
+        let genesis = PayNode::new(number, 0).genesis;
+        let hash = smt_wallet::network::genesis_hash(&genesis).unwrap();
+        let saved = smt_wallet::names::save(dir.path(), None, hash, &genesis.to_bytes(), &[format!("http://a:{port}")])
+            .unwrap();
+        (saved.name.to_string(), saved.is_default)
+    };
+    (0..10).for_each(|port| assert_eq!(save(7, port), ("devnet".to_owned(), true)));
+    assert_eq!(save(8, 0), ("devnet-2".to_owned(), false));
+    let names = smt_wallet::names::Names::read(dir.path()).unwrap();
+    let endpoints = &names.iter().next().unwrap().1.endpoints;
+    assert_eq!((endpoints.len(), endpoints[0].as_str()), (8, "http://a:9"));
+}
+
+#[test]
+fn phrase_recovers_a_key_and_reaches_no_log() {
+    let (user, other) = (User::new(), User::new());
+    let made = user.run("wallet new --kind test --shard 21 --phrase-out words --json");
+    let words = fs::read_to_string(user.0.path().join("words")).unwrap();
+    assert_eq!(words.split(' ').count(), 24);
+    let address = serde_json::from_slice::<Value>(&made.stdout).unwrap()["address"].clone();
+    let (hrp, parsed) = Address::parse(address.as_str().unwrap()).unwrap();
+    assert_eq!((hrp, parsed.shard(2).to_string().as_str()), (Hrp::Test, "21"));
+    let shown = user.run("wallet phrase");
+    assert_eq!(shown.status.code(), Some(2));
+    let printed = String::from_utf8([made.stdout, made.stderr, shown.stdout, shown.stderr].concat()).unwrap();
+    assert!(!printed.contains(&words[..20]), "{printed}");
+    user.done("wallet phrase --out again");
+    assert_eq!(fs::read_to_string(user.0.path().join("again")).unwrap(), words);
+    user.fails("wallet new --phrase-out words", "file", "exists");
+    user.fails("wallet recover --phrase-file words", "key_exists", "key-1.json");
+
+    other.secret("words", &format!("\u{feff}{words}\r\n"));
+    other.secret("short", words.split_once(' ').unwrap().1);
+    other.fails("wallet recover --phrase-file short", "bad_phrase", "has 23");
+    assert_eq!(other.done("wallet recover --phrase-file words --kind test")["address"], address);
+    assert_ne!(other.done("wallet recover --phrase-file words --kind test --account 1")["address"], address);
+    other.fails("wallet phrase --out again", "no_key", "2 keys");
+    other.fails("wallet phrase key-1 --out again", "no_phrase", "recovered");
+}
+
+#[test]
+fn faucet_pays_the_only_key_which_then_pays() {
+    let (user, (node, url, hash), (follower, follower_url, _)) =
+        (User::new(), served(PayNode::new(7, 0)), served(PayNode::new(7, 0)));
+    follower.fall_behind();
+    user.done(&format!("network add one {follower_url} {url} --genesis-hash {hash}"));
+    user.fails("wallet faucet", "no_key", "wallet new");
+    user.done("wallet new");
+    user.fails("wallet faucet", "not_available", "--rpc");
+    node.open_faucet(130);
+    assert_eq!(user.done("wallet faucet")["balance"], "100");
+    node.fault([Fault::Answer(RpcError::new(ErrorKind::Timeout, "still under way"))]);
+    assert_eq!(user.done("wallet faucet key-1 --amount 15")["balance"], "115", "it asks only once");
+    user.fails("wallet faucet", "faucet_limit", "wait a day");
+    let sent = user.done(&format!("wallet send --to {} --amount 5", Address([9; 32]).to_bech32(Hrp::Dev)));
+    assert_eq!(sent["paid"], true);
+
+    let mut real = PayNode::new(9, 0);
+    (real.genesis.purpose, real.genesis.network.0) = (Purpose::Value, 9);
+    let (_, url, hash) = served(real);
+    user.done(&format!("network add real {url} --genesis-hash {hash} --default"));
+    assert!(user.done("wallet list")["keys"][0]["address"].as_str().unwrap().starts_with("smt1"));
+    user.fails("wallet faucet", "not_available", "has value");
+}
+
+#[test]
+fn completions_name_commands_and_flags() {
+    let user = User::new();
+    for shell in ["bash", "zsh", "fish"] {
+        let script = String::from_utf8(user.run(&format!("completions {shell}")).stdout).unwrap();
+        assert!(["faucet", "recover", "genesis-hash"].iter().all(|word| script.contains(word)), "{shell}");
+    }
+    fs::write(user.0.path().join("script"), user.run("completions bash").stdout).unwrap();
+    let ask = "source script; COMP_WORDS=(smt-node wallet fau); COMP_CWORD=2; _smt__node smt-node fau wallet; echo $COMPREPLY";
+    let answer = Command::new("bash").args(["-c", ask]).current_dir(&user.0).output().unwrap();
+    assert_eq!(String::from_utf8_lossy(&answer.stdout), "faucet\n", "{answer:?}");
+}

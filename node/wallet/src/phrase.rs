@@ -1,0 +1,184 @@
+//! Recovery phrases: words from which a key can be derived again.
+//!
+//! [BIP-39] turns the English words into 64 bytes, with an empty BIP-39 passphrase. [SLIP-10] derives an ed25519 key from these, at the
+//! path `m/44'/7564660'/ACCOUNT'`. The coin type is `smt` in ASCII. A key has the same address in all networks, apart from the prefix.
+//!
+//! [BIP-39]: https://github.com/bitcoin/bips/blob/master/bip-0039.mediawiki
+//! [SLIP-10]: https://github.com/satoshilabs/slips/blob/master/slip-0010.md
+
+use crate::secret::{SecretError, Seed};
+use bip39::{Language, Mnemonic};
+use hmac::{Hmac, KeyInit as _, Mac as _};
+use sha2::Sha512;
+use unicode_normalization::UnicodeNormalization as _;
+use zeroize::Zeroizing;
+
+/// The path before the account: BIP-44's purpose, and our coin type.
+const PATH: [u32; 2] = [44, 0x73_6d_74];
+
+/// Marks a hardened index. SLIP-10 has no others for ed25519.
+const HARDENED: u32 = 1 << 31;
+
+/// The largest number of an account.
+pub const ACCOUNT_MAX: u32 = HARDENED - 1;
+
+/// Room for 24 words, so that a text never moves and leaves a copy behind.
+const TEXT_BYTES: usize = 24 * 9;
+
+/// A valid phrase. Wiped from memory when dropped, and printed only through [`Phrase::words`].
+pub struct Phrase(Mnemonic);
+
+impl Phrase {
+    /// A new phrase of 24 words.
+    ///
+    /// # Errors
+    /// [`SecretError::Random`] if the system has no random bytes.
+    pub fn generate() -> Result<Phrase, SecretError> {
+        Ok(Phrase::from_entropy(Seed::generate()?.as_bytes()).expect("BIP-39 allows 32 bytes"))
+    }
+
+    /// Reads 12, 15, 18, 21 or 24 words, in either case and with any white space.
+    ///
+    /// # Errors
+    /// [`SecretError`] says what is wrong, without any of the words.
+    pub fn parse(text: &str) -> Result<Phrase, SecretError> {
+        let mut plain = Zeroizing::new(String::with_capacity(text.len()));
+        plain.extend(text.nfkd().flat_map(char::to_lowercase));
+        Mnemonic::parse_in_normalized(Language::English, &plain).map(Phrase).map_err(|error| match error {
+            bip39::Error::BadWordCount(count) => SecretError::WordCount(count),
+            bip39::Error::UnknownWord(index) => SecretError::UnknownWord(index.saturating_add(1)),
+            _ => SecretError::Checksum,
+        })
+    }
+
+    /// The words, with a space between them.
+    #[must_use]
+    pub fn words(&self) -> Zeroizing<String> {
+        let mut text = Zeroizing::new(String::with_capacity(TEXT_BYTES));
+        text.extend(self.0.words().flat_map(|word| [word, " "]));
+        text.pop();
+        text
+    }
+
+    /// The key of an account, at most [`ACCOUNT_MAX`]. Takes a few milliseconds.
+    #[must_use]
+    pub fn key(&self, account: u32) -> Seed {
+        let seed = Zeroizing::new(self.0.to_seed_normalized(""));
+        derive(seed.as_slice(), PATH.into_iter().chain([account])).key
+    }
+
+    /// The phrase that encodes these bytes; `None` for a length that BIP-39 does not allow.
+    pub(crate) fn from_entropy(entropy: &[u8]) -> Option<Phrase> {
+        Mnemonic::from_entropy_in(Language::English, entropy).ok().map(Phrase)
+    }
+
+    /// The bytes that the words encode.
+    pub(crate) fn entropy(&self) -> Zeroizing<Vec<u8>> {
+        let all = Zeroizing::new(self.0.to_entropy_array());
+        Zeroizing::new(all.0.get(..all.1).unwrap_or_default().to_vec())
+    }
+}
+
+impl std::fmt::Debug for Phrase {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("Phrase(…)")
+    }
+}
+
+/// An extended private key of SLIP-10.
+struct Extended {
+    key: Seed,
+    chain_code: Zeroizing<[u8; 32]>,
+}
+
+impl Extended {
+    /// The two halves of HMAC-SHA512.
+    fn of(secret: &[u8], data: &[&[u8]]) -> Extended {
+        let mut mac = Hmac::<Sha512>::new_from_slice(secret).expect("HMAC takes keys of any length");
+        data.iter().for_each(|part| mac.update(part));
+        let both = Zeroizing::new(<[u8; 64]>::from(mac.finalize().into_bytes()));
+        let [key, chain_code] =
+            [both.first_chunk(), both.last_chunk()].map(|half| *half.expect("64 bytes have two halves"));
+        Extended { key: Seed::new(key), chain_code: Zeroizing::new(chain_code) }
+    }
+}
+
+/// SLIP-10 for ed25519. Hardens every index of `path`.
+fn derive(seed: &[u8], path: impl IntoIterator<Item = u32>) -> Extended {
+    path.into_iter().fold(Extended::of(b"ed25519 seed", &[seed]), |parent, index| {
+        Extended::of(parent.chain_code.as_slice(), &[&[0], parent.key.as_bytes(), &(index | HARDENED).to_be_bytes()])
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use smt_types::crypto::SecretKey;
+    use std::collections::BTreeMap;
+
+    const ABOUT: &str = "abandon abandon abandon abandon abandon abandon abandon abandon abandon abandon abandon about";
+
+    fn vectors<const N: usize>(file: &str, fields: [&str; N]) -> Vec<[String; N]> {
+        #[derive(serde::Deserialize)]
+        struct File {
+            vectors: Vec<BTreeMap<String, String>>,
+        }
+        let file: File = serde_json::from_str(file).unwrap();
+        file.vectors.into_iter().map(|mut vector| fields.map(|field| vector.remove(field).unwrap())).collect()
+    }
+
+    #[test]
+    fn vectors_of_bip39_hold() {
+        let vectors = vectors(include_str!("../vectors/bip39.json"), ["entropy", "phrase", "seed"]);
+        assert_eq!(vectors.len(), 24);
+        for [entropy, words, seed] in vectors {
+            assert_eq!(*Phrase::from_entropy(&hex::decode(&entropy).unwrap()).unwrap().words(), words);
+            let phrase = Phrase::parse(&words).unwrap();
+            assert_eq!(hex::encode(phrase.entropy()), entropy);
+            assert_eq!(hex::encode(phrase.0.to_seed_normalized("TREZOR")), seed);
+        }
+    }
+
+    #[test]
+    fn vectors_of_slip10_hold() {
+        let vectors =
+            vectors(include_str!("../vectors/slip10.json"), ["seed", "path", "chain_code", "private", "public"]);
+        assert_eq!(vectors.len(), 12);
+        for [seed, path, chain_code, private, public] in vectors {
+            let indexes = path.split('/').skip(1).map(|index| index.trim_end_matches('\'').parse().unwrap());
+            let found = derive(&hex::decode(seed).unwrap(), indexes);
+            assert_eq!(
+                [hex::encode(*found.chain_code), hex::encode(found.key.as_bytes())],
+                [chain_code, private],
+                "{path}"
+            );
+            let key = SecretKey::from_seed(*found.key.as_bytes()).public();
+            assert_eq!(format!("00{}", hex::encode(key.as_bytes())), public, "{path}");
+        }
+    }
+
+    /// Computed with Python's `hashlib` and `hmac`. If this changes, phrases no longer recover their keys.
+    #[test]
+    fn path_is_pinned() {
+        let key = |account| hex::encode(Phrase::parse(ABOUT).unwrap().key(account).as_bytes());
+        assert_eq!(key(0), "2676d8c2f52ebdcbc4df81a06662ce15809ce6fe68d6e3a11fd86dd462189ee9");
+        assert_eq!(key(1), "215d3b02325e35fa445ee301446efc19c0abd0de2dbac1d3319e27aaea811276");
+    }
+
+    #[test]
+    fn case_and_white_space_do_not_matter() {
+        let typed = format!("  {}\r\n", ABOUT.to_uppercase().replace(' ', "\u{a0}\n\t"));
+        assert_eq!(*Phrase::parse(&typed).unwrap().words(), ABOUT);
+    }
+
+    #[test]
+    fn mistakes_are_named_without_the_words() {
+        let refused = |text: &str| Phrase::parse(text).unwrap_err();
+        assert!(matches!(refused(""), SecretError::WordCount(0)));
+        assert!(matches!(refused(&format!("{ABOUT} zoo")), SecretError::WordCount(13)));
+        assert!(matches!(refused(&"zoo ".repeat(27)), SecretError::WordCount(27)));
+        assert!(matches!(refused(&ABOUT.replace("about", "abuot")), SecretError::UnknownWord(12)));
+        assert!(matches!(refused(&ABOUT.replace("about", "zoo")), SecretError::Checksum));
+        assert_eq!(format!("{:?}", Phrase::generate().unwrap()), "Phrase(…)");
+    }
+}
