@@ -272,7 +272,11 @@ impl Driver {
                 if let Some(link) = self.links.get_mut(&event.peer) {
                     link.failures = 0;
                 }
-                self.with_peer(event.peer, |entry| entry.round_trip = Some(round_trip));
+                self.with_peer(event.peer, |entry| {
+                    // The shorter of two: a busy peer is no distant one.
+                    let before = entry.round_trip.replace(round_trip).unwrap_or(round_trip);
+                    entry.queue.set_round_trip(before.min(round_trip));
+                });
             }
             Err(ping::Failure::Unsupported) => {}
             Err(error) => {

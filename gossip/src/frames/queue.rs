@@ -7,7 +7,7 @@ use std::{
     collections::VecDeque,
     sync::{Mutex, MutexGuard, PoisonError},
     task::Waker,
-    time::Instant,
+    time::{Duration, Instant},
 };
 
 use bytes::Bytes;
@@ -16,8 +16,10 @@ use libp2p::swarm::ConnectionId;
 use crate::config::Limits;
 use crate::outbox::{Frame, Outbox};
 
-/// Frames under way without an acknowledgement. More would only make frames smaller.
+/// Frames under way to a near peer without an acknowledgement. More would only make frames smaller.
 pub(crate) const WINDOW_FRAMES: usize = 14;
+/// Most frames that the window of a distant peer has beyond these.
+const DISTANT_FRAMES_MAX: usize = 500;
 /// Bytes of such frames after which no further frame starts.
 pub(crate) const WINDOW_BYTES: usize = 512 << 10;
 
@@ -31,6 +33,8 @@ struct State {
     /// Taken from the outbox and not acknowledged, oldest first.
     window: VecDeque<Frame>,
     window_bytes: usize,
+    /// Frames that the window may hold.
+    window_frames_max: usize,
     /// How many of the window's frames, oldest first, the carrier has taken.
     taken: usize,
     carrier: Option<ConnectionId>,
@@ -56,6 +60,7 @@ impl SendQueue {
             outbox: Outbox::new(limits.outbox_count_max, limits.outbox_bytes_max),
             window: VecDeque::new(),
             window_bytes: 0,
+            window_frames_max: WINDOW_FRAMES,
             taken: 0,
             carrier: None,
             tasks: Vec::new(),
@@ -87,6 +92,13 @@ impl SendQueue {
     #[cfg(test)]
     pub(crate) fn carrier(&self) -> Option<ConnectionId> {
         self.state().carrier
+    }
+
+    /// Widens the window by a frame for each millisecond of the peer's round trip. Otherwise messages to a distant peer would wait for
+    /// acknowledgements. A peer that feigns distance gains nothing, because [`WINDOW_BYTES`] still holds.
+    pub(crate) fn set_round_trip(&self, round_trip: Duration) {
+        let distant = usize::try_from(round_trip.as_millis()).unwrap_or(usize::MAX).min(DISTANT_FRAMES_MAX);
+        self.state().window_frames_max = WINDOW_FRAMES.saturating_add(distant);
     }
 
     /// Messages waiting for their first sending.
@@ -130,7 +142,7 @@ impl SendQueue {
                 next.expired = next.expired.saturating_add(frame.count);
             }
         }
-        let full = state.window.len() >= WINDOW_FRAMES || state.window_bytes >= WINDOW_BYTES;
+        let full = state.window.len() >= state.window_frames_max || state.window_bytes >= WINDOW_BYTES;
         if state.taken >= state.window.len() && !full && state.outbox.len() > 0 {
             let (frame, stale) = state.outbox.frame(now, limits.message_age_max);
             next.expired = next.expired.saturating_add(stale);
@@ -201,7 +213,6 @@ mod tests {
             atomic::{AtomicUsize, Ordering},
         },
         task::Wake,
-        time::Duration,
     };
 
     use super::*;
@@ -271,6 +282,15 @@ mod tests {
         }
         assert!(t.claim(1));
         assert_eq!(t.take(1).len(), 2);
+    }
+
+    #[test]
+    fn window_grows_with_the_round_trip_up_to_a_bound() {
+        for (round_trip, frames) in [(Duration::from_millis(150), 150), (Duration::MAX, DISTANT_FRAMES_MAX)] {
+            let t = Fixture::new();
+            t.queue.set_round_trip(round_trip);
+            assert_eq!(t.push_and_take(1, &[7; 1_000]).len(), WINDOW_FRAMES + frames);
+        }
     }
 
     #[test]
