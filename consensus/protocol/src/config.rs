@@ -40,12 +40,12 @@ impl Network {
 /// Bytes of entries after which an answer ends, unless [`Params::answer_bytes`] says otherwise.
 pub(crate) const ANSWER_BYTES: usize = 1 << 20;
 
-/// Parameters; all times in microseconds.
+/// Parameters; all times in microseconds. Times that depend on distance are in [`crate::timeouts`].
 #[derive(Clone, Debug)]
 pub struct Params {
     /// Length of an epoch.
     pub epoch_us: u64,
-    /// How long the first view of a cut may take; later views take longer.
+    /// How long the first view of a cut may take among near replicas; later views take longer.
     pub view_timeout_us: u64,
     /// Most payments in a batch.
     pub batch_max: u16,
@@ -62,11 +62,9 @@ pub struct Params {
     pub expire_us: u64,
     /// First wait before an uncertified payment is batched again; doubles.
     pub retry_us: u64,
-    /// How long a lock may be without a certificate before the replica batches the payment itself.
-    pub relock_us: u64,
     /// Accounts and payments of a cut that are hashed at a time: some three milliseconds' work.
     pub cut_slice: usize,
-    /// How long an unanswered request waits before it is retried.
+    /// Time between two rounds of requests while nothing is missing.
     pub ask_us: u64,
     /// Bytes of log entries after which an answer ends.
     pub answer_bytes: usize,
@@ -86,7 +84,6 @@ impl Default for Params {
             hold_us: 2_000_000,
             expire_us: 20_000_000,
             retry_us: 50_000,
-            relock_us: 1_000_000,
             cut_slice: 2_048,
             ask_us: 200_000,
             answer_bytes: ANSWER_BYTES,

@@ -7,6 +7,7 @@ use crate::config::{Network, Params};
 use crate::effect::{Effect, Effects, Event, Ignored};
 use crate::peer_clocks::{ClockStatus, PeerClocks};
 use crate::ports::{Column, Ledger, Reader, Write};
+use crate::timeouts::{RoundTrip, RoundTrips, Wait};
 use smt_types::evidence::Evidence;
 use smt_types::message::{Ask, Message, NodeId};
 use smt_types::{BatchNumber, Bounded, Committee, Digest, Epoch, ReplicaIndex, Signer, Slot, Succession, View};
@@ -144,7 +145,7 @@ pub(crate) enum Timer {
     Order,
     /// Operations wait, or entries for votes.
     Look,
-    /// The sequencer can put tasks into an entry.
+    /// The sequencer can make an entry: a task is due, or a pause is over.
     Tasks,
 }
 
@@ -209,6 +210,7 @@ pub(crate) struct Cx<'a> {
     pub(crate) ledger: &'a mut dyn Ledger,
     pub(crate) clocks: &'a mut Clocks,
     pub(crate) timers: &'a mut Timers,
+    pub(crate) round_trips: &'a mut RoundTrips,
     pub(crate) right: &'a mut RightToVote,
     /// Replicas against which there is evidence, and its kind: each is recorded once.
     pub(crate) misbehaviour: &'a mut BTreeSet<(ReplicaIndex, &'static str)>,
@@ -265,6 +267,16 @@ impl Cx<'_> {
     /// The message at hand changes nothing.
     pub(crate) fn ignore(&mut self, reason: Ignored) {
         self.effects.ignored = Some(reason);
+    }
+
+    /// The committee's round trip, as this replica measures it.
+    pub(crate) fn round_trip(&self) -> RoundTrip {
+        self.round_trips.of_committee()
+    }
+
+    /// How long to wait for peers at that distance, microseconds.
+    pub(crate) fn wait_us(&self, wait: Wait) -> u64 {
+        self.round_trip().wait_us(wait)
     }
 
     /// Arms a timer, due `wait` microseconds from now.

@@ -33,6 +33,7 @@ use crate::index::Owed;
 use crate::links::is_source;
 use crate::planted::{Bug, planted};
 use crate::ports::CutError;
+use crate::timeouts::Wait;
 use smt_types::cut::{CutVote, Decision, Phase, Proposal};
 use smt_types::evidence::SignedHeader;
 use smt_types::header::LinkChanges;
@@ -325,7 +326,7 @@ impl EpochState {
         let lacking = settled.filter(|(slot, id)| certify.certified_position(slot, id).is_none());
         missing.extend(lacking.map(|(slot, id)| (Ask::Payment(slot, id), None)));
         let open = self.open_headers.first_key_value();
-        let open = open.filter(|(_, open)| cx.now >= open.since.saturating_add(cx.id.params.ask_us / 4));
+        let open = open.filter(|(_, open)| cx.now >= open.since.saturating_add(cx.wait_us(Wait::Signatures)));
         missing.extend(open.map(|(epoch, _)| (Ask::Headers(*epoch), None)));
         if self.is_closed(cx.id) {
             missing.push((cx.id.ask_hand_overs(), None));

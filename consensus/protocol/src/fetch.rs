@@ -5,6 +5,7 @@
 
 use crate::context::{Cx, Identity};
 use crate::planted::{Bug, planted};
+use crate::timeouts::{RoundTrip, Wait};
 use smt_types::message::{Ask, Message, NodeId};
 use smt_types::vote::{Applied, Certificate};
 use smt_types::{Digest, ReplicaIndex};
@@ -177,7 +178,7 @@ fn send_request(
     if matches!(ask, Ask::Records | Ask::RecordsIn(_)) {
         // A quorum has to answer, and everybody may have evidence.
         cx.broadcast(Message::Ask(ask.clone()));
-        return Request { due: cx.now.saturating_add(ask_us), ..Request::default() };
+        return Request { due: cx.now.saturating_add(cx.wait_us(Wait::Records)), ..Request::default() };
     }
     let holders = holders(cx.id, ask);
     let mut request = known.unwrap_or_else(|| {
@@ -193,7 +194,9 @@ fn send_request(
     cx.send(holder, Message::Ask(ask.clone()));
     let rounds = request.asked.saturating_sub(1).checked_div(holders.len()).unwrap_or(0).min(DOUBLINGS);
     let longest = ask_us.saturating_mul(ROUND_MAX).checked_div(holders.len() as u64).unwrap_or(ask_us);
-    request.due = cx.now.saturating_add((ask_us / 2).saturating_mul(1 << rounds).min(longest));
+    // A follower's driver repeats no request that is under way. So only those that it has dropped go out again, and they need not wait.
+    let round_trip = if cx.me().is_follower() { RoundTrip::default() } else { cx.round_trip() };
+    request.due = cx.now.saturating_add(round_trip.wait_us(Wait::Answer).saturating_mul(1 << rounds).min(longest));
     request
 }
 

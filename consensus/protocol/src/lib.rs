@@ -8,6 +8,7 @@
 //! | module | holds |
 //! | --- | --- |
 //! | [`config`], [`table`], [`planted`] | a replica's network and parameters; a hash map without iteration; known bugs for tests |
+//! | [`timeouts`] | how long to wait for peers, by the measured round trip |
 //! | [`budget`] | the fuel and bytes that a shard's objects may use |
 //! | [`ports`] | what the core asks of a ledger and of a store |
 //! | [`hierarchy`] | the snapshots of all shards, folded into one cut per round |
@@ -53,6 +54,7 @@ mod right_to_vote;
 pub mod roster;
 pub mod table;
 mod time_exchange;
+pub mod timeouts;
 pub mod verify;
 
 pub use certify::pool::{BURST_MAX, RESERVE, ROOM_MIN};

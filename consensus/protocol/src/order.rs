@@ -32,6 +32,7 @@ use crate::effect::Token;
 use crate::epoch::EpochState;
 use crate::fetch::Missing;
 use crate::ports::Column;
+use crate::timeouts::Wait;
 use backlog::Backlog;
 use delays::Delays;
 use failover::{Progress, suspects_from};
@@ -48,15 +49,14 @@ use std::sync::Arc;
 /// How often a replica looks after what waits, microseconds.
 const LOOK_US: u64 = 25_000;
 
-/// Time without progress after which a replica asks what it may lack, microseconds.
-const STALLED_US: u64 = 125_000;
-
 /// How long a position is looked for that only a client names, microseconds.
 const AWAIT_US: u64 = 1_000_000;
 
 /// When the sequencer looks for items again.
 #[derive(Clone, Debug, Default)]
 struct Pace {
+    /// When it last made an entry.
+    entry_at: u64,
     /// When it last listed tasks.
     tasks_at: u64,
     /// When it last found too little in the buckets, unless operations have come since.
@@ -171,7 +171,8 @@ impl Order {
         let suspecting = epoch.reports.values().filter(|report| report.doubt).count();
         let Order { appointed_at, final_at, .. } = *self;
         let progress = Progress { appointed_at, final_at, waiting_since: self.waiting_since(cx), suspecting };
-        let is_late = || suspects_from(&self.log, &progress).is_some_and(|from| from <= self.caught_up_at(cx));
+        let is_late =
+            || suspects_from(&self.log, &progress, cx.round_trip()).is_some_and(|from| from <= self.caught_up_at(cx));
         cx.ledger.rules().has_objects() && (epoch.announced.is_some() || is_late())
     }
 
@@ -187,7 +188,7 @@ impl Order {
         }
         let (ready, last) = (self.log.ready(), self.log.last_final());
         let is_open = self.waiting_since(cx).is_some() || self.log.end().position > last.position;
-        let is_idle = self.caught_up_at(cx) >= self.final_at.saturating_add(STALLED_US);
+        let is_idle = self.caught_up_at(cx) >= self.final_at.saturating_add(cx.wait_us(Wait::Resend));
         let is_stalled = is_open && is_idle && !self.log.is_sequencer();
         let is_awaited = self.awaited.0 > ready.position && cx.now < self.awaited.1;
         let has_room = || !self.is_running() || !self.is_full(cx);

@@ -12,6 +12,9 @@ use std::collections::BTreeMap;
 /// Time between two comparisons while the clock is confirmed, microseconds.
 const COMPARE_US: u64 = 10_000_000;
 
+/// The same while the committee may be far, since the answers also measure the round trip.
+const MEASURE_US: u64 = 1_000_000;
+
 /// The same for a follower that has too few answers.
 const FOLLOWER_RETRY_US: u64 = 2_000_000;
 
@@ -121,13 +124,14 @@ impl PeerClocks {
     }
 
     /// Whether to compare again now. `retry_us` is the pause of a member whose clock is not confirmed.
-    pub(crate) fn begin_comparison(&mut self, now: u64, me: NodeId, retry_us: u64) -> bool {
+    pub(crate) fn begin_comparison(&mut self, now: u64, me: NodeId, retry_us: u64, may_be_far: bool) -> bool {
         // A follower signs nothing. It needs the time only to judge the age of cuts, and may reach few members.
         let pause = match me.is_follower() {
             true if self.ahead_us.len() > 1 => COMPARE_US,
             true => FOLLOWER_RETRY_US,
-            false if self.status.is_confirmed => COMPARE_US,
-            false => retry_us,
+            false if !self.status.is_confirmed => retry_us,
+            false if may_be_far => MEASURE_US,
+            false => COMPARE_US,
         };
         let is_due = self.asked_at.is_none_or(|at| now.abs_diff(at) >= pause);
         if is_due {

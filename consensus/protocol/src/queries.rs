@@ -6,6 +6,7 @@ use crate::effect::Stage;
 use crate::peer_clocks::ClockStatus;
 use crate::ports::{Ledger, Reader};
 use crate::replica::Replica;
+use crate::timeouts::RoundTrip;
 use smt_types::credit::{Channel, Credit};
 use smt_types::message::NodeId;
 use smt_types::{
@@ -65,6 +66,12 @@ impl<L: Ledger> Replica<L> {
     #[must_use]
     pub fn clock(&self) -> ClockStatus {
         self.right.clock.status()
+    }
+
+    /// The committee's round trip, which this replica's timeouts follow.
+    #[must_use]
+    pub fn round_trip(&self) -> RoundTrip {
+        self.round_trips.of_committee()
     }
 
     /// The ledger, for queries.

@@ -44,6 +44,7 @@ use crate::parts::Parts;
 use crate::peer_clocks::PeerClocks;
 use crate::ports::{Ledger, Reader};
 use crate::right_to_vote::on_met;
+use crate::timeouts::RoundTrips;
 use smt_types::evidence::Evidence;
 use smt_types::message::{Message, NodeId};
 use smt_types::{Committee, PublicKey, ReplicaIndex, Signer, Succession};
@@ -55,6 +56,7 @@ pub struct Replica<L> {
     pub(crate) ledger: L,
     pub(crate) clocks: Clocks,
     pub(crate) timers: Timers,
+    pub(crate) round_trips: RoundTrips,
     pub(crate) right: RightToVote,
     pub(crate) misbehaviour: BTreeSet<(ReplicaIndex, &'static str)>,
     pub(crate) parts: Parts,
@@ -85,6 +87,7 @@ impl<L: Ledger> Replica<L> {
             ledger,
             clocks: Clocks::new(node, genesis.dense.time_us),
             timers: Timers::default(),
+            round_trips: RoundTrips::default(),
             right: RightToVote { voting, clock, is_replaced: false, is_left_out: false, is_closing: false },
             misbehaviour: BTreeSet::new(),
             parts: Parts {
@@ -123,6 +126,7 @@ impl<L: Ledger> Replica<L> {
             ledger: self.ledger.clone(),
             clocks: self.clocks.clone(),
             timers: self.timers.clone(),
+            round_trips: self.round_trips.clone(),
             right: self.right.clone(),
             misbehaviour: self.misbehaviour.clone(),
             parts: self.parts.clone(),
@@ -131,8 +135,8 @@ impl<L: Ledger> Replica<L> {
 
     /// The parts, and what they work with in this step.
     fn split<'a>(&'a mut self, now: u64, reader: &'a dyn Reader, effects: &'a mut Effects) -> (&'a mut Parts, Cx<'a>) {
-        let Replica { id, ledger, clocks, timers, right, misbehaviour, parts } = self;
-        (parts, Cx { now, reader, effects, id, ledger, clocks, timers, right, misbehaviour })
+        let Replica { id, ledger, clocks, timers, round_trips, right, misbehaviour, parts } = self;
+        (parts, Cx { now, reader, effects, id, ledger, clocks, timers, round_trips, right, misbehaviour })
     }
 
     /// One transition. Equal state and equal input give equal effects.

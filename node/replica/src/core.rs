@@ -389,11 +389,14 @@ impl Core {
         Ok(())
     }
 
-    /// Publishes how the clock compares with the peers', and warns when it has become wrong.
+    /// Publishes the round trip and how the clock compares with the peers', and warns when the clock has become wrong.
     fn note_clock(&self) {
         let now = self.replica.clock();
         let mut before = now;
-        self.with_status(|status| before = std::mem::replace(&mut status.clock, now));
+        self.with_status(|status| {
+            before = std::mem::replace(&mut status.clock, now);
+            status.round_trip = self.replica.round_trip();
+        });
         let is_off = |clock: ClockStatus| clock.ahead_us.is_some_and(|ahead| ahead.unsigned_abs() > CLOCK_WARNED_US);
         let is_worse = (is_off(now) && !is_off(before)) || (now.is_wrong() && !before.is_wrong());
         if is_worse && let Some(text) = now.difference() {

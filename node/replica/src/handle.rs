@@ -11,6 +11,7 @@ use crate::watches::Progress;
 use smt_api::stage::Stage;
 use smt_consensus::Replica;
 use smt_consensus::replica::ClockStatus;
+use smt_consensus::timeouts::{RoundTrip, Wait};
 use smt_consensus::verify::{Gate, Refused, Submission};
 use smt_gossip::SwarmHandle;
 use smt_ledger::ShardLedger;
@@ -34,6 +35,8 @@ pub struct Status {
     pub voting: bool,
     /// How its clock compares with its peers'. It signs nothing while that is not confirmed.
     pub clock: ClockStatus,
+    /// Its committee's round trip.
+    pub round_trip: RoundTrip,
     /// Why it has stopped voting for good.
     pub not_voting: Option<String>,
     /// Why the shard's cuts have stopped.
@@ -96,6 +99,11 @@ impl ReplicaHandle {
     /// How its clock compares with its peers'.
     pub fn clock(&self) -> ClockStatus {
         self.status.lock().unwrap_or_else(PoisonError::into_inner).clock
+    }
+
+    /// How long to wait for other replicas, at the distance of its committee.
+    pub fn timeout(&self, wait: Wait) -> Duration {
+        Duration::from_micros(self.status.lock().unwrap_or_else(PoisonError::into_inner).round_trip.wait_us(wait))
     }
 
     /// Its gauges. They can be read even if the thread is stuck.

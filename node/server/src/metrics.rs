@@ -231,6 +231,8 @@ metrics! {
     Gauge "smt_committee_reachable": "Connected replicas of the own committee, including this one",
         |s| count(s.committee.0);
     Gauge "smt_committee_quorum": "Number of them that is needed", |s| count(s.committee.1);
+    Gauge "smt_committee_round_trip_seconds": "Time in which the own committee answers, without as many of the slowest replicas as may lie; at most 0.5. Above 0.04, timeouts grow with it",
+        |s| one(float(s.status.round_trip.as_us()) / 1e6);
     Gauge "smt_committee_since": "First epoch of the own committee; it changes when a seat gets new keys",
         |s| of_core(s, |core| float(core.committee_since));
     Gauge "smt_approvals" by "replica": "Changes of seats or rules that a replica of the own shard approves in its newest report",
@@ -263,7 +265,7 @@ metrics! {
     Gauge "smt_storage_unit_price": "Deposit for the next unit of storage; absent without prices, and when all units are sold",
         |s| known(s.storage.and_then(|(_, price)| price).map(float));
     Gauge "smt_log_sequencer": "Index of the replica that puts operations in order; it changes when that replica has failed", |s| of_core(s, |core| float(core.log.1));
-    Gauge "smt_log_patience": "How often the timeout for the sequencer, 250 ms, has been doubled. Above 0, the sequencer was suspected recently",
+    Gauge "smt_log_patience": "How often the timeout for the sequencer (250 ms, or six round trips) has been doubled. Above 0, the sequencer was suspected recently",
         |s| of_core(s, |core| float(core.log.2));
     Counter "smt_budget_used_total" by "of": "What the shard's objects have used since genesis, of `fuel` and of `bytes`", |s| budget(s, |[used, ..]| used);
     Gauge "smt_budget_left" by "of": "What the shard's buckets of `fuel` and `bytes` hold; below 0 if a call has overdrawn one. While one stays low, heavy users wait",

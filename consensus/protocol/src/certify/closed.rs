@@ -8,6 +8,7 @@ use crate::clocks::{Limit, Stamp};
 use crate::context::{Cx, Timer};
 use crate::effect::Ignored;
 use crate::fetch::Missing;
+use crate::timeouts::Wait;
 use smt_types::batch::Batch;
 use smt_types::message::{Ask, Message, NodeId};
 use smt_types::vote::Applied;
@@ -33,7 +34,7 @@ impl Certify {
             // No cut may be stamped above it, and a seat gives no stamp twice.
             cx.clocks.merge_within(cx.now, Limit::Own, Stamp::new(header.lamport, header.dense));
         }
-        let wait = if header.gateway == cx.me().replica { 0 } else { cx.id.jitter(&digest, cx.id.params.relock_us) };
+        let wait = if header.gateway == cx.me().replica { 0 } else { cx.id.jitter(&digest, cx.wait_us(Wait::Lock)) };
         let mut passed = Bitmap::zeros(header.count);
         for (index, payment) in (0..header.count).zip(payments.into_inner()) {
             let (slot, id) = (payment.payment.slot(), payment.payment.id());

@@ -9,6 +9,7 @@ use crate::context::{Cx, Identity, Timer};
 use crate::effect::{Effect, Event, Ignored, Reject, Stage, Token};
 use crate::fetch::Fetcher;
 use crate::ports::{Ledger, Reader};
+use crate::timeouts::Wait;
 use crate::verify::verified::{Submission, Verified};
 use smt_types::batch::{self, Batch, BatchHeader};
 use smt_types::message::{Message, VoteRefusal};
@@ -18,8 +19,8 @@ use smt_types::{Address, Bounded, Digest, PaymentId, ReplicaIndex, Seq, SignedPa
 /// How often a batch or its certificate is sent again to those who have not answered. Then the cut catches them up.
 const RESENDS: u32 = 8;
 
-/// Longest time before a slow committee is reminded of a batch, in `ask_us`.
-const PATIENCE_MAX: u64 = 16;
+/// Longest time before a slow committee is reminded of a batch, microseconds.
+const PATIENCE_US_MAX: u64 = 3_200_000;
 
 /// Payments a second from which on a batch waits no longer.
 const RATE_MAX: u64 = 2_500;
@@ -271,8 +272,7 @@ impl Certify {
 
     /// How long a batch of ours waits before voters are reminded of it. Longer where they answer slowly: an overloaded shard would only resend.
     fn patience(&self, cx: &Cx<'_>) -> u64 {
-        let ask_us = cx.id.params.ask_us;
-        self.answer_us.saturating_mul(4).clamp(ask_us, ask_us.saturating_mul(PATIENCE_MAX))
+        self.answer_us.saturating_mul(4).min(PATIENCE_US_MAX).max(cx.wait_us(Wait::Batch))
     }
 
     /// A batch of ours as voters get it.
@@ -497,7 +497,7 @@ impl Certify {
 
 /// Wait before the certificates of a batch's locks are sought again.
 pub(super) fn relock_wait(cx: &Cx<'_>, digest: &Digest, relocks: u32) -> u64 {
-    let relock_us = cx.id.params.relock_us;
+    let relock_us = cx.wait_us(Wait::Lock);
     let wait = if relocks == 0 { relock_us } else { relock_us.saturating_mul(1 << relocks.min(4)) / 4 };
     cx.id.jitter(digest, wait)
 }

@@ -1,6 +1,7 @@
 //! The gateway's queue: payments by payer and seq, and the payers that may have something to batch.
 
 use crate::table::Table;
+use crate::timeouts::{RoundTrip, Wait};
 use smallvec::SmallVec;
 use smt_types::{Address, PaymentId, Seq, SignedPayment, Slot};
 use std::collections::VecDeque;
@@ -43,9 +44,6 @@ impl Queue {
         self.waiting.binary_search_by_key(&seq, |(seq, _)| *seq)
     }
 }
-
-/// Longest that a full queue may take to empty, microseconds.
-const WAIT_US: u64 = 250_000;
 
 /// Payments that find room whatever the rate has been.
 pub const ROOM_MIN: usize = 1_024;
@@ -94,6 +92,8 @@ pub(crate) struct Pool {
     pub(crate) arrivals: Rate,
     /// Payments that left the queue because they are applied.
     pub(crate) departures: Rate,
+    /// The committee's. The queue also holds the payments whose votes are on their way.
+    pub(crate) round_trip: RoundTrip,
     payers: Table<Address, Queue>,
     payments: usize,
     /// Of these, how many are held.
@@ -108,7 +108,7 @@ pub(crate) struct Pool {
 
 impl Pool {
     /// Payments that may still come in, where the queue may hold `max` at most. At the rate at which payments leave, the queue must be empty
-    /// within [`WAIT_US`]: a longer one only makes everybody late (Nichols and Jacobson, "Controlling Queue Delay", ACM Queue 2012).
+    /// within [`Wait::Queue`]: a longer one only makes everybody late (Nichols and Jacobson, "Controlling Queue Delay", ACM Queue 2012).
     pub(crate) fn room(&self, max: usize) -> usize {
         self.room_beyond(max, 0)
     }
@@ -139,11 +139,12 @@ impl Pool {
     }
 
     fn room_beyond(&self, max: usize, more: usize) -> usize {
-        let soon = self.departures.per_second().saturating_mul(WAIT_US) / 1_000_000;
+        let wait_us = self.round_trip.wait_us(Wait::Queue);
+        let soon = self.departures.per_second().saturating_mul(wait_us) / 1_000_000;
         // Held payments keep nobody waiting. They have only a part of `max`, and cannot shut out what could go at once.
         let moving = self.payments.saturating_sub(self.held);
         let (since, newest) = self.busy;
-        let least = if moving == 0 || newest.saturating_sub(since) < WAIT_US { BURST_MAX } else { ROOM_MIN };
+        let least = if moving == 0 || newest.saturating_sub(since) < wait_us { BURST_MAX } else { ROOM_MIN };
         let limit = usize::try_from(soon).unwrap_or(max).max(least).min(max);
         limit.saturating_add(more).saturating_sub(moving).min(max.saturating_add(more).saturating_sub(self.payments))
     }
@@ -262,6 +263,7 @@ mod tests {
     use smt_types::{Amount, NetworkId, Payment};
 
     const MAX: usize = 10_000;
+    const WAIT_US: u64 = 250_000;
 
     /// Payments that come at `now`.
     fn fill(pool: &mut Pool, count: u64, held: bool, now: u64) {

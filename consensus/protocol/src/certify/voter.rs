@@ -10,6 +10,7 @@ use crate::fetch::{Early, Fetcher};
 use crate::planted::{Bug, planted};
 use crate::ports::Column;
 use crate::table::Table;
+use crate::timeouts::Wait;
 use smt_types::batch::{Batch, BatchHeader};
 use smt_types::evidence::{Evidence, SignedBatchHeader};
 use smt_types::message::{Message, NodeId, VoteRefusal};
@@ -339,7 +340,7 @@ impl Certify {
             false => Vec::new(),
         };
         // Not at once: two batches with one payment, each the reason why the other was refused, would be answered with one another for ever.
-        let again = cx.id.params.ask_us / 2;
+        let again = cx.wait_us(Wait::Answer);
         let due = self.batches.get_mut(digest).is_some_and(|state| {
             let due = cx.now >= state.reasons_at.saturating_add(again);
             state.reasons_at = if due { cx.now } else { state.reasons_at };

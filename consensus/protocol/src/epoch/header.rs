@@ -6,14 +6,12 @@ use crate::context::{Cx, Timer};
 use crate::effect::{Effect, Event, Ignored, Stage};
 use crate::parts::Parts;
 use crate::ports::Column;
+use crate::timeouts::Wait;
 use smt_types::evidence::{Evidence, SignedHeader};
 use smt_types::header::{CertifiedHeader, HeaderSignature};
 use smt_types::message::{Message, NodeId};
 use smt_types::{Bounded, Digest, Epoch, PaymentId, SnapshotHeader, View};
 use std::collections::BTreeMap;
-
-/// How long replicas other than the proposer wait before they publish a certified header themselves, microseconds.
-const PUBLISH_GRACE_US: u64 = 300_000;
 
 /// Epochs after the newest decided one for which header signatures are kept.
 const SIGNATURES_AHEAD: u64 = 4;
@@ -228,7 +226,7 @@ impl Parts {
             cx.out(Effect::Publish(Box::new(certified.clone())));
         } else {
             state.unpublished.insert(epoch);
-            cx.arm(PUBLISH_GRACE_US, Timer::Publish(epoch));
+            cx.arm(cx.wait_us(Wait::Publish), Timer::Publish(epoch));
         }
         if certified.header.is_closing() {
             // The next step makes the hand-over.

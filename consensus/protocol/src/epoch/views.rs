@@ -10,11 +10,12 @@ use crate::effect::Ignored;
 use crate::parts::Parts;
 use crate::planted::{Bug, planted};
 use crate::ports::Column;
+use crate::timeouts::Wait;
 use smt_types::cut::ViewChange;
 use smt_types::message::{Message, NodeId};
 use smt_types::{Canonical as _, CutValue, Epoch, Signature, View};
 
-/// Each view gets twice the time of the one before, up to so many times that of the first. A lying proposer can waste all of it.
+/// Each view gets twice the time of the one before, up to so many times that of the first among near replicas. A lying proposer can waste all of it.
 const TIMES_MAX: u64 = 16;
 
 /// The longest view is at least this long, in microseconds: short epochs do not make links faster.
@@ -31,7 +32,7 @@ impl EpochState {
     }
 
     fn arm_view_timer(&mut self, cx: &mut Cx<'_>) {
-        let wait = if planted(Bug::LongBackOff) { self.view_us(cx) } else { cx.id.params.view_timeout_us };
+        let wait = if planted(Bug::LongBackOff) { self.view_us(cx) } else { first_view_us(cx) };
         self.view_timer.due = cx.now.saturating_add(wait);
         cx.arm(wait, Timer::View(self.current(), self.keeper.view()));
     }
@@ -51,11 +52,11 @@ impl EpochState {
     /// How long the current view may take, in microseconds.
     fn view_us(&self, cx: &Cx<'_>) -> u64 {
         let view = self.keeper.view();
-        let first = cx.id.params.view_timeout_us;
+        let first = first_view_us(cx);
         let doubled = first.saturating_mul(1 << view.0.min(6));
         match self.keeper.is_present(self.proposer(cx.id, view)) {
             _ if planted(Bug::LongBackOff) => doubled,
-            true => doubled.min(first.saturating_mul(TIMES_MAX).max(LONGEST_US_MIN)),
+            true => doubled.min(cx.id.params.view_timeout_us.saturating_mul(TIMES_MAX).max(LONGEST_US_MIN)),
             false => first,
         }
     }
@@ -90,6 +91,11 @@ impl EpochState {
         let value = value.cloned().map(Box::new);
         Message::ViewChange(Box::new(change), value)
     }
+}
+
+/// How long the first view of a cut may take, in microseconds.
+fn first_view_us(cx: &Cx<'_>) -> u64 {
+    cx.id.params.view_timeout_us.max(cx.wait_us(Wait::View))
 }
 
 impl Parts {

@@ -2,19 +2,17 @@
 
 use super::log::{Log, LogReport};
 use crate::planted::{Bug, planted};
+use crate::timeouts::{DOUBLINGS_MAX, RoundTrip, Wait};
 use smt_types::{Epoch, LogHead, ReplicaIndex};
 use std::collections::BTreeMap;
 
-/// How long a replica waits for the sequencer at patience 0, in µs. Twice as long with each step of patience.
-pub const WAIT_US: u64 = 250_000;
-
-/// Highest patience.
-pub const PATIENCE_MAX: u8 = 4;
+/// Highest patience. Each step doubles [`Wait::Sequencer`].
+pub const PATIENCE_MAX: u8 = DOUBLINGS_MAX;
 
 /// Longest time that an operation may wait while others become final, in µs.
 const STARVED_US: u64 = 10_000_000;
 
-/// Time without a final entry after which the sequencer suspects itself, in µs. It is longer than the others wait at any patience.
+/// Time without a final entry after which the sequencer suspects itself, in µs. It is longer than the others wait at any patience and distance.
 const RESIGN_US: u64 = 5_000_000;
 
 /// Epochs after which patience falls by one.
@@ -35,7 +33,7 @@ pub struct Progress {
 
 /// From when on this replica suspects the sequencer if nothing changes. Its first report of an epoch is then signed at once.
 #[must_use]
-pub fn suspects_from(log: &Log, progress: &Progress) -> Option<u64> {
+pub fn suspects_from(log: &Log, progress: &Progress, round_trip: RoundTrip) -> Option<u64> {
     if log.is_sequencer() {
         // Its entries may be too old to get votes, after a long outage. If only a quorum is up, a hand-over takes its own suspicion too.
         let idle_since = progress.waiting_since?.max(progress.final_at).max(progress.appointed_at);
@@ -44,7 +42,7 @@ pub fn suspects_from(log: &Log, progress: &Progress) -> Option<u64> {
     let (_, liars) = log.committee();
     // An honest replica suspects it already. Half the time is enough to follow it, or the cut would keep a dead sequencer.
     let follows = progress.suspecting > liars;
-    let wait = WAIT_US << log.cut().patience.min(PATIENCE_MAX);
+    let wait = round_trip.backed_off_us(Wait::Sequencer, log.cut().patience.into());
     let starved = wait.saturating_mul(8).min(STARVED_US);
     // A new sequencer gets the whole time.
     let after = |at: u64, us: u64| {

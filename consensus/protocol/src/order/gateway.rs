@@ -8,6 +8,7 @@ use crate::archive;
 use crate::context::{Cx, Identity, Timer};
 use crate::effect::{Done, Effect, Ignored, Token, Unordered};
 use crate::ports::LaneState;
+use crate::timeouts::Wait;
 use crate::verify::Verified;
 use smt_types::message::{MAX_OPERATIONS, Message, NodeId};
 use smt_types::operation::{LIFETIME_US, Operation};
@@ -92,7 +93,8 @@ impl Order {
 
     /// Puts an operation into the pool. The clients of one that has to make room for it may send theirs again.
     fn keep(&mut self, cx: &mut Cx<'_>, from: ReplicaIndex, signed: SignedOperation, state: Option<LaneState>) {
-        let displaced = self.pool.insert(cx.now, &claim(cx, from, &signed.operation), signed, state);
+        let due = cx.now.saturating_add(cx.wait_us(Wait::Resend));
+        let displaced = self.pool.insert(cx.now, due, &claim(cx, from, &signed.operation), signed, state);
         for token in displaced.into_iter().flat_map(|waiting| waiting.tokens) {
             cx.out(Effect::Done(token, Err(Unordered::Overloaded { held: self.pool.len() })));
         }
@@ -240,7 +242,7 @@ impl Order {
             tokens.into_iter().for_each(|token| cx.out(Effect::Done(token, Err(why.clone()))));
         }
         let (me, sequencer) = (cx.me().replica, self.log.cut().sequencer);
-        let (own, others) = self.pool.again(cx.now, me);
+        let (own, others) = self.pool.again(cx.now, cx.round_trip(), me);
         for message in messages(own) {
             cx.broadcast(message);
         }

@@ -3,25 +3,23 @@
 use super::backlog::waits_for_cut;
 use super::gateway::{UNSIGNED, is_member};
 use super::load::needs_cut;
-use super::log::{Counted, Link, Taken};
+use super::log::{Counted, Link, OPEN_MAX, Taken};
 use super::pool::Waiting;
 use super::{Order, entry_row};
 use crate::archive;
 use crate::clocks::{Limit, Stamp};
-use crate::context::Cx;
+use crate::context::{Cx, Timer};
 use crate::effect::{Done, Effect, Ignored, Unordered};
 use crate::executor::Results;
 use crate::planted::{Bug, planted};
 use crate::ports::{Column, Executed, Ran};
+use crate::timeouts::Wait;
 use smt_types::cut::Phase;
 use smt_types::evidence::Evidence;
 use smt_types::log::{Entry, EntryHeader, Item, LogCertificate, LogVote, SignedEntryHeader};
 use smt_types::message::{Message, NodeId};
 use smt_types::{Address, Bounded, CutValue, LogPoint};
 use std::sync::Arc;
-
-/// First wait before open entries are sent again, microseconds. Doubles up to two seconds.
-const AGAIN_US: u64 = 125_000;
 
 /// How far an entry's time may lie before the epoch of the newest cut, microseconds.
 const OLD_US: u64 = 30_000_000;
@@ -53,6 +51,11 @@ impl Order {
             return false;
         }
         let Some(end) = self.log.next_entry() else { return false };
+        let pause_us = self.entry_pause_us(cx);
+        if pause_us > 0 {
+            cx.arm(pause_us, Timer::Tasks);
+            return false;
+        }
         let items = self.select(cx);
         let Ok(count @ 1..) = u16::try_from(items.len()) else { return false };
         let Some(Stamp { lamport, dense }) = cx.clocks.stamp(cx.now) else { return false };
@@ -73,13 +76,25 @@ impl Order {
         let signature = cx.id.signer.sign(&header.digest());
         let entry = Entry { signed: SignedEntryHeader { header, signature }, items: Bounded::truncated(items) };
         self.hold(cx, &entry);
+        self.pace.entry_at = cx.now;
         cx.sync();
         let vote = self.next_vote(cx).map(Box::new);
         cx.broadcast(Message::Entry(Box::new(entry), vote));
         if self.again.0 == 0 {
-            self.again = (cx.now.saturating_add(AGAIN_US), 0);
+            self.again = (cx.now.saturating_add(cx.wait_us(Wait::Resend)), 0);
         }
         true
+    }
+
+    /// How long the next entry has to wait, microseconds. Only [`OPEN_MAX`] may be open, each for one and a half round trips. Among distant
+    /// replicas they are spread over that time: else they would leave in a burst, and all later operations would wait for its votes.
+    fn entry_pause_us(&self, cx: &Cx<'_>) -> u64 {
+        let is_open = self.log.end().position > self.log.last_final().position;
+        if !is_open || !cx.round_trip().is_far() {
+            return 0;
+        }
+        let gap_us = cx.round_trip().as_us().saturating_mul(3) / (2 * OPEN_MAX);
+        gap_us.saturating_sub(cx.now.abs_diff(self.pace.entry_at))
     }
 
     /// Entries that are not final for a while are sent again, the same bytes.
@@ -93,7 +108,8 @@ impl Order {
         if cx.now < due || !cx.is_working() {
             return;
         }
-        self.again = (cx.now.saturating_add(AGAIN_US << tries.min(4)), tries.saturating_add(1));
+        self.again =
+            (cx.now.saturating_add(cx.round_trip().backed_off_us(Wait::Resend, tries)), tries.saturating_add(1));
         for entry in self.entries.range(last.saturating_add(1)..).map(|(_, entry)| entry.clone()).collect::<Vec<_>>() {
             let point = Link::of(&entry.signed.header).point;
             let vote = self.stored_votes(cx, point).into_iter().next();

@@ -11,6 +11,7 @@ use super::shares::{Line, Share, Work};
 use crate::effect::Token;
 use crate::planted::{Bug, planted};
 use crate::ports::LaneState;
+use crate::timeouts::{RoundTrip, Wait};
 use smt_types::clock::MAX_DRIFT_US;
 use smt_types::{LaneId, Operation, OperationId, ReplicaIndex, Seq, SignedOperation};
 use std::collections::{BTreeMap, BTreeSet};
@@ -31,9 +32,6 @@ const AGAIN_MAX: usize = 16;
 
 /// How long an operation is kept, microseconds.
 const KEEP_US: u64 = 20_000_000;
-
-/// First wait before an operation is sent again, microseconds. Doubles up to two seconds.
-const AGAIN_US: u64 = 125_000;
 
 /// How far the sequencer's time may be from this replica's, microseconds.
 const MARGIN_US: u64 = 2 * MAX_DRIFT_US;
@@ -206,10 +204,12 @@ impl Pool {
         self.lanes.get_mut(key)?.operations.get_mut(&seq)
     }
 
-    /// Adds an operation at a seq where none waits. `state` as above. Returns the operation that has to give up its place.
+    /// Adds an operation at a seq where none waits, to be sent again at `due`. `state` as above.
+    /// Returns the operation that has to give up its place.
     pub(crate) fn insert(
         &mut self,
         now: u64,
+        due: u64,
         claim: &Claim,
         signed: SignedOperation,
         state: Option<LaneState>,
@@ -236,7 +236,6 @@ impl Pool {
         let new = Lane { state, share, operations: BTreeMap::new(), resume: None, ready_since: None, place: None };
         let lane = self.lanes.entry(key).or_insert(new);
         let becomes_ready = lane.ready_since.is_none() && state.is_none_or(|state| state.is_open && state.next == seq);
-        let (due, tokens) = (now.saturating_add(AGAIN_US), Vec::new());
         let waiting = Waiting {
             signed,
             id,
@@ -247,7 +246,7 @@ impl Pool {
             tries: 0,
             is_in_turn: false,
             is_listed: false,
-            tokens,
+            tokens: Vec::new(),
         };
         lane.operations.insert(seq, waiting);
         if becomes_ready {
@@ -477,7 +476,12 @@ impl Pool {
     }
 
     /// Operations to be sent again: those of this replica's clients, and those of others that could be run. A liar may send much that never could.
-    pub(crate) fn again(&mut self, now: u64, me: ReplicaIndex) -> (Vec<SignedOperation>, Vec<SignedOperation>) {
+    pub(crate) fn again(
+        &mut self,
+        now: u64,
+        round_trip: RoundTrip,
+        me: ReplicaIndex,
+    ) -> (Vec<SignedOperation>, Vec<SignedOperation>) {
         let (mut own, mut others, mut old) = (Vec::new(), Vec::new(), BTreeMap::<Share, usize>::new());
         for lane in self.lanes.values_mut() {
             for waiting in lane.operations.values_mut() {
@@ -490,7 +494,7 @@ impl Pool {
                     continue;
                 }
                 waiting.tries = waiting.tries.saturating_add(1);
-                waiting.due = now.saturating_add(AGAIN_US << waiting.tries.min(4));
+                waiting.due = now.saturating_add(round_trip.backed_off_us(Wait::Resend, waiting.tries));
                 if waiting.from == me {
                     own.push(waiting.signed.clone());
                 } else if waiting.is_in_turn {

@@ -1,7 +1,8 @@
 //! The ordered log: every schedule within small bounds, and what the search does not reach. `smt-sim order` goes deeper.
 
-use smt_consensus::order::failover::{NoCut, PATIENCE_MAX, Progress, WAIT_US, next_cut, suspects_from};
+use smt_consensus::order::failover::{NoCut, PATIENCE_MAX, Progress, next_cut, suspects_from};
 use smt_consensus::order::log::{Counted, Link, Log, LogReport, OPEN_MAX, Taken};
+use smt_consensus::timeouts::RoundTrip;
 use smt_sim::order::{Bounds, search};
 use smt_sim::shape::shape;
 use smt_types::cut::Phase;
@@ -150,7 +151,8 @@ fn cuts_change_sequencer_and_patience() {
 
 #[test]
 fn suspicions_come_in_time() {
-    const P: u64 = WAIT_US;
+    const P: u64 = 250_000;
+    let near = RoundTrip::default();
     let cases = [
         ("nothing waits", Progress::default(), None),
         ("nothing becomes final", Progress { waiting_since: Some(P), ..Progress::default() }, Some(2 * P)),
@@ -168,11 +170,11 @@ fn suspicions_come_in_time() {
         ("another suspects", Progress { final_at: P, suspecting: 1, ..Progress::default() }, Some(P + P / 2)),
     ];
     for (name, progress, expected) in cases {
-        assert_eq!(suspects_from(&log(3, 1, LogHead::default()), &progress), expected, "{name}");
-        let own = suspects_from(&log(3, 0, LogHead::default()), &progress);
+        assert_eq!(suspects_from(&log(3, 1, LogHead::default()), &progress, near), expected, "{name}");
+        let own = suspects_from(&log(3, 0, LogHead::default()), &progress, near);
         assert_eq!(own.is_some(), progress.waiting_since.is_some(), "{name}: the sequencer itself");
         assert!(own.is_none_or(|own| own > P + (P << PATIENCE_MAX)), "{name}: the sequencer is the last");
         let patient = LogHead { patience: 1, ..LogHead::default() };
-        assert!(suspects_from(&log(3, 1, patient), &progress) >= expected, "{name}: more patience");
+        assert!(suspects_from(&log(3, 1, patient), &progress, near) >= expected, "{name}: more patience");
     }
 }

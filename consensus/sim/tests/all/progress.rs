@@ -2,6 +2,7 @@
 //! `planted.rs`.
 
 mod clocks;
+mod distance;
 mod liars;
 mod recovery;
 

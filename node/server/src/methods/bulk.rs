@@ -11,6 +11,7 @@ use smt_api::methods;
 use smt_api::schema::{SubmitOutcome, SubmitTransactions, WaitFor};
 use smt_api::stage::{Stage, rank};
 use smt_api::wire::{Decimal, HexBytes};
+use smt_consensus::timeouts::Wait;
 use smt_consensus::verify::Submission;
 use smt_replica::peers::forwarded::{WAIT_CREDITED, WaitCredited};
 use smt_types::{PaymentId, ShardAddress};
@@ -25,10 +26,7 @@ const WITH_RECEIPTS_MAX: usize = 256;
 /// KiB from peers outside the committees.
 const FOLLOWER_MAX: usize = 96;
 
-/// How long a follower's first request waits at a replica. Most payments are final by then.
-const FOLLOWER_WAIT: Duration = Duration::from_millis(250);
-
-/// Pause before it asks again.
+/// Pause before a follower asks again.
 const FOLLOWER_PAUSE: Duration = Duration::from_millis(200);
 
 /// Maximum number of payments in other forwarded requests.
@@ -134,7 +132,7 @@ impl NodeBackend {
             };
             let reply = self
                 .local
-                .forward::<methods::SubmitTransactions>(home, &params, attempts.left().max(FOLLOWER_WAIT))
+                .forward::<methods::SubmitTransactions>(home, &params, attempts.left().max(attempts.brief))
                 .await;
             let strange =
                 || Err(RpcError::new(ErrorKind::Internal, format!("unexpected answer of a replica of shard {home}")));
@@ -156,7 +154,13 @@ impl NodeBackend {
     }
 
     fn waits(&self, patience: Duration) -> Waits {
-        Waits { is_follower: self.local.handle.node().is_follower(), deadline: after(patience), is_first: true }
+        let handle = &self.local.handle;
+        Waits {
+            is_follower: handle.node().is_follower(),
+            brief: handle.timeout(Wait::Forwarded),
+            deadline: after(patience),
+            is_first: true,
+        }
     }
 
     /// Waits until final payments to other shards are credited.
@@ -191,7 +195,7 @@ impl NodeBackend {
                 let patience = if attempts.is_follower { Duration::ZERO } else { patience };
                 waited = self
                     .local
-                    .ask_shard(shard, WAIT_CREDITED, &request(patience), attempts.left().max(FOLLOWER_WAIT))
+                    .ask_shard(shard, WAIT_CREDITED, &request(patience), attempts.left().max(attempts.brief))
                     .await;
                 if waited.as_ref().map_or(true, |epochs| epochs.iter().all(Option::is_some)) {
                     break;
@@ -220,6 +224,8 @@ impl NodeBackend {
 /// requests at a replica at a time, for all its clients: so it waits briefly and asks repeatedly.
 struct Waits {
     is_follower: bool,
+    /// How long a follower's first request waits at a replica. Most payments are final by then.
+    brief: Duration,
     deadline: Instant,
     is_first: bool,
 }
@@ -228,7 +234,7 @@ impl Waits {
     /// How long to wait at the other replica this time; `None` when time is up.
     async fn next(&mut self) -> Option<Duration> {
         if std::mem::replace(&mut self.is_first, false) {
-            return Some(if self.is_follower { self.left().min(FOLLOWER_WAIT) } else { self.left() });
+            return Some(if self.is_follower { self.left().min(self.brief) } else { self.left() });
         }
         if !self.is_follower || self.left().is_zero() {
             return None;

@@ -8,14 +8,11 @@ use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema::ByIds;
 use smt_api::wire::HexBytes;
 use smt_consensus::archive;
+use smt_consensus::timeouts::Wait;
 use smt_replica::peers::forwarded::RECEIPTS;
 use smt_types::receipt::{MAX_RECEIPT_BYTES, Receipt};
 use smt_types::{Bounded, Canonical, Digest, Epoch, PaymentId, Slot};
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
-
-/// Time limit for another replica's receipts.
-const NEAR_WAIT: Duration = Duration::from_secs(1);
 
 /// Maximum number of ids per request to another replica, so that the receipts fit into one answer.
 const NEAR_MAX: usize = 256;
@@ -102,7 +99,7 @@ impl Local {
             }
             for part in lacking.chunks(NEAR_MAX) {
                 let ids = part.iter().filter_map(|at| wanted.get(*at)).map(|payment| payment.id.into()).collect();
-                let asked = self.ask_replica(node, RECEIPTS, &ByIds { ids }, NEAR_WAIT).await;
+                let asked = self.ask_replica(node, RECEIPTS, &ByIds { ids }, self.handle.timeout(Wait::Receipts)).await;
                 let Ok(found) = asked as Result<Vec<Option<HexBytes>>, RpcError> else { break };
                 for (at, bytes) in part.iter().zip(found) {
                     let receipt = bytes.and_then(|bytes| Receipt::from_bytes(&bytes.0, MAX_RECEIPT_BYTES).ok());
