@@ -6,7 +6,7 @@
 //! | [`interrupt`] | how a run is ended early |
 //! | [`load`] | payments on a schedule, read back and accounted for; the run from end to end |
 //! | [`network`] | the network under load: separate processes, or one that is there |
-//! | [`objects`] | operations on a shared object, beside payments |
+//! | [`objects`] | operations on a shared object, beside payments; the same among distant replicas |
 //! | [`hostile`] | payments and a chat while strangers try to exhaust the shard |
 //! | [`testnet`] | a network under load whose replicas are killed, upgraded or replaced |
 //! | [`proofs`] | what a recursive proof costs |

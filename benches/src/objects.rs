@@ -4,6 +4,10 @@
 //! Each client has a key and a WebSocket of its own and sends on a schedule, whatever the network does. If its replica dies, it goes on with
 //! another one and sends the same bytes again. All operations add 1 to one number: the answers have to be 1, 2, 3 … without a gap or a
 //! repetition, and every replica has to have the same history in the end.
+//!
+//! [`far`] sends the same calls to replicas that are far apart.
+
+pub mod far;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::SocketAddr;
@@ -30,7 +34,7 @@ use crate::measure::procfs::Reading;
 use crate::network::processes::{Layout, Processes, Spec, example, program};
 use crate::network::target::{client, post};
 
-/// Clients at each replica.
+/// Clients at each of the three replicas.
 const CLIENTS: u32 = 4;
 
 /// Calls that a client has open at most.
@@ -119,7 +123,7 @@ struct Client {
     payment: u64,
     table: Call,
     program: Call,
-    /// Where it connects first.
+    /// Where it connects first, modulo the number of replicas.
     home: usize,
 }
 
@@ -199,7 +203,7 @@ async fn drive(client: &mut Client, endpoints: &[SocketAddr], pace: Pace) -> Res
     let (mut answered, mut open) = (Vec::new(), BTreeMap::<u64, Open>::new());
     let (mut due, mut next_id, mut attempt) = (pace.from, 0u64, client.home);
     let give_up = pace.until.checked_add(LONG).context("the clock stands at its end")?;
-    while Instant::now() < pace.until || !open.is_empty() {
+    while due < pace.until || !open.is_empty() {
         ensure!(Instant::now() < give_up, "{} calls are not answered after {LONG:?}", open.len());
         let rpc = endpoints.get(attempt.checked_rem(endpoints.len()).unwrap_or(0)).context("no endpoints")?;
         let connecting = tokio_tungstenite::connect_async_with_config(format!("ws://{rpc}/"), None, true);
@@ -270,25 +274,26 @@ struct Bench {
 }
 
 impl Bench {
-    fn start(node: PathBuf, dir: &Path) -> Result<Bench> {
-        let shape = Shape { accounts: 3 * CLIENTS + 1, balance: 1 << 40, ..Shape::new(1, 3, 1, 1_000) };
-        let processes = Processes::start(&Spec { node, shape, layout: Layout::Processes }, dir, &|_, words| words)?;
+    /// Starts one shard of `replicas`. The `count` clients connect to them in turn.
+    fn start(node: PathBuf, dir: &Path, replicas: u8, count: u32, layout: Layout) -> Result<Bench> {
+        let shape = Shape { accounts: count.saturating_add(1), balance: 1 << 40, ..Shape::new(1, replicas, 1, 1_000) };
+        let processes = Processes::start(&Spec { node, shape, layout }, dir, &|_, words| words)?;
         let first = processes.endpoints().first().context("no endpoints")?.rpc;
         let info = client(first).call::<methods::GetNodeInfo>(&Empty {})?;
         let object = info.object.context("the network has no shared objects")?;
         let (_, address) = Address::parse(&object.0).context("the object's address")?;
         let key = |number| load_account(shape.seed, ShardAddress::ROOT, number);
-        let payee = key(3 * CLIENTS).public().address();
+        let payee = key(count).public().address();
         let method = KeyValue::method("add").unwrap_or_default();
         let table = Call { object: address, method, arguments: cbor(&json!([KEY, 1])), lane: Lane::default() };
-        let clients = (0..3 * CLIENTS).map(|number| Client {
+        let clients = (0..count).map(|number| Client {
             key: key(number),
             network: NetworkId(info.network),
             payee,
             payment: 0,
             table: table.clone(),
             program: table.clone(),
-            home: usize::try_from(number % 3).unwrap_or(0),
+            home: usize::try_from(number).unwrap_or(0),
         });
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
         let bench = Bench { clients: clients.collect(), processes, object, runtime, sums: BTreeMap::new() };
@@ -302,9 +307,7 @@ impl Bench {
 
     /// A value of `/metrics` of a replica.
     fn metric(&self, replica: usize, name: &str) -> Result<f64> {
-        let rpc = *self.endpoints().get(replica).context("no such replica")?;
-        let value = probe::metrics(&format!("http://{rpc}"), name)?.into_iter().find(|(found, _)| found == name);
-        value.map(|(_, value)| value).with_context(|| format!("{rpc} has no metric {name}"))
+        metric(*self.endpoints().get(replica).context("no such replica")?, name)
     }
 
     /// Waits until all replicas vote, and wait no longer than usual for the sequencer.
@@ -327,12 +330,24 @@ impl Bench {
         seconds: f64,
         meanwhile: impl FnOnce(&mut Processes) -> Result<T>,
     ) -> Result<(Vec<Answered>, T)> {
+        self.run_mixed(&[kind], rate, seconds, meanwhile)
+    }
+
+    /// The same with clients that take the `kinds` in turn.
+    fn run_mixed<T>(
+        &mut self,
+        kinds: &[Kind],
+        rate: u32,
+        seconds: f64,
+        meanwhile: impl FnOnce(&mut Processes) -> Result<T>,
+    ) -> Result<(Vec<Answered>, T)> {
         let endpoints = self.endpoints();
         let count = u32::try_from(self.clients.len()).unwrap_or(1).max(1);
         let gap = if rate == 0 { Duration::ZERO } else { Duration::from_secs_f64(f64::from(count) / f64::from(rate)) };
         let from = Instant::now();
         let until = from.checked_add(Duration::from_secs_f64(seconds)).context("the clock stands at its end")?;
-        let tasks = std::mem::take(&mut self.clients).into_iter().zip(0u32..).map(|(mut client, number)| {
+        let clients = std::mem::take(&mut self.clients).into_iter().zip(kinds.iter().copied().cycle());
+        let tasks = clients.zip(0u32..).map(|((mut client, kind), number)| {
             // Not all at the same moment.
             let offset = gap.saturating_mul(number).checked_div(count).unwrap_or_default();
             let from = from.checked_add(offset).unwrap_or(from);
@@ -523,6 +538,12 @@ impl Bench {
     }
 }
 
+/// A value of an endpoint's `/metrics`.
+fn metric(rpc: SocketAddr, name: &str) -> Result<f64> {
+    let value = probe::metrics(&format!("http://{rpc}"), name)?.into_iter().find(|(found, _)| found == name);
+    value.map(|(_, value)| value).with_context(|| format!("{rpc} has no metric {name}"))
+}
+
 fn median(mut values: Vec<f64>) -> f64 {
     values.sort_by(f64::total_cmp);
     values.get(values.len() / 2).copied().unwrap_or(f64::NAN)
@@ -539,7 +560,7 @@ fn median_ms(answered: &[Answered]) -> f64 {
 pub fn run(options: &Options) -> Result<()> {
     let dir = tempfile::tempdir().context("making a directory")?;
     let node = program(options.node.as_deref())?;
-    let mut bench = Bench::start(node.clone(), dir.path())?;
+    let mut bench = Bench::start(node.clone(), dir.path(), 3, 3 * CLIENTS, Layout::Processes)?;
     let seconds = if options.short { 2.0 } else { 10.0 };
     // In turn, so that both see the same machine.
     let (mut payments, mut operations) = (Vec::new(), Vec::new());
