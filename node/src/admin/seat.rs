@@ -20,7 +20,7 @@ use smt_types::{Reconfiguration, ReplicaIndex, Rules};
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
-/// On networks of value, a seat that has reported within so many epochs is replaced only on the operator's explicit word.
+/// Except in development, a seat that has reported within so many epochs is replaced only on the operator's explicit word.
 const VOTES_EPOCHS: u64 = 60;
 
 /// Give a seat of a committee new keys: after a lost disk, or as a planned change.
@@ -79,7 +79,7 @@ struct Approve {
     /// Approve without a fingerprint. For development networks only
     #[arg(long, conflicts_with = "confirm")]
     yes: bool,
-    /// Replace a seat that has reported in the last 60 epochs. Networks of value need this for a planned change of keys
+    /// Replace a seat that has reported in the last 60 epochs. A planned change of keys needs this, except on development networks
     #[arg(long)]
     although_it_votes: bool,
 }

@@ -121,7 +121,7 @@ pub enum FilesError {
         /// The replica.
         node: NodeId,
     },
-    /// Publicly known keys in a network of value.
+    /// Publicly known keys in a network that is not for development.
     #[error("{} has development keys, which anybody can derive, but {} is no development network", keys.display(), genesis.display())]
     DevelopmentKeys {
         /// The key file.
