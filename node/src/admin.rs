@@ -19,7 +19,7 @@ mod prune;
 pub mod seat;
 pub mod snapshot;
 pub mod status;
-mod table;
+pub(crate) mod table;
 
 pub use config::ConfigCommand;
 pub use db::DbCommand;

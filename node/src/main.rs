@@ -53,7 +53,7 @@ struct Cli {
 enum Command {
     /// Run a whole network in one process, for development.
     Dev(DevCommand),
-    /// Create a network: genesis file, address book and key files.
+    /// Found a network, or describe one.
     Genesis(GenesisCommand),
     /// Create a node's state directory with its network identity.
     Init(InitCommand),

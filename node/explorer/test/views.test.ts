@@ -69,7 +69,11 @@ test("the first view needs three requests in a row, and a click goes into a tria
 
 test("on a network of value the page asks for no secrets", { skip: skip || skipBrowser }, async () => {
   const net = join(folder, "value");
-  await command("genesis", "--out", net, "--shards", "1", "--account", `${Key.make().address("smt")}=1000`);
+  const [description, account] = [join(net, "net.toml"), Key.make().address("smt")];
+  await command("genesis", "operator", "ada", "--address", "127.0.0.1:9400", "--seats", "3", "--out", net);
+  const shape = `name = "net"\nkind = "value"\nshards = 1\nreplicas = 3\noperators = ["ada.operator"]`;
+  writeFileSync(description, `${shape}\nfee_accounts = ["${account}"]\n[accounts]\n${account} = 1000\n`);
+  await command("genesis", "build", description, "--out", net);
   rmSync(join(net, "network.toml"));
   const { node, rpc } = await run(net, readdirSync(join(net, "keys"))[0]!);
   await open(`${rpc}#/wallet`, async (tab) => {

@@ -5,6 +5,7 @@ use crate::targets::wire::{SEED, dev};
 use smt_consensus::{Ledger as _, Write, archive, hierarchy};
 use smt_genesis::address_book::Place;
 use smt_genesis::keys::{ReplicaSecrets, ReplicaSeeds};
+use smt_genesis::operator::Operator;
 use smt_genesis::{AddressBook, KeyFile};
 use smt_ledger::history::{StoredHistory, Transactions};
 use smt_ledger::light;
@@ -179,6 +180,7 @@ pub fn of(target: &str) -> Vec<Vec<u8>> {
         "receipt" => vec![receipt().to_bytes()],
         "genesis" => vec![shape().genesis.to_bytes()],
         "address-book" => vec![book().to_toml().into_bytes()],
+        "operator-file" => vec![operator().to_toml().into_bytes()],
         "key-file" => vec![written("new.key", |file| key_file().create(file).unwrap())],
         "identity" => vec![format!("# A key.\nversion = 1\nidentity = \"{}\"\n", "07".repeat(32)).into_bytes()],
         "settings" => vec![SETTINGS.as_bytes().to_vec()],
@@ -345,12 +347,17 @@ fn book() -> AddressBook {
         rpc: SocketAddr::from(([127, 0, 0, 1], 9100 + u16::from(index))),
     };
     let places = (0..2).map(|index| (replica(index), place(index))).collect();
-    AddressBook { genesis_hash: dev().hash, development: true, places }
+    AddressBook { genesis_hash: dev().hash, development: true, places, holders: BTreeMap::new() }
+}
+
+fn operator() -> Operator {
+    let replica = ("ada.example:9400".parse().unwrap(), ReplicaSecrets::development(SEED, replica(0)));
+    Operator::sign("ada".parse().unwrap(), &[replica]).unwrap()
 }
 
 fn key_file() -> KeyFile {
     KeyFile {
-        node: replica(1),
+        node: Some(replica(1)),
         development: true,
         joins: None,
         seeds: ReplicaSeeds::development(SEED, replica(1)),

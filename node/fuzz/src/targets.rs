@@ -72,6 +72,7 @@ targets! {
     "receipt" files::receipt, 8 * KIB, MIB, 40_000: "a receipt, checked offline";
     "genesis" files::genesis, 64 * KIB, MIB, 40_000: "a genesis file";
     "address-book" files::address_book, 16 * KIB, MIB, 5_000: "an address book";
+    "operator-file" files::operator_file, 4 * KIB, MIB, 2_000: "an operator's public file for a new network";
     "key-file" files::key_file, 4 * KIB, MIB, 5_000: "a replica's key file";
     "identity" files::identity, KIB, MIB, 5_000: "the identity of a state directory";
     "settings" files::settings, 4 * KIB, MIB, 2_000: "a configuration file";

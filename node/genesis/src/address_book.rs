@@ -1,23 +1,126 @@
 //! The address book `network.toml`: the addresses and peer ids of a network's replicas.
 //!
 //! It has no secrets and need not be trusted: peers prove their identity, and the genesis has the committee's keys. It
-//! has one entry per replica.
+//! has one entry per replica. In a founded network, an entry also names the replica's operator and key file, for people to read.
 
+use crate::operator::Name;
 use serde::{Deserialize, Serialize};
-use smt_base::host::is_place;
+use smt_base::host::{is_host, is_place};
 use smt_gossip::{Multiaddr, PeerAddr, PeerId};
 use smt_types::message::NodeId;
 use smt_types::{Digest, Genesis, ReplicaIndex, ShardAddress};
 use std::collections::{BTreeMap, BTreeSet};
-use std::io;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
+use std::str::FromStr;
+use std::{fmt, io};
 
 /// Version of the format.
 const VERSION: u32 = 1;
 
 /// Longest address book, bytes.
 const BYTES_MAX: usize = 16 << 20;
+
+/// Where peers reach a replica, as people write it: `MACHINE:PORT`. The next port is for JSON-RPC.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Host {
+    /// An IP address in its usual form, or a host name in lowercase.
+    machine: String,
+    port: u16,
+}
+
+impl Host {
+    /// An IP address or host name, with a port.
+    ///
+    /// # Errors
+    /// The violated rule.
+    pub fn new(machine: &str, port: u16) -> Result<Host, &'static str> {
+        if !(1..u16::MAX).contains(&port) {
+            return Err("the port must be 1 to 65534, because a replica also takes the next one");
+        }
+        // A last part of digits is a mistyped IP address.
+        let is_name = is_host(machine)
+            && machine.len() <= 253
+            && !machine.rsplit('.').take(1).any(|last| last.parse::<u32>().is_ok());
+        let machine = match machine.parse::<IpAddr>() {
+            Ok(ip) => ip.to_canonical().to_string(),
+            Err(_) if is_name => machine.to_ascii_lowercase(),
+            Err(_) => return Err("this is neither an IP address nor a host name"),
+        };
+        Ok(Host { machine, port })
+    }
+
+    /// The IP address or host name.
+    #[must_use]
+    pub fn machine(&self) -> &str {
+        &self.machine
+    }
+
+    /// The IP address, unless the machine is known by name.
+    #[must_use]
+    pub fn ip(&self) -> Option<IpAddr> {
+        self.machine.parse().ok()
+    }
+
+    /// The port for peers.
+    #[must_use]
+    pub fn port(&self) -> u16 {
+        self.port
+    }
+
+    /// The port for clients.
+    #[must_use]
+    pub fn rpc_port(&self) -> u16 {
+        self.port.saturating_add(1)
+    }
+
+    /// The address for the swarm.
+    #[must_use]
+    pub fn multiaddr(&self) -> Multiaddr {
+        let family = self.ip().map_or("dns", |ip| if ip.is_ipv4() { "ip4" } else { "ip6" });
+        // `new` has checked all parts.
+        format!("/{family}/{}/tcp/{}", self.machine, self.port).parse().unwrap_or_else(|_| Multiaddr::empty())
+    }
+}
+
+impl FromStr for Host {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Host, Self::Err> {
+        const FORM: &str =
+            "an address is HOST:PORT, such as node.example.org:9400, 192.0.2.1:9400 or [2001:db8::1]:9400";
+        let host = match text.parse::<SocketAddr>() {
+            Ok(addr) => Host::new(&addr.ip().to_string(), addr.port())?,
+            Err(_) => {
+                let (machine, port) = text.split_once(':').ok_or(FORM)?;
+                Host::new(machine, port.parse().map_err(|_| FORM)?)?
+            }
+        };
+        let is_broadcast = |ip| ip == IpAddr::from([255; 4]);
+        if host.ip().is_some_and(|ip| ip.is_unspecified() || ip.is_multicast() || is_broadcast(ip)) {
+            return Err("an address must be that of one machine, at which the other operators reach it");
+        }
+        Ok(host)
+    }
+}
+
+impl fmt::Display for Host {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.ip() {
+            Some(ip) => SocketAddr::new(ip, self.port).fmt(f),
+            None => write!(f, "{}:{}", self.machine, self.port),
+        }
+    }
+}
+
+/// Who got a seat when the network was founded.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Holder {
+    /// The operator.
+    pub operator: Name,
+    /// The name of the key file on that operator's machine.
+    pub keys: String,
+}
 
 /// A replica's entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -47,6 +150,8 @@ pub struct AddressBook {
     pub development: bool,
     /// The entries, in shard and replica order.
     pub places: BTreeMap<NodeId, Place>,
+    /// The operator of each seat; empty for a development network.
+    pub holders: BTreeMap<NodeId, Holder>,
 }
 
 /// Why an address book cannot be used.
@@ -100,6 +205,8 @@ struct File {
 struct Entry {
     shard: String,
     replica: u8,
+    operator: Option<Name>,
+    keys: Option<String>,
     peer_id: String,
     multiaddr: String,
     rpc: String,
@@ -112,6 +219,8 @@ impl AddressBook {
         let entry = |(node, listed): (&NodeId, &Place)| Entry {
             shard: node.shard.to_string(),
             replica: node.replica.0,
+            operator: self.holders.get(node).map(|holder| holder.operator.clone()),
+            keys: self.holders.get(node).map(|holder| holder.keys.clone()),
             peer_id: listed.peer.to_string(),
             multiaddr: listed.addr.to_string(),
             rpc: listed.rpc.to_string(),
@@ -149,8 +258,8 @@ impl AddressBook {
 
     fn parse(file: &File) -> Result<AddressBook, String> {
         let genesis_hash = Digest::from_hex(&file.genesis_hash).ok_or("genesis_hash is not 64 hex digits")?;
-        let (mut places, mut peers) = (BTreeMap::new(), BTreeSet::new());
-        for Entry { shard, replica, peer_id, multiaddr, rpc } in &file.replica {
+        let (mut places, mut holders, mut peers) = (BTreeMap::new(), BTreeMap::new(), BTreeSet::new());
+        for Entry { shard, replica, operator, keys, peer_id, multiaddr, rpc } in &file.replica {
             let shard: ShardAddress = shard.parse().map_err(|error| format!("{error}"))?;
             let node = NodeId { shard, replica: ReplicaIndex(*replica) };
             let wrong = |what: &str, text: &str, rule: &str| format!("{what} of replica {node} is {text:?}: {rule}");
@@ -159,6 +268,11 @@ impl AddressBook {
             let rule = "must be /ip4/ADDRESS/tcp/PORT, /ip6/ADDRESS/tcp/PORT or /dns4/NAME/tcp/PORT";
             let addr = addr.ok_or_else(|| wrong("multiaddr", multiaddr, rule))?;
             let rpc = rpc.parse().map_err(|_| wrong("rpc", rpc, "must be ADDRESS:PORT"))?;
+            match (operator.clone(), keys.clone()) {
+                (Some(operator), Some(keys)) if is_host(&keys) => drop(holders.insert(node, Holder { operator, keys })),
+                (None, None) => {}
+                _ => return Err(format!("replica {node} needs both operator and keys, a file's name, or neither")),
+            }
             if !peers.insert(peer) {
                 return Err(wrong("peer_id", peer_id, "another replica has the same peer id"));
             }
@@ -166,7 +280,7 @@ impl AddressBook {
                 return Err(format!("replica {node} appears twice"));
             }
         }
-        Ok(AddressBook { genesis_hash, development: file.development, places })
+        Ok(AddressBook { genesis_hash, development: file.development, places, holders })
     }
 
     /// Checks that the book has exactly the replicas of `genesis`.
@@ -209,7 +323,10 @@ mod tests {
             (node, Place { peer, addr: multiaddr(at(port)), rpc: at(port + 1) })
         };
         let places = shape.nodes().into_iter().map(listed).collect();
-        (AddressBook { genesis_hash: Digest([7; 32]), development: true, places }, shape.genesis())
+        (
+            AddressBook { genesis_hash: Digest([7; 32]), development: true, places, holders: BTreeMap::new() },
+            shape.genesis(),
+        )
     }
 
     fn read(text: &str) -> Result<AddressBook, String> {
@@ -256,6 +373,22 @@ mod tests {
         let peers: Vec<&str> = good.lines().filter(|line| line.starts_with("peer_id")).collect();
         assert!(read(&good.replace(peers[1], peers[0])).unwrap_err().contains("another replica has the same"));
         assert!(read(&good.replacen("replica = 1", "replica = 0", 1)).unwrap_err().contains("appears twice"));
+    }
+
+    #[test]
+    fn a_host_is_one_machine_with_room_for_two_ports() {
+        for (text, written, addr) in [
+            ("Node.example:9400", "node.example:9400", "/dns/node.example/tcp/9400"),
+            ("192.0.2.1:1", "192.0.2.1:1", "/ip4/192.0.2.1/tcp/1"),
+            ("[2001:DB8:0::1]:65534", "[2001:db8::1]:65534", "/ip6/2001:db8::1/tcp/65534"),
+        ] {
+            let host: Host = text.parse().unwrap();
+            assert_eq!((host.to_string().as_str(), host.multiaddr().to_string().as_str()), (written, addr));
+        }
+        for text in ["node", "node:0", "node:65535", ":1", "0.0.0.0:1", "[ff02::1]:1", "1.2.3.400:1", "::1:1", "a/b:1"]
+        {
+            assert!(text.parse::<Host>().is_err(), "{text}");
+        }
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! A replica's secrets: `keys/SHARD-REPLICA.key`.
+//! A replica's secrets: `keys/NAME-N.key` of an operator, or `keys/SHARD-REPLICA.key` of a development network.
 //!
 //! The file is TOML with hex seeds. Only the owner may read it (mode 0600). It is not encrypted: a replica starts
 //! unattended, so a passphrase would have to be stored beside it. The three seeds are independent, so losing one key
@@ -24,8 +24,8 @@ const BYTES_MAX: usize = 4096;
 /// A replica's secrets.
 #[derive(Clone)]
 pub struct KeyFile {
-    /// The replica.
-    pub node: NodeId,
+    /// The replica. An operator's first keys are older than the genesis, which gives them their seat.
+    pub node: Option<NodeId>,
     /// Whether the keys are publicly known.
     pub development: bool,
     /// For keys that were made later than the genesis, to replace those of the seat: the network's genesis hash.
@@ -83,8 +83,8 @@ struct Fields {
     #[serde(default)]
     development: bool,
     joins: Option<String>,
-    shard: String,
-    replica: u8,
+    shard: Option<String>,
+    replica: Option<u8>,
     identity: String,
     ed25519: String,
     babyjubjub: String,
@@ -128,10 +128,7 @@ impl KeyFile {
             text.write_fmt(line).unwrap_or_default();
             text.push('\n');
         };
-        line(format_args!(
-            "# Secret keys of replica {} of shard {}. Whoever has them can act as this replica.",
-            node.replica, node.shard
-        ));
+        line(format_args!("# Secret keys of a replica. Whoever has them can act as this replica."));
         if *development {
             line(format_args!("# INSECURE: keys of a development network. Anybody can derive them from its seed."));
         }
@@ -140,8 +137,10 @@ impl KeyFile {
         if let Some(genesis_hash) = joins {
             line(format_args!("joins = \"{}\"", genesis_hash.to_hex()));
         }
-        line(format_args!("shard = \"{}\"", node.shard));
-        line(format_args!("replica = {}", node.replica));
+        if let Some(NodeId { shard, replica }) = node {
+            line(format_args!("shard = \"{shard}\""));
+            line(format_args!("replica = {replica}"));
+        }
         let hex = |seed: &Zeroizing<[u8; 32]>| Zeroizing::new(hex::encode(seed.as_slice()));
         line(format_args!("identity = \"{}\"", *hex(&seeds.identity)));
         line(format_args!("ed25519 = \"{}\"", *hex(&seeds.ed25519)));
@@ -176,9 +175,16 @@ impl KeyFile {
                 Err(_) => Err(malformed(format!("{name} is not 64 hex digits"))),
             }
         };
-        let shard: ShardAddress = fields.shard.parse().map_err(|error| malformed(format!("shard: {error}")))?;
+        let node = match (&fields.shard, fields.replica) {
+            (Some(shard), Some(replica)) => {
+                let shard: ShardAddress = shard.parse().map_err(|error| malformed(format!("shard: {error}")))?;
+                Some(NodeId { shard, replica: ReplicaIndex(replica) })
+            }
+            (None, None) if fields.joins.is_none() => None,
+            _ => return Err(malformed("it lacks the shard or the replica of its seat".to_owned())),
+        };
         Ok(KeyFile {
-            node: NodeId { shard, replica: ReplicaIndex(fields.replica) },
+            node,
             development: fields.development,
             joins: fields.joins.as_ref().map(|text| seed("joins", text)).transpose()?.map(|hash| Digest(*hash)),
             seeds: ReplicaSeeds {
@@ -200,14 +206,14 @@ mod tests {
     fn key_file() -> KeyFile {
         let node = NodeId { shard: ShardAddress::new(2, 7).unwrap(), replica: ReplicaIndex(2) };
         let faucet = Some(Zeroizing::new([9; 32]));
-        KeyFile { node, development: true, joins: None, seeds: ReplicaSeeds::development(3, node), faucet }
+        KeyFile { node: Some(node), development: true, joins: None, seeds: ReplicaSeeds::development(3, node), faucet }
     }
 
     #[test]
     fn what_is_written_reads_back_and_is_private() {
         let dir = tempfile::tempdir().unwrap();
         let (written, file) = (key_file(), dir.path().join("2.1-2.key"));
-        assert_eq!(KeyFile::name(written.node), "2.1-2.key");
+        assert_eq!(KeyFile::name(written.node.unwrap()), "2.1-2.key");
         written.create(&file).unwrap();
         assert_eq!(fs::metadata(&file).unwrap().permissions().mode() & 0o777, 0o600);
         let read = KeyFile::read(&file).unwrap();
@@ -232,6 +238,7 @@ mod tests {
             ("version = 1", "version = 2", "version 2"),
             ("shard = \"2.1\"", "shard = \"2.3\"", "shard"),
             ("replica = 2", "replica = 300", "300"),
+            ("replica = 2", "", "lacks the shard or the replica"),
             ("ed25519 = \"", "ed25519 = \"0", "ed25519 is not 64 hex digits"),
             ("ed25519 = \"", "ed25519 = ", "no key file"),
             ("identity", "identitty", "identitty"),

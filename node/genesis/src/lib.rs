@@ -2,7 +2,11 @@
 //!
 //! | module | purpose |
 //! | --- | --- |
-//! | [`plan`] | creates a genesis and the replicas' secrets |
+//! | [`operator`] | the signed public file with an operator's name, addresses and keys |
+//! | [`description`] | the coordinator's description of a network |
+//! | [`seating`] | spreads the operators' replicas over the shards |
+//! | [`founding`] | builds the genesis and the address book from these public files |
+//! | [`plan`] | derives a development network and all its secrets from a seed |
 //! | [`limits`] | chooses limits and prices, and explains them |
 //! | [`accounts`] | funded accounts for load tests |
 //! | [`key_file`] | a replica's secrets as a file |
@@ -15,12 +19,16 @@
 
 pub mod accounts;
 pub mod address_book;
+pub mod description;
+pub mod founding;
 pub mod key_file;
 pub mod keys;
 pub mod limits;
 pub mod network;
 pub mod network_key;
+pub mod operator;
 pub mod plan;
+pub mod seating;
 pub mod shape;
 
 pub use accounts::{load_account, load_accounts};
@@ -28,7 +36,7 @@ pub use address_book::AddressBook;
 pub use key_file::KeyFile;
 pub use network::{NetworkError, network_of};
 pub use network_key::{NetworkKey, NetworkKeyError, Trust};
-pub use plan::{LOAD_ACCOUNTS_MAX, Origin, Plan};
+pub use plan::{LOAD_ACCOUNTS_MAX, Plan};
 pub use shape::Shape;
 
 /// Name of the genesis file.

@@ -174,7 +174,7 @@ pub fn explain(limits: &Limits, supply: Amount) -> String {
          payments  cost a fee of {fee}, which goes to the fee account of the payer's shard\n  \
          accounts  take {ACCOUNT_BYTES} bytes for ever, and each has cost a fee. So they grow by at most {growth} a day\n            \
          for each {daily} base units a day that strangers get. At this fee, the supply pays for\n            \
-         {accounts} accounts, which take {most}. A higher --fee allows fewer\n"
+         {accounts} accounts, which take {most}. A higher fee allows fewer\n"
     )
 }
 

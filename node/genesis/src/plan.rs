@@ -1,11 +1,11 @@
-//! Creates a genesis and the replicas' secrets.
+//! Creates the genesis of a development network of separate processes, with all its secrets, from a seed.
 
 use crate::keys::{ReplicaSecrets, ReplicaSeeds};
 use crate::limits::Wanted;
 use crate::{NetworkError, Shape, accounts, network_of};
 use smt_base::durable;
 use smt_types::crypto::SecretKey;
-use smt_types::genesis::{MAX_GENESIS_ACCOUNTS, VERIFYING_KEY_BYTES};
+use smt_types::genesis::MAX_GENESIS_ACCOUNTS;
 use smt_types::hash::{self, Domain};
 use smt_types::message::NodeId;
 use smt_types::{Address, Amount, Bounded, Digest, Genesis, Limits, NetworkId, Purpose, Rules, ShardAddress};
@@ -20,7 +20,7 @@ pub const LOAD_ACCOUNTS_MAX: u32 = 1_000_000;
 /// Development networks have numbers from here on.
 pub const DEVELOPMENT_NUMBERS: u32 = 0x8000_0000;
 
-/// The parameters of a new network.
+/// The parameters of a new development network.
 #[derive(Clone, Debug)]
 pub struct Plan {
     /// Number of shards: 1, 3, 9 or 27.
@@ -31,33 +31,16 @@ pub struct Plan {
     pub epoch_ms: u32,
     /// Accounts given by the user, with their balances.
     pub named: BTreeMap<Address, Amount>,
-    /// The source of the keys.
-    pub origin: Origin,
+    /// The seed of all keys, faucet accounts and load accounts.
+    pub seed: u64,
+    /// Number of load accounts per shard.
+    pub accounts: u32,
+    /// Balance of each.
+    pub balance: Amount,
     /// The rules that the network starts with.
     pub rules: Rules,
     /// The bounds of each shard, and prices.
     pub limits: Wanted,
-}
-
-/// The source of a network's keys.
-#[derive(Clone, Debug)]
-pub enum Origin {
-    /// A development network: all keys, faucet accounts and load accounts are derived from a seed.
-    Seed {
-        /// The seed.
-        seed: u64,
-        /// Number of load accounts per shard.
-        accounts: u32,
-        /// Balance of each.
-        balance: Amount,
-    },
-    /// Random keys. Only accounts given by the user have money.
-    System {
-        /// The network's number.
-        network: NetworkId,
-        /// The key for proofs of the network's state, if it is to be proven.
-        verifying_key: Option<Box<[u8; VERIFYING_KEY_BYTES]>>,
-    },
 }
 
 /// The secrets of a replica.
@@ -65,7 +48,7 @@ pub struct MemberKeys {
     /// Its seeds.
     pub seeds: ReplicaSeeds,
     /// The seed of its faucet account.
-    pub faucet: Option<Zeroizing<[u8; 32]>>,
+    pub faucet: Zeroizing<[u8; 32]>,
 }
 
 /// A created network.
@@ -107,12 +90,6 @@ pub enum PlanError {
         /// Accounts of all shards.
         got: u64,
     },
-    /// No account has money.
-    #[error("no account has money: add accounts with --account ADDRESS=AMOUNT")]
-    NoMoney,
-    /// The system has no randomness.
-    #[error("cannot get random bytes from the system: {0}")]
-    Random(getrandom::Error),
     /// The genesis is invalid.
     #[error(transparent)]
     Genesis(#[from] NetworkError),
@@ -120,9 +97,7 @@ pub enum PlanError {
 
 impl Plan {
     fn shape(&self) -> Shape {
-        // Only development networks have a seed.
-        let seed = if let Origin::Seed { seed, .. } = self.origin { seed } else { 0 };
-        Shape::new(self.shards, self.replicas, seed, self.epoch_ms)
+        Shape::new(self.shards, self.replicas, self.seed, self.epoch_ms)
     }
 
     /// All replicas, in shard order.
@@ -147,31 +122,18 @@ impl Plan {
             self.named.iter().map(|(address, amount)| (*address, *amount)).collect();
         let mut faucets = Vec::new();
         for node in &nodes {
-            let keys = match self.origin {
-                Origin::Seed { seed, .. } => {
-                    let account = shape.faucet(*node);
-                    let address = account.key.public().address();
-                    faucets.push(address);
-                    money.push((address, Amount(crate::shape::FAUCET_AMOUNT)));
-                    let seeds = ReplicaSeeds::development(seed, *node);
-                    MemberKeys { seeds, faucet: Some(Zeroizing::new(account.seed)) }
-                }
-                Origin::System { .. } => {
-                    MemberKeys { seeds: ReplicaSeeds::generate().map_err(PlanError::Random)?, faucet: None }
-                }
-            };
-            members.insert(*node, keys);
+            let account = shape.faucet(*node);
+            let address = account.key.public().address();
+            faucets.push(address);
+            money.push((address, Amount(crate::shape::FAUCET_AMOUNT)));
+            let seeds = ReplicaSeeds::development(self.seed, *node);
+            members.insert(*node, MemberKeys { seeds, faucet: Zeroizing::new(account.seed) });
         }
-        if let Origin::Seed { seed, accounts, balance } = self.origin {
-            let per_number = u64::from(self.shards);
-            let total = u64::from(accounts).saturating_mul(per_number);
-            let report = |done: u32| progress(u64::from(done).saturating_mul(per_number), total);
-            let addresses = accounts::addresses(seed, shape.level(), accounts, report);
-            money.extend(addresses.into_iter().map(|address| (address, balance)));
-        }
-        if money.is_empty() {
-            return Err(PlanError::NoMoney);
-        }
+        let per_number = u64::from(self.shards);
+        let total = u64::from(self.accounts).saturating_mul(per_number);
+        let report = |done: u32| progress(u64::from(done).saturating_mul(per_number), total);
+        let addresses = accounts::addresses(self.seed, shape.level(), self.accounts, report);
+        money.extend(addresses.into_iter().map(|address| (address, self.balance)));
         money.sort_unstable_by_key(|(address, _)| *address);
         let committee = |shard: ShardAddress| {
             let own = members.iter().filter(|(node, _)| node.shard == shard);
@@ -179,17 +141,13 @@ impl Plan {
         };
         // A sum that does not fit is refused below.
         let supply = Amount(money.iter().fold(0, |sum, (_, amount)| amount.0.saturating_add(sum)));
-        let limits = self.limits.limits(supply, matches!(self.origin, Origin::Seed { .. }));
+        let limits = self.limits.limits(supply, true);
         let priced = ShardAddress::all(shape.level()).filter(|_| limits.prices.is_some());
         let fee_seeds: BTreeMap<_, _> =
-            priced.map(|shard| Ok((shard, self.fee_seed(shard)?))).collect::<Result<_, PlanError>>()?;
+            priced.map(|shard| (shard, Zeroizing::new(shape.fee_account(shard).seed))).collect();
         let genesis = Genesis {
             network: self.network(limits),
-            purpose: match &self.origin {
-                Origin::Seed { .. } => Purpose::Development,
-                Origin::System { verifying_key: None, .. } => Purpose::Value,
-                Origin::System { verifying_key: Some(key), .. } => Purpose::Proven(key.clone()),
-            },
+            purpose: Purpose::Development,
             level: shape.level(),
             epoch_ms: self.epoch_ms,
             committees: Bounded::truncated(ShardAddress::all(shape.level()).map(committee).collect()),
@@ -203,25 +161,8 @@ impl Plan {
         Ok(Made { genesis, genesis_hash, members, fee_seeds })
     }
 
-    /// The seed of a key in `shard`, for its fees.
-    fn fee_seed(&self, shard: ShardAddress) -> Result<Zeroizing<[u8; 32]>, PlanError> {
-        if let Origin::Seed { .. } = self.origin {
-            return Ok(Zeroizing::new(self.shape().fee_account(shard).seed));
-        }
-        let mut seed = Zeroizing::new([0; 32]);
-        loop {
-            getrandom::fill(seed.as_mut()).map_err(PlanError::Random)?;
-            if shard.contains(&address_of(&seed)) {
-                return Ok(seed);
-            }
-        }
-    }
-
-    fn check_count(&self, replicas: usize) -> Result<(), PlanError> {
-        let (load, faucets) = match self.origin {
-            Origin::Seed { accounts, .. } => (u64::from(accounts).saturating_mul(u64::from(self.shards)), replicas),
-            Origin::System { .. } => (0, 0),
-        };
+    fn check_count(&self, faucets: usize) -> Result<(), PlanError> {
+        let load = u64::from(self.accounts).saturating_mul(u64::from(self.shards));
         let others = u64::try_from(faucets.saturating_add(self.named.len())).unwrap_or(u64::MAX);
         let got = load.saturating_add(others);
         if got > u64::try_from(MAX_GENESIS_ACCOUNTS).unwrap_or(u64::MAX) {
@@ -233,10 +174,7 @@ impl Plan {
     /// A development network's number is a hash of all its parameters, so that a payment for one network is invalid in
     /// others.
     fn network(&self, limits: Limits) -> NetworkId {
-        let (seed, accounts, balance) = match self.origin {
-            Origin::Seed { seed, accounts, balance } => (seed, accounts, balance),
-            Origin::System { network, .. } => return network,
-        };
+        let Plan { seed, accounts, balance, .. } = *self;
         let size = (self.shards, self.replicas, self.epoch_ms);
         let named: Vec<(Address, Amount)> = self.named.iter().map(|(address, amount)| (*address, *amount)).collect();
         let all = ("network of processes", size, seed, (accounts, balance), named, self.rules, limits);

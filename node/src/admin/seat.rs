@@ -40,7 +40,7 @@ enum SeatAction {
         /// The network's genesis file
         #[arg(long, value_name = "FILE")]
         genesis: PathBuf,
-        /// The seat as SHARD-REPLICA, like the name of its first key file: 0-2
+        /// The seat as SHARD-REPLICA, such as 0-2. `smt-node genesis show` lists the seats
         #[arg(long, value_parser = seat)]
         seat: NodeId,
         /// The key file to create. The request gets the same name, ending in .request
@@ -200,7 +200,7 @@ fn request(genesis_file: &Path, node: NodeId, out: &Path) -> anyhow::Result<()> 
     }
     let seeds =
         ReplicaSeeds::generate().map_err(|error| anyhow!("cannot get random bytes from the system: {error}"))?;
-    let keys = KeyFile { node, development: false, joins: Some(genesis_hash), seeds, faucet: None };
+    let keys = KeyFile { node: Some(node), development: false, joins: Some(genesis_hash), seeds, faucet: None };
     let request = Request { genesis_hash, node, keys: keys.secrets().public() };
     keys.create(out)?;
     request.create(&file)?;

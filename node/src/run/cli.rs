@@ -272,8 +272,8 @@ impl Addresses {
     fn of(settings: &RunSettings, entry: Option<&Place>, node: NodeId) -> anyhow::Result<Addresses> {
         let listen = match (&settings.listen, entry) {
             (Some(text), _) => socket_addr(text).with_context(|| format!("listen is {text:?}"))?,
-            // A replica known by name may have any address: it listens on all.
-            (None, Some(entry)) => at(&entry.addr).or_else(|| everywhere(&entry.addr)).context("the address book")?,
+            // A replica known by name, or by the address of a router in front of it, may have any address: it listens on all.
+            (None, Some(entry)) => own(&entry.addr).or_else(|| everywhere(&entry.addr)).context("the address book")?,
             // Nobody connects to a follower.
             (None, None) if node.is_follower() => SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 0),
             (None, None) => LISTEN_DEFAULT,
@@ -297,15 +297,17 @@ impl Addresses {
     }
 }
 
-/// The socket address, unless it is a name.
-fn at(entry: &Multiaddr) -> Option<SocketAddr> {
-    socket_addr(&entry.to_string())
+/// The socket address, unless it is a name or no address of this machine.
+fn own(entry: &Multiaddr) -> Option<SocketAddr> {
+    socket_addr(&entry.to_string()).filter(|addr| std::net::TcpListener::bind((addr.ip(), 0)).is_ok())
 }
 
 /// All addresses of this machine, with this port.
 fn everywhere(entry: &Multiaddr) -> Option<SocketAddr> {
     let port = entry.to_string().rsplit('/').next()?.parse().ok()?;
-    Some(SocketAddr::new(Ipv4Addr::UNSPECIFIED.into(), port))
+    let any =
+        if entry.to_string().starts_with("/ip6/") { IpAddr::from([0u16; 8]) } else { Ipv4Addr::UNSPECIFIED.into() };
+    Some(SocketAddr::new(any, port))
 }
 
 /// A running node, its search for other replicas, and the genesis.

@@ -12,7 +12,7 @@ use smt_replica::peers::identity::{self, Identity, IdentityError};
 use smt_types::crypto::SecretKey;
 use smt_types::genesis::MAX_GENESIS_BYTES;
 use smt_types::message::NodeId;
-use smt_types::{Canonical, DecodeError, Digest, Genesis, ShardAddress};
+use smt_types::{Canonical, DecodeError, Digest, Genesis, PublicKey, ShardAddress, Signer as _};
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -72,6 +72,19 @@ pub enum FilesError {
         keys: PathBuf,
         /// The replica.
         node: NodeId,
+        /// The genesis.
+        genesis: PathBuf,
+    },
+    /// An operator's keys are in no committee.
+    #[error(
+        "the keys in {} have no seat in the genesis {}: they are spare or for another network, or the genesis was built from another \
+         operator file than yours. `smt-node genesis show` lists the seats",
+        keys.display(),
+        genesis.display()
+    )]
+    NoSeat {
+        /// The key file.
+        keys: PathBuf,
         /// The genesis.
         genesis: PathBuf,
     },
@@ -191,7 +204,10 @@ impl ReplicaFiles {
         if keys.development && !genesis.is_development() {
             return Err(FilesError::DevelopmentKeys { keys: key_file.to_owned(), genesis: genesis_file.to_owned() });
         }
-        let (node, mut secrets) = (keys.node, keys.secrets());
+        let mut secrets = keys.secrets();
+        let Some(node) = keys.node.or_else(|| seat_of(&network, &secrets.key())) else {
+            return Err(FilesError::NoSeat { keys: key_file.to_owned(), genesis: genesis_file.to_owned() });
+        };
         let seat = network.committee(node.shard).and_then(|committee| committee.keys(node.replica));
         let place = book.as_ref().and_then(|book| book.places.get(&node)).cloned();
         let Some(seat) = seat else {
@@ -239,7 +255,7 @@ impl ReplicaFiles {
             Some(found) if found != wanted => {
                 Err(FilesError::OtherNetwork { keys: key_file.to_owned(), found, wanted })
             }
-            Some(_) if keys.node == self.node => Ok(match Identity::read(state)? {
+            Some(_) if keys.node == Some(self.node) => Ok(match Identity::read(state)? {
                 Some(identity) => keys.secrets().with_identity(identity.seed),
                 None => keys.secrets(),
             }),
@@ -283,10 +299,18 @@ impl ReplicaFiles {
     }
 }
 
+/// The seat that the genesis gives to this key.
+fn seat_of(network: &Network, key: &PublicKey) -> Option<NodeId> {
+    network.committees.iter().find_map(|committee| {
+        let replica = committee.indices().find(|replica| committee.seats(*replica, key))?;
+        Some(NodeId { shard: committee.shard(), replica })
+    })
+}
+
 /// Genesis, network, genesis hash and address book.
 type Public = (Genesis, Network, Digest, Option<AddressBook>);
 
-fn network_from(genesis_file: &Path, book_file: Option<&Path>) -> Result<Public, FilesError> {
+pub(crate) fn network_from(genesis_file: &Path, book_file: Option<&Path>) -> Result<Public, FilesError> {
     let book = book_file.map(AddressBook::read).transpose()?;
     let genesis = read_genesis(genesis_file)?;
     let of_genesis = |source| FilesError::Genesis { file: genesis_file.to_owned(), source };

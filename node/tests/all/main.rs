@@ -23,6 +23,7 @@ mod bad_input;
 mod crash_power_loss;
 mod crash_restart;
 mod deploy;
+mod founding;
 mod hostile;
 mod light_client;
 mod network_bank;

@@ -7,6 +7,7 @@ use smt_api::schema::WaitFor;
 use smt_genesis::{AddressBook, load_account};
 use smt_harness::{Signal, output};
 use smt_types::ShardAddress;
+use smt_types::address::Hrp;
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
@@ -197,32 +198,31 @@ fn files_that_do_not_go_together_are_refused() {
 }
 
 #[test]
-fn a_network_without_seed_has_its_own_keys_and_named_accounts() {
+fn a_development_network_needs_a_seed_and_takes_accounts_and_hosts() {
+    let home = Home::empty("1", 3);
+    let address = load_account(77, ShardAddress::ROOT, 0).public().address();
+    let [main, dev] = [Hrp::Main, Hrp::Dev].map(|hrp| format!("--account {}=1000", address.to_bech32(hrp)));
+    refused(home.genesis(&main), &["needs --seed", "genesis operator", "genesis build"]);
+    let genesis = |more: &str| home.genesis(&format!("--seed 1 {more}"));
+    refused(genesis(&main), &["begin with \"smtdev1\"", "--kind development"]);
+    refused(genesis(&format!("{dev} {dev}")), &["twice"]);
+    refused(genesis("--epoch-ms 5"), &["--epoch-ms 5", "100 to 60000"]);
+    refused(genesis("--host 127.0.0.1,127.0.0.2"), &["--host: 2 addresses", "3 replicas"]);
+    assert!(!home.path("net").exists());
+    let one_each = "127.0.0.1,127.0.0.2,127.0.0.3";
+    output(&mut genesis(&format!("{dev} --host {one_each}"))).unwrap();
+    let book = fs::read_to_string(home.path("net/network.toml")).unwrap();
+    assert!(one_each.split(',').all(|host| book.contains(host)), "{book}");
+    let shown = output(home.command("genesis show").arg(home.path("net/genesis.bin"))).unwrap();
+    assert!(shown.contains("INSECURE") && shown.contains(&address.to_bech32(Hrp::Dev)), "{shown}");
+}
+
+#[test]
+fn a_network_of_value_has_its_own_keys_and_named_accounts() {
     let _turn = turn();
     let home = Home::empty("1", 3);
     let key = load_account(77, ShardAddress::ROOT, 0);
-    let address = key.public().address();
-    let named = |hrp| format!("{}=1000", address.to_bech32(hrp));
-    let (main, dev) = (named(smt_types::address::Hrp::Main), named(smt_types::address::Hrp::Dev));
-    let out = home.path("net");
-    let genesis = |more: &[&str]| {
-        let mut command = home.genesis("");
-        command.args(more);
-        command
-    };
-    refused(genesis(&[]), &["no account has money", "--account"]);
-    refused(genesis(&["--accounts", "5"]), &["--seed", "--account ADDRESS=AMOUNT"]);
-    refused(genesis(&["--account", &dev]), &["begin with \"smt1\"", "--main"]);
-    refused(genesis(&["--account", &main, "--account", &main]), &["twice"]);
-    refused(genesis(&["--account", &main, "--network-id", "2147483648"]), &["2147483647"]);
-    refused(genesis(&["--account", &main, "--epoch-ms", "5"]), &["--epoch-ms 5", "100 to 60000"]);
-    refused(genesis(&["--account", &main, "--host", "127.0.0.1,127.0.0.2"]), &["--host: 2 addresses", "3 replicas"]);
-    assert!(!out.exists());
-    let one_each = "127.0.0.1,127.0.0.2,127.0.0.3";
-    let mut wanted = genesis(&["--account", &main, "--network-id", "17", "--epoch-ms", "300", "--host", one_each]);
-    output(&mut wanted).unwrap();
-    let book = fs::read_to_string(out.join("network.toml")).unwrap();
-    assert!(one_each.split(',').all(|host| book.contains(host)), "{book}");
+    home.found(&format!("epoch_ms = 300\n[accounts]\n{} = 1000", key.public().address().to_bech32(Hrp::Main)));
     let text = fs::read_to_string(home.keys(node(ShardAddress::ROOT, 0))).unwrap();
     assert!(text.contains("development = false") && !text.contains("INSECURE"));
     assert_ne!(fs::read(home.keys(node(ShardAddress::ROOT, 1))).unwrap(), text.as_bytes());
@@ -230,7 +230,6 @@ fn a_network_without_seed_has_its_own_keys_and_named_accounts() {
     let network = Network::of(&home, |node| home.listed(node));
     let net = Net::attach(network.endpoints(), vec![key], 1000);
     net.wait_ready();
-    assert_eq!(net.network.0, 17);
     let info = net.endpoints[0].info().unwrap();
     assert_eq!((info.address_prefix.as_str(), info.faucet.is_none()), ("smt", true));
     let payee = Person::new(load_account(78, ShardAddress::ROOT, 0), 0);

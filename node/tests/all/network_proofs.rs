@@ -259,5 +259,5 @@ fn networks_without_proofs_say_why() {
         provable(&genesis(3), Some(empty.path())).unwrap_err().contains("lacks the compiled circuit recursive-1-3-2")
     );
     let named = smt_types::Genesis { purpose: Purpose::Value, ..genesis(3) };
-    assert!(provable(&named, Some(empty.path())).unwrap_err().contains("--verifying-key"));
+    assert!(provable(&named, Some(empty.path())).unwrap_err().contains("verifying_key"));
 }

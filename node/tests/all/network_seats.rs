@@ -41,9 +41,7 @@ struct Site {
 }
 
 impl Site {
-    fn start(shards: &str, epoch_ms: &str, more: &[&str], people: Vec<SecretKey>) -> Site {
-        let home = Home::empty(shards, 3);
-        output(home.genesis(&format!("--epoch-ms {epoch_ms}")).args(more).current_dir(&home.dir)).unwrap();
+    fn start(home: Home, people: Vec<SecretKey>) -> Site {
         fs::copy(home.path("net/genesis.bin"), home.path("genesis.bin")).unwrap();
         let mut machines = BTreeMap::new();
         let mut bootnode = None;
@@ -67,7 +65,10 @@ impl Site {
     fn development(shards: &str, epoch_ms: &str, more: &[&str]) -> Site {
         let all = ShardAddress::all(u8::from(shards != "1"));
         let people = all.flat_map(|shard| (0..4).map(move |index| load_account(SEED, shard, index))).collect();
-        Site::start(shards, epoch_ms, &[&["--seed", &SEED.to_string(), "--accounts", "10"], more].concat(), people)
+        let home = Home::empty(shards, 3);
+        let mut genesis = home.genesis(&format!("--epoch-ms {epoch_ms} --seed {SEED} --accounts 10"));
+        output(genesis.args(more).current_dir(&home.dir)).unwrap();
+        Site::start(home, people)
     }
 
     /// A line for the shell of a machine's operator.
@@ -115,9 +116,12 @@ impl Site {
 
     /// Writes a request for the keys in a file.
     fn request_again(&self, keys: &str, file: &str) {
+        let named = self.home.nodes().into_iter().find(|node| KeyFile::name(*node) == keys);
         let keys = KeyFile::read(&self.home.path(keys)).unwrap();
         let genesis_hash = Digest(self.endpoint(self.machines.keys().next().unwrap()).info().unwrap().genesis_hash.0);
-        Request { genesis_hash, node: keys.node, keys: keys.secrets().public() }.create(&self.home.path(file)).unwrap();
+        Request { genesis_hash, node: keys.node.or(named).unwrap(), keys: keys.secrets().public() }
+            .create(&self.home.path(file))
+            .unwrap();
     }
 
     fn approve(&self, machines: &[&str], file: &str) {
@@ -265,8 +269,9 @@ fn a_lost_disk_is_replaced_under_load_and_the_shard_bears_the_next_failure() {
 fn a_network_of_value_changes_keys_and_rules_only_as_its_operators_confirm() {
     let _turn = turn();
     let [alice, bob] = [1, 2].map(|seed| Person::new(SecretKey::from_seed([seed; 32]), 0));
-    let account = format!("{}={BALANCE}", alice.address.to_bech32(Hrp::Main));
-    let mut site = Site::start("1", "200", &["--account", &account], Vec::new());
+    let home = Home::empty("1", 3);
+    home.found(&format!("epoch_ms = 200\n[accounts]\n{} = {BALANCE}", alice.address.to_bech32(Hrp::Main)));
+    let mut site = Site::start(home, Vec::new());
     let first = site.pay("root-1", &alice, 0, &bob);
 
     let key = site.request("root-2", "spare");

@@ -1,6 +1,7 @@
 //! Networks of value with a key for proofs: it is in their genesis, clients can get it, and keys that permit forgery
 //! are refused. The tests make proofs with the key's secrets, which no real ceremony reveals.
 
+use crate::support::join::Home;
 use crate::support::net::run;
 use crate::trapdoor::Trapdoor;
 use ark_serialize::CanonicalSerialize as _;
@@ -13,7 +14,6 @@ use smt_verify::Refused;
 use smt_wallet::network::genesis_hash;
 use smt_zk::{Origin, Proven, Statement};
 use std::fs;
-use std::path::Path;
 
 /// The built-in key, as in the folder of such keys: with its hash behind it.
 const DEVELOPMENT: &[u8] = include_bytes!("../../../zk/verify/keys/recursive-1-3-2.vk");
@@ -175,21 +175,20 @@ fn setup_names_what_it_lacks_before_it_works() {
 
 #[test]
 fn a_network_is_made_for_a_key() {
-    let folder = tempfile::tempdir().unwrap();
-    let path = |name: &str| folder.path().join(name).to_str().unwrap().to_owned();
+    let home = Home::empty("3", 3);
+    let path = |name: &str| home.path(name);
     let key = key_of(Trapdoor::new(1));
     fs::write(path("key"), key.as_slice()).unwrap();
     fs::write(path("development"), &DEVELOPMENT[..VERIFYING_KEY_BYTES]).unwrap();
     fs::write(path("long"), DEVELOPMENT).unwrap();
     let address = smt_genesis::load_account(77, smt_types::ShardAddress::ROOT, 0).public().address();
-    let account = format!("{}=1000", address.to_bech32(smt_types::address::Hrp::Main));
-    let make =
-        |key: &str| run(&["genesis", "--out", &path("net"), "--account", &account, "--verifying-key", &path(key)]);
+    let account = format!("[accounts]\n{} = 1000", address.to_bech32(smt_types::address::Hrp::Main));
+    let make = |key: &str| home.describe(&format!("verifying_key = {key:?}\n{account}")).output().unwrap();
     for (file, word) in [("development", "anybody can forge"), ("long", "longer than 296"), ("missing", "missing")] {
         let refused = make(file);
         let text = String::from_utf8_lossy(&refused.stderr).into_owned();
         assert!(!refused.status.success() && text.contains(word), "{file}: {text}");
-        assert!(!Path::new(&path("net")).exists(), "{file}");
+        assert!(!path("net").exists(), "{file}");
     }
     let made = make("key");
     assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));

@@ -6,6 +6,7 @@ use crate::seeds::{CHECKER, shape, state};
 use smt_base::config::Layered;
 use smt_consensus::config::{Config, Params};
 use smt_consensus::{Effects, Input, Ledger as _, Replica, archive};
+use smt_genesis::operator::Operator;
 use smt_genesis::{AddressBook, KeyFile};
 use smt_ledger::ShardLedger;
 use smt_node::run::settings::RunSettings;
@@ -57,6 +58,13 @@ pub(crate) fn address_book(bytes: &[u8]) -> Answer {
     let again = with_file("again.toml", book.to_toml().as_bytes(), AddressBook::read);
     assert!(again.is_ok_and(|again| again == book), "what is written is read back");
     Ok(format!("{} replicas", book.places.len()))
+}
+
+pub(crate) fn operator_file(bytes: &[u8]) -> Answer {
+    let operator = with_file("ada.operator", bytes, Operator::read).map_err(|error| chain(&error))?;
+    let again = with_file("again.operator", operator.to_toml().as_bytes(), Operator::read);
+    assert!(again.is_ok_and(|again| again == operator), "what is written is read back");
+    Ok(format!("{} replicas", operator.offers().len()))
 }
 
 pub(crate) fn module(bytes: &[u8]) -> Answer {

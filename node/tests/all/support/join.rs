@@ -2,11 +2,13 @@
 
 use crate::support::net::{Endpoint, LONG, Net, PROGRAM, Person, Process, reserve_ports, smt};
 use smt_api::schema::WaitFor;
-use smt_genesis::load_account;
+use smt_genesis::{AddressBook, load_account};
 use smt_harness::{Ready, output, probe};
 use smt_types::ShardAddress;
+use smt_types::address::Hrp;
 use smt_types::message::NodeId;
 use std::collections::BTreeMap;
+use std::fs;
 use std::ops::Deref;
 use std::process::Command;
 use tempfile::TempDir;
@@ -60,6 +62,38 @@ impl Home {
         let Home { files, shards, replicas } = self;
         let port = reserve_ports(2 * shards * u16::from(*replicas));
         files.genesis(&format!("--shards {shards} --replicas {replicas} --base-port {port} {flags}"))
+    }
+
+    /// Writes the files of three operators, and a description of a network of value that ends with `more`. Returns the command that
+    /// builds it.
+    pub fn describe(&self, more: &str) -> Command {
+        let Home { shards, replicas, .. } = *self;
+        let seats = shards * u16::from(replicas) / 3;
+        for name in ["ada", "bob", "eve"].into_iter().filter(|name| !self.path(&format!("{name}.operator")).exists()) {
+            let line =
+                format!("genesis operator {name} --address 127.0.0.1:{} --seats {seats}", reserve_ports(2 * seats));
+            output(self.command(&line).current_dir(&self.dir)).unwrap();
+        }
+        let collector = |shard| load_account(SEED, shard, 1_000).public().address().to_bech32(Hrp::Main);
+        let level = smt_genesis::Shape::new(shards, replicas, 0, 1_000).level();
+        let collectors: Vec<String> = ShardAddress::all(level).map(collector).collect();
+        let text = format!(
+            "name = \"net\"\nkind = \"value\"\nshards = {shards}\nreplicas = {replicas}\nfee_accounts = {collectors:?}\n\
+             operators = [\"ada.operator\", \"bob.operator\", \"eve.operator\"]\n{more}"
+        );
+        fs::write(self.path("net.toml"), text).unwrap();
+        let mut build = self.command("genesis build net.toml --out net");
+        build.current_dir(&self.dir);
+        build
+    }
+
+    /// Builds such a network, and names the key files after their seats, like those of a development network.
+    pub fn found(&self, more: &str) {
+        output(&mut self.describe(more)).unwrap();
+        fs::create_dir(self.path("net/keys")).unwrap();
+        for (node, holder) in AddressBook::read(&self.path("net/network.toml")).unwrap().holders {
+            fs::rename(self.path("keys").join(holder.keys), self.keys(node)).unwrap();
+        }
     }
 
     pub fn nodes(&self) -> Vec<NodeId> {

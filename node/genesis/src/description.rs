@@ -1,0 +1,265 @@
+//! A network's description: the TOML file that its coordinator writes. `docs/operate/network.md` explains the keys.
+//!
+//! It holds no secret, and names only public files, by paths relative to itself.
+
+use crate::limits::Wanted;
+use crate::operator::{Name, Operator, OperatorError, SEATS_MAX};
+use crate::shape::{Shape, check_size};
+use serde::Deserialize;
+use smt_base::durable;
+use smt_base::text::decode;
+use smt_types::genesis::VERIFYING_KEY_BYTES;
+use smt_types::{Address, Amount, NetworkKind, Rules, ShardAddress};
+use std::collections::BTreeMap;
+use std::io;
+use std::path::{Path, PathBuf};
+
+/// Longest description, bytes. It has room for fewer accounts than a genesis.
+const BYTES_MAX: usize = 64 << 20;
+
+/// A description with the files that it names.
+#[derive(Clone, Debug)]
+pub struct Description {
+    /// The network's name.
+    pub name: Name,
+    /// A test network or one of value.
+    pub kind: NetworkKind,
+    /// There are 3^level shards.
+    pub level: u8,
+    /// Replicas per shard.
+    pub replicas: u8,
+    /// Length of an epoch, milliseconds.
+    pub epoch_ms: u32,
+    /// The rules that the network starts with.
+    pub rules: Rules,
+    /// The operators with their files, ordered by name.
+    pub operators: Vec<(Operator, PathBuf)>,
+    /// The key for proofs of the network's state.
+    pub verifying_key: Option<Box<[u8; VERIFYING_KEY_BYTES]>>,
+    /// All balances, the faucet's included.
+    pub accounts: BTreeMap<Address, Amount>,
+    /// The faucet's account.
+    pub faucet: Option<Address>,
+    /// One for each shard, in shard order. Without them, fees are burned.
+    pub fee_accounts: Option<Vec<Address>>,
+    /// Limits and prices.
+    pub limits: Wanted,
+}
+
+/// Why a description cannot be used.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum DescriptionError {
+    /// It cannot be read, or the verifying key that it names.
+    #[error("cannot read the {0} {file}", file = .1.display())]
+    Read(&'static str, PathBuf, #[source] io::Error),
+    /// Its content is invalid.
+    #[error("{file}: {1}", file = .0.display())]
+    Invalid(PathBuf, String),
+    /// An operator file is refused.
+    #[error(transparent)]
+    Operator(#[from] OperatorError),
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct File {
+    name: Name,
+    kind: String,
+    shards: u16,
+    replicas: u8,
+    epoch_ms: Option<u32>,
+    #[serde(default)]
+    payments_only: bool,
+    operators: Vec<PathBuf>,
+    verifying_key: Option<PathBuf>,
+    faucet: Option<Faucet>,
+    fee_accounts: Option<Vec<String>>,
+    #[serde(default)]
+    accounts: BTreeMap<String, u64>,
+    #[serde(default)]
+    limits: Limits,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Faucet {
+    account: String,
+    balance: u64,
+}
+
+#[derive(Clone, Copy, Default, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Limits {
+    #[serde(default)]
+    free: bool,
+    fee: Option<u64>,
+    unit_price: Option<u64>,
+    units: Option<u32>,
+    fuel_per_second: Option<u64>,
+    bytes_per_second: Option<u64>,
+}
+
+impl Description {
+    /// Reads a description and the files that it names.
+    ///
+    /// # Errors
+    /// [`DescriptionError`].
+    pub fn read(path: &Path) -> Result<Description, DescriptionError> {
+        let bytes =
+            durable::read(path, BYTES_MAX).map_err(|e| DescriptionError::Read("description", path.into(), e))?;
+        let invalid = |detail| DescriptionError::Invalid(path.to_owned(), detail);
+        let file = File::parse(&bytes).map_err(invalid)?;
+        let mut description = file.check().map_err(invalid)?;
+        for name in &file.operators {
+            let path = path.with_file_name(name);
+            description.operators.push((Operator::read(&path)?, path));
+        }
+        description.operators.sort_by(|(one, _), (other, _)| one.name().cmp(other.name()));
+        description.verifying_key = file.verifying_key.map(|name| read_key(&path.with_file_name(name))).transpose()?;
+        Ok(description)
+    }
+}
+
+impl File {
+    fn parse(bytes: &[u8]) -> Result<File, String> {
+        let text = decode(bytes).map_err(|error| error.to_string())?;
+        // Not the whole error, which quotes the line: the file may be a key file by mistake.
+        toml::from_str(text).map_err(|error: toml::de::Error| {
+            let before = error.span().and_then(|span| text.get(..span.start)).filter(|before| !before.is_empty());
+            let line = before.map(|before| format!("line {}: ", before.split('\n').count())).unwrap_or_default();
+            line + &error.message().replace(char::is_control, " ")
+        })
+    }
+
+    /// Everything but the other files.
+    fn check(&self) -> Result<Description, String> {
+        let kind =
+            self.kind.parse().ok().filter(|kind| *kind != NetworkKind::Development).ok_or(
+                "kind must be \"test\" or \"value\"; a development network comes from `smt-node genesis --seed`",
+            )?;
+        let epoch_ms = self.epoch_ms.unwrap_or(1_000);
+        check_size(self.shards, self.replicas, epoch_ms)
+            .map_err(|broken| format!("{} is {}: {}", broken.key, broken.value, broken.rule))?;
+        if self.operators.len() > SEATS_MAX {
+            return Err(format!("operators has {} files, but at most {SEATS_MAX} are allowed", self.operators.len()));
+        }
+        if self.faucet.is_some() && kind != NetworkKind::Test {
+            return Err("only a test network can have a faucet".to_owned());
+        }
+        let level = Shape::new(self.shards, self.replicas, 0, epoch_ms).level();
+        // Floating-point numbers have been compared on x86-64 processors alone: not for money yet.
+        let rules = match kind {
+            _ if self.payments_only => Rules::PAYMENTS,
+            NetworkKind::Value => Rules::OBJECTS,
+            _ => Rules::FLOATS,
+        };
+        Ok(Description {
+            name: self.name.clone(),
+            kind,
+            level,
+            replicas: self.replicas,
+            epoch_ms,
+            rules,
+            operators: Vec::new(),
+            verifying_key: None,
+            faucet: self.faucet.as_ref().map(|faucet| address("faucet", &faucet.account, kind)).transpose()?,
+            accounts: self.balances(kind)?,
+            limits: self.limits.wanted(kind)?,
+            fee_accounts: self.collectors(kind, level)?,
+        })
+    }
+
+    fn balances(&self, kind: NetworkKind) -> Result<BTreeMap<Address, Amount>, String> {
+        let faucet = self.faucet.iter().map(|Faucet { account, balance }| ("faucet", account, balance));
+        let mut balances = BTreeMap::new();
+        for (key, text, balance) in self.accounts.iter().map(|(text, amount)| ("accounts", text, amount)).chain(faucet)
+        {
+            if balances.insert(address(key, text, kind)?, Amount(*balance)).is_some() {
+                return Err(format!("{key}: the account {text} is given twice"));
+            }
+            if *balance == 0 {
+                return Err(format!("{key}: the balance of {text} must be 1 or more"));
+            }
+        }
+        if balances.is_empty() {
+            return Err(
+                "no account has money: add a table [accounts] with lines ADDRESS = AMOUNT, or a faucet".to_owned()
+            );
+        }
+        Ok(balances)
+    }
+
+    fn collectors(&self, kind: NetworkKind, level: u8) -> Result<Option<Vec<Address>>, String> {
+        let hint = format!("`smt-node wallet new --kind {kind} --shard SHARD` makes one");
+        let texts = match (&self.fee_accounts, self.limits.free) {
+            (Some(_), true) => return Err("a network with limits.free has no fee_accounts".to_owned()),
+            (Some(texts), false) => texts,
+            (None, false) if kind == NetworkKind::Value => {
+                return Err(format!(
+                    "a network of value needs fee_accounts, the address of a key in each shard; {hint}"
+                ));
+            }
+            (None, _) => return Ok(None),
+        };
+        let mut by_shard = BTreeMap::new();
+        for text in texts {
+            let address = address("fee_accounts", text, kind)?;
+            if by_shard.insert(address.shard(level), address).is_some() {
+                return Err(format!("fee_accounts: {text} is the second account of shard {}", address.shard(level)));
+            }
+        }
+        let of =
+            |shard| by_shard.remove(&shard).ok_or_else(|| format!("fee_accounts has no key of shard {shard}; {hint}"));
+        ShardAddress::all(level).map(of).collect::<Result<_, _>>().map(Some)
+    }
+}
+
+impl Limits {
+    fn wanted(self, kind: NetworkKind) -> Result<Wanted, String> {
+        let Limits { free, fee, unit_price, units: units_max, fuel_per_second, bytes_per_second } = self;
+        if free && kind == NetworkKind::Test {
+            return Err("limits.free: strangers use a test network, so it must have prices".to_owned());
+        }
+        if free && (fee, unit_price, units_max) != (None, None, None) {
+            return Err("limits.free cannot be combined with fee, unit_price or units".to_owned());
+        }
+        Ok(Wanted { is_public: !free, fuel_per_second, bytes_per_second, fee, unit_price, units_max })
+    }
+}
+
+/// The address of a key on a network of this kind.
+///
+/// # Errors
+/// What is wrong with it. A text that is no address may be a secret, so it is not repeated.
+pub fn key_address(text: &str, kind: NetworkKind) -> Result<Address, String> {
+    let (hrp, address) = Address::parse(text).map_err(|error| error.to_string())?;
+    if hrp != kind.hrp() {
+        let (wanted, found) = (kind.hrp().as_str(), hrp.as_str());
+        return Err(format!(
+            "addresses of this network begin with \"{wanted}1\", not \"{found}1\". `smt-node wallet list --kind {kind}` shows your keys \
+             in that form"
+        ));
+    }
+    if address.is_object() {
+        return Err("this is the address of an object, not of a key".to_owned());
+    }
+    Ok(address)
+}
+
+fn address(key: &str, text: &str, kind: NetworkKind) -> Result<Address, String> {
+    key_address(text, kind).map_err(|why| {
+        let is_shown = text.starts_with("smt") && text.len() < 100 && text.bytes().all(|b| b.is_ascii_alphanumeric());
+        if is_shown { format!("{key}: {text}: {why}") } else { format!("{key}: expected an address: {why}") }
+    })
+}
+
+fn read_key(file: &Path) -> Result<Box<[u8; VERIFYING_KEY_BYTES]>, DescriptionError> {
+    let bytes = durable::read(file, VERIFYING_KEY_BYTES);
+    let bytes = bytes.map_err(|error| DescriptionError::Read("verifying key", file.to_owned(), error))?;
+    bytes.try_into().map_err(|bytes: Vec<u8>| {
+        let detail =
+            format!("it has {} bytes instead of {VERIFYING_KEY_BYTES}, so it is no verifying key", bytes.len());
+        DescriptionError::Invalid(file.to_owned(), detail)
+    })
+}

@@ -1,0 +1,148 @@
+//! From a description to a genesis and an address book.
+//!
+//! The result depends on nothing but the content of public files: not on their names or order, the time or the machine. So every operator
+//! can repeat the step and compare the genesis hash.
+
+use crate::address_book::{AddressBook, Holder, Place};
+use crate::description::Description;
+use crate::operator::{Offer, Operator};
+use crate::{NetworkError, network_of, seating};
+use smt_types::hash::{self, Domain};
+use smt_types::{Amount, Bounded, Genesis, NetworkId, NetworkKind, Purpose, ShardAddress};
+use std::collections::BTreeMap;
+use std::net::{Ipv4Addr, SocketAddr};
+use std::path::PathBuf;
+
+/// A new network.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Founded {
+    /// Its genesis.
+    pub genesis: Genesis,
+    /// Its address book, with the genesis hash and the operator of each seat.
+    pub book: AddressBook,
+}
+
+/// Why a description makes no network.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum FoundingError {
+    /// Two replicas or operators share what each needs for itself.
+    #[error("{what} is used twice: by {first} and by {second}. {remedy}")]
+    Twice {
+        /// What they share.
+        what: String,
+        /// One of them.
+        first: String,
+        /// The other.
+        second: String,
+        /// What to do.
+        remedy: &'static str,
+    },
+    /// The operators offer too few replicas.
+    #[error(
+        "the network has {seats} seats, but its operators offer only {offered} replicas: add operators, or ask for more --seats"
+    )]
+    TooFew {
+        /// Seats of all shards.
+        seats: usize,
+        /// Replicas of all operators.
+        offered: usize,
+    },
+    /// The genesis is invalid.
+    #[error(transparent)]
+    Genesis(#[from] NetworkError),
+}
+
+/// Builds the network of a description.
+///
+/// # Errors
+/// [`FoundingError`].
+pub fn found(description: &Description) -> Result<Founded, FoundingError> {
+    let Description { level, replicas, operators, .. } = description;
+    check_distinct(operators)?;
+    let offered: Vec<usize> = operators.iter().map(|(operator, _)| operator.offers().len()).collect();
+    let dealt = seating::deal(*level, *replicas, &offered).ok_or_else(|| FoundingError::TooFew {
+        seats: ShardAddress::all(*level).count().saturating_mul(usize::from(*replicas)),
+        offered: offered.iter().sum(),
+    })?;
+    let (mut places, mut holders) = (BTreeMap::new(), BTreeMap::new());
+    let mut committees: BTreeMap<ShardAddress, Vec<_>> = BTreeMap::new();
+    for (node, (operator, index)) in dealt {
+        let (operator, _) = operators.get(operator).expect("seats are dealt to these operators");
+        let Offer { host, peer, keys } = operator.offers().get(index).expect("seats are dealt to offered replicas");
+        // Only the operator decides to open an endpoint to others.
+        let rpc = SocketAddr::new(Ipv4Addr::LOCALHOST.into(), host.rpc_port());
+        places.insert(node, Place { peer: *peer, addr: host.multiaddr(), rpc });
+        holders.insert(node, Holder { operator: operator.name().clone(), keys: operator.name().key_file(index) });
+        committees.entry(node.shard).or_default().push(keys.clone());
+    }
+    let committees = Bounded::truncated(committees.into_values().map(Bounded::truncated).collect());
+    let accounts = Bounded::truncated(description.accounts.clone().into_iter().collect());
+    let mut genesis = with_terms(Genesis::development(NetworkId(0), *level, committees, accounts), description);
+    genesis.network = number(description, &genesis);
+    let (_, genesis_hash) = network_of(&genesis)?;
+    Ok(Founded { genesis, book: AddressBook { genesis_hash, development: false, places, holders } })
+}
+
+/// Adds all that the description says beside committees and balances.
+fn with_terms(genesis: Genesis, description: &Description) -> Genesis {
+    // A sum that does not fit is refused later.
+    let supply = genesis.supply().unwrap_or(Amount(u64::MAX));
+    let genesis = genesis.with_limits(description.limits.limits(supply, false));
+    Genesis {
+        purpose: match (description.kind, description.verifying_key.clone()) {
+            (NetworkKind::Test, key) => Purpose::Test(key),
+            (_, Some(key)) => Purpose::Proven(key),
+            (_, None) => Purpose::Value,
+        },
+        epoch_ms: description.epoch_ms,
+        rules: description.rules,
+        faucets: Bounded::truncated(description.faucet.into_iter().collect()),
+        fee_accounts: description.fee_accounts.clone().map_or(genesis.fee_accounts, Bounded::truncated),
+        ..genesis
+    }
+}
+
+/// Signatures name a network by its number, so different descriptions should get different ones. Through it, the genesis hash also changes
+/// with the names and addresses, which the genesis does not contain.
+fn number(description: &Description, unnumbered: &Genesis) -> NetworkId {
+    let operators: Vec<_> = description.operators.iter().map(|(operator, _)| operator.digest()).collect();
+    let all = ("network number", description.name.to_string(), operators, unnumbered.file_digest());
+    let [a, b, c, d, ..] = hash::hash_of(Domain::GenesisFile, &all).0;
+    description.kind.number_from(u32::from_le_bytes([a, b, c, d]))
+}
+
+/// Checks that no key, peer id, port or name occurs twice, in any shard or among spare replicas.
+///
+/// # Errors
+/// [`FoundingError::Twice`].
+pub fn check_distinct(operators: &[(Operator, PathBuf)]) -> Result<(), FoundingError> {
+    const KEYS: &str = "Each replica needs keys of its own, and each operator file is listed once";
+    const PORTS: &str = "Each replica takes two ports: that of its address, and the next one for JSON-RPC";
+    let mut users: BTreeMap<String, String> = BTreeMap::new();
+    let mut claim = |what: String, user: &String, remedy| match users.insert(what.clone(), user.clone()) {
+        Some(first) => Err(FoundingError::Twice { what, first, second: user.clone(), remedy }),
+        None => Ok(()),
+    };
+    for (operator, file) in operators {
+        let file = file.display().to_string();
+        for (Offer { host, peer, keys }, number) in operator.offers().iter().zip(1..=usize::MAX) {
+            let user = format!("replica {number} of {file}");
+            claim(format!("the key {}", hex::encode(keys.ed25519.as_bytes())), &user, KEYS)?;
+            claim(format!("the BabyJubJub key {}", hex::encode(keys.jub.as_bytes())), &user, KEYS)?;
+            claim(format!("the peer id {peer}"), &user, KEYS)?;
+            for port in [host.port(), host.rpc_port()] {
+                claim(format!("port {port} of {}", host.machine()), &user, PORTS)?;
+            }
+        }
+        claim(
+            format!("the name {}", operator.name()),
+            &file,
+            "Each operator sends one file, under a name of their own",
+        )?;
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,231 @@
+//! What a node operator sends to the coordinator of a new network: `NAME.operator`.
+//!
+//! The file is TOML and holds no secret. It has the operator's name and, for each replica, an address, a peer id and the public keys with
+//! their proof of possession.
+//!
+//! Each replica's ed25519 key also signs the name and all replicas. So nobody can change, add, remove or reorder anything, or copy another
+//! operator's keys into a file of their own. A forger can only replace the whole file, which changes its [digest](Operator::digest).
+
+use crate::address_book::Host;
+use crate::keys::ReplicaSecrets;
+use serde::{Deserialize, Serialize};
+use smt_base::durable;
+use smt_base::text::decode;
+use smt_gossip::{PeerId, SpawnError};
+use smt_types::hash::{self, Domain};
+use smt_types::{Canonical as _, Digest, ReplicaKeys, Signature, Signer as _};
+use std::path::{Path, PathBuf};
+use std::str::FromStr;
+use std::{fmt, io};
+use zeroize::Zeroizing;
+
+/// Version of the format.
+const VERSION: u32 = 1;
+
+/// Most replicas in a file: all seats of the largest network.
+pub const SEATS_MAX: usize = 27 * 27;
+
+/// Longest file, bytes.
+const BYTES_MAX: usize = 1 << 20;
+
+/// The name of an operator or a network. It is safe in file names and on terminals.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(try_from = "String")]
+pub struct Name(String);
+
+impl FromStr for Name {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Name, Self::Err> {
+        let is_allowed = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
+        if (1..=32).contains(&text.len()) && text.bytes().all(is_allowed) && !text.starts_with('-') {
+            return Ok(Name(text.to_owned()));
+        }
+        Err("a name has 1 to 32 lowercase letters, digits and hyphens, and does not begin with a hyphen")
+    }
+}
+
+impl TryFrom<String> for Name {
+    type Error = &'static str;
+
+    fn try_from(text: String) -> Result<Name, Self::Error> {
+        text.parse()
+    }
+}
+
+impl fmt::Display for Name {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl Name {
+    /// The key file of this operator's replica at `index`: `NAME-1.key` for the first.
+    #[must_use]
+    pub fn key_file(&self, index: usize) -> String {
+        format!("{self}-{}.key", index.saturating_add(1))
+    }
+}
+
+/// A replica that an operator offers to run.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Offer {
+    /// Where its peers reach it.
+    pub host: Host,
+    /// Its peer id.
+    pub peer: PeerId,
+    /// Its public keys.
+    pub keys: ReplicaKeys,
+}
+
+/// The content of an operator file, signed by all keys in it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Operator {
+    name: Name,
+    offers: Vec<Offer>,
+    signatures: Vec<Signature>,
+}
+
+/// Why an operator file cannot be used.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum OperatorError {
+    /// It cannot be read.
+    #[error("cannot read the operator file {}", .0.display())]
+    Read(PathBuf, #[source] io::Error),
+    /// Its content is invalid.
+    #[error("{file} is no operator file, or it has been changed: {1}", file = .0.display())]
+    Malformed(PathBuf, String),
+    /// A signature does not fit the content.
+    #[error(
+        "{} has been changed since its operator made it: its signatures do not fit its name, addresses and keys. Ask the operator for \
+         the file again",
+        .0.display()
+    )]
+    Changed(PathBuf),
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct File {
+    version: u32,
+    name: Name,
+    replica: Vec<Entry>,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Entry {
+    address: String,
+    peer_id: String,
+    keys: String,
+    signature: String,
+}
+
+impl Operator {
+    /// Signs an offer of these replicas.
+    ///
+    /// # Errors
+    /// [`SpawnError`] if libp2p refuses an identity key.
+    pub fn sign(name: Name, replicas: &[(Host, ReplicaSecrets)]) -> Result<Operator, SpawnError> {
+        let offer = |(host, secrets): &(Host, ReplicaSecrets)| {
+            Ok(Offer { host: host.clone(), peer: secrets.peer_id()?, keys: secrets.public() })
+        };
+        let offers = replicas.iter().map(offer).collect::<Result<_, SpawnError>>()?;
+        let unsigned = Operator { name, offers, signatures: Vec::new() };
+        let digest = unsigned.digest();
+        Ok(Operator { signatures: replicas.iter().map(|(_, secrets)| secrets.sign(&digest)).collect(), ..unsigned })
+    }
+
+    /// The operator's name.
+    #[must_use]
+    pub fn name(&self) -> &Name {
+        &self.name
+    }
+
+    /// Its replicas, in the order of their key files.
+    #[must_use]
+    pub fn offers(&self) -> &[Offer] {
+        &self.offers
+    }
+
+    /// What its keys sign. It does not depend on comments or line ends, which mail programs change.
+    #[must_use]
+    pub fn digest(&self) -> Digest {
+        let offers = self.offers.iter().map(|Offer { host, peer, keys }| (host.to_string(), peer.to_bytes(), keys));
+        // The proof of a single replica hashes 64 bytes in this domain, and this is always longer.
+        hash::hash_of(Domain::Possession, &("operator file", VERSION, &self.name.0, offers.collect::<Vec<_>>()))
+    }
+
+    /// The file's content.
+    #[must_use]
+    pub fn to_toml(&self) -> String {
+        let entry = |(offer, signature): (&Offer, &Signature)| Entry {
+            address: offer.host.to_string(),
+            peer_id: offer.peer.to_string(),
+            keys: hex::encode(offer.keys.to_bytes()),
+            signature: hex::encode(signature.to_bytes()),
+        };
+        let replica = self.offers.iter().zip(&self.signatures).map(entry).collect();
+        // Writing numbers and texts as TOML cannot fail.
+        let text = toml::to_string(&File { version: VERSION, name: self.name.clone(), replica }).unwrap_or_default();
+        format!(
+            "# An operator file, for `smt-node genesis build`. It holds no secret. It is signed, so do not edit it.\n{text}"
+        )
+    }
+
+    /// Reads a file and verifies its signatures, about a millisecond for each replica.
+    ///
+    /// # Errors
+    /// [`OperatorError`].
+    pub fn read(file: &Path) -> Result<Operator, OperatorError> {
+        // It may be a key file by mistake.
+        let bytes =
+            Zeroizing::new(durable::read(file, BYTES_MAX).map_err(|e| OperatorError::Read(file.to_owned(), e))?);
+        let operator = Operator::parse(&bytes).map_err(|detail| OperatorError::Malformed(file.to_owned(), detail))?;
+        let digest = operator.digest();
+        let is_signed = |(Offer { keys, .. }, signature): (&Offer, &Signature)| {
+            keys.ed25519.verify(digest.as_bytes(), signature) && keys.are_possessed()
+        };
+        if !operator.offers.iter().zip(&operator.signatures).all(is_signed) {
+            return Err(OperatorError::Changed(file.to_owned()));
+        }
+        Ok(operator)
+    }
+
+    fn parse(bytes: &[u8]) -> Result<Operator, String> {
+        let text = decode(bytes).map_err(|error| error.to_string())?;
+        // Only the message: the whole error quotes a line. Without control characters, because a stranger has written the file.
+        let message = |error: toml::de::Error| error.message().replace(char::is_control, " ");
+        let table: toml::Table = toml::from_str(text).map_err(message)?;
+        if table.contains_key("ed25519") {
+            return Err(
+                "it is a secret key file, which must not leave its machine. Send NAME.operator instead".to_owned()
+            );
+        }
+        if let Some(found) = table.get("version").and_then(toml::Value::as_integer).filter(|v| *v != i64::from(VERSION))
+        {
+            return Err(format!("it has version {found}, but this program reads version {VERSION}"));
+        }
+        let File { name, replica, .. } = table.try_into().map_err(message)?;
+        if !(1..=SEATS_MAX).contains(&replica.len()) {
+            return Err(format!("it has {} replicas instead of 1 to {SEATS_MAX}", replica.len()));
+        }
+        let entries = replica.iter().zip(1..=SEATS_MAX);
+        let parsed = entries.map(|(entry, number)| entry.parse().map_err(|what| format!("replica {number}: {what}")));
+        let (offers, signatures) = parsed.collect::<Result<_, _>>()?;
+        Ok(Operator { name, offers, signatures })
+    }
+}
+
+impl Entry {
+    fn parse(&self) -> Result<(Offer, Signature), &'static str> {
+        let bytes = |text: &str| hex::decode(text).unwrap_or_default();
+        let offer = Offer {
+            host: self.address.parse()?,
+            peer: self.peer_id.parse().map_err(|_| "peer_id is no libp2p peer id")?,
+            keys: ReplicaKeys::from_bytes(&bytes(&self.keys), BYTES_MAX).map_err(|_| "its keys are damaged")?,
+        };
+        Ok((offer, Signature::from_bytes(&bytes(&self.signature), BYTES_MAX).map_err(|_| "its signature is damaged")?))
+    }
+}

@@ -1,0 +1,84 @@
+//! `smt-node genesis build`.
+
+use super::{print, publish, words};
+use crate::admin::table::columns;
+use anyhow::{Context as _, ensure};
+use clap::Args;
+use smt_genesis::description::Description;
+use smt_genesis::founding::{Founded, found};
+use smt_genesis::operator::Operator;
+use smt_genesis::{AddressBook, GENESIS_FILE, KEYS_DIR, LIGHT_KEY_FILE, NETWORK_FILE};
+use smt_types::{Canonical as _, Digest};
+use std::fs;
+use std::path::PathBuf;
+
+#[derive(Debug, Args)]
+pub(super) struct BuildCommand {
+    /// The network's description, a TOML file with name, kind, shards, replicas, operators, and a faucet or accounts
+    description: PathBuf,
+    /// Directory for genesis.bin, network.toml and, if the network has a key for state proofs, light.key. All are public
+    #[arg(long, value_name = "DIR")]
+    out: PathBuf,
+    /// Write nothing unless the genesis has this hash, which the coordinator has announced
+    #[arg(long, value_name = "HASH", value_parser = hash)]
+    genesis_hash: Option<Digest>,
+}
+
+impl BuildCommand {
+    pub(super) fn run(&self) -> anyhow::Result<()> {
+        let description = Description::read(&self.description)?;
+        let Founded { genesis, book } = found(&description)?;
+        let (hash, operators) = (book.genesis_hash, operators(&description, &book));
+        let wanted = self.genesis_hash.unwrap_or(hash);
+        ensure!(
+            hash == wanted,
+            "these files give the genesis hash {}, not {}. Your description, verifying key or operator files differ from the \
+             coordinator's. Compare the fingerprints:\n{}",
+            hash.to_hex(),
+            wanted.to_hex(),
+            operators.trim_end()
+        );
+        let mut files = vec![(GENESIS_FILE, genesis.to_bytes()), (NETWORK_FILE, book.to_toml().into_bytes())];
+        files.extend(genesis.verifying_key().map(|key| (LIGHT_KEY_FILE, key.to_vec())));
+        self.write(&files)?;
+        let parts = [
+            words::network(&genesis, &hash)?,
+            words::limits(&genesis),
+            words::accounts(&genesis),
+            operators,
+            words::seats(&genesis, Some(&book)),
+            words::start(&genesis, &self.out, &format!("{KEYS_DIR}/KEY_FILE")),
+        ];
+        print(&parts.concat())
+    }
+
+    /// Writes the files that are missing, unless one belongs to another network.
+    fn write(&self, files: &[(&str, Vec<u8>)]) -> anyhow::Result<()> {
+        let paths = files.iter().map(|(name, bytes)| (self.out.join(name), bytes));
+        let (present, missing): (Vec<_>, Vec<_>) = paths.partition(|(path, _)| fs::symlink_metadata(path).is_ok());
+        for (path, bytes) in present {
+            let is_equal = smt_base::durable::read(&path, bytes.len()).is_ok_and(|found| found == *bytes);
+            ensure!(is_equal, "{} already exists with other content and is not overwritten", path.display());
+        }
+        fs::create_dir_all(&self.out).with_context(|| format!("making {}", self.out.display()))?;
+        missing.iter().try_for_each(|(path, bytes)| publish(path, bytes))
+    }
+}
+
+/// Each operator with the fingerprint of its file, and the replicas that got no seat.
+fn operators(description: &Description, book: &AddressBook) -> String {
+    let row = |(operator, _): &(Operator, PathBuf)| {
+        let seats = book.holders.values().filter(|holder| holder.operator == *operator.name()).count();
+        let spare: Vec<String> =
+            (seats..operator.offers().len()).map(|index| operator.name().key_file(index)).collect();
+        let spare = if spare.is_empty() { String::new() } else { format!("; no seat for {}", spare.join(", ")) };
+        [operator.name().to_string(), words::fingerprint(operator).to_string(), format!("{seats}{spare}")]
+    };
+    let head = ["operator", "fingerprint", "seats"].map(str::to_owned);
+    let rows: Vec<_> = [head].into_iter().chain(description.operators.iter().map(row)).collect();
+    format!("\n{}", columns(&rows))
+}
+
+fn hash(text: &str) -> Result<Digest, &'static str> {
+    Digest::from_hex(text).ok_or("a genesis hash has 64 hex digits")
+}

@@ -1,0 +1,224 @@
+//! `smt-node genesis --seed`: a development network of separate processes.
+
+use super::{print, publish, words};
+use anyhow::{Context, bail, ensure};
+use clap::Args;
+use smt_base::durable;
+use smt_genesis::address_book::{AddressBook, Host, Place};
+use smt_genesis::description::key_address;
+use smt_genesis::limits::Wanted;
+use smt_genesis::plan::{LOAD_ACCOUNTS_MAX, Made, Plan};
+use smt_genesis::shape::check_size;
+use smt_genesis::{FEES_DIR, GENESIS_FILE, KEYS_DIR, KeyFile, NETWORK_FILE};
+use smt_types::{Address, Amount, Canonical, NetworkKind, Rules};
+use std::collections::BTreeMap;
+use std::fs;
+use std::io::IsTerminal;
+use std::net::{Ipv4Addr, SocketAddr};
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+/// Interval between progress reports on a terminal, and elsewhere, where each report adds a line.
+const PROGRESS: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(5)];
+
+#[derive(Debug, Args)]
+pub(super) struct Development {
+    /// Directory for the files of a development network: genesis.bin, network.toml, keys/SHARD-REPLICA.key and, with prices, the keys
+    /// of the fee accounts fees/SHARD.key.
+    #[arg(long, value_name = "DIR")]
+    out: Option<PathBuf>,
+    /// Number of shards: 1, 3, 9 or 27.
+    #[arg(long, value_name = "N", default_value_t = 3)]
+    shards: u16,
+    /// Replicas per shard. 3 tolerate one crash (2 must sign), 9 tolerate two Byzantine replicas (7 must sign), 27
+    /// tolerate eight (19 must sign).
+    #[arg(long, value_name = "N", default_value_t = 3)]
+    replicas: u8,
+    /// Create a development network and derive all keys from this number. INSECURE: anybody can do the same.
+    #[arg(long, value_name = "N")]
+    seed: Option<u64>,
+    /// Length of an epoch, 100 to 60000 milliseconds.
+    #[arg(long, value_name = "MS", default_value_t = 1000)]
+    epoch_ms: u32,
+    /// Number of accounts per shard for load tests, derived from --seed; at most 1000000.
+    #[arg(long, value_name = "N", default_value_t = 0)]
+    accounts: u32,
+    /// Balance of each of these accounts, in base units.
+    #[arg(long, value_name = "B", default_value_t = 1_000_000_000)]
+    balance: u64,
+    /// Give this account a balance in base units. May be repeated.
+    #[arg(long = "account", value_name = "ADDRESS=AMOUNT")]
+    named: Vec<String>,
+    /// Create a network without shared objects.
+    #[arg(long)]
+    payments_only: bool,
+    /// Give the network the limits and prices of a public one.
+    #[arg(long)]
+    public_limits: bool,
+    /// The fee of each payment, in base units [default: a hundredth of --unit-price]
+    #[arg(long, value_name = "B")]
+    fee: Option<u64>,
+    /// The deposit for 64 KiB of storage in an empty shard, in base units [default: so high that the whole supply cannot
+    /// buy all units of a shard, but at most 2000000]
+    #[arg(long, value_name = "B")]
+    unit_price: Option<u64>,
+    /// Units of 64 KiB that each shard has for programs and objects. Replicas keep them in memory [default: 32768]
+    #[arg(long, value_name = "N")]
+    units: Option<u32>,
+    /// Fuel that the objects of a shard may use in a second [default: 100000000; five times as much without prices]
+    #[arg(long, value_name = "N")]
+    fuel_per_second: Option<u64>,
+    /// Bytes that they may store in a second [default: 4194304; five times as much without prices]
+    #[arg(long, value_name = "N")]
+    bytes_per_second: Option<u64>,
+    /// Address or host name of all replicas, or a list with one for each, shard by shard. A replica with a host name
+    /// listens on all addresses of its machine.
+    #[arg(long, value_name = "HOST,…", value_delimiter = ',', default_value = "127.0.0.1")]
+    host: Vec<String>,
+    /// Port of the first replica. Each replica takes two ports: one for peers and the next one for JSON-RPC.
+    #[arg(long, value_name = "P", default_value_t = 9400)]
+    base_port: u16,
+}
+
+impl Development {
+    /// Creates the network and writes its files.
+    pub(super) fn run(&self) -> anyhow::Result<()> {
+        let started = Instant::now();
+        let plan = self.plan()?;
+        let out = self.out.as_deref().context("--out DIR is missing: the directory for the new files")?;
+        let nodes = plan.nodes();
+        let ports = usize::from(self.base_port).saturating_add(nodes.len().saturating_mul(2));
+        ensure!(
+            self.base_port > 0 && ports <= 65_536,
+            "--base-port {}: {} replicas need two ports each, between 1 and 65535",
+            self.base_port,
+            nodes.len()
+        );
+        ensure!(
+            [1, nodes.len()].contains(&self.host.len()),
+            "--host: {} addresses given; give one for all or one for each of the {} replicas",
+            self.host.len(),
+            nodes.len()
+        );
+        let [genesis_file, network_file, keys, fees] =
+            [GENESIS_FILE, NETWORK_FILE, KEYS_DIR, FEES_DIR].map(|name| out.join(name));
+        for path in [&genesis_file, &network_file, &keys, &fees] {
+            ensure!(fs::symlink_metadata(path).is_err(), "{} already exists and is not overwritten", path.display());
+        }
+        let made = plan.make(progress(started))?;
+        let book = self.book(&made)?;
+        durable::make_dir(&keys).with_context(|| format!("making {}", keys.display()))?;
+        for (node, member) in &made.members {
+            let file = KeyFile {
+                joins: None,
+                node: Some(*node),
+                development: true,
+                seeds: member.seeds.clone(),
+                faucet: Some(member.faucet.clone()),
+            };
+            file.create(&keys.join(KeyFile::name(*node)))?;
+        }
+        made.write_fee_keys(&fees).with_context(|| format!("writing the keys in {}", fees.display()))?;
+        publish(&genesis_file, &made.genesis.to_bytes())?;
+        publish(&network_file, book.to_toml().as_bytes())?;
+        print(&report(&made, out)?)
+    }
+
+    fn plan(&self) -> anyhow::Result<Plan> {
+        let seed = self.seed.context(
+            "a development network needs --seed N. For a network with secret keys, each operator runs `smt-node genesis operator`, \
+             and then `smt-node genesis build`",
+        )?;
+        if let Err(broken) = check_size(self.shards, self.replicas, self.epoch_ms) {
+            bail!("--{} {}: {}", broken.key.replace('_', "-"), broken.value, broken.rule);
+        }
+        ensure!(
+            self.accounts <= LOAD_ACCOUNTS_MAX,
+            "--accounts {}: at most {LOAD_ACCOUNTS_MAX} per shard",
+            self.accounts
+        );
+        let mut named = BTreeMap::new();
+        for text in &self.named {
+            let (address, amount) = named_account(text).with_context(|| format!("--account {text}"))?;
+            ensure!(named.insert(address, amount).is_none(), "--account {text}: this account is given twice");
+        }
+        let rules = if self.payments_only { Rules::PAYMENTS } else { Rules::FLOATS };
+        let limits = self.limits()?;
+        Ok(Plan {
+            shards: self.shards,
+            replicas: self.replicas,
+            epoch_ms: self.epoch_ms,
+            named,
+            seed,
+            accounts: self.accounts,
+            balance: Amount(self.balance),
+            rules,
+            limits,
+        })
+    }
+
+    fn limits(&self) -> anyhow::Result<Wanted> {
+        let Development { fuel_per_second, bytes_per_second, fee, unit_price, units: units_max, .. } = *self;
+        let is_public = self.public_limits;
+        ensure!(
+            is_public || (fee, unit_price, units_max) == (None, None, None),
+            "--fee, --unit-price and --units are for a network with prices: use --public-limits"
+        );
+        Ok(Wanted { is_public, fuel_per_second, bytes_per_second, fee, unit_price, units_max })
+    }
+
+    fn book(&self, made: &Made) -> anyhow::Result<AddressBook> {
+        let mut places = BTreeMap::new();
+        let mut port = self.base_port;
+        for ((node, member), host) in made.members.iter().zip(self.host.iter().cycle()) {
+            let secrets = smt_genesis::keys::ReplicaSecrets::new(&member.seeds);
+            let peer = secrets.peer_id().with_context(|| format!("making the identity of replica {node}"))?;
+            let host = Host::new(host, port).map_err(|rule| anyhow::anyhow!("--host {host}: {rule}"))?;
+            let rpc = SocketAddr::new(host.ip().unwrap_or(Ipv4Addr::UNSPECIFIED.into()), host.rpc_port());
+            places.insert(*node, Place { peer, addr: host.multiaddr(), rpc });
+            port = port.saturating_add(2);
+        }
+        Ok(AddressBook { genesis_hash: made.genesis_hash, development: true, places, holders: BTreeMap::new() })
+    }
+}
+
+fn report(Made { genesis, genesis_hash, members, fee_seeds }: &Made, out: &Path) -> anyhow::Result<String> {
+    let (dir, mut text) = (out.display(), words::network(genesis, genesis_hash)? + &words::limits(genesis));
+    if !fee_seeds.is_empty() {
+        text += &format!(
+            "\nThe keys of the fee accounts are in {dir}/{FEES_DIR}. No replica needs them. To spend the fees:\n  \
+             smt-node wallet import --key-file {dir}/{FEES_DIR}/SHARD.key\n"
+        );
+    }
+    let first = members.keys().next().map(|node| KeyFile::name(*node)).unwrap_or_default();
+    Ok(text + &words::start(genesis, out, &format!("{dir}/{KEYS_DIR}/{first}")))
+}
+
+/// `ADDRESS=AMOUNT`
+fn named_account(text: &str) -> anyhow::Result<(Address, Amount)> {
+    let (address, amount) = text.split_once('=').context("expected ADDRESS=AMOUNT")?;
+    let address = key_address(address, NetworkKind::Development).map_err(anyhow::Error::msg)?;
+    let amount = amount.parse().context("the amount must be a whole number of base units")?;
+    Ok((address, Amount(amount)))
+}
+
+/// Reports progress with the load accounts on standard error: on a terminal, one line that changes.
+fn progress(started: Instant) -> impl FnMut(u64, u64) {
+    let terminal = std::io::stderr().is_terminal();
+    let [short, long] = PROGRESS;
+    let every = if terminal { short } else { long };
+    let mut reported = started;
+    move |done, total| {
+        let last = done >= total && reported > started;
+        if reported.elapsed() < every && !last {
+            return;
+        }
+        reported = Instant::now();
+        let line = format!("load accounts: {done} of {total}, {} s", started.elapsed().as_secs());
+        if terminal {
+            eprint!("\r{line}{}", if last { "\n" } else { "" });
+        } else {
+            eprintln!("{line}");
+        }
+    }
+}

@@ -1,0 +1,197 @@
+//! A genesis in words. Each part but the first begins with an empty line.
+
+use crate::admin::table::columns;
+use smt_base::host::socket_addr;
+use smt_genesis::address_book::{AddressBook, Holder};
+use smt_genesis::limits::{Bounds, explain, explain_bounds};
+use smt_genesis::operator::Operator;
+use smt_genesis::seating::{Power, powers};
+use smt_genesis::{GENESIS_FILE, NETWORK_FILE, NetworkKey};
+use smt_replica::seat::Fingerprint;
+use smt_types::committee::quorum;
+use smt_types::message::NodeId;
+use smt_types::{Address, Amount, Bounded, Digest, Genesis, NetworkKind, ReplicaIndex, Rules, ShardAddress};
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+/// Accounts that are listed with their balances.
+const ACCOUNTS_MAX: usize = 20;
+
+/// What operators compare to know that they have the same operator file.
+pub(super) fn fingerprint(operator: &Operator) -> Fingerprint {
+    Fingerprint::of(operator.digest().as_bytes())
+}
+
+/// Hash, kind, shape, money and proofs.
+pub(super) fn network(genesis: &Genesis, hash: &Digest) -> anyhow::Result<String> {
+    let kind = match genesis.kind() {
+        NetworkKind::Development => "a development network. INSECURE: anybody can derive all its keys",
+        NetworkKind::Test => "a test network: its keys are secret, and its money is worthless",
+        NetworkKind::Value => "a network of value: its keys are secret, and its money is real",
+    };
+    let sizes: BTreeSet<usize> = genesis.committees.iter().map(|committee| committee.len()).collect();
+    let sizes: Vec<_> =
+        sizes.iter().map(|size| format!("{size} replicas, of which {} must sign", quorum(*size))).collect();
+    let rules = match genesis.rules {
+        Rules::PAYMENTS => "payments only",
+        Rules::OBJECTS => "payments and shared objects, without floating-point numbers",
+        _ => "payments and shared objects, with floating-point numbers",
+    };
+    let faucet = match &*genesis.faucets {
+        [] => "none".to_owned(),
+        [address] => address.to_bech32(genesis.hrp()),
+        all => format!("{} accounts", all.len()),
+    };
+    let fees = match genesis.fee_accounts.len() {
+        0 => "none",
+        _ if burns_fees(genesis) => "burned: nobody has the keys of the fee accounts",
+        _ => "go to the fee account of each shard",
+    };
+    let proofs = NetworkKey::of(genesis)?.map(|key| key.trust().to_string());
+    let rows = [
+        ["genesis".to_owned(), hash.to_hex()],
+        ["network".to_owned(), genesis.network.to_string()],
+        ["kind".to_owned(), format!("{kind}. Addresses begin with {}1", genesis.hrp().as_str())],
+        ["shards".to_owned(), format!("{}, each with {}", genesis.committees.len(), sizes.join(", or "))],
+        ["epochs".to_owned(), format!("{} ms", genesis.epoch_ms)],
+        ["rules".to_owned(), format!("{}: {rules}", genesis.rules)],
+        [
+            "money".to_owned(),
+            format!("{} base units in {}", genesis.supply()?, count(genesis.accounts.len(), "account")),
+        ],
+        ["faucet".to_owned(), faucet],
+        ["fees".to_owned(), fees.to_owned()],
+        ["proofs".to_owned(), proofs.unwrap_or("none: the network has no key for proofs of its state".to_owned())],
+    ];
+    Ok(columns(&rows))
+}
+
+/// What the limits bound.
+pub(super) fn limits(genesis: &Genesis) -> String {
+    format!(
+        "\nlimits\n{}{}",
+        explain(&genesis.limits, genesis.supply().unwrap_or(Amount::ZERO)),
+        explain_bounds(genesis)
+    )
+}
+
+/// The largest balances, and the accounts that collect fees.
+pub(super) fn accounts(genesis: &Genesis) -> String {
+    let mut largest = genesis.accounts.to_vec();
+    largest.sort_by_key(|(_, balance)| Reverse(*balance));
+    let rest = largest.split_off(largest.len().min(ACCOUNTS_MAX));
+    let collectors = genesis.fee_accounts.iter().filter(|_| !burns_fees(genesis));
+    let unlisted = collectors.filter(|collector| largest.iter().all(|(address, _)| address != *collector));
+    let balance =
+        |address: &Address| genesis.accounts.iter().find(|(other, _)| other == address).map(|(_, balance)| *balance);
+    let unlisted: Vec<_> = unlisted.map(|address| (*address, balance(address).unwrap_or(Amount::ZERO))).collect();
+    let row = |(address, balance): &(Address, Amount)| {
+        let roles = [(&genesis.faucets, "faucet"), (&genesis.fee_accounts, "fees")];
+        let roles: Vec<&str> = roles.iter().filter(|(all, _)| all.contains(address)).map(|(_, role)| *role).collect();
+        [
+            address.to_bech32(genesis.hrp()),
+            address.shard(genesis.level).to_string(),
+            balance.to_string(),
+            roles.join(", "),
+        ]
+    };
+    let head = ["account", "shard", "balance", ""].map(str::to_owned);
+    let rows: Vec<_> = [head].into_iter().chain(largest.iter().chain(&unlisted).map(row)).collect();
+    let more =
+        rest.first().map(|(_, most)| format!("{} with at most {most} each\n", count(rest.len(), "further account")));
+    format!("\n{}{}", columns(&rows), more.unwrap_or_default())
+}
+
+/// Each seat with its key, and with its operator and address if the book has them. Then who could stop or fork a shard.
+pub(super) fn seats(genesis: &Genesis, book: Option<&AddressBook>) -> String {
+    let holders = book.map(|book| &book.holders).filter(|holders| !holders.is_empty());
+    let heading = |text: &str, is_known: bool| if is_known { text.to_owned() } else { String::new() };
+    let (is_held, is_placed) = (holders.is_some(), book.is_some());
+    let head = [("seat", true), ("key", true), ("address", is_placed), ("operator", is_held), ("key file", is_held)];
+    let mut rows = vec![head.map(|(text, is_known)| heading(text, is_known))];
+    for (shard, committee) in ShardAddress::all(genesis.level).zip(genesis.committees.iter()) {
+        for (keys, replica) in committee.iter().zip(0..=u8::MAX) {
+            let node = NodeId { shard, replica: ReplicaIndex(replica) };
+            let (place, holder) =
+                (book.and_then(|book| book.places.get(&node)), holders.and_then(|all| all.get(&node)));
+            rows.push([
+                format!("{shard}-{replica}"),
+                Fingerprint::from(&keys.ed25519).to_string(),
+                place.map(|place| place.addr.to_string()).unwrap_or_default(),
+                holder.map(|holder| holder.operator.to_string()).unwrap_or_default(),
+                holder.map(|holder| holder.keys.clone()).unwrap_or_default(),
+            ]);
+        }
+    }
+    let size = genesis.committees.first().map_or(0, |committee| committee.len());
+    let risks = holders.map(|holders| risks(holders, size)).unwrap_or_default();
+    format!("\n{}{risks}{}", columns(&rows), book.and_then(unreachable).unwrap_or_default())
+}
+
+/// How to start a replica with this key file.
+pub(super) fn start(genesis: &Genesis, dir: &Path, keys: &str) -> String {
+    let retain =
+        Bounds::of(genesis).map(|bounds| format!(" --retain-bytes {}", bounds.retention())).unwrap_or_default();
+    let dir = dir.display();
+    format!(
+        "\nStart each replica with its own key file and state directory, in any order and at any time:\n  \
+         smt-node run --genesis {dir}/{GENESIS_FILE} --address-book {dir}/{NETWORK_FILE} --keys {keys} --state STATE{retain}\n"
+    )
+}
+
+/// Who could stop or fork which shards alone, in committees of `size`.
+fn risks(holders: &BTreeMap<NodeId, Holder>, size: usize) -> String {
+    let mut alike: BTreeMap<_, Vec<String>> = BTreeMap::new();
+    for ((power, name), shards) in powers(holders.iter().map(|(node, holder)| (*node, &holder.operator))) {
+        alike.entry((power, shards)).or_default().push(name.to_string());
+    }
+    let mut lines = Vec::new();
+    for (power, verb) in [(Power::Stop, "stop"), (Power::Fork, "fork")] {
+        let seats = power.seats(size);
+        let found: Vec<_> = alike.iter().filter(|((held, _), _)| *held == power).collect();
+        for ((_, shards), names) in &found {
+            let shards: Vec<String> = shards.iter().map(ToString::to_string).collect();
+            let (each, plural) = (if names.len() > 1 { " each" } else { "" }, if shards.len() > 1 { "s" } else { "" });
+            lines.push(format!("WARNING: {} could{each} {verb} shard{plural} {} alone.", list(names), list(&shards)));
+        }
+        lines.push(match power {
+            _ if found.is_empty() => format!("No operator can {verb} a shard alone: that takes {seats} of its {size} seats."),
+            Power::Fork if seats == 1 => format!("  A committee of {size} survives a crash but no dishonest replica. Larger ones do."),
+            Power::Fork => format!("  That takes {seats} of a committee's {size} seats."),
+            Power::Stop => {
+                let operators = size.div_ceil(seats.saturating_sub(1).max(1));
+                format!("  That takes {seats} of a committee's {size} seats. To prevent it, each shard needs {operators} operators.")
+            }
+        });
+    }
+    format!("\n{}\n", lines.join("\n"))
+}
+
+/// A warning if some replicas have a loopback address and others do not.
+fn unreachable(book: &AddressBook) -> Option<String> {
+    let is_loopback =
+        |text: String| socket_addr(&text).map_or(text.contains("/localhost/"), |addr| addr.ip().is_loopback());
+    let hidden = book.places.values().filter(|place| is_loopback(place.addr.to_string())).count();
+    (1..book.places.len()).contains(&hidden).then(|| {
+        format!("WARNING: other machines cannot reach the {} with a loopback address.\n", count(hidden, "replica"))
+    })
+}
+
+/// Whether the fee accounts are the ones for which no key exists.
+fn burns_fees(genesis: &Genesis) -> bool {
+    let empty = Genesis::development(genesis.network, genesis.level, Bounded::default(), Bounded::default());
+    empty.with_limits(genesis.limits).fee_accounts == genesis.fee_accounts
+}
+
+fn count(number: usize, noun: &str) -> String {
+    format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
+}
+
+/// `a, b and c`
+fn list(words: &[String]) -> String {
+    match words {
+        [rest @ .., last] if !rest.is_empty() => format!("{} and {last}", rest.join(", ")),
+        _ => words.concat(),
+    }
+}
