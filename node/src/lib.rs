@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | [`genesis`], [`init`] | create a network, and a node's identity |
 //! | [`run`], [`dev`] | run one replica; run a whole network in one process |
+//! | [`join`], [`faucet`] | join a network through any endpoint; make the key of a test network's faucet |
 //! | [`admin`] | what a node operator does beside a node: `status`, `peers`, `seat`, `rules`, `snapshot`, `db`, `config`, `log-level` |
 //! | [`wallet`], [`object`] | payments; programs and shared objects |
 //! | [`network`], [`completions`] | names for networks; completions for shells |
@@ -13,8 +14,10 @@
 pub mod admin;
 pub mod completions;
 pub mod dev;
+pub mod faucet;
 pub mod genesis;
 pub mod init;
+pub mod join;
 pub mod light;
 pub mod network;
 pub mod object;

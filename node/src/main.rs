@@ -8,8 +8,10 @@ use smt_node::admin::{
 };
 use smt_node::completions::CompletionsCommand;
 use smt_node::dev::{DevCommand, DevSettings};
+use smt_node::faucet::FaucetCommand;
 use smt_node::genesis::GenesisCommand;
 use smt_node::init::InitCommand;
+use smt_node::join::JoinCommand;
 use smt_node::light::LightCommand;
 use smt_node::network::NetworkCommand;
 use smt_node::object::ObjectCommand;
@@ -59,6 +61,10 @@ enum Command {
     Init(InitCommand),
     /// Run one replica of a network, or a follower.
     Run(RunCommand),
+    /// Join a network with an endpoint's URL and the genesis hash, and run a follower.
+    Join(JoinCommand),
+    /// Make the key of a test network's faucet.
+    Faucet(FaucetCommand),
     /// Export a shard's state to a file, or import it.
     Snapshot(SnapshotCommand),
     /// Show a node's health and progress.
@@ -113,6 +119,10 @@ fn main() -> ExitCode {
         Command::Run(run) => {
             with_settings(run.settings(log), |settings| settings.log.clone(), |layered| run.run(layered))
         }
+        Command::Join(join) => {
+            with_settings(join.settings(log), |settings| settings.log.clone(), |layered| join.run(layered))
+        }
+        Command::Faucet(faucet) => with_logging(log, || ended(faucet.run().map(|()| ExitCode::SUCCESS))),
         Command::Snapshot(snapshot) => with_logging(log, || ended(snapshot.run().map(|()| ExitCode::SUCCESS))),
         Command::Status(status) => with_logging(log, || ended(status.run())),
         Command::Peers(peers) => with_logging(log, || ended(peers.run())),

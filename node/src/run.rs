@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | [`settings`] | what it can be set to |
 //! | [`replica_files`] | genesis, address book and keys, checked against each other before anything is opened |
+//! | `faucet` | checks a faucet's settings against the network |
 //! | [`cli`] | the command: start, ready line, stop |
 //!
 //! A replica finds its peers in the address book, or through any running replica and the address records that replicas
@@ -12,6 +13,7 @@
 //! committee have reported what they know about its earlier votes; readiness in `smt_getNodeInfo` shows this.
 
 pub mod cli;
+mod faucet;
 pub mod replica_files;
 pub mod settings;
 

@@ -175,8 +175,10 @@ kinds! {
     Timeout = "timeout", -32002, true;
     /// The payment's slot is void, because the payer has signed two payments with that seq.
     SlotVoid = "void", -32003, false;
-    /// The amount is too large for the faucet, or the calls are too frequent.
+    /// The amount is too large for the faucet, or today's limit is reached. Then `retry_after_ms` is the time until it ends.
     FaucetLimit = "faucet_limit", -32005, true;
+    /// The faucet has too little money, until somebody refills it. `left` is what it can still pay.
+    FaucetDrained = "faucet_drained", -32003, false;
     /// This node does not offer the feature, such as a faucet, or subscriptions over plain HTTP.
     NotAvailable = "not_available", -32004, false;
     /// An internal error of the node. Its log has the same message with more details.

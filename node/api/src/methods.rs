@@ -298,11 +298,16 @@ macro_rules! for_each_method {
                     schema::Empty => schema::Peers,
                     Read, 1, None, &[],
                     "The peers of this node.";
+                "smt_getBootnodes", GetBootnodes, get_bootnodes, Never, Nothing,
+                    schema::Empty => schema::Bootnodes,
+                    Read, 5, None, &[],
+                    "Addresses through which a new node can join. Each is signed by its replica, so the endpoint need not be trusted.";
                 "smt_faucet", CallFaucet, faucet, Replicas, Nothing,
                     schema::Faucet => schema::Submitted,
-                    Write, 50, None, &[BadAddress, WrongPrefix, FaucetLimit, NotAvailable, AmountZero, InsufficientFunds,
-                                       SelfPayment, ShardUnavailable, Expired],
-                    "Pays an address from an account funded in the genesis. It creates no money.";
+                    Write, 50, None, &[BadAddress, WrongPrefix, FaucetLimit, FaucetDrained, NotAvailable, AmountZero,
+                                       InsufficientFunds, SelfPayment, ShardUnavailable, Expired],
+                    "Pays an address from the faucet's account, on a development or test network. It creates no money. Each call is a new payment, \
+             so do not repeat it after `timeout`: the payment continues.";
                 "smt_getReplica", GetReplica, get_replica, Never, Nothing,
                     schema::ReplicaQuery => schema::NodeInfo,
                     Read, 2, None, &[UnknownShard, ShardUnavailable],

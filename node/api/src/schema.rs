@@ -240,7 +240,7 @@ pub struct Faucet {
     /// Base units. The default and the maximum are in `smt_nodeInfo`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub amount: Option<Decimal<u64>>,
-    /// The stage to wait for. Default `final`.
+    /// The stage to wait for. By default the call returns when the payee can spend the money.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub wait: Option<WaitFor>,
     /// How long to wait, in milliseconds, at most 60000. Default 5000.
@@ -649,6 +649,13 @@ pub struct Peers {
     pub peers: Vec<Peer>,
 }
 
+/// Reply of `smt_getBootnodes`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Bootnodes {
+    /// The signed address records of up to 64 replicas, canonical bytes.
+    pub records: Vec<HexBytes>,
+}
+
 /// The faucet's settings.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct FaucetInfo {
@@ -656,7 +663,7 @@ pub struct FaucetInfo {
     pub address: AddressText,
     /// Default of `amount`, in base units.
     pub amount_default: Decimal<u64>,
-    /// Largest `amount`, in base units.
+    /// Largest `amount`, in base units. On a test network, also the most that a client gets in a day.
     pub amount_max: Decimal<u64>,
 }
 
@@ -720,9 +727,12 @@ pub struct NodeInfo {
     pub disk_free_bytes: Option<Decimal<u64>>,
     /// The network's limits and prices.
     pub limits: LimitsInfo,
-    /// Present on networks with a faucet.
+    /// Present if this node has a faucet.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub faucet: Option<FaucetInfo>,
+    /// The endpoint of the network's faucet, if this node has none and its operator has named one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub faucet_url: Option<String>,
     /// Address of the built-in table of this shard: strings that anyone may change. Present on networks with shared objects.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub object: Option<AddressText>,

@@ -100,13 +100,13 @@ impl Fetch {
         let report = |step| match step {
             Step::Needed => {
                 info!(%node, epoch = own.0, "too far behind to catch up cut by cut: fetching the state");
-                self.tell("fetching the shard's state".to_owned());
+                self.tell("fetching the shard's state".to_owned(), 0);
                 // Blocks, so that it arrives before the state. If the core has ended, the next job fails.
                 drop(block_in_place(|| self.handle.jobs.send(Job::Expect(true))));
             }
             Step::Progress(progress) => {
                 info!(%node, has = %progress, "fetching the state");
-                self.tell(format!("fetching the shard's state: {progress}"));
+                self.tell(format!("fetching the shard's state: {progress}"), progress.percent);
             }
         };
         let found = tokio::select! {
@@ -133,7 +133,7 @@ impl Fetch {
     ///
     /// A pause must not cancel this: the spare side may be cleared only once the core has answered.
     async fn adopt(&self, own: Epoch) -> Result<Option<(Epoch, u64)>, FetchError> {
-        self.tell("storing the shard's state".to_owned());
+        self.tell("storing the shard's state".to_owned(), 100);
         let (node, file, network) = (self.handle.node(), self.dir.join(FILE), self.network.clone());
         let state = on_thread(move |_| Ok(ShardState::read(&file, &network, &RealChecker).map_err(Box::new)?)).await?;
         let handle = self.handle.clone();
@@ -172,8 +172,8 @@ impl Fetch {
         }
     }
 
-    fn tell(&self, text: String) {
-        self.handle.with_status(|status| status.syncing = Some(text));
+    fn tell(&self, text: String, percent: u8) {
+        self.handle.with_status(|status| (status.syncing, status.fetched_percent) = (Some(text), Some(percent)));
     }
 
     async fn push(&self, job: Job) -> Result<(), FetchError> {

@@ -51,6 +51,8 @@ pub struct Status {
     pub false_sum: Option<String>,
     /// Progress of fetching the state.
     pub syncing: Option<String>,
+    /// The percentage of the state that has arrived, while `syncing` is about a fetch.
+    pub fetched_percent: Option<u8>,
     /// It has got a seat, lost its seat, or its next keys have got it: it has to be started anew.
     pub has_new_role: bool,
     /// What has become of keys of this node that have no seat.

@@ -220,6 +220,12 @@ pub fn open(mut from: StartReplica, context: &StoreContext) -> Result<Opened, St
     let node = from.node;
     let identity = identity(from.genesis_hash, node);
     let store_error = |source| StartError::Store { node, source };
+    let first = from.network.committee(node.shard).and_then(|committee| committee.keys(node.replica));
+    if first.is_some_and(|first| first.ed25519 != from.secrets.key()) {
+        // New keys follow the shard until they have their seat, so they can take over a follower's store: it has nothing that was signed.
+        let follower = self::identity(from.genesis_hash, NodeId::follower(node.shard));
+        Store::transfer(&from.dir, &follower, &identity).map_err(store_error)?;
+    }
     let store = Arc::new(Store::open(&from.dir, context, &identity).map_err(store_error)?);
     let mut disk = Disk::new(store.clone());
     from.roster.restore(&disk);

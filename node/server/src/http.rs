@@ -17,7 +17,7 @@
 //! each call: envelope, method, rate (each call costs, so that a batch does not bypass the limit), parameters, back
 //! end, length of the reply.
 
-mod caller;
+pub(crate) mod caller;
 pub mod dispatch;
 pub mod origin;
 mod pages;

@@ -2,6 +2,7 @@
 //!
 //! | module | purpose |
 //! | --- | --- |
+//! | [`faucet`] | the kinds of faucet, their limits, and the book that keeps them across restarts |
 //! | `getters` | the threads that run getters and replays |
 //! | [`http`] | accepts connections, enforces limits and dispatches calls; it does not know the node behind it |
 //! | [`metrics`] | the table of metrics, and their text |
@@ -9,6 +10,7 @@
 //! | [`member`] | starts and stops store, replica, swarm and endpoint together |
 #![cfg_attr(test, allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests"))]
 
+pub mod faucet;
 mod getters;
 pub mod http;
 pub mod member;

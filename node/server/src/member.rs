@@ -6,11 +6,13 @@
 //! Both return boxed futures. An `async fn` or a generic function is compiled in the crate that calls it, together with the tasks that it
 //! spawns, and the commands are compiled without optimisation.
 
+use crate::faucet::Faucet;
 use crate::http::server::{Listener, Server};
 use crate::methods::local::proven::keep_up;
 use crate::methods::local::watch;
-use crate::methods::{FaucetKey, Local, NodeBackend, forward, prune};
+use crate::methods::{Local, NodeBackend, forward, prune};
 use futures::future::BoxFuture;
+use smt_api::backend::Health;
 use smt_api::config::RpcConfig;
 use smt_consensus::Params;
 use smt_consensus::prune::Retention;
@@ -72,8 +74,8 @@ pub struct Front {
     pub listener: Listener,
     /// Limits.
     pub config: RpcConfig,
-    /// The replica's faucet account.
-    pub faucet: Option<FaucetKey>,
+    /// Its faucet.
+    pub faucet: Faucet,
 }
 
 /// A running member.
@@ -123,6 +125,7 @@ impl Member {
         tasks.push(tokio::spawn(watch::run(local.clone())));
         tasks.push(tokio::spawn(prune::run(local.clone(), retention)));
         let backend = Arc::new(NodeBackend::new(local.clone()));
+        tasks.push(tokio::spawn(backend.clone().resubmit_faucet_payments()));
         let server = listener.serve(backend, config).map_err(|error| MemberError::Serve(rpc, error))?;
         Ok(Member { handle, thread, tasks, server, local })
     }
@@ -142,6 +145,12 @@ impl Member {
     #[must_use]
     pub fn is_behind(&self) -> bool {
         self.local.behind().is_some()
+    }
+
+    /// Whether it is ready, and why not.
+    #[must_use]
+    pub fn health(&self) -> Health {
+        self.local.signs().health()
     }
 
     /// The endpoint's address.

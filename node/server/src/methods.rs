@@ -14,6 +14,7 @@
 //! | `objects`, `storage` | operations and reads on shared objects; their quotas |
 //! | `cuts`, `link` | global cuts and headers, and links between two states of a shard |
 //! | `subscribe`, `epochs` | subscriptions |
+//! | `faucet` | pays from the node's faucet |
 //! | `state` | serves the shard's state to other nodes |
 //! | `info`, `seats`, [`health`], [`measure`] | report on this node, its committee, its health and its metrics |
 //! | [`prune`] | deletes old epochs |
@@ -24,6 +25,7 @@ pub mod bulk;
 pub mod convert;
 mod cuts;
 mod epochs;
+mod faucet;
 pub mod forward;
 mod freshness;
 mod guard;
@@ -46,5 +48,5 @@ mod storage;
 pub mod submit;
 mod subscribe;
 
-pub use local::{FaucetKey, Local};
+pub use local::Local;
 pub use route::NodeBackend;

@@ -6,16 +6,16 @@ use smt_api::methods::CUT_AGE_SECONDS;
 use smt_base::clock::Clock;
 use smt_consensus::prune::Retention;
 use smt_genesis::keys::ReplicaSecrets;
-use smt_genesis::shape::{FAUCET_MAX, Shape, faucet_default};
+use smt_genesis::shape::Shape;
 use smt_genesis::{NetworkError, network_of};
 use smt_gossip::{Multiaddr, PeerAddr};
 use smt_replica::ReplicaHandle;
 use smt_replica::disk_space::free_bytes;
 use smt_replica::peers::{NetworkView, PeerBook, Records};
 use smt_replica::start::{self, Opened, StartError, StartReplica};
+use smt_server::faucet::Faucet;
 use smt_server::http::server::{self, BindError, Listener};
 use smt_server::member::{Front, Member, MemberError, params, partners};
-use smt_server::methods::FaucetKey;
 use smt_store::StoreContext;
 use smt_types::message::NodeId;
 use smt_types::{Digest, Genesis};
@@ -233,11 +233,15 @@ impl DevNetwork {
     }
 
     async fn launch(&mut self, node: NodeId, opened: Opened, listener: Listener) -> Result<(), DevError> {
-        let amount_default = faucet_default(&self.genesis().limits);
-        let faucet = FaucetKey { key: self.shape.faucet(node).key, amount_default, amount_max: FAUCET_MAX };
-        let front = Front { listener, config: self.rpc.clone(), faucet: Some(faucet) };
+        let faucet = Faucet::development(self.shape.faucet(node).key, self.genesis());
+        let (front, secrets) = (Front { listener, config: self.rpc.clone(), faucet }, opened.secrets().clone());
         let member = Member::start(opened, self.view.clone(), front, self.retention).await?;
         let listen = member.replica().swarm().listen_addr().clone();
+        // For followers that join.
+        if let Some(addr) = smt_base::host::socket_addr(&listen.to_string()) {
+            let peer = member.replica().swarm().local_peer();
+            self.view.records.announce(node, peer, &[addr], self.view.clock.now() / 1_000, &secrets);
+        }
         self.members.insert(node, DevReplica { listen, rpc: member.rpc(), running: Some(member) });
         Ok(())
     }

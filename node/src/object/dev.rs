@@ -124,9 +124,11 @@ pub(super) fn run(flags: &Dev, remote: Remote, signer: &Signing) -> Result<Repor
     }
 }
 
-/// Whether deposits need no question, because a faucet hands the money out.
+/// Whether deposits need no question, because a faucet hands the money out. The endpoint could invent a faucet, but not the network's number,
+/// which is part of all that is signed.
 fn is_play_money(session: &Session) -> bool {
-    session.info.faucet.is_some()
+    let kind = smt_types::NetworkKind::of_number(smt_types::NetworkId(session.info.network));
+    kind != smt_types::NetworkKind::Value
 }
 
 /// Fills the signer's account from the faucet, if storage costs money and the account is low.

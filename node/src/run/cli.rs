@@ -1,6 +1,7 @@
 //! The command line of `smt-node run`.
 
-use super::replica_files::ReplicaFiles;
+use super::faucet;
+use super::replica_files::{ReplicaFiles, read_genesis};
 use super::settings::{RunSettings, bootnode};
 use crate::prove::child;
 use smt_base::clock::Clock;
@@ -10,9 +11,8 @@ use smt_base::host::{multiaddr, socket_addr};
 use smt_base::process::{self, Interrupts};
 use smt_consensus::prune::Retention;
 use smt_genesis::address_book::Place;
-use smt_genesis::shape::{FAUCET_MAX, faucet_default};
 use smt_replica::peers::{Discovery, Names, NetworkView, PeerBook, Records};
-use smt_replica::start::{self, StartReplica};
+use smt_replica::start::{self, StartError, StartReplica};
 use smt_server::member::{Front, Member, params, partners};
 
 use anyhow::{Context, bail, ensure};
@@ -23,9 +23,9 @@ use smt_api::admin::Admin;
 use smt_consensus::Roster;
 use smt_gossip::{Multiaddr, PeerAddr, PeerId};
 use smt_replica::seat::Approvals;
+use smt_server::faucet::{Faucet, Limited};
 use smt_server::http::server;
-use smt_server::methods::FaucetKey;
-use smt_store::StoreContext;
+use smt_store::{StoreContext, StoreError};
 use smt_types::message::NodeId;
 use smt_types::{Committee, Genesis, ShardAddress};
 use std::collections::BTreeSet;
@@ -40,7 +40,7 @@ use tokio::task::JoinHandle;
 /// Address to listen on if neither the settings nor the address book have one.
 const LISTEN_DEFAULT: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 9400);
 /// Address for clients, likewise.
-const RPC_DEFAULT: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 9401);
+pub(crate) const RPC_DEFAULT: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 9401);
 
 /// Block cache and write buffers of the store, bytes. Unflushed writes fill at most half of it.
 const CACHE_BYTES: usize = 128 << 20;
@@ -124,6 +124,22 @@ pub struct RunCommand {
     /// One prover is enough for a network.
     #[arg(long, value_name = "DIR")]
     circuits: Option<PathBuf>,
+    /// Serve a faucet with this key, made by `smt-node faucet new`. Without --keys and --follow, the node follows the
+    /// shard of the faucet's account. Use a key on one node only.
+    #[arg(long, value_name = "FILE")]
+    faucet_key: Option<PathBuf>,
+    /// What the faucet pays a client that names no amount [default: the deposit for 200 units of storage]
+    #[arg(long, value_name = "N")]
+    faucet_amount: Option<u64>,
+    /// The most that the faucet pays one client in a day [default: 10 times --faucet-amount]
+    #[arg(long, value_name = "N")]
+    faucet_client_daily: Option<u64>,
+    /// The most that the faucet pays all clients in a day [default: 1000 times --faucet-client-daily]
+    #[arg(long, value_name = "N")]
+    faucet_daily: Option<u64>,
+    /// The endpoint of the network's faucet, to which this node refers its clients.
+    #[arg(long, value_name = "URL")]
+    faucet_url: Option<String>,
 }
 
 impl RunCommand {
@@ -150,6 +166,11 @@ impl RunCommand {
             ("--disk-reserve-mib", "disk_reserve_mib", self.disk_reserve_mib.map(Value::from)),
             ("--wire-version-max", "wire_version_max", self.wire_version_max.map(Value::from)),
             ("--circuits", "circuits", path(&self.circuits)),
+            ("--faucet-key", "faucet_key", path(&self.faucet_key)),
+            ("--faucet-amount", "faucet_amount", self.faucet_amount.map(Value::from)),
+            ("--faucet-client-daily", "faucet_client_daily", self.faucet_client_daily.map(Value::from)),
+            ("--faucet-daily", "faucet_daily", self.faucet_daily.map(Value::from)),
+            ("--faucet-url", "faucet_url", self.faucet_url.clone().map(Value::from)),
             ("--log", "log", log.map(Value::from)),
         ];
         let given = flags.into_iter().filter_map(|(flag, key, value)| Some((flag, key, value?)));
@@ -161,13 +182,21 @@ impl RunCommand {
     /// # Errors
     /// Anything that prevents the start, or a store that fails later.
     pub fn run(self, layered: &Layered<RunSettings>) -> anyhow::Result<ExitCode> {
-        let ended = process::block_on(Some(process::half_of_cores()), serve(layered.settings(), Instant::now()));
-        smt_server::http::end();
-        ended
+        run_observed(layered.settings(), &mut |_| {})
     }
 }
 
-async fn serve(settings: &RunSettings, started: Instant) -> anyhow::Result<ExitCode> {
+/// Looks at the running node, several times a second.
+type Observer<'a> = &'a mut dyn FnMut(&Member);
+
+/// Runs a node until it is interrupted.
+pub(crate) fn run_observed(settings: &RunSettings, observe: Observer<'_>) -> anyhow::Result<ExitCode> {
+    let ended = process::block_on(Some(process::half_of_cores()), serve(settings, Instant::now(), observe));
+    smt_server::http::end();
+    ended
+}
+
+async fn serve(settings: &RunSettings, started: Instant, observe: Observer<'_>) -> anyhow::Result<ExitCode> {
     process::raise_open_files();
     let mut interrupts = Interrupts::new()?;
     let (mut settings, mut started, mut prover) = (settings.clone(), started, None);
@@ -178,7 +207,7 @@ async fn serve(settings: &RunSettings, started: Instant) -> anyhow::Result<ExitC
             () = interrupts.next() => return Ok(ExitCode::from(130)),
         };
         prover = prover.or_else(|| start_prover(&settings, &genesis, member.rpc()));
-        let end = watch(&member, discovery, &mut interrupts).await;
+        let end = watch(&member, discovery, &mut interrupts, observe).await;
         if let End::NewRole = end {
             // Clients keep their endpoint, also if the system has chosen its port.
             (settings.rpc_addr, started) = (Some(member.rpc()), Instant::now());
@@ -218,7 +247,12 @@ enum End {
 }
 
 /// Waits until the member has to stop, and ends its search for other replicas.
-async fn watch(member: &Member, discovery: JoinHandle<Option<String>>, interrupts: &mut Interrupts) -> End {
+async fn watch(
+    member: &Member,
+    discovery: JoinHandle<Option<String>>,
+    interrupts: &mut Interrupts,
+    observe: Observer<'_>,
+) -> End {
     let mut discovery = Some(discovery);
     let mut look = tokio::time::interval(LOOK);
     let end = loop {
@@ -233,6 +267,7 @@ async fn watch(member: &Member, discovery: JoinHandle<Option<String>>, interrupt
                 if status.has_new_role {
                     break End::NewRole;
                 }
+                observe(member);
             }
         }
     };
@@ -316,7 +351,11 @@ type Started = (Member, JoinHandle<Option<String>>, Arc<Genesis>);
 /// Reads the files and starts the node.
 async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Started> {
     let genesis = required(&settings.genesis, "genesis")?.to_owned();
-    let follow = settings.follow.clone();
+    let faucet_key = settings.faucet_key.as_deref().map(crate::faucet::read_key).transpose()?;
+    let follow = match (&settings.follow, &settings.keys, &faucet_key) {
+        (None, None, Some(key)) => Some(key.public().address().shard(read_genesis(&genesis)?.level).to_string()),
+        (follow, ..) => follow.clone(),
+    };
     let keys = if follow.is_some() { PathBuf::new() } else { required(&settings.keys, "keys")?.to_owned() };
     let state = required(&settings.state, "state")?.to_owned();
     let (book, dir) = (settings.address_book.clone(), state.clone());
@@ -330,6 +369,9 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
     let files = tokio::task::spawn_blocking(read).await??;
     let next_secrets = settings.next_keys.as_deref().map(|file| files.next_keys(file, &state)).transpose()?;
     let ReplicaFiles { genesis, genesis_hash, network, book, node, place, secrets, is_successor, faucet } = files;
+    if let Some(key) = &faucet_key {
+        faucet::check(key.public().address(), &genesis, node.shard)?;
+    }
     // New keys may run on another machine.
     let place = place.filter(|_| !is_successor || settings.listen.is_none());
     let addresses = Addresses::of(settings, place.as_ref(), node)?;
@@ -379,14 +421,19 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
         wire_version_max: settings.wire_version_max,
     };
     let context = StoreContext::new(CACHE_BYTES, WRITE_BUFFER_BYTES);
-    let opened = tokio::task::spawn_blocking(move || start::open(replica, &context)).await??;
+    let opened = tokio::task::spawn_blocking(move || start::open(replica, &context)).await?.map_err(with_advice)?;
     let (node, secrets, candidate) = (opened.node(), opened.secrets().clone(), opened.candidate());
     // Remove half-written files of a crashed run. We hold the store's lock, so nobody is writing.
     if let Err(error) = durable::sweep(&state) {
         tracing::warn!(%error, "cannot remove temporary files from {}", state.display());
     }
-    let amount_default = faucet_default(&view.genesis.limits);
-    let faucet = faucet.map(|key| FaucetKey { key, amount_default, amount_max: FAUCET_MAX });
+    let faucet = match (faucet_key, faucet) {
+        (Some(key), _) => {
+            Faucet::Limited(Box::new(Limited::open(key, faucet::allowance(settings, &view.genesis.limits), &state)?))
+        }
+        (None, Some(key)) => Faucet::development(key, &view.genesis),
+        (None, None) => Faucet::None { url: settings.faucet_url.clone() },
+    };
     // We hold the store's lock, so no other running node's token is replaced.
     let admin = Admin::create(&state, format!("http://{}", listener.local_addr()))?;
     let listener = listener.with_admin(admin);
@@ -471,6 +518,18 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
     let mut out = std::io::stdout().lock();
     writeln!(out, "ready {line}").and_then(|()| out.flush()).context("writing to standard output")?;
     Ok((member, discovery, view.genesis.clone()))
+}
+
+/// The store names its owner only in hex.
+fn with_advice(error: StartError) -> anyhow::Error {
+    let is_foreign = matches!(error, StartError::Store { source: StoreError::Identity { .. }, .. });
+    let error = anyhow::Error::new(error);
+    if !is_foreign {
+        return error;
+    }
+    error.context(
+        "the state directory is in use for another network, shard or seat: give this node its own with --state",
+    )
 }
 
 /// Warnings about settings that may keep replicas apart. `is_far`: a given peer is on another machine. `is_alone`: no

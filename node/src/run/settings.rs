@@ -1,6 +1,6 @@
 //! Settings of `smt-node run`.
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 use smt_api::RpcConfig;
 use smt_base::config::{Broken, Settings};
 use smt_base::host::{is_place, socket_addr};
@@ -10,6 +10,7 @@ use smt_replica::disk_space::DISK_RESERVE_MIB;
 use smt_replica::peers::record::{ADDRESSES_MAX, is_plain};
 use smt_replica::peers::{PROTOCOL_VERSION, PROTOCOL_VERSION_MIN};
 use std::net::SocketAddr;
+use std::num::NonZeroU64;
 use std::path::PathBuf;
 
 /// Settings of `smt-node run`. Required are the genesis, the keys and the state directory, and an address book or a
@@ -47,6 +48,19 @@ pub struct RunSettings {
     pub wire_version_max: u16,
     /// Directory of compiled circuits. With it, a second process proves the network's state.
     pub circuits: Option<PathBuf>,
+    /// The key of a faucet that this node serves.
+    pub faucet_key: Option<PathBuf>,
+    /// What the faucet pays a client that names no amount; by default the deposit for 200 units of storage.
+    #[serde(default, deserialize_with = "amount")]
+    pub faucet_amount: Option<NonZeroU64>,
+    /// The most that the faucet pays one client in a day; by default 10 times `faucet_amount`.
+    #[serde(default, deserialize_with = "amount")]
+    pub faucet_client_daily: Option<NonZeroU64>,
+    /// The most that the faucet pays all clients in a day; by default 1000 times `faucet_client_daily`.
+    #[serde(default, deserialize_with = "amount")]
+    pub faucet_daily: Option<NonZeroU64>,
+    /// The endpoint of the network's faucet, to which a node without one refers its clients.
+    pub faucet_url: Option<String>,
     /// The log filter, such as `info` or `smt_node=debug,info`.
     pub log: String,
     /// Limits of the endpoint.
@@ -71,6 +85,11 @@ impl Default for RunSettings {
             disk_reserve_mib: DISK_RESERVE_MIB,
             wire_version_max: PROTOCOL_VERSION,
             circuits: None,
+            faucet_key: None,
+            faucet_amount: None,
+            faucet_client_daily: None,
+            faucet_daily: None,
+            faucet_url: None,
             log: "warn".to_owned(),
             rpc: RpcConfig::default(),
         }
@@ -80,6 +99,7 @@ impl Default for RunSettings {
 impl Settings for RunSettings {
     fn check(&self) -> Result<(), Broken> {
         check_retained(self.retain_epochs)?;
+        self.check_faucet()?;
         if !(PROTOCOL_VERSION_MIN..=PROTOCOL_VERSION).contains(&self.wire_version_max) {
             let rule = format!("this release speaks wire versions {PROTOCOL_VERSION_MIN} to {PROTOCOL_VERSION}");
             return Err(Broken::new("wire_version_max", self.wire_version_max, rule));
@@ -120,6 +140,43 @@ impl Settings for RunSettings {
             None => Ok(()),
         }
     }
+}
+
+impl RunSettings {
+    fn check_faucet(&self) -> Result<(), Broken> {
+        if let Some(url) = &self.faucet_url {
+            let broken = |rule: String| Broken::new("faucet_url", format!("{url:?}"), rule);
+            smt_wallet::names::endpoint(url).map_err(|error| broken(error.to_string()))?;
+            if self.faucet_key.is_some() {
+                return Err(broken("cannot be combined with faucet_key: this node is the faucet".to_owned()));
+            }
+        }
+        let limits = [
+            ("faucet_amount", self.faucet_amount),
+            ("faucet_client_daily", self.faucet_client_daily),
+            ("faucet_daily", self.faucet_daily),
+        ];
+        let mut set = limits.into_iter().filter_map(|(key, amount)| Some((key, amount?))).peekable();
+        while let Some((key, amount)) = set.next() {
+            if self.faucet_key.is_none() {
+                return Err(Broken::new(key, amount, "needs faucet_key"));
+            }
+            if let Some((next, max)) = set.peek().filter(|(_, max)| amount > *max) {
+                return Err(Broken::new(key, amount, format!("must not exceed {next}, which is {max}")));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Reads an amount that has no default. From an environment variable it arrives as text.
+fn amount<'de, D: Deserializer<'de>>(from: D) -> Result<Option<NonZeroU64>, D::Error> {
+    let amount = match serde_json::Value::deserialize(from)? {
+        serde_json::Value::Null => return Ok(None),
+        serde_json::Value::String(text) => text.parse().ok(),
+        other => other.as_u64().and_then(NonZeroU64::new),
+    };
+    amount.map(Some).ok_or_else(|| serde::de::Error::custom("must be a whole number, 1 or more"))
 }
 
 /// Checks the number of epochs to keep: 0 (all) or at least [`RETAINED_MIN`].

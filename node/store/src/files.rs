@@ -158,6 +158,18 @@ pub(super) fn read_version(dir: &Path) -> Result<Option<(String, Header)>, Store
     Ok(Some((kept.to_owned(), Header { mark })))
 }
 
+fn version_text(identity: &[u8], mark: &[u8; 16]) -> String {
+    format!("{TITLE}\nversion {FORMAT_VERSION}\nidentity {}\nmark {}\nend\n", to_hex(identity), to_hex(mark))
+}
+
+/// Replaces the identity `from` by `to`, atomically. Leaves any other store alone.
+pub(super) fn transfer(dir: &Path, from: &[u8], to: &[u8]) -> Result<(), StoreError> {
+    let Some((_, header)) = read_version(dir)?.filter(|(found, _)| *found == to_hex(from)) else { return Ok(()) };
+    let path = store_dir(dir).join("VERSION");
+    let written = durable::replace(&path, version_text(to, &header.mark).as_bytes());
+    written.map_err(|source| StoreError::io("write", &path, source))
+}
+
 /// Creates a store under a temporary name, syncs it and renames it. `database` creates the database in the given
 /// directory.
 pub(super) fn create(
@@ -177,8 +189,7 @@ pub(super) fn create(
     getrandom::fill(&mut mark)
         .map_err(|source| StoreError::io("draw a random mark for", &fresh, io::Error::other(source.to_string())))?;
     let version = fresh.join("VERSION");
-    let text =
-        format!("{TITLE}\nversion {FORMAT_VERSION}\nidentity {}\nmark {}\nend\n", to_hex(identity), to_hex(&mark));
+    let text = version_text(identity, &mark);
     File::create(&version)
         .and_then(|mut file| {
             file.write_all(text.as_bytes())?;

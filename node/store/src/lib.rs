@@ -127,6 +127,23 @@ impl Store {
         Ok(Store { writer: Writer::new(header.mark, floor), db, dir: dir.to_path_buf(), _lock: lock })
     }
 
+    /// The identity of the store in `dir`, in hex; `None` if there is no store.
+    ///
+    /// # Errors
+    /// Its version file is damaged or of another format.
+    pub fn identity(dir: &Path) -> Result<Option<String>, StoreError> {
+        Ok(files::read_version(dir)?.map(|(identity, _)| identity))
+    }
+
+    /// Gives the store in `dir` the identity `to`, if there is one and it has the identity `from`.
+    ///
+    /// # Errors
+    /// As [`Store::open`].
+    pub fn transfer(dir: &Path, from: &[u8], to: &[u8]) -> Result<(), StoreError> {
+        let _lock = LockFile::acquire(dir)?;
+        files::transfer(dir, from, to)
+    }
+
     /// Whether `dir` has a store, even a damaged one.
     #[must_use]
     pub fn exists(dir: &Path) -> bool {

@@ -25,6 +25,7 @@ mod crash_restart;
 mod deploy;
 mod founding;
 mod hostile;
+mod join_command;
 mod light_client;
 mod network_bank;
 mod network_bulk;

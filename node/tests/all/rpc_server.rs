@@ -75,6 +75,7 @@ impl Backend for Examples {
         get_evidence: Empty => Evidence,
         get_seats: Empty => Seats,
         get_peers: Empty => Peers,
+        get_bootnodes: Empty => Bootnodes,
         node_info: Empty => NodeInfo,
         get_genesis: Empty => GenesisReply,
     }

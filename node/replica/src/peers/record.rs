@@ -112,7 +112,9 @@ impl AddressRecord {
         SignedRecord { record: self, signature }
     }
 
-    fn is_plain(&self, loopback: bool) -> bool {
+    /// Whether it has addresses, and [`is_plain`] holds for all of them.
+    #[must_use]
+    pub fn is_plain(&self, loopback: bool) -> bool {
         let plain = |(ip, port): &(IpAddr, u16)| is_plain(SocketAddr::new(*ip, *port), loopback);
         !self.addresses.is_empty() && self.addresses.iter().all(plain)
     }

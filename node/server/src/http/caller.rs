@@ -18,6 +18,23 @@ pub(crate) struct Client {
     pub(crate) is_free: bool,
 }
 
+tokio::task_local! {
+    /// The address of the client whose call is running.
+    static CURRENT: IpAddr;
+}
+
+impl Client {
+    /// Runs a call of this client.
+    pub(crate) fn calls<F: Future>(self, work: F) -> impl Future<Output = F::Output> {
+        CURRENT.scope(self.ip, work)
+    }
+}
+
+/// The address of the client whose call is running; `None` for a call that another node has forwarded.
+pub(crate) fn current() -> Option<IpAddr> {
+    CURRENT.try_with(|ip| *ip).ok()
+}
+
 /// The proxies in front of the endpoint.
 #[derive(Debug)]
 pub(crate) struct Proxies(Vec<IpNet>);

@@ -359,7 +359,7 @@ impl Dispatcher {
                 now(encode(&schema::LogFilterSet { before })?)
             }
             _ => {
-                let work = self.handler.call(row, params)?;
+                let work = caller.client.calls(self.handler.call(row, params)?);
                 Ok(Box::pin(async move { Ok((work.await?, None)) }))
             }
         }

@@ -46,6 +46,7 @@ impl Local {
             disk_free_bytes: self.watch.disk_free_bytes().map(Decimal),
             limits: self.limits_info(),
             faucet: self.faucet_info(),
+            faucet_url: self.faucet_url(),
             object: built_in(smt_ledger::objects::built_in),
             registry: built_in(smt_ledger::objects::registry_of),
         })

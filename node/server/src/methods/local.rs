@@ -8,10 +8,11 @@ pub(crate) mod watch;
 use super::batches::Fresh;
 use super::convert;
 use super::queues::Queues;
+use crate::faucet::Faucet;
 use smt_api::check::Check as _;
 use smt_api::convert::address_text;
 use smt_api::error::{ErrorKind, RpcError};
-use smt_api::schema::{self, Direction, WaitFor};
+use smt_api::schema::{self, Direction};
 use smt_api::stage::Stage;
 use smt_api::wire::{Decimal, HexBytes};
 use smt_consensus::verify::Submission;
@@ -24,13 +25,9 @@ use smt_replica::seat::SeatService;
 use smt_replica::watches::SubmitError;
 use smt_store::disk::Committed;
 use smt_store::{Column, KeyRange, Order};
-use smt_types::crypto::SecretKey;
 use smt_types::evidence::Evidence;
 use smt_types::header::CertifiedHeader;
-use smt_types::{
-    Address, Amount, Bounded, Canonical, Digest, Epoch, Payment, PaymentId, ReplicaIndex, Seq, ShardAddress,
-    SignedPayment, Slot,
-};
+use smt_types::{Address, Amount, Bounded, Canonical, Digest, Epoch, PaymentId, ReplicaIndex, Seq, ShardAddress, Slot};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::Arc;
@@ -40,23 +37,11 @@ use counters::Tally;
 use proven::Proven;
 use watch::Watch;
 
-/// The account that a replica's faucet pays from.
-pub struct FaucetKey {
-    /// Its key.
-    pub key: SecretKey,
-    /// The default payment in base units.
-    pub amount_default: u64,
-    /// The largest payment.
-    pub amount_max: u64,
-}
-
 /// Answers requests from the local replica.
 pub struct Local {
     pub(crate) handle: Arc<ReplicaHandle>,
     pub(crate) view: Arc<NetworkView>,
-    faucet: Option<FaucetKey>,
-    /// One faucet payment at a time: the next seq is free only when the previous payment is certified.
-    faucet_lock: tokio::sync::Mutex<()>,
+    pub(super) faucet: Faucet,
     pub(super) replay_lock: tokio::sync::Mutex<()>,
     pub(crate) tally: Tally,
     pub(super) fresh: Fresh,
@@ -72,8 +57,7 @@ const INCOMING_MAX: usize = 100;
 impl Local {
     /// Answers from `handle`.
     #[must_use]
-    pub fn new(handle: Arc<ReplicaHandle>, view: Arc<NetworkView>, faucet: Option<FaucetKey>) -> Local {
-        let faucet_lock = tokio::sync::Mutex::new(());
+    pub fn new(handle: Arc<ReplicaHandle>, view: Arc<NetworkView>, faucet: Faucet) -> Local {
         let (tally, proven, watch) = (Tally::default(), Proven::default(), Watch::default());
         let seat_service = Arc::new(SeatService::new(handle.clone(), view.clone()));
         let fresh = Fresh::new();
@@ -81,7 +65,6 @@ impl Local {
             handle,
             view,
             faucet,
-            faucet_lock,
             replay_lock: tokio::sync::Mutex::new(()),
             tally,
             fresh,
@@ -367,46 +350,6 @@ impl Local {
             })
         });
         Ok(schema::Evidence { records: records.collect() })
-    }
-
-    pub(crate) fn faucet_info(&self) -> Option<schema::FaucetInfo> {
-        self.faucet.as_ref().map(|faucet| schema::FaucetInfo {
-            address: address_text(&faucet.key.public().address(), self.view.hrp()),
-            amount_default: Decimal(faucet.amount_default),
-            amount_max: Decimal(faucet.amount_max),
-        })
-    }
-
-    /// Pays from this replica's faucet account. Only this replica uses the account, and its batch is durable before it
-    /// is sent, so no seq is ever signed twice.
-    pub(crate) async fn faucet(&self, params: schema::Faucet) -> Result<schema::Submitted, RpcError> {
-        let Some(faucet) = &self.faucet else {
-            return Err(RpcError::new(ErrorKind::NotAvailable, "this network has no faucet"));
-        };
-        let payee = self.address(&params.address)?;
-        let amount = params.amount.map_or(faucet.amount_default, |amount| amount.0);
-        if amount > faucet.amount_max {
-            let text = format!("the faucet pays at most {} at a time", faucet.amount_max);
-            return Err(RpcError::new(ErrorKind::FaucetLimit, text).with("max", faucet.amount_max));
-        }
-        let patience = params.timeout();
-        let payer = faucet.key.public();
-        let signed = {
-            let _turn = self.faucet_lock.lock().await;
-            let account = self.handle.ask(move |replica, _| replica.ledger().account(&payer.address())).await?;
-            let payment = Payment::new(
-                self.view.genesis.network,
-                payer,
-                account.unwrap_or_default().next_seq,
-                payee,
-                Amount(amount),
-            );
-            let signed: SignedPayment = payment.sign(&faucet.key);
-            smt_api::convert::check_payment(&signed, &payer.address(), self.view.genesis.network)?;
-            self.submit_one(signed.clone(), WaitFor::Final, patience).await?;
-            signed
-        };
-        self.submit_one(signed, params.wait_for(), patience).await
     }
 }
 

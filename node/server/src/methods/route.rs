@@ -9,9 +9,9 @@ use crate::metrics::{self, Sample};
 use smt_api::backend::{Backend, EventSink, Health};
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::methods::{
-    CallFaucet, GetAccount, GetAccountHistory, GetNodeInfo, GetObject, GetObjectProof, GetObjectState, GetOperation,
-    GetOperations, GetPaymentProof, GetProgram, GetProof, GetQuota, GetReceipt, GetSeqProof, GetTransaction,
-    GetTransactions, MethodDef as _, ReadObject, ReplayOperation, SubmitOperation,
+    GetAccount, GetAccountHistory, GetNodeInfo, GetObject, GetObjectProof, GetObjectState, GetOperation, GetOperations,
+    GetPaymentProof, GetProgram, GetProof, GetQuota, GetReceipt, GetSeqProof, GetTransaction, GetTransactions,
+    MethodDef as _, ReadObject, ReplayOperation, SubmitOperation,
 };
 use smt_api::schema;
 use smt_api::stage::{Stage, rank};
@@ -343,17 +343,12 @@ impl Backend for NodeBackend {
         Ok(schema::Peers { peers: peers.collect() })
     }
 
+    async fn get_bootnodes(&self, _: schema::Empty) -> Result<schema::Bootnodes, RpcError> {
+        Ok(schema::Bootnodes { records: self.local.view.records.page(None).into_iter().map(HexBytes).collect() })
+    }
+
     async fn faucet(&self, params: schema::Faucet) -> Result<schema::Submitted, RpcError> {
-        if self.local.faucet_info().is_none() {
-            return Err(RpcError::new(ErrorKind::NotAvailable, "this network has no faucet"));
-        }
-        let shard = self.address(&params.address)?.shard(self.level());
-        if self.here(shard) {
-            return self.local.faucet(params).await;
-        }
-        // The payee's shard pays, so that the money can be spent at once.
-        let patience = params.timeout();
-        self.local.forward::<CallFaucet>(shard, &params, patience).await
+        self.call_faucet(params).await
     }
 
     async fn node_info(&self, params: schema::Empty) -> Result<schema::NodeInfo, RpcError> {

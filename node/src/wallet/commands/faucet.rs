@@ -10,6 +10,7 @@ use smt_api::wire::Decimal;
 use smt_base::output::{Exit, Failure, Report, say};
 use smt_types::NetworkKind;
 use smt_wallet::endpoint::{CallError, Endpoint as _};
+use smt_wallet::names::{self, Named, NetworkName};
 use smt_wallet::network::Network;
 use smt_wallet::remote::Remote;
 use std::time::{Duration, Instant};
@@ -53,15 +54,20 @@ pub(super) fn faucet(context: &Context, flags: &Faucet) -> Result<Report, Failur
     }
 }
 
-/// The network's first endpoint that has a faucet.
+/// The network's first endpoint that has a faucet, or else the faucet that one of them refers to. That is used for nothing else.
 fn find(remote: &Remote, network: &Network) -> Result<Remote, Failure> {
     let none = |text: &str| Failure::text(Exit::Failed, ErrorKind::NotAvailable.word(), text);
     if network.genesis().kind() == NetworkKind::Value {
         return Err(none("this network's money has value, so it has no faucet"));
     }
-    let remote = remote.preferring(|info| info.faucet.is_some())?;
-    if remote.node_info()?.faucet.is_some() {
-        return Ok(remote);
+    let own = remote.preferring(|info| info.faucet.is_some())?;
+    if own.node_info()?.faucet.is_some() {
+        return Ok(own);
+    }
+    let referred = remote.preferring(|info| info.faucet_url.is_some())?.node_info()?.faucet_url;
+    if let Some(url) = referred.and_then(|url| names::endpoint(&url).ok()) {
+        let name = remote.name().cloned().unwrap_or_else(NetworkName::local);
+        return Ok(Remote::named(name, Named { genesis_hash: network.hash(), endpoints: vec![url] }));
     }
     Err(none("no endpoint that answers has a faucet. If you know one that has, name it with --rpc URL"))
 }

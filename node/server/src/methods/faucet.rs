@@ -1,0 +1,129 @@
+//! `smt_faucet`. [`crate::faucet`] has the kinds of faucet and their rules.
+
+use super::local::Local;
+use super::route::{NodeBackend, QUESTION};
+use crate::faucet::{Cut, Faucet, Limited};
+use crate::http::caller;
+use smt_api::convert::address_text;
+use smt_api::error::{ErrorKind, RpcError};
+use smt_api::methods::CallFaucet;
+use smt_api::schema::{self, WaitFor};
+use smt_api::wire::{Decimal, HexBytes};
+use smt_consensus::Ledger as _;
+use smt_genesis::shape::FAUCET_MAX;
+use smt_types::{Amount, Canonical as _, Payment, Seq};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::task::block_in_place;
+
+/// Interval at which payments that are not in a cut are submitted again.
+const RESUBMIT: Duration = Duration::from_secs(2);
+
+impl NodeBackend {
+    pub(super) async fn call_faucet(&self, params: schema::Faucet) -> Result<schema::Submitted, RpcError> {
+        match &self.local.faucet {
+            Faucet::None { url } => Err(no_faucet(url.as_deref())),
+            Faucet::Limited(faucet) => self.pay_limited(faucet, params).await,
+            // The payee's shard pays, so that the money can be spent at once.
+            Faucet::Development(_) => match self.address(&params.address)?.shard(self.level()) {
+                shard if self.here(shard) => self.local.faucet(params).await,
+                shard => self.local.forward::<CallFaucet>(shard, &params, params.timeout()).await,
+            },
+        }
+    }
+
+    async fn pay_limited(&self, faucet: &Limited, params: schema::Faucet) -> Result<schema::Submitted, RpcError> {
+        let payee = self.address(&params.address)?;
+        let amount = Amount(params.amount.map_or(faucet.allowance.amount, |amount| amount.0));
+        let client = caller::current().ok_or_else(|| no_faucet(None))?;
+        let cut = self.local.faucet_account(faucet).await?;
+        let signed = block_in_place(|| faucet.sign(&self.local.view.genesis, cut, client, payee, amount))?;
+        let wait = params.wait.unwrap_or(WaitFor::Credited);
+        let outcome = self.submit_all(vec![HexBytes(signed.to_bytes())], wait, params.timeout()).await.pop();
+        let outcome = outcome.unwrap_or_else(|| Err(RpcError::new(ErrorKind::Internal, "the payment has no result")));
+        // The usual advice, to send the same request again, would ask for a second payment.
+        outcome.map_err(|error| {
+            let (id, cause) = (signed.payment.id(), error.kind);
+            if !error.retryable {
+                return RpcError {
+                    message: format!("the faucet's payment {id} was refused: {}", error.message),
+                    ..error
+                };
+            }
+            let text =
+                format!("the faucet's payment {id} has not arrived yet ({cause}); it continues, so do not ask again");
+            RpcError { stage: error.stage, ..RpcError::new(ErrorKind::Timeout, text).with("id", id).retryable(false) }
+        })
+    }
+
+    /// Submits the payments of a limited faucet until a cut has used their seqs, also if their clients are gone or the node has restarted.
+    pub(crate) async fn resubmit_faucet_payments(self: Arc<Self>) {
+        let Faucet::Limited(faucet) = &self.local.faucet else { return };
+        loop {
+            tokio::time::sleep(RESUBMIT).await;
+            let Ok(cut) = self.local.faucet_account(faucet).await else { continue };
+            let pending = block_in_place(|| faucet.pending(cut.next_seq));
+            // Only a cut ends a payment, so the answers do not matter.
+            drop(self.submit_all(pending, WaitFor::Received, QUESTION).await);
+        }
+    }
+}
+
+impl Local {
+    pub(super) fn faucet_info(&self) -> Option<schema::FaucetInfo> {
+        let (address, amount_default, amount_max) = match &self.faucet {
+            Faucet::None { .. } => return None,
+            Faucet::Development(faucet) => (faucet.key.public().address(), faucet.amount_default, FAUCET_MAX),
+            Faucet::Limited(faucet) => (faucet.address(), faucet.allowance.amount, faucet.allowance.client_daily),
+        };
+        Some(schema::FaucetInfo {
+            address: address_text(&address, self.view.hrp()),
+            amount_default: Decimal(amount_default),
+            amount_max: Decimal(amount_max),
+        })
+    }
+
+    pub(super) fn faucet_url(&self) -> Option<String> {
+        match &self.faucet {
+            Faucet::None { url } => url.clone(),
+            Faucet::Development(_) | Faucet::Limited(_) => None,
+        }
+    }
+
+    /// The faucet's account in the newest cut, unless that is old.
+    async fn faucet_account(&self, faucet: &Limited) -> Result<Cut, RpcError> {
+        self.check_fresh()?;
+        let address = faucet.address();
+        let account = self.handle.ask(move |replica, _| replica.ledger().cut_account(&address)).await?;
+        let (balance, next_seq) = account.map_or((Amount::ZERO, Seq(0)), |account| (account.balance, account.next_seq));
+        Ok(Cut { balance, next_seq, time_us: self.handle.pulse().cut_us })
+    }
+
+    /// Pays from this replica's account on a development network, also for other replicas. Only this replica uses the account, and its
+    /// batch is durable before it is sent, so no seq is ever signed twice.
+    pub(crate) async fn faucet(&self, params: schema::Faucet) -> Result<schema::Submitted, RpcError> {
+        let Faucet::Development(faucet) = &self.faucet else { return Err(no_faucet(None)) };
+        let payee = self.address(&params.address)?;
+        let amount = params.amount.map_or(faucet.amount_default, |amount| amount.0);
+        if amount > FAUCET_MAX {
+            let text = format!("the faucet pays at most {FAUCET_MAX} at a time");
+            return Err(RpcError::new(ErrorKind::FaucetLimit, text).with("max", FAUCET_MAX));
+        }
+        let (patience, payer, network) = (params.timeout(), faucet.key.public(), self.view.genesis.network);
+        let signed = {
+            let _turn = faucet.turn.lock().await;
+            let account = self.handle.ask(move |replica, _| replica.ledger().account(&payer.address())).await?;
+            let seq = account.unwrap_or_default().next_seq;
+            let signed = Payment::new(network, payer, seq, payee, Amount(amount)).sign(&faucet.key);
+            smt_api::convert::check_payment(&signed, &payer.address(), network)?;
+            self.submit_one(signed.clone(), WaitFor::Final, patience).await?;
+            signed
+        };
+        self.submit_one(signed, params.wait_for(), patience).await
+    }
+}
+
+fn no_faucet(url: Option<&str>) -> RpcError {
+    let elsewhere = url.map(|url| format!("; the network's faucet is at {url}")).unwrap_or_default();
+    RpcError::new(ErrorKind::NotAvailable, format!("this node has no faucet{elsewhere}"))
+}

@@ -1,0 +1,171 @@
+//! The command line of `smt-node join`.
+
+use super::endpoint::{self, Verified};
+use super::progress::Progress;
+use crate::run::cli::{RPC_DEFAULT, run_observed};
+use crate::run::{RunCommand, RunSettings};
+use crate::wallet::choice::wallet_dir;
+use anyhow::Context as _;
+use clap::Args;
+use smt_api::Client;
+use smt_base::config::{ConfigError, Layered};
+use smt_base::durable;
+use smt_base::output::{chain, say};
+use smt_genesis::{GENESIS_FILE, NetworkKey};
+use smt_replica::peers::records;
+use smt_replica::start;
+use smt_store::Store;
+use smt_types::genesis::MAX_GENESIS_BYTES;
+use smt_types::message::NodeId;
+use smt_types::{Digest, ShardAddress};
+use smt_wallet::names::{self, NetworkName};
+use std::hash::{BuildHasher as _, RandomState};
+use std::net::{Ipv4Addr, SocketAddr, TcpListener};
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+
+/// History that a joined node keeps unless it is told otherwise, bytes.
+const RETAIN_BYTES: u64 = 4 << 30;
+
+/// Join a network: fetch its genesis and bootnodes from any endpoint, verify them, and run a follower.
+///
+/// Only the hash is trusted, so get it from the network's founders and not from the endpoint. The follower only makes
+/// outgoing connections, so it works behind NAT. The network is also saved in the wallet, as its default if it has none.
+///
+/// This is `smt-node run` with other defaults, and it takes the same flags and settings. --state is a directory in
+/// ~/.local/share/smt/nodes, --follow is a random shard, --rpc is 127.0.0.1:9401 or a free port, and --retain-bytes is
+/// 4GiB. The same command starts the node again, even while the endpoint is down. With --keys from `smt-node seat
+/// request`, it asks for a seat in the shard that it follows.
+#[derive(Debug, Args)]
+pub struct JoinCommand {
+    /// Any endpoint of the network, such as https://testnet.example.org
+    #[arg(env = "SMT_JOIN_URL", hide_env_values = true, value_parser = names::endpoint)]
+    url: String,
+    /// The network's genesis hash, from a source that you trust
+    #[arg(long, value_name = "HASH", env = "SMT_GENESIS_HASH", value_parser = hash)]
+    genesis_hash: Digest,
+    /// The network's name in the wallet [default: testnet, mainnet or devnet]
+    #[arg(long, value_name = "NAME")]
+    name: Option<NetworkName>,
+    /// The wallet's directory [default: ~/.local/share/smt/wallet]
+    #[arg(long, value_name = "DIR", env = "SMT_WALLET_DIR")]
+    wallet_dir: Option<PathBuf>,
+    #[command(flatten, next_help_heading = "Options of `smt-node run`")]
+    run: RunCommand,
+}
+
+impl JoinCommand {
+    /// The settings that the user has given. `log` is the value of the global flag --log.
+    ///
+    /// # Errors
+    /// [`ConfigError`].
+    pub fn settings(&self, log: Option<&str>) -> Result<Layered<RunSettings>, ConfigError> {
+        self.run.settings(log)
+    }
+
+    /// Runs until interrupted.
+    ///
+    /// # Errors
+    /// The endpoint is of no use or of another network, or an error of `smt-node run`.
+    pub fn run(self, layered: &Layered<RunSettings>) -> anyhow::Result<ExitCode> {
+        let mut settings = layered.settings().clone();
+        let state = match &settings.state {
+            Some(state) => state.clone(),
+            None => {
+                let wallet = wallet_dir(None).ok().context("HOME is not set: use --state")?;
+                wallet.with_file_name("nodes").join(format!("{:.16}", self.genesis_hash.to_hex()))
+            }
+        };
+        let (client, kept_file) = (Client::new(&self.url), state.join(GENESIS_FILE));
+        let kept = kept_file.exists().then(|| self.read(&kept_file)).transpose()?;
+        let is_kept = kept.is_some();
+        let given = settings.genesis.as_deref().map(|file| self.read(file)).transpose()?;
+        let verified = endpoint::genesis(&client, self.genesis_hash, kept.or(given))?;
+        describe(&verified, &state)?;
+
+        let shard = shard(&verified, &state)?;
+        if settings.keys.is_none() && settings.next_keys.is_none() && settings.faucet_key.is_none() {
+            settings.follow.get_or_insert_with(|| shard.to_string());
+        }
+        let shard = settings.follow.as_ref().and_then(|follow| follow.parse().ok()).unwrap_or(shard);
+        let knows_others =
+            !settings.bootnodes.is_empty() || settings.address_book.is_some() || state.join(records::FILE).exists();
+        match endpoint::bootnodes(&client, &verified, shard) {
+            Ok(bootnodes) => settings.bootnodes.extend(bootnodes.iter().map(ToString::to_string)),
+            Err(error) if knows_others => say(&format!("warning: {error:#}. Trying the replicas that this node knows")),
+            Err(error) => return Err(error),
+        }
+        if !is_kept {
+            let written = durable::make_dir(&state).and_then(|()| durable::replace(&kept_file, &verified.file));
+            written.with_context(|| format!("cannot write {}", kept_file.display()))?;
+        }
+        if ["retain_bytes", "retain_epochs"].iter().all(|key| layered.origin(key) == "default") {
+            settings.retain_bytes = RETAIN_BYTES;
+        }
+        // The address book has the port of a replica.
+        if settings.rpc_addr.is_none() && settings.address_book.is_none() && TcpListener::bind(RPC_DEFAULT).is_err() {
+            settings.rpc_addr = Some(SocketAddr::new(RPC_DEFAULT.ip(), 0));
+        }
+        (settings.genesis, settings.state) = (Some(kept_file), Some(state));
+
+        // The wallet can use the given endpoint at once. The node's own comes first as soon as its port is known.
+        let mut unsaved = self.save_in_wallet(&verified, None).inspect(|saved| say(saved)).map(|_| verified);
+        let mut progress = Progress::new(&settings.bootnodes);
+        run_observed(&settings, &mut |member| {
+            if let Some(verified) = unsaved.take() {
+                self.save_in_wallet(&verified, Some(member.rpc()));
+            }
+            progress.report(member);
+        })
+    }
+
+    fn read(&self, file: &Path) -> anyhow::Result<Verified> {
+        let bytes =
+            durable::read(file, MAX_GENESIS_BYTES).with_context(|| format!("cannot read {}", file.display()))?;
+        Verified::new(bytes, self.genesis_hash)
+            .with_context(|| format!("{} is not this network's genesis", file.display()))
+    }
+
+    /// Returns a line for the user. A failure is only a warning, because the node needs no wallet.
+    fn save_in_wallet(&self, verified: &Verified, own: Option<SocketAddr>) -> Option<String> {
+        let own = own.map(|mut addr| {
+            if addr.ip().is_unspecified() {
+                addr.set_ip(Ipv4Addr::LOCALHOST.into());
+            }
+            format!("http://{addr}")
+        });
+        let endpoints: Vec<String> = own.into_iter().chain([self.url.clone()]).collect();
+        let saved = wallet_dir(self.wallet_dir.clone()).map_err(|failure| failure.message.clone()).and_then(|dir| {
+            names::save(&dir, self.name.as_ref(), verified.hash, &verified.file, &endpoints)
+                .map_err(|error| chain(&error))
+        });
+        let saved =
+            saved.inspect_err(|why| say(&format!("warning: the network is not saved in the wallet: {why}"))).ok()?;
+        Some(match saved.is_default {
+            true => format!("wallet   knows it as {}, its default network", saved.name),
+            false => format!("wallet   knows it as {0}: use --network {0}, or `smt-node network use {0}`", saved.name),
+        })
+    }
+}
+
+fn describe(Verified { genesis, hash, .. }: &Verified, state: &Path) -> anyhow::Result<()> {
+    let shards = ShardAddress::count(genesis.level);
+    say(&format!("genesis  {hash}, verified\nnetwork  kind: {}, shards: {shards}", genesis.kind()));
+    if let Some(key) = NetworkKey::of(genesis)? {
+        say(&format!("proofs   {}", key.trust()));
+    }
+    say(&format!("state    {}", state.display()));
+    Ok(())
+}
+
+/// The shard that the store in `state` follows. For a new node a random one, which spreads the followers over the committees.
+fn shard(verified: &Verified, state: &Path) -> anyhow::Result<ShardAddress> {
+    let (identity, random) = (Store::identity(state)?, RandomState::new());
+    let is_followed = |shard| identity == Some(hex::encode(start::identity(verified.hash, NodeId::follower(shard))));
+    let shards = ShardAddress::all(verified.genesis.level);
+    Ok(shards.max_by_key(|shard| (is_followed(*shard), random.hash_one(shard.index()))).unwrap_or(ShardAddress::ROOT))
+}
+
+fn hash(text: &str) -> Result<Digest, &'static str> {
+    Digest::from_hex(text.trim()).ok_or("a genesis hash has 64 hex digits")
+}

@@ -1,0 +1,101 @@
+//! Reports on standard error how far a joining node is: a bar on a terminal, and otherwise a line now and then.
+
+use smt_api::schema::Readiness;
+use smt_base::output::{duration, say};
+use smt_server::member::Member;
+use std::io::{self, IsTerminal as _, Write as _};
+use std::time::{Duration, Instant};
+
+const BAR_CELLS: usize = 20;
+
+/// Characters of a line on a terminal. A longer one might wrap, and then could not be overwritten.
+const LINE_MAX: usize = 79;
+
+/// Shortest interval between lines in a log.
+const LOG_PAUSE: Duration = Duration::from_secs(2);
+
+/// A node that has reached no quorum for so long gets advice.
+const ALONE: Duration = Duration::from_secs(15);
+
+/// Goes to the start of the terminal's line, and clears it.
+const CLEAR: &str = "\r\x1b[2K";
+
+pub(super) struct Progress {
+    started: Instant,
+    is_terminal: bool,
+    /// The last line, and when it was written.
+    shown: Option<(String, Instant)>,
+    /// For a node that cannot connect. It is given once.
+    advice: Option<String>,
+    is_done: bool,
+}
+
+impl Progress {
+    pub(super) fn new(bootnodes: &[String]) -> Progress {
+        let advice = format!(
+            "smt-node: too few replicas answer; still trying. They may not have started yet, or a firewall may block outgoing \
+             connections. Bootnodes: {}",
+            if bootnodes.is_empty() { "none".to_owned() } else { bootnodes.join(", ") }
+        );
+        let is_terminal = io::stderr().is_terminal();
+        Progress { started: Instant::now(), is_terminal, shown: None, advice: Some(advice), is_done: false }
+    }
+
+    /// Reports the node's state, until it has been ready once.
+    pub(super) fn report(&mut self, member: &Member) {
+        if self.is_done {
+            return;
+        }
+        let (health, status) = (member.health(), member.replica().status());
+        if health.readiness == Readiness::Ready {
+            let (shard, took) = (member.replica().node().shard, duration(self.started.elapsed()));
+            self.is_done = true;
+            return self.keep(&format!(
+                "smt-node: joined in {took}: shard {shard} is verified up to epoch {}. Leave this running; Ctrl-C stops it",
+                status.epoch
+            ));
+        }
+        let is_alone = health.readiness == Readiness::NoQuorum && self.started.elapsed() >= ALONE;
+        if let Some(advice) = self.advice.take_if(|_| is_alone) {
+            self.keep(&advice);
+        }
+        self.show(match status.syncing.zip(status.fetched_percent) {
+            Some((text, percent)) => format!("{} {percent:3} % {text}", bar(percent)),
+            None => health.reasons.into_iter().next().unwrap_or_default(),
+        });
+    }
+
+    /// Writes a line that stays.
+    fn keep(&self, line: &str) {
+        say(&format!("{}{line}", if self.is_terminal { CLEAR } else { "" }));
+    }
+
+    fn show(&mut self, line: String) {
+        let is_due =
+            |(shown, at): &(String, Instant)| *shown != line && (self.is_terminal || at.elapsed() >= LOG_PAUSE);
+        if !self.shown.as_ref().is_none_or(is_due) {
+            return;
+        }
+        if self.is_terminal {
+            // Standard error may be closed.
+            drop(write!(io::stderr(), "{CLEAR}{line:.LINE_MAX$}"));
+        } else {
+            say(&format!("smt-node: {line}"));
+        }
+        self.shown = Some((line, Instant::now()));
+    }
+}
+
+fn bar(percent: u8) -> String {
+    let full = "#".repeat(usize::from(percent.min(100)).saturating_mul(BAR_CELLS) / 100);
+    format!("[{full:.<BAR_CELLS$}]")
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn the_bar_keeps_its_width() {
+        let bars = ["[....................]", "[########............]", "[####################]"];
+        assert_eq!([0, 44, 255].map(super::bar), bars);
+    }
+}
