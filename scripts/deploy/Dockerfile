@@ -1,13 +1,45 @@
-# The image of compose.yml. Build it from the root of the project, or let 'docker compose build' do it.
-FROM rust:1.95-trixie AS build
+# The image of smt-node. Build it in the root of the project; docs/operate/deployment.md shows how to run it.
+#
+#   docker build -f scripts/deploy/Dockerfile -t smt-node .
+#
+#   --build-context program=DIR     takes the smt-node in DIR instead of compiling it
+#   --build-arg BASE=IMAGE          another Debian or Ubuntu, at least as new as the system that has compiled the program
+#   --target prover --build-context circuits=DIR
+#                                   the image for provers, with the compiled circuit and the proving key in DIR
+ARG BASE=docker.io/library/debian:trixie-slim
+ARG BUILDER=docker.io/library/rust:1.95-trixie
+
+FROM ${BUILDER} AS build
 RUN apt-get update && apt-get install -y --no-install-recommends libclang-dev && rm -rf /var/lib/apt/lists/*
 WORKDIR /src
 COPY . .
 RUN cargo build --release --locked -p smt-node
 
-FROM debian:trixie-slim
-RUN apt-get update && apt-get install -y --no-install-recommends libstdc++6 && rm -rf /var/lib/apt/lists/* \
-    && useradd --system --uid 900 smt && install -d -o smt -g smt -m 700 /net /state
-COPY --from=build /src/target/release/smt-node /usr/local/bin/smt-node
-USER smt
+FROM scratch AS program
+COPY --from=build /src/target/release/smt-node /
+
+# Certificates are for endpoints with https://. A new volume inherits the owner of the folder that it is mounted on.
+FROM ${BASE} AS system
+RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates libstdc++6 && rm -rf /var/lib/apt/lists/* \
+    && groupadd --gid 900 smt && useradd --system --uid 900 --gid 900 --home-dir /state smt \
+    && install -d -o smt -g smt -m 700 /net /state
 ENTRYPOINT ["smt-node"]
+
+# Node computes a proof's witness in seconds. Without it, that takes minutes.
+FROM system AS prover
+RUN apt-get update && apt-get install -y --no-install-recommends nodejs && rm -rf /var/lib/apt/lists/*
+COPY --from=circuits --chown=900:900 / /circuits/
+COPY --from=program /smt-node /usr/local/bin/
+ENV SMT_CIRCUITS=/circuits
+USER 900:900
+# It has no state, and as process 1 it would ignore SIGTERM.
+STOPSIGNAL SIGKILL
+CMD ["prove"]
+
+FROM system AS node
+COPY --from=program /smt-node /usr/local/bin/
+ENV SMT_STATE=/state SMT_RPC_ADDR=0.0.0.0:9401
+USER 900:900
+EXPOSE 9400 9401
+HEALTHCHECK --interval=10s --start-period=60s CMD ["smt-node", "status"]
+CMD ["--help"]

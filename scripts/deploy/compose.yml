@@ -1,91 +1,103 @@
-# Nine replicas on one machine, to try a network out: 'docker compose -f scripts/deploy/compose.yml up --build'.
-# The first container makes genesis, address book and keys, once; all keys follow from the seed and are INSECURE.
-# Endpoints: http://127.0.0.1:9401, 9403, … 9417. 'down' keeps the state, 'down --volumes' forgets it.
+# A test network of three shards on one machine: 'docker compose -f scripts/deploy/compose.yml up --build'.
+#
+# It is founded like any other. Each replica is an operator of its own, whose keys never leave its volume. The shared volume 'net' has
+# only public files. Clients use the faucet's follower at http://127.0.0.1:9401. 'down' keeps the network, 'down --volumes' deletes it.
+name: smt
+
+x-node: &node
+  image: ${IMAGE:-smt-node}
+  pull_policy: never
+  entrypoint: [sh, -ec]
+  restart: unless-stopped
+  stop_grace_period: 10s
+  read_only: true
+  cap_drop: [ALL]
+  security_opt: [no-new-privileges]
 
 x-replica: &replica
-  image: smt-node
-  depends_on: {genesis: {condition: service_completed_successfully}}
-  environment: {SMT_GENESIS: /net/genesis.bin, SMT_ADDRESS_BOOK: /net/network.toml, SMT_STATE: /state}
-  healthcheck: {test: [CMD, smt-node, status, --state, /state], interval: 10s, start_period: 10s}
-  restart: on-failure
-  stop_grace_period: 10s
+  <<: *node
+  depends_on: [faucet]
+  command:
+    - |
+      name=$$(uname -n)
+      test -e /state/operator/$$name.operator || smt-node genesis operator $$name --address $$name:9400 --out /state/operator
+      test -e /net/founded || { cp /state/operator/$$name.operator /net/$$name.part && mv /net/$$name.part /net/$$name.operator; }
+      until test -e /net/founded; do sleep 1; done
+      exec smt-node run --genesis /net/genesis.bin --address-book /net/network.toml --keys /state/operator/keys/$$name-1.key \
+        --state /state/node --retain-bytes 1GiB
 
 services:
-  genesis:
-    image: smt-node
+  # At its first start it is also the coordinator.
+  faucet:
+    <<: *node
     build: {context: ../.., dockerfile: scripts/deploy/Dockerfile}
-    entrypoint: [sh, -c]
     command:
-      - >-
-        test -e /net/genesis.bin || exec smt-node genesis --out /net --shards 3 --replicas 3 --seed 1
-        --host 10.77.0.10,10.77.0.11,10.77.0.12,10.77.0.13,10.77.0.14,10.77.0.15,10.77.0.16,10.77.0.17,10.77.0.18
-    volumes: [net:/net]
-  replica-0-0:
+      - |
+        test -e /state/faucet.key || smt-node faucet new --out /state/faucet.key
+        if ! test -e /net/founded; then
+          cd /net
+          for n in $$(seq 9); do until test -e replica-$$n.operator; do sleep 1; done; done
+          cat >description.toml <<END
+        name = "compose"
+        kind = "test"
+        shards = 3
+        replicas = 3
+        operators = [$$(printf '"%s", ' *.operator)]
+        faucet = { account = "$$(smt-node faucet address /state/faucet.key | grep -o 'smttest1[a-z0-9]*')", balance = 1_000_000_000_000 }
+        END
+          smt-node genesis build description.toml --out .
+          touch founded
+        fi
+        exec smt-node run --genesis /net/genesis.bin --address-book /net/network.toml --faucet-key /state/faucet.key \
+          --state /state/node --retain-bytes 1GiB
+    ports: ["127.0.0.1:${PORT:-9401}:9401"]
+    volumes: ["net:/net", "faucet:/state"]
+  replica-1:
     <<: *replica
-    command: [run, --keys, /net/keys/0-0.key]
-    networks: {smt: {ipv4_address: 10.77.0.10}}
-    ports: ["127.0.0.1:9401:9401"]
-    volumes: ["net:/net:ro", "state-0-0:/state"]
-  replica-0-1:
+    hostname: replica-1
+    volumes: ["net:/net", "replica-1:/state"]
+  replica-2:
     <<: *replica
-    command: [run, --keys, /net/keys/0-1.key]
-    networks: {smt: {ipv4_address: 10.77.0.11}}
-    ports: ["127.0.0.1:9403:9403"]
-    volumes: ["net:/net:ro", "state-0-1:/state"]
-  replica-0-2:
+    hostname: replica-2
+    volumes: ["net:/net", "replica-2:/state"]
+  replica-3:
     <<: *replica
-    command: [run, --keys, /net/keys/0-2.key]
-    networks: {smt: {ipv4_address: 10.77.0.12}}
-    ports: ["127.0.0.1:9405:9405"]
-    volumes: ["net:/net:ro", "state-0-2:/state"]
-  replica-1-0:
+    hostname: replica-3
+    volumes: ["net:/net", "replica-3:/state"]
+  replica-4:
     <<: *replica
-    command: [run, --keys, /net/keys/1-0.key]
-    networks: {smt: {ipv4_address: 10.77.0.13}}
-    ports: ["127.0.0.1:9407:9407"]
-    volumes: ["net:/net:ro", "state-1-0:/state"]
-  replica-1-1:
+    hostname: replica-4
+    volumes: ["net:/net", "replica-4:/state"]
+  replica-5:
     <<: *replica
-    command: [run, --keys, /net/keys/1-1.key]
-    networks: {smt: {ipv4_address: 10.77.0.14}}
-    ports: ["127.0.0.1:9409:9409"]
-    volumes: ["net:/net:ro", "state-1-1:/state"]
-  replica-1-2:
+    hostname: replica-5
+    volumes: ["net:/net", "replica-5:/state"]
+  replica-6:
     <<: *replica
-    command: [run, --keys, /net/keys/1-2.key]
-    networks: {smt: {ipv4_address: 10.77.0.15}}
-    ports: ["127.0.0.1:9411:9411"]
-    volumes: ["net:/net:ro", "state-1-2:/state"]
-  replica-2-0:
+    hostname: replica-6
+    volumes: ["net:/net", "replica-6:/state"]
+  replica-7:
     <<: *replica
-    command: [run, --keys, /net/keys/2-0.key]
-    networks: {smt: {ipv4_address: 10.77.0.16}}
-    ports: ["127.0.0.1:9413:9413"]
-    volumes: ["net:/net:ro", "state-2-0:/state"]
-  replica-2-1:
+    hostname: replica-7
+    volumes: ["net:/net", "replica-7:/state"]
+  replica-8:
     <<: *replica
-    command: [run, --keys, /net/keys/2-1.key]
-    networks: {smt: {ipv4_address: 10.77.0.17}}
-    ports: ["127.0.0.1:9415:9415"]
-    volumes: ["net:/net:ro", "state-2-1:/state"]
-  replica-2-2:
+    hostname: replica-8
+    volumes: ["net:/net", "replica-8:/state"]
+  replica-9:
     <<: *replica
-    command: [run, --keys, /net/keys/2-2.key]
-    networks: {smt: {ipv4_address: 10.77.0.18}}
-    ports: ["127.0.0.1:9417:9417"]
-    volumes: ["net:/net:ro", "state-2-2:/state"]
-
-networks:
-  smt: {ipam: {config: [{subnet: 10.77.0.0/24}]}}
+    hostname: replica-9
+    volumes: ["net:/net", "replica-9:/state"]
 
 volumes:
   net:
-  state-0-0:
-  state-0-1:
-  state-0-2:
-  state-1-0:
-  state-1-1:
-  state-1-2:
-  state-2-0:
-  state-2-1:
-  state-2-2:
+  faucet:
+  replica-1:
+  replica-2:
+  replica-3:
+  replica-4:
+  replica-5:
+  replica-6:
+  replica-7:
+  replica-8:
+  replica-9:

@@ -1,7 +1,6 @@
-# What Prometheus needs to see the nine replicas of compose.yml, or any others: one address each.
+# What Prometheus needs to see three replicas on its own machine. For others, list their endpoints.
 global: {scrape_interval: 5s}
 scrape_configs:
   - job_name: smt-node
     static_configs:
-      - targets: ["127.0.0.1:9401", "127.0.0.1:9403", "127.0.0.1:9405", "127.0.0.1:9407", "127.0.0.1:9409",
-                  "127.0.0.1:9411", "127.0.0.1:9413", "127.0.0.1:9415", "127.0.0.1:9417"]
+      - targets: ["127.0.0.1:9401", "127.0.0.1:9403", "127.0.0.1:9405"]

@@ -2,8 +2,6 @@
 use crate::support::net::PROGRAM;
 use serde_json::Value;
 use smt_api::methods::METHODS;
-use smt_base::host::socket_addr;
-use smt_genesis::AddressBook;
 use smt_server::metrics::{self, METRICS};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -106,37 +104,21 @@ fn texts(list: &Value) -> Vec<String> {
     list.as_array().unwrap().iter().map(|text| text.as_str().unwrap().to_owned()).collect()
 }
 
+/// `scripts/deployments` starts the containers.
 #[test]
-fn the_compose_file_makes_a_network_whose_replicas_are_where_it_puts_them() {
+fn containers_of_the_compose_file_share_only_the_public_volume() {
     let compose: Value = serde_saphyr::from_str(&file("scripts/deploy/compose.yml")).unwrap();
     let services = compose["services"].as_object().unwrap();
-    // The first container's own command, in a folder of ours.
-    let dir = tempfile::tempdir().unwrap();
-    let net = dir.path().join("net");
-    let script = texts(&services["genesis"]["command"]).remove(0);
-    let script = script.replace("/net", net.to_str().unwrap()).replace("smt-node", PROGRAM);
-    for _ in 0..2 {
-        let made = Command::new("sh").args(["-c", &script]).output().unwrap();
-        assert!(made.status.success(), "{script}: {}", String::from_utf8_lossy(&made.stderr));
-    }
-    let book = AddressBook::read(&net.join("network.toml")).unwrap();
-    let replicas: Vec<_> = services.iter().filter(|(name, _)| name.starts_with("replica-")).collect();
-    assert_eq!(replicas.len(), book.nodes().len());
-    for node in book.nodes() {
-        let (name, place) = (format!("{}-{}", node.shard, node.replica), &book.places[&node]);
-        let service = &services[&format!("replica-{name}")];
-        let at = socket_addr(&place.addr.to_string()).unwrap();
-        assert_eq!(service["networks"]["smt"]["ipv4_address"], at.ip().to_string(), "{name}");
-        assert_eq!(texts(&service["ports"]), [format!("127.0.0.1:{0}:{0}", place.rpc.port())], "{name}");
-        assert_eq!(texts(&service["volumes"]), ["net:/net:ro".to_owned(), format!("state-{name}:/state")]);
-        assert!(compose["volumes"].get(format!("state-{name}")).is_some(), "{name}");
-        let environment = service["environment"].as_object().unwrap();
-        let environment = environment.iter().map(|(key, value)| (key.clone(), value.as_str().unwrap().to_owned()));
-        let settings = settings(&texts(&service["command"]), &environment.collect());
-        for line in ["genesis = \"/net/genesis.bin\"", "address_book = \"/net/network.toml\"", "state = \"/state\""] {
-            assert!(settings.lines().any(|other| other == line), "{line} is not in {settings}");
-        }
-        assert!(settings.contains(&format!("keys = \"/net/keys/{name}.key\"")), "{settings}");
-        assert!(net.join("keys").join(format!("{name}.key")).exists());
+    assert_eq!(services.len(), 10);
+    for (name, service) in services {
+        assert_eq!(texts(&service["volumes"]), ["net:/net".to_owned(), format!("{name}:/state")]);
+        assert!(compose["volumes"].get(name).is_some(), "{name}");
+        // Its last command starts the node.
+        let script = texts(&service["command"]).remove(0);
+        let start = script.split_once("exec smt-node ").unwrap().1;
+        let start: Vec<String> = start.split_whitespace().filter(|word| *word != "\\").map(str::to_owned).collect();
+        let settings = settings(&start, &BTreeMap::new());
+        let keys: Vec<&str> = settings.lines().filter(|line| line.ends_with(".key\"")).collect();
+        assert!(matches!(keys[..], [key] if key.contains(" = \"/state/")), "{name}: {keys:?}");
     }
 }
