@@ -3,7 +3,7 @@
 //! It has no secrets and need not be trusted: peers prove their identity, and the genesis has the committee's keys. It
 //! has one entry per replica. In a founded network, an entry also names the replica's operator and key file, for people to read.
 
-use crate::operator::Name;
+use crate::Name;
 use serde::{Deserialize, Serialize};
 use smt_base::host::{is_host, is_place};
 use smt_gossip::{Multiaddr, PeerAddr, PeerId};

@@ -2,8 +2,9 @@
 //!
 //! It holds no secret, and names only public files, by paths relative to itself.
 
+use crate::Name;
 use crate::limits::Wanted;
-use crate::operator::{Name, Operator, OperatorError, SEATS_MAX};
+use crate::operator::{Operator, OperatorError, SEATS_MAX};
 use crate::shape::{Shape, check_size};
 use serde::Deserialize;
 use smt_base::durable;

@@ -6,6 +6,7 @@
 //! Each replica's ed25519 key also signs the name and all replicas. So nobody can change, add, remove or reorder anything, or copy another
 //! operator's keys into a file of their own. A forger can only replace the whole file, which changes its [digest](Operator::digest).
 
+use crate::Name;
 use crate::address_book::Host;
 use crate::keys::ReplicaSecrets;
 use serde::{Deserialize, Serialize};
@@ -14,9 +15,8 @@ use smt_base::text::decode;
 use smt_gossip::{PeerId, SpawnError};
 use smt_types::hash::{self, Domain};
 use smt_types::{Canonical as _, Digest, ReplicaKeys, Signature, Signer as _};
+use std::io;
 use std::path::{Path, PathBuf};
-use std::str::FromStr;
-use std::{fmt, io};
 use zeroize::Zeroizing;
 
 /// Version of the format.
@@ -27,45 +27,6 @@ pub const SEATS_MAX: usize = 27 * 27;
 
 /// Longest file, bytes.
 const BYTES_MAX: usize = 1 << 20;
-
-/// The name of an operator or a network. It is safe in file names and on terminals.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(try_from = "String")]
-pub struct Name(String);
-
-impl FromStr for Name {
-    type Err = &'static str;
-
-    fn from_str(text: &str) -> Result<Name, Self::Err> {
-        let is_allowed = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
-        if (1..=32).contains(&text.len()) && text.bytes().all(is_allowed) && !text.starts_with('-') {
-            return Ok(Name(text.to_owned()));
-        }
-        Err("a name has 1 to 32 lowercase letters, digits and hyphens, and does not begin with a hyphen")
-    }
-}
-
-impl TryFrom<String> for Name {
-    type Error = &'static str;
-
-    fn try_from(text: String) -> Result<Name, Self::Error> {
-        text.parse()
-    }
-}
-
-impl fmt::Display for Name {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl Name {
-    /// The key file of this operator's replica at `index`: `NAME-1.key` for the first.
-    #[must_use]
-    pub fn key_file(&self, index: usize) -> String {
-        format!("{self}-{}.key", index.saturating_add(1))
-    }
-}
 
 /// A replica that an operator offers to run.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -154,7 +115,7 @@ impl Operator {
     pub fn digest(&self) -> Digest {
         let offers = self.offers.iter().map(|Offer { host, peer, keys }| (host.to_string(), peer.to_bytes(), keys));
         // The proof of a single replica hashes 64 bytes in this domain, and this is always longer.
-        hash::hash_of(Domain::Possession, &("operator file", VERSION, &self.name.0, offers.collect::<Vec<_>>()))
+        hash::hash_of(Domain::Possession, &("operator file", VERSION, self.name.to_string(), offers.collect::<Vec<_>>()))
     }
 
     /// The file's content.

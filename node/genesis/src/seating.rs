@@ -7,7 +7,7 @@
 //! | 9 | 2 | 3 | 5 |
 //! | 27 | 8 | 9 | 11 |
 
-use crate::operator::Name;
+use crate::Name;
 use smt_types::committee::quorum;
 use smt_types::message::NodeId;
 use smt_types::{ReplicaIndex, ShardAddress};

@@ -7,8 +7,8 @@ use smt_base::durable;
 use smt_genesis::address_book::Host;
 use smt_genesis::founding::check_distinct;
 use smt_genesis::keys::ReplicaSeeds;
-use smt_genesis::operator::{Name, Operator, SEATS_MAX};
-use smt_genesis::{KEYS_DIR, KeyFile};
+use smt_genesis::operator::{Operator, SEATS_MAX};
+use smt_genesis::{KEYS_DIR, KeyFile, Name};
 use std::fs;
 use std::path::PathBuf;
 
