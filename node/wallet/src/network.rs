@@ -73,7 +73,7 @@ pub enum NetworkError {
     },
     /// A test network or a network of value whose genesis hash the user has not given.
     #[error(
-        "network {0} is new to this wallet, and its money has value. Get its genesis hash from a source you trust, not from an \
+        "network {0} is new to this wallet, and is no development network. Get its genesis hash from a source you trust, not from an \
          endpoint, and run: smt-node network add NAME URL --genesis-hash HASH"
     )]
     Unnamed(NetworkId),
