@@ -22,7 +22,9 @@ impl CompletionsCommand {
         // The generator would panic on a closed pipe.
         let (mut script, name) = (Vec::new(), program.get_name().to_owned());
         clap_complete::generate(self.shell, &mut program, name, &mut script);
-        match io::stdout().write_all(&script) {
+        // For bash, the generator spells the hyphen of `smt-node` in two ways, and nothing after a subcommand would be completed.
+        let script = String::from_utf8(script)?.replace("smt__subcmd__node", "smt__node");
+        match io::stdout().write_all(script.as_bytes()) {
             Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
             written => Ok(written?),
         }

@@ -81,7 +81,7 @@ pub struct New {
     /// Write the recovery phrase to this new file [default: show it, if standard error is a terminal]
     #[arg(long, value_name = "FILE")]
     pub phrase_out: Option<PathBuf>,
-    /// Create a key whose account is in this shard, such as 0 or 12
+    /// Create a key whose account is in this shard, such as 0 or 1.2
     #[arg(long, value_name = "SHARD")]
     pub shard: Option<ShardAddress>,
     /// The prefix of addresses.

@@ -149,12 +149,12 @@ fn saving_without_a_name_finds_one_and_keeps_it() {
 #[test]
 fn phrase_recovers_a_key_and_reaches_no_log() {
     let (user, other) = (User::new(), User::new());
-    let made = user.run("wallet new --kind test --shard 21 --phrase-out words --json");
+    let made = user.run("wallet new --kind test --shard 2.1 --phrase-out words --json");
     let words = fs::read_to_string(user.0.path().join("words")).unwrap();
     assert_eq!(words.split(' ').count(), 24);
     let address = serde_json::from_slice::<Value>(&made.stdout).unwrap()["address"].clone();
     let (hrp, parsed) = Address::parse(address.as_str().unwrap()).unwrap();
-    assert_eq!((hrp, parsed.shard(2).to_string().as_str()), (Hrp::Test, "21"));
+    assert_eq!((hrp, parsed.shard(2).to_string().as_str()), (Hrp::Test, "2.1"));
     let shown = user.run("wallet phrase");
     assert_eq!(shown.status.code(), Some(2));
     let printed = String::from_utf8([made.stdout, made.stderr, shown.stdout, shown.stderr].concat()).unwrap();
@@ -206,7 +206,7 @@ fn completions_name_commands_and_flags() {
         assert!(["faucet", "recover", "genesis-hash"].iter().all(|word| script.contains(word)), "{shell}");
     }
     fs::write(user.0.path().join("script"), user.run("completions bash").stdout).unwrap();
-    let ask = "source script; COMP_WORDS=(smt-node wallet fau); COMP_CWORD=2; _smt__node smt-node fau wallet; echo $COMPREPLY";
+    let ask = "source ./script; COMP_WORDS=(smt-node wallet fau); COMP_CWORD=2; _smt__node smt-node fau wallet; echo $COMPREPLY";
     let answer = Command::new("bash").args(["-c", ask]).current_dir(&user.0).output().unwrap();
     assert_eq!(String::from_utf8_lossy(&answer.stdout), "faucet\n", "{answer:?}");
 }
