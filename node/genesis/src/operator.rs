@@ -115,7 +115,10 @@ impl Operator {
     pub fn digest(&self) -> Digest {
         let offers = self.offers.iter().map(|Offer { host, peer, keys }| (host.to_string(), peer.to_bytes(), keys));
         // The proof of a single replica hashes 64 bytes in this domain, and this is always longer.
-        hash::hash_of(Domain::Possession, &("operator file", VERSION, self.name.to_string(), offers.collect::<Vec<_>>()))
+        hash::hash_of(
+            Domain::Possession,
+            &("operator file", VERSION, self.name.to_string(), offers.collect::<Vec<_>>()),
+        )
     }
 
     /// The file's content.
