@@ -28,15 +28,17 @@ impl BuildCommand {
     pub(super) fn run(&self) -> anyhow::Result<()> {
         let description = Description::read(&self.description)?;
         let Founded { genesis, book } = found(&description)?;
-        let (hash, operators) = (book.genesis_hash, operators(&description, &book));
+        let hash = book.genesis_hash;
+        let named =
+            |(operator, _): &(Operator, PathBuf)| format!("{} {}", operator.name(), words::fingerprint(operator));
         let wanted = self.genesis_hash.unwrap_or(hash);
         ensure!(
             hash == wanted,
             "these files give the genesis hash {}, not {}. Your description, verifying key or operator files differ from the \
-             coordinator's. Compare the fingerprints:\n{}",
+             coordinator's. Compare the fingerprints: {}",
             hash.to_hex(),
             wanted.to_hex(),
-            operators.trim_end()
+            description.operators.iter().map(named).collect::<Vec<_>>().join(", ")
         );
         let mut files = vec![(GENESIS_FILE, genesis.to_bytes()), (NETWORK_FILE, book.to_toml().into_bytes())];
         files.extend(genesis.verifying_key().map(|key| (LIGHT_KEY_FILE, key.to_vec())));
@@ -45,7 +47,7 @@ impl BuildCommand {
             words::network(&genesis, &hash)?,
             words::limits(&genesis),
             words::accounts(&genesis),
-            operators,
+            operators(&description, &book),
             words::seats(&genesis, Some(&book)),
             words::start(&genesis, &self.out, &format!("{KEYS_DIR}/KEY_FILE")),
         ];

@@ -50,6 +50,7 @@ mod settings;
 mod store_errors;
 mod store_power_loss;
 mod store_space;
+mod testnet_guide;
 mod two_networks;
 mod upgrade;
 mod verifying_keys;

@@ -120,7 +120,7 @@ fn a_network_of_value_refuses_keys_that_everybody_can_forge_under() {
 }
 
 /// Secrets whose key has the mark of `smt-node zk setup`.
-fn of_coordinator() -> Trapdoor {
+pub fn of_coordinator() -> Trapdoor {
     let trapdoor = Trapdoor::new(1);
     let [alpha, beta, delta] = smt_zk::solo::secrets(&mut smt_zk::Seeded::new(&[5; 32]));
     Trapdoor { alpha, beta, delta, ..trapdoor }

@@ -1,6 +1,7 @@
 //! A prover that takes no time: it makes proofs from the development keys' secrets, which are public. Everything else is the real prover's.
 
 use crate::support::net::{Endpoint, LONG, eventually, smt};
+use crate::trapdoor::Trapdoor;
 use ark_bn254::{Bn254, Fr, G1Affine, G2Affine};
 use ark_ec::{AffineRepr as _, CurveGroup as _};
 use ark_ff::{Field as _, UniformRand as _};
@@ -19,16 +20,27 @@ use std::time::Duration;
 pub struct Prover {
     pub source: Source,
     shards: u32,
+    /// The secrets of the network's own key, if it has one.
+    trapdoor: Option<Trapdoor>,
 }
 
 impl Prover {
     pub fn at(endpoint: &Endpoint) -> Prover {
         let shards = ShardAddress::count(endpoint.node.shard.level());
-        Prover { source: Source::contact(endpoint.client.url()).unwrap(), shards }
+        Prover { source: Source::contact(endpoint.client.url()).unwrap(), shards, trapdoor: None }
+    }
+
+    /// For a network whose key has these secrets.
+    pub fn knowing(self, trapdoor: Trapdoor) -> Prover {
+        Prover { trapdoor: Some(trapdoor), ..self }
     }
 
     /// A valid proof of any state.
     fn forge(&self, state: PublicState) -> Proven {
+        if let Some(trapdoor) = self.trapdoor {
+            let proof = trapdoor.prove(state.hash().to_ark(), 1);
+            return Proven { origin: self.source.origin.clone(), state, proof };
+        }
         let key = VerifyingKey::<Bn254>::deserialize_compressed(self.source.key.bytes.as_slice()).unwrap();
         let mut random = Seeded::new(&artefacts::INSECURE_SEED);
         let [alpha, beta, delta] = [(); 3].map(|()| Fr::rand(&mut random));
