@@ -76,7 +76,7 @@ mod tests {
 
     #[test]
     fn a_faucet_needs_its_own_shard_and_worthless_money() {
-        let genesis = Shape::new(3, 1, 1, 500).genesis();
+        let genesis = Shape::new(3, 3, 1, 500).genesis();
         let address = genesis.faucets[0];
         let other = ShardAddress::all(1).find(|shard| !shard.contains(&address)).unwrap();
         check(address, &genesis, address.shard(1)).unwrap();

@@ -76,7 +76,7 @@ fn a_faucet_behind_a_proxy_keeps_its_limits_across_a_kill_and_says_when_it_is_dr
     while SystemTime::UNIX_EPOCH.elapsed().unwrap().as_secs().wrapping_add(60) % 86_400 < 65 {
         std::thread::sleep(Duration::from_secs(1));
     }
-    let home = Home::made("3", 1, SEED, 300, "");
+    let home = Home::new("3", SEED);
     let network = Network::start(&home);
     network.wait_meshed();
     let net = network.net();

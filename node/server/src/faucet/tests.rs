@@ -22,7 +22,7 @@ fn open(seed: u8, dir: &TempDir) -> Result<Limited, OpenError> {
 impl Bench {
     fn new() -> Bench {
         let dir = tempfile::tempdir().unwrap();
-        let genesis = Shape::new(1, 1, 1, 500).genesis().with_limits(Limits::PUBLIC);
+        let genesis = Shape::new(1, 3, 1, 500).genesis().with_limits(Limits::PUBLIC);
         let cut = Cut { balance: Amount(1_000_000), next_seq: Seq(5), time_us: (20_000 * 24 + 22) * HOUR_US };
         Bench { faucet: open(1, &dir).unwrap(), dir, genesis, cut }
     }
