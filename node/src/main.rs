@@ -51,61 +51,31 @@ struct Cli {
     command: Command,
 }
 
+// A command's help is the doc comment of its type. One on a variant would replace it.
 #[derive(Subcommand)]
 enum Command {
-    /// Run a whole network in one process, for development.
     Dev(DevCommand),
-    /// Found a network, or describe one.
     Genesis(GenesisCommand),
-    /// Create a node's state directory with its network identity.
     Init(InitCommand),
-    /// Run one replica of a network, or a follower.
     Run(RunCommand),
-    /// Join a network with an endpoint's URL and the genesis hash, and run a follower.
-    ///
-    /// Only the hash is trusted, so get it from the network's founders and not from the endpoint. The follower only makes
-    /// outgoing connections, so it works behind NAT. The network is also saved in the wallet, as its default if it has none.
-    ///
-    /// This is `smt-node run` with other defaults, and it takes the same flags and settings. --state is a directory in
-    /// ~/.local/share/smt/nodes, --follow is a random shard, --rpc is 127.0.0.1:9401 or a free port, and --retain-bytes is
-    /// 4GiB. The same command starts the node again, even while the endpoint is down. With --keys from `smt-node seat
-    /// request`, it asks for a seat in the shard that it follows.
     Join(JoinCommand),
-    /// Make the key of a test network's faucet.
     Faucet(FaucetCommand),
-    /// Export a shard's state to a file, or import it.
     Snapshot(SnapshotCommand),
-    /// Show a node's health and progress.
     Status(StatusCommand),
-    /// List a node's peers.
     Peers(PeersCommand),
-    /// Give a seat of a committee new keys.
     Seat(SeatCommand),
-    /// Change the rules of a shard's ledger.
     Rules(RulesCommand),
-    /// Show the settings of `smt-node run` and where they come from.
     Config(ConfigCommand),
-    /// Check or prune the store of a stopped node.
     Db(DbCommand),
-    /// Change the log filter of a running node.
     LogLevel(LogLevelCommand),
-    /// Prove a network's state continuously.
     Prove(ProveCommand),
-    /// Fetch proofs of a network's state and check them offline.
     Light(LightCommand),
-    /// Make, verify, import and export the keys that state proofs are made with.
     Zk(ZkCommand),
-    /// Write programs, and use the shared objects that run them.
     Object(ObjectCommand),
-    /// Manage keys, send payments, fetch receipts.
     Wallet(WalletCommand),
-    /// Check receipts offline.
     Receipt(ReceiptCommand),
-    /// Name the networks that `wallet`, `object` and `light` use.
     Network(NetworkCommand),
-    /// Print a script that completes commands and flags in your shell.
     Completions(CompletionsCommand),
-    /// Write the generated pages of the book's reference.
     #[command(hide = true)]
     Reference(ReferenceCommand),
 }

@@ -6,7 +6,7 @@ use smt_base::config::ConfigError;
 use std::io::Write as _;
 use std::process::ExitCode;
 
-/// Show settings.
+/// Show the settings of `smt-node run` and where they come from.
 #[derive(Debug, Args)]
 pub struct ConfigCommand {
     #[command(subcommand)]

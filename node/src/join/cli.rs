@@ -27,7 +27,15 @@ use std::process::ExitCode;
 /// History that a joined node keeps unless it is told otherwise, bytes.
 const RETAIN_BYTES: u64 = 4 << 30;
 
-/// Flags of `smt-node join`.
+/// Join a network with an endpoint's URL and the genesis hash, and run a follower.
+///
+/// Only the hash is trusted, so get it from the network's founders and not from the endpoint. The follower only makes
+/// outgoing connections, so it works behind NAT. The network is also saved in the wallet, as its default if it has none.
+///
+/// This is `smt-node run` with other defaults, and it takes the same flags and settings. --state is a directory in
+/// ~/.local/share/smt/nodes, --follow is a random shard, --rpc is 127.0.0.1:9401 or a free port, and --retain-bytes is
+/// 4GiB. The same command starts the node again, even while the endpoint is down. With --keys from `smt-node seat
+/// request`, it asks for a seat in the shard that it follows.
 #[derive(Debug, Args)]
 pub struct JoinCommand {
     /// Any endpoint of the network, such as https://testnet.example.org

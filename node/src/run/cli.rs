@@ -50,7 +50,7 @@ const WRITE_BUFFER_BYTES: usize = 128 << 20;
 /// Interval between checks that the replica still runs, and in which role.
 const LOOK: Duration = Duration::from_millis(200);
 
-/// Run one replica of a network made with `smt-node genesis`, or a follower of one shard.
+/// Run one replica of a network, or a follower of one shard.
 ///
 /// A replica finds the others through --address-book, or through any running replica given with
 /// --bootnode. Replicas sign their addresses and pass them on. --listen and --announce set this replica's address. If

@@ -199,6 +199,15 @@ fn faucet_pays_the_only_key_which_then_pays() {
 }
 
 #[test]
+fn long_help_has_each_command_s_own_text() {
+    let user = User::new();
+    for (command, words) in [("run", "SIGTERM"), ("join", "NAT"), ("genesis", "INSECURE"), ("wallet", "Exit codes")] {
+        let help = String::from_utf8(user.run(&format!("{command} --help")).stdout).unwrap();
+        assert!(help.split("Usage:").next().unwrap().contains(words), "{help}");
+    }
+}
+
+#[test]
 fn completions_name_commands_and_flags() {
     let user = User::new();
     for shell in ["bash", "zsh", "fish"] {
