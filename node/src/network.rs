@@ -39,7 +39,7 @@ enum Action {
     List,
     /// Make a network the default
     Use {
-        /// Its name, or `local` for the node last started on this machine
+        /// Its name, or `local` for the development network on this machine
         name: NetworkName,
     },
     /// Remove a network's name and endpoints. Keys and payments stay
@@ -136,6 +136,6 @@ fn list(dir: &Path) -> Result<Report, Failure> {
             "name": name, "kind": kind, "network": number, "genesis_hash": genesis_hash.to_hex(), "endpoints": endpoints,
         }));
     }
-    lines.extend([title(&local), "    the node last started on this machine".to_owned()]);
+    lines.extend([title(&local), "    the development network on this machine".to_owned()]);
     Ok(Report::new(lines.join("\n"), json!({ "default": default, "networks": networks })))
 }

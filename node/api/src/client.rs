@@ -5,7 +5,7 @@
 
 use crate::error::{ErrorKind, RpcError};
 use crate::methods::{GetNodeInfo, MethodDef};
-use crate::schema::Empty;
+use crate::schema::{Empty, NodeInfo};
 use serde_json::{Value, json};
 use std::fmt;
 use std::ops::RangeInclusive;
@@ -72,7 +72,7 @@ impl ClientError {
 }
 
 /// Default endpoints of `smt-node dev` and `smt-node run`.
-const DEFAULTS: [&str; 2] = ["http://127.0.0.1:9100", "http://127.0.0.1:9401"];
+pub const DEFAULTS: [&str; 2] = ["http://127.0.0.1:9100", "http://127.0.0.1:9401"];
 
 /// No endpoint was given, and none answers at the default ports.
 #[derive(Debug, thiserror::Error)]
@@ -84,12 +84,14 @@ pub struct NoNode;
 /// # Errors
 /// [`NoNode`].
 pub fn find(named: Option<&str>) -> Result<String, NoNode> {
-    if let Some(url) = named.filter(|url| !url.is_empty()) {
-        return Ok(url.to_owned());
-    }
-    let up =
-        DEFAULTS.iter().filter_map(|url| Some((Client::new(*url).call::<GetNodeInfo>(&Empty {}).ok()?.uptime_ms, url)));
-    up.min().map(|(_, url)| (*url).to_owned()).ok_or(NoNode)
+    let named = named.filter(|url| !url.is_empty());
+    named.or_else(|| last_started(&DEFAULTS, |_| true)).map(str::to_owned).ok_or(NoNode)
+}
+
+/// Of the endpoints that answer and are wanted, the one whose node was started last.
+pub fn last_started<'a>(urls: &[&'a str], is_wanted: impl Fn(&NodeInfo) -> bool) -> Option<&'a str> {
+    let info = |url: &str| Client::new(url).call::<GetNodeInfo>(&Empty {}).ok().filter(&is_wanted);
+    urls.iter().filter_map(|url| Some((info(url)?.uptime_ms, *url))).min().map(|(_, url)| url)
 }
 
 /// A client of one endpoint. Clones are cheap and share connections.

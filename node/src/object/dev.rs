@@ -168,7 +168,7 @@ fn connect(remote: Remote, public_limits: bool) -> Result<(Session, Option<Netwo
         }
         Ok(session) => return Ok((session, None)),
         Err(failure) if !is_local => return Err(failure),
-        Err(_) => say("No network runs here: starting one with `smt-node dev --shards 1`."),
+        Err(_) => say("No development network runs here: starting one with `smt-node dev --shards 1`."),
     }
     let failed = |error: std::io::Error| Failure::text(Exit::Failed, "network", format!("smt-node dev: {error}"));
     let mut command = Command::new(std::env::current_exe().map_err(failed)?);

@@ -23,7 +23,7 @@ pub struct Choice {
     /// Directory for keys, networks and signed payments [default: $XDG_DATA_HOME/smt/wallet]
     #[arg(long, global = true, value_name = "DIR", env = "SMT_WALLET_DIR")]
     pub wallet_dir: Option<PathBuf>,
-    /// Name of the network; `local` is the node last started on this machine [default: see `smt-node network list`]
+    /// Name of the network; `local` is the development network on this machine [default: see `smt-node network list`]
     #[arg(long, global = true, value_name = "NAME", env = "SMT_NETWORK")]
     pub network: Option<NetworkName>,
 }

@@ -5,7 +5,7 @@ use crate::support::paynode::{Fault, PayNode, payer, serve};
 use serde_json::{Value, json};
 use smt_api::{ErrorKind, RpcError};
 use smt_types::address::Hrp;
-use smt_types::{Address, Canonical as _, Purpose};
+use smt_types::{Address, Canonical as _, NetworkKind, Purpose};
 use std::fs;
 use std::process::{Command, Output};
 use std::sync::Arc;
@@ -60,6 +60,19 @@ impl User {
 fn served(node: PayNode) -> (Arc<PayNode>, String, String) {
     let (hash, node) = (smt_wallet::network::genesis_hash(&node.genesis).unwrap(), Arc::new(node));
     (node.clone(), serve(&node), hash.to_hex())
+}
+
+fn test_network() -> PayNode {
+    let mut node = PayNode::new(7, 0);
+    (node.genesis.purpose, node.genesis.network) = (Purpose::Test(None), NetworkKind::Test.number_from(7));
+    node
+}
+
+#[test]
+fn local_is_never_a_joined_network() {
+    let ((_, joined, _), (_, own, _)) = (served(test_network()), served(PayNode::new(7, 0)));
+    assert_eq!(smt_wallet::remote::local(&[&joined, DOWN, &own]).unwrap(), own);
+    assert!(smt_wallet::remote::local(&[&joined]).unwrap_err().to_string().contains("--network"));
 }
 
 #[test]

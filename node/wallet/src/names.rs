@@ -4,8 +4,8 @@
 //! `networks.json`, which is replaced as a whole under a lock. The genesis itself is pinned by [`network`](crate::network), so a named
 //! network's receipts and proofs can be verified offline.
 //!
-//! A name never changes its genesis hash: it must be removed first. The name `local` is built in. It stands for the node last started
-//! on this machine, whichever network that belongs to.
+//! A name never changes its genesis hash: it must be removed first. The name `local` is built in. It stands for the development
+//! network on this machine, and never for another kind.
 
 use crate::network::{Network, NetworkError};
 use serde::{Deserialize, Serialize};
@@ -39,7 +39,7 @@ const FILE_BYTES_MAX: usize = 4 << 20;
 pub struct NetworkName(String);
 
 impl NetworkName {
-    /// The built-in name of the node on this machine.
+    /// The built-in name of the development network on this machine.
     #[must_use]
     pub fn local() -> NetworkName {
         NetworkName(LOCAL.to_owned())
@@ -113,7 +113,7 @@ pub enum NamesError {
     #[error("{0:?} is not a network name: 1 to 64 of a-z, 0-9, - and _, starting with a letter or digit")]
     Name(String),
     /// The built-in name cannot be added or removed.
-    #[error("the name {LOCAL} is built in: it stands for the node last started on this machine")]
+    #[error("the name {LOCAL} is built in: it stands for the development network on this machine")]
     Local,
     /// No such name.
     #[error(

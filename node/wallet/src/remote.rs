@@ -4,8 +4,8 @@ use crate::endpoint::{CallError, Endpoint};
 use crate::names::{Named, NetworkName};
 use smt_api::methods::{self, MethodDef};
 use smt_api::schema::{
-    Account, AccountHistory, ByAddress, ById, Empty, GenesisReply, HandOvers, HandOversQuery, History, NodeInfo, Proof,
-    Readiness, SeqProof, Stage, SubmitTransaction, Submitted, TIMEOUT_MS_MAX, WaitFor,
+    Account, AccountHistory, ByAddress, ById, Empty, GenesisReply, HandOvers, HandOversQuery, History, NetworkKind,
+    NodeInfo, Proof, Readiness, SeqProof, Stage, SubmitTransaction, Submitted, TIMEOUT_MS_MAX, WaitFor,
 };
 use smt_api::wire::{Hex32, HexBytes};
 use smt_api::{Client, ClientError, client};
@@ -22,16 +22,16 @@ pub struct Remote {
 
 #[derive(Clone, Debug)]
 enum Target {
-    /// This URL, or the node last started on this machine.
+    /// This URL, or the development network on this machine.
     Node(Option<String>),
     Network(NetworkName, Named),
 }
 
 impl Remote {
-    /// The node at `url`, or the one last started on this machine.
+    /// The node at `url`, or else the development network on this machine.
     #[must_use]
     pub fn new(url: Option<String>) -> Remote {
-        Remote { target: Target::Node(url), client: OnceLock::new() }
+        Remote { target: Target::Node(url.filter(|url| !url.is_empty())), client: OnceLock::new() }
     }
 
     /// A network's first endpoint that is ready, or else the first that answers. Endpoints with another genesis are never used.
@@ -52,7 +52,7 @@ impl Remote {
         if let Target::Network(_, named) = &self.target { Some(named.genesis_hash) } else { None }
     }
 
-    /// Whether it is the node last started on this machine.
+    /// Whether it is the development network on this machine.
     #[must_use]
     pub fn is_local(&self) -> bool {
         matches!(self.target, Target::Node(None))
@@ -103,11 +103,7 @@ impl Remote {
 impl Target {
     fn choose(&self, is_wanted: impl Fn(&NodeInfo) -> bool) -> Result<Client, CallError> {
         let (name, Named { genesis_hash, endpoints }) = match self {
-            Target::Node(url) => {
-                return client::find(url.as_deref())
-                    .map(Client::new)
-                    .map_err(|none| CallError::Transport(none.to_string()));
-            }
+            Target::Node(url) => return url.as_deref().map_or_else(|| local(&client::DEFAULTS), Ok).map(Client::new),
             Target::Network(name, named) => (name, named),
         };
         let (mut answering, mut reasons, mut may_answer) = (None, Vec::new(), false);
@@ -137,6 +133,20 @@ impl Target {
             (false, false) => CallError::OtherGenesis(text),
         })
     }
+}
+
+/// What `local` stands for: of the nodes at `urls`, the last started one of a development network. A node that has joined another kind of
+/// network may use the same ports, but that network is reached only by its name or its URL.
+///
+/// # Errors
+/// [`CallError::Transport`] if there is none.
+pub fn local<'a>(urls: &[&'a str]) -> Result<&'a str, CallError> {
+    client::last_started(urls, |info| info.kind == NetworkKind::Development).ok_or_else(|| {
+        CallError::Transport(format!(
+            "no development network answers at {}; start one with `smt-node dev`, or choose another with --network NAME or --rpc URL",
+            urls.join(" or ")
+        ))
+    })
 }
 
 impl From<ClientError> for CallError {

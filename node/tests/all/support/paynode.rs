@@ -340,6 +340,7 @@ impl Endpoint for PayNode {
         let state = self.state();
         Ok(NodeInfo {
             network: self.genesis.network.0,
+            kind: self.genesis.kind().into(),
             address_prefix: self.genesis.hrp().as_str().to_owned(),
             genesis_hash: Hex32(hash.0),
             readiness: if state.is_behind { schema::Readiness::CatchingUp } else { schema::Readiness::Ready },
