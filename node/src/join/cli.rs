@@ -8,6 +8,8 @@ use crate::wallet::choice::wallet_dir;
 use anyhow::Context as _;
 use clap::Args;
 use smt_api::Client;
+use smt_api::methods::GetGenesis;
+use smt_api::schema::Empty;
 use smt_base::config::{ConfigError, Layered};
 use smt_base::durable;
 use smt_base::output::{chain, say};
@@ -80,7 +82,8 @@ impl JoinCommand {
         let kept = kept_file.exists().then(|| self.read(&kept_file)).transpose()?;
         let is_kept = kept.is_some();
         let given = settings.genesis.as_deref().map(|file| self.read(file)).transpose()?;
-        let verified = endpoint::genesis(&client, self.genesis_hash, kept.or(given))?;
+        let reply = client.call::<GetGenesis>(&Empty {});
+        let verified = endpoint::genesis(&self.url, reply, self.genesis_hash, kept, given)?;
         describe(&verified, &state)?;
 
         let shard = shard(&verified, &state)?;

@@ -1,10 +1,11 @@
 //! Fetches the genesis and the bootnodes from an endpoint that is not trusted.
 
 use anyhow::{Context as _, bail, ensure};
-use smt_api::methods::{GetBootnodes, GetGenesis, GetHandOvers};
+use smt_api::methods::{GetBootnodes, GetHandOvers};
 use smt_api::schema::{Empty, GenesisReply, HandOversQuery};
 use smt_api::wire::HexBytes;
 use smt_api::{Client, ClientError};
+use smt_base::output::say;
 use smt_consensus::{Network, Roster};
 use smt_genesis::network_of;
 use smt_gossip::PeerAddr;
@@ -36,26 +37,34 @@ impl Verified {
     }
 }
 
-/// The genesis with this hash: `known`, or else the endpoint's. An endpoint of another network is an error in both cases.
-pub(super) fn genesis(client: &Client, hash: Digest, known: Option<Verified>) -> anyhow::Result<Verified> {
-    judge(client.url(), client.call::<GetGenesis>(&Empty {}), hash, known)
-}
-
-fn judge(
+/// The genesis with this hash: the one that the node has `kept`, the `given` one, or else the endpoint's.
+///
+/// An endpoint of another network is an error only at the first start, so that no endpoint can keep a node from restarting.
+pub(super) fn genesis(
     url: &str,
     reply: Result<GenesisReply, ClientError>,
     hash: Digest,
-    known: Option<Verified>,
+    kept: Option<Verified>,
+    given: Option<Verified>,
 ) -> anyhow::Result<Verified> {
+    match check_claim(url, &reply, hash) {
+        Err(error) if kept.is_some() => say(&format!("warning: {error}")),
+        claim => claim?,
+    }
+    kept.or(given).map_or_else(|| fetched(url, reply, hash), Ok)
+}
+
+fn check_claim(url: &str, reply: &Result<GenesisReply, ClientError>, hash: Digest) -> anyhow::Result<()> {
     if let Some(found) = reply.as_ref().ok().map(|reply| Digest(reply.hash.0)).filter(|found| *found != hash) {
         bail!(
             "{url} belongs to another network: it reports genesis hash {found}, but --genesis-hash is {hash}. \
              Check both with the network's founders, and never take the hash from the endpoint"
         );
     }
-    if let Some(known) = known {
-        return Ok(known);
-    }
+    Ok(())
+}
+
+fn fetched(url: &str, reply: Result<GenesisReply, ClientError>, hash: Digest) -> anyhow::Result<Verified> {
     let Some(HexBytes(file)) = reply.context("cannot fetch the genesis")?.file else {
         bail!(
             "{url} does not send the genesis file because it is too long; get it from the founders and add --genesis FILE"
@@ -135,7 +144,9 @@ mod tests {
         let told = |hash: Digest, file: Option<&[u8]>| {
             let example = serde_json::from_value(GenesisReply::example()).unwrap();
             let reply = GenesisReply { hash: hash.into(), file: file.map(|file| HexBytes(file.to_vec())), ..example };
-            judge("URL", Ok(reply), ours.hash, None).map(|found| found.file).map_err(|error| format!("{error:#}"))
+            genesis("URL", Ok(reply), ours.hash, None, None)
+                .map(|found| found.file)
+                .map_err(|error| format!("{error:#}"))
         };
         assert_eq!(told(ours.hash, Some(&ours.file)).as_ref(), Ok(&ours.file));
         for (claim, words) in [(theirs.hash, "another network"), (ours.hash, "false genesis")] {
@@ -144,6 +155,13 @@ mod tests {
         }
         assert!(told(ours.hash, Some(b"junk")).unwrap_err().contains("no genesis file"));
         assert!(told(ours.hash, None).unwrap_err().contains("--genesis FILE"));
+    }
+
+    #[test]
+    fn an_endpoint_of_another_network_stops_only_the_first_start() {
+        let (hash, foreign) = (network(1).hash, || Ok(serde_json::from_value(GenesisReply::example()).unwrap()));
+        assert!(genesis("URL", foreign(), hash, None, Some(network(1))).is_err());
+        assert_eq!(genesis("URL", foreign(), hash, Some(network(1)), None).unwrap().hash, hash);
     }
 
     #[test]
