@@ -7,6 +7,7 @@ use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema::{Stage, WaitFor};
 use smt_base::durable;
 use smt_base::output::{Exit, Failure, Report, say};
+use smt_genesis::{NetworkKey, Trust};
 use smt_types::crypto::SecretKey;
 use smt_types::payment::{FormError, MAX_PAYMENT_BYTES};
 use smt_types::{
@@ -176,6 +177,12 @@ pub(super) fn paid(sender: &Sender<'_>, sent: &Sent) -> Report {
         human.push_str(&format!("\nfee {}", network.fee()));
     }
     human.push_str(&format!("\npayment {id}\nseq {}", payment.seq));
+    // The genesis is pinned, so its key is valid.
+    let key = (sent.stage == Stage::Proven).then(|| NetworkKey::of(network.genesis()).ok().flatten());
+    let trust = key.flatten().map(|key| key.trust());
+    if let Some(trust) = trust {
+        human.push_str(&format!("\nproof: not checked here, but by `smt-node light verify`\n{trust}"));
+    }
     if sent.resumed {
         human.push_str("\nthis continued an earlier command; to pay again, repeat the command");
     }
@@ -190,6 +197,7 @@ pub(super) fn paid(sender: &Sender<'_>, sent: &Sent) -> Report {
         "fee": network.fee().to_string(),
         "memo": hex::encode(&*payment.memo), "epoch": sent.epoch.map(|epoch| epoch.to_string()),
         "receipt": sent.receipt.as_ref().map(hex::encode), "resumed": sent.resumed, "resent": resent,
+        "trust": trust.map(Trust::as_str),
     });
     Report { human, json, reported: Some(Box::new(ReportedPayment(sender.journal.clone(), payment.seq))) }
 }
