@@ -31,28 +31,18 @@ mod values;
 pub use cli::ObjectCommand;
 
 use crate::wallet::cli::Common;
-use crate::wallet::commands::signing_key;
 use build::described;
 use cli::{Action, Build, Call, Client, Signer};
-use operate::{Signing, locked};
+use operate::Signing;
 use serde_json::json;
 use session::{Known, Session, method, usage};
-use smt_base::durable;
-use smt_base::output::{Failure, Report, finish, say};
+use smt_base::output::{Failure, Report, finish};
 use smt_ledger::objects::{Method, MethodKind, RegistryMethod, Type, UPGRADE, program_hash};
-use smt_types::crypto::SecretKey;
 use smt_wallet::names::NetworkName;
-use smt_wallet::secret::{Seed, read_seed};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::ExitCode;
 use std::time::Duration;
 use values::text;
-
-/// Name of the file with the key for objects alone.
-const KEY_FILE: &str = "objects.key";
-
-/// Name of the file that is locked while that key is made.
-const LOCK_FILE: &str = "objects.lock";
 
 impl ObjectCommand {
     /// Runs the command and prints its outcome. Blocks: not for an async context.
@@ -69,50 +59,35 @@ fn run(command: ObjectCommand) -> Result<Report, Failure> {
         // Each save costs an upgrade, so it uses a shared network only on request.
         choice.network.get_or_insert_with(NetworkName::local);
     }
-    let session = || Session::open(choice.remote(rpc.clone())?);
-    let key = |signer: &Signer| key(choice.dir()?, signer);
+    let session = || Session::open(choice.remote(rpc.clone())?, &choice);
+    let key = |session: &Session, signer: &Signer| Signing::of(choice.dir()?, session, signer);
+    let signed = |signer: &Signer, command: &dyn Fn(&Session, &Signing) -> Result<Report, Failure>| {
+        let session = session()?;
+        command(&session, &key(&session, signer)?)
+    };
     match action {
         Action::New(flags) => template::create(&flags.folder),
-        Action::Dev(flags) => dev::run(&flags, choice.remote(rpc.clone())?, &key(&flags.signer)?),
+        Action::Dev(flags) => dev::run(&flags, choice.remote(rpc.clone())?, &choice),
         Action::Build(flags) => compile(&flags),
-        Action::Publish(flags) => publish::run(&session()?, &key(&flags.signer)?, &flags),
-        Action::Create(flags) => publish::create(&session()?, &key(&flags.signer)?, &flags),
+        Action::Publish(flags) => signed(&flags.signer, &|session, key| publish::run(session, key, &flags)),
+        Action::Create(flags) => signed(&flags.signer, &|session, key| publish::create(session, key, &flags)),
         Action::Show(flags) => {
-            let (session, own) = (session()?, || Ok(key(&flags.signer)?.key.public().address()));
+            let session = session()?;
+            let own = || Ok(key(&session, &flags.signer)?.key.public().address());
             storage::show(&session, &flags.holder.as_ref().map_or_else(own, |name| storage::holder(&session, name))?)
         }
-        Action::Fund(flags) => storage::fund(&session()?, &key(&flags.signer)?, &flags),
-        Action::Release(flags) => storage::release(&session()?, &key(&flags.signer)?, &flags),
-        Action::Remove(flags) => storage::remove(&session()?, &key(&flags.signer)?, &flags),
-        Action::Call(flags) => call(&session()?, &flags, || key(&flags.signer)),
+        Action::Fund(flags) => signed(&flags.signer, &|session, key| storage::fund(session, key, &flags)),
+        Action::Release(flags) => signed(&flags.signer, &|session, key| storage::release(session, key, &flags)),
+        Action::Remove(flags) => signed(&flags.signer, &|session, key| storage::remove(session, key, &flags)),
+        Action::Call(flags) => {
+            let session = session()?;
+            call(&session, &flags, || key(&session, &flags.signer))
+        }
         Action::Watch(flags) => look::watch(&session()?, &flags, json),
         Action::Logs(flags) => look::logs(&session()?, &flags, json),
         Action::Client(flags) => write_client(&flags, session),
         Action::Replay(flags) => look::replay(&session()?, &flags),
     }
-}
-
-/// The key that signs: a wallet's, or one for objects alone. That one needs no passphrase, as calls need no money.
-fn key(dir: PathBuf, signer: &Signer) -> Result<Signing, Failure> {
-    durable::make_dir(&dir).map_err(|error| Failure::file(&dir, &error))?;
-    if signer.from.is_some() || signer.key_file.is_some() {
-        let key = signing_key(&dir, signer.from.as_ref(), signer.key_file.as_deref(), &signer.passphrase)?;
-        return Ok(Signing { key, wallet_dir: dir, sponsor: None });
-    }
-    let path = dir.join(KEY_FILE);
-    // Two commands may begin at once.
-    let _lock = locked(&dir.join(LOCK_FILE)).map_err(|error| Failure::file(&dir, &error))?;
-    if !path.exists() {
-        let seed = Seed::generate()?;
-        durable::create(&path, hex::encode(seed.as_bytes()).as_bytes())
-            .map_err(|error| Failure::file(&path, &error))?;
-        say(&format!(
-            "A new key signs your operations: {}. Its holder owns the objects that you create.",
-            path.display()
-        ));
-    }
-    let key = SecretKey::from_seed(*read_seed(&path)?.as_bytes());
-    Ok(Signing { key, wallet_dir: dir, sponsor: Some(signer.passphrase.clone()) })
 }
 
 fn call(session: &Session, flags: &Call, key: impl Fn() -> Result<Signing, Failure>) -> Result<Report, Failure> {

@@ -59,8 +59,8 @@ pub enum Action {
 #[derive(Debug, Args)]
 #[group(skip)]
 pub struct Signer {
-    /// Name of the wallet's key that signs [default: a key for objects alone, made at the first call. If it has no
-    /// money, the wallet's only key pays for its storage]
+    /// Name of the wallet's key that signs [default: the wallet's only key. On a development network, a key for objects alone,
+    /// which needs no passphrase]
     #[arg(long, value_name = "NAME", conflicts_with = "key_file")]
     pub from: Option<KeyName>,
     /// File with the signing key, unencrypted: 64 hex digits, readable only by you. - for standard input

@@ -7,6 +7,7 @@ use super::operate::Signing;
 use super::registry::{bytes, call};
 use super::session::Session;
 use super::{look, publish};
+use crate::wallet::choice::Choice;
 use axum::Router;
 use axum::extract::State;
 use axum::http::{StatusCode, Uri, header};
@@ -61,11 +62,12 @@ struct Remembered {
 /// What the page asks for: where the object is, and its description.
 type Served = Arc<(PathBuf, Mutex<Value>)>;
 
-pub(super) fn run(flags: &Dev, remote: Remote, signer: &Signing) -> Result<Report, Failure> {
+pub(super) fn run(flags: &Dev, remote: Remote, choice: &Choice) -> Result<Report, Failure> {
     let folder = flags.folder.as_path();
     let mut seen = changed(folder);
     let (module, _) = described(folder)?;
-    let (session, _network) = connect(remote, flags.public_limits)?;
+    let (session, _network) = connect(remote, choice, flags.public_limits)?;
+    let signer = &Signing::of(choice.dir()?, &session, &flags.signer)?;
     take_money(&session, signer)?;
     let (object, mut program) = start(&session, signer, flags, &module)?;
     let served: Served = Arc::new((folder.join("web"), Mutex::new(Value::Null)));
@@ -158,9 +160,9 @@ fn log(session: &Session, object: &Address, query: &mut OperationsQuery) {
 }
 
 /// The node that was given or that runs here, or a new network.
-fn connect(remote: Remote, public_limits: bool) -> Result<(Session, Option<Network>), Failure> {
+fn connect(remote: Remote, choice: &Choice, public_limits: bool) -> Result<(Session, Option<Network>), Failure> {
     let is_local = remote.is_local();
-    match Session::open(remote) {
+    match Session::open(remote, choice) {
         Ok(session) if public_limits && session.info.limits.prices.is_none() => {
             let text =
                 "--public-limits: the network that is running has no prices. Stop it, or start it with the same flag";
@@ -177,7 +179,7 @@ fn connect(remote: Remote, public_limits: bool) -> Result<(Session, Option<Netwo
     let mut network = Network(child.map_err(failed)?);
     let started = Instant::now();
     loop {
-        match Session::open(Remote::new(None)) {
+        match Session::open(Remote::new(None), choice) {
             Ok(session) => return Ok((session, Some(network))),
             Err(failure) if started.elapsed() > READY => return Err(failure),
             Err(_) => {}

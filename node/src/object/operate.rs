@@ -3,7 +3,9 @@
 //! A signed operation is written down before it is sent, and struck out when its outcome is known. If a command ends before that, the next one goes on
 //! with the same bytes. There is one such note for each key and object, so only their calls wait for each other.
 
+use super::cli::Signer;
 use super::session::{Session, failed, usage};
+use crate::wallet::commands::signing_key;
 use smt_api::methods;
 use smt_api::schema::{Empty, OperationResult, SubmitOperation, TIMEOUT_MS_MAX};
 use smt_api::wire::HexBytes;
@@ -11,10 +13,11 @@ use smt_base::clock::Clock;
 use smt_base::durable;
 use smt_base::output::{Exit, Failure, chain, say};
 use smt_ledger::objects::MAX_REGISTRY_FUEL;
+use smt_types::address::Hrp;
 use smt_types::crypto::SecretKey;
 use smt_types::operation::{CALL_US, MAX_ARGUMENT_BYTES, MAX_OPERATION_BYTES};
 use smt_types::{Address, Bounded, Canonical as _, NetworkId, Operation, Seq, SignedOperation};
-use smt_wallet::secret::PassphraseSource;
+use smt_wallet::secret::{PassphraseSource, Seed, read_seed};
 use std::fs::File;
 use std::io::{self, Read, Seek, Write};
 use std::path::{Path, PathBuf};
@@ -32,6 +35,12 @@ const AHEAD_US_MAX: u64 = 3_600_000_000;
 /// The wallet's folder of notes.
 const NOTES_DIR: &str = "calls";
 
+/// Name of the file with the key for objects alone.
+const KEY_FILE: &str = "objects.key";
+
+/// Name of the file that is locked while that key is made.
+const LOCK_FILE: &str = "objects.lock";
+
 /// A key that signs operations.
 #[derive(Debug)]
 pub(super) struct Signing {
@@ -42,8 +51,34 @@ pub(super) struct Signing {
     pub(super) sponsor: Option<PassphraseSource>,
 }
 
+impl Signing {
+    /// The key that signs: the named one, or else the wallet's only key. On a development network the default is a key for objects alone,
+    /// which needs no passphrase. No recovery phrase restores that one, so it must own nothing on other networks.
+    pub(super) fn of(dir: PathBuf, session: &Session, signer: &Signer) -> Result<Signing, Failure> {
+        durable::make_dir(&dir).map_err(|error| Failure::file(&dir, &error))?;
+        if signer.from.is_some() || signer.key_file.is_some() || session.hrp != Hrp::Dev {
+            let key = signing_key(&dir, signer.from.as_ref(), signer.key_file.as_deref(), &signer.passphrase)?;
+            return Ok(Signing { key, wallet_dir: dir, sponsor: None });
+        }
+        let path = dir.join(KEY_FILE);
+        // Two commands may begin at once.
+        let _lock = locked(&dir.join(LOCK_FILE)).map_err(|error| Failure::file(&dir, &error))?;
+        if !path.exists() {
+            let seed = Seed::generate()?;
+            durable::create(&path, hex::encode(seed.as_bytes()).as_bytes())
+                .map_err(|error| Failure::file(&path, &error))?;
+            say(&format!(
+                "A new key signs your operations: {}. Its holder owns the objects that you create.",
+                path.display()
+            ));
+        }
+        let key = SecretKey::from_seed(*read_seed(&path)?.as_bytes());
+        Ok(Signing { key, wallet_dir: dir, sponsor: Some(signer.passphrase.clone()) })
+    }
+}
+
 /// Opens or creates a file, and waits for its lock. Closing the file gives the lock up.
-pub(super) fn locked(path: &Path) -> io::Result<File> {
+fn locked(path: &Path) -> io::Result<File> {
     let file = File::options().read(true).write(true).create(true).truncate(false).open(path)?;
     file.lock().map(|()| file)
 }

@@ -125,8 +125,8 @@ impl Purchase {
         let payee = registry_of(inside.shard(session.info.level));
         let memo = funding_memo(&self.holder, Some(self.target)).into_bytes();
         let request = Request { payee, amount: self.deposit, memo, again: false, seq: None };
-        let sponsor = self.sponsor(session, signer)?;
-        let paid = pay(&signer.wallet_dir, &session.remote, sponsor.as_ref().unwrap_or(&signer.key), &request);
+        let (network, sponsor) = (session.pinned(&signer.wallet_dir)?, self.sponsor(session, signer)?);
+        let paid = pay(&network, &session.remote, sponsor.as_ref().unwrap_or(&signer.key), &request);
         let paid = paid.map_err(|failure| self.explain(session, signer, failure))?;
         let grown = session.await_quota(&self.holder, PATIENCE, |quota| quota.units >= self.target)?;
         paid.reported.map_or(Ok(()), |payment| payment.note())?;

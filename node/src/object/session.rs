@@ -1,6 +1,8 @@
 //! A node, and the objects that it shows.
 
 use super::values;
+use crate::wallet::choice::Choice;
+use crate::wallet::commands::contact;
 use serde_json::Value;
 use smt_api::error::ErrorKind;
 use smt_api::methods;
@@ -8,10 +10,12 @@ use smt_api::schema::{Empty, NodeInfo, ObjectInfo, ObjectQuery, ReadMode, ReadOb
 use smt_api::wire::{AddressText, HexBytes};
 use smt_base::output::{Exit, Failure};
 use smt_ledger::objects::{Description, Method};
-use smt_types::Address;
 use smt_types::address::Hrp;
+use smt_types::{Address, NetworkId, NetworkKind};
 use smt_wallet::endpoint::CallError;
+use smt_wallet::network::Network;
 use smt_wallet::remote::Remote;
+use std::path::Path;
 
 /// The node of a network.
 #[derive(Debug)]
@@ -43,16 +47,38 @@ pub(super) fn failed(error: CallError) -> Failure {
 }
 
 impl Session {
-    /// Asks the node which network it belongs to.
-    pub(super) fn open(remote: Remote) -> Result<Session, Failure> {
+    /// Asks the node which network it belongs to. Its word counts only for a development network that has no name in the wallet.
+    pub(super) fn open(remote: Remote, choice: &Choice) -> Result<Session, Failure> {
         let info = remote.call::<methods::GetNodeInfo>(&Empty {})?;
         let hrp = Hrp::parse(&info.address_prefix);
         let hrp =
             hrp.ok_or_else(|| Failure::text(Exit::Failed, "protocol", "the node has an unknown address prefix"))?;
-        if info.registry.is_none() {
+        let session = Session { remote, info, hrp };
+        let is_development = NetworkKind::of_number(NetworkId(session.info.network)) == NetworkKind::Development;
+        if session.remote.name().is_some() || !is_development {
+            session.pinned(&choice.dir()?)?;
+        }
+        if session.info.registry.is_none() {
             return Err(Failure::text(Exit::Failed, ErrorKind::NoObjects.word(), "this network has no shared objects"));
         }
-        Ok(Session { remote, info, hrp })
+        Ok(session)
+    }
+
+    /// The node's network as the wallet has pinned it, unless the node has misstated it. With another network's number, it would get
+    /// signatures that are valid there. With another level or other prices, it would misdirect or inflate deposits.
+    pub(super) fn pinned(&self, wallet_dir: &Path) -> Result<Network, Failure> {
+        let network = contact(wallet_dir, &self.remote, None)?;
+        let genesis = network.genesis();
+        let claimed = (NetworkId(self.info.network), self.hrp, self.info.level, self.prices());
+        if claimed != (genesis.network, genesis.hrp(), genesis.level, genesis.limits.prices) {
+            let text = format!(
+                "{} misstates the number, prefix, shards or prices of the network with genesis {}; use another endpoint",
+                self.remote.url()?,
+                network.hash()
+            );
+            return Err(Failure::text(Exit::Failed, "protocol", text));
+        }
+        Ok(network)
     }
 
     pub(super) fn show(&self, address: &Address) -> String {

@@ -44,7 +44,7 @@ impl Context {
 }
 
 /// The endpoint's network, which must be the named one, or else have the hash `wanted`. Prints a notice if it is new to the wallet.
-fn contact(wallet_dir: &Path, remote: &Remote, wanted: Option<Digest>) -> Result<Network, Failure> {
+pub(crate) fn contact(wallet_dir: &Path, remote: &Remote, wanted: Option<Digest>) -> Result<Network, Failure> {
     let network = Network::contact(wallet_dir, remote, remote.genesis_hash().or(wanted))?;
     network.news().into_iter().for_each(say);
     Ok(network)

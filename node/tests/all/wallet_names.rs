@@ -3,6 +3,7 @@
 use crate::support::net::PROGRAM;
 use crate::support::paynode::{Fault, PayNode, payer, serve};
 use serde_json::{Value, json};
+use smt_api::schema::NodeInfo;
 use smt_api::{ErrorKind, RpcError};
 use smt_types::address::Hrp;
 use smt_types::{Address, Canonical as _, NetworkKind, Purpose};
@@ -73,6 +74,29 @@ fn local_is_never_a_joined_network() {
     let ((_, joined, _), (_, own, _)) = (served(test_network()), served(PayNode::new(7, 0)));
     assert_eq!(smt_wallet::remote::local(&[&joined, DOWN, &own]).unwrap(), own);
     assert!(smt_wallet::remote::local(&[&joined]).unwrap_err().to_string().contains("--network"));
+}
+
+#[test]
+fn objects_are_signed_only_for_the_pinned_network_and_by_a_key_with_a_phrase() {
+    let (user, (node, url, hash)) = (User::new(), served(test_network()));
+    let line = format!("object release --rpc {url}");
+    assert!(user.json(&line)["message"].as_str().unwrap().contains("network add"));
+    user.done(&format!("network add one {url} --genesis-hash {hash}"));
+    let lies: [fn(&mut NodeInfo); 4] = [
+        |info| info.network = 9,
+        |info| info.network = u32::MAX,
+        |info| info.level = 3,
+        |info| info.address_prefix = Hrp::Dev.as_str().to_owned(),
+    ];
+    for lie in lies {
+        // The first answer only chooses the endpoint.
+        node.lie([lie, lie]);
+        user.fails("object release", "protocol", "misstates");
+    }
+    user.fails("object release", "no_key", "wallet new");
+    user.done("wallet new");
+    user.fails(&line, "no_prices", "");
+    assert!(!user.0.path().join(".local/share/smt/wallet/objects.key").exists());
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Sending, signing and submitting payments.
 
-use super::{Context, contact, only_key, parse_address, read_input};
+use super::{Context, only_key, parse_address, read_input};
 use crate::wallet::cli::{Payer, Send, Sign, Submit, Sum, Until, Wait, What};
 use serde_json::json;
 use smt_api::error::{ErrorKind, RpcError};
@@ -112,10 +112,9 @@ pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
 }
 
 /// Sends a payment for another command, and waits until it is final. Until the caller notes the report, an equal request continues this payment.
-pub(crate) fn pay(wallet_dir: &Path, remote: &Remote, key: &SecretKey, request: &Request) -> Result<Report, Failure> {
-    let network = contact(wallet_dir, remote, None)?;
+pub(crate) fn pay(network: &Network, remote: &Remote, key: &SecretKey, request: &Request) -> Result<Report, Failure> {
     let journal = Journal::open(network.dir(), network.id(), key.public().address())?;
-    let sender = Sender { endpoint: remote, network: &network, journal, on_resend: &on_resend };
+    let sender = Sender { endpoint: remote, network, journal, on_resend: &on_resend };
     told(&sender, sender.send(key, request, Patience::new(WaitFor::Final, Duration::from_secs(30))))
 }
 

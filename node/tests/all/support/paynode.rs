@@ -66,6 +66,8 @@ struct State {
     /// What its faucet can still give, if it has one.
     faucet: Option<u64>,
     is_behind: bool,
+    /// Changes its next answer to `smt_nodeInfo`, and so on.
+    lies: VecDeque<fn(&mut NodeInfo)>,
 }
 
 /// The node.
@@ -115,6 +117,11 @@ impl PayNode {
     /// From here on it reports that it is catching up.
     pub fn fall_behind(&self) {
         self.state().is_behind = true;
+    }
+
+    /// The next answers to `smt_nodeInfo` are changed like this, in order.
+    pub fn lie(&self, lies: impl IntoIterator<Item = fn(&mut NodeInfo)>) {
+        self.state().lies = lies.into_iter().collect();
     }
 
     /// Adds to a balance.
@@ -337,8 +344,11 @@ fn jub(key: &SecretKey) -> JubSecretKey {
 impl Endpoint for PayNode {
     fn node_info(&self) -> Result<NodeInfo, CallError> {
         let hash = smt_wallet::network::genesis_hash(&self.genesis).unwrap();
-        let state = self.state();
-        Ok(NodeInfo {
+        let (mut state, like) = (self.state(), example::<NodeInfo>());
+        let mut info = NodeInfo {
+            level: self.genesis.level,
+            limits: schema::LimitsInfo { prices: None, ..like.limits },
+            registry: Some(smt_ledger::objects::registry_of(ShardAddress::ROOT).to_bech32(self.genesis.hrp()).into()),
             network: self.genesis.network.0,
             kind: self.genesis.kind().into(),
             address_prefix: self.genesis.hrp().as_str().to_owned(),
@@ -346,7 +356,9 @@ impl Endpoint for PayNode {
             readiness: if state.is_behind { schema::Readiness::CatchingUp } else { schema::Readiness::Ready },
             faucet: state.faucet.map(|_| example()),
             ..example()
-        })
+        };
+        state.lies.pop_front().into_iter().for_each(|lie| lie(&mut info));
+        Ok(info)
     }
 
     fn genesis(&self) -> Result<GenesisReply, CallError> {
