@@ -145,6 +145,11 @@ impl File {
         if self.operators.len() > SEATS_MAX {
             return Err(format!("operators has {} files, but at most {SEATS_MAX} are allowed", self.operators.len()));
         }
+        // Errors and warnings repeat these names, and the description comes from somebody else.
+        let is_plain = |name: &PathBuf| !name.to_string_lossy().contains(char::is_control);
+        if !self.operators.iter().chain(&self.verifying_key).all(is_plain) {
+            return Err("the name of a file has a control character".to_owned());
+        }
         if self.faucet.is_some() && kind != NetworkKind::Test {
             return Err("only a test network can have a faucet".to_owned());
         }

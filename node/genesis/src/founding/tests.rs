@@ -90,6 +90,13 @@ fn the_network_follows_from_the_content_of_the_files_alone() {
 }
 
 #[test]
+fn a_description_cannot_write_on_the_terminal() {
+    let folder = Folder::new();
+    let error = folder.refuses(&folder.description.replace("eve", "\\u001b[2Jeve"), &["control character"]);
+    assert!(!error.contains('\u{1b}'));
+}
+
+#[test]
 fn a_changed_operator_file_is_refused() {
     let folder = Folder::new();
     let (good, other) = (folder.read("bob"), operator("bob", &[seeds(1)]));
