@@ -19,6 +19,7 @@ use smt_api::schema::{ByAddress, Faucet, OperationsQuery, TIMEOUT_MS_MAX, WaitFo
 use smt_api::wire::{AddressText, Decimal};
 use smt_base::output::{Exit, Failure, Report, say};
 use smt_ledger::objects::{RegistryMethod, program_hash};
+use smt_types::address::Hrp;
 use smt_types::{Address, Digest};
 use smt_wallet::remote::Remote;
 use std::path::{Component, Path, PathBuf};
@@ -133,9 +134,11 @@ fn is_play_money(session: &Session) -> bool {
     kind != smt_types::NetworkKind::Value
 }
 
-/// Fills the signer's account from the faucet, if storage costs money and the account is low.
+/// Fills the signer's account from a development network's faucet, if storage costs money and the account is low. A test network's faucet
+/// would refuse so much to anybody who has had money today.
 fn take_money(session: &Session, signer: &Signing) -> Result<(), Failure> {
-    let Some(faucet) = session.info.faucet.as_ref().filter(|_| session.prices().is_some()) else { return Ok(()) };
+    let is_wanted = session.hrp == Hrp::Dev && session.prices().is_some();
+    let Some(faucet) = session.info.faucet.as_ref().filter(|_| is_wanted) else { return Ok(()) };
     let address = AddressText(session.show(&signer.key.public().address()));
     let account = session.remote.call::<methods::GetAccount>(&ByAddress { address: address.clone() });
     if !account.is_ok_and(|account| account.balance.0 > faucet.amount_max.0 / 2) {
