@@ -25,7 +25,8 @@ const REPORT: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(10)];
 
 /// Prove the state of a network, cut after cut.
 ///
-/// Each proof verifies the one before and goes to the node, which passes it on. While nothing changes, there is one proof every ten minutes.
+/// Each proof verifies the one before and goes to the node, which passes it on. While nothing changes, there is one
+/// proof every ten minutes.
 ///
 /// One prover per network is enough. It keeps no state and can be killed at any time: it continues from the node's
 /// newest proof. `smt-node dev` and `smt-node run` start a prover themselves with --circuits.
