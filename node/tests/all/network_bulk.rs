@@ -9,6 +9,7 @@ use smt_api::schema::{
 };
 use smt_api::wire::{Hex32, HexBytes};
 use smt_api::{ClientError, ErrorKind};
+use smt_consensus::timeouts::{RoundTrip, Wait};
 use smt_harness::Signal;
 use smt_types::{NetworkId, PaymentId, SignedPayment};
 use std::collections::{BTreeMap, BTreeSet};
@@ -249,9 +250,10 @@ fn a_flood_is_answered_payment_by_payment_and_the_replica_goes_on() {
     let begin = Instant::now();
     let refused = std::thread::scope(|scope| {
         let two = [calls[0], calls[1]].map(|call| scope.spawn(|| submit(entry, call.to_vec(), WaitFor::Received)));
-        two.into_iter().flat_map(|call| call.join().unwrap()).find(|outcome| outcome.result.is_none())
+        two.into_iter().flat_map(|call| call.join().unwrap()).filter_map(|outcome| outcome.error).collect::<Vec<_>>()
     });
-    assert!(refused.is_none() || begin.elapsed() >= Duration::from_millis(250), "{refused:?}");
+    let is_burst = begin.elapsed() < Duration::from_micros(RoundTrip::NEAR.wait_us(Wait::Queue));
+    assert_eq!(refused.iter().find(|error| is_burst || error.kind != ErrorKind::Overloaded), None);
     // Buffers, caches and the clients' own memory grow at first; from a quarter of the flood on nothing does.
     let before = AtomicUsize::new(usize::MAX);
     let (answered, taken, overloaded) = (AtomicUsize::new(0), AtomicUsize::new(0), AtomicUsize::new(0));
