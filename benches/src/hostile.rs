@@ -44,6 +44,9 @@ const POST: u32 = 4;
 /// What each replica keeps of old epochs.
 const RETAIN_BYTES: u64 = 512 << 20;
 
+/// The same with `--steady`, where they have to reach it in the first quarter of the run.
+const STEADY_RETAIN_BYTES: u64 = 128 << 20;
+
 /// Flags of `smt-bench hostile`.
 #[derive(Clone, Debug, clap::Args)]
 pub struct Options {
@@ -70,6 +73,21 @@ pub struct Options {
     pub json: Option<PathBuf>,
 }
 
+impl Options {
+    fn retain_bytes(&self) -> u64 {
+        if self.steady { STEADY_RETAIN_BYTES } else { RETAIN_BYTES }
+    }
+}
+
+/// A call of the chat.
+#[derive(Clone, Copy, Debug, serde::Serialize)]
+struct Call {
+    method: &'static str,
+    /// When it began, in seconds of the run.
+    at_s: f64,
+    took_s: f64,
+}
+
 /// The network under attack.
 struct Bench<'a> {
     options: &'a Options,
@@ -84,8 +102,7 @@ struct Bench<'a> {
 /// What honest users and operators have seen.
 struct Seen {
     payments: Outcome,
-    /// The time of each call of the chat.
-    chat: Vec<Duration>,
+    chat: Vec<Call>,
     /// How long a new replica took to catch up, and the most memory that it had.
     fetch: Option<(Duration, u64)>,
     usage: Vec<Usage>,
@@ -103,7 +120,8 @@ impl Bench<'_> {
         let settings = dir.join("settings.toml");
         std::fs::create_dir_all(dir)?;
         std::fs::write(&settings, "[rpc]\nconnections_per_address_max = 256\n")?;
-        let flags = ["--retain-bytes".into(), RETAIN_BYTES.to_string().into(), "--config".into(), settings.into()];
+        let flags =
+            ["--retain-bytes".into(), options.retain_bytes().to_string().into(), "--config".into(), settings.into()];
         let spec = Spec { node, shape, layout: Layout::Processes };
         let processes = Processes::start(&spec, dir, &|_, words| [words, flags.to_vec()].concat())?;
         let Target { genesis, endpoints, .. } = Target::of(&processes)?;
@@ -131,8 +149,8 @@ impl Bench<'_> {
             load::options::Options::augment_args(clap::Command::new("tps")).try_get_matches_from(line.split(' '))?;
         let mut options = load::options::Options::from_arg_matches(&matches)?;
         options.genesis = Some(self.home.path("net/genesis.bin"));
-        // By the end of a long run, the replicas have deleted the receipts that would be checked.
-        options.every_receipt = (!self.options.short).then_some(0);
+        // The receipts of the last seconds: the replicas soon delete older ones.
+        options.every_receipt = Some(5);
         let outcome = tps::run(&options)?;
         ensure!(outcome.complete, "payments have stopped: {}", outcome.stopped.unwrap_or_default());
         Ok(outcome)
@@ -143,7 +161,9 @@ impl Bench<'_> {
         if let Some(rate) = rate.or(short.then_some(100)).or(steady.then_some(1_000)) {
             return Ok(rate.into());
         }
-        let highest = self.pay("--find-max --rate 4000")?.certified_per_second;
+        let search = self.pay("--find-max --rate 4000")?;
+        passed(&search)?;
+        let highest = search.certified_per_second;
         println!("the highest rate of payments is {highest:.0} a second");
         Ok((highest / 4.0).round())
     }
@@ -218,14 +238,15 @@ impl Bench<'_> {
                     self.user(number.saturating_add(1_000))?.fire(std::iter::repeat_n(add, 50))
                 }));
             }
+            let start = Instant::now();
             let chatter = |user: User| {
                 self.every(scope, Duration::from_millis(500), move |number| {
-                    let began = Instant::now();
-                    match number % 2 {
-                        0 => drop(user.call(chat, POST, &["hello, how is everybody today?".into()])?),
-                        _ => user.read(chat, LATEST, &[20.into()])?,
-                    }
-                    Ok(began.elapsed())
+                    let at_s = start.elapsed().as_secs_f64();
+                    let method = match number % 2 {
+                        0 => user.call(chat, POST, &["hello, how is everybody today?".into()]).map(|_| "post")?,
+                        _ => user.read(chat, LATEST, &[20.into()]).map(|()| "latest")?,
+                    };
+                    Ok(Call { method, at_s, took_s: start.elapsed().as_secs_f64() - at_s })
                 })
             };
             let chatters: Vec<_> = users.into_iter().map(chatter).collect();
@@ -263,14 +284,17 @@ fn report(bench: &Bench<'_>, calm: Option<&Outcome>, seen: Seen) -> Result<()> {
     if let Some(calm) = calm.map(p99_ms) {
         println!("  {:.2} times the {calm:.1} ms without attacks (bound 2): {}", p99 / calm, judged(p99 <= 2.0 * calm));
     }
-    chat.sort_unstable();
+    chat.sort_by(|one, other| other.took_s.total_cmp(&one.took_s));
     let [median, longest] =
-        [chat.get(chat.len() / 2), chat.last()].map(|time| time.map_or(f64::NAN, Duration::as_secs_f64));
+        [chat.get(chat.len() / 2), chat.first()].map(|call| call.map_or(f64::NAN, |call| call.took_s));
     println!(
         "chat: {} calls, median {median:.3} s, longest {longest:.3} s (bound 1): {}",
         chat.len(),
         judged(longest <= 1.0)
     );
+    for Call { method, at_s, took_s } in chat.iter().take(10).filter(|call| call.took_s > 1.0) {
+        println!("  `{method}` at {at_s:.0} s took {took_s:.3} s");
+    }
     if let Some((time, memory)) = fetch {
         println!("a new replica has caught up after {:.0} s, with at most {:.0} MiB", time.as_secs_f64(), mib(memory));
     }
@@ -278,7 +302,8 @@ fn report(bench: &Bench<'_>, calm: Option<&Outcome>, seen: Seen) -> Result<()> {
     let series = |of: fn(&Usage) -> u64| usage.iter().map(of).collect::<Vec<_>>();
     let (memory, disk) = (series(|usage| usage.memory), series(|usage| usage.disk));
     let peaks = [series(|usage| usage.memory_peak), disk.clone()].map(|values| values.into_iter().max().unwrap_or(0));
-    let limits = [bounds.memory_bytes(), bounds.disk_bytes(RETAIN_BYTES, to_u64(payments.certified_per_second))];
+    let disk_max = bounds.disk_bytes(bench.options.retain_bytes(), to_u64(payments.certified_per_second));
+    let limits = [bounds.memory_bytes(), disk_max];
     for (((name, values), peak), limit) in [("memory", memory), ("disk", disk)].into_iter().zip(peaks).zip(limits) {
         println!("{name} of a replica: at most {:.0} MiB (bound {:.0})", mib(peak), mib(limit));
         if bench.options.steady {
@@ -292,13 +317,18 @@ fn report(bench: &Bench<'_>, calm: Option<&Outcome>, seen: Seen) -> Result<()> {
     }
     if let Some(path) = &bench.options.json {
         let figures = json!({
-            "p99_ms": p99, "calm_p99_ms": calm.map(p99_ms), "chat_longest_s": longest, "payments": payments.seconds,
+            "p99_ms": p99, "calm_p99_ms": calm.map(p99_ms), "chat": chat, "payments": payments.seconds,
             "fetch_s": fetch.map(|(time, _)| time.as_secs_f64()), "usage": usage,
         });
         crate::report::json::save(path, &serde_json::to_string_pretty(&figures)?)?;
     }
     ensure!(counts.r#final == counts.offered, "not all payments have become final: {counts:?}");
-    let checks = calm.into_iter().chain([&payments]).flat_map(|outcome| outcome.checks.all());
+    calm.into_iter().chain([&payments]).try_for_each(passed)
+}
+
+/// Fails if a check of money, roots, receipts or balances has.
+fn passed(payments: &Outcome) -> Result<()> {
+    let checks = payments.checks.all().into_iter();
     let failed: Vec<_> = checks.filter(|(_, check)| check.verdict == Verdict::Fail).collect();
     ensure!(failed.is_empty(), "checks of the payments have failed: {failed:?}");
     Ok(())

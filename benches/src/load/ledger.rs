@@ -28,7 +28,7 @@ use crate::result::Counts;
 const BACKOFF: u64 = 100_000_000;
 /// Longest such wait.
 const BACKOFF_MAX: u64 = 1_000_000_000;
-/// Most payments kept for the check of receipts.
+/// Most payments kept for the check of receipts: the newest, because replicas may have deleted older receipts.
 const SAMPLES_MAX: usize = 2_000;
 
 /// The ledger of a run.
@@ -50,7 +50,7 @@ pub struct LoadLedger {
     tails: u64,
     awaited: u8,
     step: u32,
-    samples: Vec<Sample>,
+    samples: VecDeque<Sample>,
     finals_since_sample: u64,
 }
 
@@ -84,7 +84,7 @@ impl LoadLedger {
             tails: 0,
             awaited: Stage::ALL.iter().fold(0, |bits, stage| bits | stage.bit()),
             step: 0,
-            samples: Vec::new(),
+            samples: VecDeque::new(),
             finals_since_sample: 0,
         }
     }
@@ -130,7 +130,7 @@ impl LoadLedger {
     }
 
     /// Payments kept for the check of receipts.
-    pub fn samples(&self) -> &[Sample] {
+    pub fn samples(&self) -> &VecDeque<Sample> {
         &self.samples
     }
 
@@ -346,10 +346,11 @@ impl LoadLedger {
         self.tails = self.tails.saturating_add(1);
         self.finals_since_sample = self.finals_since_sample.saturating_add(1);
         let shard = self.accounts.shard_of(account);
-        if every > 0 && self.finals_since_sample >= every && self.samples.len() < SAMPLES_MAX {
+        if every > 0 && self.finals_since_sample >= every {
             self.finals_since_sample = 0;
             if let Some((payment, _)) = self.accounts.next_payment(account) {
-                self.samples.push(Sample { id: payment.payment.id(), shard });
+                self.samples.push_back(Sample { id: payment.payment.id(), shard });
+                self.samples.drain(..self.samples.len().saturating_sub(SAMPLES_MAX));
             }
         }
         self.accounts.settle(account);

@@ -112,7 +112,7 @@ pub struct Options {
     /// Seconds after its intended time at which a payment is given up.
     #[arg(long, value_name = "S", default_value_t = 10.0)]
     pub give_up: f64,
-    /// Fetch and verify the receipt of every n-th final payment (at most 2000); 0: none [default: 1000; 100 with --short]
+    /// Fetch and verify the receipt of every n-th final payment (the last 2000); 0: none [default: 1000; 100 with --short]
     #[arg(long, value_name = "N")]
     pub every_receipt: Option<u64>,
 
