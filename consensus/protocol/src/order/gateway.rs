@@ -35,7 +35,9 @@ impl Order {
         };
         let (key, seq) = (signed.operation.lane_id(), signed.operation.seq);
         if self.pool.get_mut(&key, seq).is_none() {
-            self.keep(cx, me, signed.clone(), Some(state));
+            // Peers expect a member's operation in the log whatever its seq, so it must not wait for its turn here.
+            let state = (!is_member(cx, &signed.operation.caller)).then_some(state);
+            self.keep(cx, me, signed.clone(), state);
             self.arrivals.count(cx.now);
             self.fresh.push(signed);
         }
