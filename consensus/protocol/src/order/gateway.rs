@@ -229,7 +229,9 @@ impl Order {
         if self.pool.review(cx.now, |lane| cx.ledger.lane(lane)) {
             self.flush_soon(cx);
         }
-        if self.pool.start_sweep(cx.now) {
+        // The sequencer may lack what waits here. It must get a copy before it is suspected, and a large pool pauses for longer than that.
+        let idle_since = self.pool.waiting_since(entry_time(cx)).map(|since| since.max(self.final_at));
+        if self.pool.start_sweep(cx.now, idle_since.map(|since| since.saturating_add(cx.wait_us(Wait::Resend)))) {
             self.sweep(cx);
         }
         self.send_open_entries(cx);

@@ -172,7 +172,8 @@ pub(crate) struct Pool {
     lines: BTreeMap<Share, BTreeMap<u64, LaneId>>,
     /// For each share, the lanes whose next operation could run, by their `ready_since`.
     ready: BTreeMap<Share, BTreeSet<(u64, LaneId)>>,
-    /// When the next sweep is due.
+    /// When the last sweep began, and when the next is due.
+    swept_at: u64,
     sweep_at: u64,
     count: usize,
     /// Operations that have ever come.
@@ -467,9 +468,11 @@ impl Pool {
     }
 
     /// Whether it is time for a sweep: [`Pool::expired`] and [`Pool::again`], which read every operation.
-    pub(crate) fn start_sweep(&mut self, now: u64) -> bool {
-        let is_due = now >= self.sweep_at;
+    /// The first call from `urgent_at` on starts one even during the pause.
+    pub(crate) fn start_sweep(&mut self, now: u64, urgent_at: Option<u64>) -> bool {
+        let is_due = now >= self.sweep_at || urgent_at.is_some_and(|at| self.swept_at < at && at <= now);
         if is_due {
+            self.swept_at = now;
             self.sweep_at = now.saturating_add(SWEEP_US.saturating_mul(u64::try_from(self.count).unwrap_or(0)));
         }
         is_due
@@ -490,14 +493,15 @@ impl Pool {
                     *count = count.saturating_add(usize::from(waiting.is_in_turn));
                     !waiting.is_in_turn || *count > AGAIN_MAX
                 };
-                if is_left_out || waiting.due > now {
+                // Only a copy that is sent counts as a try, or an operation's turn could come in the middle of a long backoff.
+                if is_left_out || waiting.due > now || (waiting.from != me && !waiting.is_in_turn) {
                     continue;
                 }
                 waiting.tries = waiting.tries.saturating_add(1);
                 waiting.due = now.saturating_add(round_trip.backed_off_us(Wait::Resend, waiting.tries));
                 if waiting.from == me {
                     own.push(waiting.signed.clone());
-                } else if waiting.is_in_turn {
+                } else {
                     others.push(waiting.signed.clone());
                 }
             }
@@ -525,6 +529,7 @@ impl Pool {
     fn stall(&mut self, key: &LaneId, seq: Seq) {
         let lane = self.lanes.get_mut(key).filter(|lane| lane.state.is_some() && !planted(Bug::StormOfCuts));
         let Some(lane) = lane else { return };
+        lane.resume = None;
         for (_, waiting) in lane.operations.range_mut(seq..).take_while(|(_, waiting)| waiting.is_in_turn) {
             waiting.is_in_turn = false;
             if let Some(portion) = self.portions.get_mut(&waiting.from) {
@@ -536,3 +541,6 @@ impl Pool {
         }
     }
 }
+
+#[cfg(test)]
+mod tests;

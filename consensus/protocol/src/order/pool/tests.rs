@@ -1,0 +1,97 @@
+//! Random calls, made as a replica makes them. After each, the indexes and counters must be those that the lanes give.
+
+use super::*;
+use smt_types::{Address, Bounded, NetworkId, PublicKey, Signature};
+
+/// An operation in one of nine lanes, three at each object. Object 0 stands for members' own operations.
+fn operation(lane: u64, seq: u64, expires_us: u64) -> Operation {
+    let (object, caller) = (Address([lane as u8 / 3; 32]), PublicKey::from_bytes([9; 32]).unwrap());
+    let (network, seq, arguments) = (NetworkId(0), Seq(seq), Bounded::default());
+    Operation { network, object, caller, lane, seq, expires_us, fuel: 0, method: 0, arguments }
+}
+
+fn check(pool: &Pool, now: u64, at: &str) {
+    let mut model = Pool::default();
+    for (key, lane) in &pool.lanes {
+        let mut turn = lane.state.filter(|state| state.is_open).map(|state| state.next);
+        for (seq, waiting) in &lane.operations {
+            let is_in_turn = lane.state.is_none() || turn.take_if(|turn| turn == seq).is_some();
+            assert_eq!(waiting.is_in_turn, is_in_turn, "{at}: is_in_turn");
+            turn = seq.next().filter(|_| is_in_turn);
+            let portion = model.portions.entry(waiting.from).or_default();
+            (portion.all, portion.early) = (portion.all + 1, portion.early + usize::from(!is_in_turn));
+            let holding = portion.holdings.entry(lane.share).or_insert((2, BTreeMap::new()));
+            holding.1.insert(waiting.number, (*key, *seq));
+            model.count += 1;
+        }
+        assert_eq!(lane.ready_since.is_some(), lane.operations.values().next().unwrap().is_in_turn, "{at}: since");
+        assert!(lane.place.is_some() || !lane.clone().find_unlisted(now), "{at}: not in line");
+        lane.ready_since.map(|since| model.ready.entry(lane.share).or_default().insert((since, *key)));
+        lane.place.map(|place| model.lines.entry(lane.share).or_default().insert(place, *key));
+    }
+    assert_eq!((&pool.ready, &pool.lines, pool.count), (&model.ready, &model.lines, model.count), "{at}");
+    for (from, portion) in &pool.portions {
+        let Portion { all, early, holdings, .. } = model.portions.remove(from).unwrap_or_default();
+        let loads = holdings.iter().map(|(share, (weight, held))| (load(held.len(), *weight), *share)).collect();
+        assert_eq!((portion.all, portion.early), (all, early), "{at}");
+        assert_eq!((&portion.holdings, &portion.loads), (&holdings, &loads), "{at}");
+    }
+}
+
+#[test]
+fn indexes_and_counters_follow_the_lanes() {
+    for seed in 1..=100u64 {
+        let mut bits = seed;
+        let mut draw = |below: u64| {
+            bits = bits.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+            (bits >> 33) % below
+        };
+        let (mut pool, mut now, mut next, mut is_open) = (Pool::default(), 0, [0; 9], [true; 3]);
+        for step in 0..400 {
+            now += draw(300_000);
+            let (at, lane, call) = (format!("seed {seed}, step {step}"), draw(9) as usize, draw(20));
+            let operation = operation(lane as u64, next[lane] + draw(4), now + 1 + draw(30_000_000));
+            let (key, seq, share) = (operation.lane_id(), operation.seq, Share::Quota(operation.object));
+            // The ledger changes: an operation runs, a lane is forgotten (even at once), an object closes or opens.
+            let ran = Seq(next[lane]);
+            match call {
+                0..3 if is_open[lane / 3] => next[lane] = if draw(8) == 0 { 0 } else { ran.0 + 1 },
+                3 => next[lane] = 0,
+                4 => is_open[lane / 3] = draw(3) > 0,
+                _ => {}
+            }
+            let ledger = |key: &LaneId| {
+                let (next, is_open) = (Seq(next[key.lane as usize]), is_open[key.lane as usize / 3]);
+                (key.lane >= 3).then_some(LaneState { next, until_us: u64::MAX, is_open })
+            };
+            let state = ledger(&key);
+            match call {
+                0..3 if is_open[lane / 3] => drop(pool.passed(now, &key, ran, state)),
+                3 if draw(2) == 0 => pool.update(now, &key, state),
+                3 | 4 => _ = pool.review(now, ledger),
+                5 if state.is_none() => drop(pool.remove(&key, seq)),
+                5 => pool.unlist(&key, seq),
+                6 => drop(pool.expired(now, now)),
+                7 | 8 if pool.has_ready(&share, (now, now), ledger) => assert!(pool.take(&share).is_some(), "{at}"),
+                9 => {
+                    let tries = |pool: &Pool| -> u32 {
+                        pool.lanes.values().flat_map(|lane| lane.operations.values()).map(|held| held.tries).sum()
+                    };
+                    let (before, (own, others)) = (tries(&pool), pool.again(now, RoundTrip::NEAR, ReplicaIndex(0)));
+                    assert_eq!(tries(&pool) - before, (own.len() + others.len()) as u32, "{at}: a try without a copy");
+                }
+                _ => {
+                    state.and_then(|_| pool.give_way(&operation, now));
+                    check(&pool, now, &at);
+                    // Portions of twelve fill up.
+                    let claim = Claim { from: ReplicaIndex(draw(2) as _), members: POOL_MAX / 12, share, weight: 2 };
+                    if pool.get_mut(&key, seq).is_none() && pool.has_room(&claim, &key, seq, state) {
+                        let signed = SignedOperation { operation, signature: Signature([0; 64]) };
+                        pool.insert(now, now, &claim, signed, state);
+                    }
+                }
+            }
+            check(&pool, now, &at);
+        }
+    }
+}
