@@ -78,12 +78,15 @@ struct Lane {
 impl Lane {
     /// Moves `resume` to the first operation that no entry names. Returns whether that one can run after those before it.
     fn find_unlisted(&mut self, time_us: u64) -> bool {
-        let first = self.state.map_or(Seq(0), |state| state.next);
-        let mut seq = self.resume.map_or(first, |resume| resume.max(first));
+        let Some(state) = self.state else {
+            // Peers judge the sequencer by the oldest, and a lying member can always send one with a lower seq.
+            let unlisted = self.operations.iter().filter(|(_, waiting)| !waiting.is_listed);
+            self.resume = unlisted.min_by_key(|(_, waiting)| waiting.number).map(|(seq, _)| *seq);
+            return self.resume.is_some();
+        };
+        let mut seq = self.resume.map_or(state.next, |resume| resume.max(state.next));
         for (found, waiting) in self.operations.range(seq..) {
-            let may_run =
-                |state: LaneState| state.is_open && *found == seq && waiting.signed.operation.is_timely(time_us);
-            if !self.state.is_none_or(may_run) {
+            if !(state.is_open && *found == seq && waiting.signed.operation.is_timely(time_us)) {
                 break;
             }
             if !waiting.is_listed {
@@ -486,7 +489,10 @@ impl Pool {
         me: ReplicaIndex,
     ) -> (Vec<SignedOperation>, Vec<SignedOperation>) {
         let (mut own, mut others, mut old) = (Vec::new(), Vec::new(), BTreeMap::<Share, usize>::new());
-        for lane in self.lanes.values_mut() {
+        // The oldest first, or a caller could choose lanes that always come before another's.
+        let mut lanes: Vec<&mut Lane> = self.lanes.values_mut().collect();
+        lanes.sort_by_key(|lane| lane.ready_since);
+        for lane in lanes {
             for waiting in lane.operations.values_mut() {
                 let is_left_out = waiting.tries >= TRIES_ALL && {
                     let count = old.entry(lane.share).or_default();

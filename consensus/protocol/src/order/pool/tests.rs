@@ -95,3 +95,33 @@ fn indexes_and_counters_follow_the_lanes() {
         }
     }
 }
+
+fn insert(pool: &mut Pool, now: u64, operation: Operation, state: Option<LaneState>) {
+    let claim = Claim { from: ReplicaIndex(0), members: 3, share: Share::Confirmations, weight: 1 };
+    pool.insert(now, now, &claim, SignedOperation { operation, signature: Signature([0; 64]) }, state);
+}
+
+#[test]
+fn a_members_operations_are_listed_as_they_came() {
+    let mut pool = Pool::default();
+    [5, 9, 1].into_iter().for_each(|seq| insert(&mut pool, 0, operation(0, seq, 1), None));
+    let share = Share::Confirmations;
+    let listed = std::iter::from_fn(|| pool.has_ready(&share, (0, 0), |_| None).then(|| pool.take(&share))?);
+    assert_eq!(listed.map(|signed| signed.operation.seq.0).collect::<Vec<_>>(), [5, 9, 1]);
+}
+
+#[test]
+fn the_oldest_lane_is_sent_again_whatever_its_number() {
+    let (mut pool, state) = (Pool::default(), LaneState { next: Seq(0), until_us: u64::MAX, is_open: true });
+    (0..100).for_each(|now| insert(&mut pool, now, operation(99 - now, 0, u64::MAX), Some(state)));
+    let [.., last] = [1, 2, 3].map(|round| pool.again(round * 5_000_000, RoundTrip::NEAR, ReplicaIndex(0)).0);
+    assert_eq!((last.len(), last[0].operation.lane), (AGAIN_MAX, 99));
+}
+
+#[test]
+fn a_silent_log_cuts_the_pause_between_sweeps_short_once() {
+    let mut pool = Pool::default();
+    (0..100).for_each(|seq| insert(&mut pool, 0, operation(0, seq, 1), None));
+    let sweeps = [(1, None), (2, None), (3, Some(4)), (4, Some(4)), (5, Some(4))];
+    assert_eq!(sweeps.map(|(now, urgent_at)| pool.start_sweep(now, urgent_at)), [true, false, false, true, false]);
+}
