@@ -380,14 +380,15 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
     let network = Arc::new(network);
     let book = book.map(|book| book.places).unwrap_or_default();
     let peer_book = Arc::new(PeerBook::new(book.iter().map(|(node, entry)| (*node, entry.peer))));
-    // A follower accepts loopback addresses if its bootnode has one.
+    // A follower accepts loopback addresses if its bootnode has one, or its address book has no others.
     let known = book.values().map(|entry| &entry.addr).chain(bootnodes.iter().map(|entry| &entry.addr));
     let names = Arc::new(Names::new(known.chain(&addresses.announce)));
     names.clone().look_up().await;
     let is_loopback = |entry: &Multiaddr| names.of(entry).iter().any(|at| at.ip().is_loopback());
     let is_found_on_loopback = if node.is_follower() {
         // Without any address given, only stored records are used, which were checked on arrival.
-        (bootnodes.is_empty() && book.is_empty()) || bootnodes.iter().any(|entry| is_loopback(&entry.addr))
+        (bootnodes.is_empty() && book.values().all(|entry| is_loopback(&entry.addr)))
+            || bootnodes.iter().any(|entry| is_loopback(&entry.addr))
     } else {
         addresses.found(&addresses.listen).iter().any(is_loopback)
     };
