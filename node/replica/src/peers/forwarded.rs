@@ -15,11 +15,13 @@ pub const CREDITED: &str = "credited";
 pub const WAIT_CREDITED: &str = "wait_credited";
 /// A newer proof of the network's state than the asker's.
 pub const PROVEN: &str = "proven";
+/// A proof that a follower has from its prover. Nobody asks a follower for it.
+pub const OFFER_PROOF: &str = "offer_proof";
 /// Receipts, from this replica's own records only; null where it has none.
 pub const RECEIPTS: &str = "receipts";
 
 /// Those of the questions above that followers may ask.
-pub const FOR_FOLLOWERS: [&str; 4] = [ADDRESSES, CREDITED, PROVEN, WAIT_CREDITED];
+pub const FOR_FOLLOWERS: [&str; 5] = [ADDRESSES, CREDITED, OFFER_PROOF, PROVEN, WAIT_CREDITED];
 
 /// Parameters of [`WAIT_CREDITED`].
 #[derive(Clone, Debug, Serialize, Deserialize)]

@@ -16,7 +16,8 @@ use smt_gossip::{Bytes, RequestError};
 use smt_replica::ingress::Forwarded;
 use smt_replica::peers::discovery::Ask;
 use smt_replica::peers::forwarded::{
-    ADDRESSES, Answer, CREDITED, Call, FOR_FOLLOWERS, PROVEN, RECEIPTS, WAIT_CREDITED, WaitCredited, decode, encode,
+    ADDRESSES, Answer, CREDITED, Call, FOR_FOLLOWERS, OFFER_PROOF, PROVEN, RECEIPTS, WAIT_CREDITED, WaitCredited,
+    decode, encode,
 };
 use smt_replica::seat::candidates::Progress;
 use smt_replica::sync;
@@ -314,6 +315,7 @@ impl Local {
         match call.method.as_str() {
             ADDRESSES => reply(&params::<Ask>(&call.params)?.answer(&self.view.records).map_err(invalid)?),
             PROVEN => reply(&self.newer(&params(&call.params)?)),
+            OFFER_PROOF => reply(&self.take_from_follower(params(&call.params)?)?),
             CREDITED => {
                 let epoch = self.credited_epoch(&params::<Hex32>(&call.params)?.into()).await;
                 if epoch.is_none() && !call.only_if_fresh {

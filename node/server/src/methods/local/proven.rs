@@ -1,7 +1,9 @@
 //! The newest proven cut: verified, stored in a file, and exchanged between replicas.
 //!
 //! Proofs come from a prover (`smt_submitGlobalProof`) or from other replicas: every two seconds a node asks a random one
-//! for a newer proof. A proof travels with the headers that it proves. A node accepts it if
+//! for a newer proof. Nobody asks a follower, so it offers its prover's proof on the same occasion.
+//!
+//! A proof travels with the headers that it proves. A node accepts it if
 //!
 //! - it is valid;
 //! - it is *newer*: its oldest header is, or else the second oldest, and so on. Neither its number nor its newest header counts, because
@@ -20,7 +22,7 @@ use smt_consensus::verify::Refused;
 use smt_genesis::NetworkKey;
 use smt_ledger::history::{StoredHistory, Transactions};
 use smt_ledger::{CutTrie, light};
-use smt_replica::peers::forwarded::PROVEN;
+use smt_replica::peers::forwarded::{OFFER_PROOF, PROVEN};
 use smt_types::crypto::Field;
 use smt_types::hierarchy::global_root;
 use smt_types::message::NodeId;
@@ -28,6 +30,7 @@ use smt_types::{Address, Canonical as _, Epoch, PaymentId, ShardAddress, Snapsho
 use smt_verify::State;
 use std::io;
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
 use std::time::Duration;
 
@@ -96,6 +99,10 @@ pub(crate) struct Proven {
     /// The key to verify proofs, read when first needed.
     key: OnceLock<Option<NetworkKey>>,
     newest: Mutex<Option<Arc<ProvenCut>>>,
+    /// Whether a replica has sent the newest, so that it need not be offered to them.
+    is_from_replica: AtomicBool,
+    /// Held while a follower's offer is verified. Anybody can be a follower, so they get one thread together.
+    offers: Mutex<()>,
     accounts: Mutex<Accounts>,
     transactions: Mutex<Option<Arc<Transactions>>>,
 }
@@ -168,6 +175,7 @@ impl Local {
                 return Ok(false);
             }
             *newest = Some(cut.clone());
+            self.proven.is_from_replica.store(false, Ordering::Relaxed);
         }
         // A lost file only costs a request to another replica, so a full disk is no reason to refuse a proof.
         if let Err(error) =
@@ -258,6 +266,13 @@ impl Local {
         self.take_proof(offered.bundle, &offered.headers.unwrap_or_default())
     }
 
+    /// Accepts a follower's offer like [`Local::take_proof`], unless another is being verified.
+    pub(crate) fn take_from_follower(&self, offered: GlobalProof) -> Result<bool, RpcError> {
+        let busy = |_| RpcError::new(ErrorKind::Overloaded, "another follower's proof is being verified");
+        let _turn = self.proven.offers.try_lock().map_err(busy)?;
+        tokio::task::block_in_place(|| self.take_offered(offered))
+    }
+
     /// Answers another replica's request.
     pub(crate) fn newer(&self, asked: &Newer) -> Option<GlobalProof> {
         let newest = self.proven()?;
@@ -273,14 +288,21 @@ impl Local {
         let Some(other) = shuffled(others).next() else { return };
         let asked = Newer { times: self.proven().map(|newest| newest.times()).unwrap_or_default() };
         match self.ask_replica::<_, Option<GlobalProof>>(other, PROVEN, &asked, ANSWER).await {
-            Ok(Some(offered)) => {
-                let taken = tokio::task::block_in_place(|| self.take_offered(offered));
-                if let Err(error) = taken {
-                    tracing::debug!(%other, %error, "refusing a proof");
-                }
-            }
-            Ok(None) => {}
+            Ok(Some(offered)) => match tokio::task::block_in_place(|| self.take_offered(offered)) {
+                Ok(is_taken) => _ = self.proven.is_from_replica.fetch_or(is_taken, Ordering::Relaxed),
+                Err(error) => tracing::debug!(%other, %error, "refusing a proof"),
+            },
+            Ok(None) => self.offer(other).await,
             Err(error) => tracing::debug!(%other, %error, "cannot get a proof"),
+        }
+    }
+
+    /// Sends a replica the proof that this follower has from a prover. It does so again and again, because a liar may accept and drop it.
+    async fn offer(&self, other: NodeId) {
+        let is_own = self.handle.node().is_follower() && !self.proven.is_from_replica.load(Ordering::Relaxed);
+        let Some(newest) = self.proven().filter(|_| is_own) else { return };
+        if let Err(error) = self.ask_replica::<_, bool>(other, OFFER_PROOF, &newest.reply(true), ANSWER).await {
+            tracing::debug!(%other, %error, "cannot pass a proof on");
         }
     }
 
