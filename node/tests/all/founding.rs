@@ -76,7 +76,8 @@ fn replicas_and_whole_shards_start_days_apart() {
     let home = Home::empty("3", 3);
     let [early, late] = [0, 1].map(|index| ShardAddress::new(1, index).unwrap());
     home.found(&funded(early));
-    let [payer, payee] = [early, late].map(|shard| Person::new(load_account(SEED, shard, 0), 1));
+    let [payer, payee] =
+        [early, late].map(|shard| Person { prefix: Hrp::Main, ..Person::new(load_account(SEED, shard, 0), 1) });
 
     // Three days ago, one shard had a quorum, one a single replica, and one none.
     let clock = preload::compile("wrongclock");

@@ -66,7 +66,9 @@ fn a_stranger_joins_with_url_and_hash_and_the_same_follower_asks_for_a_seat() {
     output(request.current_dir(&home.dir)).unwrap();
     let (candidate, _) = joined(join(&home, url, &hash, &format!("--keys new.key --listen {HERE}")));
     drop(candidate);
-    Process::spawn(join(&home, url, &hash, "")).refused(&["another network, shard or seat"]);
+    let mut without_keys = Process::spawn(join(&home, url, &hash, ""));
+    without_keys.wait_error("another network, shard or seat");
+    assert!(!without_keys.ended(LONG).0.success());
 }
 
 #[test]

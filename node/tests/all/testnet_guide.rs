@@ -5,7 +5,7 @@
 //! A real key for proofs and a real proof take minutes. So in place of `zk setup` the test writes a key whose secrets it knows, and makes
 //! the proof with them. The nodes and the light client verify it like any other.
 
-use crate::support::net::{Endpoint, LONG, PROGRAM, eventually, node, reserve_ports, turn};
+use crate::support::net::{self, Endpoint, LONG, PROGRAM, eventually, node, reserve_ports, turn};
 use crate::support::prover::Prover;
 use crate::trapdoor::Trapdoor;
 use crate::verifying_keys::of_coordinator;
@@ -194,7 +194,7 @@ fn three_operators_found_a_testnet_and_a_stranger_uses_it() {
     assert!(replicas.iter().all(|replica| replica.info().unwrap().faucet.is_none()));
 
     let shard = ShardAddress::new(1, 2).unwrap();
-    let friend = crate::support::net::Person::new(load_account(1, shard, 0), 1);
+    let friend = net::Person { prefix: Hrp::Test, ..net::Person::new(load_account(1, shard, 0), 1) };
     let mut stranger = Person::new("stranger");
     stranger.run(&format!("url={url} hash={hash} friend={}", friend.address.to_bech32(Hrp::Test)));
     // Instead of a terminal, and of the usual port.

@@ -125,6 +125,7 @@ impl Rng {
 /// Somebody with a key.
 #[derive(Clone)]
 pub struct Person {
+    pub prefix: Hrp,
     pub key: SecretKey,
     pub address: Address,
     pub shard: ShardAddress,
@@ -133,7 +134,7 @@ pub struct Person {
 impl Person {
     pub fn new(key: SecretKey, level: u8) -> Person {
         let address = key.public().address();
-        Person { key, address, shard: address.shard(level) }
+        Person { prefix: Hrp::Dev, key, address, shard: address.shard(level) }
     }
 
     /// A new one of a shard.
@@ -147,7 +148,7 @@ impl Person {
     }
 
     pub fn text(&self) -> AddressText {
-        self.address.to_bech32(Hrp::Dev).into()
+        self.address.to_bech32(self.prefix).into()
     }
 }
 
