@@ -12,6 +12,9 @@ import { type NodeInfo, type Operation } from "./rpc.js";
 import { isObject } from "./text.js";
 import { WalletPage } from "./wallet.js";
 
+/** The replica number of a node without a seat. */
+const FOLLOWER = 255;
+
 /** The parts of the address behind `#/`. */
 function useRoute(): string[] {
   const read = () => location.hash.toLowerCase().replace(/^#\/?/, "").split("/");
@@ -109,6 +112,7 @@ function App() {
           {replaced ? <>Another network runs here now. <button onClick={() => location.reload()}>Show it</button></>
             : connected === false ? "The connection is lost; trying again"
             : error ? "The node does not answer; trying again"
+            : info?.replica === FOLLOWER ? `Follower of shard ${info.shard}`
             : info ? `Replica ${info.shard}/${info.replica}` : "Connecting"}
         </p>
         <Verdict proven={proven} />

@@ -87,8 +87,8 @@ export function ProofPage({ info, proven }: { info?: NodeInfo; proven: Proven })
     <main>
       <h1>Proof</h1>
       <p>
-        One proof of 325 bytes stands for the state of the whole network. This page checks it, and so finds a node that errs. A node that
-        cheats could also serve another page: against that, check proofs with <code>smt-node light verify</code> on your machine.
+        One proof of 325 bytes stands for the state of the whole network. On a development network this page checks it, and so finds a node
+        that errs. A node that cheats could also serve another page: against that, check proofs with <code>smt-node light verify</code> on your machine.
       </p>
       {shown ? (
         <section>

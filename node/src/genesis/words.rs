@@ -45,7 +45,7 @@ pub(super) fn network(genesis: &Genesis, hash: &Digest) -> anyhow::Result<String
     };
     let fees = match genesis.fee_accounts.len() {
         0 => "none",
-        _ if burns_fees(genesis) => "burned: nobody has the keys of the fee accounts",
+        _ if burns_fees(genesis) => "burned: they go to the fee accounts, whose keys nobody has",
         _ => "go to the fee account of each shard",
     };
     let proofs = NetworkKey::of(genesis)?.map(|key| key.trust().to_string());

@@ -126,7 +126,7 @@ impl ProveCommand {
         say(&format!("readers of these proofs are told: {trust}"));
         self.print_json(&json!({ "opened": source.key.circuit, "trust": trust.as_str(), "cost": usage.cost() }))?;
         let mut left = self.count.unwrap_or(u64::MAX);
-        let mut proven: Option<Instant> = None;
+        let (mut proven, mut last_error) = (None::<Instant>, String::new());
         while left > 0 {
             let is_due = self.count.is_some() || proven.is_none_or(|proven| proven.elapsed() >= REST);
             let is_due = if is_due { Ok(true) } else { source.has_news() };
@@ -138,7 +138,11 @@ impl ProveCommand {
                 }
                 Ok(false) => std::thread::sleep(PAUSE),
                 Err(error) => {
-                    say(&format!("{error:#}"));
+                    // Most errors last for many attempts, as when the node is still waiting for a header.
+                    let text = format!("{error:#}");
+                    if std::mem::replace(&mut last_error, text.clone()) != text {
+                        say(&text);
+                    }
                     std::thread::sleep(PAUSE);
                 }
             }

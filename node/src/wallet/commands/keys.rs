@@ -90,6 +90,12 @@ pub(super) fn recover(context: &Context, flags: &Recover) -> Result<Report, Fail
         }
         _ => error.into(),
     })?;
+    if hrp == Hrp::Dev {
+        // On a new machine the wallet knows no network yet, and the address would look like a stranger's.
+        say(
+            "this is the key's address on development networks; after `smt-node join`, `wallet list` shows the one that you know",
+        );
+    }
     Ok(kept(&keystore, &entry, hrp, "keep the recovery phrase, as this file does not have it"))
 }
 
