@@ -9,6 +9,7 @@ use crate::shape::{Shape, check_size};
 use serde::Deserialize;
 use smt_base::durable;
 use smt_base::text::decode;
+use smt_types::address::AddressError;
 use smt_types::genesis::VERIFYING_KEY_BYTES;
 use smt_types::{Address, Amount, NetworkKind, Rules, ShardAddress};
 use std::collections::BTreeMap;
@@ -239,7 +240,10 @@ impl Limits {
 /// # Errors
 /// What is wrong with it. A text that is no address may be a secret, so it is not repeated.
 pub fn key_address(text: &str, kind: NetworkKind) -> Result<Address, String> {
-    let (hrp, address) = Address::parse(text).map_err(|error| error.to_string())?;
+    let (hrp, address) = Address::parse(text).map_err(|error| match error {
+        AddressError::Prefix { .. } => format!("addresses of this network begin with \"{}1\"", kind.hrp().as_str()),
+        other => other.to_string(),
+    })?;
     if hrp != kind.hrp() {
         let (wanted, found) = (kind.hrp().as_str(), hrp.as_str());
         return Err(format!(
