@@ -41,6 +41,7 @@ const RETAIN_BYTES: u64 = 4 << 30;
 #[derive(Debug, Args)]
 pub struct JoinCommand {
     /// Any endpoint of the network, such as https://testnet.example.org
+    #[allow(rustdoc::bare_urls, reason = "this is the help text")]
     #[arg(env = "SMT_JOIN_URL", hide_env_values = true, value_parser = names::endpoint)]
     url: String,
     /// The network's genesis hash, from a source that you trust
