@@ -19,7 +19,8 @@ pub struct RpcConfig {
     pub response_bytes_max: usize,
     /// Calls per batch.
     pub batch_calls_max: usize,
-    /// Subscriptions per connection.
+    /// Subscriptions per connection. Beyond the first 16 of each connection, an address may have as many, and all clients together
+    /// four times as many.
     pub subscriptions_max: usize,
     /// Events queued per subscription before its reader counts as too slow.
     pub subscription_queue_max: usize,
@@ -60,7 +61,7 @@ impl Default for RpcConfig {
             request_bytes_max: 1 << 20,
             response_bytes_max: 8 << 20,
             batch_calls_max: 50,
-            subscriptions_max: 16,
+            subscriptions_max: 1_024,
             subscription_queue_max: 1_024,
             socket_calls_max: 256,
             rate_per_s: 2_000,

@@ -79,7 +79,7 @@ kinds! {
     RateLimited = "rate_limited", -32005, true;
     /// The endpoint has too many connections.
     TooManyConnections = "too_many_connections", -32005, true;
-    /// The connection has too many subscriptions.
+    /// The connection, its address or the node has too many subscriptions.
     TooManySubscriptions = "too_many_subscriptions", -32005, false;
     /// The payment or operation was signed for another network.
     WrongNetwork = "wrong_network", -32000, false;

@@ -186,7 +186,7 @@ macro_rules! for_each_method {
                 "smt_getAccountHistory", GetAccountHistory, get_account_history, Followers, Present,
                     schema::AccountHistory => schema::History,
                     Read, 5, None, &[BadAddress, WrongPrefix, Pruned, ShardUnavailable],
-                    "An account's payments that are in a cut, newest first, in pages: a payment appears a second or two after it is final. Empty for an address that has never received a payment.";
+                    "An account's payments that are in a cut, in pages: newest first, or oldest first to follow an account with `after`. A payment appears a second or two after it is final. Empty for an address that has never received a payment.";
                 "smt_getTransaction", GetTransaction, get_transaction, Followers, Past,
                     schema::ById => schema::Transaction,
                     Read, 1, None, &[UnknownTransaction, Pruned, ShardUnavailable],

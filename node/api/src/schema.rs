@@ -392,6 +392,10 @@ pub struct AccountHistory {
     /// The `next` of the previous page; absent for the newest page.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub before: Option<String>,
+    /// Asks for the entries after this one, oldest first: a `cursor`, or the `next` of such a page. The empty string stands for the
+    /// oldest entry that the node has. Excludes `before`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub after: Option<String>,
     /// Number of entries, 1 to 100. Default 100.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub limit: Option<u32>,
@@ -427,14 +431,18 @@ pub struct HistoryEntry {
     /// Epoch of the account's shard that has the payment.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub epoch: Option<Decimal<u64>>,
+    /// The entry's position, for `before` and `after`. It is the same at every node, and later entries have greater ones, compared as
+    /// strings.
+    pub cursor: String,
 }
 
 /// Reply of `smt_getAccountHistory`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct History {
-    /// Newest first.
+    /// Newest first; with `after`, oldest first.
     pub entries: Vec<HistoryEntry>,
-    /// Cursor of the next page with older payments; absent at the end.
+    /// Cursor of the next page with older payments; absent at the end. With `after` it is always present, and is the `after` of the
+    /// next request.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
     /// The node has no payments from before this epoch; absent if it has all.
@@ -786,8 +794,9 @@ pub struct GenesisReply {
     pub shards: Vec<GenesisShard>,
     /// Digest of the genesis file, domain `GenesisFile`.
     pub file_digest: Hex32,
-    /// The canonical genesis file, if it fits into a reply. Clients that do not trust the node can compare its
-    /// digest with one from another source.
+    /// Root of the headers of epoch 0. With it, a client can recompute the genesis hash from the file.
+    pub root: Hex32,
+    /// The canonical genesis file, if it fits into a reply.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub file: Option<HexBytes>,
     /// The key for proofs of the state, if the genesis file has one: 296 bytes, compressed.

@@ -260,6 +260,9 @@ fn call_example(method: &MethodRow) -> Value {
             let object = example::signed_operation().operation.object.to_bech32(Hrp::Dev);
             json!({ "object": object, "method": 4, "arguments": "8166636f6c6f7572", "read": "confirmed", "after": "1024" })
         }
+        "smt_getAccountHistory" => {
+            json!({ "address": example::payer().public().address().to_bech32(Hrp::Dev), "after": "", "limit": 10 })
+        }
         _ => realistic("", (method.params.example)()),
     }
 }

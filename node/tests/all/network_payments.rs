@@ -195,13 +195,27 @@ fn every_endpoint_serves_every_shard() {
         for shard in &shards {
             let payer = net.person(*shard, 0);
             let history = eventually("a history of nine payments", net::LONG, || {
-                let asked = schema::AccountHistory { address: payer.text(), before: None, limit: Some(100) };
+                let asked =
+                    schema::AccountHistory { address: payer.text(), before: None, after: None, limit: Some(100) };
                 let history = endpoint.client.call::<GetAccountHistory>(&asked).map_err(|error| error.to_string())?;
                 if history.entries.len() == net.endpoints.len() { Ok(history) } else { Err(format!("{history:?}")) }
             });
             let mut found: Vec<u64> = history.entries.iter().map(|entry| entry.seq.0).collect();
             found.sort_unstable();
             assert_eq!(found, (0..net.endpoints.len() as u64).collect::<Vec<_>>());
+            // Oldest first, with each page from another node.
+            let (mut after, mut followed) = (Some(String::new()), Vec::new());
+            let mut others = net.endpoints.iter().cycle();
+            eventually("the same history, oldest first", net::LONG, || {
+                let (address, limit) = (payer.text(), Some(4));
+                let asked = schema::AccountHistory { address, before: None, after: after.clone(), limit };
+                let page = others.next().unwrap().client.call::<GetAccountHistory>(&asked);
+                let page = page.map_err(|error| error.to_string())?;
+                after = page.next;
+                followed.extend(page.entries.into_iter().map(|entry| (entry.id, entry.cursor)));
+                if followed.len() < history.entries.len() { Err(format!("{followed:?}")) } else { Ok(()) }
+            });
+            assert!(followed.into_iter().eq(history.entries.into_iter().rev().map(|entry| (entry.id, entry.cursor))));
             eventually("a proof of the final balance", net::LONG, || {
                 let (epoch, balance) = proven(net, endpoint, payer);
                 if balance == net.start_balance - 45 { Ok(()) } else { Err(format!("{balance} at epoch {epoch}")) }

@@ -55,7 +55,11 @@ fn what_is_gone_is_said_to_be_and_the_rest_answers_as_before() {
     }
     let at = net.at(nodes[0]);
     let history = |before| {
-        let asked = AccountHistory { address: alice.text(), before, limit: Some(2) };
+        let asked = AccountHistory { address: alice.text(), before, after: None, limit: Some(2) };
+        at.client.call::<GetAccountHistory>(&asked)
+    };
+    let follow = |after: &str| {
+        let asked = AccountHistory { address: alice.text(), before: None, after: Some(after.into()), limit: Some(2) };
         at.client.call::<GetAccountHistory>(&asked)
     };
     let page = eventually("a page of the history", LONG, || match history(None) {
@@ -77,7 +81,10 @@ fn what_is_gone_is_said_to_be_and_the_rest_answers_as_before() {
     }
     // Nobody can tell it from one that there never was.
     assert!(gone(at.transaction(PaymentId(Digest([7; 32])))) >= kept);
+    assert!(gone(follow(&page.entries[1].cursor)) >= kept);
     assert!(gone(history(page.next)) >= kept);
+    // A client that follows a quiet account gets a cursor that is still kept.
+    assert!(follow(&follow("").unwrap().next.unwrap()).unwrap().entries.is_empty());
     let page = history(None).unwrap();
     assert!(page.entries.is_empty() && page.next.is_none() && page.first_epoch.unwrap().0 >= kept, "{page:?}");
     let status = smt(&["status", "--state", home.state(nodes[0]).to_str().unwrap()]).output().unwrap();

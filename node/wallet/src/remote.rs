@@ -173,7 +173,12 @@ impl Endpoint for Remote {
     }
 
     fn history(&self, address: &str, before: Option<String>, limit: u32) -> Result<History, CallError> {
-        self.call::<methods::GetAccountHistory>(&AccountHistory { address: address.into(), before, limit: Some(limit) })
+        self.call::<methods::GetAccountHistory>(&AccountHistory {
+            address: address.into(),
+            before,
+            after: None,
+            limit: Some(limit),
+        })
     }
 
     fn submit(&self, payment: &SignedPayment, wait: WaitFor, timeout: Duration) -> Result<Submitted, CallError> {

@@ -99,6 +99,9 @@ impl schema::AccountHistory {
 
 impl Check for schema::AccountHistory {
     fn check(&self) -> Result<(), String> {
+        if self.before.is_some() && self.after.is_some() {
+            return Err("give either `before` or `after`".to_owned());
+        }
         match self.page_size() {
             1..=HISTORY_LIMIT_MAX => Ok(()),
             limit => Err(format!("limit is {limit}; 1 to {HISTORY_LIMIT_MAX} are allowed")),

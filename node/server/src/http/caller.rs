@@ -75,14 +75,14 @@ pub(crate) fn subnet(client: IpAddr) -> IpAddr {
     }
 }
 
-/// Counts connections by address.
+/// Counts connections or subscriptions by address.
 #[derive(Debug)]
 pub(crate) struct Addresses {
     open: Mutex<HashMap<IpAddr, usize>>,
     max: usize,
 }
 
-/// A counted connection. Dropping it ends the count.
+/// One that is counted. Dropping it ends the count.
 #[derive(Debug)]
 pub(crate) struct Entry {
     of: Arc<Addresses>,
@@ -90,12 +90,12 @@ pub(crate) struct Entry {
 }
 
 impl Addresses {
-    /// Allows `max` connections per address.
+    /// Allows `max` per address.
     pub(crate) fn new(max: usize) -> Arc<Addresses> {
         Arc::new(Addresses { open: Mutex::default(), max })
     }
 
-    /// Counts a connection of `ip`; `None` if it has too many.
+    /// Counts one more for `ip`; `None` if it has too many.
     pub(crate) fn enter(self: &Arc<Self>, ip: IpAddr) -> Option<Entry> {
         let key = subnet(ip);
         let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);

@@ -3,7 +3,7 @@
 use super::caller::Client;
 use super::rate::RateLimit;
 use super::request::{self, Call, Request};
-use super::subscriptions::Subscriptions;
+use super::subscriptions::{Pool, Subscriptions};
 use crate::getters;
 use axum::body::Bytes;
 use futures::FutureExt;
@@ -143,13 +143,15 @@ pub(crate) struct Dispatcher {
     handler: Box<dyn Handler>,
     pub(crate) config: RpcConfig,
     rate: RateLimit,
+    subscriptions: Pool,
     traffic: Traffic,
 }
 
 impl Dispatcher {
     pub(crate) fn new<B: Backend>(backend: Arc<B>, config: RpcConfig) -> Dispatcher {
         let (rate, traffic) = (RateLimit::new(&config), Traffic::default());
-        Dispatcher { handler: Box::new(Erased(backend)), rate, traffic, config }
+        let subscriptions = Pool::new(config.subscriptions_max);
+        Dispatcher { handler: Box::new(Erased(backend)), rate, subscriptions, traffic, config }
     }
 
     pub(crate) fn health(&self) -> Health {
@@ -334,7 +336,7 @@ impl Dispatcher {
             CallSubscribe::NAME => {
                 let request = decode::<Subscribe>(params)?;
                 let subscriptions = caller.subscriptions.ok_or_else(websocket_only)?;
-                let id = subscriptions.reserve(self.config.subscriptions_max)?;
+                let id = subscriptions.reserve(&self.subscriptions, caller.client)?;
                 Ok(Box::pin(async move {
                     let topic = request.topic;
                     let (sink, source) = EventSink::new(self.config.subscription_queue_max, caller.memory.clone());

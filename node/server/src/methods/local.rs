@@ -25,12 +25,14 @@ use smt_replica::seat::SeatService;
 use smt_replica::watches::SubmitError;
 use smt_store::disk::Committed;
 use smt_store::{Column, KeyRange, Order};
+use smt_types::crypto::Field;
 use smt_types::evidence::Evidence;
 use smt_types::header::CertifiedHeader;
+use smt_types::hierarchy::global_root;
 use smt_types::{Address, Amount, Bounded, Canonical, Digest, Epoch, PaymentId, ReplicaIndex, Seq, ShardAddress, Slot};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use counters::Tally;
@@ -49,6 +51,7 @@ pub struct Local {
     pub(crate) proven: Proven,
     pub(crate) queues: Queues,
     pub(crate) seat_service: Arc<SeatService>,
+    genesis_root: OnceLock<Field>,
 }
 
 /// Maximum number of incoming payments in an answer.
@@ -72,7 +75,16 @@ impl Local {
             proven,
             queues: Queues::default(),
             seat_service,
+            genesis_root: OnceLock::new(),
         }
+    }
+
+    /// The root over the headers of epoch 0. It takes some Poseidon hashes for each shard, so it is computed once.
+    pub(super) fn genesis_root(&self) -> Field {
+        *self.genesis_root.get_or_init(|| {
+            let leaves: Vec<Field> = self.view.network.genesis_headers.iter().map(|header| header.poseidon()).collect();
+            global_root(self.view.genesis.level, &leaves).expect("a network has one header for each shard")
+        })
     }
 
     pub(crate) fn committed(&self) -> Committed<'_> {
@@ -182,21 +194,30 @@ impl Local {
         params: schema::AccountHistory,
     ) -> Result<schema::History, RpcError> {
         let address = self.address(&params.address)?;
-        self.until_indexed().await?;
+        // Rows of a later cut may be written in part, and a client that follows the account would skip the others.
+        let end = archive::received_key(&address, self.until_indexed().await?, u64::MAX);
         let limit = usize::try_from(params.page_size()).unwrap_or(100);
-        let (pruned, mut range) = (self.pruned(), KeyRange::prefix(&address.0));
-        if let Some(before) = &params.before {
-            let cursor = hex::decode(before).ok().filter(|cursor| cursor.starts_with(&address.0));
-            let wrong = || {
-                RpcError::new(ErrorKind::InvalidParams, "`before` is not the `next` of an earlier page of this account")
-            };
-            let cursor = cursor.ok_or_else(wrong)?;
-            if archive::read_history_key(&cursor).is_some_and(|(epoch, _, _)| epoch < pruned) {
+        let cursor = |name: &str, text: &str| {
+            let key = hex::decode(text).ok().filter(|key| key.starts_with(&address.0));
+            key.and_then(|key| Some((archive::read_history_key(&key)?.0, key))).ok_or_else(|| {
+                RpcError::new(ErrorKind::InvalidParams, format!("`{name}` is no cursor of this account's history"))
+            })
+        };
+        let before = params.before.as_deref().map(|text| cursor("before", text)).transpose()?;
+        let after = params.after.as_deref().filter(|text| !text.is_empty());
+        let after = after.map(|text| cursor("after", text)).transpose()?;
+        let (pruned, mut range) = (self.pruned(), KeyRange::prefix(&address.0).before(&end));
+        if let Some((epoch, key)) = &before {
+            if *epoch < pruned {
                 return Err(past::pruned("older payments were deleted here", pruned));
             }
-            range = range.before(&cursor);
+            range = range.before(key);
         }
-        let scan = || self.handle.store().scan(Column::History, &range, Order::Descending, limit);
+        if let Some((_, key)) = &after {
+            range = range.after(key);
+        }
+        let order = if params.after.is_some() { Order::Ascending } else { Order::Descending };
+        let scan = || self.handle.store().scan(Column::History, &range, order, limit);
         let rows = tokio::task::block_in_place(scan).map_err(store_error)?;
         let hrp = self.view.hrp();
         let committed = self.committed();
@@ -207,15 +228,23 @@ impl Local {
             true => Stage::Snapshotted,
             false => Stage::Credited,
         };
-        let entries: Vec<HistoryEntry> =
-            tokio::task::block_in_place(|| rows.iter().filter_map(|(key, value)| reader.entry(key, value)).collect());
+        let read = || rows.iter().filter_map(|(key, value)| Some((key, reader.entry(key, value)?))).collect();
+        let entries: Vec<(&Vec<u8>, HistoryEntry)> = tokio::task::block_in_place(read);
         // Some may have been deleted while they were read.
-        let pruned = self.pruned();
+        let (pruned, first_kept) = (self.pruned(), self.first_kept());
+        if after.as_ref().is_some_and(|(epoch, _)| *epoch < first_kept) {
+            return Err(past::pruned("payments after this cursor may have been deleted here", first_kept));
+        }
         let is_kept = |key: &[u8]| archive::read_history_key(key).is_some_and(|(epoch, _, _)| epoch >= pruned);
-        let last = rows.last().filter(|(key, _)| rows.len() == limit && is_kept(key));
-        let next = last.map(|(key, _)| hex::encode(key));
+        let last = rows.last().filter(|_| rows.len() == limit).map(|(key, _)| key);
+        let next = match order {
+            Order::Descending => last.filter(|key| is_kept(key)),
+            // The cursor may come from a node that is ahead of this one.
+            Order::Ascending => last.or(Some(&end)).max(after.as_ref().map(|(_, key)| key)),
+        };
+        let next = next.map(hex::encode);
         let fee = self.view.genesis.limits.prices.map(|prices| Decimal(prices.fee.0));
-        let entries = entries.into_iter().filter(|row| row.epoch >= pruned).map(|row| schema::HistoryEntry {
+        let entries = entries.into_iter().filter(|(key, _)| is_kept(key)).map(|(key, row)| schema::HistoryEntry {
             id: row.id.into(),
             direction: if row.out { Direction::Out } else { Direction::In },
             counterparty: address_text(&row.counterparty, hrp),
@@ -227,8 +256,9 @@ impl Local {
             returned: row.returned.then_some(true),
             collected: row.collected.then_some(true),
             epoch: Some(Decimal(row.epoch.0)),
+            cursor: hex::encode(key),
         });
-        let first_epoch = Some(self.first_kept()).filter(|first| first.0 > 0).map(|first| Decimal(first.0));
+        let first_epoch = Some(first_kept).filter(|first| first.0 > 0).map(|first| Decimal(first.0));
         Ok(schema::History { entries: entries.collect(), next, first_epoch })
     }
 
@@ -266,15 +296,15 @@ impl Local {
         HistoryReader::new(&reader).entry(&key, &value).map(|row| row.id)
     }
 
-    /// Waits until the histories include all decided cuts: a fraction of a second at most.
-    async fn until_indexed(&self) -> Result<(), RpcError> {
+    /// Waits until the histories include all decided cuts: a fraction of a second at most. Returns the newest cut that they include.
+    async fn until_indexed(&self) -> Result<Epoch, RpcError> {
         let ask = || self.handle.ask(|replica, _| (replica.decided(), replica.indexed()));
         let (decided, mut indexed) = ask().await?;
         while indexed < decided {
             tokio::time::sleep(Duration::from_millis(10)).await;
             (_, indexed) = ask().await?;
         }
-        Ok(())
+        Ok(indexed)
     }
 
     /// The epoch whose cut credited a payment from another shard, if any.

@@ -394,6 +394,7 @@ impl Backend for NodeBackend {
             supply: Decimal(u128::from(view.network.supply.0)),
             shards: shards.collect(),
             file_digest: view.genesis.file_digest().into(),
+            root: Hex32(*self.local.genesis_root().as_bytes()),
             file: (file.len() <= FILE_BYTES_MAX).then_some(HexBytes(file)),
             verifying_key: view.genesis.verifying_key().map(|key| HexBytes(key.to_vec())),
             verifying_key_hash: key.as_ref().map(|key| Hex32(*key.vk_hash.as_bytes())),

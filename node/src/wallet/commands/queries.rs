@@ -187,6 +187,7 @@ fn own_payments(
             seq: Decimal(seq.0),
             stage: Stage::Final,
             memo: HexBytes(payment.memo.to_vec()),
+            cursor: String::new(),
             returned: None,
             collected: None,
             epoch: Some(Decimal(epoch)),
