@@ -20,7 +20,7 @@
 pub(crate) mod caller;
 pub mod dispatch;
 pub mod origin;
-mod pages;
+pub mod pages;
 pub mod rate;
 mod request;
 pub mod server;

@@ -66,10 +66,11 @@ fn place(origin: &str) -> Option<&str> {
     origin.strip_prefix("http://").or_else(|| origin.strip_prefix("https://"))
 }
 
-/// Whether a page comes from this machine.
+/// Whether a page comes from this machine. Browsers resolve every name below `localhost` to loopback (RFC 6761), and `object dev` gives one
+/// to each object.
 fn is_local(origin: &str) -> bool {
-    let name = place(origin).map(without_port);
-    name.is_some_and(|name| name.eq_ignore_ascii_case("localhost") || ["127.0.0.1", "[::1]"].contains(&name))
+    let name = place(origin).map(|place| without_port(place).to_ascii_lowercase());
+    name.is_some_and(|name| name.ends_with(".localhost") || ["localhost", "127.0.0.1", "[::1]"].contains(&&*name))
 }
 
 /// IP addresses are always accepted, since they cannot be re-bound. Names must be known.
@@ -115,6 +116,8 @@ mod tests {
             ("http://localhost:5173", true),
             ("http://127.0.0.1:8080", true),
             ("http://[::1]:8080", true),
+            ("http://0a1b.localhost:9200", true),
+            ("http://notlocalhost:9200", false),
             ("https://localhost.evil.example", false),
             ("http://127.0.0.1.evil.example", false),
             ("null", false),

@@ -7,7 +7,7 @@ use axum::http::{HeaderMap, HeaderValue, Response, StatusCode, header};
 use std::sync::LazyLock;
 
 /// The page runs what comes from this node and nothing else. The light client needs WebAssembly.
-const POLICY: &str = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; style-src 'self'; connect-src 'self'; img-src data:; \
+pub const POLICY: &str = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; style-src 'self'; connect-src 'self'; img-src data:; \
                       base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
 macro_rules! files {
@@ -33,7 +33,7 @@ static TAGS: LazyLock<Vec<String>> =
     LazyLock::new(|| FILES.iter().map(|(.., bytes)| format!("\"{}\"", blake3::hash(bytes).to_hex())).collect());
 
 /// The file at a path, if there is one. A browser that has it already gets only its name.
-pub(super) fn file(path: &str, request: &HeaderMap) -> Option<Response<Body>> {
+pub fn file(path: &str, request: &HeaderMap) -> Option<Response<Body>> {
     let ((_, kind, bytes), tag) = FILES.iter().zip(TAGS.iter()).find(|((known, ..), _)| *known == path)?;
     let is_known = request.get(header::IF_NONE_MATCH).is_some_and(|known| known.as_bytes().ends_with(tag.as_bytes()));
     let mut response = Response::new(Body::from(if is_known { &[] } else { *bytes }));
