@@ -71,4 +71,9 @@ impl Sampler {
     pub fn paid(&self, memo: &str) -> smt_client::Answer<u64> {
         self.object.ask(7, &[&memo.to_owned()])
     }
+
+    /// Emits undeclared events with the values 0, 1 and so on.
+    pub fn ring(&self, name: &str, times: u8) -> smt_client::Result<()> {
+        self.object.change(8, &[&name.to_owned(), &times])
+    }
 }

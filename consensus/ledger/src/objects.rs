@@ -71,8 +71,8 @@ mod usage;
 
 pub use call::{Call, Context, MAX_FUEL};
 pub use cuts::{trie_key, value_digest};
-pub use description::{Description, Field, FieldKind, Method, MethodKind, Named, Plain, Type, UPGRADE};
-pub use engine::{call_once, describe};
+pub use description::{Description, Event, Field, FieldKind, Method, MethodKind, Named, Plain, Type, UPGRADE};
+pub use engine::{call_once, describe, needs_floats};
 pub use entry::{Replay, Touched};
 pub use failure::{invalid_arguments, refuse, unknown_method};
 pub use instance::{Instance, Step, Upgrade};
@@ -85,7 +85,7 @@ pub use registry::{MAX_REGISTRY_FUEL, NO_QUOTA, RegistryMethod};
 pub use rehearsal::{Rehearsal, program_hash, rehearse};
 pub use size::{OBJECT_BYTES, Quota, Usage, compiled_cost, row_cost, units_for};
 pub use state::{MAX_KEY_BYTES, MAX_VALUE_BYTES, StateEntry};
-pub use structure::MAX_MODULE_BYTES;
+pub use structure::{MAX_MODULE_BYTES, imports};
 pub use trial::{Trial, Tried};
 
 pub(crate) use cuts::{Objects, Settlement};

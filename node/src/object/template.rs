@@ -74,7 +74,7 @@ pub(super) fn create(folder: &Path) -> Result<Report, Failure> {
 
 /// Writes the client of a program, with the library.
 pub(super) fn write_client(folder: &Path, language: Language, description: &Description) -> Result<Report, Failure> {
-    let Client { name, file, code } = smt_codegen::generate(language, description);
+    let Client { name, file, code } = smt_codegen::generate(language, description, smt_codegen::Library::Copy);
     let path = folder.join(&file);
     // The program chooses the file's name.
     let is_client = |text: String| text.lines().next().is_some_and(|line| line.ends_with(smt_codegen::MARK));

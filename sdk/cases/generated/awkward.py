@@ -55,6 +55,11 @@ class Promise_:
     is_set: bool
 
 
+@dataclass
+class Event:
+    value: Address | None
+
+
 class Array(SharedObject):
     """A program whose names clash with those of the languages, and which tries to inject code and to end the comment: */."""
 

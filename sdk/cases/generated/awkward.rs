@@ -73,6 +73,12 @@ smt_client::data! {
     }
 }
 
+smt_client::data! {
+    pub struct Event {
+        pub value: Option<smt_client::Address>,
+    }
+}
+
 /// A program whose names clash with those of the languages, and which tries to inject code and to end the comment: */.
 #[derive(Clone)]
 pub struct Array {

@@ -47,6 +47,11 @@ export interface Promise_16 {
 }
 const Promise_16 = () => t.record<Promise_16>({ isSet: t.bool });
 
+export interface Event {
+  value: Address | null;
+}
+const Event = () => t.record<Event>({ value: t.option(t.address) });
+
 /** A program whose names clash with those of the languages, and which tries to inject code and to end the comment: * /. */
 export class Array_ extends SharedObject {
   /** The sum. */

@@ -1,9 +1,11 @@
 //! Makes a description fit to be written as code.
 
-use smt_ledger::objects::{Description, Method, Named, Type};
+use crate::library::Library;
+use smt_ledger::objects::{self, Description, Method, Named, Type};
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 use unicode_normalization::UnicodeNormalization as _;
+use unicode_xid::UnicodeXID as _;
 
 /// What a language allows. The lists have the words that it, or the generated code, has taken.
 pub(super) struct Rules {
@@ -27,9 +29,21 @@ pub(super) struct Program {
     pub(super) types: Vec<Type>,
     /// Those that clients can call.
     pub(super) methods: Vec<Method>,
+    pub(super) events: Vec<Event>,
+    pub(super) library: Library,
 }
 
-pub(super) fn program(of: &Description, rules: &Rules) -> Program {
+/// A declared event.
+pub(super) struct Event {
+    /// As the program emits it. It has only ASCII letters, digits and `_`, so it can stand between quotes.
+    pub(super) name: String,
+    /// The client's method that follows it: `on_posted`, or `onPosted`.
+    pub(super) method: String,
+    pub(super) text: String,
+    pub(super) of: Type,
+}
+
+pub(super) fn program(of: &Description, rules: &Rules, library: Library) -> Program {
     let mut types = Types { rules, names: Names::new(rules.types), declared: Vec::new() };
     let name = types.names.free(pascal(&of.name));
     let mut names = Names::new(&format!("{} {}", rules.members, rules.methods));
@@ -41,7 +55,15 @@ pub(super) fn program(of: &Description, rules: &Rules) -> Program {
         ..*method
     };
     let methods = of.methods.iter().filter(|method| method.is_callable()).map(method).collect();
-    Program { name, text: line(&of.text), types: types.declared.into_iter().map(|(_, clean)| clean).collect(), methods }
+    let event = |event: &objects::Event| Event {
+        name: event.name.chars().filter(|letter| letter.is_ascii_alphanumeric() || *letter == '_').collect(),
+        method: names.free((rules.spell)(&format!("on_{}", event.name))),
+        text: line(&event.text),
+        of: types.clean(&event.of),
+    };
+    let events = of.events.iter().map(event).collect();
+    let types = types.declared.into_iter().map(|(_, clean)| clean).collect();
+    Program { name, text: line(&of.text), types, methods, events, library }
 }
 
 struct Types<'a> {
@@ -106,7 +128,8 @@ impl Names {
     }
 
     /// Takes the name. If it is taken, it gets a `_`, and then a number.
-    pub(super) fn free(&mut self, mut name: String) -> String {
+    pub(super) fn free(&mut self, name: String) -> String {
+        let mut name = identifier(&name);
         while !self.0.insert(name.clone()) {
             name += &if name.ends_with('_') { self.0.len().to_string() } else { "_".into() };
         }
@@ -114,13 +137,20 @@ impl Names {
     }
 }
 
+/// The name in the form in which compilers compare it, without what one of them refuses. It comes after the spelling, because a change of
+/// case can bring in a newer letter, or a sequence that is not normalised.
+fn identifier(name: &str) -> String {
+    let name: String = name.chars().filter(|letter| letter.is_xid_continue()).nfkc().collect();
+    if name.starts_with(char::is_xid_start) { name } else { format!("X{name}") }
+}
+
 /// The runs of letters and digits in a name. The first begins with a letter.
 fn words(name: &str) -> Vec<String> {
     // Python reads `ｉｆ` as `if`.
     let name: String = name.trim_start_matches("r#").nfkc().collect();
-    let words = name.split(|letter: char| !letter.is_alphabetic() && !letter.is_ascii_digit());
+    let words = name.split(|letter: char| letter == '_' || !letter.is_xid_continue());
     let mut words: Vec<_> = words.filter(|word| !word.is_empty()).map(str::to_owned).collect();
-    if !words.first().is_some_and(|first| first.starts_with(char::is_alphabetic)) {
+    if !words.first().is_some_and(|first| first.starts_with(char::is_xid_start)) {
         words.insert(0, "x".into());
     }
     words
@@ -179,5 +209,18 @@ mod tests {
             names.map(snake),
             ["set_name", "type", "proto", "x", "x_1", "élan_vital", "sensor_log", "a_b", "if"]
         );
+    }
+
+    #[test]
+    fn names_have_only_what_every_compiler_takes() {
+        let free = |name| Names::new("").free(pascal(name));
+        // Alphabetic but in no identifier; a mark that cannot begin one; a joiner and a letter that Python 3.11 does not take.
+        let names = ["a\u{1f150}b", "\u{93e}a", "a\u{200d}b", "a\u{31350}b"];
+        assert_eq!(names.map(free), ["AB", "X\u{93e}a", "AB", "AB"]);
+        assert_eq!(free("\u{264}1"), "X1", "its capital came with Unicode 16");
+        assert_eq!(free("नमस्ते"), "नमस्ते");
+
+        let mut names = Names::new("");
+        assert_eq!(["ı\u{301}", "í"].map(|name| names.free(pascal(name))), ["Í", "Í_"]);
     }
 }

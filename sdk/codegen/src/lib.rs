@@ -4,9 +4,12 @@
 //! taken, and every text one line.
 
 mod clean;
+mod library;
 mod python;
 mod rust;
 mod typescript;
+
+pub use library::Library;
 
 use clap::ValueEnum;
 use smt_ledger::objects::Description;
@@ -37,13 +40,13 @@ pub struct Client {
 
 /// The client in `language` for objects that run the described program.
 #[must_use]
-pub fn generate(language: Language, description: &Description) -> Client {
+pub fn generate(language: Language, description: &Description, library: Library) -> Client {
     let (rules, write, comment): (_, fn(&clean::Program) -> String, _) = match language {
         Language::Typescript => (&typescript::RULES, typescript::write, "//"),
         Language::Python => (&python::RULES, python::write, "#"),
         Language::Rust => (&rust::RULES, rust::write, "//"),
     };
-    let program = clean::program(description, rules);
+    let program = clean::program(description, rules, library);
     // Without the ending, a program could name its client `json.py` or `build.rs`.
     let module = clean::Names::new("smt").free(clean::snake(&program.name)) + "_client";
     let file = match language {
@@ -71,7 +74,8 @@ mod tests {
     #[test]
     fn the_clients_of_a_hostile_program_are_as_kept() {
         for (language, ending) in LANGUAGES {
-            let (code, path) = (generate(language, &awkward()).code, format!("{FOLDER}/awkward.{ending}"));
+            let (code, path) =
+                (generate(language, &awkward(), Library::Copy).code, format!("{FOLDER}/awkward.{ending}"));
             if std::env::var_os("SMT_UPDATE").is_some() {
                 std::fs::write(&path, &code).unwrap();
             }
@@ -81,9 +85,17 @@ mod tests {
     }
 
     #[test]
+    fn a_client_imports_the_package_or_the_copy() {
+        let code = |library| generate(Language::Typescript, &awkward(), library).code;
+        assert!(code(Library::Package).contains(r#"from "smt-client";"#));
+        assert!(code(Library::Copy).contains(r#"from "./smt-client/index.js";"#));
+    }
+
+    #[test]
     fn a_program_cannot_choose_a_path_or_hide_a_module() {
         let files = |name: &str| {
-            LANGUAGES.map(|(language, _)| generate(language, &Description { name: name.into(), ..awkward() }).file)
+            let description = Description { name: name.into(), ..awkward() };
+            LANGUAGES.map(|(language, _)| generate(language, &description, Library::Copy).file)
         };
         assert_eq!(files("../../build\n"), ["Build.ts", "build_client.py", "build_client.rs"]);
         assert_eq!(files("Smt"), ["Smt.ts", "smt__client.py", "smt__client.rs"]);

@@ -24,7 +24,7 @@ from typing import List, Literal, Tuple
 from smt_client import Address, Answer, SharedObject, t
 ";
 
-pub(super) fn write(Program { name, text, types, methods }: &Program) -> String {
+pub(super) fn write(Program { name, text, types, methods, .. }: &Program) -> String {
     let body = block(comment(text, "    ") + &each(methods, "", method));
     format!("{IMPORTS}{}\n\nclass {name}(SharedObject):\n{body}", each(types, "", declare))
 }

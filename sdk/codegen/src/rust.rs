@@ -16,7 +16,7 @@ pub(super) const RULES: Rules = Rules {
     tuples: 1..=6,
 };
 
-pub(super) fn write(Program { name, text, types, methods }: &Program) -> String {
+pub(super) fn write(Program { name, text, types, methods, .. }: &Program) -> String {
     let (types, text, methods) = (each(types, "", declare), comment(text, ""), each(methods, "", method));
     format!(
         "#![allow(dead_code, missing_docs, nonstandard_style, clippy::all, reason = \"the program chooses names and methods\")]

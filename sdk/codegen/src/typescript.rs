@@ -1,6 +1,7 @@
 //! Clients in TypeScript. They stand on the files of `sdk/typescript/dist`.
 
 use crate::clean::{Program, Rules, camel, each};
+use crate::library::Library;
 use smt_ledger::objects::{Method, MethodKind, Plain, Type};
 
 pub(super) const RULES: Rules = Rules {
@@ -16,13 +17,14 @@ pub(super) const RULES: Rules = Rules {
     tuples: 0..=usize::MAX,
 };
 
-pub(super) fn write(Program { name, text, types, methods }: &Program) -> String {
+pub(super) fn write(Program { name, text, types, methods, library, .. }: &Program) -> String {
     // Strict projects refuse imports that nothing needs.
     let needed = |name, needs: fn(&Method) -> bool| if methods.iter().any(needs) { name } else { "" };
     let types = each(types, "", declare);
     let has_address = (each(methods, "", body) + &types).contains("t.address");
+    let from = if *library == Library::Package { "smt-client" } else { "./smt-client/index.js" };
     format!(
-        "import {{ {}{}SharedObject{} }} from \"./smt-client/index.js\";\n{types}\n{}export class {name} extends SharedObject {{\n{}}}\n",
+        "import {{ {}{}SharedObject{} }} from \"{from}\";\n{types}\n{}export class {name} extends SharedObject {{\n{}}}\n",
         if has_address { "type Address, " } else { "" },
         needed("type Answer, ", |method| method.kind == MethodKind::Getter),
         needed(", t", |_| true),

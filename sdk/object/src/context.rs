@@ -39,7 +39,8 @@ pub fn fuel_left() -> u64 {
     host::fuel()
 }
 
-/// Sends an event to all clients that watch the object. Events are not stored.
+/// Sends an undeclared event to the clients that follow the object, which get its name and bytes. For a typed stream in generated clients,
+/// declare a field of the type [`Event`](crate::Event) instead.
 pub fn emit<T: Data>(name: &str, event: &T) {
     host::emit(name, &event.to_bytes());
 }

@@ -17,7 +17,7 @@ use crate::description::Type;
     note = "write `#[derive(Data)]` on your own types",
     note = "instead of `usize` use `u32` or `u64`, instead of `f32` use `f64`, instead of `&str` use `String`",
     note = "instead of `HashMap` use a `Map` as a field of the object, or a `Vec` of pairs",
-    note = "`Map`, `List` and `Value` can only be fields of the object itself"
+    note = "`Map`, `List`, `Value` and `Event` can only be fields of the object itself"
 )]
 pub trait Data: Sized {
     /// The type in the program's description.
@@ -58,15 +58,31 @@ pub trait Data: Sized {
     }
 }
 
-/// The address of an account or an object. It is shown as its first 8 hex digits.
+/// The address of an account or an object. Its text is 64 hex digits, so no two addresses have the same.
+///
+/// A program does not know its network's prefix. To give people the form `smt1…`, store and return the `Address` itself: clients and the
+/// command line add the prefix.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[repr(transparent)]
 pub struct Address(pub [u8; 32]);
 
+impl Address {
+    /// The first 8 hex digits, as a label for people. Never use it as a key or to compare callers: anybody can make a key with the same label.
+    pub fn short(&self) -> String {
+        hex(&self.0[..4])
+    }
+}
+
 impl fmt::Display for Address {
     fn fmt(&self, to: &mut fmt::Formatter) -> fmt::Result {
-        self.0.iter().take(4).try_for_each(|byte| write!(to, "{byte:02x}"))
+        to.write_str(&hex(&self.0))
     }
+}
+
+/// By hand, because `{:02x}` takes several times the fuel.
+fn hex(bytes: &[u8]) -> String {
+    let digit = |half: u8| char::from(b"0123456789abcdef"[usize::from(half)]);
+    bytes.iter().flat_map(|byte| [digit(byte >> 4), digit(byte & 15)]).collect()
 }
 
 impl fmt::Debug for Address {
@@ -237,6 +253,13 @@ mod tests {
         check((false, true, ()), &[0x83, 0xf4, 0xf5, 0xf6]);
         check(vec![Some(1u8), None], &[0x82, 1, 0xf6]);
         check(Address([7; 32]), &[&[0x58, 32], [7; 32].as_slice()].concat());
+    }
+
+    #[test]
+    fn the_text_of_an_address_has_all_its_bytes() {
+        let address = Address(core::array::from_fn(|place| place as u8 * 8 + 1));
+        let text = "0109111921293139414951596169717981899199a1a9b1b9c1c9d1d9e1e9f1f9";
+        assert_eq!([address.to_string(), format!("{address:?}"), address.short()], [text, text, "01091119"]);
     }
 
     #[test]

@@ -40,6 +40,8 @@ pub enum Kind {
     Value(&'static Type),
     List(&'static Type),
     Map(&'static Type, &'static Type),
+    /// Not at all: the description lists it among the events.
+    Event(&'static Type),
 }
 
 /// A field of the object.
@@ -47,7 +49,34 @@ pub enum Kind {
 #[expect(missing_docs, reason = "the names explain them")]
 pub struct Field {
     pub name: &'static str,
+    /// The doc comment. The description has it only for events.
+    pub text: &'static str,
     pub kind: Kind,
+}
+
+impl Field {
+    const fn is_event(&self) -> bool {
+        matches!(self.kind, Kind::Event(_))
+    }
+}
+
+/// Whether one of the fields is an event with this name.
+#[doc(hidden)]
+pub const fn declares(fields: &[Field], name: &str) -> bool {
+    const fn equal(left: &[u8], right: &[u8]) -> bool {
+        match (left, right) {
+            ([one, left @ ..], [other, right @ ..]) => *one == *other && equal(left, right),
+            _ => left.is_empty() && right.is_empty(),
+        }
+    }
+    let mut rest = fields;
+    while let [field, others @ ..] = rest {
+        if field.is_event() && equal(field.name.as_bytes(), name.as_bytes()) {
+            return true;
+        }
+        rest = others;
+    }
+    false
 }
 
 /// A method that clients can call.
@@ -83,16 +112,19 @@ pub const fn exact<const LEN: usize>(text: &Text) -> [u8; LEN] {
 
 /// Writes a list with commas. Compile-time code has neither `for` nor closures.
 macro_rules! list {
-    ($text:ident, $items:expr, $item:ident => $write:expr) => {
+    ($text:ident, $items:expr, $item:ident $(if $is_wanted:expr)? => $write:expr) => {
         $text.push(b'[');
-        let mut index = 0;
+        let (mut index, start) = (0, $text.len);
         while index < $items.len() {
-            if index > 0 {
+            let $item = &$items[index];
+            index += 1;
+            $(if !$is_wanted {
+                continue;
+            })?
+            if $text.len > start {
                 $text.push(b',');
             }
-            let $item = &$items[index];
             $write;
-            index += 1;
         }
         $text.push(b']');
     };
@@ -106,11 +138,25 @@ pub(crate) const fn json(name: &str, doc: &str, fields: &[Field], methods: &[Met
     text.raw(",\"text\":");
     text.quoted(doc);
     text.raw(",\"state\":");
-    list!(text, fields, field => text.field(field));
+    list!(text, fields, field if !field.is_event() => text.field(field));
     text.raw(",\"methods\":");
     list!(text, methods, method => text.method(method));
+    if has_events(fields) {
+        text.raw(",\"events\":");
+        list!(text, fields, field if field.is_event() => text.field(field));
+    }
     text.raw("}");
     text
+}
+
+const fn has_events(mut fields: &[Field]) -> bool {
+    while let [field, others @ ..] = fields {
+        if field.is_event() {
+            return true;
+        }
+        fields = others;
+    }
+    false
 }
 
 impl Text {
@@ -155,18 +201,24 @@ impl Text {
     const fn field(&mut self, field: &Field) {
         self.raw("{\"name\":");
         self.quoted(field.name);
-        let (kind, of) = match &field.kind {
-            Kind::Plain(of) => ("plain", of),
-            Kind::Value(of) => ("value", of),
-            Kind::List(of) => ("list", of),
+        let (label, value, of) = match &field.kind {
+            Kind::Plain(of) => ("kind", "plain", of),
+            Kind::Value(of) => ("kind", "value", of),
+            Kind::List(of) => ("kind", "list", of),
             Kind::Map(key, of) => {
                 self.raw(",\"key\":");
                 self.of(key);
-                ("map", of)
+                ("kind", "map", of)
+            }
+            Kind::Event(of) => {
+                assert!(field.name.is_ascii(), "the name of an event has only ASCII letters, digits and `_`");
+                ("text", field.text, of)
             }
         };
-        self.raw(",\"kind\":");
-        self.quoted(kind);
+        self.push(b',');
+        self.quoted(label);
+        self.push(b':');
+        self.quoted(value);
         self.raw(",\"type\":");
         self.of(of);
         self.raw("}");

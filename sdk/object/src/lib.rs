@@ -30,8 +30,8 @@
 //! | --- | --- |
 //! | [`data`] | the trait [`Data`]: types of arguments, answers and stored values |
 //! | [`cbor`] | the byte form of these values |
-//! | [`state`] | fields of an object: plain values, [`Value`], [`List`] and [`Map`] |
-//! | [`context`] | the caller, the time and the rest of what a method can ask; events |
+//! | [`state`] | fields of an object: plain values, [`Value`], [`List`], [`Map`] and [`Event`] |
+//! | [`context`] | the caller, the time and the rest of what a method can ask; undeclared events |
 //! | [`reach`] | payments, calls of other objects, messages, scheduled calls |
 //! | [`call`](mod@call) | how the bytes of a call reach a method; [`Refusal`] |
 //! | [`description`] | the description of a program, from which clients are generated |
@@ -59,7 +59,7 @@ pub use context::{caller, emit, fuel_left, now, object, ordinal, owner, seed};
 pub use data::{Address, Data, Malformed};
 pub use reach::{Payment, balance, call, cancel, fee, pay, schedule, schedule_every, send, undelivered};
 pub use smt_object_macros::{Data, getter, mutator, receiver, shared_object};
-pub use state::{List, Map, Value, old};
+pub use state::{Event, List, Map, Value, old};
 
 /// Refuses the call unless the condition holds: `ensure!(caller() == owner(), "not_owner", "only {} may do this", owner())`.
 ///

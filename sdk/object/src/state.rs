@@ -1,5 +1,5 @@
 //! Fields of an object. A plain field is read before each call and written after each mutator, so it suits small values. [`Value`],
-//! [`List`] and [`Map`] read and write only what a method touches.
+//! [`List`] and [`Map`] read and write only what a method touches. An [`Event`] stores nothing.
 //!
 //! An entry's key is the field's name, a zero byte, and for lists and maps the index or key in CBOR. A list has its length under the bare
 //! name.
@@ -30,11 +30,11 @@ pub trait State: Sized {
     fn store(&self);
 }
 
-/// A type that a field of an object can have: [`Data`] with a default, [`Value`], [`List`] or [`Map`].
+/// A type that a field of an object can have: [`Data`] with a default, [`Value`], [`List`], [`Map`] or [`Event`].
 #[diagnostic::on_unimplemented(
     message = "a field of a shared object cannot be a `{Self}`",
     label = "not a type for fields",
-    note = "a field is a `Map`, a `List`, a `Value`, or any `Data` with a `Default`",
+    note = "a field is a `Map`, a `List`, a `Value`, an `Event`, or any `Data` with a `Default`",
     note = "write `#[derive(Data, Default)]` on your own types",
     note = "instead of `HashMap` use `Map`, instead of `usize` use `u32` or `u64`"
 )]
@@ -60,6 +60,61 @@ impl<T: Data + Default> Stored for T {
 /// A field of the previous version, for `upgrade`: `old::<Map<Address, u32>>("scores")`.
 pub fn old<T: Stored>(name: &'static str) -> T {
     T::load(name)
+}
+
+/// An event that clients can follow, with values of one type. It has the name and the doc comment of its field, and generated clients
+/// have a typed stream for it.
+///
+/// ```
+/// # use smt_object::*;
+/// #[shared_object]
+/// pub struct Bell {
+///     /// Somebody has rung so many times.
+///     rang: Event<u8>,
+/// }
+///
+/// #[shared_object]
+/// impl Bell {
+///     #[mutator(1)]
+///     pub fn ring(&mut self, times: u8) {
+///         self.rang.emit(&times);
+///     }
+/// }
+/// ```
+///
+/// [`emit`](crate::emit) takes any type, so a method cannot pass it the name of a declared event:
+///
+/// ```compile_fail,E0080
+/// # use smt_object::*;
+/// # #[shared_object]
+/// # pub struct Bell { rang: Event<u8> }
+/// # #[shared_object]
+/// # impl Bell {
+/// #[mutator(1)]
+/// pub fn ring(&mut self) {
+///     emit("rang", &true);
+/// }
+/// # }
+/// ```
+#[derive(Debug)]
+pub struct Event<T> {
+    name: &'static str,
+    of: PhantomData<T>,
+}
+
+impl<T: Data> Event<T> {
+    /// Sends the value to the clients that follow the object, unless the call fails. Costs as much fuel as writing an entry.
+    pub fn emit(&mut self, value: &T) {
+        host::emit(self.name, &value.to_bytes());
+    }
+}
+
+impl<T: Data> Stored for Event<T> {
+    const KIND: Kind = Kind::Event(T::TYPE);
+    fn load(name: &'static str) -> Self {
+        Event { name, of: PhantomData }
+    }
+    fn store(&self, _: &'static str) {}
 }
 
 /// A value that is read only when a method asks for it.

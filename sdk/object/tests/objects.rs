@@ -13,6 +13,8 @@ use smt_object::*;
 /// To everybody.
 #[shared_object]
 pub struct Everything {
+    /// The colour has been set.
+    painted: Event<Colour>,
     number: i32,
     colour: Colour,
     large: Value<String>,
@@ -48,6 +50,7 @@ impl Everything {
         (self.number, self.colour) = (from, left);
         self.large.set(&"large".into());
         emit("set", &from);
+        self.painted.emit(&left);
         ensure!(method != Some(false), "refused", "{from} is refused");
         Ok(())
     }
@@ -77,7 +80,8 @@ fn the_description_is_json() {
         {"id":2,"name":"set","kind":"mutator","text":"The names of these arguments are also used by the macro.","arguments":[
             {"name":"from","type":"i32"},
             {"name":"left","type":{"choice":"Colour","cases":["Red","Green"]}},
-            {"name":"method","type":{"option":"bool"}}],"returns":"unit"}]}"#;
+            {"name":"method","type":{"option":"bool"}}],"returns":"unit"}],"events":[
+        {"name":"painted","text":"The colour has been set.","type":{"choice":"Colour","cases":["Red","Green"]}}]}"#;
     let wanted: String = wanted.lines().map(str::trim_start).collect();
     assert_eq!(str::from_utf8(&DESCRIPTION), Ok(wanted.as_str()));
 }
@@ -116,6 +120,7 @@ fn an_error_or_a_panic_drops_all_changes() {
     let state = object.get(|object| (object.number, object.colour, object.large.get()));
     assert_eq!(state, (1, Colour::Green, Some("large".into())));
     assert_eq!(object.events::<i32>("set"), [1]);
+    assert_eq!(object.events::<Colour>("painted"), [Colour::Green]);
 }
 
 #[test]

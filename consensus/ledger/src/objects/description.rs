@@ -16,17 +16,18 @@ const MAX_BYTES: usize = 32 << 10;
 
 const FIELDS_MAX: usize = 64;
 const METHODS_MAX: usize = 256;
+const EVENTS_MAX: usize = 64;
 
 /// Most types inside each other.
 const NESTING_MAX: usize = 16;
 
-/// Longest name of a field of the state, in bytes.
+/// Longest name of a field of the state or of an event, in bytes.
 const MAX_NAME_BYTES: usize = 64;
 
 /// The method that converts the state for a new version. Clients cannot call it.
 pub const UPGRADE: u32 = 0;
 
-/// An object's name, state and methods.
+/// An object's name, state, methods and events.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Description {
@@ -40,6 +41,22 @@ pub struct Description {
     pub state: Vec<Field>,
     /// What can be called.
     pub methods: Vec<Method>,
+    /// The events whose types clients know. A program can emit others too.
+    #[serde(default)]
+    pub events: Vec<Event>,
+}
+
+/// A declared event.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Event {
+    /// The name that it is emitted with: 1 to 64 ASCII letters, digits and `_`.
+    pub name: String,
+    /// For people.
+    pub text: String,
+    /// Type of its values. Only the program vouches for it: the network does not check what is emitted.
+    #[serde(rename = "type")]
+    pub of: Type,
 }
 
 /// How a field is kept. A plain field and a value have one entry, a list and a map have one for each item.
@@ -238,6 +255,8 @@ impl Description {
         }
         at_most(found.state.len(), FIELDS_MAX, "fields", "Group some of them in a struct")?;
         at_most(found.methods.len(), METHODS_MAX, "methods", "Split the program")?;
+        at_most(found.events.len(), EVENTS_MAX, "events", "Let one event carry an enum")?;
+        found.check_event_names()?;
         let depth = found.types().map(Type::depth).max().unwrap_or(0);
         at_most(depth, NESTING_MAX, "types inside each other", "Flatten the type")?;
         let ids: BTreeSet<u32> = found.methods.iter().map(|method| method.id).collect();
@@ -253,11 +272,33 @@ impl Description {
         }
     }
 
-    /// The types of all fields, arguments and answers.
+    fn check_event_names(&self) -> Result<(), Defect> {
+        let mut names = BTreeSet::new();
+        for Event { name, .. } in &self.events {
+            let is_word = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_');
+            if !is_word || !(1..=MAX_NAME_BYTES).contains(&name.len()) {
+                let text = format!("the name of an event has 1 to {MAX_NAME_BYTES} ASCII letters, digits and `_`");
+                return Err(Defect::new(text));
+            }
+            if !names.insert(name) {
+                return Err(Defect::new(format!("two events have the name `{name}`")));
+            }
+        }
+        Ok(())
+    }
+
+    /// The types of all fields, arguments, answers and events.
     fn types(&self) -> impl Iterator<Item = &Type> {
         let stored = self.state.iter().flat_map(|field| field.key.iter().chain([&field.of]));
         let arguments = self.methods.iter().flat_map(|method| &method.arguments).map(|argument| &argument.of);
-        stored.chain(arguments).chain(self.methods.iter().map(|method| &method.returns))
+        let answers = self.methods.iter().map(|method| &method.returns);
+        stored.chain(arguments).chain(answers).chain(self.events.iter().map(|event| &event.of))
+    }
+
+    /// A declared event by its name.
+    #[must_use]
+    pub fn event(&self, name: &str) -> Option<&Event> {
+        self.events.iter().find(|event| event.name == name)
     }
 
     /// A method by its id.
@@ -288,7 +329,13 @@ impl Description {
                 format!("method {id} `{new}` has other types than `{old}` had: give it a new id")
             })
         });
-        fields.chain(methods).collect()
+        // Old clients get the new events, and new clients can follow from an ordinal before the upgrade.
+        let events = old.events.iter().filter_map(|was| {
+            let now = self.event(&was.name)?;
+            let fits = was.of.reads(&now.of, true) && now.of.reads(&was.of, true);
+            (!fits).then(|| format!("event `{}` has another type than before: give it a new name", was.name))
+        });
+        fields.chain(methods).chain(events).collect()
     }
 
     /// Fields of `old` that this version does not have.
@@ -427,6 +474,40 @@ mod tests {
 
     fn of(json: &str) -> Type {
         serde_json::from_str(json).unwrap()
+    }
+
+    fn with_events(events: &[(&str, &str)]) -> Result<Description, String> {
+        let event = |(name, of): &(&str, &str)| format!(r#"{{"name": "{name}", "text": "", "type": {of}}}"#);
+        let events = events.iter().map(event).collect::<Vec<_>>().join(",");
+        Description::read(&format!(
+            r#"{{"abi": 1, "name": "", "text": "", "state": [], "methods": [], "events": [{events}]}}"#
+        ))
+    }
+
+    #[test]
+    fn events_have_distinct_plain_names_and_bounded_types() {
+        let (byte, long) = (r#""u8""#, "a".repeat(65));
+        assert!(with_events(&[("Rang_2", byte), (&long[1..], byte)]).unwrap().event("Rang_2").is_some());
+        for name in ["", "a b", "é", "\\\"", &long] {
+            assert!(with_events(&[(name, byte)]).unwrap_err().contains("the name of an event"), "{name}");
+        }
+        assert!(with_events(&[("a", byte), ("a", byte)]).unwrap_err().contains("two events"));
+        let deep = format!("{}{byte}{}", r#"{"list":"#.repeat(NESTING_MAX), "}".repeat(NESTING_MAX));
+        assert!(with_events(&[("a", &deep)]).unwrap_err().contains("inside each other"));
+    }
+
+    #[test]
+    fn clients_of_both_versions_read_the_events_of_both() {
+        let record = |more: &str| format!(r#"{{"record": "M", "fields": [{{"name": "a", "type": "u8"}}{more}]}}"#);
+        let old = with_events(&[("rang", &record(""))]).unwrap();
+        for (name, of, fits) in [
+            ("rang", record(r#", {"name": "b", "type": {"option": "u8"}}"#), true),
+            ("rang", record(r#", {"name": "b", "type": "u8"}"#), false),
+            ("rang", record("").replace("u8", "u16"), false),
+            ("rang_again", r#""string""#.to_owned(), true),
+        ] {
+            assert_eq!(with_events(&[(name, &of)]).unwrap().against(&old).is_empty(), fits, "{of}");
+        }
     }
 
     #[test]

@@ -218,6 +218,12 @@ pub fn describe(bytes: &[u8]) -> Result<Description, Failure> {
     Ok(checked(bytes)?.description)
 }
 
+/// Whether a module is valid only under rules that allow floating-point numbers.
+#[must_use]
+pub fn needs_floats(bytes: &[u8]) -> bool {
+    Module::new(bytes, false).is_err() && Module::new(bytes, true).is_ok()
+}
+
 impl Program for Module {
     fn call(&self, method: u32, arguments: &[u8], call: &mut Call) -> Outcome {
         call.pay(self.start_fuel, 0)?;

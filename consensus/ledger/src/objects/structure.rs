@@ -142,6 +142,16 @@ impl<'a> Structure<'a> {
     }
 }
 
+/// Module and name of each import, as far as the bytes can be read. For tools, which explain why a module is refused.
+#[must_use]
+pub fn imports(bytes: &[u8]) -> Vec<(&str, &str)> {
+    let section = Parser::new(0).parse_all(bytes).map_while(Result::ok).find_map(|payload| match payload {
+        Payload::ImportSection(imports) => Some(imports),
+        _ => None,
+    });
+    section.into_iter().flatten().map_while(Result::ok).map(|import| (import.module, import.name)).collect()
+}
+
 const MULTI_VALUE: &str = "Compile it without multi-value";
 
 /// Checks a function. Returns the number of its locals.

@@ -8,6 +8,8 @@ pub struct Chat {
     topic: String,
     names: Map<Address, String>,
     messages: List<Message>,
+    /// Somebody has posted this message.
+    posted: Event<Message>,
 }
 
 #[derive(Data)]
@@ -42,8 +44,10 @@ impl Chat {
     #[mutator(4)]
     pub fn post(&mut self, text: String) -> Result<u32> {
         ensure!(text.len() <= 500, "too_long", "a message has at most 500 bytes, not {}", text.len());
-        let author = self.names.get(&caller()).unwrap_or_else(|| caller().to_string());
-        Ok(self.messages.push(&Message { author, text, time: now() }))
+        let author = self.names.get(&caller()).unwrap_or_else(|| caller().short());
+        let message = Message { author, text, time: now() };
+        self.posted.emit(&message);
+        Ok(self.messages.push(&message))
     }
 
     #[mutator(5)]
@@ -73,6 +77,7 @@ mod tests {
         let messages = room.get(|room| room.latest(10));
         assert_eq!((messages[0].author.as_str(), messages[1].author.as_str()), ("Ann", "02020202"));
         assert_eq!(messages[1].time - messages[0].time, 60_000);
+        assert_eq!(room.events::<Message>("posted")[1].text, "hi");
     }
 
     #[test]

@@ -8,6 +8,8 @@ pub struct Chat {
     topic: String,
     profiles: Map<Address, Profile>,
     messages: List<Message>,
+    /// Somebody has posted this message.
+    posted: Event<Message>,
 }
 
 #[derive(Data)]
@@ -64,8 +66,10 @@ impl Chat {
     #[mutator(4)]
     pub fn post(&mut self, text: String) -> Result<u32> {
         ensure!(text.len() <= 500, "too_long", "a message has at most 500 bytes, not {}", text.len());
-        let author = self.profiles.get(&caller()).map_or_else(|| caller().to_string(), |profile| profile.name);
-        Ok(self.messages.push(&Message { author, text, time: now(), likes: None }))
+        let author = self.profiles.get(&caller()).map_or_else(|| caller().short(), |profile| profile.name);
+        let message = Message { author, text, time: now(), likes: None };
+        self.posted.emit(&message);
+        Ok(self.messages.push(&message))
     }
 
     #[mutator(5)]

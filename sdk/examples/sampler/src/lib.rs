@@ -7,6 +7,8 @@ use smt_object::*;
 pub struct Sampler {
     total: i32,
     paid: Vec<(String, u64)>,
+    /// The total after each `add`.
+    added: Event<i32>,
 }
 
 #[derive(Data)]
@@ -43,6 +45,7 @@ impl Sampler {
     #[mutator(2)]
     pub fn add(&mut self, by: i32) -> i32 {
         self.total += by;
+        self.added.emit(&self.total);
         self.total
     }
 
@@ -70,5 +73,12 @@ impl Sampler {
     #[getter(7)]
     pub fn paid(&self, memo: String) -> u64 {
         self.paid.iter().filter(|paid| paid.0 == memo).map(|paid| paid.1).sum()
+    }
+
+    /// Emits undeclared events with the values 0, 1 and so on.
+    #[mutator(8)]
+    pub fn ring(&mut self, name: String, times: u8) {
+        (0..times).for_each(|time| emit(&name, &time));
+        log!("rang {name}");
     }
 }

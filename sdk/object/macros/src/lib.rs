@@ -1,11 +1,13 @@
 //! The macros of `smt-object`, which documents them.
 
 use proc_macro::TokenStream;
-use proc_macro2::{Span, TokenStream as Tokens};
+use proc_macro2::{Span, TokenStream as Tokens, TokenTree};
 use quote::{quote, quote_spanned};
 use syn::ext::IdentExt;
 use syn::{Attribute, Data, DataEnum, DeriveInput, Error, Expr, ExprLit, Fields, FnArg, Ident, ImplItem, ImplItemFn};
-use syn::{ItemImpl, ItemStruct, Lit, LitInt, Meta, MetaNameValue, Pat, Result, ReturnType, Type, parse_macro_input};
+use syn::{
+    ItemImpl, ItemStruct, Lit, LitInt, LitStr, Meta, MetaNameValue, Pat, Result, ReturnType, Type, parse_macro_input,
+};
 
 /// Most bytes of a field's name: it stands in the key of each entry.
 const NAME_BYTES_MAX: usize = 64;
@@ -21,7 +23,8 @@ pub fn shared_object(_: TokenStream, item: TokenStream) -> TokenStream {
         syn::Item::Struct(item) => (quote!(#item), state(&item)),
         syn::Item::Impl(mut item) => {
             let marked = take_marked(&mut item);
-            (quote!(#item), methods(&item.self_ty, &marked))
+            let checks = undeclared(&item.self_ty, quote!(#item));
+            (quote!(#item #checks), methods(&item.self_ty, &marked))
         }
         other => {
             (quote!(#other), Err(Error::new_spanned(other, "`#[shared_object]` belongs on a struct and on its `impl`")))
@@ -79,12 +82,14 @@ fn state(item: &ItemStruct) -> Result<Tokens> {
     if let Some(long) = fields.iter().find(|field| field.unraw().to_string().len() > NAME_BYTES_MAX) {
         return Err(Error::new_spanned(long, format!("the name of a field has at most {NAME_BYTES_MAX} bytes")));
     }
+    let texts = item.fields.iter().map(|field| documentation(&field.attrs));
     Ok(quote! {
         impl ::smt_object::state::State for #name {
             const NAME: &'static str = stringify!(#name);
             const TEXT: &'static str = #text;
             const FIELDS: &'static [::smt_object::description::Field] = &[#(::smt_object::description::Field {
                 name: #names,
+                text: #texts,
                 kind: <#types as ::smt_object::state::Stored>::KIND,
             }),*];
             fn load() -> Self {
@@ -95,6 +100,30 @@ fn state(item: &ItemStruct) -> Result<Tokens> {
             }
         }
     })
+}
+
+/// Checks that no `emit("name", …)` in the code names a declared event, because it could send another type than clients expect.
+fn undeclared(object: &Type, code: Tokens) -> Tokens {
+    let (mut checks, mut before) = (Tokens::new(), [String::new(), String::new()]);
+    for token in code {
+        let TokenTree::Group(group) = token else {
+            before.rotate_left(1);
+            before[1] = token.to_string();
+            continue;
+        };
+        let [receiver, function] = std::mem::take(&mut before);
+        let first = group.stream().into_iter().take(1).collect();
+        if let (true, Ok(name)) = (function == "emit" && receiver != ".", syn::parse2::<LitStr>(first)) {
+            let text = format!("the event `{0}` is declared: write `self.{0}.emit(&value)`", name.value());
+            checks.extend(quote_spanned! { name.span() =>
+                const _: () = assert!(
+                    !::smt_object::description::declares(<#object as ::smt_object::state::State>::FIELDS, #name), "{}", #text
+                );
+            });
+        }
+        checks.extend(undeclared(object, group.stream()));
+    }
+    checks
 }
 
 /// The kind of method that an attribute marks.
