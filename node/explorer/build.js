@@ -1,12 +1,13 @@
 // Builds dist/explorer.js. With --check it only verifies that dist is what the sources give.
 import { readFileSync, writeFileSync } from "node:fs";
 import { build } from "esbuild";
+import { withNotices } from "../../sdk/typescript/notices.js";
 import { isCurrent } from "./light.js";
 
 process.chdir(import.meta.dirname);
 
-const options = { bundle: true, minify: true, format: "esm", target: "es2022", tsconfig: "tsconfig.json", write: false };
-const { outputFiles: [{ text }] } = await build({ entryPoints: ["src/app.tsx"], absWorkingDir: import.meta.dirname, ...options });
+const options = { bundle: true, minify: true, format: "esm", target: "es2022", tsconfig: "tsconfig.json", write: false, metafile: true, legalComments: "none" };
+const text = withNotices(await build({ entryPoints: ["src/app.tsx"], absWorkingDir: import.meta.dirname, ...options }));
 
 function fail(message) {
   console.error(message);

@@ -1,44 +1,49 @@
-// Builds dist: the whole client as one module, and its types. With --check it only verifies that dist is what the sources give.
+// Builds the client in two forms:
+//   dist  one module with its dependencies, and its types. The node embeds both, so they are committed. With --check they are only verified.
+//   lib   the npm package's modules, with source maps and types. `npm pack` builds them with --package.
 import { execFileSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { build } from "esbuild";
+import { withNotices } from "./notices.js";
 
 process.chdir(import.meta.dirname);
 
-async function script(source) {
-  const options = { bundle: true, minify: true, format: "esm", target: "es2022", write: false };
-  const { outputFiles } = await build({ entryPoints: [source], ...options });
-  return outputFiles[0].text;
+const tsc = (...flags) => execFileSync("node_modules/.bin/tsc", flags, { stdio: ["ignore", "inherit", "inherit"] });
+
+function buildPackage() {
+  rmSync("lib", { recursive: true, force: true });
+  tsc("-p", "src", "--noEmit", "false", "--declaration", "--declarationMap", "--sourceMap", "--rootDir", "src", "--outDir", "lib");
+  for (const name of ["LICENSE-APACHE", "LICENSE-MIT"]) copyFileSync(`../../${name}`, name);
 }
 
-/** The declarations of all sources in one file, of which only what `index.ts` names is exported. */
+async function script() {
+  const options = { bundle: true, minify: true, format: "esm", target: "es2022", write: false, metafile: true, legalComments: "none" };
+  return withNotices(await build({ entryPoints: ["src/index.ts"], absWorkingDir: import.meta.dirname, ...options }));
+}
+
+/** The declarations of `lib` that `index.ts` needs, in one file. Only what it names is exported. */
 function types() {
-  const out = mkdtempSync(join(tmpdir(), "smt-client-"));
-  try {
-    const flags = ["--noEmit", "false", "--declaration", "--emitDeclarationOnly", "--rootDir", "src", "--outDir", out];
-    execFileSync("node_modules/.bin/tsc", ["-p", "src", ...flags], { stdio: ["ignore", "inherit", "inherit"] });
-    const read = (name) => readFileSync(join(out, name), "utf8");
-    const modules = readdirSync(out).filter((name) => name !== "index.d.ts").sort();
-    const declared = modules.map((name) => read(name).replace(/^(import .*|export \{\};)\n/gm, "").replace(/^export /gm, ""));
-    return declared.join("") + read("index.d.ts").replace(/ from ".*";/g, ";");
-  } finally {
-    rmSync(out, { recursive: true });
-  }
+  const read = (name) => readFileSync(`lib/${name}.d.ts`, "utf8").replace(/^\/\/# sourceMappingURL.*\n?/m, "");
+  const needed = new Set(["index"]);
+  for (const name of needed) for (const [, other] of read(name).matchAll(/ from "\.\/(.*)\.js";/g)) needed.add(other);
+  needed.delete("index");
+  const declared = [...needed].sort().map((name) => read(name).replace(/^(import .*|export \{\};)\n/gm, "").replace(/^export /gm, ""));
+  return declared.join("") + read("index").replace(/ from ".*";/g, ";");
 }
 
-const made = {
-  "dist/smt-client.js": await script("src/index.ts"),
-  "dist/smt-client.d.ts": types(),
-};
-if (process.argv.includes("--check")) {
-  const old = Object.keys(made).filter((path) => readFileSync(path, "utf8") !== made[path]);
-  if (old.length > 0) {
-    console.error(`${old.join(" and ")} is not what the sources give: run 'npm run build'`);
-    process.exit(1);
+buildPackage();
+if (!process.argv.includes("--package")) {
+  const made = { "dist/smt-client.js": await script(), "dist/smt-client.d.ts": types() };
+  if (process.argv.includes("--check")) {
+    const old = Object.keys(made).filter((path) => readFileSync(path, "utf8") !== made[path]);
+    if (old.length > 0) {
+      console.error(`${old.join(" and ")} is not what the sources give: run 'npm run build'`);
+      process.exit(1);
+    }
+  } else {
+    mkdirSync("dist", { recursive: true });
+    for (const [path, text] of Object.entries(made)) writeFileSync(path, text);
   }
-} else {
-  mkdirSync("dist", { recursive: true });
-  for (const [path, text] of Object.entries(made)) writeFileSync(path, text);
+  // Users may have neither the types of the DOM nor those of Node.
+  tsc("--ignoreConfig", "--noEmit", "--strict", "--module", "nodenext", "--lib", "es2022", "--types", "", "lib/index.d.ts", "dist/smt-client.d.ts");
 }

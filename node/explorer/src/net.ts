@@ -1,5 +1,5 @@
 import { useEffect, useState } from "preact/hooks";
-import { OUT_OF_DATE } from "../../../sdk/typescript/src/connection.js";
+import { OUT_OF_DATE } from "../../../sdk/typescript/src/retry.js";
 import { Connection, SmtError } from "../../../sdk/typescript/src/index.js";
 import type { Cut, NodeInfo, Part } from "./rpc.js";
 
@@ -102,7 +102,7 @@ export function useTriangles(): Reply<Triangles> {
     // The first view does not wait for the triangles inside.
     if (!before) return { cut, parts: new Map(cut.parts.map((part) => [part.triangle, part])) };
     if (before.walked && cut.round === before.cut.round && cut.root === before.cut.root) return before;
-    const { level } = await connection.network();
+    const { level } = await connection.info();
     // What does not come stays as it was.
     const parts = new Map(before.parts);
     const walk = async (below: Part[]): Promise<void> => {

@@ -77,7 +77,7 @@ test("two tabs of the page share an object", { skip: skipBrowser }, async () => 
 test("two tabs of the page share the built-in table of a network", { skip: skipBrowser || skip }, async () => {
   const network = await dev();
   const connection = new Connection(network.endpoints, { WebSocket: WebSocket as unknown as typeof globalThis.WebSocket });
-  const { object } = await connection.network();
+  const { object } = await connection.info();
   connection.close();
   const methods = [
     method(1, "put", "mutator", { key: "string", value: "string" }, "unit"),

@@ -47,7 +47,7 @@ test("what objects take, pay, refuse and keep is proven, with fees and deposits,
     const failures: unknown[] = [];
     new SharedObject(connection, trader).operations(0n).watch(({ error }) => failures.push(error?.kind));
     // It pays half of each back first, so the other half has to cover the fee.
-    const fee = BigInt((await connection.network()).limits!.prices!.fee);
+    const fee = BigInt((await connection.info()).limits!.prices!.fee);
     assert.equal(fee, 1000n);
     await pay(trader, "4101");
     await pay(trader, "4103");

@@ -1,3 +1,57 @@
+/**
+ * A key whose secret no script can read: a non-extractable WebCrypto key, kept in this origin's IndexedDB.
+ *
+ * Scripts of the origin can still sign with it. It has no backup, so it is lost when the browser's data for the site is cleared.
+ */
+declare class BrowserKey implements Signer {
+    #private;
+    readonly publicKey: Uint8Array;
+    private constructor();
+    /**
+     * The key that is stored under this name. It is made if there is none, and never overwritten: tabs that open it at once get the same key.
+     * Throws `not_available` outside browsers, and on pages that come neither with TLS nor from localhost.
+     */
+    static open(name?: string): Promise<BrowserKey>;
+    /** `prefix`: `address_prefix` of the network. */
+    address(prefix: string): string;
+    sign(id: Uint8Array): Promise<Uint8Array>;
+}
+/** Keeps signed calls until their callers have the outcome. `genesis`, `id` and `operation` (the signed bytes) are in hex. */
+interface CallJournal {
+    /** The call is durable when this resolves. */
+    putCall(genesis: string, id: string, operation: string): Promise<void>;
+    removeCall(genesis: string, id: string): Promise<void>;
+    /** The `operation` of each stored call. */
+    listCalls(genesis: string): Promise<string[]>;
+}
+/** A signed call whose outcome no caller has received. */
+interface OpenCall {
+    id: string;
+    object: Address;
+    caller: Address;
+    method: number;
+    /** CBOR. */
+    arguments: Uint8Array;
+    /** The signed bytes in hex, for `smt_submitOperation`. */
+    operation: string;
+}
+/** The end of an open call: its answer in CBOR, or its error. */
+type FinishedCall = {
+    call: OpenCall;
+    answer: Uint8Array;
+    error?: undefined;
+} | {
+    call: OpenCall;
+    answer?: undefined;
+    error: SmtError;
+};
+/** A call before it is signed. */
+interface Unsigned {
+    object: Address;
+    method: number;
+    arguments: Uint8Array;
+    fuel: number;
+}
 /** A number that is written as a float even if it is whole. */
 declare class Float {
     readonly value: number;
@@ -8,20 +62,37 @@ type Plain = null | boolean | number | bigint | string | Uint8Array | Float | Pl
 declare function encode(value: Plain): Uint8Array;
 /** Throws on anything else than one value. */
 declare function decode(bytes: Uint8Array): Plain;
+/** The `WebSocket` of browsers, of Node, or of the package `ws`. */
+type WebSocketClass = new (url: string) => {
+    send(text: string): void;
+    close(): void;
+};
 interface ConnectionOptions {
+    /**
+     * The network's genesis hash, in hex. Take it from a source that you trust, not from the endpoint. Without it the connection can read any
+     * network, but signs and verifies only for a development network.
+     */
+    genesis?: string | undefined;
+    /** The genesis file, for a network whose file is too large for nodes to send (above 2 MiB). It is verified against `genesis`. */
+    genesisFile?: Uint8Array | undefined;
+    /** Stores each call before it is sent, so that `finishCalls` can learn its outcome after a restart. */
+    journal?: CallJournal | undefined;
     /** Called when the connection is there or lost. */
-    status?: (connected: boolean) => void;
+    status?: ((connected: boolean) => void) | undefined;
     /** For Node before 22, which has none of its own unless started with `--experimental-websocket`. */
-    WebSocket?: typeof WebSocket;
+    WebSocket?: WebSocketClass | undefined;
 }
-/** Reply of `smt_nodeInfo`, in part. */
-interface Network {
+/** Reply of `smt_nodeInfo`, in part. All of it is the endpoint's word. */
+interface NodeInfo {
     network: number;
+    genesis_hash: string;
     address_prefix: string;
     /** Of the hierarchy: a network has `3 ** level` shards. */
     level: number;
     /** Address of the built-in table. */
     object?: string;
+    /** Address of the registry of the node's shard. */
+    registry?: string;
     /** `prices` is absent if payments and storage are free. */
     limits?: {
         fuel_per_second: string;
@@ -39,53 +110,87 @@ interface Network {
         amount_max: string;
     };
 }
-/** These errors say that an endpoint has no recent state of the shard. */
-declare const OUT_OF_DATE: string[];
-declare const sleep: (ms: number) => Promise<void>;
 /**
- * A WebSocket to one of several endpoints of a network. If it is lost, or a call gets no answer, the next endpoint is tried. Calls that
- * were under way then fail as `disconnected`; subscriptions go on. A connection lives until `close`.
+ * One WebSocket for all calls and watches, to one of several endpoints of a network. If it is lost, if a request gets no answer for ten seconds,
+ * or if the endpoint sends nonsense, the next endpoint is tried. A connection lives until `close`.
  */
 declare class Connection {
     #private;
+    /** `endpoints`: URLs with `ws`, `wss`, `http` or `https`. It connects in the background. */
     constructor(endpoints: string | string[], options?: ConnectionOptions);
+    /** How many endpoints it has. */
     get endpoints(): number;
-    /** One attempt at one call. */
-    call<T = any>(method: string, params?: object, patienceMs?: number): Promise<T>;
-    /** Repeats a call until its answer is definite, or `patienceMs` are over. For calls that may be repeated: all but the faucet. */
-    insist<T = any>(method: string, params?: object, patienceMs?: number): Promise<T>;
-    /** The network behind the endpoints. */
-    network(): Promise<Network>;
+    /** One attempt at one method of `docs/reference/rpc-methods.md`. It waits for ten seconds at most. The result is the endpoint's word. */
+    call<T = any>(method: string, params?: object, options?: WaitOptions): Promise<T>;
+    /** Repeats a method until its answer is definite. For methods that may be repeated: all but the faucet. It fails as `repeat` does. */
+    insist<T = any>(method: string, params?: object, options?: WaitOptions): Promise<T>;
+    /** What the present endpoint says about itself and its network. */
+    info(options?: WaitOptions): Promise<NodeInfo>;
     /**
-     * Follows a topic across lost connections. `request` gives the parameters of `smt_subscribe` for each new start. `failed` is called if the
-     * node ends the subscription for good. It also gets a retryable error for each half minute in which no endpoint has a recent state; the
-     * subscription goes on then. Returns what ends it.
+     * The network, read from its genesis file and verified against the option `genesis`. It is fetched once.
+     *
+     * Fails with `wrong_network` if no endpoint has that genesis, and with `no_genesis` if the option is missing and this is no development network.
      */
-    subscribe(request: () => object, event: (event: any) => unknown, failed: (error: SmtError) => void): () => void;
+    network(options?: WaitOptions): Promise<Network>;
+    /**
+     * Follows a topic of `smt_subscribe` across lost connections. Returns what ends it.
+     *
+     * `request` gives the parameters for each new start. If `event` throws, the event counts as malformed, and the subscription starts anew.
+     * `failed` gets the error that ends the subscription. It also gets a retryable error for each half minute in which no endpoint has a recent
+     * state; the subscription goes on then.
+     */
+    subscribe(request: () => object, event: (event: any) => void, failed: (error: SmtError) => void): () => void;
+    /**
+     * Publishes a program in the shard of the present endpoint, unless it is there already. Returns its hash in hex.
+     * `module`: the WebAssembly that `smt-node object build` makes. Fails with `no_quota` if the signer has to buy storage first.
+     */
+    publish(module: Uint8Array, signer: Signer, options?: WaitOptions): Promise<string>;
+    /** Creates an object of a published program, owned by the signer. Returns its address. It is a call, and fails as `SharedObject.change` does. */
+    create(program: string, signer: Signer, options?: WaitOptions): Promise<Address>;
+    /** The calls in the journal whose outcome no caller has received, oldest first. Those that this connection is sending are left out. */
+    openCalls(options?: WaitOptions): Promise<OpenCall[]>;
+    /**
+     * Sends the open calls again as the same bytes, and returns their outcomes. A call that has run does not run again. One that gets no answer
+     * within the timeout (150 seconds by default) has the error `outcome_unknown`, and stays open.
+     */
+    finishCalls(options?: WaitOptions): Promise<FinishedCall[]>;
+    /** Makes all watches and requests fail with `closed`, now and later. Payments and calls that are signed already fail with `outcome_unknown`. */
     close(): void;
 }
-/** The element of the committee with this digest and these records of replicas. */
-declare function element(digest: Uint8Array, records: Uint8Array[]): bigint;
 /** A call has failed. Act on `kind`; `message` is for people. */
 declare class SmtError extends Error {
-    /** The program's own word if the program has refused the call. Otherwise a word of the node (`docs/reference/errors.md`)
-     * or of this client: `disconnected`, `no_answer`, `closed`, `invalid_value`, `unexpected_answer`, `no_key`, `paid`, `wrong_clock`. */
+    /**
+     * The program's own word if `refused` is true. Otherwise a word of the node (`docs/reference/errors.md`) or of this client, such as
+     * `timeout`, `cancelled`, `closed`, `unreachable`, `no_genesis`, `invalid_value` or `outcome_unknown`.
+     */
     readonly kind: string;
     /** The same call can succeed later. */
     readonly retryable: boolean;
     readonly details: Readonly<Record<string, string>>;
     /** The stage that a payment has reached. */
     readonly stage?: string | undefined;
+    /** The program has refused the call. It may choose any word, also one that the node or this client uses. */
+    readonly refused: boolean;
     readonly name = "SmtError";
     constructor(
-    /** The program's own word if the program has refused the call. Otherwise a word of the node (`docs/reference/errors.md`)
-     * or of this client: `disconnected`, `no_answer`, `closed`, `invalid_value`, `unexpected_answer`, `no_key`, `paid`, `wrong_clock`. */
+    /**
+     * The program's own word if `refused` is true. Otherwise a word of the node (`docs/reference/errors.md`) or of this client, such as
+     * `timeout`, `cancelled`, `closed`, `unreachable`, `no_genesis`, `invalid_value` or `outcome_unknown`.
+     */
     kind: string, message: string, 
     /** The same call can succeed later. */
     retryable?: boolean, details?: Readonly<Record<string, string>>, 
     /** The stage that a payment has reached. */
-    stage?: string | undefined);
+    stage?: string | undefined, 
+    /** The program has refused the call. It may choose any word, also one that the node or this client uses. */
+    refused?: boolean);
+    /** Whether the node or this client reports one of these kinds. False for a program's refusal, whatever its word. */
+    is(...kinds: string[]): boolean;
 }
+/** The endpoint has sent something that no honest node sends. `Connection.repeat` then tries the next one. */
+declare const badReply: (why: string) => SmtError;
+/** Calls a function of the user. What it throws is reported as uncaught, but does not interrupt the library's own work. */
+declare function notify<T>(listener: ((value: T) => void) | undefined, value: T): void;
 /** An account or object: 32 bytes in bech32m. */
 type Address = string;
 /** Checks a value and turns it into what CBOR knows, and back. `prefix`: that of the network's addresses. */
@@ -137,7 +242,7 @@ type Type = Exclude<keyof typeof t, "option" | "list" | "tuple" | "record" | "ch
 };
 /** The form of a type that is known only when the program runs. */
 declare function formOf(type: Type): Form<any>;
-/** A value for people: as JSON, but with all digits of 64-bit integers. */
+/** A value for people: as JSON, but with all digits of 64-bit integers, and with `Infinity` and `NaN`. */
 declare function textOf(value: unknown): string;
 /** What somebody else has written: without characters that change the order or the look of what follows. Ends of lines stay. */
 declare const foreign: (text: string) => string;
@@ -145,47 +250,67 @@ declare const foreign: (text: string) => string;
 declare const digest: (context: string, bytes: Uint8Array) => Uint8Array;
 /** An unsigned number, little endian. */
 declare const little: (bytes: number, value: bigint | number) => Uint8Array;
-/** An ed25519 key. Whoever has its secret can pay and call in its name. */
-declare class Key {
+/** Signs payments and calls. Implement it to keep the secret elsewhere, such as in a hardware wallet or a key service. */
+interface Signer {
+    /** An ed25519 public key: 32 bytes. */
+    readonly publicKey: Uint8Array;
+    /** The ed25519 signature (64 bytes) of the id (32 bytes) of a payment or call. The library verifies it before it stores or sends anything. */
+    sign(id: Uint8Array): Uint8Array | Promise<Uint8Array>;
+}
+/** An ed25519 key in memory. Anyone who has its secret can pay and call in its name. It works on pages without TLS too, unlike `BrowserKey`. */
+declare class Key implements Signer {
     #private;
     readonly publicKey: Uint8Array;
     private constructor();
+    /** A new random key. */
     static make(): Key;
     /** `secret`: 64 hex digits, with or without `0x`. */
     static import(secret: string): Key;
+    /** The secret, for `Key.import`. */
     export(): string;
     /** `prefix`: `address_prefix` of the network. */
     address(prefix: string): string;
+    sign(id: Uint8Array): Uint8Array;
 }
+/** Reads 64 hex digits, with or without `0x`. The error does not repeat the text, which may be a secret. */
+declare function hex32(text: string, what: string): Uint8Array;
+/** The public key of a signer that the user has passed. Throws `invalid_value` if it is no signer. */
+declare function publicKeyOf(signer: Signer): Uint8Array;
+/** The record, followed by the signature of its id. Throws `bad_signature` unless a node would accept the signature. */
+declare function signRecord(signer: Signer, context: string, record: Uint8Array): Promise<Uint8Array>;
+/** The address of the account that belongs to a public key. */
+declare const addressOf: (publicKey: Uint8Array, prefix: string) => string;
 /** The text form of an address of 32 bytes: bech32m. */
-declare function addressText(address: Uint8Array, prefix: string): string;
-/** The 32 bytes of an address. Throws `bad_address` if it is mistyped, `wrong_prefix` if it belongs to another network. */
+declare const addressText: (address: Uint8Array, prefix: string) => string;
+/**
+ * The 32 bytes of an address. Throws `bad_address` if it is mistyped, `wrong_prefix` if it belongs to another network.
+ * Neither error repeats the text, which may be a secret in the wrong place.
+ */
 declare function addressBytes(text: string, prefix?: string): Uint8Array;
+/** What stands before the `1` of an address. */
 declare const addressPrefix: (text: string) => string;
-/** The answer of a method that only reads: await it once, or watch it. */
-interface Answer<T> extends PromiseLike<T> {
-    /** The answer after everything that was answered to anybody before. Costs as much as an operation. */
-    confirmed(): Promise<T>;
-    /**
-     * Calls `show` with the answer now and whenever it changes, across lost connections. `failed` gets the program's errors and retryable
-     * ones, after which the answer may come back, and whatever else prevents watching. Returns what ends it.
-     */
-    watch(show: (value: T) => void, failed?: (error: SmtError) => void): () => void;
+/** A network, as `smt_getGenesis` describes it. */
+interface Network {
+    hash: string;
+    network: number;
+    address_prefix: string;
+    level: number;
+    isDevelopment: boolean;
 }
-/** An operation that has run, with its answer or error: `OperationRecord` of `docs/reference/rpc-types.md`. */
-interface Operation {
-    id: string;
+/** The network in a reply of `smt_getGenesis`. It compares only the hash that the reply names; the file is not verified yet. */
+declare function verifyGenesis(reply: unknown, expected?: string): Network;
+/** The answer of a method that only reads. Each `await` reads it anew. As a stream, it gives the answer now and whenever it changes. */
+interface Answer<T> extends Promise<T>, Stream<T> {
+    /** The answer after everything that was answered to anybody before. Costs as much as an operation. */
+    confirmed(options?: WaitOptions): Promise<T>;
+}
+/** An event with its declared type. */
+interface ObjectEvent<T> {
+    value: T;
+    /** Of the operation that has emitted it. The events of one operation share it. */
     ordinal: bigint;
+    /** Of that operation. */
     caller: Address;
-    /** Its number in its lane, or in the object's queue if nobody has signed it. */
-    seq: bigint;
-    method: number;
-    /** CBOR, as is `answer`. */
-    arguments: Uint8Array;
-    /** Milliseconds since 1970. */
-    time: number;
-    answer?: Uint8Array;
-    error?: SmtError;
 }
 /** `Proof` of `docs/reference/rpc-types.md`. Bytes are in hex. */
 interface ObjectProof {
@@ -200,24 +325,82 @@ interface ObjectProof {
 /** What generated clients extend. */
 declare class SharedObject {
     #private;
-    /** Without a key it can only read. */
-    constructor(connection: Connection, address: Address, key?: Key);
+    /** Without a signer it can only read. */
+    constructor(connection: Connection, address: Address, signer?: Signer);
     /**
-     * Calls a method that may change the object. Takes effect at most once, however often connections and nodes fail meanwhile. If it cannot run
-     * within two minutes, it fails as `operation_expired`, without effect, or as `outcome_unknown` if no node can tell. If no node can be reached
-     * for half a minute before it is signed, it fails as `disconnected`, without effect.
+     * Calls a method that may change the object. It takes effect at most once, however often connections and nodes fail meanwhile.
+     *
+     * `timeout`, `unreachable`, `cancelled` and `closed` mean that nothing was sent. Once the call is signed, it fails with `outcome_unknown`
+     * instead. If it cannot run within two minutes, it fails with `operation_expired`, without effect. By default it waits 30 seconds for an
+     * endpoint, and 150 seconds for the outcome.
      */
-    change<A extends unknown[], T>(method: number, form: Form<A>, values: A, returns: Form<T>): Promise<T>;
-    /** Calls a method that only reads. */
-    ask<A extends unknown[], T>(method: number, form: Form<A>, values: A, returns: Form<T>): Answer<T>;
+    change<A extends unknown[], T>(method: number, form: Form<A>, values: A, returns: Form<T>, options?: WaitOptions): Promise<T>;
+    /** Calls a method that only reads. `options` apply to reading it once. */
+    ask<A extends unknown[], T>(method: number, form: Form<A>, values: A, returns: Form<T>, options?: WaitOptions): Answer<T>;
     /** Proves the value under a key of the object's state, or that there is none. The proof is not checked here. */
-    proofOf(key: Uint8Array | string): Promise<ObjectProof>;
+    proofOf(key: Uint8Array | string, options?: WaitOptions): Promise<ObjectProof>;
+    /** The operations on this object in order, without omissions. `from`: the first ordinal wanted; without it, those from now on. */
+    operations(from?: bigint): Stream<Operation>;
     /**
-     * The operations on this object in order, without omissions, across lost connections. `from`: the first ordinal wanted; without it, those
-     * from now on.
+     * The events of one name that this object emits in its operations, in order, without omissions. `from`: the first ordinal wanted; without it,
+     * those from now on. An event of another type is reported as `unexpected_answer`, with `details.ordinal`.
      */
-    operations(from?: bigint): Pick<Answer<Operation>, "watch">;
+    events<T>(name: string, form: Form<T>, from?: bigint): Stream<ObjectEvent<T>>;
 }
+/** An operation that has run, with its answer or error: `OperationRecord` of `docs/reference/rpc-types.md`. It is the endpoint's word. */
+interface Operation {
+    id: string;
+    ordinal: bigint;
+    /** What has caused it. */
+    origin: "signed" | "payment" | "message" | "schedule";
+    /** The signer, the payer or the sender of the message. For a scheduled call, the object itself. */
+    caller: Address;
+    /** Its number in its lane, or in the object's queue if nobody has signed it. */
+    seq: bigint;
+    method: number;
+    /** CBOR, as is `answer`. */
+    arguments: Uint8Array;
+    /** Milliseconds since 1970. */
+    time: number;
+    /** Amount of the payment that has caused it; otherwise 0. */
+    amount: bigint;
+    answer?: Uint8Array;
+    error?: SmtError;
+    /** What the program has emitted, in order, declared or not. */
+    events: Emitted[];
+    /** The lines that the program has logged. */
+    log: string[];
+    sent: Sent[];
+}
+/** An event of an operation, without its type. */
+interface Emitted {
+    /** The operation's object, or one that it has called. */
+    object: Address;
+    name: string;
+    /** Records are arrays of their fields here. Undefined if `bytes` are no CBOR. */
+    value: Plain | undefined;
+    /** The value as the program has emitted it. */
+    bytes: Uint8Array;
+}
+/** A payment or message of an object. */
+interface Sent {
+    /** Its id in account histories. */
+    id: string;
+    from: Address;
+    to: Address;
+    /** 0 for a message. */
+    amount: bigint;
+    /** The method that a message calls. */
+    method?: number;
+}
+/** Throws `bad_reply` if the record is malformed. */
+declare function readOperation(record: any): Operation;
+/** The answer or the error of an operation or of a watched getter. */
+declare function readOutcome(record: any): {
+    answer: Uint8Array;
+} | {
+    error: SmtError;
+};
 /** The committees of a network's genesis: reply of `smt_getGenesis`, in part. Unless you trust the node, compare them with another source. */
 interface Committees {
     network: number;
@@ -248,6 +431,56 @@ interface FinalPayment {
 /** Verifies a receipt (hex) by the steps of `docs/reference/formats.md`; throws if it does not show a final payment.
  * Cost: some 10 ms; with hand-overs some 100 ms once, and 20 ms for each. Of their signatures only those by ed25519 are checked. */
 declare function verifyReceipt(hex: string, { network, address_prefix, level, shards }: Committees): FinalPayment;
+/** The hash that names a program, in hex. */
+declare const programHash: (module: Uint8Array) => string;
+/** Values that keep coming, across lost connections. Follow them with callbacks or with `for await`. */
+interface Stream<T> extends AsyncIterable<T> {
+    /**
+     * Calls `show` with each value until you call the function that this returns.
+     *
+     * `failed` gets the errors; by default the console does. The stream goes on after a retryable error, after a program's refusal and after
+     * `unexpected_answer`. Other errors, such as `closed`, end it.
+     */
+    watch(show: (value: T) => void, failed?: (error: SmtError) => void): () => void;
+    /** The values for `for await`. `timeout` limits the wait for each one; there is none by default. Errors that are not retryable are thrown. */
+    values(options?: WaitOptions): AsyncGenerator<T, void, undefined>;
+}
+/** Starts the delivery of values, and returns what stops it. When it is called again, it continues behind the last value. */
+type Source<T> = (show: (value: T) => void, failed: (error: SmtError) => void) => () => void;
+/** `open` gives each reader a source of its own. With `newestOnly`, a slow loop skips values that a newer one has replaced. */
+declare function streamOf<T>(open: () => Source<T>, { newestOnly }?: {
+    newestOnly?: boolean | undefined;
+}): Stream<T>;
+/** The part of `AbortSignal` that this library uses. Its own type would need the types of the DOM or of Node. */
+interface Signal {
+    readonly aborted: boolean;
+    addEventListener(type: "abort", listener: () => void): void;
+    removeEventListener(type: "abort", listener: () => void): void;
+}
+/** The last parameter of every function that waits. */
+interface WaitOptions {
+    /** Milliseconds until it fails with `timeout`; 30 seconds unless the function says otherwise. May be `Infinity`. */
+    timeout?: number | undefined;
+    /** Makes it fail with `cancelled`. */
+    signal?: Signal | undefined;
+}
+declare const PATIENCE_MS = 30000;
+declare const sleep: (ms: number) => Promise<void>;
+/** One limit for several waits. Pass it on as their `WaitOptions`. */
+declare class Deadline implements WaitOptions {
+    #private;
+    readonly signal: Signal | undefined;
+    constructor({ timeout, signal }?: WaitOptions, defaultMs?: number);
+    get leftMs(): number;
+    get timeout(): number;
+    /** Throws `cancelled` or `timeout` if the wait is over. */
+    check(): void;
+    /** The outcome of `work`, unless the wait is over before. The work itself goes on then. */
+    race<T>(work: T | PromiseLike<T>): Promise<T>;
+    sleep(ms: number): Promise<void>;
+}
+/** Lets callers that come while `work` is under way wait for the same run. */
+declare function shared<T>(work: () => Promise<T>): () => Promise<T>;
 /** Stages that a payment can be awaited at. It is paid at `final`; its payee can spend it at `credited`. */
 type Stage = "final" | "snapshotted" | "credited";
 interface Payment {
@@ -259,7 +492,10 @@ interface Payment {
     receipt?: string;
 }
 /** What `localStorage` can do. */
-type Store = Pick<Storage, "getItem" | "setItem">;
+type Store = {
+    getItem(name: string): string | null;
+    setItem(name: string, value: string): void;
+};
 /**
  * Payments of one key. All wallets of a key need the same store: two different payments signed at one seq can block each other.
  *
@@ -289,11 +525,18 @@ declare class Wallet {
     /** Takes money from the faucet of a development or test network. */
     faucet(amount?: bigint): Promise<void>;
 }
-export { Connection, type ConnectionOptions, type Network };
+export { BrowserKey };
+export { type CallJournal, type FinishedCall, type OpenCall };
+export { decode, encode, type Plain };
+export { Connection, type ConnectionOptions, type NodeInfo };
 export { SmtError };
 export { type Address, foreign, type Form, formOf, t, textOf, type Type };
-export { addressBytes, addressPrefix, addressText, Key };
-export { type Answer, type ObjectProof, type Operation, SharedObject };
+export { addressBytes, addressOf, addressPrefix, addressText, Key, type Signer };
+export { type Answer, type ObjectEvent, type ObjectProof, SharedObject };
+export { type Emitted, type Operation, type Sent };
+export { programHash };
+export { type Stream };
+export { type Signal, type WaitOptions };
+export { type Network };
 export { type Committees, type FinalPayment, verifyReceipt };
 export { type Payment, type Stage, type Store, Wallet };
-export { decode, encode, type Plain };

@@ -1,315 +1,213 @@
-import { SmtError } from "./error.js";
+import { bytesToHex } from "@noble/hashes/utils.js";
+import { type CallJournal, Calls, type FinishedCall, type OpenCall } from "./calls.js";
+import { badReply, notify, SmtError } from "./error.js";
+import { type Address } from "./form.js";
+import { hex32, type Signer } from "./key.js";
+import { closed, Link } from "./link.js";
+import { type Network, verifyGenesis } from "./network.js";
+import { bindMethods } from "./reactive.js";
+import { create, publish } from "./registry.js";
+import { repeat } from "./retry.js";
+import { Subscriptions } from "./subscriptions.js";
+import { Deadline, shared, type WaitOptions } from "./wait.js";
+
+/** The `WebSocket` of browsers, of Node, or of the package `ws`. */
+export type WebSocketClass = new (url: string) => { send(text: string): void; close(): void };
 
 export interface ConnectionOptions {
+  /**
+   * The network's genesis hash, in hex. Take it from a source that you trust, not from the endpoint. Without it the connection can read any
+   * network, but signs and verifies only for a development network.
+   */
+  genesis?: string | undefined;
+  /** The genesis file, for a network whose file is too large for nodes to send (above 2 MiB). It is verified against `genesis`. */
+  genesisFile?: Uint8Array | undefined;
+  /** Stores each call before it is sent, so that `finishCalls` can learn its outcome after a restart. */
+  journal?: CallJournal | undefined;
   /** Called when the connection is there or lost. */
-  status?: (connected: boolean) => void;
+  status?: ((connected: boolean) => void) | undefined;
   /** For Node before 22, which has none of its own unless started with `--experimental-websocket`. */
-  WebSocket?: typeof WebSocket;
+  WebSocket?: WebSocketClass | undefined;
 }
 
-/** Reply of `smt_nodeInfo`, in part. */
-export interface Network {
+/** Reply of `smt_nodeInfo`, in part. All of it is the endpoint's word. */
+export interface NodeInfo {
   network: number;
+  genesis_hash: string;
   address_prefix: string;
   /** Of the hierarchy: a network has `3 ** level` shards. */
   level: number;
   /** Address of the built-in table. */
   object?: string;
+  /** Address of the registry of the node's shard. */
+  registry?: string;
   /** `prices` is absent if payments and storage are free. */
   limits?: { fuel_per_second: string; bytes_per_second: string; prices?: { fee: string; unit_price: string; units_max: number; unit_bytes: number } };
   faucet?: { address: string; amount_default: string; amount_max: string };
 }
 
-interface Call {
-  text: string;
-  socket?: WebSocket;
-  timer: ReturnType<typeof setTimeout>;
-  done: (result: any) => void;
-  failed: (error: SmtError) => void;
-}
-
-interface Subscription {
-  /** Parameters for a new start. */
-  request: () => object;
-  /** May return `"again"`: the subscription then starts anew, a little later. */
-  event: (event: any) => unknown;
-  failed: (error: SmtError) => void;
-  /** When `failed` is told that the endpoints are behind, unless one takes the subscription before. */
-  reportAt?: number;
-  /** Counts starts, so that what belongs to an earlier one is ignored. */
-  start: number;
-  id?: string;
-}
-
-const OPEN_MS = 5_000;
-const ANSWER_MS = 10_000;
-const SILENCE_MS = 15_000;
-const PAUSE_MS_MAX = 2_000;
-const PATIENCE_MS = 30_000;
-/** These errors say that an endpoint has no recent state of the shard. */
-export const OUT_OF_DATE = ["behind", "shard_unavailable"];
-/** These say that it lacks the history. */
-const FORGOTTEN = ["outcome_unknown", "pruned"];
-/** After these errors another endpoint may do better. */
-const ELSEWHERE = [...OUT_OF_DATE, "internal", "timeout", ...FORGOTTEN];
-/** Enough for a few endpoints. */
-const PRUNED_MAX = 8;
-/** How far a node's time may be ahead of this device's. A node that lies about it could hold a call back for so long. */
-const AHEAD_MS_MAX = 3_600_000;
-
-export const sleep = (ms: number) => new Promise<void>((wake) => setTimeout(wake, ms));
-
 /**
- * A WebSocket to one of several endpoints of a network. If it is lost, or a call gets no answer, the next endpoint is tried. Calls that
- * were under way then fail as `disconnected`; subscriptions go on. A connection lives until `close`.
+ * One WebSocket for all calls and watches, to one of several endpoints of a network. If it is lost, if a request gets no answer for ten seconds,
+ * or if the endpoint sends nonsense, the next endpoint is tried. A connection lives until `close`.
  */
 export class Connection {
-  readonly #endpoints: string[];
   readonly #options: ConnectionOptions;
-  readonly #calls = new Map<number, Call>();
-  readonly #subscriptions = new Set<Subscription>();
-  #socket?: WebSocket;
-  #opened = 0;
-  #endpoint = 0;
-  #failures = 0;
-  #callsMade = 0;
-  #ended?: SmtError;
-  #silence?: ReturnType<typeof setTimeout>;
-  #network?: number;
-  #info?: Promise<Network>;
+  readonly #genesis: string | undefined;
+  readonly #link: Link;
+  readonly #subscriptions: Subscriptions;
+  readonly #calls: Calls;
+  #network: Network | undefined;
 
+  /** `endpoints`: URLs with `ws`, `wss`, `http` or `https`. It connects in the background. */
   constructor(endpoints: string | string[], options: ConnectionOptions = {}) {
-    this.#endpoints = [endpoints].flat().map((url) => new URL(url).href.replace(/^http/, "ws"));
-    this.#options = options;
-    this.#open();
+    bindMethods(this);
+    const urls = [...new Set([endpoints].flat().map(socketUrl))];
+    if (urls.length === 0) throw new SmtError("invalid_value", "a connection needs at least one endpoint");
+    if (typeof options !== "object") throw new SmtError("invalid_value", "the second argument has the options, such as { genesis }");
+    const Socket = options.WebSocket ?? globalThis.WebSocket;
+    if (!Socket) throw new SmtError("not_available", "this Node has no WebSocket: start it with --experimental-websocket, or pass one in the options");
+    this.#options = { ...options };
+    this.#genesis = options.genesis === undefined ? undefined : bytesToHex(hex32(options.genesis, "a genesis hash"));
+    this.#link = new Link(urls, Socket as typeof WebSocket, this.#genesis, {
+      opened: () => {
+        this.#subscriptions.opened();
+        notify(options.status, true);
+      },
+      lost: () => {
+        this.#subscriptions.lost();
+        notify(options.status, false);
+      },
+      notified: (params) => this.#subscriptions.notified(params),
+      misled: (error) => this.#subscriptions.endAll(error),
+    });
+    this.#subscriptions = new Subscriptions(this.#link);
+    this.#calls = new Calls(this, this.#link, options.journal);
   }
 
+  /** How many endpoints it has. */
   get endpoints(): number {
-    return this.#endpoints.length;
+    return this.#link.endpoints;
   }
 
-  /** One attempt at one call. */
-  call<T = any>(method: string, params: object = {}, patienceMs = ANSWER_MS): Promise<T> {
-    return new Promise((done, failed) => this.#call(method, params, done, failed, patienceMs));
+  /** One attempt at one method of `docs/reference/rpc-methods.md`. It waits for ten seconds at most. The result is the endpoint's word. */
+  async call<T = any>(method: string, params: object = {}, options?: WaitOptions): Promise<T> {
+    const deadline = new Deadline(options, Infinity);
+    deadline.check();
+    let withdraw = () => {};
+    return deadline.race(new Promise<T>((done, failed) => (withdraw = this.#link.request(method, params, done, failed)))).finally(withdraw);
   }
 
-  /** Repeats a call until its answer is definite, or `patienceMs` are over. For calls that may be repeated: all but the faucet. */
-  insist<T = any>(method: string, params: object = {}, patienceMs?: number): Promise<T> {
-    return this.repeat(() => this.call(method, params), patienceMs);
-  }
-
-  /** Sends the same signed bytes until the answer is definite. `open`: one more kind of error that is not. @internal */
-  submit(method: string, params: object, patienceMs: number | undefined, open: string): Promise<any> {
-    // Others may know what one replica has forgotten.
-    let pruned = this.endpoints > 1 ? PRUNED_MAX : 0;
-    const failed = (error: SmtError) => {
-      const isOpen = error.details.refusal === undefined && (error.kind === open || (FORGOTTEN.includes(error.kind) && pruned-- > 0));
-      throw isOpen ? new SmtError(error.kind, error.message, true, error.details, error.stage) : error;
-    };
-    return this.repeat(() => this.call(method, params).catch(failed), patienceMs);
-  }
-
-  /** Calls a function until it throws no retryable error, or `patienceMs` are over. @internal */
-  async repeat<T>(attempt: () => Promise<T>, patienceMs = PATIENCE_MS): Promise<T> {
-    const end = Date.now() + patienceMs;
-    for (let pause = 50; ; pause = Math.min(2 * pause, PAUSE_MS_MAX)) {
-      try {
-        return await attempt();
-      } catch (error) {
-        if (!(error instanceof SmtError) || !error.retryable || Date.now() > end) throw error;
-        // The next connection has had its own pause.
-        if (error.kind === "disconnected") continue;
-        if (ELSEWHERE.includes(error.kind)) this.#leave();
-        await sleep(Number(error.details.retry_after_ms ?? pause * (0.5 + Math.random())));
-      }
-    }
-  }
-
-  /** The network behind the endpoints. */
-  network(): Promise<Network> {
-    return (this.#info ??= this.insist<Network>("smt_nodeInfo").catch((error) => {
-      this.#info = undefined;
-      throw error;
-    }));
-  }
-
-  /** How far the shard's time is ahead of `Date.now()`. @internal */
-  async aheadMs(): Promise<number> {
-    const aheadMs = Math.floor(Number((await this.insist("smt_nodeInfo")).time_us) / 1000) - Date.now();
-    if (Number.isNaN(aheadMs)) throw new SmtError("unexpected_answer", "the node's reply has no valid `time_us`");
-    if (aheadMs <= AHEAD_MS_MAX) return aheadMs;
-    throw new SmtError("wrong_clock", `this device's clock is ${Math.floor(aheadMs / 60_000)} minutes behind the node's; set the one that is wrong`);
+  /** Repeats a method until its answer is definite. For methods that may be repeated: all but the faucet. It fails as `repeat` does. */
+  insist<T = any>(method: string, params: object = {}, options?: WaitOptions): Promise<T> {
+    return this.repeat(() => this.call(method, params), options);
   }
 
   /**
-   * Follows a topic across lost connections. `request` gives the parameters of `smt_subscribe` for each new start. `failed` is called if the
-   * node ends the subscription for good. It also gets a retryable error for each half minute in which no endpoint has a recent state; the
-   * subscription goes on then. Returns what ends it.
+   * Calls a function until it throws no retryable error, and changes the endpoint if that may help. If it throws something else than an
+   * `SmtError`, it has tripped over a malformed reply, which counts as a failed endpoint.
+   *
+   * At the deadline it fails with `unreachable` if no endpoint has answered. Otherwise it fails with `timeout`, and `details.cause` is the kind
+   * of the last error. @internal
    */
-  subscribe(request: () => object, event: (event: any) => unknown, failed: (error: SmtError) => void): () => void {
-    const subscription: Subscription = { request, event, failed, start: 0 };
-    this.#subscriptions.add(subscription);
-    this.#start(subscription);
-    return () => {
-      this.#subscriptions.delete(subscription);
-      this.#stop(subscription.id);
-    };
+  async repeat<T>(attempt: () => Promise<T>, options?: WaitOptions): Promise<T> {
+    return repeat(this.#link, attempt, new Deadline(options));
   }
 
+  /** The outcome of some work that is no request, such as a signer's. Fails if the wait is over or the connection is closed before. @internal */
+  until<T>(work: T | Promise<T>, deadline: Deadline): Promise<T> {
+    return this.#link.until(work, deadline);
+  }
+
+  /** What the present endpoint says about itself and its network. */
+  info(options?: WaitOptions): Promise<NodeInfo> {
+    return this.insist("smt_nodeInfo", {}, options);
+  }
+
+  /**
+   * The network, read from its genesis file and verified against the option `genesis`. It is fetched once.
+   *
+   * Fails with `wrong_network` if no endpoint has that genesis, and with `no_genesis` if the option is missing and this is no development network.
+   */
+  async network(options?: WaitOptions): Promise<Network> {
+    if (this.#link.isClosed) throw closed();
+    if (this.#network) return this.#network;
+    let misfits = 0;
+    const tryNext = (error: unknown) => {
+      throw error instanceof SmtError && error.is("wrong_network", "no_genesis") && ++misfits < this.endpoints ? badReply(error.message) : error;
+    };
+    const network = await this.repeat(() => this.#fetchNetwork().catch(tryNext), options);
+    if (this.#genesis === undefined && !network.isDevelopment) {
+      const advice = "pass its genesis hash, from a source that you trust: new Connection(endpoints, { genesis })";
+      throw new SmtError("no_genesis", `this is no development network, so ${advice}`);
+    }
+    this.#network ??= network;
+    this.#link.genesis = this.#network.hash;
+    return this.#network;
+  }
+
+  readonly #fetchNetwork = shared(async () => {
+    const [reply, { genesisFile }] = [await this.call("smt_getGenesis"), this.#options];
+    if (genesisFile) return verifyGenesis({ ...reply, file: bytesToHex(genesisFile) }, this.#genesis);
+    if (reply.file !== undefined) return verifyGenesis(reply, this.#genesis);
+    throw new SmtError("no_genesis", "the endpoint does not send the genesis file, as for one above 2 MiB; pass it as the option `genesisFile`");
+  });
+
+  /**
+   * Follows a topic of `smt_subscribe` across lost connections. Returns what ends it.
+   *
+   * `request` gives the parameters for each new start. If `event` throws, the event counts as malformed, and the subscription starts anew.
+   * `failed` gets the error that ends the subscription. It also gets a retryable error for each half minute in which no endpoint has a recent
+   * state; the subscription goes on then.
+   */
+  subscribe(request: () => object, event: (event: any) => void, failed: (error: SmtError) => void): () => void {
+    return this.#subscriptions.add({ request, event, failed });
+  }
+
+  /**
+   * Publishes a program in the shard of the present endpoint, unless it is there already. Returns its hash in hex.
+   * `module`: the WebAssembly that `smt-node object build` makes. Fails with `no_quota` if the signer has to buy storage first.
+   */
+  publish(module: Uint8Array, signer: Signer, options?: WaitOptions): Promise<string> {
+    return publish(this, module, signer, options);
+  }
+
+  /** Creates an object of a published program, owned by the signer. Returns its address. It is a call, and fails as `SharedObject.change` does. */
+  create(program: string, signer: Signer, options?: WaitOptions): Promise<Address> {
+    return create(this, program, signer, options);
+  }
+
+  /** The calls in the journal whose outcome no caller has received, oldest first. Those that this connection is sending are left out. */
+  openCalls(options?: WaitOptions): Promise<OpenCall[]> {
+    return this.#calls.open(options);
+  }
+
+  /**
+   * Sends the open calls again as the same bytes, and returns their outcomes. A call that has run does not run again. One that gets no answer
+   * within the timeout (150 seconds by default) has the error `outcome_unknown`, and stays open.
+   */
+  finishCalls(options?: WaitOptions): Promise<FinishedCall[]> {
+    return this.#calls.finish(options);
+  }
+
+  /** @internal */
+  calls(): Calls {
+    return this.#calls;
+  }
+
+  /** Makes all watches and requests fail with `closed`, now and later. Payments and calls that are signed already fail with `outcome_unknown`. */
   close(): void {
-    this.#subscriptions.clear();
-    this.#end(new SmtError("closed", "the connection was closed; what was sent may still happen"));
+    this.#link.close();
+    this.#subscriptions.endAll(closed());
   }
+}
 
-  #end(error: SmtError): void {
-    this.#ended = error;
-    for (const id of [...this.#calls.keys()]) this.#take(id)?.failed(error);
-    for (const { failed } of this.#subscriptions) failed(error);
-    this.#subscriptions.clear();
-    if (this.#socket) this.#lose(this.#socket);
+function socketUrl(endpoint: string): string {
+  try {
+    const url = new URL(endpoint);
+    url.hash = "";
+    if (/^(ws|http)s?:$/.test(url.protocol)) return url.href.replace(/^http/, "ws");
+  } catch {
+    // Its error would repeat the text, which may be a secret.
   }
-
-  #open(): void {
-    if (this.#ended) return;
-    const Socket = this.#options.WebSocket ?? globalThis.WebSocket;
-    if (!Socket) throw new Error("this Node has no WebSocket: start it with --experimental-websocket, or pass one in the options");
-    const socket = new Socket(this.#endpoints[this.#endpoint % this.#endpoints.length]!);
-    const timer = setTimeout(() => this.#lose(socket), OPEN_MS);
-    this.#socket = socket;
-    socket.onopen = () => {
-      clearTimeout(timer);
-      if (socket === this.#socket) this.#call("smt_nodeInfo", {}, (info) => this.#ready(info), () => this.#lose(socket), OPEN_MS, true);
-    };
-    socket.onmessage = ({ data }) => socket === this.#socket && this.#receive(JSON.parse(data));
-    socket.onerror = socket.onclose = () => {
-      clearTimeout(timer);
-      this.#lose(socket);
-    };
-  }
-
-  #ready({ network }: Network): void {
-    // Seqs, ordinals and signatures belong to one network. One for development is often replaced by another at the same endpoint.
-    if (network !== (this.#network ??= network)) {
-      return this.#end(new SmtError("wrong_network", "the endpoint belongs to another network now: make a new connection"));
-    }
-    this.#opened = Date.now();
-    this.#options.status?.(true);
-    for (const subscription of this.#subscriptions) this.#start(subscription);
-    for (const call of this.#calls.values()) this.#send(call);
-  }
-
-  /** Gives a socket up, whatever state it is in, and opens the next one. */
-  #lose(socket: WebSocket): void {
-    if (socket !== this.#socket) return;
-    const wasOpen = this.#opened > 0;
-    this.#socket = undefined;
-    this.#opened = 0;
-    clearTimeout(this.#silence);
-    socket.close();
-    this.#endpoint++;
-    const pause = Math.min(20 * 2 ** this.#failures++, PAUSE_MS_MAX);
-    if (!this.#ended) setTimeout(() => this.#open(), pause * (0.5 + Math.random()));
-    if (wasOpen) this.#options.status?.(false);
-    // Ids of subscriptions are those of one socket.
-    for (const subscription of this.#subscriptions) subscription.id = undefined;
-    for (const [id, call] of [...this.#calls]) {
-      if (call.socket === socket) this.#take(id)?.failed(new SmtError("disconnected", "the connection was lost before the answer", true));
-    }
-  }
-
-  /** Tries another endpoint, if there is one and this one has had its chance. */
-  #leave(): void {
-    if (this.#socket && this.#endpoints.length > 1 && this.#opened > 0 && Date.now() - this.#opened > 2_000) this.#lose(this.#socket);
-  }
-
-  /** A peer that has died without a word is noticed by asking it something. */
-  #listen(): void {
-    clearTimeout(this.#silence);
-    this.#silence = setTimeout(() => this.call("smt_nodeInfo").catch(() => undefined), SILENCE_MS);
-  }
-
-  // Answers are handed on at once and not through promises: the first event can follow in the same turn of the event loop.
-  #call(method: string, params: object, done: Call["done"], failed: Call["failed"], patienceMs = ANSWER_MS, open = this.#opened > 0): void {
-    if (this.#ended) return failed(this.#ended);
-    const id = this.#callsMade++;
-    const timer = setTimeout(() => {
-      const { socket } = this.#take(id)!;
-      if (socket) this.#lose(socket);
-      const [kind, text] = socket ? ["no_answer", `${method} got no answer`] : ["disconnected", `no node answers at ${this.#endpoints.join(", ")}`];
-      failed(new SmtError(kind!, text!, true));
-    }, patienceMs);
-    const call: Call = { text: JSON.stringify({ jsonrpc: "2.0", id, method, params }), timer, done, failed };
-    this.#calls.set(id, call);
-    if (open) this.#send(call);
-  }
-
-  #send(call: Call): void {
-    if (call.socket) return;
-    call.socket = this.#socket;
-    this.#socket!.send(call.text);
-  }
-
-  #take(id: number): Call | undefined {
-    const call = this.#calls.get(id);
-    this.#calls.delete(id);
-    clearTimeout(call?.timer);
-    return call;
-  }
-
-  #receive({ id, result, error, params }: any): void {
-    this.#failures = 0;
-    this.#listen();
-    if (params === undefined) {
-      const call = this.#take(id);
-      return error ? call?.failed(SmtError.from(error)) : call?.done(result);
-    }
-    const subscription = [...this.#subscriptions].find(({ id }) => id === params.subscription);
-    if (!subscription) return;
-    if (params.closed === "finished") {
-      this.#subscriptions.delete(subscription);
-      subscription.failed(new SmtError("pruned", "the node no longer has what comes next"));
-    } else if (params.closed !== undefined) {
-      this.#startLater(subscription);
-      if (params.closed === "behind") this.#leave();
-    } else if (subscription.event(params.event) === "again") {
-      this.#stop(subscription.id);
-      this.#startLater(subscription);
-      this.#leave();
-    }
-  }
-
-  #start(subscription: Subscription): void {
-    const start = ++subscription.start;
-    subscription.id = undefined;
-    if (this.#opened === 0) return;
-    const current = () => this.#subscriptions.has(subscription) && subscription.start === start;
-    const done = ({ subscription: id }: { subscription: string }) => {
-      if (current()) [subscription.id, subscription.reportAt] = [id, undefined];
-      else this.#stop(id);
-    };
-    const failed = (error: SmtError) => {
-      if (!current() || error.kind === "disconnected") return;
-      if (!error.retryable) {
-        this.#subscriptions.delete(subscription);
-        return subscription.failed(error);
-      }
-      this.#startLater(subscription);
-      if (ELSEWHERE.includes(error.kind)) this.#leave();
-      if (OUT_OF_DATE.includes(error.kind) && Date.now() > (subscription.reportAt ??= Date.now() + PATIENCE_MS)) {
-        subscription.reportAt = undefined;
-        subscription.failed(error);
-      }
-    };
-    this.#call("smt_subscribe", subscription.request(), done, failed);
-  }
-
-  #startLater(subscription: Subscription): void {
-    const { start } = subscription;
-    subscription.id = undefined;
-    setTimeout(() => this.#subscriptions.has(subscription) && subscription.start === start && this.#start(subscription), 200);
-  }
-
-  #stop(subscription: string | undefined): void {
-    if (subscription !== undefined) this.call("smt_unsubscribe", { subscription }).catch(() => undefined);
-  }
+  throw new SmtError("invalid_value", "an endpoint is a URL that begins with ws://, wss://, http:// or https://");
 }

@@ -12,7 +12,13 @@ export interface Form<T> {
   read(plain: Plain, prefix: string): T;
 }
 
-const shown = (value: unknown) => (typeof value === "bigint" ? `${value}n` : (JSON.stringify(value)?.slice(0, 60) ?? String(value)));
+/** Texts and whatever can hold one are not repeated: they may be a secret in the wrong place. */
+function shown(value: unknown): string {
+  if (typeof value === "bigint") return `${value}n`;
+  if (typeof value === "string") return "this text";
+  if (Array.isArray(value)) return `a list of ${value.length}`;
+  return Object(value) === value ? "this object" : String(value);
+}
 
 function need<T>(value: unknown, fits: boolean, what: string): T {
   if (!fits) throw new SmtError("invalid_value", `${what} is needed, not ${shown(value)}`);
@@ -66,7 +72,7 @@ export const t = {
   } as Form<number>,
   /** In hex. */
   bytes: {
-    write: (value) => hexToBytes(need(value, /^([0-9a-f]{2})*$/i.test(value), "hex digits, two for each byte,")),
+    write: (value) => hexToBytes(need(value, typeof value === "string" && value.length % 2 === 0 && !/[^0-9a-f]/i.test(value), "hex digits, two for each byte,")),
     read: (plain) => bytesToHex(need(plain, plain instanceof Uint8Array, "bytes")),
   } as Form<string>,
   unit: { write: () => null, read: () => undefined } as Form<void>,
@@ -101,7 +107,7 @@ export const t = {
   /** One of several words, by its place. */
   choice: <T extends string>(...cases: T[]): Form<T> => ({
     write: (value) => cases.indexOf(need(value, cases.includes(value), `one of ${cases.join(", ")}`)),
-    read: (plain) => need(cases[plain as number], cases[plain as number] !== undefined, `one of ${cases.join(", ")}`),
+    read: (plain) => need(cases[plain as number], typeof plain === "number" && plain in cases, `one of ${cases.join(", ")}`),
   }),
 };
 
@@ -124,12 +130,13 @@ export function formOf(type: Type): Form<any> {
   return t.choice(...type.cases);
 }
 
-/** A value for people: as JSON, but with all digits of 64-bit integers. */
+/** A value for people: as JSON, but with all digits of 64-bit integers, and with `Infinity` and `NaN`. */
 export function textOf(value: unknown): string {
   if (value === undefined) return "done";
   if (typeof value === "string") return value;
-  const json = JSON.stringify(value, (_, part) => (typeof part === "bigint" ? `\0${part}` : part), 1);
-  return json.replace(/"\\u0000(-?\d+)"/g, "$1");
+  const lacksJson = (part: unknown) => typeof part === "bigint" || (typeof part === "number" && !Number.isFinite(part));
+  const json = JSON.stringify(value, (_, part) => (lacksJson(part) ? `\0${part}` : part), 1);
+  return json.replace(/"\\u0000(-?\d+|-?Infinity|NaN)"/g, "$1");
 }
 
 /** What somebody else has written: without characters that change the order or the look of what follows. Ends of lines stay. */

@@ -1,8 +1,16 @@
-export { Connection, type ConnectionOptions, type Network } from "./connection.js";
+export { BrowserKey } from "./browser-key.js";
+export { type CallJournal, type FinishedCall, type OpenCall } from "./calls.js";
+export { decode, encode, type Plain } from "./cbor.js";
+export { Connection, type ConnectionOptions, type NodeInfo } from "./connection.js";
 export { SmtError } from "./error.js";
 export { type Address, foreign, type Form, formOf, t, textOf, type Type } from "./form.js";
-export { addressBytes, addressPrefix, addressText, Key } from "./key.js";
-export { type Answer, type ObjectProof, type Operation, SharedObject } from "./object.js";
+export { addressBytes, addressOf, addressPrefix, addressText, Key, type Signer } from "./key.js";
+export { type Answer, type ObjectEvent, type ObjectProof, SharedObject } from "./object.js";
+export { type Emitted, type Operation, type Sent } from "./operation.js";
+export { programHash } from "./registry.js";
+export { type Stream } from "./stream.js";
+export { type Signal, type WaitOptions } from "./wait.js";
+
+export { type Network } from "./network.js";
 export { type Committees, type FinalPayment, verifyReceipt } from "./receipt.js";
 export { type Payment, type Stage, type Store, Wallet } from "./wallet.js";
-export { decode, encode, type Plain } from "./cbor.js";

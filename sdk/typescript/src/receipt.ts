@@ -1,4 +1,4 @@
-import { Point, verify } from "@noble/ed25519";
+import { ed25519 } from "@noble/curves/ed25519.js";
 import { bytesToHex, concatBytes, hexToBytes } from "@noble/hashes/utils.js";
 import { element } from "./element.js";
 import { SmtError } from "./error.js";
@@ -26,6 +26,8 @@ export interface FinalPayment {
   /** The first epoch of the committee that signed, and its last one if it has closed. The keys of a closed committee may have leaked since. */
   served: { since: bigint; until?: bigint };
 }
+
+const { Point, verify } = ed25519;
 
 function need(holds: boolean, why: string): void {
   if (!holds) throw new SmtError("invalid_value", `the receipt proves nothing: ${why}`);

@@ -2,7 +2,7 @@ import { bytesToHex, concatBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import { type Connection } from "./connection.js";
 import { SmtError } from "./error.js";
 import { type Address, t } from "./form.js";
-import { addressBytes, type Key, little } from "./key.js";
+import { addressBytes, type Key, little, signRecord } from "./key.js";
 
 /** Stages that a payment can be awaited at. It is paid at `final`; its payee can spend it at `credited`. */
 export type Stage = "final" | "snapshotted" | "credited";
@@ -17,7 +17,7 @@ export interface Payment {
 }
 
 /** What `localStorage` can do. */
-export type Store = Pick<Storage, "getItem" | "setItem">;
+export type Store = { getItem(name: string): string | null; setItem(name: string, value: string): void };
 
 interface Journal {
   /** The first seq that may be free. */
@@ -77,7 +77,7 @@ export class Wallet {
 
   /** What each payment costs beside its amount, according to the endpoint. */
   async fee(): Promise<bigint> {
-    return BigInt((await this.#connection.network()).limits?.prices?.fee ?? 0);
+    return BigInt((await this.#connection.info()).limits?.prices?.fee ?? 0);
   }
 
   /** The most that one payment can carry now: the balance less the fee. */
@@ -102,7 +102,7 @@ export class Wallet {
   /** Waits until a payment has reached a stage. */
   async reach({ bytes }: Payment, wait: Stage, patienceMs = 60_000): Promise<Payment> {
     // The answer to the same bytes is the stage that they have reached. Another replica may know the account already.
-    return { ...(await this.#connection.submit("smt_submitTransaction", { payment: bytes, wait }, patienceMs, "unknown_account")), bytes };
+    return { ...(await this.#connection.insist("smt_submitTransaction", { payment: bytes, wait }, { timeout: patienceMs })), bytes };
   }
 
   /** Proof in hex that a payment is final, for `smt-node receipt verify`. Two proofs of one payment can have different signers. */
@@ -139,7 +139,7 @@ export class Wallet {
         throw new SmtError("insufficient_funds", `the account has ${balance}, the payment needs ${amount} and a fee of ${fee}`);
       }
       const record = concatBytes(little(4, network), this.#key.publicKey, little(8, seq), terms, little(8, lamport));
-      journal.open[name] = [seq, bytesToHex(this.#key.sign("smt 2026-11-20 payment", record))];
+      journal.open[name] = [seq, bytesToHex(await signRecord(this.#key, "smt 2026-11-20 payment", record))];
       this.#store.setItem(await this.#place(), JSON.stringify(journal));
     }
     const fate = await this.#settle(journal, name);

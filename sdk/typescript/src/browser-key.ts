@@ -1,0 +1,69 @@
+import { SmtError } from "./error.js";
+import { addressOf, type Signer } from "./key.js";
+import { bindMethods } from "./reactive.js";
+
+const DATABASE = "smt keys";
+const STORE = "keys";
+
+/**
+ * A key whose secret no script can read: a non-extractable WebCrypto key, kept in this origin's IndexedDB.
+ *
+ * Scripts of the origin can still sign with it. It has no backup, so it is lost when the browser's data for the site is cleared.
+ */
+export class BrowserKey implements Signer {
+  readonly #secret: CryptoKey;
+
+  private constructor(
+    readonly publicKey: Uint8Array,
+    secret: CryptoKey,
+  ) {
+    bindMethods(this);
+    this.#secret = secret;
+  }
+
+  /**
+   * The key that is stored under this name. It is made if there is none, and never overwritten: tabs that open it at once get the same key.
+   * Throws `not_available` outside browsers, and on pages that come neither with TLS nor from localhost.
+   */
+  static async open(name = "default"): Promise<BrowserKey> {
+    if (!globalThis.indexedDB || !globalThis.crypto?.subtle) {
+      throw new SmtError("not_available", "a BrowserKey needs a browser, and a page that is served with TLS or from localhost");
+    }
+    try {
+      const fresh = (await crypto.subtle.generateKey("Ed25519", false, ["sign", "verify"])) as CryptoKeyPair;
+      const { publicKey, privateKey } = await keepFirst(name, fresh);
+      return new BrowserKey(new Uint8Array(await crypto.subtle.exportKey("raw", publicKey)), privateKey);
+    } catch (error) {
+      throw new SmtError("not_available", `this browser cannot make or store an Ed25519 key: ${error}`);
+    }
+  }
+
+  /** `prefix`: `address_prefix` of the network. */
+  address(prefix: string): string {
+    return addressOf(this.publicKey, prefix);
+  }
+
+  async sign(id: Uint8Array): Promise<Uint8Array> {
+    return new Uint8Array(await crypto.subtle.sign("Ed25519", this.#secret, Uint8Array.from(id)));
+  }
+}
+
+/** Stores a key unless the name is taken. Returns the key that has the name, once that is durable. */
+async function keepFirst(name: string, fresh: CryptoKeyPair): Promise<CryptoKeyPair> {
+  const database = await new Promise<IDBDatabase>((done, failed) => {
+    const opening = indexedDB.open(DATABASE, 1);
+    opening.onupgradeneeded = () => opening.result.createObjectStore(STORE);
+    opening.onsuccess = () => done(opening.result);
+    opening.onerror = () => failed(opening.error);
+  });
+  return new Promise<CryptoKeyPair>((done, failed) => {
+    const transaction = database.transaction(STORE, "readwrite", { durability: "strict" });
+    const store = transaction.objectStore(STORE);
+    const stored = store.get(name);
+    stored.onsuccess = () => {
+      if (stored.result === undefined) store.add(fresh, name);
+    };
+    transaction.oncomplete = () => done(stored.result ?? fresh);
+    transaction.onabort = () => failed(transaction.error);
+  }).finally(() => database.close());
+}

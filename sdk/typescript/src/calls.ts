@@ -1,0 +1,272 @@
+// Signs the calls of a connection and sends them. A call is signed once, whatever an endpoint answers, so it takes effect at most once.
+//
+// The calls of one key to one object run in the order in which they were made, because they share a lane. A new lane begins after a call that
+// is not known to have run, because those behind it may wait in vain, and after an idle minute, because the shard forgets a lane whose calls
+// have all expired.
+import { bytesToHex, concatBytes, hexToBytes } from "@noble/hashes/utils.js";
+import { type Connection } from "./connection.js";
+import { badReply, SmtError } from "./error.js";
+import { type Address } from "./form.js";
+import { addressBytes, addressOf, addressText, digest, little, publicKeyOf, type Signer, signRecord } from "./key.js";
+import { type Link } from "./link.js";
+import { type Network } from "./network.js";
+import { bytesField, u64Field } from "./reply.js";
+import { FORGOTTEN } from "./retry.js";
+import { Deadline, PATIENCE_MS, shared, type WaitOptions } from "./wait.js";
+
+/** Keeps signed calls until their callers have the outcome. `genesis`, `id` and `operation` (the signed bytes) are in hex. */
+export interface CallJournal {
+  /** The call is durable when this resolves. */
+  putCall(genesis: string, id: string, operation: string): Promise<void>;
+  removeCall(genesis: string, id: string): Promise<void>;
+  /** The `operation` of each stored call. */
+  listCalls(genesis: string): Promise<string[]>;
+}
+
+/** A signed call whose outcome no caller has received. */
+export interface OpenCall {
+  id: string;
+  object: Address;
+  caller: Address;
+  method: number;
+  /** CBOR. */
+  arguments: Uint8Array;
+  /** The signed bytes in hex, for `smt_submitOperation`. */
+  operation: string;
+}
+
+/** The end of an open call: its answer in CBOR, or its error. */
+export type FinishedCall = { call: OpenCall; answer: Uint8Array; error?: undefined } | { call: OpenCall; answer?: undefined; error: SmtError };
+
+/** A call before it is signed. */
+export interface Unsigned {
+  object: Address;
+  method: number;
+  arguments: Uint8Array;
+  fuel: number;
+}
+
+/** Calls that run in the order of their seqs. Its number is random, so no other client with the same key uses it. */
+interface Lane {
+  number: Uint8Array;
+  next: number;
+  underWay: number;
+  /** When its last call was signed, by `Date.now()`. */
+  signedAt: number;
+  /** Wakes the call that waits for room. */
+  freed?: () => void;
+}
+
+/** The calls of one key to one object. */
+interface Line {
+  /** Resolves when all calls so far are signed or have failed. */
+  signed: Promise<void>;
+  lane?: Lane | undefined;
+}
+
+const DOMAIN = "smt 2026-12-22 operation";
+const UNDER_WAY_MAX = 64;
+/** A call expires so long after it is signed. */
+const CALL_MS = 120_000;
+/** How far a node's time may be ahead of this device's. A node that lies about it could hold a call back for so long. */
+const AHEAD_MS_MAX = 3_600_000;
+/** How often a call is sent again to find an endpoint with a longer history. Enough for a few endpoints. */
+const FORGOTTEN_MAX = 8;
+
+/** @internal */
+export class Calls {
+  readonly #connection: Connection;
+  readonly #link: Link;
+  readonly #journal: CallJournal | undefined;
+  readonly #lines = new Map<string, Line>();
+  /** Ids of the calls that this connection is sending. */
+  readonly #sending = new Set<string>();
+  /** By object, the ordinal of its newest answer. */
+  readonly #newest = new Map<Address, bigint>();
+  /** How far the shard's time is ahead of `Date.now()`, and when that was measured. */
+  #clock: { aheadMs: number; at: number } | undefined;
+
+  constructor(connection: Connection, link: Link, journal: CallJournal | undefined) {
+    this.#connection = connection;
+    this.#link = link;
+    this.#journal = journal;
+  }
+
+  /** Later reads of an object must not be older than this ordinal: another replica may be behind. */
+  newest(object: Address): bigint {
+    return this.#newest.get(object) ?? 0n;
+  }
+
+  /** Notes the ordinal of an answer, or of an error that has one. Returns whether there was an ordinal. */
+  saw(object: Address, seen: bigint | SmtError): boolean {
+    if (seen instanceof SmtError) return /^\d{1,19}$/.test(seen.details.ordinal ?? "") && this.saw(object, BigInt(seen.details.ordinal!));
+    if (seen > this.newest(object)) this.#newest.set(object, seen);
+    return true;
+  }
+
+  /** Signs a call and sends it until it has an outcome. Returns its answer in CBOR. See `SharedObject.change` for the errors. */
+  async make(signer: Signer, unsigned: Unsigned, options: WaitOptions = {}): Promise<Uint8Array> {
+    const whole = new Deadline(options, Infinity);
+    const name = `${unsigned.object} ${bytesToHex(publicKeyOf(signer))}`;
+    const line = this.#lines.get(name) ?? { signed: Promise.resolve() };
+    this.#lines.set(name, line);
+
+    const turn = line.signed;
+    const signing = this.#sign(signer, unsigned, line, turn, new Deadline(options), whole);
+    line.signed = Promise.allSettled([turn, signing]).then(() => {});
+    const { network, call, lane } = await signing;
+    try {
+      // An expired call is answered with its outcome, so it is worth sending for a little longer.
+      return await this.#deliver(network, call, options.timeout === undefined ? new Deadline(options, CALL_MS + PATIENCE_MS) : whole);
+    } catch (error) {
+      const hasRun = this.saw(call.object, error as SmtError);
+      if (!hasRun && line.lane === lane) line.lane = this.#clock = undefined;
+      throw error;
+    } finally {
+      lane.underWay--;
+      lane.freed?.();
+    }
+  }
+
+  /** See `Connection.openCalls`. */
+  async open(options?: WaitOptions): Promise<OpenCall[]> {
+    if (!this.#journal) return [];
+    const network = await this.#connection.network(options);
+    // A call that ends while the journal is read is not open either.
+    const sending = new Set(this.#sending);
+    const stored = (await this.#journal.listCalls(network.hash)).map((operation) => hexToBytes(operation));
+    const expiry = (signed: Uint8Array) => new DataView(signed.buffer).getBigUint64(84, true);
+    const seq = (signed: Uint8Array) => new DataView(signed.buffer).getBigUint64(76, true);
+    stored.sort((one, other) => Number(expiry(one) - expiry(other) || seq(one) - seq(other)));
+    return stored.map((signed) => openCall(signed, network)).filter(({ id }) => !sending.has(id) && !this.#sending.has(id));
+  }
+
+  /** See `Connection.finishCalls`. */
+  async finish(options?: WaitOptions): Promise<FinishedCall[]> {
+    const deadline = new Deadline(options, CALL_MS + PATIENCE_MS);
+    const calls = await this.open(options);
+    const finish = async (call: OpenCall): Promise<FinishedCall> => {
+      const network = await this.#connection.network();
+      try {
+        return { call, answer: await this.#deliver(network, call, deadline) };
+      } catch (thrown) {
+        const error = thrown as SmtError;
+        this.saw(call.object, error);
+        // No endpoint has the history to tell, so the call would stay open for ever.
+        if (error.is("outcome_unknown") && FORGOTTEN.includes(error.details.cause ?? "")) await this.#forget(network, call);
+        return { call, error };
+      }
+    };
+    return Promise.all(calls.map(finish));
+  }
+
+  /** Waits for the call's turn, signs it and stores it. `reach` limits the wait for an endpoint, `whole` all waits. */
+  async #sign(signer: Signer, unsigned: Unsigned, line: Line, turn: Promise<void>, reach: Deadline, whole: Deadline) {
+    const network = await this.#connection.network(reach);
+    const object = addressBytes(unsigned.object, network.address_prefix);
+    const aheadMs = await this.#aheadMs(reach);
+    await this.#link.until(turn, whole);
+    const lane = await this.#laneWithRoom(line, whole);
+    whole.check();
+    const signedAt = Date.now();
+    const record = concatBytes(
+      little(4, network.network),
+      object,
+      publicKeyOf(signer),
+      lane.number,
+      little(8, lane.next),
+      little(8, BigInt(signedAt + aheadMs + CALL_MS) * 1000n),
+      little(8, unsigned.fuel),
+      little(4, unsigned.method),
+      little(4, unsigned.arguments.length),
+      unsigned.arguments,
+    );
+    const call = openCall(await this.#link.until(signRecord(signer, DOMAIN, record), whole), network);
+    this.#sending.add(call.id);
+    try {
+      await this.#journal?.putCall(network.hash, call.id, call.operation);
+    } catch (error) {
+      this.#sending.delete(call.id);
+      throw error;
+    }
+    lane.next++;
+    lane.underWay++;
+    lane.signedAt = signedAt;
+    return { network, call, lane };
+  }
+
+  async #laneWithRoom(line: Line, deadline: Deadline): Promise<Lane> {
+    for (;;) {
+      if (line.lane?.underWay === 0 && Date.now() > line.lane.signedAt + CALL_MS / 2) line.lane = undefined;
+      const lane = (line.lane ??= { number: crypto.getRandomValues(new Uint8Array(8)), next: 0, underWay: 0, signedAt: Date.now() });
+      if (lane.underWay < UNDER_WAY_MAX) return lane;
+      await this.#link.until(new Promise<void>((wake) => (lane.freed = wake)), deadline);
+    }
+  }
+
+  /** Calls expire by the shard's time, so this device's clock may be wrong. */
+  async #aheadMs(deadline: Deadline): Promise<number> {
+    if (this.#clock && Math.abs(Date.now() - this.#clock.at) <= CALL_MS / 2) return this.#clock.aheadMs;
+    const aheadMs = await this.#connection.repeat(this.#measureClock, deadline);
+    if (aheadMs > AHEAD_MS_MAX) {
+      throw new SmtError("wrong_clock", `this device's clock is ${Math.floor(aheadMs / 60_000)} minutes behind the node's; set the one that is wrong`);
+    }
+    this.#clock = { aheadMs, at: Date.now() };
+    return aheadMs;
+  }
+
+  readonly #measureClock = shared(async () => Number(u64Field(await this.#connection.call("smt_nodeInfo"), "time_us") / 1000n) - Date.now());
+
+  /** Sends the same bytes until they have an outcome, and then removes them from the journal. Throws only `SmtError`. */
+  async #deliver(network: Network, call: OpenCall, deadline: Deadline): Promise<Uint8Array> {
+    this.#sending.add(call.id);
+    try {
+      const answer = await this.#submit(call, deadline);
+      await this.#forget(network, call);
+      return answer;
+    } catch (thrown) {
+      const error = thrown as SmtError;
+      if (error.retryable || error.is("cancelled", "closed", "wrong_network", ...FORGOTTEN)) {
+        const details = { id: call.id, operation: call.operation, cause: error.kind };
+        throw new SmtError("outcome_unknown", `the call is signed and may have run, or may still run: ${error.message}`, false, details);
+      }
+      await this.#forget(network, call);
+      throw error;
+    } finally {
+      this.#sending.delete(call.id);
+    }
+  }
+
+  #submit({ id, object, operation }: OpenCall, deadline: Deadline): Promise<Uint8Array> {
+    let forgotten = this.#link.endpoints > 1 ? FORGOTTEN_MAX : 0;
+    const failed = (error: SmtError) => {
+      // At `seq_conflict` ours may still win in other replicas. Others may know what one replica has forgotten.
+      const isOpen = error.is("seq_conflict", "wrong_network") || (error.is(...FORGOTTEN) && forgotten-- > 0);
+      throw isOpen ? new SmtError(error.kind, error.message, true, error.details) : error;
+    };
+    return this.#connection.repeat(async () => {
+      const reply = await this.#connection.call("smt_submitOperation", { operation }).catch(failed);
+      if ((reply.id ?? id) !== id) throw badReply("it is about another call");
+      const answer = bytesField(reply, "answer");
+      this.saw(object, u64Field(reply, "ordinal"));
+      return answer;
+    }, deadline);
+  }
+
+  /** The caller gets the outcome even if this fails. The call is then listed as open, and finishing it has no further effect. */
+  async #forget(network: Network, { id }: OpenCall): Promise<void> {
+    await this.#journal?.removeCall(network.hash, id).catch(() => {});
+  }
+}
+
+/** Reads a signed operation: "Operation" in `docs/reference/formats.md`. */
+function openCall(signed: Uint8Array, { address_prefix }: Network): OpenCall {
+  return {
+    id: bytesToHex(digest(DOMAIN, signed.subarray(0, -64))),
+    object: addressText(signed.subarray(4, 36), address_prefix),
+    caller: addressOf(signed.subarray(36, 68), address_prefix),
+    method: new DataView(signed.buffer, signed.byteOffset).getUint32(100, true),
+    arguments: signed.slice(108, -64),
+    operation: bytesToHex(signed),
+  };
+}

@@ -1,0 +1,24 @@
+// Reads the fields of an endpoint's reply. Each function throws `bad_reply` if its field is missing or has another type.
+import { hexToBytes } from "@noble/hashes/utils.js";
+import { badReply } from "./error.js";
+
+function field(reply: any, name: string, isValid: (value: any) => boolean): any {
+  if (!isValid(reply?.[name])) throw badReply(`it has no valid \`${name}\``);
+  return reply[name];
+}
+
+const isText = (value: unknown) => typeof value === "string";
+
+export const textField = (reply: unknown, name: string): string => field(reply, name, isText);
+
+export const u32Field = (reply: unknown, name: string): number => field(reply, name, (value) => typeof value === "number" && value === value >>> 0);
+
+/** The node writes these as decimal strings. */
+export const u64Field = (reply: unknown, name: string): bigint =>
+  BigInt(field(reply, name, (value) => isText(value) && /^\d{1,20}$/.test(value) && BigInt(value) < 2n ** 64n));
+
+export const bytesField = (reply: unknown, name: string): Uint8Array =>
+  hexToBytes(field(reply, name, (value) => isText(value) && value.length % 2 === 0 && !/[^0-9a-f]/i.test(value)));
+
+/** The node leaves out lists that are empty. */
+export const listField = (reply: unknown, name: string): any[] => field(reply, name, (value) => value === undefined || Array.isArray(value)) ?? [];

@@ -1,0 +1,122 @@
+// The subscriptions of a connection. All share its socket, and start anew on the next one.
+import { badReply, notify, SmtError } from "./error.js";
+import { closed, type Link } from "./link.js";
+import { OUT_OF_DATE, recover } from "./retry.js";
+import { PATIENCE_MS } from "./wait.js";
+
+/** What to follow. See `Connection.subscribe`. */
+export interface Topic {
+  request: () => object;
+  event: (event: any) => void;
+  failed: (error: SmtError) => void;
+}
+
+interface Subscription extends Topic {
+  /** The node's name for it, on the present socket. */
+  id?: string | undefined;
+  /** Changes with each start and stop, so that the reply to an earlier start is recognized. */
+  start: number;
+  timer?: ReturnType<typeof setTimeout>;
+  /** When `failed` is told that the endpoints are behind, unless one takes the subscription before. */
+  reportAt?: number | undefined;
+  /** How often in a row the node has had no room for it. */
+  refusals: number;
+}
+
+const RESTART_MS = 200;
+/** A subscription that was ended before the node had confirmed it takes room there for a round trip more. */
+const REFUSALS_MAX = 10;
+
+export class Subscriptions {
+  readonly #link: Link;
+  readonly #all = new Set<Subscription>();
+  readonly #byId = new Map<unknown, Subscription>();
+
+  constructor(link: Link) {
+    this.#link = link;
+  }
+
+  /** Returns what ends the subscription. None of its functions is called before this returns. */
+  add(topic: Topic): () => void {
+    const subscription: Subscription = { ...topic, start: 0, refusals: 0 };
+    this.#all.add(subscription);
+    if (this.#link.isClosed) queueMicrotask(() => this.#end(subscription, closed()));
+    else this.#start(subscription);
+    return () => this.#end(subscription);
+  }
+
+  opened(): void {
+    for (const subscription of this.#all) this.#start(subscription);
+  }
+
+  lost(): void {
+    this.#byId.clear();
+    for (const subscription of this.#all) subscription.id = undefined;
+  }
+
+  endAll(error: SmtError): void {
+    for (const subscription of [...this.#all]) this.#end(subscription, error);
+  }
+
+  notified({ subscription: id, closed: reason, event }: any): void {
+    const subscription = this.#byId.get(id);
+    // It was ended here while the notification was under way.
+    if (!subscription) return;
+    if (reason === "finished") return this.#end(subscription, new SmtError("pruned", "the node no longer has what comes next"));
+    if (reason !== undefined) return this.#restart(subscription, new SmtError(reason === "behind" ? reason : "ended", "the node has ended the subscription"));
+    try {
+      subscription.event(event);
+    } catch (error) {
+      this.#restart(subscription, error instanceof SmtError && error.retryable ? error : badReply("an event is malformed"));
+    }
+  }
+
+  #start(subscription: Subscription): void {
+    this.#stop(subscription);
+    if (!this.#link.isOpen) return;
+    const { start } = subscription;
+    const failed = (error: SmtError) => subscription.start === start && this.#refused(subscription, error);
+    const done = ({ subscription: id }: { subscription?: unknown }) => {
+      if (typeof id !== "string" || this.#byId.has(id)) return failed(badReply("it names no new subscription"));
+      if (subscription.start !== start) return this.#unsubscribe(id);
+      Object.assign(subscription, { id, reportAt: undefined, refusals: 0 });
+      this.#byId.set(id, subscription);
+    };
+    this.#link.request("smt_subscribe", subscription.request(), done, failed);
+  }
+
+  #refused(subscription: Subscription, error: SmtError): void {
+    const mayPass = error.retryable || (error.is("too_many_subscriptions") && subscription.refusals++ < REFUSALS_MAX);
+    if (!mayPass) return this.#end(subscription, error);
+    this.#restart(subscription, error);
+    if (error.is(...OUT_OF_DATE) && Date.now() > (subscription.reportAt ??= Date.now() + PATIENCE_MS)) {
+      subscription.reportAt = undefined;
+      notify(subscription.failed, error);
+    }
+  }
+
+  #restart(subscription: Subscription, cause: SmtError): void {
+    this.#stop(subscription);
+    const pauseMs = recover(this.#link, cause, RESTART_MS);
+    if (this.#all.has(subscription)) subscription.timer = setTimeout(() => this.#start(subscription), pauseMs);
+  }
+
+  #end(subscription: Subscription, error?: SmtError): void {
+    if (!this.#all.delete(subscription)) return;
+    this.#stop(subscription);
+    if (error) notify(subscription.failed, error);
+  }
+
+  #stop(subscription: Subscription): void {
+    subscription.start++;
+    clearTimeout(subscription.timer);
+    if (this.#byId.delete(subscription.id)) this.#unsubscribe(subscription.id!);
+    subscription.id = undefined;
+  }
+
+  #unsubscribe(subscription: string): void {
+    const ignore = () => {};
+    // On the next socket the same id names another subscription.
+    if (this.#link.isOpen) this.#link.request("smt_unsubscribe", { subscription }, ignore, ignore);
+  }
+}
