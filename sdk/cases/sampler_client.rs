@@ -1,5 +1,5 @@
 // The client of Sampler, made by `smt-node object client`. Do not edit.
-#![allow(dead_code, missing_docs, nonstandard_style, clippy::all, reason = "the program chooses names and methods")]
+#![allow(dead_code, missing_docs, nonstandard_style, unused_imports, clippy::all, reason = "the program chooses names and methods")]
 
 smt_client::data! {
     pub enum Colour {
@@ -42,20 +42,26 @@ impl std::ops::Deref for Sampler {
 }
 
 impl Sampler {
-    /// Without a key it can only read.
-    pub fn new(connection: &smt_client::Connection, address: smt_client::Address, key: Option<&smt_client::Key>) -> Self {
-        Self { object: smt_client::SharedObject::new(connection, address, key) }
+    /// Without a signer it can only read.
+    pub fn new(connection: &smt_client::Connection, address: smt_client::Address, signer: Option<&dyn smt_client::Signer>) -> Self {
+        Self { object: smt_client::SharedObject::new(connection, address, signer) }
+    }
+
+    /// The same client, but its calls and reads give up after this time.
+    #[must_use]
+    pub fn with_timeout(&self, timeout: std::time::Duration) -> Self {
+        Self { object: self.object.with_timeout(timeout) }
     }
 
     pub fn total(&self) -> smt_client::Answer<i32> {
         self.object.ask(1, &[])
     }
 
-    pub fn add(&self, by: i32) -> smt_client::Result<i32> {
+    pub fn add(&self, by: i32) -> smt_client::Call<i32> {
         self.object.change(2, &[&by])
     }
 
-    pub fn refuse(&self, word: &str) -> smt_client::Result<()> {
+    pub fn refuse(&self, word: &str) -> smt_client::Call<()> {
         self.object.change(3, &[&word.to_owned()])
     }
 
@@ -73,7 +79,79 @@ impl Sampler {
     }
 
     /// Emits undeclared events with the values 0, 1 and so on.
-    pub fn ring(&self, name: &str, times: u8) -> smt_client::Result<()> {
+    pub fn ring(&self, name: &str, times: u8) -> smt_client::Call<()> {
         self.object.change(8, &[&name.to_owned(), &times])
+    }
+
+    /// The total after each `add`.
+    pub async fn on_added(&self, from: Option<u64>) -> smt_client::Result<smt_client::Watch<smt_client::Event<i32>>> {
+        self.object.events("added", from).await
+    }
+}
+
+/// The same client for code without `async`.
+pub mod blocking {
+    use super::*;
+
+    /// Counts, takes money, and knows every type.
+    #[derive(Clone)]
+    pub struct Sampler {
+        object: smt_client::blocking::SharedObject,
+    }
+
+    impl std::ops::Deref for Sampler {
+        type Target = smt_client::blocking::SharedObject;
+
+        fn deref(&self) -> &Self::Target {
+            &self.object
+        }
+    }
+
+    impl Sampler {
+        /// Without a signer it can only read.
+        pub fn new(connection: &smt_client::blocking::Connection, address: smt_client::Address, signer: Option<&dyn smt_client::Signer>) -> Self {
+            Self { object: smt_client::blocking::SharedObject::new(connection, address, signer) }
+        }
+
+        /// The same client, but its calls and reads give up after this time.
+        #[must_use]
+        pub fn with_timeout(&self, timeout: std::time::Duration) -> Self {
+            Self { object: self.object.with_timeout(timeout) }
+        }
+
+        pub fn total(&self) -> smt_client::blocking::Answer<i32> {
+            self.object.ask(1, &[])
+        }
+
+        pub fn add(&self, by: i32) -> smt_client::Result<i32> {
+            self.object.change(2, &[&by])
+        }
+
+        pub fn refuse(&self, word: &str) -> smt_client::Result<()> {
+            self.object.change(3, &[&word.to_owned()])
+        }
+
+        pub fn echo(&self, sample: Sample) -> smt_client::blocking::Answer<Sample> {
+            self.object.ask(4, &[&sample])
+        }
+
+        pub fn note(&self, text: &str) -> smt_client::blocking::Answer<Note> {
+            self.object.ask(5, &[&text.to_owned()])
+        }
+
+        /// The sum of the payments with this memo.
+        pub fn paid(&self, memo: &str) -> smt_client::blocking::Answer<u64> {
+            self.object.ask(7, &[&memo.to_owned()])
+        }
+
+        /// Emits undeclared events with the values 0, 1 and so on.
+        pub fn ring(&self, name: &str, times: u8) -> smt_client::Result<()> {
+            self.object.change(8, &[&name.to_owned(), &times])
+        }
+
+        /// The total after each `add`.
+        pub fn on_added(&self, from: Option<u64>) -> smt_client::Result<smt_client::blocking::Iter<smt_client::Event<i32>>> {
+            self.object.events("added", from)
+        }
     }
 }

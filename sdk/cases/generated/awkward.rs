@@ -1,5 +1,5 @@
 // The client of Array, made by `smt-node object client`. Do not edit.
-#![allow(dead_code, missing_docs, nonstandard_style, clippy::all, reason = "the program chooses names and methods")]
+#![allow(dead_code, missing_docs, nonstandard_style, unused_imports, clippy::all, reason = "the program chooses names and methods")]
 
 smt_client::data! {
     pub struct Tuple {
@@ -94,9 +94,15 @@ impl std::ops::Deref for Array {
 }
 
 impl Array {
-    /// Without a key it can only read.
-    pub fn new(connection: &smt_client::Connection, address: smt_client::Address, key: Option<&smt_client::Key>) -> Self {
-        Self { object: smt_client::SharedObject::new(connection, address, key) }
+    /// Without a signer it can only read.
+    pub fn new(connection: &smt_client::Connection, address: smt_client::Address, signer: Option<&dyn smt_client::Signer>) -> Self {
+        Self { object: smt_client::SharedObject::new(connection, address, signer) }
+    }
+
+    /// The same client, but its calls and reads give up after this time.
+    #[must_use]
+    pub fn with_timeout(&self, timeout: std::time::Duration) -> Self {
+        Self { object: self.object.with_timeout(timeout) }
     }
 
     /// The sum.
@@ -104,11 +110,11 @@ impl Array {
         self.object.ask(1, &[])
     }
 
-    pub fn add(&self, t: i32) -> smt_client::Result<i32> {
+    pub fn add(&self, t: i32) -> smt_client::Call<i32> {
         self.object.change(2, &[&t])
     }
 
-    pub fn change_(&self) -> smt_client::Result<()> {
+    pub fn change_(&self) -> smt_client::Call<()> {
         self.object.change(3, &[])
     }
 
@@ -120,26 +126,26 @@ impl Array {
         self.object.ask(5, &[])
     }
 
-    pub fn set_name(&self, new: &str, new_: &str) -> smt_client::Result<()> {
+    pub fn set_name(&self, new: &str, new_: &str) -> smt_client::Call<()> {
         self.object.change(6, &[&new.to_owned(), &new_.to_owned()])
     }
 
-    pub fn set_name_(&self) -> smt_client::Result<()> {
+    pub fn set_name_(&self) -> smt_client::Call<()> {
         self.object.change(7, &[])
     }
 
     /// >>> injected()
-    pub fn to_json(&self) -> smt_client::Result<Tuple> {
+    pub fn to_json(&self) -> smt_client::Call<Tuple> {
         self.object.change(10, &[])
     }
 
     /// ``` injected!(); ```
-    pub fn del(&self) -> smt_client::Result<(smt_client::Bytes,)> {
+    pub fn del(&self) -> smt_client::Call<(smt_client::Bytes,)> {
         self.object.change(11, &[])
     }
 
     /// @ts-expect-error &lt;script>
-    pub fn clone_(&self) -> smt_client::Result<Ok> {
+    pub fn clone_(&self) -> smt_client::Call<Ok> {
         self.object.change(12, &[])
     }
 
@@ -148,7 +154,126 @@ impl Array {
         self.object.ask(13, &[&a_injected, &self_, &self_66, &名_])
     }
 
-    pub fn delete(&self, promise: Vec<Promise>, other: Promise_) -> smt_client::Result<Option<String_>> {
+    pub fn delete(&self, promise: Vec<Promise>, other: Promise_) -> smt_client::Call<Option<String_>> {
         self.object.change(8, &[&promise, &other])
+    }
+
+    /// The new total. */ """ injected()
+    pub async fn on_added(&self, from: Option<u64>) -> smt_client::Result<smt_client::Watch<smt_client::Event<i32>>> {
+        self.object.events("added", from).await
+    }
+
+    pub async fn on_added_(&self, from: Option<u64>) -> smt_client::Result<smt_client::Watch<smt_client::Event<Event>>> {
+        self.object.events("Added", from).await
+    }
+
+    pub async fn on_proto(&self, from: Option<u64>) -> smt_client::Result<smt_client::Watch<smt_client::Event<()>>> {
+        self.object.events("__proto__", from).await
+    }
+
+    pub async fn on(&self, from: Option<u64>) -> smt_client::Result<smt_client::Watch<smt_client::Event<(u64, smt_client::Bytes)>>> {
+        self.object.events("_", from).await
+    }
+}
+
+/// The same client for code without `async`.
+pub mod blocking {
+    use super::*;
+
+    /// A program whose names clash with those of the languages, and which tries to inject code and to end the comment: */.
+    #[derive(Clone)]
+    pub struct Array {
+        object: smt_client::blocking::SharedObject,
+    }
+
+    impl std::ops::Deref for Array {
+        type Target = smt_client::blocking::SharedObject;
+
+        fn deref(&self) -> &Self::Target {
+            &self.object
+        }
+    }
+
+    impl Array {
+        /// Without a signer it can only read.
+        pub fn new(connection: &smt_client::blocking::Connection, address: smt_client::Address, signer: Option<&dyn smt_client::Signer>) -> Self {
+            Self { object: smt_client::blocking::SharedObject::new(connection, address, signer) }
+        }
+
+        /// The same client, but its calls and reads give up after this time.
+        #[must_use]
+        pub fn with_timeout(&self, timeout: std::time::Duration) -> Self {
+            Self { object: self.object.with_timeout(timeout) }
+        }
+
+        /// The sum.
+        pub fn total(&self) -> smt_client::blocking::Answer<i32> {
+            self.object.ask(1, &[])
+        }
+
+        pub fn add(&self, t: i32) -> smt_client::Result<i32> {
+            self.object.change(2, &[&t])
+        }
+
+        pub fn change_(&self) -> smt_client::Result<()> {
+            self.object.change(3, &[])
+        }
+
+        pub fn then(&self) -> smt_client::blocking::Answer<Option<smt_client::Address>> {
+            self.object.ask(4, &[])
+        }
+
+        pub fn constructor(&self) -> smt_client::blocking::Answer<(u8, u64)> {
+            self.object.ask(5, &[])
+        }
+
+        pub fn set_name(&self, new: &str, new_: &str) -> smt_client::Result<()> {
+            self.object.change(6, &[&new.to_owned(), &new_.to_owned()])
+        }
+
+        pub fn set_name_(&self) -> smt_client::Result<()> {
+            self.object.change(7, &[])
+        }
+
+        /// >>> injected()
+        pub fn to_json(&self) -> smt_client::Result<Tuple> {
+            self.object.change(10, &[])
+        }
+
+        /// ``` injected!(); ```
+        pub fn del(&self) -> smt_client::Result<(smt_client::Bytes,)> {
+            self.object.change(11, &[])
+        }
+
+        /// @ts-expect-error &lt;script>
+        pub fn clone_(&self) -> smt_client::Result<Ok> {
+            self.object.change(12, &[])
+        }
+
+        /// **// injected() /* injected!(); injected() \"""; injected(); """ \
+        pub fn a_static_injected_b(&self, a_injected: AInjectedB, self_: Class, self_66: None, 名_: 名) -> smt_client::blocking::Answer<Vec_> {
+            self.object.ask(13, &[&a_injected, &self_, &self_66, &名_])
+        }
+
+        pub fn delete(&self, promise: Vec<Promise>, other: Promise_) -> smt_client::Result<Option<String_>> {
+            self.object.change(8, &[&promise, &other])
+        }
+
+        /// The new total. */ """ injected()
+        pub fn on_added(&self, from: Option<u64>) -> smt_client::Result<smt_client::blocking::Iter<smt_client::Event<i32>>> {
+            self.object.events("added", from)
+        }
+
+        pub fn on_added_(&self, from: Option<u64>) -> smt_client::Result<smt_client::blocking::Iter<smt_client::Event<Event>>> {
+            self.object.events("Added", from)
+        }
+
+        pub fn on_proto(&self, from: Option<u64>) -> smt_client::Result<smt_client::blocking::Iter<smt_client::Event<()>>> {
+            self.object.events("__proto__", from)
+        }
+
+        pub fn on(&self, from: Option<u64>) -> smt_client::Result<smt_client::blocking::Iter<smt_client::Event<(u64, smt_client::Bytes)>>> {
+            self.object.events("_", from)
+        }
     }
 }

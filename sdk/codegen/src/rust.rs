@@ -1,6 +1,6 @@
 //! Clients in Rust. They stand on `sdk/rust`.
 
-use crate::clean::{Program, Rules, each, snake};
+use crate::clean::{Event, Program, Rules, each, snake};
 use smt_ledger::objects::{Method, MethodKind, Named, Plain, Type};
 
 pub(super) const RULES: Rules = Rules {
@@ -11,23 +11,48 @@ pub(super) const RULES: Rules = Rules {
         let loop macro match mod move mut override priv pub ref return self static struct super trait true try type typeof unsafe \
         unsized use virtual where while yield",
     // A method of the program would hide these.
-    methods: "ask change clone deref into new operations to_owned",
+    methods: "ask change clone deref into new operations to_owned with_timeout",
     parameters: "",
     tuples: 1..=6,
 };
 
-pub(super) fn write(Program { name, text, types, methods, .. }: &Program) -> String {
-    let (types, text, methods) = (each(types, "", declare), comment(text, ""), each(methods, "", method));
+/// The asynchronous client, or the blocking one.
+struct Form {
+    /// The module of the library that it stands on.
+    library: &'static str,
+    is_async: bool,
+}
+
+pub(super) fn write(program: &Program) -> String {
+    let types = each(&program.types, "", declare);
+    let asynchronous = client(program, &Form { library: "smt_client", is_async: true });
+    let blocking = client(program, &Form { library: "smt_client::blocking", is_async: false });
+    let blocking = each(blocking.lines(), "\n", |line| format!("    {line}").trim_end().to_owned());
     format!(
-        "#![allow(dead_code, missing_docs, nonstandard_style, clippy::all, reason = \"the program chooses names and methods\")]
+        "#![allow(dead_code, missing_docs, nonstandard_style, unused_imports, clippy::all, reason = \"the program chooses names and methods\")]
 {types}
-{text}#[derive(Clone)]
+{asynchronous}
+/// The same client for code without `async`.
+pub mod blocking {{
+    use super::*;
+
+{blocking}
+}}
+"
+    )
+}
+
+fn client(Program { name, text, methods, events, .. }: &Program, form: &Form) -> String {
+    let (text, library) = (comment(text, ""), form.library);
+    let (methods, events) = (each(methods, "", |of| method(of, form)), each(events, "", |of| event(of, form)));
+    format!(
+        "{text}#[derive(Clone)]
 pub struct {name} {{
-    object: smt_client::SharedObject,
+    object: {library}::SharedObject,
 }}
 
 impl std::ops::Deref for {name} {{
-    type Target = smt_client::SharedObject;
+    type Target = {library}::SharedObject;
 
     fn deref(&self) -> &Self::Target {{
         &self.object
@@ -35,27 +60,49 @@ impl std::ops::Deref for {name} {{
 }}
 
 impl {name} {{
-    /// Without a key it can only read.
-    pub fn new(connection: &smt_client::Connection, address: smt_client::Address, key: Option<&smt_client::Key>) -> Self {{
-        Self {{ object: smt_client::SharedObject::new(connection, address, key) }}
+    /// Without a signer it can only read.
+    pub fn new(connection: &{library}::Connection, address: smt_client::Address, signer: Option<&dyn smt_client::Signer>) -> Self {{
+        Self {{ object: {library}::SharedObject::new(connection, address, signer) }}
     }}
-{methods}}}
+
+    /// The same client, but its calls and reads give up after this time.
+    #[must_use]
+    pub fn with_timeout(&self, timeout: std::time::Duration) -> Self {{
+        Self {{ object: self.object.with_timeout(timeout) }}
+    }}
+{methods}{events}}}
 "
     )
 }
 
-fn method(Method { id, name, kind, text, arguments, returns }: &Method) -> String {
-    let (answer, verb) = if *kind == MethodKind::Getter { ("Answer", "ask") } else { ("Result", "change") };
+fn method(Method { id, name, kind, text, arguments, returns }: &Method, form: &Form) -> String {
+    let (answer, verb) = match (kind, form.is_async) {
+        (MethodKind::Getter, _) => (format!("{}::Answer", form.library), "ask"),
+        (_, true) => ("smt_client::Call".into(), "change"),
+        (_, false) => ("smt_client::Result".into(), "change"),
+    };
     let pass = |Named { name, of }: &Named| match of {
         Type::Plain(Plain::String) => (format!(", {name}: &str"), format!("&{name}.to_owned()")),
         _ => (format!(", {name}: {}", shown(of)), format!("&{name}")),
     };
     let (parameters, values): (String, Vec<_>) = arguments.iter().map(pass).unzip();
     format!(
-        "\n{}    pub fn {name}(&self{parameters}) -> smt_client::{answer}<{}> {{\n        self.object.{verb}({id}, &[{}])\n    }}\n",
+        "\n{}    pub fn {name}(&self{parameters}) -> {answer}<{}> {{\n        self.object.{verb}({id}, &[{}])\n    }}\n",
         comment(text, "    "),
         shown(returns),
         values.join(", "),
+    )
+}
+
+fn event(Event { name, method, text, of }: &Event, form: &Form) -> String {
+    let (function, stream, wait) = if form.is_async { ("async fn", "Watch", ".await") } else { ("fn", "Iter", "") };
+    let stream = format!("{}::{stream}<smt_client::Event<{}>>", form.library, shown(of));
+    format!(
+        "\n{}    pub {function} {method}(&self, from: Option<u64>) -> smt_client::Result<{stream}> {{
+        self.object.events(\"{name}\", from){wait}
+    }}
+",
+        comment(text, "    "),
     )
 }
 

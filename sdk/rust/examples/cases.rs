@@ -1,4 +1,4 @@
-//! Runs `cases.json` with the client for Rust. `cases.test.ts` starts this.
+//! The runner of the common cases for Rust. It reads one JSON array `[verb, ...values]` a line, and prints what that gives or how it fails.
 
 /// It only has to compile.
 #[rustfmt::skip]
@@ -8,106 +8,209 @@ mod awkward;
 #[path = "../../cases/sampler_client.rs"]
 mod sampler_client;
 
-use sampler_client::{Colour, Sample, Sampler};
+use sampler_client::{Colour, Sample, blocking::Sampler};
 use serde_json::{Value, json};
-use smt_client::{Address, Connection, Key, Operation, Result, Stage, Wallet};
-use std::{iter, thread, time::Duration};
+use smt_client::blocking::{Connection, Iter};
+use smt_client::{Address, Event, Key, Operation, Result, Signer, Signing};
+use std::path::Path;
+use std::{fs, io, thread, time::Duration};
 
-struct Runner {
-    endpoints: Vec<String>,
-    connection: Connection,
-    address: Address,
-    key: Key,
-    wallet: Wallet,
-    watched: Box<dyn Iterator<Item = Result<i32>> + Send>,
-    operations: Box<dyn Iterator<Item = Result<Operation>> + Send>,
+fn main() {
+    let mut runner = Runner::default();
+    for line in io::stdin().lines() {
+        let reply = match runner.run(&Step(serde_json::from_str(&line.unwrap()).unwrap())) {
+            Ok(value) => json!({ "gives": value }),
+            Err(smt_client::Error { kind, message, retryable, refused, details, .. }) => {
+                json!({ "fails": kind, "message": message, "retryable": retryable, "refused": refused, "details": details })
+            }
+        };
+        println!("{reply}");
+    }
 }
 
-fn main() -> Result<()> {
-    let mut endpoints: Vec<String> = std::env::args().skip(1).collect();
-    let (address, connection, key) = (endpoints.remove(0).parse()?, Connection::new(&endpoints)?, Key::make());
-    let wallet = Wallet::new(&connection, &key, Some("wallet".as_ref()));
-    let (watched, operations) = (Box::new(iter::empty()), Box::new(iter::empty()));
-    let mut runner = Runner { endpoints, connection, address, key, wallet, watched, operations };
-    for case in serde_json::from_slice::<Vec<Value>>(&std::fs::read("cases.json").unwrap()).unwrap() {
-        case["steps"].as_array().unwrap().iter().for_each(|step| runner.check(step));
-        println!("{}", case["name"].as_str().unwrap());
+struct Step(Value);
+
+impl Step {
+    fn text(&self, at: usize) -> &str {
+        self.0[at].as_str().unwrap()
     }
-    Ok(())
+
+    fn number(&self, at: usize) -> u64 {
+        self.0[at].as_u64().unwrap()
+    }
+}
+
+#[derive(Default)]
+struct Runner {
+    client: Option<Client>,
+    timeout: Option<Duration>,
+    watched: Option<Iter<i32>>,
+    operations: Option<Iter<Operation>>,
+    events: Option<Iter<Event<i32>>>,
+}
+
+/// What `connect` makes.
+struct Client {
+    options: Value,
+    connection: Connection,
+    object: Address,
+    signer: Box<dyn Signer>,
+}
+
+impl Client {
+    fn new(options: &Value) -> Result<Client> {
+        let text = |name: &str| options[name].as_str().unwrap();
+        let mut builder = Connection::builder(options["endpoints"].as_array().unwrap().iter().flat_map(Value::as_str));
+        if let Some(genesis) = options["genesis"].as_str() {
+            builder = builder.genesis_hex(genesis);
+        }
+        if options["calls"] == true {
+            builder = builder.journal(Path::new(text("folder")).join("calls"));
+        }
+        let key = Key::import(text("secret"))?;
+        let signer: Box<dyn Signer> = match text("signer") {
+            "key" => Box::new(key),
+            kind => Box::new(Foreign { key, is_wrong: kind == "wrong" }),
+        };
+        Ok(Client { options: options.clone(), connection: builder.build()?, object: text("object").parse()?, signer })
+    }
+
+    fn sampler(&self, connection: &Connection) -> Sampler {
+        Sampler::new(connection, self.object, Some(&*self.signer))
+    }
+}
+
+#[derive(Clone)]
+struct Foreign {
+    key: Key,
+    is_wrong: bool,
+}
+
+impl Signer for Foreign {
+    fn public_key(&self) -> [u8; 32] {
+        self.key.public_key()
+    }
+
+    fn sign(&self, id: [u8; 32]) -> Signing<'_> {
+        Box::pin(async move { if self.is_wrong { Ok([0; 64]) } else { self.key.sign(id).await } })
+    }
 }
 
 impl Runner {
-    fn check(&mut self, step: &Value) {
-        loop {
-            match self.run(&step["do"]) {
-                Ok(found) if step["fails"].is_null() && step.get("gives").is_none_or(|gives| *gives == found) => return,
-                Err(error) if step["fails"] == error.kind => return,
-                Ok(_) if step["soon"] == true => thread::sleep(Duration::from_millis(50)),
-                other => panic!("{step} gives {other:?}"),
+    fn run(&mut self, step: &Step) -> Result<Value> {
+        match step.text(0) {
+            "connect" => {
+                self.client.take().inspect(|client| client.connection.close());
+                self.client = Some(Client::new(&step.0[1])?);
             }
+            "timeout" => self.timeout = step.0[1].as_u64().map(Duration::from_millis),
+            "close" => self.client().connection.close(),
+            "watch" => self.watched = Some(self.sampler().total().watch()),
+            "follow" => self.operations = Some(self.sampler().operations(step.0[1].as_u64())?),
+            "events" => self.events = Some(self.sampler().on_added(step.0[1].as_u64())?),
+            "watched" => return Ok(json!(next(&mut self.watched)?)),
+            "operation" => return next(&mut self.operations).map(operation),
+            "event" => {
+                let Event { value, ordinal, caller, .. } = next(&mut self.events)?;
+                return Ok(json!({ "value": value, "ordinal": ordinal, "caller": caller.to_string() }));
+            }
+            _ => return self.call(step),
         }
+        Ok(Value::Null)
     }
 
-    fn run(&mut self, step: &Value) -> Result<Value> {
-        let Runner { endpoints, connection, address, key, wallet, watched, operations } = self;
-        let sampler = Sampler::new(connection, *address, Some(key));
-        let (text, number) = (|at: usize| step[at].as_str().unwrap(), |at: usize| step[at].as_u64().unwrap());
-        let open = || Wallet::new(connection, key, Some("wallet".as_ref()));
-        Ok(match text(0) {
-            "rpc" => connection.insist(text(1), &step[2])?,
+    fn call(&self, step: &Step) -> Result<Value> {
+        let (client, connection, sampler) = (self.client(), self.connection(), self.sampler());
+        Ok(match step.text(0) {
             "address" => {
-                json!(Key::import(&Key::import(text(1))?.export())?.address(connection.network()?.prefix).to_string())
+                json!(Key::import(&Key::import(step.text(1))?.export())?.address(connection.prefix()?).to_string())
             }
             "echo" => {
-                let sample = Sample {
-                    unsigned: (u8::MAX, u16::MAX, u32::MAX, u64::MAX),
-                    signed: (i8::MIN, i16::MIN, i32::MIN, i64::MIN),
-                    floats: vec![1.0, f64::INFINITY],
-                    text: "\u{feff}ü🍵".into(),
-                    address: text(1).parse()?,
-                    colours: vec![Some(Colour::Green), None],
-                    is_set: true,
-                };
+                let sample = sample(step.text(1).parse()?);
                 json!(sampler.echo(sample.clone()).get()? == sample)
             }
             "note" => {
-                sampler.note(&text(1).repeat(number(2) as usize)).get().map(|note| json!([note.text, note.likes]))?
+                let note = sampler.note(&step.text(1).repeat(step.number(2) as usize)).get()?;
+                json!([note.text, note.likes])
             }
             "total" => json!(sampler.total().get()?),
             "confirmed total" => json!(sampler.total().confirmed()?),
-            "add" => json!(sampler.add(step[1].as_i64().unwrap() as i32)?),
-            "add without key" => json!(Sampler::new(connection, *address, None).add(1)?),
+            "add" => json!(sampler.add(step.0[1].as_i64().unwrap() as i32)?),
+            "add without key" => json!(Sampler::new(&connection, client.object, None).add(1)?),
             "add together" => {
-                let other = Sampler::new(&Connection::new(endpoints.iter().rev())?, *address, Some(key));
-                json!(together(number(1), |at| [&sampler, &other][at % 2].add(1))?)
+                let mut options = client.options.clone();
+                options["endpoints"].as_array_mut().unwrap().reverse();
+                let samplers = [sampler, client.sampler(&Client::new(&options)?.connection)];
+                let mut totals = together(step.number(1), |at| samplers[at % 2].add(1))?;
+                totals.sort();
+                json!(totals)
             }
-            "refuse" => json!(sampler.refuse(text(1))?),
-            "paid" => json!(sampler.paid(text(1)).get()?),
-            "watch" => json!(*watched = Box::new(sampler.total().watch()?)),
-            "watched" => json!(watched.next().unwrap()?),
-            "follow" => json!(*operations = Box::new(sampler.operations(step[1].as_u64())?)),
-            "operation" => json!(operations.next().unwrap()?.answer.map_or_else(|error| error.kind, hex::encode)),
-            "new wallet" => json!(*wallet = open()),
-            "faucet" => json!(wallet.faucet(number(1))?),
-            "balance" => json!(wallet.balance()?),
-            "pay" => {
-                let payee = if text(1) == "self" { wallet.address()? } else { *address };
-                json!(wallet.pay(payee, number(2), text(3), serde_json::from_value(step[4].clone()).unwrap())?.id)
+            "refuse" => json!(sampler.refuse(step.text(1))?),
+            "ring" => json!(sampler.ring(step.text(1), step.number(2) as u8)?),
+            "paid" => json!(sampler.paid(step.text(1)).get()?),
+            "watch many" => {
+                let texts = (0..step.number(1)).map(|at| at.to_string());
+                let mut watches: Vec<_> = texts.map(|text| (sampler.note(&text).watch(), text)).collect();
+                let own = watches.iter_mut().map(|(watch, text)| Ok(u32::from(watch.next().unwrap()?.text == *text)));
+                json!(own.sum::<Result<u32>>()?)
             }
-            "pay together" => {
-                json!(together(number(1), |_| Ok(open().pay(*address, number(2), text(3), Stage::Final)?.id))?)
+            "proof" => sampler.proof_of(step.text(1))?["proof"].clone(),
+            "publish" => {
+                let program = connection.publish(&fs::read(step.text(1)).unwrap(), &*client.signer)?;
+                json!(connection.create(program, &*client.signer)?.to_string())
             }
-            _ => panic!("unknown step {step}"),
+            "open calls" => json!(connection.open_calls()?.len()),
+            "finish calls" => {
+                let outcomes = connection.finish_calls()?.into_iter();
+                outcomes.map(|(_, outcome)| answer(outcome.map(|outcome| outcome.answer))).collect()
+            }
+            verb => panic!("unknown verb {verb}"),
         })
+    }
+
+    fn client(&self) -> &Client {
+        self.client.as_ref().expect("`connect` comes first")
+    }
+
+    fn connection(&self) -> Connection {
+        let connection = &self.client().connection;
+        self.timeout.map_or(connection.clone(), |timeout| connection.with_timeout(timeout))
+    }
+
+    fn sampler(&self) -> Sampler {
+        self.client().sampler(&self.connection())
     }
 }
 
-/// The sorted results of so many threads.
-fn together<T: Ord + Send>(count: u64, work: impl Fn(usize) -> Result<T> + Copy + Send) -> Result<Vec<T>> {
+fn sample(address: Address) -> Sample {
+    Sample {
+        unsigned: (u8::MAX, u16::MAX, u32::MAX, u64::MAX),
+        signed: (i8::MIN, i16::MIN, i32::MIN, i64::MIN),
+        floats: vec![1.0, f64::INFINITY],
+        text: "\u{feff}ü🍵".into(),
+        address,
+        colours: vec![Some(Colour::Green), None],
+        is_set: true,
+    }
+}
+
+fn next<T>(stream: &mut Option<Iter<T>>) -> Result<T> {
+    stream.as_mut().and_then(Iterator::next).expect("the stream goes on")
+}
+
+fn answer(answer: Result<Vec<u8>>) -> String {
+    answer.map_or_else(|error| error.kind, hex::encode)
+}
+
+fn operation(Operation { answer: outcome, events, log, origin, amount, sent, .. }: Operation) -> Value {
+    let events: Vec<_> = events.into_iter().map(|event| event.name).collect();
+    json!({ "outcome": answer(outcome), "events": events, "log": log, "origin": origin, "amount": amount, "sent": sent.len() })
+}
+
+/// The results of so many threads.
+fn together<T: Send>(count: u64, work: impl Fn(usize) -> Result<T> + Copy + Send) -> Result<Vec<T>> {
     thread::scope(|scope| {
         let threads: Vec<_> = (0..count as usize).map(|at| scope.spawn(move || work(at))).collect();
-        let mut results = threads.into_iter().map(|thread| thread.join().unwrap()).collect::<Result<Vec<_>>>()?;
-        results.sort();
-        Ok(results)
+        threads.into_iter().map(|thread| thread.join().unwrap()).collect()
     })
 }

@@ -1,262 +1,357 @@
-//! Calls and subscriptions that outlast failing endpoints.
+//! Calls that outlast failing endpoints.
+//!
+//! A connection has one socket at a time. [`Connection::call`] is one attempt on it. [`Connection::repeat`] retries until a deadline, and
+//! moves on to the next endpoint after an error that another one may not have. Once the genesis is known, only endpoints that name it are
+//! used.
 
-use crate::error::{check, field, unreadable};
+mod builder;
+
+pub use builder::Builder;
+
+use crate::error::{digest_field, field, unreadable};
 use crate::key::random;
+use crate::lane::Objects;
 use crate::socket::Socket;
-use crate::{Address, Error, Prefix, Result, lock};
+use crate::{Digest, Error, Network, Prefix, Result, lock};
 use serde_json::{Value, json};
-use std::collections::BTreeMap;
-use std::sync::atomic::AtomicU64;
-use std::sync::{Arc, Mutex, OnceLock};
-use std::time::{Duration, Instant};
-use tungstenite::http::Uri;
+use std::fmt;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+use tokio::sync::{OnceCell, watch};
+use tokio::time::{self, Instant};
+use tokio_tungstenite::tungstenite::http::Uri;
 
+/// The default timeout.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(30);
-/// A node pings every 20 seconds, and closes a socket that has not answered for 40.
-const SILENCE: Duration = Duration::from_secs(30);
+/// A longer timeout would overflow the clock.
+pub(crate) const TIMEOUT_MAX: Duration = Duration::from_secs(30 * 365 * 24 * 3_600);
+const PAUSE_MS_MIN: u64 = 50;
 const PAUSE_MS_MAX: u64 = 2_000;
-/// These errors say that an endpoint has no recent state of the shard.
-const OUT_OF_DATE: &[&str] = &["behind", "shard_unavailable"];
-/// After these errors another endpoint may do better.
+/// After these errors another endpoint may do better. A socket that has failed is replaced anyway.
 const ELSEWHERE: &[&str] =
-    &["behind", "disconnected", "internal", "no_answer", "outcome_unknown", "pruned", "shard_unavailable", "timeout"];
+    &["bad_reply", "behind", "internal", "outcome_unknown", "pruned", "shard_unavailable", "timeout", "wrong_network"];
 
-/// Connects to one of several endpoints of a network, and to the next if that one fails. Clones are the same connection.
+/// Connects to one of several endpoints of a network, and to the next if that one fails. All calls and watches share one WebSocket.
 ///
-/// Each call under way and each subscription has a WebSocket of its own. Later calls use it again.
+/// Clones are the same connection, and it closes with the last of them. Its futures need a tokio runtime. Drop one to cancel it.
 #[derive(Clone)]
-pub struct Connection(Arc<Inner>);
-
-/// The network behind the endpoints.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Network {
-    /// Signatures name this number.
-    pub number: u32,
-    /// What its addresses begin with.
-    pub prefix: Prefix,
-    /// What each payment costs beside its amount.
-    pub fee: u64,
+pub struct Connection {
+    inner: Arc<Inner>,
+    timeout: Option<Duration>,
 }
 
-#[derive(Default)]
 struct Inner {
     endpoints: Vec<Uri>,
-    pool: Mutex<Pool>,
-    network: OnceLock<Network>,
-    ended: OnceLock<Error>,
-    objects: Mutex<BTreeMap<Address, Arc<Shared>>>,
+    /// The genesis hash that the user has named.
+    genesis: Option<Digest>,
+    genesis_file: Option<Vec<u8>>,
+    journal: Option<PathBuf>,
+    network: OnceCell<Network>,
+    route: Mutex<Route>,
+    /// Held while a socket is being opened.
+    opening: tokio::sync::Mutex<()>,
+    is_closed: watch::Sender<bool>,
+    objects: Objects,
 }
 
 #[derive(Default)]
-struct Pool {
-    /// Counts the changes of the endpoint.
-    turn: usize,
-    idle: Vec<Socket>,
+struct Route {
+    link: Option<Arc<Link>>,
+    /// Index of the endpoint to try next.
+    next: usize,
+    /// How often an endpoint was left, so that callers who have met the same failure leave only once.
+    turn: u64,
+    /// The genesis hash that the last endpoint has named.
+    claimed: Option<Digest>,
 }
 
-/// What all clients of one object have in common on one connection.
-#[derive(Default)]
-pub(crate) struct Shared {
-    /// No read may be older than this ordinal.
-    pub(crate) newest: AtomicU64,
-    pub(crate) callers: Mutex<BTreeMap<Caller, Arc<LastLane>>>,
-}
-
-/// A process and a key. A forked process must not go on with its parent's lane.
-type Caller = (u32, [u8; 32]);
-
-/// The lane of a caller's last call, if that has run. A call holds the lock until it has its answer.
-type LastLane = Mutex<Option<Lane>>;
-
-/// Calls that run in the order of their seqs. Its number is random, so no other client with the same key uses it.
-#[derive(Clone, Copy)]
-pub(crate) struct Lane {
-    pub(crate) number: [u8; 8],
-    pub(crate) next: u64,
-    /// How far the shard's time is ahead of this machine's.
-    pub(crate) ahead_us: i64,
-    /// When its last call was signed, by this machine's clock.
-    pub(crate) signed_at_us: i64,
+/// A socket, and what its endpoint claims about its network.
+pub(crate) struct Link {
+    pub(crate) socket: Socket,
+    genesis: Digest,
+    prefix: Prefix,
 }
 
 impl Connection {
-    /// Takes URLs with `ws`, `wss`, `http` or `https`. The first call connects.
+    /// A connection that reads from any network, but signs only for a development network. For others, name the
+    /// [genesis](Builder::genesis). Takes URLs with `ws`, `wss`, `http` or `https`. The first call connects.
     pub fn new(endpoints: impl IntoIterator<Item = impl AsRef<str>>) -> Result<Connection> {
-        let endpoints: Vec<_> = endpoints.into_iter().map(|url| endpoint(url.as_ref())).collect::<Result<_>>()?;
-        if endpoints.is_empty() {
-            return Err(Error::new("invalid_value", "a connection needs an endpoint"));
-        }
-        Ok(Connection(Arc::new(Inner { endpoints, ..Inner::default() })))
+        Connection::builder(endpoints).build()
     }
 
-    /// Ends the calls and subscriptions of all threads.
+    /// Prepares a connection with a genesis or a journal.
+    pub fn builder(endpoints: impl IntoIterator<Item = impl AsRef<str>>) -> Builder {
+        Builder::new(endpoints)
+    }
+
+    /// The same connection, but each function of it and of the clients made from it gives up after this time. By default that is half a
+    /// minute, and a signed call waits two and a half minutes for its outcome.
+    #[must_use]
+    pub fn with_timeout(&self, timeout: Duration) -> Connection {
+        Connection { inner: self.inner.clone(), timeout: Some(timeout.min(TIMEOUT_MAX)) }
+    }
+
+    /// The time that [`with_timeout`](Self::with_timeout) has set.
+    pub fn timeout(&self) -> Option<Duration> {
+        self.timeout
+    }
+
+    /// Ends all calls and watches with the error `closed`, or with `outcome_unknown` if they have signed something.
     pub fn close(&self) {
-        self.0.ended.get_or_init(|| Error::new("closed", "the connection was closed; what was sent may still happen"));
-        self.leave(self.turn());
-    }
-
-    /// The network behind the endpoints.
-    pub fn network(&self) -> Result<Network> {
-        self.0.network.get().map_or_else(|| network(&self.insist("smt_nodeInfo", &json!({}))?), |known| Ok(*known))
-    }
-
-    /// Makes one attempt at one call.
-    pub fn call(&self, method: &str, params: &Value) -> Result<Value> {
-        let turn = self.turn();
-        let (socket, reply) = self.send(method, params).inspect_err(|_| self.leave(turn))?;
-        let mut pool = lock(&self.0.pool);
-        if pool.turn == turn {
-            pool.idle.push(socket);
-        }
-        check(&reply).map(|()| reply["result"].clone())
-    }
-
-    /// Repeats a call until its answer is definite or half a minute is over. All calls but the faucet may be repeated.
-    pub fn insist(&self, method: &str, params: &Value) -> Result<Value> {
-        self.repeat(PATIENCE, || self.call(method, params))
-    }
-
-    /// Sends the same signed bytes until the answer is definite. `open` is one more kind of error that is not.
-    pub(crate) fn submit(&self, method: &str, params: &Value, patience: Duration, open: &str) -> Result<Value> {
-        // Others may know what one replica has forgotten.
-        let mut others = 1..self.0.endpoints.len();
-        self.repeat(patience, || {
-            self.call(method, params).map_err(|mut error| {
-                error.retryable |=
-                    error.is(&[open]) || error.is(&["outcome_unknown", "pruned"]) && others.next().is_some();
-                error
-            })
-        })
-    }
-
-    pub(crate) fn repeat<T>(&self, patience: Duration, mut attempt: impl FnMut() -> Result<T>) -> Result<T> {
-        let (start, mut pause_ms) = (Instant::now(), 50);
-        loop {
-            let turn = self.turn();
-            let error = match attempt() {
-                Err(error) if error.retryable && start.elapsed() < patience => error,
-                definite => return definite,
-            };
-            if error.is(ELSEWHERE) {
-                self.leave(turn);
-            }
-            let spread = pause_ms * (128 + u64::from(random::<1>()[0])) / 256;
-            std::thread::sleep(Duration::from_millis(
-                error.number("retry_after_ms").unwrap_or(spread).min(PAUSE_MS_MAX),
-            ));
-            pause_ms = PAUSE_MS_MAX.min(2 * pause_ms);
+        self.inner.is_closed.send_replace(true);
+        if let Some(link) = lock(&self.inner.route).link.take() {
+            link.socket.close(&closed());
         }
     }
 
-    /// The events of a topic with their ordinals, across lost connections. A retryable error comes for each half minute in which no
-    /// endpoint has a recent state. Any other error is the last item.
+    /// The network, from a genesis file that is verified against its hash. It is fetched once.
     ///
-    /// `request` gets the last event's ordinal. It gives the parameters for a new start, and the lowest ordinal that may come.
-    pub(crate) fn subscribe(
-        self,
-        request: impl Fn(Option<u64>) -> (Value, u64),
-    ) -> impl Iterator<Item = Result<(u64, Value)>> {
-        let (mut open, mut last, mut has_ended) = (None, None, false);
-        std::iter::from_fn(move || {
-            if has_ended {
-                return None;
+    /// # Errors
+    /// `wrong_network` if no endpoint has the connection's genesis; `no_genesis` if the connection names none, unless this is a development
+    /// network.
+    pub async fn network(&self) -> Result<Network> {
+        if let Some(network) = self.inner.network.get() {
+            return Ok(network.clone());
+        }
+        let mut others = 1..self.inner.endpoints.len();
+        let attempt = || {
+            let has_others = others.next().is_some();
+            async move {
+                let network = self.inner.network.get_or_try_init(|| self.fetch_network()).await;
+                network.cloned().map_err(|mut error| {
+                    error.retryable |= has_others && error.is(&["wrong_network"]);
+                    error
+                })
             }
-            let mut refused_since = None;
-            let next = self.repeat(Duration::MAX, || {
-                let mut subscription = match open.take().map_or_else(|| self.start(request(last)), Ok) {
-                    Err(error)
-                        if error.is(OUT_OF_DATE)
-                            && refused_since.get_or_insert_with(Instant::now).elapsed() > PATIENCE =>
-                    {
-                        return Ok(Err(error));
-                    }
-                    started => started?,
-                };
-                refused_since = None;
-                let (ordinal, event) = subscription.next(&self.0.ended)?;
-                (open, last) = (Some(subscription), Some(ordinal));
-                Ok(Ok((ordinal, event)))
-            });
-            has_ended = next.is_err();
-            let next = next.and_then(|next| next);
-            Some(next).filter(|next| !next.as_ref().is_err_and(|error| error.is(&["closed"])))
+        };
+        self.repeat(self.deadline(PATIENCE), attempt).await
+    }
+
+    /// What the network's addresses begin with. If the connection knows no genesis, this is the endpoint's word.
+    pub async fn prefix(&self) -> Result<Prefix> {
+        if self.expected().is_some() {
+            return Ok(self.network().await?.prefix());
+        }
+        self.repeat(self.deadline(PATIENCE), || async { Ok(self.link().await?.prefix) }).await
+    }
+
+    /// Makes one attempt at one JSON-RPC call, and returns its result.
+    pub async fn call(&self, method: &str, params: &Value) -> Result<Value> {
+        // Without a timeout of the user's, those of the socket apply.
+        self.within(self.deadline(TIMEOUT_MAX), async { self.link().await?.socket.call(method, params).await }).await
+    }
+
+    /// Repeats a JSON-RPC call until its answer is definite or the time is over. All calls but the faucet may be repeated.
+    pub async fn insist(&self, method: &str, params: &Value) -> Result<Value> {
+        self.fetch(method, params, Ok).await
+    }
+
+    /// Like [`insist`](Self::insist). A result that `read` finds malformed counts as a failed endpoint.
+    pub(crate) async fn fetch<T>(&self, method: &str, params: &Value, read: impl Fn(Value) -> Result<T>) -> Result<T> {
+        self.repeat(self.deadline(PATIENCE), || async { read(self.call(method, params).await?) }).await
+    }
+
+    /// Repeats an attempt while its error is retryable. The deadline and `close` also interrupt an attempt.
+    ///
+    /// At the deadline it returns the last error, so that the user learns the cause. For a broken socket or reply, the kind is `timeout`.
+    pub(crate) async fn repeat<T, F>(&self, deadline: Instant, mut attempt: impl FnMut() -> F) -> Result<T>
+    where
+        F: Future<Output = Result<T>>,
+    {
+        let (mut retry, mut cause) = (Retry::default(), None);
+        let attempts = async {
+            loop {
+                let turn = self.turn();
+                match attempt().await {
+                    Err(error) if error.retryable => retry.after(self, turn, cause.insert(error)).await,
+                    definite => return Ok(definite),
+                }
+            }
+        };
+        let interruption = match self.within(deadline, attempts).await {
+            Ok(definite) => return definite,
+            Err(interruption) => interruption,
+        };
+        Err(match cause.filter(|_| interruption.is(&["timeout"])) {
+            Some(cause) if cause.is(&["bad_reply", "disconnected", "no_answer"]) => {
+                Error::passing("timeout", format!("{}: {}", interruption.message, cause.message))
+            }
+            cause => cause.unwrap_or(interruption),
         })
     }
 
-    pub(crate) fn shared(&self, object: Address) -> Arc<Shared> {
-        lock(&self.0.objects).entry(object).or_default().clone()
+    /// Waits for some work, or fails with `timeout` at the deadline, or with `closed`.
+    pub(crate) async fn within<T>(&self, deadline: Instant, work: impl Future<Output = Result<T>>) -> Result<T> {
+        let late = |_| Err(Error::passing("timeout", "the time is over"));
+        self.while_open(async { time::timeout_at(deadline, work).await.unwrap_or_else(late) }).await
     }
 
-    fn start(&self, (params, oldest): (Value, u64)) -> Result<Subscription> {
-        let (socket, reply) = self.send("smt_subscribe", &params)?;
-        check(&reply).map(|()| Subscription { socket, oldest })
-    }
-
-    fn send(&self, method: &str, params: &Value) -> Result<(Socket, Value)> {
-        self.0.ended.get().cloned().map_or(Ok(()), Err)?;
-        let idle = lock(&self.0.pool).idle.pop().filter(|socket| socket.heard.elapsed() < SILENCE);
-        let mut socket = idle.map_or_else(|| self.open(), Ok)?;
-        let reply = socket.exchange(method, params, &self.0.ended)?;
-        Ok((socket, reply))
-    }
-
-    fn open(&self) -> Result<Socket> {
-        let Inner { endpoints, ended, .. } = &*self.0;
-        let mut socket = Socket::open(&endpoints[self.turn() % endpoints.len()])?;
-        let reply = socket.exchange("smt_nodeInfo", &json!({}), ended)?;
-        check(&reply)?;
-        // Seqs, ordinals and signatures belong to one network.
-        let found = network(&reply["result"])?;
-        if found != *self.0.network.get_or_init(|| found) {
-            let text = "the endpoint belongs to another network now: make a new connection";
-            return Err(ended.get_or_init(|| Error::new("wrong_network", text)).clone());
+    /// Waits for some work, or fails with `closed`.
+    pub(crate) async fn while_open<T>(&self, work: impl Future<Output = Result<T>>) -> Result<T> {
+        let mut is_closed = self.inner.is_closed.subscribe();
+        tokio::select! {
+            biased;
+            _ = is_closed.wait_for(|is_closed| *is_closed) => Err(closed()),
+            result = work => result,
         }
-        Ok(socket)
     }
 
-    fn turn(&self) -> usize {
-        lock(&self.0.pool).turn
+    /// When a function that begins now gives up: after the user's timeout, or else after `default`.
+    pub(crate) fn deadline(&self, default: Duration) -> Instant {
+        Instant::now() + self.timeout.unwrap_or(default)
     }
 
-    /// Goes on to the next endpoint, unless another thread has done so.
-    fn leave(&self, turn: usize) {
-        let mut pool = lock(&self.0.pool);
-        if pool.turn == turn {
-            *pool = Pool { turn: turn.wrapping_add(1), idle: Vec::new() };
+    /// The same connection for one of several steps that began at `start`: it has what is left of the user's timeout.
+    pub(crate) fn since(&self, start: Instant) -> Connection {
+        let timeout = self.timeout.map(|timeout| timeout.saturating_sub(start.elapsed()));
+        Connection { inner: self.inner.clone(), timeout }
+    }
+
+    pub(crate) fn endpoint_count(&self) -> usize {
+        self.inner.endpoints.len()
+    }
+
+    pub(crate) fn objects(&self) -> &Objects {
+        &self.inner.objects
+    }
+
+    /// The folder for open calls.
+    pub(crate) fn journal(&self) -> Option<&Path> {
+        self.inner.journal.as_deref()
+    }
+
+    pub(crate) fn turn(&self) -> u64 {
+        lock(&self.inner.route).turn
+    }
+
+    /// The open socket, or a new one to the first endpoint that fits. It tries each endpoint once.
+    pub(crate) async fn link(&self) -> Result<Arc<Link>> {
+        if let Some(link) = self.current() {
+            return Ok(link);
         }
+        let _opening = self.inner.opening.lock().await;
+        if let Some(link) = self.current() {
+            return Ok(link);
+        }
+        let mut failures = Vec::new();
+        for _ in 0..self.endpoint_count() {
+            let url = self.next_endpoint();
+            match self.open(url).await {
+                Ok(link) => return self.adopt(link),
+                Err(error) => failures.push((url, error)),
+            }
+        }
+        let is_foreign = |(_, error): &(_, Error)| error.is(&["wrong_network"]);
+        let kind = if failures.iter().any(is_foreign) { "wrong_network" } else { "unreachable" };
+        let causes: Vec<_> = failures.iter().map(|(url, error)| format!("{}: {}", host(url), error.message)).collect();
+        Err(Error { retryable: !failures.iter().all(is_foreign), ..Error::new(kind, causes.join("; ")) })
+    }
+
+    fn current(&self) -> Option<Arc<Link>> {
+        lock(&self.inner.route).link.clone().filter(|link| link.socket.is_open() && self.fits(link.genesis))
+    }
+
+    /// Advances before the endpoint is tried, so that callers with short timeouts get past one that never answers.
+    fn next_endpoint(&self) -> &Uri {
+        let mut route = lock(&self.inner.route);
+        let index = route.next;
+        route.next = (index + 1) % self.endpoint_count();
+        &self.inner.endpoints[index]
+    }
+
+    async fn open(&self, url: &Uri) -> Result<Link> {
+        let socket = Socket::open(url).await?;
+        let info = socket.call("smt_nodeInfo", &json!({})).await?;
+        let genesis = digest_field(&info, "genesis_hash")?;
+        if !self.fits(genesis) {
+            return Err(Error::new("wrong_network", format!("it belongs to another network, with genesis {genesis}")));
+        }
+        let prefix = Prefix::parse(&field::<String>(&info, "address_prefix")?);
+        Ok(Link { socket, genesis, prefix: prefix.ok_or_else(|| unreadable("address_prefix"))? })
+    }
+
+    fn adopt(&self, link: Link) -> Result<Arc<Link>> {
+        let mut route = lock(&self.inner.route);
+        if *self.inner.is_closed.borrow() {
+            return Err(closed());
+        }
+        if route.claimed.replace(link.genesis).is_some_and(|earlier| earlier != link.genesis) {
+            self.inner.objects.forget_ordinals();
+        }
+        Ok(route.link.insert(Arc::new(link)).clone())
+    }
+
+    /// Goes on to the next endpoint, unless another caller has done so. The old socket closes when its calls have their replies, and
+    /// its watches then move.
+    fn leave(&self, turn: u64) {
+        let mut route = lock(&self.inner.route);
+        if route.turn == turn {
+            (route.link, route.turn) = (None, turn + 1);
+        }
+    }
+
+    fn expected(&self) -> Option<Digest> {
+        self.inner.genesis.or(self.inner.network.get().map(Network::hash))
+    }
+
+    fn fits(&self, genesis: Digest) -> bool {
+        self.expected().is_none_or(|expected| expected == genesis)
+    }
+
+    async fn fetch_network(&self) -> Result<Network> {
+        let link = self.link().await?;
+        let reply = link.socket.call("smt_getGenesis", &json!({})).await?;
+        let network = match &self.inner.genesis_file {
+            Some(file) => Network::from_file(file, &reply, Some(link.genesis))?,
+            None => Network::from_reply(&reply, Some(link.genesis))?,
+        };
+        // A signature names only the network's number, and the endpoint could make up a genesis with any number.
+        if self.inner.genesis.is_none() && !network.is_development() {
+            let text = "this is no development network, so the connection must name its genesis. Get the hash from a source that you \
+                        trust, not from an endpoint, and use Connection::builder(endpoints).genesis_hex(HASH).build()";
+            return Err(Error::new("no_genesis", text));
+        }
+        Ok(network)
     }
 }
 
-struct Subscription {
-    socket: Socket,
-    oldest: u64,
-}
-
-impl Subscription {
-    fn next(&mut self, ended: &OnceLock<Error>) -> Result<(u64, Value)> {
-        let news = &self.socket.receive(|heard| heard + SILENCE, ended)?["params"];
-        if news["closed"] == "finished" {
-            return Err(Error::new("pruned", "the node no longer has what comes next"));
-        }
-        let event =
-            news.get("event").ok_or_else(|| Error::passing("disconnected", "the node has ended the subscription"))?;
-        let ordinal = field(event, "ordinal")?;
-        if ordinal < self.oldest {
-            return Err(Error::passing("behind", "this replica is behind an earlier answer"));
-        }
-        Ok((ordinal, event.clone()))
+/// Shows no path of a URL, which may hold a token.
+impl fmt::Debug for Connection {
+    fn fmt(&self, to: &mut fmt::Formatter) -> fmt::Result {
+        let endpoints: Vec<_> = self.inner.endpoints.iter().map(host).collect();
+        to.debug_struct("Connection")
+            .field("endpoints", &endpoints)
+            .field("genesis", &self.expected())
+            .finish_non_exhaustive()
     }
 }
 
-fn endpoint(text: &str) -> Result<Uri> {
-    let url = text.strip_prefix("http").map_or(text.to_owned(), |rest| format!("ws{rest}")).parse::<Uri>();
-    let bad =
-        || Error::new("invalid_value", format!("{text:?} is no endpoint: give a URL with ws, wss, http or https"));
-    url.ok().filter(|url| matches!(url.scheme_str(), Some("ws" | "wss"))).ok_or_else(bad)
+/// What happens between two attempts.
+#[derive(Default)]
+pub(crate) struct Retry {
+    pause_ms: u64,
 }
 
-fn network(info: &Value) -> Result<Network> {
-    let prefix = Prefix::parse(&field::<String>(info, "address_prefix")?).map_err(|_| unreadable("address_prefix"))?;
-    let fee = info.pointer("/limits/prices").map_or(Ok(0), |prices| field(prices, "fee"))?;
-    Ok(Network { number: field(info, "network")?, prefix, fee })
+impl Retry {
+    /// Leaves the endpoint of this `turn` if another may do better, and pauses, for longer each time.
+    pub(crate) async fn after(&mut self, connection: &Connection, turn: u64, error: &Error) {
+        if error.is(ELSEWHERE) {
+            connection.leave(turn);
+        }
+        self.pause_ms = (2 * self.pause_ms).clamp(PAUSE_MS_MIN, PAUSE_MS_MAX);
+        let spread = self.pause_ms * (128 + u64::from(random::<1>()[0])) / 256;
+        let pause_ms = error.number("retry_after_ms").unwrap_or(spread).clamp(1, PAUSE_MS_MAX);
+        time::sleep(Duration::from_millis(pause_ms)).await;
+    }
+}
+
+fn closed() -> Error {
+    Error::new("closed", "the connection was closed")
+}
+
+/// The part of a URL that is no secret.
+fn host(url: &Uri) -> String {
+    let host = url.host().unwrap_or_default();
+    url.port().map_or(host.to_owned(), |port| format!("{host}:{port}"))
 }

@@ -3,7 +3,7 @@
 use crate::{Address, Cbor, Error, Prefix, Result};
 
 /// An argument or an answer. `prefix` is that of the network's addresses.
-pub trait Data {
+pub trait Data: Send + Sync + 'static {
     /// Turns it into CBOR.
     fn write(&self, prefix: Prefix) -> Result<Cbor>;
 
@@ -44,10 +44,11 @@ plain!(() => |_value| Cbor::Null, _value.is_null().then_some(()));
 
 impl Data for Address {
     fn write(&self, prefix: Prefix) -> Result<Cbor> {
-        Ok(Cbor::Bytes(self.within(prefix)?.into()))
+        Ok(Cbor::Bytes(self.within(prefix)?.0.into()))
     }
     fn read(value: Cbor, prefix: Prefix) -> Result<Self> {
-        Ok(Address { prefix, bytes: need(value.into_bytes().ok().and_then(|bytes| bytes.try_into().ok()), "address")? })
+        let bytes = need(value.into_bytes().ok().and_then(|bytes| bytes.try_into().ok()), "address")?;
+        Ok(Address::new(prefix, smt_types::Address(bytes)))
     }
 }
 
@@ -133,8 +134,26 @@ macro_rules! data {
     };
 }
 
+/// Reads an answer or the value of an event.
+pub(crate) fn decode<T: Data>(bytes: &[u8], prefix: Prefix) -> Result<T> {
+    let other = |why: String| {
+        let text = format!("the value is of another type; is this client that of the program? {why}");
+        Error::new("unexpected_answer", text)
+    };
+    let value = ciborium::from_reader(bytes).map_err(|error| other(error.to_string()))?;
+    T::read(value, prefix).map_err(|error| other(error.message))
+}
+
+/// The arguments of a call: one CBOR array.
+pub(crate) fn arguments(values: &[&dyn Data], prefix: Prefix) -> Result<Vec<u8>> {
+    let values = values.iter().map(|value| value.write(prefix)).collect::<Result<_>>()?;
+    let mut bytes = Vec::new();
+    encode(&Cbor::Array(values), &mut bytes);
+    Ok(bytes)
+}
+
 /// Appends a value. ciborium alone would shorten floats, but programs take eight bytes, and one pattern of "not a number".
-pub(crate) fn encode(value: &Cbor, to: &mut Vec<u8>) {
+fn encode(value: &Cbor, to: &mut Vec<u8>) {
     match value {
         Cbor::Float(number) => {
             to.push(0xfb);

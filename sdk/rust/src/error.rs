@@ -1,24 +1,30 @@
 //! Errors, and the reading of a node's replies.
 
-use serde::Deserialize;
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::str::FromStr;
+
+/// Most characters that an error keeps of one of the endpoint's texts.
+const TEXT_CHARACTERS_MAX: usize = 2_000;
+
+/// Most details that an error keeps.
+const DETAILS_MAX: usize = 32;
 
 /// The result of a call.
 pub type Result<T> = std::result::Result<T, Error>;
 
 /// A call has failed.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, thiserror::Error)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, thiserror::Error)]
 #[error("{message} ({kind})")]
-#[serde(default)]
 pub struct Error {
-    /// Act on this: the program's own word, or one of the node or of this client.
+    /// Act on this: the program's own word if [`refused`](Self::refused), otherwise one of the node or of this client.
     pub kind: String,
     /// For people.
     pub message: String,
     /// The same call can succeed later.
     pub retryable: bool,
+    /// The object's program has refused the call, and has chosen the kind.
+    pub refused: bool,
     /// Values for programs. An operation that has run names its `ordinal`.
     pub details: BTreeMap<String, String>,
     /// The stage that a payment has reached.
@@ -31,13 +37,14 @@ impl Error {
         Error { kind: kind.into(), message: message.into(), ..Error::default() }
     }
 
-    pub(crate) fn passing(kind: &str, message: impl Into<String>) -> Error {
-        Error { retryable: true, ..Error::new(kind, message) }
+    /// Whether it is an error of the node or of this client with one of these kinds. A program's refusal with the same word does not count.
+    pub fn is(&self, kinds: &[&str]) -> bool {
+        !self.refused && kinds.contains(&self.kind.as_str())
     }
 
-    /// Whether it has one of these kinds. A program's own word does not count.
-    pub(crate) fn is(&self, kinds: &[&str]) -> bool {
-        kinds.contains(&self.kind.as_str()) && !self.details.contains_key("refusal")
+    /// An error that is retryable.
+    pub(crate) fn passing(kind: &str, message: impl Into<String>) -> Error {
+        Error { retryable: true, ..Error::new(kind, message) }
     }
 
     pub(crate) fn number(&self, name: &str) -> Option<u64> {
@@ -48,9 +55,24 @@ impl Error {
 /// Fails if a reply or an event carries an error.
 pub(crate) fn check(reply: &Value) -> Result<()> {
     let Some(error) = reply.get("error") else { return Ok(()) };
-    let data = Error::deserialize(&error["data"]).unwrap_or_else(|_| Error::new("internal", ""));
-    let kind = data.details.get("refusal").unwrap_or(&data.kind).clone();
-    Err(Error { kind, message: field(error, "message")?, ..data })
+    let shorten = |text: &str| text.chars().take(TEXT_CHARACTERS_MAX).collect::<String>();
+    let (text, data) = (|value: &Value| value.as_str().map(shorten), &error["data"]);
+    let (Some(kind), Some(message), Some(retryable)) =
+        (text(&data["kind"]), text(&error["message"]), data["retryable"].as_bool())
+    else {
+        return Err(unreadable("error"));
+    };
+    let details = data["details"].as_object().into_iter().flatten().take(DETAILS_MAX);
+    let details = details.filter_map(|(name, value)| Some((shorten(name), text(value)?))).collect();
+    let refusal = text(&data["details"]["refusal"]);
+    Err(Error {
+        retryable: retryable && refusal.is_none(),
+        refused: refusal.is_some(),
+        kind: refusal.unwrap_or(kind),
+        message,
+        details,
+        stage: text(&data["stage"]),
+    })
 }
 
 /// Reads a text or a number of a reply.
@@ -63,10 +85,30 @@ pub(crate) fn field<T: FromStr>(reply: &Value, name: &str) -> Result<T> {
     found.ok_or_else(|| unreadable(name))
 }
 
+/// Reads a field that may be absent.
+pub(crate) fn optional_field<T: FromStr>(reply: &Value, name: &str) -> Result<Option<T>> {
+    reply.get(name).map(|_| field(reply, name)).transpose()
+}
+
+/// Reads a list, which may be absent.
+pub(crate) fn list_field<T>(reply: &Value, name: &str, read: impl Fn(&Value) -> Result<T>) -> Result<Vec<T>> {
+    let Some(list) = reply.get(name) else { return Ok(Vec::new()) };
+    list.as_array().ok_or_else(|| unreadable(name))?.iter().map(read).collect()
+}
+
 pub(crate) fn hex_field(reply: &Value, name: &str) -> Result<Vec<u8>> {
-    hex::decode(field::<String>(reply, name)?).map_err(|_| unreadable(name))
+    reply[name].as_str().and_then(|text| hex::decode(text).ok()).ok_or_else(|| unreadable(name))
+}
+
+pub(crate) fn digest_field(reply: &Value, name: &str) -> Result<smt_types::Digest> {
+    reply[name].as_str().and_then(smt_types::Digest::from_hex).ok_or_else(|| unreadable(name))
+}
+
+/// The endpoint has sent something that no honest node sends. The client tries again at the next endpoint.
+pub(crate) fn bad_reply(why: impl Into<String>) -> Error {
+    Error::passing("bad_reply", why)
 }
 
 pub(crate) fn unreadable(name: &str) -> Error {
-    Error::new("unexpected_answer", format!("the node's reply has no valid `{name}`"))
+    bad_reply(format!("the endpoint's reply has no valid `{name}`"))
 }

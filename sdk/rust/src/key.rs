@@ -1,23 +1,23 @@
 //! Keys and addresses.
 
 use crate::{Error, Result};
-use bech32::Bech32m;
-use bech32::primitives::decode::CheckedHrpstring;
-use ed25519_zebra::{SigningKey, VerificationKeyBytes};
+use smt_types::crypto::SecretKey;
 use std::fmt;
 use std::str::FromStr;
+use std::sync::Arc;
 
 /// What the addresses of a network begin with.
-pub type Prefix = bech32::Hrp;
+pub type Prefix = smt_types::address::Hrp;
 
-/// An ed25519 key. Whoever has its secret can pay and call in its name.
+/// An ed25519 key in memory. Whoever has its secret can pay and call in its name. `Debug` shows only the public key, and the secret is
+/// wiped when the last clone is dropped.
 #[derive(Clone)]
-pub struct Key(SigningKey);
+pub struct Key(pub(crate) Arc<SecretKey>);
 
 impl Key {
     /// Makes a new key.
     pub fn make() -> Key {
-        Key(random::<32>().into())
+        SecretKey::from_seed(random()).into()
     }
 
     /// Reads a secret of 64 hex digits, with or without `0x`.
@@ -25,65 +25,85 @@ impl Key {
         let secret = secret.strip_prefix("0x").or(secret.strip_prefix("0X")).unwrap_or(secret);
         let secret: [u8; 32] = hex::FromHex::from_hex(secret)
             .map_err(|_| Error::new("invalid_value", "a secret key has 64 hex digits"))?;
-        Ok(Key(secret.into()))
+        Ok(SecretKey::from_seed(secret).into())
     }
 
-    /// The secret.
+    /// The secret, in hex.
     pub fn export(&self) -> String {
-        hex::encode(self.0.as_ref())
+        hex::encode(self.0.seed())
     }
 
     /// The public key.
     pub fn public_key(&self) -> [u8; 32] {
-        VerificationKeyBytes::from(&self.0).into()
+        *self.0.public().as_bytes()
     }
 
     /// The address of its account.
     pub fn address(&self, prefix: Prefix) -> Address {
-        Address { prefix, bytes: blake3::derive_key("smt 2026-11-20 account address", &self.public_key()) }
+        Address::new(prefix, self.0.public().address())
     }
+}
 
-    /// The record and the signature of its id, in hex.
-    pub(crate) fn sign(&self, context: &str, fields: &[&[u8]]) -> String {
-        let record = fields.concat();
-        hex::encode(&record) + &hex::encode(self.0.sign(&blake3::derive_key(context, &record)).to_bytes())
+impl From<SecretKey> for Key {
+    fn from(secret: SecretKey) -> Key {
+        Key(Arc::new(secret))
+    }
+}
+
+impl fmt::Debug for Key {
+    fn fmt(&self, to: &mut fmt::Formatter) -> fmt::Result {
+        to.debug_struct("Key").field("public_key", &hex::encode(self.public_key())).finish_non_exhaustive()
     }
 }
 
 /// An account or object. Its text is bech32m.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Address {
-    pub(crate) prefix: Prefix,
-    pub(crate) bytes: [u8; 32],
+    prefix: Prefix,
+    raw: smt_types::Address,
 }
 
 impl Address {
-    /// Its bytes, if it belongs to the network with this prefix.
-    pub(crate) fn within(&self, prefix: Prefix) -> Result<[u8; 32]> {
+    /// The address with these 32 bytes in the networks with this prefix.
+    pub fn new(prefix: Prefix, raw: smt_types::Address) -> Address {
+        Address { prefix, raw }
+    }
+
+    /// What its text begins with.
+    pub fn prefix(&self) -> Prefix {
+        self.prefix
+    }
+
+    /// Its 32 bytes.
+    pub fn raw(&self) -> smt_types::Address {
+        self.raw
+    }
+
+    /// Its bytes, or `wrong_prefix` unless it belongs to a network with this prefix.
+    pub fn within(&self, prefix: Prefix) -> Result<smt_types::Address> {
         if self.prefix != prefix {
-            let text = format!("{self} belongs to another network: this one's addresses begin with {prefix}1");
+            let text =
+                format!("{self} belongs to another network: this one's addresses begin with {}1", prefix.as_str());
             return Err(Error::new("wrong_prefix", text));
         }
-        Ok(self.bytes)
+        Ok(self.raw)
     }
 }
 
 impl FromStr for Address {
     type Err = Error;
 
+    /// The error never repeats the text, which may be a secret that was pasted in the wrong place.
     fn from_str(text: &str) -> Result<Address> {
-        let bad = || Error::new("bad_address", format!("{text:?} is no address: is it mistyped?"));
-        let checked = CheckedHrpstring::new::<Bech32m>(text).map_err(|_| bad())?;
-        let bytes = checked.byte_iter().collect::<Vec<_>>().try_into().map_err(|_| bad())?;
-        let address = Address { prefix: checked.hrp(), bytes };
-        // The spare bits have to be zero.
-        address.to_string().eq_ignore_ascii_case(text).then_some(address).ok_or_else(bad)
+        let why = "this is no address: is it mistyped? An address begins with smt1, smttest1 or smtdev1, and ends in a checksum";
+        let (prefix, raw) = smt_types::Address::parse(text).map_err(|_| Error::new("bad_address", why))?;
+        Ok(Address { prefix, raw })
     }
 }
 
 impl fmt::Display for Address {
     fn fmt(&self, to: &mut fmt::Formatter) -> fmt::Result {
-        bech32::encode_lower_to_fmt::<Bech32m, _>(to, self.prefix, &self.bytes).map_err(|_| fmt::Error)
+        to.pad(&self.raw.to_bech32(self.prefix))
     }
 }
 

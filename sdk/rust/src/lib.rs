@@ -1,22 +1,53 @@
-//! Payments and shared objects of smt-node. Calls block, and threads may share everything but an iterator.
+//! Payments and shared objects of smt-node, for tokio. [`blocking`] has the same client for code without `async`.
 //!
-//! `smt-node object client --language rust` writes the typed client of a program, which stands on this crate.
+//! - A [`Connection`] reaches a network through any of several endpoints, and names that network by its genesis hash.
+//! - A [`Wallet`] makes payments that happen at most once.
+//! - A [`SharedObject`] calls, reads and watches an object. `smt-node object client --language rust` writes a typed client on top of it.
+//! - A [`Key`] or your own [`Signer`] signs for both.
+//!
+//! ```no_run
+//! use smt_client::{Connection, Key, SharedObject};
+//!
+//! # async fn example(address: smt_client::Address) -> smt_client::Result<()> {
+//! let connection = Connection::new(["ws://127.0.0.1:9100"])?;
+//! let counter = SharedObject::new(&connection, address, Some(&Key::make()));
+//! let total: i64 = counter.change(2, &[&1i64]).await?;
+//! # Ok(())
+//! # }
+//! ```
+//!
+//! Every function that waits gives up after a [timeout](Connection::with_timeout). To cancel one, drop its future.
 
+pub mod blocking;
+mod call;
 mod connection;
 mod data;
+mod durable;
 mod error;
 mod key;
+mod lane;
+mod network;
 mod object;
+mod operation;
+mod publish;
+mod registry;
+mod signer;
 mod socket;
-mod wallet;
+mod watch;
 
+pub use call::{OpenCall, Outcome};
 pub use ciborium::Value as Cbor;
-pub use connection::{Connection, Network};
+pub use connection::{Builder, Connection};
 pub use data::{Bytes, Data, fields};
 pub use error::{Error, Result};
 pub use key::{Address, Key, Prefix};
-pub use object::{Answer, Operation, SharedObject};
-pub use wallet::{Payment, Stage, Wallet};
+pub use network::Network;
+pub use object::{Answer, Call, SharedObject};
+pub use operation::{Emitted, Event, Operation, Origin, Sent};
+pub use registry::program_hash;
+pub use signer::{CloneSigner, Signer, Signing};
+pub use smt_types::Digest;
+pub use watch::Watch;
 
 /// What the locks of this crate guard is valid at every step, so a panic of another thread does not matter.
 fn lock<T>(mutex: &std::sync::Mutex<T>) -> std::sync::MutexGuard<'_, T> {

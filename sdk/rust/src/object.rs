@@ -1,225 +1,213 @@
 //! Calls of a shared object, and what happens to it.
 
-use crate::connection::{Lane, PATIENCE, Shared};
-use crate::data::encode;
-use crate::error::{check, field, hex_field};
-use crate::key::random;
-use crate::{Address, Cbor, Connection, Data, Error, Key, Result, lock};
+use crate::call::check_length;
+use crate::data::{self, decode};
+use crate::error::{bad_reply, field, hex_field};
+use crate::lane::Shared;
+use crate::operation::read_answer;
+use crate::signer::Checked;
+use crate::watch::{Topic, follow};
+use crate::{Address, Connection, Data, Error, Event, Operation, Outcome, Result, Signer, Watch};
+use futures::{StreamExt as _, future, stream};
 use serde_json::{Value, json};
 use std::marker::PhantomData;
+use std::pin::Pin;
 use std::sync::Arc;
-use std::sync::atomic::Ordering::SeqCst;
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
-const ARGUMENT_BYTES_MAX: usize = 8_192;
-const FUEL_MAX: u64 = 1_000_000;
-/// A call expires so long after it is signed.
-const CALL_US: i64 = 120_000_000;
-/// How far a node's time may be ahead of this machine's. A node that lies about it could hold a call back for so long.
-const AHEAD_US_MAX: i64 = 3_600_000_000;
+/// A call of a method that may change an object. Nothing is signed until you await it. It borrows nothing, so you can spawn it.
+pub type Call<T> = Pin<Box<dyn Future<Output = Result<T>> + Send>>;
 
-/// Generated clients stand on this.
+/// An object, with its methods by id. Generated clients stand on this.
 #[derive(Clone)]
 pub struct SharedObject {
     connection: Connection,
     address: Address,
-    key: Option<Key>,
+    signer: Option<Checked>,
     shared: Arc<Shared>,
 }
 
-/// An operation that has run.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Operation {
-    /// Its id, in hex.
-    pub id: String,
-    /// Its number in the log of the shard.
-    pub ordinal: u64,
-    /// Who has signed it, paid, or sent the message.
-    pub caller: Address,
-    /// Its number in its lane, or in the object's queue if nobody has signed it.
-    pub seq: u64,
-    /// The method's id.
-    pub method: u32,
-    /// A CBOR array.
-    pub arguments: Vec<u8>,
-    /// Milliseconds since 1970.
-    pub time: u64,
-    /// The answer in CBOR, or why it has changed nothing.
-    pub answer: Result<Vec<u8>>,
-}
-
 impl SharedObject {
-    /// Without a key it can only read.
-    pub fn new(connection: &Connection, address: Address, key: Option<&Key>) -> SharedObject {
-        SharedObject { connection: connection.clone(), address, key: key.cloned(), shared: connection.shared(address) }
+    /// Without a signer it can only read.
+    pub fn new(connection: &Connection, address: Address, signer: Option<&dyn Signer>) -> SharedObject {
+        let shared = connection.objects().shared(address);
+        SharedObject { connection: connection.clone(), address, signer: signer.map(Checked::new), shared }
+    }
+
+    /// The same object, but its calls and reads give up after this time.
+    #[must_use]
+    pub fn with_timeout(&self, timeout: Duration) -> SharedObject {
+        SharedObject { connection: self.connection.with_timeout(timeout), ..self.clone() }
     }
 
     /// Prepares a call of a method that only reads.
     pub fn ask<T: Data>(&self, method: u32, arguments: &[&dyn Data]) -> Answer<T> {
-        Answer { of: self.clone(), method, arguments: self.encode(arguments).map(hex::encode), returns: PhantomData }
+        let arguments = data::arguments(arguments, self.address.prefix());
+        Answer { of: self.clone(), method, arguments, returns: PhantomData }
     }
 
-    /// Calls a method that may change the object. It is signed once, so it takes effect at most once.
+    /// Calls a method that may change the object. It is signed once, so it takes effect at most once, even if you drop the future.
     ///
-    /// If it cannot run within two minutes, it fails as `operation_expired`, without effect, or as `outcome_unknown` if no node can tell.
-    pub fn change<T: Data>(&self, method: u32, arguments: &[&dyn Data]) -> Result<T> {
-        let arguments = self.encode(arguments)?;
-        let key = self.key.as_ref().ok_or_else(|| Error::new("no_key", "changing an object needs a key"))?;
-        self.decode(self.operate(key, method, &arguments))
+    /// Calls of one key to one object run one after the other, in the order in which they are first polled.
+    ///
+    /// # Errors
+    /// The program's refusal; `operation_expired` if it could not run within two minutes; `outcome_unknown` if it is signed and no node
+    /// has told its outcome. `timeout`, `unreachable`, `closed`, `wrong_network` and `no_genesis` mean that nothing was sent.
+    pub fn change<T: Data>(&self, method: u32, arguments: &[&dyn Data]) -> Call<T> {
+        let (object, prefix) = (self.clone(), self.address.prefix());
+        let arguments = data::arguments(arguments, prefix);
+        Box::pin(async move { decode(&object.operate(method, &arguments?).await?.answer, prefix) })
     }
 
-    /// The operations on this object in order and without omissions, from an ordinal or from now on. An error is the last item, unless it is
-    /// retryable: then no endpoint has had a recent state for half a minute.
-    pub fn operations(&self, from: Option<u64>) -> Result<impl Iterator<Item = Result<Operation>> + use<>> {
-        let (address, shared) = (self.address.to_string(), self.shared.clone());
-        let end = json!({ "object": address, "from": u64::MAX.to_string() });
-        let from = from.map_or_else(|| field(&self.connection.insist("smt_getOperations", &end)?, "next"), Ok)?;
-        let events = self.connection.clone().subscribe(move |last| {
-            let from = last.map_or(from, |last| last.saturating_add(1));
-            (json!({ "topic": "object", "address": address, "from": from.to_string() }), 0)
+    /// Like [`change`](Self::change), with arguments and answer in CBOR.
+    pub async fn operate(&self, method: u32, arguments: &[u8]) -> Result<Outcome> {
+        let signer = self.signer.as_ref().ok_or_else(|| Error::new("no_key", "changing an object needs a key"))?;
+        self.connection.operate(signer, self.address, method, arguments).await
+    }
+
+    /// Like [`Answer::get`] or [`Answer::confirmed`], with arguments and answer in CBOR.
+    pub async fn read(&self, method: u32, arguments: &[u8], confirmed: bool) -> Result<Vec<u8>> {
+        let params = json!({
+            "object": self.address.to_string(),
+            "method": method,
+            "arguments": hex::encode(check_length(arguments)?),
+            "after": self.shared.newest().to_string(),
+            "read": if confirmed { "confirmed" } else { "live" },
         });
-        Ok(events.map(move |event| {
-            let (ordinal, event) = event?;
-            shared.newest.fetch_max(ordinal, SeqCst);
-            Ok(Operation {
-                id: field(&event, "id")?,
-                ordinal,
-                caller: field(&event, "caller")?,
-                seq: field(&event, "seq")?,
-                method: field(&event, "method")?,
-                arguments: hex_field(&event, "arguments")?,
-                time: field::<u64>(&event, "time_us")? / 1000,
-                answer: answer(&event),
-            })
-        }))
+        let read = |reply| Ok((field(&reply, "ordinal")?, hex_field(&reply, "answer")?));
+        let reply = self.connection.fetch("smt_readObject", &params, read).await;
+        let ordinal = reply.as_ref().map_or_else(|error| error.number("ordinal"), |(ordinal, _)| Some(*ordinal));
+        self.shared.saw(ordinal.unwrap_or(0));
+        reply.map(|(_, answer)| answer)
     }
 
-    /// Signs a call and submits it. Only a call that is known to have run leaves its lane to the next one.
-    fn operate(&self, key: &Key, method: u32, arguments: &[u8]) -> Result<Value> {
-        let (network, public) = (self.connection.network()?.number, key.public_key());
-        let caller = lock(&self.shared.callers).entry((std::process::id(), public)).or_default().clone();
-        let mut last = lock(&caller);
-        // The shard forgets a lane whose calls have all expired.
-        let kept = last.take().filter(|lane| now_us() <= lane.signed_at_us + CALL_US / 2);
-        let lane = kept.map_or_else(|| self.new_lane(), Ok)?;
-        let signed_at_us = now_us();
-        let expires_us = (signed_at_us + CALL_US).saturating_add(lane.ahead_us);
-        let [network, method, length] = [network, method, arguments.len() as u32].map(u32::to_le_bytes);
-        let record = [
-            &network[..],
-            &self.address.bytes,
-            &public,
-            &lane.number,
-            &lane.next.to_le_bytes(),
-            &expires_us.to_le_bytes(),
-            &FUEL_MAX.to_le_bytes(),
-            &method,
-            &length,
-            arguments,
-        ];
-        let outcome = self.submit(key.sign("smt 2026-12-22 operation", &record));
-        let has_run = outcome.as_ref().err().is_none_or(|error| error.number("ordinal").is_some());
-        *last = has_run.then_some(Lane { next: lane.next + 1, signed_at_us, ..lane });
-        outcome
+    /// The reply of `smt_getObjectProof` for one entry of the state: its value or absence under a signed header. It is not verified here.
+    pub async fn proof_of(&self, key: impl AsRef<[u8]>) -> Result<Value> {
+        let params = json!({ "object": self.address.to_string(), "key": hex::encode(key) });
+        self.connection.fetch("smt_getObjectProof", &params, |reply| hex_field(&reply, "proof").map(|_| reply)).await
     }
 
-    fn new_lane(&self) -> Result<Lane> {
-        let time_us: i64 = field(&self.connection.insist("smt_nodeInfo", &json!({}))?, "time_us")?;
-        let ahead_us = time_us.saturating_sub(now_us());
-        if ahead_us > AHEAD_US_MAX {
-            let minutes = ahead_us / 60_000_000;
-            let text =
-                format!("this machine's clock is {minutes} minutes behind the node's; set the one that is wrong");
-            return Err(Error::new("wrong_clock", text));
-        }
-        Ok(Lane { number: random(), next: 0, ahead_us, signed_at_us: 0 })
-    }
-
-    /// Sends the same bytes until they expire, and then for half a minute more: an expired operation is answered with its outcome.
-    fn submit(&self, operation: String) -> Result<Value> {
-        let params = json!({ "operation": operation });
-        // At `seq_conflict` ours may still win in other replicas.
-        let submit = |patience| self.connection.submit("smt_submitOperation", &params, patience, "seq_conflict");
-        let until_expiry = submit(Duration::from_micros(CALL_US.unsigned_abs()));
-        match until_expiry.or_else(|error| if error.retryable { submit(PATIENCE) } else { Err(error) }) {
-            Err(error) if error.retryable || error.is(&["outcome_unknown"]) => {
-                let text = format!("no node has told whether the call has run: {}", error.message);
-                Err(Error { details: [("operation".into(), operation)].into(), ..Error::new("outcome_unknown", text) })
+    /// The operations on this object in order and without omissions, from an ordinal or from now on.
+    ///
+    /// An error is the last item, unless it is retryable: then no endpoint has had a recent state for half a minute.
+    pub async fn operations(&self, from: Option<u64>) -> Result<Watch<Operation>> {
+        let next = match from {
+            Some(from) => from,
+            None => {
+                let end = json!({ "object": self.address.to_string(), "from": u64::MAX.to_string() });
+                self.connection.fetch("smt_getOperations", &end, |reply| field(&reply, "next")).await?
             }
-            definite => definite,
-        }
-    }
-
-    fn encode(&self, arguments: &[&dyn Data]) -> Result<Vec<u8>> {
-        let values = arguments.iter().map(|argument| argument.write(self.address.prefix)).collect::<Result<_>>()?;
-        let mut bytes = Vec::new();
-        encode(&Cbor::Array(values), &mut bytes);
-        if bytes.len() > ARGUMENT_BYTES_MAX {
-            let text = format!("the arguments have {} bytes; at most {ARGUMENT_BYTES_MAX} are allowed", bytes.len());
-            return Err(Error::new("invalid_value", text));
-        }
-        Ok(bytes)
-    }
-
-    fn decode<T: Data>(&self, reply: Result<Value>) -> Result<T> {
-        let ordinal = reply.as_ref().map_or_else(|error| error.number("ordinal"), |reply| field(reply, "ordinal").ok());
-        self.shared.newest.fetch_max(ordinal.unwrap_or(0), SeqCst);
-        let other = |why: String| {
-            let text = format!("the answer is of another type; is this client that of the program? {why}");
-            Error::new("unexpected_answer", text)
         };
-        let value = ciborium::from_reader(answer(&reply?)?.as_slice()).map_err(|error| other(error.to_string()))?;
-        T::read(value, self.address.prefix).map_err(|error| other(error.message))
+        Ok(follow(self.connection.clone(), Operations { of: self.clone(), next }))
+    }
+
+    /// The events with this name that the object emits in its [operations](Self::operations). To resume, pass the ordinal after the last one
+    /// whose events you have all handled.
+    ///
+    /// An event of another type gives the error `unexpected_answer` with its `ordinal` in the details, and the stream goes on.
+    pub async fn events<T: Data>(&self, name: &str, from: Option<u64>) -> Result<Watch<Event<T>>> {
+        let (object, name) = (self.address, name.to_owned());
+        let of_operation = move |operation: Result<Operation>| match operation {
+            Ok(operation) => typed_events(&operation, object, &name),
+            Err(error) => vec![Err(error)],
+        };
+        Ok(Watch::new(self.operations(from).await?.map(of_operation).flat_map(stream::iter)))
     }
 }
 
-/// This machine's time, microseconds since 1970.
-fn now_us() -> i64 {
-    SystemTime::UNIX_EPOCH.elapsed().map_or(0, |time| time.as_micros() as i64)
-}
-
-fn answer(reply: &Value) -> Result<Vec<u8>> {
-    check(reply).and_then(|()| hex_field(reply, "answer"))
+fn typed_events<T: Data>(operation: &Operation, object: Address, name: &str) -> Vec<Result<Event<T>>> {
+    let &Operation { ordinal, caller, .. } = operation;
+    // An object that this one calls could emit an event of the same name.
+    let own = operation.events.iter().filter(|event| event.object == object && event.name == name);
+    own.map(|event| match decode(&event.bytes, object.prefix()) {
+        Ok(value) => Ok(Event { value, ordinal, caller }),
+        Err(error) => Err(Error { details: [("ordinal".into(), ordinal.to_string())].into(), ..error }),
+    })
+    .collect()
 }
 
 /// The answer of a method that only reads: get it once, or watch it.
-#[must_use = "only `get` and `watch` ask the object"]
+#[must_use = "only `get`, `confirmed` and `watch` ask the object"]
 pub struct Answer<T> {
     of: SharedObject,
     method: u32,
-    arguments: Result<String>,
+    arguments: Result<Vec<u8>>,
     returns: PhantomData<T>,
 }
 
 impl<T: Data> Answer<T> {
     /// The answer. It is never older than one that this connection has seen.
-    pub fn get(self) -> Result<T> {
-        self.read("live")
+    pub async fn get(self) -> Result<T> {
+        self.read(false).await
     }
 
     /// The answer after everything that was answered to anybody before. Costs as much as an operation.
-    pub fn confirmed(self) -> Result<T> {
-        self.read("confirmed")
-    }
-
-    fn read(self, read: &str) -> Result<T> {
-        let Answer { of, method, arguments, .. } = self;
-        let (object, after) = (of.address.to_string(), of.shared.newest.load(SeqCst).to_string());
-        let params =
-            json!({ "object": object, "method": method, "arguments": arguments?, "after": after, "read": read });
-        of.decode(of.connection.insist("smt_readObject", &params))
+    pub async fn confirmed(self) -> Result<T> {
+        self.read(true).await
     }
 
     /// The answer now and whenever it changes. It goes on after an error of the program and after a retryable one, and ends after others.
-    pub fn watch(self) -> Result<impl Iterator<Item = Result<T>>> {
+    pub fn watch(self) -> Watch<T> {
         let Answer { of, method, arguments, .. } = self;
-        let (address, shared, mut last) = (of.address.to_string(), of.shared.clone(), None);
-        let params = json!({ "topic": "answer", "address": address, "method": method, "arguments": arguments? });
-        let events = of.connection.clone().subscribe(move |_| (params.clone(), shared.newest.load(SeqCst)));
-        Ok(events.filter_map(move |event| {
-            let event = event.map(|(_, event)| event);
-            let now = event.as_ref().map_err(Error::clone).and_then(answer).map_err(|error| error.to_string());
-            (last.replace(now) != last).then(|| of.decode(event))
-        }))
+        let arguments = match arguments.and_then(|arguments| check_length(&arguments).map(hex::encode)) {
+            Ok(arguments) => arguments,
+            Err(error) => return Watch::new(stream::iter([Err(error)])),
+        };
+        let (prefix, mut last) = (of.address.prefix(), None);
+        let answers = follow(of.connection.clone(), Answers { of, method, arguments }).map(Result::flatten);
+        // Each new subscription begins with the current answer, which may be known already.
+        let changes = answers.filter(move |answer| {
+            let now = answer.clone().map_err(|error| error.to_string());
+            future::ready(last.replace(now) != last)
+        });
+        Watch::new(changes.map(move |answer| decode(&answer?, prefix)))
+    }
+
+    async fn read(self, confirmed: bool) -> Result<T> {
+        decode(&self.of.read(self.method, &self.arguments?, confirmed).await?, self.of.address.prefix())
+    }
+}
+
+struct Operations {
+    of: SharedObject,
+    next: u64,
+}
+
+impl Topic for Operations {
+    type Item = Operation;
+
+    fn start(&self) -> (Value, u64) {
+        (json!({ "topic": "object", "address": self.of.address.to_string(), "from": self.next.to_string() }), self.next)
+    }
+
+    fn read(&mut self, ordinal: u64, event: &Value) -> Result<Operation> {
+        if ordinal < self.next {
+            return Err(bad_reply("the endpoint has sent an operation twice"));
+        }
+        let operation = Operation::read(event)?;
+        self.next = ordinal.saturating_add(1);
+        self.of.shared.saw(ordinal);
+        Ok(operation)
+    }
+}
+
+struct Answers {
+    of: SharedObject,
+    method: u32,
+    arguments: String,
+}
+
+impl Topic for Answers {
+    type Item = Result<Vec<u8>>;
+
+    fn start(&self) -> (Value, u64) {
+        let Answers { of, method, arguments } = self;
+        let params =
+            json!({ "topic": "answer", "address": of.address.to_string(), "method": method, "arguments": arguments });
+        (params, of.shared.newest())
+    }
+
+    fn read(&mut self, ordinal: u64, event: &Value) -> Result<Self::Item> {
+        read_answer(event).inspect(|_| self.of.shared.saw(ordinal))
     }
 }

@@ -1,87 +1,307 @@
-//! One WebSocket to one endpoint, with or without TLS.
+//! One WebSocket to one endpoint, which carries any number of calls and subscriptions.
+//!
+//! A task reads and writes the socket. It passes each reply to the call with the same id, and each event to the inbox of its
+//! subscription. It never waits for a caller, so a slow reader of one subscription delays nothing else. If the endpoint sends something
+//! malformed or falls silent, the task ends, and every call and subscription fails with a retryable error.
 
-use crate::{Error, Result};
+use crate::error::{bad_reply, check, field, unreadable};
+use crate::{Error, Result, lock};
+use futures::{SinkExt as _, StreamExt as _};
 use rustls_platform_verifier::BuilderVerifierExt as _;
 use serde_json::{Value, json};
-use std::io::{self, ErrorKind, Read, Write};
-use std::net::{TcpStream, ToSocketAddrs as _};
-use std::sync::{Arc, OnceLock};
-use std::time::{Duration, Instant};
-use tungstenite::http::Uri;
-use tungstenite::{Message, WebSocket};
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::net::TcpStream;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
+use tokio::task::AbortHandle;
+use tokio::time::{self, Instant};
+use tokio_tungstenite::WebSocketStream;
+use tokio_tungstenite::tungstenite::protocol::WebSocketConfig;
+use tokio_tungstenite::tungstenite::{Message, http::Uri};
 
+/// Longest time to connect.
 const OPEN: Duration = Duration::from_secs(5);
-const ANSWER: Duration = Duration::from_secs(10);
-/// A reader looks so often whether the connection has ended.
-const LOOK: Duration = Duration::from_millis(250);
+/// How long a node waits for the outcome of a call that has no `timeout_ms`.
+const WAIT_MS_DEFAULT: u32 = 5_000;
+/// How much later than that its reply may come.
+const GRACE: Duration = Duration::from_secs(5);
+/// A node pings every 20 seconds.
+const SILENCE: Duration = Duration::from_secs(30);
+/// How often these times are checked.
+const TICK: Duration = Duration::from_millis(500);
+/// A node works on 256 calls of a socket at a time. More would wait unread, and seem to be unanswered.
+const CALLS_MAX: usize = 200;
+/// A node's replies have at most 8 MiB by default.
+const MESSAGE_BYTES_MAX: usize = 16 << 20;
+/// Most bytes of events that wait for one reader.
+const INBOX_BYTES_MAX: u32 = 2 << 20;
+/// Longest id of a subscription.
+const SUBSCRIPTION_BYTES_MAX: usize = 256;
 
-trait Stream: Read + Write + Send {}
-impl<T: Read + Write + Send> Stream for T {}
+trait Transport: AsyncRead + AsyncWrite + Send + Unpin {}
+impl<T: AsyncRead + AsyncWrite + Send + Unpin> Transport for T {}
 
+type WebSocket = WebSocketStream<Box<dyn Transport>>;
+
+/// Dropping it closes the socket.
 pub(crate) struct Socket {
-    url: Uri,
-    socket: WebSocket<Box<dyn Stream>>,
-    /// When the node has last sent something.
-    pub(crate) heard: Instant,
+    state: Arc<Mutex<State>>,
+    calls: Arc<Semaphore>,
+    task: AbortHandle,
+    /// A forked process must not use its parent's socket.
+    process: u32,
+}
+
+/// The events of one topic. Dropping it unsubscribes.
+pub(crate) struct Subscription {
+    state: Arc<Mutex<State>>,
+    id: String,
+    events: mpsc::UnboundedReceiver<Result<Queued>>,
+}
+
+/// An event, with the room that it takes in its inbox.
+type Queued = (Value, OwnedSemaphorePermit);
+
+struct State {
+    /// The messages to write, or why the socket has ended.
+    outgoing: Result<mpsc::UnboundedSender<String>>,
+    next_id: u64,
+    /// Calls stay here until their reply comes, even if their caller has given up.
+    pending: BTreeMap<u64, Pending>,
+    inboxes: BTreeMap<String, Inbox>,
+    heard: Instant,
+}
+
+struct Pending {
+    due: Instant,
+    reply: oneshot::Sender<Result<Value>>,
+    /// For `smt_subscribe`. The task opens the inbox, because the first event may follow the reply at once.
+    inbox: Option<Inbox>,
+    _turn: Option<OwnedSemaphorePermit>,
+}
+
+struct Inbox {
+    events: mpsc::UnboundedSender<Result<Queued>>,
+    room: Arc<Semaphore>,
 }
 
 impl Socket {
-    pub(crate) fn open(url: &Uri) -> Result<Socket> {
-        let socket = connect(url).map_err(|error| lost(url, error))?;
-        Ok(Socket { url: url.clone(), socket, heard: Instant::now() })
+    pub(crate) async fn open(url: &Uri) -> Result<Socket> {
+        let socket = time::timeout(OPEN, connect(url)).await.map_err(|_| lost("connecting takes too long"))?;
+        let socket = socket.map_err(lost)?;
+        let (outgoing, to_write) = mpsc::unbounded_channel();
+        let (pending, inboxes) = Default::default();
+        let state = State { outgoing: Ok(outgoing), next_id: 1, pending, inboxes, heard: Instant::now() };
+        let state = Arc::new(Mutex::new(state));
+        let task = tokio::spawn(Task(state.clone()).run(socket, to_write)).abort_handle();
+        Ok(Socket { state, calls: Arc::new(Semaphore::new(CALLS_MAX)), task, process: std::process::id() })
     }
 
-    /// Sends a call and returns the whole reply.
-    pub(crate) fn exchange(&mut self, method: &str, params: &Value, ended: &OnceLock<Error>) -> Result<Value> {
-        let call = json!({ "jsonrpc": "2.0", "id": 0, "method": method, "params": params });
-        self.socket.send(Message::text(call.to_string())).map_err(|error| lost(&self.url, error))?;
-        let sent = Instant::now();
-        self.receive(|_| sent + ANSWER, ended)
+    pub(crate) fn is_open(&self) -> bool {
+        self.process == std::process::id() && lock(&self.state).outgoing.is_ok()
     }
 
-    /// Returns the next message. `deadline` gets the time of the last one, or of the last ping.
-    pub(crate) fn receive(&mut self, deadline: impl Fn(Instant) -> Instant, ended: &OnceLock<Error>) -> Result<Value> {
-        while Instant::now() < deadline(self.heard) {
-            ended.get().cloned().map_or(Ok(()), Err)?;
-            let message = match self.socket.read() {
-                Err(tungstenite::Error::Io(error))
-                    if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut | ErrorKind::Interrupted) =>
-                {
-                    continue;
-                }
-                other => other.map_err(|error| lost(&self.url, error))?,
-            };
-            self.heard = Instant::now();
-            if let Message::Text(text) = message {
-                return serde_json::from_str(&text).map_err(|error| lost(&self.url, error));
+    /// Sends a call and returns its result.
+    pub(crate) async fn call(&self, method: &str, params: &Value) -> Result<Value> {
+        self.exchange(method, params, None).await
+    }
+
+    pub(crate) async fn subscribe(&self, params: &Value) -> Result<Subscription> {
+        let (sender, events) = mpsc::unbounded_channel();
+        let inbox = Inbox { events: sender, room: Arc::new(Semaphore::new(INBOX_BYTES_MAX as usize)) };
+        let id = field(&self.exchange("smt_subscribe", params, Some(inbox)).await?, "subscription")?;
+        Ok(Subscription { state: self.state.clone(), id, events })
+    }
+
+    /// Ends all calls and subscriptions with this error.
+    pub(crate) fn close(&self, error: &Error) {
+        lock(&self.state).fail(error);
+        self.task.abort();
+    }
+
+    async fn exchange(&self, method: &str, params: &Value, inbox: Option<Inbox>) -> Result<Value> {
+        let turn = self.calls.clone().acquire_owned().await.ok();
+        let reply = lock(&self.state).send(method, params, inbox, turn)?;
+        reply.await.unwrap_or_else(|_| Err(lost("the socket has closed")))
+    }
+}
+
+impl Drop for Socket {
+    fn drop(&mut self) {
+        if self.process == std::process::id() {
+            self.task.abort();
+        }
+    }
+}
+
+impl Subscription {
+    /// The next event. An error is the end.
+    pub(crate) async fn next(&mut self) -> Result<Value> {
+        let queued = self.events.recv().await.unwrap_or_else(|| Err(lost("the subscription has ended")));
+        queued.map(|(event, _room)| event)
+    }
+}
+
+impl Drop for Subscription {
+    fn drop(&mut self) {
+        lock(&self.state).unsubscribe(&self.id);
+    }
+}
+
+impl State {
+    fn send(
+        &mut self,
+        method: &str,
+        params: &Value,
+        inbox: Option<Inbox>,
+        turn: Option<OwnedSemaphorePermit>,
+    ) -> Result<oneshot::Receiver<Result<Value>>> {
+        let call = json!({ "jsonrpc": "2.0", "id": self.next_id, "method": method, "params": params });
+        self.outgoing.as_ref().map_err(Error::clone)?.send(call.to_string()).map_err(lost)?;
+        let wait = Duration::from_millis(field(params, "timeout_ms").unwrap_or(WAIT_MS_DEFAULT).into());
+        let (reply, receiver) = oneshot::channel();
+        self.pending.insert(self.next_id, Pending { due: Instant::now() + wait + GRACE, reply, inbox, _turn: turn });
+        self.next_id += 1;
+        Ok(receiver)
+    }
+
+    fn unsubscribe(&mut self, id: &str) {
+        if self.inboxes.remove(id).is_some() {
+            // Nobody waits for the reply, and a socket that has ended has no subscriptions.
+            drop(self.send("smt_unsubscribe", &json!({ "subscription": id }), None, None));
+        }
+    }
+
+    /// Takes a message of the endpoint. An error ends the socket.
+    fn receive(&mut self, bytes: &[u8]) -> Result<()> {
+        let mut message: Value =
+            serde_json::from_slice(bytes).map_err(|_| bad_reply("the endpoint has sent a message that is no JSON"))?;
+        if message["method"] == "smt_subscription" {
+            return self.deliver(message["params"].take(), bytes.len());
+        }
+        let pending = message["id"].as_u64().and_then(|id| self.pending.remove(&id));
+        let pending = pending.ok_or_else(|| bad_reply("the endpoint has sent a reply to no call"))?;
+        let result = check(&message)
+            .and_then(|()| message.get_mut("result").map(Value::take).ok_or_else(|| unreadable("result")));
+        if let (Some(inbox), Ok(result)) = (pending.inbox, &result) {
+            let id: String = field(result, "subscription")?;
+            if id.len() > SUBSCRIPTION_BYTES_MAX || self.inboxes.insert(id, inbox).is_some() {
+                return Err(unreadable("subscription"));
             }
         }
-        Err(Error::passing("no_answer", format!("{} has not answered in time", self.url)))
+        // The caller may have given up.
+        drop(pending.reply.send(result));
+        Ok(())
+    }
+
+    fn deliver(&mut self, mut news: Value, bytes: usize) -> Result<()> {
+        let id: String = field(&news, "subscription")?;
+        // Events may be under way when a subscription ends.
+        let Some(inbox) = self.inboxes.get(&id) else { return Ok(()) };
+        let slow = || Error::passing("slow_reader", "events came faster than they were read");
+        let room = u32::try_from(bytes).map_or(INBOX_BYTES_MAX, |bytes| bytes.min(INBOX_BYTES_MAX));
+        let queued = match news["closed"].as_str() {
+            Some("finished") => Err(Error::new("pruned", "the node no longer has what comes next")),
+            Some("slow_reader") => Err(slow()),
+            Some("behind") => Err(Error::passing("behind", "the node has no recent state of the shard")),
+            Some(_) => Err(lost("the node has ended the subscription")),
+            None => match inbox.room.clone().try_acquire_many_owned(room) {
+                Ok(room) => Ok((news["event"].take(), room)),
+                Err(_) => Err(slow()),
+            },
+        };
+        let is_last = queued.is_err();
+        if inbox.events.send(queued).is_err() || is_last {
+            self.unsubscribe(&id);
+        }
+        Ok(())
+    }
+
+    /// Fails if the endpoint is overdue. Ends subscriptions whose caller gave up before it had the reply.
+    fn tick(&mut self, now: Instant) -> Result<()> {
+        if now > self.heard + SILENCE || self.pending.values().any(|pending| now > pending.due) {
+            return Err(Error::passing("no_answer", "the endpoint has not answered in time"));
+        }
+        let abandoned = self.inboxes.iter().filter(|(_, inbox)| inbox.events.is_closed());
+        for id in abandoned.map(|(id, _)| id.clone()).collect::<Vec<_>>() {
+            self.unsubscribe(&id);
+        }
+        Ok(())
+    }
+
+    fn fail(&mut self, error: &Error) {
+        self.outgoing = self.outgoing.clone().and(Err(error.clone()));
+        for pending in std::mem::take(&mut self.pending).into_values() {
+            drop(pending.reply.send(Err(error.clone())));
+        }
+        for inbox in std::mem::take(&mut self.inboxes).into_values() {
+            drop(inbox.events.send(Err(error.clone())));
+        }
     }
 }
 
-fn lost(url: &Uri, why: impl std::fmt::Display) -> Error {
-    Error::passing("disconnected", format!("the connection to {url} has failed: {why}"))
+/// However the task ends, even with its runtime, nobody is left waiting for it.
+struct Task(Arc<Mutex<State>>);
+
+impl Task {
+    async fn run(self, socket: WebSocket, mut to_write: mpsc::UnboundedReceiver<String>) {
+        let (mut writer, mut reader) = socket.split();
+        let read = async {
+            while let Some(message) = reader.next().await {
+                let (message, mut state) = (message.map_err(lost)?, lock(&self.0));
+                state.heard = Instant::now();
+                if message.is_text() || message.is_binary() {
+                    state.receive(&message.into_data())?;
+                }
+            }
+            Ok(())
+        };
+        let write = async {
+            while let Some(text) = to_write.recv().await {
+                writer.send(Message::text(text)).await.map_err(lost)?;
+            }
+            Ok(())
+        };
+        let supervise = async {
+            loop {
+                time::sleep(TICK).await;
+                lock(&self.0).tick(Instant::now())?;
+            }
+        };
+        let ended: Result<()> = tokio::select! {
+            ended = read => ended,
+            ended = write => ended,
+            ended = supervise => ended,
+        };
+        if let Err(error) = ended {
+            lock(&self.0).fail(&error);
+        }
+    }
 }
 
-fn connect(url: &Uri) -> std::result::Result<WebSocket<Box<dyn Stream>>, Box<dyn std::error::Error>> {
+impl Drop for Task {
+    fn drop(&mut self) {
+        lock(&self.0).fail(&lost("the socket has closed"));
+    }
+}
+
+fn lost(why: impl std::fmt::Display) -> Error {
+    Error::passing("disconnected", format!("the connection has failed: {why}"))
+}
+
+async fn connect(url: &Uri) -> std::result::Result<WebSocket, Box<dyn std::error::Error + Send + Sync>> {
     let (host, has_tls) = (url.host().unwrap_or_default().trim_matches(['[', ']']), url.scheme_str() == Some("wss"));
-    let mut tcp = Err(io::Error::other("the host has no address"));
-    for address in (host, url.port_u16().unwrap_or(if has_tls { 443 } else { 80 })).to_socket_addrs()? {
-        tcp = tcp.or_else(|_| TcpStream::connect_timeout(&address, OPEN));
-    }
-    let tcp = tcp?;
+    let tcp = TcpStream::connect((host, url.port_u16().unwrap_or(if has_tls { 443 } else { 80 }))).await?;
     tcp.set_nodelay(true)?;
-    tcp.set_read_timeout(Some(OPEN))?;
-    tcp.set_write_timeout(Some(ANSWER))?;
-    let mut stream: Box<dyn Stream> = Box::new(tcp.try_clone()?);
-    if has_tls {
+    let transport: Box<dyn Transport> = if has_tls {
         let config = rustls::ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
         let config = config.with_safe_default_protocol_versions()?.with_platform_verifier()?.with_no_client_auth();
-        let tls = rustls::ClientConnection::new(Arc::new(config), host.to_owned().try_into()?)?;
-        stream = Box::new(rustls::StreamOwned::new(tls, stream));
-    }
-    let (socket, _) = tungstenite::client(url, stream).map_err(|error| error.to_string())?;
-    tcp.set_read_timeout(Some(LOOK))?;
-    Ok(socket)
+        Box::new(tokio_rustls::TlsConnector::from(Arc::new(config)).connect(host.to_owned().try_into()?, tcp).await?)
+    } else {
+        Box::new(tcp)
+    };
+    let limits = WebSocketConfig::default().max_message_size(Some(MESSAGE_BYTES_MAX));
+    Ok(tokio_tungstenite::client_async_with_config(url, transport, Some(limits)).await?.0)
 }

@@ -1,0 +1,110 @@
+//! The open calls of a connection: one file for each, `FOLDER/GENESIS/ID.call`, with the signed operation.
+//!
+//! The process that sends a call holds the lock of its file, which the system releases when that process dies. The lock only keeps the
+//! call off the list of open ones. Safety does not depend on it, because sending the same bytes twice is harmless.
+
+use crate::{Digest, Error, Result, durable};
+use smt_types::operation::MAX_OPERATION_BYTES;
+use smt_types::{Canonical as _, SignedOperation};
+use std::fs::{self, File, TryLockError};
+use std::io::{self, ErrorKind, Read as _, Write as _};
+use std::path::{Path, PathBuf};
+
+const EXTENSION: &str = "call";
+
+/// The open calls in one network.
+pub(super) struct Journal(PathBuf);
+
+/// A call that this process is sending. Dropping it leaves the call open.
+pub(super) struct Record {
+    path: PathBuf,
+    _locked: File,
+}
+
+impl Journal {
+    pub(super) fn new(folder: &Path, genesis: Digest) -> Journal {
+        Journal(folder.join(genesis.to_hex()))
+    }
+
+    /// Stores a call durably.
+    pub(super) async fn insert(self, signed: &SignedOperation) -> Result<Record> {
+        let (path, bytes) = (self.path(signed), signed.to_bytes());
+        self.on_disk(move |folder| {
+            durable::make_dir(folder)?;
+            let unfinished = path.with_extension("new");
+            let mut file = File::create_new(&unfinished)?;
+            file.lock()?;
+            let written = file.write_all(&bytes).and_then(|()| file.sync_all());
+            let stored = written.and_then(|()| fs::rename(&unfinished, &path)).and_then(|()| durable::sync_dir(folder));
+            // The caller hears that nothing was sent, so nothing may send it later.
+            stored.inspect_err(|_| drop([&unfinished, &path].map(fs::remove_file)))?;
+            Ok(Record { path, _locked: file })
+        })
+        .await
+    }
+
+    /// The record of an open call, unless it has been finished.
+    pub(super) fn claim(&self, signed: &SignedOperation) -> Option<Record> {
+        let path = self.path(signed);
+        let file = File::open(&path).ok()?;
+        // If another process has claimed it too, both get the same outcome.
+        drop(file.try_lock());
+        Some(Record { path, _locked: file })
+    }
+
+    /// The calls that no process is sending, in the order in which they were signed.
+    pub(super) async fn list(self) -> Result<Vec<SignedOperation>> {
+        self.on_disk(|folder| {
+            let entries = match fs::read_dir(folder) {
+                Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
+                entries => entries?,
+            };
+            let mut calls = Vec::new();
+            for entry in entries {
+                let path = entry?.path();
+                if path.extension().is_some_and(|extension| extension == EXTENSION) {
+                    calls.extend(read_abandoned(&path)?);
+                }
+            }
+            calls.sort_by_key(|SignedOperation { operation, .. }| (operation.expires_us, operation.seq));
+            Ok(calls)
+        })
+        .await
+    }
+
+    fn path(&self, signed: &SignedOperation) -> PathBuf {
+        self.0.join(signed.operation.id().0.to_hex()).with_extension(EXTENSION)
+    }
+
+    async fn on_disk<T: Send + 'static>(self, work: impl FnOnce(&Path) -> io::Result<T> + Send + 'static) -> Result<T> {
+        let folder = self.0.clone();
+        let done = tokio::task::spawn_blocking(move || work(&folder)).await.unwrap_or_else(|error| Err(error.into()));
+        done.map_err(|error| {
+            Error::new("store", format!("the journal of calls in {} has failed: {error}", self.0.display()))
+        })
+    }
+}
+
+impl Record {
+    /// Forgets the call. If that fails, or a power cut undoes it, the call is listed again and has the same outcome.
+    pub(super) fn remove(self) {
+        drop(fs::remove_file(&self.path));
+    }
+}
+
+/// The call in a file, unless a process is sending it or has just finished it.
+fn read_abandoned(path: &Path) -> io::Result<Option<SignedOperation>> {
+    let file = match File::open(path) {
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
+        file => file?,
+    };
+    match file.try_lock_shared() {
+        Err(TryLockError::Error(error)) => return Err(error),
+        Ok(()) if path.try_exists()? => {}
+        Ok(()) | Err(TryLockError::WouldBlock) => return Ok(None),
+    }
+    let mut bytes = Vec::new();
+    file.take(MAX_OPERATION_BYTES as u64 + 1).read_to_end(&mut bytes)?;
+    let damaged = |_| io::Error::other(format!("{} is damaged; remove it to give up that call", path.display()));
+    SignedOperation::from_bytes(&bytes, MAX_OPERATION_BYTES).map(Some).map_err(damaged)
+}

@@ -1,0 +1,86 @@
+//! The options of a connection.
+
+use super::{Connection, Inner};
+use crate::{Digest, Error, Network, Result};
+use std::marker::PhantomData;
+use std::path::PathBuf;
+use std::sync::Arc;
+use tokio::sync::{OnceCell, watch};
+use tokio_tungstenite::tungstenite::http::Uri;
+
+/// Prepares a [`Connection`], or a [blocking one](crate::blocking::Connection).
+#[must_use = "`build` makes the connection"]
+pub struct Builder<C = Connection> {
+    endpoints: Result<Vec<Uri>>,
+    genesis: Result<Option<Digest>>,
+    genesis_file: Option<Vec<u8>>,
+    network: Option<Network>,
+    journal: Option<PathBuf>,
+    makes: PhantomData<C>,
+}
+
+impl<C: From<Connection>> Builder<C> {
+    pub(crate) fn new(endpoints: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
+        let endpoints = endpoints.into_iter().zip(1..).map(|(url, place)| endpoint(url.as_ref(), place)).collect();
+        Builder { endpoints, genesis: Ok(None), genesis_file: None, network: None, journal: None, makes: PhantomData }
+    }
+
+    /// Names the network by its genesis hash. The connection uses no endpoint of another network, and signs for no other. Get the hash from
+    /// a source that you trust, not from an endpoint.
+    pub fn genesis(self, hash: Digest) -> Self {
+        Builder { genesis: Ok(Some(hash)), ..self }
+    }
+
+    /// Like [`genesis`](Self::genesis), with the hash as 64 hex digits.
+    pub fn genesis_hex(self, hash: &str) -> Self {
+        let hash =
+            Digest::from_hex(hash).ok_or_else(|| Error::new("invalid_value", "a genesis hash has 64 hex digits"));
+        Builder { genesis: hash.map(Some), ..self }
+    }
+
+    /// The content of the genesis file, for a network whose file is too long for a node's reply. It is verified against the hash.
+    pub fn genesis_file(self, file: Vec<u8>) -> Self {
+        Builder { genesis_file: Some(file), ..self }
+    }
+
+    /// A network that is verified already, so that the connection need not fetch its genesis.
+    pub fn network(self, network: Network) -> Self {
+        Builder { network: Some(network), ..self }
+    }
+
+    /// Stores each call in this folder from before it is sent until its caller has the outcome, so that
+    /// [`finish_calls`](Connection::finish_calls) can finish it after a restart. Each call then waits for the disk.
+    pub fn journal(self, folder: impl Into<PathBuf>) -> Self {
+        Builder { journal: Some(folder.into()), ..self }
+    }
+
+    /// Makes the connection, or fails with `invalid_value`. The first call connects.
+    pub fn build(self) -> Result<C> {
+        let (endpoints, named, known) = (self.endpoints?, self.genesis?, self.network.as_ref().map(Network::hash));
+        if endpoints.is_empty() {
+            return Err(Error::new("invalid_value", "a connection needs an endpoint"));
+        }
+        if named.zip(known).is_some_and(|(named, known)| named != known) {
+            return Err(Error::new("invalid_value", "the network has another genesis hash than the one that is named"));
+        }
+        let inner = Inner {
+            endpoints,
+            genesis: named.or(known),
+            genesis_file: self.genesis_file,
+            journal: self.journal,
+            network: OnceCell::new_with(self.network),
+            route: Default::default(),
+            opening: Default::default(),
+            is_closed: watch::Sender::new(false),
+            objects: Default::default(),
+        };
+        Ok(Connection { inner: Arc::new(inner), timeout: None }.into())
+    }
+}
+
+/// The error does not repeat the text, which may hold a secret.
+fn endpoint(text: &str, place: usize) -> Result<Uri> {
+    let url = text.strip_prefix("http").map_or(text.to_owned(), |rest| format!("ws{rest}")).parse::<Uri>();
+    let bad = || Error::new("invalid_value", format!("endpoint {place} is no URL with ws, wss, http or https"));
+    url.ok().filter(|url| matches!(url.scheme_str(), Some("ws" | "wss"))).ok_or_else(bad)
+}

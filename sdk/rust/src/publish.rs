@@ -1,0 +1,101 @@
+//! Publishes programs and creates objects, by calls of a shard's registry.
+
+use crate::data::{arguments, decode};
+use crate::error::{field, hex_field, unreadable};
+use crate::registry::{MAX_MODULE_BYTES, PART_BYTES, RegistryMethod, program_hash, registry_of};
+use crate::signer::Checked;
+use crate::{Address, Bytes, Connection, Data, Digest, Error, Result, Signer};
+use serde_json::json;
+use tokio::time::Instant;
+
+impl Connection {
+    /// The address of the registry in the endpoint's shard. It is checked, so that no endpoint can get calls of another object signed.
+    pub async fn registry(&self) -> Result<Address> {
+        let start = Instant::now();
+        let network = self.network().await?;
+        let read = |info: serde_json::Value| {
+            if info.get("registry").is_none() {
+                return Err(Error::new("no_objects", "this network has no shared objects"));
+            }
+            let claimed = field::<Address>(&info, "registry")?.raw();
+            if claimed != registry_of(claimed.shard(network.genesis().level)) {
+                return Err(unreadable("registry"));
+            }
+            Ok(Address::new(network.prefix(), claimed))
+        };
+        self.since(start).fetch("smt_nodeInfo", &json!({}), read).await
+    }
+
+    /// Publishes a WebAssembly module in the endpoint's shard, unless it is there already, and returns the hash that names the program. Takes
+    /// one call for each 8,000 bytes, and one more. You can repeat it after any error.
+    ///
+    /// # Errors
+    /// `bad_module`; `no_quota` or `state_full` if the signer has to buy storage first; those of [`change`](crate::SharedObject::change).
+    pub async fn publish(&self, module: &[u8], signer: &dyn Signer) -> Result<Digest> {
+        if !module.starts_with(b"\0asm") || module.len() > MAX_MODULE_BYTES {
+            let text = format!(
+                "a program is a WebAssembly module of at most {MAX_MODULE_BYTES} bytes: use `smt-node object build`"
+            );
+            return Err(Error::new("bad_module", text));
+        }
+        let (registry, program) = (Registry::of(self, signer).await?, program_hash(module));
+        if registry.has(program).await? {
+            return Ok(program);
+        }
+        let (name, mut parts) = (Bytes(program.0.into()), 0u32);
+        for part in module.chunks(PART_BYTES) {
+            registry.call(RegistryMethod::Upload, &[&name, &parts, &Bytes(part.into())]).await?;
+            parts += 1;
+        }
+        registry.call(RegistryMethod::Publish, &[&name, &parts]).await?;
+        Ok(program)
+    }
+
+    /// Creates an object of a program that is published in the endpoint's shard. The signer owns it. Its address is the endpoint's word.
+    ///
+    /// # Errors
+    /// `unknown_program`; `no_quota` or `too_few_units` if the signer has to buy storage first; those of
+    /// [`change`](crate::SharedObject::change).
+    pub async fn create(&self, program: Digest, signer: &dyn Signer) -> Result<Address> {
+        let registry = Registry::of(self, signer).await?;
+        let answer = registry.call(RegistryMethod::Create, &[&Bytes(program.0.into())]).await?;
+        decode(&answer, registry.address.prefix())
+    }
+}
+
+/// Calls of one registry that share a timeout.
+struct Registry<'a> {
+    connection: &'a Connection,
+    start: Instant,
+    address: Address,
+    signer: Checked,
+}
+
+impl<'a> Registry<'a> {
+    async fn of(connection: &'a Connection, signer: &dyn Signer) -> Result<Registry<'a>> {
+        let start = Instant::now();
+        Ok(Registry { connection, start, address: connection.registry().await?, signer: Checked::new(signer) })
+    }
+
+    async fn has(&self, program: Digest) -> Result<bool> {
+        let read = |reply| Ok(program_hash(&hex_field(&reply, "module")?) == program);
+        let params = json!({ "program": program.to_hex() });
+        match self.connection.since(self.start).fetch("smt_getProgram", &params, read).await {
+            Err(error) if error.is(&["unknown_program"]) => Ok(false),
+            found => found,
+        }
+    }
+
+    async fn call(&self, method: RegistryMethod, values: &[&dyn Data]) -> Result<Vec<u8>> {
+        let (connection, arguments) = (self.connection.since(self.start), arguments(values, self.address.prefix())?);
+        match connection.operate(&self.signer, self.address, method as u32, &arguments).await {
+            // Both the node and the registry refuse with this word.
+            Err(error) if error.kind == "no_quota" => {
+                let message = "this key has no storage quota in this shard. Buy storage with `smt-node object fund`, or let \
+                               `smt-node object publish` buy what is missing";
+                Err(Error { message: message.into(), ..error })
+            }
+            outcome => Ok(outcome?.answer),
+        }
+    }
+}

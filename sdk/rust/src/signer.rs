@@ -1,0 +1,95 @@
+//! What signs payments and calls: a [`Key`] in memory, or a device or service that keeps the secret to itself.
+
+use crate::{Address, Error, Key, Prefix, Result};
+use smt_types::{Digest, PublicKey, Signature};
+use std::pin::Pin;
+use std::sync::Arc;
+
+/// A signature that is being made.
+pub type Signing<'a> = Pin<Box<dyn Future<Output = Result<[u8; 64]>> + Send + 'a>>;
+
+/// Signs with one ed25519 key. The client verifies each signature before it stores or sends it.
+///
+/// Clients keep a clone of their signer. If yours is not `Clone`, implement this for a type that holds it in an [`Arc`].
+///
+/// ```
+/// use smt_client::{Key, Signer, Signing};
+///
+/// #[derive(Clone)]
+/// struct Audited(Key);
+///
+/// impl Signer for Audited {
+///     fn public_key(&self) -> [u8; 32] {
+///         self.0.public_key()
+///     }
+///
+///     fn sign(&self, id: [u8; 32]) -> Signing<'_> {
+///         Box::pin(async move {
+///             println!("signing {id:02x?}");
+///             self.0.sign(id).await
+///         })
+///     }
+/// }
+/// ```
+pub trait Signer: CloneSigner + Send + Sync + 'static {
+    /// The public key.
+    fn public_key(&self) -> [u8; 32];
+
+    /// The signature of the 32 bytes that identify a payment or a call.
+    fn sign(&self, id: [u8; 32]) -> Signing<'_>;
+}
+
+/// Lets a client keep a signer that it was given by reference. Every [`Signer`] that is `Clone` has it.
+pub trait CloneSigner {
+    /// A clone.
+    fn clone_signer(&self) -> Arc<dyn Signer>;
+}
+
+impl<T: Signer + Clone> CloneSigner for T {
+    fn clone_signer(&self) -> Arc<dyn Signer> {
+        Arc::new(self.clone())
+    }
+}
+
+impl Signer for Key {
+    fn public_key(&self) -> [u8; 32] {
+        Key::public_key(self)
+    }
+
+    fn sign(&self, id: [u8; 32]) -> Signing<'_> {
+        Box::pin(async move { Ok(self.0.sign(&id).0) })
+    }
+}
+
+/// A signer whose public key is read once, and whose signatures are verified.
+#[derive(Clone)]
+pub(crate) struct Checked {
+    signer: Arc<dyn Signer>,
+    public: [u8; 32],
+}
+
+impl Checked {
+    pub(crate) fn new(signer: &dyn Signer) -> Checked {
+        Checked { signer: signer.clone_signer(), public: signer.public_key() }
+    }
+
+    pub(crate) fn public(&self) -> Result<PublicKey> {
+        PublicKey::from_bytes(self.public)
+            .map_err(|_| Error::new("weak_key", "the signer's public key has small order, so anyone could sign for it"))
+    }
+
+    pub(crate) fn address(&self, prefix: Prefix) -> Result<Address> {
+        Ok(Address::new(prefix, self.public()?.address()))
+    }
+
+    pub(crate) async fn sign(&self, id: Digest) -> Result<Signature> {
+        let signature = Signature(self.signer.sign(id.0).await?);
+        if !self.public()?.verify(&id.0, &signature) {
+            return Err(Error::new(
+                "bad_signature",
+                "the signer's signature does not fit its public key; nothing was sent",
+            ));
+        }
+        Ok(signature)
+    }
+}
