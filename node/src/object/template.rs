@@ -37,8 +37,8 @@ smt-object = { path = "sdk" }
 const PYTHON: [(&str, &str); 8] = files!("../../../sdk/python/smt_client/", "smt_client/":
     "__init__.py" "connection.py" "error.py" "form.py" "key.py" "object.py" "requirements.txt" "wallet.py"
 );
-const RUST: [(&str, &str); 9] = files!("../../../sdk/rust/", "smt-client/":
-    "Cargo.toml" "src/connection.rs" "src/data.rs" "src/error.rs" "src/key.rs" "src/lib.rs" "src/object.rs" "src/socket.rs" "src/wallet.rs"
+const RUST: [(&str, &str); 8] = files!("../../../sdk/rust/", "smt-client/":
+    "Cargo.toml" "src/connection.rs" "src/data.rs" "src/error.rs" "src/key.rs" "src/lib.rs" "src/object.rs" "src/socket.rs"
 );
 const TYPESCRIPT: [(&str, &str); 2] = [
     ("smt-client/index.js", include_str!("../../../sdk/typescript/dist/smt-client.js")),
