@@ -11,19 +11,16 @@ use std::fmt;
 use std::io::Read;
 use std::str::FromStr;
 
-/// Why text is not an address or a shard word.
+/// Why text is not an address or a shard word. A refused address is never repeated: it may be a secret in the wrong place.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum AddressError {
     /// Not of the form prefix, `1`, data.
     #[error("not an address: {0}")]
-    Form(String),
+    Form(&'static str),
     /// Another network's, or no address at all.
-    #[error("address has prefix {found:?}, wanted \"smt\", \"smttest\" or \"smtdev\"")]
-    Prefix {
-        /// The prefix found.
-        found: String,
-    },
+    #[error("an address begins with \"smt1\", \"smttest1\" or \"smtdev1\"")]
+    Prefix,
     /// The checksum does not fit: mistyped.
     #[error("address is mistyped: its checksum does not fit")]
     Checksum,
@@ -113,12 +110,13 @@ impl Address {
     /// [`AddressError`]: prefix, form, checksum, length or spare bits, asked in this order.
     pub fn parse(text: &str) -> Result<(Hrp, Address), AddressError> {
         let prefix = text.rsplit_once('1').map(|(prefix, _)| prefix.to_ascii_lowercase());
-        let prefix = prefix.ok_or_else(|| AddressError::Form("no separator \"1\"".into()))?;
-        let hrp =
-            Hrp::parse(&prefix).ok_or_else(|| AddressError::Prefix { found: prefix.chars().take(16).collect() })?;
+        let prefix = prefix.ok_or(AddressError::Form("no separator \"1\""))?;
+        let hrp = Hrp::parse(&prefix).ok_or(AddressError::Prefix)?;
         let checked = CheckedHrpstring::new::<Bech32m>(text).map_err(|e| match e {
             CheckedHrpstringError::Checksum(_) => AddressError::Checksum,
-            other => AddressError::Form(other.to_string()),
+            _ => {
+                AddressError::Form("it is too long, mixes upper and lower case, or has a character that no address has")
+            }
         })?;
         let got = checked.data_part_ascii_no_checksum().len();
         if got != DATA_CHARACTERS {

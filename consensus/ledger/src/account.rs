@@ -1,68 +1,10 @@
-//! An account, and the parts of a shard's state root, in canonical bytes.
+//! An account as the ledger keeps it in its trie.
 
-use borsh::{BorshDeserialize, BorshSerialize};
-use smt_consensus::ports::LiveAccount;
 use smt_trie::Leaf;
-use smt_types::{Address, Amount, Canonical, Digest, Domain, LogPoint, Seq, hash};
+use smt_types::Canonical;
+pub(crate) use smt_types::proof::{ACCOUNT_BYTES, Account, StateParts};
 
-/// Length of an account's canonical bytes.
-pub(crate) const ACCOUNT_BYTES: usize = 16;
-
-/// An account at the cut. Bytes: balance u64, next seq u64, little endian.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Default, BorshSerialize, BorshDeserialize)]
-pub struct Account {
-    /// Base units.
-    pub balance: Amount,
-    /// Every slot below is in a cut or void.
-    pub next_seq: Seq,
-}
-
-impl Account {
-    /// What a cut keeps of the account at `address`. An empty one at an object's address is deleted: it has no seq that must be remembered,
-    /// and a payment that comes back must not leave an account behind.
-    pub(crate) fn kept_at(self, address: &Address) -> Option<Account> {
-        (self.balance != Amount::ZERO || !address.is_object()).then_some(self)
-    }
-
-    /// The account's leaf in the trie.
-    pub(crate) fn leaf(&self) -> Leaf {
-        Leaf { value: self.to_bytes(), sum: self.balance.0 }
-    }
-}
-
-impl From<Account> for LiveAccount {
-    fn from(account: Account) -> Self {
-        LiveAccount { balance: account.balance, next_seq: account.next_seq }
-    }
-}
-
-/// Length of the canonical [`StateParts`].
-pub(crate) const PARTS_BYTES: usize = 32 + 8 + 32 + 32 + 32 + 32 + (8 + 32);
-
-/// The parts S is the hash of, in this order: accounts root 32 B · supply u64 · outbox root 32 B · cursor root 32 B ·
-/// history 32 B · objects root 32 B · end of the log (position u64, entry 32 B), integers little endian.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct StateParts {
-    /// Root hash of the account trie.
-    pub accounts: Digest,
-    /// Its sum.
-    pub supply: Amount,
-    /// Root hash of the outbox trie.
-    pub outbox: Digest,
-    /// Root hash of the cursor trie.
-    pub cursors: Digest,
-    /// The history's commitment.
-    pub history: Digest,
-    /// Root hash of the object trie; zeros on networks without objects.
-    pub objects: Digest,
-    /// The last entry of the log that this state holds.
-    pub log: LogPoint,
-}
-
-impl StateParts {
-    /// S.
-    #[must_use]
-    pub fn digest(&self) -> Digest {
-        hash::hash_of(Domain::State, self)
-    }
+/// The account's leaf in the trie.
+pub(crate) fn leaf_of(account: &Account) -> Leaf {
+    Leaf { value: account.to_bytes(), sum: account.balance.0 }
 }

@@ -4,6 +4,7 @@
 //! payments never wait for a whole cut. Slices do not show in a root. Until all are entered, everything in the ledger but
 //! these tries is as the cut before left it.
 
+use crate::account::leaf_of;
 use crate::history::Transactions;
 use crate::objects::{Objects, Settlement};
 use crate::plan::Plan;
@@ -48,8 +49,9 @@ impl Execution {
         let beyond = (!self.objects.is_entered()).then_some(usize::MAX);
         let Some(start) = self.starts.next().or(beyond) else { return true };
         let accounts = self.plan.accounts.iter().skip(start).take(self.slice);
-        let leaves: Vec<_> =
-            accounts.map(|(address, account)| (address.0, account.kept_at(address).map(|kept| kept.leaf()))).collect();
+        let leaves: Vec<_> = accounts
+            .map(|(address, account)| (address.0, account.kept_at(address).map(|kept| leaf_of(&kept))))
+            .collect();
         trie.update(&leaves).expect("the plan has checked keys and sums");
         let entries = self.plan.entries.iter().skip(start).take(self.slice);
         self.transactions.add(entries).expect("the plan has each slot once");

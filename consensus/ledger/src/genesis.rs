@@ -2,7 +2,7 @@
 
 use crate::error::LedgerError;
 use crate::ledger::ShardLedger;
-use smt_types::crypto::{Field, poseidon};
+use smt_types::crypto::Field;
 use smt_types::hierarchy::global_root;
 use smt_types::{Address, Amount, Committee, Genesis, ShardAddress, SnapshotHeader};
 
@@ -55,14 +55,6 @@ impl GenesisState {
     /// The genesis hash of a network proven under the verifying key of this hash.
     #[must_use]
     pub fn hash_with(&self, genesis: &Genesis, vk_hash: &Field) -> Field {
-        let (high, low) = Field::from_digest_halves(&genesis.file_digest());
-        poseidon(&[
-            Field::from_u64(u64::from(genesis.network.0)),
-            high,
-            low,
-            self.global_root,
-            Field::from_u64(self.supply.0),
-            *vk_hash,
-        ])
+        genesis.hash(&self.global_root, self.supply, vk_hash)
     }
 }

@@ -10,17 +10,14 @@
 //! epoch. The state commits to H(History, size u64 ‖ hash). Its nodes are stored as they are completed, some two an epoch, so that
 //! each payment stays provable ([`SlotProof`]) as long as its batch is kept.
 
-use crate::account::{PARTS_BYTES, StateParts};
 use crate::objects::Settled;
-use borsh::{BorshDeserialize, BorshSerialize};
 use smt_consensus::ports::{Column, Reader, Write};
 use smt_consensus::{archive, index};
-use smt_trie::{
-    HISTORY_PROOF_BYTES_MAX, History, HistoryError, HistoryNodes, InclusionProof, Leaf, PROOF_BYTES_MAX, Proof, Root,
-    Settings, Trie,
-};
+use smt_trie::{History, HistoryError, HistoryNodes, InclusionProof, Leaf, Settings, Trie};
 use smt_types::operation::outcome_digest;
-use smt_types::{Bounded, Canonical, Digest, Domain, Epoch, PaymentId, ShardAddress, Slot, SnapshotHeader, hash};
+use smt_types::proof::slot_key;
+pub use smt_types::proof::{Fate, MAX_SEQ_PROOF_BYTES, SeqProof, SlotProof, SlotProofError};
+use smt_types::{Bounded, Canonical, Digest, Domain, Epoch, Slot, hash};
 
 /// Number of transactions from which building their trie is worth partitions and threads.
 const LARGE_EPOCH: usize = 4096;
@@ -32,15 +29,6 @@ pub struct Entry {
     pub slot: Slot,
     /// What took it.
     pub fate: Fate,
-}
-
-/// What took a slot. Canonical bytes are the value in the transaction trie.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub enum Fate {
-    /// A payment. Tag 0.
-    Payment(PaymentId),
-    /// Nothing: it was passed without a payment. Tag 1.
-    Void,
 }
 
 /// The transactions of one epoch, and what the history has of them.
@@ -68,7 +56,7 @@ impl Transactions {
 
     /// Adds transactions at other slots. `None` as for [`Transactions::new`].
     pub(crate) fn add<'a>(&mut self, entries: impl IntoIterator<Item = &'a Entry>) -> Option<()> {
-        let leaf = |entry: &Entry| (key(&entry.slot), Some(Leaf { value: entry.fate.to_bytes(), sum: 0 }));
+        let leaf = |entry: &Entry| (slot_key(&entry.slot), Some(Leaf { value: entry.fate.to_bytes(), sum: 0 }));
         self.add_leaves(entries.into_iter().map(leaf).collect())
     }
 
@@ -126,91 +114,8 @@ impl Transactions {
             count: self.count,
             transactions: Digest(self.trie.root().hash),
             history: Bounded::truncated(InclusionProof::new(nodes, index, nodes.size())?.encode()),
-            trie: Bounded::truncated(self.trie.prove(&key(slot)).encode()),
+            trie: Bounded::truncated(self.trie.prove(&slot_key(slot)).encode()),
         })
-    }
-}
-
-/// Shows what became of a slot, to whoever knows the history's commitment.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct SlotProof {
-    /// Epoch of its cut.
-    pub epoch: Epoch,
-    /// Transactions of that epoch.
-    pub count: u32,
-    /// Root hash of their trie.
-    pub transactions: Digest,
-    /// The epoch's entry in the history, in the proof's one encoding.
-    pub history: Bounded<u8, HISTORY_PROOF_BYTES_MAX>,
-    /// The slot in the trie, in the proof's one encoding.
-    pub trie: Bounded<u8, PROOF_BYTES_MAX>,
-}
-
-/// Why a slot proof shows nothing.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
-pub enum SlotProofError {
-    /// The payer lives in another shard.
-    #[error("the payer belongs to another shard than the header's, {0}")]
-    Shard(ShardAddress),
-    /// The parts are not those of the header.
-    #[error("the proof's parts are not those of the header's state")]
-    State,
-    /// The epoch's transactions are not in the history.
-    #[error("the proof does not lead to the shard's history")]
-    History,
-    /// The slot is not among them.
-    #[error("the proof does not lead from the slot to the transactions of its epoch")]
-    Slot,
-}
-
-impl SlotProof {
-    /// What became of `slot`, by a history with this `commitment` at the cut of `newest`.
-    ///
-    /// # Errors
-    /// [`SlotProofError::History`], [`SlotProofError::Slot`].
-    fn verify(&self, commitment: &Digest, newest: Epoch, slot: &Slot) -> Result<Fate, SlotProofError> {
-        let proof = InclusionProof::decode(&self.history).map_err(|_| SlotProofError::History)?;
-        // The first epoch is entry 0, and each has one.
-        let is_its_epoch = proof.index().checked_add(1) == Some(self.epoch.0) && proof.size() == newest.0;
-        let entry = hash::hash_of(Domain::EpochTransactions, &(self.epoch, self.transactions, self.count));
-        if !is_its_epoch || hash::hash_of(Domain::History, &proof.root(&entry.0)) != *commitment {
-            return Err(SlotProofError::History);
-        }
-        let root = Root { hash: self.transactions.0, sum: 0 };
-        let proof = Proof::decode(&self.trie).map_err(|_| SlotProofError::Slot)?;
-        let shown = proof.verify(&root, &key(slot)).map_err(|_| SlotProofError::Slot)?;
-        // Absence only says that it was another epoch that took the slot, if any.
-        let fate = shown.value().and_then(|value| Fate::from_bytes(value, value.len()).ok());
-        fate.ok_or(SlotProofError::Slot)
-    }
-}
-
-/// A [`SlotProof`] with what leads from a snapshot header to the history. It answers nothing by itself: [`SeqProof::verify`] does.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct SeqProof {
-    /// What S is the hash of.
-    pub parts: StateParts,
-    /// The slot in the history.
-    pub slot: SlotProof,
-}
-
-/// Longest canonical [`SeqProof`], in bytes.
-pub const MAX_SEQ_PROOF_BYTES: usize = PARTS_BYTES + 8 + 4 + 32 + 4 + HISTORY_PROOF_BYTES_MAX + 4 + PROOF_BYTES_MAX;
-
-impl SeqProof {
-    /// What became of `slot`, by a header that the caller trusts. Nothing later changes it. Cost: some dozen hashes.
-    ///
-    /// # Errors
-    /// [`SlotProofError`] naming the first fault.
-    pub fn verify(&self, header: &SnapshotHeader, slot: &Slot) -> Result<Fate, SlotProofError> {
-        if !header.shard.contains(&slot.payer) {
-            return Err(SlotProofError::Shard(header.shard));
-        }
-        if self.parts.digest() != header.state {
-            return Err(SlotProofError::State);
-        }
-        self.slot.verify(&self.parts.history, header.epoch, slot)
     }
 }
 
@@ -249,11 +154,6 @@ fn node_key(height: u8, index: u64) -> Vec<u8> {
     [&[height][..], &index.to_be_bytes()].concat()
 }
 
-/// Key of a slot in its epoch's trie.
-fn key(slot: &Slot) -> smt_trie::Key {
-    hash::hash_of(Domain::TransactionKey, slot).0
-}
-
 /// Appends an epoch to the history, and writes the nodes that this completes.
 pub(crate) fn extend(history: &mut History, transactions: &Transactions, writes: &mut Vec<Write>) {
     let write = |height, index, hash: &smt_trie::Hash| writes.push(node_write(height, index, hash));
@@ -271,7 +171,8 @@ mod tests {
     use super::*;
     use smt_trie::HistoryLog;
     use smt_types::crypto::{JubSecretKey, SecretKey};
-    use smt_types::{Address, Committee, Seq};
+    use smt_types::proof::StateParts;
+    use smt_types::{Address, Committee, PaymentId, Seq, ShardAddress, SnapshotHeader};
 
     fn slot(seq: u64) -> Slot {
         Slot { payer: Address([7; 32]), seq: Seq(seq) }

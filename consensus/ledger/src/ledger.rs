@@ -1,6 +1,6 @@
 //! [`ShardLedger`]: one shard's state in memory. It implements the protocol's [`Ledger`] port.
 
-use crate::account::{Account, StateParts};
+use crate::account::{Account, StateParts, leaf_of};
 use crate::error::LedgerError;
 use crate::execution::Execution;
 use crate::link::{Link, link_changes, put_links};
@@ -121,7 +121,7 @@ impl ShardLedger {
             return Err(refused(smt_trie::UpdateError::ForeignKey { key, got: 0, want }));
         }
         let settings = Settings { root_depth: shard.level(), ..Settings::default() };
-        let leaves = accounts.iter().map(|(address, account)| (address.0, account.leaf()));
+        let leaves = accounts.iter().map(|(address, account)| (address.0, leaf_of(account)));
         let trie = build_trie(settings, leaves).map_err(refused)?;
         let saved = Saved::default().whole(parts.epoch, accounts.len());
         let mut table = Table::new();

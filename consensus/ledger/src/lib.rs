@@ -45,20 +45,19 @@ pub mod objects;
 mod past;
 mod persist;
 mod plan;
-mod proof;
 mod saved;
 pub mod snapshot;
 mod store;
 mod tries;
 
-pub use account::{Account, StateParts};
 pub use error::LedgerError;
 pub use genesis::GenesisState;
 pub use ledger::ShardLedger;
 pub use link::Link;
 pub use past::{CutAccounts, CutTrie};
-pub use proof::{
-    AccountProof, AccountProofError, MAX_ACCOUNT_PROOF_BYTES, MAX_OBJECT_PROOF_BYTES, ObjectProof, VerifiedAccount,
-};
 pub use smt_consensus::Ledger;
+pub use smt_types::proof::{
+    Account, AccountProof, AccountProofError, MAX_ACCOUNT_PROOF_BYTES, MAX_OBJECT_PROOF_BYTES, ObjectProof, StateParts,
+    VerifiedAccount,
+};
 pub use store::accounts;

@@ -70,7 +70,6 @@ mod upgrade;
 mod usage;
 
 pub use call::{Call, Context, MAX_FUEL};
-pub use cuts::{trie_key, value_digest};
 pub use description::{Description, Event, Field, FieldKind, Method, MethodKind, Named, Plain, Type, UPGRADE};
 pub use engine::{call_once, describe, needs_floats};
 pub use entry::{Replay, Touched};
@@ -84,6 +83,7 @@ pub use records::{PART_BYTES, program_cost};
 pub use registry::{MAX_REGISTRY_FUEL, NO_QUOTA, RegistryMethod};
 pub use rehearsal::{Rehearsal, program_hash, rehearse};
 pub use size::{OBJECT_BYTES, Quota, Usage, compiled_cost, row_cost, units_for};
+pub use smt_types::proof::{trie_key, value_digest};
 pub use state::{MAX_KEY_BYTES, MAX_VALUE_BYTES, StateEntry};
 pub use structure::{MAX_MODULE_BYTES, imports};
 pub use trial::{Trial, Tried};

@@ -3,7 +3,7 @@
 //! Each cut leaves the earlier values of the accounts that it changed, in memory and bounded. Undoing these changes gives the accounts of an
 //! earlier cut. Whoever asks for them builds the trie.
 
-use crate::account::{Account, StateParts};
+use crate::account::{Account, StateParts, leaf_of};
 use crate::{AccountProof, LedgerError};
 use smt_trie::{Settings, Trie};
 use smt_types::{Address, Epoch, ShardAddress};
@@ -79,7 +79,7 @@ impl CutAccounts {
     pub fn build(self) -> Result<CutTrie, LedgerError> {
         let CutAccounts { shard, parts, accounts } = self;
         let settings = Settings { root_depth: shard.level(), ..Settings::default() };
-        let leaves = accounts.iter().map(|(address, account)| (address.0, account.leaf()));
+        let leaves = accounts.iter().map(|(address, account)| (address.0, leaf_of(account)));
         let trie = Trie::build(settings, leaves).map_err(|source| LedgerError::Accounts { shard, source })?;
         Ok(CutTrie { parts, trie })
     }

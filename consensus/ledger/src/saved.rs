@@ -82,7 +82,7 @@ impl Saved {
 
     /// All accounts of `trie` as pages.
     pub(crate) fn pages(self, trie: &Trie) -> impl Iterator<Item = Write> {
-        // The trie holds what `Account::leaf` has made.
+        // The trie holds what `leaf_of` has made.
         let read = |value: &[u8]| Account::from_bytes(value, value.len()).unwrap_or_default();
         let mut accounts = trie.iter().map(move |(key, entry)| (Address(*key), read(entry.value)));
         (0u32..).map_while(move |number| {

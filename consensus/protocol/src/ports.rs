@@ -173,6 +173,12 @@ pub struct LiveAccount {
     pub next_seq: Seq,
 }
 
+impl From<smt_types::proof::Account> for LiveAccount {
+    fn from(account: smt_types::proof::Account) -> Self {
+        LiveAccount { balance: account.balance, next_seq: account.next_seq }
+    }
+}
+
 /// A payment that joined with a cut.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Joined {

@@ -3,6 +3,7 @@
 use crate::address::Hrp;
 use crate::codec::{Bounded, DecodeError};
 use crate::committee::{Committee, CommitteeError, MAX_REPLICAS};
+use crate::crypto::{Field, poseidon};
 use crate::hash::{self, Digest, Domain};
 use crate::limits::OutOfRange;
 use crate::{Address, Amount, Canonical, Limits, NetworkId, NetworkKind, ReplicaKeys, Rules, ShardAddress};
@@ -253,6 +254,15 @@ impl Genesis {
     #[must_use]
     pub fn file_digest(&self) -> Digest {
         hash::hash_of(Domain::GenesisFile, self)
+    }
+
+    /// The genesis hash, from the root over the headers of epoch 0, the supply, and the hash of the verifying key (0 without one).
+    ///
+    /// It covers the file's digest. So a client that knows the hash can take these three from anybody, and still verifies the file.
+    #[must_use]
+    pub fn hash(&self, root: &Field, supply: Amount, vk_hash: &Field) -> Field {
+        let (high, low) = Field::from_digest_halves(&self.file_digest());
+        poseidon(&[Field::from_u64(u64::from(self.network.0)), high, low, *root, Field::from_u64(supply.0), *vk_hash])
     }
 
     /// The accounts of one shard.

@@ -1,6 +1,6 @@
 //! Ids, amounts, clocks, committees, and every record that is hashed or signed.
 //!
-//! Depends on `smt-crypto` alone, which it re-exports. Pure: no wall clock, no I/O, no unseeded randomness.
+//! Depends on `smt-crypto`, which it re-exports, and on `smt-trie-proof`. Pure: no wall clock, no I/O, no unseeded randomness.
 //!
 //! | module | holds |
 //! | --- | --- |
@@ -11,6 +11,8 @@
 //! | [`payment`], [`batch`], [`vote`], [`receipt`] | certification |
 //! | [`report`], [`cut`], [`header`], [`credit`] | epoch cut, snapshot header, payments between shards |
 //! | [`operation`], [`log`] | operations on shared objects, and their order |
+//! | [`proof`] | proofs of an account, of an object's value, and of what took a seq |
+//! | [`registry`] | the addresses of built-in objects, and how programs are published |
 //! | [`seat`] | changes of a committee's keys and of the rules |
 //! | [`evidence`] | signed records that prove a replica's misbehaviour |
 //! | [`message`] | what replicas send each other |
@@ -34,7 +36,9 @@ pub mod log;
 pub mod message;
 pub mod operation;
 pub mod payment;
+pub mod proof;
 pub mod receipt;
+pub mod registry;
 pub mod report;
 pub mod seat;
 pub mod signer;

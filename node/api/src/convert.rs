@@ -92,7 +92,9 @@ pub fn address(text: &AddressText, hrp: Hrp) -> Result<Address, RpcError> {
     match Address::parse(&text.0) {
         Ok((found, address)) if found == hrp => Ok(address),
         Ok((found, _)) => Err(wrong_prefix(found.as_str())),
-        Err(AddressError::Prefix { found }) => Err(wrong_prefix(&found)),
+        Err(error @ AddressError::Prefix) => {
+            Err(RpcError::new(ErrorKind::WrongPrefix, error.to_string()).with("prefix", hrp.as_str()))
+        }
         Err(error) => Err(RpcError::new(ErrorKind::BadAddress, format!("{:.100?}: {error}", text.0))),
     }
 }

@@ -241,7 +241,7 @@ impl Limits {
 /// What is wrong with it. A text that is no address may be a secret, so it is not repeated.
 pub fn key_address(text: &str, kind: NetworkKind) -> Result<Address, String> {
     let (hrp, address) = Address::parse(text).map_err(|error| match error {
-        AddressError::Prefix { .. } => format!("addresses of this network begin with \"{}1\"", kind.hrp().as_str()),
+        AddressError::Prefix => format!("addresses of this network begin with \"{}1\"", kind.hrp().as_str()),
         other => other.to_string(),
     })?;
     if hrp != kind.hrp() {

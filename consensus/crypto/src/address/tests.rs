@@ -40,7 +40,7 @@ fn upper_case_is_read_and_mixed_case_is_not() {
 #[test]
 fn prefix_length_and_form_are_told_apart() {
     let encode = |hrp, data: &[u8]| bech32::encode_lower::<Bech32m>(Prefix::parse(hrp).unwrap(), data).unwrap();
-    assert_eq!(Address::parse(&encode("bc", &[1; 32])), Err(AddressError::Prefix { found: "bc".into() }));
+    assert_eq!(Address::parse(&encode("bc", &[1; 32])), Err(AddressError::Prefix));
     assert_eq!(Address::parse(&encode("smt", &[1; 31])), Err(AddressError::Length { got: 50, want: 52 }));
     assert_eq!(Address::parse(&encode("smt", &[1; 33])), Err(AddressError::Length { got: 53, want: 52 }));
     assert!(matches!(Address::parse("smt"), Err(AddressError::Form(_))));

@@ -13,9 +13,10 @@ use crate::error::LedgerError;
 use crate::tries::build_trie;
 use smt_consensus::planted::{Bug, planted};
 use smt_consensus::ports::{ObjectChanges, Runner};
-use smt_trie::{Key, Leaf, Proof, Settings, Trie, View};
+use smt_trie::{Leaf, Proof, Settings, Trie, View};
 use smt_types::credit::Credit;
-use smt_types::{Address, Digest, Domain, Epoch, Limits, LogPoint, Rules, ShardAddress, hash};
+use smt_types::proof::{trie_key, value_digest};
+use smt_types::{Address, Digest, Epoch, Limits, LogPoint, Rules, ShardAddress};
 use std::collections::VecDeque;
 use std::sync::Arc;
 
@@ -90,18 +91,6 @@ pub(crate) struct Objects {
     /// The version of the trie that a held cut needs, however old it is.
     pinned: Option<u64>,
     rules: Rules,
-}
-
-/// Key of a piece of state in the object trie.
-#[must_use]
-pub fn trie_key(object: &Address, key: &[u8]) -> Key {
-    row_key(&full_key(object, key))
-}
-
-/// What stands for a value in the object trie.
-#[must_use]
-pub fn value_digest(value: &[u8]) -> Digest {
-    hash::hash(Domain::ObjectValue, value)
 }
 
 fn leaf(value: &[u8]) -> Leaf<[u8; 32]> {

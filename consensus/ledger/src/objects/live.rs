@@ -18,7 +18,8 @@ use smt_consensus::budget::{Budget, Used};
 use smt_consensus::ports::{LaneState, Ran};
 use smt_types::log::{MAX_ENTRY_ITEMS, ordinal};
 use smt_types::operation::{Cause, Outcome};
-use smt_types::{Address, Digest, Domain, LaneId, Limits, Rules, Seq, ShardAddress, hash};
+pub use smt_types::registry::{built_in, registry_of};
+use smt_types::{Address, Digest, LaneId, Limits, Rules, Seq, ShardAddress};
 use std::ops::Bound;
 use std::sync::Arc;
 
@@ -76,23 +77,6 @@ pub(super) struct Found {
     pub(super) program: Arc<dyn Program>,
     owner: Address,
     upgrade: Option<Upgrade>,
-}
-
-fn built_in_objects(shard: ShardAddress) -> impl Iterator<Item = Address> {
-    let address = move |number: u32| Address::of_object(hash::hash_of(Domain::BuiltInObject, &(shard, number)).0);
-    (0..=u32::MAX).map(address).filter(move |address| shard.contains(address))
-}
-
-/// The address of the built-in table of a shard.
-#[must_use]
-pub fn built_in(shard: ShardAddress) -> Address {
-    built_in_objects(shard).next().unwrap_or_default()
-}
-
-/// The address of the registry of a shard.
-#[must_use]
-pub fn registry_of(shard: ShardAddress) -> Address {
-    built_in_objects(shard).nth(1).unwrap_or_default()
 }
 
 impl LiveObjects {

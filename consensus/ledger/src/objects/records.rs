@@ -13,11 +13,9 @@ use super::instance::Instance;
 use super::size::{Charge, OBJECT_BYTES, Usage, compiled_cost, row_cost};
 use super::state::{Bytes, States, decode, full_key};
 use borsh::{BorshDeserialize, BorshSerialize};
+pub use smt_types::registry::PART_BYTES;
 use smt_types::{Address, Canonical, Digest};
 use std::ops::Bound;
-
-/// Bytes of a part of a module: what fits an operation.
-pub const PART_BYTES: usize = 8_000;
 
 /// Most parts.
 pub(super) const PARTS_MAX: u32 = 17;

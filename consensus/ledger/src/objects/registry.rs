@@ -17,6 +17,7 @@ use super::size::{Quota, Storage, quota_key, usage, users_key};
 use super::state::{Changes, decode, full_key};
 use ciborium::Value;
 use smt_types::operation::{Failure, Outcome};
+pub use smt_types::registry::RegistryMethod;
 use smt_types::{Address, Amount, Canonical, Digest, Domain, Prices, ShardAddress, hash};
 
 /// Fuel of comparing two versions, for each byte of their descriptions, and for each scheduled call.
@@ -28,32 +29,6 @@ const ADDRESS_FUEL: u64 = 50;
 
 /// Most fuel that a call of the registry may have: compiling the longest module takes 7 million.
 pub const MAX_REGISTRY_FUEL: u64 = 8_000_000;
-
-/// Methods of the registry.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[repr(u32)]
-pub enum RegistryMethod {
-    /// `upload(program, number, part)`.
-    Upload = 1,
-    /// `publish(program, parts)`.
-    Publish = 2,
-    /// `create(program)`: answers the object's address. With prices, it moves one unit from the caller's quota to the object's.
-    Create = 3,
-    /// `upgrade(object, program)`.
-    Upgrade = 4,
-    /// `cancel(object)`: ends an upgrade.
-    Cancel = 5,
-    /// `seal(object)`: it keeps its program for ever.
-    Seal = 6,
-    /// `assign(object, units)`: moves free units from the caller's quota to an object's.
-    Assign = 7,
-    /// `release(holder, units)`: gives up free units of the caller or of the caller's object. Answers the amount that is paid for them.
-    Release = 8,
-    /// `remove(object)`: deletes an object in steps. Its units then go to the caller's quota.
-    Remove = 9,
-    /// `remove_program(program)`: deletes the caller's parts of a program, and the program if the caller has published it.
-    RemoveProgram = 10,
-}
 
 /// The method that takes payments.
 const FUND: u32 = 11;

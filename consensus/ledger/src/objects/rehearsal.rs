@@ -12,7 +12,8 @@ use super::state::{Changes, MAX_KEY_BYTES, StateEntry, States, full_key};
 use super::upgrade::ENTRY_STEPS;
 use ciborium::Value;
 use smt_types::operation::Failure;
-use smt_types::{Address, Canonical, Digest, Domain, Rules, ShardAddress, hash};
+pub use smt_types::registry::program_hash;
+use smt_types::{Address, Canonical, Rules, ShardAddress};
 
 /// Most entries of the log that an upgrade may take.
 const ENTRIES_MAX: u64 = 100_000;
@@ -38,7 +39,7 @@ pub fn rehearse(
 ) -> Result<Rehearsal, Failure> {
     let (object, owner) = (Address([1; 32]), Address([2; 32]));
     let mut live = LiveObjects::new(ShardAddress::ROOT, smt_types::Limits::PUBLIC, rules, States::new(), 0);
-    let [old, new] = [old, new].map(|module| (hash::hash(Domain::Program, module), module));
+    let [old, new] = [old, new].map(|module| (program_hash(module), module));
     // Whether the storage suffices is for the caller to say.
     let boundless = size::row(&Quota { units: u32::MAX, ..Quota::default() });
     let mut changes = Changes::from([object, owner].map(|holder| (quota_key(&holder), boundless.clone())));
@@ -80,10 +81,4 @@ pub fn rehearse(
         last.clone_from(key);
         state.append(&mut page);
     }
-}
-
-/// The hash that names a program.
-#[must_use]
-pub fn program_hash(module: &[u8]) -> Digest {
-    hash::hash(Domain::Program, module)
 }

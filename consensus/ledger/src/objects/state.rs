@@ -7,15 +7,14 @@
 //! | the address of zeros, … | balances and queues of all objects (`queue.rs`), quotas (`size.rs`), lanes (`lanes.rs`) |
 
 use imbl::OrdMap;
-use smt_types::{Address, Canonical, Domain, hash};
+pub use smt_types::proof::MAX_VALUE_BYTES;
+pub(crate) use smt_types::proof::row_key;
+use smt_types::{Address, Canonical};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// Longest key of an object's state, in bytes.
 pub const MAX_KEY_BYTES: usize = 256;
-
-/// Longest value of an object's state, in bytes.
-pub const MAX_VALUE_BYTES: usize = 64 << 10;
 
 /// Keys of programs begin with this byte or a higher one. The ledger has the others.
 pub(crate) const FIRST_KEY_BYTE: u8 = 2;
@@ -42,11 +41,6 @@ pub(crate) fn before_own(base: &[u8]) -> Vec<u8> {
 
 pub(crate) fn full_key(object: &Address, key: &[u8]) -> Vec<u8> {
     [&object.0[..], key].concat()
-}
-
-/// Key of a row in the object trie. `full`: object ‖ key.
-pub(crate) fn row_key(full: &[u8]) -> smt_trie::Key {
-    hash::hash(Domain::ObjectKey, full).0
 }
 
 /// Enters changes. Returns their keys.

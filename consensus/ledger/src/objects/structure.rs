@@ -4,10 +4,8 @@
 //! its fuel. Without them it is easy to do worse: with multiple results, a branch of two bytes compiles to 32 copies.
 
 use super::defect::Defect;
+pub use smt_types::registry::MAX_MODULE_BYTES;
 use wasmparser::{BinaryReaderError, BlockType, ElementItems, FunctionBody, Operator, Parser, Payload};
-
-/// Longest module, in bytes.
-pub const MAX_MODULE_BYTES: usize = 128 << 10;
 
 /// Most memory of a call, in pages of 64 KiB.
 pub(super) const PAGES_MAX: u32 = 128;

@@ -1,11 +1,12 @@
-//! An account shown against a snapshot header.
+//! An account, or a value of an object's state, shown against a snapshot header.
 
-use crate::account::{ACCOUNT_BYTES, Account, PARTS_BYTES, StateParts};
-use crate::objects::{MAX_VALUE_BYTES, trie_key, value_digest};
+use super::state::{ACCOUNT_BYTES, Account, PARTS_BYTES, StateParts};
+use crate::{Address, Amount, Bounded, Canonical, Digest, Domain, ShardAddress, SnapshotHeader, hash};
 use borsh::{BorshDeserialize, BorshSerialize};
-use smt_trie::{PROOF_BYTES_MAX, Proof, Root};
-use smt_types::codec::Bounded;
-use smt_types::{Address, Amount, Canonical, Digest, ShardAddress, SnapshotHeader};
+use smt_trie_proof::{Key, PROOF_BYTES_MAX, Proof, Root};
+
+/// Longest value of an object's state, in bytes.
+pub const MAX_VALUE_BYTES: usize = 64 << 10;
 
 /// Longest canonical account proof, in bytes.
 pub const MAX_ACCOUNT_PROOF_BYTES: usize = PARTS_BYTES + 4 + PROOF_BYTES_MAX;
@@ -46,10 +47,10 @@ pub enum AccountProofError {
     },
     /// The trie proof is no proof.
     #[error("malformed trie proof")]
-    Decode(#[from] smt_trie::DecodeError),
+    Decode(#[from] smt_trie_proof::DecodeError),
     /// The trie proof does not lead to the account root.
     #[error("trie proof is refused")]
-    Trie(#[from] smt_trie::ProofError),
+    Trie(#[from] smt_trie_proof::ProofError),
     /// The leaf is not an account with its balance as sum, or not the value shown.
     #[error("the leaf is not what is shown")]
     Leaf,
@@ -76,7 +77,9 @@ impl VerifiedAccount {
 }
 
 impl AccountProof {
-    pub(crate) fn new(parts: StateParts, proof: &Proof) -> AccountProof {
+    /// Wraps a proof in the account trie of the state with these parts.
+    #[must_use]
+    pub fn new(parts: StateParts, proof: &Proof) -> AccountProof {
         // An encoding is at most PROOF_BYTES_MAX long, so nothing is cut off.
         AccountProof { parts, trie: Bounded::truncated(proof.encode()) }
     }
@@ -130,7 +133,9 @@ pub struct ObjectProof {
 }
 
 impl ObjectProof {
-    pub(crate) fn new(parts: StateParts, value: Option<Vec<u8>>, proof: &Proof) -> ObjectProof {
+    /// Wraps a proof in the object trie of the state with these parts.
+    #[must_use]
+    pub fn new(parts: StateParts, value: Option<Vec<u8>>, proof: &Proof) -> ObjectProof {
         // Neither is longer than its bound, so nothing is cut off.
         ObjectProof { parts, value: value.map(Bounded::truncated), trie: Bounded::truncated(proof.encode()) }
     }
@@ -161,4 +166,22 @@ impl ObjectProof {
             Err(AccountProofError::Leaf)
         }
     }
+}
+
+/// Key of a piece of state in the object trie.
+#[must_use]
+pub fn trie_key(object: &Address, key: &[u8]) -> Key {
+    row_key(&[&object.0[..], key].concat())
+}
+
+/// The same for `full`: object ‖ key.
+#[must_use]
+pub fn row_key(full: &[u8]) -> Key {
+    hash::hash(Domain::ObjectKey, full).0
+}
+
+/// What stands for a value in the object trie.
+#[must_use]
+pub fn value_digest(value: &[u8]) -> Digest {
+    hash::hash(Domain::ObjectValue, value)
 }

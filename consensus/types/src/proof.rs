@@ -1,0 +1,20 @@
+//! Proofs about a shard's state, which a client verifies against a certified snapshot header.
+//!
+//! | proof | shows |
+//! | --- | --- |
+//! | [`AccountProof`] | an account's balance and next seq, or its absence |
+//! | [`ObjectProof`] | a value of an object's state, or its absence |
+//! | [`SeqProof`] | what took a payer's seq |
+//!
+//! `smt-ledger` builds them, and its documentation describes the tries that they lead through.
+
+mod entry;
+mod seq;
+mod state;
+
+pub use entry::{
+    AccountProof, AccountProofError, MAX_ACCOUNT_PROOF_BYTES, MAX_OBJECT_PROOF_BYTES, MAX_VALUE_BYTES, ObjectProof,
+    VerifiedAccount, row_key, trie_key, value_digest,
+};
+pub use seq::{Fate, MAX_SEQ_PROOF_BYTES, SeqProof, SlotProof, SlotProofError, slot_key};
+pub use state::{ACCOUNT_BYTES, Account, StateParts};

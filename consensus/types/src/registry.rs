@@ -1,0 +1,58 @@
+//! What a client needs to publish a program: the address of a shard's registry, its methods, and its limits.
+
+use crate::{Address, Digest, Domain, ShardAddress, hash};
+
+/// Longest module, in bytes.
+pub const MAX_MODULE_BYTES: usize = 128 << 10;
+
+/// Bytes of a part of a module: what fits an operation.
+pub const PART_BYTES: usize = 8_000;
+
+/// Methods of the registry.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[repr(u32)]
+pub enum RegistryMethod {
+    /// `upload(program, number, part)`.
+    Upload = 1,
+    /// `publish(program, parts)`.
+    Publish = 2,
+    /// `create(program)`: answers the object's address. With prices, it moves one unit from the caller's quota to the object's.
+    Create = 3,
+    /// `upgrade(object, program)`.
+    Upgrade = 4,
+    /// `cancel(object)`: ends an upgrade.
+    Cancel = 5,
+    /// `seal(object)`: it keeps its program for ever.
+    Seal = 6,
+    /// `assign(object, units)`: moves free units from the caller's quota to an object's.
+    Assign = 7,
+    /// `release(holder, units)`: gives up free units of the caller or of the caller's object. Answers the amount that is paid for them.
+    Release = 8,
+    /// `remove(object)`: deletes an object in steps. Its units then go to the caller's quota.
+    Remove = 9,
+    /// `remove_program(program)`: deletes the caller's parts of a program, and the program if the caller has published it.
+    RemoveProgram = 10,
+}
+
+/// The hash that names a program.
+#[must_use]
+pub fn program_hash(module: &[u8]) -> Digest {
+    hash::hash(Domain::Program, module)
+}
+
+fn built_in_objects(shard: ShardAddress) -> impl Iterator<Item = Address> {
+    let address = move |number: u32| Address::of_object(hash::hash_of(Domain::BuiltInObject, &(shard, number)).0);
+    (0..=u32::MAX).map(address).filter(move |address| shard.contains(address))
+}
+
+/// The address of the built-in table of a shard.
+#[must_use]
+pub fn built_in(shard: ShardAddress) -> Address {
+    built_in_objects(shard).next().unwrap_or_default()
+}
+
+/// The address of the registry of a shard.
+#[must_use]
+pub fn registry_of(shard: ShardAddress) -> Address {
+    built_in_objects(shard).nth(1).unwrap_or_default()
+}
