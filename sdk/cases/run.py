@@ -1,19 +1,25 @@
-"""Runs cases.json with the client for Python. sdk/typescript/test/cases.test.ts starts this."""
+"""Runs the verbs of the common cases with the client for Python: one JSON array in each line of input, one result in each line of output.
+
+sdk/typescript/test/cases.test.ts starts this, and checks the results.
+"""
 
 import json
 import queue
 import sys
 import threading
-import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from sampler_client import Sample, Sampler
 from smt_client import Connection, Key, SmtError, Wallet
 
-address, *endpoints = sys.argv[1:]
-connection, key = Connection(endpoints), Key.make()
-sampler, wallet = Sampler(connection, address, key), Wallet(connection, key, "wallet")
+
+class Foreign:
+    """A signer that is no `Key`."""
+
+    def __init__(self, key, is_wrong):
+        self.public_key = key.public_key
+        self.sign = (lambda _: bytes(64)) if is_wrong else key.sign
 
 
 def together(count, work):
@@ -21,62 +27,151 @@ def together(count, work):
         return list(pool.map(work, range(count)))
 
 
-def do(step):
-    global wallet, watched, operations
-    match step:
-        case "rpc", method, params:
-            return connection.insist(method, params)
-        case "address", secret:
-            return Key(secret).address("smtdev")
-        case "echo", account:
-            integers = (255, 65535, 2**32 - 1, 2**64 - 1), (-128, -32768, -(2**31), -(2**63))
-            sample = Sample(*integers, [1.0, float("inf")], "\ufeffü🍵", account, ["Green", None], True)
-            return sampler.echo(sample).get() == sample
-        case "note", text, times:
-            note = sampler.note(text * times).get()
-            return [note.text, note.likes]
-        case ["total"]:
-            return sampler.total().get()
-        case ["confirmed total"]:
-            return sampler.total().confirmed()
-        case "add", by:
-            return sampler.add(by)
-        case ["add without key"]:
-            return Sampler(connection, address).add(1)
-        case "add together", count:
-            with Connection(endpoints[::-1]) as other:
-                return sorted(together(count, lambda at: Sampler([connection, other][at % 2], address, key).add(1)))
-        case "refuse", word:
-            return sampler.refuse(word)
-        case "paid", memo:
-            return sampler.paid(memo).get()
-        case ["watch"]:
-            watched = queue.Queue()
-            threading.Thread(target=watch, daemon=True).start()
-        case ["watched"]:
-            if isinstance(value := watched.get(), SmtError):
-                raise value
-            return value
-        case "follow", start:
-            operations = sampler.operations(start)
-        case ["operation"]:
-            operation = next(operations)
-            return operation.error.kind if operation.error else operation.answer.hex()
-        case ["new wallet"]:
-            wallet = Wallet(connection, key, "wallet")
-        case "faucet", amount:
-            wallet.faucet(amount)
-        case ["balance"]:
-            return wallet.balance()
-        case "pay", payee, amount, memo, wait:
-            wallet.pay(wallet.address() if payee == "self" else address, amount, memo, wait)
-        case "pay together", count, amount, memo:
-            together(count, lambda _: Wallet(connection, key, "wallet").pay(address, amount, memo))
-        case _:
-            raise ValueError(f"unknown step {step}")
+def verified(payment):
+    return {name: getattr(payment, name) for name in ("id", "payer", "payee", "amount", "seq")} | {"memo": payment.memo_text}
 
 
-def watch():
+def paid(payment):
+    if isinstance(payment, SmtError):
+        return {"fails": payment.kind}
+    return verified(payment) | {"receipt": payment.receipt.hex(), "key": payment.idempotency_key, "replayed": payment.replayed}
+
+
+def listed(payment):
+    fields = {name: getattr(payment, name) for name in ("id", "payee", "amount", "seq")}
+    return fields | {"memo": payment.memo.decode(), "key": payment.idempotency_key}
+
+
+def outcome(answer):
+    return answer.kind if isinstance(answer, SmtError) else answer.hex()
+
+
+class Runner:
+    connection = timeout = incoming = None
+
+    def connect(self, endpoints, genesis, secret, object, folder, calls, signer):
+        self.close()
+        self.endpoints, self.genesis, self.object, self.folder = endpoints, genesis, object, folder
+        self.signer = Key(secret) if signer == "key" else Foreign(Key(secret), signer == "wrong")
+        self.connection = Connection(endpoints, genesis, journal=folder if calls else None)
+        self.sampler, self.wallet = Sampler(self.connection, object, self.signer), Wallet(self.connection, self.signer, folder)
+
+    def close(self):
+        if self.connection:
+            self.connection.close()
+
+    def do(self, step):
+        match step:
+            case "connect", settings:
+                self.connect(**settings)
+            case "timeout", milliseconds:
+                self.timeout = None if milliseconds is None else milliseconds / 1000
+            case ["close"]:
+                self.close()
+            case "address", secret:
+                return Key(secret).address("smtdev")
+            case _:
+                return self.call(step)
+
+    def call(self, step):
+        connection, sampler, timeout = self.connection, self.sampler, self.timeout
+        match step:
+            case "echo", account:
+                integers = (255, 65535, 2**32 - 1, 2**64 - 1), (-128, -32768, -(2**31), -(2**63))
+                sample = Sample(*integers, [1.0, float("inf")], "\ufeffü🍵", account, ["Green", None], True)
+                return sampler.echo(sample).get() == sample
+            case "note", text, times:
+                note = sampler.note(text * times).get()
+                return [note.text, note.likes]
+            case ["total"]:
+                return sampler.total().get(timeout=timeout)
+            case ["confirmed total"]:
+                return sampler.total().confirmed()
+            case "add", by:
+                return sampler.add(by, timeout=timeout)
+            case ["add without key"]:
+                return Sampler(connection, self.object).add(1)
+            case "add together", count:
+                with Connection(self.endpoints[::-1], self.genesis) as other:
+                    return sorted(together(count, lambda at: Sampler([connection, other][at % 2], self.object, self.signer).add(1)))
+            case "refuse", word:
+                return sampler.refuse(word, timeout=timeout)
+            case "ring", name, times:
+                return sampler.ring(name, times)
+            case "paid", memo:
+                return sampler.paid(memo).get()
+            case "proof", key:
+                return sampler.proof_of(key)["proof"]
+            case "publish", path:
+                return connection.create(connection.publish(Path(path).read_bytes(), self.signer), self.signer)
+            case ["open calls"]:
+                return len(connection.open_calls())
+            case ["finish calls"]:
+                return [outcome(answer) for _, answer in connection.finish_calls(timeout=timeout)]
+            case _:
+                return self.follow(step)
+
+    def follow(self, step):
+        match step:
+            case ["watch"]:
+                self.watched = queue.Queue()
+                threading.Thread(target=watch, args=[self.sampler, self.watched], daemon=True).start()
+            case ["watched"]:
+                if isinstance(value := self.watched.get(), SmtError):
+                    raise value
+                return value
+            case "watch many", count:
+                watches = [self.sampler.note(str(at)).watch() for at in range(count)]
+                try:
+                    return sum(next(notes).text == str(at) for at, notes in enumerate(watches))
+                finally:
+                    for notes in watches:
+                        notes.close()
+            case "follow", start:
+                self.operations = self.sampler.operations(start)
+            case ["operation"]:
+                done = next(self.operations)
+                effects = {"events": [event.name for event in done.events], "log": done.log, "sent": len(done.sent)}
+                return {"outcome": outcome(done.error or done.answer), "origin": done.origin, "amount": done.amount} | effects
+            case "events", start:
+                self.events = self.sampler.on_added(start)
+            case ["event"]:
+                return vars(next(self.events))
+            case _:
+                return self.pay(step)
+
+    def pay(self, step):
+        connection, wallet, timeout = self.connection, self.wallet, self.timeout
+        match step:
+            case "faucet", amount:
+                wallet.faucet(amount)
+            case ["balance"]:
+                return wallet.balance()
+            case "pay", payee, amount, memo, wait, key:
+                return paid(wallet.pay(payee, amount, memo, wait, idempotency_key=key, timeout=timeout))
+            case "pay together", count, payee, amount, memo, key:
+                wallets = [Wallet(connection, self.signer, self.folder) for _ in range(count)]
+                return together(count, lambda at: paid(wallets[at].pay(payee, amount, memo, idempotency_key=key, timeout=timeout)))
+            case ["open payments"]:
+                return [listed(payment) for payment in wallet.open_payments()]
+            case ["finish payments"]:
+                return [paid(result) for _, result in wallet.finish_payments(timeout=timeout)]
+            case ["history"]:
+                return [entry.id for entry in wallet.history()]
+            case "incoming", address, after:
+                if self.incoming:
+                    self.incoming.close()
+                self.incoming = connection.incoming(address, after)
+            case ["received"]:
+                payment = next(self.incoming)
+                return verified(payment) | {"receipt": payment.receipt.hex(), "cursor": payment.cursor}
+            case "verify receipt", receipt:
+                return verified(connection.verify_receipt(receipt))
+            case _:
+                raise ValueError(f"unknown step {step}")
+
+
+def watch(sampler, watched):
     try:
         for total in sampler.total().watch(watched.put):
             watched.put(total)
@@ -84,17 +179,11 @@ def watch():
         watched.put(error)
 
 
-def check(step):
+runner = Runner()
+for line in sys.stdin.buffer:
     try:
-        while (found := do(step["do"])) != step.get("gives") and "soon" in step:
-            time.sleep(0.05)
-        assert "fails" not in step and found == step.get("gives", found), f"{step} gives {found}"
+        result = {"gives": runner.do(json.loads(line))}
     except SmtError as error:
-        assert error.kind == step.get("fails"), f"{step} fails: {error}"
-
-
-with connection:
-    for case in json.loads(Path("cases.json").read_bytes()):
-        for step in case["steps"]:
-            check(step)
-        print(case["name"], flush=True)
+        result = {"fails": error.kind} | {name: getattr(error, name) for name in ("message", "retryable", "refused", "details")}
+    print(json.dumps(result), flush=True)
+runner.close()

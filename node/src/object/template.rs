@@ -34,8 +34,10 @@ smt-object = { path = "sdk" }
 "#;
 
 /// The libraries that clients stand on.
-const PYTHON: [(&str, &str); 8] = files!("../../../sdk/python/smt_client/", "smt_client/":
-    "__init__.py" "connection.py" "error.py" "form.py" "key.py" "object.py" "requirements.txt" "wallet.py"
+const PYTHON: [(&str, &str); 29] = files!("../../../sdk/python/smt_client/", "smt_client/":
+    "__init__.py" "background.py" "blocking.py" "calls.py" "channel.py" "codec.py" "committee.py" "connection.py" "endpoints.py"
+    "error.py" "evidence.py" "form.py" "history.py" "journal.py" "key.py" "locks.py" "network.py" "object.py" "operation.py"
+    "payment.py" "poseidon.py" "proofs.py" "py.typed" "registry.py" "reply.py" "requirements.txt" "sender.py" "stream.py" "wallet.py"
 );
 const RUST: [(&str, &str); 8] = files!("../../../sdk/rust/", "smt-client/":
     "Cargo.toml" "src/connection.rs" "src/data.rs" "src/error.rs" "src/key.rs" "src/lib.rs" "src/object.rs" "src/socket.rs"

@@ -1,12 +1,11 @@
 """A replica is cut off from its shard while clients still reach it. Then it restarts with its old store."""
 
-import contextlib
 import json
 import subprocess
 import threading
 
-import websocket
 from smt_client import Connection, Key, SharedObject, t
+from websockets.sync.client import connect
 
 from net import FOLLOWER, LONG_SECONDS, until
 
@@ -18,15 +17,11 @@ GET, PUT = 4, 1
 
 def subscribe(url, params):
     """Returns a function that waits for the end of the subscription and returns its reason."""
-    # The library heeds exceptions from the environment's proxy only beside a proxy's name.
-    direct = {"http_proxy_host": "none.invalid", "http_proxy_port": 1, "http_no_proxy": ["*"]}
-    socket = websocket.create_connection(url.replace("http", "ws"), LONG_SECONDS, suppress_origin=True, **direct)
-    socket.send(json.dumps({"jsonrpc": "2.0", "id": 1, "method": "smt_subscribe", "params": params}))
     messages = []
 
     def listen():
-        # Meanwhile it answers the node's pings.
-        with contextlib.closing(socket):
+        with connect(url.replace("http", "ws"), open_timeout=LONG_SECONDS, proxy=None) as socket:
+            socket.send(json.dumps({"jsonrpc": "2.0", "id": 1, "method": "smt_subscribe", "params": params}))
             while not (messages and "closed" in messages[-1].get("params", {})):
                 messages.append(json.loads(socket.recv()))
 

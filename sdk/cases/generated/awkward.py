@@ -4,6 +4,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import List, Literal, Tuple
 
+import smt_client
 from smt_client import Address, Answer, SharedObject, t
 
 
@@ -67,11 +68,11 @@ class Array(SharedObject):
         """The sum."""
         return self.ask(1, t.tuple(), [], t.i32)
 
-    def add(self, t_: int) -> int:
-        return self.change(2, t.tuple(t.i32), [t_], t.i32)
+    def add(self, t_: int, *, timeout: float | None = None) -> int:
+        return self.change(2, t.tuple(t.i32), [t_], t.i32, timeout=timeout)
 
-    def change_(self) -> None:
-        return self.change(3, t.tuple(), [], t.unit)
+    def change_(self, *, timeout: float | None = None) -> None:
+        return self.change(3, t.tuple(), [], t.unit, timeout=timeout)
 
     def then(self) -> Answer[Address | None]:
         return self.ask(4, t.tuple(), [], t.option(t.address))
@@ -79,27 +80,98 @@ class Array(SharedObject):
     def constructor(self) -> Answer[Tuple[int, int]]:
         return self.ask(5, t.tuple(), [], t.tuple(t.u8, t.u64))
 
-    def set_name(self, new: str, new_: str) -> None:
-        return self.change(6, t.tuple(t.string, t.string), [new, new_], t.unit)
+    def set_name(self, new: str, new_: str, *, timeout: float | None = None) -> None:
+        return self.change(6, t.tuple(t.string, t.string), [new, new_], t.unit, timeout=timeout)
 
-    def set_name_(self) -> None:
-        return self.change(7, t.tuple(), [], t.unit)
+    def set_name_(self, *, timeout: float | None = None) -> None:
+        return self.change(7, t.tuple(), [], t.unit, timeout=timeout)
 
-    def to_json(self) -> Tuple[()]:
+    def to_json(self, *, timeout: float | None = None) -> Tuple[()]:
         """injected()"""
-        return self.change(10, t.tuple(), [], t.tuple())
+        return self.change(10, t.tuple(), [], t.tuple(), timeout=timeout)
 
-    def del_(self) -> Tuple[bytes]:
+    def del_(self, *, timeout: float | None = None) -> Tuple[bytes]:
         """``` injected!(); ```"""
-        return self.change(11, t.tuple(), [], t.tuple(t.bytes))
+        return self.change(11, t.tuple(), [], t.tuple(t.bytes), timeout=timeout)
 
-    def clone(self) -> Ok:
+    def clone(self, *, timeout: float | None = None) -> Ok:
         """@ts-expect-error <script>"""
-        return self.change(12, t.tuple(), [], t.record(Ok))
+        return self.change(12, t.tuple(), [], t.record(Ok), timeout=timeout)
 
-    def a_static_injected_b(self, a_injected: AInjectedB, self_: Class, self_59: None_, 名_: 名) -> Answer[Vec]:
+    def a_static_injected_b(self, a_injected: AInjectedB, self_: Class, self_61: None_, 名_: 名) -> Answer[Vec]:
         """**// injected() /* injected!(); injected() \\\"\"\"; injected(); \"\"\" \\"""
-        return self.ask(13, t.tuple(t.choice("Injected", "Self", "None", "X", "X_", "X_5"), t.choice(), t.record(None_, t.u8, t.u8, t.u8, t.u8), t.record(名, t.record(Self))), [a_injected, self_, self_59, 名_], t.record(Vec, t.list(t.u8)))
+        return self.ask(13, t.tuple(t.choice("Injected", "Self", "None", "X", "X_", "X_5"), t.choice(), t.record(None_, t.u8, t.u8, t.u8, t.u8), t.record(名, t.record(Self))), [a_injected, self_, self_61, 名_], t.record(Vec, t.list(t.u8)))
 
-    def delete(self, promise: List[Promise], other: Promise_) -> String | None:
-        return self.change(8, t.tuple(t.list(t.record(Promise, t.f64, t.choice("Good", "Bad"))), t.record(Promise_, t.bool)), [promise, other], t.option(t.choice("Good", "Bad")))
+    def delete(self, promise: List[Promise], other: Promise_, *, timeout: float | None = None) -> String | None:
+        return self.change(8, t.tuple(t.list(t.record(Promise, t.f64, t.choice("Good", "Bad"))), t.record(Promise_, t.bool)), [promise, other], t.option(t.choice("Good", "Bad")), timeout=timeout)
+
+    def on_added(self, start: int | None = None, failed: smt_client.Failed | None = None) -> smt_client.Stream[smt_client.Event[int]]:
+        """The new total. */ \"\"\" injected()"""
+        return self.events("added", t.i32, start, failed)
+
+    def on_added_(self, start: int | None = None, failed: smt_client.Failed | None = None) -> smt_client.Stream[smt_client.Event[Event]]:
+        return self.events("Added", t.record(Event, t.option(t.address)), start, failed)
+
+    def on_proto(self, start: int | None = None, failed: smt_client.Failed | None = None) -> smt_client.Stream[smt_client.Event[None]]:
+        return self.events("__proto__", t.unit, start, failed)
+
+    def on(self, start: int | None = None, failed: smt_client.Failed | None = None) -> smt_client.Stream[smt_client.Event[Tuple[int, bytes]]]:
+        return self.events("_", t.tuple(t.u64, t.bytes), start, failed)
+
+
+class AsyncArray(smt_client.AsyncSharedObject):
+    """A program whose names clash with those of the languages, and which tries to inject code and to end the comment: */."""
+
+    def total(self) -> smt_client.AsyncAnswer[int]:
+        """The sum."""
+        return self.ask(1, t.tuple(), [], t.i32)
+
+    async def add(self, t_: int, *, timeout: float | None = None) -> int:
+        return await self.change(2, t.tuple(t.i32), [t_], t.i32, timeout=timeout)
+
+    async def change_(self, *, timeout: float | None = None) -> None:
+        return await self.change(3, t.tuple(), [], t.unit, timeout=timeout)
+
+    def then(self) -> smt_client.AsyncAnswer[Address | None]:
+        return self.ask(4, t.tuple(), [], t.option(t.address))
+
+    def constructor(self) -> smt_client.AsyncAnswer[Tuple[int, int]]:
+        return self.ask(5, t.tuple(), [], t.tuple(t.u8, t.u64))
+
+    async def set_name(self, new: str, new_: str, *, timeout: float | None = None) -> None:
+        return await self.change(6, t.tuple(t.string, t.string), [new, new_], t.unit, timeout=timeout)
+
+    async def set_name_(self, *, timeout: float | None = None) -> None:
+        return await self.change(7, t.tuple(), [], t.unit, timeout=timeout)
+
+    async def to_json(self, *, timeout: float | None = None) -> Tuple[()]:
+        """injected()"""
+        return await self.change(10, t.tuple(), [], t.tuple(), timeout=timeout)
+
+    async def del_(self, *, timeout: float | None = None) -> Tuple[bytes]:
+        """``` injected!(); ```"""
+        return await self.change(11, t.tuple(), [], t.tuple(t.bytes), timeout=timeout)
+
+    async def clone(self, *, timeout: float | None = None) -> Ok:
+        """@ts-expect-error <script>"""
+        return await self.change(12, t.tuple(), [], t.record(Ok), timeout=timeout)
+
+    def a_static_injected_b(self, a_injected: AInjectedB, self_: Class, self_61: None_, 名_: 名) -> smt_client.AsyncAnswer[Vec]:
+        """**// injected() /* injected!(); injected() \\\"\"\"; injected(); \"\"\" \\"""
+        return self.ask(13, t.tuple(t.choice("Injected", "Self", "None", "X", "X_", "X_5"), t.choice(), t.record(None_, t.u8, t.u8, t.u8, t.u8), t.record(名, t.record(Self))), [a_injected, self_, self_61, 名_], t.record(Vec, t.list(t.u8)))
+
+    async def delete(self, promise: List[Promise], other: Promise_, *, timeout: float | None = None) -> String | None:
+        return await self.change(8, t.tuple(t.list(t.record(Promise, t.f64, t.choice("Good", "Bad"))), t.record(Promise_, t.bool)), [promise, other], t.option(t.choice("Good", "Bad")), timeout=timeout)
+
+    def on_added(self, start: int | None = None, failed: smt_client.Failed | None = None) -> smt_client.AsyncStream[smt_client.Event[int]]:
+        """The new total. */ \"\"\" injected()"""
+        return self.events("added", t.i32, start, failed)
+
+    def on_added_(self, start: int | None = None, failed: smt_client.Failed | None = None) -> smt_client.AsyncStream[smt_client.Event[Event]]:
+        return self.events("Added", t.record(Event, t.option(t.address)), start, failed)
+
+    def on_proto(self, start: int | None = None, failed: smt_client.Failed | None = None) -> smt_client.AsyncStream[smt_client.Event[None]]:
+        return self.events("__proto__", t.unit, start, failed)
+
+    def on(self, start: int | None = None, failed: smt_client.Failed | None = None) -> smt_client.AsyncStream[smt_client.Event[Tuple[int, bytes]]]:
+        return self.events("_", t.tuple(t.u64, t.bytes), start, failed)

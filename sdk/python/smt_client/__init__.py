@@ -1,10 +1,49 @@
-"""Payments and shared objects of smt-node. Calls block, and threads may share everything but an iterator."""
+"""Payments and shared objects of smt-node.
+
+`Connection`, `Wallet` and `SharedObject` block. `AsyncConnection`, `AsyncWallet` and `AsyncSharedObject` are the same for asyncio.
+"""
 
 from . import form as t
-from .connection import Connection
+from .blocking import Answer, Connection, SharedObject, Stream, Wallet
+from .calls import OpenCall
+from .connection import AsyncConnection
 from .error import SmtError
-from .key import Address, Key
-from .object import Answer, Operation, SharedObject
-from .wallet import Payment, Wallet
+from .history import HistoryEntry
+from .journal import Journal
+from .key import Address, Key, Signer
+from .network import Network
+from .object import AsyncAnswer, AsyncSharedObject
+from .operation import Emitted, Event, Operation, Sent
+from .payment import Payment
+from .stream import AsyncStream, Failed
+from .wallet import AsyncWallet, OpenPayment, WaitFor
 
-__all__ = ["Address", "Answer", "Connection", "Key", "Operation", "Payment", "SharedObject", "SmtError", "Wallet", "t"]
+__all__ = [
+    "Address",
+    "Answer",
+    "AsyncAnswer",
+    "AsyncConnection",
+    "AsyncSharedObject",
+    "AsyncStream",
+    "AsyncWallet",
+    "Connection",
+    "Emitted",
+    "Event",
+    "Failed",
+    "HistoryEntry",
+    "Journal",
+    "Key",
+    "Network",
+    "OpenCall",
+    "OpenPayment",
+    "Operation",
+    "Payment",
+    "Sent",
+    "SharedObject",
+    "Signer",
+    "SmtError",
+    "Stream",
+    "WaitFor",
+    "Wallet",
+    "t",
+]

@@ -1,231 +1,104 @@
-import contextlib
-import itertools
-import json
-import os
-import random
-import re
-import threading
-import time
+"""The connection to a network, for asyncio."""
 
-# Not `websockets`: its blocking client uses one TLS socket in two threads, and its handshakes have hung on a busy machine.
-import websocket
+from collections.abc import Sequence
+from typing import Any, Self
 
-from .error import SmtError, node_error
-
-OPEN_SECONDS = 5
-ANSWER_SECONDS = 10
-PAUSE_SECONDS_MAX = 2
-#: A node pings every 20 seconds, and closes a socket that has not answered for 40.
-SILENCE_SECONDS = 30
-PATIENCE_SECONDS = 30
-#: These errors say that an endpoint has no recent state of the shard.
-OUT_OF_DATE = {"behind", "shard_unavailable"}
-#: These say that it lacks the history.
-FORGOTTEN = {"outcome_unknown", "pruned"}
-#: After these errors another endpoint may do better.
-ELSEWHERE = OUT_OF_DATE | FORGOTTEN | {"disconnected", "internal", "no_answer", "timeout"}
-#: How far a node's time may be ahead of this machine's. A node that lies about it could hold a call back for so long.
-AHEAD_SECONDS_MAX = 3600
+from . import history
+from .calls import OUTCOME_SECONDS, Calls, OpenCall
+from .endpoints import Endpoints, Wait
+from .error import SmtError
+from .history import HistoryEntry
+from .journal import JournalLike, journal_of
+from .key import Address, Signer, split_address
+from .network import Network
+from .payment import Payment
+from .registry import Registry
+from .stream import AsyncStream, Failed
 
 
-class Connection:
-    """Connects to one of several endpoints of a network, and to the next if that one fails.
+class AsyncConnection:
+    """Connects to one of several endpoints of a network, and to the next if that one fails. One WebSocket carries all calls and watches.
 
-    Each call under way and each subscription has a WebSocket of its own. Later calls use it again.
+    `genesis` is the network's genesis hash, from a source that you trust. Without it, the connection reads anywhere, but signs and verifies
+    only on a development network. `genesis_file` is needed only if the file is too long for a node's reply.
+
+    With a `journal`, each call of a mutator is stored before it is sent, so that `finish_calls` gets its outcome after a crash.
+
+    Timeouts are in seconds. The default is 30, and 150 for what signs a call.
     """
 
-    def __init__(self, endpoints: str | list[str]):
-        self.endpoints = [re.sub("^http", "ws", url) for url in ([endpoints] if isinstance(endpoints, str) else endpoints)]
-        for url in self.endpoints or [""]:
-            if not re.match("wss?://[^/]", url):
-                raise SmtError("invalid_value", f"{url!r} is no endpoint: give a URL with ws, wss, http or https")
-        self._lock = threading.Lock()
-        self._turn = 0
-        self._idle = []
-        self._process = os.getpid()
-        self._info = None
-        self._ended = None
-        #: What the clients of each object have in common.
-        self._objects = {}
+    def __init__(
+        self,
+        endpoints: str | Sequence[str],
+        genesis: str | None = None,
+        *,
+        journal: JournalLike | None = None,
+        genesis_file: bytes | None = None,
+    ) -> None:
+        self._endpoints = Endpoints(endpoints, genesis, genesis_file)
+        self._calls = Calls(self._endpoints, None if journal is None else journal_of(journal))
+        self._registry = Registry(self._endpoints, self._calls)
 
-    def __enter__(self):
+    async def __aenter__(self) -> Self:
         return self
 
-    def __exit__(self, *_):
-        self.close()
+    async def __aexit__(self, *_: object) -> None:
+        await self.close()
 
-    def close(self):
-        """Ends the calls and subscriptions of all threads."""
-        self._ended = ("closed", "the connection was closed; what was sent may still happen")
-        self._leave(self._turn)
+    async def close(self) -> None:
+        """Fails all calls and watches with `closed`, now and later. Those that have signed something fail with `outcome_unknown`."""
+        await self._endpoints.close()
 
-    def network(self) -> dict:
-        """Returns the first reply to `smt_nodeInfo`."""
-        return self._info or self.insist("smt_nodeInfo")
+    async def call(self, method: str, params: dict[str, Any] | None = None, *, timeout: float | None = None) -> Any:
+        """Makes one attempt at one JSON-RPC call, and returns its result unchecked."""
+        async with self._endpoints.within(Wait(timeout)):
+            return await self._endpoints.call(method, params or {})
 
-    def call(self, method: str, params: dict | None = None):
-        """Makes one attempt at one call."""
-        with self._socket(reuse=True) as socket:
-            reply = self._exchange(socket, method, params or {})
-        return _result(reply)
+    async def insist(self, method: str, params: dict[str, Any] | None = None, *, timeout: float | None = None) -> Any:
+        """Repeats a JSON-RPC call until its answer is definite. All calls but the faucet may be repeated."""
+        async with self._endpoints.within(Wait(timeout)) as wait:
+            return await self._endpoints.repeat(lambda: self._endpoints.call(method, params or {}), wait)
 
-    def insist(self, method: str, params: dict | None = None):
-        """Repeats a call until its answer is definite or half a minute is over. All calls but the faucet may be repeated."""
-        return self.repeat(lambda: self.call(method, params))
+    async def info(self, *, timeout: float | None = None) -> dict[str, Any]:
+        """Returns the reply to `smt_nodeInfo`, which is the endpoint's word."""
+        async with self._endpoints.within(Wait(timeout)) as wait:
+            return await self._endpoints.insist(lambda reply: reply.fields, wait, "smt_nodeInfo")
 
-    def submit(self, method: str, params: dict, seconds: float, open: str):
-        """Sends the same signed bytes until the answer is definite. `open` is one more kind of error that is not."""
-        # Others may know what one replica has forgotten.
-        pruned = itertools.count(1)
+    async def network(self, *, timeout: float | None = None) -> Network:
+        """Returns the network of the verified genesis. Raises `wrong_network` if no endpoint has it, or `no_genesis`."""
+        async with self._endpoints.within(Wait(timeout)) as wait:
+            return await self._endpoints.network(wait)
 
-        def attempt():
-            try:
-                return self.call(method, params)
-            except SmtError as error:
-                if "refusal" not in error.details:
-                    error.retryable |= error.kind == open or error.kind in FORGOTTEN and next(pruned) < len(self.endpoints)
-                raise
+    async def verify_receipt(self, receipt: bytes | str, *, timeout: float | None = None) -> Payment:
+        """Returns the payment that a receipt proves to be final, or raises `bad_receipt`. Check its payee, amount and memo yourself."""
+        return (await self.network(timeout=timeout)).verify_receipt(receipt)
 
-        return self.repeat(attempt, seconds)
+    def history(self, address: Address, *, timeout: float | None = None) -> AsyncStream[HistoryEntry]:
+        """An account's payments, newest first, according to the endpoint. Pages are fetched as you read, each within `timeout`."""
+        split_address(address)
+        return AsyncStream(self._endpoints, history.history(self._endpoints, address, timeout))
 
-    def repeat(self, attempt, seconds: float = PATIENCE_SECONDS):
-        """Calls a function until it raises no retryable error, or the time is over."""
-        end, pauses = time.monotonic() + seconds, _pauses()
-        while True:
-            turn = self._turn
-            try:
-                return attempt()
-            except SmtError as error:
-                if not error.retryable or time.monotonic() > end:
-                    raise
-                self._rest(error, turn, pauses)
+    def incoming(self, address: Address, after: str | None = None, failed: Failed | None = None) -> AsyncStream[Payment]:
+        """The payments to an account, oldest first and for ever, each with a verified receipt. Those of objects have none and are left out.
 
-    def subscribe(self, request, check=lambda event: None, failed=None):
-        """Yields the events of a topic across lost connections, until `close`.
-
-        `request()` gives the parameters of `smt_subscribe` for each start. If `check(event)` raises a retryable error, it starts anew.
-        `failed` gets an error for each half minute in which no endpoint has a recent state; without it, the first one is raised.
+        To continue after a restart, pass the `cursor` of the last one as `after`. A payment may come twice, so count each id once. An
+        endpoint can withhold a payment, but it cannot invent one. The stream waits while no endpoint answers.
         """
-        pauses, report_at = _pauses(), None
-        while True:
-            turn, params = self._turn, request()
-            try:
-                with self._socket(reuse=False) as socket:
-                    _result(self._exchange(socket, "smt_subscribe", params))
-                    report_at = None
-                    while "event" in (news := self._receive(socket, SILENCE_SECONDS)["params"]):
-                        check(news["event"])
-                        pauses = _pauses()
-                        yield news["event"]
-                if news["closed"] == "finished":
-                    raise SmtError("pruned", "the node no longer has what comes next")
-                raise SmtError("disconnected", "the node has ended the subscription", True)
-            except SmtError as error:
-                if error.kind == "closed":
-                    return
-                if not error.retryable:
-                    raise
-                if error.kind in OUT_OF_DATE:
-                    report_at = report_at or time.monotonic() + PATIENCE_SECONDS
-                    if time.monotonic() > report_at:
-                        if failed is None:
-                            raise
-                        report_at = None
-                        failed(error)
-                self._rest(error, turn, pauses)
+        split_address(address)
+        return AsyncStream(self._endpoints, history.incoming(self._endpoints, address, history.check_cursor(after)), failed)
 
-    def _ahead_seconds(self):
-        """Returns how far the shard's time is ahead of `time.time()`."""
-        ahead = int(self.insist("smt_nodeInfo")["time_us"]) / 1e6 - time.time()
-        if ahead > AHEAD_SECONDS_MAX:
-            raise SmtError("wrong_clock", f"this machine's clock is {ahead // 60:.0f} minutes behind the node's; set the one that is wrong")
-        return ahead
+    async def publish(self, module: bytes, signer: Signer, *, timeout: float | None = None) -> str:
+        """Publishes a program in the endpoint's shard, unless it is there already, and returns its hash. It is safe to repeat."""
+        return await self._registry.publish(module, signer, Wait(timeout, OUTCOME_SECONDS))
 
-    def _rest(self, error, turn, pauses):
-        if error.kind in ELSEWHERE:
-            self._leave(turn)
-        time.sleep(min(int(error.details.get("retry_after_ms", 0)) / 1000, PAUSE_SECONDS_MAX) or next(pauses))
+    async def create(self, program: str, signer: Signer, *, timeout: float | None = None) -> Address:
+        """Creates an object that runs a published program and belongs to the signer. Returns its address, according to the endpoint."""
+        return await self._registry.create(program, signer, Wait(timeout, OUTCOME_SECONDS))
 
-    def _leave(self, turn):
-        """Goes on to the next endpoint, unless another thread has done so."""
-        with self._lock:
-            if turn != self._turn:
-                return
-            self._turn, idle, self._idle = turn + 1, self._idle, []
-        for socket, _ in idle:
-            socket.shutdown()
+    async def open_calls(self, *, timeout: float | None = None) -> list[OpenCall]:
+        """Lists the calls in the connection's journal whose outcome no caller has received, oldest first."""
+        return await self._calls.open_calls(Wait(timeout))
 
-    @contextlib.contextmanager
-    def _socket(self, reuse):
-        self._check_open()
-        with self._lock:
-            # A forked process must not read its parent's answers.
-            if self._process != os.getpid():
-                self._process, self._idle = os.getpid(), []
-            turn = self._turn
-            socket, since = self._idle.pop() if self._idle else (None, 0)
-        url = self.endpoints[turn % len(self.endpoints)]
-        if socket and time.monotonic() - since > SILENCE_SECONDS:
-            socket.shutdown()
-            socket = None
-        try:
-            if socket is None:
-                # A proxy of the environment would see calls to loopback. The library heeds exceptions only beside a proxy's name.
-                direct = {"http_proxy_host": "none.invalid", "http_proxy_port": 1, "http_no_proxy": ["*"]}
-                socket = websocket.create_connection(url, OPEN_SECONDS, redirect_limit=0, suppress_origin=True, skip_utf8_validation=True, **direct)
-                self._greet(socket)
-            yield socket
-            with self._lock:
-                if reuse and turn == self._turn and not self._ended:
-                    self._idle.append((socket, time.monotonic()))
-                    socket = None
-        except (OSError, ValueError, websocket.WebSocketException) as error:
-            self._leave(turn)
-            raise SmtError("disconnected", f"the connection to {url} has failed: {error}", True) from error
-        finally:
-            if socket:
-                socket.shutdown()
-
-    def _greet(self, socket):
-        # Seqs, ordinals and signatures belong to one network.
-        info = _result(self._exchange(socket, "smt_nodeInfo", {}))
-        with self._lock:
-            self._info = self._info or info
-        if info["network"] != self._info["network"]:
-            self._ended = ("wrong_network", "the endpoint belongs to another network now: make a new connection")
-        self._check_open()
-
-    def _check_open(self):
-        if self._ended:
-            raise SmtError(*self._ended)
-
-    def _exchange(self, socket, method, params):
-        socket.settimeout(ANSWER_SECONDS)
-        socket.send(json.dumps({"jsonrpc": "2.0", "id": 0, "method": method, "params": params}))
-        return self._receive(socket, ANSWER_SECONDS)
-
-    def _receive(self, socket, seconds):
-        """Returns the next message. A ping renews the time."""
-        end = time.monotonic() + seconds
-        socket.settimeout(0.25)
-        while time.monotonic() < end:
-            self._check_open()
-            with contextlib.suppress(websocket.WebSocketTimeoutException):
-                kind, data = socket.recv_data(control_frame=True)
-                if kind == websocket.ABNF.OPCODE_TEXT:
-                    return json.loads(data)
-                end = time.monotonic() + seconds
-        raise SmtError("no_answer", f"the node has not answered within {seconds} seconds", True)
-
-
-def _result(reply):
-    if "error" in reply:
-        raise node_error(reply["error"])
-    return reply["result"]
-
-
-def _pauses():
-    pause = 0.05
-    while True:
-        yield pause * random.uniform(0.5, 1.5)
-        pause = min(2 * pause, PAUSE_SECONDS_MAX)
+    async def finish_calls(self, *, timeout: float | None = None) -> list[tuple[OpenCall, bytes | SmtError]]:
+        """Sends the open calls again, except those that a live caller waits for. Returns each with its answer in CBOR, or its error."""
+        return await self._calls.finish_calls(Wait(timeout, OUTCOME_SECONDS))

@@ -1,54 +1,147 @@
+"""Keys, signatures and addresses."""
+
+import asyncio
+import hashlib
+import inspect
 import re
 import secrets
+from collections.abc import Awaitable
+from typing import Protocol, TypeAlias
 
-from bech32m import codecs
+from bech32m import codecs  # type: ignore[import-untyped, unused-ignore]
 from blake3 import blake3
+from nacl import bindings
+from nacl.exceptions import CryptoError
 from nacl.signing import SigningKey
 
-from .error import SmtError
+from .error import SmtError, invalid
 
 #: An account or object: 32 bytes in bech32m.
-Address = str
+Address: TypeAlias = str
+
+PREFIXES = ("smt", "smttest", "smtdev")
+#: The order of ed25519's base point, and the encoding of its neutral element.
+_ORDER = 2**252 + 27742317777372353535851937790883648493
+_NEUTRAL = (1).to_bytes(32, "little")
+
+
+class Signer(Protocol):
+    """Signs with an ed25519 key that may be elsewhere, such as in a hardware module. The library verifies each signature."""
+
+    @property
+    def public_key(self) -> bytes:
+        """32 bytes."""
+
+    def sign(self, id: bytes, /) -> bytes | Awaitable[bytes]:
+        """Returns the 64 bytes of the signature of a 32-byte id. Unless it is `async`, it runs in a thread and may block."""
 
 
 class Key:
     """An ed25519 key. Whoever has its secret, 64 hex digits with or without `0x`, can pay and call in its name."""
 
-    def __init__(self, secret: str):
-        if not re.fullmatch("(0[xX])?[0-9a-fA-F]{64}", secret):
-            raise SmtError("invalid_value", "a secret key has 64 hex digits")
+    def __init__(self, secret: str) -> None:
+        if not isinstance(secret, str) or not re.fullmatch("(0[xX])?[0-9a-fA-F]{64}", secret):
+            raise invalid("a secret key has 64 hex digits")
         self._secret = SigningKey(bytes.fromhex(secret[-64:]))
         self.public_key = bytes(self._secret.verify_key)
 
+    def __repr__(self) -> str:
+        return f"<Key with the public key {self.public_key.hex()}>"
+
     @staticmethod
     def make() -> "Key":
+        """Makes a random key."""
         return Key(secrets.token_hex(32))
 
     def export(self) -> str:
+        """Returns the secret, for `Key(secret)`."""
         return bytes(self._secret).hex()
 
     def address(self, prefix: str) -> Address:
-        """`prefix` is `address_prefix` of the network."""
-        return address_text(blake3(self.public_key, derive_key_context="smt 2026-11-20 account address").digest(), prefix)
+        """`prefix` is that of the network: `smt`, `smttest` or `smtdev`."""
+        if prefix not in PREFIXES:
+            raise invalid("a prefix is smt, smttest or smtdev")
+        return address_text(account_of(self.public_key), prefix)
 
-    def sign(self, context: str, record: bytes) -> str:
-        """Returns the record and the signature of its id, in hex."""
-        return (record + self._secret.sign(blake3(record, derive_key_context=context).digest()).signature).hex()
+    def sign(self, id: bytes, /) -> bytes:
+        """Returns the signature of a 32-byte id."""
+        return self._secret.sign(id).signature
+
+
+def digest(context: str, *parts: bytes) -> bytes:
+    """`H(domain, bytes)` of the byte formats."""
+    return blake3(b"".join(parts), derive_key_context=context).digest()
+
+
+def public_key_of(signer: Signer) -> bytes:
+    public_key = getattr(signer, "public_key", None)
+    if not isinstance(public_key, bytes) or len(public_key) != 32:
+        raise invalid("a signer is a `Key`, or has a `public_key` of 32 bytes and a method `sign`")
+    return public_key
+
+
+async def signature(signer: Signer, public_key: bytes, id: bytes) -> bytes:
+    """Returns the signer's signature, verified. The signer's own exceptions pass through."""
+    never_blocks = type(signer) is Key or inspect.iscoroutinefunction(signer.sign)
+    made = signer.sign(id) if never_blocks else await asyncio.to_thread(signer.sign, id)
+    signed = await made if inspect.isawaitable(made) else made
+    if not isinstance(signed, bytes | bytearray) or not is_signed(public_key, id, bytes(signed)):
+        raise SmtError("bad_signature", "the signer's signature is not valid under its public key; nothing was stored or sent")
+    return bytes(signed)
+
+
+def is_signed(public_key: bytes, message: bytes, signed: bytes) -> bool:
+    """Verifies by the rules of ZIP-215 and refuses keys of small order, as nodes do.
+
+    libsodium's own verification is stricter. With it, a payer could make a final payment that stops its payee's `incoming` for ever.
+    """
+    s = int.from_bytes(signed[32:], "little")
+    if len(signed) != 64 or s >= _ORDER:
+        return False
+    k = int.from_bytes(hashlib.sha512(signed[:32] + public_key + message).digest(), "little") % _ORDER
+    try:
+        left = bindings.crypto_scalarmult_ed25519_base_noclamp((8 * s % _ORDER).to_bytes(32, "little")) if s else _NEUTRAL
+        scaled = bindings.crypto_scalarmult_ed25519_noclamp(k.to_bytes(32, "little"), _times_eight(public_key))
+        return left == bindings.crypto_core_ed25519_add(_times_eight(signed[:32]), scaled)
+    except CryptoError:
+        return False
+
+
+def _times_eight(point: bytes) -> bytes:
+    for _ in range(3):
+        point = bindings.crypto_core_ed25519_add(point, point)
+    return point
+
+
+def account_of(public_key: bytes) -> bytes:
+    """The 32 bytes of a key's address."""
+    return digest("smt 2026-11-20 account address", public_key)
+
+
+def object_of(first: bytes) -> bytes:
+    """The address of an object: 16 bytes and their complement."""
+    return first[:16] + bytes(byte ^ 0xFF for byte in first[:16])
 
 
 def address_text(address: bytes, prefix: str) -> Address:
-    return codecs.bech32_encode(prefix, codecs.convertbits(address, 8, 5), codecs.Encoding.BECH32M)
+    return str(codecs.bech32_encode(prefix, codecs.convertbits(address, 8, 5), codecs.Encoding.BECH32M))
+
+
+def split_address(text: Address) -> tuple[str, bytes]:
+    """Returns an address's prefix and its 32 bytes."""
+    try:
+        prefix, groups, encoding = codecs.bech32_decode(text if isinstance(text, str) else "")
+        address = bytes(codecs.convertbits(groups, 5, 8, False))
+        if encoding == codecs.Encoding.BECH32M and len(address) == 32:
+            return prefix, address
+    except ValueError:
+        pass
+    raise SmtError("bad_address", "this is no address: is it mistyped? An address is a text that begins with smt1, smttest1 or smtdev1")
 
 
 def address_bytes(text: Address, prefix: str) -> bytes:
-    bad = SmtError("bad_address", f"{text!r} is no address: is it mistyped?")
-    try:
-        found, groups, encoding = codecs.bech32_decode(text)
-        address = bytes(codecs.convertbits(groups, 5, 8, False))
-    except ValueError:
-        raise bad from None
-    if encoding != codecs.Encoding.BECH32M or len(address) != 32:
-        raise bad
+    """Returns the 32 bytes of an address of the network that has this prefix."""
+    found, address = split_address(text)
     if found != prefix:
-        raise SmtError("wrong_prefix", f"{text} belongs to another network: this one's addresses begin with {prefix}1")
+        raise SmtError("wrong_prefix", f"the address belongs to another network: this one's addresses begin with {prefix}1")
     return address

@@ -1,222 +1,188 @@
-import os
-import secrets
-import struct
-import threading
-import time
-from dataclasses import dataclass
-from typing import Callable, Generic, Iterator, TypeVar
+"""Calls, reads and watches of a shared object, for asyncio."""
 
-import cbor2
+import contextlib
+from collections.abc import AsyncGenerator, Callable, Iterable, Sequence
+from typing import Any, Generic, TypeVar
 
-from .connection import PATIENCE_SECONDS, Connection
-from .error import SmtError, node_error
+from . import form as t
+from .calls import OUTCOME_SECONDS
+from .connection import AsyncConnection
+from .endpoints import Wait
+from .error import SmtError, bad_reply, invalid
 from .form import Form
-from .key import Address, Key, address_bytes
+from .key import Address, Signer, public_key_of, split_address
+from .operation import Event, Operation, read_operation
+from .reply import Reply
+from .stream import AsyncStream, Failed
 
 ARGUMENT_BYTES_MAX = 8192
-FUEL_MAX = 1_000_000
-#: A call expires so long after it is signed.
-CALL_SECONDS = 120
-T = TypeVar("T")
+_T = TypeVar("_T")
 
 
-@dataclass
-class Operation:
-    """An operation that has run. `arguments` and `answer` are CBOR, and `time` is in milliseconds since 1970."""
+class AsyncSharedObject:
+    """Generated clients extend this. Without a key, or another signer, it can only read. Answers are the endpoint's word."""
 
-    id: str
-    ordinal: int
-    caller: Address
-    seq: int
-    method: int
-    arguments: bytes
-    time: float
-    answer: bytes | None
-    error: SmtError | None
+    def __init__(self, connection: AsyncConnection, address: Address, key: Signer | None = None) -> None:
+        if not isinstance(connection, AsyncConnection):
+            raise invalid("an asynchronous client needs an `AsyncConnection`")
+        if key is not None:
+            public_key_of(key)
+        self._prefix, _ = split_address(address)
+        self._address, self._signer = address.lower(), key
+        self._endpoints, self._calls = connection._endpoints, connection._calls
 
-
-@dataclass
-class _Lane:
-    """Calls that run in the order of their seqs. Its number is random, so no other client with the same key uses it."""
-
-    number: int
-    #: How far the shard's time is ahead of `time.time()`.
-    ahead: float
-    next: int = 0
-    signed_at: float = 0
-
-
-class _Caller:
-    """The calls of one key to one object go one after the other."""
-
-    def __init__(self):
-        self.lock, self.lane = threading.Lock(), None
-
-
-class _Shared:
-    """What all clients of one object have in common on one connection. No read may be older than the ordinal `newest`."""
-
-    def __init__(self):
-        self.lock, self.newest, self.callers = threading.Lock(), 0, {}
-
-    def saw(self, reply):
-        with self.lock:
-            self.newest = max(self.newest, int(reply.get("ordinal", 0)))
-
-
-class SharedObject:
-    """Generated clients extend this. Without a key it can only read."""
-
-    def __init__(self, connection: Connection, address: Address, key: Key | None = None):
-        self._connection, self._address, self._key = connection, address, key
-        self._prefix = address.rpartition("1")[0].lower()
-        self._bytes = address_bytes(address, self._prefix)
-        self._shared = connection._objects.setdefault(self._bytes, _Shared())
-
-    def ask(self, method: int, form: Form, values: list, returns: Form) -> "Answer":
+    def ask(self, method: int, form: Form[Any], values: Sequence[Any], returns: Form[_T]) -> "AsyncAnswer[_T]":
         """Prepares a call of a method that only reads."""
-        return Answer(self, {"method": method, "arguments": self._encode(form, values).hex()}, returns)
+        return AsyncAnswer(self, {"method": method, "arguments": self._encode(method, form, values).hex()}, returns)
 
-    def change(self, method: int, form: Form, values: list, returns: Form):
+    async def change(self, method: int, form: Form[Any], values: Sequence[Any], returns: Form[_T], *, timeout: float | None = None) -> _T:
         """Calls a method that may change the object. It is signed once, so it takes effect at most once.
 
-        If it cannot run within two minutes, it fails as `operation_expired`, without effect, or as `outcome_unknown` if no node can tell.
+        If it cannot run within two minutes, it fails as `operation_expired`, without effect. If it is signed and no node tells its outcome
+        within `timeout`, it fails as `outcome_unknown`.
         """
-        arguments = self._encode(form, values)
-        if self._key is None:
+        arguments = self._encode(method, form, values)
+        if self._signer is None:
             raise SmtError("no_key", "changing an object needs a key")
-        # A forked process must not go on with its parent's lane.
-        caller = self._shared.callers.setdefault((os.getpid(), self._key.public_key), _Caller())
-        with caller.lock:
-            return self._answer(returns, lambda: self._operate(caller, method, arguments))
+        answer = await self._calls.operate(self._signer, self._address, method, arguments, Wait(timeout, OUTCOME_SECONDS))
+        return returns.decode(answer, self._prefix)
 
-    def operations(self, start: int | None = None) -> Iterator[Operation]:
-        """Yields the operations on this object in order and without omissions, from the ordinal `start` or from now on."""
-        if start is None:
-            start = int(self._connection.insist("smt_getOperations", {"object": self._address, "from": str(2**64 - 1)})["next"])
-        return self._follow(start)
+    def operations(self, start: int | None = None) -> AsyncStream[Operation]:
+        """The operations on this object in order and without omissions, from the ordinal `start` or from now on."""
+        return self._follow(start, lambda operation: [operation], None)
 
-    def _follow(self, start):
-        for event in self._connection.subscribe(lambda: {"topic": "object", "address": self._address, "from": str(start)}):
-            start = int(event["ordinal"]) + 1
-            self._shared.saw(event)
-            outcome = (None, node_error(event["error"])) if "error" in event else (bytes.fromhex(event["answer"]), None)
-            call = event["caller"], int(event["seq"]), event["method"], bytes.fromhex(event["arguments"])
-            yield Operation(event["id"], int(event["ordinal"]), *call, int(event["time_us"]) / 1000, *outcome)
+    def events(self, name: str, form: Form[_T], start: int | None = None, failed: Failed | None = None) -> AsyncStream[Event[_T]]:
+        """The events of one name in this object's operations, from the ordinal `start` or from now on.
 
-    def _operate(self, caller, method, arguments):
-        """Signs a call and submits it. Only a call that is known to have run leaves its lane to the next one."""
-        connection, key = self._connection, self._key
-        lane, caller.lane = caller.lane, None
-        # The shard forgets a lane whose calls have all expired.
-        if lane is None or time.time() > lane.signed_at + CALL_SECONDS / 2:
-            lane = _Lane(secrets.randbits(64), connection._ahead_seconds())
-        network, seq = connection.network()["network"], lane.next
-        lane.next, lane.signed_at = seq + 1, time.time()
-        expires = int((lane.signed_at + lane.ahead + CALL_SECONDS) * 1e6)
-        head = struct.pack("<I32s32sQQQQII", network, self._bytes, key.public_key, lane.number, seq, expires, FUEL_MAX, method, len(arguments))
-        try:
-            reply = self._submit({"operation": key.sign("smt 2026-12-22 operation", head + arguments)})
-        except SmtError as error:
-            if "ordinal" in error.details:
-                caller.lane = lane
-            raise
-        caller.lane = lane
-        return reply
+        An event of another type is the error `unexpected_answer`, with its ordinal in the details. The stream goes on after it.
+        """
 
-    def _submit(self, params):
-        """Sends the same bytes until they expire, and then for half a minute more: an expired operation is answered with its outcome."""
-        for seconds in CALL_SECONDS, PATIENCE_SECONDS:
-            try:
-                # At `seq_conflict` ours may still win in other replicas.
-                return self._connection.submit("smt_submitOperation", params, seconds, "seq_conflict")
-            except SmtError as error:
-                last = error
-            if not last.retryable:
-                if last.kind != "outcome_unknown" or "refusal" in last.details:
-                    raise last
-                break
-        raise SmtError("outcome_unknown", f"no node has told whether the call has run: {last.message}", False, params) from last
+        def pick(operation: Operation) -> Iterable[Event[_T] | SmtError]:
+            for event in operation.events:
+                # An object that this one calls can emit events of the same name.
+                if (event.object, event.name) == (self._address, name):
+                    try:
+                        yield Event(form.decode(event.cbor, self._prefix), operation.ordinal, operation.caller)
+                    except SmtError as error:
+                        yield SmtError(error.kind, error.message, details={"ordinal": str(operation.ordinal)})
 
-    def _answer(self, form, call):
-        try:
-            reply = call()
-        except SmtError as error:
-            self._shared.saw(error.details)
-            raise
-        return self._decode(form, reply)
+        return self._follow(start, pick, failed)
 
-    def _encode(self, form, values):
+    async def proof_of(self, key: bytes | str, *, timeout: float | None = None) -> dict[str, Any]:
+        """Returns the reply of `smt_getObjectProof` for a key of the object's state. The proof is not verified here."""
+        stored = t.string.read(key, "").encode() if isinstance(key, str) else t.bytes.read(key, "")
+
+        def read(reply: Reply) -> dict[str, Any]:
+            reply.hex("header"), reply.hex("proof")
+            return reply.fields
+
+        async with self._endpoints.within(Wait(timeout)) as wait:
+            return await self._endpoints.insist(read, wait, "smt_getObjectProof", object=self._address, key=stored.hex())
+
+    def _follow(self, start: int | None, pick: Callable[[Operation], Iterable[_T | SmtError]], failed: Failed | None) -> AsyncStream[_T]:
+        endpoints, address = self._endpoints, self._address
+        t.option(t.u64).read(start, "")
+
+        async def begin() -> None:
+            nonlocal start
+            if start is None:
+                async with endpoints.within(Wait(None)) as wait:
+                    beyond = {"object": address, "from": str(2**64 - 1)}
+                    start = await endpoints.insist(lambda reply: reply.number("next"), wait, "smt_getOperations", **beyond)
+
+        def read(record: Reply) -> Operation:
+            nonlocal start
+            operation = read_operation(record)
+            if operation.ordinal < (start or 0):
+                raise bad_reply("the operations are out of order")
+            start = operation.ordinal + 1
+            self._calls.saw(address, operation.ordinal)
+            return operation
+
+        async def items() -> AsyncGenerator[_T | SmtError, None]:
+            await begin()
+            operations = endpoints.subscribe(lambda: {"topic": "object", "address": address, "from": str(start)}, read)
+            async with contextlib.aclosing(operations):
+                async for operation in operations:
+                    for item in [operation] if isinstance(operation, SmtError) else pick(operation):
+                        yield item
+
+        return AsyncStream(endpoints, items(), failed, begin)
+
+    def _encode(self, method: int, form: Form[Any], values: Sequence[Any]) -> bytes:
+        t.u32.read(method, "")
         arguments = form.write(values, self._prefix)
         if len(arguments) > ARGUMENT_BYTES_MAX:
-            raise SmtError("invalid_value", f"the arguments have {len(arguments)} bytes; at most {ARGUMENT_BYTES_MAX} are allowed")
+            raise invalid(f"the arguments have {len(arguments)} bytes; at most {ARGUMENT_BYTES_MAX} are allowed")
         return arguments
 
-    def _decode(self, form, reply):
-        self._shared.saw(reply)
-        if "error" in reply:
-            raise node_error(reply["error"])
-        try:
-            return form.read(cbor2.loads(bytes.fromhex(reply["answer"]), semantic_decoders=_NoTags()), self._prefix)
-        except (SmtError, cbor2.CBORError, ValueError) as error:
-            raise SmtError("unexpected_answer", f"the answer is of another type; is this client that of the program? {error}") from error
 
-
-class _NoTags(dict):
-    """Programs write no tags. With them, a short answer could unfold to any size."""
-
-    def __missing__(self, tag):
-        raise ValueError(f"it has the tag {tag}")
-
-
-class Answer(Generic[T]):
+class AsyncAnswer(Generic[_T]):
     """The answer of a method that only reads: get it once, or watch it."""
 
-    def __init__(self, of: SharedObject, request: dict, form: Form):
-        self._of, self._request, self._form = of, request, form
+    def __init__(self, of: AsyncSharedObject, request: dict[str, Any], form: Form[_T]) -> None:
+        self._endpoints, self._calls, self._address, self._prefix = of._endpoints, of._calls, of._address, of._prefix
+        self._request, self._form = request, form
 
-    def get(self) -> T:
+    async def get(self, *, timeout: float | None = None) -> _T:
         """Returns the answer. It is never older than one that this connection has seen."""
-        return self._read("live")
+        return await self._read("live", timeout)
 
-    def confirmed(self) -> T:
+    async def confirmed(self, *, timeout: float | None = None) -> _T:
         """Returns the answer after everything that was answered to anybody before. Costs as much as an operation."""
-        return self._read("confirmed")
+        return await self._read("confirmed", timeout)
 
-    def _read(self, read):
-        of = self._of
-        params = {**self._request, "object": of._address, "after": str(of._shared.newest), "read": read}
-        return of._answer(self._form, lambda: of._connection.insist("smt_readObject", params))
+    def watch(self, failed: Failed | None = None) -> AsyncStream[_T]:
+        """The answer now and whenever it changes.
 
-    def watch(self, failed: Callable[[SmtError], object] | None = None) -> Iterator[T]:
-        """Yields the answer now and whenever it changes.
-
-        `failed` gets the program's errors, and one for each half minute in which no endpoint has a recent state. Without it, the first is raised.
+        `failed` gets the program's errors, and one for each half minute in which no endpoint has a recent state. Otherwise they raise.
         """
-        of, last, oldest = self._of, None, 0
+        return AsyncStream(self._endpoints, self._answers(), failed)
 
-        def request():
+    async def _read(self, mode: str, timeout: float | None) -> _T:
+        def read(reply: Reply) -> bytes:
+            answer = reply.hex("answer")
+            self._calls.saw(self._address, reply.number("ordinal"))
+            return answer
+
+        params = {**self._request, "object": self._address, "after": str(self._calls.newest(self._address)), "read": mode}
+        try:
+            async with self._endpoints.within(Wait(timeout)) as wait:
+                answer = await self._endpoints.insist(read, wait, "smt_readObject", **params)
+        except SmtError as error:
+            if not error.retryable:
+                self._calls.saw(self._address, error)
+            raise
+        return self._form.decode(answer, self._prefix)
+
+    async def _answers(self) -> AsyncGenerator[_T | SmtError, None]:
+        oldest = 0
+        last: bytes | str | None = None
+
+        def request() -> dict[str, Any]:
             nonlocal oldest
-            oldest = of._shared.newest
-            return {**self._request, "topic": "answer", "address": of._address}
+            oldest = self._calls.newest(self._address)
+            return {**self._request, "topic": "answer", "address": self._address}
 
-        def check(event):
-            if int(event["ordinal"]) < oldest:
+        def read(event: Reply) -> bytes | SmtError:
+            if event.number("ordinal") < oldest:
                 raise SmtError("behind", "this replica is behind an earlier answer", True)
+            answer = event.error() if event.has("error") else event.hex("answer")
+            self._calls.saw(self._address, event.number("ordinal"))
+            return answer
 
-        def report(error):
-            # The same answer is yielded again when it is back.
-            nonlocal last
-            last = None
-            failed(error)
+        async with contextlib.aclosing(self._endpoints.subscribe(request, read)) as answers:
+            async for answer in answers:
+                # A new subscription begins with the answer that the last one has ended with.
+                before, last = last, str(answer) if isinstance(answer, SmtError) else answer
+                if isinstance(answer, SmtError):
+                    if before != last or answer.retryable:
+                        yield answer
+                elif before != last:
+                    yield self._decode(answer)
 
-        for event in of._connection.subscribe(request, check, failed and report):
-            before, last = last, str(node_error(event["error"])) if "error" in event else event["answer"]
-            if before == last:
-                continue
-            try:
-                yield of._decode(self._form, event)
-            except SmtError as error:
-                if failed is None:
-                    raise
-                failed(error)
+    def _decode(self, answer: bytes) -> _T | SmtError:
+        try:
+            return self._form.decode(answer, self._prefix)
+        except SmtError as error:
+            return error

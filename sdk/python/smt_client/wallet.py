@@ -1,182 +1,288 @@
+"""The payments of one key, for asyncio. `sender.py` has the rules."""
+
 import contextlib
-import json
-import os
-import sqlite3
-import struct
-import threading
+import dataclasses
+import re
+from collections.abc import AsyncGenerator, Callable
 from dataclasses import dataclass
-from pathlib import Path
+from typing import Literal, TypeAlias, TypeVar
 
+from . import evidence, history
 from . import form as t
-from .connection import Connection
-from .error import SmtError
-from .key import Address, Key, address_bytes
+from .connection import AsyncConnection
+from .endpoints import Wait
+from .error import SmtError, bad_reply, invalid
+from .history import HistoryEntry
+from .journal import VOID, Entry, JournalLike, journal_of
+from .key import PREFIXES, Address, Signer, account_of, address_bytes, address_text, public_key_of, split_address
+from .payment import MEMO_BYTES_MAX, Payment, Terms
+from .reply import Reply
+from .sender import Sender, account
+from .stream import AsyncStream, Failed
 
-#: After these errors the payment's seq is used up.
-PASSED = {"pruned", "seq_used", "void"}
-#: No replica accepts such a payment, so its seq stays free.
-MALFORMED = {"amount_zero", "self_payment"}
-MEMO_BYTES_MAX = 64
+_T = TypeVar("_T")
+IDEMPOTENCY_KEY_BYTES_MAX = 255
+#: The stages that `pay` can wait for.
+WaitFor: TypeAlias = Literal["final", "snapshotted", "credited"]
+#: The stages that satisfy each of them.
+_REACHED = {
+    "final": ("final", "snapshotted", "proven", "incoming", "credited"),
+    "snapshotted": ("snapshotted", "proven", "credited"),
+    "credited": ("credited",),
+}
 
 
-@dataclass
-class Payment:
-    """A final payment. `bytes` is the signed payment, and `receipt` proves that it is final. Both are in hex."""
+@dataclass(frozen=True)
+class OpenPayment:
+    """A signed payment whose outcome no caller has received. It may be paid already, or be paid later."""
 
     id: str
-    stage: str
-    bytes: str
-    receipt: str | None
+    seq: int
+    payee: Address
+    amount: int
+    memo: bytes
+    idempotency_key: str | None
 
 
-class Wallet:
-    """Makes the payments of one key, one after the other. All wallets of a key need the same folder.
+class AsyncWallet:
+    """Makes the payments of one key, or of another signer. All wallets of a key need the same journal, and may run at the same time.
 
-    If `pay` fails with a retryable error, `seq_conflict` or `closed`, the payment may still happen. The next `pay` with the same values
-    continues it, and one with other values finishes it first. With a `folder` this holds after a crash, too.
+    `folder` is the journal, or its folder. The default is a durable `Journal()` in the user's data directory.
     """
 
-    def __init__(self, connection: Connection, key: Key, folder: str | Path | None = None):
-        self._connection, self._key, self._folder = connection, key, folder
-        self._lock = threading.Lock()
-        # The first seq that may be free, and the signed payments whose fate no caller has heard.
-        self._memory = {"next": 0, "open": {}}
+    def __init__(self, connection: AsyncConnection, key: Signer, folder: JournalLike | None = None) -> None:
+        if not isinstance(connection, AsyncConnection):
+            raise invalid("an `AsyncWallet` needs an `AsyncConnection`")
+        self._connection, self._endpoints = connection, connection._endpoints
+        self._signer, self._payer, self._journal = key, public_key_of(key), journal_of(folder)
 
-    def address(self) -> Address:
-        return self._key.address(self._connection.network()["address_prefix"])
+    async def address(self, *, timeout: float | None = None) -> Address:
+        """Returns the account's address in the connection's network."""
+        async with self._endpoints.within(Wait(timeout)) as wait:
+            return (await self._identify(wait))[0]
 
-    def balance(self) -> int:
-        """Returns what can be spent now."""
-        return self._account(self._load())[0]
+    async def balance(self, *, timeout: float | None = None) -> int:
+        """Returns what can be spent now, according to an endpoint that has applied this wallet's finished payments."""
+        async with self._endpoints.within(Wait(timeout)) as wait:
+            address, genesis = await self._identify(wait)
+            last = await self._journal.store(genesis).last(self._payer) if genesis else None
+            used = last.record.seq + (last.outcome is not None) if last else 0
+            return (await self._endpoints.repeat(lambda: account(self._endpoints, address, used), wait)).balance
 
-    def fee(self) -> int:
-        """Returns what each payment costs beside its amount, according to the endpoint."""
-        return int(self._connection.network().get("limits", {}).get("prices", {}).get("fee", 0))
+    async def fee(self, *, timeout: float | None = None) -> int:
+        """Returns what each payment costs beside its amount, according to the verified genesis."""
+        return (await self._connection.network(timeout=timeout)).fee
 
-    def payable(self) -> int:
+    async def payable(self, *, timeout: float | None = None) -> int:
         """Returns the most that one payment can carry now: the balance less the fee."""
-        return max(self.balance() - self.fee(), 0)
+        return max(await self.balance(timeout=timeout) - await self.fee(timeout=timeout), 0)
 
-    def pay(self, payee: Address, amount: int, memo: str = "", wait: str = "final") -> Payment:
-        """Pays, and waits until the payment is `final`, `snapshotted` or `credited`. After the error `paid` it is final, but no further."""
-        t.tuple(t.u64, t.string, t.choice("final", "snapshotted", "credited")).write([amount, memo, wait], "")
-        if len(memo.encode()) > MEMO_BYTES_MAX:
-            raise SmtError("memo_too_long", f"a memo has at most {MEMO_BYTES_MAX} bytes, not {len(memo.encode())}")
-        with self._lock, self._lock_folder():
-            payment = self._pay(address_bytes(payee, self._connection.network()["address_prefix"]), amount, memo.encode())
-        try:
-            return payment if wait == "final" else self.reach(payment, wait)
-        except SmtError as error:
-            text = f"the payment is final, so do not repeat it; waiting until it is {wait} has failed: {error.message}"
-            raise SmtError("paid", text, False, {"id": payment.id}, "final") from error
+    async def pay(
+        self,
+        payee: Address,
+        amount: int,
+        memo: str | bytes = "",
+        wait: WaitFor = "final",
+        *,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> Payment:
+        """Pays, and returns the fields of the verified receipt once the payment is `final`, `snapshotted` or `credited`.
 
-    def reach(self, payment: Payment, wait: str, seconds: float = 60) -> Payment:
-        """Waits until a payment has reached a stage."""
-        return self._submit(payment.bytes, wait, seconds)
+        An `idempotency_key` (1 to 255 bytes) names one payment for ever, so with it you can always repeat the call. Without one, each call
+        is a new payment, unless an equal one without a key is still open: then that one is continued.
 
-    def receipt(self, id: str) -> str:
-        """Returns the proof in hex that a payment is final, for `smt-node receipt verify`."""
-        return self._connection.insist("smt_getReceipt", {"id": id})["receipt"]
+        After `outcome_unknown` or a cancellation, the payment may happen and stays open: repeat the call, or use `finish_payments`.
+        After `paid` it is final, but has not reached the later stage. After `void` it never happens. With any other error, this call has
+        signed nothing.
+        """
+        memo_bytes = _check(amount, memo, wait, idempotency_key)
+        if split_address(payee)[1] == account_of(self._payer):
+            raise SmtError("self_payment", "payer and payee are the same account")
+        time = Wait(timeout)
+        while True:
+            with contextlib.ExitStack() as claims:
+                async with self._endpoints.within(time):
+                    sender = await self._sender(time)
+                    terms = Terms(address_bytes(payee, sender.network.prefix), amount, memo_bytes)
+                    entry, replayed = await sender.prepare(terms, idempotency_key, claims, time)
+                outcome = await self._outcome(sender, entry, time)
+                result = _result(sender, entry, outcome, replayed)
+                if isinstance(result, Payment):
+                    result = await self._reach(result, wait, time)
+                # The claim makes us the first. If its lock was lost and another caller has this payment, ours is a new one.
+                if await _report(sender, entry, outcome):
+                    if isinstance(result, SmtError):
+                        raise result
+                    return result
 
-    def faucet(self, amount: int):
-        """Takes money from the faucet of a development or test network."""
-        self._connection.call("smt_faucet", {"address": self.address(), "amount": str(amount)})
+    async def open_payments(self, *, timeout: float | None = None) -> list[OpenPayment]:
+        """Lists the payments whose outcome no caller has received, by seq."""
+        async with self._endpoints.within(Wait(timeout)) as wait:
+            sender = await self._sender(wait)
+            return [_open_payment(sender, entry) for entry in await sender.store.open_payments(self._payer)]
 
-    def _pay(self, payee, amount, memo):
-        terms = struct.pack("<32sQI", payee, amount, len(memo)) + memo
-        journal, name = self._load(), terms.hex()
-        if name not in journal["open"]:
-            for other, (seq, _) in list(journal["open"].items()):
-                if seq >= journal["next"]:
-                    self._settle(journal, other)
-            balance, seq, lamport = self._account(journal)
-            if balance < amount + self.fee():
-                raise SmtError("insufficient_funds", f"the account has {balance}, the payment needs {amount} and a fee of {self.fee()}")
-            head = struct.pack("<I32sQ", self._connection.network()["network"], self._key.public_key, seq)
-            journal["open"][name] = seq, self._key.sign("smt 2026-11-20 payment", head + terms + struct.pack("<Q", lamport))
-            self._save(journal)
-        fate = self._settle(journal, name)
-        journal["open"].pop(name, None)
-        self._save(journal)
-        if isinstance(fate, SmtError):
-            raise fate
-        return fate
+    async def finish_payments(self, *, timeout: float | None = None) -> list[tuple[OpenPayment, Payment | SmtError]]:
+        """Drives each open payment to its end, and returns it with its result. One that is `outcome_unknown` stays open.
 
-    def _settle(self, journal, name):
-        """Returns the payment, or the error that ends it. Raises errors that leave it open."""
-        seq, signed = journal["open"][name]
-        try:
-            fate = self._submit(signed, "final", 30)
-        except SmtError as error:
-            if error.kind in MALFORMED:
-                del journal["open"][name]
-                return error
-            if error.retryable or error.kind not in PASSED:
-                raise
-            fate = error
-        journal["next"] = max(journal["next"], seq + 1)
-        return fate
-
-    def _submit(self, signed, wait, seconds):
-        # Another replica may know the account already.
-        reply = self._connection.submit("smt_submitTransaction", {"payment": signed, "wait": wait}, seconds, "unknown_account")
-        return Payment(reply["id"], reply["stage"], signed, reply.get("receipt"))
-
-    def _account(self, journal):
-        params = {"address": self.address()}
-
-        def attempt():
-            try:
-                account = self._connection.call("smt_getAccount", params)
-            except SmtError as error:
-                if error.kind != "unknown_account":
-                    raise
-                account = {"balance": 0, "next_seq": 0, "lamport": 0}
-            if int(account["next_seq"]) < journal["next"]:
-                raise SmtError("behind", "this replica has not applied the wallet's last payment yet", True)
-            return int(account["balance"]), int(account["next_seq"]), int(account["lamport"])
-
-        return self._connection.repeat(attempt)
-
-    def _path(self):
-        return Path(self._folder, f"{self._connection.network()['network']}-{self.address()}.json")
-
-    @contextlib.contextmanager
-    def _lock_folder(self):
-        """Waits for other processes. SQLite has the only lock on files that Python offers on every system."""
-        with contextlib.ExitStack() as stack:
-            if self._folder is not None:
-                path = self._path().with_suffix(".lock")
+        Call this at the start of a program. It leaves out a payment without a key that a live call of `pay` waits for.
+        """
+        wait = Wait(timeout)
+        with contextlib.ExitStack() as claims:
+            async with self._endpoints.within(wait):
+                sender = await self._sender(wait)
+                entries = await sender.unclaimed(claims)
+            # The last one first: an earlier one may be too old for any proof, and would use up the time.
+            outcomes: dict[Entry, bytes | SmtError] = {}
+            for entry in reversed(entries):
                 try:
-                    path.parent.mkdir(parents=True, exist_ok=True)
-                    stack.enter_context(contextlib.closing(sqlite3.connect(path, timeout=120))).execute("BEGIN EXCLUSIVE")
-                except (OSError, sqlite3.Error) as error:
-                    raise SmtError("store", f"the wallet cannot lock {path}: {error}", True) from error
-            yield
+                    outcomes[entry] = await self._outcome(sender, entry, wait)
+                except SmtError as error:
+                    outcomes[entry] = error
+            # They are reported only now, so that a cancellation loses no outcome.
+            results: list[tuple[OpenPayment, Payment | SmtError]] = []
+            for entry in entries:
+                try:
+                    if isinstance(outcome := outcomes[entry], SmtError):
+                        raise outcome
+                    result = _result(sender, entry, outcome, True)
+                    if await _report(sender, entry, outcome):
+                        results.append((_open_payment(sender, entry), result))
+                except SmtError as error:
+                    results.append((_open_payment(sender, entry), error))
+            return results
 
-    def _load(self):
-        if self._folder is None:
-            return self._memory
-        try:
-            return json.loads(self._path().read_text())
-        except FileNotFoundError:
-            return {"next": 0, "open": {}}
-        except (OSError, ValueError) as error:
-            raise SmtError("store", f"the wallet cannot read {self._path()}: {error}") from error
+    async def reach(self, payment: Payment, wait: WaitFor, *, timeout: float | None = None) -> Payment:
+        """Waits until a payment has reached a later stage, according to the endpoint. Otherwise it raises `paid`."""
+        t.choice(*_REACHED).write(wait, "")
+        if isinstance(result := await self._reach(payment, wait, Wait(timeout)), SmtError):
+            raise result
+        return result
 
-    def _save(self, journal):
-        if self._folder is None:
-            return
-        path = self._path()
+    async def receipt(self, id: str, *, timeout: float | None = None) -> bytes:
+        """Returns the verified receipt of any final payment."""
+        if not isinstance(id, str) or not re.fullmatch("[0-9a-fA-F]{64}", id):
+            raise invalid("the id of a payment has 64 hex digits")
+        async with self._endpoints.within(Wait(timeout)) as wait:
+            network = await self._endpoints.network(wait)
+            return (await self._endpoints.repeat(lambda: evidence.receipt(self._endpoints, network, id.lower()), wait)).receipt
+
+    async def faucet(self, amount: int, *, timeout: float | None = None) -> None:
+        """Takes money from the faucet of a development or test network. It asks once, because each request is a payment."""
+        t.u64.read(amount, "")
+        async with self._endpoints.within(Wait(timeout)) as wait:
+            address, _ = await self._identify(wait)
+            await self._endpoints.repeat(self._endpoints.channel, wait)
+            await self._endpoints.ask("smt_faucet", address=address, amount=str(amount), timeout_ms=int(min(wait.seconds, 60) * 1000))
+
+    def history(self, *, timeout: float | None = None) -> AsyncStream[HistoryEntry]:
+        """The connection's `history` of this account."""
+        return self._stream(lambda address: history.history(self._endpoints, address, timeout), timeout, None)
+
+    def incoming(self, after: str | None = None, failed: Failed | None = None) -> AsyncStream[Payment]:
+        """The connection's `incoming` for this account."""
+        cursor = history.check_cursor(after)
+        return self._stream(lambda address: history.incoming(self._endpoints, address, cursor), float("inf"), failed)
+
+    def _stream(
+        self, source: Callable[[Address], AsyncGenerator[_T | SmtError, None]], timeout: float | None, failed: Failed | None
+    ) -> AsyncStream[_T]:
+        async def items() -> AsyncGenerator[_T | SmtError, None]:
+            async with contextlib.aclosing(source(await self.address(timeout=timeout))) as found:
+                async for item in found:
+                    yield item
+
+        return AsyncStream(self._endpoints, items(), failed)
+
+    async def _identify(self, wait: Wait) -> tuple[Address, str | None]:
+        """Returns the account's address, and the genesis hash if it is verified. Reads need none."""
         try:
-            with path.with_suffix(".new").open("w") as file:
-                json.dump(journal, file)
-                file.flush()
-                os.fsync(file.fileno())
-            os.replace(file.name, path)
-            if os.name == "posix":
-                folder = os.open(path.parent, os.O_RDONLY)
-                os.fsync(folder)
-                os.close(folder)
-        except OSError as error:
-            raise SmtError("store", f"the wallet cannot write {path}: {error}", True) from error
+            network = await self._endpoints.network(wait)
+        except SmtError as error:
+            if error.kind != "no_genesis":
+                raise
+            return address_text(account_of(self._payer), await self._endpoints.insist(_prefix, wait, "smt_nodeInfo")), None
+        return address_text(account_of(self._payer), network.prefix), network.hash
+
+    async def _sender(self, wait: Wait) -> Sender:
+        network = await self._endpoints.network(wait)
+        sender = Sender(self._endpoints, network, self._journal.store(network.hash), self._signer, self._payer)
+        await sender.evidence.recall()
+        return sender
+
+    async def _outcome(self, sender: Sender, entry: Entry, wait: Wait) -> bytes:
+        try:
+            async with self._endpoints.within(wait):
+                return await sender.outcome(entry, wait)
+        except SmtError as error:
+            raise _unknown(entry, error) from error
+
+    async def _reach(self, payment: Payment, stage: str, wait: Wait) -> Payment | SmtError:
+        def read(reply: Reply) -> str:
+            if reply.text("stage") not in _REACHED[stage]:
+                raise bad_reply(f"the payment is not {stage}")
+            return reply.text("stage")
+
+        if payment.stage in _REACHED[stage]:
+            return payment
+        try:
+            async with self._endpoints.within(wait):
+                reached = await self._endpoints.insist(read, wait, "smt_submitTransaction", payment=payment.signed.hex(), wait=stage)
+        except SmtError as error:
+            message = f"the payment is final, so do not repeat it; waiting until it is {stage} has failed: {error}"
+            return SmtError("paid", message, False, {"id": payment.id, "receipt": payment.receipt.hex()}, "final")
+        return dataclasses.replace(payment, stage=reached)
+
+
+def _check(amount: int, memo: str | bytes, wait: str, key: str | None) -> bytes:
+    """Refuses what every node would refuse, because such a payment would stay open for ever. Returns the memo's bytes."""
+    t.tuple(t.u64, t.choice(*_REACHED)).write([amount, wait], "")
+    if amount == 0:
+        raise SmtError("amount_zero", "the amount is 0")
+    memo_bytes = memo if isinstance(memo, bytes) else t.string.read(memo, "").encode()
+    if len(memo_bytes) > MEMO_BYTES_MAX:
+        raise SmtError("memo_too_long", f"a memo has at most {MEMO_BYTES_MAX} bytes, not {len(memo_bytes)}")
+    if key is not None and not 1 <= len(t.string.read(key, "").encode()) <= IDEMPOTENCY_KEY_BYTES_MAX:
+        raise invalid(f"an idempotency key has 1 to {IDEMPOTENCY_KEY_BYTES_MAX} bytes")
+    return memo_bytes
+
+
+def _result(sender: Sender, entry: Entry, outcome: bytes, replayed: bool) -> Payment | SmtError:
+    if outcome == VOID:
+        advice = "" if entry.idempotency_key is None else ". To pay again, use a new idempotency key"
+        return SmtError("void", f"something else has taken the payment's seq, so nothing was paid{advice}", False, _details(entry), "void")
+    try:
+        payment = sender.network.verify_receipt(outcome)
+    except SmtError as error:
+        raise _unknown(entry, SmtError("store", f"the journal is damaged: {error.message}")) from error
+    return dataclasses.replace(payment, idempotency_key=entry.idempotency_key, replayed=replayed)
+
+
+async def _report(sender: Sender, entry: Entry, outcome: bytes) -> bool:
+    """Closes a payment. Returns whether this caller gets its outcome: a payment without a key has only one."""
+    try:
+        return await sender.store.report(entry, outcome) or entry.idempotency_key is not None
+    except SmtError as error:
+        raise _unknown(entry, error) from error
+
+
+def _unknown(entry: Entry, cause: SmtError) -> SmtError:
+    message = f"the payment is signed and may be paid; repeat the same call to finish it: {cause}"
+    return SmtError("outcome_unknown", message, True, _details(entry))
+
+
+def _details(entry: Entry) -> dict[str, str]:
+    key = entry.idempotency_key
+    return {"id": entry.record.id.hex()} | ({} if key is None else {"idempotency_key": key})
+
+
+def _open_payment(sender: Sender, entry: Entry) -> OpenPayment:
+    record, terms = entry.record, entry.record.terms
+    payee = address_text(terms.payee, sender.network.prefix)
+    return OpenPayment(record.id.hex(), record.seq, payee, terms.amount, terms.memo, entry.idempotency_key)
+
+
+def _prefix(info: Reply) -> str:
+    if (prefix := info.text("address_prefix")) not in PREFIXES:
+        raise bad_reply("it names an unknown prefix")
+    return prefix

@@ -1,0 +1,197 @@
+"""Signs each call of an object once, and sends the same bytes until it has the outcome."""
+
+import asyncio
+import contextlib
+import itertools
+import secrets
+import struct
+import time
+from dataclasses import dataclass, field
+
+from .endpoints import Endpoints, Wait, is_unproven
+from .error import SmtError
+from .journal import Journal, Store
+from .key import Address, Signer, account_of, address_bytes, address_text, digest, public_key_of, signature
+from .network import Network
+from .reply import Reply, decimal
+
+FUEL_MAX = 1_000_000
+#: A call expires so long after it is signed.
+CALL_SECONDS = 120
+#: The default timeout. It outlasts the call, because an expired operation is answered with its outcome.
+OUTCOME_SECONDS = CALL_SECONDS + 30
+#: How far a node's time may be ahead of this machine's. A node that lies about it could hold a call back for so long.
+AHEAD_SECONDS_MAX = 3600
+#: These errors say that an endpoint lacks the history.
+FORGOTTEN = {"outcome_unknown", "pruned"}
+#: Network, object, caller, lane, seq, expiry, fuel, method, and the length of the arguments.
+_HEAD = struct.Struct("<I32s32sQQQQII")
+
+
+@dataclass(frozen=True)
+class OpenCall:
+    """A signed call whose outcome no caller has received. `arguments` are CBOR, and `expires` is in seconds since 1970."""
+
+    id: str
+    object: Address
+    caller: Address
+    method: int
+    arguments: bytes
+    expires: float
+    signed: bytes = field(repr=False)
+
+
+@dataclass
+class _Lane:
+    """Calls that run in the order of their seqs. Its number is random, so no other client with the same key uses it."""
+
+    number: int
+    #: How far the shard's time is ahead of `time.time()`.
+    ahead: float
+    next: int = 0
+    signed_at: float = 0
+
+    def is_stale(self) -> bool:
+        """The shard forgets a lane whose calls have all expired."""
+        return time.time() > self.signed_at + CALL_SECONDS / 2
+
+
+class Calls:
+    """What all clients of objects have in common on one connection."""
+
+    def __init__(self, endpoints: Endpoints, journal: Journal | None) -> None:
+        self._endpoints, self._journal = endpoints, journal
+        #: The newest ordinal seen of each object. No read may be older.
+        self._newest: dict[Address, int] = {}
+        #: The lanes that are free for a next call, by event loop, object and key. A forked process has another loop.
+        self._lanes: dict[tuple[asyncio.AbstractEventLoop, Address, bytes], _Lane] = {}
+
+    def newest(self, address: Address) -> int:
+        return self._newest.get(address, 0)
+
+    def saw(self, address: Address, news: int | SmtError) -> None:
+        """Notes an ordinal, or that of an operation that has failed."""
+        ordinal = decimal(news.details.get("ordinal", "")) or 0 if isinstance(news, SmtError) else news
+        self._newest[address] = max(self.newest(address), ordinal)
+
+    async def operate(self, signer: Signer, address: Address, method: int, arguments: bytes, wait: Wait, fuel: int = FUEL_MAX) -> bytes:
+        """Returns the answer's CBOR. The calls of one key to one object go one after the other."""
+        endpoints, caller = self._endpoints, public_key_of(signer)
+        name = (asyncio.get_running_loop(), address, caller)
+        async with contextlib.AsyncExitStack() as held:
+            claims = held.enter_context(contextlib.ExitStack())
+            async with endpoints.within(wait):
+                await held.enter_async_context(endpoints.session().lock(name))
+                network = await endpoints.network(wait)
+                target = address_bytes(address, network.prefix)
+                # While no endpoint is there, the caller can still be told that nothing was signed.
+                await endpoints.repeat(endpoints.channel, wait)
+                lane = self._lanes.pop(name, None)
+                if lane is None or lane.is_stale():
+                    lane = _Lane(secrets.randbits(64), await self._ahead_seconds(wait))
+                lane.signed_at = time.time()
+                expiry = int((lane.signed_at + lane.ahead + CALL_SECONDS) * 1e6)
+                head = _HEAD.pack(network.number, target, caller, lane.number, lane.next, expiry, fuel, method, len(arguments))
+                record = head + arguments
+                call = _open_call(network, record + await signature(signer, caller, _id(record)))
+                if store := self._journal and self._journal.store(network.hash):
+                    store.claim(bytes.fromhex(call.id), claims)
+                    await store.add_call(call.signed)
+            outcome = await self._submit(call, wait)
+            if store:
+                await _close(call, outcome, store)
+            # Only a call that is known to have run leaves its lane to the next one.
+            if isinstance(outcome, bytes) or "ordinal" in outcome.details:
+                lane.next += 1
+                self._lanes[name] = lane
+                self._forget_stale_lanes()
+        if isinstance(outcome, SmtError):
+            raise outcome
+        return outcome
+
+    async def open_calls(self, wait: Wait) -> list[OpenCall]:
+        if self._journal is None:
+            return []
+        async with self._endpoints.within(wait):
+            network = await self._endpoints.network(wait)
+            return [_open_call(network, signed) for signed in await self._journal.store(network.hash).calls()]
+
+    async def finish_calls(self, wait: Wait) -> list[tuple[OpenCall, bytes | SmtError]]:
+        if self._journal is None:
+            return []
+        with contextlib.ExitStack() as claims:
+            async with self._endpoints.within(wait):
+                network = await self._endpoints.network(wait)
+                store = self._journal.store(network.hash)
+                claimed = {signed for signed in await store.calls() if store.claim(_id(signed[:-64]), claims)}
+                # One may have been finished just before its claim was free.
+                calls = [_open_call(network, signed) for signed in await store.calls() if signed in claimed]
+            outcomes = [(call, await self._submit(call, wait)) for call in calls]
+            # Only now, so that a cancellation loses no outcome.
+            for call, outcome in outcomes:
+                await _close(call, outcome, store)
+            return outcomes
+
+    async def _submit(self, call: OpenCall, wait: Wait) -> bytes | SmtError:
+        """Returns the answer, the node's definite error, or `outcome_unknown`."""
+        endpoints, forgotten = self._endpoints, itertools.count(1)
+
+        async def attempt() -> bytes:
+            reply = await endpoints.ask("smt_submitOperation", operation=call.signed.hex())
+            answer = reply.hex("answer")
+            self.saw(call.object, reply.number("ordinal"))
+            return answer
+
+        def again(error: SmtError) -> bool:
+            if error.refused:
+                return False
+            # Others may know what one replica has forgotten. At `seq_conflict` ours may still win in other replicas.
+            if error.kind in FORGOTTEN:
+                return next(forgotten) < len(endpoints.urls)
+            return error.retryable or not error.from_node or error.kind == "seq_conflict"
+
+        try:
+            async with endpoints.within(wait):
+                return await endpoints.repeat(attempt, wait, again)
+        except SmtError as error:
+            is_forgotten = error.kind in FORGOTTEN and not error.refused
+            if error.from_node and not error.retryable and not is_forgotten:
+                self.saw(call.object, error)
+                return error
+            details = {"id": call.id, "operation": call.signed.hex()}
+            return SmtError("outcome_unknown", f"the call is signed and may have run: {error}", False, details, from_node=is_forgotten)
+
+    async def _ahead_seconds(self, wait: Wait) -> float:
+        async def attempt() -> float:
+            return (await self._endpoints.ask("smt_nodeInfo")).number("time_us") / 1e6 - time.time()
+
+        # An error here must not pass for the outcome of a call.
+        ahead = await self._endpoints.repeat(attempt, wait, is_unproven)
+        if ahead > AHEAD_SECONDS_MAX:
+            raise SmtError("wrong_clock", f"this machine's clock is {ahead // 60:.0f} minutes behind the node's; set the one that is wrong")
+        return ahead
+
+    def _forget_stale_lanes(self) -> None:
+        for name, lane in list(itertools.islice(self._lanes.items(), 2)):
+            if lane.is_stale():
+                self._lanes.pop(name, None)
+
+
+async def _close(call: OpenCall, outcome: bytes | SmtError, store: Store) -> None:
+    """Removes a call from the journal, unless its outcome can still be learned."""
+    if isinstance(outcome, SmtError) and outcome.kind == "outcome_unknown" and not outcome.refused:
+        if not outcome.from_node or time.time() < call.expires:
+            return
+    # The outcome matters more to the caller. A call that stays is only submitted again, which has no effect.
+    with contextlib.suppress(SmtError):
+        await store.remove_call(call.signed)
+
+
+def _id(record: bytes) -> bytes:
+    return digest("smt 2026-12-22 operation", record)
+
+
+def _open_call(network: Network, signed: bytes) -> OpenCall:
+    _, target, caller, _, _, expiry, _, method, _ = _HEAD.unpack_from(signed)
+    addresses = address_text(target, network.prefix), address_text(account_of(caller), network.prefix)
+    return OpenCall(_id(signed[:-64]).hex(), *addresses, method, signed[_HEAD.size : -64], expiry / 1e6, signed)

@@ -1,0 +1,149 @@
+"""A shard's committees from genesis on, and the snapshot headers that they certify.
+
+Of each replica's two signatures only the one by ed25519 is verified. A quorum of those binds an honest majority.
+"""
+
+import functools
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import TypeAlias
+
+from .codec import Reader, little, need
+from .key import digest, is_signed
+from .poseidon import halves, poseidon_list, unpack_point
+
+REPLICAS_MAX = 27
+HAND_OVERS_MAX = 256
+LEVEL_MAX = 9
+#: A replica's two public keys, with their proofs of possession.
+MEMBER_BYTES = 192
+
+#: A replica's index, its ed25519 signature, and the digest that it has signed.
+Vote: TypeAlias = tuple[int, bytes, bytes]
+
+
+@dataclass(frozen=True)
+class Header:
+    """A snapshot header. `home` is the encoding of its network and shard."""
+
+    home: bytes
+    epoch: int
+    state_root: bytes
+    committee: int
+    next: int
+    digest: bytes
+
+    @staticmethod
+    def read(reader: Reader) -> "Header":
+        start = reader.at
+        home, epoch = reader.take(9), reader.number(8)
+        _predecessor, state_root = reader.take(32), reader.take(32)
+        _supply_and_clocks = reader.take(8 + 32 + 8 + 17)
+        committee, following = int.from_bytes(reader.take(32)), int.from_bytes(reader.take(32))
+        _rules, more, level = reader.take(2), reader.number(32), reader.count(LEVEL_MAX)
+        need(more == 0 and level == home[4], "a header is malformed")
+        _levels_and_links = reader.take(80 * level + 32)
+        return Header(home, epoch, state_root, committee, following, digest("smt 2026-11-20 snapshot header", reader.since(start)))
+
+
+@dataclass(frozen=True)
+class Committee:
+    """The replicas of a shard from the epoch `since` on."""
+
+    home: bytes
+    since: int
+    members: tuple[bytes, ...]
+
+    @functools.cached_property
+    def digest(self) -> bytes:
+        """Its name in receipts."""
+        return digest("smt 2026-11-20 committee", self.home, little(self.since, 8), little(len(self.members), 4), *self.members)
+
+    @functools.cached_property
+    def element(self) -> int:
+        """Its name in headers."""
+        return poseidon_list(halves(self.digest) + [part for member in self.members for part in unpack_point(member[32:64])])
+
+    def check_quorum(self, votes: Sequence[Vote]) -> None:
+        size, signers = len(self.members), [replica for replica, _, _ in votes]
+        need(len(votes) == (2 if size == 3 else 2 * size // 3 + 1), "not a quorum has signed")
+        need(signers == sorted(set(signers)) and signers[-1] < size, "its signers are out of order")
+        for replica, signature, signed in votes:
+            need(is_signed(self.members[replica][:32], signed, signature), f"replica {replica} has not signed")
+
+    def check_header(self, header: Header, signatures: Sequence[tuple[int, bytes]]) -> None:
+        need(header.home == self.home and header.epoch >= self.since, "a header is of another shard or time")
+        self.check_quorum([(replica, signature, header.digest) for replica, signature in signatures])
+        need(header.committee == self.element, "a header names another committee")
+
+
+@dataclass(frozen=True)
+class HandOver:
+    """The claim that a committee has closed with `header`, and that `members` follow it."""
+
+    header: Header
+    signatures: tuple[tuple[int, bytes], ...]
+    members: tuple[bytes, ...]
+    encoding: bytes
+
+    @staticmethod
+    def read(reader: Reader) -> "HandOver":
+        start, header = reader.at, Header.read(reader)
+        signatures = tuple((reader.number(1), reader.take(128)[:64]) for _ in range(reader.count(REPLICAS_MAX)))
+        return HandOver(header, signatures, read_members(reader), reader.since(start))
+
+    def successor(self, old: Committee) -> Committee:
+        """Verifies that this closes `old`."""
+        old.check_header(self.header, self.signatures)
+        size = len(old.members)
+        replaced = [seat for seat, (before, after) in enumerate(zip(old.members, self.members)) if before != after]
+        need(len(self.members) == size and len(replaced) == 1, "a hand-over does not replace exactly one seat")
+        need(size > 3 or replaced[0] not in dict(self.signatures), "a seat has signed its own replacement")
+        need(all(len({member[at : at + 32] for member in self.members}) == size for at in (0, 32)), "two seats share a key")
+        need(self.header.epoch + 1 < 2**64, "a hand-over has no next epoch")
+        new = Committee(old.home, self.header.epoch + 1, self.members)
+        need(new.element == self.header.next, "a hand-over has other members than its header names")
+        return new
+
+
+def read_members(reader: Reader) -> tuple[bytes, ...]:
+    return tuple(reader.take(MEMBER_BYTES) for _ in range(reader.count(REPLICAS_MAX)))
+
+
+class Succession:
+    """The committees of one shard that this client has verified. The keys of a closed one may have leaked."""
+
+    def __init__(self, first: Committee) -> None:
+        self._first = first
+        #: Each hand-over with the committee that it appoints. It is replaced as a whole, so threads can share it.
+        self._steps: tuple[tuple[HandOver, Committee], ...] = ()
+
+    @property
+    def hand_overs(self) -> list[HandOver]:
+        return [hand_over for hand_over, _ in self._steps]
+
+    def follow(self, shown: Sequence[HandOver]) -> list[Committee]:
+        """Verifies hand-overs from genesis on and remembers the new ones. Returns the committees that they name, the first included."""
+        committees = [self._first]
+        for number, hand_over in enumerate(shown):
+            steps = self._steps
+            if number >= len(steps):
+                self._steps = steps = (*steps, (hand_over, hand_over.successor(committees[-1])))
+            elif hand_over != steps[number][0]:
+                # Other replicas may have signed the same hand-over.
+                need(hand_over.successor(committees[-1]) == steps[number][1], "a hand-over contradicts one that is known")
+            committees.append(steps[number][1])
+        return committees
+
+    def closing(self, committee: Committee) -> Header | None:
+        """The last header of a committee that is known to have closed."""
+        return next((hand_over.header for hand_over, _ in self._steps if hand_over.header.epoch >= committee.since), None)
+
+    def at(self, epoch: int) -> Committee:
+        """The committee that signs the header of an epoch, as far as is known."""
+        return next((committee for _, committee in reversed(self._steps) if committee.since <= epoch), self._first)
+
+    def check_header(self, header: Header, signatures: Sequence[tuple[int, bytes]]) -> None:
+        committee = self.at(header.epoch)
+        need(self.closing(committee) in (None, header), "the committee that signed has closed since")
+        committee.check_header(header, signatures)

@@ -1,0 +1,100 @@
+"""Fetches what a shard's committee has signed about an account, and verifies it. What does not verify is a `bad_reply`.
+
+Each function makes one attempt.
+"""
+
+import contextlib
+from collections.abc import Iterator
+
+from . import proofs
+from .codec import Reader, Unproven, need
+from .committee import HAND_OVERS_MAX, HandOver, Header
+from .endpoints import Endpoints
+from .error import SmtError, bad_reply
+from .journal import Store
+from .key import address_text
+from .network import Network
+from .payment import Payment
+from .reply import Reply, unhex
+
+
+async def receipt(endpoints: Endpoints, network: Network, id: str, reply: Reply | None = None) -> Payment:
+    """The payment with exactly this id. Its receipt is fetched unless `reply` has it."""
+    if reply is None or not reply.has("receipt"):
+        reply = await endpoints.ask("smt_getReceipt", id=id)
+    shown = reply.hex("receipt")
+    try:
+        payment = network.verify_receipt(shown)
+    except SmtError as error:
+        raise bad_reply(error.message) from None
+    if payment.id != id:
+        raise bad_reply("the receipt is for another payment")
+    return payment
+
+
+class Evidence:
+    """The proofs about one account. The hand-overs that they rest on are kept in the journal, so a closed committee stays closed."""
+
+    def __init__(self, endpoints: Endpoints, network: Network, store: Store, account: bytes) -> None:
+        self._endpoints, self._network, self._store, self._account = endpoints, network, store, account
+        self._shard = network.shard_of(account)
+        self._succession = network.succession(self._shard)
+        #: How many hand-overs the journal is known to have.
+        self._stored = 0
+
+    async def recall(self) -> None:
+        """Reads the hand-overs of the journal."""
+        stored = await self._store.hand_overs(self._shard)
+        try:
+            self._succession.follow([_hand_over(encoding) for encoding in stored])
+        except Unproven as error:
+            raise SmtError("store", f"the journal has a hand-over that does not verify: {error}") from None
+        self._stored = len(stored)
+
+    async def receipt(self, id: bytes, reply: Reply | None = None) -> Payment:
+        payment = await receipt(self._endpoints, self._network, id.hex(), reply)
+        await self._remember()
+        return payment
+
+    async def next_seq(self) -> int:
+        """The account's next seq in a certified state. The current one may be higher, never lower."""
+        reply = await self._endpoints.ask("smt_getProof", address=address_text(self._account, self._network.prefix))
+        with _from_endpoint():
+            return proofs.next_seq(reply.hex("proof"), (await self._certified(reply)).state_root, self._account, self._network.level)
+
+    async def consumer(self, seq: int, known: str) -> bytes | None:
+        """The id of the payment that has taken a seq, or None if it was skipped. Nodes find the seq by the id of a payment, `known`."""
+        reply = await self._endpoints.ask("smt_getSeqProof", id=known)
+        with _from_endpoint():
+            header = await self._certified(reply)
+            return proofs.consumer(reply.hex("proof"), header.state_root, header.epoch, self._account, seq)
+
+    async def _certified(self, reply: Reply) -> Header:
+        header = Header.read(reader := Reader(reply.hex("header")))
+        reader.end()
+        signatures = [(signature.count("replica"), signature.hex("ed25519", 64)) for signature in reply.parts("signatures")]
+        if header.committee != self._succession.at(header.epoch).element:
+            shown = (await self._endpoints.ask("smt_getHandOvers", shard=self._network.shard_word(self._shard))).texts("hand_overs")
+            self._succession.follow([_hand_over(unhex(text) or b"") for text in shown[:HAND_OVERS_MAX]])
+            await self._remember()
+        self._succession.check_header(header, signatures)
+        return header
+
+    async def _remember(self) -> None:
+        for number, hand_over in enumerate(self._succession.hand_overs[self._stored :], self._stored):
+            await self._store.add_hand_over(self._shard, number, hand_over.encoding)
+            self._stored = number + 1
+
+
+def _hand_over(encoding: bytes) -> HandOver:
+    hand_over = HandOver.read(Reader(encoding))
+    need(hand_over.encoding == encoding, "a hand-over has more bytes than it should")
+    return hand_over
+
+
+@contextlib.contextmanager
+def _from_endpoint() -> Iterator[None]:
+    try:
+        yield
+    except Unproven as error:
+        raise bad_reply(f"the proof does not verify: {error}") from None

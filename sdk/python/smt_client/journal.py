@@ -1,0 +1,250 @@
+"""Stores signed payments and calls before they are sent, in one SQLite database for each network: `python/GENESIS/journal.sqlite3`.
+
+**A seq is used once**, and so is an idempotency key: unique indexes see to that, not the locks. A lock on an account makes its payers take
+turns. A lock on a payment or call, its *claim*, says that a live caller will get its outcome.
+
+A transaction runs in the event loop without a pause, so a cancellation never comes between its commit and its caller. One that writes
+takes as long as the disk needs to sync.
+"""
+
+import asyncio
+import contextlib
+import os
+import random
+import sqlite3
+import sys
+import time
+from collections.abc import AsyncIterator, Callable, Iterator, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any, TypeAlias
+
+from .codec import Reader, Unproven
+from .error import SmtError, invalid
+from .locks import NO_FORK, try_lock
+from .payment import Record
+
+#: How long another process may keep the database.
+_BUSY_SECONDS = 10
+_POLL_SECONDS = 0.01
+_VERSION = 1
+_SCHEMA = (
+    # `seq` is big endian, because SQLite's integers are signed. `outcome` is a verified receipt, or empty for a payment proven void.
+    """CREATE TABLE payments (
+        payer BLOB NOT NULL, seq BLOB NOT NULL, signed BLOB NOT NULL, idempotency_key TEXT, outcome BLOB,
+        reported INTEGER NOT NULL DEFAULT 0, PRIMARY KEY (payer, seq), UNIQUE (payer, idempotency_key))""",
+    "CREATE INDEX open_payments ON payments (payer, seq) WHERE reported = 0",
+    "CREATE TABLE hand_overs (shard INTEGER NOT NULL, number INTEGER NOT NULL, encoding BLOB NOT NULL, PRIMARY KEY (shard, number))",
+    "CREATE TABLE calls (signed BLOB NOT NULL UNIQUE)",
+    f"PRAGMA user_version = {_VERSION}",
+)
+#: The outcome of a payment whose seq something else has taken.
+VOID = b""
+
+
+class Journal:
+    """Where a client keeps what it has signed. Threads and processes can share a folder, unless it is on a network file system.
+
+    The default is `SMT_WALLET_DIR` if that is set, and otherwise `smt-client` in the user's data directory.
+    """
+
+    def __init__(self, folder: str | os.PathLike[str] | None = None) -> None:
+        if folder == "" or not isinstance(folder, str | os.PathLike | None):
+            raise invalid("a journal is a `Journal`, or the path of a folder")
+        #: None for a journal in memory.
+        self.folder: Path | None = Path(folder or _default_folder()).absolute()
+        self._stores: dict[str, Store] = {}
+
+    @staticmethod
+    def in_memory() -> "Journal":
+        """A journal that ends with its process, for tests. After a crash, nobody knows what it has paid."""
+        journal = Journal(".")
+        journal.folder = None
+        return journal
+
+    def store(self, genesis: str) -> "Store":
+        """The part of one network. It is for the library's own use."""
+        return self._stores.setdefault(genesis, Store(self.folder and self.folder / "python" / genesis))
+
+
+#: A journal, or its folder.
+JournalLike: TypeAlias = Journal | str | os.PathLike[str]
+
+
+@dataclass(frozen=True)
+class Entry:
+    """A stored payment. `outcome` is None until there is a proof."""
+
+    record: Record
+    signed: bytes
+    idempotency_key: str | None
+    outcome: bytes | None = None
+
+
+class Store:
+    """The journal of one network. Every failure is the error `store`."""
+
+    def __init__(self, folder: Path | None) -> None:
+        self._folder = folder
+        self._process = os.getpid()
+        self._memory: sqlite3.Connection | None = None
+        self._memory_locks: set[str] = set()
+
+    async def last(self, payer: bytes) -> Entry | None:
+        """The payment with the highest seq."""
+        return next(iter(await self._entries("WHERE payer = ? ORDER BY seq DESC LIMIT 1", payer)), None)
+
+    async def by_key(self, payer: bytes, idempotency_key: str) -> Entry | None:
+        return next(iter(await self._entries("WHERE payer = ? AND idempotency_key = ?", payer, idempotency_key)), None)
+
+    async def open_payments(self, payer: bytes) -> list[Entry]:
+        """Those whose outcome no caller has received, by seq."""
+        return await self._entries("INDEXED BY open_payments WHERE payer = ? AND reported = 0 ORDER BY seq", payer)
+
+    async def record(self, entry: Entry) -> bool:
+        """Stores a payment durably. Returns False if its seq or its idempotency key is taken."""
+        sql = "INSERT OR IGNORE INTO payments (payer, seq, signed, idempotency_key) VALUES (?, ?, ?, ?)"
+        return await self._change(sql, *_place(entry), entry.signed, entry.idempotency_key)
+
+    async def settle(self, entry: Entry, outcome: bytes) -> None:
+        await self._change("UPDATE payments SET outcome = ? WHERE payer = ? AND seq = ? AND outcome IS NULL", outcome, *_place(entry))
+
+    async def report(self, entry: Entry, outcome: bytes) -> bool:
+        """Notes that a caller gets this outcome now. Returns whether it is the first."""
+        sql = "UPDATE payments SET outcome = coalesce(outcome, ?), reported = 1 WHERE payer = ? AND seq = ? AND reported = 0"
+        return await self._change(sql, outcome, *_place(entry))
+
+    async def hand_overs(self, shard: int) -> list[bytes]:
+        return [encoding for (encoding,) in await self._select("SELECT encoding FROM hand_overs WHERE shard = ? ORDER BY number", shard)]
+
+    async def add_hand_over(self, shard: int, number: int, encoding: bytes) -> None:
+        await self._change("INSERT OR IGNORE INTO hand_overs VALUES (?, ?, ?)", shard, number, encoding)
+
+    async def calls(self) -> list[bytes]:
+        """The signed operations, oldest first."""
+        return [signed for (signed,) in await self._select("SELECT signed FROM calls ORDER BY rowid")]
+
+    async def add_call(self, signed: bytes) -> None:
+        await self._change("INSERT OR IGNORE INTO calls VALUES (?)", signed)
+
+    async def remove_call(self, signed: bytes) -> bool:
+        return await self._change("DELETE FROM calls WHERE signed = ?", signed)
+
+    def claim(self, id: bytes, claims: contextlib.ExitStack) -> bool:
+        """Takes a lock until `claims` is closed, unless somebody has it."""
+        if release := self._try_lock(id.hex()):
+            claims.callback(release)
+        return release is not None
+
+    @contextlib.asynccontextmanager
+    async def turn(self, payer: bytes) -> AsyncIterator[None]:
+        """Waits until nobody else signs for an account."""
+        with contextlib.ExitStack() as claims:
+            while not self.claim(payer, claims):
+                await _pause()
+            yield
+
+    def _try_lock(self, name: str) -> Callable[[], None] | None:
+        with self._errors(), NO_FORK:
+            if self._folder:
+                _make_folder(self._folder)
+                return try_lock(self._folder / f"{name}.lock")
+            if name in self._memory_locks:
+                return None
+            self._memory_locks.add(name)
+            return lambda: self._memory_locks.discard(name)
+
+    async def _entries(self, condition: str, *values: object) -> list[Entry]:
+        rows = await self._select(f"SELECT signed, idempotency_key, outcome FROM payments {condition}", *values)
+        with self._errors():
+            return [Entry(Record.read(Reader(signed)), signed, key, outcome) for signed, key, outcome in rows]
+
+    async def _select(self, sql: str, *values: object) -> list[Any]:
+        return (await self._execute(sql, values))[0]
+
+    async def _change(self, sql: str, *values: object) -> bool:
+        """Returns whether a row has changed."""
+        return (await self._execute(sql, values))[1] > 0
+
+    async def _execute(self, sql: str, values: Sequence[object]) -> tuple[list[Any], int]:
+        end = time.monotonic() + _BUSY_SECONDS
+        with self._errors():
+            while True:
+                try:
+                    with NO_FORK, self._database() as database, database:
+                        database.execute("BEGIN EXCLUSIVE")
+                        self._prepare(database)
+                        cursor = database.execute(sql, values)
+                        return cursor.fetchall(), cursor.rowcount
+                except sqlite3.OperationalError as error:
+                    if error.sqlite_errorcode & 0xFF != sqlite3.SQLITE_BUSY or time.monotonic() > end:
+                        raise
+                await _pause()
+
+    @contextlib.contextmanager
+    def _database(self) -> Iterator[sqlite3.Connection]:
+        if self._folder is None:
+            if self._process != os.getpid():
+                raise SmtError("store", "a journal in memory cannot be shared with a forked process: give the wallet a folder")
+            self._memory = self._memory or sqlite3.connect(":memory:", isolation_level=None, check_same_thread=False)
+            yield self._memory
+            return
+        _make_folder(self._folder)
+        # It is opened for each transaction, because an open database must not be carried across a fork.
+        with contextlib.closing(sqlite3.connect(self._folder / "journal.sqlite3", timeout=0, isolation_level=None)) as database:
+            database.execute("PRAGMA synchronous = EXTRA")
+            database.execute("PRAGMA fullfsync = ON")
+            yield database
+
+    def _prepare(self, database: sqlite3.Connection) -> None:
+        (version,) = database.execute("PRAGMA user_version").fetchone()
+        if version == 0:
+            for statement in _SCHEMA:
+                database.execute(statement)
+        elif version != _VERSION:
+            raise SmtError("store", f"the journal in {self._folder} has version {version}, but this library reads {_VERSION}")
+
+    @contextlib.contextmanager
+    def _errors(self) -> Iterator[None]:
+        try:
+            yield
+        except (OSError, sqlite3.Error, Unproven) as error:
+            raise SmtError("store", f"cannot use the journal in {self._folder or 'memory'}: {error}") from error
+
+
+def journal_of(journal: JournalLike | None) -> Journal:
+    return journal if isinstance(journal, Journal) else Journal(journal)
+
+
+def _place(entry: Entry) -> tuple[bytes, bytes]:
+    return entry.record.payer, entry.record.seq.to_bytes(8)
+
+
+async def _pause() -> None:
+    await asyncio.sleep(_POLL_SECONDS * random.uniform(0.5, 1.5))
+
+
+def _default_folder() -> Path:
+    if named := os.environ.get("SMT_WALLET_DIR"):
+        return Path(named)
+    variable = "LOCALAPPDATA" if sys.platform == "win32" else "XDG_DATA_HOME"
+    if os.path.isabs(data := os.environ.get(variable, "")):
+        return Path(data, "smt-client")
+    try:
+        return Path.home() / ("Library/Application Support" if sys.platform == "darwin" else ".local/share") / "smt-client"
+    except RuntimeError:
+        raise SmtError("store", "this user has no home directory: give the wallet a folder, or set SMT_WALLET_DIR") from None
+
+
+def _make_folder(folder: Path) -> None:
+    """Makes a folder and those above it, for this user alone and durably."""
+    if folder.is_dir():
+        return
+    _make_folder(folder.parent)
+    folder.mkdir(0o700, exist_ok=True)
+    if sys.platform != "win32":
+        descriptor = os.open(folder.parent, os.O_RDONLY)
+        try:
+            os.fsync(descriptor)
+        finally:
+            os.close(descriptor)

@@ -1,0 +1,83 @@
+"""Poseidon over the scalar field of BN254 with circomlib's parameters: the hash of a genesis, and of a committee's keys.
+
+It hashes only public values. The constants are drawn as the Poseidon paper says, which takes less room than listing them.
+"""
+
+import functools
+import itertools
+from collections.abc import Iterator, Sequence
+
+P = 21888242871839275222246405745257275088548364400416034343698204186575808495617
+_FULL_ROUNDS = 8
+#: By the number of inputs, from one on.
+_PARTIAL_ROUNDS = (56, 57, 56, 60, 60, 63, 64, 63, 60, 66, 60, 65)
+
+
+def poseidon(inputs: Sequence[int]) -> int:
+    """Hashes 1 to 12 elements. The first hash of each length takes about 50 ms, later ones a few."""
+    rounds, matrix = _parameters(len(inputs) + 1)
+    state = [0, *inputs]
+    for number, constants in enumerate(rounds):
+        state = [value + constant for value, constant in zip(state, constants)]
+        is_partial = _FULL_ROUNDS // 2 <= number < len(rounds) - _FULL_ROUNDS // 2
+        state = [value if is_partial and place else pow(value, 5, P) for place, value in enumerate(state)]
+        state = [sum(factor * value for factor, value in zip(row, state)) % P for row in matrix]
+    return state[0]
+
+
+def poseidon_list(elements: Sequence[int]) -> int:
+    """Hashes any number of elements."""
+    state = len(elements)
+    for start in range(0, len(elements), 11):
+        state = poseidon([state, *elements[start : start + 11]])
+    return state
+
+
+def halves(digest: bytes) -> list[int]:
+    """A digest as two elements."""
+    return [int.from_bytes(digest[:16]), int.from_bytes(digest[16:])]
+
+
+def unpack_point(key: bytes) -> list[int]:
+    """x and y of a packed BabyJubJub key. Bytes that are no point give numbers that no committee has signed."""
+    is_upper, y = divmod(int.from_bytes(key, "little"), 2**255)
+    x = _square_root((1 - y * y) * pow(168700 - 168696 * y * y, P - 2, P) % P)
+    return [x if (x > P // 2) == is_upper else -x % P, y]
+
+
+def _square_root(square: int) -> int:
+    """By Tonelli and Shanks. P − 1 is 2^28 times an odd number, and 5 is no square."""
+    odd = (P - 1) >> 28
+    root, rest, unit = pow(square, (odd + 1) // 2, P), pow(square, odd, P), pow(5, odd, P)
+    for order in range(26, -1, -1):
+        if pow(rest, 1 << order, P) != 1:
+            root, rest = root * unit % P, rest * unit * unit % P
+        unit = unit * unit % P
+    return root
+
+
+@functools.cache
+def _parameters(width: int) -> tuple[list[list[int]], list[list[int]]]:
+    """The constants of each round, and the matrix."""
+    partial = _PARTIAL_ROUNDS[width - 2]
+    bits = _grain(f"01{0:04b}{254:012b}{width:012b}{_FULL_ROUNDS:010b}{partial:010b}" + "1" * 30)
+    numbers = (int("".join(itertools.islice(bits, 254)), 2) for _ in itertools.count())
+    elements = (number for number in numbers if number < P)
+    rounds = [list(itertools.islice(elements, width)) for _ in range(_FULL_ROUNDS + partial)]
+    xs, ys = (list(itertools.islice(numbers, width)) for _ in range(2))
+    return rounds, [[pow(x + y, -1, P) for y in ys] for x in xs]
+
+
+def _grain(seed: str) -> Iterator[str]:
+    """The bits of the Grain shift register. Of each pair that it makes, the first says whether the second counts."""
+    state = int(seed[::-1], 2)
+    for step in itertools.count():
+        # The nearest tap is 18 places back, so 16 bits can be made at once.
+        made = (state >> 62 ^ state >> 51 ^ state >> 38 ^ state >> 23 ^ state >> 13 ^ state) & 0xFFFF
+        state = state >> 16 | made << 64
+        if step >= 160 // 16:
+            yield from _KEPT[made & 0xFF] + _KEPT[made >> 8]
+
+
+#: The bits that count among the four pairs of a byte, lowest first.
+_KEPT = ["".join(str(byte >> at + 1 & 1) for at in (0, 2, 4, 6) if byte >> at & 1) for byte in range(256)]

@@ -1,0 +1,82 @@
+"""Publishes programs and creates objects, through the registry of the endpoint's shard."""
+
+import contextlib
+
+import cbor2
+
+from . import form as t
+from .calls import Calls
+from .endpoints import Endpoints, Wait
+from .error import SmtError, bad_reply, invalid
+from .key import Address, Signer, address_text, digest, split_address
+from .reply import unhex
+
+MODULE_BYTES_MAX = 128 << 10
+PART_BYTES = 8000
+FUEL_MAX = 8_000_000
+_UPLOAD, _PUBLISH, _CREATE = 1, 2, 3
+
+
+class Registry:
+    """A program belongs to the shard in which it was published. So a connection keeps to one registry, even if its endpoint changes."""
+
+    def __init__(self, endpoints: Endpoints, calls: Calls) -> None:
+        self._endpoints, self._calls = endpoints, calls
+        self._address: Address | None = None
+
+    async def publish(self, module: bytes, signer: Signer, wait: Wait) -> str:
+        if not isinstance(module, bytes) or not module.startswith(b"\0asm"):
+            raise invalid("a module is the bytes of a .wasm file, as `smt-node object build` makes it")
+        if len(module) > MODULE_BYTES_MAX:
+            raise invalid(f"the module has {len(module)} bytes; at most {MODULE_BYTES_MAX} are allowed")
+        program = digest("smt 2026-12-22 program", module)
+        async with self._endpoints.within(wait):
+            if await self._is_published(program, module, wait):
+                return program.hex()
+        parts = [module[start : start + PART_BYTES] for start in range(0, len(module), PART_BYTES)]
+        for number, part in enumerate(parts):
+            await self._call(signer, _UPLOAD, [program, number, part], wait)
+        await self._call(signer, _PUBLISH, [program, len(parts)], wait)
+        return program.hex()
+
+    async def create(self, program: str, signer: Signer, wait: Wait) -> Address:
+        name = unhex(program) if isinstance(program, str) else None
+        if name is None or len(name) != 32:
+            raise invalid("a program is named by 64 hex digits, as `publish` returns them")
+        answer = await self._call(signer, _CREATE, [name], wait)
+        return t.address.decode(answer, split_address(self._address or "")[0])
+
+    async def _call(self, signer: Signer, method: int, values: list[object], wait: Wait) -> bytes:
+        async with self._endpoints.within(wait):
+            registry = self._address or await self._find(wait)
+        try:
+            return await self._calls.operate(signer, registry, method, cbor2.dumps(values), wait, FUEL_MAX)
+        except SmtError as error:
+            if error.kind != "no_quota":
+                raise
+            advice = "the key has no storage in this shard: buy some with `smt-node object fund`"
+            raise SmtError("no_quota", advice, False, error.details, refused=error.refused, from_node=True) from error
+
+    async def _is_published(self, program: bytes, module: bytes, wait: Wait) -> bool:
+        """Only saves an upload, so any doubt means no."""
+        if await self._find(wait) == self._address:
+            with contextlib.suppress(SmtError):
+                return (await self._endpoints.ask("smt_getProgram", program=program.hex())).hex("module") == module
+        return False
+
+    async def _find(self, wait: Wait) -> Address:
+        """Returns the registry of the present endpoint. It is checked, or an endpoint could have the key call any object."""
+        network = await self._endpoints.network(wait)
+
+        async def attempt() -> Address:
+            info = await self._endpoints.ask("smt_nodeInfo")
+            if not info.has("registry"):
+                raise SmtError("no_objects", "this network has no shared objects")
+            _, said = split_address(info.address("registry"))
+            if said != network.registry(network.shard_of(said)):
+                raise bad_reply("it names another object as the registry")
+            return address_text(said, network.prefix)
+
+        found = await self._endpoints.repeat(attempt, wait)
+        self._address = self._address or found
+        return found

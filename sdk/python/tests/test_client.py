@@ -1,0 +1,224 @@
+"""What only Python has: forks, threads, asyncio and its cancellation. The common cases in sdk/cases test the rules of all clients.
+
+SMT_NODE names the node's binary.
+"""
+
+import asyncio
+import contextlib
+import json
+import multiprocessing
+import os
+import re
+import subprocess
+import sys
+import tempfile
+import threading
+import unittest
+from pathlib import Path
+
+from websockets.asyncio.client import connect
+from websockets.asyncio.server import serve
+from websockets.exceptions import ConnectionClosed
+
+import smt_client
+from smt_client import AsyncConnection, AsyncSharedObject, AsyncWallet, Connection, Journal, Key, SharedObject, SmtError, Wallet, t
+
+PAYEE = Key.make().address("smtdev")
+FORK = multiprocessing.get_context("fork")
+
+
+def setUpModule():
+    global URL, TABLE, FOLDER
+    if not (binary := os.environ.get("SMT_NODE")):
+        raise unittest.SkipTest("SMT_NODE names no binary of smt-node")
+    FOLDER = unittest.enterModuleContext(tempfile.TemporaryDirectory())
+    env = {name: value for name, value in os.environ.items() if not name.startswith("SMT_")} | {"TMPDIR": FOLDER}
+    command = [binary, "dev", "--json", "--shards", "1", "--rpc-port", "0"]
+    node = unittest.enterModuleContext(subprocess.Popen(command, env=env, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL))
+    unittest.addModuleCleanup(node.kill)
+    URL = json.loads(node.stdout.readline())["rpc"][0]["url"].replace("http", "ws")
+    with Connection(URL) as connection:
+        TABLE = connection.info()["object"]
+
+
+def add(table, name, by=1, **options):
+    return table.change(3, t.tuple(t.string, t.i64), [name, by], t.i64, **options)
+
+
+def get(table, name):
+    return table.ask(4, t.tuple(t.string), [name], t.option(t.string))
+
+
+def in_forks(count, work):
+    """Runs `work(number)` in forked processes at once, and returns the results."""
+    results = FORK.Queue()
+    workers = [FORK.Process(target=lambda number: results.put(work(number)), args=[number]) for number in range(count)]
+    for worker in workers:
+        worker.start()
+    found = [results.get(timeout=60) for _ in workers]
+    for worker in workers:
+        worker.join()
+    return found
+
+
+class Blocking(unittest.TestCase):
+    def setUp(self):
+        self.connection, self.key = self.enterContext(Connection(URL)), Key.make()
+        self.table, self.wallet = SharedObject(self.connection, TABLE, self.key), Wallet(self.connection, self.key, FOLDER)
+
+    def test_forked_processes_get_their_own_answers_and_leave_the_parent_alone(self):
+        add(self.table, "forks")
+        totals = get(self.table, "forks").watch()
+        self.assertEqual(next(totals), "1")
+
+        def work(number):
+            self.assertRaisesRegex(SmtError, "closed", next, totals)
+            sums = [add(self.table, f"fork {number}", number + 1) for _ in range(5)]
+            self.connection.close()
+            return sums == [(number + 1) * times for times in range(1, 6)]
+
+        self.assertEqual(in_forks(4, work), [True] * 4)
+        self.assertEqual((add(self.table, "forks"), totals.next(30)), (2, "2"))
+
+    def test_forked_processes_share_a_journal(self):
+        self.wallet.faucet(100)
+
+        def work(_):
+            return self.wallet.pay(PAYEE, 1).id, self.wallet.pay(PAYEE, 10, idempotency_key="one").id
+
+        keyless, keyed = zip(*in_forks(4, work))
+        self.assertEqual((len(set(keyless)), len(set(keyed)), self.wallet.balance()), (4, 1, 86))
+
+    def test_a_forked_process_refuses_a_journal_in_memory(self):
+        wallet = Wallet(self.connection, self.key, Journal.in_memory())
+        wallet.faucet(100)
+        self.assertEqual([wallet.pay(PAYEE, 1).seq for _ in range(2)], [0, 1])
+        in_forks(1, lambda _: self.assertRaisesRegex(SmtError, "store", wallet.pay, PAYEE, 1))
+
+    def test_a_watch_can_call_when_it_fails_and_ends_when_another_thread_closes(self):
+        failures = []
+        wrong = self.table.ask(4, t.tuple(t.string), ["nothing"], t.u8).watch(lambda error: failures.append(add(self.table, error.kind)))
+        self.assertRaisesRegex(SmtError, "timeout", wrong.next, 0.5)
+        self.assertEqual(failures, [1])
+        threading.Timer(0.1, wrong.close).start()
+        self.assertEqual(list(wrong), [])
+        threading.Timer(0.1, self.connection.close).start()
+        self.assertRaisesRegex(SmtError, "closed", list, get(self.table, "nothing").watch())
+
+    def test_dropped_watches_do_not_count(self):
+        for _ in range(1100):
+            next(get(self.table, "nothing").watch())
+
+    def test_a_thread_can_pay_after_the_main_one_has_ended_and_nothing_is_printed(self):
+        script = """if True:
+            import sys, threading
+            from smt_client import *
+            class Foreign:
+                key = Key.make()
+                public_key, sign = key.public_key, key.sign
+            def work():
+                threading.main_thread().join()
+                wallet = Wallet(Connection(sys.argv[1].replace("127.0.0.1", "localhost")), Foreign())
+                wallet.faucet(1)
+                print(wallet.pay(sys.argv[2], 1).amount)
+            threading.Thread(target=work).start()"""
+        env = os.environ | {"SMT_WALLET_DIR": f"{FOLDER}/default", "PYTHONPATH": str(Path(smt_client.__file__).parents[1])}
+        done = subprocess.run([sys.executable, "-c", script, URL, PAYEE], env=env, capture_output=True, text=True, timeout=60)
+        self.assertEqual((done.stdout, done.stderr), ("1\n", ""))
+        self.assertEqual(Path(FOLDER, "default").stat().st_mode & 0o777, 0o700)
+
+    def test_the_copy_beside_a_generated_client_has_every_file(self):
+        listed = re.search(r"const PYTHON(?s:.*?)\n\);", (Path(__file__).parents[3] / "node/src/object/template.rs").read_text("utf-8"))[0]
+        for file in Path(smt_client.__file__).parent.glob("*.*"):
+            self.assertIn(f'"{file.name}"', listed)
+
+
+class Asyncio(unittest.IsolatedAsyncioTestCase):
+    """Behind an endpoint that holds back the replies to the method `self.held`."""
+
+    async def asyncSetUp(self):
+        asyncio.get_running_loop().set_debug(False)
+        self.held, self.arrived = None, asyncio.Event()
+        server = await self.enterAsyncContext(serve(self.relay, "127.0.0.1", 0))
+        self.url, self.key = f"ws://127.0.0.1:{server.sockets[0].getsockname()[1]}", Key.make()
+        self.connection = await self.enterAsyncContext(AsyncConnection(self.url, journal=f"{FOLDER}/{self.id()}"))
+        self.table, self.wallet = AsyncSharedObject(self.connection, TABLE, self.key), AsyncWallet(self.connection, self.key, FOLDER)
+
+    async def relay(self, client):
+        hidden = set()
+
+        async def answer(node):
+            async for text in node:
+                if json.loads(text).get("id") in hidden:
+                    self.arrived.set()
+                else:
+                    await client.send(text)
+
+        with contextlib.suppress(ConnectionClosed):
+            async with connect(URL, proxy=None) as node:
+                answering = asyncio.gather(answer(node), return_exceptions=True)
+                async for text in client:
+                    if (call := json.loads(text))["method"] == self.held:
+                        hidden.add(call["id"])
+                    await node.send(text)
+            await answering
+
+    async def stuck(self, method, work):
+        """Returns a task that has sent a call of `method`, which the node has run."""
+        self.held = method
+        task = asyncio.create_task(work)
+        await self.arrived.wait()
+        self.held = None
+        return task
+
+    async def test_a_cancelled_payment_is_continued_but_one_under_way_is_not(self):
+        await self.wallet.faucet(100)
+        first = await self.stuck("smt_submitTransaction", self.wallet.pay(PAYEE, 1))
+        second = await self.wallet.pay(PAYEE, 1)
+        self.assertEqual((second.seq, second.replayed, await self.wallet.finish_payments()), (1, False, []))
+        first.cancel()
+        await asyncio.wait([first])
+        again = await self.wallet.pay(PAYEE, 1)
+        self.assertEqual((again.seq, again.replayed, await self.wallet.open_payments(), await self.wallet.balance()), (0, True, [], 98))
+
+    async def test_closing_tells_what_is_signed_from_what_is_not(self):
+        await self.wallet.faucet(100)
+        signed = await self.stuck("smt_submitTransaction", self.wallet.pay(PAYEE, 1, idempotency_key="a"))
+        self.held = "smt_submitTransaction"
+        unsigned = asyncio.create_task(self.wallet.pay(PAYEE, 2))
+        await asyncio.sleep(0.1)
+        await self.connection.close()
+        errors = await asyncio.gather(signed, unsigned, return_exceptions=True)
+        self.assertEqual([error.kind for error in errors], ["outcome_unknown", "closed"])
+        self.assertEqual(errors[0].details["idempotency_key"], "a")
+
+    async def test_a_cancelled_call_stays_open_and_runs_once(self):
+        call = await self.stuck("smt_submitOperation", add(self.table, "cancelled"))
+        self.assertEqual(await self.connection.finish_calls(), [])
+        call.cancel()
+        await asyncio.wait([call])
+        self.assertEqual([answer for _, answer in await self.connection.finish_calls()], [b"\x01"])
+        self.assertEqual((await self.connection.open_calls(), await add(self.table, "cancelled")), ([], 2))
+
+    async def test_concurrent_calls_run_in_order_and_a_stream_loses_none_to_cancellation(self):
+        async with self.table.operations() as operations:
+            with contextlib.suppress(TimeoutError):
+                await asyncio.wait_for(anext(operations), 0.05)
+            self.assertEqual(await asyncio.gather(*(add(self.table, "order") for _ in range(10))), list(range(1, 11)))
+            self.assertEqual([(await operations.next(30)).answer[0] for _ in range(10)], list(range(1, 11)))
+
+    async def test_an_asynchronous_signer_pays_and_the_payee_sees_it(self):
+        key, payee = self.key, Key.make()
+
+        class Remote:
+            public_key = key.public_key
+
+            async def sign(self, id):
+                await asyncio.sleep(0)
+                return key.sign(id)
+
+        await self.wallet.faucet(100)
+        paid = await AsyncWallet(self.connection, Remote(), FOLDER).pay(payee.address("smtdev"), 7, b"\xff")
+        came = await AsyncWallet(self.connection, payee, FOLDER).incoming().next(30)
+        self.assertEqual((came.id, came.amount, came.memo), (paid.id, 7, b"\xff"))
+        self.assertEqual({entry.direction: entry.amount async for entry in self.wallet.history()}, {"in": 100, "out": 7})

@@ -1,0 +1,150 @@
+"""The verifiers, against the vectors that the node's own code is tested with, and the worked example of the book."""
+
+import json
+import re
+import unittest
+from pathlib import Path
+
+from smt_client import Key, Network, SmtError, proofs, t
+from smt_client.codec import Reader, Unproven
+from smt_client.committee import Committee, HandOver, Header, Succession, read_members
+from smt_client.key import address_bytes, is_signed
+from smt_client.network import genesis_hash
+from smt_client.poseidon import poseidon
+from smt_client.reply import Reply
+
+ROOT = Path(__file__).parents[3]
+EXAMPLE = dict(re.findall(r"(?m)^\| (.+?) \| `(\w+)` \|$", (ROOT / "docs/reference/formats.md").read_text("utf-8")))
+PAYER = bytes.fromhex(EXAMPLE["payer's address"])
+
+
+def vectors(path):
+    return json.loads((ROOT / path).read_bytes())
+
+
+def example(name):
+    return bytes.fromhex(EXAMPLE[name])
+
+
+def flipped(data):
+    """Each byte with one bit flipped."""
+    return (data[:at] + bytes([data[at] ^ 1 << at % 8]) + data[at + 1 :] for at in range(len(data)))
+
+
+RECORDS = vectors("consensus/types/vectors/records.json")
+MEMBERS = bytes.fromhex(RECORDS["committee"]["members"])
+HOME = bytes.fromhex(RECORDS["header"]["bytes"])[:9]
+
+
+def network():
+    """Three shards, of which the first has the committee of the vectors."""
+    return Network("", bytes.fromhex("07000000 01 01 e8030000 03000000") + 3 * MEMBERS + bytes(4 + 4 + 22 + 1 + 4))
+
+
+class Primitives(unittest.TestCase):
+    def test_poseidon_is_that_of_circomlib(self):
+        for case in vectors("consensus/crypto/vectors/poseidon.json")["hashes"]:
+            self.assertEqual(poseidon([int(element) for element in case["inputs"]]), int(case["hash"]))
+
+    def test_signatures_count_exactly_if_nodes_accept_them(self):
+        cases = vectors("consensus/crypto/vectors/ed25519.json")
+        for case in cases["signatures"]:
+            signed = [bytes.fromhex(case[name]) for name in ("public", "digest", "signature")]
+            self.assertEqual(is_signed(*signed), case["valid"], case["what"])
+        for weak in map(bytes.fromhex, cases["weak"]):
+            self.assertFalse(is_signed(weak, bytes(32), weak + bytes(32)))
+
+    def test_the_genesis_hash_covers_the_file(self):
+        file, headers = example("genesis file"), [example(f"header of shard {shard}, epoch 0") for shard in range(3)]
+        supply = sum(int.from_bytes(header[81:89], "little") for header in headers)
+        reply = Reply({"root": EXAMPLE["root of the global cut"], "supply": str(supply)})
+        self.assertEqual(genesis_hash(file, reply), EXAMPLE["genesis hash"])
+        self.assertNotEqual(genesis_hash(file[:4] + b"\1" + file[5:], reply), EXAMPLE["genesis hash"])
+        read = Network("", file)
+        self.assertEqual((read.number, read.prefix, read.level, read.is_development), (7, "smt", 1, False))
+
+    def test_a_development_genesis_with_the_number_of_another_network_has_value(self):
+        self.assertEqual((network().kind, network().is_development), ("development", False))
+
+
+class Receipts(unittest.TestCase):
+    def test_valid_ones_give_their_payment(self):
+        for case in RECORDS["receipts"]:
+            payment = network().verify_receipt(case["bytes"])
+            self.assertEqual((payment.id, payment.epoch), (case["payment"], case["epoch"]))
+
+    def test_no_byte_can_change(self):
+        receipt, known = bytes.fromhex(RECORDS["receipts"][0]["bytes"]), network()
+        for wrong in [*flipped(receipt), receipt[:-1], receipt + b"\0", "no hex"]:
+            self.assertRaisesRegex(SmtError, "bad_receipt", known.verify_receipt, wrong)
+
+    def test_hand_overs_lead_to_later_committees(self):
+        known = network()
+        for case in 2 * RECORDS["seats"]["receipts"]:
+            self.assertEqual(known.verify_receipt(case["bytes"]).epoch, int(case["epoch"]))
+
+    def test_a_committee_that_is_known_to_be_closed_signs_nothing_later(self):
+        known, late = network(), RECORDS["receipts"][0]["bytes"]
+        known.verify_receipt(late)
+        known.verify_receipt(RECORDS["seats"]["receipts"][0]["bytes"])
+        self.assertRaisesRegex(SmtError, "had closed", known.verify_receipt, late)
+
+
+class Headers(unittest.TestCase):
+    def setUp(self):
+        self.succession = Succession(Committee(HOME, 0, read_members(Reader(MEMBERS))))
+        self.hand_overs = [HandOver.read(Reader(bytes.fromhex(text))) for text in RECORDS["seats"]["hand_overs"]]
+        reader = Reader(bytes.fromhex(RECORDS["header"]["certified"]))
+        self.header, _links = Header.read(reader), reader.count(0)
+        self.signatures = [(reader.number(1), reader.take(128)[:64]) for _ in range(reader.number(4))]
+
+    def test_a_header_needs_a_quorum_of_different_replicas(self):
+        self.succession.check_header(self.header, self.signatures)
+        first, second = self.signatures
+        for wrong in [], [first], [first, first], [first, (second[0], first[1])], [first, (3, second[1])]:
+            self.assertRaises(Unproven, self.succession.check_header, self.header, wrong)
+
+    def test_only_the_closing_header_of_a_closed_committee_counts(self):
+        self.succession.follow(self.hand_overs)
+        self.succession.check_header(self.hand_overs[0].header, self.hand_overs[0].signatures)
+        self.assertRaisesRegex(Unproven, "has closed", self.succession.check_header, self.header, self.signatures)
+
+    def test_no_hand_over_can_be_left_out(self):
+        self.assertRaises(Unproven, self.succession.follow, self.hand_overs[1:])
+
+
+class Proofs(unittest.TestCase):
+    def test_every_kind_of_path_leads_to_its_root(self):
+        tries = {trie["name"]: trie for trie in vectors("trie/vectors/roots.json")}
+        for case in vectors("trie/vectors/proofs.json"):
+            trie, proof, key = tries[case["trie"]], bytes.fromhex(case["encoded"]), bytes.fromhex(case["key"])
+            value = proofs.trie_value(proof, bytes.fromhex(trie["hash"]), key, trie["root_depth"])
+            self.assertEqual(value is not None, case["kind"] == "included", case)
+
+    def test_an_account_proof_gives_the_next_seq_of_its_account_only(self):
+        proof, root = example("account proof"), example("state root")
+        self.assertEqual(proofs.next_seq(proof, root, PAYER, 0), 1)
+        self.assertEqual(proofs.next_seq(example("absence proof"), root, b"\xee" * 32, 0), 0)
+        for wrong in [*flipped(proof), example("absence proof")]:
+            self.assertRaises(Unproven, proofs.next_seq, wrong, root, PAYER, 0)
+
+    def test_a_seq_proof_names_what_has_taken_its_seq_only(self):
+        taken, skipped, root = example("seq proof of seq 0"), example("seq proof of seq 1"), example("state root of the seq proofs")
+        self.assertEqual(proofs.consumer(taken, root, 3, PAYER, 0), example("id"))
+        self.assertIsNone(proofs.consumer(skipped, root, 3, PAYER, 1))
+        for wrong in [*flipped(taken), skipped]:
+            self.assertRaises(Unproven, proofs.consumer, wrong, root, 3, PAYER, 0)
+
+
+class Texts(unittest.TestCase):
+    def test_a_secret_in_the_wrong_place_is_not_repeated(self):
+        key = Key.make()
+        secret = key.export()
+        self.assertNotIn(secret, repr(key) + repr(vars(key)))
+        for attempt in (address_bytes, secret, "smt"), (Key, secret + "0"), (t.u64.write, secret, ""), (key.address, secret):
+            with self.assertRaises(SmtError) as raised:
+                attempt[0](*attempt[1:])
+            self.assertNotIn(secret[:16], repr(raised.exception))
+
+    def test_a_printed_error_forges_no_line(self):
+        self.assertEqual(str(SmtError("\x1b[2J", "a\nb\u202e")), r"a\nb\u202e (\x1b[2J)")
