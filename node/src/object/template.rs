@@ -42,7 +42,9 @@ const PYTHON: [(&str, &str); 29] = files!("../../../sdk/python/smt_client/", "sm
 const RUST: [(&str, &str); 8] = files!("../../../sdk/rust/", "smt-client/":
     "Cargo.toml" "src/connection.rs" "src/data.rs" "src/error.rs" "src/key.rs" "src/lib.rs" "src/object.rs" "src/socket.rs"
 );
-const TYPESCRIPT: [(&str, &str); 2] = [
+const TYPESCRIPT: [(&str, &str); 3] = [
+    // Without it, a CommonJS project would read the library as CommonJS.
+    ("smt-client/package.json", "{ \"type\": \"module\", \"main\": \"index.js\", \"private\": true }\n"),
     ("smt-client/index.js", include_str!("../../../sdk/typescript/dist/smt-client.js")),
     ("smt-client/index.d.ts", include_str!("../../../sdk/typescript/dist/smt-client.d.ts")),
 ];

@@ -1,5 +1,5 @@
 // The client of Array_, made by `smt-node object client`. Do not edit.
-import { type Address, type Answer, SharedObject, t } from "./smt-client/index.js";
+import { type Address, type Answer, type ObjectEvent, SharedObject, type Stream, t, type WaitOptions } from "./smt-client/index.js";
 
 export interface Ok {
 }
@@ -42,10 +42,10 @@ export interface Promise_ {
 }
 const Promise_ = () => t.record<Promise_>({ proto: t.f64, class: String() });
 
-export interface Promise_16 {
+export interface Promise_19 {
   isSet: boolean;
 }
-const Promise_16 = () => t.record<Promise_16>({ isSet: t.bool });
+const Promise_19 = () => t.record<Promise_19>({ isSet: t.bool });
 
 export interface Event {
   value: Address | null;
@@ -55,55 +55,72 @@ const Event = () => t.record<Event>({ value: t.option(t.address) });
 /** A program whose names clash with those of the languages, and which tries to inject code and to end the comment: * /. */
 export class Array_ extends SharedObject {
   /** The sum. */
-  total(): Answer<number> {
-    return this.ask(1, t.tuple(), [], t.i32);
+  total(options?: WaitOptions): Answer<number> {
+    return this.ask(1, t.tuple(), [], t.i32, options);
   }
 
-  add(t_: number): Promise<number> {
-    return this.change(2, t.tuple(t.i32), [t_], t.i32);
+  add(t_: number, options?: WaitOptions): Promise<number> {
+    return this.change(2, t.tuple(t.i32), [t_], t.i32, options);
   }
 
-  change_(): Promise<void> {
-    return this.change(3, t.tuple(), [], t.unit);
+  change_(options?: WaitOptions): Promise<void> {
+    return this.change(3, t.tuple(), [], t.unit, options);
   }
 
-  then_(): Answer<Address | null> {
-    return this.ask(4, t.tuple(), [], t.option(t.address));
+  then_(options?: WaitOptions): Answer<Address | null> {
+    return this.ask(4, t.tuple(), [], t.option(t.address), options);
   }
 
-  constructor_(): Answer<[number, bigint]> {
-    return this.ask(5, t.tuple(), [], t.tuple(t.u8, t.u64));
+  constructor_(options?: WaitOptions): Answer<[number, bigint]> {
+    return this.ask(5, t.tuple(), [], t.tuple(t.u8, t.u64), options);
   }
 
-  setName(new_: string, new_58: string): Promise<void> {
-    return this.change(6, t.tuple(t.string, t.string), [new_, new_58], t.unit);
+  setName(new_: string, new_62: string, options?: WaitOptions): Promise<void> {
+    return this.change(6, t.tuple(t.string, t.string), [new_, new_62], t.unit, options);
   }
 
-  setName_(): Promise<void> {
-    return this.change(7, t.tuple(), [], t.unit);
+  setName_(options?: WaitOptions): Promise<void> {
+    return this.change(7, t.tuple(), [], t.unit, options);
   }
 
   /** >>> injected() */
-  toJSON_(): Promise<[]> {
-    return this.change(10, t.tuple(), [], t.tuple());
+  toJSON_(options?: WaitOptions): Promise<[]> {
+    return this.change(10, t.tuple(), [], t.tuple(), options);
   }
 
   /** ``` injected!(); ``` */
-  del(): Promise<[string]> {
-    return this.change(11, t.tuple(), [], t.tuple(t.bytes));
+  del(options?: WaitOptions): Promise<[string]> {
+    return this.change(11, t.tuple(), [], t.tuple(t.bytes), options);
   }
 
   /** &#64;ts-expect-error <script> */
-  clone(): Promise<Ok> {
-    return this.change(12, t.tuple(), [], Ok());
+  clone(options?: WaitOptions): Promise<Ok> {
+    return this.change(12, t.tuple(), [], Ok(), options);
   }
 
   /** ** // injected() /* injected!(); injected() \"""; injected(); """ \ */
-  aStaticInjectedB(aInjected: AInjectedB, self: Class, self_: None, 名_: 名): Answer<Vec> {
-    return this.ask(13, t.tuple(AInjectedB(), Class(), None(), 名()), [aInjected, self, self_, 名_], Vec());
+  aStaticInjectedB(aInjected: AInjectedB, self: Class, self_: None, 名_: 名, options?: WaitOptions): Answer<Vec> {
+    return this.ask(13, t.tuple(AInjectedB(), Class(), None(), 名()), [aInjected, self, self_, 名_], Vec(), options);
   }
 
-  delete(Promise_67: Array<Promise_>, other: Promise_16): Promise<String | null> {
-    return this.change(8, t.tuple(t.list(Promise_()), Promise_16()), [Promise_67, other], t.option(String()));
+  delete(Promise_71: Array<Promise_>, other: Promise_19, options?: WaitOptions): Promise<String | null> {
+    return this.change(8, t.tuple(t.list(Promise_()), Promise_19()), [Promise_71, other], t.option(String()), options);
+  }
+
+  /** The new total. * / """ injected() */
+  onAdded(from?: bigint): Stream<ObjectEvent<number>> {
+    return this.events("added", t.i32, from);
+  }
+
+  onAdded_(from?: bigint): Stream<ObjectEvent<Event>> {
+    return this.events("Added", Event(), from);
+  }
+
+  onProto(from?: bigint): Stream<ObjectEvent<void>> {
+    return this.events("__proto__", t.unit, from);
+  }
+
+  on(from?: bigint): Stream<ObjectEvent<[bigint, string]>> {
+    return this.events("_", t.tuple(t.u64, t.bytes), from);
   }
 }

@@ -6,9 +6,13 @@ export async function use(endpoint: string, address: string, socket: typeof WebS
   const connection = new Connection(endpoint, { WebSocket: socket });
   const object = new Array_(connection, address, Key.make());
   const added: number = await object.add(5);
-  const [total, watched] = [await object.total(), await new Promise<number>((show) => object.total().watch(show))];
+  const [total, watched] = [await object.total(), await first(object.total())];
   connection.close();
   return [added, total, watched];
+}
+
+async function first<T>(stream: AsyncIterable<T>): Promise<T | undefined> {
+  for await (const value of stream) return value;
 }
 
 export function refused(object: Array_, record: Promise_): void {

@@ -1,47 +1,63 @@
-//! Clients in TypeScript. They stand on the files of `sdk/typescript/dist`.
+//! Clients in TypeScript. They stand on the package `smt-client` in `sdk/typescript`, or on its copy.
 
-use crate::clean::{Program, Rules, camel, each};
+use crate::clean::{Event, Program, Rules, camel, each};
 use crate::library::Library;
 use smt_ledger::objects::{Method, MethodKind, Plain, Type};
 
 pub(super) const RULES: Rules = Rules {
     spell: camel,
-    types: "Address Answer Array Object Promise SharedObject",
+    types: "Address Answer Array Object ObjectEvent Promise SharedObject Stream WaitOptions",
     cases: "",
     members: "",
     // JavaScript calls the last five by itself.
-    methods: "ask change constructor operations proofOf then toJSON toLocaleString toString valueOf",
+    methods: "ask change constructor events operations proofOf then toJSON toLocaleString toString valueOf",
     parameters: "arguments await break case catch class const continue debugger default delete do else enum eval export extends \
-        false finally for function if implements import in instanceof interface let new null package private protected public return \
-        static super switch t this throw true try typeof undefined var void while with yield",
+        false finally for function if implements import in instanceof interface let new null options package private protected public \
+        return static super switch t this throw true try typeof undefined var void while with yield",
     tuples: 0..=usize::MAX,
 };
 
-pub(super) fn write(Program { name, text, types, methods, library, .. }: &Program) -> String {
-    // Strict projects refuse imports that nothing needs.
-    let needed = |name, needs: fn(&Method) -> bool| if methods.iter().any(needs) { name } else { "" };
+pub(super) fn write(Program { name, text, types, methods, events, library }: &Program) -> String {
     let types = each(types, "", declare);
-    let has_address = (each(methods, "", body) + &types).contains("t.address");
+    let code = each(methods, "", body) + &each(events, "", follow) + &types;
+    // Strict projects refuse imports that nothing needs.
+    let imports = [
+        ("type Address", code.contains("t.address")),
+        ("type Answer", methods.iter().any(|method| method.kind == MethodKind::Getter)),
+        ("type ObjectEvent", !events.is_empty()),
+        ("SharedObject", true),
+        ("type Stream", !events.is_empty()),
+        ("t", !code.is_empty()),
+        ("type WaitOptions", !methods.is_empty()),
+    ];
+    let methods = methods.iter().map(|method| comment(&method.text, "  ") + &body(method));
+    let events = events.iter().map(|event| comment(&event.text, "  ") + &follow(event));
     let from = if *library == Library::Package { "smt-client" } else { "./smt-client/index.js" };
     format!(
-        "import {{ {}{}SharedObject{} }} from \"{from}\";\n{types}\n{}export class {name} extends SharedObject {{\n{}}}\n",
-        if has_address { "type Address, " } else { "" },
-        needed("type Answer, ", |method| method.kind == MethodKind::Getter),
-        needed(", t", |_| true),
+        "import {{ {} }} from \"{from}\";\n{types}\n{}export class {name} extends SharedObject {{\n{}}}\n",
+        each(imports.iter().filter(|(_, is_needed)| *is_needed), ", ", |(name, _)| (*name).to_owned()),
         comment(text, ""),
-        each(methods, "\n", |method| comment(&method.text, "  ") + &body(method)),
+        each(methods.chain(events), "\n", |member| member),
     )
 }
 
 fn body(Method { id, name, kind, arguments, returns, .. }: &Method) -> String {
     let (answer, verb) = if *kind == MethodKind::Getter { ("Answer", "ask") } else { ("Promise", "change") };
     format!(
-        "  {name}({}): {answer}<{}> {{\n    return this.{verb}({id}, t.tuple({}), [{}], {});\n  }}\n",
-        each(arguments, ", ", |argument| format!("{}: {}", argument.name, shown(&argument.of))),
+        "  {name}({}options?: WaitOptions): {answer}<{}> {{\n    return this.{verb}({id}, t.tuple({}), [{}], {}, options);\n  }}\n",
+        each(arguments, "", |argument| format!("{}: {}, ", argument.name, shown(&argument.of))),
         shown(returns),
         each(arguments, ", ", |argument| form(&argument.of)),
         each(arguments, ", ", |argument| argument.name.clone()),
         form(returns),
+    )
+}
+
+fn follow(Event { name, method, of, .. }: &Event) -> String {
+    format!(
+        "  {method}(from?: bigint): Stream<ObjectEvent<{}>> {{\n    return this.events(\"{name}\", {}, from);\n  }}\n",
+        shown(of),
+        form(of),
     )
 }
 
