@@ -1,30 +1,89 @@
-// Runs cases.json with the client for TypeScript. sdk/typescript/test/cases.test.ts starts this.
-import assert from "node:assert/strict";
+// Does the verbs of the common cases with the client for TypeScript: one for each line of stdin, with one line of stdout as its outcome.
+// README.md lists the verbs. sdk/typescript/test/runner.ts starts this.
 import { readFileSync } from "node:fs";
-import { setTimeout as sleep } from "node:timers/promises";
+import { createInterface } from "node:readline";
 import { isDeepStrictEqual } from "node:util";
 import { WebSocket } from "ws";
 import { type Sample, Sampler } from "./Sampler.js";
-import { Connection, Key, SmtError, Wallet } from "./smt-client/index.js";
+import { Connection, type FinalPayment, Journal, Key, type ObjectEvent, type Operation, type Payment } from "./smt-client/index.js";
+import { type Signer, SmtError, type Stage, type Stream, Wallet } from "./smt-client/index.js";
 
-const [address, ...endpoints] = process.argv.slice(2);
-const connect = (endpoints: string[]) => new Connection(endpoints, { WebSocket: WebSocket as any });
-const [connection, key, items] = [connect(endpoints), Key.make(), new Map<string, string>()];
-const open = () => new Wallet(connection, key, { getItem: (name) => items.get(name) ?? null, setItem: (name, value) => items.set(name, value) });
-const sampler = new Sampler(connection, address, key);
-let [wallet, watched, operations, unfollow] = [open(), [] as unknown[], [] as unknown[], () => {}];
-
-const together = <T>(length: number, work: (at: number) => Promise<T>) => Promise.all(Array.from({ length }, (_, at) => work(at)));
-
-async function next(queue: unknown[]) {
-  while (queue.length === 0) await sleep(10);
-  if (queue[0] instanceof SmtError) throw queue.shift();
-  return queue.shift();
+interface Settings {
+  endpoints: string[];
+  genesis: string | null;
+  secret: string;
+  object: string;
+  folder: string;
+  calls: boolean;
+  signer: "key" | "foreign" | "wrong";
 }
 
+/** Collects the values and errors of a stream from the moment it is made. */
+class Follower<T> {
+  readonly stop: () => void;
+  readonly #waiting: (T | SmtError)[] = [];
+  #wake = () => {};
+
+  constructor(stream: Stream<T>) {
+    const add = (item: T | SmtError) => {
+      this.#waiting.push(item);
+      this.#wake();
+    };
+    this.stop = stream.watch(add, add);
+  }
+
+  async next(): Promise<T> {
+    if (this.#waiting.length === 0) await new Promise<void>((wake) => (this.#wake = wake));
+    const item = this.#waiting.shift()!;
+    if (item instanceof SmtError) throw item;
+    return item;
+  }
+}
+
+let settings: Settings;
+let signer: Signer;
+let connection: Connection;
+let sampler: Sampler;
+let wallet: Wallet;
+let timeout: number | undefined;
+let totals: Follower<number>;
+let operations: Follower<Operation> | undefined;
+let events: Follower<ObjectEvent<number>> | undefined;
+let incoming: AsyncGenerator<FinalPayment & { cursor: string }>;
+
+const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");
+const together = <T>(length: number, work: (at: number) => Promise<T>) => Promise.all(Array.from({ length }, (_, at) => work(at)));
+
+function connect(endpoints: string[]): Connection {
+  const journal = settings.calls ? Journal.inFolder(settings.folder) : undefined;
+  return new Connection(endpoints, { genesis: settings.genesis ?? undefined, journal, WebSocket });
+}
+
+function signerOf({ secret, signer }: Settings): Signer {
+  const key = Key.import(secret);
+  return signer === "key" ? key : { publicKey: key.publicKey, sign: async (id) => (signer === "wrong" ? new Uint8Array(64) : key.sign(id)) };
+}
+
+const newWallet = () => new Wallet(connection, signer, { journal: Journal.inFolder(settings.folder) });
+const verified = ({ id, payer, payee, amount, memoText, seq }: FinalPayment) => ({ id, payer, payee, amount, memo: memoText, seq });
+const made = (payment: Payment) => ({ ...verified(payment), receipt: payment.receipt, key: payment.idempotencyKey ?? null, replayed: payment.replayed });
+
+const pay = (wallet: Wallet, payee: string, amount: number, memo: string, wait: Stage, key: string | null) =>
+  wallet.pay(payee, BigInt(amount), { memo, wait, idempotencyKey: key ?? undefined, timeout }).then(made);
+
 const verbs: Record<string, (...values: any[]) => unknown> = {
-  rpc: (method, params) => connection.insist(method, params),
+  connect: (given: Settings) => {
+    connection?.close();
+    settings = given;
+    signer = signerOf(settings);
+    connection = connect(settings.endpoints);
+    sampler = new Sampler(connection, settings.object, signer);
+    wallet = newWallet();
+  },
+  timeout: (ms) => void (timeout = ms ?? undefined),
+  close: () => connection?.close(),
   address: (secret) => Key.import(secret).address("smtdev"),
+
   echo: async (address) => {
     const sample: Sample = {
       unsigned: [255, 65535, 2 ** 32 - 1, 2n ** 64n - 1n], signed: [-128, -32768, -(2 ** 31), -(2n ** 63n)],
@@ -33,45 +92,74 @@ const verbs: Record<string, (...values: any[]) => unknown> = {
     return isDeepStrictEqual(await sampler.echo(sample), sample);
   },
   note: (text, times) => sampler.note(text.repeat(times)).then(({ text, likes }) => [text, likes]),
-  total: () => sampler.total(),
+  total: () => sampler.total({ timeout }),
   "confirmed total": () => sampler.total().confirmed(),
-  add: (by) => sampler.add(by),
-  "add without key": () => new Sampler(connection, address).add(1),
+  add: (by) => sampler.add(by, { timeout }),
+  "add without key": () => new Sampler(connection, settings.object).add(1),
   "add together": async (count) => {
-    const other = connect([...endpoints].reverse());
-    const totals = await together(count, (at) => new Sampler(at % 2 ? other : connection, address, key).add(1));
-    other.close();
-    return totals.sort((a, b) => a - b);
+    const other = connect([...settings.endpoints].reverse());
+    const adding = together(count, (at) => new Sampler(at % 2 ? other : connection, settings.object, signer).add(1));
+    return (await adding.finally(other.close)).sort((a, b) => a - b);
   },
-  refuse: (word) => sampler.refuse(word),
-  paid: (memo) => sampler.paid(memo).then(Number),
-  watch: () => sampler.total().watch((total) => watched.push(total), (error) => watched.push(error)),
-  watched: () => next(watched),
+  refuse: (word) => sampler.refuse(word, { timeout }),
+  ring: (name, times) => sampler.ring(name, times),
+  paid: (memo) => sampler.paid(memo),
+  proof: async (key) => (await sampler.proofOf(key)).proof,
+  publish: async (path) => connection.create(await connection.publish(readFileSync(path), signer), signer),
+  "open calls": async () => (await connection.openCalls()).length,
+  "finish calls": async () => (await connection.finishCalls({ timeout })).map(({ answer, error }) => error?.kind ?? hex(answer!)),
+
+  watch: () => void (totals = new Follower(sampler.total())),
+  watched: () => totals.next(),
+  "watch many": async (count) => {
+    const all = Array.from({ length: count }, (_, at) => new Follower(sampler.note(String(at))));
+    const first = await Promise.all(all.map((one) => one.next())).finally(() => all.forEach((one) => one.stop()));
+    return first.filter(({ text }, at) => text === String(at)).length;
+  },
   follow: (from) => {
-    unfollow();
-    operations = [];
-    const stream = sampler.operations(from === null ? undefined : BigInt(from));
-    unfollow = stream.watch(({ answer, error }) => operations.push(error?.kind ?? Buffer.from(answer!).toString("hex")), (error) => operations.push(error));
+    operations?.stop();
+    operations = new Follower(sampler.operations(from === null ? undefined : BigInt(from)));
   },
-  operation: () => next(operations),
-  "new wallet": () => (wallet = open()),
+  operation: async () => {
+    const { answer, error, events, log, origin, amount, sent } = await operations!.next();
+    return { outcome: error?.kind ?? hex(answer!), events: events.map(({ name }) => name), log, origin, amount, sent: sent.length };
+  },
+  events: (from) => {
+    events?.stop();
+    events = new Follower(sampler.onAdded(from === null ? undefined : BigInt(from)));
+  },
+  event: () => events!.next(),
+
   faucet: (amount) => wallet.faucet(BigInt(amount)),
-  balance: () => wallet.balance().then(Number),
-  pay: async (payee, amount, memo, wait) => wallet.pay(payee === "self" ? await wallet.address() : address, BigInt(amount), { memo, wait }),
-  "pay together": (count, amount, memo) => together(count, () => open().pay(address, BigInt(amount), { memo })),
+  balance: () => wallet.balance(),
+  pay: (payee, amount, memo, wait, key) => pay(wallet, payee, amount, memo, wait, key),
+  "pay together": (count, payee, amount, memo, key) => together(count, () => pay(newWallet(), payee, amount, memo, "final", key)),
+  "open payments": async () =>
+    (await wallet.openPayments()).map(({ id, payee, amount, memoText, seq, idempotencyKey }) => ({ id, payee, amount, memo: memoText, seq, key: idempotencyKey ?? null })),
+  "finish payments": async () => (await wallet.finishPayments({ timeout })).map(({ payment, error }) => (error ? { fails: error.kind } : made(payment!))),
+  history: async () => {
+    const ids = [];
+    for await (const { id } of wallet.history()) ids.push(id);
+    return ids;
+  },
+  incoming: (address, after) => void (incoming = connection.incoming(address, { after: after ?? undefined })),
+  received: async () => {
+    const payment = (await incoming.next()).value!;
+    return { ...verified(payment), receipt: payment.receipt, cursor: payment.cursor };
+  },
+  "verify receipt": async (receipt) => verified(await connection.verifyReceipt(receipt)),
 };
 
-for (const { name, steps } of JSON.parse(readFileSync("cases.json", "utf8"))) {
-  for (const step of steps) {
-    try {
-      let found;
-      while ((found = await verbs[step.do[0]](...step.do.slice(1))) !== step.gives && step.soon) await sleep(50);
-      assert.ok(!step.fails && isDeepStrictEqual(found, step.gives ?? found), `${JSON.stringify(step)} gives ${JSON.stringify(found)}`);
-    } catch (error) {
-      if (!(error instanceof SmtError)) throw error;
-      assert.equal(error.kind, step.fails, `${JSON.stringify(step)} fails: ${error}`);
-    }
+async function outcomeOf([verb, ...values]: [string, ...unknown[]]): Promise<object> {
+  try {
+    return { gives: (await verbs[verb]!(...values)) ?? null };
+  } catch (error) {
+    if (!(error instanceof SmtError)) throw error;
+    return { fails: error.kind, message: error.message, retryable: error.retryable, refused: error.refused, details: error.details };
   }
-  console.log(name);
 }
-connection.close();
+
+for await (const line of createInterface(process.stdin)) {
+  console.log(JSON.stringify(await outcomeOf(JSON.parse(line)), (_, part) => (typeof part === "bigint" ? Number(part) : part)));
+}
+verbs.close!();

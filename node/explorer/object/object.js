@@ -1,6 +1,5 @@
 import { Connection, decode, foreign, formOf, Key, SharedObject, t, textOf } from "./smt-client.js";
 
-const WATCHES_MAX = 12; // of one connection; the node allows 16 subscriptions
 const OPERATIONS_MAX = 50;
 const key = Key.import((sessionStorage.smtKey ??= Key.make().export()));
 const find = (id) => document.getElementById(id);
@@ -73,11 +72,10 @@ function show(output, value, error) {
 }
 
 /** Shows a program. Returns what ends it. */
-function build({ endpoints, object: address, description }) {
-  const connections = [];
+function build({ endpoints, genesis, object: address, description }) {
   const status = (connected) => say("status", connected ? "connected" : "the connection is lost; trying again");
-  const connect = (number) => (connections[number] ??= new Connection(endpoints, number === 0 ? { status } : {}));
-  const object = new SharedObject(connect(0), address, key);
+  const connection = new Connection(endpoints, { genesis, status });
+  const object = new SharedObject(connection, address, key);
   const prefix = address.slice(0, address.lastIndexOf("1"));
   const methods = description.methods.filter(({ id }) => id !== 0);
   const typed = Object.fromEntries([...document.querySelectorAll("form [id]")].map(({ id, value, checked }) => [id, { value, checked }]));
@@ -88,7 +86,6 @@ function build({ endpoints, object: address, description }) {
   find("methods").replaceChildren();
   find("operations").replaceChildren();
 
-  let watches = 1; // the operations
   for (const { id, name, kind, text, arguments: parameters, returns } of methods) {
     const [takes, gives] = [t.tuple(...parameters.map(({ type }) => formOf(type))), formOf(returns)];
     if (kind === "receiver") {
@@ -99,8 +96,7 @@ function build({ endpoints, object: address, description }) {
       const section = make(find("methods"), "section");
       make(section, "label", name, { title: foreign(text), htmlFor: `getter-${name}` });
       const output = make(section, "output", "…", { id: `getter-${name}` });
-      const reader = new SharedObject(connect(Math.floor(watches++ / WATCHES_MAX)), address);
-      reader.ask(id, takes, [], gives).watch((value) => show(output, value), (error) => show(output, undefined, error));
+      object.ask(id, takes, [], gives).watch((value) => show(output, value), (error) => show(output, undefined, error));
       continue;
     }
     const call = make(find("methods"), "form", "", { id: `call-${name}` });
@@ -131,7 +127,7 @@ function build({ endpoints, object: address, description }) {
     if (find(id)?.matches("input, select, textarea")) Object.assign(find(id), { value, checked });
   }
 
-  const list = ({ id: operation, caller, method: id, arguments: args, answer, error }) => {
+  const list = ({ id: operation, caller, method: id, arguments: args, answer, error, events }) => {
     const method = methods.find((method) => method.id === id);
     const read = (type, bytes) => {
       try {
@@ -147,17 +143,21 @@ function build({ endpoints, object: address, description }) {
     const place = `${endpoints[0].replace(/^ws/, "http").replace(/\/?$/, "/")}#/object/${address}/${operation}`;
     make(make(item, "a", "", { href: place, title: "What it has changed" }), "code", ` ${called} `);
     make(item, "span", `→ ${error ? error.message : method ? textOf(read(method.returns, answer)) : ""}`, { className: error ? "error" : "" });
+    for (const { object: emitter, name, value, bytes } of events) {
+      const declared = emitter === address && description.events?.find((event) => event.name === name);
+      make(item, "code", ` emits ${name}(${textOf(declared ? read(declared.type, bytes) : (value ?? null)).replace(/\n */g, " ")})`);
+    }
     find("operations").prepend(item);
     find("operations").children[OPERATIONS_MAX]?.remove();
   };
   const follow = async () => {
     // The newest entries of the log. The last ordinal of all asks for its end.
-    const { next } = await connect(0).insist("smt_getOperations", { object: address, from: String(2n ** 64n - 1n), limit: 1 });
+    const { next } = await connection.insist("smt_getOperations", { object: address, from: String(2n ** 64n - 1n), limit: 1 });
     const from = BigInt(next) - 200n * 1024n;
     object.operations(from > 0n ? from : 0n).watch(list, (error) => error.kind === "pruned" && object.operations().watch(list));
   };
   follow().catch((error) => error.kind !== "closed" && say("status", error.message));
-  return () => connections.forEach((connection) => connection.close());
+  return () => connection.close();
 }
 
 /** Where the object is, and what it offers: of `smt-node object dev`, or of the node that serves this page and the address behind its #. */
@@ -167,7 +167,9 @@ async function program() {
   if (object === "") return (await fetch("./object.json", { cache: "no-store" })).json();
   const endpoint = new URL("./", location.href).href;
   node ??= new Connection(endpoint);
-  return { endpoints: [endpoint], object, description: JSON.parse((await node.insist("smt_getObject", { object })).description) };
+  // The page comes from this node and signs with a throwaway key, so it can take the node's word for the genesis.
+  const { genesis_hash: genesis } = await node.info();
+  return { endpoints: [endpoint], genesis, object, description: JSON.parse((await node.insist("smt_getObject", { object })).description) };
 }
 
 let [known, end] = ["", () => {}];

@@ -72,9 +72,11 @@ test("calls take effect exactly once and in order while replicas are killed", op
   const free = endpoints.map((_, first) => connect(...endpoints.slice(first), ...endpoints.slice(0, first)));
   const clients = [...alone, ...free].map((connection) => {
     const [counter, operations, totals] = [new Counter(connection, address, Key.make()), [] as Operation[], [] as number[]];
-    counter.operations(0n).watch((operation) => operations.push(operation), assert.fail);
-    counter.total().watch((total) => totals.push(total), assert.fail);
-    return { counter, operations, totals };
+    const stops = [
+      counter.operations(0n).watch((operation) => operations.push(operation), assert.fail),
+      counter.total().watch((total) => totals.push(total), assert.fail),
+    ];
+    return { counter, operations, totals, stops };
   });
 
   let ends = false;
@@ -120,5 +122,6 @@ test("calls take effect exactly once and in order while replicas are killed", op
   }
   const states = await Promise.all(alone.map(async (connection) => (await connection.insist("smt_getObjectState", { object: address })).entries));
   assert.deepEqual(states, [states[0], states[0], states[0]]);
+  clients.flatMap(({ stops }) => stops).forEach((stop) => stop());
   [...alone, ...free].forEach((connection) => connection.close());
 });

@@ -30,7 +30,7 @@ const until = async (done: () => boolean) => {
 before(async () => {
   if (skip) return;
   network = await dev();
-  address = (await connect().network()).object!;
+  address = (await connect().info()).object!;
 });
 
 after(async () => {
