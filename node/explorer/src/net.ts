@@ -1,6 +1,6 @@
 import { useEffect, useState } from "preact/hooks";
 import { OUT_OF_DATE } from "../../../sdk/typescript/src/retry.js";
-import { Connection, SmtError } from "../../../sdk/typescript/src/index.js";
+import { Connection, type Network, SmtError, verifyGenesis } from "../../../sdk/typescript/src/index.js";
 import type { Cut, NodeInfo, Part } from "./rpc.js";
 
 /** Where this page comes from, also behind a proxy and under a path. The node's endpoint is there too. */
@@ -14,6 +14,11 @@ export function kept(name: string): string | undefined {
     return undefined;
   }
 }
+
+export const PINNED = "smt genesis";
+
+/** The genesis hash that the user has compared, if any. */
+export const pinned = () => kept(PINNED);
 
 const listeners = new Set<(connected: boolean) => void>();
 export const connection = new Connection(home, { status: (connected) => listeners.forEach((tell) => tell(connected)) });
@@ -84,6 +89,12 @@ function useAsked<T>(ask: (before?: T) => Promise<T>, inputs: string, everyMs?: 
 /** The reply of a method. */
 export const useReply = <T>(method: string, params: object = {}, everyMs?: number): Reply<T> =>
   useAsked(() => call<T>(method, params), JSON.stringify([method, params]), everyMs);
+
+/** The network, from its genesis file. That is verified against the pinned hash, or else against the one that the node reports. */
+export function useNetwork({ genesis_hash }: NodeInfo): Reply<Network> {
+  const hash = pinned() ?? genesis_hash;
+  return useAsked(async () => verifyGenesis(await call("smt_getGenesis"), hash), hash);
+}
 
 /** What the whole network looks like: each triangle and shard by its word. The root is `root`. */
 export interface Triangles {

@@ -1,8 +1,8 @@
-import { hexToBytes } from "@noble/hashes/utils.js";
+import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { useEffect, useMemo, useState } from "preact/hooks";
-import { type Committees, verifyReceipt } from "../../../sdk/typescript/src/index.js";
+import { type FinalPayment } from "../../../sdk/typescript/src/index.js";
 import { keyOf, type Shown } from "./light.js";
-import { connection, useReply } from "./net.js";
+import { connection, pinned, useNetwork, useReply } from "./net.js";
 import { Evidence } from "./proof.js";
 import { type NodeInfo, type Transaction } from "./rpc.js";
 import { Amount, duration, Facts, foreign, grouped, memo, Name, Trouble } from "./text.js";
@@ -44,27 +44,31 @@ function download(id: string, receipt: string): void {
   setTimeout(() => URL.revokeObjectURL(url), 10_000);
 }
 
-/** The receipt, checked in this page with the committees that the node names. */
-function Receipt({ id, of: { payment, shard } }: { id: string; of: Transaction }) {
+/** The receipt, checked in this page against the verified genesis. Every field that the page shows has to agree with it. */
+function Receipt({ id, of: { payment, shard }, info }: { id: string; of: Transaction; info: NodeInfo }) {
   const { reply: { receipt } = {}, error } = useReply<{ receipt: string }>("smt_getReceipt", { id });
-  const { reply: committees, error: unknown } = useReply<Committees>("smt_getGenesis");
-  const { signers, refused } = useMemo((): { signers?: number[]; refused?: string } => {
-    if (!receipt || !committees) return {};
+  const { reply: network, error: unknown } = useNetwork(info);
+  const { found, refused } = useMemo((): { found?: FinalPayment; refused?: string } => {
+    if (!receipt || !network) return {};
     try {
-      const found = verifyReceipt(receipt, committees);
-      const { payer, payee, amount } = payment;
-      const isSame = found.id === id && found.payer === payer && found.payee === payee && String(found.amount) === amount;
-      return isSame ? found : { refused: "it is of another payment" };
+      return { found: network.verifyReceipt(receipt) };
     } catch (error) {
       return { refused: (error as Error).message };
     }
-  }, [receipt, committees]);
+  }, [receipt, network]);
+  if (unknown?.kind === "wrong_network") return <p class="trouble" role="alert">The receipt cannot be checked: {unknown.message}.</p>;
   if (refused) return <p class="trouble" role="alert">The node's receipt of this payment is FALSE: {refused}.</p>;
-  if (!receipt || !signers) return <Trouble of={error ?? unknown} what="The receipt" />;
+  if (!found) return <Trouble of={error ?? unknown} what="The receipt" />;
+  const proven = [found.id, found.payer, found.payee, String(found.amount), bytesToHex(found.memo), String(found.seq)];
+  const shown = [id, payment.payer, payment.payee, payment.amount, payment.memo, payment.seq];
+  if (proven.some((field, at) => field !== shown[at])) {
+    return <p class="trouble" role="alert">What the node says about this payment is FALSE: its receipt says something else.</p>;
+  }
   return (
     <p>
-      <span class="good">This browser has checked the receipt: replicas {signers.join(", ")} of shard {shard} have signed that the payment is final.</span>{" "}
-      <button onClick={() => download(id, receipt)}>Download it</button> <code>smt-node receipt verify</code> checks it without any node.
+      <span class="good">This browser has checked the receipt: replicas {found.signers.join(", ")} of shard {shard} have signed that the payment is final.</span>{" "}
+      {!pinned() && <>Their keys are from the genesis that this node names: <a href="#/proof">compare and pin it</a>. </>}
+      <button onClick={() => download(id, found.receipt)}>Download it</button> <code>smt-node receipt verify</code> checks it without any node.
     </p>
   );
 }
@@ -86,7 +90,9 @@ export function PaymentPage({ id, info }: { id: string; info: NodeInfo }) {
   const { payer, payee, amount, seq, memo: text } = payment.payment;
   const ended = ["rejected", "void"].map((stage) => steps.get(stage)).find((event) => event);
   const first = Math.min(...[...steps.values()].map(({ at }) => at));
-  const reached = proven ? STEPS.length - 1 : STEPS.findLastIndex(([stage]) => steps.has(stage) || payment.stage === stage);
+  const reported = STEPS.findLastIndex(([stage]) => steps.has(stage) || payment.stage === stage);
+  // The last step takes a proof that this browser has checked.
+  const reached = proven ? STEPS.length - 1 : Math.min(reported, STEPS.length - 2);
   return (
     <main>
       <h1>Payment</h1>
@@ -117,7 +123,7 @@ export function PaymentPage({ id, info }: { id: string; info: NodeInfo }) {
       {reached >= 2 && (
         <section>
           <h2>Evidence</h2>
-          <Receipt id={id} of={payment} />
+          <Receipt id={id} of={payment} info={info} />
           <Proof id={id} payment={payment.payment} info={info} proven={() => setProven(true)} />
         </section>
       )}

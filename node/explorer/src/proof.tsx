@@ -1,14 +1,9 @@
 import { type ComponentChildren } from "preact";
 import { useEffect } from "preact/hooks";
 import { type Checked, dated, type Shown, useCheck } from "./light.js";
-import { kept, type Reply, useReply } from "./net.js";
+import { PINNED, pinned, type Reply, useReply } from "./net.js";
 import { type GlobalProof, type NodeInfo } from "./rpc.js";
 import { Amount, Facts, grouped, Name, Trouble } from "./text.js";
-
-const PLACE = "smt genesis";
-
-/** The genesis hash that the user has compared, if any. */
-const pinned = () => kept(PLACE);
 
 /** What proofs are checked against: nothing if another network is pinned, or if this page does not know the network's keys. */
 const genesisToCheck = ({ kind, genesis_hash }: NodeInfo) =>
@@ -79,8 +74,8 @@ export function ProofPage({ info, proven }: { info?: NodeInfo; proven: Proven })
   const { checked, none, foreign } = proven;
   const shown = checked?.shown;
   const pin = (hash: string | undefined) => {
-    if (hash) localStorage.setItem(PLACE, hash);
-    else localStorage.removeItem(PLACE);
+    if (hash) localStorage.setItem(PINNED, hash);
+    else localStorage.removeItem(PINNED);
     location.reload();
   };
   return (

@@ -132,6 +132,18 @@ declare class Connection {
      * Fails with `wrong_network` if no endpoint has that genesis, and with `no_genesis` if the option is missing and this is no development network.
      */
     network(options?: WaitOptions): Promise<Network>;
+    /** Verifies a receipt (bytes or hex) against the genesis, and returns the payment that it proves. Fails with `bad_receipt`. */
+    verifyReceipt(receipt: Uint8Array | string, options?: WaitOptions): Promise<FinalPayment>;
+    /** An account's payments, newest first, as far as the endpoint keeps them. They are its word. Each page is fetched when it is needed. */
+    history(address: Address, options?: WaitOptions): AsyncGenerator<HistoryEntry, void>;
+    /**
+     * The payments to an account, oldest first and without end, each with its receipt verified. It waits out failures and skips nothing, but
+     * an endpoint that lies can withhold a payment or show one twice, so remember the ids that you have handled. Payments of objects and
+     * collected fees have no receipt, and are left out.
+     *
+     * Leave the loop or use `signal` to end it. It fails with `pruned` if the nodes have deleted what comes next.
+     */
+    incoming(address: Address, options?: IncomingOptions): AsyncGenerator<IncomingPayment, void>;
     /**
      * Follows a topic of `smt_subscribe` across lost connections. Returns what ends it.
      *
@@ -187,6 +199,8 @@ declare class SmtError extends Error {
     /** Whether the node or this client reports one of these kinds. False for a program's refusal, whatever its word. */
     is(...kinds: string[]): boolean;
 }
+/** Whether an error is an endpoint's word. An endpoint can use the kinds of this client too. */
+declare const isOfEndpoint: (error: SmtError) => boolean;
 /** The endpoint has sent something that no honest node sends. `Connection.repeat` then tries the next one. */
 declare const badReply: (why: string) => SmtError;
 /** Calls a function of the user. What it throws is reported as uncaught, but does not interrupt the library's own work. */
@@ -246,6 +260,63 @@ declare function formOf(type: Type): Form<any>;
 declare function textOf(value: unknown): string;
 /** What somebody else has written: without characters that change the order or the look of what follows. Ends of lines stay. */
 declare const foreign: (text: string) => string;
+/** A payment from or to an account. It is the endpoint's word: rely on `incoming` or a receipt before you deliver goods. */
+interface HistoryEntry {
+    /** In hex. */
+    id: string;
+    direction: "in" | "out";
+    counterparty: Address;
+    amount: bigint;
+    /** What the account has paid beside the amount. */
+    fee: bigint;
+    /** The payer's seq. */
+    seq: bigint;
+    memo: Uint8Array;
+    /** The memo as text. Bytes that are no UTF-8 become U+FFFD. */
+    memoText: string;
+    /** The stage on the account's side. */
+    stage: string;
+    /** The epoch of the account's shard that has it. */
+    epoch?: bigint;
+    /** It returns a payment that an object has not accepted. */
+    returned: boolean;
+    /** It is no payment, but the fees that a fee account has collected in an epoch. */
+    collected: boolean;
+    /** Its place in the history, for `after` of `incoming`. */
+    cursor: string;
+}
+/** A payment to an account, with its receipt verified. */
+interface IncomingPayment extends FinalPayment {
+    /** Store it once you have handled the payment, and pass it as `after` to continue. It is valid at every node. */
+    cursor: string;
+}
+/** `timeout` is the longest wait for each payment; by default there is none. */
+interface IncomingOptions extends WaitOptions {
+    /** The cursor of the last payment that you have handled. By default the stream begins with the oldest one that the node has. */
+    after?: string | null;
+}
+/**
+ * Where signed payments are kept, and calls if a `Connection` is given one. It holds no secrets, and has separate parts for each network
+ * and payer, so any number of wallets, tabs and processes can share it. When its storage fails, the error is `journal_failed`.
+ */
+declare class Journal {
+    #private;
+    private constructor();
+    /** The default: IndexedDB in a browser. In Node the folder `SMT_WALLET_DIR`, or else `smt/wallet` in the user's data directory. */
+    static durable(): Journal;
+    /** In Node, in a folder on a local disk. It is made with mode 0700 if it does not exist. */
+    static inFolder(folder: string): Journal;
+    /** In a browser, in the origin's IndexedDB database of this name. */
+    static inBrowser(database?: string): Journal;
+    /** For tests. It forgets open payments and idempotency keys when the process ends, so a retry after that pays again. */
+    static inMemory(): Journal;
+    /** Stores a signed call durably. All three are in hex. A `Connection` calls this and the next two. */
+    putCall(genesis: string, id: string, operation: string): Promise<void>;
+    /** Forgets a call whose caller has its outcome. */
+    removeCall(genesis: string, id: string): Promise<void>;
+    /** The stored calls of a network, in any order. */
+    listCalls(genesis: string): Promise<string[]>;
+}
 /** H(domain, bytes) of `docs/reference/formats.md`. */
 declare const digest: (context: string, bytes: Uint8Array) => Uint8Array;
 /** An unsigned number, little endian. */
@@ -289,15 +360,42 @@ declare const addressText: (address: Uint8Array, prefix: string) => string;
 declare function addressBytes(text: string, prefix?: string): Uint8Array;
 /** What stands before the `1` of an address. */
 declare const addressPrefix: (text: string) => string;
-/** A network, as `smt_getGenesis` describes it. */
-interface Network {
-    hash: string;
-    network: number;
-    address_prefix: string;
-    level: number;
-    isDevelopment: boolean;
+/** What payments and storage cost, in base units. */
+interface Prices {
+    /** Of each payment, beside its amount. */
+    fee: bigint;
+    /** The deposit for a unit of storage in an empty shard. */
+    unitPrice: bigint;
+    /** Units of storage in a shard. */
+    unitsMax: number;
 }
-/** The network in a reply of `smt_getGenesis`. It compares only the hash that the reply names; the file is not verified yet. */
+/** A network whose genesis has been verified: see `Connection.network` and `verifyGenesis`. Nothing in it is an endpoint's word. */
+declare class Network {
+    #private;
+    /** The genesis hash, in hex. */
+    readonly hash: string;
+    /** The number that signatures name. */
+    readonly network: number;
+    readonly kind: "value" | "development" | "test";
+    readonly address_prefix: string;
+    /** A network has `3 ** level` shards. */
+    readonly level: number;
+    /** Absent if payments and storage are free. */
+    readonly prices?: Prices;
+    /** What each payment costs beside its amount. */
+    readonly fee: bigint;
+    /** Whether nothing that is signed for it can be valid in a test network or a network of value. */
+    readonly isDevelopment: boolean;
+    /**
+     * Verifies a receipt (bytes or hex) without any node, and returns the payment that it proves. Check its payee, amount and memo yourself.
+     * Throws `bad_receipt`. Cost: some 10 ms; with hand-overs some 100 ms once, and 20 ms for each new one.
+     */
+    verifyReceipt(receipt: Uint8Array | string): FinalPayment;
+}
+/**
+ * The network in a reply of `smt_getGenesis`. Its hash is computed from the file in the reply, and must be `expected` (hex) if that is
+ * given. Throws `wrong_network`. Cost: some 100 ms at first, then a millisecond.
+ */
 declare function verifyGenesis(reply: unknown, expected?: string): Network;
 /** The answer of a method that only reads. Each `await` reads it anew. As a stream, it gives the answer now and whenever it changes. */
 interface Answer<T> extends Promise<T>, Stream<T> {
@@ -401,25 +499,22 @@ declare function readOutcome(record: any): {
 } | {
     error: SmtError;
 };
-/** The committees of a network's genesis: reply of `smt_getGenesis`, in part. Unless you trust the node, compare them with another source. */
-interface Committees {
-    network: number;
-    address_prefix: string;
-    level: number;
-    /** In the order of the shards. `record`: a replica's keys as genesis has them. */
-    shards: {
-        replicas: {
-            record: string;
-        }[];
-    }[];
-}
+/** A payment that a receipt proves. Every field comes from the verified bytes. */
 interface FinalPayment {
+    /** In hex. */
     id: string;
     payer: Address;
     payee: Address;
     amount: bigint;
+    memo: Uint8Array;
+    /** The memo as text. Bytes that are no UTF-8 become U+FFFD. The payer chooses it, so treat it as foreign input. */
+    memoText: string;
+    /** The payment's number among those of its payer. */
+    seq: bigint;
     /** The payment is in this epoch's state of its shard at the latest. */
     epoch: bigint;
+    /** The receipt, in hex. Two receipts of one payment can have different signers. */
+    receipt: string;
     /** Replicas that have signed that they have applied it. */
     signers: number[];
     /** The first epoch of the committee that signed, and its last one if it has closed. The keys of a closed committee may have leaked since. */
@@ -428,9 +523,6 @@ interface FinalPayment {
         until?: bigint;
     };
 }
-/** Verifies a receipt (hex) by the steps of `docs/reference/formats.md`; throws if it does not show a final payment.
- * Cost: some 10 ms; with hand-overs some 100 ms once, and 20 ms for each. Of their signatures only those by ed25519 are checked. */
-declare function verifyReceipt(hex: string, { network, address_prefix, level, shards }: Committees): FinalPayment;
 /** The hash that names a program, in hex. */
 declare const programHash: (module: Uint8Array) => string;
 /** Values that keep coming, across lost connections. Follow them with callbacks or with `for await`. */
@@ -483,47 +575,86 @@ declare class Deadline implements WaitOptions {
 declare function shared<T>(work: () => Promise<T>): () => Promise<T>;
 /** Stages that a payment can be awaited at. It is paid at `final`; its payee can spend it at `credited`. */
 type Stage = "final" | "snapshotted" | "credited";
-interface Payment {
-    id: string;
-    stage: string;
+interface WalletOptions {
+    /** A journal, or the path of its folder. By default `Journal.durable()`. All wallets of a key need the same one. */
+    journal?: Journal | string;
+}
+/** `timeout` is 30 seconds by default. */
+interface PayOptions extends WaitOptions {
+    /** At most 64 bytes. Everybody can read it. */
+    memo?: string | Uint8Array;
+    /** Names this purchase, in 1 to 255 bytes. Every call with it gives the same payment, in any tab or process with the same journal. */
+    idempotencyKey?: string;
+    /** By default `final`. */
+    wait?: Stage;
+}
+/** A payment of this wallet whose receipt has been verified. */
+interface Payment extends FinalPayment {
+    /** The stage that was awaited. Only `final` is proven; the later ones are the endpoint's word. */
+    stage: Stage;
     /** The signed payment, in hex. */
     bytes: string;
-    /** Proves that it is final, in hex. */
-    receipt?: string;
+    idempotencyKey?: string;
+    /** An earlier call has signed it. */
+    replayed: boolean;
 }
-/** What `localStorage` can do. */
-type Store = {
-    getItem(name: string): string | null;
-    setItem(name: string, value: string): void;
-};
+/** A signed payment whose outcome no caller has received. It may be paid already. */
+interface OpenPayment extends Pick<FinalPayment, "id" | "seq" | "payee" | "amount" | "memo" | "memoText"> {
+    idempotencyKey?: string;
+}
+/** What `finishPayments` has found: either `payment` or `error`. After `outcome_unknown` the payment is still open. */
+interface FinishedPayment {
+    open: OpenPayment;
+    payment?: Payment;
+    error?: SmtError;
+}
 /**
- * Payments of one key. All wallets of a key need the same store: two different payments signed at one seq can block each other.
+ * Payments of one key.
  *
- * So a payment is kept in `store` from its signature until a caller has heard its fate, and payments go one after the other. If `pay` fails
- * with a retryable error, `seq_conflict` or `closed`, the payment may still happen. The next `pay` with the same values continues it, and one
- * with other values finishes it first. With `localStorage` this holds when the page is closed, too.
+ * A payment is in the journal before it leaves the process, and is only ever resent as the same bytes. It is paid once its receipt is
+ * verified against the genesis, and void once a proof shows that something else has taken its seq. Nothing else that an endpoint says
+ * ends it. Payments go one after the other, so an open one is finished before the next is signed.
+ *
+ * A wallet needs the verified network: without the connection's option `genesis` it works only on development networks (`no_genesis`).
  */
 declare class Wallet {
     #private;
-    constructor(connection: Connection, key: Key, store?: Store);
-    address(): Promise<Address>;
-    /** What can be spent now. */
-    balance(): Promise<bigint>;
-    /** What each payment costs beside its amount, according to the endpoint. */
-    fee(): Promise<bigint>;
+    /** `options` can also be just the journal, or the path of its folder. */
+    constructor(connection: Connection, signer: Signer, options?: WalletOptions | Journal | string);
+    address(options?: WaitOptions): Promise<Address>;
+    /** What can be spent now, according to the endpoint. It reflects this wallet's finished payments. */
+    balance(options?: WaitOptions): Promise<bigint>;
+    /** What each payment costs beside its amount, according to the genesis. */
+    fee(options?: WaitOptions): Promise<bigint>;
     /** The most that one payment can carry now: the balance less the fee. */
-    payable(): Promise<bigint>;
-    /** Pays the amount and the fee, and waits until the payment is final or has reached `wait`. After the error `paid` it is final, but no further. */
-    pay(payee: Address, amount: bigint, { memo, wait }?: {
-        memo?: string | undefined;
-        wait?: Stage | undefined;
-    }): Promise<Payment>;
-    /** Waits until a payment has reached a stage. */
-    reach({ bytes }: Payment, wait: Stage, patienceMs?: number): Promise<Payment>;
-    /** Proof in hex that a payment is final, for `smt-node receipt verify`. Two proofs of one payment can have different signers. */
-    receipt(id: string): Promise<string>;
-    /** Takes money from the faucet of a development or test network. */
-    faucet(amount?: bigint): Promise<void>;
+    payable(options?: WaitOptions): Promise<bigint>;
+    /**
+     * Pays the amount and the fee, and returns when the receipt is verified and the payment has reached `wait`.
+     *
+     * Without an idempotency key each call is a new payment, unless an open one without a key has equal terms and nobody is sending it:
+     * that one is continued, with `replayed`.
+     *
+     * After the error `outcome_unknown` the payment may still happen: call again with the same values. After `paid` it is final, but has
+     * not reached `wait`. After `void` nothing was paid. After any other error this call has signed nothing.
+     */
+    pay(payee: Address, amount: bigint, options?: PayOptions): Promise<Payment>;
+    /** The payments whose outcome no caller has received, by seq. Those that a call is sending now are among them. */
+    openPayments(options?: WaitOptions): Promise<OpenPayment[]>;
+    /**
+     * Drives the open payments to their end, and returns them by seq. Call it when your application starts. A payment without a key is left
+     * out if a living call of `pay` is sending it, because exactly one caller gets it as its success.
+     */
+    finishPayments(options?: WaitOptions): Promise<FinishedPayment[]>;
+    /** Waits until the endpoint says that a payment has reached a stage. */
+    reach(payment: Payment, wait: Stage, options?: WaitOptions): Promise<Payment>;
+    /** Fetches and verifies the receipt of any final payment. Returns it in hex, for `verifyReceipt` or `smt-node receipt verify`. */
+    receipt(id: string, options?: WaitOptions): Promise<string>;
+    /** `Connection.history` of this wallet's address. */
+    history(options?: WaitOptions): AsyncGenerator<HistoryEntry, void>;
+    /** `Connection.incoming` of this wallet's address. */
+    incoming(options?: IncomingOptions): AsyncGenerator<IncomingPayment, void>;
+    /** Takes money from the faucet of a development or test network. It is tried once. */
+    faucet(amount?: bigint, options?: WaitOptions): Promise<void>;
 }
 export { BrowserKey };
 export { type CallJournal, type FinishedCall, type OpenCall };
@@ -537,6 +668,8 @@ export { type Emitted, type Operation, type Sent };
 export { programHash };
 export { type Stream };
 export { type Signal, type WaitOptions };
-export { type Network };
-export { type Committees, type FinalPayment, verifyReceipt };
-export { type Payment, type Stage, type Store, Wallet };
+export { type HistoryEntry, type IncomingOptions, type IncomingPayment };
+export { Journal };
+export { type Network, type Prices, verifyGenesis };
+export { type FinalPayment };
+export { type FinishedPayment, type OpenPayment, type Payment, type PayOptions, type Stage, Wallet, type WalletOptions };

@@ -2,10 +2,12 @@ import { bytesToHex } from "@noble/hashes/utils.js";
 import { type CallJournal, Calls, type FinishedCall, type OpenCall } from "./calls.js";
 import { badReply, notify, SmtError } from "./error.js";
 import { type Address } from "./form.js";
+import { history, type HistoryEntry, incoming, type IncomingOptions, type IncomingPayment } from "./history.js";
 import { hex32, type Signer } from "./key.js";
 import { closed, Link } from "./link.js";
 import { type Network, verifyGenesis } from "./network.js";
 import { bindMethods } from "./reactive.js";
+import { type FinalPayment } from "./receipt.js";
 import { create, publish } from "./registry.js";
 import { repeat } from "./retry.js";
 import { Subscriptions } from "./subscriptions.js";
@@ -151,6 +153,27 @@ export class Connection {
     if (reply.file !== undefined) return verifyGenesis(reply, this.#genesis);
     throw new SmtError("no_genesis", "the endpoint does not send the genesis file, as for one above 2 MiB; pass it as the option `genesisFile`");
   });
+
+  /** Verifies a receipt (bytes or hex) against the genesis, and returns the payment that it proves. Fails with `bad_receipt`. */
+  async verifyReceipt(receipt: Uint8Array | string, options?: WaitOptions): Promise<FinalPayment> {
+    return (await this.network(options)).verifyReceipt(receipt);
+  }
+
+  /** An account's payments, newest first, as far as the endpoint keeps them. They are its word. Each page is fetched when it is needed. */
+  history(address: Address, options?: WaitOptions): AsyncGenerator<HistoryEntry, void> {
+    return history(this, address, options);
+  }
+
+  /**
+   * The payments to an account, oldest first and without end, each with its receipt verified. It waits out failures and skips nothing, but
+   * an endpoint that lies can withhold a payment or show one twice, so remember the ids that you have handled. Payments of objects and
+   * collected fees have no receipt, and are left out.
+   *
+   * Leave the loop or use `signal` to end it. It fails with `pruned` if the nodes have deleted what comes next.
+   */
+  incoming(address: Address, options?: IncomingOptions): AsyncGenerator<IncomingPayment, void> {
+    return incoming(this, address, options);
+  }
 
   /**
    * Follows a topic of `smt_subscribe` across lost connections. Returns what ends it.

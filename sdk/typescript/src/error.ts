@@ -2,6 +2,8 @@
 const TEXT_MAX = 2_000;
 const DETAILS_MAX = 16;
 
+const ofEndpoints = new WeakSet<SmtError>();
+
 /** A call has failed. Act on `kind`; `message` is for people. */
 export class SmtError extends Error {
   override readonly name = "SmtError";
@@ -37,9 +39,14 @@ export class SmtError extends Error {
     const texts = Object.entries(given ?? {}).filter((entry): entry is [string, string] => typeof entry[1] === "string");
     const details = Object.fromEntries(texts.slice(0, DETAILS_MAX).map(([name, text]) => [cut(name), cut(text)]));
     if (kind === "refused") return new SmtError(details.refusal ?? kind, cut(error.message), false, details, undefined, true);
-    return new SmtError(cut(kind), cut(error.message), retryable === true, details, typeof stage === "string" ? cut(stage) : undefined);
+    const said = new SmtError(cut(kind), cut(error.message), retryable === true, details, typeof stage === "string" ? cut(stage) : undefined);
+    ofEndpoints.add(said);
+    return said;
   }
 }
+
+/** Whether an error is an endpoint's word. An endpoint can use the kinds of this client too. */
+export const isOfEndpoint = (error: SmtError): boolean => error.refused || ofEndpoints.has(error);
 
 /** The endpoint has sent something that no honest node sends. `Connection.repeat` then tries the next one. */
 export const badReply = (why: string): SmtError => new SmtError("bad_reply", `the endpoint's reply is invalid: ${why}`, true);

@@ -11,6 +11,8 @@ export { programHash } from "./registry.js";
 export { type Stream } from "./stream.js";
 export { type Signal, type WaitOptions } from "./wait.js";
 
-export { type Network } from "./network.js";
-export { type Committees, type FinalPayment, verifyReceipt } from "./receipt.js";
-export { type Payment, type Stage, type Store, Wallet } from "./wallet.js";
+export { type HistoryEntry, type IncomingOptions, type IncomingPayment } from "./history.js";
+export { Journal } from "./journal.js";
+export { type Network, type Prices, verifyGenesis } from "./network.js";
+export { type FinalPayment } from "./receipt.js";
+export { type FinishedPayment, type OpenPayment, type Payment, type PayOptions, type Stage, Wallet, type WalletOptions } from "./wallet.js";

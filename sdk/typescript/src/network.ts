@@ -1,17 +1,117 @@
+// A network as its genesis file defines it, verified against the genesis hash.
+import { bytesToNumberBE, numberToBytesBE } from "@noble/curves/utils.js";
+import { bytesToHex, concatBytes, isBytes } from "@noble/hashes/utils.js";
+import { Committee, RECORD_BYTES, REPLICAS_MAX, Succession } from "./committee.js";
+import { halves, poseidon } from "./element.js";
 import { SmtError } from "./error.js";
+import { digest, little } from "./key.js";
+import { bindMethods } from "./reactive.js";
+import { bytesOf, need, Reader, verifying } from "./reader.js";
+import { type FinalPayment, readReceipt } from "./receipt.js";
 
-/** A network, as `smt_getGenesis` describes it. */
-export interface Network {
-  hash: string;
-  network: number;
-  address_prefix: string;
-  level: number;
-  isDevelopment: boolean;
+/** What payments and storage cost, in base units. */
+export interface Prices {
+  /** Of each payment, beside its amount. */
+  fee: bigint;
+  /** The deposit for a unit of storage in an empty shard. */
+  unitPrice: bigint;
+  /** Units of storage in a shard. */
+  unitsMax: number;
 }
 
-/** The network in a reply of `smt_getGenesis`. It compares only the hash that the reply names; the file is not verified yet. */
+const DEVELOPMENT_NUMBERS = 2 ** 31;
+const VERIFYING_KEY_BYTES = 296;
+const LEVEL_MAX = 9;
+const ACCOUNTS_MAX = 2 ** 22;
+/** By the genesis file's purpose. */
+const KINDS = ["value", "development", "value", "test"] as const;
+const PREFIXES = { value: "smt", development: "smtdev", test: "smttest" };
+
+/** A network whose genesis has been verified: see `Connection.network` and `verifyGenesis`. Nothing in it is an endpoint's word. */
+export class Network {
+  /** The genesis hash, in hex. */
+  readonly hash: string;
+  /** The number that signatures name. */
+  readonly network: number;
+  readonly kind: "value" | "development" | "test";
+  readonly address_prefix: string;
+  /** A network has `3 ** level` shards. */
+  readonly level: number;
+  /** Absent if payments and storage are free. */
+  readonly prices?: Prices;
+  /** What each payment costs beside its amount. */
+  readonly fee: bigint;
+  /** Whether nothing that is signed for it can be valid in a test network or a network of value. */
+  readonly isDevelopment: boolean;
+  readonly #members: Uint8Array[][];
+  readonly #successions = new Map<number, Succession>();
+
+  /** `root` and `keyHash`: the two inputs of the genesis hash that are not read from the file. @internal */
+  constructor(file: Uint8Array, root: Uint8Array, keyHash: Uint8Array) {
+    bindMethods(this);
+    const reader = new Reader(file);
+    this.network = reader.number(4);
+    const purpose = reader.number(1);
+    need(purpose < KINDS.length, "its purpose is unknown");
+    if (purpose === 2 || (purpose === 3 && reader.number(1) === 1)) reader.take(VERIFYING_KEY_BYTES);
+    this.kind = KINDS[purpose]!;
+    this.address_prefix = PREFIXES[this.kind];
+    this.isDevelopment = this.kind === "development" && this.network >= DEVELOPMENT_NUMBERS;
+
+    this.level = reader.number(1);
+    need(this.level <= LEVEL_MAX, "it has too many shards");
+    const shards = 3 ** this.level;
+    reader.take(4);
+    this.#members = reader.list(shards, () => reader.list(REPLICAS_MAX, () => reader.take(RECORD_BYTES)));
+    need(this.#members.length === shards && this.#members.every(({ length }) => length >= 3), "a shard has no committee");
+    const balances = reader.list(ACCOUNTS_MAX, () => {
+      reader.take(32);
+      return reader.u64();
+    });
+    const skipAddresses = () => reader.list(3 ** LEVEL_MAX, () => reader.take(32));
+    skipAddresses();
+    reader.take(2 + 8 + 8 + 4);
+    if (reader.number(1) === 1) this.prices = { fee: reader.u64(), unitPrice: reader.u64(), unitsMax: reader.number(4) };
+    this.fee = this.prices?.fee ?? 0n;
+    skipAddresses();
+    reader.end();
+
+    const supply = balances.reduce((sum, balance) => sum + balance, 0n);
+    const named = halves(digest("smt 2026-11-20 genesis file", file));
+    const hash = poseidon([BigInt(this.network), ...named, bytesToNumberBE(root), supply, bytesToNumberBE(keyHash)]);
+    this.hash = bytesToHex(numberToBytesBE(hash, 32));
+  }
+
+  /**
+   * Verifies a receipt (bytes or hex) without any node, and returns the payment that it proves. Check its payee, amount and memo yourself.
+   * Throws `bad_receipt`. Cost: some 10 ms; with hand-overs some 100 ms once, and 20 ms for each new one.
+   */
+  verifyReceipt(receipt: Uint8Array | string): FinalPayment {
+    return verifying("bad_receipt", "the receipt proves nothing", () => readReceipt(isBytes(receipt) ? receipt : bytesOf(receipt), this));
+  }
+
+  /** The known committees of the shard with this index. @internal */
+  succession(shard: number): Succession {
+    let succession = this.#successions.get(shard);
+    if (!succession) {
+      const home = concatBytes(little(4, this.network), little(1, this.level), little(4, shard));
+      succession = new Succession(new Committee(home, this.#members[shard]!));
+      this.#successions.set(shard, succession);
+    }
+    return succession;
+  }
+}
+
+/**
+ * The network in a reply of `smt_getGenesis`. Its hash is computed from the file in the reply, and must be `expected` (hex) if that is
+ * given. Throws `wrong_network`. Cost: some 100 ms at first, then a millisecond.
+ */
 export function verifyGenesis(reply: unknown, expected?: string): Network {
-  const { hash, network, address_prefix, level } = reply as Network;
-  if (expected !== undefined && hash !== expected) throw new SmtError("wrong_network", "the endpoint belongs to another network");
-  return { hash, network, address_prefix, level, isDevelopment: network >= 2 ** 31 && address_prefix === "smtdev" };
+  const network = verifying("wrong_network", "the endpoint's genesis cannot be verified", () => {
+    const { file, root, verifying_key_hash: keyHash } = reply as Record<string, unknown>;
+    need(file !== undefined, "the reply does not contain the genesis file");
+    return new Network(bytesOf(file), bytesOf(root, 32), keyHash === undefined ? new Uint8Array(32) : bytesOf(keyHash, 32));
+  });
+  if (expected === undefined || network.hash === expected.toLowerCase()) return network;
+  throw new SmtError("wrong_network", `the endpoint belongs to another network, whose genesis hash is ${network.hash}`);
 }

@@ -8,7 +8,7 @@ export const OUT_OF_DATE = ["behind", "shard_unavailable"];
 /** These say that it lacks the history. */
 export const FORGOTTEN = ["outcome_unknown", "pruned"];
 /** After these errors another endpoint may do better. */
-const ELSEWHERE = [...OUT_OF_DATE, ...FORGOTTEN, "bad_reply", "internal", "timeout"];
+const ELSEWHERE = [...OUT_OF_DATE, ...FORGOTTEN, "bad_reply", "unproven", "internal", "timeout"];
 /** Longest pause that an endpoint can ask for. */
 const RETRY_AFTER_MS_MAX = 5_000;
 

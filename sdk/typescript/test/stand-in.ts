@@ -3,6 +3,8 @@ import { WebSocket, WebSocketServer } from "ws";
 import { addressText, decode, encode, type Plain } from "../src/index.js";
 import { digest } from "../src/key.js";
 
+export { genesis } from "./genesis.js";
+
 export type Notify = (event: object | undefined, closed?: string) => void;
 
 /** An endpoint whose answers are those of a function. It may throw errors of the node, made by `refuse`. */

@@ -1,17 +1,14 @@
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { WebSocket } from "ws";
-import { addressBytes, addressText, Connection, decode, encode, Key, SharedObject, SmtError, t, verifyReceipt, Wallet } from "../src/index.js";
+import { addressBytes, addressText, Connection, decode, encode, Key, SharedObject, SmtError, t } from "../src/index.js";
 import { Counter, nodeInfo, refuse, serve } from "./stand-in.js";
 
 // From the worked example of docs/reference/formats.md.
 const PAYER = "smtdev1zwsumhkqpnw07erxnejhrws5dey4wnw8qx4h7q72jtudfhkkl04syqgkvk";
 const PAYEE = "smtdev1szcnh0yv68q7e2755zmflgmagkvppsm5mqyt7tjt6eg8wumntanspdn3ya";
 const TABLE = "smtdev1rhz7wmqew6laj2e2q8euvs8vszjg9282ker2egyh69njjwg5n7uqfvw94p";
-const PAYMENT =
-  "070000008a88e3dd7409f195fd52db2d3cba5d72ca6709bf1d94121bf3748801b40f6f5c000000000000000080b13bbc8cd1c1ecabd4a0b69fa37d459810c374d808bf2e4bd6507773735f67e803000000000000030000007465610000000000000000385f4ab35cb811adaff7688788ceabea95b8b9248878a2328c6659d83543d051e623b53071dd0c1264f543169671f69ca0d3c79f25630d512140c371e97e5706";
 const OPERATION =
   "070000001dc5e76c1976bfd92b2a01f3c640ec80a482a8eab646aca097d1672939149fb88a88e3dd7409f195fd52db2d3cba5d72ca6709bf1d94121bf3748801b40f6f5c88776655443322110000000000000000008ebf2f1765060040420f0000000000010000000c0000008266636f6c6f757263726564b4c585cd785b2a3e9e802193525fdaea032c3bf99b2dc15a692c23a9a8344a213a51df54e635adb2b171b6b6f937bfd4e1138f73b9bd3e540873a4470b1c1b0c";
 
@@ -36,90 +33,6 @@ test("addresses are those of the node", () => {
   }
   assert.throws(() => addressBytes(PAYEE, "smt"), kind("wrong_prefix"));
   assert.equal(Key.import(Key.make().export()).publicKey.length, 32);
-});
-
-test("a payment has the bytes of the worked example", async () => {
-  let sent = "";
-  const server = await serve((method, params) => {
-    if (method === "smt_nodeInfo") return { network: 7, address_prefix: "smtdev" };
-    if (method === "smt_getAccount") return { balance: "5000", next_seq: sent ? "1" : "0", lamport: "0" };
-    sent = params.payment;
-    return { id: "", stage: "final" };
-  });
-  const connection = connect(server);
-  const wallet = new Wallet(connection, key);
-  assert.equal((await wallet.pay(PAYEE, 1000n, { memo: "tea" })).stage, "final");
-  assert.equal(sent, PAYMENT);
-  await assert.rejects(wallet.pay(PAYEE, 5001n), kind("insufficient_funds"));
-  connection.close();
-  server.close();
-});
-
-test("the receipt of the worked example holds, and none with a flipped bit does", () => {
-  const pages = readdirSync("../../docs/reference").filter((name) => name.endsWith(".md"));
-  const example = pages.map((name) => readFileSync(`../../docs/reference/${name}`, "utf8")).join("\n");
-  const receipt = /\| receipt \| `(\w{64,})`/.exec(example)![1]!;
-  const replicas = [...example.matchAll(/^  "[012]": "(\w{384})"/gm)].map(([, record]) => ({ record: record! }));
-  const committees = { network: 7, address_prefix: "smtdev", level: 0, shards: [{ replicas }] };
-  const id = /\| id \| `(\w{64})`/.exec(example)![1];
-  assert.deepEqual(verifyReceipt(receipt, committees), { id, payer: PAYER, payee: PAYEE, amount: 1000n, epoch: 5n, signers: [0, 2], served: { since: 0n } });
-  for (let bit = 0; bit < 4 * receipt.length; bit += 13) {
-    const flipped = hexToBytes(receipt);
-    flipped[bit >> 3]! ^= 1 << (bit & 7);
-    assert.throws(() => verifyReceipt(bytesToHex(flipped), committees), kind("invalid_value"), `bit ${bit}`);
-  }
-  assert.throws(() => verifyReceipt(receipt.slice(0, -2), committees), /cut short/);
-  assert.throws(() => verifyReceipt(`${receipt}00`, committees), /more than it should/);
-  assert.throws(() => verifyReceipt(receipt, { ...committees, shards: [{ replicas: replicas.toReversed() }] }), /another committee/);
-});
-
-test("receipts of three committees hold with their hand-overs, and none with a flipped bit does", () => {
-  const { committee, seats } = JSON.parse(readFileSync("../../consensus/types/vectors/records.json", "utf8"));
-  const replicas = committee.members.slice(8).match(/.{384}/g).map((record: string) => ({ record }));
-  const committees = { network: 7, address_prefix: "smtdev", level: 1, shards: [{ replicas }, { replicas }, { replicas }] };
-  for (const { bytes, epoch, since, until } of seats.receipts) {
-    const found = verifyReceipt(bytes, committees);
-    assert.deepEqual([found.epoch, found.served.since, found.served.until], [epoch, since, until].map((value) => value === null ? undefined : BigInt(value)));
-  }
-  const [first, second] = seats.hand_overs as [string, string];
-  const receipt: string = seats.receipts[1].bytes;
-  const listing = (...all: string[]) => receipt.slice(0, receipt.indexOf(first) - 8) + `0${all.length}000000${all.join("")}`;
-  assert.deepEqual(verifyReceipt(listing(first), committees).served, { since: 4n });
-  assert.throws(() => verifyReceipt(listing(), committees), /another committee/);
-  assert.throws(() => verifyReceipt(listing(second), committees), /closes another committee/);
-  // Only the header's `next` vouches for the new keys.
-  assert.throws(() => verifyReceipt(listing(first.slice(0, -384) + second.slice(-3 * 384, -2 * 384)), committees), /other members/);
-  const signatures = (receipt.indexOf(first) + first.length) / 2 - (4 + 3 * 192) - 2 * 129;
-  for (let at = receipt.indexOf(first) / 2 - 4; at < listing(first).length / 2; at += 7) {
-    const isJub = at >= signatures && at < signatures + 2 * 129 && (at - signatures) % 129 > 64;
-    const flipped = hexToBytes(listing(first));
-    flipped[at]! ^= 1 << (at & 7);
-    if (!isJub) assert.throws(() => verifyReceipt(bytesToHex(flipped), committees), kind("invalid_value"), `byte ${at}`);
-  }
-});
-
-test("a payment without a definite answer is continued, also by another wallet with the same store", async () => {
-  const sent: string[] = [];
-  let up = false;
-  const server = await serve((method, params) => {
-    if (method === "smt_nodeInfo") return { network: 7, address_prefix: "smtdev" };
-    if (method === "smt_getAccount") return { balance: "5000", next_seq: String(new Set(sent).size), lamport: "0" };
-    sent.push(params.payment);
-    if (!up) throw refuse("seq_conflict");
-    return { id: "", stage: "final" };
-  });
-  const items = new Map<string, string>();
-  const store = { getItem: (name: string) => items.get(name) ?? null, setItem: (name: string, value: string) => void items.set(name, value) };
-  const connection = connect(server);
-  await assert.rejects(new Wallet(connection, key, store).pay(PAYEE, 1n), kind("seq_conflict"));
-  up = true;
-  const wallet = new Wallet(connection, key, store);
-  await wallet.pay(PAYEE, 1n);
-  assert.deepEqual([sent.length, new Set(sent).size], [2, 1]);
-  await wallet.pay(PAYEE, 1n);
-  assert.equal(new Set(sent).size, 2);
-  connection.close();
-  server.close();
 });
 
 test("an operation has the bytes of the worked example", async () => {

@@ -1,0 +1,162 @@
+// An account's history, and the stream of payments to it.
+import { distrust, type Endpoints, isKind } from "./distrust.js";
+import { SmtError } from "./error.js";
+import type { Address } from "./form.js";
+import { addressBytes, addressPrefix } from "./key.js";
+import { MEMO_BYTES_MAX, memoTextOf } from "./payment.js";
+import { bytesOf, isHex, need } from "./reader.js";
+import type { FinalPayment } from "./receipt.js";
+import { u64Field } from "./reply.js";
+import { Deadline, sleep, type WaitOptions } from "./wait.js";
+
+/** A payment from or to an account. It is the endpoint's word: rely on `incoming` or a receipt before you deliver goods. */
+export interface HistoryEntry {
+  /** In hex. */
+  id: string;
+  direction: "in" | "out";
+  counterparty: Address;
+  amount: bigint;
+  /** What the account has paid beside the amount. */
+  fee: bigint;
+  /** The payer's seq. */
+  seq: bigint;
+  memo: Uint8Array;
+  /** The memo as text. Bytes that are no UTF-8 become U+FFFD. */
+  memoText: string;
+  /** The stage on the account's side. */
+  stage: string;
+  /** The epoch of the account's shard that has it. */
+  epoch?: bigint;
+  /** It returns a payment that an object has not accepted. */
+  returned: boolean;
+  /** It is no payment, but the fees that a fee account has collected in an epoch. */
+  collected: boolean;
+  /** Its place in the history, for `after` of `incoming`. */
+  cursor: string;
+}
+
+/** A payment to an account, with its receipt verified. */
+export interface IncomingPayment extends FinalPayment {
+  /** Store it once you have handled the payment, and pass it as `after` to continue. It is valid at every node. */
+  cursor: string;
+}
+
+/** `timeout` is the longest wait for each payment; by default there is none. */
+export interface IncomingOptions extends WaitOptions {
+  /** The cursor of the last payment that you have handled. By default the stream begins with the oldest one that the node has. */
+  after?: string | null;
+}
+
+const PAGE_ENTRIES_MAX = 100;
+const CURSOR_LENGTH_MAX = 256;
+const POLL_MS = 500;
+/** So many attempts in a row must say that history is lost, or that a cursor is invalid. Enough for a few endpoints. */
+const REFUSALS_MAX = 8;
+
+const isCursor = (text: unknown): text is string => isHex(text) && text.length <= CURSOR_LENGTH_MAX;
+
+/** See `Connection.history`. @internal */
+export async function* history(connection: Endpoints, address: Address, options?: WaitOptions): AsyncGenerator<HistoryEntry, void> {
+  addressBytes(address);
+  let before: string | undefined;
+  let oldest: string | undefined;
+  let deadline = new Deadline(options);
+  do {
+    const attempt = async () => {
+      const reply = await connection.call("smt_getAccountHistory", { address, before }, deadline);
+      try {
+        const entries = readEntries(reply, address);
+        need(entries.every(({ cursor }, at) => cursor < (entries[at - 1]?.cursor ?? oldest ?? "g")), "its entries are out of order");
+        need(reply.next === undefined || (isCursor(reply.next) && reply.next !== before), "its next page is malformed");
+        return { entries, next: reply.next as string | undefined };
+      } catch (error) {
+        return distrust(error);
+      }
+    };
+    const { entries, next } = await connection.repeat(attempt, deadline);
+    yield* entries;
+    if (entries.length > 0) deadline = new Deadline(options);
+    [before, oldest] = [next, entries.at(-1)?.cursor ?? oldest];
+  } while (before !== undefined);
+}
+
+/** See `Connection.incoming`. @internal */
+export async function* incoming(connection: Endpoints, address: Address, options: IncomingOptions = {}): AsyncGenerator<IncomingPayment, void> {
+  let after = options.after ?? "";
+  if (!isCursor(after)) throw new SmtError("invalid_value", "`after` must be the `cursor` of a payment");
+  addressBytes(address);
+  const network = await connection.network(options);
+  addressBytes(address, network.address_prefix);
+  const payee = address.toLowerCase();
+  /** What is left of the page that follows `after`. A failure drops it, because a false entry would never get a receipt. */
+  let page: { entries: HistoryEntry[]; next: string } | undefined;
+  let refusals = 0;
+
+  /** The next payment, or nothing if there is none yet. */
+  async function advance(deadline: Deadline): Promise<IncomingPayment | undefined> {
+    for (;;) {
+      if (!page) {
+        const reply = await connection.call("smt_getAccountHistory", { address, after }, deadline);
+        const entries = readEntries(reply, address);
+        need(entries.every(({ cursor }, at) => cursor > (entries[at - 1]?.cursor ?? after)), "its entries are out of order");
+        need(isCursor(reply.next) && reply.next >= (entries.at(-1)?.cursor ?? after), "its next page is malformed");
+        page = { entries, next: reply.next };
+      }
+      const { entries, next } = page;
+      const at = entries.findIndex(hasReceipt);
+      if (at < 0) {
+        [after, page] = [next, undefined];
+        if (entries.length === 0) return undefined;
+        continue;
+      }
+      const { id, cursor } = entries[at]!;
+      const paid = network.verifyReceipt((await connection.call("smt_getReceipt", { id }, deadline)).receipt);
+      need(paid.id === id && paid.payee === payee, "the receipt is of another payment");
+      [after, page] = [cursor, { entries: entries.slice(at + 1), next }];
+      return { ...paid, cursor };
+    }
+  }
+
+  function failed(error: unknown): never {
+    page = undefined;
+    refusals = isKind(error, "pruned", "invalid_params") ? refusals + 1 : 0;
+    if (refusals < REFUSALS_MAX) return distrust(error);
+    if (!isKind(error, "pruned")) throw new SmtError("invalid_value", "the nodes do not accept `after` as the cursor of a payment");
+    const advice = "use a node that keeps its full history, or begin again without `after` and skip the ids that you know";
+    throw new SmtError("pruned", `the nodes have deleted payments or receipts that this stream has not delivered; ${advice}`, false, error.details);
+  }
+
+  for (let deadline = new Deadline(options, Infinity); ; ) {
+    const payment = await connection.repeat(() => advance(deadline).catch(failed), deadline);
+    refusals = 0;
+    if (payment) {
+      yield payment;
+      deadline = new Deadline(options, Infinity);
+    } else {
+      await connection.until(sleep(POLL_MS), deadline);
+    }
+  }
+}
+
+/** Payments of objects, refunds and collected fees have no receipt. The second half of an object's address is the complement of the first. */
+function hasReceipt({ direction, counterparty, returned, collected }: HistoryEntry): boolean {
+  const isObject = addressBytes(counterparty).every((byte, at, all) => byte + all[at ^ 16]! === 255);
+  return direction === "in" && !returned && !collected && !isObject;
+}
+
+/** The entries in a reply of `smt_getAccountHistory` about this address. */
+function readEntries({ entries }: { entries: any[] }, address: Address): HistoryEntry[] {
+  need(Array.isArray(entries) && entries.length <= PAGE_ENTRIES_MAX, "its entries are malformed");
+  return entries.map((entry) => {
+    const { id, direction, counterparty, stage, cursor, returned = false, collected = false } = entry;
+    const memo = bytesOf(entry.memo);
+    bytesOf(id, 32);
+    addressBytes(counterparty, addressPrefix(address));
+    const areFlags = typeof returned === "boolean" && typeof collected === "boolean";
+    const areWords = (direction === "in" || direction === "out") && typeof stage === "string" && /^[a-z_]{1,32}$/.test(stage);
+    need(areFlags && areWords && isCursor(cursor) && memo.length <= MEMO_BYTES_MAX, "an entry is malformed");
+    const optional = (name: string) => (entry[name] === undefined ? undefined : u64Field(entry, name));
+    const numbers = { amount: u64Field(entry, "amount"), fee: optional("fee") ?? 0n, seq: u64Field(entry, "seq"), epoch: optional("epoch") };
+    return { id, direction, counterparty, ...numbers, memo, memoText: memoTextOf(memo), stage, returned, collected, cursor };
+  });
+}

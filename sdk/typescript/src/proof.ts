@@ -1,0 +1,66 @@
+// Account proofs and seq proofs, as in `docs/reference/formats.md`. The caller has certified the header, for the account's shard.
+import { equalBytes } from "@noble/curves/utils.js";
+import { blake3 } from "@noble/hashes/blake3.js";
+import { concatBytes, utf8ToBytes } from "@noble/hashes/utils.js";
+import type { Header } from "./committee.js";
+import { digest, little } from "./key.js";
+import { need, Reader } from "./reader.js";
+import { provenValue } from "./trie.js";
+
+type State = Pick<Header, "stateRoot" | "epoch">;
+
+/** The account's next seq in the header's state: 0 if it does not exist. `level`: that of the network. */
+export function provenNextSeq(proof: Uint8Array, header: State, address: Uint8Array, level: number): bigint {
+  const reader = new Reader(proof);
+  const { accounts, supply } = readState(reader, header);
+  const path = reader.take(reader.number(4));
+  reader.end();
+  const value = provenValue(path, { hash: accounts, sum: supply, depth: level }, address);
+  if (!value) return 0n;
+  need(value.length === 16, "the account is malformed");
+  return new Reader(value.subarray(8)).u64();
+}
+
+/** The id of the payment that has consumed a seq of the account, or nothing if the seq was skipped without one. */
+export function provenConsumer(proof: Uint8Array, header: State, address: Uint8Array, seq: bigint): Uint8Array | undefined {
+  const reader = new Reader(proof);
+  const { history } = readState(reader, header);
+  const [epoch, count, transactions] = [reader.u64(), reader.take(4), reader.take(32)];
+  const [inclusion, path] = [reader.take(reader.number(4)), reader.take(reader.number(4))];
+  reader.end();
+
+  const entry = digest("smt 2026-11-20 epoch transactions", concatBytes(little(8, epoch), transactions, count));
+  const root = historyRoot(inclusion, entry, epoch - 1n, header.epoch);
+  need(equalBytes(digest("smt 2026-11-20 history root", concatBytes(little(8, header.epoch), root)), history), "it is of another history");
+
+  const key = digest("smt 2026-11-20 transaction key", concatBytes(address, little(8, seq)));
+  const value = provenValue(path, { hash: transactions, sum: 0n, depth: 0 }, key);
+  need(value, "its epoch has not consumed the seq");
+  if (value.length === 1 && value[0] === 1) return undefined;
+  need(value.length === 33 && value[0] === 0, "what has consumed the seq is malformed");
+  return value.subarray(1);
+}
+
+/** The parts of a shard's state, with which every proof begins. */
+function readState(reader: Reader, { stateRoot }: State) {
+  const [accounts, supply] = [reader.take(32), reader.u64()];
+  reader.take(32 + 32);
+  const history = reader.take(32);
+  reader.take(32 + 40);
+  need(equalBytes(digest("smt 2026-11-20 shard state", reader.since(0)), stateRoot), "it is of another state than its header");
+  return { accounts, supply, history };
+}
+
+/** The root that an inclusion proof of RFC 9162 (section 2.1.3.2) leads to, for `entry` at `index` among `size` entries. */
+function historyRoot(proof: Uint8Array, entry: Uint8Array, index: bigint, size: bigint): Uint8Array {
+  const reader = new Reader(proof);
+  need(reader.u64() === index && reader.u64() === size && index < size, "it is of another epoch");
+  const join = (left: Uint8Array, right: Uint8Array) => blake3(concatBytes(left, right), { key: utf8ToBytes("smt-trie history node BLAKE3 k 1") });
+  let hash: Uint8Array = blake3(entry, { key: utf8ToBytes("smt-trie history leaf BLAKE3 k 1") });
+  for (let [place, last] = [index, size - 1n]; last > 0n; [place, last] = [place >> 1n, last >> 1n]) {
+    if (place % 2n === 1n) hash = join(reader.take(32), hash);
+    else if (place < last) hash = join(hash, reader.take(32));
+  }
+  reader.end();
+  return hash;
+}

@@ -1,0 +1,24 @@
+// Replies of `smt_getGenesis` for stand-ins, and the worked example of docs/reference/formats.md.
+import { readFileSync } from "node:fs";
+import { bytesToHex, concatBytes, hexToBytes } from "@noble/hashes/utils.js";
+import { verifyGenesis } from "../src/index.js";
+import { little } from "../src/key.js";
+
+const formats = readFileSync("../../docs/reference/formats.md", "utf8");
+
+/** The hex in the worked example's row of this name. */
+export const example = (name: string) => new RegExp(`\\| ${name} \\| \`(\\w{64,})\``).exec(formats)![1]!;
+
+const REPLICAS = [...formats.matchAll(/^  "[012]": "(\w{384})"/gm)].map(([, record]) => record!);
+
+/** The reply of a network without accounts, whose shards all have these replicas. `purpose`: 0 value, 1 development. */
+export function genesisOf({ network = 2 ** 31 + 7, purpose = 1, level = 0, replicas = REPLICAS } = {}) {
+  const committee = concatBytes(little(4, replicas.length), ...replicas.map((record) => hexToBytes(record)));
+  const committees = Array.from({ length: 3 ** level }, () => committee);
+  const head = concatBytes(little(4, network), Uint8Array.of(purpose, level), little(4, 1000), little(4, committees.length));
+  const reply = { file: bytesToHex(concatBytes(head, ...committees, new Uint8Array(4 + 4 + 2 + 8 + 8 + 4 + 1 + 4))), root: "00".repeat(32) };
+  return { ...reply, network, hash: verifyGenesis(reply).hash };
+}
+
+/** That of a development network. */
+export const genesis = genesisOf();

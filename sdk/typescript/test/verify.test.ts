@@ -1,0 +1,124 @@
+// What the client verifies, against the vectors that the node's own code is tested with.
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+import { bytesToHex, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
+import { readHandOver, readHeader } from "../src/committee.js";
+import { addressBytes, Key, verifyGenesis } from "../src/index.js";
+import { signRecord } from "../src/key.js";
+import { PAYMENT_CONTEXT, paymentRecord } from "../src/payment.js";
+import { provenConsumer, provenNextSeq } from "../src/proof.js";
+import { Reader } from "../src/reader.js";
+import { provenValue } from "../src/trie.js";
+import { example, genesisOf } from "./genesis.js";
+
+const key = Key.import("01".repeat(32));
+const [PAYER, PAYEE] = [example("payer's address, text"), example("payee's address, text")];
+const bytes = (name: string) => hexToBytes(example(name));
+const vectors = (path: string) => JSON.parse(readFileSync(`../../${path}.json`, "utf8"));
+const records = vectors("consensus/types/vectors/records");
+const ofRecords = () => verifyGenesis(genesisOf({ network: 7, level: 1, replicas: records.committee.members.slice(8).match(/.{384}/g) }));
+
+/** Copies of some bytes, each with another bit flipped. */
+function* flips(original: Uint8Array, stepBits: number) {
+  for (let bit = 0; bit < 8 * original.length; bit += stepBits) yield original.map((byte, at) => (at === bit >> 3 ? byte ^ (1 << (bit & 7)) : byte));
+}
+
+test("a genesis is known by its file, whatever else the reply says", () => {
+  const [hash, root] = [example("genesis hash"), example("root of the global cut")];
+  const reply = { file: example("genesis file"), root, hash, network: 2 ** 31, address_prefix: "smtdev" };
+  const { network, kind, address_prefix, level, isDevelopment } = verifyGenesis(reply, hash);
+  assert.deepEqual([network, kind, address_prefix, level, isDevelopment], [7, "value", "smt", 1, false]);
+  for (const file of flips(bytes("genesis file"), 101)) {
+    assert.throws(() => verifyGenesis({ ...reply, file: bytesToHex(file) }, hash), { kind: "wrong_network" });
+  }
+  for (const other of [null, {}, { ...reply, root: hash }, { ...reply, verifying_key_hash: root }, { ...reply, file: 1 }]) {
+    assert.throws(() => verifyGenesis(other, hash), { kind: "wrong_network" });
+  }
+  assert.equal(verifyGenesis(genesisOf({ network: 7 })).isDevelopment, false);
+  assert.equal(verifyGenesis(genesisOf({ purpose: 0 })).isDevelopment, false);
+  assert.equal(verifyGenesis(genesisOf()).isDevelopment, true);
+});
+
+test("a payment has the bytes of the worked example", async () => {
+  const record = paymentRecord(7, key.publicKey, 0n, { payee: addressBytes(PAYEE), amount: 1000n, memo: utf8ToBytes("tea") }, 0n);
+  assert.equal(bytesToHex(await signRecord(key, PAYMENT_CONTEXT, record)), example("signed payment"));
+});
+
+test("the receipt of the worked example holds, and none with a flipped bit does", () => {
+  const { verifyReceipt } = verifyGenesis(genesisOf({ network: 7 }));
+  const receipt = example("receipt");
+  const terms = { payer: PAYER, payee: PAYEE, amount: 1000n, memo: utf8ToBytes("tea"), memoText: "tea", seq: 0n };
+  assert.deepEqual(verifyReceipt(receipt), { id: example("id"), ...terms, epoch: 5n, receipt, signers: [0, 2], served: { since: 0n } });
+  for (const flipped of flips(bytes("receipt"), 13)) assert.throws(() => verifyReceipt(flipped), { kind: "bad_receipt" });
+  assert.throws(() => verifyReceipt(receipt.slice(0, -2)), /cut short/);
+  assert.throws(() => verifyReceipt(`${receipt}00`), /more than it should/);
+  const replicas = records.committee.members.slice(8).match(/.{384}/g).toReversed();
+  assert.throws(() => verifyGenesis(genesisOf({ network: 7, replicas })).verifyReceipt(receipt), /another committee/);
+});
+
+test("receipts of three committees hold with their hand-overs, and none with a flipped bit does", () => {
+  const { seats } = records;
+  const { verifyReceipt } = ofRecords();
+  for (const { bytes, epoch, since, until } of seats.receipts) {
+    const found = verifyReceipt(bytes);
+    assert.deepEqual([found.epoch, found.served.since, found.served.until], [epoch, since, until].map((value) => value === null ? undefined : BigInt(value)));
+  }
+  const [first, second] = seats.hand_overs as [string, string];
+  const receipt: string = seats.receipts[1].bytes;
+  const listing = (...all: string[]) => receipt.slice(0, receipt.indexOf(first) - 8) + `0${all.length}000000${all.join("")}`;
+  assert.deepEqual(verifyReceipt(listing(first)).served, { since: 4n });
+  assert.throws(() => verifyReceipt(listing()), /another committee/);
+  assert.throws(() => verifyReceipt(listing(second)), /closes another committee/);
+  // Only the header's `next` vouches for the new keys.
+  assert.throws(() => verifyReceipt(listing(first.slice(0, -384) + second.slice(-3 * 384, -2 * 384))), /other members/);
+  const signatures = (receipt.indexOf(first) + first.length) / 2 - (4 + 3 * 192) - 2 * 129;
+  for (let at = receipt.indexOf(first) / 2 - 4; at < listing(first).length / 2; at += 7) {
+    const isJub = at >= signatures && at < signatures + 2 * 129 && (at - signatures) % 129 > 64;
+    const flipped = hexToBytes(listing(first));
+    flipped[at]! ^= 1 << (at & 7);
+    if (!isJub) assert.throws(() => verifyReceipt(bytesToHex(flipped)), { kind: "bad_receipt" }, `byte ${at}`);
+  }
+});
+
+test("a header needs a quorum, and one of a committee that has closed is not believed", () => {
+  const reader = new Reader(hexToBytes(records.header.certified));
+  const header = readHeader(reader);
+  reader.take(4);
+  const signatures = reader.list(3, () => ({ replica: reader.number(1), signature: reader.take(128).subarray(0, 64) }));
+  const network = ofRecords();
+  const succession = network.succession(0);
+  succession.certify(header, signatures);
+  assert.throws(() => succession.certify(header, signatures.slice(1)), /not a quorum/);
+  assert.throws(() => succession.certify(header, [signatures[0]!, signatures[0]!]), /out of order/);
+  assert.throws(() => succession.certify({ ...header, digest: header.stateRoot }, signatures), /has not signed/);
+  assert.throws(() => network.succession(1).certify(header, signatures), /another committee/);
+
+  const closing = readHandOver(new Reader(hexToBytes(records.seats.hand_overs[0])));
+  succession.follow([closing]);
+  succession.certify(closing.header, closing.signatures);
+  assert.throws(() => succession.certify(header, signatures), /closed since/);
+});
+
+test("every trie proof of the vectors shows its value or its absence", () => {
+  const tries = new Map<string, any>(vectors("trie/vectors/roots").map((trie: any) => [trie.name, trie]));
+  for (const { trie, key, encoded } of vectors("trie/vectors/proofs")) {
+    const { hash, sum, root_depth, entries } = tries.get(trie);
+    const value = provenValue(hexToBytes(encoded), { hash: hexToBytes(hash), sum: BigInt(sum), depth: root_depth }, hexToBytes(key));
+    assert.equal(value && bytesToHex(value), entries.find((entry: any) => entry.key === key)?.value, `${trie}: ${key}`);
+  }
+});
+
+test("the account proofs and seq proofs of the worked example hold, and none with a flipped bit does", () => {
+  const [payer, state] = [addressBytes(PAYER), { stateRoot: bytes("state root"), epoch: 1n }];
+  assert.equal(provenNextSeq(bytes("account proof"), state, payer, 0), 1n);
+  assert.equal(provenNextSeq(bytes("absence proof"), state, new Uint8Array(32).fill(0xee), 0), 0n);
+  assert.throws(() => provenNextSeq(bytes("absence proof"), state, payer, 0), { kind: "bad_proof" });
+  for (const proof of flips(bytes("account proof"), 5)) assert.throws(() => provenNextSeq(proof, state, payer, 0), { kind: "bad_proof" });
+
+  const later = { stateRoot: bytes("state root of the seq proofs"), epoch: 3n };
+  assert.deepEqual(provenConsumer(bytes("seq proof of seq 0"), later, payer, 0n), bytes("id"));
+  assert.equal(provenConsumer(bytes("seq proof of seq 1"), later, payer, 1n), undefined);
+  assert.throws(() => provenConsumer(bytes("seq proof of seq 1"), later, payer, 0n), { kind: "bad_proof" });
+  for (const proof of flips(bytes("seq proof of seq 0"), 5)) assert.throws(() => provenConsumer(proof, later, payer, 0n), { kind: "bad_proof" });
+});
