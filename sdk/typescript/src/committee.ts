@@ -15,6 +15,10 @@ export const RECORD_BYTES = 192;
 /** The index of the shard in which an address lies. */
 export const shardOf = (address: Uint8Array, level: number): number => Number((bytesToNumberBE(address) * 3n ** BigInt(level)) >> 256n);
 
+/** Checks a signature as the node does: by ZIP-215, and without keys of small order. Stricter rules would refuse payments that are final. */
+export const isSigned = (signature: Uint8Array, message: Uint8Array, key: Uint8Array): boolean =>
+  ed25519.verify(signature, message, key, { zip215: true }) && !ed25519.Point.fromBytes(key, true).isSmallOrder();
+
 /** A snapshot header, in part. */
 export interface Header {
   digest: Uint8Array;
@@ -90,7 +94,7 @@ export class Committee {
     signatures.forEach(({ replica, signature }, place) => {
       const record = this.members[replica];
       need(record && replica > (signatures[place - 1]?.replica ?? -1), "its signers are out of order");
-      need(ed25519.verify(signature, message(place), record.subarray(0, 32)), `replica ${replica} has not signed`);
+      need(isSigned(signature, message(place), record.subarray(0, 32)), `replica ${replica} has not signed`);
     });
   }
 

@@ -85,7 +85,7 @@ export async function* incoming(connection: Endpoints, address: Address, options
   let after = options.after ?? "";
   if (!isCursor(after)) throw new SmtError("invalid_value", "`after` must be the `cursor` of a payment");
   addressBytes(address);
-  const network = await connection.network(options);
+  const network = await connection.network(new Deadline(options, Infinity));
   addressBytes(address, network.address_prefix);
   const payee = address.toLowerCase();
   /** What is left of the page that follows `after`. A failure drops it, because a false entry would never get a receipt. */

@@ -1,8 +1,7 @@
 // Verifies receipts by the steps of `docs/reference/formats.md`.
-import { ed25519 } from "@noble/curves/ed25519.js";
 import { equalBytes } from "@noble/curves/utils.js";
 import { bytesToHex, concatBytes } from "@noble/hashes/utils.js";
-import { HAND_OVERS_MAX, readHandOver, REPLICAS_MAX, shardOf, type Succession } from "./committee.js";
+import { HAND_OVERS_MAX, isSigned, readHandOver, REPLICAS_MAX, shardOf, type Succession } from "./committee.js";
 import type { Address } from "./form.js";
 import { addressText, digest } from "./key.js";
 import { accountOf, memoTextOf, readPayment } from "./payment.js";
@@ -75,8 +74,7 @@ export function readReceipt(receipt: Uint8Array, authority: Authority): FinalPay
 
   const payer = accountOf(payerKey);
   need(shardOf(payer, level) === shard, "the payer is in another shard");
-  const isSigned = ed25519.verify(payment.signature, id, payerKey) && !ed25519.Point.fromBytes(payerKey, true).isSmallOrder();
-  need(isSigned, "the payer has not signed");
+  need(isSigned(payment.signature, id, payerKey), "the payer has not signed");
 
   const chain = authority.succession(shard).follow(handOvers);
   const newest = chain.at(-1)!;

@@ -243,7 +243,7 @@ export class Wallet {
 
   /** `Connection.incoming` of this wallet's address. */
   async *incoming(options?: IncomingOptions): AsyncGenerator<IncomingPayment, void> {
-    yield* this.#connection.incoming(await this.address(options), options);
+    yield* this.#connection.incoming(await this.address(new Deadline(options, Infinity)), options);
   }
 
   /** Takes money from the faucet of a development or test network. It is tried once. */

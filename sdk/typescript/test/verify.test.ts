@@ -3,13 +3,15 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { bytesToHex, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
-import { readHandOver, readHeader } from "../src/committee.js";
-import { addressBytes, Key, verifyGenesis } from "../src/index.js";
+import { isSigned, readHandOver, readHeader } from "../src/committee.js";
+import { addressBytes, Journal, Key, verifyGenesis } from "../src/index.js";
 import { signRecord } from "../src/key.js";
-import { PAYMENT_CONTEXT, paymentRecord } from "../src/payment.js";
+import { PAYMENT_CONTEXT, paymentRecord, readPayment } from "../src/payment.js";
 import { provenConsumer, provenNextSeq } from "../src/proof.js";
 import { Reader } from "../src/reader.js";
+import { Sender } from "../src/sender.js";
 import { provenValue } from "../src/trie.js";
+import { Deadline } from "../src/wait.js";
 import { example, genesisOf } from "./genesis.js";
 
 const key = Key.import("01".repeat(32));
@@ -38,6 +40,12 @@ test("a genesis is known by its file, whatever else the reply says", () => {
   assert.equal(verifyGenesis(genesisOf({ network: 7 })).isDevelopment, false);
   assert.equal(verifyGenesis(genesisOf({ purpose: 0 })).isDevelopment, false);
   assert.equal(verifyGenesis(genesisOf()).isDevelopment, true);
+});
+
+test("exactly the signatures that the node accepts are valid", () => {
+  for (const { what, public: key, digest, signature, valid } of vectors("consensus/crypto/vectors/ed25519").signatures) {
+    assert.equal(isSigned(hexToBytes(signature), hexToBytes(digest), hexToBytes(key)), valid, what);
+  }
 });
 
 test("a payment has the bytes of the worked example", async () => {
@@ -98,6 +106,24 @@ test("a header needs a quorum, and one of a committee that has closed is not bel
   succession.follow([closing]);
   succession.certify(closing.header, closing.signatures);
   assert.throws(() => succession.certify(header, signatures), /closed since/);
+});
+
+test("a hand-over that one wallet has verified protects the next one with that journal", async () => {
+  const receipt: string = records.seats.receipts[1].bytes;
+  const reader = new Reader(hexToBytes(receipt));
+  reader.take(109);
+  const payment = readPayment(reader);
+  const replies: Record<string, object> = {
+    smt_submitTransaction: { receipt },
+    smt_getAccount: { balance: "1", next_seq: "9", lamport: "0" },
+    smt_getProof: { header: records.header.bytes, signatures: [], proof: "" },
+  };
+  const once = { call: async (method: string) => replies[method], repeat: (attempt: () => unknown) => attempt() };
+  const sender = (journal: Journal) => new Sender(once as any, ofRecords(), payment.payerKey, journal);
+  const [journal, deadline] = [Journal.inMemory(), new Deadline()];
+  await assert.rejects(sender(journal).prepare(undefined, deadline), /not a quorum/);
+  await sender(journal).settle({ number: 0, payment, open: [] }, deadline);
+  await assert.rejects(sender(journal).prepare(undefined, deadline), /closed since/);
 });
 
 test("every trie proof of the vectors shows its value or its absence", () => {

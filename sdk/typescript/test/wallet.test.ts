@@ -198,7 +198,7 @@ test("a payment is void once a proof shows that its seq went to another one, and
 
 test("incoming payments are verified and in order, none is skipped on a failure, and a cursor continues them", { skip }, async () => {
   const [{ wallet }, shop] = [payer(), Key.make().address("smtdev")];
-  const { pay, history } = wallet();
+  const { pay, history } = wallet(await liar((method, _, params) => (method === "smt_getAccountHistory" ? ask(method, { ...params, limit: 1 }) : undefined)));
   const paid = [await pay(shop, 1n, { memo: "a" }), await pay(payee, 1n), await pay(shop, 2n, { memo: "b" })];
   let count = 0;
   const flaky = await liar(async (method, honest) => {
