@@ -106,6 +106,25 @@ need_python() {
   export CLIENT_PYTHON=$venv/bin/python
 }
 
+has_node() { command -v npm >/dev/null && node -e 'process.exit(process.versions.node.split(".")[0] < 20 ? 1 : 0)'; }
+
+# node_test FILE: runs one file of sdk/typescript/test, with the node, the runner for Rust and all else that it may need.
+node_test() {
+  need_build
+  has_node || die "this needs Node 20 or newer"
+  has_python || die "this needs Python 3.11 or newer"
+  need_python
+  local out
+  cd "$root"
+  out=$(target_dir)
+  RUSTC_WRAPPER=${RUSTC_WRAPPER-$root/scripts/rustc-for-tests} cargo build --release --locked --workspace --bin smt-node --example cases
+  need_wasm
+  cd sdk/typescript
+  npm ci --no-audit --no-fund </dev/null
+  npm run bundle
+  CARGO_TARGET_DIR=$out SMT_NODE=$out/release/smt-node node --test --test-reporter=spec --test-force-exit "out/$1.js"
+}
+
 # --- WebAssembly --------------------------------------------------------------------------------------------------
 
 wasm=wasm32-unknown-unknown

@@ -1,27 +1,29 @@
-// All three clients run sdk/cases/cases.json at the same time, each with an object of its own in one network of three shards.
-//
-// A step has a verb with values (`do`), and what it `gives` or how it `fails`; with `soon`, the runner repeats it until then. A runner prints
-// the name of each case that it has passed. It reaches the network through a proxy with TLS, which the cases steer with the methods `test_…`.
+// All three clients run sdk/cases/cases.json at the same time, each with a key and an object of its own in one network of three shards.
+// They reach it through an endpoint with TLS that the cases steer. sdk/cases/README.md explains the steps.
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, readFileSync, rmSync } from "node:fs";
-import { createServer } from "node:https";
+import { readFileSync, rmSync } from "node:fs";
 import { resolve } from "node:path";
-import { text } from "node:stream/consumers";
 import { test } from "node:test";
-import { WebSocket, WebSocketServer } from "ws";
-import { binary, command, env, launch, publish, python, skip, skipCompiler, skipPython, start } from "./dev.js";
+import { setTimeout as sleep } from "node:timers/promises";
+import { Key } from "../src/index.js";
+import { command, EXAMPLES, launch, publish, skip, skipCompiler, skipPython } from "./dev.js";
+import { ask, type Call, Endpoint, readOperation, readPayment, type Reply } from "./endpoint.js";
+import { loot, type Loot, plans } from "./lies.js";
+import { type Language, LANGUAGES, type Outcome, prepare, Runner, type Step } from "./runner.js";
 import { refuse } from "./stand-in.js";
 
 const FOLDER = resolve("out/cases");
-const TLS = resolve("../../node/tests/vectors/tls");
+const MODULE = `${FOLDER}/counter.wasm`;
+const SOON_MS = 30_000;
 
-/** What happens to the node's next reply to the method `on`. For `smt_subscription`, that is the next watched answer. */
+/** What happens to the next definite reply to the method `on`, or to the next notification of the topic `on`. */
 interface Fault {
   on: string;
   /** The connection ends instead. */
   cut?: boolean;
+  /** The client's process is killed instead, and started again. */
+  kill?: boolean;
   /** The network is killed instead, once all clients are so far, and started again. */
   restart?: boolean;
   /** This error comes instead. */
@@ -31,21 +33,31 @@ interface Fault {
   change?: object;
 }
 
-const running = new Set<string>();
-const meetings = new Map<string, Set<string>>();
+interface Expectation extends Omit<Outcome, "fails"> {
+  do: Step;
+  /** One kind of error, or any of several, where null stands for success. */
+  fails?: string | (string | null)[];
+  soon?: boolean;
+  as?: string;
+}
+
+const running = new Set<Language>();
+const meetings = new Map<string, Set<Language>>();
 let network: Awaited<ReturnType<typeof launch>>;
 let restarts = 0;
 
 const boot = async () => (network = await launch("--shards", "3", "--state", `${FOLDER}/state`));
 
 /** Whether all clients have come to this place. */
-function meet(language: string, place: string): boolean {
-  meetings.set(place, (meetings.get(place) ?? new Set<string>()).add(language));
+function meet(language: Language, place: string): boolean {
+  meetings.set(place, (meetings.get(place) ?? new Set<Language>()).add(language));
   return [...running].every((other) => meetings.get(place)!.has(other));
 }
 
-async function restart(language: string) {
-  if (!meet(language, `restart ${restarts}`)) return;
+async function restart(language: Language) {
+  const place = `restart ${restarts}`;
+  while (!meet(language, place)) await sleep(20);
+  if (place !== `restart ${restarts}`) return;
   restarts++;
   network.node.kill("SIGKILL");
   await once(network.node, "exit");
@@ -60,76 +72,151 @@ function change(value: any, changes: object) {
   }
 }
 
-/** The path of a URL is the number of a replica. */
-async function proxy(language: string) {
-  const faults: Fault[] = [];
-  let [read, changed] = [{ arguments: "", after: "", read: "" }, Infinity];
-  const steer: Record<string, (params: any) => object> = {
-    test_fault: (fault) => ({ result: faults.push(fault) }),
-    test_meet: ({ at }) => (meet(language, at) ? { result: true } : { error: refuse("not_yet", true, { retry_after_ms: "100" }) }),
-    test_arguments: () => ({ result: read.arguments }),
-    test_readMode: () => ({ result: read.read }),
-    test_readWasAfter: () => ({ result: Number(read.after) >= changed }),
+/** Whether `found` is `wanted`, where a record may have more fields than those wanted. */
+function fits(found: any, wanted: any): boolean {
+  if (typeof wanted !== "object" || wanted === null) return found === wanted;
+  if (typeof found !== "object" || found === null || (Array.isArray(wanted) && found.length !== wanted.length)) return false;
+  return Object.keys(wanted).every((name) => fits(found[name], wanted[name]));
+}
+
+/** One client on its way through the cases. */
+class Client {
+  readonly endpoint = new Endpoint(() => network.urls, { tls: true });
+  readonly faults: Fault[] = [];
+  readonly #values: Record<string, any>;
+  readonly #plans: ReturnType<typeof plans>;
+  readonly #key = Key.make();
+  readonly #closed = new Set<string>();
+  runner: Runner;
+  #plan: keyof ReturnType<typeof plans> = "honest";
+  #settings = {};
+  #signed = 0;
+  #read = { arguments: "", after: "", read: "" };
+  #changed = Infinity;
+
+  constructor(readonly language: Language, object: string, genesis: string, loot: Loot) {
+    const [self, payee] = [this.#key, Key.make()].map((key) => key.address("smtdev"));
+    this.#values = { object, genesis, self, payee, module: MODULE, loot };
+    this.#plans = plans(loot);
+    this.runner = new Runner(language, `${FOLDER}/${language}`);
+    this.endpoint.answer = (call) => this.#answer(call);
+    this.endpoint.notify = (params) => this.#notify(params);
+  }
+
+  async check(step: Expectation) {
+    const { do: action, soon, as, fails, ...wanted } = this.#fill(step) as Expectation;
+    for (const end = Date.now() + SOON_MS; ; await sleep(50)) {
+      const found = await this.#do(action);
+      if (as) this.#values[as] = found.fails ? found.details : found.gives;
+      if ([fails ?? null].flat().includes(found.fails ?? null) && fits(found, wanted)) return;
+      assert.ok(soon && Date.now() < end, `${JSON.stringify(step)} has the outcome ${JSON.stringify(found).slice(0, 2000)}`);
+    }
+  }
+
+  /** Replaces each text like `$first.id` by that value. */
+  #fill(step: Expectation): unknown {
+    const lookUp = (path: string) => path.split(".").reduce((value, name) => value[name] ?? assert.fail(`there is no $${path}`), this.#values);
+    return JSON.parse(JSON.stringify(step), (_, value) => (typeof value === "string" && value.startsWith("$") ? lookUp(value.slice(1)) : value));
+  }
+
+  async #do([verb, ...values]: Step): Promise<Outcome> {
+    const own = this.#verbs[verb];
+    if (own) return { gives: await own(...values) };
+    const outcome = await this.runner.do(verb, ...values);
+    if (outcome.fails === "killed") await this.#revive();
+    return outcome;
+  }
+
+  readonly #verbs: Record<string, (...values: any[]) => unknown> = {
+    connect: ({ replicas, ...changes } = {}) => {
+      // One that is dead, and one of each shard.
+      const endpoints = replicas?.map((at: number) => this.endpoint.url(at)) ?? ["ws://127.0.0.1:1", ...[1, 5, 6].map((at) => this.endpoint.url(at))];
+      const { genesis, object } = this.#values;
+      this.#settings = { endpoints, genesis, object, secret: this.#key.export(), folder: "wallet", calls: false, signer: "key", ...changes };
+      return this.runner.get("connect", this.#settings);
+    },
+    kill: () => this.runner.kill().then(() => this.#revive()),
+    fault: (fault) => this.faults.push(fault),
+    endpoint: (plan) => (this.#plan = plan),
+    cut: () => this.endpoint.cut(),
+    meet: async (place) => {
+      while (!meet(this.language, place)) await sleep(20);
+    },
+    signed: () => {
+      const before = this.#signed;
+      this.#signed = this.endpoint.payments.size + this.endpoint.operations.size;
+      return this.#signed - before;
+    },
+    sockets: () => this.endpoint.lines.size,
+    "last read": () => ({ ...this.#read, isAfterChange: Number(this.#read.after) >= this.#changed }),
+    distinct: (list) => new Set(list.map(({ id }: { id: string }) => id)).size,
+    node: (method, params) => ask(network.urls[0]!, method, params),
   };
-  const server = createServer({ cert: readFileSync(`${TLS}/server.pem`), key: readFileSync(`${TLS}/server.key`) });
-  new WebSocketServer({ server }).on("connection", (client, { url }) => {
-    const [node, methods] = [new WebSocket(network.urls[Number(url!.slice(1))]!), new Map<number, string>()];
-    const ended = new Set<string>();
-    const opened = new Promise((open) => node.on("open", open));
-    for (const socket of [client, node]) socket.on("error", () => {}).on("close", () => (client.terminate(), node.terminate()));
-    client.on("message", (data) => {
-      const { id, method, params } = JSON.parse(String(data));
-      if (steer[method]) return client.send(JSON.stringify({ id, ...steer[method](params) }));
-      if (method === "smt_readObject") read = params;
-      methods.set(id, method);
-      void opened.then(() => node.send(data));
-    });
-    node.on("message", (data) => {
-      let reply = JSON.parse(String(data));
-      if (ended.has(reply.params?.subscription)) return;
-      const method = reply.params?.topic === "answer" ? reply.method : methods.get(reply.id);
-      if (method === "smt_submitOperation") changed = Number(reply.result?.ordinal);
-      const fault = faults[0]?.on === method && !reply.error?.data.retryable ? faults.shift() : undefined;
-      if (fault?.cut) return client.terminate();
-      if (fault?.restart) return restart(language);
-      if (fault?.refuse) reply = { id: reply.id, error: refuse(fault.refuse, fault.retryable, { ordinal: reply.error?.data.details?.ordinal }) };
-      if (fault?.change) change(reply.result ?? reply.params, fault.change);
-      if (reply.params?.closed) ended.add(reply.params.subscription);
-      client.send(JSON.stringify(reply));
-    });
-  });
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  return { url: `https://127.0.0.1:${(server.address() as { port: number }).port}`, faults };
+
+  async #revive() {
+    this.runner = new Runner(this.language, `${FOLDER}/${this.language}`);
+    await this.runner.get("connect", this.#settings);
+  }
+
+  async #answer(call: Call): Promise<Reply | void> {
+    const reply: Reply | void = await this.#plans[this.#plan](call);
+    if (!reply) return;
+    if (call.method === "smt_readObject") this.#read = call.params;
+    if (call.method === "smt_submitOperation") this.#changed = Number(reply.result?.ordinal);
+    if (call.method === "smt_subscribe") this.#closed.delete(reply.result?.subscription);
+    const fault = this.faults[0]?.on === call.method && !reply.error?.data.retryable ? this.faults.shift() : undefined;
+    if (fault?.cut) return call.line.cut();
+    if (fault?.kill) return this.runner.kill();
+    if (fault?.restart) return restart(this.language);
+    if (fault?.refuse) return { error: refuse(fault.refuse, fault.retryable, { ordinal: reply.error?.data.details?.ordinal }) };
+    if (fault?.change) change(reply.result, fault.change);
+    return reply;
+  }
+
+  #notify(params: any): boolean {
+    if (this.#closed.has(params.subscription)) return false;
+    if (this.faults[0]?.on === params.topic) change(params, this.faults.shift()!.change!);
+    if (params.closed) this.#closed.add(params.subscription);
+    return true;
+  }
 }
 
 test("the common cases", { skip: skip || skipCompiler, concurrency: true }, async (context) => {
   rmSync(FOLDER, { recursive: true, force: true });
-  await boot();
-  const runners = { typescript: [process.execPath, "run.js"], python: [python!, "run.py"], rust: [resolve(binary!, "../examples/cases")] };
-  const objects: Record<string, string> = {};
-  for (const language in runners) {
-    objects[language] = await publish("sampler", network.urls[0]!);
-    cpSync("../cases", `${FOLDER}/${language}`, { recursive: true });
-    await command("object", "client", objects[language], "--language", language, "--out", `${FOLDER}/${language}`, "--rpc", network.urls[0]!);
+  const url = (await boot()).urls[0]!;
+  context.after(() => network.node.kill());
+  const [genesis, stolen] = [await ask(url, "smt_getGenesis"), await loot(url, `${FOLDER}/value`)];
+  await command("object", "build", `${EXAMPLES}/counter`, "--out", MODULE);
+  const objects = new Map<Language, string>();
+  for (const language of LANGUAGES) {
+    objects.set(language, await publish("sampler", url));
+    await prepare(language, `${FOLDER}/${language}`, objects.get(language)!, url);
   }
-  const [made, kept] = [`${FOLDER}/rust`, "../cases"].map((folder) => readFileSync(`${folder}/sampler_client.rs`, "utf8"));
-  assert.equal(kept, made, "copy out/cases/rust/sampler_client.rs to sdk/cases, and build again");
-  const options = ["--ignoreConfig", "--strict", "--skipLibCheck", "--target", "es2022", "--module", "nodenext", "--types", "node"];
-  execFileSync("node_modules/.bin/tsc", [...options, `${FOLDER}/typescript/run.ts`], { stdio: "inherit" });
+  const cases: { name: string; steps: Expectation[] }[] = JSON.parse(readFileSync("../cases/cases.json", "utf8"));
 
-  const names: string[] = JSON.parse(readFileSync("../cases/cases.json", "utf8")).map(({ name }: any) => name);
-  const trust = { ...env, SSL_CERT_FILE: `${TLS}/ca.pem`, NODE_EXTRA_CA_CERTS: `${TLS}/ca.pem` };
-  const run = async (language: string, [program, ...script]: string[]) => {
+  const run = async (language: Language) => {
     running.add(language);
-    const { url, faults } = await proxy(language);
-    // One that is dead, one of the object's shard, and one of each other shard.
-    const endpoints = ["ws://127.0.0.1:1", `${url}/1`, `${url}/5`, `${url}/6`];
-    const runner = start([...script, objects[language]!, ...endpoints], { cwd: `${FOLDER}/${language}`, env: trust, timeout: 120_000 }, program);
-    const [printed, errors, [code]] = await Promise.all([text(runner.stdout!), text(runner.stderr!), once(runner, "exit")]);
-    running.delete(language);
-    const failed = names.find((name) => !printed.includes(name));
-    assert.ok(code === 0 && !failed, `${failed}: ${errors}`);
-    assert.deepEqual([faults, restarts], [[], 2], "every fault has happened");
+    const client = new Client(language, objects.get(language)!, genesis.hash, stolen);
+    const endpoint = await client.endpoint.listen();
+    try {
+      for (const { name, steps } of cases) {
+        for (const step of steps) await client.check(step).catch((error) => assert.fail(`${name}: ${error.message}`));
+        assert.deepEqual(client.faults, [], `${name}: every fault has happened`);
+      }
+      await client.runner.end();
+    } finally {
+      running.delete(language);
+      endpoint.close();
+    }
+    const signed = [...[...endpoint.payments].map(readPayment), ...[...endpoint.operations].map(readOperation)];
+    assert.ok(signed.every(({ network }) => network === genesis.network), "nothing is signed for another network");
+    assert.equal(restarts, 2);
   };
-  await Promise.all(Object.entries(runners).map(([language, runner]) => context.test(language, { skip: language === "python" && skipPython }, () => run(language, runner))));
+  await Promise.all([
+    ...LANGUAGES.map((language) => context.test(language, { skip: language === "python" && skipPython }, () => run(language))),
+    context.test("the Rust runner has the sampler's client", { skip: !LANGUAGES.includes("rust") }, () => {
+      const read = (folder: string) => readFileSync(`${folder}/sampler_client.rs`, "utf8").replace(/^\/\/ Source: .*\n/m, "").trim();
+      assert.equal(read("../cases"), read(`${FOLDER}/rust`), "copy out/cases/rust/sampler_client.rs to sdk/cases, and build again");
+    }),
+  ]);
 });

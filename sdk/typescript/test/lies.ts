@@ -1,0 +1,162 @@
+// What a hostile endpoint can answer. It holds no committee's keys, but it has everything that other networks and other payments have proven.
+import { once } from "node:events";
+import { writeFileSync } from "node:fs";
+import { createInterface } from "node:readline";
+import { Key } from "../src/index.js";
+import { command, launch, start } from "./dev.js";
+import { type Answerer, ask, type Call, readOperation, readPayment, type Reply } from "./endpoint.js";
+import { refuse } from "./stand-in.js";
+
+/** Numbers below a limit. */
+export type Draw = (below: number) => number;
+export const pick = <T>(draw: Draw, from: readonly T[]): T => from[draw(from.length)]!;
+
+/** True answers to other questions. */
+export type Loot = Awaited<ReturnType<typeof loot>>;
+
+const identity = async (url: string) => ({ smt_nodeInfo: await ask(url, "smt_nodeInfo"), smt_getGenesis: await ask(url, "smt_getGenesis") });
+const anyPayment = (url: string) => ask(url, "smt_faucet", { address: Key.make().address("smtdev"), amount: "1", wait: "final" });
+
+/** Collects from the network at `url`, from a development network with the same keys, and from a network of value that it makes in `folder`. */
+export async function loot(url: string, folder: string) {
+  const twin = await launch("--shards", "1");
+  const [development, foreign] = [await identity(twin.urls[0]!), await anyPayment(twin.urls[0]!)];
+  twin.node.kill();
+
+  const account = Key.make().address("smt");
+  await command("genesis", "operator", "ada", "--address", "127.0.0.1:9400", "--seats", "3", "--out", folder);
+  const shape = 'name = "net"\nkind = "value"\nshards = 1\nreplicas = 3\noperators = ["ada.operator"]';
+  writeFileSync(`${folder}/net.toml`, `${shape}\nfee_accounts = ["${account}"]\n[accounts]\n${account} = 1000\n`);
+  await command("genesis", "build", `${folder}/net.toml`, "--out", folder);
+  const files = ["--genesis", `${folder}/genesis.bin`, "--keys", `${folder}/keys/ada-1.key`, "--state", `${folder}/state`];
+  const replica = start(["run", ...files, "--listen", "/ip4/127.0.0.1/tcp/0", "--rpc", "127.0.0.1:0"], { stdio: ["ignore", "pipe", "ignore"] });
+  const [ready] = await once(createInterface(replica.stdout!), "line");
+  const value = await identity(JSON.parse(ready.replace("ready ", "")).rpc);
+  replica.kill();
+
+  const { id, receipt } = await anyPayment(url);
+  const seqProof = await ask(url, "smt_getSeqProof", { id });
+  return { development, value, id: id as string, receipt: receipt as string, foreignReceipt: foreign.receipt as string, seqProof };
+}
+
+const isSubmission = ({ method }: Call) => method === "smt_submitTransaction" || method === "smt_submitOperation";
+const edit = async (call: Call, fields: object): Promise<Reply> => ({ result: { ...(await call.honest()).result, ...fields } });
+
+/** Endpoints that follow one plan in every answer. The common cases name them. */
+export function plans(loot: Loot) {
+  const impersonate = (network: Record<string, object>): Answerer => (call) => {
+    const result = network[call.method];
+    return result ? { result } : call.honest();
+  };
+  /** Answers each request for evidence with that of another payment. */
+  const misprove: Answerer = (call) => {
+    if (call.method === "smt_getReceipt") return { result: { receipt: loot.receipt } };
+    if (call.method === "smt_getSeqProof") return { result: loot.seqProof };
+    if (call.method === "smt_getTransaction") return edit(call, { stage: "void" });
+    return call.honest();
+  };
+  const denial = ({ method }: Call) => ({ error: refuse(method === "smt_submitOperation" ? "seq_used" : "void", false, { used_by: loot.id }) });
+  const { development, value } = loot;
+  return {
+    honest: (call) => call.honest(),
+    /** Lets everything take effect and says that it has not, so that the client signs again. */
+    denies: (call) => (isSubmission(call) ? call.honest().then(() => denial(call)) : misprove(call)),
+    /** Keeps everything for later and says that it has taken effect. */
+    pretends: (call) => {
+      if (call.method === "smt_submitOperation") {
+        return { result: { id: readOperation(call.params.operation).id, shard: "0", ordinal: "1", answer: "00" } };
+      }
+      if (call.method !== "smt_submitTransaction") return misprove(call);
+      return { result: { id: readPayment(call.params.payment).id, shard: "0", stage: "credited", epoch: "1", receipt: loot.receipt } };
+    },
+    /** Keeps everything for later and says that no node would ever take it. */
+    rejects: (call) => (isSubmission(call) ? { error: refuse("amount_zero") } : misprove(call)),
+    /** Keeps everything for later and asks for patience. */
+    stalls: (call) => (isSubmission(call) ? { error: refuse("overloaded", true, { retry_after_ms: "86400000" }) } : call.honest()),
+    /** Names a seq at which a payment would stay behind as a blank cheque. */
+    "runs ahead": (call) => {
+      if (call.method === "smt_getAccount") return edit(call, { next_seq: "1000000" });
+      return isSubmission(call) ? denial(call) : misprove(call);
+    },
+    "never credits": (call) => (call.method === "smt_submitTransaction" ? edit(call, { stage: "final" }) : call.honest()),
+    "is another network": impersonate(development),
+    "is a network of value": impersonate(value),
+    /** Has the number of a network of value signed, under the face of the client's own network. */
+    "names another number": (call) => {
+      const isIdentity = call.method === "smt_nodeInfo" || call.method === "smt_getGenesis";
+      return isIdentity ? edit(call, { network: value.smt_getGenesis.network }) : call.honest();
+    },
+    /** Names the right hash for the file of another network. */
+    "swaps the genesis file": (call) => {
+      const { file, file_digest, network } = development.smt_getGenesis;
+      return call.method === "smt_getGenesis" ? edit(call, { file, file_digest, network }) : call.honest();
+    },
+  } satisfies Record<string, Answerer>;
+}
+
+const REFUSALS = [
+  ...["void", "seq_used", "seq_conflict", "seq_too_high", "pruned", "expired", "operation_expired", "outcome_unknown", "unknown_account"],
+  ...["amount_zero", "self_payment", "memo_too_long", "insufficient_funds", "bad_signature", "wrong_network", "unknown_transaction"],
+  ...["behind", "not_yet", "timeout", "rate_limited", "internal", "paid", "closed", "no such kind"],
+];
+const NO_REPLIES = ["Bad Gateway", "", "null", "[]", "7", "{}", '{"id": {}}', '{"id": 987654321, "result": {}}', '{"params": null}', "[".repeat(5000)];
+const WRONG_VALUES = [undefined, null, "x", "", "0", "-1", "1000000", "18446744073709551615", "9".repeat(30), 0.5, true, {}, []];
+
+/** Changes one value somewhere in a result: a bit of a hex text, or the whole of it. */
+function damage(draw: Draw, value: any): unknown {
+  if (typeof value === "object" && value !== null && Object.keys(value).length > 0 && draw(8) > 0) {
+    const name = pick(draw, Object.keys(value));
+    value[name] = damage(draw, value[name]);
+    return value;
+  }
+  if (typeof value !== "string" || !/^([0-9a-f]{2})+$/.test(value) || draw(3) === 0) return pick(draw, WRONG_VALUES);
+  const bytes = Buffer.from(value, "hex");
+  bytes[draw(bytes.length)]! ^= 1 << draw(8);
+  return bytes.toString("hex");
+}
+
+/** Which plans have a lie for a method. */
+const PLANS_FOR: Record<string, (keyof ReturnType<typeof plans>)[]> = {
+  smt_submitTransaction: ["denies", "pretends", "rejects"],
+  smt_submitOperation: ["denies", "pretends", "rejects"],
+  smt_getAccount: ["runs ahead"],
+  smt_getReceipt: ["denies"],
+  smt_getSeqProof: ["denies"],
+  smt_nodeInfo: ["is another network", "is a network of value", "names another number"],
+  smt_getGenesis: ["is another network", "is a network of value", "names another number", "swaps the genesis file"],
+};
+
+/** Returns a function that answers any call with some lie. */
+export function liar(loot: Loot, draw: Draw): Answerer {
+  const planned = plans(loot);
+  const earlier = new Map<string, Reply>();
+  const refusal = () => {
+    const details = pick(draw, [{}, {}, { used_by: loot.id }, { ordinal: "x" }, { refusal: "void" }, { retry_after_ms: pick(draw, ["x", "86400000"]) }]);
+    return { error: refuse(pick(draw, REFUSALS), draw(2) === 0, details) };
+  };
+  const damaged: Answerer = async ({ honest }) => damage(draw, JSON.parse(JSON.stringify(await honest()))) as Reply;
+  const scheme: Answerer = (call) => (PLANS_FOR[call.method] ? planned[pick(draw, PLANS_FOR[call.method]!)](call) : damaged(call));
+  const lies: Answerer[] = [
+    scheme,
+    scheme,
+    scheme,
+    damaged,
+    damaged,
+    refusal,
+    ({ honest }) => honest().then(refusal),
+    ({ honest, line }) => honest().then(line.cut),
+    (call) => (call.method === "smt_submitTransaction" ? edit(call, { receipt: pick(draw, [loot.foreignReceipt, undefined]) }) : damaged(call)),
+    // The true answer to an earlier call, such as an old balance or the receipt of the payment before.
+    async ({ method, honest }) => {
+      const stale = earlier.get(method) ?? refusal();
+      earlier.set(method, await honest());
+      return stale;
+    },
+    // Something that is no reply, and then the true one.
+    ({ honest, line }) => (line.send(pick(draw, NO_REPLIES)), honest()),
+    // Two replies that disagree.
+    ({ id, honest, line }) => (line.send(JSON.stringify({ jsonrpc: "2.0", id, ...refusal() })), honest()),
+  ];
+  // Silence is rare, because each costs a whole timeout.
+  return (call) => (draw(100) === 0 ? undefined : pick(draw, lies)(call));
+}
