@@ -226,7 +226,8 @@ export class Calls {
       return answer;
     } catch (thrown) {
       const error = thrown as SmtError;
-      if (error.retryable || error.is("cancelled", "closed", "wrong_network", ...FORGOTTEN)) {
+      // From here on, no error may read as "nothing was sent", even if an endpoint has chosen its word.
+      if (error.retryable || error.is("cancelled", "closed", "unreachable", "wrong_network", ...FORGOTTEN)) {
         const details = { id: call.id, operation: call.operation, cause: error.kind };
         throw new SmtError("outcome_unknown", `the call is signed and may have run, or may still run: ${error.message}`, false, details);
       }

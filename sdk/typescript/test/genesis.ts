@@ -17,7 +17,7 @@ export function genesisOf({ network = 2 ** 31 + 7, purpose = 1, level = 0, repli
   const committees = Array.from({ length: 3 ** level }, () => committee);
   const head = concatBytes(little(4, network), Uint8Array.of(purpose, level), little(4, 1000), little(4, committees.length));
   const reply = { file: bytesToHex(concatBytes(head, ...committees, new Uint8Array(4 + 4 + 2 + 8 + 8 + 4 + 1 + 4))), root: "00".repeat(32) };
-  return { ...reply, network, hash: verifyGenesis(reply).hash };
+  return { ...reply, network, supply: "0", hash: verifyGenesis(reply).hash };
 }
 
 /** That of a development network. */

@@ -138,3 +138,16 @@ test("a watched answer follows the object while connections are cut", { skip }, 
   assert.deepEqual(shown, [...new Set(shown)].sort((a, b) => a - b));
   end();
 });
+
+test("hundreds of watches share a connection, and those that have ended do not count", { skip }, async () => {
+  const table = new Table(connect(), address);
+  await table.get("row");
+  const heard: unknown[] = [];
+  const mount = () => Array.from({ length: 600 }, (_, row) => table.get(`row ${row}`).watch((value) => heard.push(value), (error) => heard.push(error)));
+  // React's StrictMode runs each effect, its clean-up, and the effect again.
+  mount().forEach((stop) => stop());
+  const stops = mount();
+  await until(() => heard.length >= 600);
+  stops.forEach((stop) => stop());
+  assert.deepEqual(heard, Array(600).fill(null));
+});

@@ -2,8 +2,9 @@ import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { WebSocket, WebSocketServer } from "ws";
 import { addressText, decode, encode, type Plain } from "../src/index.js";
 import { digest } from "../src/key.js";
+import { genesis } from "./genesis.js";
 
-export { genesis } from "./genesis.js";
+export { genesis };
 
 export type Notify = (event: object | undefined, closed?: string) => void;
 
@@ -47,7 +48,7 @@ export async function serve(answer: (method: string, params: any, notify: Notify
 
 export const refuse = (kind: string, retryable = false, details = {}) => ({ code: -32003, message: kind, data: { kind, retryable, details } });
 
-export const nodeInfo = (time = Date.now()) => ({ network: 7, address_prefix: "smtdev", time_us: `${time}000` });
+export const nodeInfo = (time = Date.now()) => ({ network: genesis.network, genesis_hash: genesis.hash, address_prefix: "smtdev", time_us: `${time}000` });
 
 /** A shared object as in `docs/reference/rpc.md`: a total (method 1) that grows (method 2). Several endpoints can serve one. */
 export class Counter {
@@ -63,6 +64,7 @@ export class Counter {
   answer = async (method: string, params: any, notify: Notify, socket: WebSocket): Promise<unknown> => {
     const ordinal = () => String(this.log.length * 1024);
     if (method === "smt_nodeInfo") return nodeInfo();
+    if (method === "smt_getGenesis") return genesis;
     if (method === "smt_getOperations") return { operations: [], next: String((this.log.length + 1) * 1024) };
     if (method === "smt_readObject") return { answer: bytesToHex(encode(this.total)), ordinal: ordinal() };
     if (method === "smt_subscribe") {
@@ -70,10 +72,10 @@ export class Counter {
       const push = () => {
         if (params.topic === "answer") return notify({ answer: bytesToHex(encode(this.total)), ordinal: ordinal() });
         for (at = Math.max(Math.ceil(at), 1); at <= this.log.length; at++) {
-          const { by, answer, caller, ...rest } = this.log[at - 1]!;
+          const { by, answer, caller, seq, ...rest } = this.log[at - 1]!;
           const outcome = by === 13 ? { error: refuse("refused", false, { refusal: "unlucky" }) } : { answer: bytesToHex(encode(answer)) };
           const address = addressText(digest("smt 2026-11-20 account address", hexToBytes(caller)), "smtdev");
-          notify({ ...rest, ...outcome, caller: address, method: 2, ordinal: String(at * 1024), arguments: bytesToHex(encode([by])), time_us: "0" });
+          notify({ ...rest, ...outcome, origin: "signed", seq: String(seq), caller: address, method: 2, ordinal: String(at * 1024), arguments: bytesToHex(encode([by])), time_us: "0" });
         }
       };
       push();

@@ -3,7 +3,8 @@ import { test } from "node:test";
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { WebSocket } from "ws";
 import { addressBytes, addressText, Connection, decode, encode, Key, SharedObject, SmtError, t } from "../src/index.js";
-import { Counter, nodeInfo, refuse, serve } from "./stand-in.js";
+import { signRecord } from "../src/key.js";
+import { Counter, genesis, nodeInfo, refuse, serve } from "./stand-in.js";
 
 // From the worked example of docs/reference/formats.md.
 const PAYER = "smtdev1zwsumhkqpnw07erxnejhrws5dey4wnw8qx4h7q72jtudfhkkl04syqgkvk";
@@ -38,16 +39,18 @@ test("addresses are those of the node", () => {
 test("an operation has the bytes of the worked example", async () => {
   let sent = "";
   const server = await serve((method, params) => {
+    if (method === "smt_getGenesis") return genesis;
     if (method === "smt_nodeInfo") return nodeInfo();
     sent = params.operation;
     return { answer: "f6", ordinal: "1024" };
   });
   const connection = connect(server);
   await new SharedObject(connection, TABLE, key).change(1, t.tuple(t.string, t.string), ["colour", "red"], t.unit);
-  // Lane and expiry differ, and so does the signature.
+  // Network, lane and expiry differ, and so does the signature.
   const record = hexToBytes(sent.slice(0, -128));
-  for (const at of [68, 84]) record.set(hexToBytes(OPERATION).slice(at, at + 8), at);
-  assert.equal(bytesToHex(key.sign("smt 2026-12-22 operation", record)), OPERATION);
+  assert.equal(Buffer.from(record).readUInt32LE(), genesis.network);
+  for (const at of [0, 68, 84]) record.set(hexToBytes(OPERATION).slice(at, at === 0 ? 4 : at + 8), at);
+  assert.equal(bytesToHex(await signRecord(key, "smt 2026-12-22 operation", record)), OPERATION);
   connection.close();
   server.close();
 });
@@ -71,6 +74,7 @@ test("values keep through CBOR, and wrong ones are refused", () => {
   both(record, { a: 5n, b: null });
   assert.deepEqual(record.read([7], ""), { a: 7n, b: null });
   assert.deepEqual(record.read([7, "x", "newer"], ""), { a: 7n, b: "x" });
+  assert.deepEqual(encode(t.f64.write(-Math.sqrt(-1), "")), Uint8Array.of(0xfb, 0x7f, 0xf8, 0, 0, 0, 0, 0, 0));
   assert.deepEqual(encode(t.f64.write(3, "")), Uint8Array.of(0xfb, 0x40, 8, 0, 0, 0, 0, 0, 0));
 
   const refused = (write: () => unknown, text: RegExp) => assert.throws(write, (error: SmtError) => error.kind === "invalid_value" && text.test(error.message));
@@ -90,7 +94,7 @@ test("calls take effect exactly once and in order, whatever is cut", async () =>
   const connections = [connect(...servers), connect(...servers.reverse())];
   const [ann, bob] = connections.map((connection) => new SharedObject(connection, TABLE, Key.make())) as [SharedObject, SharedObject];
   const seen: number[] = [];
-  ann.operations(0n).watch((operation) => seen.push(Number(operation.ordinal) / 1024));
+  const stop = ann.operations(0n).watch((operation) => seen.push(Number(operation.ordinal) / 1024));
   const cuts = setInterval(() => servers[Math.floor(2 * Math.random())]!.cut(), 100);
   const answers = await Promise.all(Array.from({ length: 400 }, (_, at) => add(at % 2 ? ann : bob, at * 1000 + 1)));
   clearInterval(cuts);
@@ -101,6 +105,7 @@ test("calls take effect exactly once and in order, whatever is cut", async () =>
     assert.deepEqual(own, Array.from({ length: 200 }, (_, at) => 2 * at + odd));
   }
   await until(() => seen.length >= 400);
+  stop();
   assert.deepEqual(seen, counter.log.map((_, at) => at + 1));
   connections.forEach((connection) => connection.close());
   servers.forEach((server) => server.close());
@@ -149,6 +154,7 @@ test("no answer makes a client sign a call again, and one without an outcome end
   const sent: string[] = [];
   let error: object | undefined;
   const server = await serve((method, params) => {
+    if (method === "smt_getGenesis") return genesis;
     if (method === "smt_nodeInfo") return nodeInfo();
     sent.push(params.operation);
     if (error) throw error;
@@ -174,6 +180,7 @@ test("a call expires by the node's time, and one without an answer ends as unkno
   let [ahead, passed, isDown] = [-86_400_000, 0, false];
   context.mock.method(Date, "now", () => now() + passed);
   const server = await serve((method, params) => {
+    if (method === "smt_getGenesis") return genesis;
     if (method === "smt_nodeInfo") return nodeInfo(Date.now() + ahead);
     sent.push(params.operation);
     if (!isDown) return { answer: "05", ordinal: "2048" };
@@ -231,7 +238,7 @@ test("a watched answer never goes back, and none is shown twice", async () => {
 test("errors of a watched getter, and of the subscription, are reported", async () => {
   let starts = 0;
   const server = await serve((method, _, notify) => {
-    if (method !== "smt_subscribe") return { network: 7, address_prefix: "smtdev" };
+    if (method !== "smt_subscribe") return nodeInfo();
     if (starts++ > 0) throw refuse("unknown_object");
     notify({ ordinal: "1", error: refuse("refused", false, { refusal: "empty", ordinal: "1" }) });
     notify({ ordinal: "2", answer: "05" });
@@ -249,7 +256,7 @@ test("errors of a watched getter, and of the subscription, are reported", async 
 test("a watch leaves an endpoint that is behind, and reports it if there is no other", async (context) => {
   let [isBehind, end] = [false, () => {}];
   const cutOff = await serve((method, _, notify) => {
-    if (method !== "smt_subscribe") return { network: 7, address_prefix: "smtdev" };
+    if (method !== "smt_subscribe") return nodeInfo();
     if (isBehind) throw refuse("behind", true);
     notify({ ordinal: "0", answer: "05" });
     const earlier = end;
@@ -274,17 +281,20 @@ test("a watch leaves an endpoint that is behind, and reports it if there is no o
   [cutOff, other].forEach((server) => server.close());
 });
 
-test("another network at the same endpoint ends the connection", async () => {
-  let network = 7;
-  const server = await serve(() => ({ network, address_prefix: "smtdev" }));
+test("another network at the same endpoint ends watches and requests, until the first one is back", async () => {
+  let hash = genesis.hash;
+  const server = await serve(() => ({ ...nodeInfo(), genesis_hash: hash }));
   const connection = connect(server);
   const heard: string[] = [];
-  await connection.network();
+  await connection.info();
   total(new SharedObject(connection, TABLE)).watch(() => {}, (error) => heard.push(error.kind));
-  network = 8;
+  hash = "01".repeat(32);
   server.cut();
   await until(() => heard.length === 1);
   assert.deepEqual(heard, ["wrong_network"]);
   await assert.rejects(connection.call("smt_nodeInfo"), kind("wrong_network"));
+  hash = genesis.hash;
+  await connection.call("smt_nodeInfo");
+  connection.close();
   server.close();
 });

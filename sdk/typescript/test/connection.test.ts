@@ -1,0 +1,220 @@
+// The connection and its calls against endpoints that fail, lie or stay silent.
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { type TestContext, test } from "node:test";
+import { inspect } from "node:util";
+import { WebSocket, WebSocketServer } from "ws";
+import { addressBytes, addressText, type CallJournal, Connection, type ConnectionOptions, decode, Key, SharedObject } from "../src/index.js";
+import { type Signer, type SmtError, t, type WaitOptions } from "../src/index.js";
+import { sleep } from "../src/wait.js";
+import { Counter, genesis, nodeInfo, refuse, serve } from "./stand-in.js";
+
+const TABLE = "smtdev1rhz7wmqew6laj2e2q8euvs8vszjg9282ker2egyh69njjwg5n7uqfvw94p";
+const OTHER_GENESIS = "01".repeat(32);
+const key = Key.import("01".repeat(32));
+
+class Client extends SharedObject {
+  add(by: number, options?: WaitOptions) {
+    return this.change(2, t.tuple(t.u32), [by], t.u32, options);
+  }
+
+  total(options?: WaitOptions) {
+    return this.ask(1, t.tuple(), [], t.u32, options);
+  }
+}
+
+type Answers = Parameters<typeof serve>[0];
+
+function connect(context: TestContext, urls: string[], options: ConnectionOptions = {}, signer: Signer = key) {
+  const connection = new Connection(urls, { WebSocket, ...options });
+  context.after(() => connection.close());
+  return { connection, client: new Client(connection, TABLE, signer) };
+}
+
+/** An endpoint in front of a counter. It answers the methods in `lies` otherwise. `sent` has the operations that it was sent. */
+async function endpoint(context: TestContext, lies: Record<string, Answers> = {}, counter = new Counter()) {
+  const sent: string[] = [];
+  const server = await serve((method, params, ...rest) => {
+    if (method === "smt_submitOperation") sent.push(params.operation);
+    return (lies[method] ?? counter.answer)(method, params, ...rest);
+  });
+  context.after(() => server.close());
+  return { ...server, sent, counter };
+}
+
+const silence = () => new Promise(() => {});
+const until = async (done: () => boolean) => {
+  while (!done()) await sleep(5);
+};
+
+test("whatever an endpoint sends, the next one is tried", async (context) => {
+  const honest = await endpoint(context);
+  const reply = (body: object) => (id: number) => JSON.stringify({ id, ...body });
+  const nonsense = [
+    ...["Bad Gateway", "null", "[]", "7", '{"id": "x"}', '{"id": 999, "result": {}}', '{"params": null}'].map((text) => () => text),
+    () => Buffer.of(255, 0),
+    ...[{}, { result: null }, { result: {} }, { result: { answer: "0", ordinal: "1" } }, { result: { answer: "05", ordinal: "x" } }].map(reply),
+    ...[{ error: null }, { error: "x" }, { error: { message: {}, data: { kind: 7 } } }].map(reply),
+  ];
+  const attempts = nonsense.flatMap((lie) => [true, false].map(async (greets) => {
+    const broken = new WebSocketServer({ host: "127.0.0.1", port: 0 }).on("connection", (socket) => socket.on("message", (text) => {
+      const { id, method } = JSON.parse(String(text));
+      socket.send(greets && method === "smt_nodeInfo" ? JSON.stringify({ id, result: nodeInfo() }) : lie(id));
+    }));
+    context.after(() => broken.close());
+    await once(broken, "listening");
+    const { client } = connect(context, [`ws://127.0.0.1:${(broken.address() as { port: number }).port}`, honest.url]);
+    assert.equal(await client.total(), 0);
+  }));
+  await Promise.all(attempts);
+});
+
+test("an endpoint of another network is left, and nothing is signed for it", async (context) => {
+  const named = await endpoint(context, { smt_nodeInfo: () => ({ ...nodeInfo(), genesis_hash: OTHER_GENESIS }) });
+  const forged = await endpoint(context, { smt_getGenesis: () => ({ ...genesis, file: `ff${genesis.file.slice(2)}` }) });
+  const honest = await endpoint(context);
+  const options = { genesis: genesis.hash };
+  assert.equal(await connect(context, [named.url, forged.url, honest.url], options).client.add(1), 1);
+  for (const urls of [[named.url], [forged.url], [named.url, forged.url]]) {
+    await assert.rejects(connect(context, urls, options).client.add(1), { kind: "wrong_network" });
+  }
+  const elsewhere = new Client(connect(context, [honest.url]).connection, addressText(addressBytes(TABLE), "smt"), key);
+  await assert.rejects(elsewhere.add(1), { kind: "wrong_prefix" });
+  assert.deepEqual([named, forged, honest].map(({ sent }) => sent.length), [0, 0, 1]);
+});
+
+test("without a genesis, a network of value can be read but not changed", async (context) => {
+  // The fifth byte of the file is its purpose.
+  const server = await endpoint(context, { smt_getGenesis: () => ({ ...genesis, file: `0700000000${genesis.file.slice(10)}` }) });
+  const { client } = connect(context, [server.url]);
+  assert.equal(await client.total(), 0);
+  await assert.rejects(client.add(1), { kind: "no_genesis" });
+  assert.deepEqual(server.sent, []);
+});
+
+test("an error tells whether the call was signed", async (context) => {
+  const ends: Record<string, (connection: Connection) => WaitOptions> = {
+    timeout: () => ({ timeout: 1500 }),
+    cancelled: () => ({ signal: AbortSignal.timeout(1500) }),
+    closed: (connection) => (setTimeout(() => connection.close(), 1500), {}),
+  };
+  await connect(context, [(await endpoint(context)).url]).connection.network();
+  await Promise.all(Object.entries(ends).flatMap(([kind, end]) => ["smt_getGenesis", "signer", "smt_submitOperation"].map(async (silent) => {
+    const server = await endpoint(context, { [silent]: silence });
+    const { connection, client } = connect(context, [server.url], {}, silent === "signer" ? { publicKey: key.publicKey, sign: silence as any } : key);
+    const isSigned = silent === "smt_submitOperation";
+    await assert.rejects(client.add(1, end(connection)), { kind: isSigned ? "outcome_unknown" : kind });
+    assert.equal(server.sent.length, Number(isSigned));
+  })));
+  await assert.rejects(connect(context, ["ws://127.0.0.1:1"]).client.total({ timeout: 50 }), { kind: "unreachable" });
+});
+
+test("a refusal is never taken for the node's or the client's error of the same word", async (context) => {
+  for (const refusal of ["timeout", "closed", "seq_conflict", "outcome_unknown", "bad_reply", "wrong_network"]) {
+    const server = await endpoint(context, { smt_submitOperation: () => Promise.reject(refuse("refused", false, { refusal, ordinal: "1" })) });
+    await assert.rejects(connect(context, [server.url]).client.add(1), { kind: refusal, refused: true, retryable: false });
+    assert.equal(server.sent.length, 1);
+  }
+});
+
+test("a foreign signer keeps the order of calls, and its wrong signature is not sent", async (context) => {
+  const server = await endpoint(context);
+  let signatures = 0;
+  const slow: Signer = { publicKey: key.publicKey, sign: (id) => sleep(signatures++ === 0 ? 30 : 0).then(() => key.sign(id)) };
+  const { connection, client } = connect(context, [server.url], {}, slow);
+  const wrong = (signature: unknown) => new Client(connection, TABLE, { publicKey: key.publicKey, sign: () => signature as Uint8Array });
+  const outcomes = [client, wrong(new Uint8Array(64)), wrong("x"), client].map((one) => one.add(1).catch((error) => error.kind));
+  assert.deepEqual(await Promise.all(outcomes), [1, "bad_signature", "bad_signature", 2]);
+  assert.equal(server.sent.length, 2);
+});
+
+test("a call without an outcome stays in the journal, and is finished as the same bytes", async (context) => {
+  const stored = new Map<string, string>();
+  const journal: CallJournal = {
+    putCall: async (_, id, operation) => void stored.set(id, operation),
+    removeCall: async (_, id) => void stored.delete(id),
+    listCalls: async () => [...stored.values()],
+  };
+  const honest = await endpoint(context);
+  const deaf = await endpoint(context, { smt_submitOperation: (...request) => honest.counter.answer(...request).then(silence) });
+  const before = connect(context, [deaf.url], { journal });
+  const interrupted = assert.rejects(before.client.add(5), { kind: "outcome_unknown" });
+  await until(() => honest.counter.total === 5);
+  assert.deepEqual([stored.size, await before.connection.openCalls()], [1, []]);
+  before.connection.close();
+  await interrupted;
+
+  const { connection, client } = connect(context, [honest.url], { journal });
+  const [open] = await connection.openCalls();
+  assert.deepEqual([open!.object, open!.caller, open!.method, decode(open!.arguments)], [TABLE, key.address("smtdev"), 2, [5]]);
+  assert.deepEqual(await connection.finishCalls(), [{ call: open, answer: Uint8Array.of(5) }]);
+  assert.deepEqual(honest.sent, deaf.sent);
+  assert.equal(await client.add(1), 6);
+  await assert.rejects(client.add(13), { kind: "unlucky" });
+  assert.equal(stored.size, 0);
+});
+
+test("watches fail as closed, whether they begin before or after", async (context) => {
+  const { connection, client } = connect(context, [(await endpoint(context)).url]);
+  const heard: string[] = [];
+  const streams = () => [client.total(), client.operations(), client.operations(0n), client.events("added", t.u32)];
+  const watch = () => streams().map((stream) => stream.watch(() => {}, (error) => heard.push(error.kind)));
+  watch();
+  await client.total();
+  connection.close();
+  watch();
+  watch().forEach((stop) => stop());
+  for (const stream of streams()) await assert.rejects(stream.values().next(), { kind: "closed" });
+  await assert.rejects(client.total(), { kind: "closed" });
+  await assert.rejects(client.add(1), { kind: "closed" });
+  assert.deepEqual(heard, Array(8).fill("closed"));
+});
+
+test("a typed stream has only its object's events, and a slow loop misses none", async (context) => {
+  const record = (ordinal: number) => ({
+    id: "00", ordinal: String(ordinal), origin: "signed", caller: TABLE, seq: "0", method: 2, arguments: "80", time_us: "0", answer: "f6",
+    events: [
+      { object: key.address("smtdev"), name: "added", value: "00" },
+      { object: TABLE, name: "other", value: "ff" },
+      ...["01", ordinal === 1500 ? "f6" : "02"].map((value) => ({ object: TABLE, name: "added", value })),
+    ],
+  });
+  let starts = 0;
+  const server = await endpoint(context, {
+    smt_subscribe: (_, { from }, notify) => {
+      if (starts++ === 0) notify({ ...record(0), events: "malformed" });
+      for (let ordinal = Number(from); ordinal <= 1500; ordinal++) notify(record(ordinal));
+    },
+  });
+  const { client } = connect(context, [server.url]);
+  const seen: string[] = [];
+  const follow = async () => {
+    for await (const { ordinal, value } of client.events("added", t.u32, 0n)) if (seen.push(`${ordinal} ${value}`) === 1) await sleep(500);
+  };
+  await assert.rejects(follow, { kind: "unexpected_answer", details: { ordinal: "1500" } });
+  assert.deepEqual(seen, Array.from({ length: 3001 }, (_, at) => `${at >> 1} ${1 + (at % 2)}`));
+  await assert.rejects(client.events("added", t.u32, 2000n).values({ timeout: 20 }).next(), { kind: "timeout" });
+});
+
+test("the library's objects work behind proxies, and an answer has the methods of a promise", async (context) => {
+  const reactive = <T>(value: T): T =>
+    Object.prototype.toString.call(value) === "[object Object]" ? (new Proxy(value as object, { get: (...got) => reactive(Reflect.get(...got)) }) as T) : value;
+  const state = reactive({ ...connect(context, [(await endpoint(context)).url]), key });
+  const client = reactive(new Client(state.connection, TABLE, state.key));
+  assert.deepEqual([await client.add(2), await state.client.add(3), state.connection.endpoints, state.key.export()], [2, 5, 1, key.export()]);
+  assert.deepEqual([await client.total().catch(() => 0), await client.total().finally(() => {})], [5, 5]);
+});
+
+test("a secret in the wrong place is not repeated", () => {
+  const secret = "ab".repeat(32);
+  const mistakes = [
+    () => addressBytes(secret),
+    () => Key.import(`${secret} `),
+    () => new Connection(secret, { WebSocket }),
+    () => new Connection("ws://127.0.0.1:1", { WebSocket, genesis: `${secret}\n` }),
+    () => t.address.write([secret] as any, ""),
+    () => t.u64.write(secret as any, ""),
+  ];
+  for (const mistake of mistakes) assert.throws(mistake, (error: SmtError) => error.name === "SmtError" && !inspect(error).includes("abab"));
+  assert.doesNotMatch(inspect(Key.import(secret), { showHidden: true }) + JSON.stringify(Key.import(secret)), /abab|171\W+171/);
+});
