@@ -25,6 +25,9 @@ const FUEL: u64 = 8_000_000;
 const AHEAD_US_MAX: i64 = 3_600_000_000;
 /// The same bytes are sent until they expire, and then for half a minute more: an expired call is answered with its outcome.
 const OUTCOME_PATIENCE: Duration = Duration::from_micros(CALL_US).saturating_add(PATIENCE);
+/// To a user, these kinds mean that nothing was sent. So they are never reported for a signed call, even if the endpoint uses them.
+const UNSENT: &[&str] =
+    &["cancelled", "closed", "no_genesis", "timeout", "unreachable", "wrong_clock", "wrong_network"];
 
 /// A call that has run and succeeded, according to the endpoint.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -198,9 +201,7 @@ impl Connection {
         let outcome = self.repeat(self.deadline(OUTCOME_PATIENCE), attempt).await;
         self.objects().shared(object).saw(ordinal(&outcome).unwrap_or(0));
         match outcome {
-            Err(error) if error.retryable || error.is(&["closed", "wrong_network"]) => {
-                Sent::Open(unknown(signed, &error))
-            }
+            Err(error) if error.retryable || error.is(UNSENT) => Sent::Open(unknown(signed, &error)),
             Err(error) if error.is(&["outcome_unknown", "pruned"]) => Sent::Settled(Err(unknown(signed, &error))),
             definite => Sent::Settled(definite),
         }

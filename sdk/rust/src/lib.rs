@@ -30,7 +30,6 @@ mod network;
 mod object;
 mod operation;
 mod publish;
-mod registry;
 mod signer;
 mod socket;
 mod watch;
@@ -44,9 +43,9 @@ pub use key::{Address, Key, Prefix};
 pub use network::Network;
 pub use object::{Answer, Call, SharedObject};
 pub use operation::{Emitted, Event, Operation, Origin, Sent};
-pub use registry::program_hash;
 pub use signer::{CloneSigner, Signer, Signing};
 pub use smt_types::Digest;
+pub use smt_types::registry::program_hash;
 pub use watch::Watch;
 
 /// What the locks of this crate guard is valid at every step, so a panic of another thread does not matter.

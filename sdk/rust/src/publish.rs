@@ -2,10 +2,10 @@
 
 use crate::data::{arguments, decode};
 use crate::error::{field, hex_field, unreadable};
-use crate::registry::{MAX_MODULE_BYTES, PART_BYTES, RegistryMethod, program_hash, registry_of};
 use crate::signer::Checked;
 use crate::{Address, Bytes, Connection, Data, Digest, Error, Result, Signer};
 use serde_json::json;
+use smt_types::registry::{MAX_MODULE_BYTES, PART_BYTES, RegistryMethod, program_hash, registry_of};
 use tokio::time::Instant;
 
 impl Connection {
