@@ -4,11 +4,13 @@
 //! taken, and every text one line.
 
 mod clean;
+mod crates;
 mod library;
 mod python;
 mod rust;
 mod typescript;
 
+pub use crates::rust_library;
 pub use library::Library;
 
 use clap::ValueEnum;

@@ -1,0 +1,93 @@
+//! The copy of the Rust client, for projects without a registry.
+//!
+//! `smt-client` verifies receipts with the node's own crates, so the copy has these in folders of its own. Their manifests inherit from this
+//! project's workspace. Those of the copy must stand alone, because the copy may become part of the user's workspace.
+
+use toml::{Table, Value, toml};
+
+/// The files by their path in the copy. `build.rs` lists them.
+const FILES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/crates.rs"));
+
+const LICENCES: [(&str, &str); 2] = [
+    ("smt-client/LICENSE-APACHE", include_str!("../../../LICENSE-APACHE")),
+    ("smt-client/LICENSE-MIT", include_str!("../../../LICENSE-MIT")),
+];
+
+const WORKSPACE: &str = include_str!("../../../Cargo.toml");
+
+/// The path and text of each file of the copy. All are in the folder `smt-client`.
+#[must_use]
+pub fn rust_library() -> Vec<(String, String)> {
+    let workspace = table(&parse(WORKSPACE), "workspace");
+    let copy = |&(path, text): &(&str, &str)| match path.strip_suffix("/Cargo.toml") {
+        Some(folder) => (path.to_owned(), standalone(&parse(text), &workspace, folder).to_string()),
+        None => (path.to_owned(), text.to_owned()),
+    };
+    FILES.iter().chain(&LICENCES).map(copy).collect()
+}
+
+/// The manifest of the crate in `folder` of the copy, without inheritance, tests and benchmarks.
+fn standalone(manifest: &Table, workspace: &Table, folder: &str) -> Table {
+    let inherited = |section: &str| -> Table {
+        let (own, common) = (table(manifest, section), table(workspace, section));
+        own.into_iter().map(|(name, value)| (name.clone(), inherit(value, common.get(&name)))).collect()
+    };
+    let (mut package, mut dependencies) = (inherited("package"), inherited("dependencies"));
+    package.remove("include");
+    package.insert("publish".into(), false.into());
+    let up = if folder.contains('/') { "../" } else { "" };
+    for (name, dependency) in &mut dependencies {
+        if let Some(path) = dependency.get_mut("path") {
+            *path = format!("{up}{name}").into();
+        }
+    }
+    let mut copy = toml! {
+        [lib]
+        test = false
+        doctest = false
+
+        [lints.rust]
+        unexpected_cfgs = "allow"
+    };
+    let sections = [("package", package), ("dependencies", dependencies), ("features", table(manifest, "features"))];
+    copy.extend(sections.map(|(name, section)| (name.to_owned(), section.into())));
+    copy
+}
+
+/// The workspace's value in place of `workspace = true`. A dependency can add features to it.
+fn inherit(own: Value, common: Option<&Value>) -> Value {
+    let Some(common) = common.filter(|_| own.get("workspace").is_some()) else { return own };
+    let features = |of: &Value| of.get("features").and_then(Value::as_array).cloned().unwrap_or_default();
+    if features(&own).is_empty() {
+        return common.clone();
+    }
+    let mut merged =
+        common.as_table().cloned().unwrap_or_else(|| Table::from_iter([("version".into(), common.clone())]));
+    merged.insert("features".into(), [features(common), features(&own)].concat().into());
+    merged.into()
+}
+
+fn parse(manifest: &str) -> Table {
+    manifest.parse().expect("cargo has read this manifest")
+}
+
+fn table(of: &Table, name: &str) -> Table {
+    of.get(name).and_then(Value::as_table).cloned().unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_copy_has_every_crate_that_it_names_and_inherits_nothing() {
+        let files = rust_library();
+        let has = |path: String| files.iter().any(|(found, _)| *found == path);
+        for (folder, text) in files.iter().filter_map(|(path, text)| Some((path.strip_suffix("/Cargo.toml")?, text))) {
+            assert!(has(format!("{folder}/src/lib.rs")) && !text.contains("workspace"), "{text}");
+            for (name, _) in table(&parse(text), "dependencies").iter().filter(|(_, of)| of.get("path").is_some()) {
+                assert!(has(format!("smt-client/{name}/Cargo.toml")), "add {name} to build.rs");
+            }
+        }
+    }
+}
