@@ -17,7 +17,8 @@
 //! | | `outbound` | payments, messages, nested and scheduled calls |
 //! | | `charges`, `deposits` | who pays for a row, and whether a call fits; buying and releasing storage |
 //! | programs | `defect`, `structure` | why a module is refused; the limits on its structure |
-//! | | `description` | what an object offers, and whether a new version is compatible |
+//! | | `description` | what an object offers |
+//! | | `fit` | whether a new version is compatible with stored data and old clients |
 //! | | `program` | the trait that all programs implement |
 //! | | `limiter`, `host`, `engine` | WebAssembly: an instance's memory, host functions, compiling and running |
 //! | | `programs` | the compiled modules of a state |
@@ -42,6 +43,7 @@ mod description;
 mod engine;
 mod entry;
 mod failure;
+mod fit;
 mod host;
 mod instance;
 mod key_value;
@@ -76,10 +78,10 @@ pub use entry::{Replay, Touched};
 pub use failure::{invalid_arguments, refuse, unknown_method};
 pub use instance::{Instance, Step, Upgrade};
 pub use key_value::KeyValue;
-pub use live::{LiveObjects, Queried, built_in, registry_of};
+pub use live::{LiveObjects, Queried, built_in, built_in_description, registry_of};
 pub use price::{MAX_MEMO_UNITS, funding_memo, price_of};
 pub use program::Program;
-pub use records::{PART_BYTES, program_cost};
+pub use records::{PART_BYTES, object_key, program_cost};
 pub use registry::{MAX_REGISTRY_FUEL, NO_QUOTA, RegistryMethod};
 pub use rehearsal::{Rehearsal, program_hash, rehearse};
 pub use size::{OBJECT_BYTES, Quota, Usage, compiled_cost, row_cost, units_for};

@@ -1,4 +1,4 @@
-//! What an object offers: the JSON text that its module carries, and whether a new version fits the old one.
+//! What an object offers: the JSON text that its module carries.
 
 use super::defect::Defect;
 use super::structure::at_most;
@@ -306,52 +306,6 @@ impl Description {
     pub fn method(&self, id: u32) -> Option<&Method> {
         self.methods.iter().find(|method| method.id == id)
     }
-
-    /// What prevents this version from following `old`, with advice; nothing if it fits.
-    #[must_use]
-    pub fn against(&self, old: &Description) -> Vec<String> {
-        let fields = old.state.iter().filter_map(|was| {
-            let now = self.state.iter().find(|now| now.name == was.name)?;
-            (!now.reads(was)).then(|| {
-                let name = &was.name;
-                if was.to_string() == now.to_string() {
-                    return format!(
-                        "field `{name}`: in a stored struct, a new field has to be the last and an `Option`"
-                    );
-                }
-                format!("field `{name}` was {was} and is now {now}: give it a new name, and convert it in `upgrade`")
-            })
-        });
-        let methods = old.methods.iter().filter(|was| was.id != UPGRADE).filter_map(|was| {
-            let now = self.method(was.id)?;
-            (!now.serves(was)).then(|| {
-                let (id, new, old) = (now.id, &now.name, &was.name);
-                format!("method {id} `{new}` has other types than `{old}` had: give it a new id")
-            })
-        });
-        // Old clients get the new events, and new clients can follow from an ordinal before the upgrade.
-        let events = old.events.iter().filter_map(|was| {
-            let now = self.event(&was.name)?;
-            let fits = was.of.reads(&now.of, true) && now.of.reads(&was.of, true);
-            (!fits).then(|| format!("event `{}` has another type than before: give it a new name", was.name))
-        });
-        fields.chain(methods).chain(events).collect()
-    }
-
-    /// Fields of `old` that this version does not have.
-    pub fn dropped<'a>(&'a self, old: &'a Description) -> impl Iterator<Item = &'a str> {
-        let is_gone = |was: &&Field| self.state.iter().all(|now| now.name != was.name);
-        old.state.iter().filter(is_gone).map(|field| field.name.as_str())
-    }
-}
-
-impl Field {
-    /// Whether this field reads what the old one has stored.
-    fn reads(&self, old: &Field) -> bool {
-        let is_single = |field: &Field| matches!(field.kind, FieldKind::Plain | FieldKind::Value);
-        let is_kept_alike = self.kind == old.kind || (is_single(self) && is_single(old));
-        is_kept_alike && self.key == old.key && self.of.reads(&old.of, false)
-    }
 }
 
 impl Method {
@@ -359,14 +313,6 @@ impl Method {
     #[must_use]
     pub fn is_callable(&self) -> bool {
         self.id != UPGRADE && self.kind != MethodKind::Receiver
-    }
-
-    /// Whether clients made for the old method can call this one.
-    fn serves(&self, old: &Method) -> bool {
-        let types = |named: &[Named]| Type::Tuple { tuple: named.iter().map(|argument| argument.of.clone()).collect() };
-        self.kind == old.kind
-            && types(&self.arguments).reads(&types(&old.arguments), false)
-            && old.returns.reads(&self.returns, true)
     }
 }
 
@@ -381,36 +327,6 @@ impl Type {
         };
         inner.unwrap_or(0).saturating_add(1)
     }
-
-    /// Whether a reader of this type understands all that a writer of `other` writes. A client ignores fields that were `added` at a record's end; a
-    /// program would lose them.
-    fn reads(&self, other: &Type, added: bool) -> bool {
-        match (self, other) {
-            (Type::Plain(reader), Type::Plain(writer)) => reader == writer || is_wider(*reader, *writer),
-            (Type::Option { option: reader }, Type::Option { option: writer }) => reader.reads(writer, added),
-            (Type::Option { option: reader }, writer) => reader.reads(writer, added),
-            (Type::List { list: reader }, Type::List { list: writer }) => reader.reads(writer, added),
-            (Type::Tuple { tuple: reader }, Type::Tuple { tuple: writer }) => {
-                reader.len() == writer.len()
-                    && reader.iter().zip(writer).all(|(reader, writer)| reader.reads(writer, added))
-            }
-            (Type::Record { fields: reader, .. }, Type::Record { fields: writer, .. }) => {
-                let is_same = |(reader, writer): (&Named, &Named)| {
-                    reader.name == writer.name && reader.of.reads(&writer.of, added)
-                };
-                let is_optional = |field: &Named| matches!(field.of, Type::Option { .. });
-                reader.iter().zip(writer).all(is_same)
-                    && reader.get(writer.len()..).map_or(added, |rest| rest.iter().all(is_optional))
-            }
-            (Type::Choice { cases: reader, .. }, Type::Choice { cases: writer, .. }) => reader.starts_with(writer),
-            _ => false,
-        }
-    }
-}
-
-/// Whether all integers of the type `old` are of the type `new` too. Their bytes do not depend on the type.
-fn is_wider(new: Plain, old: Plain) -> bool {
-    new.integers().zip(old.integers()).is_some_and(|(new, old)| new.start() <= old.start() && new.end() >= old.end())
 }
 
 impl Plain {
@@ -472,10 +388,6 @@ impl fmt::Display for Field {
 mod tests {
     use super::*;
 
-    fn of(json: &str) -> Type {
-        serde_json::from_str(json).unwrap()
-    }
-
     fn with_events(events: &[(&str, &str)]) -> Result<Description, String> {
         let event = |(name, of): &(&str, &str)| format!(r#"{{"name": "{name}", "text": "", "type": {of}}}"#);
         let events = events.iter().map(event).collect::<Vec<_>>().join(",");
@@ -508,25 +420,5 @@ mod tests {
         ] {
             assert_eq!(with_events(&[(name, &of)]).unwrap().against(&old).is_empty(), fits, "{of}");
         }
-    }
-
-    #[test]
-    fn a_new_version_reads_old_state() {
-        let record = |fields: &str| of(&format!(r#"{{"record": "M", "fields": [{fields}]}}"#));
-        let (text, time) = (r#"{"name": "text", "type": "string"}"#, r#"{"name": "time", "type": "u32"}"#);
-        let old = record(&format!("{text}, {time}"));
-        for (fields, is_good) in [
-            (format!("{text}, {}", time.replace("u32", "u64")), true),
-            (format!("{text}, {time}, {}", r#"{"name": "likes", "type": {"option": "u8"}}"#), true),
-            (format!("{text}, {time}, {}", r#"{"name": "likes", "type": "u8"}"#), false),
-            (format!("{time}, {text}"), false),
-            (text.to_owned(), false),
-        ] {
-            assert_eq!(record(&fields).reads(&old, false), is_good, "{fields}");
-        }
-        assert!(!of(r#""u32""#).reads(&of(r#""i32""#), false) && of(r#""i64""#).reads(&of(r#""u32""#), false));
-        assert!(
-            !of(r#""f64""#).reads(&of(r#""i32""#), false) && of(r#"{"option": "u8"}"#).reads(&of(r#""u8""#), false)
-        );
     }
 }

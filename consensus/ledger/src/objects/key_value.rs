@@ -17,6 +17,8 @@ const LIST_MAX: u32 = 1_000;
 pub struct KeyValue;
 
 impl KeyValue {
+    pub(super) const DESCRIPTION: &str = include_str!("key_value.json");
+
     /// Id of a method.
     #[must_use]
     pub fn method(name: &str) -> Option<u32> {
@@ -71,7 +73,7 @@ impl Program for KeyValue {
     }
 
     fn description(&self) -> &str {
-        include_str!("key_value.json")
+        KeyValue::DESCRIPTION
     }
 }
 

@@ -79,6 +79,13 @@ pub(super) struct Found {
     upgrade: Option<Upgrade>,
 }
 
+/// The description of an object of a shard, if it is a built-in one.
+#[must_use]
+pub fn built_in_description(shard: ShardAddress, object: &Address) -> Option<&'static str> {
+    let described = [(built_in(shard), KeyValue::DESCRIPTION), (registry_of(shard), Registry::DESCRIPTION)];
+    described.into_iter().find(|(address, _)| address == object).map(|(_, description)| description)
+}
+
 impl LiveObjects {
     /// The live state whose last entry is number `ran`. Compiles all its programs.
     pub(crate) fn new(shard: ShardAddress, limits: Limits, rules: Rules, states: States, ran: u64) -> LiveObjects {

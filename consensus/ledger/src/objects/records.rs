@@ -40,7 +40,9 @@ pub(super) fn program_key(program: &Digest) -> Vec<u8> {
     key("program", &[&program.0])
 }
 
-pub(super) fn object_key(object: &Address) -> Vec<u8> {
+/// The key of an object's [`Instance`] in the state of its shard's registry.
+#[must_use]
+pub fn object_key(object: &Address) -> Vec<u8> {
     key("object", &[&object.0])
 }
 

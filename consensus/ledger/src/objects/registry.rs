@@ -61,6 +61,8 @@ fn hash_of(value: Value) -> Option<[u8; 32]> {
 }
 
 impl Registry {
+    pub(super) const DESCRIPTION: &str = include_str!("registry.json");
+
     /// The mark that a program is published, for a rehearsal: its module is compiled already.
     pub(crate) fn published(registry: &Address, program: &Digest) -> Changes {
         let place = full_key(registry, &program_key(program));
@@ -337,7 +339,7 @@ impl Program for Registry {
     }
 
     fn description(&self) -> &str {
-        include_str!("registry.json")
+        Registry::DESCRIPTION
     }
 
     fn offers(&self, method: u32) -> bool {

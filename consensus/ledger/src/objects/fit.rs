@@ -1,0 +1,301 @@
+//! Whether a new version of a program fits the old one: it must read the stored data, and old clients' calls must keep their meaning.
+//!
+//! Data has no names in its byte form, only places. So a name that moves to another place is refused, although all types may still fit. A name
+//! that merely changes is harmless for arguments and methods, and gets a remark.
+
+use super::description::{Description, Event, Field, FieldKind, Method, MethodKind, Named, Plain, Type, UPGRADE};
+use std::collections::BTreeMap;
+
+/// Which version reads the bytes that the other one writes.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Reader {
+    /// The new program reads stored data and arguments. It would lose fields that it does not know.
+    NewProgram,
+    /// An old client reads answers and events. Clients ignore unknown fields at the end of a struct.
+    OldClient,
+    /// A new client reads events from before the upgrade.
+    NewClient,
+}
+
+impl Reader {
+    /// Of an old and a new thing: the reader's and the writer's.
+    fn order<T>(self, old: T, new: T) -> (T, T) {
+        if self == Reader::OldClient { (old, new) } else { (new, old) }
+    }
+}
+
+impl Description {
+    /// What prevents this version from following `old`, each with a way that works; nothing if it fits.
+    #[must_use]
+    pub fn against(&self, old: &Description) -> Vec<String> {
+        let fields = old.state.iter().filter_map(|was| {
+            let change = field_misfit(was, self.state.iter().find(|now| now.name == was.name)?)?;
+            Some(format!(
+                "field `{}`: {change}. To make this change, give the field a new name, and convert it in `upgrade`",
+                was.name
+            ))
+        });
+        let old_ids: BTreeMap<&str, u32> = old.methods.iter().map(|was| (was.name.as_str(), was.id)).collect();
+        let methods = old.methods.iter().filter(|was| was.id != UPGRADE).filter_map(|was| {
+            let (id, now) = (was.id, self.method(was.id)?);
+            if let Some(other) = old_ids.get(now.name.as_str()).filter(|_| now.name != was.name) {
+                return Some(format!(
+                    "method `{}` has moved from id {other} to id {id}, which old clients call for `{}`: give it its old id or an unused one",
+                    now.name, was.name
+                ));
+            }
+            let change = method_misfit(was, now)?;
+            Some(format!("method {id} `{}`: {change}. To make this change, give it a new id", now.name))
+        });
+        let events = old.events.iter().filter_map(|was| {
+            let Event { name, of, .. } = self.event(&was.name)?;
+            let change = misfit(&was.of, of, Reader::OldClient).or_else(|| misfit(&was.of, of, Reader::NewClient))?;
+            Some(format!("event `{name}`: {change}. To make this change, give it a new name"))
+        });
+        fields.chain(methods).chain(events).collect()
+    }
+
+    /// Changes that fit, but that concern old clients: what this version removes or renames.
+    #[must_use]
+    pub fn remarks(&self, old: &Description) -> Vec<String> {
+        let mut remarks = Vec::new();
+        for was in old.methods.iter().filter(|was| was.is_callable()) {
+            let method = format!("Method {} `{}`", was.id, was.name);
+            let Some(now) = self.method(was.id) else {
+                remarks.push(format!("{method} is removed, so old clients' calls of it fail. Never use its id again."));
+                continue;
+            };
+            if now.name != was.name {
+                remarks.push(format!("{method} is renamed to `{}`. Old clients still call it.", now.name));
+            }
+            for (was, now) in was.arguments.iter().zip(&now.arguments).filter(|(was, now)| was.name != now.name) {
+                remarks.push(format!("{method}: what old clients pass as `{}` arrives as `{}`.", was.name, now.name));
+            }
+        }
+        let gone = old.events.iter().filter(|was| self.event(&was.name).is_none());
+        remarks.extend(gone.map(|was| format!("Event `{}` is removed.", was.name)));
+        remarks
+    }
+
+    /// Fields of `old` that this version does not have.
+    pub fn dropped<'a>(&'a self, old: &'a Description) -> impl Iterator<Item = &'a str> {
+        let is_gone = |was: &&Field| self.state.iter().all(|now| now.name != was.name);
+        old.state.iter().filter(is_gone).map(|field| field.name.as_str())
+    }
+}
+
+/// Why the new field cannot read what the old one has stored.
+fn field_misfit(old: &Field, new: &Field) -> Option<String> {
+    let is_single = |field: &Field| matches!(field.kind, FieldKind::Plain | FieldKind::Value);
+    let is_kept_alike = old.kind == new.kind || (is_single(old) && is_single(new));
+    if is_kept_alike && old.key == new.key {
+        return misfit(&old.of, &new.of, Reader::NewProgram);
+    }
+    Some(match (&old.key, &new.key) {
+        (Some(was), Some(now)) if was.to_string() == now.to_string() => {
+            format!("its key {was} has changed inside, but the type of a map's keys must stay exactly the same")
+        }
+        _ => format!("it was {old} and is {new}"),
+    })
+}
+
+/// Why clients of the old method cannot call the new one.
+fn method_misfit(old: &Method, new: &Method) -> Option<String> {
+    if old.kind != new.kind {
+        let word = |method: &Method| match method.kind {
+            MethodKind::Getter => "getter",
+            MethodKind::Mutator => "mutator",
+            MethodKind::Receiver => "receiver",
+        };
+        return Some(format!("it was a {} and is a {}", word(old), word(new)));
+    }
+    let [was, now] = [old, new].map(|method| names(&method.arguments));
+    if was.len() != now.len() || moved(&was, &now).is_some() {
+        return Some(format!("argument {}, but old clients pass ({})", difference(&was, &now)?, was.join(", ")));
+    }
+    let argument = old.arguments.iter().zip(&new.arguments).find_map(|(was, now)| {
+        Some(format!("in argument `{}`, {}", now.name, misfit(&was.of, &now.of, Reader::NewProgram)?))
+    });
+    argument.or_else(|| Some(format!("in its answer, {}", misfit(&old.returns, &new.returns, Reader::OldClient)?)))
+}
+
+/// The first change of a type after which the reader does not understand all that is written.
+fn misfit(old: &Type, new: &Type, reader: Reader) -> Option<String> {
+    let is_old_client = reader == Reader::OldClient;
+    match (old, new) {
+        (Type::Plain(was), Type::Plain(now)) if was == now || is_wider(reader.order(*was, *now)) => None,
+        (Type::Option { option: was }, Type::Option { option: now }) => misfit(was, now, reader),
+        (Type::Option { option: was }, _) if is_old_client => misfit(was, new, reader),
+        (_, Type::Option { option: now }) if !is_old_client => misfit(old, now, reader),
+        (Type::List { list: was }, Type::List { list: now }) => misfit(was, now, reader),
+        (Type::Tuple { tuple: was }, Type::Tuple { tuple: now }) if was.len() == now.len() => {
+            was.iter().zip(now).find_map(|(was, now)| misfit(was, now, reader))
+        }
+        (Type::Record { fields: was, .. }, Type::Record { record, fields: now }) => {
+            record_misfit(record, was, now, reader)
+        }
+        (Type::Choice { cases: was, .. }, Type::Choice { choice, cases: now }) => {
+            let (reads, writes) = reader.order(was, now);
+            if reads.starts_with(writes) {
+                return None;
+            }
+            let rule = match writes.starts_with(reads) && is_old_client {
+                true => "old clients cannot read it",
+                false => "variants must keep their names and places",
+            };
+            let [was, now] = [was, now].map(|cases| cases.iter().map(String::as_str).collect::<Vec<_>>());
+            Some(format!("enum `{choice}`: variant {}, but {rule}", difference(&was, &now)?))
+        }
+        _ if is_old_client => Some(format!("{old} has become {new}, which old clients cannot read")),
+        _ => Some(format!("{old} has become {new}")),
+    }
+}
+
+fn record_misfit(record: &str, old: &[Named], new: &[Named], reader: Reader) -> Option<String> {
+    let (reads, writes) = reader.order(old, new);
+    let is_optional = |field: &Named| matches!(field.of, Type::Option { .. });
+    let missing = reads.get(writes.len()..).map(|rest| rest.iter().find(|field| !is_optional(field)));
+    let is_renamed = old.iter().zip(new).any(|(was, now)| was.name != now.name);
+    if is_renamed || (missing.is_none() && reader == Reader::NewProgram) {
+        let change = difference(&names(old), &names(new))?;
+        return Some(format!("struct `{record}`: field {change}, but fields must keep their names and places"));
+    }
+    if let Some(Some(Named { name, .. })) = missing {
+        return Some(match reader {
+            Reader::OldClient => format!("struct `{record}`: field `{name}` is removed, but old clients need it"),
+            _ => format!("struct `{record}`: field `{name}` is new, so it must be an `Option`"),
+        });
+    }
+    old.iter().zip(new).find_map(|(was, now)| {
+        Some(format!("field `{}` of struct `{record}`: {}", now.name, misfit(&was.of, &now.of, reader)?))
+    })
+}
+
+fn names(list: &[Named]) -> Vec<&str> {
+    list.iter().map(|named| named.name.as_str()).collect()
+}
+
+/// The first name that is at another place in `new`, with both places, counted from 1.
+fn moved<'a>(old: &[&'a str], new: &[&str]) -> Option<(&'a str, usize, usize)> {
+    let places: BTreeMap<&str, usize> = new.iter().copied().zip(1..).collect();
+    // Several arguments can be `_`.
+    let mut changed = old.iter().zip(new).zip(1..).filter(|((was, now), _)| was != now && **was != "_");
+    changed.find_map(|((was, _), from)| Some((*was, from, *places.get(was)?)))
+}
+
+/// The first difference between two lists of names.
+fn difference(old: &[&str], new: &[&str]) -> Option<String> {
+    let place = (0..old.len().max(new.len())).find(|place| old.get(*place) != new.get(*place))?;
+    let removed = old.get(place).filter(|was| !new.contains(was));
+    let added = new.get(place).filter(|now| !old.contains(now));
+    Some(match (removed, added, moved(old, new)) {
+        (Some(was), Some(now), None) => format!("`{was}` is renamed to `{now}`"),
+        (None, Some(now), _) => format!("`{now}` is new"),
+        (Some(was), None, _) => format!("`{was}` is removed"),
+        (_, _, Some((name, from, to))) => format!("`{name}` has moved from place {from} to {to}"),
+        (None, None, None) => format!("number {} has changed", place.saturating_add(1)),
+    })
+}
+
+/// Whether the reader's type has all integers of the writer's. Their bytes do not depend on the type.
+fn is_wider((reader, writer): (Plain, Plain)) -> bool {
+    let both = reader.integers().zip(writer.integers());
+    both.is_some_and(|(reader, writer)| reader.start() <= writer.start() && reader.end() >= writer.end())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::{Value, json};
+
+    /// `a b:u16 c?`: the type is `u8` unless it is named, and `?` makes it an option.
+    fn named(list: &str) -> Vec<Value> {
+        let one = |word: &str| {
+            let (name, of) = word.trim_end_matches('?').split_once(':').unwrap_or((word.trim_end_matches('?'), "u8"));
+            json!({ "name": name, "type": if word.ends_with('?') { json!({ "option": of }) } else { json!(of) } })
+        };
+        list.split_whitespace().map(one).collect()
+    }
+
+    fn record(fields: &str) -> Value {
+        json!({ "list": { "record": "Post", "fields": named(fields) } })
+    }
+
+    fn choice(cases: &str) -> Value {
+        json!({ "choice": "Status", "cases": cases.split(' ').collect::<Vec<_>>() })
+    }
+
+    fn method(id: u32, name: &str, arguments: &str, returns: Value) -> Value {
+        json!({ "id": id, "name": name, "kind": "mutator", "text": "", "arguments": named(arguments), "returns": returns })
+    }
+
+    fn program(part: &str, items: &[Value]) -> Description {
+        let mut program = json!({ "abi": 1, "name": "App", "text": "", "state": [], "methods": [] });
+        program[part] = items.into();
+        Description::read(&program.to_string()).unwrap()
+    }
+
+    /// An empty `words` means that the change fits.
+    fn check(old: &Description, new: &Description, words: &str) {
+        let found = new.against(old).join("; ");
+        assert!(found.contains(words) && found.is_empty() == words.is_empty(), "{found:?} instead of {words:?}");
+    }
+
+    #[test]
+    fn a_changed_type_fits_or_the_refusal_names_the_change() {
+        let stored = |of: &Value| program("state", &[json!({ "name": "x", "kind": "value", "type": of })]);
+        let answered = |of: &Value| program("methods", &[method(1, "get", "", of.clone())]);
+        for (old, new, in_state, in_answer) in [
+            (record("a b"), record("a b c?"), "", ""),
+            (record("a b"), record("a b c"), "struct `Post`: field `c` is new, so it must be an `Option`", ""),
+            (record("a b"), record("a b:u16"), "", "field `b` of struct `Post`: u8 has become u16"),
+            (record("a b"), record("c? a b"), "field `c` is new", "field `c` is new"),
+            (record("a b"), record("b a"), "`a` has moved from place 1 to 2", "`a` has moved"),
+            (record("a b"), record("a c"), "`b` is renamed to `c`", "`b` is renamed to `c`"),
+            (record("a b"), record("a"), "`b` is removed", "`b` is removed, but old clients need it"),
+            (record("a b?"), record("a"), "`b` is removed", ""),
+            (
+                choice("Open Closed"),
+                choice("Open Done"),
+                "enum `Status`: variant `Closed` is renamed to `Done`",
+                "`Done`",
+            ),
+            (choice("Open Closed"), choice("Open Closed Paused"), "", "`Paused` is new, but old clients cannot"),
+            (choice("Open Closed"), choice("Closed Open"), "`Open` has moved", "`Open` has moved"),
+            (choice("Open Closed"), choice("Open"), "`Closed` is removed", ""),
+            (json!("u32"), json!("i64"), "", "u32 has become i64"),
+            (json!("i32"), json!("u32"), "i32 has become u32", "i32 has become u32"),
+            (json!("i32"), json!("f64"), "i32 has become f64", "i32 has become f64"),
+            (json!("u8"), json!({ "option": "u8" }), "", "u8 has become u8 or null"),
+            (json!({ "option": "u8" }), json!("u8"), "u8 or null has become u8", ""),
+        ] {
+            check(&stored(&old), &stored(&new), in_state);
+            check(&answered(&old), &answered(&new), in_answer);
+        }
+    }
+
+    #[test]
+    fn an_old_call_keeps_its_meaning() {
+        let methods = |list: &[(u32, &str, &str)]| {
+            let each = list.iter().map(|(id, name, arguments)| method(*id, name, arguments, json!("unit")));
+            program("methods", &each.collect::<Vec<_>>())
+        };
+        let old = methods(&[(1, "give", "from to"), (2, "take", "from to")]);
+        for (new, words) in [
+            (&[(1, "give", "to from")][..], "method 1 `give`: argument `from` has moved from place 1 to 2"),
+            (&[(1, "give", "to giver")], "argument `from` is removed"),
+            (&[(1, "give", "taker from")], "argument `taker` is new"),
+            (&[(1, "give", "from to note?")], "argument `note` is new, but old clients pass (from, to)"),
+            (&[(1, "give", "from to:bool")], "in argument `to`, u8 has become bool"),
+            (&[(2, "give", "from to"), (1, "take", "from to")], "`give` has moved from id 1 to id 2"),
+            (&[(1, "give_old", "from to"), (3, "give", "to from")], ""),
+            (&[(1, "give", "giver to:u16")], ""),
+        ] {
+            check(&old, &methods(new), words);
+        }
+        let remarks = methods(&[(1, "hand", "giver to")]).remarks(&old).join("\n");
+        for words in ["`give` is renamed to `hand`", "`from` arrives as `giver`", "`take` is removed"] {
+            assert!(remarks.contains(words), "{remarks}");
+        }
+    }
+}
