@@ -3,10 +3,10 @@
 use anyhow::{Context as _, ensure};
 use clap::{Args, Subcommand};
 use smt_base::durable;
+use smt_base::output;
 use smt_types::address::Hrp;
 use smt_types::crypto::SecretKey;
 use smt_wallet::secret::{Seed, read_seed};
-use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use zeroize::Zeroizing;
 
@@ -46,7 +46,7 @@ impl FaucetCommand {
             Action::Address { file } => read_key(file)?,
         };
         let address = key.public().address().to_bech32(Hrp::Test);
-        writeln!(std::io::stdout().lock(), "address {address}").context("writing to standard output")
+        output::print(&format!("address {address}")).context("writing to standard output")
     }
 }
 

@@ -18,7 +18,6 @@ use clap::{Args, Subcommand};
 use smt_base::durable;
 use smt_genesis::{GENESIS_FILE, NETWORK_FILE};
 use std::fs;
-use std::io::Write as _;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
@@ -100,6 +99,5 @@ fn publish(path: &Path, bytes: &[u8]) -> anyhow::Result<()> {
 }
 
 fn print(text: &str) -> anyhow::Result<()> {
-    let mut out = std::io::stdout().lock();
-    out.write_all(text.as_bytes()).and_then(|()| out.flush()).context("writing to standard output")
+    smt_base::output::print(text).context("writing to standard output")
 }

@@ -1,8 +1,8 @@
 //! `smt-node init`.
 
 use clap::Args;
+use smt_base::output;
 use smt_replica::peers::identity::{FILE, Identity};
-use std::io::{self, Write as _};
 use std::path::PathBuf;
 
 /// Create a state directory with a network identity for `smt-node run`.
@@ -23,8 +23,7 @@ impl InitCommand {
     /// The identity cannot be created, or standard output is closed.
     pub fn run(&self) -> anyhow::Result<()> {
         let identity = Identity::create(&self.state)?;
-        let mut out = io::stdout().lock();
-        writeln!(out, "peer {}\nkept in {}", identity.peer, self.state.join(FILE).display())?;
+        output::print(&format!("peer {}\nkept in {}", identity.peer, self.state.join(FILE).display()))?;
         Ok(())
     }
 }

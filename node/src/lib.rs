@@ -11,6 +11,9 @@
 //! | [`prove`], [`light`], [`zk`] | make proofs, verify them offline, and manage their keys |
 //! | [`reference`](mod@reference) | generates the reference pages of the book |
 
+// `smt_base::output` prints, because it escapes what a terminal would obey.
+#![deny(clippy::print_stdout, clippy::print_stderr)]
+
 pub mod admin;
 pub mod completions;
 pub mod dev;

@@ -1,8 +1,11 @@
 //! The command line: parses it, sets up logging and runs the command.
 
+use clap::error::{ContextKind, ContextValue};
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use smt_base::config::{self, ConfigError, Layered, Settings};
 use smt_base::logging;
+use smt_base::output::say;
+use smt_base::text::unless_secret;
 use smt_node::admin::{
     ConfigCommand, DbCommand, LogLevelCommand, PeersCommand, RulesCommand, SeatCommand, SnapshotCommand, StatusCommand,
 };
@@ -85,7 +88,8 @@ fn main() -> ExitCode {
         return wrong(&error.to_string());
     }
     keep_unused_memory();
-    let matches = without_empty_variables(Cli::command()).get_matches();
+    let matches =
+        without_empty_variables(Cli::command()).try_get_matches().unwrap_or_else(|error| without_secrets(error).exit());
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     let log = cli.log.as_deref();
     match cli.command {
@@ -119,6 +123,20 @@ fn main() -> ExitCode {
         Command::Completions(completions) => ended(completions.run(Cli::command()).map(|()| ExitCode::SUCCESS)),
         Command::Reference(reference) => ended(reference.run(Cli::command()).map(|()| ExitCode::SUCCESS)),
     }
+}
+
+/// An error in the command line, without a word that may be a secret in the wrong place.
+fn without_secrets(mut error: clap::Error) -> clap::Error {
+    for kind in [ContextKind::InvalidValue, ContextKind::InvalidArg, ContextKind::InvalidSubcommand] {
+        if let Some(ContextValue::String(word)) = error.get(kind)
+            && unless_secret(word) != word
+        {
+            error.insert(kind, ContextValue::String(unless_secret(word).to_owned()));
+            // The tip would repeat it.
+            error.remove(ContextKind::Suggested);
+        }
+    }
+    error
 }
 
 /// Treats an empty environment variable as unset.
@@ -165,7 +183,7 @@ fn warn_of_strange_variables(ignored: &[String]) {
 
 fn ended(result: anyhow::Result<ExitCode>) -> ExitCode {
     result.unwrap_or_else(|error| {
-        eprintln!("error: {error:#}");
+        say(&format!("error: {error:#}"));
         ExitCode::FAILURE
     })
 }
@@ -186,6 +204,6 @@ fn chain(error: ConfigError) -> String {
 
 /// Prints an error in the command line, the environment or the configuration file.
 fn wrong(text: &str) -> ExitCode {
-    eprintln!("error: {text}");
+    say(&format!("error: {text}"));
     ExitCode::from(2)
 }

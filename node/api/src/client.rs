@@ -1,14 +1,14 @@
 //! A typed blocking client for the wallet and the tests.
 //!
 //! For HTTPS, the endpoint's certificate must come from an authority that this system trusts, or from one in the file
-//! SSL_CERT_FILE. Control characters in answers are escaped, since they could manipulate the user's terminal.
+//! SSL_CERT_FILE. Texts in answers are as the endpoint has sent them: print them through [`smt_base::output`].
 
 use crate::error::{ErrorKind, RpcError};
 use crate::methods::{GetNodeInfo, MethodDef};
 use crate::schema::{Empty, NodeInfo};
 use serde_json::{Value, json};
+use smt_base::output::one_line;
 use std::fmt;
-use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -38,7 +38,7 @@ pub enum ClientError {
         source: Box<ureq::Error>,
     },
     /// The answer is no JSON-RPC, or has another type than the method's.
-    #[error("{url} sent an invalid answer to {method}: {text}")]
+    #[error("{url} sent an invalid answer to {method}: {}", one_line(text))]
     Protocol {
         /// The endpoint.
         url: String,
@@ -178,7 +178,7 @@ impl Client {
         }
         let mut response = call.send(request.to_string()).map_err(transport)?;
         let body = response.body_mut().with_config().limit(REPLY_BYTES_MAX).read_to_vec().map_err(transport)?;
-        let Ok(Value::Object(mut reply)) = serde_json::from_slice(&body).map(escaped) else {
+        let Ok(Value::Object(mut reply)) = serde_json::from_slice(&body) else {
             return Err(protocol(format!(
                 "status {}, {} bytes that are no JSON object",
                 response.status(),
@@ -195,44 +195,5 @@ impl Client {
             return Err(protocol("the reply has another id".into()));
         }
         reply.remove("result").ok_or_else(|| protocol("neither result nor error".into()))
-    }
-}
-
-/// Escapes control characters in all texts of a value.
-fn escaped(value: Value) -> Value {
-    match value {
-        Value::String(text) => Value::String(escaped_text(text)),
-        Value::Array(items) => Value::Array(items.into_iter().map(escaped).collect()),
-        Value::Object(fields) => {
-            Value::Object(fields.into_iter().map(|(name, value)| (escaped_text(name), escaped(value))).collect())
-        }
-        other => other,
-    }
-}
-
-fn escaped_text(text: String) -> String {
-    /// Line ends, and characters that change the writing direction and so disguise a text.
-    const DIRECTIONS: [RangeInclusive<char>; 3] =
-        ['\u{200e}'..='\u{200f}', '\u{2028}'..='\u{202e}', '\u{2066}'..='\u{2069}'];
-    let is_obeyed = |c: char| c.is_control() || DIRECTIONS.iter().any(|range| range.contains(&c));
-    if !text.contains(is_obeyed) {
-        return text;
-    }
-    let mut shown = String::with_capacity(text.len());
-    for c in text.chars() {
-        if is_obeyed(c) { shown.extend(c.escape_default()) } else { shown.push(c) }
-    }
-    shown
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn answers_cannot_write_on_the_terminal() {
-        let foreign = json!({ "a\u{1b}": ["\r\u{1b}[2Kpaid 5\nfinal", { "b": "\u{202e}\u{9b}8m" }], "c": "grün, 1\u{a0}000", "d": 1 });
-        let shown = json!({ "a\\u{1b}": ["\\r\\u{1b}[2Kpaid 5\\nfinal", { "b": "\\u{202e}\\u{9b}8m" }], "c": "grün, 1\u{a0}000", "d": 1 });
-        assert_eq!(escaped(foreign), shown);
     }
 }

@@ -95,7 +95,7 @@ pub fn address(text: &AddressText, hrp: Hrp) -> Result<Address, RpcError> {
         Err(error @ AddressError::Prefix) => {
             Err(RpcError::new(ErrorKind::WrongPrefix, error.to_string()).with("prefix", hrp.as_str()))
         }
-        Err(error) => Err(RpcError::new(ErrorKind::BadAddress, format!("{:.100?}: {error}", text.0))),
+        Err(error) => Err(RpcError::new(ErrorKind::BadAddress, error.to_string())),
     }
 }
 

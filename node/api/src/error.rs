@@ -193,7 +193,7 @@ impl fmt::Display for ErrorKind {
 
 /// An error as it is sent.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{message} ({kind})")]
+#[error("{} ({kind})", smt_base::output::one_line(message))]
 pub struct RpcError {
     /// What went wrong.
     pub kind: ErrorKind,

@@ -147,9 +147,10 @@ macro_rules! text {
         #[serde(transparent)]
         pub struct $name(pub String);
 
+        /// In one line, whatever an endpoint has sent.
         impl fmt::Display for $name {
             fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str(&self.0)
+                f.write_str(&smt_base::output::one_line(&self.0))
             }
         }
 

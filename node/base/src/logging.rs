@@ -1,10 +1,12 @@
 //! The log on standard error: text on a terminal, otherwise one JSON object per line. Its filter can be changed while
 //! the process runs.
 
-use std::io::IsTerminal;
+use crate::output::{escaped, one_line};
+use std::io::{self, IsTerminal, Write};
 use std::sync::{Mutex, OnceLock, PoisonError};
 use tracing_subscriber::EnvFilter;
 use tracing_subscriber::filter::ParseError;
+use tracing_subscriber::fmt::format::debug_fn;
 use tracing_subscriber::reload::{Error, Handle};
 
 /// Sets another filter.
@@ -29,17 +31,37 @@ pub enum FilterError {
 /// # Errors
 /// `filter` is invalid. Valid are `info` or `smt_node=debug,info`.
 pub fn set_up(filter: &str) -> Result<(), ParseError> {
-    let logger = tracing_subscriber::fmt().with_env_filter(parse(filter)?).with_writer(std::io::stderr);
-    if std::io::stderr().is_terminal() {
-        let logger = logger.with_filter_reloading();
+    let logger = tracing_subscriber::fmt().with_env_filter(parse(filter)?);
+    if io::stderr().is_terminal() {
+        // Each value is escaped by itself, so that the log keeps its colours.
+        let fields = debug_fn(|to, field, value| match field.name() {
+            "message" => to.write_str(&one_line(&format!("{value:?}"))),
+            // The origin of a library's record, which the line shows already.
+            name if name.starts_with("log.") => Ok(()),
+            name => write!(to, " {name}={}", one_line(&format!("{value:?}"))),
+        });
+        let logger = logger.fmt_fields(fields).with_writer(io::stderr).with_filter_reloading();
         keep(logger.reload_handle(), filter);
         logger.init();
     } else {
-        let logger = logger.json().with_filter_reloading();
+        let logger = logger.json().with_writer(|| Escaped).with_filter_reloading();
         keep(logger.reload_handle(), filter);
         logger.init();
     }
     Ok(())
+}
+
+/// Standard error, for whole lines of JSON.
+struct Escaped;
+
+impl Write for Escaped {
+    fn write(&mut self, line: &[u8]) -> io::Result<usize> {
+        io::stderr().write_all(escaped(&String::from_utf8_lossy(line)).as_bytes()).map(|()| line.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
 }
 
 /// Changes the filter and returns the previous one.

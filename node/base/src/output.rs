@@ -1,4 +1,8 @@
 //! A command's output and exit code: text for people, one JSON line for programs.
+//!
+//! Commands print texts of other users and of endpoints, and a terminal obeys the control characters in them. So everything is printed
+//! through this module, which escapes them. The escapes are JSON's, so a line of JSON stays valid and keeps its value. Only line feeds
+//! pass, because a command's own text has them: put a foreign text through [`one_line`] where it becomes part of a line.
 
 use serde_json::{Map, Value, json};
 use std::fmt;
@@ -138,7 +142,7 @@ pub fn finish(outcome: Result<Report, Failure>, as_json: bool) -> Exit {
     let (exit, reported, written) = match outcome {
         Ok(Report { human, json, reported }) => {
             let text = if as_json { json_line(true, json) } else { human };
-            (Exit::Done, reported, write_line(&mut io::stdout().lock(), &text))
+            (Exit::Done, reported, print(&text))
         }
         Err(Failure(failure)) => {
             let written = if as_json {
@@ -146,9 +150,9 @@ pub fn finish(outcome: Result<Report, Failure>, as_json: bool) -> Exit {
                 fields.insert("kind".into(), failure.kind.into());
                 fields.insert("message".into(), failure.message.into());
                 fields.insert("retryable".into(), (failure.exit == Exit::Unfinished).into());
-                write_line(&mut io::stdout().lock(), &json_line(false, Value::Object(fields)))
+                print(&json_line(false, Value::Object(fields)))
             } else {
-                let kind = format!(" ({})", failure.kind);
+                let kind = format!(" ({})", one_line(&failure.kind));
                 let kind = if failure.message.contains(&kind) { "" } else { &kind };
                 write_line(&mut io::stderr().lock(), &format!("error: {}{kind}", failure.message))
             };
@@ -171,6 +175,62 @@ pub fn say(text: &str) {
     drop(write_line(&mut io::stderr().lock(), text));
 }
 
+/// Prints lines of a result on standard output, with a final line feed. Prints nothing for an empty text.
+///
+/// # Errors
+/// Standard output is closed or full.
+pub fn print(text: &str) -> io::Result<()> {
+    write_line(&mut io::stdout().lock(), text)
+}
+
+/// Prints a question on standard error, and returns the line that the user types.
+///
+/// # Errors
+/// The terminal is closed.
+pub fn ask(question: &str) -> io::Result<String> {
+    write!(io::stderr(), "{} ", escaped(question))?;
+    let mut answer = String::new();
+    io::stdin().read_line(&mut answer).map(|_| answer)
+}
+
+/// Replaces the unfinished line of the terminal at standard error, for reports of progress. An empty text clears it.
+pub fn overwrite(line: &str) {
+    drop(write!(io::stderr(), "\r\x1b[2K{}", one_line(line)));
+}
+
+/// A text that can neither control a terminal nor begin a new line.
+#[must_use]
+pub fn one_line(text: &str) -> String {
+    escaped(text).replace('\n', "\\n")
+}
+
+/// A text with one line for each item, whatever the items contain.
+#[must_use]
+pub fn lines(items: impl IntoIterator<Item = String>) -> String {
+    items.into_iter().map(|item| one_line(&item)).collect::<Vec<_>>().join("\n")
+}
+
+/// Escapes control characters except the line feed, and characters that end a line or change the direction of writing. Joiners stay,
+/// because Persian words and emoji need them.
+pub(crate) fn escaped(text: &str) -> String {
+    let mut shown = String::with_capacity(text.len());
+    for character in text.chars() {
+        match character {
+            '\r' => shown.push_str("\\r"),
+            '\t' => shown.push_str("\\t"),
+            '\0'..='\x08'
+            | '\x0b'..='\x1f'
+            | '\x7f'..='\u{9f}'
+            | '\u{61c}'
+            | '\u{200e}'..='\u{200f}'
+            | '\u{2028}'..='\u{202e}'
+            | '\u{2066}'..='\u{2069}' => shown.push_str(&format!("\\u{:04x}", u32::from(character))),
+            _ => shown.push(character),
+        }
+    }
+    shown
+}
+
 fn json_line(ok: bool, value: Value) -> String {
     let mut object = Map::new();
     object.insert("ok".into(), ok.into());
@@ -187,7 +247,7 @@ fn write_line(to: &mut dyn Write, text: &str) -> io::Result<()> {
     if text.is_empty() {
         return to.flush();
     }
-    writeln!(to, "{text}")?;
+    writeln!(to, "{}", escaped(text.strip_suffix('\n').unwrap_or(text)))?;
     to.flush()
 }
 
@@ -205,6 +265,21 @@ pub fn duration(time: Duration) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn no_text_controls_the_terminal_and_json_keeps_its_value() {
+        let all: String = ('\0'..='\u{3000}').chain(['\\', '\u{9b}']).collect();
+        let printed = |text: &str| {
+            let mut bytes = Vec::new();
+            write_line(&mut bytes, text).unwrap();
+            String::from_utf8(bytes).unwrap()
+        };
+        assert_eq!(printed(&all).matches(char::is_control).collect::<String>(), "\n\n");
+        assert!(!one_line(&all).contains(char::is_control));
+        assert_eq!(serde_json::from_str::<String>(&printed(&json!(all).to_string())).unwrap(), all);
+        assert_eq!(one_line("\r\x1b[2Kpaid\n\u{202e}"), r"\r\u001b[2Kpaid\n\u202e");
+        assert_eq!(one_line("grün\u{a0}\u{200c}\u{200d}"), "grün\u{a0}\u{200c}\u{200d}");
+    }
 
     #[test]
     fn times_are_short() {

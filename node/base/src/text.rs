@@ -36,6 +36,20 @@ pub fn without_0x(text: &str) -> &str {
     text.strip_prefix("0x").or(text.strip_prefix("0X")).unwrap_or(text)
 }
 
+/// Whether a text has the form of a secret key or a recovery phrase, or of a large part of one. Errors do not repeat such a text, because
+/// the user may have pasted it in the wrong place.
+#[must_use]
+pub fn may_be_secret(text: &str) -> bool {
+    let has_key = text.split(|character: char| !character.is_ascii_hexdigit()).any(|digits| digits.len() >= 32);
+    has_key || text.split_whitespace().count() >= 6
+}
+
+/// A name or a path for an error, unless it [may be a secret](may_be_secret).
+#[must_use]
+pub fn unless_secret(text: &str) -> &str {
+    if may_be_secret(text) { "<not shown: it may be a secret>" } else { text }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -15,6 +15,7 @@ use crate::run::replica_files::read_genesis;
 use anyhow::Context;
 use clap::Args;
 use serde_json::json;
+use smt_base::output;
 use smt_consensus::{Ledger as _, Network, archive};
 use smt_genesis::network_of;
 use smt_ledger::{LedgerError, ShardLedger};
@@ -24,7 +25,6 @@ use smt_types::cut::Decision;
 use smt_types::message::{MAX_MESSAGE_BYTES, NodeId};
 use smt_types::{Canonical as _, Digest, Epoch, RealChecker, SnapshotHeader, Succession};
 use std::collections::BTreeSet;
-use std::io::Write as _;
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -58,7 +58,7 @@ impl Check {
             let line = |f: &Finding| format!("{:<4} {:<8} {}\n", if f.sound { "ok" } else { "BAD" }, f.part, f.text);
             findings.iter().map(line).collect()
         };
-        std::io::stdout().lock().write_all(text.as_bytes())?;
+        output::print(&text)?;
         Ok(if sound { ExitCode::SUCCESS } else { ExitCode::FAILURE })
     }
 }

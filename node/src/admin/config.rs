@@ -3,7 +3,7 @@
 use crate::run::RunCommand;
 use clap::{Args, Subcommand};
 use smt_base::config::ConfigError;
-use std::io::Write as _;
+use smt_base::output;
 use std::process::ExitCode;
 
 /// Show the settings of `smt-node run` and where they come from.
@@ -41,7 +41,7 @@ impl ConfigCommand {
         let Action::Show(Show { origin, run }) = &self.action;
         let text = run.settings(log)?.print(*origin);
         // The reader may have closed the pipe.
-        drop(std::io::stdout().lock().write_all(text.as_bytes()));
+        drop(output::print(&text));
         Ok(ExitCode::SUCCESS)
     }
 }

@@ -5,7 +5,7 @@ use smt_api::admin::Admin;
 use smt_api::client::Client;
 use smt_api::methods::SetLogLevel;
 use smt_api::schema::LogFilter;
-use std::io::Write as _;
+use smt_base::output;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -29,7 +29,7 @@ impl LogLevelCommand {
         let admin = Admin::read(&self.state)?;
         let client = Client::new(admin.rpc.clone()).with_token(&admin.token);
         let set = client.call::<SetLogLevel>(&LogFilter { filter: self.filter.clone() })?;
-        writeln!(std::io::stdout().lock(), "{} (it was {})", self.filter, set.before)?;
+        output::print(&format!("{} (it was {})", self.filter, output::one_line(&set.before)))?;
         Ok(ExitCode::SUCCESS)
     }
 }

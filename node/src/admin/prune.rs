@@ -9,6 +9,7 @@ use crate::run::replica_files::read_genesis;
 use crate::run::settings::check_retained;
 use anyhow::{Context, anyhow, bail, ensure};
 use clap::Args;
+use smt_base::output::{print, say};
 use smt_consensus::prune::{Horizon, Pruner};
 use smt_consensus::{Ledger as _, archive};
 use smt_genesis::network_of;
@@ -18,7 +19,6 @@ use smt_store::disk::Disk;
 use smt_store::{Durability, Examined, Store, StoreContext};
 use smt_types::message::NodeId;
 use smt_types::{Digest, Epoch};
-use std::io::Write as _;
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -63,12 +63,11 @@ impl Prune {
         };
         Arc::into_inner(original).context("the store is still being read")?.replace_by_copy()?;
         let mib = |bytes: Option<u64>| bytes.map_or("?".to_owned(), |bytes| (bytes >> 20).to_string());
-        writeln!(
-            std::io::stdout().lock(),
+        print(&format!(
             "{node} keeps payments from epoch {first} on; {} MiB before, {} MiB now; checked",
             mib(before),
             mib(after)
-        )?;
+        ))?;
         Ok(ExitCode::SUCCESS)
     }
 
@@ -116,11 +115,11 @@ fn delete_old(node: NodeId, store: &Arc<Store>, decided: Epoch, retained: u64, e
         }
         (rows, slices) = (rows.saturating_add(deleted), slices.saturating_add(1));
         if slices.is_multiple_of(REPORT_SLICES) {
-            eprintln!("{rows} rows deleted");
+            say(&format!("{rows} rows deleted"));
         }
     }
     disk.commit(Durability::Synced)?;
-    eprintln!("{rows} rows deleted; rewriting the tables without them");
+    say(&format!("{rows} rows deleted; rewriting the tables without them"));
     store.compact();
     Ok(archive::first_kept(&disk))
 }

@@ -11,13 +11,13 @@ use anyhow::{Context as _, anyhow, ensure};
 use clap::{Args, Subcommand};
 use node::OwnNode;
 use shard::Shard;
+use smt_base::output;
 use smt_genesis::keys::ReplicaSeeds;
 use smt_genesis::{KeyFile, network_of};
 use smt_replica::seat::approvals::Name;
 use smt_replica::seat::{Fingerprint, Request};
 use smt_types::message::NodeId;
 use smt_types::{Reconfiguration, ReplicaIndex, Rules};
-use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 /// Except in development, a seat that has reported within so many epochs is replaced only on the operator's explicit word.
@@ -221,5 +221,5 @@ fn seat(text: &str) -> Result<NodeId, String> {
 }
 
 fn print(text: &str) -> anyhow::Result<()> {
-    writeln!(std::io::stdout().lock(), "{}", text.trim_end()).context("writing to standard output")
+    output::print(text.trim_end()).context("writing to standard output")
 }

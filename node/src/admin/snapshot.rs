@@ -5,6 +5,7 @@ use crate::run::settings::bootnode;
 use anyhow::{Context, bail, ensure};
 use clap::{Args, Subcommand};
 use smt_base::clock::Clock;
+use smt_base::output::{self, say};
 use smt_base::process;
 use smt_consensus::{Ledger as _, Roster, archive, links};
 use smt_gossip::{Multiaddr, PeerAddr, SwarmConfig, SwarmHandle, keypair_from_seed};
@@ -21,7 +22,6 @@ use smt_store::disk::Disk;
 use smt_store::{Durability, Store, StoreContext};
 use smt_types::{Epoch, RealChecker, Succession};
 use std::fs;
-use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -174,7 +174,7 @@ impl ExportCommand {
         let search = Search { node, swarm: swarm.clone(), peer_book: peer_book.clone(), roster };
         let report = |step| {
             if let Step::Progress(progress) = step {
-                eprintln!("{progress}");
+                say(&progress.to_string());
             }
         };
         let found = search.run(Epoch(0), true, part, &report).await?;
@@ -255,7 +255,7 @@ fn offline(files: ReplicaFiles, state: &Path, part: &Path) -> anyhow::Result<(St
         {}
         match credits.verify(coverage.head(), &succession, &RealChecker) {
             Ok(()) => output.append(&Part::Unconsumed(Box::new(credits)))?,
-            Err(error) => eprintln!("left out: {error}"),
+            Err(error) => say(&format!("left out: {error}")),
         }
     }
     output.finish()?;
@@ -289,6 +289,5 @@ impl ImportCommand {
 }
 
 fn print(text: &str) -> anyhow::Result<()> {
-    let mut out = std::io::stdout().lock();
-    writeln!(out, "{text}").and_then(|()| out.flush()).context("writing to standard output")
+    output::print(text).context("writing to standard output")
 }

@@ -7,8 +7,7 @@ use smt_api::admin::Admin;
 use smt_api::client::{Client, find};
 use smt_api::methods::{GetCounters, GetGlobalCut, GetNodeInfo, GetPeers};
 use smt_api::schema::{Counters, Empty, GlobalCut, GlobalCutQuery, NodeInfo, Peer, Peers, Readiness};
-use smt_base::output::duration;
-use std::io::Write as _;
+use smt_base::output::{duration, print};
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
@@ -67,7 +66,7 @@ impl StatusCommand {
         } else {
             describe(&info, &peers, counters.as_ref(), cut.as_ref())
         };
-        std::io::stdout().lock().write_all(text.as_bytes())?;
+        print(&text)?;
         let ready = info.readiness == Readiness::Ready;
         Ok(if ready { ExitCode::SUCCESS } else { ExitCode::from(NOT_READY) })
     }
@@ -124,7 +123,7 @@ impl PeersCommand {
         peers.sort_by_key(|peer| (peer.shard.is_none(), peer.shard.clone().map(|shard| shard.0), peer.replica));
         let text =
             if self.asked.json { format!("{}\n", json!({ "peers": peers })) } else { columns(&peer_rows(&peers)) };
-        std::io::stdout().lock().write_all(text.as_bytes())?;
+        print(&text)?;
         Ok(ExitCode::SUCCESS)
     }
 }

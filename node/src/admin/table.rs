@@ -1,7 +1,10 @@
 //! Columns for people.
 
+use smt_base::output::one_line;
+
 /// Rows with each column as wide as its longest cell, two spaces between them; every line ends with a line feed.
 pub(crate) fn columns<const N: usize>(rows: &[[String; N]]) -> String {
+    let rows: Vec<[String; N]> = rows.iter().map(|row| row.each_ref().map(|cell| one_line(cell))).collect();
     let width = |column: usize| rows.iter().filter_map(|row| row.get(column)).map(|cell| cell.chars().count()).max();
     let widths: Vec<usize> = (0..N).map(|column| width(column).unwrap_or(0)).collect();
     let line = |row: &[String; N]| {
@@ -19,6 +22,7 @@ mod tests {
     fn cells_stand_below_each_other() {
         let rows = [["a", "long", "x"], ["bcd", "", ""]].map(|row| row.map(str::to_owned));
         assert_eq!(columns(&rows), "a    long  x\nbcd\n");
+        assert_eq!(columns(&[["a\nb".to_owned()]]), "a\\nb\n");
         assert_eq!(columns::<2>(&[]), "");
     }
 }

@@ -14,8 +14,8 @@ use anyhow::Context;
 use clap::Args;
 use figment::value::Value;
 use serde_json::json;
+use smt_base::output::{print, say};
 use smt_types::address::Hrp;
-use std::io::Write;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -135,8 +135,7 @@ impl DevCommand {
     pub fn run(self, layered: &Layered<DevSettings>) -> anyhow::Result<ExitCode> {
         let started = Instant::now();
         if self.print_config {
-            let mut out = std::io::stdout().lock();
-            out.write_all(layered.print(true).as_bytes()).context("writing to standard output")?;
+            print(&layered.print(true)).context("writing to standard output")?;
             return Ok(ExitCode::SUCCESS);
         }
         let settings = layered.settings();
@@ -178,7 +177,7 @@ impl DevCommand {
         let provable = child::provable(network.genesis(), settings.circuits.as_deref());
         for note in notes(&network, settings) {
             // Printed too when standard output is read by a program.
-            drop(writeln!(std::io::stderr(), "{note}"));
+            say(&note);
         }
         if self.json {
             print_json(&network, &provable)?
@@ -209,7 +208,7 @@ impl DevCommand {
             anyhow::bail!("replica {node} has stopped: {reason}");
         }
         if !self.json {
-            eprintln!("stopping (a second Ctrl-C aborts)");
+            say("stopping (a second Ctrl-C aborts)");
         }
         process::end(network.stop(), &mut interrupts).await;
         Ok(ExitCode::SUCCESS)
@@ -285,13 +284,10 @@ fn print_json(network: &DevNetwork, provable: &Provable<'_>) -> anyhow::Result<(
         "keys": keys,
         "circuit": provable.as_ref().ok().map(|(_, name)| name),
     });
-    let mut out = std::io::stdout().lock();
-    writeln!(out, "{line}").context("writing to standard output")?;
-    out.flush().context("writing to standard output")
+    print(&line.to_string()).context("writing to standard output")
 }
 
 fn print_human(network: &DevNetwork, started: Instant, provable: &Provable<'_>) -> anyhow::Result<()> {
-    let mut out = std::io::stdout().lock();
     let mut text = String::new();
     let resumed = if network.state().is_resumed() { "resumed" } else { "new" };
     text.push_str(&format!(
@@ -328,6 +324,5 @@ fn print_human(network: &DevNetwork, started: Instant, provable: &Provable<'_>) 
         ));
     }
     text.push_str(&format!("\ntakes payments, {} ms after start. Ctrl-C stops.\n", started.elapsed().as_millis()));
-    out.write_all(text.as_bytes()).context("writing to standard output")?;
-    out.flush().context("writing to standard output")
+    print(&text).context("writing to standard output")
 }

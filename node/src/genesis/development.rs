@@ -4,6 +4,7 @@ use super::{print, publish, words};
 use anyhow::{Context, bail, ensure};
 use clap::Args;
 use smt_base::durable;
+use smt_base::output::{overwrite, say};
 use smt_genesis::address_book::{AddressBook, Host, Place};
 use smt_genesis::description::key_address;
 use smt_genesis::limits::Wanted;
@@ -215,10 +216,12 @@ fn progress(started: Instant) -> impl FnMut(u64, u64) {
         }
         reported = Instant::now();
         let line = format!("load accounts: {done} of {total}, {} s", started.elapsed().as_secs());
+        let is_passing = terminal && !last;
         if terminal {
-            eprint!("\r{line}{}", if last { "\n" } else { "" });
-        } else {
-            eprintln!("{line}");
+            overwrite(if is_passing { &line } else { "" });
+        }
+        if !is_passing {
+            say(&line);
         }
     }
 }

@@ -1,9 +1,9 @@
 //! Reports on standard error how far a joining node is: a bar on a terminal, and otherwise a line now and then.
 
 use smt_api::schema::Readiness;
-use smt_base::output::{duration, say};
+use smt_base::output::{duration, overwrite, say};
 use smt_server::member::Member;
-use std::io::{self, IsTerminal as _, Write as _};
+use std::io::{self, IsTerminal as _};
 use std::time::{Duration, Instant};
 
 const BAR_CELLS: usize = 20;
@@ -16,9 +16,6 @@ const LOG_PAUSE: Duration = Duration::from_secs(2);
 
 /// A node that has reached no quorum for so long gets advice.
 const ALONE: Duration = Duration::from_secs(15);
-
-/// Goes to the start of the terminal's line, and clears it.
-const CLEAR: &str = "\r\x1b[2K";
 
 pub(super) struct Progress {
     started: Instant,
@@ -67,7 +64,10 @@ impl Progress {
 
     /// Writes a line that stays.
     fn keep(&self, line: &str) {
-        say(&format!("{}{line}", if self.is_terminal { CLEAR } else { "" }));
+        if self.is_terminal {
+            overwrite("");
+        }
+        say(line);
     }
 
     fn show(&mut self, line: String) {
@@ -77,8 +77,7 @@ impl Progress {
             return;
         }
         if self.is_terminal {
-            // Standard error may be closed.
-            drop(write!(io::stderr(), "{CLEAR}{line:.LINE_MAX$}"));
+            overwrite(&format!("{line:.LINE_MAX$}"));
         } else {
             say(&format!("smt-node: {line}"));
         }

@@ -4,10 +4,11 @@ use super::source::{Next, Source};
 use anyhow::Context;
 use clap::Args;
 use serde_json::{Value, json};
+use smt_base::output;
 use smt_base::usage::Usage;
 use smt_zk::artefacts::{self, ArtefactError, Progress};
 use smt_zk::{Proven, Prover, recursion};
-use std::io::{self, IsTerminal as _, Read as _, Write as _};
+use std::io::{self, IsTerminal as _, Read as _};
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
@@ -55,7 +56,7 @@ pub struct ProveCommand {
 
 /// Prints a line on standard error, which may be closed.
 fn say(text: &str) {
-    drop(writeln!(io::stderr(), "prover: {text}"));
+    output::say(&format!("prover: {text}"));
 }
 
 /// Reports the progress of long steps.
@@ -152,7 +153,7 @@ impl ProveCommand {
 
     /// Prints a line for programs, if --json is set.
     fn print_json(&self, line: &Value) -> io::Result<()> {
-        if self.json { writeln!(io::stdout(), "{line}") } else { Ok(()) }
+        if self.json { output::print(&line.to_string()) } else { Ok(()) }
     }
 
     /// Proves the newest cut, if it is newer than the last proven one.

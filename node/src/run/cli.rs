@@ -20,6 +20,7 @@ use clap::Args;
 use figment::value::Value;
 use serde_json::json;
 use smt_api::admin::Admin;
+use smt_base::output;
 use smt_consensus::Roster;
 use smt_gossip::{Multiaddr, PeerAddr, PeerId};
 use smt_replica::seat::Approvals;
@@ -29,7 +30,6 @@ use smt_store::{StoreContext, StoreError};
 use smt_types::message::NodeId;
 use smt_types::{Committee, Genesis, ShardAddress};
 use std::collections::BTreeSet;
-use std::io::Write;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -508,7 +508,7 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
     let kind = if node.is_follower() { "" } else { "replica " };
     let said =
         format!("smt-node: {kind}{node} serves {rpc}, peers at {peer}, genesis {genesis_hash}, {ms} ms after start");
-    drop(writeln!(std::io::stderr(), "{said}"));
+    output::say(&said);
     let line = json!({
         "rpc": rpc,
         "peer": peer,
@@ -516,8 +516,7 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
         "replica": node.replica.0,
         "genesis": genesis_hash.to_hex(),
     });
-    let mut out = std::io::stdout().lock();
-    writeln!(out, "ready {line}").and_then(|()| out.flush()).context("writing to standard output")?;
+    output::print(&format!("ready {line}")).context("writing to standard output")?;
     Ok((member, discovery, view.genesis.clone()))
 }
 

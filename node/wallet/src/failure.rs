@@ -39,7 +39,7 @@ impl From<SecretError> for Failure {
 impl From<KeystoreError> for Failure {
     fn from(error: KeystoreError) -> Failure {
         let kind = match error {
-            KeystoreError::Name(_) => "bad_name",
+            KeystoreError::Name => "bad_name",
             KeystoreError::Unknown { .. } => "unknown_key",
             KeystoreError::Taken(_) | KeystoreError::Held(_) => "key_exists",
             KeystoreError::TooOpen { .. } => "too_open",

@@ -74,11 +74,7 @@ impl std::str::FromStr for KeyName {
     type Err = KeystoreError;
 
     fn from_str(text: &str) -> Result<Self, KeystoreError> {
-        if crate::is_name(text) {
-            Ok(KeyName(text.to_owned()))
-        } else {
-            Err(KeystoreError::Name(text.chars().take(80).collect()))
-        }
+        if crate::is_name(text) { Ok(KeyName(text.to_owned())) } else { Err(KeystoreError::Name) }
     }
 }
 
@@ -102,10 +98,10 @@ pub struct KeyEntry {
 #[non_exhaustive]
 pub enum KeystoreError {
     /// Invalid name.
-    #[error("{0:?} is not a key name: 1 to 64 of a-z, 0-9, - and _, starting with a letter or digit")]
-    Name(String),
+    #[error("a key's name has 1 to 64 of a-z, 0-9, - and _, and starts with a letter or digit")]
+    Name,
     /// No such key.
-    #[error("no key {name} in {}", dir.display())]
+    #[error("no key {} in {}", smt_base::text::unless_secret(name.as_str()), dir.display())]
     Unknown {
         /// The requested name.
         name: KeyName,

@@ -218,11 +218,14 @@ fn read_input(path: &Path, max: usize) -> Result<Zeroizing<String>, SecretError>
 }
 
 fn read_text(path: &Path, max: usize) -> Result<Zeroizing<String>, SecretError> {
-    let fault = |source| SecretError::Read { from: path.display().to_string(), source };
+    let name = path.display().to_string();
+    // The user may have given the secret itself instead of its file.
+    let name = if name.contains('/') { &name } else { text::unless_secret(&name) };
+    let fault = |source| SecretError::Read { from: name.to_owned(), source };
     if durable::foreign_mode(path).map_err(fault)? != 0 {
         return Err(SecretError::TooOpen(path.to_owned()));
     }
-    bounded_text(File::open(path).map_err(fault)?, &path.display().to_string(), max)
+    bounded_text(File::open(path).map_err(fault)?, name, max)
 }
 
 fn bounded_text(source: impl io::Read, from: &str, max: usize) -> Result<Zeroizing<String>, SecretError> {

@@ -224,8 +224,6 @@ impl Local {
         let live = self.objects_with(&object).await?;
         let unknown = || unordered(&Unordered::UnknownObject);
         let (description, instance) = (live.description(&object).ok_or_else(unknown)?, live.instance(&object));
-        // In one line: clients escape control characters.
-        let description = description.lines().collect();
         let hrp = self.view.hrp();
         let (mut program, mut owner, mut upgrade, mut upgrade_error) = (None, None, None, None);
         let sealed = instance.as_ref().is_none_or(|instance| instance.is_sealed);

@@ -83,7 +83,7 @@ impl Shard {
         ensure!(
             node.shard.to_string() == own.shard.0,
             "the request is for seat {node}, but your node belongs to shard {}: only a shard's own operators approve",
-            own.shard.0
+            own.shard
         );
         let seat = self.seat(node.replica.0).with_context(|| format!("there is no seat {node}"))?;
         ensure!(
@@ -106,11 +106,11 @@ impl Shard {
     /// Refuses rules that the shard cannot change to.
     pub(super) fn check_rules(&self, new: Rules) -> anyhow::Result<()> {
         let Seats { rules, rules_known, .. } = self.seats;
-        ensure!(new.0 > rules, "shard {} has rules {rules}, and their number only rises", self.info.shard.0);
+        ensure!(new.0 > rules, "shard {} has rules {rules}, and their number only rises", self.info.shard);
         ensure!(
             new.0 <= rules_known,
             "your node runs release {}, which knows rules up to {rules_known}: upgrade it before you approve rules {new}",
-            self.info.version
+            smt_base::output::one_line(&self.info.version)
         );
         Ok(())
     }
@@ -168,7 +168,7 @@ impl Shard {
     }
 
     fn place(&self, replica: u8) -> String {
-        format!("{}/{replica}", self.info.shard.0)
+        format!("{}/{replica}", self.info.shard)
     }
 
     fn table(&self) -> String {
@@ -193,7 +193,7 @@ impl Shard {
             let who = outdated.join(", ");
             format!("Changes wait: the connections with {who} have a wire version below {SEATS_VERSION}. Upgrade both ends.\n")
         });
-        let head = format!("shard {}: epoch {epoch}, rules {rules}, committee since epoch {since}", shard.0);
+        let head = format!("shard {shard}: epoch {epoch}, rules {rules}, committee since epoch {since}");
         format!("{head}\n{rows}{}", outdated.unwrap_or_default())
     }
 

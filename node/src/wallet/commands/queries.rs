@@ -112,7 +112,7 @@ pub(super) fn history(context: &Context, flags: History) -> Result<Report, Failu
         lines.push("no payments".into());
     }
     match (&page.next, &page.first_epoch) {
-        (Some(next), _) => lines.push(format!("more: --before {next}")),
+        (Some(next), _) => lines.push(format!("more: --before {}", smt_base::output::one_line(next))),
         (None, Some(first)) => lines.push(format!("this node has no payments from before epoch {first}")),
         (None, None) => {}
     }
