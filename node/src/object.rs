@@ -4,22 +4,29 @@
 //! | --- | --- |
 //! | [`cli`] | the flags |
 //! | `session` | a node and its objects |
-//! | `operate` | signs operations and sends them until they are answered |
+//! | `program` | verifies an object's program and description against a signed state |
+//! | `operate` | the key that signs, and its calls through `smt-client` |
+//! | `call` | lists, reads and calls an object's methods |
 //! | `values` | arguments and answers between CBOR and JSON |
 //! | `template` | the folder of a new program |
 //! | `build` | compiles a program to a module |
 //! | `registry` | calls the registry; asks the user |
 //! | `purchase`, `storage` | buys storage; `show`, `fund`, `release` and `remove` |
 //! | `publish` | uploads programs, creates and upgrades objects |
+//! | `preview` | what an upgrade or a removal would delete |
 //! | `look` | `watch`, `logs` and `replay` |
 //! | `client` | writes clients in TypeScript, Python and Rust |
 //! | `dev` | compiles, upgrades and serves a page while a program is written |
 
 mod build;
+mod call;
 pub mod cli;
+mod client;
 mod dev;
 mod look;
 mod operate;
+mod preview;
+mod program;
 mod publish;
 mod purchase;
 mod registry;
@@ -32,17 +39,14 @@ pub use cli::ObjectCommand;
 
 use crate::wallet::cli::Common;
 use build::described;
-use cli::{Action, Build, Call, Client, Signer};
+use cli::{Action, Build, Signer};
 use operate::Signing;
 use serde_json::json;
-use session::{Known, Session, method, usage};
+use session::Session;
 use smt_base::output::{Failure, Report, finish};
-use smt_ledger::objects::{Method, MethodKind, RegistryMethod, Type, UPGRADE, program_hash};
+use smt_ledger::objects::program_hash;
 use smt_wallet::names::NetworkName;
-use std::path::Path;
 use std::process::ExitCode;
-use std::time::Duration;
-use values::text;
 
 impl ObjectCommand {
     /// Runs the command and prints its outcome. Blocks: not for an async context.
@@ -81,69 +85,13 @@ fn run(command: ObjectCommand) -> Result<Report, Failure> {
         Action::Remove(flags) => signed(&flags.signer, &|session, key| storage::remove(session, key, &flags)),
         Action::Call(flags) => {
             let session = session()?;
-            call(&session, &flags, || key(&session, &flags.signer))
+            call::run(&session, &flags, || key(&session, &flags.signer))
         }
         Action::Watch(flags) => look::watch(&session()?, &flags, json),
         Action::Logs(flags) => look::logs(&session()?, &flags, json),
-        Action::Client(flags) => write_client(&flags, session),
+        Action::Client(flags) => client::run(&flags, session),
         Action::Replay(flags) => look::replay(&session()?, &flags),
     }
-}
-
-fn call(session: &Session, flags: &Call, key: impl Fn() -> Result<Signing, Failure>) -> Result<Report, Failure> {
-    let object = session.find(&flags.object)?;
-    let Some(name) = &flags.method else { return Ok(offers(&object)) };
-    let method = method(&object.description, name)?;
-    let arguments = values::arguments(method, &flags.arguments, session.hrp).map_err(usage)?;
-    if method.kind == MethodKind::Getter {
-        let answer = session.ask(&object, method, arguments, flags.confirmed)?;
-        return Ok(Report::new(text(&answer), json!({ "answer": answer })));
-    }
-    let patience = Duration::from_secs(flags.timeout.into());
-    let (signer, is_seal) = (key()?, object.address == session.registry()? && method.id == RegistryMethod::Seal as u32);
-    let sealed = flags.arguments.first().filter(|_| is_seal);
-    let sealed = sealed.map(|name| storage::confirm_seal(session, &signer, name, flags.yes)).transpose()?;
-    let done = session.operate(&signer, (object.address, method.id, arguments), patience)?;
-    let answer = values::read(&method.returns, &done.answer.0, session.hrp);
-    let json = json!({ "answer": answer, "id": done.id, "ordinal": done.ordinal });
-    Ok(Report::new(sealed.unwrap_or_else(|| text(&answer)), json))
-}
-
-/// A type with the fields of its records.
-fn spelled(of: &Type) -> String {
-    match of {
-        Type::Record { record, fields } => {
-            let fields: Vec<String> =
-                fields.iter().map(|field| format!("{}: {}", field.name, spelled(&field.of))).collect();
-            format!("{record} {{{}}}", fields.join(", "))
-        }
-        Type::Choice { cases, .. } => cases.join(" | "),
-        Type::List { list } => format!("list of {}", spelled(list)),
-        Type::Option { option } => format!("{} or null", spelled(option)),
-        other => other.to_string(),
-    }
-}
-
-/// What an object offers.
-fn offers(object: &Known) -> Report {
-    let description = &object.description;
-    let method = |method: &Method| {
-        let arguments: Vec<String> =
-            method.arguments.iter().map(|named| format!("{}: {}", named.name, spelled(&named.of))).collect();
-        let kind = match method.kind {
-            MethodKind::Getter => "reads  ",
-            MethodKind::Mutator => "changes",
-            MethodKind::Receiver => {
-                return format!("  takes payments, and has {}  {}", object.info.balance.0, method.text);
-            }
-        };
-        let returns = spelled(&method.returns);
-        format!("  {kind} {}({}) -> {returns}  {}", method.name, arguments.join(", "), method.text)
-    };
-    let methods = description.methods.iter().filter(|method| method.id != UPGRADE).map(method);
-    let lines = [format!("{}  {}", description.name, description.text)].into_iter().chain(methods);
-    let lines: Vec<String> = lines.map(|line| line.trim_end().to_owned()).collect();
-    Report::new(lines.join("\n"), json!(object.info))
 }
 
 fn compile(flags: &Build) -> Result<Report, Failure> {
@@ -154,10 +102,4 @@ fn compile(flags: &Build) -> Result<Report, Failure> {
     let program = program_hash(&module).to_string();
     let human = format!("{} has {} bytes. Its hash is {program}", description.name, module.len());
     Ok(Report::new(human, json!({ "program": program, "bytes": module.len() })))
-}
-
-fn write_client(flags: &Client, session: impl Fn() -> Result<Session, Failure>) -> Result<Report, Failure> {
-    let folder = Path::new(&flags.source);
-    let description = if folder.is_dir() { described(folder)?.1 } else { session()?.find(&flags.source)?.description };
-    template::write_client(&flags.out, flags.language, &description)
 }

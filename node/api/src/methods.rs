@@ -232,8 +232,8 @@ macro_rules! for_each_method {
                     "A shared object's interface and owner.";
                 "smt_getProgram", GetProgram, get_program, Followers, Past,
                     schema::ProgramQuery => schema::ProgramReply,
-                    Read, 10, None, &[NoObjects, UnknownProgram, ShardUnavailable],
-                    "A program that was published in the node's shard.";
+                    Read, 10, None, &[BadAddress, WrongPrefix, NoObjects, UnknownProgram, ShardUnavailable],
+                    "A program that was published in the node's shard, or in that of `object`.";
                 "smt_getQuota", GetQuota, get_quota, Followers, Present,
                     schema::ByAddress => schema::QuotaInfo,
                     Read, 2, None, &[BadAddress, WrongPrefix, NoObjects, ShardUnavailable],

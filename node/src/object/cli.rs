@@ -2,7 +2,7 @@
 
 use crate::wallet::cli::Common;
 use clap::{Args, Subcommand};
-use smt_codegen::Language;
+use smt_codegen::{Language, Library};
 use smt_wallet::keystore::KeyName;
 use smt_wallet::secret::PassphraseSource;
 use std::path::PathBuf;
@@ -91,6 +91,9 @@ pub struct Dev {
     /// Begin with a new object, even if the folder has one
     #[arg(long)]
     pub fresh: bool,
+    /// Upgrade without asking, even if that deletes stored entries
+    #[arg(long)]
+    pub yes: bool,
     /// Try the program under the limits and prices of a public network. The faucet pays for its storage
     #[arg(long)]
     pub public_limits: bool,
@@ -230,7 +233,7 @@ pub struct Call {
     /// For getters: the answer includes every change that any client has seen before
     #[arg(long)]
     pub confirmed: bool,
-    /// Seal an object without asking
+    /// For the registry: seal, upgrade or remove an object without asking
     #[arg(long)]
     pub yes: bool,
     /// Longest time to wait, in seconds. If the outcome is not known by then, repeat the command: it continues the same call
@@ -275,12 +278,18 @@ pub struct Client {
     /// An object, or the folder of a program
     #[arg(value_name = "OBJECT|FOLDER")]
     pub source: String,
-    /// Folder for the client and the library that it stands on
+    /// Folder for the client
     #[arg(long, value_name = "FOLDER", default_value = ".")]
     pub out: PathBuf,
     /// Language of the client
     #[arg(long, value_name = "LANGUAGE", default_value = "typescript")]
     pub language: Language,
+    /// Where the client finds its library [default: `package` if the project at --out has or declares smt-client, otherwise `copy`]
+    #[arg(long, value_name = "KIND")]
+    pub library: Option<Library>,
+    /// Replace the client of another object or program without asking
+    #[arg(long)]
+    pub yes: bool,
 }
 
 /// Flags of `object replay`.

@@ -6,7 +6,7 @@ use super::cli::{Dev, FIRST_UNITS};
 use super::operate::Signing;
 use super::registry::{bytes, call};
 use super::session::Session;
-use super::{look, publish};
+use super::{look, preview, publish};
 use crate::wallet::choice::Choice;
 use axum::Router;
 use axum::extract::State;
@@ -102,6 +102,7 @@ pub(super) fn run(flags: &Dev, remote: Remote, choice: &Choice) -> Result<Report
         let upgraded = described(folder).and_then(|(module, _)| {
             let next = program_hash(&module);
             if next != program {
+                preview::confirm_upgrade(&session, &object, &module, flags.yes)?;
                 publish::provide(&session, signer, (Some(&module), 0), (None, is_play_money(&session)))?;
                 publish::upload(&session, signer, &module)?;
                 let upgraded = publish::upgrade(&session, signer, &object, next);
@@ -206,8 +207,11 @@ fn start(session: &Session, signer: &Signing, flags: &Dev, module: &[u8]) -> Res
         if known.info.program.as_ref().is_some_and(|running| running.0 == program.0) {
             return Ok((known.address, program));
         }
-        match publish::upgrade(session, signer, &known.address, program) {
+        let confirmed = preview::confirm_upgrade(session, &known.address, module, flags.yes);
+        match confirmed.and_then(|()| publish::upgrade(session, signer, &known.address, program)) {
             Ok(()) => return Ok((known.address, program)),
+            // A new object would take the place of the one whose entries the user wants to keep.
+            Err(failure) if failure.kind == preview::KEPT => return Err(failure),
             Err(failure) => {
                 say(&format!("{}\nThe program gets a new object. The old one stays as it is.", failure.message))
             }

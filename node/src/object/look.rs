@@ -7,9 +7,8 @@ use serde_json::{Value, json};
 use smt_api::methods;
 use smt_api::schema::{OperationRecord, OperationsQuery, ReplayQuery, Touched};
 use smt_api::wire::{AddressText, Decimal};
-use smt_base::output::{Failure, Report, say};
+use smt_base::output::{self, Failure, Report, one_line, say};
 use smt_ledger::objects::{FieldKind, MethodKind, Named, Plain, Type};
-use std::io::Write;
 use std::time::Duration;
 
 /// Pause between two looks.
@@ -17,10 +16,7 @@ const LOOK: Duration = Duration::from_millis(100);
 
 /// Prints a line at once. Fails when nobody reads any more.
 fn print(line: &str) -> Result<(), Failure> {
-    let mut out = std::io::stdout().lock();
-    writeln!(out, "{line}")
-        .and_then(|()| out.flush())
-        .map_err(|error| Failure::file("standard output".as_ref(), &error))
+    output::print(line).map_err(|error| Failure::file("standard output".as_ref(), &error))
 }
 
 /// Tells the user once for each outage that the output is out of date.
@@ -54,7 +50,7 @@ pub(super) fn watch(session: &Session, flags: &Watch, as_json: bool) -> Result<R
             Ok(answer) => {
                 outage.end();
                 if last.as_ref() != Some(&answer) {
-                    print(&if as_json { answer.to_string() } else { text(&answer) })?;
+                    print(&if as_json { answer.to_string() } else { text(&method.returns, &answer) })?;
                     last = Some(answer);
                 }
             }
@@ -99,14 +95,18 @@ pub(super) fn line(session: &Session, object: &Known, record: &OperationRecord) 
     let mut lines = vec![format!("{}  {}  {call} -> {outcome}", record.ordinal.0, record.caller.0)];
     let log = record.log.iter().flatten().map(|line| format!("    {line}"));
     let events = record.events.iter().flatten();
-    // Events have no type in the description.
-    let event = events.map(|event| format!("    event {}: {}", event.name, hex::encode(&event.value.0)));
+    let event = events.map(|event| {
+        // An object that this one has called has declarations of its own.
+        let declared = object.description.event(&event.name).filter(|_| event.object == record.object);
+        let read = declared.map(|declared| values::read(&declared.of, &event.value.0, session.hrp).to_string());
+        format!("    event {}: {}", event.name, read.unwrap_or_else(|| hex::encode(&event.value.0)))
+    });
     let sent = record.sent.iter().flatten().map(|sent| match sent.method {
         Some(method) => format!("    sent a message for method {method} to {}", sent.to.0),
         None => format!("    paid {} to {}", sent.amount.0, sent.to.0),
     });
     lines.extend(log.chain(event).chain(sent));
-    lines.join("\n")
+    output::lines(lines)
 }
 
 pub(super) fn logs(session: &Session, flags: &Logs, as_json: bool) -> Result<Report, Failure> {
@@ -176,7 +176,7 @@ pub(super) fn replay(session: &Session, flags: &Replay) -> Result<Report, Failur
     let query = ReplayQuery { object: AddressText(session.show(&object.address)), ordinal: Decimal(flags.ordinal) };
     let found = session.remote.call::<methods::ReplayOperation>(&query)?;
     let first = line(session, &object, &found.operation);
-    let touched = found.touched.iter().map(|touched| entry(session, &object, touched));
+    let touched = found.touched.iter().map(|touched| one_line(&entry(session, &object, touched)));
     let lines: Vec<String> =
         [first].into_iter().chain(touched).chain([format!("  fuel     {}", found.fuel.0)]).collect();
     Ok(Report::new(lines.join("\n"), json!(found)))

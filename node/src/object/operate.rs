@@ -11,16 +11,17 @@ use smt_api::schema::{Empty, OperationResult, SubmitOperation, TIMEOUT_MS_MAX};
 use smt_api::wire::HexBytes;
 use smt_base::clock::Clock;
 use smt_base::durable;
-use smt_base::output::{Exit, Failure, chain, say};
+use smt_base::output::{Exit, Failure, chain, one_line, say};
 use smt_ledger::objects::MAX_REGISTRY_FUEL;
 use smt_types::address::Hrp;
 use smt_types::crypto::SecretKey;
 use smt_types::operation::{CALL_US, MAX_ARGUMENT_BYTES, MAX_OPERATION_BYTES};
-use smt_types::{Address, Bounded, Canonical as _, NetworkId, Operation, Seq, SignedOperation};
+use smt_types::{Address, Bounded, Canonical as _, Operation, Seq, SignedOperation};
 use smt_wallet::secret::{PassphraseSource, Seed, read_seed};
 use std::fs::File;
 use std::io::{self, Read, Seek, Write};
 use std::path::{Path, PathBuf};
+use std::sync::Once;
 use std::time::{Duration, Instant};
 
 /// Pause before the same bytes are sent again.
@@ -49,16 +50,18 @@ pub(super) struct Signing {
     pub(super) wallet_dir: PathBuf,
     /// For the key for objects alone, which may have no money: the passphrase of the wallet's key that then pays for its storage.
     pub(super) sponsor: Option<PassphraseSource>,
+    announced: Once,
 }
 
 impl Signing {
     /// The key that signs: the named one, or else the wallet's only key. On a development network the default is a key for objects alone,
     /// which needs no passphrase. No recovery phrase restores that one, so it must own nothing on other networks.
     pub(super) fn of(dir: PathBuf, session: &Session, signer: &Signer) -> Result<Signing, Failure> {
+        session.pinned()?;
         durable::make_dir(&dir).map_err(|error| Failure::file(&dir, &error))?;
         if signer.from.is_some() || signer.key_file.is_some() || session.hrp != Hrp::Dev {
             let key = signing_key(&dir, signer.from.as_ref(), signer.key_file.as_deref(), &signer.passphrase)?;
-            return Ok(Signing { key, wallet_dir: dir, sponsor: None });
+            return Ok(Signing { key, wallet_dir: dir, sponsor: None, announced: Once::new() });
         }
         let path = dir.join(KEY_FILE);
         // Two commands may begin at once.
@@ -73,7 +76,13 @@ impl Signing {
             ));
         }
         let key = SecretKey::from_seed(*read_seed(&path)?.as_bytes());
-        Ok(Signing { key, wallet_dir: dir, sponsor: Some(signer.passphrase.clone()) })
+        Ok(Signing { key, wallet_dir: dir, sponsor: Some(signer.passphrase.clone()), announced: Once::new() })
+    }
+
+    /// Tells the user that the command signs, once. The key for objects needs no passphrase, so nothing else would show it.
+    pub(super) fn announce(&self, session: &Session, what: &str) {
+        let signer = session.show(&self.key.public().address());
+        self.announced.call_once(|| say(&format!("Signing {} as {signer}", one_line(what))));
     }
 }
 
@@ -128,7 +137,7 @@ impl Session {
         let long = |_| usage(format!("the arguments have {length} bytes; at most {MAX_ARGUMENT_BYTES} are allowed"));
         let (arguments, deadline) = (Bounded::new(arguments).map_err(long)?, Instant::now().checked_add(patience));
         let wanted = Operation {
-            network: NetworkId(self.info.network),
+            network: self.pinned()?.id(),
             object,
             caller: signer.key.public(),
             lane: 0,

@@ -3,23 +3,20 @@
 use super::build::described;
 use super::cli::{Create, Publish};
 use super::operate::Signing;
+use super::preview;
+use super::program::description_of;
 use super::purchase::{Purchase, units};
 use super::registry::{bytes, call, check_owner, confirm};
-use super::session::{Known, Session, usage};
+use super::session::{Session, usage};
 use super::values;
 use serde_json::json;
-use smt_api::methods;
-use smt_api::schema::{ObjectStateQuery, ProgramQuery};
-use smt_api::wire::{AddressText, Hex32, HexBytes};
 use smt_base::durable;
-use smt_base::output::{Exit, Failure, Report, say};
+use smt_base::output::{Exit, Failure, Report, one_line, say};
 use smt_ledger::objects::{
-    Description, Field, FieldKind, MAX_MODULE_BYTES, PART_BYTES, Plain, RegistryMethod, Rehearsal, StateEntry, Type,
-    UPGRADE, describe, program_cost, program_hash, rehearse, row_cost, units_for,
+    MAX_MODULE_BYTES, PART_BYTES, Plain, RegistryMethod, Type, program_cost, program_hash, units_for,
 };
-use smt_types::{Address, Digest, Rules};
-use std::collections::BTreeMap;
-use std::time::{Duration, Instant, SystemTime};
+use smt_types::{Address, Digest};
+use std::time::{Duration, Instant};
 
 /// How often the progress of an upgrade is looked at.
 const LOOK: Duration = Duration::from_millis(100);
@@ -36,7 +33,7 @@ pub(super) fn run(session: &Session, signer: &Signing, flags: &Publish) -> Resul
     let Some(object) = &flags.upgrade else {
         if session.prices().is_some() {
             // Before any money is locked for it.
-            describe(&module).map_err(|failure| Failure::text(Exit::Failed, &failure.kind, failure.text))?;
+            description_of(&module)?;
         }
         provide(session, signer, (Some(&module), flags.quota.units), (None, flags.yes))?;
         let program = upload(session, signer, &module)?;
@@ -47,10 +44,10 @@ pub(super) fn run(session: &Session, signer: &Signing, flags: &Publish) -> Resul
     if object.info.sealed && object.info.program.is_some() {
         return Err(Failure::text(Exit::Failed, "sealed", "the object is sealed: it keeps its program for ever"));
     }
-    let (changes, growth) = try_out(session, &object, &module)?;
-    say(&changes);
+    let preview = preview::upgrade(session, &object.address, &module)?;
+    say(&preview.text);
     let quota = session.quota(&object.address)?;
-    let missing = units_for(quota.used_bytes.0.saturating_add(growth)).saturating_sub(quota.units);
+    let missing = units_for(quota.used_bytes.0.saturating_add(preview.growth_bytes)).saturating_sub(quota.units);
     provide(session, signer, (Some(&module), missing), (Some("Upgrade the object?"), flags.yes))?;
     let program = upload(session, signer, &module)?;
     assign(session, signer, &object.address, missing)?;
@@ -87,7 +84,7 @@ pub(super) fn provide(
 }
 
 fn is_published(session: &Session, program: Digest) -> bool {
-    session.remote.call::<methods::GetProgram>(&ProgramQuery { program: program.into() }).is_ok()
+    session.registry().and_then(|registry| session.module(program, &registry)).is_ok()
 }
 
 /// Moves units from the signer's quota to an object's, on a network with prices.
@@ -116,7 +113,7 @@ pub(super) fn upload(session: &Session, signer: &Signing, module: &[u8]) -> Resu
 pub(super) fn create(session: &Session, signer: &Signing, flags: &Create) -> Result<Report, Failure> {
     let program = Digest::from_hex(&flags.program).ok_or_else(|| usage("a program is named by 64 hex digits"))?;
     // Before any money is locked for it.
-    session.remote.call::<methods::GetProgram>(&ProgramQuery { program: program.into() })?;
+    session.module(program, &session.registry()?)?;
     provide(session, signer, (None, flags.quota.units), (None, flags.yes))?;
     Ok(created(session, &create_object(session, signer, program, flags.quota.units)?, program))
 }
@@ -153,7 +150,7 @@ pub(super) fn upgrade(session: &Session, signer: &Signing, object: &Address, pro
         match (info.upgrade, info.upgrade_error) {
             (None, None) => return Ok(()),
             (None, Some(error)) => {
-                let text = format!("the upgrade has failed and changed nothing: {error}");
+                let text = format!("the upgrade has failed and changed nothing: {}", one_line(&error));
                 return Err(Failure::text(Exit::Failed, "upgrade_failed", text));
             }
             (Some(_), _) if started.elapsed() > UPGRADE_PATIENCE => {
@@ -163,67 +160,4 @@ pub(super) fn upgrade(session: &Session, signer: &Signing, object: &Address, pro
             (Some(_), _) => std::thread::sleep(LOOK),
         }
     }
-}
-
-/// Upgrades a copy of an object's state. Returns what that changes, for people, and the bytes that it needs meanwhile: for the saved
-/// state, and for all entries that it writes.
-fn try_out(session: &Session, object: &Known, module: &[u8]) -> Result<(String, u64), Failure> {
-    let program = object.info.program.ok_or_else(|| usage("a built-in object cannot be upgraded"))?;
-    let old = session.remote.call::<methods::GetProgram>(&ProgramQuery { program: Hex32(program.0) })?.module.0;
-    let mut state: Vec<StateEntry> = Vec::new();
-    loop {
-        let after = state.last().map(|(key, _)| HexBytes(key.clone()));
-        let query = ObjectStateQuery { object: AddressText(session.show(&object.address)), after };
-        let page = session.remote.call::<methods::GetObjectState>(&query)?.entries;
-        if page.is_empty() {
-            break;
-        }
-        state.extend(page.into_iter().map(|entry| (entry.key.0, entry.value.0)));
-    }
-    let time_us =
-        SystemTime::UNIX_EPOCH.elapsed().map_or(0, |time| u64::try_from(time.as_micros()).unwrap_or(u64::MAX));
-    let refused = |failure: smt_types::operation::Failure| {
-        Failure::text(Exit::Failed, &failure.kind, format!("the object cannot be upgraded: {}", failure.text))
-    };
-    let new = describe(module).map_err(refused)?;
-    let Rehearsal { state: after, entries } =
-        rehearse([&old, module], state.clone(), Rules::NEWEST, time_us).map_err(refused)?;
-    let [before, after] = [state, after].map(|state| state.into_iter().collect::<BTreeMap<_, _>>());
-    let mut lines = vec!["The upgrade, tried out on a copy of the state:".to_owned()];
-    let dropped = new.dropped(&object.description).map(str::to_owned).collect::<Vec<_>>();
-    lines.extend(
-        dropped.iter().map(|name| format!("- {name}: {} entries are deleted", of_field(&before, name).count())),
-    );
-    lines.extend(new.state.iter().map(|field| changes(session, field, &object.description, [&before, &after])));
-    if entries > 0 {
-        lines.push(format!("It takes {entries} entries of the log. Until then, the object cannot be changed."));
-    }
-    let saved = before.iter().filter(|_| new.method(UPGRADE).is_some());
-    let written = after.iter().filter(|(key, value)| before.get(*key) != Some(*value));
-    let cost =
-        |(key, value): (&Vec<u8>, &Vec<u8>)| row_cost(object.address.0.len().saturating_add(key.len()), value.len());
-    Ok((lines.join("\n"), saved.chain(written).map(cost).sum()))
-}
-
-type State = BTreeMap<Vec<u8>, Vec<u8>>;
-
-/// The entries of a field.
-fn of_field<'a>(state: &'a State, name: &str) -> impl Iterator<Item = (&'a Vec<u8>, &'a Vec<u8>)> {
-    let prefix = [name.as_bytes(), &[0]].concat();
-    state.range(prefix.clone()..).take_while(move |(key, _)| key.starts_with(&prefix))
-}
-
-/// What becomes of a field, with an example.
-fn changes(session: &Session, field: &Field, old: &Description, [before, after]: [&State; 2]) -> String {
-    let mark = if old.state.iter().any(|was| was.name == field.name) { ' ' } else { '+' };
-    let is_changed = |(key, value): &(&Vec<u8>, &Vec<u8>)| before.get(*key) != Some(*value);
-    // The number of a list's items is under its bare name.
-    let is_item = |(key, _): &(&Vec<u8>, &Vec<u8>)| {
-        field.kind != FieldKind::List || key.len() > field.name.len().saturating_add(1)
-    };
-    let values = || of_field(after, &field.name).filter(is_item);
-    let (changed, example) = (values().filter(is_changed).count(), values().find(is_changed));
-    let example = example
-        .map_or(String::new(), |(_, value)| format!("; for example {}", values::read(&field.of, value, session.hrp)));
-    format!("{mark} {}: {} values, {changed} new or changed{example}", field.name, values().count())
 }

@@ -11,7 +11,7 @@ use smt_api::methods;
 use smt_api::schema::{ByAddress, QuotaInfo};
 use smt_api::wire::AddressText;
 use smt_base::output::{Exit, Failure, say};
-use smt_ledger::objects::{MAX_MEMO_UNITS, funding_memo, price_of, registry_of, units_for};
+use smt_ledger::objects::{MAX_MEMO_UNITS, funding_memo, price_of, units_for};
 use smt_types::address::Hrp;
 use smt_types::crypto::SecretKey;
 use smt_types::limits::UNIT_BYTES;
@@ -122,11 +122,11 @@ impl Purchase {
     pub(super) fn make(&self, session: &Session, signer: &Signing) -> Result<(), Failure> {
         // Computed here, so that a node cannot name another payee.
         let inside = if self.holder.is_object() { self.holder } else { session.registry()? };
-        let payee = registry_of(inside.shard(session.info.level));
+        let payee = session.registry_for(&inside);
         let memo = funding_memo(&self.holder, Some(self.target)).into_bytes();
         let request = Request { payee, amount: self.deposit, memo, again: false, seq: None };
-        let (network, sponsor) = (session.pinned(&signer.wallet_dir)?, self.sponsor(session, signer)?);
-        let paid = pay(&network, &session.remote, sponsor.as_ref().unwrap_or(&signer.key), &request);
+        let (network, sponsor) = (session.pinned()?, self.sponsor(session, signer)?);
+        let paid = pay(network, &session.remote, sponsor.as_ref().unwrap_or(&signer.key), &request);
         let paid = paid.map_err(|failure| self.explain(session, signer, failure))?;
         let grown = session.await_quota(&self.holder, PATIENCE, |quota| quota.units >= self.target)?;
         paid.reported.map_or(Ok(()), |payment| payment.note())?;

@@ -2,9 +2,9 @@
 
 use super::operate::{PATIENCE, Signing};
 use super::session::{Known, Session, usage};
-use smt_base::output::{Exit, Failure};
+use smt_base::output::{Exit, Failure, ask};
 use smt_ledger::objects::RegistryMethod;
-use std::io::{IsTerminal, Write};
+use std::io::IsTerminal;
 
 pub(super) fn call(
     session: &Session,
@@ -14,6 +14,7 @@ pub(super) fn call(
 ) -> Result<Vec<u8>, Failure> {
     let mut bytes = Vec::new();
     ciborium::into_writer(arguments, &mut bytes).map_err(|error| usage(error.to_string()))?;
+    signer.announce(session, "calls of the registry");
     let done = session.operate(signer, (session.registry()?, method as u32, bytes), PATIENCE)?;
     Ok(done.answer.0)
 }
@@ -22,10 +23,8 @@ pub(super) fn call(
 pub(super) fn check_owner(session: &Session, signer: &Signing, object: &Known) -> Result<(), Failure> {
     let key = session.show(&signer.key.public().address());
     object.info.owner.as_ref().filter(|owner| owner.0 != key).map_or(Ok(()), |owner| {
-        let text = format!(
-            "only the object's owner {} may do this, but {key} signs. Name the owner's key with --from",
-            owner.0
-        );
+        let text =
+            format!("only the object's owner {owner} may do this, but {key} signs. Name the owner's key with --from");
         Err(Failure::text(Exit::Failed, "not_owner", text))
     })
 }
@@ -43,11 +42,8 @@ pub(super) fn confirm(question: &str, yes: bool) -> Result<(), Failure> {
     if !std::io::stdin().is_terminal() {
         return Err(usage("there is no terminal to ask: add --yes"));
     }
-    let failed = |error: std::io::Error| Failure::text(Exit::Failed, "terminal", error.to_string());
-    eprint!("{question} [y/N] ");
-    std::io::stderr().flush().map_err(failed)?;
-    let mut answer = String::new();
-    std::io::stdin().read_line(&mut answer).map_err(failed)?;
+    let answer = ask(&format!("{question} [y/N]"));
+    let answer = answer.map_err(|error| Failure::text(Exit::Failed, "terminal", error.to_string()))?;
     let is_confirmed = ["y", "yes"].contains(&answer.trim().to_lowercase().as_str());
     if is_confirmed { Ok(()) } else { Err(Failure::text(Exit::Failed, "not_confirmed", "nothing was changed")) }
 }

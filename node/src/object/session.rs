@@ -5,17 +5,18 @@ use crate::wallet::choice::Choice;
 use crate::wallet::commands::contact;
 use serde_json::Value;
 use smt_api::error::ErrorKind;
-use smt_api::methods;
 use smt_api::schema::{Empty, NodeInfo, ObjectInfo, ObjectQuery, ReadMode, ReadObject};
 use smt_api::wire::{AddressText, HexBytes};
-use smt_base::output::{Exit, Failure};
-use smt_ledger::objects::{Description, Method};
+use smt_api::{convert, methods};
+use smt_base::output::{Exit, Failure, one_line};
+use smt_base::text::unless_secret;
+use smt_ledger::objects::{Description, Method, built_in, built_in_description, registry_of};
 use smt_types::address::Hrp;
-use smt_types::{Address, NetworkId, NetworkKind};
+use smt_types::{Address, NetworkId, NetworkKind, ShardAddress};
 use smt_wallet::endpoint::CallError;
 use smt_wallet::network::Network;
 use smt_wallet::remote::Remote;
-use std::path::Path;
+use std::sync::OnceLock;
 
 /// The node of a network.
 #[derive(Debug)]
@@ -23,6 +24,8 @@ pub(super) struct Session {
     pub(super) remote: Remote,
     pub(super) info: NodeInfo,
     pub(super) hrp: Hrp,
+    choice: Choice,
+    pinned: OnceLock<Network>,
 }
 
 /// An object and what it offers.
@@ -33,30 +36,31 @@ pub(super) struct Known {
     pub(super) description: Description,
 }
 
+/// A wrong command line. The text may have names from a description.
 pub(super) fn usage(text: impl Into<String>) -> Failure {
-    Failure::text(Exit::Usage, "usage", text)
+    Failure::text(Exit::Usage, "usage", one_line(&text.into()))
 }
 
 /// A failed call. A program's refusal has the program's own word.
 pub(super) fn failed(error: CallError) -> Failure {
     let refusal = match &error {
-        CallError::Rpc(error) => error.details.get("refusal").map(|word| (word.clone(), error.message.clone())),
+        CallError::Rpc(error) => error.details.get("refusal").map(|word| (word.clone(), one_line(&error.message))),
         _ => None,
     };
     refusal.map_or_else(|| error.into(), |(word, text)| Failure::text(Exit::Failed, &word, text))
 }
 
 impl Session {
-    /// Asks the node which network it belongs to. Its word counts only for a development network that has no name in the wallet.
+    /// Asks the node which network it belongs to. Its word counts only for reading a development network that has no name in the wallet.
     pub(super) fn open(remote: Remote, choice: &Choice) -> Result<Session, Failure> {
         let info = remote.call::<methods::GetNodeInfo>(&Empty {})?;
         let hrp = Hrp::parse(&info.address_prefix);
         let hrp =
             hrp.ok_or_else(|| Failure::text(Exit::Failed, "protocol", "the node has an unknown address prefix"))?;
-        let session = Session { remote, info, hrp };
+        let session = Session { remote, info, hrp, choice: choice.clone(), pinned: OnceLock::new() };
         let is_development = NetworkKind::of_number(NetworkId(session.info.network)) == NetworkKind::Development;
         if session.remote.name().is_some() || !is_development {
-            session.pinned(&choice.dir()?)?;
+            session.pinned()?;
         }
         if session.info.registry.is_none() {
             return Err(Failure::text(Exit::Failed, ErrorKind::NoObjects.word(), "this network has no shared objects"));
@@ -66,8 +70,11 @@ impl Session {
 
     /// The node's network as the wallet has pinned it, unless the node has misstated it. With another network's number, it would get
     /// signatures that are valid there. With another level or other prices, it would misdirect or inflate deposits.
-    pub(super) fn pinned(&self, wallet_dir: &Path) -> Result<Network, Failure> {
-        let network = contact(wallet_dir, &self.remote, None)?;
+    pub(super) fn pinned(&self) -> Result<&Network, Failure> {
+        if let Some(network) = self.pinned.get() {
+            return Ok(network);
+        }
+        let network = contact(&self.choice.dir()?, &self.remote, None)?;
         let genesis = network.genesis();
         let claimed = (NetworkId(self.info.network), self.hrp, self.info.level, self.prices());
         if claimed != (genesis.network, genesis.hrp(), genesis.level, genesis.limits.prices) {
@@ -78,33 +85,50 @@ impl Session {
             );
             return Err(Failure::text(Exit::Failed, "protocol", text));
         }
-        Ok(network)
+        Ok(self.pinned.get_or_init(|| network))
     }
 
     pub(super) fn show(&self, address: &Address) -> String {
         address.to_bech32(self.hrp)
     }
 
+    /// An address of this network. Another text may be a secret, so the error does not repeat it.
     pub(super) fn parse(&self, text: &str) -> Result<Address, Failure> {
-        let unknown = |_| usage(format!("{text:?} is no object: give an address (smtdev1…), `table` or `registry`"));
-        let parsed = Address::parse(text).map_err(unknown);
-        let (found, address) = parsed?;
-        if found == self.hrp { Ok(address) } else { Err(usage(format!("{text} belongs to another network"))) }
+        let wanted = self.hrp.as_str();
+        match Address::parse(text) {
+            Ok((found, address)) if found == self.hrp => Ok(address),
+            Ok((found, _)) => Err(usage(format!(
+                "the address belongs to another network: its prefix is {} instead of {wanted}",
+                found.as_str()
+            ))),
+            Err(error) => Err(usage(format!("{error}; give an address ({wanted}1…), `table` or `registry`"))),
+        }
     }
 
-    /// The registry of the node's shard.
+    /// The node's shard.
+    fn shard(&self) -> Result<ShardAddress, Failure> {
+        let unknown = |_| Failure::text(Exit::Failed, "protocol", "the node names a shard that its network lacks");
+        convert::shard(&self.info.shard, self.info.level).map_err(unknown)
+    }
+
+    /// The registry of the node's shard. Built-in objects' addresses are computed here, so that a node cannot name another object.
     pub(super) fn registry(&self) -> Result<Address, Failure> {
-        self.parse(self.info.registry.as_ref().map_or("", |registry| &registry.0))
+        self.shard().map(registry_of)
     }
 
-    /// An object by its address, or by the names `table` and `registry`.
+    /// The registry that knows an object.
+    pub(super) fn registry_for(&self, object: &Address) -> Address {
+        registry_of(object.shard(self.info.level))
+    }
+
+    /// An object by its address, or by the names `table` and `registry`. The description of a published program is the node's word, which
+    /// suffices for reading. Sign only on that of [`Session::verified`].
     pub(super) fn find(&self, name: &str) -> Result<Known, Failure> {
-        let built_in = match name {
-            "table" => &self.info.object,
-            "registry" => &self.info.registry,
-            _ => &None,
+        let address = match name {
+            "table" => built_in(self.shard()?),
+            "registry" => self.registry()?,
+            _ => self.parse(name)?,
         };
-        let address = self.parse(built_in.as_ref().map_or(name, |text| &text.0))?;
         let query = ObjectQuery { object: AddressText(self.show(&address)) };
         let info = self.remote.call::<methods::GetObject>(&query).map_err(|error| match error.kind() {
             kind if kind == ErrorKind::UnknownObject.word() => {
@@ -115,8 +139,9 @@ impl Session {
             }
             _ => error.into(),
         })?;
-        let unreadable = |text| Failure::text(Exit::Failed, "protocol", text);
-        let description = Description::read(&info.description).map_err(unreadable)?;
+        let description = built_in_description(address.shard(self.info.level), &address).unwrap_or(&info.description);
+        let unreadable = |text: String| Failure::text(Exit::Failed, "protocol", one_line(&text));
+        let description = Description::read(description).map_err(unreadable)?;
         Ok(Known { address, info, description })
     }
 
@@ -145,7 +170,7 @@ pub(super) fn method<'a>(description: &'a Description, name: &str) -> Result<&'a
     let callable = || description.methods.iter().filter(|method| method.is_callable());
     callable().find(|method| method.name == name).ok_or_else(|| {
         let names: Vec<&str> = callable().map(|method| method.name.as_str()).collect();
-        let text = format!("{} has no method {name:?}; it has {}", description.name, names.join(", "));
-        Failure::text(Exit::Usage, ErrorKind::NoSuchMethod.word(), text)
+        let text = format!("{} has no method {:?}; it has {}", description.name, unless_secret(name), names.join(", "));
+        Failure::text(Exit::Usage, ErrorKind::NoSuchMethod.word(), one_line(&text))
     })
 }

@@ -2,13 +2,14 @@
 
 use super::cli::{Fund, Release, Remove};
 use super::operate::Signing;
+use super::preview;
 use super::purchase::{Purchase, units};
 use super::registry::{bytes, call, check_owner, confirm};
 use super::session::{Session, usage};
 use serde_json::json;
 use smt_api::error::ErrorKind;
-use smt_api::schema::QuotaInfo;
-use smt_base::output::{Exit, Failure, Report, say};
+use smt_api::schema::{QUOTA_PROGRAMS_MAX, QuotaInfo};
+use smt_base::output::{self, Exit, Failure, Report, say};
 use smt_ledger::objects::{RegistryMethod, units_for};
 use smt_types::{Address, Digest};
 use std::time::Duration;
@@ -59,8 +60,8 @@ pub(super) fn show(session: &Session, holder: &Address) -> Result<Report, Failur
         lines.push(("price", format!("{price}; the shard has sold {} of {}", quota.units_in_use, prices.units_max)));
     }
     lines.extend(quota.programs.iter().map(|program| ("program", program.to_string())));
-    let lines: Vec<String> = lines.iter().map(|(name, value)| format!("{name:8} {value}")).collect();
-    Ok(Report::new(lines.join("\n"), json!({ "object": object.map(|object| object.info), "quota": quota })))
+    let human = output::lines(lines.iter().map(|(name, value)| format!("{name:8} {value}")));
+    Ok(Report::new(human, json!({ "object": object.map(|object| object.info), "quota": quota })))
 }
 
 pub(super) fn fund(session: &Session, signer: &Signing, flags: &Fund) -> Result<Report, Failure> {
@@ -116,9 +117,10 @@ pub(super) fn remove(session: &Session, signer: &Signing, flags: &Remove) -> Res
     let key = signer.key.public().address();
     if let Some(program) = Digest::from_hex(&flags.name) {
         let quota = session.quota(&key)?;
-        if quota.programs.is_empty() {
+        // A secret key has 64 hex digits too, and the call would publish it.
+        if !quota.programs.contains(&program.into()) && quota.programs.len() < QUOTA_PROGRAMS_MAX {
             let text = format!(
-                "the key {} has no programs in this shard. This one was removed already, or is another key's: name that key with --from",
+                "the key {} has no such program in this shard. It was removed already, or is another key's: name that key with --from",
                 session.show(&key)
             );
             return Err(Failure::text(Exit::Failed, ErrorKind::UnknownProgram.word(), text));
@@ -133,7 +135,7 @@ pub(super) fn remove(session: &Session, signer: &Signing, flags: &Remove) -> Res
     let object = found.address;
     check_shard(session, &object)?;
     let (address, freed) = (session.show(&object), session.quota(&object)?.units);
-    confirm(&format!("Delete {address} and all its state for ever?"), flags.yes)?;
+    preview::confirm_removal(session, &object, flags.yes)?;
     call(session, signer, RegistryMethod::Remove, &(bytes(&object.0),))?;
     if session.await_quota(&object, REMOVE_PATIENCE, |quota| quota.used_bytes.0 == 0)?.is_none() {
         let text =

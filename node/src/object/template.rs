@@ -4,8 +4,7 @@
 use super::session::usage;
 use serde_json::json;
 use smt_base::output::{Failure, Report};
-use smt_codegen::{Client, Language};
-use smt_ledger::objects::Description;
+use smt_codegen::Language;
 use std::path::Path;
 
 /// Files by their path in the new folder.
@@ -50,7 +49,7 @@ const TYPESCRIPT: [(&str, &str); 3] = [
 ];
 
 /// Writes a file and the folders above it.
-fn write(folder: &Path, name: &str, text: &str) -> Result<(), Failure> {
+pub(super) fn write(folder: &Path, name: &str, text: &str) -> Result<(), Failure> {
     let path = folder.join(name);
     let made = path.parent().map_or(Ok(()), std::fs::create_dir_all);
     made.and_then(|()| std::fs::write(&path, text)).map_err(|error| Failure::file(&path, &error))
@@ -76,23 +75,12 @@ pub(super) fn create(folder: &Path) -> Result<Report, Failure> {
     Ok(Report::new(human, json!({ "folder": folder })))
 }
 
-/// Writes the client of a program, with the library.
-pub(super) fn write_client(folder: &Path, language: Language, description: &Description) -> Result<Report, Failure> {
-    let Client { name, file, code } = smt_codegen::generate(language, description, smt_codegen::Library::Copy);
-    let path = folder.join(&file);
-    // The program chooses the file's name.
-    let is_client = |text: String| text.lines().next().is_some_and(|line| line.ends_with(smt_codegen::MARK));
-    if path.exists() && !std::fs::read_to_string(&path).is_ok_and(is_client) {
-        return Err(usage(format!("{} exists and is no generated client: choose another --out", path.display())));
-    }
-    let (library, next) = match language {
-        Language::Typescript => (&TYPESCRIPT[..], String::new()),
-        Language::Python => {
-            (&PYTHON[..], format!(". Next: pip install -r {}/smt_client/requirements.txt", folder.display()))
-        }
-        Language::Rust => (&RUST[..], format!(". Next: cargo add --path {}/smt-client", folder.display())),
+/// The files of the copy of a client library.
+pub(super) fn library_files(language: Language) -> Vec<(String, String)> {
+    let files = match language {
+        Language::Typescript => &TYPESCRIPT[..],
+        Language::Python => &PYTHON[..],
+        Language::Rust => &RUST[..],
     };
-    write(folder, &file, &code)?;
-    library.iter().try_for_each(|(path, text)| write(folder, path, text))?;
-    Ok(Report::new(format!("{} is the client of {name}{next}", path.display()), json!({ "file": path })))
+    files.iter().map(|(path, text)| ((*path).to_owned(), (*text).to_owned())).collect()
 }

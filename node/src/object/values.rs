@@ -1,10 +1,12 @@
 //! Between the byte form of data, CBOR, and JSON, by the types of a description.
 //!
 //! Each value has one byte form: shortest heads, no tags, definite lengths, floats in 8 bytes, a record as the array of its fields. In JSON, 64-bit
-//! integers are decimal strings, bytes are hex and addresses are bech32m, as everywhere in the node's interface.
+//! integers are decimal strings, bytes are hex and addresses are bech32m, as everywhere in the node's interface. JSON has no numbers for
+//! `Infinity`, `-Infinity` and `NaN`, so they are strings. Errors never repeat a value: it may be a secret in the wrong place.
 
 use ciborium::Value as Cbor;
 use serde_json::{Map, Value, json};
+use smt_base::output::one_line;
 use smt_ledger::objects::{Method, Named, Plain, Type};
 use smt_types::Address;
 use smt_types::address::Hrp;
@@ -40,10 +42,10 @@ pub(super) fn arguments(method: &Method, given: &[String], hrp: Hrp) -> Result<V
 
 fn parse(of: &Type, text: &str) -> Result<Value, String> {
     match of {
-        Type::Plain(Plain::String | Plain::Address | Plain::Bytes) => Ok(text.into()),
+        Type::Plain(Plain::String | Plain::Address | Plain::Bytes | Plain::F64) => Ok(text.into()),
         Type::Choice { .. } => Ok(text.into()),
         Type::Option { option } if text != "null" => parse(option, text),
-        _ => serde_json::from_str(text).map_err(|_| format!("{text:?} is no JSON; {of} is wanted")),
+        _ => serde_json::from_str(text).map_err(|_| format!("this is no JSON; {of} is wanted")),
     }
 }
 
@@ -72,7 +74,10 @@ fn run(kind: u8, bytes: &[u8], to: &mut Vec<u8>) {
 
 /// Writes a JSON value in its byte form. Fails with what is wanted.
 fn write(of: &Type, value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> Result<(), String> {
-    let wrong = || format!("{value} is no {of}");
+    let wrong = || match of {
+        Type::Plain(Plain::Address) => format!("this is no address of the network ({}1…)", hrp.as_str()),
+        _ => format!("this is no {of}"),
+    };
     let items = |count: Option<usize>| {
         value.as_array().filter(|items| count.is_none_or(|count| count == items.len())).ok_or_else(wrong)
     };
@@ -95,7 +100,7 @@ fn write(of: &Type, value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> Result<(), Str
         Type::Record { fields, .. } => {
             let given = value.as_object().ok_or_else(wrong)?;
             if let Some(name) = given.keys().find(|name| fields.iter().all(|field| field.name != **name)) {
-                return Err(format!("{of} has no field {name}"));
+                return Err(format!("{of} has no field {}", smt_base::text::unless_secret(name)));
             }
             head(ARRAY, fields.len(), to);
             for Named { name, of } in fields {
@@ -108,7 +113,7 @@ fn write(of: &Type, value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> Result<(), Str
         }
         Type::Choice { cases, .. } => {
             let place = cases.iter().position(|case| value == case.as_str());
-            head(UNSIGNED, place.ok_or_else(|| format!("{value} is none of {}", cases.join(", ")))?, to);
+            head(UNSIGNED, place.ok_or_else(|| format!("this is none of {}", cases.join(", ")))?, to);
         }
     }
     Ok(())
@@ -129,7 +134,7 @@ fn plain(of: Plain, value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> Option<()> {
         }
         Plain::F64 => {
             to.push(0xfb);
-            to.extend(value.as_f64()?.to_be_bytes());
+            to.extend(value.as_f64().or_else(|| float(value.as_str()?))?.to_be_bytes());
             Some(())
         }
         _ => {
@@ -144,6 +149,15 @@ fn plain(of: Plain, value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> Option<()> {
             Some(())
         }
     }
+}
+
+/// The floats that JSON has no numbers for.
+const NOT_FINITE: [(&str, f64); 3] = [("Infinity", f64::INFINITY), ("-Infinity", f64::NEG_INFINITY), ("NaN", f64::NAN)];
+
+/// A float in digits or by its name. Digits that are too large for it are refused.
+fn float(text: &str) -> Option<f64> {
+    let named = NOT_FINITE.iter().find(|(name, _)| *name == text).map(|(_, number)| *number);
+    named.or_else(|| text.parse().ok().filter(|number: &f64| number.is_finite()))
 }
 
 /// Reads a value. What does not fit its type is shown as hex.
@@ -168,7 +182,10 @@ fn show(of: &Type, value: &Cbor, hrp: Hrp) -> Option<Value> {
             (Plain::Address, Cbor::Bytes(bytes)) => {
                 Some(Address(bytes.as_slice().try_into().ok()?).to_bech32(hrp).into())
             }
-            (Plain::F64, Cbor::Float(number)) => Some((*number).into()),
+            (Plain::F64, Cbor::Float(number)) => {
+                let named = NOT_FINITE.iter().find(|(_, other)| other == number || other.is_nan() && number.is_nan());
+                Some(named.map_or_else(|| (*number).into(), |(name, _)| (*name).into()))
+            }
             (Plain::U64 | Plain::I64, Cbor::Integer(number)) => Some(i128::from(*number).to_string().into()),
             (_, Cbor::Integer(number)) => i64::try_from(i128::from(*number)).ok().map(Value::from),
             _ => None,
@@ -196,11 +213,11 @@ fn show(of: &Type, value: &Cbor, hrp: Hrp) -> Option<Value> {
     }
 }
 
-/// An answer for people: texts as they are, nothing as `done`.
-pub(super) fn text(answer: &serde_json::Value) -> String {
+/// An answer for people, in one line: a text without quotes, and `done` if the method has no answer.
+pub(super) fn text(of: &Type, answer: &Value) -> String {
     match answer {
-        serde_json::Value::Null => "done".into(),
-        serde_json::Value::String(text) => text.clone(),
+        Value::Null if *of == Type::Plain(Plain::Unit) => "done".into(),
+        Value::String(text) => one_line(text),
         other => other.to_string(),
     }
 }
@@ -224,6 +241,8 @@ mod tests {
             (r#""string""#, json!("é"), "62c3a9"),
             (r#""bytes""#, json!("0102"), "420102"),
             (r#""f64""#, json!(1.5), "fb3ff8000000000000"),
+            (r#""f64""#, json!("-Infinity"), "fbfff0000000000000"),
+            (r#"{"list": "f64"}"#, json!(["NaN", "Infinity"]), "82fb7ff8000000000000fb7ff0000000000000"),
             (r#"{"option": "bool"}"#, json!(null), "f6"),
             (r#"{"list": {"tuple": ["u8", "string"]}}"#, json!([[1, "a"]]), "8182016161"),
             (r#"{"choice": "Mark", "cases": ["Nought", "Cross"]}"#, json!("Cross"), "01"),
@@ -239,12 +258,21 @@ mod tests {
     }
 
     #[test]
+    fn only_a_method_without_an_answer_is_done() {
+        let shown = |name, answer| text(&of(name), &answer);
+        assert_eq!(shown(r#""unit""#, json!(null)), "done");
+        assert_eq!(shown(r#"{"option": "string"}"#, json!(null)), "null");
+        assert_eq!(shown(r#""string""#, json!("a\npaid")), "a\\npaid");
+    }
+
+    #[test]
     fn wrong_values_are_refused() {
         for (name, value) in [
             (r#""u8""#, json!(256)),
             (r#""u8""#, json!(-1)),
             (r#""i8""#, json!(128)),
             (r#""string""#, json!(5)),
+            (r#""f64""#, json!("1e999")),
             (r#""bytes""#, json!("0")),
             (r#"{"tuple": ["u8"]}"#, json!([1, 2])),
             (r#"{"choice": "Mark", "cases": ["Nought"]}"#, json!("Cross")),

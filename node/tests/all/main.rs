@@ -41,6 +41,7 @@ mod network_proofs;
 mod network_seats;
 mod network_storage;
 mod network_sync;
+mod object_cli;
 mod objects_guide;
 mod operate;
 mod pruning;

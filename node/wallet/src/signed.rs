@@ -57,6 +57,25 @@ impl Network {
         Ok(SeqProof::from_bytes(&reply.proof.0, MAX_SEQ_PROOF_BYTES)?.verify(&header, slot)?)
     }
 
+    /// The value at a key of an object's state, with the signed header that proves it.
+    ///
+    /// # Errors
+    /// The node does not answer, or its proof is invalid.
+    pub fn object_value(
+        &self,
+        remote: &crate::remote::Remote,
+        object: &Address,
+        key: &[u8],
+    ) -> Result<(Option<Vec<u8>>, SnapshotHeader), smt_base::output::Failure> {
+        let query = schema::ObjectProofQuery { object: self.show(object).into(), key: key.to_vec().into() };
+        let reply = remote.call::<smt_api::methods::GetObjectProof>(&query)?;
+        let header = self.signed(remote, object, &reply.header, &reply.signatures)?;
+        let proof = smt_ledger::ObjectProof::from_bytes(&reply.proof.0, smt_ledger::MAX_OBJECT_PROOF_BYTES);
+        let proof = proof.map_err(ProofError::from)?;
+        let value = proof.verify(&header, object, key).map_err(|error| ProofError::Account(Box::new(error)))?;
+        Ok((value.map(<[u8]>::to_vec), header))
+    }
+
     /// A snapshot header, if a quorum of the account's committee has signed it. If it names an unknown committee, `endpoint` is asked
     /// for hand-overs.
     fn signed(

@@ -261,6 +261,9 @@ pub struct ObjectInfo {
 pub struct ProgramQuery {
     /// Hash of the program.
     pub program: Hex32,
+    /// An object of the shard in which the program was published. Default: the node's own shard.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub object: Option<AddressText>,
 }
 
 /// Reply of `smt_getProgram`.

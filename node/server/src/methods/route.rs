@@ -250,7 +250,8 @@ impl Backend for NodeBackend {
     }
 
     async fn get_program(&self, params: schema::ProgramQuery) -> Result<schema::ProgramReply, RpcError> {
-        self.local.answer_here::<GetProgram>(params).await
+        let elsewhere = params.object.as_ref().map(|object| self.elsewhere(object)).transpose()?;
+        self.answer::<GetProgram>(elsewhere.flatten(), params).await
     }
 
     async fn get_quota(&self, params: schema::ByAddress) -> Result<schema::QuotaInfo, RpcError> {

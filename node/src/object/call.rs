@@ -1,0 +1,104 @@
+//! `object call`: lists what an object offers, reads a getter, or signs a call of a mutator.
+
+use super::cli::Call;
+use super::operate::Signing;
+use super::session::{Known, Session, method, usage};
+use super::values::{self, text};
+use super::{preview, storage};
+use serde_json::json;
+use smt_base::output::{Failure, Report, lines};
+use smt_base::text::without_0x;
+use smt_ledger::objects::{Method, MethodKind, RegistryMethod, Type, UPGRADE};
+use smt_types::Digest;
+use std::time::Duration;
+
+pub(super) fn run(
+    session: &Session,
+    flags: &Call,
+    key: impl Fn() -> Result<Signing, Failure>,
+) -> Result<Report, Failure> {
+    let mut object = session.find(&flags.object)?;
+    let Some(name) = &flags.method else { return Ok(offers(&object)) };
+    let patience = Duration::from_secs(flags.timeout.into());
+    if method(&object.description, name)?.kind != MethodKind::Getter {
+        (object, _) = session.verified(&flags.object, patience)?;
+    }
+    let method = method(&object.description, name)?;
+    let arguments = values::arguments(method, &flags.arguments, session.hrp).map_err(usage)?;
+    if method.kind == MethodKind::Getter {
+        let answer = session.ask(&object, method, arguments, flags.confirmed)?;
+        return Ok(Report::new(text(&method.returns, &answer), json!({ "answer": answer })));
+    }
+    let signer = key()?;
+    let is_registry = object.address == session.registry_for(&object.address);
+    let effect = if is_registry { confirm_registry_call(session, &signer, method.id, flags)? } else { None };
+    signer.announce(session, &method.name);
+    let done = session.operate(&signer, (object.address, method.id, arguments), patience)?;
+    let answer = values::read(&method.returns, &done.answer.0, session.hrp);
+    let json = json!({ "answer": answer, "id": done.id, "ordinal": done.ordinal.to_string() });
+    Ok(Report::new(effect.unwrap_or_else(|| text(&method.returns, &answer)), json))
+}
+
+/// Asks before a call that cannot be undone, as the commands for these methods do. Returns what to print instead of the answer.
+fn confirm_registry_call(
+    session: &Session,
+    signer: &Signing,
+    method: u32,
+    flags: &Call,
+) -> Result<Option<String>, Failure> {
+    match flags.arguments.as_slice() {
+        [object] if method == RegistryMethod::Seal as u32 => {
+            storage::confirm_seal(session, signer, object, flags.yes).map(Some)
+        }
+        [object] if method == RegistryMethod::Remove as u32 => {
+            preview::confirm_removal(session, &session.parse(object)?, flags.yes).map(|()| None)
+        }
+        [object, program] if method == RegistryMethod::Upgrade as u32 => {
+            let program = Digest::from_hex(&without_0x(program).to_ascii_lowercase());
+            let program = program.ok_or_else(|| usage("a program is named by 64 hex digits"))?;
+            let object = session.parse(object)?;
+            preview::confirm_upgrade(session, &object, &session.module(program, &object)?, flags.yes).map(|()| None)
+        }
+        _ => Ok(None),
+    }
+}
+
+/// A type with the fields of its records.
+fn spelled(of: &Type) -> String {
+    match of {
+        Type::Record { record, fields } => {
+            let fields: Vec<String> =
+                fields.iter().map(|field| format!("{}: {}", field.name, spelled(&field.of))).collect();
+            format!("{record} {{{}}}", fields.join(", "))
+        }
+        Type::Choice { cases, .. } => cases.join(" | "),
+        Type::List { list } => format!("list of {}", spelled(list)),
+        Type::Option { option } => format!("{} or null", spelled(option)),
+        other => other.to_string(),
+    }
+}
+
+/// What an object offers.
+fn offers(object: &Known) -> Report {
+    let description = &object.description;
+    let method = |method: &Method| {
+        let arguments: Vec<String> =
+            method.arguments.iter().map(|named| format!("{}: {}", named.name, spelled(&named.of))).collect();
+        let kind = match method.kind {
+            MethodKind::Getter => "reads  ",
+            MethodKind::Mutator => "changes",
+            MethodKind::Receiver => {
+                return format!("  takes payments, and has {}  {}", object.info.balance.0, method.text);
+            }
+        };
+        let returns = spelled(&method.returns);
+        format!("  {kind} {}({}) -> {returns}  {}", method.name, arguments.join(", "), method.text)
+    };
+    let methods = description.methods.iter().filter(|method| method.id != UPGRADE).map(method);
+    let events = description
+        .events
+        .iter()
+        .map(|event| format!("  emits   {}: {}  {}", event.name, spelled(&event.of), event.text));
+    let all = [format!("{}  {}", description.name, description.text)].into_iter().chain(methods).chain(events);
+    Report::new(lines(all.map(|line| line.trim_end().to_owned())), json!(object.info))
+}

@@ -1,0 +1,180 @@
+//! `object client`: writes the typed client of a program, and a copy of the library unless the project has the package.
+
+use super::build::described;
+use super::cli::Client;
+use super::operate::PATIENCE;
+use super::registry::confirm;
+use super::session::{Session, usage};
+use super::template::{library_files, write};
+use serde_json::{Value, json};
+use smt_base::output::{Failure, Report, one_line, say};
+use smt_codegen::{Language, Library};
+use std::fs;
+use std::path::{Path, PathBuf};
+
+/// The library's name in npm, PyPI and crates.io.
+const PACKAGE: &str = "smt-client";
+
+pub(super) fn run(flags: &Client, session: impl Fn() -> Result<Session, Failure>) -> Result<Report, Failure> {
+    let (folder, out, language) = (Path::new(&flags.source), flags.out.as_path(), flags.language);
+    let (description, place) = if folder.is_dir() {
+        // Only the last name, so that the file is the same on every machine.
+        let name = resolved(folder).file_name().unwrap_or_default().to_string_lossy().into_owned();
+        (described(folder)?.1, format!("in the folder {name}"))
+    } else {
+        // The client will sign on the word of this description.
+        let session = session()?;
+        let (object, _) = session.verified(&flags.source, PATIENCE)?;
+        (object.description, format!("at {}", session.show(&object.address)))
+    };
+    let library = flags.library.unwrap_or(if has_package(out, language) { Library::Package } else { Library::Copy });
+    let smt_codegen::Client { name, file, code } = smt_codegen::generate(language, &description, library);
+    let (path, source) = (out.join(&file), format!("{} {place}", description.name).escape_default().to_string());
+    let label = if matches!(language, Language::Python) { "# Source: " } else { "// Source: " };
+    if path.exists() {
+        confirm_replacing(&path, &code, (label, &source), flags.yes)?;
+    }
+    write(out, &file, &format!("{code}{label}{source}\n"))?;
+
+    let (copy, is_copied) = (copy_in(out, language), matches!(library, Library::Copy));
+    if is_copied {
+        library_files(language).iter().try_for_each(|(path, text)| write(out, path, text))?;
+    } else if copy.exists() {
+        say(&format!(
+            "The client uses the package {PACKAGE}. If {} is an old copy of it, delete that.",
+            copy.display()
+        ));
+    }
+    let next = match language {
+        Language::Python if is_copied => format!(". Next: pip install -r {}/requirements.txt", copy.display()),
+        Language::Rust if is_copied => format!(". Next: cargo add --path {}", copy.display()),
+        _ if is_copied => String::new(),
+        _ => format!(". It imports the package {PACKAGE}"),
+    };
+    let json = json!({ "file": path, "library": if is_copied { "copy" } else { "package" } });
+    Ok(Report::new(format!("{} is the client of {name}{next}", path.display()), json))
+}
+
+/// The program chooses the file's name, so the file may be the user's own, or the client of another program with other method ids.
+fn confirm_replacing(path: &Path, code: &str, (label, source): (&str, &str), yes: bool) -> Result<(), Failure> {
+    let text = fs::read_to_string(path).unwrap_or_default().replace("\r\n", "\n");
+    if !text.lines().next().is_some_and(|line| line.ends_with(smt_codegen::MARK)) {
+        return Err(usage(format!("{} exists and is no generated client: choose another --out", path.display())));
+    }
+    let (old_code, old_source) = text.rsplit_once(label).unwrap_or((&text, "another source"));
+    if old_code == code || old_source.trim_end() == source {
+        return Ok(());
+    }
+    let old_source = one_line(old_source.trim_end());
+    say(&format!("{} is the client of {old_source}. The client of {source} would replace it.", path.display()));
+    confirm("Replace it?", yes)
+}
+
+/// Where the copy of the library goes.
+fn copy_in(out: &Path, language: Language) -> PathBuf {
+    out.join(if matches!(language, Language::Python) { "smt_client" } else { PACKAGE })
+}
+
+/// The absolute path without links and `..`, as far as it exists.
+fn resolved(path: &Path) -> PathBuf {
+    let path = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
+    let real = |above: &Path| Some(above.canonicalize().ok()?.join(path.strip_prefix(above).ok()?));
+    path.ancestors().find_map(real).unwrap_or_else(|| path.clone()).components().collect()
+}
+
+/// Whether the project that `out` belongs to has or declares the package. A dependency on the copy does not count, so that it is renewed.
+fn has_package(out: &Path, language: Language) -> bool {
+    let out = resolved(out);
+    let copy = copy_in(&out, language);
+    let found = out.ancestors().find_map(|folder| match language {
+        Language::Typescript => npm_has(folder, &copy),
+        Language::Python => python_has(folder),
+        Language::Rust => cargo_has(folder, &copy),
+    });
+    found.unwrap_or(false)
+}
+
+/// `None` if this folder does not decide it. Node looks for packages in all folders above.
+fn npm_has(folder: &Path, copy: &Path) -> Option<bool> {
+    let manifest = fs::read(folder.join("package.json")).ok().and_then(|bytes| serde_json::from_slice(&bytes).ok());
+    let manifest: Value = manifest.unwrap_or_default();
+    let lists = ["dependencies", "devDependencies", "peerDependencies", "optionalDependencies"];
+    match lists.iter().find_map(|list| manifest.get(list)?.get(PACKAGE)?.as_str()) {
+        Some(wanted) => Some(resolved(&folder.join(wanted.strip_prefix("file:").unwrap_or(wanted))) != copy),
+        None => folder.join("node_modules").join(PACKAGE).exists().then_some(true),
+    }
+}
+
+/// The nearest manifest decides.
+fn cargo_has(folder: &Path, copy: &Path) -> Option<bool> {
+    let manifest = read_toml(&folder.join("Cargo.toml"))?;
+    let wanted = ["dependencies", "dev-dependencies"].iter().find_map(|list| manifest.get(list)?.get(PACKAGE));
+    let is_copy = |wanted: &Value| wanted["path"].as_str().is_some_and(|path| resolved(&folder.join(path)) == copy);
+    Some(wanted.is_some_and(|wanted| !is_copy(wanted)))
+}
+
+/// The nearest folder with a `pyproject.toml`, requirements or a virtual environment that has the package decides.
+fn python_has(folder: &Path) -> Option<bool> {
+    let entries = |folder: PathBuf| fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
+    let mut pythons = [".venv/lib", "venv/lib"].into_iter().flat_map(|lib| entries(folder.join(lib)));
+    if pythons.any(|python| python.join("site-packages/smt_client").exists()) {
+        return Some(true);
+    }
+    let is_list = |path: &PathBuf| {
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        name.starts_with("requirements") && (name.ends_with(".txt") || name.ends_with(".in"))
+    };
+    let lists: Vec<String> =
+        entries(folder.to_owned()).filter(is_list).flat_map(|path| fs::read_to_string(path).ok()).collect();
+    let project = read_toml(&folder.join("pyproject.toml"));
+    if project.is_none() && lists.is_empty() {
+        return None;
+    }
+    let places =
+        ["/project/dependencies", "/project/optional-dependencies", "/dependency-groups", "/tool/poetry/dependencies"];
+    let declared = places.iter().filter_map(|place| project.as_ref()?.pointer(place)).map(Value::to_string);
+    let listed = lists.iter().flat_map(|list| list.lines()).filter_map(|line| line.split('#').next());
+    Some(declared.chain(listed.map(str::to_owned)).any(|text| names_package(&text)))
+}
+
+/// Whether requirements name the package, in any spelling or as a wheel's file.
+fn names_package(text: &str) -> bool {
+    let text = text.to_ascii_lowercase().replace('_', "-");
+    let words = text.split(|character: char| !character.is_ascii_alphanumeric() && character != '-');
+    let is_version = |rest: &str| rest.strip_prefix('-').is_some_and(|rest| rest.starts_with(char::is_numeric));
+    // `-r smt_client/requirements.txt` names the libraries of the copy.
+    !text.starts_with("-r")
+        && words.filter_map(|word| word.strip_prefix(PACKAGE)).any(|rest| rest.is_empty() || is_version(rest))
+}
+
+fn read_toml(path: &Path) -> Option<Value> {
+    toml::from_str(&fs::read_to_string(path).ok()?).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use Language::{Python, Rust, Typescript};
+
+    #[test]
+    fn a_project_that_has_the_package_gets_no_copy() {
+        for (language, file, text, has) in [
+            (Typescript, "package.json", r#"{"dependencies": {"smt-client": "file:../smt-client-0.1.0.tgz"}}"#, true),
+            (Typescript, "package.json", r#"{"dependencies": {"smt-client": "file:src/made/smt-client"}}"#, false),
+            (Typescript, "package.json", r#"{"name": "smt-client"}"#, false),
+            (Typescript, "node_modules/smt-client/package.json", "{}", true),
+            (Rust, "Cargo.toml", "[dependencies]\nsmt-client = '0.1'", true),
+            (Rust, "Cargo.toml", "[dependencies]\nsmt-client.path = 'src/made/smt-client'", false),
+            (Rust, "Cargo.toml", "[workspace.dependencies]\nsmt-client = '0.1'", false),
+            (Python, "pyproject.toml", "[project]\ndependencies = ['SMT_client>=0.1']", true),
+            (Python, "pyproject.toml", "[project]\nname = 'smt-client'\ndependencies = ['smt-client-extra']", false),
+            (Python, "requirements.txt", "wheels/smt_client-0.1.0-py3-none-any.whl", true),
+            (Python, "requirements.txt", "# smt-client\n-r src/made/smt_client/requirements.txt", false),
+            (Python, ".venv/lib/python3.11/site-packages/smt_client/py.typed", "", true),
+        ] {
+            let project = tempfile::tempdir().unwrap();
+            write(project.path(), file, text).unwrap();
+            assert_eq!(has_package(&project.path().join("src/made"), language), has, "{text}");
+        }
+    }
+}

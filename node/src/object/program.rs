@@ -1,0 +1,72 @@
+//! The program that an object really runs.
+//!
+//! A description turns a method's name into the id that is signed. So an endpoint that made up descriptions could have the user sign any
+//! call. Here the shard's committee vouches for the program's hash, the hash for the module, and the module carries the description.
+
+use super::session::{Known, Session};
+use smt_api::methods;
+use smt_api::schema::ProgramQuery;
+use smt_api::wire::AddressText;
+use smt_base::output::{Exit, Failure, one_line};
+use smt_ledger::objects::{
+    Description, Instance, MAX_VALUE_BYTES, built_in_description, describe, object_key, program_hash,
+};
+use smt_types::{Address, Canonical as _, Digest};
+use std::time::{Duration, Instant};
+
+/// Pause between two looks at the signed state.
+const LOOK: Duration = Duration::from_millis(100);
+
+impl Session {
+    /// An object with the description of its program, and the module unless it is built in. A new or upgraded object enters the signed
+    /// state with the next cut, for which this waits.
+    pub(super) fn verified(&self, name: &str, patience: Duration) -> Result<(Known, Option<Vec<u8>>), Failure> {
+        let started = Instant::now();
+        loop {
+            let object = self.find(name)?;
+            if built_in_description(object.address.shard(self.info.level), &object.address).is_some() {
+                return Ok((object, None));
+            }
+            let why = match self.signed_program(&object.address) {
+                Ok(Some(program)) if object.info.program == Some(program.into()) => {
+                    let module = self.module(program, &object.address)?;
+                    return Ok((Known { description: description_of(&module)?, ..object }, Some(module)));
+                }
+                Ok(_) => "the signed state does not have the program that the node names".to_owned(),
+                Err(failure) if failure.exit == Exit::Unfinished => failure.message.clone(),
+                Err(failure) => return Err(failure),
+            };
+            if started.elapsed() > patience {
+                let text = format!(
+                    "cannot verify the object's program, so nothing was signed: {why}. Repeat the command, or use another endpoint"
+                );
+                return Err(Failure::text(Exit::Unfinished, "not_shown", text));
+            }
+            std::thread::sleep(LOOK);
+        }
+    }
+
+    /// An object's program in a state that its committee has signed.
+    fn signed_program(&self, object: &Address) -> Result<Option<Digest>, Failure> {
+        let (value, _) = self.pinned()?.object_value(&self.remote, &self.registry_for(object), &object_key(object))?;
+        let instance = value.and_then(|value| Instance::from_bytes(&value, MAX_VALUE_BYTES).ok());
+        Ok(instance.map(|instance| instance.program))
+    }
+
+    /// The module with this hash, from the shard of `object`.
+    pub(super) fn module(&self, program: Digest, object: &Address) -> Result<Vec<u8>, Failure> {
+        let is_elsewhere = self.registry_for(object) != self.registry()?;
+        let object = is_elsewhere.then(|| AddressText(self.show(object)));
+        let module = self.remote.call::<methods::GetProgram>(&ProgramQuery { program: program.into(), object })?.module;
+        if program_hash(&module.0) != program {
+            let text = format!("the node has sent another module than program {program}; use another endpoint");
+            return Err(Failure::text(Exit::Failed, "protocol", text));
+        }
+        Ok(module.0)
+    }
+}
+
+/// What a module offers, or why a network would refuse it.
+pub(super) fn description_of(module: &[u8]) -> Result<Description, Failure> {
+    describe(module).map_err(|failure| Failure::text(Exit::Failed, &failure.kind, one_line(&failure.text)))
+}
