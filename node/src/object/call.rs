@@ -32,9 +32,9 @@ pub(super) fn run(
     let signer = key()?;
     let is_registry = object.address == session.registry_for(&object.address);
     let effect = if is_registry { confirm_registry_call(session, &signer, method.id, flags)? } else { None };
-    signer.announce(session, &method.name);
-    let done = session.operate(&signer, (object.address, method.id, arguments), patience)?;
-    let answer = values::read(&method.returns, &done.answer.0, session.hrp);
+    signer.announce(&method.name);
+    let done = signer.operate((object.address, method.id, &arguments), patience)?;
+    let answer = values::read(&method.returns, &done.answer, session.hrp);
     let json = json!({ "answer": answer, "id": done.id, "ordinal": done.ordinal.to_string() });
     Ok(Report::new(effect.unwrap_or_else(|| text(&method.returns, &answer)), json))
 }

@@ -6,15 +6,13 @@ use super::operate::Signing;
 use super::preview;
 use super::program::description_of;
 use super::purchase::{Purchase, units};
-use super::registry::{bytes, call, check_owner, confirm};
+use super::registry::{CALLS, bytes, call, check_owner, confirm};
 use super::session::{Session, usage};
 use super::values;
 use serde_json::json;
 use smt_base::durable;
 use smt_base::output::{Exit, Failure, Report, one_line, say};
-use smt_ledger::objects::{
-    MAX_MODULE_BYTES, PART_BYTES, Plain, RegistryMethod, Type, program_cost, program_hash, units_for,
-};
+use smt_ledger::objects::{MAX_MODULE_BYTES, Plain, RegistryMethod, Type, program_cost, program_hash, units_for};
 use smt_types::{Address, Digest};
 use std::time::{Duration, Instant};
 
@@ -101,12 +99,8 @@ pub(super) fn upload(session: &Session, signer: &Signing, module: &[u8]) -> Resu
     if is_published(session, program) {
         return Ok(program);
     }
-    let parts: Vec<&[u8]> = module.chunks(PART_BYTES).collect();
-    for (part, number) in parts.iter().zip(0u32..) {
-        call(session, signer, RegistryMethod::Upload, &(bytes(&program.0), number, bytes(part)))?;
-    }
-    call(session, signer, RegistryMethod::Publish, &(bytes(&program.0), parts.len()))?;
-    Ok(program)
+    signer.announce(CALLS);
+    signer.publish(&session.registry()?, module)
 }
 
 /// Creates another object of a published program.

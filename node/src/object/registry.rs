@@ -6,6 +6,9 @@ use smt_base::output::{Exit, Failure, ask};
 use smt_ledger::objects::RegistryMethod;
 use std::io::IsTerminal;
 
+/// What a command says that it signs.
+pub(super) const CALLS: &str = "calls of the registry";
+
 pub(super) fn call(
     session: &Session,
     signer: &Signing,
@@ -14,9 +17,9 @@ pub(super) fn call(
 ) -> Result<Vec<u8>, Failure> {
     let mut bytes = Vec::new();
     ciborium::into_writer(arguments, &mut bytes).map_err(|error| usage(error.to_string()))?;
-    signer.announce(session, "calls of the registry");
-    let done = session.operate(signer, (session.registry()?, method as u32, bytes), PATIENCE)?;
-    Ok(done.answer.0)
+    signer.announce(CALLS);
+    let done = signer.operate((session.registry()?, method as u32, &bytes), PATIENCE)?;
+    Ok(done.answer)
 }
 
 /// Fails if the object belongs to another key than the signer's.

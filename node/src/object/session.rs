@@ -42,12 +42,12 @@ pub(super) fn usage(text: impl Into<String>) -> Failure {
 }
 
 /// A failed call. A program's refusal has the program's own word.
-pub(super) fn failed(error: CallError) -> Failure {
+fn failed(error: CallError) -> Failure {
     let refusal = match &error {
         CallError::Rpc(error) => error.details.get("refusal").map(|word| (word.clone(), one_line(&error.message))),
         _ => None,
     };
-    refusal.map_or_else(|| error.into(), |(word, text)| Failure::text(Exit::Failed, &word, text))
+    refusal.map_or_else(|| error.into(), |(word, text)| Failure::text(Exit::Failed, &word, text).with("refused", true))
 }
 
 impl Session {
