@@ -9,8 +9,10 @@ from collections.abc import Callable, Coroutine
 from typing import Any, TypeVar
 
 _T = TypeVar("_T")
-#: By process id. A forked process keeps its parent's loop too, so that nothing cleans up what the parent still uses.
-_loops: dict[int, asyncio.AbstractEventLoop] = {}
+#: The first is this process's loop. Another one is that of a thread which has lost the race to make it.
+_loops: list[asyncio.AbstractEventLoop] = []
+#: A forked process keeps its parent's loop, so that nothing cleans up what the parent still uses.
+_inherited: list[asyncio.AbstractEventLoop] = []
 
 
 def run(work: Coroutine[Any, Any, _T]) -> _T:
@@ -27,14 +29,23 @@ def run(work: Coroutine[Any, Any, _T]) -> _T:
 
 def _loop() -> asyncio.AbstractEventLoop:
     # It takes no lock, which a fork could leave held.
-    if (process := os.getpid()) not in _loops:
+    if not _loops:
         # A child would share the kernel's state of epoll or kqueue with its parent. poll has none.
-        loop = _Loop(getattr(selectors, "PollSelector", selectors.SelectSelector)())
-        if _loops.setdefault(process, loop) is loop:
+        _loops.append(loop := _Loop(getattr(selectors, "PollSelector", selectors.SelectSelector)()))
+        if _loops[0] is loop:
             _LoopThread(target=loop.run_forever, name="smt-client", daemon=True).start()
         else:
             loop.close()
-    return _loops[process]
+    return _loops[0]
+
+
+def _leave_parents_loop() -> None:
+    _inherited.extend(_loops)
+    _loops.clear()
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_leave_parents_loop)
 
 
 class _LoopThread(threading.Thread):
