@@ -62,7 +62,12 @@ function Receipt({ id, of: { payment, shard }, info }: { id: string; of: Transac
   const proven = [found.id, found.payer, found.payee, String(found.amount), bytesToHex(found.memo), String(found.seq)];
   const shown = [id, payment.payer, payment.payee, payment.amount, payment.memo, payment.seq];
   if (proven.some((field, at) => field !== shown[at])) {
-    return <p class="trouble" role="alert">What the node says about this payment is FALSE: its receipt says something else.</p>;
+    return (
+      <p class="trouble" role="alert">
+        What the node says above is FALSE. Its receipt proves payment <Name of={found.id} />, number {String(found.seq)} of <Name of={found.payer} />:{" "}
+        <Amount of={found.amount} /> to <Name of={found.payee} />, with {found.memoText ? <>the memo <bdi>{foreign(found.memoText)}</bdi></> : "no memo"}.
+      </p>
+    );
   }
   return (
     <p>
