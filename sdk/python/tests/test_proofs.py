@@ -1,13 +1,15 @@
 """The verifiers, against the vectors that the node's own code is tested with, and the worked example of the book."""
 
+import asyncio
 import json
 import re
 import unittest
 from pathlib import Path
 
-from smt_client import Key, Network, SmtError, proofs, t
+from smt_client import Journal, Key, Network, SmtError, proofs, t
 from smt_client.codec import Reader, Unproven
 from smt_client.committee import Committee, HandOver, Header, Succession, read_members
+from smt_client.evidence import Evidence
 from smt_client.key import address_bytes, is_signed
 from smt_client.network import genesis_hash
 from smt_client.poseidon import poseidon
@@ -111,6 +113,20 @@ class Headers(unittest.TestCase):
 
     def test_no_hand_over_can_be_left_out(self):
         self.assertRaises(Unproven, self.succession.follow, self.hand_overs[1:])
+
+    def test_a_wallet_fetches_hand_overs_and_remembers_them(self):
+        store, last = Journal.in_memory().store(""), self.hand_overs[1]
+        signatures = [{"replica": replica, "ed25519": signature.hex()} for replica, signature in last.signatures]
+        header = last.encoding[: len(RECORDS["header"]["bytes"]) // 2].hex()
+
+        class Endpoint:
+            async def ask(self, method, **params):
+                return Reply({"hand_overs": RECORDS["seats"]["hand_overs"], "header": header, "signatures": signatures, "proof": ""})
+
+        # The header counts, so it is the proof that fails.
+        self.assertRaisesRegex(SmtError, "cut short", asyncio.run, Evidence(Endpoint(), network(), store, PAYER).next_seq())
+        asyncio.run(Evidence(None, restarted := network(), store, PAYER).recall())
+        self.assertEqual(restarted.succession(0).hand_overs, self.hand_overs)
 
 
 class Proofs(unittest.TestCase):
