@@ -24,11 +24,16 @@ const WAITING_MAX = 1024;
 export function streamOf<T>(open: () => Source<T>, { newestOnly = false } = {}): Stream<T> {
   const values = (options: WaitOptions = {}) => iterate(open(), newestOnly, options);
   return {
-    watch(show, failed = console.error) {
-      let isStopped = false;
+    watch(show, failed) {
+      let [isStopped, hasShown] = [false, false];
+      // Closing the connection is a usual way to end a watch that works.
+      const log = (error: SmtError) => (hasShown && error.is("closed")) || console.error(error);
       const stop = open()(
-        (value) => isStopped || notify(show, value),
-        (error) => isStopped || notify(failed, error),
+        (value) => {
+          hasShown = true;
+          if (!isStopped) notify(show, value);
+        },
+        (error) => isStopped || notify(failed ?? log, error),
       );
       return () => {
         isStopped = true;

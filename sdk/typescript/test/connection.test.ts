@@ -10,6 +10,7 @@ import { sleep } from "../src/wait.js";
 import { Counter, genesis, nodeInfo, refuse, serve } from "./stand-in.js";
 
 const TABLE = "smtdev1rhz7wmqew6laj2e2q8euvs8vszjg9282ker2egyh69njjwg5n7uqfvw94p";
+const REGISTRY = "smtdev1q4nluaet9gtf8rrajfd92p4ncmafsqvg6n27jmrnsfk6t2hefsusue7w0g";
 const OTHER_GENESIS = "01".repeat(32);
 const key = Key.import("01".repeat(32));
 
@@ -152,6 +153,15 @@ test("a call without an outcome stays in the journal, and is finished as the sam
   assert.equal(await client.add(1), 6);
   await assert.rejects(client.add(13), { kind: "unlucky" });
   assert.equal(stored.size, 0);
+});
+
+test("an endpoint cannot have another object called as the registry", async (context) => {
+  const server = await endpoint(context, {
+    smt_nodeInfo: () => ({ ...nodeInfo(), registry: TABLE }),
+    smt_submitOperation: () => Promise.reject(refuse("no_quota")),
+  });
+  await assert.rejects(connect(context, [server.url]).connection.create("00".repeat(32), key), { kind: "no_quota", message: /smt-node object fund/ });
+  assert.equal(addressText(Buffer.from(server.sent[0]!, "hex").subarray(4, 36), "smtdev"), REGISTRY);
 });
 
 test("watches fail as closed, whether they begin before or after", async (context) => {
