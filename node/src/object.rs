@@ -8,8 +8,9 @@
 //! | `operate` | the key that signs, and its calls through `smt-client` |
 //! | `call` | lists, reads and calls an object's methods |
 //! | `values` | arguments and answers between CBOR and JSON |
-//! | `template` | the folder of a new program |
-//! | `build` | compiles a program to a module |
+//! | `template` | the SDK and the client libraries, as files to copy |
+//! | `new` | the folder of a new program |
+//! | `build`, `files` | compiles a program to a module; its source files |
 //! | `registry` | calls the registry; asks the user |
 //! | `purchase`, `storage` | buys storage; `show`, `fund`, `release` and `remove` |
 //! | `publish` | uploads programs, creates and upgrades objects |
@@ -23,7 +24,9 @@ mod call;
 pub mod cli;
 mod client;
 mod dev;
+mod files;
 mod look;
+mod new;
 mod operate;
 mod preview;
 mod program;
@@ -70,7 +73,7 @@ fn run(command: ObjectCommand) -> Result<Report, Failure> {
         command(&session, &key(&session, signer)?)
     };
     match action {
-        Action::New(flags) => template::create(&flags.folder),
+        Action::New(flags) => new::create(&flags.folder),
         Action::Dev(flags) => dev::run(&flags, choice.remote(rpc.clone())?, &choice),
         Action::Build(flags) => compile(&flags),
         Action::Publish(flags) => signed(&flags.signer, &|session, key| publish::run(session, key, &flags)),

@@ -97,6 +97,9 @@ pub struct DevCommand {
     /// Print nothing but one JSON line on standard output, when the network is ready for payments.
     #[arg(long)]
     json: bool,
+    /// Stop when standard input is closed, so that the network ends with the process that has started it.
+    #[arg(long, hide = true)]
+    child: bool,
 }
 
 impl DevCommand {
@@ -163,6 +166,9 @@ impl DevCommand {
         let rpc = settings.rpc.clone();
         let options = DevOptions { host, rpc_port, next_port: !exact_ports, rpc, retention, disk_reserve_mib };
         let mut interrupts = Interrupts::new()?;
+        if self.child {
+            std::thread::spawn(stop_with_parent);
+        }
         let network = tokio::select! {
             network = DevNetwork::start(options, state) => network?,
             () = interrupts.next() => return Ok(ExitCode::from(130)),
@@ -213,6 +219,13 @@ impl DevCommand {
         process::end(network.stop(), &mut interrupts).await;
         Ok(ExitCode::SUCCESS)
     }
+}
+
+/// Waits until standard input is closed, and then stops the network as SIGTERM does.
+fn stop_with_parent() {
+    // On end of file as on an error, the parent is gone.
+    drop(std::io::copy(&mut std::io::stdin(), &mut std::io::sink()));
+    rustix::process::kill_process(rustix::process::getpid(), rustix::process::Signal::TERM).ok();
 }
 
 /// The endpoint's URL for clients on this machine.

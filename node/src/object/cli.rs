@@ -29,7 +29,8 @@ pub enum Action {
     New(New),
     /// Run a program while you write it: compiles it, serves a page for it, and upgrades the object whenever you save
     Dev(Dev),
-    /// Compile a program to a module. The same sources and the same Rust give the same module
+    /// Compile a program to a module. The same sources and the same Rust give the same module. Like cargo, it runs the build
+    /// scripts and macros of the program and its dependencies
     Build(Build),
     /// Publish a program with a first object, or upgrade an object to it
     Publish(Publish),
@@ -88,6 +89,10 @@ pub struct Dev {
     /// Port of the page; the next free one if it is in use
     #[arg(long, value_name = "PORT", default_value_t = 9200)]
     pub port: u16,
+    /// Keep the page at localhost, for a browser that cannot open names below it. The pages of other programs at this port can then read its
+    /// keys
+    #[arg(long)]
+    pub shared_origin: bool,
     /// Begin with a new object, even if the folder has one
     #[arg(long)]
     pub fresh: bool,

@@ -1,9 +1,7 @@
 //! Files that `smt-node object` writes: the folder of a new program, and clients. The SDK and the client library come with them, so that they work
 //! without this project's sources.
 
-use super::session::usage;
-use serde_json::json;
-use smt_base::output::{Failure, Report};
+use smt_base::output::Failure;
 use smt_codegen::Language;
 use std::path::Path;
 
@@ -13,24 +11,10 @@ macro_rules! files {
 }
 
 /// The SDK for programs.
-const SDK: [(&str, &str); 14] = files!("../../../sdk/object/", "sdk/":
+pub(super) const SDK: [(&str, &str); 14] = files!("../../../sdk/object/", "":
     "Cargo.toml" "macros/Cargo.toml" "macros/src/lib.rs" "src/allocator.rs" "src/call.rs" "src/cbor.rs" "src/context.rs" "src/data.rs"
     "src/description.rs" "src/host.rs" "src/lib.rs" "src/reach.rs" "src/state.rs" "src/test.rs"
 );
-
-/// The first program.
-const PROGRAM: &str = include_str!("../../../sdk/examples/counter/src/lib.rs");
-
-const MANIFEST: &str = r#"[package]
-name = "NAME"
-version = "0.1.0"
-edition = "2024"
-
-[dependencies]
-smt-object = { path = "sdk" }
-
-[workspace]
-"#;
 
 /// The libraries that clients stand on.
 const PYTHON: [(&str, &str); 29] = files!("../../../sdk/python/smt_client/", "smt_client/":
@@ -53,26 +37,6 @@ pub(super) fn write(folder: &Path, name: &str, text: &str) -> Result<(), Failure
     let path = folder.join(name);
     let made = path.parent().map_or(Ok(()), std::fs::create_dir_all);
     made.and_then(|()| std::fs::write(&path, text)).map_err(|error| Failure::file(&path, &error))
-}
-
-/// Creates the folder of a new program.
-pub(super) fn create(folder: &Path) -> Result<Report, Failure> {
-    let name = folder.file_name().and_then(|name| name.to_str()).unwrap_or_default();
-    let is_good = name.starts_with(|first: char| first.is_ascii_alphabetic())
-        && name.chars().all(|letter| letter.is_ascii_alphanumeric() || ['-', '_'].contains(&letter));
-    if !is_good {
-        return Err(usage("a program's name has letters, digits, - and _, and begins with a letter"));
-    }
-    if folder.exists() {
-        return Err(usage(format!("the folder {} exists already: choose another name", folder.display())));
-    }
-    write(folder, "Cargo.toml", &MANIFEST.replace("NAME", name))?;
-    write(folder, "src/lib.rs", PROGRAM)?;
-    write(folder, ".gitignore", "target\n")?;
-    SDK.iter().try_for_each(|(path, text)| write(folder, path, text))?;
-    let shown = folder.display();
-    let human = format!("{shown}/src/lib.rs is your program. Next: smt-node object dev {shown}");
-    Ok(Report::new(human, json!({ "folder": folder })))
 }
 
 /// The files of the copy of a client library.

@@ -42,6 +42,7 @@ mod network_seats;
 mod network_storage;
 mod network_sync;
 mod object_cli;
+mod objects_build;
 mod objects_guide;
 mod operate;
 mod pruning;

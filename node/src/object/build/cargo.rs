@@ -1,0 +1,175 @@
+//! Runs cargo for a program, and reads from its messages what it has compiled and what it has reused.
+
+use super::flags::{self, TARGET};
+use anyhow::{Context, Result, ensure};
+use serde::Deserialize;
+use std::collections::BTreeSet;
+use std::io::IsTerminal as _;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+/// Settings of the release profile, so that a program's `Cargo.toml` needs none.
+const PROFILE: [&str; 7] = [
+    "opt-level = 's'",
+    "lto = true",
+    "codegen-units = 1",
+    "panic = 'abort'",
+    "strip = true",
+    "overflow-checks = true",
+    "debug = false",
+];
+
+/// Cargo, set up for one program.
+pub(super) struct Cargo {
+    folder: PathBuf,
+    flags: Vec<String>,
+    /// Where it compiles: a folder within the project's target folder, which no other use of cargo touches.
+    pub(super) out: PathBuf,
+    /// Files beside the packages that decide how they are compiled. Most do not exist.
+    pub(super) settings: Vec<PathBuf>,
+}
+
+/// One run of cargo. It lists only packages in local folders, because those of a registry or a commit cannot change.
+#[derive(Default)]
+pub(super) struct Run {
+    /// `None` if the run has failed.
+    pub(super) module: Option<PathBuf>,
+    /// Errors and warnings, for people.
+    pub(super) messages: String,
+    pub(super) units: Vec<Unit>,
+    /// The folders of the packages, also of those that do not compile.
+    pub(super) packages: BTreeSet<PathBuf>,
+    /// The files that the compiler has read, and the files and folders that build scripts depend on. Incomplete if the run has failed.
+    pub(super) sources: BTreeSet<PathBuf>,
+}
+
+/// A library, a macro crate or a build script.
+pub(super) struct Unit {
+    /// Cargo's id of its package.
+    pub(super) package: String,
+    /// The package's folder.
+    pub(super) folder: PathBuf,
+    /// What it is compiled to.
+    pub(super) file: PathBuf,
+    /// Cargo has found it compiled already.
+    pub(super) is_reused: bool,
+}
+
+#[derive(Deserialize)]
+struct Metadata {
+    target_directory: PathBuf,
+    workspace_root: PathBuf,
+}
+
+#[derive(Deserialize)]
+#[serde(tag = "reason", rename_all = "kebab-case")]
+enum Notice {
+    CompilerArtifact { package_id: String, manifest_path: PathBuf, filenames: Vec<PathBuf>, fresh: bool },
+    CompilerMessage { package_id: String, manifest_path: PathBuf, message: Diagnostic },
+    BuildScriptExecuted { package_id: String, out_dir: PathBuf },
+}
+
+#[derive(Deserialize)]
+struct Diagnostic {
+    rendered: Option<String>,
+}
+
+impl Cargo {
+    pub(super) fn new(folder: &Path) -> Result<Cargo> {
+        let folder = folder.canonicalize().with_context(|| format!("cannot open {}", folder.display()))?;
+        let flags = flags::of(&folder)?;
+        let metadata =
+            succeed(Command::new("cargo").current_dir(&folder).args(["metadata", "--no-deps", "--format-version=1"]))?;
+        let Metadata { target_directory, workspace_root } =
+            serde_json::from_slice(&metadata).context("cannot read the output of `cargo metadata`")?;
+        let mut settings = vec![workspace_root.join("Cargo.toml"), workspace_root.join("Cargo.lock")];
+        let names = [".cargo/config.toml", ".cargo/config", "rust-toolchain.toml", "rust-toolchain"];
+        settings.extend(folder.ancestors().flat_map(|above| names.map(|name| above.join(name))));
+        Ok(Cargo { folder, flags, out: target_directory.join("smt-object"), settings })
+    }
+
+    fn command(&self, verb: &str) -> Command {
+        let mut cargo = Command::new("cargo");
+        cargo.current_dir(&self.folder).args([verb, "--quiet", "--release"]);
+        cargo.env("CARGO_TARGET_DIR", &self.out).env("CARGO_BUILD_BUILD_DIR", &self.out);
+        cargo.env("CARGO_ENCODED_RUSTFLAGS", self.flags.join("\x1f")).env("CARGO_BUILD_DEP_INFO_BASEDIR", "/");
+        cargo
+    }
+
+    /// Compiles the program. That it does not compile is no error here.
+    pub(super) fn build(&self) -> Result<Run> {
+        let mut cargo = self.command("rustc");
+        cargo.args(["--lib", "--crate-type", "cdylib", "--target", TARGET, "--message-format"]);
+        let has_colours = std::io::stderr().is_terminal() && std::env::var_os("NO_COLOR").is_none();
+        cargo.arg(if has_colours { "json-diagnostic-rendered-ansi" } else { "json" });
+        PROFILE.iter().for_each(|setting| _ = cargo.args(["--config", &format!("profile.release.{setting}")]));
+        // Each call begins with fresh memory, so a large stack would cost time.
+        cargo.args(["--", "-Clink-arg=-zstack-size=65536"]);
+        let output = cargo.output().context("cannot run cargo")?;
+
+        let mut run = Run { packages: [self.folder.clone()].into(), ..Run::default() };
+        let lines = output.stdout.split(|byte| *byte == b'\n');
+        lines.filter_map(|line| serde_json::from_slice(line).ok()).for_each(|notice| run.note(notice));
+        run.messages.push_str(&String::from_utf8_lossy(&output.stderr));
+        if output.status.success() {
+            let mut files = run.units.iter().map(|unit| &unit.file);
+            let module =
+                files.rfind(|file| file.extension() == Some("wasm".as_ref())).context("cargo made no module")?;
+            let list = module.with_extension("d");
+            let rule = std::fs::read_to_string(&list).with_context(|| format!("cannot read {}", list.display()))?;
+            // What build scripts generate follows from their own inputs.
+            let out = self.out.canonicalize()?;
+            run.sources
+                .extend(prerequisites(&rule).filter(|path| !path.starts_with(&self.out) && !path.starts_with(&out)));
+            run.module = Some(module.clone());
+        }
+        Ok(run)
+    }
+
+    /// Deletes all that was compiled from these packages.
+    pub(super) fn clean(&self, packages: &BTreeSet<String>) -> Result<()> {
+        let packages = || packages.iter().flat_map(|package| ["--package", package]);
+        // Macros and build scripts are compiled for this machine.
+        succeed(self.command("clean").args(packages()))?;
+        succeed(self.command("clean").args(packages()).args(["--target", TARGET])).map(drop)
+    }
+}
+
+impl Run {
+    fn note(&mut self, notice: Notice) {
+        let is_local = |package: &str| package.starts_with("path+");
+        match notice {
+            Notice::CompilerArtifact { package_id: package, manifest_path, filenames, fresh } if is_local(&package) => {
+                let folder = manifest_path.parent().map(Path::to_owned).unwrap_or_default();
+                self.packages.insert(folder.clone());
+                let file = filenames.into_iter().next();
+                self.units.extend(file.map(|file| Unit { package, folder, file, is_reused: fresh }));
+            }
+            Notice::CompilerArtifact { .. } => {}
+            Notice::CompilerMessage { package_id, manifest_path, message } => {
+                self.packages.extend(manifest_path.parent().filter(|_| is_local(&package_id)).map(Path::to_owned));
+                self.messages.extend(message.rendered);
+            }
+            Notice::BuildScriptExecuted { package_id, out_dir } => {
+                // A script that names no inputs depends on its whole package.
+                let printed = std::fs::read_to_string(out_dir.with_file_name("output")).unwrap_or_default();
+                let unit = self.units.iter().find(|unit| unit.package == package_id);
+                self.sources.extend(unit.filter(|_| !printed.contains("rerun-if-")).map(|unit| unit.folder.clone()));
+            }
+        }
+    }
+}
+
+/// What a command prints, or else its error.
+fn succeed(cargo: &mut Command) -> Result<Vec<u8>> {
+    let output = cargo.output().context("cannot run cargo; is Rust installed? See https://rustup.rs")?;
+    ensure!(output.status.success(), "cargo fails:\n{}", String::from_utf8_lossy(&output.stderr).trim_end());
+    Ok(output.stdout)
+}
+
+/// The paths after the colon of a rule for `make`, in which a backslash escapes a space.
+fn prerequisites(rule: &str) -> impl Iterator<Item = PathBuf> {
+    let rule = rule.trim_end_matches('\n').replace("\\ ", "\0");
+    let paths = rule.split(' ').skip(1).map(|path| Path::new("/").join(path.replace('\0', " ")));
+    paths.collect::<Vec<_>>().into_iter()
+}

@@ -1,0 +1,128 @@
+//! The compiler's flags for a program.
+//!
+//! Cargo takes flags from only one source, so ours would replace the user's. Therefore we read the project's as cargo does, and add ours. Those of
+//! the environment and of cargo's home folder do not count, because a module has to be the same for everybody who compiles its project.
+
+use anyhow::{Context, Result, ensure};
+use cargo_platform::{Cfg, Platform};
+use serde::Deserialize;
+use smt_base::output::say;
+use std::collections::BTreeMap;
+use std::env;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+/// What programs are compiled for.
+pub(super) const TARGET: &str = "wasm32-unknown-unknown";
+
+/// Where cargo would find flags in the environment.
+const VARIABLES: [&str; 4] =
+    ["RUSTFLAGS", "CARGO_ENCODED_RUSTFLAGS", "CARGO_BUILD_RUSTFLAGS", "CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_RUSTFLAGS"];
+
+/// The flags in a `.cargo/config.toml`.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Config {
+    build: Table,
+    target: BTreeMap<String, Table>,
+}
+
+#[derive(Default, Deserialize)]
+struct Table {
+    rustflags: Option<Flags>,
+}
+
+#[derive(Deserialize)]
+#[serde(untagged)]
+enum Flags {
+    Line(String),
+    List(Vec<String>),
+}
+
+/// All flags for the program in a folder, whose path is absolute. Prints a note about those that it ignores.
+///
+/// # Errors
+/// There is no compiler for WebAssembly, or a configuration cannot be read.
+pub(super) fn of(folder: &Path) -> Result<Vec<String>> {
+    let rustc = env::var("RUSTC").unwrap_or_else(|_| "rustc".to_owned());
+    let ask = |question: &[&str]| {
+        let output = Command::new(&rustc).current_dir(folder).args(question).output();
+        let output = output.with_context(|| format!("cannot run {rustc}; is Rust installed? See https://rustup.rs"))?;
+        ensure!(output.status.success(), "{rustc} fails: {}", String::from_utf8_lossy(&output.stderr));
+        Ok(String::from_utf8(output.stdout)?.trim().to_owned())
+    };
+    let library = ask(&["--print", "target-libdir", "--target", TARGET])?;
+    let hint = "this Rust cannot compile for WebAssembly yet. Run: rustup target add";
+    ensure!(Path::new(&library).exists(), "{hint} {TARGET}");
+
+    let home = env::var("CARGO_HOME").or_else(|_| env::var("HOME").map(|home| home + "/.cargo")).unwrap_or_default();
+    let cfgs: Vec<Cfg> =
+        ask(&["--print", "cfg", "--target", TARGET])?.lines().filter_map(|cfg| cfg.parse().ok()).collect();
+    let own = Path::new(&home).canonicalize().ok();
+    let places = folder.ancestors().map(|above| above.join(".cargo")).filter(|place| place.canonicalize().ok() != own);
+    let mut flags = chosen(&read(places)?, &cfgs);
+
+    let mut ignored: Vec<&str> =
+        VARIABLES.into_iter().filter(|name| env::var_os(name).is_some_and(|set| !set.is_empty())).collect();
+    if !chosen(&read(own)?, &cfgs).is_empty() {
+        ignored.push(&home);
+    }
+    if !ignored.is_empty() {
+        say(&format!(
+            "note: the compiler flags in {} are ignored, so that everybody gets the same module. Those in the project's .cargo/config.toml count.",
+            ignored.join(" and ")
+        ));
+    }
+
+    // Panics name source files. These names must not depend on who compiles, nor on whether Rust's own sources are installed.
+    let (sysroot, version) = (ask(&["--print", "sysroot"])?, ask(&["-vV"])?);
+    let commit = version.lines().find_map(|line| line.strip_prefix("commit-hash: ")).unwrap_or_default();
+    flags.push(format!("--remap-path-prefix={home}=/cargo"));
+    flags.push(format!("--remap-path-prefix={sysroot}/lib/rustlib/src/rust=/rustc/{commit}"));
+    Ok(flags)
+}
+
+/// The configurations that these folders have.
+fn read(places: impl IntoIterator<Item = PathBuf>) -> Result<Vec<Config>> {
+    let file =
+        |place: PathBuf| ["config", "config.toml"].map(|name| place.join(name)).into_iter().find(|file| file.is_file());
+    let parse = |file: &Path| anyhow::Ok(toml::from_str(&std::fs::read_to_string(file)?)?);
+    let config = |file: PathBuf| parse(&file).with_context(|| format!("cannot read {}", file.display()));
+    places.into_iter().filter_map(file).map(config).collect()
+}
+
+/// Cargo's rule: the flags of all tables `target.…` that match, or else those of `build`. `configs` begins with the nearest, which has the last word.
+fn chosen(configs: &[Config], cfgs: &[Cfg]) -> Vec<String> {
+    let matches = |platform: &str| platform.parse::<Platform>().is_ok_and(|platform| platform.matches(TARGET, cfgs));
+    let targets = configs.iter().rev().flat_map(|config| &config.target).filter(|(platform, _)| matches(platform));
+    let flags: Vec<String> = targets.flat_map(|(_, table)| table.flags()).collect();
+    if flags.is_empty() { configs.iter().rev().flat_map(|config| config.build.flags()).collect() } else { flags }
+}
+
+impl Table {
+    fn flags(&self) -> Vec<String> {
+        match &self.rustflags {
+            Some(Flags::Line(line)) => line.split_whitespace().map(str::to_owned).collect(),
+            Some(Flags::List(list)) => list.clone(),
+            None => Vec::new(),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn flags_are_chosen_as_cargo_chooses_them() {
+        let flags = |texts: &[&str]| {
+            let configs: Vec<Config> = texts.iter().map(|text| toml::from_str(text).unwrap()).collect();
+            chosen(&configs, &[r#"target_arch="wasm32""#.parse().unwrap()]).join(",")
+        };
+        let (list, line) = ("build.rustflags = ['--cfg', 'a b']", "build.rustflags = '--cfg  c'");
+        assert_eq!(flags(&[list, line, "alias.b = 'build'"]), "--cfg,c,--cfg,a b");
+        assert_eq!(flags(&[line, "target.'cfg(unix)'.rustflags = ['-x']"]), "--cfg,c");
+        let by_cfg = r#"target.'cfg(target_arch = "wasm32")'.rustflags = ['-y']"#;
+        assert_eq!(flags(&[line, by_cfg, "target.wasm32-unknown-unknown.rustflags = '-x'"]), "-x,-y");
+    }
+}

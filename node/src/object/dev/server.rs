@@ -1,0 +1,225 @@
+//! Serves the page for any object, and the files in the program's folder `web`.
+//!
+//! - It checks `Host` and `Origin` as a node does, so a foreign site cannot read the files.
+//! - It serves no hidden file and follows no link out of `web`.
+//! - A browser is redirected to a name below `localhost` that belongs to the object. Pages keep keys in their origin's storage, and all programs
+//!   use the same port in turn, so at `localhost` each could read the keys of the others.
+
+use axum::Router;
+use axum::body::Body;
+use axum::extract::{Path as UrlPath, Request, State};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
+use axum::middleware::{Next, from_fn_with_state};
+use axum::response::{IntoResponse, Redirect, Response};
+use axum::routing::get;
+use serde_json::Value;
+use smt_api::config::RpcConfig;
+use smt_base::host::without_port;
+use smt_base::output::{Exit, Failure};
+use smt_server::http::{origin, pages};
+use std::path::{Component, Path, PathBuf};
+use std::sync::{Arc, Mutex, PoisonError};
+use tower_http::services::ServeFile;
+
+/// Ports that are tried.
+const PORTS: u16 = 100;
+
+/// The page for any object, and what it stands on.
+const BUILT_IN: [&str; 4] = ["object.html", "object.js", "object.css", "smt-client.js"];
+
+/// For the program's own pages, which may have inline scripts and load what they like.
+const OWN_POLICY: &str = "object-src 'none'; base-uri 'self'; frame-ancestors 'self'";
+
+/// What is served.
+pub(super) struct Site {
+    /// The program's folder.
+    folder: PathBuf,
+    /// The object's host name. `None` if browsers stay at the name that they came by.
+    host: Option<String>,
+    /// The content of `/object.json`.
+    object: Mutex<Value>,
+}
+
+impl Site {
+    /// `identity`: bytes that no other object of any network has; `None` for no origin of its own.
+    pub(super) fn new(folder: &Path, identity: Option<&[u8]>) -> Arc<Site> {
+        let host = identity.map(|identity| format!("{:.20}.localhost", blake3::hash(identity).to_hex().as_str()));
+        Arc::new(Site { folder: folder.to_owned(), host, object: Mutex::default() })
+    }
+
+    /// Tells pages where the object is and what it offers.
+    pub(super) fn show(&self, object: Value) {
+        *self.object.lock().unwrap_or_else(PoisonError::into_inner) = object;
+    }
+
+    /// The real path of a file or folder in `web`, if it may be served.
+    fn find(&self, name: &Path) -> Option<PathBuf> {
+        let is_visible = |path: &Path| {
+            path.components()
+                .all(|part| matches!(part, Component::Normal(name) if !name.as_encoded_bytes().starts_with(b".")))
+        };
+        let is_within = |path: &Path, folder: &Path| path.strip_prefix(folder).is_ok_and(is_visible);
+        let folder = self.folder.canonicalize().ok()?;
+        // `web` can be a link too.
+        let web = folder.join("web").canonicalize().ok().filter(|web| *web != folder && is_within(web, &folder))?;
+        web.join(name).canonicalize().ok().filter(|found| is_visible(name) && is_within(found, &web))
+    }
+}
+
+/// Serves the site at the first free port from `first` on, until the process ends. Returns the port.
+pub(super) fn serve(first: u16, site: Arc<Site>) -> Result<u16, Failure> {
+    let failed = |error: std::io::Error| Failure::text(Exit::Failed, "port", format!("no page can be served: {error}"));
+    let last = first.saturating_add(PORTS.saturating_sub(1));
+    let listener = (first..=last).find_map(|port| std::net::TcpListener::bind(("127.0.0.1", port)).ok());
+    let listener = listener
+        .ok_or_else(|| Failure::text(Exit::Failed, "port", format!("all ports from {first} to {last} are in use")))?;
+    listener.set_nonblocking(true).map_err(failed)?;
+    let port = listener.local_addr().map_err(failed)?.port();
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(failed)?;
+    let routes = Router::new().route("/", get(index)).route("/object.json", get(object)).route("/{*name}", get(file));
+    let routes = routes.layer(from_fn_with_state(site.clone(), guard)).with_state(site);
+    std::thread::spawn(move || {
+        runtime.block_on(async move { axum::serve(tokio::net::TcpListener::from_std(listener)?, routes).await })
+    });
+    Ok(port)
+}
+
+/// Every request passes through here.
+async fn guard(State(site): State<Arc<Site>>, request: Request, next: Next) -> Response {
+    let config = RpcConfig { allowed_hosts: site.host.iter().cloned().collect(), ..RpcConfig::default() };
+    let mut response = if let Some(url) = own_url(&site, &request) {
+        Redirect::temporary(&url).into_response()
+    } else if origin::check(request.headers(), &config).is_ok() {
+        next.run(request).await
+    } else {
+        (StatusCode::FORBIDDEN, "open the URL that `smt-node object dev` has printed").into_response()
+    };
+    let headers = response.headers_mut();
+    headers.entry(header::CONTENT_SECURITY_POLICY).or_insert(HeaderValue::from_static(OWN_POLICY));
+    headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
+    headers.insert(HeaderName::from_static("cross-origin-resource-policy"), HeaderValue::from_static("same-origin"));
+    response
+}
+
+/// Where a browser has to go if it opens a page at another local name than the object's. Other clients have no storage, and get the files anywhere.
+fn own_url(site: &Site, request: &Request) -> Option<String> {
+    let (own, host) = (site.host.as_ref()?, request.headers().get(header::HOST)?.to_str().ok()?);
+    let name = without_port(host);
+    let is_local = ["localhost", "127.0.0.1"].contains(&name) || name.ends_with(".localhost");
+    let is_opened = request.headers().get("sec-fetch-mode").is_some_and(|mode| mode == "navigate");
+    let (port, path) = (host.strip_prefix(name)?, request.uri().path_and_query()?);
+    (is_opened && is_local && name != own).then(|| format!("http://{own}{port}{path}"))
+}
+
+async fn object(State(site): State<Arc<Site>>) -> Response {
+    let text = site.object.lock().unwrap_or_else(PoisonError::into_inner).to_string();
+    ([(header::CONTENT_TYPE, "application/json")], text).into_response()
+}
+
+async fn index(State(site): State<Arc<Site>>, request: Request) -> Response {
+    let name = if site.find("index.html".as_ref()).is_some() { "index.html" } else { "object.html" };
+    file(State(site), UrlPath(name.to_owned()), request).await
+}
+
+async fn file(State(site): State<Arc<Site>>, UrlPath(name): UrlPath<String>, request: Request) -> Response {
+    if let Some(response) = built_in(&name) {
+        return response;
+    }
+    let name = if name.ends_with('/') { name + "index.html" } else { name };
+    match site.find(name.as_ref()) {
+        // The relative links of a folder's page need the slash.
+        Some(path) if path.is_dir() => Redirect::temporary(&format!("{}/", request.uri().path())).into_response(),
+        Some(path) if path.is_file() => match ServeFile::new(path).try_call(request).await {
+            Ok(response) => response.map(Body::new),
+            Err(error) => (StatusCode::INTERNAL_SERVER_ERROR, error.to_string()).into_response(),
+        },
+        _ => (StatusCode::NOT_FOUND, "not found").into_response(),
+    }
+}
+
+fn built_in(name: &str) -> Option<Response> {
+    let mut response = pages::file(&format!("/{name}"), &HeaderMap::new()).filter(|_| BUILT_IN.contains(&name))?;
+    // Here the node is another server than that of the page.
+    let policy = pages::POLICY.replace("connect-src 'self'", "connect-src 'self' ws: wss:");
+    response.headers_mut().insert(header::CONTENT_SECURITY_POLICY, policy.try_into().ok()?);
+    Some(response)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::io::{Read as _, Write as _};
+    use std::os::unix::fs::symlink;
+
+    /// Head and body of the reply.
+    fn load(port: u16, path: &str, headers: &str) -> String {
+        let mut stream = std::net::TcpStream::connect(("127.0.0.1", port)).unwrap();
+        write!(stream, "GET {path} HTTP/1.1\r\n{headers}\r\nConnection: close\r\n\r\n").unwrap();
+        let mut reply = Vec::new();
+        stream.read_to_end(&mut reply).unwrap();
+        String::from_utf8_lossy(&reply).into_owned()
+    }
+
+    #[test]
+    fn all_visible_files_within_web_are_served_and_no_others() {
+        let folder = tempfile::tempdir().unwrap();
+        let at = |name: &str| folder.path().join(name);
+        for name in ["secret", "web/.env", "web/.git/config", "web/a b.png", "web/m.mjs", "web/more/index.html"] {
+            std::fs::create_dir_all(at(name).parent().unwrap()).unwrap();
+            std::fs::write(at(name), b"\x89\xff").unwrap();
+        }
+        for (to, link) in
+            [("..", "web/up"), ("../secret", "web/index.html"), (".env", "web/env"), ("m.mjs", "web/n.mjs")]
+        {
+            symlink(to, at(link)).unwrap();
+        }
+        let port = serve(0, Site::new(folder.path(), Some(b"a"))).unwrap();
+        let get = |path| load(port, path, "Host: localhost");
+        for (path, wanted) in [
+            ("/a%20b.png", "content-type: image/png"),
+            ("/m.mjs", "javascript"),
+            ("/n.mjs", "javascript"),
+            ("/more/", "content-type: text/html"),
+            ("/more", "location: /more/"),
+            ("/", "default-src 'none'"),
+        ] {
+            assert!(get(path).contains(wanted) && get(path).contains("content-security-policy"), "{}", get(path));
+        }
+        let absolute = format!("/{}", at("secret").display());
+        for path in [
+            "/.env",
+            "/%2eenv",
+            "/.git/config",
+            "/env",
+            "/up/secret",
+            "/index.html",
+            "/../secret",
+            "/..%2fsecret",
+            &absolute,
+        ] {
+            assert!(load(port, path, "Host: localhost").starts_with("HTTP/1.1 404"), "{path}");
+        }
+
+        std::fs::remove_dir_all(at("web")).unwrap();
+        symlink(".", at("web")).unwrap();
+        assert!(get("/secret").starts_with("HTTP/1.1 404"));
+    }
+
+    #[test]
+    fn each_object_has_an_origin_that_no_other_page_can_use() {
+        let [site, other] = [b"a", b"b"].map(|identity| Site::new(Path::new("none"), Some(identity)));
+        let [own, other] = [&site, &other].map(|site| site.host.clone().unwrap());
+        let port = serve(0, site).unwrap();
+        let open = |host: &str| load(port, "/?a", &format!("Host: {host}:1\r\nSec-Fetch-Mode: navigate"));
+        for host in ["localhost", "127.0.0.1", &other] {
+            assert!(open(host).contains(&format!("location: http://{own}:1/?a")), "{host}");
+        }
+        assert!(open(&own).starts_with("HTTP/1.1 200") && open("evil.example").starts_with("HTTP/1.1 403"));
+        for headers in
+            ["Host: evil.example", &format!("Host: {other}"), "Host: localhost\r\nOrigin: http://localhost:1"]
+        {
+            assert!(load(port, "/object.json", headers).starts_with("HTTP/1.1 403"), "{headers}");
+        }
+    }
+}

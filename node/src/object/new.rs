@@ -1,0 +1,174 @@
+//! `smt-node object new`: the folder of a new program.
+//!
+//! A program on its own gets a copy of the SDK. Within a Cargo workspace it becomes a member, and all members share one SDK, because cargo refuses
+//! two packages of one name.
+
+use super::session::usage;
+use super::template::{SDK, write};
+use serde::Deserialize;
+use serde_json::{Value, json};
+use smt_base::output::{Exit, Failure, Report};
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+/// The first program.
+const PROGRAM: &str = include_str!("../../../sdk/examples/counter/src/lib.rs");
+
+/// The SDK's package, and its folder in a workspace.
+const PACKAGE: &str = "smt-object";
+
+#[derive(Deserialize)]
+struct Manifest {
+    workspace: Workspace,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Workspace {
+    members: Vec<String>,
+    exclude: Vec<PathBuf>,
+    dependencies: toml::Table,
+}
+
+/// Creates the folder of a new program.
+pub(super) fn create(folder: &Path) -> Result<Report, Failure> {
+    let name = folder.file_name().and_then(|name| name.to_str()).unwrap_or_default();
+    let is_good = name.starts_with(|first: char| first.is_ascii_alphabetic())
+        && name.chars().all(|letter| letter.is_ascii_alphanumeric() || ['-', '_'].contains(&letter));
+    if !is_good {
+        return Err(usage("a program's name has letters, digits, - and _, and begins with a letter"));
+    }
+    if name.replace('_', "-").starts_with(PACKAGE) {
+        return Err(usage(format!("names that begin with {PACKAGE} belong to the SDK: choose another name")));
+    }
+    if folder.exists() {
+        return Err(usage(format!("the folder {} exists already: choose another name", folder.display())));
+    }
+    let above = Path::new(".").join(folder).with_file_name("");
+    let real = std::fs::create_dir_all(&above).and_then(|()| above.canonicalize());
+    let real = real.map_err(|error| Failure::file(&above, &error))?.join(name);
+
+    let shown = folder.display();
+    let mut human = format!("{shown}/src/lib.rs is your program. Next: smt-node object dev {shown}");
+    let (sdk, end) = if let Some((root, workspace)) = workspace_around(&real) {
+        human.insert_str(
+            0,
+            &format!("{name} is a member of the workspace in {}, and shares its SDK.\n", root.display()),
+        );
+        (join(root, &workspace, &real)?, "")
+    } else {
+        copy_sdk(&real.join("sdk"))?;
+        (r#"{ path = "sdk" }"#.to_owned(), "\n[workspace]\n")
+    };
+    let package = format!("[package]\nname = \"{name}\"\nversion = \"0.1.0\"\nedition = \"2024\"\n");
+    write(folder, "Cargo.toml", &format!("{package}\n[dependencies]\n{PACKAGE} = {sdk}\n{end}"))?;
+    write(folder, "src/lib.rs", PROGRAM)?;
+    write(folder, ".gitignore", "target\n")?;
+    Ok(Report::new(human, json!({ "folder": folder })))
+}
+
+fn copy_sdk(to: &Path) -> Result<(), Failure> {
+    SDK.iter().try_for_each(|(path, text)| write(to, path, text))
+}
+
+/// The workspace that a new package in this folder belongs in, and its root.
+fn workspace_around(folder: &Path) -> Option<(&Path, Workspace)> {
+    let read = |root: &Path| toml::from_str::<Manifest>(&std::fs::read_to_string(root.join("Cargo.toml")).ok()?).ok();
+    let (root, Manifest { workspace }) = folder.ancestors().find_map(|root| Some((root, read(root)?)))?;
+    let is_excluded = workspace.exclude.iter().any(|excluded| folder.starts_with(root.join(excluded)));
+    // Readers of the README make their first program within the node's own sources, which have to stay as they are.
+    let is_ours = workspace.members.iter().any(|member| member == "sdk/object/macros");
+    (!is_excluded && !is_ours).then_some((root, workspace))
+}
+
+/// Adds a package to a workspace. Returns how it depends on the SDK, which is copied unless the workspace has one.
+fn join(root: &Path, workspace: &Workspace, folder: &Path) -> Result<String, Failure> {
+    let known = if workspace.dependencies.contains_key(PACKAGE) {
+        Some("{ workspace = true }".to_owned())
+    } else {
+        sdk_of_members(root, folder)
+    };
+    // Cargo knows whether the list of members covers the folder, and edits it if not.
+    let failed = |cause: &str| Failure::text(Exit::Failed, "build", format!("cargo new fails: {}", cause.trim_end()));
+    let output =
+        Command::new("cargo").current_dir(root).args(["new", "--quiet", "--lib", "--vcs=none"]).arg(folder).output();
+    let output = output.map_err(|error| failed(&error.to_string()))?;
+    if !output.status.success() {
+        return Err(failed(&String::from_utf8_lossy(&output.stderr)));
+    }
+    let copy = root.join(PACKAGE);
+    if known.is_none() && !copy.join("Cargo.toml").exists() {
+        copy_sdk(&copy)?;
+    }
+    Ok(known.unwrap_or_else(|| by_path(folder, &copy)))
+}
+
+/// The dependency on the SDK that a member has, written for a package in `folder`.
+fn sdk_of_members(root: &Path, folder: &Path) -> Option<String> {
+    let output =
+        Command::new("cargo").current_dir(root).args(["metadata", "--no-deps", "--format-version=1"]).output().ok()?;
+    let metadata: Value = serde_json::from_slice(&output.stdout).ok()?;
+    let packages = metadata.get("packages")?.as_array()?;
+    let mut dependencies = packages.iter().filter_map(|package| package.get("dependencies")?.as_array()).flatten();
+    let sdk = dependencies.find(|dependency| dependency.get("name").is_some_and(|name| name == PACKAGE))?;
+    let text = |key: &str| sdk.get(key)?.as_str();
+    match text("path") {
+        Some(path) => Some(by_path(folder, path.as_ref())),
+        None => {
+            text("req").filter(|_| text("source").is_some_and(|source| source.starts_with("registry+"))).map(quoted)
+        }
+    }
+}
+
+/// A dependency of the package in `folder` on that in `other`. Both paths are absolute, and the dependency's is relative.
+fn by_path(folder: &Path, other: &Path) -> String {
+    let common = folder.components().zip(other.components()).take_while(|(own, other)| own == other).count();
+    let up = folder.components().skip(common).map(|_| std::path::Component::ParentDir);
+    let path: PathBuf = up.chain(other.components().skip(common)).collect();
+    format!("{{ path = {} }}", quoted(&path.to_string_lossy()))
+}
+
+fn quoted(text: &str) -> String {
+    toml::Value::from(text).to_string()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Creates programs below a manifest, and returns the packages that cargo then finds there.
+    fn members(manifest: &str, programs: &[&str]) -> Vec<String> {
+        let root = tempfile::tempdir().unwrap();
+        write(root.path(), "Cargo.toml", manifest).unwrap();
+        programs.iter().for_each(|program| _ = create(&root.path().join(program)).unwrap());
+        let output = Command::new("cargo")
+            .current_dir(&root)
+            .args(["metadata", "--no-deps", "--format-version=1"])
+            .output()
+            .unwrap();
+        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        let metadata: Value = serde_json::from_slice(&output.stdout).unwrap();
+        let packages = metadata["packages"].as_array().unwrap().iter();
+        let mut names: Vec<String> = packages.map(|package| package["name"].as_str().unwrap().to_owned()).collect();
+        names.sort();
+        names
+    }
+
+    #[test]
+    fn programs_of_one_workspace_share_one_sdk() {
+        let all = ["a", "b", "smt-object", "smt-object-macros"];
+        assert_eq!(members("[workspace]", &["a", "deep/er/b"]), all);
+        assert_eq!(members("[workspace]\nmembers = ['programs/*']", &["programs/a", "programs/b"]), all);
+        assert_eq!(members("[workspace]\nmembers = ['a', 'b']\nexclude = ['c']", &["a", "b", "c"]), all);
+        assert_eq!(members("[workspace.dependencies]\nsmt-object = '0.1'", &["a", "b"]), ["a", "b"]);
+    }
+
+    #[test]
+    fn a_program_within_a_program_uses_its_sdk() {
+        let root = tempfile::tempdir().unwrap();
+        ["a", "a/b"].iter().for_each(|program| _ = create(&root.path().join(program)).unwrap());
+        assert!(
+            std::fs::read_to_string(root.path().join("a/b/Cargo.toml")).unwrap().contains(r#"{ path = "../sdk" }"#)
+        );
+    }
+}
