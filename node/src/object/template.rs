@@ -22,9 +22,6 @@ const PYTHON: [(&str, &str); 29] = files!("../../../sdk/python/smt_client/", "sm
     "error.py" "evidence.py" "form.py" "history.py" "journal.py" "key.py" "locks.py" "network.py" "object.py" "operation.py"
     "payment.py" "poseidon.py" "proofs.py" "py.typed" "registry.py" "reply.py" "requirements.txt" "sender.py" "stream.py" "wallet.py"
 );
-const RUST: [(&str, &str); 8] = files!("../../../sdk/rust/", "smt-client/":
-    "Cargo.toml" "src/connection.rs" "src/data.rs" "src/error.rs" "src/key.rs" "src/lib.rs" "src/object.rs" "src/socket.rs"
-);
 const TYPESCRIPT: [(&str, &str); 3] = [
     // Without it, a CommonJS project would read the library as CommonJS.
     ("smt-client/package.json", "{ \"type\": \"module\", \"main\": \"index.js\", \"private\": true }\n"),
@@ -44,7 +41,7 @@ pub(super) fn library_files(language: Language) -> Vec<(String, String)> {
     let files = match language {
         Language::Typescript => &TYPESCRIPT[..],
         Language::Python => &PYTHON[..],
-        Language::Rust => &RUST[..],
+        Language::Rust => return smt_codegen::rust_library(),
     };
     files.iter().map(|(path, text)| ((*path).to_owned(), (*text).to_owned())).collect()
 }
