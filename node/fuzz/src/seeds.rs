@@ -30,7 +30,6 @@ use smt_types::{
     Address, Bounded, Canonical, Digest, Epoch, NetworkId, ReplicaIndex, Seq, ShardAddress, SignedPayment, Signer as _,
     SnapshotHeader, Succession,
 };
-use smt_wallet::journal::{Journal, Progress};
 use smt_wallet::keystore::{Cost, Keystore};
 use smt_wallet::secret::{Passphrase, Seed};
 use std::cell::RefCell;
@@ -186,7 +185,7 @@ pub fn of(target: &str) -> Vec<Vec<u8>> {
         "settings" => vec![SETTINGS.as_bytes().to_vec()],
         "snapshot" => vec![written("new.snapshot", snapshot)],
         "wallet-key" => vec![written("wallet.key", wallet_key)],
-        "wallet-note" => vec![written("wallet.note", wallet_note)],
+        "wallet-payment" => vec![written("wallet.payment", wallet_payment)],
         "addresses" => vec![written("addresses", |file| records().save(file.parent().unwrap()).unwrap())],
         "store-log" => vec![log()],
         "store-rows" => rows(),
@@ -381,10 +380,11 @@ fn wallet_key(file: &Path) {
     std::fs::rename(store.path(&name), file).unwrap();
 }
 
-fn wallet_note(file: &Path) {
-    let journal = Journal::open(file.parent().unwrap(), NetworkId(7), Address([8; 32])).unwrap();
-    journal.learn(Seq(0), Progress::Certified, "timeout").unwrap();
-    std::fs::rename(journal.path(Seq(0), "note"), file).unwrap();
+fn wallet_payment(file: &Path) {
+    let key = smt_types::crypto::SecretKey::from_seed([7; 32]);
+    let payment = smt_types::Payment::new(NetworkId(7), key.public(), Seq(0), Address([8; 32]), smt_types::Amount(5));
+    std::fs::write(file, format!("{}\n{}\n", hex::encode(payment.sign(&key).to_bytes()), hex::encode("order 1")))
+        .unwrap();
 }
 
 /// The mark and the log of a store after some commits.

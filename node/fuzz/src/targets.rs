@@ -78,7 +78,7 @@ targets! {
     "settings" files::settings, 4 * KIB, MIB, 2_000: "a configuration file";
     "snapshot" files::snapshot, 64 * KIB, 4 * MIB, 3_000: "a snapshot file, to be imported";
     "wallet-key" files::wallet_key, 4 * KIB, MIB, 2_000: "an encrypted key of a wallet";
-    "wallet-note" files::wallet_note, KIB, MIB, 2_000: "what a wallet has noted of a payment";
+    "wallet-payment" files::wallet_payment, KIB, MIB, 2_000: "a payment in a wallet's journal";
     // What a store holds.
     "addresses" files::addresses, 16 * KIB, MIB, 2_000: "the address records kept from the last run";
     "store-log" files::store_log, 128 * KIB, MIB, 20_000: "the write-ahead log, read before the database opens";

@@ -169,7 +169,7 @@ impl Checker {
         let (key, network) = kind.key(choice, genesis)?;
         let no_hash = || Failure::text(Exit::Usage, "no_genesis", "--key and --development need --genesis HASH");
         Ok(Checker {
-            genesis: network.as_ref().map(Network::hash).or(genesis).ok_or_else(no_hash)?,
+            genesis: network.as_ref().map(|network| network.hash()).or(genesis).ok_or_else(no_hash)?,
             key: key.as_ref().map(checked).transpose().map_err(refused)?,
             fee: network.map(|network| network.fee().0),
         })

@@ -11,12 +11,12 @@ use smt_api::methods;
 use smt_api::schema::{ByAddress, QuotaInfo};
 use smt_api::wire::AddressText;
 use smt_base::output::{Exit, Failure, say};
+use smt_client::send::Request;
 use smt_ledger::objects::{MAX_MEMO_UNITS, funding_memo, price_of, units_for};
 use smt_types::address::Hrp;
 use smt_types::crypto::SecretKey;
 use smt_types::limits::UNIT_BYTES;
 use smt_types::{Address, Amount, Prices};
-use smt_wallet::send::Request;
 use std::time::{Duration, Instant};
 
 /// Pause between two looks at a quota.
@@ -124,7 +124,7 @@ impl Purchase {
         let inside = if self.holder.is_object() { self.holder } else { session.registry()? };
         let payee = session.registry_for(&inside);
         let memo = funding_memo(&self.holder, Some(self.target)).into_bytes();
-        let request = Request { payee, amount: self.deposit, memo, again: false, seq: None };
+        let request = Request::new(payee, self.deposit, memo);
         let (network, sponsor) = (session.pinned()?, self.sponsor(session, signer)?);
         let paid = pay(network, &session.remote, sponsor.as_ref().unwrap_or(&signer.key), &request);
         let paid = paid.map_err(|failure| self.explain(session, signer, failure))?;

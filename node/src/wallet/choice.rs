@@ -80,9 +80,7 @@ impl Choice {
 
 /// The wallet's directory: as given, or in the user's data directory.
 pub(crate) fn wallet_dir(given: Option<PathBuf>) -> Result<PathBuf, Failure> {
-    let set = |name: &str| std::env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
     given
-        .or_else(|| set("XDG_DATA_HOME").map(|data| data.join("smt/wallet")))
-        .or_else(|| set("HOME").map(|home| home.join(".local/share/smt/wallet")))
+        .or_else(smt_client::journal::folder::default_folder)
         .ok_or_else(|| Failure::text(Exit::Usage, "no_directory", "HOME is not set: use --wallet-dir"))
 }

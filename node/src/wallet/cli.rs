@@ -2,7 +2,7 @@
 
 use super::choice::Choice;
 use clap::{Args, Subcommand, ValueEnum};
-use smt_api::schema::WaitFor;
+use smt_client::send::Progress;
 use smt_types::{Amount, Digest, NetworkKind, ShardAddress};
 use smt_wallet::keystore::KeyName;
 use smt_wallet::phrase::ACCOUNT_MAX;
@@ -55,6 +55,10 @@ pub enum Action {
     Faucet(Faucet),
     /// Send a payment. After a crash or a timeout, repeat the same command: it continues the same payment
     Send(Send),
+    /// List an account's open payments: signed here, but their outcome was never shown
+    Open(Open),
+    /// Send an account's open payments again, and show the outcome of each. Needs no key. Repeating it is safe
+    Finish(Finish),
     /// List an account's payments, newest first
     History(History),
     /// Fetch a payment's receipt and verify it
@@ -245,6 +249,9 @@ pub struct Send {
     /// When to stop waiting.
     #[command(flatten)]
     pub until: Until,
+    /// Your name for this payment, such as an order's number. All commands with the same key make one payment, for ever
+    #[arg(long, value_name = "TEXT", conflicts_with = "again")]
+    pub idempotency_key: Option<String>,
     /// Pay again, even if the outcome of an earlier equal payment is unknown
     #[arg(long)]
     pub again: bool,
@@ -257,6 +264,25 @@ pub struct Send {
     /// Fail if the node has another genesis. Use it at the first contact with a network of value
     #[arg(long, value_name = "HASH", value_parser = parse_digest)]
     pub genesis_hash: Option<Digest>,
+}
+
+/// Flags of `wallet open`.
+#[derive(Debug, Args)]
+pub struct Open {
+    /// Name of a key, or an address [default: the wallet's only key]
+    #[arg(value_name = "ACCOUNT")]
+    pub account: Option<String>,
+}
+
+/// Flags of `wallet finish`.
+#[derive(Debug, Args)]
+pub struct Finish {
+    /// Name of a key, or an address [default: the wallet's only key]
+    #[arg(value_name = "ACCOUNT")]
+    pub account: Option<String>,
+    /// Longest time to wait, in seconds
+    #[arg(long, value_name = "SECONDS", default_value_t = 30)]
+    pub timeout: u32,
 }
 
 /// Flags of `wallet history`.
@@ -394,15 +420,15 @@ pub enum Wait {
     Proven,
 }
 
-impl From<Wait> for WaitFor {
-    fn from(wait: Wait) -> WaitFor {
+impl From<Wait> for Progress {
+    fn from(wait: Wait) -> Progress {
         match wait {
-            Wait::Received => WaitFor::Received,
-            Wait::Certified => WaitFor::Certified,
-            Wait::Final => WaitFor::Final,
+            Wait::Received => Progress::Received,
+            Wait::Certified => Progress::Certified,
+            Wait::Final => Progress::Final,
             // A proof takes longer than a node keeps a call open: the wallet polls instead.
-            Wait::Snapshotted | Wait::Proven => WaitFor::Snapshotted,
-            Wait::Credited => WaitFor::Credited,
+            Wait::Snapshotted | Wait::Proven => Progress::Snapshotted,
+            Wait::Credited => Progress::Credited,
         }
     }
 }

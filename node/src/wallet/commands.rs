@@ -2,6 +2,7 @@
 
 mod faucet;
 mod keys;
+mod open;
 mod payments;
 mod proofs;
 mod queries;
@@ -66,6 +67,8 @@ pub fn run(command: WalletCommand) -> Result<Report, Failure> {
         Action::Balance(flags) => queries::balance(&context, &flags),
         Action::Faucet(flags) => faucet::faucet(&context, &flags),
         Action::Send(flags) => payments::send(&context, &flags),
+        Action::Open(flags) => open::list(&context, &flags),
+        Action::Finish(flags) => open::finish(&context, &flags),
         Action::History(flags) => queries::history(&context, flags),
         Action::Receipt(flags) => proofs::receipt(&context, &flags),
         Action::Sign(flags) => payments::sign(&context, &flags),

@@ -192,6 +192,24 @@ fn unfinished_exits_3_and_the_same_command_goes_on() {
 }
 
 #[test]
+fn open_payments_are_listed_and_finished_and_a_key_pays_once() {
+    let home = Home::new();
+    let send = |rest: &str| format!("wallet send --key-file @key --to {} --timeout 0 {rest}", payee());
+    let (open, finish) = (format!("wallet open {}", own()), format!("wallet finish {} --timeout 0", own()));
+    home.node.fault([Fault::LoseRequest, Fault::LoseReply]);
+    assert_eq!(home.fails(&send("--amount all --idempotency-key order")).0, Exit::Unfinished);
+    assert_eq!(home.fails(&finish), (Exit::Unfinished, "outcome_unknown".into()));
+    assert_eq!(home.json(&open)["payments"][0]["idempotency_key"], "order");
+    let finished = home.json(&finish)["payments"][0].clone();
+    assert_eq!((&finished["outcome"], &finished["amount"]), (&"paid".into(), &"1000".into()));
+    assert!(home.json(&open)["payments"].as_array().unwrap().is_empty());
+    let again = home.json(&send("--amount all --idempotency-key order"));
+    assert_eq!((&again["id"], &again["resumed"]), (&finished["id"], &true.into()));
+    assert_eq!(home.fails(&send("--amount 6 --idempotency-key order")), failed("idempotency_mismatch"));
+    assert_eq!(home.node.applied().len(), 1);
+}
+
+#[test]
 fn what_was_paid_is_in_the_history_at_once() {
     let home = Home::new();
     let send = |amount: u64| format!("wallet send --key-file @key --to {} --amount {amount} --timeout 0", payee());

@@ -1,13 +1,12 @@
 //! The wallet against real replicas, where it needs more than a receipt.
 
 use crate::support::net::{LONG, Local, PROGRAM, Process, node, turn};
-use smt_api::schema::WaitFor;
+use smt_client::send::{Patience, Progress, SendError, Sent};
 use smt_ledger::history::Fate;
-use smt_types::{PaymentId, Seq, ShardAddress, SignedPayment};
-use smt_wallet::journal::Journal;
+use smt_types::{ShardAddress, SignedPayment};
 use smt_wallet::network::Network;
 use smt_wallet::remote::Remote;
-use smt_wallet::send::{Patience, SendError, Sender, Sent};
+use smt_wallet::send::Sender;
 use std::sync::Barrier;
 
 /// A wallet of its own, at one of the replicas.
@@ -26,10 +25,8 @@ impl Wallet {
     /// `wallet submit`.
     fn submit(&self, signed: &SignedPayment) -> Result<Sent, SendError> {
         let network = Network::contact(self.dir.path(), &self.remote, None).unwrap();
-        let journal = Journal::open(network.dir(), network.id(), signed.payment.payer.address()).unwrap();
-        let on_resend = |_: Seq, _: PaymentId| {};
-        let sender = Sender { endpoint: &self.remote, network: &network, journal, on_resend: &on_resend };
-        sender.submit(signed, Patience::new(WaitFor::Final, LONG))
+        let sender = Sender::new(&self.remote, &network, signed.payment.payer.address());
+        sender.submit(signed, Patience::new(Progress::Final, LONG))
     }
 }
 
@@ -62,7 +59,7 @@ fn committee_shows_what_took_a_seq() {
             [Err(SendError::Dead { fate: Fate::Void, .. }), Err(SendError::Dead { fate: Fate::Void, .. })] => void += 1,
             [Ok(sent), Err(SendError::Dead { fate: Fate::Payment(other), .. })]
             | [Err(SendError::Dead { fate: Fate::Payment(other), .. }), Ok(sent)] => {
-                assert!(ids.contains(&other) && sent.payment.payment.id() == other);
+                assert!(ids.contains(&other) && sent.entry.signed.payment.id() == other);
                 kept += 1;
             }
             other => panic!("seq {seq}: {other:?}"),

@@ -3,13 +3,14 @@
 
 use crate::support::paynode::{Fault, PayNode, payer};
 use proptest::prelude::*;
-use smt_api::schema::{Stage, WaitFor};
+use smt_api::schema::Stage;
 use smt_api::{ErrorKind, RpcError};
+use smt_client::journal::{Journal, JournalError, PlanError};
+use smt_client::send::{Patience, Progress, Request, SendError, Sent};
 use smt_ledger::history::Fate;
-use smt_types::{Address, Amount, PaymentId, Seq};
-use smt_wallet::journal::{Journal, JournalError, PlanError, Progress};
-use smt_wallet::network::{Network, NetworkError, verify_receipt};
-use smt_wallet::send::{Patience, Request, SendError, Sender, Sent};
+use smt_types::{Address, Amount, Seq};
+use smt_wallet::network::{Network, NetworkError};
+use smt_wallet::send::Sender;
 use std::path::Path;
 use std::time::Duration;
 
@@ -19,28 +20,26 @@ const ONCE: Duration = Duration::ZERO;
 const LONG: Duration = Duration::from_secs(20);
 
 fn request(amount: u64) -> Request {
-    Request { payee: Address([9; 32]), amount: Amount(amount), memo: b"hi".to_vec(), again: false, seq: None }
+    Request::new(Address([9; 32]), Amount(amount), b"hi".to_vec())
 }
 
 fn journal(dir: &Path, node: &PayNode) -> Journal {
-    let network = Network::contact(dir, node, None).unwrap();
-    Journal::open(network.dir(), network.id(), payer().public().address()).unwrap_or_else(|e| panic!("{dir:?}: {e}"))
+    Network::contact(dir, node, None).unwrap().journal(payer().public().address())
 }
 
-pub fn run(dir: &Path, node: &PayNode, request: &Request, wait: WaitFor, time: Duration) -> Result<Sent, SendError> {
+pub fn run(dir: &Path, node: &PayNode, request: &Request, wait: Progress, time: Duration) -> Result<Sent, SendError> {
     let network = Network::contact(dir, node, None).unwrap();
-    let on_resend = |_: Seq, _: PaymentId| {};
-    let sender = Sender { endpoint: node, network: &network, journal: journal(dir, node), on_resend: &on_resend };
+    let sender = Sender::new(node, &network, payer().public().address());
     let outcome = sender.send(&payer(), request, Patience::new(wait, time));
     if let Ok(sent) = &outcome {
         // What the command does once it has printed.
-        sender.journal.reported(sent.payment.payment.seq).unwrap();
+        sender.journal.reported(sent.entry.seq()).unwrap();
     }
     outcome
 }
 
 fn pay(dir: &Path, node: &PayNode, amount: u64) -> Result<Sent, SendError> {
-    run(dir, node, &request(amount), WaitFor::Final, ONCE)
+    run(dir, node, &request(amount), Progress::Final, ONCE)
 }
 
 #[test]
@@ -48,10 +47,11 @@ fn payment_is_paid_with_a_receipt_that_verifies_and_is_kept() {
     let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
     for amount in [5, 6] {
         let sent = pay(dir.path(), &node, amount).unwrap();
-        assert_eq!((sent.stage, sent.epoch, sent.resumed), (Stage::Final, Some(4), false));
+        let paid = sent.paid.unwrap();
+        assert_eq!((sent.stage, paid.epoch, sent.resumed), (Progress::Final, 4, false));
         let network = Network::contact(dir.path(), &node, None).unwrap();
-        let kept = journal(dir.path(), &node).receipt(sent.payment.payment.seq).unwrap();
-        assert_eq!(kept, sent.receipt);
+        let kept = journal(dir.path(), &node).receipt(sent.entry.seq()).unwrap();
+        assert_eq!(kept, Some(paid.receipt));
         assert!(network.verify(&kept.unwrap()).is_ok());
     }
     // The same request after its outcome was told is a second payment.
@@ -80,8 +80,8 @@ fn patient_command_sends_until_it_works() {
     let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
     let busy = RpcError::new(ErrorKind::Overloaded, "busy");
     node.fault([Fault::LoseReply, Fault::Answer(busy), Fault::Only(Stage::Certified)]);
-    let sent = run(dir.path(), &node, &request(5), WaitFor::Final, LONG).unwrap();
-    assert_eq!((sent.stage, node.shown(), node.applied().len()), (Stage::Final, 4, 1));
+    let sent = run(dir.path(), &node, &request(5), Progress::Final, LONG).unwrap();
+    assert_eq!((sent.stage, node.shown(), node.applied().len()), (Progress::Final, 4, 1));
 }
 
 #[test]
@@ -89,13 +89,13 @@ fn again_pays_once_more_but_first_what_is_in_the_way() {
     let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
     node.fault([Fault::LoseRequest]);
     pay(dir.path(), &node, 5).unwrap_err();
-    let sent = run(dir.path(), &node, &Request { again: true, ..request(5) }, WaitFor::Final, ONCE).unwrap();
-    assert_eq!((sent.payment.payment.seq, sent.resent.len()), (Seq(1), 1));
+    let sent = run(dir.path(), &node, &Request { again: true, ..request(5) }, Progress::Final, ONCE).unwrap();
+    assert_eq!((sent.entry.seq(), sent.resent.len()), (Seq(1), 1));
     assert_eq!(node.applied().len(), 2);
 }
 
 #[test]
-fn nothing_new_is_signed_while_an_earlier_payment_is_not_certified() {
+fn nothing_new_is_signed_while_an_earlier_payment_has_no_outcome() {
     let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
     let unavailable = RpcError::new(ErrorKind::ShardUnavailable, "no quorum");
     node.fault([Fault::LoseRequest, Fault::LoseRequest, Fault::Answer(unavailable)]);
@@ -103,9 +103,9 @@ fn nothing_new_is_signed_while_an_earlier_payment_is_not_certified() {
     for _ in 0..2 {
         assert!(matches!(pay(dir.path(), &node, 6), Err(SendError::InTheWay { seq: Seq(0), .. })));
     }
-    assert_eq!(journal(dir.path(), &node).notes().unwrap().len(), 1);
+    assert_eq!(journal(dir.path(), &node).seqs().unwrap().len(), 1);
     let sent = pay(dir.path(), &node, 6).unwrap();
-    assert_eq!((sent.payment.payment.seq, sent.resent.len()), (Seq(1), 1));
+    assert_eq!((sent.entry.seq(), sent.resent.len()), (Seq(1), 1));
     node.assert_one_payment_per_seq();
 }
 
@@ -123,23 +123,25 @@ fn receipt_that_proves_nothing_is_not_a_payment() {
 #[test]
 fn receipt_fails_with_any_bit_flipped() {
     let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
-    let receipt = pay(dir.path(), &node, 5).unwrap().receipt.unwrap();
+    let receipt = pay(dir.path(), &node, 5).unwrap().paid.unwrap().receipt;
+    let network = |node: &PayNode| smt_client::Network::trusted(node.genesis.clone(), Default::default());
+    let own = network(&node);
     // One bit of every byte here; the types' own tests try all bits.
     for at in 0..receipt.len() {
         let mut bytes = receipt.clone();
         bytes[at] ^= 1 << (at % 8);
-        assert!(verify_receipt(&node.genesis, &bytes).is_err(), "byte {at}");
+        assert!(own.verify(&bytes).is_err(), "byte {at}");
     }
-    assert!(verify_receipt(&PayNode::new(7, 1).genesis, &receipt).is_err());
-    assert!(verify_receipt(&node.genesis, &receipt).is_ok());
+    assert!(network(&PayNode::new(7, 1)).verify(&receipt).is_err());
+    assert!(own.verify(&receipt).is_ok());
 }
 
 #[test]
 fn final_payment_is_paid_even_if_more_was_waited_for() {
     let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
     node.fault([Fault::Only(Stage::Final)]);
-    let outcome = run(dir.path(), &node, &request(5), WaitFor::Credited, ONCE);
-    assert!(matches!(outcome, Err(SendError::Unfinished { stage: Some(Stage::Final), .. })), "{outcome:?}");
+    let outcome = run(dir.path(), &node, &request(5), Progress::Credited, ONCE);
+    assert!(matches!(outcome, Err(SendError::Unfinished { stage: Some(Progress::Final), .. })), "{outcome:?}");
     assert!(journal(dir.path(), &node).receipt(Seq(0)).unwrap().is_some());
 }
 
@@ -148,8 +150,8 @@ fn certified_is_not_paid() {
     let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
     node.fault([Fault::Only(Stage::Certified)]);
     let outcome = pay(dir.path(), &node, 5);
-    assert!(matches!(outcome, Err(SendError::Unfinished { stage: Some(Stage::Certified), .. })));
-    assert_eq!(journal(dir.path(), &node).note(Seq(0)).unwrap().progress, Progress::Certified);
+    assert!(matches!(outcome, Err(SendError::Unfinished { stage: Some(Progress::Certified), .. })));
+    assert!(journal(dir.path(), &node).note(Seq(0)).unwrap().is_certified);
 }
 
 #[test]
@@ -163,7 +165,7 @@ fn seq_taken_by_another_payment_is_told_once_and_then_passed() {
     assert!(matches!(pay(dir.path(), &node, 5), Err(SendError::Dead { seq: Seq(0), .. })));
     journal(dir.path(), &node).reported(Seq(0)).unwrap();
     let sent = pay(dir.path(), &node, 5).unwrap();
-    assert_eq!((sent.payment.payment.seq, sent.resumed), (Seq(1), false));
+    assert_eq!((sent.entry.seq(), sent.resumed), (Seq(1), false));
 }
 
 #[test]
@@ -172,7 +174,7 @@ fn refused_payment_keeps_its_seq_and_is_sent_again_as_it_is() {
     for fault in [Fault::Answer(strange), Fault::End(Stage::Rejected)] {
         let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
         node.fault([fault.clone(), fault]);
-        let outcome = run(dir.path(), &node, &request(5), WaitFor::Final, LONG);
+        let outcome = run(dir.path(), &node, &request(5), Progress::Final, LONG);
         assert!(matches!(outcome, Err(SendError::Rejected { seq: Seq(0), .. })));
         assert!(matches!(pay(dir.path(), &node, 6), Err(SendError::InTheWay { seq: Seq(0), .. })));
         assert!(pay(dir.path(), &node, 5).unwrap().resumed);
@@ -185,12 +187,12 @@ fn void_ends_a_payment_and_expired_does_not() {
     let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
     node.fault([Fault::LoseRequest]);
     pay(dir.path(), &node, 5).unwrap_err();
-    node.void_next(&journal(dir.path(), &node).payment(Seq(0)).unwrap().unwrap());
+    node.void_next(&journal(dir.path(), &node).entry(Seq(0)).unwrap().unwrap().signed);
     node.fault([Fault::End(Stage::Expired)]);
-    let outcome = run(dir.path(), &node, &request(5), WaitFor::Final, LONG);
+    let outcome = run(dir.path(), &node, &request(5), Progress::Final, LONG);
     assert!(matches!(outcome, Err(SendError::Dead { seq: Seq(0), fate: Fate::Void, .. })), "{outcome:?}");
     journal(dir.path(), &node).reported(Seq(0)).unwrap();
-    assert_eq!(pay(dir.path(), &node, 5).unwrap().payment.payment.seq, Seq(1));
+    assert_eq!(pay(dir.path(), &node, 5).unwrap().entry.seq(), Seq(1));
 }
 
 #[test]
@@ -199,7 +201,7 @@ fn key_used_elsewhere_goes_on_from_the_endpoints_seq() {
     for amount in 1..4 {
         pay(elsewhere.path(), &node, amount).unwrap();
     }
-    assert_eq!(pay(dir.path(), &node, 9).unwrap().payment.payment.seq, Seq(3));
+    assert_eq!(pay(dir.path(), &node, 9).unwrap().entry.seq(), Seq(3));
     node.assert_one_payment_per_seq();
 }
 
@@ -209,16 +211,16 @@ fn endpoint_that_is_behind_cannot_make_us_sign_a_used_seq() {
     pay(dir.path(), &node, 1).unwrap();
     pay(dir.path(), &node, 2).unwrap();
     node.claim_next_seq(Some(0));
-    assert_eq!(pay(dir.path(), &node, 3).unwrap().payment.payment.seq, Seq(2));
+    assert_eq!(pay(dir.path(), &node, 3).unwrap().entry.seq(), Seq(2));
     // Signed far ahead by the user's word: held by the node; nothing is signed below it without his word either.
-    run(dir.path(), &node, &Request { seq: Some(Seq(9)), ..request(4) }, WaitFor::Final, ONCE).unwrap_err();
+    run(dir.path(), &node, &Request { seq: Some(Seq(9)), ..request(4) }, Progress::Final, ONCE).unwrap_err();
     let gap = PlanError::Gap { missing: Seq(3), held: Seq(9) };
     assert!(matches!(pay(dir.path(), &node, 5), Err(SendError::Plan(found)) if found == gap));
     let asked = Request { seq: Some(Seq(3)), ..request(5) };
-    assert_eq!(run(dir.path(), &node, &asked, WaitFor::Final, ONCE).unwrap().payment.payment.seq, Seq(3));
+    assert_eq!(run(dir.path(), &node, &asked, Progress::Final, ONCE).unwrap().entry.seq(), Seq(3));
     let used = Request { seq: Some(Seq(1)), ..request(8) };
     assert!(matches!(
-        run(dir.path(), &node, &used, WaitFor::Final, ONCE),
+        run(dir.path(), &node, &used, Progress::Final, ONCE),
         Err(SendError::Plan(PlanError::Used { .. }))
     ));
     node.assert_one_payment_per_seq();
@@ -235,14 +237,14 @@ fn hopeless_requests_are_refused_before_anything_is_signed() {
         (request(1_001), ErrorKind::InsufficientFunds),
     ];
     for (request, kind) in cases {
-        let outcome = run(dir.path(), &node, &request, WaitFor::Final, ONCE);
+        let outcome = run(dir.path(), &node, &request, Progress::Final, ONCE);
         assert!(
             matches!(&outcome, Err(SendError::Refused { kind: found, .. }) if *found == kind.word()),
             "{outcome:?}"
         );
     }
     assert_eq!(node.shown(), 0);
-    assert!(journal(dir.path(), &node).notes().unwrap().is_empty());
+    assert!(journal(dir.path(), &node).seqs().unwrap().is_empty());
 }
 
 #[test]
@@ -255,9 +257,9 @@ fn another_genesis_of_the_same_number_is_refused_until_the_old_one_is_forgotten(
     assert!(matches!(Network::contact(dir.path(), &node, wanted), Err(NetworkError::Hash { .. })));
     let away = Network::forget(dir.path(), node.genesis.network).unwrap();
     assert!(away.join("pin.json").exists());
-    assert_eq!(pay(dir.path(), &other, 5).unwrap().payment.payment.seq, Seq(0));
+    assert_eq!(pay(dir.path(), &other, 5).unwrap().entry.seq(), Seq(0));
     // A third network of another number has a journal of its own.
-    assert_eq!(pay(dir.path(), &PayNode::new(8, 0), 5).unwrap().payment.payment.seq, Seq(0));
+    assert_eq!(pay(dir.path(), &PayNode::new(8, 0), 5).unwrap().entry.seq(), Seq(0));
 }
 
 #[test]
@@ -275,15 +277,13 @@ fn submitting_another_payment_at_a_seq_of_ours_is_refused() {
     let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
     let sent = pay(dir.path(), &node, 5).unwrap();
     let network = Network::contact(dir.path(), &node, None).unwrap();
-    let on_resend = |_: Seq, _: PaymentId| {};
-    let sender =
-        Sender { endpoint: &node, network: &network, journal: journal(dir.path(), &node), on_resend: &on_resend };
-    let mut other = sent.payment.payment.clone();
+    let sender = Sender::new(&node, &network, payer().public().address());
+    let mut other = sent.entry.signed.payment.clone();
     other.amount = Amount(6);
-    let outcome = sender.submit(&other.sign(&payer()), Patience::new(WaitFor::Final, ONCE));
+    let outcome = sender.submit(&other.sign(&payer()), Patience::new(Progress::Final, ONCE));
     assert!(matches!(outcome, Err(SendError::Journal(JournalError::OtherPayment { .. }))));
     // The same bytes again are always fine.
-    assert!(sender.submit(&sent.payment, Patience::new(WaitFor::Final, ONCE)).is_ok());
+    assert!(sender.submit(&sent.entry.signed, Patience::new(Progress::Final, ONCE)).is_ok());
     node.assert_one_payment_per_seq();
 }
 
@@ -295,7 +295,7 @@ fn two_processes_paying_at_once_take_turns() {
             let (dir, node) = (dir.path(), &node);
             scope.spawn(move || {
                 for n in 0..3 {
-                    run(dir, node, &request(1 + wallet * 3 + n), WaitFor::Final, LONG).unwrap();
+                    run(dir, node, &request(1 + wallet * 3 + n), Progress::Final, LONG).unwrap();
                 }
             });
         }
@@ -304,6 +304,64 @@ fn two_processes_paying_at_once_take_turns() {
     amounts.sort_unstable();
     assert_eq!(amounts, (1..=12).collect::<Vec<_>>());
     node.assert_one_payment_per_seq();
+}
+
+fn keyed(key: &str, amount: u64) -> Request {
+    Request { idempotency_key: Some(key.into()), ..request(amount) }
+}
+
+#[test]
+fn idempotency_key_stands_for_one_payment_for_ever() {
+    let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
+    let send = |request: &Request, time| run(dir.path(), &node, request, Progress::Final, time);
+    node.fault([Fault::LoseReply]);
+    send(&keyed("a", 5), ONCE).unwrap_err();
+    // Equal terms without the key, or with another, are other payments.
+    assert!(!send(&request(5), ONCE).unwrap().resumed);
+    let at_once: Vec<_> = std::thread::scope(|scope| {
+        let threads: Vec<_> = (0..4).map(|_| scope.spawn(|| send(&keyed("b", 5), LONG).unwrap())).collect();
+        threads.into_iter().map(|thread| thread.join().unwrap()).collect()
+    });
+    assert!(at_once.iter().all(|sent| sent.entry.seq() == Seq(2)));
+    assert_eq!(at_once.iter().filter(|sent| !sent.resumed).count(), 1);
+    for _ in 0..2 {
+        let sent = send(&keyed("a", 5), ONCE).unwrap();
+        assert_eq!((sent.entry.seq(), sent.resumed), (Seq(0), true));
+    }
+    assert!(matches!(send(&keyed("a", 6), ONCE), Err(SendError::Mismatch { seq: Seq(0), .. })));
+    for bad in [String::new(), "x".repeat(256)] {
+        assert!(matches!(send(&keyed(&bad, 5), ONCE), Err(SendError::Refused { kind: "invalid_value", .. })));
+    }
+    assert_eq!(node.applied().len(), 3);
+}
+
+#[test]
+fn idempotency_key_of_a_void_payment_stays_void() {
+    let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
+    let send = |key| run(dir.path(), &node, &keyed(key, 5), Progress::Final, ONCE);
+    node.fault([Fault::LoseRequest]);
+    send("a").unwrap_err();
+    node.void_next(&journal(dir.path(), &node).entry(Seq(0)).unwrap().unwrap().signed);
+    for _ in 0..2 {
+        assert!(matches!(send("a"), Err(SendError::Dead { fate: Fate::Void, .. })));
+        journal(dir.path(), &node).reported(Seq(0)).unwrap();
+    }
+    assert_eq!(send("b").unwrap().entry.seq(), Seq(1));
+}
+
+#[test]
+fn genesis_file_is_verified_against_the_hash() {
+    let reply = |node: &PayNode| serde_json::json!(smt_wallet::endpoint::Endpoint::genesis(node).unwrap());
+    let (node, other) = (PayNode::new(7, 0), PayNode::new(7, 1));
+    let hash = smt_wallet::network::genesis_hash(&node.genesis).unwrap();
+    assert_eq!(smt_client::Network::from_reply(&reply(&node), Some(hash)).unwrap().genesis(), &node.genesis);
+    for field in ["file", "root", "hash"] {
+        let mut forged = reply(&node);
+        forged[field] = reply(&other)[field].clone();
+        for wanted in [None, Some(hash)] {
+            assert_eq!(smt_client::Network::from_reply(&forged, wanted).unwrap_err().kind, "wrong_network", "{field}");
+        }
+    }
 }
 
 /// That something else took the seq.

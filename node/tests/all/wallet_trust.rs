@@ -2,14 +2,17 @@
 
 use crate::support::paynode::{PayNode, payer};
 use crate::wallet_send::run;
+use serde_json::json;
 use smt_api::schema::{self, Account, GenesisReply, History, NodeInfo, Proof, SeqProof, Stage, Submitted, WaitFor};
 use smt_api::wire::Decimal;
 use smt_api::{ErrorKind, RpcError};
+use smt_client::blocking::block_on;
+use smt_client::network::ProofError;
+use smt_client::send::{Patience, Progress, Request, SendError, Sent};
 use smt_types::{Address, Amount, Canonical, NetworkId, PaymentId, Purpose, Seq, ShardAddress, SignedPayment};
-use smt_wallet::endpoint::{CallError, Endpoint};
-use smt_wallet::journal::Journal;
-use smt_wallet::network::{Network, NetworkError, ProofError};
-use smt_wallet::send::{Patience, Request, SendError, Sender, Sent};
+use smt_wallet::endpoint::{Blocking, CallError, Endpoint};
+use smt_wallet::network::{Network, NetworkError};
+use smt_wallet::send::Sender;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -107,18 +110,16 @@ impl Endpoint for Liar<'_> {
 }
 
 fn request(amount: u64) -> Request {
-    Request { payee: Address([9; 32]), amount: Amount(amount), memo: Vec::new(), again: false, seq: None }
+    Request::new(Address([9; 32]), Amount(amount), Vec::new())
 }
 
 /// What `wallet send` does, up to remembering what it has told.
-fn send(dir: &Path, endpoint: &dyn Endpoint, request: &Request, wait: WaitFor) -> Result<Sent, SendError> {
+fn send(dir: &Path, endpoint: &dyn Endpoint, request: &Request, wait: Progress) -> Result<Sent, SendError> {
     let network = Network::contact(dir, endpoint, None).unwrap();
-    let journal = Journal::open(network.dir(), network.id(), payer().public().address()).unwrap();
-    let on_resend = |_: Seq, _: PaymentId| {};
-    let sender = Sender { endpoint, network: &network, journal, on_resend: &on_resend };
+    let sender = Sender::new(endpoint, &network, payer().public().address());
     let outcome = sender.send(&payer(), request, Patience::new(wait, Duration::ZERO));
     let told = match &outcome {
-        Ok(sent) => Some(sent.payment.payment.seq),
+        Ok(sent) => Some(sent.entry.seq()),
         Err(SendError::Dead { seq, .. }) => Some(*seq),
         Err(_) => None,
     };
@@ -138,15 +139,15 @@ fn no_lie_about_a_payment_makes_a_second_one() {
     for (lie, keeps) in lies.flat_map(|lie| [(lie.clone(), false), (lie, true)]) {
         let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
         let liar = Liar::new(&node, lie.clone(), keeps);
-        for wait in [WaitFor::Final, WaitFor::Received, WaitFor::Received, WaitFor::Certified, WaitFor::Credited] {
+        for wait in [Progress::Final, Progress::Received, Progress::Received, Progress::Certified, Progress::Credited] {
             if let Ok(sent) = send(dir.path(), &liar, &request(5), wait) {
-                assert_eq!((sent.receipt, sent.payment.payment.seq), (None, Seq(0)), "{lie:?}: paid without a receipt");
+                assert_eq!((sent.paid.clone(), sent.entry.seq()), (None, Seq(0)), "{lie:?}: paid without a receipt");
             }
         }
         // The truth at last: one payment, whatever was said of it before.
         liar.is_honest.store(true, Ordering::Relaxed);
-        let sent = send(dir.path(), &liar, &request(5), WaitFor::Final).unwrap_or_else(|e| panic!("{lie:?}: {e}"));
-        assert!(sent.receipt.is_some());
+        let sent = send(dir.path(), &liar, &request(5), Progress::Final).unwrap_or_else(|e| panic!("{lie:?}: {e}"));
+        assert!(sent.paid.is_some());
         // With a stage the user was told that it is on its way: the last command is a payment of its own then.
         let was_accepted = matches!(lie, Lie::Stage(Stage::Received | Stage::Certified));
         assert_eq!(node.applied().len(), 1 + usize::from(was_accepted), "{lie:?}, kept back: {keeps}");
@@ -155,42 +156,53 @@ fn no_lie_about_a_payment_makes_a_second_one() {
 }
 
 #[test]
+fn payment_that_was_only_said_to_be_certified_is_sent_again_before_the_next() {
+    let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
+    send(dir.path(), &Liar::new(&node, Lie::Stage(Stage::Certified), true), &request(5), Progress::Certified).unwrap();
+    assert_eq!(send(dir.path(), &node, &request(6), Progress::Final).unwrap().resent.len(), 1);
+    assert_eq!(node.applied().len(), 2);
+}
+
+#[test]
 fn next_seq_counts_once_the_committee_has_signed_it() {
     let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
     let liar = Liar { ahead: 2, ..Liar::new(&node, Lie::Error(ErrorKind::Overloaded), true) };
     // A state in which it is so, signed by others than the committee.
     for amount in [1, 2] {
-        send(tempfile::tempdir().unwrap().path(), &liar.forger, &request(amount), WaitFor::Final).unwrap();
+        send(tempfile::tempdir().unwrap().path(), &liar.forger, &request(amount), Progress::Final).unwrap();
     }
-    let outcome = send(dir.path(), &liar, &request(5), WaitFor::Final);
+    let outcome = send(dir.path(), &liar, &request(5), Progress::Final);
     assert!(matches!(outcome, Err(SendError::NextSeq { said: Seq(2), shown: Seq(0) })), "{outcome:?}");
     liar.is_honest.store(true, Ordering::Relaxed);
-    assert_eq!(send(dir.path(), &liar, &request(5), WaitFor::Final).unwrap().payment.payment.seq, Seq(0));
+    assert_eq!(send(dir.path(), &liar, &request(5), Progress::Final).unwrap().entry.seq(), Seq(0));
     assert_eq!(node.shown(), 1, "nothing was signed before");
     // Shown by the committee, it counts: the key was used elsewhere.
     let elsewhere = tempfile::tempdir().unwrap();
-    assert_eq!(send(elsewhere.path(), &liar, &request(6), WaitFor::Final).unwrap().payment.payment.seq, Seq(1));
+    assert_eq!(send(elsewhere.path(), &liar, &request(6), Progress::Final).unwrap().entry.seq(), Seq(1));
 }
 
 #[test]
 fn a_committee_that_is_known_to_have_closed_is_not_believed() {
     // The thief has the keys of genesis.
     let (dir, node, thief) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0), PayNode::new(7, 0));
-    let elsewhere = send(tempfile::tempdir().unwrap().path(), &thief, &request(1), WaitFor::Final).unwrap();
-    let slot = elsewhere.payment.payment.slot();
-    let fate =
-        || Network::contact(dir.path(), &thief, None).unwrap().fate(&thief, &slot, &thief.signed_state().seq(&slot));
+    let elsewhere = send(tempfile::tempdir().unwrap().path(), &thief, &request(1), Progress::Final).unwrap();
+    let slot = elsewhere.entry.signed.payment.slot();
+    let fate = || {
+        let network = Network::contact(dir.path(), &thief, None).unwrap();
+        block_on(network.fate(&Blocking(&thief), &slot, &json!(thief.signed_state().seq(&slot))))
+    };
     fate().unwrap();
     // A hand-over of another genesis teaches nothing.
     let forger = PayNode::new(7, 1);
     forger.replace_seat();
     let network = Network::contact(dir.path(), &node, None).unwrap();
-    network.next_seq(&forger, &slot.payer, &forger.signed_state().account(&slot.payer)).unwrap_err();
+    block_on(network.next_seq(&Blocking(&forger), &slot.payer, &json!(forger.signed_state().account(&slot.payer))))
+        .unwrap_err();
     fate().unwrap();
     // The key was used elsewhere, so the wallet needs a state of the new committee.
-    send(tempfile::tempdir().unwrap().path(), &node, &request(2), WaitFor::Final).unwrap();
+    send(tempfile::tempdir().unwrap().path(), &node, &request(2), Progress::Final).unwrap();
     node.replace_seat();
-    assert_eq!(send(dir.path(), &node, &request(5), WaitFor::Final).unwrap().payment.payment.seq, Seq(1));
+    assert_eq!(send(dir.path(), &node, &request(5), Progress::Final).unwrap().entry.seq(), Seq(1));
     assert!(matches!(fate(), Err(ProofError::Closed(smt_types::Epoch(5)))));
 }
 
@@ -198,15 +210,15 @@ fn a_committee_that_is_known_to_have_closed_is_not_believed() {
 fn seq_of_ones_own_choice_is_no_way_round_an_equal_payment() {
     let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
     let liar = Liar::new(&node, Lie::Error(ErrorKind::Overloaded), true);
-    send(dir.path(), &liar, &request(5), WaitFor::Final).unwrap_err();
+    send(dir.path(), &liar, &request(5), Progress::Final).unwrap_err();
     let elsewhere = Request { seq: Some(Seq(3)), ..request(5) };
-    let outcome = send(dir.path(), &liar, &elsewhere, WaitFor::Final);
+    let outcome = send(dir.path(), &liar, &elsewhere, Progress::Final);
     assert!(matches!(outcome, Err(SendError::Equal { asked: Seq(3), seq: Seq(0), .. })), "{outcome:?}");
     // Its own seq goes on with it, and another content is another payment.
     let own = Request { seq: Some(Seq(0)), ..request(5) };
-    assert!(matches!(send(dir.path(), &liar, &own, WaitFor::Final), Err(SendError::Unfinished { seq: Seq(0), .. })));
+    assert!(matches!(send(dir.path(), &liar, &own, Progress::Final), Err(SendError::Unfinished { seq: Seq(0), .. })));
     let again = Request { again: true, ..elsewhere };
-    assert!(matches!(send(dir.path(), &liar, &again, WaitFor::Final), Err(SendError::InTheWay { seq: Seq(0), .. })));
+    assert!(matches!(send(dir.path(), &liar, &again, Progress::Final), Err(SendError::InTheWay { seq: Seq(0), .. })));
 }
 
 #[test]
@@ -214,17 +226,17 @@ fn seq_that_is_passed_without_a_trace_has_a_way_out() {
     let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
     // Paid, and nobody keeps anything of it any more.
     let liar = Liar::new(&node, Lie::Error(ErrorKind::Pruned), false);
-    send(dir.path(), &liar, &request(5), WaitFor::Final).unwrap_err();
+    send(dir.path(), &liar, &request(5), Progress::Final).unwrap_err();
     let pruned = Liar { has_pruned: true, ..liar };
     for _ in 0..2 {
-        let outcome = send(dir.path(), &pruned, &request(5), WaitFor::Final);
+        let outcome = send(dir.path(), &pruned, &request(5), Progress::Final);
         assert!(matches!(outcome, Err(SendError::Unshown { seq: Seq(0), is_passed: true, .. })), "{outcome:?}");
     }
     assert_eq!(node.applied().len(), 1);
     // It is in nobody's way: other payments go on, and the same one by the user's word.
-    assert_eq!(send(dir.path(), &pruned, &request(6), WaitFor::Final).unwrap().payment.payment.seq, Seq(1));
+    assert_eq!(send(dir.path(), &pruned, &request(6), Progress::Final).unwrap().entry.seq(), Seq(1));
     let again = Request { again: true, ..request(5) };
-    assert_eq!(send(dir.path(), &pruned, &again, WaitFor::Final).unwrap().payment.payment.seq, Seq(2));
+    assert_eq!(send(dir.path(), &pruned, &again, Progress::Final).unwrap().entry.seq(), Seq(2));
 }
 
 #[test]
@@ -232,11 +244,11 @@ fn equal_payments_at_once_are_as_many_payments() {
     let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
     drop(Network::contact(dir.path(), &node, None).unwrap());
     let paid: Vec<Sent> = std::thread::scope(|scope| {
-        let pay = || run(dir.path(), &node, &request(5), WaitFor::Final, Duration::from_secs(20)).unwrap();
+        let pay = || run(dir.path(), &node, &request(5), Progress::Final, Duration::from_secs(20)).unwrap();
         let commands: Vec<_> = (0..10).map(|_| scope.spawn(pay)).collect();
         commands.into_iter().map(|command| command.join().unwrap()).collect()
     });
-    assert!(paid.iter().all(|sent| !sent.resumed && sent.receipt.is_some()));
+    assert!(paid.iter().all(|sent| !sent.resumed && sent.paid.is_some()));
     assert_eq!(node.applied().len(), 10);
     node.assert_one_payment_per_seq();
 }

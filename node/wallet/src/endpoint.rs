@@ -1,7 +1,11 @@
 //! The wallet's interface to a node: a JSON-RPC client in the program, a script in tests.
 
+use futures::future::BoxFuture;
+use serde_json::{Value, json};
 use smt_api::error::RpcError;
 use smt_api::schema::{Account, GenesisReply, HandOvers, History, NodeInfo, Proof, SeqProof, Submitted, WaitFor};
+use smt_client::endpoint::Query;
+use smt_client::send::Progress;
 use smt_types::{PaymentId, ShardAddress, SignedPayment};
 use std::time::Duration;
 
@@ -47,9 +51,9 @@ impl CallError {
 }
 
 /// A node that takes payments and queries. The wallet does not trust it where money is at stake: it verifies receipts
-/// and everything that permits signing a payment again ([`signed`](crate::signed)), and never uses a seq twice. Every
+/// and everything that permits signing a payment again ([`smt_client::send`]), and never uses a seq twice. Every
 /// call may fail with [`CallError`].
-pub trait Endpoint {
+pub trait Endpoint: Sync {
     /// `smt_nodeInfo`.
     fn node_info(&self) -> Result<NodeInfo, CallError>;
     /// `smt_getGenesis`.
@@ -68,4 +72,54 @@ pub trait Endpoint {
     fn hand_overs(&self, shard: ShardAddress) -> Result<HandOvers, CallError>;
     /// `smt_getReceipt`: the receipt's bytes, not yet verified.
     fn receipt(&self, id: PaymentId) -> Result<Vec<u8>, CallError>;
+}
+
+/// An endpoint as `smt-client` uses it. Its futures block, so run them with [`smt_client::blocking::block_on`].
+pub struct Blocking<'a>(pub &'a dyn Endpoint);
+
+impl Blocking<'_> {
+    fn answer(&self, query: Query<'_>) -> Result<Value, CallError> {
+        Ok(match query {
+            Query::Account(address) => json!(self.0.account(&address.to_string())?),
+            Query::Submit(signed, wait, timeout) => match self.0.submit(signed, wait_for(wait), timeout) {
+                // A proxy may answer with a page of its own, and still have passed the payment on.
+                Err(CallError::Protocol(text)) => return Err(CallError::Transport(text)),
+                submitted => json!(submitted?),
+            },
+            Query::Receipt(id) => json!({ "receipt": hex::encode(self.0.receipt(id)?) }),
+            Query::Proof(address) => json!(self.0.proof(&address.to_string())?),
+            Query::SeqProof(id) => json!(self.0.seq_proof(id)?),
+            Query::HandOvers(shard) => json!(self.0.hand_overs(shard)?),
+        })
+    }
+}
+
+impl smt_client::endpoint::Endpoint for Blocking<'_> {
+    fn ask<'a>(&'a self, query: Query<'a>) -> BoxFuture<'a, smt_client::Result<Value>> {
+        Box::pin(async move { Ok(self.answer(query)?) })
+    }
+
+    /// A command keeps its node, and tells the user at once what is wrong with it.
+    fn fail_over(&self) -> bool {
+        false
+    }
+}
+
+impl From<CallError> for smt_client::Error {
+    fn from(error: CallError) -> smt_client::Error {
+        let plain = smt_client::Error::new(error.kind(), error.to_string());
+        let plain = smt_client::Error { retryable: error.retryable(), ..plain };
+        let CallError::Rpc(RpcError { message, stage, details, .. }) = error else { return plain };
+        smt_client::Error { message, details, stage: stage.map(|stage| stage.word().to_owned()), ..plain }
+    }
+}
+
+fn wait_for(stage: Progress) -> WaitFor {
+    match stage {
+        Progress::Received => WaitFor::Received,
+        Progress::Certified => WaitFor::Certified,
+        Progress::Final => WaitFor::Final,
+        Progress::Snapshotted | Progress::Proven => WaitFor::Snapshotted,
+        Progress::Credited => WaitFor::Credited,
+    }
 }

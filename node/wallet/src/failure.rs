@@ -1,26 +1,33 @@
 //! The wallet's errors as outcomes of its commands.
 
 use crate::endpoint::CallError;
-use crate::journal::{Journal, JournalError, PlanError};
 use crate::keystore::KeystoreError;
 use crate::names::NamesError;
-use crate::network::{NetworkError, ProofError};
+use crate::network::NetworkError;
 use crate::secret::SecretError;
-use crate::send::{SendError, Waits};
 use serde_json::Value;
 use smt_api::error::ErrorKind;
 use smt_base::output::{Exit, Failure, Reported, chain};
-use smt_ledger::history::Fate;
+use smt_client::journal::{Journal, JournalError, PlanError};
+use smt_client::network::ProofError;
+use smt_client::send::{SendError, Waits};
 use smt_types::Seq;
+use smt_types::proof::Fate;
 
-/// A payment whose outcome is reported.
+/// Payments whose outcomes are reported.
 #[derive(Debug)]
-pub struct ReportedPayment(pub Journal, pub Seq);
+pub struct ReportedPayments(pub Journal, pub Vec<Seq>);
 
-impl Reported for ReportedPayment {
+impl Reported for ReportedPayments {
     fn note(&self) -> Result<(), Failure> {
-        Ok(self.0.reported(self.1)?)
+        self.1.iter().try_for_each(|seq| self.0.reported(*seq)).map_err(IntoFailure::into_failure)
     }
+}
+
+/// `Into<Failure>` for the errors of `smt-client`, which knows nothing of commands.
+pub trait IntoFailure {
+    /// The error with its exit code and advice.
+    fn into_failure(self) -> Failure;
 }
 
 impl From<SecretError> for Failure {
@@ -54,17 +61,21 @@ impl From<KeystoreError> for Failure {
     }
 }
 
-impl From<JournalError> for Failure {
-    fn from(error: JournalError) -> Failure {
-        let (exit, kind) = match error {
-            JournalError::OtherPayment { .. } => (Exit::Failed, "seq_given_out"),
-            JournalError::Foreign { .. } => (Exit::Failed, "wrong_network"),
-            JournalError::Damaged { .. } => (Exit::Failed, "damaged"),
-            JournalError::Busy(_) => (Exit::Unfinished, "busy"),
-            JournalError::File { .. } => (Exit::Failed, "file"),
-        };
-        Failure::new(exit, kind, &error)
+impl IntoFailure for JournalError {
+    fn into_failure(self) -> Failure {
+        journal_failure(&self)
     }
+}
+
+fn journal_failure(error: &JournalError) -> Failure {
+    let (exit, kind) = match error {
+        JournalError::OtherPayment { .. } => (Exit::Failed, "seq_given_out"),
+        JournalError::Foreign { .. } => (Exit::Failed, "wrong_network"),
+        JournalError::Damaged { .. } => (Exit::Failed, "damaged"),
+        JournalError::Busy => (Exit::Unfinished, "busy"),
+        JournalError::File { .. } => (Exit::Failed, "file"),
+    };
+    Failure::new(exit, kind, error)
 }
 
 impl From<CallError> for Failure {
@@ -78,6 +89,7 @@ impl From<NetworkError> for Failure {
     fn from(error: NetworkError) -> Failure {
         let kind = match error {
             NetworkError::Call(inner) => return inner.into(),
+            NetworkError::Pin(inner) => return inner.into_failure(),
             NetworkError::OtherGenesis { .. } | NetworkError::Hash { .. } => "other_genesis",
             NetworkError::Number { .. } => "wrong_network",
             NetworkError::Unknown(_) => "unknown_network",
@@ -105,31 +117,21 @@ impl From<NamesError> for Failure {
     }
 }
 
-impl From<ProofError> for Failure {
-    fn from(error: ProofError) -> Failure {
-        Failure::new(Exit::Failed, "receipt_refused", &error)
+impl IntoFailure for ProofError {
+    fn into_failure(self) -> Failure {
+        Failure::new(Exit::Failed, "receipt_refused", &self)
     }
 }
 
-impl From<PlanError> for Failure {
-    fn from(error: PlanError) -> Failure {
-        let kind = match error {
-            PlanError::Gap { .. } => "seq_gap",
-            PlanError::Used { .. } => "seq_used",
-            PlanError::Exhausted => "seq_exhausted",
-        };
-        Failure::new(Exit::Failed, kind, &error)
-    }
-}
-
-impl From<SendError> for Failure {
-    fn from(error: SendError) -> Failure {
+impl IntoFailure for SendError {
+    fn into_failure(self) -> Failure {
+        let error = self;
         let with_payment = |failure: Failure, seq: Seq, id: String| failure.with("seq", seq.to_string()).with("id", id);
         match &error {
             SendError::Refused { kind, .. } => Failure::new(Exit::Failed, kind, &error),
-            SendError::Call(cause) => {
-                let exit = if cause.retryable() { Exit::Unfinished } else { Exit::Failed };
-                Failure::new(exit, cause.kind(), &error)
+            SendError::Call(cause) | SendError::Signer(cause) => {
+                let exit = if cause.retryable { Exit::Unfinished } else { Exit::Failed };
+                Failure::new(exit, &cause.kind, &error)
             }
             SendError::InTheWay { seq, id, cause } => {
                 let unfinished = matches!(**cause, SendError::Unfinished { .. });
@@ -148,15 +150,25 @@ impl From<SendError> for Failure {
                          the same genesis, run smt-node wallet forget, then pay again"
                     ),
                 };
-                let failure = Failure::text(Exit::Unfinished, cause.kind(), format!("{}\n{more}", chain(&error)));
+                let failure = Failure::text(Exit::Unfinished, &cause.kind, format!("{}\n{more}", chain(&error)));
                 let stage = stage.map(|stage| Value::from(stage.word())).unwrap_or_default();
                 with_payment(failure, *seq, id.to_string()).with("stage", stage)
             }
-            SendError::NextSeq { .. } => Failure::new(Exit::Unfinished, "next_seq_not_shown", &error),
-            SendError::Equal { .. } => Failure::new(Exit::Failed, "equal_payment", &error),
+            SendError::NextSeq { .. } => {
+                Failure::text(Exit::Unfinished, "next_seq_not_shown", format!("{error} (--rpc URL)"))
+            }
+            SendError::Equal { .. } => {
+                let text =
+                    format!("{error}. To continue the first payment, omit --seq. To pay again anyway, add --again");
+                Failure::text(Exit::Failed, "equal_payment", text)
+            }
+            SendError::Mismatch { seq, id } => {
+                with_payment(Failure::new(Exit::Failed, "idempotency_mismatch", &error), *seq, id.to_string())
+            }
             SendError::Dead { seq, id, fate } => {
                 let kind = if *fate == Fate::Void { ErrorKind::SlotVoid } else { ErrorKind::SeqUsed };
-                let text = format!("{error}\nrepeat the command to pay again");
+                let text =
+                    format!("{error}\nto pay again, repeat the command; if it has an idempotency key, with a new one");
                 with_payment(Failure::text(Exit::Failed, kind.word(), text), *seq, id.to_string())
             }
             SendError::Unshown { seq, id, is_passed, .. } => {
@@ -171,7 +183,7 @@ impl From<SendError> for Failure {
                 with_payment(Failure::text(exit, "not_shown", format!("{error}\n{more}")), *seq, id.to_string())
             }
             SendError::Rejected { seq, id, cause } => {
-                with_payment(Failure::new(Exit::Failed, cause.kind(), &error), *seq, id.to_string())
+                with_payment(Failure::new(Exit::Failed, &cause.kind, &error), *seq, id.to_string())
             }
             SendError::Unproven { seq, id, .. } => {
                 with_payment(Failure::new(Exit::Failed, "receipt_refused", &error), *seq, id.to_string())
@@ -179,11 +191,11 @@ impl From<SendError> for Failure {
             SendError::Confused { seq, id, .. } => {
                 with_payment(Failure::new(Exit::Failed, "confused_endpoint", &error), *seq, id.to_string())
             }
-            SendError::Journal(_) | SendError::Plan(_) => match error {
-                SendError::Journal(inner) => inner.into(),
-                SendError::Plan(inner) => inner.into(),
-                other => Failure::new(Exit::Failed, "failed", &other),
-            },
+            SendError::Plan(plan @ PlanError::Gap { missing, .. }) => {
+                Failure::text(Exit::Failed, plan.kind(), format!("{plan}. To use seq {missing}, add --seq {missing}"))
+            }
+            SendError::Plan(plan) => Failure::new(Exit::Failed, plan.kind(), plan),
+            SendError::Journal(inner) => journal_failure(inner),
         }
     }
 }

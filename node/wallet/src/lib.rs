@@ -4,26 +4,20 @@
 //! | --- | --- |
 //! | [`secret`], [`keystore`] | reading secrets, storing keys encrypted |
 //! | [`phrase`] | recovery phrases, and the keys that follow from them |
-//! | [`journal`] | stores every signed payment before it is sent; knows the next seq |
-//! | [`network`] | the pinned genesis; verifies receipts offline |
+//! | [`network`] | the pinned genesis |
 //! | [`names`] | the user's names for networks, with their endpoints and a default |
-//! | [`signed`] | what committees have signed about an account and its payments |
 //! | [`endpoint`], [`remote`] | the interface to a node |
-//! | [`send`] | sends payments, also after a crash |
+//! | [`send`] | runs the rules of [`smt_client::send`] against such a node |
 //! | `failure` | the exit code and the advice for each error |
 //!
 //! Invariants: a secret is never on the command line, in the environment, in a message or in an unencrypted file that
-//! the user has not asked for. A payment is on disk before it leaves the process and is always sent as the same bytes. No second payment
-//! is ever signed at its seq. A payment counts as paid only with a receipt verified against the pinned genesis. An
-//! equal payment is signed only if the committee's signatures prove that the first will never be applied, or if the
-//! user demands it.
+//! the user has not asked for. The rules for payments, the journal and all verification are those of [`smt_client`].
 //!
 //! The wallet's directory has `keys/<name>.json`, `networks.json`, `networks/<number>/{pin.json, genesis}` and
-//! `networks/<number>/<address>/…` (see [`journal`]). Directories have mode 0700, files 0600.
+//! `networks/<number>/<address>/…` (see [`smt_client::journal`]). Directories have mode 0700, files 0600.
 
 pub mod endpoint;
 mod failure;
-pub mod journal;
 pub mod keystore;
 pub mod names;
 pub mod network;
@@ -31,9 +25,8 @@ pub mod phrase;
 pub mod remote;
 pub mod secret;
 pub mod send;
-pub mod signed;
 
-pub use failure::ReportedPayment;
+pub use failure::{IntoFailure, ReportedPayments};
 
 use secret::Seed;
 use smt_types::Address;

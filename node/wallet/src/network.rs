@@ -2,50 +2,39 @@
 //!
 //! A payment names its network by a 32-bit number, and so does the journal. The first contact pins this number to a
 //! genesis hash and stores the genesis file. Later, an endpoint with the same number but another genesis is refused: a
-//! payment signed for it would be valid in both networks. Receipts are verified against the committees of the pinned
-//! genesis and the hand-overs that lead on from them.
+//! payment signed for it would be valid in both networks. [`smt_client::Network`] verifies receipts and proofs against it.
 
-use crate::endpoint::{CallError, Endpoint};
+use crate::endpoint::{Blocking, CallError, Endpoint};
+use crate::remote::Remote;
+use smt_api::methods;
+use smt_api::schema::{GenesisReply, ObjectProofQuery};
 use smt_base::durable;
-use smt_genesis::plan::DEVELOPMENT_NUMBERS;
-
-use serde::{Deserialize, Serialize};
-use smt_api::schema::GenesisReply;
-use smt_ledger::history::SlotProofError;
-use smt_ledger::{AccountProofError, GenesisState, LedgerError};
+use smt_base::output::{Exit, Failure};
+use smt_client::blocking::block_on;
+use smt_client::journal::folder::{Pin, network_dir};
+use smt_client::journal::{Journal, JournalError};
+use smt_ledger::{GenesisState, LedgerError};
 use smt_types::address::Hrp;
 use smt_types::genesis::{GenesisError, MAX_GENESIS_BYTES};
-use smt_types::header::HeaderError;
-use smt_types::receipt::{FinalPayment, MAX_RECEIPT_BYTES, ReceiptError};
-use smt_types::{
-    Address, Canonical, Committee, DecodeError, Digest, Epoch, Genesis, NetworkId, RealChecker, Receipt, ShardAddress,
-};
+use smt_types::{Address, Canonical, Digest, Genesis, NetworkId, NetworkKind, SnapshotHeader};
 use std::io;
+use std::ops::Deref;
 use std::path::{Path, PathBuf};
 
-/// Version of the pin file.
-const VERSION: u32 = 1;
-
-/// Longest pin file, in bytes.
-const PIN_BYTES_MAX: usize = 4_096;
-
-/// A network whose genesis is known.
+/// A network whose genesis is pinned.
 #[derive(Clone, Debug)]
 pub struct Network {
     dir: PathBuf,
-    hash: Digest,
-    genesis: Genesis,
+    verified: smt_client::Network,
     news: Option<String>,
 }
 
-#[derive(Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Pin {
-    version: u32,
-    network: u32,
-    genesis_hash: String,
-    /// Digest of the stored file: cheap to check at each start. The genesis hash would need all accounts.
-    file_digest: String,
+impl Deref for Network {
+    type Target = smt_client::Network;
+
+    fn deref(&self) -> &smt_client::Network {
+        &self.verified
+    }
 }
 
 /// Why a network is refused.
@@ -111,6 +100,9 @@ pub enum NetworkError {
     /// Its accounts are invalid.
     #[error("the genesis is invalid")]
     State(#[from] LedgerError),
+    /// Its pin cannot be read or written.
+    #[error(transparent)]
+    Pin(#[from] JournalError),
     /// A stored file is damaged.
     #[error("{} is damaged: {reason}", path.display())]
     Damaged {
@@ -140,39 +132,6 @@ fn advice(network: NetworkId, is_development: bool) -> String {
     }
 }
 
-/// Why a receipt or proof is refused.
-#[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
-pub enum ProofError {
-    /// The bytes are malformed.
-    #[error("malformed: {0}")]
-    Decode(#[from] DecodeError),
-    /// This network has no such shard.
-    #[error("it belongs to shard {0}, which this network does not have")]
-    Shard(ShardAddress),
-    /// The genesis has no valid committee for the shard.
-    #[error("the genesis is invalid")]
-    Genesis(#[from] GenesisError),
-    /// The genesis has an invalid verifying key.
-    #[error("the genesis is invalid")]
-    Key(#[from] smt_genesis::NetworkKeyError),
-    /// The receipt is invalid.
-    #[error("the receipt is invalid: {0}")]
-    Receipt(#[from] ReceiptError),
-    /// The committee has not signed the snapshot header.
-    #[error("the committee has not signed the state: {0}")]
-    Header(#[from] HeaderError),
-    /// The committee that signed has closed since.
-    #[error("the state is signed by a committee that has closed with epoch {0}")]
-    Closed(Epoch),
-    /// The signed state does not prove the account.
-    #[error("the signed state does not prove the account: {0}")]
-    Account(#[from] Box<AccountProofError>),
-    /// The signed state does not prove what took the seq.
-    #[error("the signed state does not prove what took the seq: {0}")]
-    Seq(#[from] SlotProofError),
-}
-
 /// The genesis hash, which identifies a network in answers, flags and messages.
 ///
 /// Takes one hash per account and about 1 ms per shard and replica.
@@ -195,27 +154,6 @@ pub fn read_genesis(bytes: &[u8], wanted: Option<Digest>) -> Result<(Genesis, Di
         Some(wanted) if wanted != found => Err(NetworkError::Hash { found, wanted: wanted.to_string() }),
         _ => Ok((genesis, found)),
     }
-}
-
-/// Verifies a receipt against the committee of its shard in `genesis`, offline. Takes about 1 ms per replica of the
-/// committee and q + 1 signature checks, and as much again for each hand-over.
-///
-/// # Errors
-/// [`ProofError`].
-pub fn verify_receipt(genesis: &Genesis, bytes: &[u8]) -> Result<(Receipt, FinalPayment), ProofError> {
-    let receipt = Receipt::from_bytes(bytes, MAX_RECEIPT_BYTES)?;
-    let shown = receipt.verify(&committee(genesis, receipt.header.shard)?, &RealChecker)?;
-    Ok((receipt, shown))
-}
-
-/// The committee of a shard. Verifying its keys takes about 1 ms per replica.
-fn committee(genesis: &Genesis, shard: ShardAddress) -> Result<Committee, ProofError> {
-    let (_, keys) = ShardAddress::all(genesis.level)
-        .zip(genesis.committees.iter())
-        .find(|(candidate, _)| *candidate == shard)
-        .ok_or(ProofError::Shard(shard))?;
-    let committee = Committee::new(genesis.network, shard, keys.to_vec());
-    Ok(committee.map_err(|error| GenesisError::Committee(shard, error))?)
 }
 
 impl Network {
@@ -268,7 +206,7 @@ impl Network {
             return Err(unknown());
         };
         for entry in entries.flatten() {
-            if matches!(read_pin(&entry.path()), Ok(Some(pinned)) if pinned.hash == hash) {
+            if matches!(Pin::read(&entry.path()), Ok(Some(pinned)) if pinned.hash == hash) {
                 return Network::load(&entry.path());
             }
         }
@@ -299,7 +237,7 @@ impl Network {
     }
 
     fn load(dir: &Path) -> Result<Network, NetworkError> {
-        let Some(Pinned { hash, file }) = read_pin(dir)? else {
+        let Some(Pin { hash, file }) = Pin::read(dir)? else {
             return Err(NetworkError::Unknown(format!("the network of {}", dir.display())));
         };
         let path = dir.join("genesis");
@@ -315,19 +253,17 @@ impl Network {
         if genesis.file_digest() != file {
             return Err(damaged(&path, "its hash differs from the pinned one"));
         }
-        Ok(Network { dir: dir.to_owned(), hash, genesis, news: None })
+        Ok(Network {
+            dir: dir.to_owned(),
+            verified: smt_client::Network::trusted(genesis, hash).stored_in(dir),
+            news: None,
+        })
     }
 
     /// Its number.
     #[must_use]
     pub fn id(&self) -> NetworkId {
-        self.genesis.network
-    }
-
-    /// Its genesis hash.
-    #[must_use]
-    pub fn hash(&self) -> Digest {
-        self.hash
+        self.genesis().network
     }
 
     /// A notice for the user if the network is new to the wallet, with its genesis hash.
@@ -336,16 +272,10 @@ impl Network {
         self.news.as_deref()
     }
 
-    /// Its genesis.
-    #[must_use]
-    pub fn genesis(&self) -> &Genesis {
-        &self.genesis
-    }
-
     /// The fee of each payment. It comes from the pinned genesis, so no endpoint can misstate it.
     #[must_use]
     pub fn fee(&self) -> smt_types::Amount {
-        self.genesis.limits.fee()
+        self.genesis().limits.fee()
     }
 
     /// The directory of its journals.
@@ -357,7 +287,7 @@ impl Network {
     /// The prefix of its addresses.
     #[must_use]
     pub fn hrp(&self) -> Hrp {
-        self.genesis.hrp()
+        self.genesis().hrp()
     }
 
     /// An address with this network's prefix.
@@ -366,21 +296,26 @@ impl Network {
         address.to_bech32(self.hrp())
     }
 
-    /// Checks a receipt against the pinned genesis, and remembers its hand-overs.
-    ///
-    /// # Errors
-    /// [`ProofError`].
-    pub fn verify(&self, receipt: &[u8]) -> Result<(Receipt, FinalPayment), ProofError> {
-        let (receipt, shown) = verify_receipt(&self.genesis, receipt)?;
-        if !receipt.hand_overs.is_empty() {
-            self.learn(&mut self.succession(receipt.header.shard)?, &receipt.hand_overs);
-        }
-        Ok((receipt, shown))
+    /// An account's journal.
+    #[must_use]
+    pub fn journal(&self, payer: Address) -> Journal {
+        Journal::open(&self.dir, self.id(), payer)
     }
 
-    /// The committee of a shard in the pinned genesis.
-    pub(super) fn committee(&self, shard: ShardAddress) -> Result<Committee, ProofError> {
-        committee(&self.genesis, shard)
+    /// The value at `key` of an object's state, proven under the returned header, which the object's committee has signed.
+    ///
+    /// # Errors
+    /// The node's error, or `proof_refused`.
+    pub fn object_value(
+        &self,
+        remote: &Remote,
+        object: &Address,
+        key: &[u8],
+    ) -> Result<(Option<Vec<u8>>, SnapshotHeader), Failure> {
+        let query = ObjectProofQuery { object: self.show(object).into(), key: key.to_vec().into() };
+        let reply = serde_json::json!(remote.call::<methods::GetObjectProof>(&query)?);
+        let proven = block_on(self.verified.object_value(&Blocking(remote), object, key, &reply));
+        proven.map_err(|error| Failure::new(Exit::Failed, "proof_refused", &error))
     }
 }
 
@@ -402,14 +337,18 @@ fn meet(
 /// The directory of a network, unless its number is pinned to another genesis.
 fn dir_for(wallet_dir: &Path, network: NetworkId, found: Digest) -> Result<PathBuf, NetworkError> {
     let dir = network_dir(wallet_dir, network);
-    match read_pin(&dir)? {
-        Some(Pinned { hash: pinned, .. }) if pinned != found => Err(other_genesis(&dir, network, pinned, found)),
+    match Pin::read(&dir)? {
+        Some(Pin { hash: pinned, .. }) if pinned != found => Err(other_genesis(&dir, network, pinned, found)),
         _ => Ok(dir),
     }
 }
 
 fn other_genesis(dir: &Path, network: NetworkId, pinned: Digest, found: Digest) -> NetworkError {
-    let is_development = Network::load(dir).is_ok_and(|network| network.genesis.is_development());
+    let is_development = match Network::load(dir) {
+        Ok(pinned) => pinned.genesis().is_development(),
+        // The library pins a network without storing its genesis.
+        Err(_) => NetworkKind::of_number(network) == NetworkKind::Development,
+    };
     NetworkError::OtherGenesis { network, pinned, found: found.to_string(), is_development }
 }
 
@@ -420,20 +359,20 @@ fn adopt(dir: PathBuf, network: NetworkId, hash: Digest, file: &[u8], is_named: 
     if genesis.network != network {
         return Err(NetworkError::Number { found: genesis.network, wanted: network });
     }
-    let is_new = read_pin(&dir)?.is_none();
-    // A signature names only the network's number. So a development genesis with the number of a network of value would make the user
-    // sign payments that are valid there.
-    let has_value = !genesis.is_development() || network.0 < DEVELOPMENT_NUMBERS;
-    if is_new && !is_named && has_value {
+    let is_new = Pin::read(&dir)?.is_none();
+    let verified = smt_client::Network::trusted(genesis, hash).stored_in(&dir);
+    if is_new && !is_named && !verified.is_development() {
         return Err(NetworkError::Unnamed(network));
     }
-    genesis.check()?;
-    durable::make_dir(&dir).map_err(|source| file_error(&dir, source))?;
+    // Another process may be pinning it at the same time.
+    let pinned = Pin { hash, file: verified.genesis().file_digest() }.keep(&dir)?;
+    if pinned.hash != hash {
+        return Err(other_genesis(&dir, network, pinned.hash, hash));
+    }
     let path = dir.join("genesis");
-    durable::replace(&path, &genesis.to_bytes()).map_err(|source| file_error(&path, source))?;
-    pin(&dir, network, hash, genesis.file_digest())?;
+    durable::replace(&path, &verified.genesis().to_bytes()).map_err(|source| file_error(&path, source))?;
     let news = is_new.then(|| first_contact(&dir, network, hash, is_named));
-    Ok(Network { dir, hash, genesis, news })
+    Ok(Network { dir, verified, news })
 }
 
 /// The notice about a new network.
@@ -441,55 +380,11 @@ fn first_contact(dir: &Path, network: NetworkId, hash: Digest, is_named: bool) -
     let source = if is_named { "" } else { ", according to the endpoint" };
     let mut text = format!("network {network} is new to this wallet; its genesis hash is {hash}{source}");
     let others = dir.parent().and_then(|networks| std::fs::read_dir(networks).ok()).into_iter().flatten().flatten();
-    let others = others.filter(|entry| entry.path() != dir && matches!(read_pin(&entry.path()), Ok(Some(_))));
+    let others = others.filter(|entry| entry.path() != dir && matches!(Pin::read(&entry.path()), Ok(Some(_))));
     if others.count() > 0 {
         text.push_str(". Payments in other networks stay there. `smt-node dev` without --state creates a new network at each start");
     }
     text
-}
-
-/// The directory of a network's data.
-#[must_use]
-pub fn network_dir(wallet_dir: &Path, network: NetworkId) -> PathBuf {
-    wallet_dir.join("networks").join(network.to_string())
-}
-
-fn pin(dir: &Path, network: NetworkId, hash: Digest, file: Digest) -> Result<(), NetworkError> {
-    let path = dir.join("pin.json");
-    let pin = Pin { version: VERSION, network: network.0, genesis_hash: hash.to_hex(), file_digest: file.to_hex() };
-    let bytes = serde_json::to_vec(&pin).map_err(|error| damaged(&path, error))?;
-    match durable::create(&path, &bytes) {
-        // Another process pinned it at the same time.
-        Err(error) if error.kind() == io::ErrorKind::AlreadyExists => match read_pin(dir)? {
-            Some(pinned) if pinned.hash == hash => Ok(()),
-            Some(pinned) => Err(other_genesis(dir, network, pinned.hash, hash)),
-            None => Err(damaged(&path, "it was deleted while being read")),
-        },
-        outcome => outcome.map_err(|source| file_error(&path, source)),
-    }
-}
-
-/// The content of a pin file.
-struct Pinned {
-    hash: Digest,
-    file: Digest,
-}
-
-fn read_pin(dir: &Path) -> Result<Option<Pinned>, NetworkError> {
-    let path = dir.join("pin.json");
-    let bytes = match durable::read(&path, PIN_BYTES_MAX) {
-        Ok(bytes) => bytes,
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-        Err(source) => return Err(file_error(&path, source)),
-    };
-    let pin: Pin = serde_json::from_slice(&bytes).map_err(|error| damaged(&path, error))?;
-    if pin.version != VERSION {
-        return Err(damaged(&path, format!("it has version {}, but this program reads {VERSION}", pin.version)));
-    }
-    match (Digest::from_hex(&pin.genesis_hash), Digest::from_hex(&pin.file_digest)) {
-        (Some(hash), Some(file)) => Ok(Some(Pinned { hash, file })),
-        _ => Err(damaged(&path, "its digests must be 64 hex digits each")),
-    }
 }
 
 fn damaged(path: &Path, reason: impl std::fmt::Display) -> NetworkError {

@@ -10,8 +10,8 @@ mod sampler_client;
 
 use sampler_client::{Colour, Sample, blocking::Sampler};
 use serde_json::{Value, json};
-use smt_client::blocking::{Connection, Iter};
-use smt_client::{Address, Event, Key, Operation, Result, Signer, Signing};
+use smt_client::blocking::{Connection, Iter, Wallet};
+use smt_client::{Address, Event, Key, Operation, Payment, Result, Signer, Signing};
 use std::path::Path;
 use std::{fs, io, thread, time::Duration};
 
@@ -47,6 +47,7 @@ struct Runner {
     watched: Option<Iter<i32>>,
     operations: Option<Iter<Operation>>,
     events: Option<Iter<Event<i32>>>,
+    incoming: Option<Iter<Payment>>,
 }
 
 /// What `connect` makes.
@@ -108,6 +109,8 @@ impl Runner {
             "watch" => self.watched = Some(self.sampler().total().watch()),
             "follow" => self.operations = Some(self.sampler().operations(step.0[1].as_u64())?),
             "events" => self.events = Some(self.sampler().on_added(step.0[1].as_u64())?),
+            "incoming" => self.incoming = Some(self.connection().incoming(step.text(1).parse()?, step.0[2].as_str())),
+            "received" => return next(&mut self.incoming).map(payment),
             "watched" => return Ok(json!(next(&mut self.watched)?)),
             "operation" => return next(&mut self.operations).map(operation),
             "event" => {
@@ -164,6 +167,43 @@ impl Runner {
                 let outcomes = connection.finish_calls()?.into_iter();
                 outcomes.map(|(_, outcome)| answer(outcome.map(|outcome| outcome.answer))).collect()
             }
+            _ => self.use_wallet(step)?,
+        })
+    }
+
+    fn use_wallet(&self, step: &Step) -> Result<Value> {
+        let (connection, client) = (self.connection(), self.client());
+        let (signer, folder) = (&*client.signer, client.options["folder"].as_str().map(Path::new));
+        let wallet = || Wallet::new(&connection, signer, folder);
+        // The terms begin at `at`.
+        let pay = |at: usize, wait| {
+            let (payee, amount, memo) = (step.text(at).parse()?, step.number(at + 1), step.text(at + 2));
+            let paid = match step.0[5].as_str() {
+                Some(key) => wallet().pay_once(key, payee, amount, memo, wait),
+                None => wallet().pay(payee, amount, memo, wait),
+            };
+            paid.map(payment)
+        };
+        Ok(match step.text(0) {
+            "faucet" => json!(wallet().faucet(step.number(1))?),
+            "balance" => json!(wallet().balance()?),
+            "pay" => pay(1, serde_json::from_value(step.0[4].clone()).unwrap())?,
+            "pay together" => json!(together(step.number(1), |_| pay(2, smt_client::Stage::Final))?),
+            "open payments" => {
+                let open = wallet().open_payments()?.into_iter().map(|open| {
+                    json!({
+                        "id": open.id, "payee": open.payee.to_string(), "amount": open.amount,
+                        "memo": String::from_utf8_lossy(&open.memo), "seq": open.seq, "key": open.idempotency_key,
+                    })
+                });
+                open.collect()
+            }
+            "finish payments" => {
+                let outcomes = wallet().finish_payments()?.into_iter();
+                outcomes.map(|(_, paid)| paid.map_or_else(|error| json!({ "fails": error.kind }), payment)).collect()
+            }
+            "history" => json!(wallet().history()?.map(|entry| Ok(entry?.id)).collect::<Result<Vec<_>>>()?),
+            "verify receipt" => payment(connection.verify_receipt(&hex::decode(step.text(1)).unwrap())?),
             verb => panic!("unknown verb {verb}"),
         })
     }
@@ -200,6 +240,14 @@ fn next<T>(stream: &mut Option<Iter<T>>) -> Result<T> {
 
 fn answer(answer: Result<Vec<u8>>) -> String {
     answer.map_or_else(|error| error.kind, hex::encode)
+}
+
+fn payment(paid: Payment) -> Value {
+    json!({
+        "id": paid.id, "payer": paid.payer.to_string(), "payee": paid.payee.to_string(), "amount": paid.amount,
+        "memo": paid.memo_text(), "seq": paid.seq, "receipt": hex::encode(&paid.receipt), "key": paid.idempotency_key,
+        "replayed": paid.replayed, "cursor": paid.cursor,
+    })
 }
 
 fn operation(Operation { answer: outcome, events, log, origin, amount, sent, .. }: Operation) -> Value {

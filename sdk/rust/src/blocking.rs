@@ -7,10 +7,12 @@
 mod connection;
 mod object;
 mod runtime;
+mod wallet;
 
 pub use connection::Connection;
 pub use object::{Answer, Iter, SharedObject};
 pub use runtime::block_on;
+pub use wallet::Wallet;
 
 // Everything that does not wait is the same in both forms.
 #[doc(no_inline)]

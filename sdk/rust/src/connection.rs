@@ -273,7 +273,7 @@ impl Connection {
 
     fn adopt(&self, link: Link) -> Result<Arc<Link>> {
         let mut route = lock(&self.inner.route);
-        if *self.inner.is_closed.borrow() {
+        if self.is_closed() {
             return Err(closed());
         }
         if route.claimed.replace(link.genesis).is_some_and(|earlier| earlier != link.genesis) {
@@ -289,6 +289,17 @@ impl Connection {
         if route.turn == turn {
             (route.link, route.turn) = (None, turn + 1);
         }
+    }
+
+    /// Leaves the endpoint of this `turn`, if there is another one.
+    pub(crate) fn fail_over(&self, turn: u64) {
+        if self.endpoint_count() > 1 {
+            self.leave(turn);
+        }
+    }
+
+    pub(crate) fn is_closed(&self) -> bool {
+        *self.inner.is_closed.borrow()
     }
 
     fn expected(&self) -> Option<Digest> {

@@ -11,7 +11,7 @@ const TEXT_CHARACTERS_MAX: usize = 2_000;
 const DETAILS_MAX: usize = 32;
 
 /// The result of a call.
-pub type Result<T> = std::result::Result<T, Error>;
+pub type Result<T, E = Error> = std::result::Result<T, E>;
 
 /// A call has failed.
 #[derive(Clone, Debug, Default, PartialEq, Eq, thiserror::Error)]

@@ -1,41 +1,128 @@
-//! A network whose genesis is verified.
+//! A network whose genesis is verified, and the receipts and proofs that lead back to it.
+//!
+//! The keys of a closed committee may have leaked. So every verified hand-over is stored, in `hand-overs/SHARD-N` beside the journals, and
+//! of that committee's headers only the closing one is accepted from then on.
 
-use crate::error::{field, hex_field, unreadable};
-use crate::{Digest, Error, Prefix, Result};
+use crate::endpoint::{Endpoint, Query, decode, list};
+use crate::error::{bad_reply, field, hex_field, unreadable};
+use crate::store::Store;
+use crate::{Error, Payment, Prefix, Result, lock};
 use serde_json::Value;
-use smt_types::crypto::{Field, poseidon};
-use smt_types::genesis::MAX_GENESIS_BYTES;
-use smt_types::{Canonical as _, Genesis};
-use std::sync::Arc;
+use smt_types::committee::MAX_REPLICAS;
+use smt_types::crypto::Field;
+use smt_types::genesis::{GenesisError, MAX_GENESIS_BYTES};
+use smt_types::header::{HeaderError, HeaderSignature};
+use smt_types::message::MAX_MESSAGE_BYTES;
+use smt_types::proof::{
+    AccountProof, AccountProofError, Fate, MAX_ACCOUNT_PROOF_BYTES, MAX_OBJECT_PROOF_BYTES, MAX_SEQ_PROOF_BYTES,
+    ObjectProof, SeqProof, SlotProofError,
+};
+use smt_types::receipt::{FinalPayment, MAX_RECEIPT_BYTES, ReceiptError};
+use smt_types::seat::{MAX_HAND_OVER_BYTES, MAX_HAND_OVERS};
+use smt_types::{
+    Address, Canonical, Committee, DecodeError, Digest, Epoch, Genesis, HandOver, NetworkKind, PaymentId, RealChecker,
+    Receipt, ReplicaIndex, Seq, ShardAddress, Slot, SnapshotHeader, Succession,
+};
+use std::collections::BTreeMap;
+use std::fmt;
+use std::path::Path;
+use std::sync::{Arc, Mutex};
 
-/// A network whose genesis file is verified against its hash.
-#[derive(Clone, Debug)]
+/// A network whose genesis is verified. Clones are cheap.
+#[derive(Clone)]
 pub struct Network {
     hash: Digest,
     genesis: Arc<Genesis>,
+    /// The committees of genesis that were needed so far. Checking their keys takes about 1 ms per replica.
+    committees: Arc<Mutex<BTreeMap<ShardAddress, Arc<Committee>>>>,
+    /// Has the hand-overs.
+    store: Store,
+}
+
+/// Why a receipt or proof is refused.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum ProofError {
+    /// The bytes are malformed.
+    #[error("malformed: {0}")]
+    Decode(#[from] DecodeError),
+    /// The reply is malformed.
+    #[error(transparent)]
+    Reply(#[from] Box<Error>),
+    /// This network has no such shard.
+    #[error("it belongs to shard {0}, which this network does not have")]
+    Shard(ShardAddress),
+    /// The genesis has no valid committee for the shard.
+    #[error("the genesis is invalid")]
+    Genesis(#[from] GenesisError),
+    /// The receipt is invalid.
+    #[error("the receipt is invalid: {0}")]
+    Receipt(#[from] ReceiptError),
+    /// The committee has not signed the snapshot header.
+    #[error("the committee has not signed the state: {0}")]
+    Header(#[from] HeaderError),
+    /// The committee that signed has closed since.
+    #[error("the state is signed by a committee that has closed with epoch {0}")]
+    Closed(Epoch),
+    /// The signed state does not prove the account or the value.
+    #[error("the signed state does not prove the entry: {0}")]
+    Entry(#[from] Box<AccountProofError>),
+    /// The signed state does not prove what took the seq.
+    #[error("the signed state does not prove what took the seq: {0}")]
+    Seq(#[from] SlotProofError),
+}
+
+impl From<Error> for ProofError {
+    fn from(error: Error) -> ProofError {
+        ProofError::Reply(Box::new(error))
+    }
+}
+
+/// An account's next seq in a state signed by its committee. The current one may be higher, never lower.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct NextSeq {
+    /// The seq.
+    pub seq: Seq,
+    /// The state's time, microseconds since 1970.
+    pub time_us: u64,
 }
 
 impl Network {
-    /// Verifies a reply of `smt_getGenesis`.
+    /// Verifies the file in a reply of `smt_getGenesis` against the hash `wanted`, or else against the hash that the reply claims.
+    ///
+    /// Fails with `wrong_network` for another hash, and with `no_genesis` if the file is too long to be in a reply.
     pub fn from_reply(reply: &Value, wanted: Option<Digest>) -> Result<Network> {
+        check_hash(decode(&reply["hash"], "hash", 32)?, wanted)?;
+        if reply["file"].is_null() {
+            let text = "the genesis file is too long for a reply of the endpoint: pass the file to the connection";
+            return Err(Error::new("no_genesis", text));
+        }
         Network::from_file(&hex_field(reply, "file")?, reply, wanted)
     }
 
-    /// Verifies a genesis file with the help of a reply of `smt_getGenesis`.
+    /// The same for a genesis file from elsewhere. The reply supplies the other inputs of the hash.
     pub fn from_file(file: &[u8], reply: &Value, wanted: Option<Digest>) -> Result<Network> {
         let genesis = Genesis::from_bytes(file, MAX_GENESIS_BYTES).map_err(|_| unreadable("file"))?;
-        let element = |name| {
-            let bytes = hex_field(reply, name)?.try_into().map_err(|_| unreadable(name))?;
-            Field::from_bytes(bytes).map_err(|_| unreadable(name))
-        };
-        let key = reply.get("verifying_key_hash").map_or(Ok(Field::from_u64(0)), |_| element("verifying_key_hash"))?;
-        let (high, low) = Field::from_digest_halves(&genesis.file_digest());
-        let [number, supply] = [genesis.network.0.into(), field(reply, "supply")?].map(Field::from_u64);
-        let hash = Digest(*poseidon(&[number, high, low, element("root")?, supply, key]).as_bytes());
-        if wanted.is_some_and(|wanted| wanted != hash) {
-            return Err(Error::new("wrong_network", format!("the endpoint has another genesis: {hash}")));
-        }
-        Ok(Network { hash, genesis: Arc::new(genesis) })
+        let supply = genesis.check_shape().and_then(|()| genesis.supply()).map_err(|_| unreadable("file"))?;
+        let key = &reply["verifying_key_hash"];
+        let key = if key.is_null() { Field::ZERO } else { decode(key, "verifying_key_hash", 32)? };
+        let hash = Digest(*genesis.hash(&decode(&reply["root"], "root", 32)?, supply, &key).as_bytes());
+        check_hash(hash, Some(wanted.map_or_else(|| decode(&reply["hash"], "hash", 32), Ok)?))?;
+        Ok(Network::trusted(genesis, hash))
+    }
+
+    /// A genesis whose hash the caller has verified.
+    pub fn trusted(genesis: Genesis, hash: Digest) -> Network {
+        Network { hash, genesis: Arc::new(genesis), committees: Arc::default(), store: Store::in_memory() }
+    }
+
+    /// The same network, with its hand-overs stored in this directory instead of in memory.
+    pub fn stored_in(&self, dir: &Path) -> Network {
+        self.with_store(Store::on_disk(dir))
+    }
+
+    pub(crate) fn with_store(&self, store: Store) -> Network {
+        Network { store, ..self.clone() }
     }
 
     /// Its genesis hash.
@@ -43,7 +130,7 @@ impl Network {
         self.hash
     }
 
-    /// The number that signatures name.
+    /// Its number, which is all that a signature says about the network.
     pub fn number(&self) -> u32 {
         self.genesis.network.0
     }
@@ -58,13 +145,155 @@ impl Network {
         self.genesis.limits.fee().0
     }
 
-    /// Whether both its purpose and its number are those of a development network.
+    /// Whether it is safe to sign for it without knowing its hash. The number counts as well as the purpose: a development genesis with
+    /// the number of a network of value would make its users sign payments that are valid there.
     pub fn is_development(&self) -> bool {
-        self.genesis.is_development() && self.number() >= 1 << 31
+        self.genesis.is_development() && NetworkKind::of_number(self.genesis.network) == NetworkKind::Development
     }
 
     /// Its genesis.
     pub fn genesis(&self) -> &Genesis {
         &self.genesis
     }
+
+    /// Verifies a receipt offline, and returns what it proves. Fails with `bad_receipt`.
+    pub fn verify_receipt(&self, receipt: &[u8]) -> Result<Payment> {
+        let (_, shown) = self.verify(receipt).map_err(|error| Error::new("bad_receipt", error.to_string()))?;
+        Ok(Payment::new(self.prefix(), &shown, receipt.to_vec()))
+    }
+
+    /// Verifies what an endpoint has sent as the receipt of payment `id`.
+    pub(crate) fn receipt_of(&self, id: PaymentId, receipt: &[u8]) -> Result<Payment> {
+        let payment = self.verify_receipt(receipt).map_err(|error| bad_reply(error.message))?;
+        let is_its = payment.id == id.0.to_hex();
+        if is_its { Ok(payment) } else { Err(bad_reply("the endpoint has sent the receipt of another payment")) }
+    }
+
+    /// Verifies a receipt, and returns the records of `smt-types`. Takes q + 1 signature checks, and a header's signatures for each hand-over.
+    pub fn verify(&self, receipt: &[u8]) -> Result<(Receipt, FinalPayment), ProofError> {
+        let receipt = Receipt::from_bytes(receipt, MAX_RECEIPT_BYTES)?;
+        let shown = receipt.verify(&*self.committee(receipt.header.shard)?, &RealChecker)?;
+        if !receipt.hand_overs.is_empty() {
+            self.learn(&mut self.succession(receipt.header.shard)?, &receipt.hand_overs);
+        }
+        Ok((receipt, shown))
+    }
+
+    /// The next seq in a reply of `smt_getProof`.
+    pub async fn next_seq(
+        &self,
+        endpoint: &dyn Endpoint,
+        address: &Address,
+        reply: &Value,
+    ) -> Result<NextSeq, ProofError> {
+        let header = self.certified(endpoint, address, reply).await?;
+        let proof: AccountProof = decode(&reply["proof"], "proof", MAX_ACCOUNT_PROOF_BYTES)?;
+        let account = proof.verify(&header, address).map_err(Box::new)?.account();
+        Ok(NextSeq { seq: account.unwrap_or_default().next_seq, time_us: header.dense.time_us })
+    }
+
+    /// What took a slot, from a reply of `smt_getSeqProof`.
+    pub async fn fate(&self, endpoint: &dyn Endpoint, slot: &Slot, reply: &Value) -> Result<Fate, ProofError> {
+        let header = self.certified(endpoint, &slot.payer, reply).await?;
+        Ok(decode::<SeqProof>(&reply["proof"], "proof", MAX_SEQ_PROOF_BYTES)?.verify(&header, slot)?)
+    }
+
+    /// The value at `key` of an object's state in a reply of `smt_getObjectProof`, with the header of that state.
+    pub async fn object_value(
+        &self,
+        endpoint: &dyn Endpoint,
+        object: &Address,
+        key: &[u8],
+        reply: &Value,
+    ) -> Result<(Option<Vec<u8>>, SnapshotHeader), ProofError> {
+        let header = self.certified(endpoint, object, reply).await?;
+        let proof: ObjectProof = decode(&reply["proof"], "proof", MAX_OBJECT_PROOF_BYTES)?;
+        Ok((proof.verify(&header, object, key).map_err(Box::new)?.map(<[u8]>::to_vec), header))
+    }
+
+    /// The header in a reply, if a quorum of the committee of `address` has signed it. If it names an unknown committee, `endpoint` is
+    /// asked for hand-overs.
+    async fn certified(
+        &self,
+        endpoint: &dyn Endpoint,
+        address: &Address,
+        reply: &Value,
+    ) -> Result<SnapshotHeader, ProofError> {
+        let shard = address.shard(self.genesis.level);
+        let mut succession = self.succession(shard)?;
+        let header: SnapshotHeader = decode(&reply["header"], "header", MAX_MESSAGE_BYTES)?;
+        if !header.is_of(succession.at(header.epoch))
+            && let Ok(reply) = endpoint.ask(Query::HandOvers(shard)).await
+        {
+            let shown = list(&reply, "hand_overs", MAX_HAND_OVERS)?.iter();
+            let shown = shown.map(|bytes| decode(bytes, "hand_overs", MAX_HAND_OVER_BYTES));
+            self.learn(&mut succession, &shown.collect::<Result<Vec<_>>>()?);
+        }
+        if let Some(closing) = succession.hand_over_after(header.epoch).filter(|closing| closing.header != header) {
+            return Err(ProofError::Closed(closing.header.epoch));
+        }
+        let signatures = list(reply, "signatures", MAX_REPLICAS)?.iter().map(signature).collect::<Result<Vec<_>>>()?;
+        header.check_quorum(&signatures, succession.at(header.epoch), &RealChecker)?;
+        Ok(header)
+    }
+
+    /// The committee of a shard at genesis.
+    fn committee(&self, shard: ShardAddress) -> Result<Arc<Committee>, ProofError> {
+        if let Some(known) = lock(&self.committees).get(&shard) {
+            return Ok(known.clone());
+        }
+        let mut all = ShardAddress::all(self.genesis.level).zip(self.genesis.committees.iter());
+        let (_, keys) = all.find(|(candidate, _)| *candidate == shard).ok_or(ProofError::Shard(shard))?;
+        let committee = Committee::new(self.genesis.network, shard, keys.to_vec());
+        let committee = Arc::new(committee.map_err(|error| GenesisError::Committee(shard, error))?);
+        lock(&self.committees).insert(shard, committee.clone());
+        Ok(committee)
+    }
+
+    /// The known committees of a shard.
+    fn succession(&self, shard: ShardAddress) -> Result<Succession, ProofError> {
+        let read = |number| {
+            let bytes = self.store.read(&hand_over_file(shard, number), MAX_HAND_OVER_BYTES).ok()??;
+            HandOver::from_bytes(&bytes, MAX_HAND_OVER_BYTES).ok()
+        };
+        Ok(Succession::restore(self.committee(shard)?, (0..MAX_HAND_OVERS).map_while(read)))
+    }
+
+    /// Adds and stores those of `shown`, a list from genesis on, that are new and valid.
+    fn learn(&self, succession: &mut Succession, shown: &[HandOver]) {
+        for (number, hand_over) in shown.iter().enumerate().skip(succession.hand_overs().count()) {
+            if succession.push(hand_over, &RealChecker).is_err() {
+                return;
+            }
+            // A valid receipt stays valid on a full disk, and the next one brings its hand-overs again.
+            drop(self.store.replace(&hand_over_file(hand_over.header.shard, number), &hand_over.to_bytes()));
+        }
+    }
+}
+
+impl fmt::Debug for Network {
+    fn fmt(&self, to: &mut fmt::Formatter) -> fmt::Result {
+        to.debug_struct("Network").field("number", &self.number()).field("hash", &self.hash).finish_non_exhaustive()
+    }
+}
+
+fn check_hash(found: Digest, wanted: Option<Digest>) -> Result<()> {
+    match wanted.filter(|wanted| *wanted != found) {
+        Some(wanted) => {
+            Err(Error::new("wrong_network", format!("the endpoint has genesis {found} instead of {wanted}")))
+        }
+        None => Ok(()),
+    }
+}
+
+fn signature(signed: &Value) -> Result<HeaderSignature> {
+    Ok(HeaderSignature {
+        replica: ReplicaIndex(field(signed, "replica")?),
+        ed25519: decode(&signed["ed25519"], "ed25519", 64)?,
+        jub: decode(&signed["jub"], "jub", 64)?,
+    })
+}
+
+fn hand_over_file(shard: ShardAddress, number: usize) -> String {
+    format!("hand-overs/{shard}-{number}")
 }

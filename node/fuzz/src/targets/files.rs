@@ -4,6 +4,7 @@ use super::Answer;
 use super::wire::{dev, exact, text};
 use crate::seeds::{CHECKER, shape, state};
 use smt_base::config::Layered;
+use smt_client::journal::Journal;
 use smt_consensus::config::{Config, Params};
 use smt_consensus::{Effects, Input, Ledger as _, Replica, archive};
 use smt_genesis::operator::Operator;
@@ -17,7 +18,6 @@ use smt_sim::store::Store;
 use smt_types::genesis::MAX_GENESIS_BYTES;
 use smt_types::receipt::{MAX_RECEIPT_BYTES, Receipt};
 use smt_types::{Address, Epoch, Genesis, NetworkId, Seq};
-use smt_wallet::journal::Journal;
 use smt_wallet::keystore::Keystore;
 use std::io::Write as _;
 use std::os::unix::fs::OpenOptionsExt as _;
@@ -121,13 +121,16 @@ pub(crate) fn wallet_key(bytes: &[u8]) -> Answer {
     keys.map(|keys| format!("{} keys", keys.len())).map_err(|error| chain(&error))
 }
 
-pub(crate) fn wallet_note(bytes: &[u8]) -> Answer {
-    let note = with_file("note", bytes, |file| {
-        let journal = Journal::open(file.parent().unwrap(), NetworkId(7), Address([7; 32]))?;
-        moved(file, &journal.path(Seq(0), "note"));
-        journal.note(Seq(0))
+pub(crate) fn wallet_payment(bytes: &[u8]) -> Answer {
+    let entry = with_file("payment", bytes, |file| {
+        let payer = smt_types::crypto::SecretKey::from_seed([7; 32]).public().address();
+        let journal = Journal::open(file.parent().unwrap(), NetworkId(7), payer);
+        let path = journal.path(Seq(0), "payment");
+        std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+        moved(file, &path);
+        journal.entry(Seq(0))
     });
-    note.map(|note| format!("{:?}", note.progress)).map_err(|error| chain(&error))
+    entry.map(|entry| format!("{:?}", entry.map(|entry| entry.key))).map_err(|error| chain(&error))
 }
 
 /// The store's secret mark, then the log.

@@ -3,26 +3,27 @@
 use super::{Context, only_key, parse_address, read_input};
 use crate::wallet::cli::{Payer, Send, Sign, Submit, Sum, Until, Wait, What};
 use serde_json::json;
-use smt_api::error::{ErrorKind, RpcError};
-use smt_api::schema::{Stage, WaitFor};
+use smt_api::error::ErrorKind;
 use smt_base::durable;
 use smt_base::output::{Exit, Failure, Report, say};
+use smt_client::blocking::block_on;
+use smt_client::journal::{Entry, Journal, State, folder};
+use smt_client::send::{self, Patience, Progress, Request, SendError, Sent};
 use smt_genesis::{NetworkKey, Trust};
 use smt_types::crypto::SecretKey;
-use smt_types::payment::{FormError, MAX_PAYMENT_BYTES};
+use smt_types::payment::MAX_PAYMENT_BYTES;
 use smt_types::{
     Address, Amount, Bounded, Canonical, Lamport, NetworkId, NetworkKind, Payment, PaymentId, Seq, SignedPayment,
 };
-use smt_wallet::ReportedPayment;
-use smt_wallet::endpoint::{CallError, Endpoint};
-use smt_wallet::journal::Journal;
+use smt_wallet::endpoint::Endpoint;
 use smt_wallet::keystore::{KeyName, Keystore};
-use smt_wallet::network::{self, Network, NetworkError};
+use smt_wallet::network::{Network, NetworkError};
 use smt_wallet::remote::Remote;
 use smt_wallet::secret::{PassphraseSource, read_seed};
-use smt_wallet::send::{self, Patience, Request, SendError, Sender, Sent};
+use smt_wallet::send::Sender;
+use smt_wallet::{IntoFailure, ReportedPayments};
 use std::path::Path;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 /// Interval between queries while waiting for a proof.
 const POLL: Duration = Duration::from_secs(1);
@@ -50,7 +51,7 @@ fn payer_key(context: &Context, payer: &Payer) -> Result<SecretKey, Failure> {
 }
 
 fn request(what: &What, payee: Address, amount: Amount, again: bool, seq: Option<u64>) -> Request {
-    Request { payee, amount, memo: what.memo.clone().into_bytes(), again, seq: seq.map(Seq) }
+    Request { again, seq: seq.map(Seq), ..Request::new(payee, amount, what.memo.clone().into_bytes()) }
 }
 
 /// Names the fee before anything is signed.
@@ -72,18 +73,17 @@ pub(super) fn patience(until: &Until) -> Patience {
 }
 
 /// Polls until a proof covers the payment.
-fn until_proven(context: &Context, until: &Until, deadline: Instant, sent: Sent) -> Result<Sent, SendError> {
-    let (seq, id) = (sent.payment.payment.seq, sent.payment.payment.id());
+fn until_proven(context: &Context, until: &Until, patience: Patience, sent: Sent) -> Result<Sent, SendError> {
+    let (seq, id) = (sent.entry.seq(), sent.entry.id());
     let mut stage = sent.stage;
-    while until.wait == Wait::Proven && stage != Stage::Proven {
-        if Instant::now() >= deadline {
-            let cause = RpcError::new(ErrorKind::Timeout, "no proof covers the payment yet").at_stage(stage);
-            let cause = CallError::Rpc(cause);
+    while until.wait == Wait::Proven && stage != Progress::Proven {
+        if patience.left().is_zero() {
+            let cause = Box::new(smt_client::Error::new("timeout", "no proof covers the payment yet"));
             return Err(SendError::Unfinished { seq, id, stage: Some(stage), waits: None, cause });
         }
         std::thread::sleep(POLL);
         // An endpoint that does not answer may do so before the deadline.
-        stage = context.remote.stage(id).unwrap_or(stage);
+        stage = context.remote.stage(id).ok().and_then(|stage| Progress::parse(stage.word())).unwrap_or(stage);
     }
     Ok(Sent { stage, ..sent })
 }
@@ -99,23 +99,25 @@ pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
     }
     announce_fee(&network);
     let key = payer_key(context, &flags.payer)?;
-    let amount = match flags.what.amount {
-        Sum::Of(amount) => amount,
-        Sum::All => all_of(context, &network, &key.public().address())?,
+    let sender = Sender::new(&context.remote, &network, key.public().address()).telling(on_resend);
+    let keyed = flags.idempotency_key.as_deref().map(|key| sender.journal.by_key(key)).transpose();
+    let amount = match (flags.what.amount, keyed.map_err(IntoFailure::into_failure)?.flatten()) {
+        (Sum::Of(amount), _) => amount,
+        // The balance has changed since the first command with this key.
+        (Sum::All, Some(first)) => first.signed.payment.amount,
+        (Sum::All, None) => all_of(context, &network, &key.public().address())?,
     };
     let request = request(&flags.what, payee, amount, flags.again, flags.seq);
-    let journal = Journal::open(network.dir(), network.id(), key.public().address())?;
-    let sender = Sender { endpoint: &context.remote, network: &network, journal, on_resend: &on_resend };
+    let request = Request { idempotency_key: flags.idempotency_key.clone(), ..request };
     let patience = patience(&flags.until);
     let sent = sender.send(&key, &request, patience);
-    told(&sender, sent.and_then(|sent| until_proven(context, &flags.until, patience.deadline, sent)))
+    told(&sender, sent.and_then(|sent| until_proven(context, &flags.until, patience, sent)))
 }
 
 /// Sends a payment for another command, and waits until it is final. Until the caller notes the report, an equal request continues this payment.
 pub(crate) fn pay(network: &Network, remote: &Remote, key: &SecretKey, request: &Request) -> Result<Report, Failure> {
-    let journal = Journal::open(network.dir(), network.id(), key.public().address())?;
-    let sender = Sender { endpoint: remote, network, journal, on_resend: &on_resend };
-    told(&sender, sender.send(key, request, Patience::new(WaitFor::Final, Duration::from_secs(30))))
+    let sender = Sender::new(remote, network, key.public().address()).telling(on_resend);
+    told(&sender, sender.send(key, request, Patience::new(Progress::Final, Duration::from_secs(30))))
 }
 
 fn on_resend(seq: Seq, id: PaymentId) {
@@ -128,12 +130,10 @@ pub(super) fn submit(context: &Context, flags: &Submit) -> Result<Report, Failur
     if signed.payment.network != network.id() {
         return Err(NetworkError::Number { found: network.id(), wanted: signed.payment.network }.into());
     }
-    let journal = Journal::open(network.dir(), network.id(), signed.payment.payer.address())?;
-    let on_resend = |_: Seq, _: PaymentId| {};
-    let sender = Sender { endpoint: &context.remote, network: &network, journal, on_resend: &on_resend };
+    let sender = Sender::new(&context.remote, &network, signed.payment.payer.address());
     let patience = patience(&flags.until);
     let sent = sender.submit(&signed, patience);
-    told(&sender, sent.and_then(|sent| until_proven(context, &flags.until, patience.deadline, sent)))
+    told(&sender, sent.and_then(|sent| until_proven(context, &flags.until, patience, sent)))
 }
 
 /// The report about a sent payment.
@@ -147,12 +147,12 @@ pub(super) fn told(sender: &Sender<'_>, outcome: Result<Sent, SendError>) -> Res
                 SendError::Unfinished { seq, .. } => Some(*seq),
                 _ => None,
             };
-            let mut failure = Failure::from(error);
+            let mut failure = error.into_failure();
             if let Some(seq) = seq {
-                let is_paid = sender.journal.receipt(seq)?.is_some();
+                let is_paid = sender.journal.state(seq).map_err(IntoFailure::into_failure)? == State::Paid;
                 failure = failure.with("paid", is_paid);
             }
-            failure.reported = dead.map(|seq| Box::new(ReportedPayment(sender.journal.clone(), seq)) as _);
+            failure.reported = dead.map(|seq| Box::new(ReportedPayments(sender.journal.clone(), vec![seq])) as _);
             Err(failure)
         }
     }
@@ -160,14 +160,15 @@ pub(super) fn told(sender: &Sender<'_>, outcome: Result<Sent, SendError>) -> Res
 
 pub(super) fn paid(sender: &Sender<'_>, sent: &Sent) -> Report {
     let network = sender.network;
-    let payment = &sent.payment.payment;
+    let payment = &sent.entry.signed.payment;
     let (id, payee) = (payment.id(), network.show(&payment.payee));
-    let is_paid = sent.receipt.is_some();
+    let (is_paid, epoch) = (sent.paid.is_some(), sent.paid.as_ref().map(|paid| paid.epoch));
     let stage = sent.stage.word();
     let mut human = if is_paid {
-        let epoch = sent.epoch.map(|epoch| format!(" in epoch {epoch}")).unwrap_or_default();
+        let epoch = epoch.map(|epoch| format!(" in epoch {epoch}")).unwrap_or_default();
         // The receipt proves only `final`.
-        let more = if sent.stage == Stage::Final { String::new() } else { format!("\n{stage}, according to the node") };
+        let more =
+            if sent.stage == Progress::Final { String::new() } else { format!("\n{stage}, according to the node") };
         format!("paid {} to {payee}\nfinal{epoch}; receipt verified{more}", payment.amount)
     } else {
         format!("{stage}: {} to {payee}\nnot yet paid: wait for final", payment.amount)
@@ -177,28 +178,33 @@ pub(super) fn paid(sender: &Sender<'_>, sent: &Sent) -> Report {
     }
     human.push_str(&format!("\npayment {id}\nseq {}", payment.seq));
     // The genesis is pinned, so its key is valid.
-    let key = (sent.stage == Stage::Proven).then(|| NetworkKey::of(network.genesis()).ok().flatten());
+    let key = (sent.stage == Progress::Proven).then(|| NetworkKey::of(network.genesis()).ok().flatten());
     let trust = key.flatten().map(|key| key.trust());
     if let Some(trust) = trust {
         human.push_str(&format!("\nproof: not checked here, but by `smt-node light verify`\n{trust}"));
     }
-    if sent.resumed {
-        human.push_str("\nthis continued an earlier command; to pay again, repeat the command");
+    match (sent.resumed, &sent.entry.key) {
+        (true, None) => human.push_str("\nthis continued an earlier command; to pay again, repeat the command"),
+        (true, Some(_)) => {
+            human.push_str("\nan earlier command with this idempotency key has signed it; nothing more was paid")
+        }
+        (false, _) => {}
     }
+    let word = |state: &State| if *state == State::Paid { "final" } else { "void" };
     let resent: Vec<_> = sent
         .resent
         .iter()
-        .map(|(seq, id, stage)| json!({ "seq": seq.to_string(), "id": id.to_string(), "stage": stage.word() }))
+        .map(|(seq, id, state)| json!({ "seq": seq.to_string(), "id": id.to_string(), "stage": word(state) }))
         .collect();
     let json = json!({
         "id": id.to_string(), "stage": stage, "paid": is_paid, "seq": payment.seq.to_string(),
         "payer": network.show(&payment.payer.address()), "payee": payee, "amount": payment.amount.to_string(),
         "fee": network.fee().to_string(),
-        "memo": hex::encode(&*payment.memo), "epoch": sent.epoch.map(|epoch| epoch.to_string()),
-        "receipt": sent.receipt.as_ref().map(hex::encode), "resumed": sent.resumed, "resent": resent,
-        "trust": trust.map(Trust::as_str),
+        "memo": hex::encode(&*payment.memo), "epoch": epoch.map(|epoch| epoch.to_string()),
+        "receipt": sent.paid.as_ref().map(|paid| hex::encode(&paid.receipt)), "resumed": sent.resumed, "resent": resent,
+        "idempotency_key": sent.entry.key, "trust": trust.map(Trust::as_str),
     });
-    Report { human, json, reported: Some(Box::new(ReportedPayment(sender.journal.clone(), payment.seq))) }
+    Report { human, json, reported: Some(Box::new(ReportedPayments(sender.journal.clone(), vec![payment.seq]))) }
 }
 
 pub(super) fn sign(context: &Context, flags: &Sign) -> Result<Report, Failure> {
@@ -225,9 +231,9 @@ pub(super) fn sign(context: &Context, flags: &Sign) -> Result<Report, Failure> {
     };
     let request = request(&flags.what, payee, amount, flags.again, Some(flags.seq));
     let key = payer_key(context, &flags.payer)?;
-    send::check(&key.public().address(), &request)?;
-    let memo =
-        Bounded::new(request.memo.clone()).map_err(|memo| send::SendError::from(FormError::MemoTooLong(memo.len())))?;
+    request.check(&key.public().address()).map_err(IntoFailure::into_failure)?;
+    // The check has refused a longer one.
+    let memo = Bounded::truncated(request.memo.clone());
     let payment = Payment {
         network: id,
         payer: key.public(),
@@ -237,13 +243,8 @@ pub(super) fn sign(context: &Context, flags: &Sign) -> Result<Report, Failure> {
         memo,
         after: Lamport(flags.after),
     };
-    let dir = network::network_dir(&context.dir, id);
-    let journal = Journal::open(&dir, id, key.public().address())?;
-    let lock = journal.lock(Duration::from_secs(30))?;
-    // An equal payment at another seq may be meant, if someone gave a wrong seq.
-    send::earlier(&journal, &journal.notes()?, &request)?;
-    let signed = lock.record(&payment.sign(&key))?;
-    drop(lock);
+    let journal = Journal::open(&folder::network_dir(&context.dir, id), id, key.public().address());
+    let signed = record(&journal, &request, payment.sign(&key)).map_err(IntoFailure::into_failure)?;
     let text = hex::encode(signed.to_bytes());
     let id = signed.payment.id();
     if let Some(path) = &flags.out {
@@ -252,6 +253,14 @@ pub(super) fn sign(context: &Context, flags: &Sign) -> Result<Report, Failure> {
     }
     let human = if flags.out.is_some() { String::new() } else { text.clone() };
     Ok(Report::new(human, json!({ "id": id.to_string(), "seq": flags.seq.to_string(), "payment": text })))
+}
+
+/// Records a payment that is signed offline.
+fn record(journal: &Journal, request: &Request, signed: SignedPayment) -> Result<SignedPayment, SendError> {
+    let lock = block_on(journal.lock(Patience::new(Progress::Received, Duration::from_secs(30)).deadline))?;
+    // An equal payment at another seq may be meant, if someone gave a wrong seq.
+    send::earlier(journal, request)?;
+    Ok(lock.record(Entry { signed, key: None })?.signed)
 }
 
 pub(super) fn read_payment(path: &Path) -> Result<SignedPayment, Failure> {

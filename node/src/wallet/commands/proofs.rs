@@ -8,6 +8,7 @@ use smt_base::output::{Exit, Failure, Report};
 use smt_types::genesis::MAX_GENESIS_BYTES;
 use smt_types::receipt::{FinalPayment, MAX_RECEIPT_BYTES};
 use smt_types::{Canonical, Digest, Genesis, NetworkId, PaymentId};
+use smt_wallet::IntoFailure;
 use smt_wallet::endpoint::Endpoint;
 use smt_wallet::network::{self, Network};
 
@@ -15,7 +16,7 @@ pub(super) fn receipt(context: &Context, flags: &FetchReceipt) -> Result<Report,
     let network = context.network(None)?;
     let id = PaymentId(flags.id);
     let bytes = context.remote.receipt(id)?;
-    let (_, shown) = network.verify(&bytes)?;
+    let (_, shown) = network.verify(&bytes).map_err(IntoFailure::into_failure)?;
     if shown.id() != id {
         return Err(Failure::text(
             Exit::Failed,
@@ -33,15 +34,15 @@ pub(super) fn receipt(context: &Context, flags: &FetchReceipt) -> Result<Report,
 /// [`Failure`] with the reason.
 pub fn verify(flags: &VerifyReceipt) -> Result<Report, Failure> {
     let bytes = read_input(&flags.file, MAX_RECEIPT_BYTES)?;
-    let (genesis, hash) = match (&flags.genesis, flags.genesis_hash) {
-        (Some(path), wanted) => network::read_genesis(&read_input(path, MAX_GENESIS_BYTES)?, wanted)?,
-        (None, hash) => {
-            let network = flags.choice.pinned(hash, "give --genesis FILE")?;
-            (network.genesis().clone(), network.hash())
+    let network = match (&flags.genesis, flags.genesis_hash) {
+        (Some(path), wanted) => {
+            let (genesis, hash) = network::read_genesis(&read_input(path, MAX_GENESIS_BYTES)?, wanted)?;
+            smt_client::Network::trusted(genesis, hash)
         }
+        (None, hash) => smt_client::Network::clone(&*flags.choice.pinned(hash, "give --genesis FILE")?),
     };
-    let (_, shown) = network::verify_receipt(&genesis, &bytes)?;
-    Ok(verified(&genesis, hash, &shown, &bytes))
+    let (_, shown) = network.verify(&bytes).map_err(IntoFailure::into_failure)?;
+    Ok(verified(network.genesis(), network.hash(), &shown, &bytes))
 }
 
 pub(super) fn verified(genesis: &Genesis, hash: Digest, shown: &FinalPayment, bytes: &[u8]) -> Report {

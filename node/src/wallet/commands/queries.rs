@@ -7,12 +7,14 @@ use smt_api::error::ErrorKind;
 use smt_api::schema::{Direction, HistoryEntry, Stage};
 use smt_api::wire::{Decimal, HexBytes};
 use smt_base::output::{Failure, Report};
+use smt_client::journal::State;
+use smt_client::network::ProofError;
 use smt_types::receipt::MAX_RECEIPT_BYTES;
 use smt_types::{Address, Amount, Canonical, PaymentId, Receipt, Seq};
+use smt_wallet::IntoFailure;
 use smt_wallet::endpoint::{CallError, Endpoint};
-use smt_wallet::journal::{Journal, Progress};
 use smt_wallet::keystore::Keystore;
-use smt_wallet::network::{Network, ProofError};
+use smt_wallet::network::Network;
 
 pub(super) fn balance(context: &Context, flags: &Balance) -> Result<Report, Failure> {
     let network = context.network(None)?;
@@ -151,24 +153,26 @@ fn own_payments(
     page: &smt_api::schema::History,
     limit: usize,
 ) -> Result<Own, Failure> {
-    let journal = Journal::open(network.dir(), network.id(), address)?;
+    let journal = network.journal(address);
     // Cuts have an account's payments in order, so older ones are on this page or an earlier one, if the node keeps
     // them.
     let outs = page.entries.iter().filter(|entry| entry.direction == Direction::Out).map(|entry| entry.seq.0);
     let older = page.next.as_ref().and(outs.max());
     let mut own = Own::default();
-    for (seq, note) in journal.notes()?.into_iter().rev() {
-        let is_certified = note.progress >= Progress::Certified;
-        if note.progress == Progress::Passed || (is_certified && older.is_some_and(|older| seq.0 <= older)) {
+    for seq in journal.seqs().map_err(IntoFailure::into_failure)?.into_iter().rev() {
+        let note = journal.note(seq).map_err(IntoFailure::into_failure)?;
+        let is_certified = note.is_certified || note.state == State::Paid;
+        if note.state == State::Dead || (is_certified && older.is_some_and(|older| seq.0 <= older)) {
             continue;
         }
-        let Some(payment) = journal.payment(seq)?.map(|signed| signed.payment) else { continue };
+        let Some(entry) = journal.entry(seq).map_err(IntoFailure::into_failure)? else { continue };
+        let payment = entry.signed.payment;
         let id = payment.id();
         if page.entries.iter().any(|entry| entry.id.0 == id.0.0) {
             continue;
         }
         let payee = network.show(&payment.payee);
-        let Some(receipt) = journal.receipt(seq)? else {
+        let Some(receipt) = journal.receipt(seq).map_err(IntoFailure::into_failure)? else {
             own.open.push(Open { seq, id, amount: payment.amount, payee, is_certified });
             continue;
         };
@@ -176,7 +180,8 @@ fn own_payments(
             break;
         }
         // It was verified before it was stored.
-        let receipt = Receipt::from_bytes(&receipt, MAX_RECEIPT_BYTES).map_err(ProofError::from)?;
+        let receipt =
+            Receipt::from_bytes(&receipt, MAX_RECEIPT_BYTES).map_err(|error| ProofError::from(error).into_failure())?;
         let epoch = receipt.applied.iter().map(|part| part.open_epoch.0).max().unwrap_or_default();
         own.paid.push(HistoryEntry {
             id: id.into(),

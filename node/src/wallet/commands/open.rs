@@ -1,0 +1,75 @@
+//! Open payments: signed here, but the user has not seen their outcome.
+
+use super::{Context, account_or_only_key, memo_text};
+use crate::wallet::cli::{Finish, Open};
+use serde_json::{Map, Value, json};
+use smt_base::output::{Exit, Failure, Report, Reported};
+use smt_client::journal::Entry;
+use smt_client::send::{Patience, Progress, SendError};
+use smt_wallet::network::Network;
+use smt_wallet::send::Sender;
+use smt_wallet::{IntoFailure, ReportedPayments};
+use std::time::Duration;
+
+const NONE: &str = "no open payments";
+
+pub(super) fn list(context: &Context, flags: &Open) -> Result<Report, Failure> {
+    let network = context.network(None)?;
+    let payer = account_or_only_key(&context.dir, network.hrp(), flags.account.as_deref())?;
+    let open = network.journal(payer).open_entries().map_err(IntoFailure::into_failure)?;
+    let mut lines: Vec<_> = open.iter().map(|entry| line(&network, entry)).collect();
+    lines.push(if open.is_empty() { NONE } else { "`smt-node wallet finish` shows their outcomes" }.to_owned());
+    let payments: Vec<_> = open.iter().map(|entry| fields(&network, entry)).collect();
+    Ok(Report::new(lines.join("\n"), json!({ "payments": payments })))
+}
+
+pub(super) fn finish(context: &Context, flags: &Finish) -> Result<Report, Failure> {
+    let network = context.network(None)?;
+    let payer = account_or_only_key(&context.dir, network.hrp(), flags.account.as_deref())?;
+    let sender = Sender::new(&context.remote, &network, payer);
+    let finished = sender.finish(Patience::new(Progress::Final, Duration::from_secs(flags.timeout.into())));
+    let (mut lines, mut payments, mut ended) = (Vec::new(), Vec::new(), Vec::new());
+    for (entry, sent) in finished.map_err(IntoFailure::into_failure)? {
+        let (outcome, text) = match &sent {
+            Ok(_) => ("paid", "paid; receipt verified".to_owned()),
+            Err(error @ SendError::Dead { .. }) => ("void", format!("not paid: {error}")),
+            Err(error) => ("unknown", format!("still open: {error}")),
+        };
+        ended.extend(matches!(sent, Ok(_) | Err(SendError::Dead { .. })).then_some(entry.seq()));
+        lines.push(format!("{}\n  {text}", line(&network, &entry)));
+        let mut fields = fields(&network, &entry);
+        let receipt = sent.ok().and_then(|sent| sent.paid).map(|paid| hex::encode(paid.receipt));
+        fields.extend([("outcome".into(), outcome.into()), ("receipt".into(), receipt.into())]);
+        payments.push(fields);
+    }
+    let human = if lines.is_empty() { NONE.to_owned() } else { lines.join("\n") };
+    let is_done = ended.len() == payments.len();
+    let reported: Option<Box<dyn Reported>> = Some(Box::new(ReportedPayments(sender.journal, ended)));
+    if is_done {
+        return Ok(Report { human, json: json!({ "payments": payments }), reported });
+    }
+    let text = format!("some payments are still open; repeat the command, or try another node (--rpc URL)\n{human}");
+    let mut failure = Failure::text(Exit::Unfinished, "outcome_unknown", text).with("payments", payments);
+    failure.reported = reported;
+    Err(failure)
+}
+
+fn line(network: &Network, entry: &Entry) -> String {
+    let payment = &entry.signed.payment;
+    let key = entry.key.as_ref().map(|key| format!("  key {key:?}")).unwrap_or_default();
+    let (payee, memo) = (network.show(&payment.payee), memo_text(&payment.memo));
+    format!("-{} to {payee}  seq {}  {}{memo}{key}", payment.amount, payment.seq, entry.id())
+}
+
+fn fields(network: &Network, entry: &Entry) -> Map<String, Value> {
+    let payment = &entry.signed.payment;
+    let texts = [
+        ("id", entry.id().to_string()),
+        ("seq", payment.seq.to_string()),
+        ("payee", network.show(&payment.payee)),
+        ("amount", payment.amount.to_string()),
+        ("memo", hex::encode(&*payment.memo)),
+    ];
+    let key = ("idempotency_key".to_owned(), entry.key.clone().into());
+    texts.into_iter().map(|(name, text)| (name.to_owned(), text.into())).chain([key]).collect()
+}

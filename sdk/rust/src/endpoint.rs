@@ -1,0 +1,64 @@
+//! What the rules for payments ask of a node, whatever carries the request.
+
+use crate::error::unreadable;
+use crate::send::Progress;
+use crate::{Address, Result};
+use futures::future::BoxFuture;
+use serde_json::{Value, json};
+use smt_types::{Canonical, PaymentId, ShardAddress, SignedPayment};
+use std::time::Duration;
+
+/// Answers requests. Nothing that it says about money is believed without a receipt or a proof.
+pub trait Endpoint: Sync {
+    /// Makes one attempt, and returns the reply's `result`.
+    fn ask<'a>(&'a self, query: Query<'a>) -> BoxFuture<'a, Result<Value>>;
+
+    /// The last answer was of no use, so go on to another node if there is one. Returns whether it is worth asking again after an
+    /// answer that is wrong, or that claims to be permanent.
+    fn fail_over(&self) -> bool;
+}
+
+/// A request to a node.
+#[derive(Clone, Copy, Debug)]
+pub enum Query<'a> {
+    /// `smt_getAccount`.
+    Account(Address),
+    /// `smt_submitTransaction`, with the stage to wait for and the longest wait.
+    Submit(&'a SignedPayment, Progress, Duration),
+    /// `smt_getReceipt`.
+    Receipt(PaymentId),
+    /// `smt_getProof`.
+    Proof(Address),
+    /// `smt_getSeqProof`.
+    SeqProof(PaymentId),
+    /// `smt_getHandOvers`.
+    HandOvers(ShardAddress),
+}
+
+impl Query<'_> {
+    /// The method and its parameters.
+    pub(crate) fn request(self) -> (&'static str, Value) {
+        match self {
+            Query::Account(address) => ("smt_getAccount", json!({ "address": address.to_string() })),
+            Query::Submit(signed, wait, timeout) => {
+                let (payment, timeout_ms) = (hex::encode(signed.to_bytes()), timeout.as_millis().max(1) as u64);
+                ("smt_submitTransaction", json!({ "payment": payment, "wait": wait.word(), "timeout_ms": timeout_ms }))
+            }
+            Query::Receipt(id) => ("smt_getReceipt", json!({ "id": id.0.to_hex() })),
+            Query::Proof(address) => ("smt_getProof", json!({ "address": address.to_string() })),
+            Query::SeqProof(id) => ("smt_getSeqProof", json!({ "id": id.0.to_hex() })),
+            Query::HandOvers(shard) => ("smt_getHandOvers", json!({ "shard": shard.to_string() })),
+        }
+    }
+}
+
+/// Decodes canonical bytes in hex, at most `max` of them. `name`: the field, for the error.
+pub(crate) fn decode<T: Canonical>(text: &Value, name: &str, max: usize) -> Result<T> {
+    let bytes = text.as_str().and_then(|text| hex::decode(text).ok());
+    bytes.and_then(|bytes| T::from_bytes(&bytes, max).ok()).ok_or_else(|| unreadable(name))
+}
+
+/// A list in a reply, of at most `max` items.
+pub(crate) fn list<'a>(reply: &'a Value, name: &str, max: usize) -> Result<&'a [Value]> {
+    reply[name].as_array().map(Vec::as_slice).filter(|items| items.len() <= max).ok_or_else(|| unreadable(name))
+}

@@ -1,0 +1,262 @@
+//! An account's history, and the payments that arrive there.
+
+use crate::connection::{PATIENCE, Retry};
+use crate::endpoint::{Query, list};
+use crate::error::{bad_reply, digest_field, field, hex_field, optional_field, unreadable};
+use crate::{Address, Connection, Digest, Error, Network, Payment, Result, Watch};
+use futures::{TryStreamExt as _, stream};
+use serde_json::{Value, json};
+use smt_types::PaymentId;
+use std::collections::VecDeque;
+use std::time::Duration;
+use tokio::time::{self, Instant};
+
+/// Most entries of a page.
+const PAGE_ENTRIES_MAX: usize = 100;
+
+/// Longest cursor that is accepted, in bytes.
+const CURSOR_BYTES_MAX: usize = 256;
+
+/// Pause after a page without entries.
+const POLL: Duration = Duration::from_millis(500);
+
+/// How often each endpoint has to say `pruned` before a stream ends.
+const PRUNED_TRIES: usize = 3;
+
+/// An account's side of a payment.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Direction {
+    /// The account is the payee.
+    In,
+    /// The account is the payer.
+    Out,
+}
+
+/// An entry of an account's history. It is the endpoint's word: nothing here is verified.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct HistoryEntry {
+    /// The payment's id, in hex.
+    pub id: String,
+    /// The account's side.
+    pub direction: Direction,
+    /// The other account.
+    pub counterparty: Address,
+    /// Base units.
+    pub amount: u64,
+    /// The fee that the account has paid beside the amount.
+    pub fee: u64,
+    /// The payer's seq.
+    pub seq: u64,
+    /// The payer's note.
+    pub memo: Vec<u8>,
+    /// The stage on the account's side.
+    pub stage: String,
+    /// The epoch of the account's shard that has it.
+    pub epoch: Option<u64>,
+    /// Whether it returns a payment that an object has not accepted.
+    pub returned: bool,
+    /// Whether it is no payment, but the fees that a fee account has collected in an epoch.
+    pub collected: bool,
+    /// Its position, for [`Connection::incoming`].
+    pub cursor: String,
+}
+
+impl Connection {
+    /// Verifies a receipt against the connection's genesis, and returns what it proves. Fails with `bad_receipt`.
+    pub async fn verify_receipt(&self, receipt: &[u8]) -> Result<Payment> {
+        self.while_open(self.network()).await?.verify_receipt(receipt)
+    }
+
+    /// An account's history as the endpoint tells it, newest first. Pages are fetched as they are read. An error is the last item.
+    pub fn history(&self, address: Address) -> Watch<HistoryEntry> {
+        let connection = self.clone();
+        // The state: `None` at the end, otherwise the cursor of the next page, if it is not the first.
+        let pages = stream::try_unfold(Some(None), move |before: Option<Option<String>>| {
+            let connection = connection.clone();
+            async move {
+                let Some(before) = before else { return Ok::<_, Error>(None) };
+                let page = connection.older(address, before).await?;
+                Ok(Some((stream::iter(page.entries.into_iter().map(Ok)), page.next.map(Some))))
+            }
+        });
+        Watch::new(pages.try_flatten())
+    }
+
+    /// The payments to an account, oldest first and without end. Each comes with its receipt verified.
+    ///
+    /// It begins after the payment with the [`cursor`](Payment::cursor) `after`, or with the oldest that the endpoint has. Store a
+    /// payment's cursor once you have handled it, and ignore ids that you have seen: a payment can come twice. Payments from objects and
+    /// collected fees have no receipt, and are left out. An endpoint cannot invent a payment, but it can hide one.
+    ///
+    /// # Errors
+    /// A retryable error comes for each half minute in which no endpoint serves the stream, which then goes on where it was. Any other
+    /// error is the last item: `pruned` if the endpoints have deleted what comes next.
+    pub fn incoming(&self, address: Address, after: Option<&str>) -> Watch<Payment> {
+        let after = after.unwrap_or_default().to_owned();
+        let inbox = Inbox { connection: self.clone(), address, after, page: Page::default() };
+        Watch::new(stream::unfold(Some(inbox), |inbox| async move {
+            let mut inbox = inbox?;
+            let item = inbox.connection.clone().while_open(inbox.next()).await;
+            let goes_on = item.as_ref().err().is_none_or(|error| error.retryable);
+            Some((item, goes_on.then_some(inbox)))
+        }))
+    }
+
+    async fn older(&self, address: Address, before: Option<String>) -> Result<Page> {
+        let mut params = json!({ "address": address.to_string() });
+        if let Some(before) = &before {
+            params["before"] = json!(before);
+        }
+        let read = |reply| {
+            let page = Page::read(&reply)?;
+            // Otherwise an endpoint could lead the reader in circles.
+            let descends = before.iter().chain(page.cursors()).is_sorted_by(|a, b| a > b)
+                && before.iter().chain(&page.next).is_sorted_by(|a, b| a > b);
+            if descends { Ok(page) } else { Err(bad_reply("the history's entries are out of order")) }
+        };
+        self.fetch("smt_getAccountHistory", &params, read).await
+    }
+}
+
+#[derive(Default)]
+struct Page {
+    entries: VecDeque<HistoryEntry>,
+    next: Option<String>,
+}
+
+impl Page {
+    fn read(reply: &Value) -> Result<Page> {
+        let entries =
+            list(reply, "entries", PAGE_ENTRIES_MAX)?.iter().map(HistoryEntry::read).collect::<Result<_>>()?;
+        Ok(Page { entries, next: reply.get("next").map(|_| cursor(reply, "next")).transpose()? })
+    }
+
+    fn cursors(&self) -> impl Iterator<Item = &String> {
+        self.entries.iter().map(|entry| &entry.cursor)
+    }
+}
+
+impl HistoryEntry {
+    fn read(entry: &Value) -> Result<HistoryEntry> {
+        Ok(HistoryEntry {
+            id: digest_field(entry, "id")?.to_hex(),
+            direction: match entry["direction"].as_str() {
+                Some("in") => Direction::In,
+                Some("out") => Direction::Out,
+                _ => return Err(unreadable("direction")),
+            },
+            counterparty: field(entry, "counterparty")?,
+            amount: field(entry, "amount")?,
+            fee: optional_field(entry, "fee")?.unwrap_or(0),
+            seq: field(entry, "seq")?,
+            memo: hex_field(entry, "memo")?,
+            stage: field(entry, "stage")?,
+            epoch: optional_field(entry, "epoch")?,
+            returned: entry["returned"] == true,
+            collected: entry["collected"] == true,
+            cursor: cursor(entry, "cursor")?,
+        })
+    }
+
+    fn is_incoming_with_receipt(&self) -> bool {
+        self.direction == Direction::In && !self.collected && !self.returned && !self.counterparty.raw().is_object()
+    }
+}
+
+fn cursor(reply: &Value, name: &str) -> Result<String> {
+    let is_cursor = |text: &&str| text.len() <= CURSOR_BYTES_MAX && text.bytes().all(|byte| byte.is_ascii_hexdigit());
+    reply[name].as_str().filter(is_cursor).map(str::to_owned).ok_or_else(|| unreadable(name))
+}
+
+/// The state of [`Connection::incoming`].
+struct Inbox {
+    connection: Connection,
+    address: Address,
+    /// Everything up to here is delivered.
+    after: String,
+    /// What is left of the last page.
+    page: Page,
+}
+
+impl Inbox {
+    async fn next(&mut self) -> Result<Payment> {
+        if cursor(&json!({ "after": self.after }), "after").is_err() {
+            return Err(Error::new("invalid_value", "`after` must be the cursor of a payment"));
+        }
+        let network = self.connection.network().await?;
+        self.address.within(network.prefix())?;
+        let (mut retry, mut failing_since, mut pruned) = (Retry::default(), None, 0);
+        loop {
+            let turn = self.connection.turn();
+            let error = match self.step(&network).await {
+                Ok(Some(payment)) => return Ok(payment),
+                Ok(None) if self.page.entries.is_empty() => {
+                    (retry, failing_since, pruned) = (Retry::default(), None, 0);
+                    continue;
+                }
+                Ok(None) => continue,
+                Err(error) => error,
+            };
+            // The page itself may be the lie, so it is fetched again.
+            let unproven = std::mem::take(&mut self.page).entries.pop_front();
+            pruned = if error.is(&["pruned"]) { pruned + 1 } else { 0 };
+            if pruned >= PRUNED_TRIES * self.connection.endpoint_count() {
+                return Err(gone(unproven));
+            }
+            if failing_since.get_or_insert_with(Instant::now).elapsed() > PATIENCE {
+                // A node never accepts a cursor that none has made.
+                return Err(Error { retryable: !error.is(&["invalid_params"]), ..error });
+            }
+            self.connection.fail_over(turn);
+            retry.after(&self.connection, turn, &error).await;
+        }
+    }
+
+    /// Handles one entry, or fetches a page.
+    async fn step(&mut self, network: &Network) -> Result<Option<Payment>> {
+        let Some(entry) = self.page.entries.front() else {
+            self.after = self.page.next.take().unwrap_or_default().max(self.after.clone());
+            self.page = self.newer().await?;
+            if self.page.entries.is_empty() {
+                time::sleep(POLL).await;
+            }
+            return Ok(None);
+        };
+        let payment = if entry.is_incoming_with_receipt() { Some(self.verified(network, entry).await?) } else { None };
+        self.after = entry.cursor.clone();
+        self.page.entries.pop_front();
+        Ok(payment)
+    }
+
+    async fn newer(&self) -> Result<Page> {
+        let params = json!({ "address": self.address.to_string(), "after": self.after });
+        let page = Page::read(&self.connection.call("smt_getAccountHistory", &params).await?)?;
+        let ascends = [&self.after].into_iter().chain(page.cursors()).is_sorted_by(|a, b| a < b);
+        if ascends && page.next.is_some() { Ok(page) } else { Err(bad_reply("the history's entries are out of order")) }
+    }
+
+    async fn verified(&self, network: &Network, entry: &HistoryEntry) -> Result<Payment> {
+        let id = PaymentId(Digest::from_hex(&entry.id).ok_or_else(|| unreadable("id"))?);
+        let (method, params) = Query::Receipt(id).request();
+        let payment = network.receipt_of(id, &hex_field(&self.connection.call(method, &params).await?, "receipt")?)?;
+        if payment.payee != self.address {
+            return Err(bad_reply("the endpoint has listed a payment to another account"));
+        }
+        Ok(Payment { cursor: Some(entry.cursor.clone()), ..payment })
+    }
+}
+
+/// The error that ends a stream. `unproven`: the entry whose receipt is missing, unless the history itself is.
+fn gone(unproven: Option<HistoryEntry>) -> Error {
+    let Some(HistoryEntry { id, cursor, .. }) = unproven else {
+        let text = "the endpoints have deleted entries after this cursor. Use a node with a longer history, or start again without a \
+                    cursor and ignore the ids that you have seen";
+        return Error::new("pruned", text);
+    };
+    let text = format!(
+        "the endpoints have deleted the receipt of payment {id}. Use a node with a longer history, or skip the payment by continuing \
+         after the cursor in the details"
+    );
+    Error { details: [("id".into(), id), ("cursor".into(), cursor)].into(), ..Error::new("pruned", text) }
+}

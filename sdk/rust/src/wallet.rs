@@ -1,0 +1,325 @@
+//! Payments that happen at most once. The rules are in [`send`](crate::send).
+
+mod relay;
+
+use crate::connection::PATIENCE;
+use crate::endpoint::Query;
+use crate::error::{bad_reply, field, hex_field};
+use crate::journal::folder::{Pin, default_folder};
+use crate::journal::{Entry, Journal, JournalError};
+use crate::send::{Patience, Progress, Request, SendError, Sender, Sent};
+use crate::signer::Checked;
+use crate::store::Store;
+use crate::{Address, Connection, Digest, Error, HistoryEntry, Network, Payment, Result, Signer, Watch};
+use relay::Relay;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use smt_types::{Amount, PaymentId, Seq};
+use std::fmt;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// A stage that a wallet can wait for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Stage {
+    /// It is paid, irrevocably. A receipt proves that.
+    Final,
+    /// A cut of the payer's shard has it, according to the endpoint.
+    Snapshotted,
+    /// The payee can spend it, according to the endpoint.
+    Credited,
+}
+
+/// A signed payment whose outcome no caller has received.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct OpenPayment {
+    /// Its id, in hex.
+    pub id: String,
+    /// Its number among the payer's payments.
+    pub seq: u64,
+    /// Who is paid.
+    pub payee: Address,
+    /// Base units, without the fee.
+    pub amount: u64,
+    /// The note to the payee.
+    pub memo: Vec<u8>,
+    /// The key under which it was signed.
+    pub idempotency_key: Option<String>,
+}
+
+/// Makes the payments of one key, and records each in a journal before it is sent.
+///
+/// Any number of tasks and processes can pay at once, provided that all wallets of a key use the same folder. Clones share their journal.
+#[derive(Clone)]
+pub struct Wallet {
+    connection: Connection,
+    signer: Arc<dyn Signer>,
+    /// `None` for the default.
+    folder: Option<PathBuf>,
+    /// The network's directory.
+    store: Arc<OnceLock<Store>>,
+}
+
+impl Wallet {
+    /// A wallet with its journal in `folder`, or else in [that of `smt-node wallet`](default_folder).
+    pub fn new(connection: &Connection, signer: &dyn Signer, folder: Option<&Path>) -> Wallet {
+        let (connection, signer) = (connection.clone(), signer.clone_signer());
+        Wallet { connection, signer, folder: folder.map(Path::to_owned), store: Arc::default() }
+    }
+
+    /// A wallet that forgets its open payments and idempotency keys with its last clone. For tests and for keys that are used once.
+    pub fn in_memory(connection: &Connection, signer: &dyn Signer) -> Wallet {
+        Wallet { store: Arc::new(Store::in_memory().into()), ..Wallet::new(connection, signer, None) }
+    }
+
+    /// The same wallet, but each function gives up after this time instead of after that of its connection.
+    #[must_use]
+    pub fn with_timeout(&self, timeout: Duration) -> Wallet {
+        Wallet { connection: self.connection.with_timeout(timeout), ..self.clone() }
+    }
+
+    /// The address of its account.
+    pub async fn address(&self) -> Result<Address> {
+        Checked::new(&*self.signer).address(self.connection.prefix().await?)
+    }
+
+    /// What can be spent now, according to the endpoint.
+    pub async fn balance(&self) -> Result<u64> {
+        let (start, address) = (Instant::now(), self.address().await?);
+        let (method, params) = Query::Account(address).request();
+        match self.connection.since(start).fetch(method, &params, |account| field(&account, "balance")).await {
+            Err(error) if error.is(&["unknown_account"]) => Ok(0),
+            balance => balance,
+        }
+    }
+
+    /// What each payment costs beside its amount.
+    pub async fn fee(&self) -> Result<u64> {
+        Ok(self.connection.network().await?.fee())
+    }
+
+    /// The most that one payment can carry now: the balance less the fee.
+    pub async fn payable(&self) -> Result<u64> {
+        Ok(self.balance().await?.saturating_sub(self.fee().await?))
+    }
+
+    /// Takes money from the faucet of a development or test network.
+    pub async fn faucet(&self, amount: u64) -> Result<()> {
+        let (start, address) = (Instant::now(), self.address().await?);
+        let params = json!({ "address": address.to_string(), "amount": amount.to_string() });
+        self.connection.since(start).call("smt_faucet", &params).await.map(drop)
+    }
+
+    /// Pays the amount and the fee, verifies the receipt, and waits until the payment has reached a stage.
+    ///
+    /// Each call is a new payment, unless an equal one without an idempotency key is [open](Self::open_payments) and no other call is
+    /// sending it. Then that one is continued, and the result is [`replayed`](Payment::replayed). Prefer [`pay_once`](Self::pay_once)
+    /// where you have a name for the payment, such as an order's number.
+    ///
+    /// # Errors
+    /// - `outcome_unknown`: it is signed, and may be paid now or later. Repeat the call. The same holds if you drop the future.
+    /// - `paid`: it is final, but has not reached `wait` in time. Do not repeat the call.
+    /// - `void`: something else has taken its seq, so nothing was paid.
+    /// - After any other error, this call has signed nothing.
+    pub async fn pay(&self, payee: Address, amount: u64, memo: impl AsRef<[u8]>, wait: Stage) -> Result<Payment> {
+        self.send(None, payee, amount, memo.as_ref(), wait).await
+    }
+
+    /// Like [`pay`](Self::pay), but all calls with this idempotency key (1 to 255 bytes) stand for one payment, for ever and in any process.
+    ///
+    /// # Errors
+    /// Also `idempotency_mismatch` if the key was used with another payee, amount or memo. After `void`, pay with a new key.
+    pub async fn pay_once(
+        &self,
+        idempotency_key: &str,
+        payee: Address,
+        amount: u64,
+        memo: impl AsRef<[u8]>,
+        wait: Stage,
+    ) -> Result<Payment> {
+        self.send(Some(idempotency_key), payee, amount, memo.as_ref(), wait).await
+    }
+
+    /// The payments whose outcome no caller has received, in seq order.
+    pub async fn open_payments(&self) -> Result<Vec<OpenPayment>> {
+        let (network, journal) = self.open().await?;
+        Ok(journal.open_entries()?.iter().map(|entry| OpenPayment::new(&network, entry)).collect())
+    }
+
+    /// Sends the open payments again, and returns each with its outcome as [`pay`](Self::pay) would. Call it after a restart. It leaves
+    /// out those that another call is sending, because that call will receive them.
+    pub async fn finish_payments(&self) -> Result<Vec<(OpenPayment, Result<Payment>)>> {
+        let patience = self.patience();
+        let (network, journal) = self.open().await?;
+        let endpoint = &Relay::new(&self.connection, patience.deadline);
+        let sender = Sender { endpoint, network: &network, journal, on_resend: &|_, _| {} };
+        let finished = sender.finish(patience).await.map_err(|error| unsigned(error, endpoint))?;
+        let hand_over = |(entry, sent): (Entry, _)| {
+            let outcome = received(&sender.journal, sent, entry.key.as_deref(), endpoint);
+            (OpenPayment::new(&network, &entry), outcome)
+        };
+        Ok(finished.into_iter().map(hand_over).collect())
+    }
+
+    /// Waits until a payment has reached a stage.
+    pub async fn reach(&self, payment: &Payment, wait: Stage) -> Result<()> {
+        let wanted = match wait {
+            Stage::Final => return Ok(()),
+            Stage::Snapshotted => Progress::Snapshotted,
+            Stage::Credited => Progress::Credited,
+        };
+        let deadline = self.patience().deadline;
+        let verified = self.connection.network().await?.verify(&payment.receipt);
+        let (receipt, _) = verified.map_err(|error| Error::new("bad_receipt", error.to_string()))?;
+        let attempt = || async {
+            let reply =
+                Relay::new(&self.connection, deadline).call(Query::Submit(&receipt.payment, wanted, PATIENCE)).await?;
+            let has_reached = Progress::parse(&field::<String>(&reply, "stage")?) >= Some(wanted);
+            has_reached.then_some(()).ok_or_else(|| bad_reply("the endpoint has answered before the wanted stage"))
+        };
+        self.connection.repeat(deadline, attempt).await
+    }
+
+    /// Fetches and verifies the receipt of any payment. `id` is in hex.
+    pub async fn receipt(&self, id: &str) -> Result<Payment> {
+        let id = Digest::from_hex(id).ok_or_else(|| Error::new("invalid_value", "a payment's id has 64 hex digits"))?;
+        let (start, network) = (Instant::now(), self.connection.network().await?);
+        let (method, params) = Query::Receipt(PaymentId(id)).request();
+        let read = |reply| network.receipt_of(PaymentId(id), &hex_field(&reply, "receipt")?);
+        self.connection.since(start).fetch(method, &params, read).await
+    }
+
+    /// [`Connection::history`] of its account.
+    pub async fn history(&self) -> Result<Watch<HistoryEntry>> {
+        Ok(self.connection.history(self.address().await?))
+    }
+
+    /// [`Connection::incoming`] for its account.
+    pub async fn incoming(&self, after: Option<&str>) -> Result<Watch<Payment>> {
+        Ok(self.connection.incoming(self.address().await?, after))
+    }
+
+    async fn send(&self, key: Option<&str>, payee: Address, amount: u64, memo: &[u8], wait: Stage) -> Result<Payment> {
+        let patience = self.patience();
+        let (network, journal) = self.open().await?;
+        let request = Request::new(payee.within(network.prefix())?, Amount(amount), memo.to_vec());
+        let request = Request { idempotency_key: key.map(str::to_owned), ..request };
+        let endpoint = &Relay::new(&self.connection, patience.deadline);
+        let sender = Sender { endpoint, network: &network, journal, on_resend: &|_, _| {} };
+        let sent = sender.send(&*self.signer, &request, patience).await;
+        let reached = match sent.as_ref().ok().and_then(|sent| sent.paid.as_ref()) {
+            Some(payment) => self.with_timeout(patience.left()).reach(payment, wait).await,
+            None => Ok(()),
+        };
+        let payment = received(&sender.journal, sent, key, endpoint)?;
+        if let Err(error) = reached {
+            let text = format!("the payment is final, so do not repeat it; waiting for more has failed: {error}");
+            let paid = Error { stage: Some(Progress::Final.word().into()), ..Error::new("paid", text) };
+            return Err(about(paid, Seq(payment.seq), &payment.id, key));
+        }
+        Ok(payment)
+    }
+
+    fn patience(&self) -> Patience {
+        Patience { wait: Progress::Final, deadline: self.connection.deadline(PATIENCE) }
+    }
+
+    /// The verified network, and the journal for one call.
+    async fn open(&self) -> Result<(Network, Journal)> {
+        let network = self.connection.while_open(self.connection.network()).await?;
+        let (genesis, payer) = (network.genesis(), Checked::new(&*self.signer).public()?.address());
+        let store = match self.store.get() {
+            Some(store) => store,
+            None => {
+                let homeless =
+                    || Error::new("store", "HOME is not set: give the wallet a folder, or set SMT_WALLET_DIR");
+                let folder = self.folder.clone().or_else(default_folder).ok_or_else(homeless)?;
+                let dir =
+                    Pin { hash: network.hash(), file: genesis.file_digest() }.directory(&folder, genesis.network)?;
+                self.store.get_or_init(|| Store::on_disk(&dir))
+            }
+        };
+        Ok((network.with_store(store.clone()), Journal::within(store, genesis.network, payer)))
+    }
+}
+
+impl fmt::Debug for Wallet {
+    fn fmt(&self, to: &mut fmt::Formatter) -> fmt::Result {
+        to.debug_struct("Wallet").field("public_key", &hex::encode(self.signer.public_key())).finish_non_exhaustive()
+    }
+}
+
+impl OpenPayment {
+    fn new(network: &Network, entry: &Entry) -> OpenPayment {
+        let payment = &entry.signed.payment;
+        OpenPayment {
+            id: entry.id().0.to_hex(),
+            seq: payment.seq.0,
+            payee: Address::new(network.prefix(), payment.payee),
+            amount: payment.amount.0,
+            memo: payment.memo.to_vec(),
+            idempotency_key: entry.key.clone(),
+        }
+    }
+}
+
+impl From<JournalError> for Error {
+    fn from(error: JournalError) -> Error {
+        match error {
+            JournalError::Busy => Error::passing("timeout", error.to_string()),
+            JournalError::File { .. } | JournalError::OtherPayment { .. } => Error::passing("store", error.to_string()),
+            JournalError::Damaged { .. } | JournalError::Foreign { .. } => Error::new("store", error.to_string()),
+        }
+    }
+}
+
+/// The caller's result. An outcome counts as received from here on, so nothing may be awaited afterwards: a caller who drops the future
+/// there would lose it, and pay again.
+fn received(journal: &Journal, sent: Result<Sent, SendError>, key: Option<&str>, relay: &Relay) -> Result<Payment> {
+    let (seq, outcome) = match sent {
+        Ok(Sent { entry, paid, resumed, .. }) => {
+            let paid = paid.expect("a payment that has reached `final` has a receipt");
+            (entry.seq(), Ok(Payment { idempotency_key: entry.key, replayed: resumed, ..paid }))
+        }
+        Err(error @ SendError::Dead { seq, id, .. }) => {
+            let advice = if key.is_some() { "To pay, use a new idempotency key" } else { "To pay, repeat the call" };
+            (seq, Err(about(Error::new("void", format!("{error}. {advice}")), seq, &id.0.to_hex(), key)))
+        }
+        Err(error) => {
+            let Some((seq, id)) = error.payment() else { return Err(unsigned(error, relay)) };
+            let text =
+                format!("the payment may have been made, or be made later; repeat the call to find out: {error}");
+            return Err(about(Error::passing("outcome_unknown", text), seq, &id.0.to_hex(), key));
+        }
+    };
+    // The outcome is true even if this fails. The payment then stays open, and whoever gets it next sees that it is replayed.
+    drop(journal.reported(seq));
+    outcome
+}
+
+/// An error after which nothing was signed. The endpoint does not choose its kind, which could then be `void` or `paid`.
+fn unsigned(error: SendError, relay: &Relay) -> Error {
+    let text = error.to_string();
+    match error {
+        SendError::Refused { kind: "unknown_account", .. } => Error::new("insufficient_funds", text),
+        SendError::Refused { kind, .. } => Error::new(kind, text),
+        SendError::Signer(error) => error,
+        SendError::Mismatch { seq, id } => about(Error::new("idempotency_mismatch", text), seq, &id.0.to_hex(), None),
+        SendError::Plan(error) => Error::new(error.kind(), text),
+        SendError::Journal(error) => error.into(),
+        _ if relay.is_closed() => Error::new("closed", "the connection was closed; nothing was signed"),
+        SendError::Call(error) if error.is(&["unreachable", "wrong_network"]) => error,
+        _ => Error::passing("timeout", text),
+    }
+}
+
+/// Names a payment in an error's details.
+fn about(mut error: Error, seq: Seq, id: &str, key: Option<&str>) -> Error {
+    error.details.extend([("id".into(), id.into()), ("seq".into(), seq.to_string())]);
+    error.details.extend(key.map(|key| ("idempotency_key".into(), key.into())));
+    error
+}
