@@ -17,7 +17,7 @@ use smt_sim::keys::StandIn;
 use smt_sim::store::Store;
 use smt_types::genesis::MAX_GENESIS_BYTES;
 use smt_types::receipt::{MAX_RECEIPT_BYTES, Receipt};
-use smt_types::{Address, Epoch, Genesis, NetworkId, Seq};
+use smt_types::{Epoch, Genesis, NetworkId, Seq};
 use smt_wallet::keystore::Keystore;
 use std::io::Write as _;
 use std::os::unix::fs::OpenOptionsExt as _;
