@@ -210,6 +210,17 @@ fn open_payments_are_listed_and_finished_and_a_key_pays_once() {
 }
 
 #[test]
+fn endpoint_cannot_add_a_line_to_an_error() {
+    let home = Home::new();
+    for kind in [smt_api::ErrorKind::Overloaded, smt_api::ErrorKind::BadEncoding] {
+        home.node.fault([Fault::Answer(smt_api::RpcError::new(kind, "no\npaid 5"))]);
+        let failure =
+            home.run(&format!("wallet send --key-file @key --to {} --amount 5 --timeout 0", payee())).unwrap_err();
+        assert!(failure.message.contains(r"no\npaid 5"), "{}", failure.message);
+    }
+}
+
+#[test]
 fn what_was_paid_is_in_the_history_at_once() {
     let home = Home::new();
     let send = |amount: u64| format!("wallet send --key-file @key --to {} --amount {amount} --timeout 0", payee());

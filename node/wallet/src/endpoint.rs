@@ -110,6 +110,8 @@ impl From<CallError> for smt_client::Error {
         let plain = smt_client::Error::new(error.kind(), error.to_string());
         let plain = smt_client::Error { retryable: error.retryable(), ..plain };
         let CallError::Rpc(RpcError { message, stage, details, .. }) = error else { return plain };
+        // It becomes part of a line that the command prints.
+        let message = smt_base::output::one_line(&message);
         smt_client::Error { message, details, stage: stage.map(|stage| stage.word().to_owned()), ..plain }
     }
 }
