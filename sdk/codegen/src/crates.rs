@@ -3,7 +3,7 @@
 //! `smt-client` verifies receipts with the node's own crates, so the copy has these in folders of its own. Their manifests inherit from this
 //! project's workspace. Those of the copy must stand alone, because the copy may become part of the user's workspace.
 
-use toml::{Table, Value, toml};
+use toml::{Table, Value};
 
 /// The files by their path in the copy. `build.rs` lists them.
 const FILES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/crates.rs"));
@@ -15,19 +15,22 @@ const LICENCES: [(&str, &str); 2] = [
 
 const WORKSPACE: &str = include_str!("../../../Cargo.toml");
 
+/// The copy lacks the libraries for its tests, and the workspace's list of known `cfg` names.
+const SETTINGS: &str = "[lib]\ntest = false\ndoctest = false\n\n[lints.rust]\nunexpected_cfgs = \"allow\"\n";
+
 /// The path and text of each file of the copy. All are in the folder `smt-client`.
 #[must_use]
 pub fn rust_library() -> Vec<(String, String)> {
     let workspace = table(&parse(WORKSPACE), "workspace");
     let copy = |&(path, text): &(&str, &str)| match path.strip_suffix("/Cargo.toml") {
-        Some(folder) => (path.to_owned(), standalone(&parse(text), &workspace, folder).to_string()),
+        Some(folder) => (path.to_owned(), standalone(&parse(text), &workspace, folder)),
         None => (path.to_owned(), text.to_owned()),
     };
     FILES.iter().chain(&LICENCES).map(copy).collect()
 }
 
 /// The manifest of the crate in `folder` of the copy, without inheritance, tests and benchmarks.
-fn standalone(manifest: &Table, workspace: &Table, folder: &str) -> Table {
+fn standalone(manifest: &Table, workspace: &Table, folder: &str) -> String {
     let inherited = |section: &str| -> Table {
         let (own, common) = (table(manifest, section), table(workspace, section));
         own.into_iter().map(|(name, value)| (name.clone(), inherit(value, common.get(&name)))).collect()
@@ -41,17 +44,9 @@ fn standalone(manifest: &Table, workspace: &Table, folder: &str) -> Table {
             *path = format!("{up}{name}").into();
         }
     }
-    let mut copy = toml! {
-        [lib]
-        test = false
-        doctest = false
-
-        [lints.rust]
-        unexpected_cfgs = "allow"
-    };
     let sections = [("package", package), ("dependencies", dependencies), ("features", table(manifest, "features"))];
-    copy.extend(sections.map(|(name, section)| (name.to_owned(), section.into())));
-    copy
+    let sections = sections.map(|(name, section)| Table::from_iter([(name.to_owned(), section.into())]).to_string());
+    format!("{}\n{SETTINGS}", sections.join("\n"))
 }
 
 /// The workspace's value in place of `workspace = true`. A dependency can add features to it.

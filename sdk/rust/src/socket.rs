@@ -296,6 +296,7 @@ async fn connect(url: &Uri) -> std::result::Result<WebSocket, Box<dyn std::error
     let tcp = TcpStream::connect((host, url.port_u16().unwrap_or(if has_tls { 443 } else { 80 }))).await?;
     tcp.set_nodelay(true)?;
     let transport: Box<dyn Transport> = if has_tls {
+        #[allow(deprecated, reason = "newer versions of rustls recommend aws-lc-rs, which takes much longer to build")]
         let config = rustls::ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
         let config = config.with_safe_default_protocol_versions()?.with_platform_verifier()?.with_no_client_auth();
         Box::new(tokio_rustls::TlsConnector::from(Arc::new(config)).connect(host.to_owned().try_into()?, tcp).await?)
