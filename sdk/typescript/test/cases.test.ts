@@ -128,12 +128,15 @@ class Client {
   }
 
   readonly #verbs: Record<string, (...values: any[]) => unknown> = {
-    connect: ({ replicas, ...changes } = {}) => {
+    connect: async ({ replicas, ...changes } = {}) => {
       // One that is dead, and one of each shard.
       const endpoints = replicas?.map((at: number) => this.endpoint.url(at)) ?? ["ws://127.0.0.1:1", ...[1, 5, 6].map((at) => this.endpoint.url(at))];
       const { genesis, object } = this.#values;
       this.#settings = { endpoints, genesis, object, secret: this.#key.export(), folder: "wallet", calls: false, signer: "key", ...changes };
-      return this.runner.get("connect", this.#settings);
+      // What is still under way to the closed connection must not use up a fault.
+      const earlier = [...this.endpoint.lines];
+      await this.runner.get("connect", this.#settings);
+      earlier.forEach((line) => line.cut());
     },
     kill: () => this.runner.kill().then(() => this.#revive()),
     fault: (fault) => this.faults.push(fault),

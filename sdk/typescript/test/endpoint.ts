@@ -125,7 +125,8 @@ export class Endpoint {
     node.on("message", (data) => {
       const { id, result, error, method, params } = JSON.parse(String(data));
       // A reply passes through promises, and a subscription's first event must not overtake it.
-      if (params) return void setImmediate(() => this.notify(params) && line.send(JSON.stringify({ jsonrpc: "2.0", method, params })));
+      const pass = () => this.lines.has(line) && this.notify(params) && line.send(JSON.stringify({ jsonrpc: "2.0", method, params }));
+      if (params) return void setImmediate(pass);
       waiting.get(id)?.({ result, error });
       waiting.delete(id);
     });
