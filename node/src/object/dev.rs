@@ -23,14 +23,11 @@ use smt_ledger::objects::{RegistryMethod, program_hash};
 use smt_types::address::Hrp;
 use smt_types::{Address, Digest};
 use smt_wallet::remote::Remote;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use watch::Sources;
 
 /// Pause between two looks at the sources and the log.
 const LOOK: Duration = Duration::from_millis(200);
-
-/// How long a new network may take to become ready.
-const READY: Duration = Duration::from_secs(90);
 
 /// The object of a folder, in `target/smt-object.json`.
 #[derive(Serialize, Deserialize)]
@@ -153,16 +150,8 @@ fn connect(remote: Remote, choice: &Choice, public_limits: bool) -> Result<(Sess
         Err(failure) if !is_local => return Err(failure),
         Err(_) => say("No development network runs here: starting one with `smt-node dev --shards 1`."),
     }
-    let mut network = Network::start(public_limits)?;
-    let started = Instant::now();
-    loop {
-        match Session::open(Remote::new(None), choice) {
-            Ok(session) => return Ok((session, Some(network))),
-            Err(failure) if started.elapsed() > READY => return Err(failure),
-            Err(_) => network.check()?,
-        }
-        std::thread::sleep(LOOK);
-    }
+    let network = Network::start(public_limits)?;
+    Ok((Session::open(Remote::new(None), choice)?, Some(network)))
 }
 
 /// The folder's object, upgraded to the program; a new one if there is none in this network, or if the program does not fit it.

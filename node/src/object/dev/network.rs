@@ -1,6 +1,7 @@
 //! The network that `object dev` starts if none runs on this machine.
 
 use smt_base::output::{Exit, Failure};
+use std::io::{BufRead as _, BufReader};
 use std::os::unix::process::CommandExt as _;
 use std::process::{Child, Command, Stdio};
 
@@ -8,18 +9,21 @@ use std::process::{Child, Command, Stdio};
 pub(super) struct Network(Child);
 
 impl Network {
+    /// Returns when it is ready for calls.
     pub(super) fn start(public_limits: bool) -> Result<Network, Failure> {
         let mut command = Command::new(std::env::current_exe().map_err(failed)?);
-        command.args(["dev", "--shards", "1", "--child"]).args(public_limits.then_some("--public-limits"));
+        command.args(["dev", "--shards", "1", "--json", "--child"]).args(public_limits.then_some("--public-limits"));
         // Otherwise Ctrl-C would reach it too, and it would take our end for the second one, which leaves its files behind.
         command.process_group(0);
-        command.stdin(Stdio::piped()).stdout(Stdio::null()).spawn().map(Network).map_err(failed)
-    }
-
-    /// Fails if it has ended.
-    pub(super) fn check(&mut self) -> Result<(), Failure> {
-        let status = self.0.try_wait().map_err(failed)?;
-        status.map_or(Ok(()), |status| Err(failed(format!("it has ended: {status}"))))
+        let mut network = Network(command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().map_err(failed)?);
+        // Its endpoints answer earlier, but it prints a line only when it is ready. If that takes too long, it ends.
+        let is_ready = network
+            .0
+            .stdout
+            .as_mut()
+            .and_then(|out| BufReader::new(out).lines().next())
+            .is_some_and(|line| line.is_ok());
+        if is_ready { Ok(network) } else { Err(failed(format!("it has ended: {}", network.0.wait().map_err(failed)?))) }
     }
 }
 
