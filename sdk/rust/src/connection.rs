@@ -182,18 +182,28 @@ impl Connection {
     }
 
     /// Waits for some work, or fails with `timeout` at the deadline, or with `closed`.
-    pub(crate) async fn within<T>(&self, deadline: Instant, work: impl Future<Output = Result<T>>) -> Result<T> {
+    pub(crate) fn within<T>(
+        &self,
+        deadline: Instant,
+        work: impl Future<Output = Result<T>>,
+    ) -> impl Future<Output = Result<T>> {
         let late = |_| Err(Error::passing("timeout", "the time is over"));
-        self.while_open(async { time::timeout_at(deadline, work).await.unwrap_or_else(late) }).await
+        let work = Box::pin(work);
+        self.while_open(async move { time::timeout_at(deadline, work).await.unwrap_or_else(late) })
     }
 
     /// Waits for some work, or fails with `closed`.
-    pub(crate) async fn while_open<T>(&self, work: impl Future<Output = Result<T>>) -> Result<T> {
-        let mut is_closed = self.inner.is_closed.subscribe();
-        tokio::select! {
-            biased;
-            _ = is_closed.wait_for(|is_closed| *is_closed) => Err(closed()),
-            result = work => result,
+    ///
+    /// The work moves to the heap first. An `async fn` would hold it twice, so futures would double with each layer, and overflow a
+    /// thread's stack in a build without optimisation.
+    pub(crate) fn while_open<T>(&self, work: impl Future<Output = Result<T>>) -> impl Future<Output = Result<T>> {
+        let (work, mut is_closed) = (Box::pin(work), self.inner.is_closed.subscribe());
+        async move {
+            tokio::select! {
+                biased;
+                _ = is_closed.wait_for(|is_closed| *is_closed) => Err(closed()),
+                result = work => result,
+            }
         }
     }
 
@@ -237,7 +247,7 @@ impl Connection {
         let mut failures = Vec::new();
         for _ in 0..self.endpoint_count() {
             let url = self.next_endpoint();
-            match self.open(url).await {
+            match Box::pin(self.open(url)).await {
                 Ok(link) => return self.adopt(link),
                 Err(error) => failures.push((url, error)),
             }

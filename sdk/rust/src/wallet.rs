@@ -323,3 +323,22 @@ fn about(mut error: Error, seq: Seq, id: &str, key: Option<&str>) -> Error {
     error.details.extend(key.map(|key| ("idempotency_key".into(), key.into())));
     error
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{Key, Prefix};
+
+    /// A build without optimisation copies a future several times on the stack.
+    #[test]
+    fn futures_are_small_and_can_be_spawned() {
+        fn size(future: impl Future + Send) -> usize {
+            size_of_val(&future)
+        }
+        let wallet = Wallet::in_memory(&Connection::new(["ws://localhost"]).unwrap(), &Key::make());
+        let payee = Key::make().address(Prefix::Dev);
+        for bytes in [size(wallet.pay(payee, 1, "", Stage::Final)), size(wallet.finish_payments())] {
+            assert!(bytes < 16 << 10, "{bytes} bytes");
+        }
+    }
+}
