@@ -523,9 +523,9 @@ def payments():
     payers = [seed for seed in seeds if trits(digest("Address", ed_public(seed)), 1) == home][:3]
     fields = [(0, 1, b"", 0), (3, 2**64 - 1, bytes(range(64)), 2**40), (2**63, 1_000_000, "für 7 €".encode(), 17)]
     rows = []
-    for seed, (seq, amount, memo, after) in zip(payers, fields):
+    for seed, (seq, amount, memo, nonce) in zip(payers, fields):
         payee = digest("Address", ed_public(bytes([0x55]) * 32))
-        body = u32(NETWORK) + ed_public(seed) + u64(seq) + payee + u64(amount) + many(map(u8, memo)) + u64(after)
+        body = u32(NETWORK) + ed_public(seed) + u64(seq) + payee + u64(amount) + many(map(u8, memo)) + u64(nonce)
         name = digest("Payment", body)
         signature = ed_sign(seed, name)
         rows.append(
@@ -537,7 +537,7 @@ def payments():
                 "payee": payee.hex(),
                 "amount": str(amount),
                 "memo": memo.hex(),
-                "after": str(after),
+                "nonce": str(nonce),
                 "id": name.hex(),
                 "bytes": (body + signature).hex(),
                 "leaf": digest("BatchLeaf", body + signature).hex(),

@@ -9,7 +9,7 @@ use crate::watch::Watch;
 use smt_ledger::objects::{funding_memo, registry_of};
 use smt_types::codec::Bounded;
 use smt_types::message::NodeId;
-use smt_types::{Address, Amount, Lamport, Payment, ReplicaIndex, Seq, SignedPayment};
+use smt_types::{Address, Amount, Payment, ReplicaIndex, Seq, SignedPayment};
 
 /// Payments an owner has open at most.
 const OPEN_MAX: usize = 12;
@@ -57,7 +57,7 @@ impl Client {
             payee,
             amount: Amount(amount),
             memo: Bounded::truncated(memo),
-            after: Lamport(random.below(3)),
+            nonce: random.below(3),
         })
     }
 
@@ -86,7 +86,7 @@ impl Client {
             payee: registry_of(self.owner.shard),
             amount: Amount(2 * u64::from(SPONSORED_UNITS)),
             memo: Bounded::truncated(funding_memo(holder, Some(SPONSORED_UNITS)).into_bytes()),
-            after: Lamport(0),
+            nonce: 0,
         });
         watch.signed(&payment);
         self.signed.push(payment);

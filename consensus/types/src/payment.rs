@@ -1,13 +1,13 @@
 //! A payment and its slot.
 //!
 //! Byte layout of a payment (all integers little endian): network u32 · payer key 32 B · seq u64 · payee address 32 B ·
-//! amount u64 · memo length u32 and that many bytes (≤ 64) · after u64. Its id is the hash of these bytes in
+//! amount u64 · memo length u32 and that many bytes (≤ 64) · nonce u64. Its id is the hash of these bytes in
 //! [`Domain::Payment`]; the payer signs the 32 bytes of the id with ed25519. A signed payment is the payment followed by
 //! the 64-byte signature.
 
 use crate::codec::Bounded;
 use crate::hash::{self, Digest, Domain};
-use crate::{Address, Amount, Canonical, Lamport, NetworkId, PublicKey, Seq, Signature};
+use crate::{Address, Amount, Canonical, NetworkId, PublicKey, Seq, Signature};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::fmt;
 
@@ -57,8 +57,9 @@ pub struct Payment {
     pub amount: Amount,
     /// Free bytes for the payee.
     pub memo: Bounded<u8, MAX_MEMO_BYTES>,
-    /// Largest Lamport value the wallet has seen; advisory, decides nothing.
-    pub after: Lamport,
+    /// Any number. Wallets draw it at random, so that the receipt of an earlier payment with equal terms never fits a new one, even if an
+    /// endpoint has named an old seq.
+    pub nonce: u64,
 }
 
 /// Why a payment is valid nowhere, whatever its payer owns.
@@ -89,10 +90,10 @@ pub fn check_form(payer: &Address, payee: &Address, amount: Amount, memo_bytes: 
 }
 
 impl Payment {
-    /// A payment with an empty memo and no Lamport value.
+    /// A payment with an empty memo and the nonce 0.
     #[must_use]
     pub fn new(network: NetworkId, payer: PublicKey, seq: Seq, payee: Address, amount: Amount) -> Payment {
-        Payment { network, payer, seq, payee, amount, memo: Bounded::default(), after: Lamport(0) }
+        Payment { network, payer, seq, payee, amount, memo: Bounded::default(), nonce: 0 }
     }
 
     /// [`check_form`] of this payment. `payer`: its payer's address, which takes a hash to compute.

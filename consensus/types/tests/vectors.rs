@@ -48,7 +48,7 @@ fn check_payments(file: &Value) -> Vec<SignedPayment> {
             payee: Address(data(row, "payee").try_into().unwrap()),
             amount: Amount(number("amount")),
             memo: Bounded::new(data(row, "memo")).unwrap(),
-            after: Lamport(number("after")),
+            nonce: number("nonce"),
         };
         assert_eq!(key.public(), payment.payer);
         assert_eq!(payment.id().to_string(), text(row, "id"));

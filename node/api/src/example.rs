@@ -45,7 +45,7 @@ pub fn signed_payment() -> SignedPayment {
         payee: SecretKey::from_seed([PAYEE_SEED; 32]).public().address(),
         amount: Amount(1_000),
         memo: Bounded::truncated(MEMO.as_bytes().to_vec()),
-        after: Lamport(0),
+        nonce: 0,
     }
     .sign(&payer())
 }

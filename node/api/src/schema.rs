@@ -273,8 +273,8 @@ pub struct PaymentFields {
     pub amount: Decimal<u64>,
     /// The memo; may be empty.
     pub memo: HexBytes,
-    /// Largest Lamport value known to the wallet; optional.
-    pub after: Decimal<u64>,
+    /// A number of the wallet's choice, which tells payments with equal terms apart.
+    pub nonce: Decimal<u64>,
     /// The payer's signature, 64 bytes.
     pub signature: HexBytes,
 }
@@ -379,8 +379,6 @@ pub struct Account {
     pub incoming: Vec<IncomingPayment>,
     /// The account in the newest cut.
     pub snapshot: AccountSnapshot,
-    /// Largest Lamport value of this replica. Wallets use it for `after`.
-    pub lamport: Decimal<u64>,
 }
 
 /// Request of `smt_getAccountHistory`.

@@ -325,9 +325,6 @@ pub struct Sign {
     /// The account's next seq (`wallet balance` shows it)
     #[arg(long, value_name = "N")]
     pub seq: u64,
-    /// Largest Lamport clock value known to you; optional
-    #[arg(long, value_name = "N", default_value_t = 0)]
-    pub after: u64,
     /// Sign again, even if the outcome of an earlier equal payment is unknown
     #[arg(long)]
     pub again: bool,

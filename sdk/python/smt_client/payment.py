@@ -60,7 +60,8 @@ class Record:
     payer: bytes
     seq: int
     terms: Terms
-    after: int
+    #: Random, so that the receipt of an earlier payment with equal terms never fits.
+    nonce: int
 
     @staticmethod
     def read(reader: Reader) -> "Record":
@@ -69,7 +70,7 @@ class Record:
         return Record(network, payer, seq, terms, reader.number(8))
 
     def encode(self) -> bytes:
-        return struct.pack("<I32sQ", self.network, self.payer, self.seq) + self.terms.encode() + struct.pack("<Q", self.after)
+        return struct.pack("<I32sQ", self.network, self.payer, self.seq) + self.terms.encode() + struct.pack("<Q", self.nonce)
 
     @property
     def id(self) -> bytes:

@@ -9,6 +9,7 @@
 """
 
 import contextlib
+import secrets
 from dataclasses import dataclass
 
 from .endpoints import Endpoints, Wait, is_unproven
@@ -30,18 +31,17 @@ class Account:
 
     balance: int
     next_seq: int
-    lamport: int
 
 
 async def account(endpoints: Endpoints, address: Address, next_seq: int) -> Account:
     """Makes one attempt to read an account in which the seqs below `next_seq` are used."""
     try:
         reply = await endpoints.ask("smt_getAccount", address=address)
-        said = Account(reply.number("balance"), reply.number("next_seq"), reply.number("lamport"))
+        said = Account(reply.number("balance"), reply.number("next_seq"))
     except SmtError as error:
         if error.kind != "unknown_account":
             raise
-        said = Account(0, 0, 0)
+        said = Account(0, 0)
     if said.next_seq < next_seq:
         raise SmtError("not_yet", "this replica has not applied the wallet's last payment yet", True)
     return said
@@ -66,7 +66,7 @@ class Sender:
                 if said.balance < terms.amount + self.network.fee:
                     needs = f"the payment needs {terms.amount} and a fee of {self.network.fee}"
                     raise SmtError("insufficient_funds", f"the account has {said.balance}, {needs}; nothing was signed")
-                record = Record(self.network.number, self.payer, said.next_seq, terms, said.lamport)
+                record = Record(self.network.number, self.payer, said.next_seq, terms, secrets.randbits(64))
                 entry = Entry(record, record.encode() + await signature(self._signer, self.payer, record.id), key)
                 if key is None:
                     self.store.claim(record.id, claims)

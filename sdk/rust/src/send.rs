@@ -25,7 +25,7 @@ use crate::signer::Checked;
 use crate::{Error, Network, Signer};
 use outcome::Backoff;
 use smt_types::payment::FormError;
-use smt_types::{Address, Amount, Bounded, Lamport, Payment, PaymentId, Seq, SignedPayment};
+use smt_types::{Address, Amount, Bounded, Payment, PaymentId, Seq, SignedPayment};
 use std::collections::BTreeMap;
 
 type Result<T> = std::result::Result<T, SendError>;
@@ -48,7 +48,6 @@ pub struct Sender<'a> {
 struct Said {
     next: Seq,
     balance: Amount,
-    lamport: Lamport,
 }
 
 impl Sender<'_> {
@@ -156,7 +155,7 @@ impl Sender<'_> {
             payee: request.payee,
             amount,
             memo: Bounded::new(request.memo.clone()).map_err(|memo| FormError::MemoTooLong(memo.len()))?,
-            after: account.lamport,
+            nonce: u64::from_le_bytes(crate::key::random()),
         };
         let signature = tokio::time::timeout_at(patience.deadline, signer.sign(payment.id().0)).await;
         let signature = signature.unwrap_or_else(|_| Err(Error::passing("timeout", "the signer has not answered")));
@@ -220,7 +219,7 @@ impl Sender<'_> {
         loop {
             let said = self.endpoint.ask(Query::Account(self.show(payer))).await.and_then(|account| {
                 let (next, balance) = (Seq(field(&account, "next_seq")?), Amount(field(&account, "balance")?));
-                Ok(Said { next, balance, lamport: Lamport(field(&account, "lamport")?) })
+                Ok(Said { next, balance })
             });
             let Err(error) = said else { return said.map_err(SendError::Call) };
             if error.is(&["unknown_account"]) {

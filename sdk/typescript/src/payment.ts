@@ -1,5 +1,5 @@
 // The bytes of a payment, as in `docs/reference/formats.md`.
-import { concatBytes } from "@noble/hashes/utils.js";
+import { concatBytes, randomBytes } from "@noble/hashes/utils.js";
 import { digest, little } from "./key.js";
 import { need, type Reader } from "./reader.js";
 
@@ -30,9 +30,10 @@ export const accountOf = (publicKey: Uint8Array): Uint8Array => digest("smt 2026
 /** A memo as text. Bytes that are no UTF-8 become U+FFFD. */
 export const memoTextOf = (memo: Uint8Array): string => new TextDecoder("utf-8", { ignoreBOM: true }).decode(memo);
 
-/** A payment without its signature. */
-export function paymentRecord(network: number, payerKey: Uint8Array, seq: bigint, { payee, amount, memo }: Terms, after: bigint): Uint8Array {
-  return concatBytes(little(4, network), payerKey, little(8, seq), payee, little(8, amount), little(4, memo.length), memo, little(8, after));
+/** A payment without its signature. The nonce is random, so that the receipt of an earlier payment with equal terms never fits. */
+export function paymentRecord(network: number, payerKey: Uint8Array, seq: bigint, terms: Terms, nonce = randomBytes(8)): Uint8Array {
+  const { payee, amount, memo } = terms;
+  return concatBytes(little(4, network), payerKey, little(8, seq), payee, little(8, amount), little(4, memo.length), memo, nonce);
 }
 
 /** Reads a signed payment. Its signature is not checked. */

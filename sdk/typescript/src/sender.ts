@@ -28,7 +28,6 @@ export type Outcome = FinalPayment | typeof VOID;
 export interface Account {
   balance: bigint;
   nextSeq: bigint;
-  lamport: bigint;
 }
 
 /** With these errors an endpoint claims that the payment's seq is taken. */
@@ -165,9 +164,9 @@ export class Sender {
   async #ask(settled: bigint, deadline: Deadline): Promise<Account> {
     const reply = await this.#connection.call("smt_getAccount", { address: this.address }, deadline).catch((error) => {
       if (!isKind(error, "unknown_account")) throw error;
-      return { balance: "0", next_seq: "0", lamport: "0" };
+      return { balance: "0", next_seq: "0" };
     });
-    const account = { balance: u64Field(reply, "balance"), nextSeq: u64Field(reply, "next_seq"), lamport: u64Field(reply, "lamport") };
+    const account = { balance: u64Field(reply, "balance"), nextSeq: u64Field(reply, "next_seq") };
     if (account.nextSeq >= settled) return account;
     const hint = this.network.isDevelopment ? "; if this network has been started afresh with the same genesis, use a new journal" : "";
     throw new SmtError("behind", `the endpoint has not applied the account's last payment yet${hint}`, true);

@@ -310,12 +310,12 @@ export class Wallet {
       const earlier = await this.#earlier(sender, last, terms, key);
       if (earlier) return earlier;
 
-      const { balance, nextSeq, lamport } = await sender.prepare(last, deadline);
+      const { balance, nextSeq } = await sender.prepare(last, deadline);
       if ((await log.last())?.number !== last?.number) continue;
       if (balance < terms.amount + network.fee) {
         throw new SmtError("insufficient_funds", `the account has ${balance}, the payment needs ${terms.amount} and a fee of ${network.fee}`);
       }
-      const record = paymentRecord(network.network, this.#publicKey, nextSeq, terms, lamport);
+      const record = paymentRecord(network.network, this.#publicKey, nextSeq, terms);
       deadline.check();
       const payment = readPayment(new Reader(await this.#connection.until(signRecord(this.#signer, PAYMENT_CONTEXT, record), deadline)));
       const open = (await log.open(last)).map(({ number }) => number);

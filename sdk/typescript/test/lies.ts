@@ -78,6 +78,8 @@ export function plans(loot: Loot) {
       if (call.method === "smt_getAccount") return edit(call, { next_seq: "1000000" });
       return isSubmission(call) ? denial(call) : misprove(call);
     },
+    /** Names the first seq again, so that the receipt of the first payment might pass for a new one. */
+    "lags behind": (call) => (call.method === "smt_getAccount" ? edit(call, { next_seq: "0" }) : call.honest()),
     "never credits": (call) => (call.method === "smt_submitTransaction" ? edit(call, { stage: "final" }) : call.honest()),
     "is another network": impersonate(development),
     "is a network of value": impersonate(value),

@@ -49,7 +49,7 @@ test("exactly the signatures that the node accepts are valid", () => {
 });
 
 test("a payment has the bytes of the worked example", async () => {
-  const record = paymentRecord(7, key.publicKey, 0n, { payee: addressBytes(PAYEE), amount: 1000n, memo: utf8ToBytes("tea") }, 0n);
+  const record = paymentRecord(7, key.publicKey, 0n, { payee: addressBytes(PAYEE), amount: 1000n, memo: utf8ToBytes("tea") }, new Uint8Array(8));
   assert.equal(bytesToHex(await signRecord(key, PAYMENT_CONTEXT, record)), example("signed payment"));
 });
 
@@ -115,7 +115,7 @@ test("a hand-over that one wallet has verified protects the next one with that j
   const payment = readPayment(reader);
   const replies: Record<string, object> = {
     smt_submitTransaction: { receipt },
-    smt_getAccount: { balance: "1", next_seq: "9", lamport: "0" },
+    smt_getAccount: { balance: "1", next_seq: "9" },
     smt_getProof: { header: records.header.bytes, signatures: [], proof: "" },
   };
   const once = { call: async (method: string) => replies[method], repeat: (attempt: () => unknown) => attempt() };

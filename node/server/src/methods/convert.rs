@@ -79,7 +79,7 @@ pub fn payment_fields(signed: &SignedPayment, hrp: Hrp) -> schema::PaymentFields
         payee: text(&payment.payee),
         amount: Decimal(payment.amount.0),
         memo: HexBytes(payment.memo.to_vec()),
-        after: Decimal(payment.after.0),
+        nonce: Decimal(payment.nonce),
         signature: HexBytes(signed.signature.0.to_vec()),
     }
 }

@@ -151,9 +151,9 @@ impl Local {
             let live = replica.ledger().account(&address);
             let cut = replica.ledger().cut_account(&address);
             let incoming: Vec<_> = replica.incoming(&address).take(INCOMING_MAX).cloned().collect();
-            (live, cut, incoming, replica.decided(), replica.lamport())
+            (live, cut, incoming, replica.decided())
         });
-        let (live, cut, incoming, epoch, lamport) = found.await?;
+        let (live, cut, incoming, epoch) = found.await?;
         let live = match live {
             Some(live) => live,
             // An object's account is deleted while it is empty.
@@ -185,7 +185,6 @@ impl Local {
                 balance: Decimal(cut.0.0),
                 next_seq: Decimal(cut.1.0),
             },
-            lamport: Decimal(lamport.0),
         })
     }
 

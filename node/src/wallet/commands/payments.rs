@@ -12,9 +12,7 @@ use smt_client::send::{self, Patience, Progress, Request, SendError, Sent};
 use smt_genesis::{NetworkKey, Trust};
 use smt_types::crypto::SecretKey;
 use smt_types::payment::MAX_PAYMENT_BYTES;
-use smt_types::{
-    Address, Amount, Bounded, Canonical, Lamport, NetworkId, NetworkKind, Payment, PaymentId, Seq, SignedPayment,
-};
+use smt_types::{Address, Amount, Bounded, Canonical, NetworkId, NetworkKind, Payment, PaymentId, Seq, SignedPayment};
 use smt_wallet::endpoint::Endpoint;
 use smt_wallet::keystore::{KeyName, Keystore};
 use smt_wallet::network::{Network, NetworkError};
@@ -241,7 +239,8 @@ pub(super) fn sign(context: &Context, flags: &Sign) -> Result<Report, Failure> {
         payee,
         amount,
         memo,
-        after: Lamport(flags.after),
+        // Not random: signing the same terms at the same seq on another machine must give the same payment, not a conflict.
+        nonce: 0,
     };
     let journal = Journal::open(&folder::network_dir(&context.dir, id), id, key.public().address());
     let signed = record(&journal, &request, payment.sign(&key)).map_err(IntoFailure::into_failure)?;
