@@ -108,6 +108,11 @@ impl Failure {
         }))
     }
 
+    /// A failure whose message somebody else has written. People see it in one line, and JSON has it exactly.
+    pub fn foreign(exit: Exit, kind: &str, message: &str) -> Failure {
+        Failure::text(exit, kind, one_line(message)).with("message", message)
+    }
+
     /// A file that cannot be read or written.
     pub fn file(path: &Path, error: &io::Error) -> Failure {
         Failure::text(Exit::Failed, "file", format!("{}: {error}", path.display()))
@@ -148,7 +153,7 @@ pub fn finish(outcome: Result<Report, Failure>, as_json: bool) -> Exit {
             let written = if as_json {
                 let mut fields = failure.fields;
                 fields.insert("kind".into(), failure.kind.into());
-                fields.insert("message".into(), failure.message.into());
+                fields.entry("message").or_insert(failure.message.into());
                 fields.insert("retryable".into(), (failure.exit == Exit::Unfinished).into());
                 print(&json_line(false, Value::Object(fields)))
             } else {

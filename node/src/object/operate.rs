@@ -155,7 +155,7 @@ fn failure(error: Error) -> Failure {
         return usage(error.message);
     }
     let exit = if error.retryable { Exit::Unfinished } else { Exit::Failed };
-    Failure::text(exit, &error.kind, one_line(&error.message)).with("refused", error.refused)
+    Failure::foreign(exit, &error.kind, &error.message).with("refused", error.refused)
 }
 
 /// The wallet's key for objects alone. The first command makes it.

@@ -7,7 +7,7 @@ use super::session::{Known, Session};
 use smt_api::methods;
 use smt_api::schema::ProgramQuery;
 use smt_api::wire::AddressText;
-use smt_base::output::{Exit, Failure, one_line};
+use smt_base::output::{Exit, Failure};
 use smt_ledger::objects::{
     Description, Instance, MAX_VALUE_BYTES, built_in_description, describe, object_key, program_hash,
 };
@@ -18,39 +18,38 @@ use std::time::{Duration, Instant};
 const LOOK: Duration = Duration::from_millis(100);
 
 impl Session {
-    /// An object with the description of its program, and the module unless it is built in. A new or upgraded object enters the signed
+    /// An object with its proven owner and description, and its module unless it is built in. A new or upgraded object enters the signed
     /// state with the next cut, for which this waits.
     pub(super) fn verified(&self, name: &str, patience: Duration) -> Result<(Known, Option<Vec<u8>>), Failure> {
         let started = Instant::now();
         loop {
-            let object = self.find(name)?;
+            let mut object = self.find(name)?;
             if built_in_description(object.address.shard(self.info.level), &object.address).is_some() {
                 return Ok((object, None));
             }
-            let why = match self.signed_program(&object.address) {
-                Ok(Some(program)) if object.info.program == Some(program.into()) => {
+            let why = match self.signed_instance(&object.address) {
+                Ok(Some(Instance { program, owner, .. })) if object.info.program == Some(program.into()) => {
                     let module = self.module(program, &object.address)?;
-                    return Ok((Known { description: description_of(&module)?, ..object }, Some(module)));
+                    object.description = description_of(&module)?;
+                    object.info.owner = Some(AddressText(self.show(&owner)));
+                    return Ok((object, Some(module)));
                 }
                 Ok(_) => "the signed state does not have the program that the node names".to_owned(),
                 Err(failure) if failure.exit == Exit::Unfinished => failure.message.clone(),
                 Err(failure) => return Err(failure),
             };
             if started.elapsed() > patience {
-                let text = format!(
-                    "cannot verify the object's program, so nothing was signed: {why}. Repeat the command, or use another endpoint"
-                );
+                let text = format!("cannot verify the object's program: {why}");
                 return Err(Failure::text(Exit::Unfinished, "not_shown", text));
             }
             std::thread::sleep(LOOK);
         }
     }
 
-    /// An object's program in a state that its committee has signed.
-    fn signed_program(&self, object: &Address) -> Result<Option<Digest>, Failure> {
+    /// The registry's record of an object in a state that its committee has signed.
+    fn signed_instance(&self, object: &Address) -> Result<Option<Instance>, Failure> {
         let (value, _) = self.pinned()?.object_value(&self.remote, &self.registry_for(object), &object_key(object))?;
-        let instance = value.and_then(|value| Instance::from_bytes(&value, MAX_VALUE_BYTES).ok());
-        Ok(instance.map(|instance| instance.program))
+        Ok(value.and_then(|value| Instance::from_bytes(&value, MAX_VALUE_BYTES).ok()))
     }
 
     /// The module with this hash, from the shard of `object`.
@@ -68,5 +67,5 @@ impl Session {
 
 /// What a module offers, or why a network would refuse it.
 pub(super) fn description_of(module: &[u8]) -> Result<Description, Failure> {
-    describe(module).map_err(|failure| Failure::text(Exit::Failed, &failure.kind, one_line(&failure.text)))
+    describe(module).map_err(|failure| Failure::foreign(Exit::Failed, &failure.kind, &failure.text))
 }

@@ -2,17 +2,18 @@
 
 use super::build::described;
 use super::cli::{Create, Publish};
-use super::operate::Signing;
+use super::operate::{PATIENCE, Signing};
 use super::preview;
 use super::program::description_of;
 use super::purchase::{Purchase, units};
 use super::registry::{CALLS, bytes, call, check_owner, confirm};
-use super::session::{Session, usage};
+use super::session::{Known, Session, usage};
 use super::values;
 use serde_json::json;
 use smt_base::durable;
 use smt_base::output::{Exit, Failure, Report, one_line, say};
 use smt_ledger::objects::{MAX_MODULE_BYTES, Plain, RegistryMethod, Type, program_cost, program_hash, units_for};
+use smt_types::address::Hrp;
 use smt_types::{Address, Digest};
 use std::time::{Duration, Instant};
 
@@ -128,11 +129,30 @@ pub(super) fn create_object(
     let answer = call(session, signer, RegistryMethod::Create, &(bytes(&program.0),))?;
     let address = values::read(&Type::Plain(Plain::Address), &answer, session.hrp);
     let object = session.parse(address.as_str().unwrap_or_default())?;
+    if session.prices().is_some() || session.hrp != Hrp::Dev {
+        check_created(session, signer, &object, program)?;
+    }
     // `create` has moved the first one.
     if let Err(failure) = assign(session, signer, &object, count.saturating_sub(1)) {
         say(&format!("The object may have only one unit of storage; `object fund` buys more: {}", failure.message));
     }
     Ok(object)
+}
+
+/// Fails unless the signed state shows the object as the signer's. An endpoint that named its own object would get the storage that the
+/// signer has paid for, and the users' payments. A development network without prices spares the wait.
+fn check_created(session: &Session, signer: &Signing, object: &Address, program: Digest) -> Result<(), Failure> {
+    let (address, key) = (session.show(object), session.show(&signer.key.public().address()));
+    let why = match session.verified(&address, PATIENCE) {
+        Ok((Known { info, .. }, _)) if info.program == Some(program.into()) && info.owner == Some(key.into()) => {
+            return Ok(());
+        }
+        Ok(_) => "it has another owner or program".to_owned(),
+        Err(failure) => failure.message.clone(),
+    };
+    let text =
+        format!("the node names {address} as the new object. Check that at another endpoint before you use it: {why}");
+    Err(Failure::text(Exit::Failed, "not_shown", text))
 }
 
 /// Upgrades an object and waits until that is done.

@@ -43,11 +43,12 @@ pub(super) fn usage(text: impl Into<String>) -> Failure {
 
 /// A failed call. A program's refusal has the program's own word.
 fn failed(error: CallError) -> Failure {
-    let refusal = match &error {
-        CallError::Rpc(error) => error.details.get("refusal").map(|word| (word.clone(), one_line(&error.message))),
-        _ => None,
-    };
-    refusal.map_or_else(|| error.into(), |(word, text)| Failure::text(Exit::Failed, &word, text).with("refused", true))
+    match &error {
+        CallError::Rpc(refusal) if let Some(word) = refusal.details.get("refusal") => {
+            Failure::foreign(Exit::Failed, word, &refusal.message).with("refused", true)
+        }
+        _ => error.into(),
+    }
 }
 
 impl Session {

@@ -121,6 +121,7 @@ fn foreign_texts_are_escaped_and_secrets_are_not_repeated() {
         let is_escaped = !printed.contains(['\x1b', '\r', '\u{9b}', '\u{202e}']) && !printed.contains("\npaid");
         assert!(is_escaped && printed.contains(r"\npaid"), "{words:?}: {printed:?}");
     }
+    assert_eq!(user.json(&user.1, &["call", &sampler, "refuse", hostile])["kind"], hostile);
     assert_eq!(user.object(&["call", "table", "get", "nothing"]), "null\n");
 
     for secret in
