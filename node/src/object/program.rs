@@ -12,6 +12,7 @@ use smt_ledger::objects::{
     Description, Instance, MAX_VALUE_BYTES, built_in_description, describe, object_key, program_hash,
 };
 use smt_types::{Address, Canonical as _, Digest};
+use smt_wallet::network::Network;
 use std::time::{Duration, Instant};
 
 /// Pause between two looks at the signed state.
@@ -27,7 +28,7 @@ impl Session {
             if built_in_description(object.address.shard(self.info.level), &object.address).is_some() {
                 return Ok((object, None));
             }
-            let why = match self.signed_instance(&object.address) {
+            let why = match self.signed_instance(self.pinned()?, &object.address) {
                 Ok(Some(Instance { program, owner, .. })) if object.info.program == Some(program.into()) => {
                     let module = self.module(program, &object.address)?;
                     object.description = description_of(&module)?;
@@ -35,8 +36,8 @@ impl Session {
                     return Ok((object, Some(module)));
                 }
                 Ok(_) => "the signed state does not have the program that the node names".to_owned(),
-                Err(failure) if failure.exit == Exit::Unfinished => failure.message.clone(),
-                Err(failure) => return Err(failure),
+                // An honest node has no signed state either, until its network's first cut.
+                Err(failure) => failure.message.clone(),
             };
             if started.elapsed() > patience {
                 let text = format!("cannot verify the object's program: {why}");
@@ -47,8 +48,8 @@ impl Session {
     }
 
     /// The registry's record of an object in a state that its committee has signed.
-    fn signed_instance(&self, object: &Address) -> Result<Option<Instance>, Failure> {
-        let (value, _) = self.pinned()?.object_value(&self.remote, &self.registry_for(object), &object_key(object))?;
+    fn signed_instance(&self, network: &Network, object: &Address) -> Result<Option<Instance>, Failure> {
+        let (value, _) = network.object_value(&self.remote, &self.registry_for(object), &object_key(object))?;
         Ok(value.and_then(|value| Instance::from_bytes(&value, MAX_VALUE_BYTES).ok()))
     }
 

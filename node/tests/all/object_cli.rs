@@ -85,6 +85,7 @@ fn an_endpoint_cannot_choose_what_is_signed() {
     let renaming = liar(&user.1, &[(r#"\"post\""#, r#"\"lost\""#), (r#"\"set_name\""#, r#"\"post\"    "#)]);
     assert!(user.run(&renaming, &["object", "call", &room])[0].contains("changes lost("), "the lie is told");
     assert_eq!(user.run(&renaming, &["object", "call", &room, "post", "hello"])[0], "0\n");
+    let [program, other] = [program, other].map(|hash| format!(r#""program":"{hash}"#));
     let unproven =
         user.json(&liar(&user.1, &[(&program, &other)]), &["call", &room, "post", "hello", "--timeout", "1"]);
     assert_eq!(unproven["kind"], "not_shown", "{unproven}");
