@@ -10,7 +10,7 @@ use smt_client::blocking::{Connection, SharedObject};
 use smt_client::{Error, Key, OpenCall, Outcome};
 use smt_types::address::Hrp;
 use smt_types::crypto::SecretKey;
-use smt_types::{Address, Canonical as _, Digest};
+use smt_types::{Address, Digest};
 use smt_wallet::secret::{PassphraseSource, Seed, read_seed};
 use std::fs::File;
 use std::io;
@@ -43,6 +43,8 @@ pub(super) struct Signing {
     pub(super) sponsor: Option<PassphraseSource>,
     connection: Connection,
     hrp: Hrp,
+    /// The key, for people.
+    name: String,
     announced: Once,
 }
 
@@ -51,9 +53,7 @@ impl Signing {
     /// which needs no passphrase. No recovery phrase restores that one, so it must own nothing on other networks.
     pub(super) fn of(dir: PathBuf, session: &Session, signer: &Signer) -> Result<Signing, Failure> {
         let network = session.pinned()?;
-        let builder = Connection::builder([session.remote.url()?])
-            .genesis(network.hash())
-            .genesis_file(network.genesis().to_bytes());
+        let builder = Connection::builder([session.remote.url()?]).network((**network).clone());
         let connection = builder.journal(dir.join(JOURNAL_DIR)).build().map_err(failure)?;
         let hrp = network.hrp();
         let (key, sponsor) = if signer.from.is_some() || signer.key_file.is_some() || hrp != Hrp::Dev {
@@ -61,13 +61,18 @@ impl Signing {
         } else {
             (key_for_objects(&dir)?, Some(signer.passphrase.clone()))
         };
-        Ok(Signing { key, wallet_dir: dir, sponsor, connection, hrp, announced: Once::new() })
+        let name = match (&signer.from, &signer.key_file) {
+            (Some(name), _) => format!("your key {name}"),
+            (None, Some(_)) => "the key of --key-file".to_owned(),
+            (None, None) if sponsor.is_some() => "your key for objects".to_owned(),
+            (None, None) => "your wallet's only key".to_owned(),
+        };
+        Ok(Signing { key, wallet_dir: dir, sponsor, connection, hrp, name, announced: Once::new() })
     }
 
     /// Tells the user that the command signs, once. The key for objects needs no passphrase, so nothing else would show it.
     pub(super) fn announce(&self, what: &str) {
-        let signer = self.key.public().address().to_bech32(self.hrp);
-        self.announced.call_once(|| say(&format!("Signing {} as {signer}", one_line(what))));
+        self.announced.call_once(|| say(&format!("Signing {} with {}.", one_line(what), self.name)));
     }
 
     /// Calls a method that changes an object, or continues the equal call of an earlier command.

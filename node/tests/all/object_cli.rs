@@ -73,7 +73,7 @@ fn liar(url: &str, lies: &[(&str, &str)]) -> String {
 fn an_endpoint_cannot_choose_what_is_signed() {
     let local = Local::start(1, 3, 200);
     let user = User::of(&local);
-    assert!(user.object(&["call", "table", "put", "colour", "red"]).contains("Signing put as smtdev1"));
+    assert!(user.object(&["call", "table", "put", "colour", "red"]).contains("Signing put with your key for objects"));
     let getter = r#"4,\"name\":\"get\",\"kind\":\"getter\",\"text\":\"The"#;
     let remover = r#"2,\"name\":\"get\",\"kind\":\"mutator\",\"text\":\"Th"#;
     assert_eq!(
