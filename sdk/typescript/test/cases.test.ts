@@ -91,6 +91,7 @@ class Client {
   #plan: keyof ReturnType<typeof plans> = "honest";
   #settings = {};
   #signed = 0;
+  #subscriptions = 0;
   #read = { arguments: "", after: "", read: "" };
   #changed = Infinity;
 
@@ -137,6 +138,7 @@ class Client {
       const earlier = [...this.endpoint.lines];
       await this.runner.get("connect", this.#settings);
       earlier.forEach((line) => line.cut());
+      this.#subscriptions = 0;
     },
     kill: () => this.runner.kill().then(() => this.#revive()),
     fault: (fault) => this.faults.push(fault),
@@ -151,6 +153,7 @@ class Client {
       return this.#signed - before;
     },
     sockets: () => this.endpoint.lines.size,
+    subscriptions: () => this.#subscriptions,
     "last read": () => ({ ...this.#read, isAfterChange: Number(this.#read.after) >= this.#changed }),
     distinct: (list) => new Set(list.map(({ id }: { id: string }) => id)).size,
     node: (method, params) => ask(network.urls[0]!, method, params),
@@ -167,6 +170,8 @@ class Client {
     if (call.method === "smt_readObject") this.#read = call.params;
     if (call.method === "smt_submitOperation") this.#changed = Number(reply.result?.ordinal);
     if (call.method === "smt_subscribe") this.#closed.delete(reply.result?.subscription);
+    if (call.method === "smt_subscribe" && reply.result) this.#subscriptions++;
+    if (call.method === "smt_unsubscribe" && reply.result?.removed) this.#subscriptions--;
     const fault = this.faults[0]?.on === call.method && !reply.error?.data.retryable ? this.faults.shift() : undefined;
     if (fault?.cut) return call.line.cut();
     if (fault?.kill) return this.runner.kill();
