@@ -2,6 +2,7 @@
 
 use super::{print, publish, words};
 use crate::admin::table::columns;
+use crate::wallet::cli::parse_digest;
 use anyhow::{Context as _, ensure};
 use clap::Args;
 use smt_genesis::description::Description;
@@ -20,7 +21,7 @@ pub(super) struct BuildCommand {
     #[arg(long, value_name = "DIR")]
     out: PathBuf,
     /// Write nothing unless the genesis has this hash, which the coordinator has announced
-    #[arg(long, value_name = "HASH", value_parser = hash)]
+    #[arg(long, value_name = "HASH", value_parser = parse_digest)]
     genesis_hash: Option<Digest>,
 }
 
@@ -79,8 +80,4 @@ fn operators(description: &Description, book: &AddressBook) -> String {
     let head = ["operator", "fingerprint", "seats"].map(str::to_owned);
     let rows: Vec<_> = [head].into_iter().chain(description.operators.iter().map(row)).collect();
     format!("\n{}", columns(&rows))
-}
-
-fn hash(text: &str) -> Result<Digest, &'static str> {
-    Digest::from_hex(text).ok_or("a genesis hash has 64 hex digits")
 }

@@ -5,6 +5,7 @@ use super::progress::Progress;
 use crate::run::cli::{RPC_DEFAULT, run_observed};
 use crate::run::{RunCommand, RunSettings};
 use crate::wallet::choice::wallet_dir;
+use crate::wallet::cli::parse_digest;
 use anyhow::Context as _;
 use clap::Args;
 use smt_api::Client;
@@ -45,7 +46,7 @@ pub struct JoinCommand {
     #[arg(env = "SMT_JOIN_URL", hide_env_values = true, value_parser = names::endpoint)]
     url: String,
     /// The network's genesis hash, from a source that you trust
-    #[arg(long, value_name = "HASH", env = "SMT_GENESIS_HASH", value_parser = hash)]
+    #[arg(long, value_name = "HASH", env = "SMT_GENESIS_HASH", value_parser = parse_digest)]
     genesis_hash: Digest,
     /// The network's name in the wallet [default: testnet, mainnet or devnet]
     #[arg(long, value_name = "NAME")]
@@ -168,8 +169,4 @@ fn shard(verified: &Verified, state: &Path) -> anyhow::Result<ShardAddress> {
     let is_followed = |shard| identity == Some(hex::encode(start::identity(verified.hash, NodeId::follower(shard))));
     let shards = ShardAddress::all(verified.genesis.level);
     Ok(shards.max_by_key(|shard| (is_followed(*shard), random.hash_one(shard.index()))).unwrap_or(ShardAddress::ROOT))
-}
-
-fn hash(text: &str) -> Result<Digest, &'static str> {
-    Digest::from_hex(text.trim()).ok_or("a genesis hash has 64 hex digits")
 }

@@ -1,10 +1,11 @@
 //! The command line of `smt-node light`.
 
 use super::fetch::{Fetch, fetch};
-use super::file::{parse_digest, path_of, read, refused};
+use super::file::{path_of, read, refused};
 use super::snarkjs;
 use crate::wallet::choice::Choice;
 use crate::wallet::cli::Common;
+use crate::wallet::cli::parse_digest;
 use ark_serialize::CanonicalDeserialize as _;
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};

@@ -1,7 +1,8 @@
 //! `smt-node light fetch`: assembles a proof file from a node's answers. It trusts them; `light verify` does not.
 
-use super::file::{parse_digest, path_of, read, refused};
+use super::file::{path_of, read, refused};
 use crate::wallet::choice::Choice;
+use crate::wallet::cli::parse_digest;
 use crate::wallet::commands::account_of;
 use clap::Args;
 use serde_json::json;

@@ -2,12 +2,7 @@
 
 use smt_base::durable;
 use smt_base::output::{Exit, Failure};
-use smt_types::Digest;
 use std::path::Path;
-
-pub(super) fn parse_digest(text: &str) -> Result<Digest, String> {
-    Digest::from_hex(text).ok_or_else(|| "expected 64 hex digits".into())
-}
 
 pub(super) fn refused(error: impl std::fmt::Display) -> Failure {
     Failure::text(Exit::Failed, "proof_refused", error.to_string())

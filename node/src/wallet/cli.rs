@@ -436,5 +436,5 @@ fn parse_amount(text: &str) -> Result<Amount, String> {
 }
 
 pub(crate) fn parse_digest(text: &str) -> Result<Digest, String> {
-    Digest::from_hex(text).ok_or_else(|| "expected 64 hex digits".into())
+    Digest::from_hex(text.trim()).ok_or_else(|| "expected 64 hex digits".into())
 }
