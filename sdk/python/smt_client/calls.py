@@ -6,6 +6,7 @@ import itertools
 import secrets
 import struct
 import time
+from collections.abc import Callable
 from dataclasses import dataclass, field
 
 from .endpoints import Endpoints, Wait, is_unproven
@@ -61,18 +62,35 @@ class Calls:
 
     def __init__(self, endpoints: Endpoints, journal: Journal | None) -> None:
         self._endpoints, self._journal = endpoints, journal
-        #: The newest ordinal seen of each object. No read may be older.
+        #: By object, the highest ordinal that an endpoint has reported, apart from `_doubted`.
         self._newest: dict[Address, int] = {}
+        #: By object, the highest one from before a confirmed read, which replaces it.
+        self._doubted: dict[Address, int] = {}
         #: The lanes that are free for a next call, by event loop, object and key. A forked process has another loop.
         self._lanes: dict[tuple[asyncio.AbstractEventLoop, Address, bytes], _Lane] = {}
 
     def newest(self, address: Address) -> int:
-        return self._newest.get(address, 0)
+        """No read may be older than this ordinal."""
+        return max(self._newest.get(address, 0), self._doubted.get(address, 0))
 
-    def saw(self, address: Address, news: int | SmtError) -> None:
-        """Notes an ordinal, or that of an operation that has failed."""
-        ordinal = decimal(news.details.get("ordinal", "")) or 0 if isinstance(news, SmtError) else news
-        self._newest[address] = max(self.newest(address), ordinal)
+    def saw(self, address: Address, news: int | SmtError) -> bool:
+        """Notes an ordinal, or that of an operation that has failed. Returns whether there was one."""
+        ordinal = decimal(news.details.get("ordinal", "")) if isinstance(news, SmtError) else news
+        self._newest[address] = max(self._newest.get(address, 0), ordinal or 0)
+        return ordinal is not None
+
+    def doubt(self, address: Address) -> Callable[[int | SmtError], None]:
+        """Call this before a confirmed read. Returns what notes its ordinal.
+
+        Such a read includes every true ordinal that was seen before it, so its own replaces them, and a false one is gone.
+        """
+        doubted = self._doubted[address] = self._doubted.get(address) or self._newest.pop(address, 0)
+
+        def confirmed(news: int | SmtError) -> None:
+            if self.saw(address, news) and self._doubted.get(address) == doubted:
+                self._doubted.pop(address, None)
+
+        return confirmed
 
     async def operate(self, signer: Signer, address: Address, method: int, arguments: bytes, wait: Wait, fuel: int = FUEL_MAX) -> bytes:
         """Returns the answer's CBOR. The calls of one key to one object go one after the other."""

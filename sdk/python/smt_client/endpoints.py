@@ -57,9 +57,14 @@ class Wait:
         self.end = asyncio.get_running_loop().time() + self.seconds
         #: The last failure that was worth another attempt.
         self.cause: SmtError | None = None
+        #: Adds to the error what the call is waiting for.
+        self.explain: Callable[[SmtError], SmtError] | None = None
 
     def error(self) -> SmtError:
         """What to raise once the time is over."""
+        return self.explain(self._error()) if self.explain else self._error()
+
+    def _error(self) -> SmtError:
         cause = self.cause
         if cause and cause.kind in (OUT_OF_DATE if cause.from_node else ("unreachable", "wrong_network")):
             return SmtError(cause.kind, cause.message, True, cause.details, from_node=cause.from_node)
@@ -211,7 +216,9 @@ class Endpoints:
                 self._identity = {"genesis_hash": self._network.hash, "network": self._network.number}
         return self._network
 
-    async def subscribe(self, request: Callable[[], dict[str, Any]], read: Callable[[Reply], _T]) -> AsyncGenerator[_T | SmtError, None]:
+    async def subscribe(
+        self, request: Callable[[], Awaitable[dict[str, Any]]], read: Callable[[Reply], _T]
+    ) -> AsyncGenerator[_T | SmtError, None]:
         """Yields the events of a topic across lost connections, and an error for each half minute in which no endpoint has a recent state.
 
         `request()` gives the parameters of `smt_subscribe` for each start. If `read` raises a retryable error, it starts anew.
@@ -219,9 +226,9 @@ class Endpoints:
         retry, report_at, clock = Retry(self), None, asyncio.get_running_loop().time
         while True:
             try:
-                channel, subscription = await self.channel(), Subscription()
+                params, channel, subscription = await request(), await self.channel(), Subscription()
                 try:
-                    await channel.call("smt_subscribe", request(), subscription)
+                    await channel.call("smt_subscribe", params, subscription)
                     while event := await subscription.next():
                         if self._is_closed:
                             raise _closed()

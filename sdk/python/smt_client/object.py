@@ -1,13 +1,14 @@
 """Calls, reads and watches of a shared object, for asyncio."""
 
 import contextlib
+import functools
 from collections.abc import AsyncGenerator, Callable, Iterable, Sequence
 from typing import Any, Generic, TypeVar
 
 from . import form as t
 from .calls import OUTCOME_SECONDS
 from .connection import AsyncConnection
-from .endpoints import Wait
+from .endpoints import OUT_OF_DATE, Wait
 from .error import SmtError, bad_reply, invalid
 from .form import Form
 from .key import Address, Signer, public_key_of, split_address
@@ -16,6 +17,8 @@ from .reply import Reply
 from .stream import AsyncStream, Failed
 
 ARGUMENT_BYTES_MAX = 8192
+#: After so many endpoints that are behind, one attempt at a read is confirmed: the ordinal that they lack may be false.
+BEHIND_MAX = 2
 _T = TypeVar("_T")
 
 
@@ -99,9 +102,12 @@ class AsyncSharedObject:
             self._calls.saw(address, operation.ordinal)
             return operation
 
+        async def request() -> dict[str, Any]:
+            return {"topic": "object", "address": address, "from": str(start)}
+
         async def items() -> AsyncGenerator[_T | SmtError, None]:
             await begin()
-            operations = endpoints.subscribe(lambda: {"topic": "object", "address": address, "from": str(start)}, read)
+            operations = endpoints.subscribe(request, read)
             async with contextlib.aclosing(operations):
                 async for operation in operations:
                     for item in [operation] if isinstance(operation, SmtError) else pick(operation):
@@ -126,11 +132,11 @@ class AsyncAnswer(Generic[_T]):
 
     async def get(self, *, timeout: float | None = None) -> _T:
         """Returns the answer. It is never older than one that this connection has seen."""
-        return await self._read("live", timeout)
+        return await self._read(False, timeout)
 
     async def confirmed(self, *, timeout: float | None = None) -> _T:
         """Returns the answer after everything that was answered to anybody before. Costs as much as an operation."""
-        return await self._read("confirmed", timeout)
+        return await self._read(True, timeout)
 
     def watch(self, failed: Failed | None = None) -> AsyncStream[_T]:
         """The answer now and whenever it changes.
@@ -139,33 +145,51 @@ class AsyncAnswer(Generic[_T]):
         """
         return AsyncStream(self._endpoints, self._answers(), failed)
 
-    async def _read(self, mode: str, timeout: float | None) -> _T:
-        def read(reply: Reply) -> bytes:
-            answer = reply.hex("answer")
-            self._calls.saw(self._address, reply.number("ordinal"))
-            return answer
+    async def _read(self, is_confirmed: bool, timeout: float | None) -> _T:
+        behind = 0
 
-        params = {**self._request, "object": self._address, "after": str(self._calls.newest(self._address)), "read": mode}
-        try:
-            async with self._endpoints.within(Wait(timeout)) as wait:
-                answer = await self._endpoints.insist(read, wait, "smt_readObject", **params)
-        except SmtError as error:
-            if not error.retryable:
-                self._calls.saw(self._address, error)
-            raise
+        async def attempt() -> bytes:
+            nonlocal behind
+            if is_doubted := behind == BEHIND_MAX:
+                behind = 0
+            try:
+                return await self._read_once(is_confirmed or is_doubted)
+            except SmtError as error:
+                behind += error.kind in OUT_OF_DATE
+                raise
+
+        async with self._endpoints.within(Wait(timeout)) as wait:
+            answer = await self._endpoints.repeat(attempt, wait)
         return self._form.decode(answer, self._prefix)
 
+    async def _read_once(self, is_confirmed: bool) -> bytes:
+        saw = self._calls.doubt(self._address) if is_confirmed else functools.partial(self._calls.saw, self._address)
+        age = {"read": "confirmed"} if is_confirmed else {"after": str(self._calls.newest(self._address))}
+        try:
+            reply = await self._endpoints.ask("smt_readObject", **self._request, object=self._address, **age)
+        except SmtError as error:
+            saw(error)
+            raise
+        answer = reply.hex("answer")
+        saw(reply.number("ordinal"))
+        return answer
+
     async def _answers(self) -> AsyncGenerator[_T | SmtError, None]:
-        oldest = 0
+        oldest, is_stale = 0, False
         last: bytes | str | None = None
 
-        def request() -> dict[str, Any]:
-            nonlocal oldest
-            oldest = self._calls.newest(self._address)
+        async def request() -> dict[str, Any]:
+            nonlocal oldest, is_stale
+            if is_stale:
+                # If this fails, the watch stays behind and comes here again.
+                with contextlib.suppress(SmtError):
+                    await self._read_once(True)
+            oldest, is_stale = self._calls.newest(self._address), False
             return {**self._request, "topic": "answer", "address": self._address}
 
         def read(event: Reply) -> bytes | SmtError:
-            if event.number("ordinal") < oldest:
+            nonlocal is_stale
+            if is_stale := event.number("ordinal") < oldest:
                 raise SmtError("behind", "this replica is behind an earlier answer", True)
             answer = event.error() if event.has("error") else event.hex("answer")
             self._calls.saw(self._address, event.number("ordinal"))

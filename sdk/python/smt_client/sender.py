@@ -9,6 +9,7 @@
 """
 
 import contextlib
+import functools
 import secrets
 from dataclasses import dataclass
 
@@ -110,7 +111,9 @@ class Sender:
         """Returns the account once its next seq is explained."""
         last = await self.store.last(self.payer)
         if last and last.outcome is None:
+            wait.explain = functools.partial(_in_the_way, last)
             await self._endpoints.repeat(lambda: self._clear(last), wait, is_unproven)
+            wait.explain = None
         proven = last.record.seq + 1 if last else 0
 
         async def attempt() -> Account:
@@ -133,10 +136,7 @@ class Sender:
             # Nodes forget what has taken an old seq. Such a payment stays open, but cannot be applied any more.
             if error.kind == "pruned" and await self.evidence.next_seq() > last.record.seq:
                 return
-            if not error.from_node:
-                raise
-            message = f"the earlier payment {last.record.id.hex()} has to be finished first: {error.message}"
-            raise SmtError(error.kind, message, error.retryable, error.details, from_node=True) from error
+            raise
         await self.store.settle(last, outcome)
 
     async def _submit(self, entry: Entry) -> bytes:
@@ -160,3 +160,10 @@ class Sender:
                 # If it is our own id, the receipt will follow.
                 return None if await self.evidence.consumer(record.seq, known.hex()) == record.id else VOID
         return None
+
+
+def _in_the_way(earlier: Entry, cause: SmtError) -> SmtError:
+    id = earlier.record.id.hex()
+    advice = "A signed payment cannot be withdrawn: if the account cannot afford that one, pay in what is missing"
+    message = f"nothing was signed, because the earlier payment {id} is not finished: {cause.message}. {advice}"
+    return SmtError(cause.kind, message, cause.retryable, {"earlier_id": id})

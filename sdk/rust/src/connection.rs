@@ -8,7 +8,7 @@ mod builder;
 
 pub use builder::Builder;
 
-use crate::error::{digest_field, field, unreadable};
+use crate::error::{bad_reply, digest_field, field, unreadable};
 use crate::key::random;
 use crate::lane::Objects;
 use crate::socket::Socket;
@@ -322,7 +322,9 @@ impl Connection {
 
     async fn fetch_network(&self) -> Result<Network> {
         let link = self.link().await?;
-        let reply = link.socket.call("smt_getGenesis", &json!({})).await?;
+        // The endpoint must not choose the kind of this error: `pay` passes it on, and it could be `paid`.
+        let reply = link.socket.call("smt_getGenesis", &json!({})).await;
+        let reply = reply.map_err(|error| bad_reply(format!("the endpoint does not send its genesis: {error}")))?;
         let network = match &self.inner.genesis_file {
             Some(file) => Network::from_file(file, &reply, Some(link.genesis))?,
             None => Network::from_reply(&reply, Some(link.genesis))?,

@@ -3,7 +3,6 @@
 use crate::{Address, lock};
 use smt_types::operation::CALL_US;
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 use std::sync::{Arc, Mutex};
 use std::time::SystemTime;
 
@@ -18,15 +17,24 @@ impl Objects {
 
     /// Ordinals mean nothing in another network, which a connection without a genesis can reach.
     pub(crate) fn forget_ordinals(&self) {
-        lock(&self.0).values().for_each(|shared| shared.newest.store(0, SeqCst));
+        lock(&self.0).values().for_each(|shared| *lock(&shared.seen) = Seen::default());
     }
 }
 
 /// What all clients of one object have in common on one connection.
 #[derive(Default)]
 pub(crate) struct Shared {
-    newest: AtomicU64,
+    seen: Mutex<Seen>,
     callers: Mutex<BTreeMap<Caller, Arc<LastLane>>>,
+}
+
+/// The highest ordinals that endpoints have reported.
+#[derive(Default)]
+struct Seen {
+    /// From before a confirmed read, which replaces it. 0 if there is none.
+    doubted: u64,
+    /// From since then.
+    newest: u64,
 }
 
 /// A process and a key. A forked process must not go on with its parent's lane.
@@ -38,11 +46,31 @@ pub(crate) type LastLane = tokio::sync::Mutex<Option<Lane>>;
 impl Shared {
     /// No read may be older than this ordinal.
     pub(crate) fn newest(&self) -> u64 {
-        self.newest.load(SeqCst)
+        let seen = lock(&self.seen);
+        seen.newest.max(seen.doubted)
     }
 
     pub(crate) fn saw(&self, ordinal: u64) {
-        self.newest.fetch_max(ordinal, SeqCst);
+        let mut seen = lock(&self.seen);
+        seen.newest = seen.newest.max(ordinal);
+    }
+
+    /// Call this before a confirmed read, and pass the result to [`confirmed`](Self::confirmed). Such a read includes every true ordinal
+    /// that was seen before it, so its own replaces them, and a false one is gone.
+    pub(crate) fn doubt(&self) -> u64 {
+        let mut seen = lock(&self.seen);
+        if seen.doubted == 0 {
+            seen.doubted = std::mem::take(&mut seen.newest);
+        }
+        seen.doubted
+    }
+
+    pub(crate) fn confirmed(&self, doubted: u64, ordinal: u64) {
+        let mut seen = lock(&self.seen);
+        seen.newest = seen.newest.max(ordinal);
+        if seen.doubted == doubted {
+            seen.doubted = 0;
+        }
     }
 
     pub(crate) fn lane(&self, key: [u8; 32]) -> Arc<LastLane> {

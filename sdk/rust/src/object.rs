@@ -1,6 +1,7 @@
 //! Calls of a shared object, and what happens to it.
 
 use crate::call::check_length;
+use crate::connection::PATIENCE;
 use crate::data::{self, decode};
 use crate::error::{bad_reply, field, hex_field};
 use crate::lane::Shared;
@@ -13,7 +14,11 @@ use serde_json::{Value, json};
 use std::marker::PhantomData;
 use std::pin::Pin;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering::SeqCst};
 use std::time::Duration;
+
+/// After so many endpoints that are behind, one attempt at a read is confirmed: the ordinal that they lack may be false.
+const BEHIND_MAX: u32 = 2;
 
 /// A call of a method that may change an object. Nothing is signed until you await it. It borrows nothing, so you can spawn it.
 pub type Call<T> = Pin<Box<dyn Future<Output = Result<T>> + Send>>;
@@ -67,17 +72,33 @@ impl SharedObject {
 
     /// Like [`Answer::get`] or [`Answer::confirmed`], with arguments and answer in CBOR.
     pub async fn read(&self, method: u32, arguments: &[u8], confirmed: bool) -> Result<Vec<u8>> {
-        let params = json!({
-            "object": self.address.to_string(),
-            "method": method,
-            "arguments": hex::encode(check_length(arguments)?),
-            "after": self.shared.newest().to_string(),
-            "read": if confirmed { "confirmed" } else { "live" },
-        });
+        let (arguments, behind) = (hex::encode(check_length(arguments)?), AtomicU32::new(0));
+        let attempt = || async {
+            let is_doubted = behind.compare_exchange(BEHIND_MAX, 0, SeqCst, SeqCst).is_ok();
+            let answer = self.read_once(method, &arguments, confirmed || is_doubted).await;
+            if answer.as_ref().is_err_and(|error| error.is(&["behind", "shard_unavailable"])) {
+                behind.fetch_add(1, SeqCst);
+            }
+            answer
+        };
+        self.connection.repeat(self.connection.deadline(PATIENCE), attempt).await
+    }
+
+    /// One attempt at a read. `arguments` are in hex.
+    async fn read_once(&self, method: u32, arguments: &str, confirmed: bool) -> Result<Vec<u8>> {
+        let mut params = json!({ "object": self.address.to_string(), "method": method, "arguments": arguments });
+        let doubted = confirmed.then(|| self.shared.doubt());
+        match doubted {
+            Some(_) => params["read"] = json!("confirmed"),
+            None => params["after"] = json!(self.shared.newest().to_string()),
+        }
         let read = |reply| Ok((field(&reply, "ordinal")?, hex_field(&reply, "answer")?));
-        let reply = self.connection.fetch("smt_readObject", &params, read).await;
-        let ordinal = reply.as_ref().map_or_else(|error| error.number("ordinal"), |(ordinal, _)| Some(*ordinal));
-        self.shared.saw(ordinal.unwrap_or(0));
+        let reply = self.connection.call("smt_readObject", &params).await.and_then(read);
+        match (reply.as_ref().map_or_else(|error| error.number("ordinal"), |(ordinal, _)| Some(*ordinal)), doubted) {
+            (Some(ordinal), Some(doubted)) => self.shared.confirmed(doubted, ordinal),
+            (Some(ordinal), None) => self.shared.saw(ordinal),
+            (None, _) => {}
+        }
         reply.map(|(_, answer)| answer)
     }
 
@@ -209,5 +230,10 @@ impl Topic for Answers {
 
     fn read(&mut self, ordinal: u64, event: &Value) -> Result<Self::Item> {
         read_answer(event).inspect(|_| self.of.shared.saw(ordinal))
+    }
+
+    async fn doubt(&mut self) {
+        // If this fails, the watch stays behind and comes here again.
+        drop(self.of.read_once(self.method, &self.arguments, true).await);
     }
 }

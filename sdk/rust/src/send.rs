@@ -28,6 +28,9 @@ use smt_types::payment::FormError;
 use smt_types::{Address, Amount, Bounded, Payment, PaymentId, Seq, SignedPayment};
 use std::collections::BTreeMap;
 
+/// Most payments by which an endpoint's balance is corrected. It bounds the work that an endpoint can cause.
+const UNAPPLIED_MAX: usize = 1_000;
+
 type Result<T> = std::result::Result<T, SendError>;
 
 /// One call's work on an account's payments.
@@ -85,11 +88,12 @@ impl Sender<'_> {
         self.push(&entry, patience).await.map_err(|error| error.concerning(&entry))
     }
 
-    /// Sends all open payments that no other call is sending, and returns them with their outcomes, in seq order.
+    /// Sends the open payments, and returns them with their outcomes, in seq order. One without an idempotency key is left out while
+    /// another call is sending it.
     pub async fn finish(&self, patience: Patience) -> Result<Vec<(Entry, Result<Sent>)>> {
         let mut claimed = Vec::new();
         for entry in self.journal.open_entries()? {
-            if self.journal.claim(entry.seq())? {
+            if self.journal.claim(entry.seq())? || entry.key.is_some() {
                 claimed.push(entry);
             }
         }
@@ -143,7 +147,8 @@ impl Sender<'_> {
         let has_cleared = !plan.resend.is_empty();
         let resent = self.clear(plan.resend, patience).await?;
         let account = if has_cleared { self.account(&payer, patience).await? } else { account };
-        let (balance, amount, fee) = (account.balance, request.amount, Amount(self.network.fee()));
+        let (balance, amount, fee) =
+            (self.balance(&account, plan.sign_at)?, request.amount, Amount(self.network.fee()));
         if balance.after_paying(amount, fee).is_none() {
             let message = format!("the account has {balance}, the payment needs {amount} and a fee of {fee}");
             return Err(SendError::Refused { kind: "insufficient_funds", message });
@@ -163,6 +168,21 @@ impl Sender<'_> {
         let entry = self.record(lock, Entry { signed, key: request.idempotency_key.clone() }).await?;
         let sent = self.push(&entry, patience).await.map_err(|error| error.concerning(&entry))?;
         Ok(Sent { resent, ..sent })
+    }
+
+    /// The endpoint's balance, less this wallet's payments below `sign_at` that it has not applied yet. A payment that the account cannot
+    /// afford would block all later ones.
+    fn balance(&self, said: &Said, sign_at: Seq) -> Result<Amount> {
+        let mut balance = said.balance;
+        for seq in (said.next.0..sign_at.0).rev().take(UNAPPLIED_MAX).map(Seq) {
+            if self.journal.state(seq)? == State::Paid
+                && let Some(entry) = self.journal.entry(seq)?
+            {
+                let left = balance.after_paying(entry.signed.payment.amount, Amount(self.network.fee()));
+                balance = left.unwrap_or(Amount(0));
+            }
+        }
+        Ok(balance)
     }
 
     /// Records a payment, and releases the lock. If the call is cancelled, both still happen in this order.

@@ -151,7 +151,7 @@ impl Wallet {
     }
 
     /// Sends the open payments again, and returns each with its outcome as [`pay`](Self::pay) would. Call it after a restart. It leaves
-    /// out those that another call is sending, because that call will receive them.
+    /// out one without an idempotency key that another call is sending, because that call will receive it.
     pub async fn finish_payments(&self) -> Result<Vec<(OpenPayment, Result<Payment>)>> {
         let patience = self.patience();
         let (network, journal) = self.open().await?;
@@ -313,6 +313,9 @@ fn unsigned(error: SendError, relay: &Relay) -> Error {
         SendError::Journal(error) => error.into(),
         _ if relay.is_closed() => Error::new("closed", "the connection was closed; nothing was signed"),
         SendError::Call(error) if error.is(&["unreachable", "wrong_network"]) => error,
+        SendError::InTheWay { id, .. } => {
+            Error { details: [("earlier_id".into(), id.0.to_hex())].into(), ..Error::passing("timeout", text) }
+        }
         _ => Error::passing("timeout", text),
     }
 }

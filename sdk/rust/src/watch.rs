@@ -49,6 +49,11 @@ pub(crate) trait Topic: Send + 'static {
 
     /// Reads an event. After an error the subscription starts again.
     fn read(&mut self, ordinal: u64, event: &Value) -> Result<Self::Item>;
+
+    /// Called after an event with too low an ordinal, because the higher one may have been false.
+    fn doubt(&mut self) -> impl Future<Output = ()> + Send {
+        async {}
+    }
 }
 
 /// The items of a topic, across lost connections. A retryable error comes for each half minute in which no endpoint serves the topic. Any
@@ -75,6 +80,8 @@ struct Open {
     since: Instant,
     turn: u64,
     oldest: u64,
+    /// An event was older than `oldest`.
+    is_stale: bool,
 }
 
 impl<T: Topic> Follower<T> {
@@ -97,9 +104,12 @@ impl<T: Topic> Follower<T> {
             if open.since.elapsed() > PATIENCE / 2 {
                 (retry, failing_since) = (Retry::default(), None);
             }
-            let turn = open.turn;
+            let (turn, is_stale) = (open.turn, open.is_stale);
             drop(open);
             retry.after(connection, turn, &error).await;
+            if is_stale {
+                self.topic.doubt().await;
+            }
             if failing_since.get_or_insert_with(Instant::now).elapsed() > PATIENCE {
                 return Err(error);
             }
@@ -112,7 +122,7 @@ impl Open {
         let attempt = || async {
             let turn = connection.turn();
             let subscription = connection.link().await?.socket.subscribe(&params).await?;
-            Ok(Open { subscription, since: Instant::now(), turn, oldest })
+            Ok(Open { subscription, since: Instant::now(), turn, oldest, is_stale: false })
         };
         connection.repeat(Instant::now() + PATIENCE, attempt).await
     }
@@ -121,6 +131,7 @@ impl Open {
         let event = self.subscription.next().await?;
         let ordinal = field(&event, "ordinal")?;
         if ordinal < self.oldest {
+            self.is_stale = true;
             return Err(Error::passing("behind", "this replica is behind an earlier answer"));
         }
         self.oldest = ordinal;

@@ -297,7 +297,7 @@ interface IncomingOptions extends WaitOptions {
 }
 /**
  * Where signed payments are kept, and calls if a `Connection` is given one. It holds no secrets, and has separate parts for each network
- * and payer, so any number of wallets, tabs and processes can share it. When its storage fails, the error is `journal_failed`.
+ * and payer, so any number of wallets, tabs and processes can share it. When its storage fails, the error is `store`.
  */
 declare class Journal {
     #private;

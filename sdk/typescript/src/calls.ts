@@ -5,6 +5,7 @@
 // have all expired.
 import { bytesToHex, concatBytes, hexToBytes } from "@noble/hashes/utils.js";
 import { type Connection } from "./connection.js";
+import { distrust } from "./distrust.js";
 import { badReply, SmtError } from "./error.js";
 import { type Address } from "./form.js";
 import { addressBytes, addressOf, addressText, digest, little, publicKeyOf, type Signer, signRecord } from "./key.js";
@@ -81,8 +82,10 @@ export class Calls {
   readonly #lines = new Map<string, Line>();
   /** Ids of the calls that this connection is sending. */
   readonly #sending = new Set<string>();
-  /** By object, the ordinal of its newest answer. */
+  /** By object, the highest ordinal that an endpoint has reported, apart from `#doubted`. */
   readonly #newest = new Map<Address, bigint>();
+  /** By object, the highest one from before a confirmed read, which replaces it. */
+  readonly #doubted = new Map<Address, bigint>();
   /** How far the shard's time is ahead of `Date.now()`, and when that was measured. */
   #clock: { aheadMs: number; at: number } | undefined;
 
@@ -94,14 +97,30 @@ export class Calls {
 
   /** Later reads of an object must not be older than this ordinal: another replica may be behind. */
   newest(object: Address): bigint {
-    return this.#newest.get(object) ?? 0n;
+    const [newest, doubted] = [this.#newest.get(object) ?? 0n, this.#doubted.get(object) ?? 0n];
+    return newest > doubted ? newest : doubted;
   }
 
   /** Notes the ordinal of an answer, or of an error that has one. Returns whether there was an ordinal. */
   saw(object: Address, seen: bigint | SmtError): boolean {
     if (seen instanceof SmtError) return /^\d{1,19}$/.test(seen.details.ordinal ?? "") && this.saw(object, BigInt(seen.details.ordinal!));
-    if (seen > this.newest(object)) this.#newest.set(object, seen);
+    if (seen > (this.#newest.get(object) ?? 0n)) this.#newest.set(object, seen);
     return true;
+  }
+
+  /**
+   * Call this before a confirmed read. Returns what notes its ordinal. Such a read includes every true ordinal that was seen before it, so
+   * its own replaces them, and a false one is gone.
+   */
+  doubt(object: Address): (seen: bigint | SmtError) => void {
+    if (!this.#doubted.get(object)) {
+      this.#doubted.set(object, this.newest(object));
+      this.#newest.delete(object);
+    }
+    const doubted = this.#doubted.get(object);
+    return (seen) => {
+      if (this.saw(object, seen) && this.#doubted.get(object) === doubted) this.#doubted.delete(object);
+    };
   }
 
   /** Signs a call and sends it until it has an outcome. Returns its answer in CBOR. See `SharedObject.change` for the errors. */
@@ -207,7 +226,7 @@ export class Calls {
   /** Calls expire by the shard's time, so this device's clock may be wrong. */
   async #aheadMs(deadline: Deadline): Promise<number> {
     if (this.#clock && Math.abs(Date.now() - this.#clock.at) <= CALL_MS / 2) return this.#clock.aheadMs;
-    const aheadMs = await this.#connection.repeat(this.#measureClock, deadline);
+    const aheadMs = await this.#connection.repeat(() => this.#measureClock().catch(distrust), deadline);
     if (aheadMs > AHEAD_MS_MAX) {
       throw new SmtError("wrong_clock", `this device's clock is ${Math.floor(aheadMs / 60_000)} minutes behind the node's; set the one that is wrong`);
     }

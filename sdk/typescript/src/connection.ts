@@ -1,5 +1,6 @@
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { type CallJournal, Calls, type FinishedCall, type OpenCall } from "./calls.js";
+import { distrust } from "./distrust.js";
 import { badReply, notify, SmtError } from "./error.js";
 import { type Address } from "./form.js";
 import { history, type HistoryEntry, incoming, type IncomingOptions, type IncomingPayment } from "./history.js";
@@ -148,7 +149,8 @@ export class Connection {
   }
 
   readonly #fetchNetwork = shared(async () => {
-    const [reply, { genesisFile }] = [await this.call("smt_getGenesis"), this.#options];
+    // The endpoint must not choose the kind of an error here: `pay` passes it on, and it could be `paid`.
+    const [reply, { genesisFile }] = [await this.call("smt_getGenesis").catch(distrust), this.#options];
     if (genesisFile) return verifyGenesis({ ...reply, file: bytesToHex(genesisFile) }, this.#genesis);
     if (reply.file !== undefined) return verifyGenesis(reply, this.#genesis);
     throw new SmtError("no_genesis", "the endpoint does not send the genesis file, as for one above 2 MiB; pass it as the option `genesisFile`");

@@ -12,7 +12,7 @@ export interface Endpoints {
 }
 
 /** Errors of this client that no other endpoint would mend. */
-const FINAL = ["closed", "cancelled", "journal_failed", "wrong_network"];
+const FINAL = ["closed", "cancelled", "store", "wrong_network"];
 
 /** Whether an error is one of these of the node or this client. */
 export const isKind = (error: unknown, ...kinds: string[]): error is SmtError => error instanceof SmtError && error.is(...kinds);

@@ -12,7 +12,7 @@ let memories = 0;
 
 /**
  * Where signed payments are kept, and calls if a `Connection` is given one. It holds no secrets, and has separate parts for each network
- * and payer, so any number of wallets, tabs and processes can share it. When its storage fails, the error is `journal_failed`.
+ * and payer, so any number of wallets, tabs and processes can share it. When its storage fails, the error is `store`.
  */
 export class Journal {
   readonly #place: string;
@@ -29,13 +29,13 @@ export class Journal {
   static durable(): Journal {
     if (globalThis.indexedDB) return Journal.inBrowser();
     if (hasFolders()) return Journal.inFolder(defaultFolder());
-    throw new SmtError("journal_failed", "there is neither IndexedDB nor a file system for the journal; `Journal.inMemory()` does without");
+    throw new SmtError("store", "there is neither IndexedDB nor a file system for the journal; `Journal.inMemory()` does without");
   }
 
   /** In Node, in a folder on a local disk. It is made with mode 0700 if it does not exist. */
   static inFolder(folder: string): Journal {
     if (typeof folder !== "string" || folder === "") throw new SmtError("invalid_value", "a journal needs the path of a folder");
-    if (!hasFolders()) throw new SmtError("journal_failed", "a journal in a folder needs Node 20.16 or newer");
+    if (!hasFolders()) throw new SmtError("store", "a journal in a folder needs Node 20.16 or newer");
     const root = journalFolder(folder);
     return new Journal(root, (scope) => folderShelf(root, scope));
   }
@@ -77,7 +77,7 @@ export class Journal {
 /** The shelf with errors of this library, and with locks that also hold within this process. */
 function guarded(shelf: Shelf, place: string, scope: string): Shelf {
   const failed = (error: unknown): never => {
-    throw new SmtError("journal_failed", `the journal in ${place} has failed: ${(error as Error).message}`);
+    throw new SmtError("store", `the journal in ${place} has failed: ${(error as Error).message}`);
   };
   return {
     get: (name) => shelf.get(name).catch(failed),

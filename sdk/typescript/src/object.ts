@@ -1,14 +1,16 @@
 import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
 import { decode, encode } from "./cbor.js";
 import { type Connection } from "./connection.js";
+import { isKind } from "./distrust.js";
 import { SmtError } from "./error.js";
 import { type Address, type Form, t } from "./form.js";
 import { addressBytes, addressPrefix, type Signer } from "./key.js";
 import { type Operation, readOperation, readOutcome } from "./operation.js";
 import { bindMethods } from "./reactive.js";
 import { bytesField, textField, u64Field } from "./reply.js";
+import { OUT_OF_DATE } from "./retry.js";
 import { type Source, type Stream, streamOf } from "./stream.js";
-import { type WaitOptions } from "./wait.js";
+import { shared, type WaitOptions } from "./wait.js";
 
 /** The answer of a method that only reads. Each `await` reads it anew. As a stream, it gives the answer now and whenever it changes. */
 export interface Answer<T> extends Promise<T>, Stream<T> {
@@ -39,6 +41,8 @@ export interface ObjectProof {
 const ARGUMENT_BYTES_MAX = 8_192;
 /** A call gets no more than this, whatever it asks for. */
 const FUEL_MAX = 1_000_000;
+/** After so many endpoints that are behind, one attempt at a read is confirmed: the ordinal that they lack may be false. */
+const BEHIND_MAX = 2;
 
 /** What generated clients extend. */
 export class SharedObject {
@@ -71,13 +75,13 @@ export class SharedObject {
   /** Calls a method that only reads. `options` apply to reading it once. */
   ask<A extends unknown[], T>(method: number, form: Form<A>, values: A, returns: Form<T>, options?: WaitOptions): Answer<T> {
     const request = () => ({ method, arguments: bytesToHex(this.#encode(method, form, values)) });
-    const read = async (more = {}, wait = options) => this.#decode(returns, await this.#read({ ...request(), ...more }, wait));
+    const read = async (isConfirmed = false, wait = options) => this.#decode(returns, await this.#read(request(), isConfirmed, wait));
     return {
       ...streamOf(() => this.#answers(request(), returns), { newestOnly: true }),
       then: (done, failed) => read().then(done, failed),
       catch: (failed) => read().catch(failed),
       finally: (ended) => read().finally(ended),
-      confirmed: (wait) => read({ read: "confirmed" }, wait),
+      confirmed: (wait) => read(true, wait),
       [Symbol.toStringTag]: "Answer",
     };
   }
@@ -116,18 +120,29 @@ export class SharedObject {
     });
   }
 
-  #read(request: object, options: WaitOptions | undefined): Promise<Uint8Array> {
-    const [calls, object] = [this.#connection.calls(), this.#address];
-    const params = { ...request, object, after: String(calls.newest(object)) };
-    return this.#connection.repeat(async () => {
-      const reply = await this.#connection.call("smt_readObject", params).catch((error) => {
-        calls.saw(object, error);
+  #read(request: object, isConfirmed: boolean, options: WaitOptions | undefined): Promise<Uint8Array> {
+    let behind = 0;
+    return this.#connection.repeat(() => {
+      const isDoubted = behind === BEHIND_MAX;
+      if (isDoubted) behind = 0;
+      return this.#readOnce(request, isConfirmed || isDoubted).catch((error) => {
+        if (isKind(error, ...OUT_OF_DATE)) behind++;
         throw error;
       });
-      const answer = bytesField(reply, "answer");
-      calls.saw(object, u64Field(reply, "ordinal"));
-      return answer;
     }, options);
+  }
+
+  async #readOnce(request: object, isConfirmed: boolean): Promise<Uint8Array> {
+    const [calls, object] = [this.#connection.calls(), this.#address];
+    const saw = isConfirmed ? calls.doubt(object) : (seen: bigint | SmtError) => calls.saw(object, seen);
+    const age = isConfirmed ? { read: "confirmed" } : { after: String(calls.newest(object)) };
+    const reply = await this.#connection.call("smt_readObject", { ...request, object, ...age }).catch((error) => {
+      saw(error);
+      throw error;
+    });
+    const answer = bytesField(reply, "answer");
+    saw(u64Field(reply, "ordinal"));
+    return answer;
   }
 
   #answers<T>(request: object, form: Form<T>): Source<T> {
@@ -135,6 +150,8 @@ export class SharedObject {
     return (show, failed) => {
       let last: string | undefined;
       let oldest = 0n;
+      // If this fails, the watch stays behind and tries again.
+      const doubt = shared(() => this.#readOnce(request, true).catch(() => {}));
       const start = () => {
         oldest = calls.newest(address);
         return { topic: "answer", address, ...request };
@@ -142,7 +159,10 @@ export class SharedObject {
       const event = (event: unknown) => {
         const [ordinal, outcome] = [u64Field(event, "ordinal"), readOutcome(event)];
         // Merely waiting for this replica's next event is not enough: if the answer has changed and changed back since, none comes.
-        if (ordinal < oldest) throw new SmtError("behind", "this replica is behind what the connection has seen", true);
+        if (ordinal < oldest) {
+          void doubt();
+          throw new SmtError("behind", "this replica is behind what the connection has seen", true);
+        }
         calls.saw(address, ordinal);
         const now = "error" in outcome ? `${outcome.error.kind}: ${outcome.error.message}` : bytesToHex(outcome.answer);
         if (now === last) return;

@@ -123,7 +123,7 @@ export class PaymentLog {
 
   async #entry(number: number): Promise<Entry> {
     const text = await this.#shelf.get(`payment-${number}`);
-    return verifying("journal_failed", `entry ${number} of the journal is damaged`, () => {
+    return verifying("store", `entry ${number} of the journal is damaged`, () => {
       need(text !== undefined, "it is missing");
       const { payment: hex, id, key, open } = JSON.parse(text);
       const payment = readPayment(new Reader(bytesOf(hex)));

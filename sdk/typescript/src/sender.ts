@@ -99,8 +99,9 @@ export class Sender {
       if (outcome) await this.#store(entry, outcome);
     } catch (error) {
       if (!(error instanceof SmtError)) throw error;
-      const message = `nothing was signed, because the earlier payment ${bytesToHex(id)} is not finished: ${error.message}`;
-      throw new SmtError(error.kind, message, error.retryable);
+      const advice = "A signed payment cannot be withdrawn: if the account cannot afford that one, pay in what is missing";
+      const message = `nothing was signed, because the earlier payment ${bytesToHex(id)} is not finished: ${error.message}. ${advice}`;
+      throw new SmtError(error.kind, message, error.retryable, { earlier_id: bytesToHex(id) });
     }
   }
 
@@ -152,7 +153,7 @@ export class Sender {
   async #stored(entry: Entry): Promise<Outcome | undefined> {
     const outcome = await this.log.outcome(entry);
     if (outcome === undefined || outcome === VOID) return outcome;
-    return verifying("journal_failed", `the outcome of entry ${entry.number} of the journal is damaged`, () => this.#verify(entry.payment, outcome));
+    return verifying("store", `the outcome of entry ${entry.number} of the journal is damaged`, () => this.#verify(entry.payment, outcome));
   }
 
   async #store(entry: Entry, outcome: Outcome): Promise<void> {
@@ -199,7 +200,7 @@ export class Sender {
       const known = this.#succession.handOvers;
       const next = await this.#handOvers.get(`${this.#shard}-${known.length}`);
       if (next === undefined) return;
-      verifying("journal_failed", "a hand-over in the journal is damaged", () => this.#succession.follow([...known, whole(next, readHandOver)]));
+      verifying("store", "a hand-over in the journal is damaged", () => this.#succession.follow([...known, whole(next, readHandOver)]));
     }
   }
 

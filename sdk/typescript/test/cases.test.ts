@@ -88,6 +88,8 @@ class Client {
   readonly #key = Key.make();
   readonly #closed = new Set<string>();
   runner: Runner;
+  /** A second process with the same key and journal. */
+  #elsewhere?: Runner;
   #plan: keyof ReturnType<typeof plans> = "honest";
   #settings = {};
   #signed = 0;
@@ -141,6 +143,12 @@ class Client {
       this.#subscriptions = 0;
     },
     kill: () => this.runner.kill().then(() => this.#revive()),
+    "begin elsewhere": async (...step) => {
+      this.#elsewhere = new Runner(this.language, `${FOLDER}/${this.language}`);
+      await this.#elsewhere.get("connect", this.#settings);
+      void this.#elsewhere.do(...(step as Step));
+    },
+    "kill elsewhere": () => this.#elsewhere!.kill(),
     fault: (fault) => this.faults.push(fault),
     endpoint: (plan) => (this.#plan = plan),
     cut: () => this.endpoint.cut(),

@@ -207,9 +207,10 @@ test("a call expires by the node's time, and one without an answer ends as unkno
 test("a watched answer never goes back, and none is shown twice", async () => {
   const [counter, behind] = [new Counter(), new Counter()];
   let subscriptions = 0;
-  const counting: typeof behind.answer = (method, ...rest) => {
+  const counting: typeof behind.answer = (method, params, ...rest) => {
     if (method === "smt_subscribe") subscriptions++;
-    return behind.answer(method, ...rest);
+    if (params.read === "confirmed") throw refuse("timeout", true);
+    return behind.answer(method, params, ...rest);
   };
   const servers = [await serve(counter.answer), await serve(counting)];
   const connection = connect(...servers);

@@ -103,7 +103,7 @@ test("what a node would refuse is refused before anything is signed", { skip }, 
   const wrong = { publicKey: key.publicKey, sign: async () => new Uint8Array(64) };
   await assert.rejects(new Wallet(connect(), wrong, folder).pay(payee, 1n), { kind: "bad_signature" });
   writeFileSync(join(folders, "file"), "");
-  await assert.rejects(new Wallet(connect(), key, join(folders, "file")).pay(payee, 1n), { kind: "journal_failed" });
+  await assert.rejects(new Wallet(connect(), key, join(folders, "file")).pay(payee, 1n), { kind: "store" });
   assert.deepEqual(await openPayments(), []);
   assert.equal(statSync(folder).mode & 0o777, 0o700);
 });

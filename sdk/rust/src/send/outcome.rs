@@ -181,7 +181,8 @@ pub enum SendError {
     },
     /// An earlier payment must get its outcome first. Nothing was signed.
     #[error(
-        "the earlier payment {id} at seq {seq} was sent again but has no outcome yet ({cause}); nothing new was signed"
+        "the earlier payment {id} at seq {seq} was sent again but has no outcome yet ({cause}); nothing new was signed. \
+        A signed payment cannot be withdrawn: if the account cannot afford that one, pay in what is missing"
     )]
     InTheWay {
         /// Its seq.
