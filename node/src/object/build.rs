@@ -47,8 +47,10 @@ fn compile(folder: &Path, inputs: &mut Inputs) -> Result<Vec<u8>> {
     // Other builds wait until the module has been read, because it has the same path in all checkouts.
     let mut record = Record::take(&cargo.out)?;
     let run = without_stale_units(&cargo, &mut record)?;
-    inputs.extend(cargo.settings.iter().chain(&run.sources).cloned());
-    inputs.extend(run.packages.iter().flat_map(|package| [package.join("Cargo.toml"), package.join("src")]));
+    inputs.extend(cargo.settings.iter().chain(run.sources()).cloned());
+    inputs.extend(
+        run.packages.iter().flat_map(|package| ["Cargo.toml", "build.rs", "src"].map(|name| package.join(name))),
+    );
     record.keep(&run, &cargo.settings)?;
 
     // They are about the user's own sources, and keep their colours.

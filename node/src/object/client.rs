@@ -2,6 +2,7 @@
 
 use super::build::described;
 use super::cli::Client;
+use super::files::relative;
 use super::operate::PATIENCE;
 use super::registry::confirm;
 use super::session::{Session, usage};
@@ -18,9 +19,9 @@ const PACKAGE: &str = "smt-client";
 pub(super) fn run(flags: &Client, session: impl Fn() -> Result<Session, Failure>) -> Result<Report, Failure> {
     let (folder, out, language) = (Path::new(&flags.source), flags.out.as_path(), flags.language);
     let (description, place) = if folder.is_dir() {
-        // Only the last name, so that the file is the same on every machine.
-        let name = resolved(folder).file_name().unwrap_or_default().to_string_lossy().into_owned();
-        (described(folder)?.1, format!("in the folder {name}"))
+        // Relative, so that the file is the same in every checkout.
+        let way = relative(&resolved(out), &resolved(folder));
+        (described(folder)?.1, format!("in the folder ./{}", way.display()))
     } else {
         // The client will sign on the word of this description.
         let session = session()?;

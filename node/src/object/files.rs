@@ -2,7 +2,7 @@
 
 use std::fs::Metadata;
 use std::os::unix::fs::MetadataExt as _;
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 
 /// The file at a path, or all files below it in the order of their names; none if there is nothing. Within a folder it leaves out hidden files,
 /// editors' backups, the folders of build tools, and links to folders.
@@ -20,6 +20,13 @@ pub(super) fn walk(path: &Path) -> Vec<PathBuf> {
     let mut entries: Vec<PathBuf> = entries.filter(is_source).map(|entry| entry.path()).collect();
     entries.sort();
     entries.iter().flat_map(|entry| walk(entry)).collect()
+}
+
+/// The way from a folder to another path. Both are absolute.
+pub(super) fn relative(folder: &Path, other: &Path) -> PathBuf {
+    let common = folder.components().zip(other.components()).take_while(|(own, other)| own == other).count();
+    let up = folder.components().skip(common).map(|_| Component::ParentDir);
+    up.chain(other.components().skip(common)).collect()
 }
 
 /// When a file was last written or moved, in seconds and nanoseconds. Unlike the time of modification, no tool can set it back.

@@ -3,6 +3,7 @@
 //! A program on its own gets a copy of the SDK. Within a Cargo workspace it becomes a member, and all members share one SDK, because cargo refuses
 //! two packages of one name.
 
+use super::files::relative;
 use super::session::usage;
 use super::template::{SDK, write};
 use serde::Deserialize;
@@ -122,10 +123,7 @@ fn sdk_of_members(root: &Path, folder: &Path) -> Option<String> {
 
 /// A dependency of the package in `folder` on that in `other`. Both paths are absolute, and the dependency's is relative.
 fn by_path(folder: &Path, other: &Path) -> String {
-    let common = folder.components().zip(other.components()).take_while(|(own, other)| own == other).count();
-    let up = folder.components().skip(common).map(|_| std::path::Component::ParentDir);
-    let path: PathBuf = up.chain(other.components().skip(common)).collect();
-    format!("{{ path = {} }}", quoted(&path.to_string_lossy()))
+    format!("{{ path = {} }}", quoted(&relative(folder, other).to_string_lossy()))
 }
 
 fn quoted(text: &str) -> String {

@@ -96,6 +96,37 @@ fn a_module_is_made_of_the_sources_in_its_folder_whatever_their_times() {
         write(&one, "name", name);
         is_named(&one, name);
     }
+
+    // A dependency reads through a link that is redirected. Then its build script reads a file of another package.
+    write(&two, "../rules/src/lib.rs", r#"pub const OTHER: &str = include_str!("link");"#);
+    for name in ["Seven", "Eight"] {
+        write(&two, &format!("../rules/{name}"), name);
+        drop(fs::remove_file(two.join("../rules/src/link")));
+        std::os::unix::fs::symlink(format!("../{name}"), two.join("../rules/src/link")).unwrap();
+        is_named(&two, name);
+    }
+    let script = r#"fn main() { println!("cargo::rerun-if-changed=../app/name\ncargo::rustc-env=N={}", std::fs::read_to_string("../app/name").unwrap()); }"#;
+    write(&two, "../rules/build.rs", script);
+    write(&two, "../rules/src/lib.rs", r#"pub const OTHER: &str = env!("N");"#);
+    for name in ["Nine", "Ten"] {
+        write(&two, "name", name);
+        is_named(&two, name);
+    }
+}
+
+#[test]
+fn the_client_of_another_folder_with_the_same_name_is_not_replaced() {
+    let top = tempfile::tempdir().unwrap();
+    let top = top.path();
+    let client = |program: &Path| {
+        object(top).arg("client").arg(program).arg("--out").arg(top.join("out")).output().unwrap().status.success()
+    };
+    let (one, two) = (checkout(&top.join("one"), "App"), checkout(&top.join("two"), "App"));
+    let other = source("rules::NAME", "method").replace(r#""text":"""#, r#""text":"Other""#);
+    write(&two, "src/lib.rs", &other);
+    assert!(client(&one) && !client(&two));
+    write(&one, "src/lib.rs", &other);
+    assert!(client(&one), "a new version replaces the old one");
 }
 
 #[test]

@@ -22,6 +22,8 @@ const PROFILE: [&str; 7] = [
 /// Cargo, set up for one program.
 pub(super) struct Cargo {
     folder: PathBuf,
+    /// The root of its workspace.
+    root: PathBuf,
     flags: Vec<String>,
     /// Where it compiles: a folder within the project's target folder, which no other use of cargo touches.
     pub(super) out: PathBuf,
@@ -39,8 +41,6 @@ pub(super) struct Run {
     pub(super) units: Vec<Unit>,
     /// The folders of the packages, also of those that do not compile.
     pub(super) packages: BTreeSet<PathBuf>,
-    /// The files that the compiler has read, and the files and folders that build scripts depend on. Incomplete if the run has failed.
-    pub(super) sources: BTreeSet<PathBuf>,
 }
 
 /// A library, a macro crate or a build script.
@@ -53,6 +53,8 @@ pub(super) struct Unit {
     pub(super) file: PathBuf,
     /// Cargo has found it compiled already.
     pub(super) is_reused: bool,
+    /// The files that the compiler has read for it, and for a build script also the files and folders that it depends on.
+    pub(super) sources: BTreeSet<PathBuf>,
 }
 
 #[derive(Deserialize)]
@@ -85,14 +87,14 @@ impl Cargo {
         let mut settings = vec![workspace_root.join("Cargo.toml"), workspace_root.join("Cargo.lock")];
         let names = [".cargo/config.toml", ".cargo/config", "rust-toolchain.toml", "rust-toolchain"];
         settings.extend(folder.ancestors().flat_map(|above| names.map(|name| above.join(name))));
-        Ok(Cargo { folder, flags, out: target_directory.join("smt-object"), settings })
+        Ok(Cargo { folder, root: workspace_root, flags, out: target_directory.join("smt-object"), settings })
     }
 
     fn command(&self, verb: &str) -> Command {
         let mut cargo = Command::new("cargo");
         cargo.current_dir(&self.folder).args([verb, "--quiet", "--release"]);
         cargo.env("CARGO_TARGET_DIR", &self.out).env("CARGO_BUILD_BUILD_DIR", &self.out);
-        cargo.env("CARGO_ENCODED_RUSTFLAGS", self.flags.join("\x1f")).env("CARGO_BUILD_DEP_INFO_BASEDIR", "/");
+        cargo.env("CARGO_ENCODED_RUSTFLAGS", self.flags.join("\x1f"));
         cargo
     }
 
@@ -111,17 +113,16 @@ impl Cargo {
         let lines = output.stdout.split(|byte| *byte == b'\n');
         lines.filter_map(|line| serde_json::from_slice(line).ok()).for_each(|notice| run.note(notice));
         run.messages.push_str(&String::from_utf8_lossy(&output.stderr));
+        let out = self.out.canonicalize()?;
+        for unit in &mut run.units {
+            let read = compiled_from(&unit.file).unwrap_or_else(|| vec![unit.folder.clone()]);
+            unit.sources.extend(read.iter().map(|path| self.root.join(path)));
+            // What build scripts generate follows from their own inputs.
+            unit.sources.retain(|path| !path.starts_with(&self.out) && !path.starts_with(&out));
+        }
         if output.status.success() {
             let mut files = run.units.iter().map(|unit| &unit.file);
-            let module =
-                files.rfind(|file| file.extension() == Some("wasm".as_ref())).context("cargo made no module")?;
-            let list = module.with_extension("d");
-            let rule = std::fs::read_to_string(&list).with_context(|| format!("cannot read {}", list.display()))?;
-            // What build scripts generate follows from their own inputs.
-            let out = self.out.canonicalize()?;
-            run.sources
-                .extend(prerequisites(&rule).filter(|path| !path.starts_with(&self.out) && !path.starts_with(&out)));
-            run.module = Some(module.clone());
+            run.module = Some(files.rfind(|file| is_module(file)).context("cargo made no module")?.clone());
         }
         Ok(run)
     }
@@ -136,6 +137,11 @@ impl Cargo {
 }
 
 impl Run {
+    /// The sources of all units. Incomplete if the run has failed.
+    pub(super) fn sources(&self) -> impl Iterator<Item = &PathBuf> {
+        self.units.iter().flat_map(|unit| &unit.sources)
+    }
+
     fn note(&mut self, notice: Notice) {
         let is_local = |package: &str| package.starts_with("path+");
         match notice {
@@ -143,7 +149,13 @@ impl Run {
                 let folder = manifest_path.parent().map(Path::to_owned).unwrap_or_default();
                 self.packages.insert(folder.clone());
                 let file = filenames.into_iter().next();
-                self.units.extend(file.map(|file| Unit { package, folder, file, is_reused: fresh }));
+                self.units.extend(file.map(|file| Unit {
+                    package,
+                    folder,
+                    file,
+                    is_reused: fresh,
+                    sources: BTreeSet::new(),
+                }));
             }
             Notice::CompilerArtifact { .. } => {}
             Notice::CompilerMessage { package_id, manifest_path, message } => {
@@ -151,10 +163,20 @@ impl Run {
                 self.messages.extend(message.rendered);
             }
             Notice::BuildScriptExecuted { package_id, out_dir } => {
-                // A script that names no inputs depends on its whole package.
+                let Some(script) = self.units.iter_mut().find(|unit| unit.package == package_id) else { return };
                 let printed = std::fs::read_to_string(out_dir.with_file_name("output")).unwrap_or_default();
-                let unit = self.units.iter().find(|unit| unit.package == package_id);
-                self.sources.extend(unit.filter(|_| !printed.contains("rerun-if-")).map(|unit| unit.folder.clone()));
+                let orders = || {
+                    printed
+                        .lines()
+                        .filter_map(|line| line.trim().strip_prefix("cargo:"))
+                        .map(|order| order.trim_start_matches(':'))
+                };
+                let named = orders().filter_map(|order| order.strip_prefix("rerun-if-changed="));
+                script.sources.extend(named.map(|path| script.folder.join(path)));
+                // A script that names no inputs depends on its whole package.
+                if !orders().any(|order| order.starts_with("rerun-if-")) {
+                    script.sources.insert(script.folder.clone());
+                }
             }
         }
     }
@@ -167,9 +189,29 @@ fn succeed(cargo: &mut Command) -> Result<Vec<u8>> {
     Ok(output.stdout)
 }
 
-/// The paths after the colon of a rule for `make`, in which a backslash escapes a space.
-fn prerequisites(rule: &str) -> impl Iterator<Item = PathBuf> {
-    let rule = rule.trim_end_matches('\n').replace("\\ ", "\0");
-    let paths = rule.split(' ').skip(1).map(|path| Path::new("/").join(path.replace('\0', " ")));
-    paths.collect::<Vec<_>>().into_iter()
+fn is_module(file: &Path) -> bool {
+    file.extension() == Some("wasm".as_ref())
+}
+
+/// The files that the compiler has read for a unit, relative to the workspace unless they are outside. We read the compiler's own list, because
+/// cargo's resolves links, which can be redirected later, and does not say which unit has read a file.
+fn compiled_from(file: &Path) -> Option<Vec<PathBuf>> {
+    let (folder, name) = (file.parent()?, file.file_stem()?.to_str()?);
+    let list = if folder.ends_with("deps") {
+        folder.join(format!("{}.d", if is_module(file) { name } else { name.strip_prefix("lib")? }))
+    } else if is_module(file) {
+        folder.join(format!("deps/{name}.d"))
+    } else {
+        // A build script has a folder of its own.
+        folder
+            .read_dir()
+            .ok()?
+            .flatten()
+            .map(|entry| entry.path())
+            .find(|path| path.extension() == Some("d".as_ref()))?
+    };
+    // Rules for `make`, in which a backslash escapes a space.
+    let rules = std::fs::read_to_string(list).ok()?.replace("\\ ", "\0");
+    let (_, paths) = rules.lines().next()?.split_once(": ")?;
+    Some(paths.split(' ').map(|path| path.replace('\0', " ").into()).collect())
 }

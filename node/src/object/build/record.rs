@@ -64,8 +64,7 @@ impl Record {
         for unit in run.units.iter().filter(|unit| run.module.is_some() && self.compiled.contains(&unit.file)) {
             // The module stands for the whole build, because cargo gives it the same path whatever it was linked with.
             let is_module = run.module.as_ref() == Some(&unit.file);
-            let sources: Vec<_> =
-                run.sources.iter().filter(|source| is_module || may_belong(source, unit, run)).collect();
+            let sources: Vec<_> = if is_module { run.sources().collect() } else { unit.sources.iter().collect() };
             let manifest = unit.folder.join("Cargo.toml");
             let paths = sources.iter().copied().chain([&manifest]).chain(settings.iter().filter(|_| is_module));
             let paths = paths.map(|path| path.strip_prefix(&unit.folder).unwrap_or(path));
@@ -79,11 +78,6 @@ impl Record {
         self.units.retain(|file, _| file.exists());
         self.file.write_all(&serde_json::to_vec(&self.units)?).context("cannot record the sources of the build")
     }
-}
-
-/// Cargo lists the sources of all packages together. Each belongs to the innermost package around it; one outside them all can belong to any.
-fn may_belong(source: &Path, unit: &Unit, run: &Run) -> bool {
-    run.packages.iter().rfind(|package| source.starts_with(package)).is_none_or(|package| *package == unit.folder)
 }
 
 /// The hash of a file, of all files in a folder, or of the absence of both.
