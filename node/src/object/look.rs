@@ -14,9 +14,9 @@ use std::time::Duration;
 /// Pause between two looks.
 const LOOK: Duration = Duration::from_millis(100);
 
-/// Prints a line at once. Fails when nobody reads any more.
+/// Prints a line at once, also an empty one. Fails when nobody reads any more.
 fn print(line: &str) -> Result<(), Failure> {
-    output::print(line).map_err(|error| Failure::file("standard output".as_ref(), &error))
+    output::print(&format!("{line}\n")).map_err(|error| Failure::file("standard output".as_ref(), &error))
 }
 
 /// Tells the user once for each outage that the output is out of date.

@@ -5,11 +5,13 @@
 //! `Infinity`, `-Infinity` and `NaN`, so they are strings. Errors never repeat a value: it may be a secret in the wrong place.
 
 use ciborium::Value as Cbor;
+use serde_json::value::RawValue;
 use serde_json::{Map, Value, json};
 use smt_base::output::one_line;
 use smt_ledger::objects::{Method, Named, Plain, Type};
 use smt_types::Address;
 use smt_types::address::Hrp;
+use std::collections::BTreeMap;
 
 /// The first three bits of a CBOR value.
 const UNSIGNED: u8 = 0;
@@ -45,7 +47,22 @@ fn parse(of: &Type, text: &str) -> Result<Value, String> {
         Type::Plain(Plain::String | Plain::Address | Plain::Bytes | Plain::F64) => Ok(text.into()),
         Type::Choice { .. } => Ok(text.into()),
         Type::Option { option } if text != "null" => parse(option, text),
-        _ => serde_json::from_str(text).map_err(|_| format!("this is no JSON; {of} is wanted")),
+        _ => exact_json(text).map_err(|_| format!("this is no JSON; {of} is wanted")),
+    }
+}
+
+/// JSON with floats that are rounded correctly. Those of `serde_json` can be wrong in the last digit.
+fn exact_json(text: &str) -> serde_json::Result<Value> {
+    match serde_json::from_str(text)? {
+        Value::Array(_) => {
+            serde_json::from_str::<Vec<&RawValue>>(text)?.into_iter().map(|item| exact_json(item.get())).collect()
+        }
+        Value::Object(_) => {
+            let fields: BTreeMap<String, &RawValue> = serde_json::from_str(text)?;
+            fields.into_iter().map(|(name, value)| Ok((name, exact_json(value.get())?))).collect()
+        }
+        Value::Number(number) if number.is_f64() => Ok(float(text.trim()).map_or(Value::Number(number), Value::from)),
+        other => Ok(other),
     }
 }
 
@@ -228,6 +245,14 @@ mod tests {
 
     fn of(json: &str) -> Type {
         serde_json::from_str(json).unwrap()
+    }
+
+    #[test]
+    fn floats_within_json_keep_their_last_digit() {
+        for number in (1..200).map(|number| 1.0 / f64::from(number)) {
+            let text = format!(r#"[{{"x": {number:?} }}, 1, "a"]"#);
+            assert_eq!(exact_json(&text).unwrap(), json!([{ "x": number }, 1, "a"]));
+        }
     }
 
     #[test]
