@@ -162,15 +162,19 @@ fn start(session: &Session, signer: &Signing, flags: &Dev, module: &[u8]) -> Res
     let genesis_hash = hex::encode(session.info.genesis_hash.0);
     let remembered = std::fs::read(&path).ok().and_then(|bytes| serde_json::from_slice::<Remembered>(&bytes).ok());
     let remembered = remembered.filter(|remembered| remembered.genesis_hash == genesis_hash && !flags.fresh);
-    if let Some(known) = remembered.and_then(|remembered| session.find(&remembered.object).ok()) {
+    let found = match remembered.map(|remembered| session.find(&remembered.object)) {
+        Some(Err(failure)) if failure.exit == Exit::Unfinished => return Err(failure),
+        found => found.and_then(Result::ok),
+    };
+    if let Some(known) = found {
         if known.info.program.as_ref().is_some_and(|running| running.0 == program.0) {
             return Ok((known.address, program));
         }
         let confirmed = preview::confirm_upgrade(session, &known.address, module, flags.yes);
         match confirmed.and_then(|()| publish::upgrade(session, signer, &known.address, program)) {
             Ok(()) => return Ok((known.address, program)),
-            // A new object would take the place of the one whose entries the user wants to keep.
-            Err(failure) if failure.kind == preview::KEPT => return Err(failure),
+            // A new object would take the place of the one whose entries the user wants to keep, or that can be upgraded later.
+            Err(failure) if failure.kind == preview::KEPT || failure.exit == Exit::Unfinished => return Err(failure),
             Err(failure) => {
                 say(&format!("{}\nThe program gets a new object. The old one stays as it is.", failure.message))
             }

@@ -23,16 +23,19 @@ type State = BTreeMap<Vec<u8>, Vec<u8>>;
 pub(super) struct Preview {
     /// What it changes, for people.
     pub(super) text: String,
+    /// The part of it that concerns old clients.
+    remarks: Vec<String>,
     /// Whether it deletes entries.
     deletes: bool,
     /// What it needs meanwhile: for the saved state, and for all entries that it writes.
     pub(super) growth_bytes: u64,
 }
 
-/// Tries an upgrade out. If it would delete entries, names them and asks, unless the user has said `--yes`.
+/// Tries an upgrade out, and names what changes for old clients. If it would delete entries, names them and asks, unless the user has said `--yes`.
 pub(super) fn confirm_upgrade(session: &Session, object: &Address, module: &[u8], yes: bool) -> Result<(), Failure> {
     let preview = upgrade(session, object, module)?;
     if !preview.deletes {
+        say(&lines(preview.remarks));
         return Ok(());
     }
     say(&preview.text);
@@ -91,6 +94,7 @@ pub(super) fn upgrade(session: &Session, object: &Address, module: &[u8]) -> Res
     let cost = |(key, value): (&Vec<u8>, &Vec<u8>)| row_cost(object.0.len().saturating_add(key.len()), value.len());
     Ok(Preview {
         text: lines(text),
+        remarks: new.remarks(&old),
         deletes: losses.iter().any(|(_, count)| *count > 0),
         growth_bytes: saved.chain(written).map(cost).sum(),
     })

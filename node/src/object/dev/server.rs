@@ -131,11 +131,22 @@ async fn file(State(site): State<Arc<Site>>, UrlPath(name): UrlPath<String>, req
         // The relative links of a folder's page need the slash.
         Some(path) if path.is_dir() => Redirect::temporary(&format!("{}/", request.uri().path())).into_response(),
         Some(path) if path.is_file() => match ServeFile::new(path).try_call(request).await {
-            Ok(response) => response.map(Body::new),
+            Ok(response) => as_utf8(response.map(Body::new)),
             Err(error) => (StatusCode::INTERNAL_SERVER_ERROR, error.to_string()).into_response(),
         },
         _ => (StatusCode::NOT_FOUND, "not found").into_response(),
     }
+}
+
+/// Browsers read a text as Latin-1 unless it names its encoding.
+fn as_utf8(mut response: Response) -> Response {
+    let kind = response.headers().get(header::CONTENT_TYPE).and_then(|kind| kind.to_str().ok());
+    if let Some(Ok(kind)) =
+        kind.filter(|kind| kind.starts_with("text/")).map(|kind| format!("{kind}; charset=utf-8").try_into())
+    {
+        response.headers_mut().insert(header::CONTENT_TYPE, kind);
+    }
+    response
 }
 
 fn built_in(name: &str) -> Option<Response> {
@@ -180,7 +191,7 @@ mod tests {
             ("/a%20b.png", "content-type: image/png"),
             ("/m.mjs", "javascript"),
             ("/n.mjs", "javascript"),
-            ("/more/", "content-type: text/html"),
+            ("/more/", "content-type: text/html; charset=utf-8"),
             ("/more", "location: /more/"),
             ("/", "default-src 'none'"),
         ] {
