@@ -132,6 +132,7 @@ fn foreign_texts_are_escaped_and_secrets_are_not_repeated() {
             "object show ?",
             "object show table ?",
             "object remove ?",
+            "object create ?",
             "object call registry cancel ?",
             "object call table put a b --from ?",
             "object call table put a b --key-file ?",

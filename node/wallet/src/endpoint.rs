@@ -4,6 +4,7 @@ use futures::future::BoxFuture;
 use serde_json::{Value, json};
 use smt_api::error::RpcError;
 use smt_api::schema::{Account, GenesisReply, HandOvers, History, NodeInfo, Proof, SeqProof, Submitted, WaitFor};
+use smt_base::output::one_line;
 use smt_client::endpoint::Query;
 use smt_client::send::Progress;
 use smt_types::{PaymentId, ShardAddress, SignedPayment};
@@ -107,11 +108,11 @@ impl smt_client::endpoint::Endpoint for Blocking<'_> {
 
 impl From<CallError> for smt_client::Error {
     fn from(error: CallError) -> smt_client::Error {
-        let plain = smt_client::Error::new(error.kind(), error.to_string());
+        // Kind and message become part of a line that the command prints.
+        let plain = smt_client::Error::new(&one_line(error.kind()), error.to_string());
         let plain = smt_client::Error { retryable: error.retryable(), ..plain };
         let CallError::Rpc(RpcError { message, stage, details, .. }) = error else { return plain };
-        // It becomes part of a line that the command prints.
-        let message = smt_base::output::one_line(&message);
+        let message = one_line(&message);
         smt_client::Error { message, details, stage: stage.map(|stage| stage.word().to_owned()), ..plain }
     }
 }

@@ -250,8 +250,9 @@ impl Local {
     pub(crate) async fn get_program(&self, params: schema::ProgramQuery) -> Result<schema::ProgramReply, RpcError> {
         let live = self.handle.live_objects()?.ok_or_else(|| unordered(&Unordered::NoObjects))?;
         let program = smt_types::Digest(params.program.0);
+        // It does not repeat the hash, because a secret key in the wrong place looks like one.
         let unknown =
-            || RpcError::new(ErrorKind::UnknownProgram, format!("program {program} was not published in this shard"));
+            || RpcError::new(ErrorKind::UnknownProgram, "no program with this hash was published in this shard");
         Ok(schema::ProgramReply { module: HexBytes(live.program(&program).ok_or_else(unknown)?) })
     }
 

@@ -6,7 +6,7 @@ use smt_api::client::Client;
 use smt_api::methods::{GetNodeInfo, GetSeats};
 use smt_api::schema::{Change, Empty, NodeInfo, OwnApproval, Seat, Seats};
 use smt_api::wire::Hex32;
-use smt_base::output::duration;
+use smt_base::output::{duration, one_line};
 use smt_replica::peers::SEATS_VERSION;
 use smt_replica::seat::approvals::Name;
 use smt_replica::seat::{Fingerprint, Request};
@@ -110,7 +110,7 @@ impl Shard {
         ensure!(
             new.0 <= rules_known,
             "your node runs release {}, which knows rules up to {rules_known}: upgrade it before you approve rules {new}",
-            smt_base::output::one_line(&self.info.version)
+            one_line(&self.info.version)
         );
         Ok(())
     }
@@ -190,7 +190,7 @@ impl Shard {
         };
         let rows = columns(&seats.iter().map(row).collect::<Vec<_>>());
         let outdated = (!outdated.is_empty()).then(|| {
-            let who = outdated.join(", ");
+            let who = one_line(&outdated.join(", "));
             format!("Changes wait: the connections with {who} have a wire version below {SEATS_VERSION}. Upgrade both ends.\n")
         });
         let head = format!("shard {shard}: epoch {epoch}, rules {rules}, committee since epoch {since}");
@@ -217,7 +217,7 @@ impl Shard {
             }
         });
         let own = self.approval(name).map(|OwnApproval { lapses, waits, .. }| match waits {
-            Some(why) => format!("  your approval holds until epoch {lapses}, but waits: {why}\n"),
+            Some(why) => format!("  your approval holds until epoch {lapses}, but waits: {}\n", one_line(why)),
             None => format!("  your approval holds until epoch {lapses}\n"),
         });
         [Some(head), newcomer, own].into_iter().flatten().collect()
