@@ -136,7 +136,7 @@ def run_showcase(terminal, code):
         raise Failure("README's program is not that of `smt-node object new`")
     terminal.write("counter/src/lib.rs", code["rust"])
     terminal.run("smt-node object build counter", "…")
-    terminal.run("export ADDRESS=$(smt-node object publish counter --json | grep -o 'smtdev1[a-z0-9]*')")
+    terminal.run("export ADDRESS=$(smt-node object publish counter --json | grep -o 'smtdev1[a-z0-9]*')", "Signing …")
     terminal.run("smt-node object client $ADDRESS --language python --out client", "…")
     terminal.write("client/main.py", "import os\naddress = os.environ['ADDRESS']\n" + terminal.with_real_ports(code["python"]))
     terminal.run('"${CLIENT_PYTHON:-python3}" client/main.py', "\n".join(re.findall(r"# prints (.*)", code["python"])))

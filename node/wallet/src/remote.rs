@@ -28,10 +28,15 @@ enum Target {
 }
 
 impl Remote {
-    /// The node at `url`, or else the development network on this machine.
+    /// The node at `url`, or else the development network on this machine. It may be a WebSocket's URL, as the client libraries take it.
     #[must_use]
     pub fn new(url: Option<String>) -> Remote {
-        Remote { target: Target::Node(url.filter(|url| !url.is_empty())), client: OnceLock::new() }
+        let http = |url: String| match url.split_once("://") {
+            Some(("ws", rest)) => format!("http://{rest}"),
+            Some(("wss", rest)) => format!("https://{rest}"),
+            _ => url,
+        };
+        Remote { target: Target::Node(url.filter(|url| !url.is_empty()).map(http)), client: OnceLock::new() }
     }
 
     /// A network's first endpoint that is ready, or else the first that answers. Endpoints with another genesis are never used.

@@ -26,7 +26,7 @@ export const command = async (...args: string[]) => (await promisify(execFile)(b
 
 /** Publishes an example program and returns the address of its object. */
 export async function publish(program: string, endpoint: string, ...flags: string[]): Promise<Address> {
-  return JSON.parse(await command("object", "publish", `${EXAMPLES}/${program}`, "--json", "--rpc", endpoint.replace("ws", "http"), ...flags)).object;
+  return JSON.parse(await command("object", "publish", `${EXAMPLES}/${program}`, "--json", "--rpc", endpoint, ...flags)).object;
 }
 
 const started: ChildProcess[] = [];
@@ -43,7 +43,7 @@ export function start(args: string[], options: SpawnOptions, program = binary!):
 
 /** Runs `smt-node object dev`. `said` gets what it prints. */
 export async function develop(folder: string, endpoint: string) {
-  const flags = ["--fresh", "--port", "0", "--rpc", endpoint.replace("ws", "http")];
+  const flags = ["--fresh", "--port", "0", "--rpc", endpoint];
   const node = start(["object", "dev", folder, ...flags], { env: objectEnv, stdio: ["ignore", "ignore", "pipe"] });
   const said: string[] = [];
   const url = await new Promise<string>((found, failed) => {
