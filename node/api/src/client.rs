@@ -125,7 +125,14 @@ impl Client {
             .tls_config(tls.build())
             .timeout_connect(Some(CONNECT_TIMEOUT))
             .build();
-        Client { url: url.into(), agent: config.new_agent(), authorization: None, next_id: Arc::default() }
+        // Users of the client libraries know an endpoint by its WebSocket's URL.
+        let url: String = url.into();
+        let url = match url.split_once("://") {
+            Some(("ws", rest)) => format!("http://{rest}"),
+            Some(("wss", rest)) => format!("https://{rest}"),
+            _ => url,
+        };
+        Client { url, agent: config.new_agent(), authorization: None, next_id: Arc::default() }
     }
 
     /// Adds the token for `admin_*` methods.

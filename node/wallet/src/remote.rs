@@ -28,15 +28,10 @@ enum Target {
 }
 
 impl Remote {
-    /// The node at `url`, or else the development network on this machine. It may be a WebSocket's URL, as the client libraries take it.
+    /// The node at `url`, or else the development network on this machine.
     #[must_use]
     pub fn new(url: Option<String>) -> Remote {
-        let http = |url: String| match url.split_once("://") {
-            Some(("ws", rest)) => format!("http://{rest}"),
-            Some(("wss", rest)) => format!("https://{rest}"),
-            _ => url,
-        };
-        Remote { target: Target::Node(url.filter(|url| !url.is_empty()).map(http)), client: OnceLock::new() }
+        Remote { target: Target::Node(url.filter(|url| !url.is_empty())), client: OnceLock::new() }
     }
 
     /// A network's first endpoint that is ready, or else the first that answers. Endpoints with another genesis are never used.

@@ -100,7 +100,7 @@ class Run {
     endpoint.answer = (call) => {
       this.counts.answers++;
       if (answers(100) >= percent) return call.honest();
-      this.counts.lies++;
+      if (++this.counts.lies % 1000 === 0) console.log(`${this.language}: ${this.counts.lies} of ${this.lies} lies`);
       return lie(call);
     };
     const runner = new Runner(this.language, `${FOLDER}/${this.language}`);
