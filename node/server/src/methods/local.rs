@@ -194,7 +194,8 @@ impl Local {
     ) -> Result<schema::History, RpcError> {
         let address = self.address(&params.address)?;
         // Rows of a later cut may be written in part, and a client that follows the account would skip the others.
-        let end = archive::received_key(&address, self.until_indexed().await?, u64::MAX);
+        let indexed = self.until_indexed().await?;
+        let end = archive::received_key(&address, indexed, u64::MAX);
         let limit = usize::try_from(params.page_size()).unwrap_or(100);
         let cursor = |name: &str, text: &str| {
             let key = hex::decode(text).ok().filter(|key| key.starts_with(&address.0));
@@ -212,7 +213,15 @@ impl Local {
             }
             range = range.before(key);
         }
-        if let Some((_, key)) = &after {
+        if let Some((epoch, key)) = &after {
+            // No honest node is so far ahead of one that is not behind. Without an error, the client would wait for ever.
+            let lead_ms = epoch.0.saturating_sub(indexed.0).saturating_mul(self.view.genesis.epoch_ms.into());
+            if epoch.0 > indexed.0.saturating_add(10) && lead_ms > 60_000 {
+                return Err(RpcError::new(
+                    ErrorKind::InvalidParams,
+                    "`after` is a cursor of an epoch that has not come",
+                ));
+            }
             range = range.after(key);
         }
         let order = if params.after.is_some() { Order::Ascending } else { Order::Descending };
