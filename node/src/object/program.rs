@@ -30,10 +30,16 @@ impl Session {
             }
             let why = match self.signed_instance(self.pinned()?, &object.address) {
                 Ok(Some(Instance { program, owner, .. })) if object.info.program == Some(program.into()) => {
-                    let module = self.module(program, &object.address)?;
-                    object.description = description_of(&module)?;
-                    object.info.owner = Some(AddressText(self.show(&owner)));
-                    return Ok((object, Some(module)));
+                    match self.module(program, &object.address) {
+                        Ok(module) => {
+                            object.description = description_of(&module)?;
+                            object.info.owner = Some(AddressText(self.show(&owner)));
+                            return Ok((object, Some(module)));
+                        }
+                        // A follower passes on the proof of a cut before it has executed that cut itself.
+                        Err(failure) if failure.kind == "unknown_program" => failure.message.clone(),
+                        Err(failure) => return Err(failure),
+                    }
                 }
                 Ok(_) => "the signed state does not have the program that the node names".to_owned(),
                 // An honest node has no signed state either, until its network's first cut.
