@@ -83,7 +83,7 @@ fn what_is_gone_is_said_to_be_and_the_rest_answers_as_before() {
     assert!(gone(at.transaction(PaymentId(Digest([7; 32])))) >= kept);
     assert!(gone(follow(&page.entries[1].cursor)) >= kept);
     assert!(gone(history(page.next)) >= kept);
-    let future = format!("{}{}", &page.entries[1].cursor[..64], "7f".repeat(17));
+    let future = format!("{}{:016x}{}", &page.entries[1].cursor[..64], 1u64 << 40, "00".repeat(9));
     assert!(follow(&future).unwrap_err().to_string().contains("has not come"));
     // A client that follows a quiet account gets a cursor that is still kept.
     assert!(follow(&follow("").unwrap().next.unwrap()).unwrap().entries.is_empty());
