@@ -13,6 +13,7 @@ import type { Release, Shelf } from "./shelf.js";
 // No imports of these, because the same module has to load in browsers.
 const fs = () => process.getBuiltinModule("node:fs/promises");
 const net = () => process.getBuiltinModule("node:net");
+const os = () => process.getBuiltinModule("node:os");
 const path = () => process.getBuiltinModule("node:path");
 
 export const hasFolders = (): boolean => typeof globalThis.process?.getBuiltinModule === "function";
@@ -21,7 +22,7 @@ export const hasFolders = (): boolean => typeof globalThis.process?.getBuiltinMo
 export function defaultFolder(): string {
   const { SMT_WALLET_DIR, XDG_DATA_HOME } = process.env;
   if (SMT_WALLET_DIR) return SMT_WALLET_DIR;
-  return path().join(XDG_DATA_HOME || path().join(process.getBuiltinModule("node:os").homedir(), ".local", "share"), "smt", "wallet");
+  return path().join(XDG_DATA_HOME || path().join(os().homedir(), ".local", "share"), "smt", "wallet");
 }
 
 /** The absolute path of the journal in a folder. Those of the other languages have other formats, and can lie beside it. */
@@ -138,7 +139,7 @@ async function shortPath(folder: string): Promise<{ path: string; end: () => Pro
     const handle = await fs().open(folder, "r");
     return { path: `/proc/self/fd/${handle.fd}`, end: () => handle.close() };
   }
-  const link = `/tmp/smt-${token()}`;
+  const link = path().join(os().tmpdir(), `smt-${token()}`);
   await fs().symlink(folder, link);
   return { path: link, end: () => discard(link) };
 }
