@@ -55,7 +55,7 @@ impl Session {
 
     /// The registry's record of an object in a state that its committee has signed.
     fn signed_instance(&self, network: &Network, object: &Address) -> Result<Option<Instance>, Failure> {
-        let (value, _) = network.object_value(&self.remote, &self.registry_for(object), &object_key(object))?;
+        let (value, _) = self.remote.object_value(network, &self.registry_for(object), &object_key(object))?;
         Ok(value.and_then(|value| Instance::from_bytes(&value, MAX_VALUE_BYTES).ok()))
     }
 

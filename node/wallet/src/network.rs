@@ -4,19 +4,15 @@
 //! genesis hash and stores the genesis file. Later, an endpoint with the same number but another genesis is refused: a
 //! payment signed for it would be valid in both networks. [`smt_client::Network`] verifies receipts and proofs against it.
 
-use crate::endpoint::{Blocking, CallError, Endpoint};
-use crate::remote::Remote;
-use smt_api::methods;
-use smt_api::schema::{GenesisReply, ObjectProofQuery};
+use crate::endpoint::{CallError, Endpoint};
+use smt_api::schema::GenesisReply;
 use smt_base::durable;
-use smt_base::output::{Exit, Failure};
-use smt_client::blocking::block_on;
 use smt_client::journal::folder::{Pin, network_dir};
 use smt_client::journal::{Journal, JournalError};
 use smt_ledger::{GenesisState, LedgerError};
 use smt_types::address::Hrp;
 use smt_types::genesis::{GenesisError, MAX_GENESIS_BYTES};
-use smt_types::{Address, Canonical, Digest, Genesis, NetworkId, NetworkKind, SnapshotHeader};
+use smt_types::{Address, Canonical, Digest, Genesis, NetworkId, NetworkKind};
 use std::io;
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
@@ -300,22 +296,6 @@ impl Network {
     #[must_use]
     pub fn journal(&self, payer: Address) -> Journal {
         Journal::open(&self.dir, self.id(), payer)
-    }
-
-    /// The value at `key` of an object's state, proven under the returned header, which the object's committee has signed.
-    ///
-    /// # Errors
-    /// The node's error, or `proof_refused`.
-    pub fn object_value(
-        &self,
-        remote: &Remote,
-        object: &Address,
-        key: &[u8],
-    ) -> Result<(Option<Vec<u8>>, SnapshotHeader), Failure> {
-        let query = ObjectProofQuery { object: self.show(object).into(), key: key.to_vec().into() };
-        let reply = serde_json::json!(remote.call::<methods::GetObjectProof>(&query)?);
-        let proven = block_on(self.verified.object_value(&Blocking(remote), object, key, &reply));
-        proven.map_err(|error| Failure::new(Exit::Failed, "proof_refused", &error))
     }
 }
 

@@ -1,15 +1,19 @@
 //! A node reached over JSON-RPC.
 
-use crate::endpoint::{CallError, Endpoint};
+use crate::endpoint::{Blocking, CallError, Endpoint};
 use crate::names::{Named, NetworkName};
+use crate::network::Network;
 use smt_api::methods::{self, MethodDef};
 use smt_api::schema::{
     Account, AccountHistory, ByAddress, ById, Empty, GenesisReply, HandOvers, HandOversQuery, History, NetworkKind,
-    NodeInfo, Proof, Readiness, SeqProof, Stage, SubmitTransaction, Submitted, TIMEOUT_MS_MAX, WaitFor,
+    NodeInfo, ObjectProofQuery, Proof, Readiness, SeqProof, Stage, SubmitTransaction, Submitted, TIMEOUT_MS_MAX,
+    WaitFor,
 };
 use smt_api::wire::{Hex32, HexBytes};
 use smt_api::{Client, ClientError, client};
-use smt_types::{Canonical, Digest, PaymentId, ShardAddress, SignedPayment};
+use smt_base::output::{Exit, Failure};
+use smt_client::blocking::block_on;
+use smt_types::{Address, Canonical, Digest, PaymentId, ShardAddress, SignedPayment, SnapshotHeader};
 use std::sync::OnceLock;
 use std::time::Duration;
 
@@ -97,6 +101,22 @@ impl Remote {
     /// [`CallError`].
     pub fn call<M: MethodDef>(&self, params: &M::Params) -> Result<M::Reply, CallError> {
         Ok(self.client()?.call::<M>(params)?)
+    }
+
+    /// The value at `key` of an object's state, proven under the returned header, which the object's committee has signed.
+    ///
+    /// # Errors
+    /// The node's error, or `proof_refused`.
+    pub fn object_value(
+        &self,
+        network: &Network,
+        object: &Address,
+        key: &[u8],
+    ) -> Result<(Option<Vec<u8>>, SnapshotHeader), Failure> {
+        let query = ObjectProofQuery { object: network.show(object).into(), key: key.to_vec().into() };
+        let reply = serde_json::json!(self.call::<methods::GetObjectProof>(&query)?);
+        let proven = block_on(network.object_value(&Blocking(self), object, key, &reply));
+        proven.map_err(|error| Failure::new(Exit::Failed, "proof_refused", &error))
     }
 }
 

@@ -1,7 +1,6 @@
 //! What the rules for payments ask of a node, whatever carries the request.
 
 use crate::error::unreadable;
-use crate::send::Progress;
 use crate::{Address, Result};
 use futures::future::BoxFuture;
 use serde_json::{Value, json};
@@ -49,6 +48,44 @@ impl Query<'_> {
             Query::SeqProof(id) => ("smt_getSeqProof", json!({ "id": id.0.to_hex() })),
             Query::HandOvers(shard) => ("smt_getHandOvers", json!({ "shard": shard.to_string() })),
         }
+    }
+}
+
+/// The stages on a payment's way, in order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Progress {
+    /// A replica has it.
+    Received,
+    /// A quorum has voted for it.
+    Certified,
+    /// It is paid, irrevocably.
+    Final,
+    /// A cut of the payer's shard has it.
+    Snapshotted,
+    /// The payee can spend it.
+    Credited,
+    /// A proof of the network's state covers it. A submission cannot wait for this stage.
+    Proven,
+}
+
+impl Progress {
+    /// The node's word for it.
+    pub fn word(self) -> &'static str {
+        match self {
+            Progress::Received => "received",
+            Progress::Certified => "certified",
+            Progress::Final => "final",
+            Progress::Snapshotted => "snapshotted",
+            Progress::Credited => "credited",
+            Progress::Proven => "proven",
+        }
+    }
+
+    /// Reads the node's word for a stage. `incoming` is the payee's word for `final`.
+    pub fn parse(word: &str) -> Option<Progress> {
+        use Progress::{Certified, Credited, Final, Proven, Received, Snapshotted};
+        let all = [Received, Certified, Final, Snapshotted, Credited, Proven];
+        all.into_iter().find(|stage| stage.word() == word).or((word == "incoming").then_some(Final))
     }
 }
 

@@ -15,7 +15,8 @@
 mod delivery;
 mod outcome;
 
-pub use outcome::{Patience, Progress, Request, SendError, Sent, Waits};
+pub use crate::endpoint::Progress;
+pub use outcome::{Patience, Request, SendError, Sent, Waits};
 
 use crate::endpoint::{Endpoint, Query};
 use crate::error::field;

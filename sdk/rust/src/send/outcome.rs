@@ -1,5 +1,6 @@
 //! The sender's requests and results.
 
+use crate::endpoint::Progress;
 use crate::journal::{Entry, JournalError, MAX_KEY_BYTES, PlanError, State};
 use crate::network::ProofError;
 use crate::{Error, Payment};
@@ -52,44 +53,6 @@ impl Request {
     pub(super) fn is_for(&self, entry: &Entry) -> bool {
         let payment = &entry.signed.payment;
         payment.payee == self.payee && payment.amount == self.amount && *payment.memo == *self.memo
-    }
-}
-
-/// The stages on a payment's way, in order.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Progress {
-    /// A replica has it.
-    Received,
-    /// A quorum has voted for it.
-    Certified,
-    /// It is paid, irrevocably.
-    Final,
-    /// A cut of the payer's shard has it.
-    Snapshotted,
-    /// The payee can spend it.
-    Credited,
-    /// A proof of the network's state covers it. A submission cannot wait for this stage.
-    Proven,
-}
-
-impl Progress {
-    /// The node's word for it.
-    pub fn word(self) -> &'static str {
-        match self {
-            Progress::Received => "received",
-            Progress::Certified => "certified",
-            Progress::Final => "final",
-            Progress::Snapshotted => "snapshotted",
-            Progress::Credited => "credited",
-            Progress::Proven => "proven",
-        }
-    }
-
-    /// Reads the node's word for a stage. `incoming` is the payee's word for `final`.
-    pub fn parse(word: &str) -> Option<Progress> {
-        use Progress::{Certified, Credited, Final, Proven, Received, Snapshotted};
-        let all = [Received, Certified, Final, Snapshotted, Credited, Proven];
-        all.into_iter().find(|stage| stage.word() == word).or((word == "incoming").then_some(Final))
     }
 }
 
