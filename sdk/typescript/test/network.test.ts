@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { after, before, test } from "node:test";
 import { WebSocket } from "ws";
-import { type Address, Connection, decode, Key, type Operation, SharedObject, SmtError, t, Wallet } from "../src/index.js";
+import { type Address, Connection, decode, Journal, Key, type Operation, SharedObject, SmtError, t, Wallet } from "../src/index.js";
 import { binary, dev, env, skip } from "./dev.js";
 
 class Table extends SharedObject {
@@ -39,7 +39,7 @@ after(async () => {
 });
 
 test("payments", { skip }, async () => {
-  const [ann, bob] = [new Wallet(connect(), Key.make()), new Wallet(connect(), Key.make())];
+  const [ann, bob] = [new Wallet(connect(), Key.make(), Journal.inMemory()), new Wallet(connect(), Key.make(), Journal.inMemory())];
   await assert.rejects(ann.pay(await bob.address(), 1n), { kind: "insufficient_funds" });
   await ann.faucet(1000n);
   while ((await ann.balance()) < 1000n) await new Promise((wake) => setTimeout(wake, 50));
