@@ -195,6 +195,8 @@ impl Local {
         let address = self.address(&params.address)?;
         // Rows of a later cut may be written in part, and a client that follows the account would skip the others.
         let indexed = self.until_indexed().await?;
+        let later = archive::paid_key(&address, Epoch(indexed.0.saturating_add(1)), Seq(0));
+        // The last key that this cut can have.
         let end = archive::received_key(&address, indexed, u64::MAX);
         let limit = usize::try_from(params.page_size()).unwrap_or(100);
         let cursor = |name: &str, text: &str| {
@@ -206,7 +208,7 @@ impl Local {
         let before = params.before.as_deref().map(|text| cursor("before", text)).transpose()?;
         let after = params.after.as_deref().filter(|text| !text.is_empty());
         let after = after.map(|text| cursor("after", text)).transpose()?;
-        let (pruned, mut range) = (self.pruned(), KeyRange::prefix(&address.0).before(&end));
+        let (pruned, mut range) = (self.pruned(), KeyRange::prefix(&address.0).before(&later));
         if let Some((epoch, key)) = &before {
             if *epoch < pruned {
                 return Err(past::pruned("older payments were deleted here", pruned));
