@@ -1,6 +1,7 @@
 // Reads the fields of an endpoint's reply. Each function throws `bad_reply` if its field is missing or has another type.
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { badReply } from "./error.js";
+import { isHex } from "./reader.js";
 
 function field(reply: any, name: string, isValid: (value: any) => boolean): any {
   if (!isValid(reply?.[name])) throw badReply(`it has no valid \`${name}\``);
@@ -17,8 +18,7 @@ export const u32Field = (reply: unknown, name: string): number => field(reply, n
 export const u64Field = (reply: unknown, name: string): bigint =>
   BigInt(field(reply, name, (value) => isText(value) && /^\d{1,20}$/.test(value) && BigInt(value) < 2n ** 64n));
 
-export const bytesField = (reply: unknown, name: string): Uint8Array =>
-  hexToBytes(field(reply, name, (value) => isText(value) && value.length % 2 === 0 && !/[^0-9a-f]/i.test(value)));
+export const bytesField = (reply: unknown, name: string): Uint8Array => hexToBytes(field(reply, name, isHex));
 
 /** The node leaves out lists that are empty. */
 export const listField = (reply: unknown, name: string): any[] => field(reply, name, (value) => value === undefined || Array.isArray(value)) ?? [];
