@@ -399,12 +399,15 @@ pub fn entries_from(reader: &dyn Reader, term: Epoch, position: u64) -> impl Ite
     rows.filter_map(|(_, value)| Entry::from_bytes(&value, MAX_MESSAGE_BYTES).ok())
 }
 
+/// Most entries in an answer: each has signatures to verify, however short it is.
+const ANSWER_ENTRIES: usize = 512;
+
 /// Consecutive entries of a term from a position on, until they have `bytes` bytes. Dropped entries of other terms are not read, so they
 /// neither use up the answer nor cost time.
 #[must_use]
 pub fn answer_entries(reader: &dyn Reader, term: Epoch, position: u64, bytes: usize) -> Vec<Entry> {
     let (mut found, mut length) = (Vec::new(), 0usize);
-    for position in position..=u64::MAX {
+    for position in (position..=u64::MAX).take(ANSWER_ENTRIES) {
         if planted(Bug::CountDroppedEntries) {
             let prefix = position.to_be_bytes();
             let dropped = rows(reader, Column::Entry, &prefix, &[]).filter(|(key, _)| number_of(key) < Some(term.0));

@@ -49,9 +49,8 @@ pub struct Params {
     pub view_timeout_us: u64,
     /// Most payments in a batch.
     pub batch_max: u16,
-    /// How long the first payment of a batch waits for others if 100 payments a second come in. The wait is proportional to their rate, up
-    /// to 25 times as long: a batch costs the shard the same whatever its size.
-    pub batch_delay_us: u64,
+    /// Longest time that a batch or an entry waits for the answers to a small one before it. It waits longer behind several, or a large one.
+    pub answer_wait_us: u64,
     /// Most payments in the gateway's queue.
     pub hold_max: usize,
     /// Most payments of one payer in the queue; also how far ahead of the next a seq may be.
@@ -78,7 +77,7 @@ impl Default for Params {
             epoch_us: 1_000_000,
             view_timeout_us: 500_000,
             batch_max: 1024,
-            batch_delay_us: 2_000,
+            answer_wait_us: 4_000,
             hold_max: 10_000,
             hold_per_payer: 1_024,
             hold_us: 2_000_000,

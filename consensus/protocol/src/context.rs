@@ -62,6 +62,11 @@ impl Identity {
         self.committee.quorum() <= 2
     }
 
+    /// Each member's part of a limit of the shard.
+    pub(crate) fn share_of(&self, whole: usize) -> usize {
+        whole.checked_div(self.committee.size()).unwrap_or(whole)
+    }
+
     /// A wait of 75 % to 125 % of `base`: the same in every run, different for each replica and subject.
     pub(crate) fn jitter(&self, subject: &Digest, base: u64) -> u64 {
         let byte = subject.0.get(usize::from(self.node.replica.0) % 32).copied().unwrap_or(0);
@@ -145,8 +150,10 @@ pub(crate) enum Timer {
     Order,
     /// Operations wait, or entries for votes.
     Look,
-    /// The sequencer can make an entry: a task is due, or a pause is over.
+    /// The sequencer can make an entry: a task is due, or the buckets have filled.
     Tasks,
+    /// The next entry has waited long enough for the ones before.
+    Entry,
 }
 
 /// How late a timer may be that nearly always finds nothing to do, microseconds.
@@ -289,12 +296,12 @@ impl Cx<'_> {
         self.timers.armed.remove(&(due, timer));
     }
 
-    /// Moves a timer to now, if it is armed for `due`.
-    pub(crate) fn hasten(&mut self, due: &mut Option<u64>, timer: Timer) {
-        let Some(due) = due else { return };
-        self.disarm(*due, timer);
-        *due = self.now;
-        self.arm(0, timer);
+    /// Moves a timer that is armed at most once, for `due`, to `wait` microseconds from now. `None` removes it.
+    pub(crate) fn rearm(&mut self, due: &mut Option<u64>, wait: Option<u64>, timer: Timer) {
+        if let Some(old) = std::mem::replace(due, wait.map(|wait| self.now.saturating_add(wait))) {
+            self.disarm(old, timer);
+        }
+        self.timers.armed.extend(due.map(|due| (due, timer)));
     }
 
     /// Has the next round of requests at most `wait` microseconds from now. Rounds come by themselves too: a missing call costs time, and

@@ -29,10 +29,6 @@ pub enum Input {
     Message(NodeId, Verified<Message>),
     /// A client's operation on a shared object; its signature has been checked.
     Operate(Token, Verified<SignedOperation>),
-    /// The payments submitted so far have waited for each other in the driver: they wait no longer.
-    FlushPayments,
-    /// The same for operations.
-    FlushOperations,
     /// A client wants to read what was answered to anybody before now. It may once this is answered.
     Confirm(Token),
     /// A client waits here for this position of the log, which others may have.

@@ -6,13 +6,17 @@
 use crate::context::{Cx, Identity};
 use crate::planted::{Bug, planted};
 use crate::timeouts::{RoundTrip, Wait};
+use smt_types::batch::MAX_BATCH_PAYMENTS;
 use smt_types::message::{Ask, Message, NodeId};
 use smt_types::vote::{Applied, Certificate};
-use smt_types::{Digest, ReplicaIndex};
+use smt_types::{CutValue, Digest, ReplicaIndex};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Requests to one replica in one round: an answer may be a whole batch.
 const ASKED_OF_EACH: usize = 16;
+
+/// The same for the small batches of a decided cut. A replica that catches up must fetch them faster than a shard can make them.
+const SMALL_OF_EACH: usize = 256;
 
 /// Times that everybody has been asked before the wait stops to double.
 const DOUBLINGS: usize = 5;
@@ -123,10 +127,12 @@ impl Fetcher {
         self.hints.iter().map(|(digest, hint)| (Ask::Batch(*digest), Some(hint.by)))
     }
 
-    /// One round: asks for each of `missing`, most urgent first, whose time has come.
-    pub(crate) fn ask(&mut self, cx: &mut Cx<'_>, mut missing: Vec<Missing>) {
+    /// One round: asks for each of `missing`, most urgent first, whose time has come. `decided`: the cut that waits for some of it.
+    pub(crate) fn ask(&mut self, cx: &mut Cx<'_>, mut missing: Vec<Missing>, decided: Option<&CutValue>) {
         let mut before = std::mem::take(&mut self.open);
-        let mut shares: BTreeMap<NodeId, usize> = BTreeMap::new();
+        let sizes =
+            decided.into_iter().flat_map(|value| value.bits.iter()).map(|entry| (entry.header, entry.bits.count()));
+        let mut shares = Shares { used: BTreeMap::new(), sizes: sizes.collect() };
         let mut known = BTreeSet::new();
         missing.retain(|(ask, _)| known.insert(ask.clone()));
         // One of each claimant in turn: one that names many things that do not exist must not delay the others.
@@ -142,7 +148,7 @@ impl Fetcher {
             if let Some((known, claimant)) = request.as_mut().zip(hint.map(|replica| cx.id.peer(replica)))
                 && known.claimant != hint
                 && claimant != cx.me()
-                && take_share(&mut shares, claimant)
+                && shares.take(claimant, &ask)
             {
                 known.claimant = hint;
                 cx.send(claimant, Message::Ask(ask.clone()));
@@ -159,11 +165,24 @@ impl Fetcher {
     }
 }
 
-/// Counts a request to `holder`, unless it has been asked enough in this round.
-fn take_share(shares: &mut BTreeMap<NodeId, usize>, holder: NodeId) -> bool {
-    let share = shares.entry(holder).or_default();
-    *share = share.saturating_add(1);
-    *share <= ASKED_OF_EACH
+/// How much each replica has been asked for in one round, in payments.
+struct Shares {
+    used: BTreeMap<NodeId, usize>,
+    /// The sizes of batches that a quorum vouches for. Every other answer counts as a full batch.
+    sizes: BTreeMap<Digest, u16>,
+}
+
+impl Shares {
+    const OF_EACH: usize = ASKED_OF_EACH * MAX_BATCH_PAYMENTS as usize;
+
+    /// Counts a request to `holder`, unless it has been asked enough.
+    fn take(&mut self, holder: NodeId, ask: &Ask) -> bool {
+        let known = if let Ask::Batch(digest) = ask { self.sizes.get(digest).copied() } else { None };
+        let size = usize::from(known.unwrap_or(MAX_BATCH_PAYMENTS)).max(Self::OF_EACH / SMALL_OF_EACH);
+        let used = self.used.entry(holder).or_default();
+        *used = used.saturating_add(size);
+        *used <= Self::OF_EACH
+    }
 }
 
 /// Asks the next who may have it and has not been asked too much in this round. A new request goes to `first`.
@@ -172,7 +191,7 @@ fn send_request(
     ask: &Ask,
     known: Option<Request>,
     first: Option<ReplicaIndex>,
-    shares: &mut BTreeMap<NodeId, usize>,
+    shares: &mut Shares,
 ) -> Request {
     let ask_us = cx.id.params.ask_us;
     if matches!(ask, Ask::Records | Ask::RecordsIn(_)) {
@@ -188,7 +207,7 @@ fn send_request(
     });
     let mut in_turn = (request.next..request.next.saturating_add(holders.len()))
         .filter_map(|turn| Some((turn, *holders.get(turn.checked_rem(holders.len())?)?)));
-    let Some((turn, holder)) = in_turn.find(|(_, holder)| take_share(shares, *holder)) else { return request };
+    let Some((turn, holder)) = in_turn.find(|(_, holder)| shares.take(*holder, ask)) else { return request };
     request.next = turn.saturating_add(usize::from(!planted(Bug::AskOneOnly)));
     (request.to, request.asked) = (Some(holder), request.asked.saturating_add(1));
     cx.send(holder, Message::Ask(ask.clone()));

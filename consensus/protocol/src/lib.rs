@@ -9,6 +9,7 @@
 //! | --- | --- |
 //! | [`config`], [`table`], [`planted`] | a replica's network and parameters; a hash map without iteration; known bugs for tests |
 //! | [`timeouts`] | how long to wait for peers, by the measured round trip |
+//! | `pacing` | when the next batch or entry may leave |
 //! | [`budget`] | the fuel and bytes that a shard's objects may use |
 //! | [`ports`] | what the core asks of a ledger and of a store |
 //! | [`hierarchy`] | the snapshots of all shards, folded into one cut per round |
@@ -42,6 +43,7 @@ pub mod hierarchy;
 pub mod index;
 pub mod links;
 pub mod order;
+mod pacing;
 mod parts;
 mod peer_clocks;
 pub mod planted;

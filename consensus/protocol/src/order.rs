@@ -25,7 +25,6 @@ mod selection;
 mod shares;
 
 use crate::archive;
-use crate::certify::pool::Rate;
 use crate::clocks::{Limit, Stamp};
 use crate::context::{Cx, Identity, Timer};
 use crate::effect::Token;
@@ -57,6 +56,8 @@ const AWAIT_US: u64 = 1_000_000;
 struct Pace {
     /// When it last made an entry.
     entry_at: u64,
+    /// When the next one leaves at the latest, if it waits for those before.
+    next_at: Option<u64>,
     /// When it last listed tasks.
     tasks_at: u64,
     /// When it last found too little in the buckets, unless operations have come since.
@@ -81,7 +82,6 @@ pub(crate) struct Order {
     fresh: Vec<SignedOperation>,
     /// Clients that wait for a confirmation which is not signed yet.
     confirming: Vec<Token>,
-    arrivals: Rate,
     /// The newest quorum of commit votes known.
     newest: Option<LogCertificate>,
     /// The newest vote of each other member.
@@ -89,7 +89,8 @@ pub(crate) struct Order {
     /// When this replica executed the cut that appointed the sequencer, and when an entry last became final or ran here.
     appointed_at: u64,
     final_at: u64,
-    pub(crate) flush_at: Option<u64>,
+    /// Operations have come, and [`Timer::Order`] is due.
+    is_flushing: bool,
     is_looking: bool,
     /// When the sequencer sends its open entries again, and how often it has.
     again: (u64, u32),
@@ -110,12 +111,11 @@ impl Order {
             pace: Pace::default(),
             fresh: Vec::new(),
             confirming: Vec::new(),
-            arrivals: Rate::default(),
             newest: None,
             seen: BTreeMap::new(),
             appointed_at: now,
             final_at: now,
-            flush_at: None,
+            is_flushing: false,
             is_looking: false,
             again: (0, 0),
             awaited: (0, 0),

@@ -58,7 +58,7 @@ impl Parts {
             let (reader, certify) = (cx.reader, &self.certify);
             self.fetcher.drop_hints(cx.now, |digest| certify.lacks(reader, digest));
             let missing = self.missing(cx);
-            self.fetcher.ask(cx, missing);
+            self.fetcher.ask(cx, missing, self.epoch.decision.as_ref().map(|decision| &decision.value));
         }
     }
 

@@ -139,18 +139,6 @@ impl<L: Ledger> Replica<L> {
         self.parts.certify.pool.room(self.id.params.hold_max)
     }
 
-    /// How long a payment that is submitted now waits for others, microseconds.
-    #[must_use]
-    pub fn batch_wait_us(&self) -> u64 {
-        self.parts.certify.batch_wait_us(&self.id)
-    }
-
-    /// The same for an operation.
-    #[must_use]
-    pub fn entry_wait_us(&self) -> u64 {
-        self.parts.order.entry_wait_us(&self.id)
-    }
-
     /// Live batches and the payments in them.
     #[must_use]
     pub fn live(&self) -> (usize, usize) {

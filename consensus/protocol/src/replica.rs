@@ -143,6 +143,18 @@ impl<L: Ledger> Replica<L> {
     ///
     /// `now`: the wall clock in microseconds since 1970. It may jump ahead. To set it back, start the replica again.
     pub fn step(&mut self, now: u64, input: Input, reader: &dyn Reader, effects: &mut Effects) {
+        self.receive(now, input, reader, effects);
+        let (parts, mut cx) = self.split(now, reader, effects);
+        // Handlers may arm timers for now; a bound keeps one step finite whatever they do.
+        for _ in 0..1024 {
+            let Some(timer) = cx.timers.pop_due(now) else { return };
+            on_timer(parts, &mut cx, timer);
+        }
+    }
+
+    /// A [step](Replica::step) that leaves all timers to the next one, for a driver that has more inputs at hand. Calls that it passes in
+    /// this way share a batch or an entry.
+    pub fn receive(&mut self, now: u64, input: Input, reader: &dyn Reader, effects: &mut Effects) {
         self.right.clock.step(now);
         if self.parts.epoch.is_closed(&self.id) {
             self.change_committee(now, reader, effects);
@@ -152,8 +164,6 @@ impl<L: Ledger> Replica<L> {
             Input::Submit(token, payment) => parts.certify.on_submit(&mut cx, token, payment),
             Input::Message(from, message) => on_message(parts, &mut cx, from, message.into_inner()),
             Input::Operate(token, operation) => parts.order.on_operate(&mut cx, token, operation),
-            Input::FlushPayments => cx.hasten(&mut parts.certify.flush_at, Timer::Flush),
-            Input::FlushOperations => cx.hasten(&mut parts.order.flush_at, Timer::Order),
             Input::Confirm(token) => parts.order.on_confirm(&mut cx, token),
             Input::Await(position) => parts.order.on_await(&mut cx, position),
             Input::Approve(approved) => parts.epoch.approved = approved,
@@ -165,11 +175,6 @@ impl<L: Ledger> Replica<L> {
                 }
             }
             Input::Tick => {}
-        }
-        // Handlers may arm timers for now; a bound keeps one step finite whatever they do.
-        for _ in 0..1024 {
-            let Some(timer) = cx.timers.pop_due(now) else { return };
-            on_timer(parts, &mut cx, timer);
         }
     }
 
@@ -322,7 +327,7 @@ fn on_timer(parts: &mut Parts, cx: &mut Cx<'_>, timer: Timer) {
         Timer::Execute => parts.execute(cx),
         Timer::Forget => parts.forget(cx),
         Timer::Order => order.on_flush_timer(cx),
-        Timer::Tasks => order.go_on(cx),
+        Timer::Tasks | Timer::Entry => order.go_on(cx),
         Timer::Look => {
             order.on_look_timer(cx);
             parts.report_early(cx);

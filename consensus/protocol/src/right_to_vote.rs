@@ -95,7 +95,7 @@ impl Parts {
         // Reads may wait for a confirmation that could not be signed.
         self.order.flush_soon(cx);
         self.order.go_on(cx);
-        cx.hasten(&mut self.certify.flush_at, Timer::Flush);
+        self.certify.hasten(cx);
         if self.epoch.announced.is_some() {
             self.report_early(cx);
         }

@@ -74,8 +74,8 @@ pub struct Faults {
     pub tight: u64,
     /// Payments per batch.
     pub batch_max: u16,
-    /// Wait for a batch to fill.
-    pub batch_delay: u64,
+    /// Longest wait of a batch for the answers to the one before.
+    pub answer_wait: u64,
     /// Mean time between an owner's bursts.
     pub burst_every: u64,
     /// Most payments of a burst.
@@ -128,7 +128,7 @@ impl Faults {
             far: random.between(0, 30_000),
             sync: random.pick(&[200, 1_000, 5_000, 20_000]),
             batch_max: random.pick(&[2, 4, 16, 64]),
-            batch_delay: random.pick(&[2_000, 10_000, 40_000]),
+            answer_wait: random.pick(&[0, 4_000, 40_000]),
             burst_every: if level == 0 { 350_000 } else { 1_600_000 },
             burst_max: 5,
             amount_max: 60,
@@ -188,12 +188,12 @@ impl Faults {
     /// The same faults for one committee of nine with Byzantine members; in half of the runs those are all the trouble there is.
     pub fn among_liars(&mut self, random: &mut Random) {
         if random.chance(500) {
-            let Faults { delay, sync, batch_max, batch_delay, everywhere, double_spend, overdraft, tight, .. } = *self;
+            let Faults { delay, sync, batch_max, answer_wait, everywhere, double_spend, overdraft, tight, .. } = *self;
             let kept = Faults {
                 delay,
                 sync,
                 batch_max,
-                batch_delay,
+                answer_wait,
                 everywhere,
                 double_spend,
                 overdraft,

@@ -86,6 +86,8 @@ pub struct Lab {
     pub backlog_bytes: usize,
     /// Its [`Params::hold_max`], likewise.
     pub hold_max: usize,
+    /// Its [`Params::answer_wait_us`], likewise. With 0, each call gets a batch or an entry of its own, as crafted schedules need.
+    pub answer_wait_us: u64,
     /// Whether published headers arrive.
     pub gossips: bool,
 }
@@ -118,6 +120,7 @@ impl Lab {
             cut_slice: Params::default().cut_slice,
             backlog_bytes: Params::default().backlog_bytes,
             hold_max: Params::default().hold_max,
+            answer_wait_us: 0,
             gossips: true,
         };
         for shard in &shape.shards {
@@ -203,6 +206,7 @@ impl Lab {
             cut_slice: self.cut_slice,
             backlog_bytes: self.backlog_bytes,
             hold_max: self.hold_max,
+            answer_wait_us: self.answer_wait_us,
         }
     }
 
@@ -242,8 +246,8 @@ impl Lab {
     /// Starts a replica from its store.
     pub fn start(&mut self, node: usize) {
         self.note(node, b"start");
-        let Lab { cut_slice, backlog_bytes, hold_max, .. } = *self;
-        let params = Params { batch_delay_us: 1_000, cut_slice, backlog_bytes, hold_max, ..Params::default() };
+        let Lab { cut_slice, backlog_bytes, hold_max, answer_wait_us, .. } = *self;
+        let params = Params { answer_wait_us, cut_slice, backlog_bytes, hold_max, ..Params::default() };
         let at = &mut self.places[node];
         let now = self.now.saturating_add_signed(at.ahead_us);
         at.replica = Some(at.machine.start(&self.shape, &at.store, params, now).unwrap());

@@ -1,252 +1,171 @@
-//! Groups clients' calls, so that their signatures are verified together and they go out in one batch or log entry.
+//! Verifies clients' calls in groups, and passes them to the core in the order of their arrival.
 //!
-//! Most of a batch's cost (signatures of replicas, syncs, messages) does not depend on its size, so calls wait for each other. They wait
-//! here and not again in the core, because one wait gives larger batches than two at the same latency.
-//!
-//! A group's deadline counts from its first call. The group leaves with the last call that is expected before the deadline, judging by
-//! the recent gaps between calls, because waiting longer would only add latency. A call that follows a gap of a full wait leaves at once.
+//! No call waits for a timer. A group is what the endpoint has read in one pass over its sockets, or while the group before was verified.
+//! A small one is verified right there, because waking another thread would take as long. Large ones go to a thread of their own, which
+//! stays at work until the queue is empty, however busy the endpoint is.
 
 use std::collections::VecDeque;
-use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, Instant};
+use std::sync::mpsc::{Sender, SyncSender, TrySendError, channel};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// With this many signatures a group waits no longer.
-const ENOUGH: usize = 384;
+/// Most signatures that the endpoint verifies itself: less than a millisecond.
+const FEW: usize = 16;
 
 /// Most signatures in a group: larger ones are checked no faster.
 const GROUP_MAX: usize = 1_024;
 
-/// Shortest time from a group's first call to its deadline, microseconds.
-const PATIENCE_MIN_US: u64 = 2_000;
-
-/// That time exceeds the core's wait by this much at most, microseconds.
-const EXTRA_MAX_US: u64 = 22_000;
-
-/// What decides when a group is complete.
-#[derive(Debug, Default)]
-pub(crate) struct Pace {
-    /// Signatures that are queued or being checked.
-    queued: AtomicUsize,
-    patience_us: AtomicU64,
-}
-
-impl Pace {
-    /// Takes over how long the core would let a call wait, microseconds. Here a call waits half as long as the first of its group on average.
-    pub(crate) fn set(&self, wait_us: u64) {
-        let extra_us = wait_us.saturating_add(wait_us / 4).min(EXTRA_MAX_US);
-        self.patience_us.store(wait_us.saturating_add(extra_us), Ordering::Relaxed);
-    }
-
-    fn patience(&self) -> Duration {
-        Duration::from_micros(self.patience_us.load(Ordering::Relaxed).max(PATIENCE_MIN_US))
-    }
-
-    /// Signatures that are queued or being checked.
-    pub(crate) fn queued(&self) -> usize {
-        self.queued.load(Ordering::Relaxed)
-    }
-}
-
-/// Waiting calls, and when they leave. It has no clock of its own.
-#[derive(Debug)]
 struct Queue<T> {
     /// Each with the number of its signatures.
     calls: VecDeque<(T, usize)>,
     signatures: usize,
-    /// When the waiting calls leave.
-    due: Option<Instant>,
-    last_call: Option<Instant>,
-    /// The time between two calls, smoothed.
-    gap: Duration,
-    /// When the thread wakes by itself. `None` while it sleeps without a limit.
-    alarm: Option<Instant>,
-    is_closed: bool,
+    /// Whether a task or the thread will take the waiting calls. Only one of them works at a time, which keeps the order.
+    is_served: bool,
 }
 
-impl<T> Queue<T> {
-    fn new() -> Queue<T> {
-        Queue {
-            calls: VecDeque::new(),
-            signatures: 0,
-            due: None,
-            last_call: None,
-            gap: Duration::ZERO,
-            alarm: None,
-            is_closed: false,
-        }
-    }
+/// Verifies a group, and makes a job for the core of its valid calls.
+type Verify<T, J> = Box<dyn Fn(Vec<T>) -> Option<J> + Send + Sync>;
 
-    /// Adds a call. Returns whether the thread must be woken.
-    fn push(&mut self, call: T, signatures: usize, now: Instant, patience: Duration) -> bool {
-        let gap = self.last_call.replace(now).map_or(Duration::MAX, |last| now.saturating_duration_since(last));
-        // A long silence counts for little, so that a few calls are enough to show that others come.
-        self.gap = self.gap.saturating_mul(3).saturating_add(gap.min(patience.saturating_mul(2))).div_f32(4.0);
-        self.calls.push_back((call, signatures));
-        self.signatures = self.signatures.saturating_add(signatures);
-        let deadline = self.due.or(now.checked_add(patience)).unwrap_or(now);
-        let is_last =
-            self.signatures >= ENOUGH || gap >= patience || deadline.saturating_duration_since(now) <= self.gap;
-        let due = if is_last { deadline.min(now) } else { deadline };
-        self.due.replace(due) != Some(due) && self.alarm.is_none_or(|alarm| due < alarm)
-    }
-
-    /// Takes the next group, with the number of its signatures.
-    fn pop(&mut self) -> (Vec<T>, usize) {
-        let (mut group, mut count) = (Vec::new(), 0usize);
-        while let Some((call, signatures)) =
-            self.calls.pop_front_if(|(_, more)| count == 0 || count.saturating_add(*more) <= GROUP_MAX)
-        {
-            count = count.saturating_add(signatures);
-            group.push(call);
-        }
-        self.signatures = self.signatures.saturating_sub(count);
-        self.due = self.due.filter(|_| !self.calls.is_empty());
-        (group, count)
-    }
-}
-
-#[derive(Debug)]
-struct Shared<T> {
+struct Shared<T, J> {
     queue: Mutex<Queue<T>>,
-    changed: Condvar,
+    verify: Verify<T, J>,
+    core: SyncSender<J>,
 }
 
-impl<T> Shared<T> {
+impl<T, J> Shared<T, J> {
     fn queue(&self) -> MutexGuard<'_, Queue<T>> {
         self.queue.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Waits for the next group. `None` once the queue is closed.
-    fn next(&self, patience: Duration) -> Option<(Vec<T>, usize)> {
-        let mut queue = self.queue();
-        // About the deadline of the next group. If the alarm is set for then, its first call need not wake the thread.
-        let mut guess =
-            queue.last_call.and_then(|last| last.checked_add(patience.saturating_add(queue.gap.mul_f32(0.9))));
-        while !queue.is_closed {
-            let now = Instant::now();
-            if queue.due.is_some_and(|due| due <= now) {
-                return Some(queue.pop());
-            }
-            queue.alarm = queue.due.or(guess.take().filter(|_| queue.gap < patience));
-            let left = queue.alarm.map_or(Duration::MAX, |alarm| alarm.saturating_duration_since(now));
-            queue = self.changed.wait_timeout(queue, left).unwrap_or_else(PoisonError::into_inner).0;
+    /// Takes the next group. With `None`, the caller's turn is over.
+    fn pop(&self) -> Option<Vec<T>> {
+        let (mut queue, mut group, mut count) = (self.queue(), Vec::new(), 0usize);
+        while let Some((call, signatures)) =
+            queue.calls.pop_front_if(|(_, more)| count == 0 || count.saturating_add(*more) <= GROUP_MAX)
+        {
+            count = count.saturating_add(signatures);
+            group.push(call);
         }
-        None
+        queue.signatures = queue.signatures.saturating_sub(count);
+        queue.is_served = !group.is_empty();
+        queue.is_served.then_some(group)
+    }
+
+    /// The thread's turn. It waits for a full core, so that clients are refused meanwhile. If the core has ended, the calls are dropped.
+    fn serve_all(&self, first: Option<J>) {
+        for job in first.into_iter().chain(std::iter::from_fn(|| self.pop()).filter_map(&self.verify)) {
+            drop(self.core.send(job));
+        }
+    }
+
+    /// The endpoint's turn. It passes to the thread when there is much to verify, or with a job that finds the core's queue full.
+    async fn serve_few(self: Arc<Self>, thread: Sender<Option<J>>) {
+        let is_few = || self.queue().signatures <= FEW;
+        let mut job = None;
+        while job.is_none() && is_few() {
+            // Requests that have arrived together join the group.
+            tokio::task::yield_now().await;
+            if is_few() {
+                let Some(group) = self.pop() else { return };
+                if let Some(Err(TrySendError::Full(back))) = (self.verify)(group).map(|job| self.core.try_send(job)) {
+                    job = Some(back);
+                }
+            }
+        }
+        // The thread runs as long as it has a sender.
+        drop(thread.send(job));
     }
 }
 
-/// Closes the queue when it is dropped. Waiting calls are dropped too, which tells their clients.
-#[derive(Debug)]
-struct Open<T>(Arc<Shared<T>>);
-
-impl<T> Drop for Open<T> {
-    fn drop(&mut self) {
-        *self.0.queue() = Queue { is_closed: true, ..Queue::new() };
-        self.0.changed.notify_one();
-    }
+/// A queue of calls `T`, which become jobs `J`. Callers bound its length.
+pub(crate) struct Batcher<T, J> {
+    shared: Arc<Shared<T, J>>,
+    thread: Sender<Option<J>>,
 }
 
-/// The entry of a queue with a thread behind it. Callers bound its length.
-#[derive(Debug)]
-pub(crate) struct Batcher<T> {
-    shared: Open<T>,
-    pub(crate) pace: Arc<Pace>,
-}
-
-impl<T: Send + 'static> Batcher<T> {
-    /// Starts a thread that gives groups of calls to `work`. It ends when that returns false, or when this is dropped.
+impl<T: Send + 'static, J: Send + 'static> Batcher<T, J> {
+    /// Starts the thread. It ends when this is dropped.
     ///
     /// # Errors
     /// The thread cannot be started.
-    pub(crate) fn start(name: String, work: impl Fn(Vec<T>) -> bool + Send + 'static) -> std::io::Result<Self> {
-        let shared = Arc::new(Shared { queue: Mutex::new(Queue::new()), changed: Condvar::new() });
-        let batcher = Batcher { shared: Open(shared.clone()), pace: Arc::default() };
-        let pace = batcher.pace.clone();
-        std::thread::Builder::new().name(name).spawn(move || {
-            let open = Open(shared);
-            while let Some((calls, signatures)) = open.0.next(pace.patience())
-                && work(calls)
-            {
-                pace.queued.fetch_sub(signatures, Ordering::Relaxed);
-            }
-        })?;
+    pub(crate) fn start(
+        name: String,
+        core: SyncSender<J>,
+        verify: impl Fn(Vec<T>) -> Option<J> + Send + Sync + 'static,
+    ) -> std::io::Result<Self> {
+        let queue = Mutex::new(Queue { calls: VecDeque::new(), signatures: 0, is_served: false });
+        let shared = Arc::new(Shared { queue, verify: Box::new(verify), core });
+        let (thread, turns) = channel();
+        let batcher = Batcher { shared: shared.clone(), thread };
+        std::thread::Builder::new().name(name).spawn(move || turns.iter().for_each(|job| shared.serve_all(job)))?;
         Ok(batcher)
     }
 
-    /// Queues a call with so many signatures. `None` if the thread has ended.
-    pub(crate) fn push(&self, call: T, signatures: usize) -> Option<()> {
-        let mut queue = Some(self.shared.0.queue()).filter(|queue| !queue.is_closed)?;
-        self.pace.queued.fetch_add(signatures, Ordering::Relaxed);
-        let must_wake = queue.push(call, signatures, Instant::now(), self.pace.patience());
-        drop(queue);
-        if must_wake {
-            self.shared.0.changed.notify_one();
+    /// Queues a call with so many signatures. Needs a runtime.
+    pub(crate) fn push(&self, call: T, signatures: usize) {
+        let mut queue = self.shared.queue();
+        queue.calls.push_back((call, signatures));
+        queue.signatures = queue.signatures.saturating_add(signatures);
+        if !std::mem::replace(&mut queue.is_served, true) {
+            // A task of its own, because the caller may be cancelled while others count on it.
+            tokio::spawn(self.shared.clone().serve_few(self.thread.clone()));
         }
-        Some(())
+    }
+
+    /// Signatures that wait.
+    pub(crate) fn queued(&self) -> usize {
+        self.shared.queue().signatures
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::sync::mpsc::{Receiver, sync_channel};
 
-    /// Calls at these times with so many signatures, and a patience of 30. Returns when each group leaves, and its calls.
-    fn groups(calls: impl IntoIterator<Item = (u64, usize)>) -> Vec<(u64, Vec<u64>)> {
-        let (begin, mut queue, mut groups) = (Instant::now(), Queue::new(), Vec::new());
-        let mut leave = |queue: &mut Queue<u64>, until: u64| {
-            while let Some(due) = queue.due.map(|due| (due - begin).as_secs()).filter(|due| *due <= until) {
-                groups.push((due, queue.pop().0));
-            }
-        };
-        for (at, signatures) in calls {
-            leave(&mut queue, at);
-            queue.push(at, signatures, begin + Duration::from_secs(at), Duration::from_secs(30));
+    /// A group, and whether the thread has verified it.
+    type Group = (Vec<usize>, bool);
+
+    fn start(room: usize) -> (Batcher<usize, Group>, Receiver<Group>) {
+        let (core, jobs) = sync_channel(room);
+        let verify = |calls| Some((calls, std::thread::current().name() == Some("verify")));
+        (Batcher::start("verify".into(), core, verify).unwrap(), jobs)
+    }
+
+    async fn until_idle<T, J>(batcher: &Batcher<T, J>) {
+        while batcher.shared.queue().is_served {
+            tokio::task::yield_now().await;
         }
-        leave(&mut queue, u64::MAX);
-        groups
     }
 
-    #[test]
-    fn calls_that_come_alone_do_not_wait() {
-        for gap in [31, 60, 1_000] {
-            let left = groups((0..20).map(|n| (n * gap, 1)));
-            assert!(left.iter().all(|(at, calls)| *calls == [*at]), "{left:?}");
+    #[tokio::test]
+    async fn calls_that_come_together_share_a_group_and_only_large_ones_wake_the_thread() {
+        let (batcher, jobs) = start(8);
+        for sizes in [&[1][..], &[1, 2, 3], &[1, FEW], &[1, GROUP_MAX, 2]] {
+            sizes.iter().for_each(|size| batcher.push(*size, *size));
+            until_idle(&batcher).await;
         }
-        let after_a_burst = groups((0..20).chain([51]).map(|at| (at, 1)));
-        assert_eq!(after_a_burst.last(), Some(&(51, vec![51])));
+        let (groups, on_thread): (Vec<_>, Vec<_>) = jobs.try_iter().unzip();
+        assert_eq!(groups, [&[1][..], &[1, 2, 3], &[1, FEW], &[1], &[GROUP_MAX], &[2]]);
+        assert_eq!((on_thread, batcher.queued()), (vec![false, false, true, true, true, true], 0));
     }
 
-    #[test]
-    fn a_group_leaves_with_the_last_call_before_its_deadline() {
-        let left = groups((0..60).map(|n| (n * 12, 1)));
-        let steady: Vec<_> = left.iter().filter(|(at, _)| (200..600).contains(at)).collect();
-        assert!(steady.len() > 5 && steady.iter().all(|(at, calls)| *calls == [at - 24, at - 12, *at]), "{left:?}");
+    #[tokio::test]
+    async fn a_full_core_blocks_no_client_and_gets_every_call_in_order() {
+        let (batcher, jobs) = start(1);
+        for call in 0..100 {
+            batcher.push(call, 1);
+            tokio::task::yield_now().await;
+        }
+        assert!(jobs.iter().flat_map(|(calls, _)| calls).take(100).eq(0..100));
     }
 
-    #[test]
-    fn a_group_leaves_at_its_deadline_if_expected_calls_do_not_come() {
-        let (at, calls) = groups((0..10).map(|at| (at, 1))).pop().unwrap();
-        assert!(calls.len() > 1 && calls.first() == Some(&(at - 30)), "{at} {calls:?}");
-    }
-
-    #[test]
-    fn a_full_group_does_not_wait_and_none_is_too_large() {
-        let left = groups((0..10).map(|at| (at, 1)).chain([(10, GROUP_MAX)]));
-        let [.., (10, small), (10, full)] = left.as_slice() else { panic!("{left:?}") };
-        assert_eq!((small.last(), full.as_slice()), (Some(&9), &[10][..]));
-    }
-
-    #[test]
-    fn the_thread_keeps_deadlines_and_its_end_refuses_calls() {
-        let (done, left) = std::sync::mpsc::channel();
-        let work = move |calls: Vec<u8>| calls.iter().all(|call| done.send(*call).is_ok() && *call < 19);
-        let batcher = Batcher::start("test".into(), work).unwrap();
-        batcher.pace.set(10_000);
-        (0..20).for_each(|call| batcher.push(call, 1).unwrap());
-        assert!(left.iter().eq(0..20));
-        while batcher.push(0, 1).is_some() {
-            std::thread::yield_now();
+    #[tokio::test]
+    async fn calls_for_a_core_that_has_ended_are_dropped() {
+        let batcher = Batcher::start("verify".into(), sync_channel(1).0, Some).unwrap();
+        for signatures in [1, FEW + 1, 1] {
+            let (reply, answer) = tokio::sync::oneshot::channel::<()>();
+            batcher.push(reply, signatures);
+            assert!(answer.await.is_err());
         }
     }
 }

@@ -4,7 +4,6 @@
 //! step asked for that. Only then does it send messages, so one sync serves all of them. Rows of the index go to another thread
 //! afterwards ([`indexer`](crate::indexer)). Final entries go to the thread for programs before the commit, so they run during the sync.
 
-use crate::batcher::Pace;
 use crate::disk_space::{DiskSpace, free_bytes};
 use crate::events::Events;
 use crate::gauges::Gauges;
@@ -71,7 +70,6 @@ pub(crate) struct Core {
     /// Clients that wait for an operation.
     pub(crate) waiting: Waiting,
     pub(crate) room: Room,
-    pub(crate) operations_pace: Arc<Pace>,
     pub(crate) disk_space: DiskSpace,
     /// Hand-overs that have come during a pause. The roster knows them, so nobody would be asked for them again.
     pub(crate) deferred: BTreeMap<(ShardAddress, Epoch), Job>,
@@ -118,8 +116,7 @@ impl Core {
             let mut taken = first.as_ref().map_or(1, Job::inputs);
             let mut going = match first {
                 Ok(job) => self.take(job, &mut effects),
-                Err(RecvTimeoutError::Timeout) if self.disk_space.is_short() => true,
-                Err(RecvTimeoutError::Timeout) => self.take_input(Input::Tick, &mut effects),
+                Err(RecvTimeoutError::Timeout) => true,
                 Err(RecvTimeoutError::Disconnected) => false,
             };
             while going && taken < BURST_MAX {
@@ -127,8 +124,8 @@ impl Core {
                 taken = taken.saturating_add(job.inputs());
                 going = self.take(job, &mut effects);
             }
-            // Needed even if the queue never empties.
-            if self.deadline().is_some_and(|at| at <= self.clock.now()) {
+            // Timers run last, so that all calls of the group leave in one batch and one entry.
+            if !self.disk_space.is_short() {
                 self.take_input(Input::Tick, &mut effects);
             }
             self.finish(effects)?;
@@ -228,14 +225,14 @@ impl Core {
                         self.take_input(Input::Submit(token, payment), effects);
                     }
                 }
-                self.take_input(Input::FlushPayments, effects)
+                true
             }
             Job::Operate(calls) => {
                 for (operation, reply) in calls {
                     let token = self.waiting.open(reply);
                     self.take_input(Input::Operate(token, operation), effects);
                 }
-                self.take_input(Input::FlushOperations, effects)
+                true
             }
             Job::Confirm(reply) => {
                 let token = self.waiting.open(reply);
@@ -326,7 +323,10 @@ impl Core {
             Input::Message(from, message) => Some((*from, message.kind())),
             _ => None,
         };
-        self.replica.step(now, input, &self.disk, &mut step);
+        match input {
+            Input::Tick => self.replica.step(now, input, &self.disk, &mut step),
+            _ => self.replica.receive(now, input, &self.disk, &mut step),
+        }
         if let (Some((from, kind)), Some(reason)) = (received, step.ignored) {
             debug!(node = %self.replica.me(), %from, kind, %reason, "message ignored");
         }
@@ -382,8 +382,7 @@ impl Core {
             self.with_status(|status| status.has_new_role = true);
         }
         self.note_clock();
-        self.room.set(self.replica.room(), self.replica.batch_wait_us());
-        self.operations_pace.set(self.replica.entry_wait_us());
+        self.room.set(self.replica.room());
         self.gauges.beat(self.clock.now(), self.replica.behind(), self.replica.cut_time_us());
         self.gauges.serves(self.state_server.held_bytes(), self.state_server.needed_from());
         Ok(())

@@ -1,10 +1,11 @@
 //! The interface of a running replica for the rest of the process.
 
+use crate::batcher::Batcher;
 use crate::events::Events;
 use crate::folded::{Folded, Received};
 use crate::gauges::{Gauges, Pulse};
 use crate::job::{Job, Question, Taken, Unavailable};
-use crate::operations::{Operations, Outcome};
+use crate::operations::{Outcome, Unchecked};
 use crate::payments::Payments;
 use crate::peers::Contact;
 use crate::watches::Progress;
@@ -68,8 +69,8 @@ pub struct ReplicaHandle {
     pub(crate) swarm: SwarmHandle,
     pub(crate) store: Arc<Store>,
     pub(crate) gate: Gate,
-    pub(crate) payments: Payments,
-    pub(crate) operations: Operations,
+    pub(crate) payments: Payments<Job>,
+    pub(crate) operations: Batcher<Unchecked, Job>,
     /// Distributes events to waiting clients.
     pub events: Arc<Events>,
     pub(crate) status: Arc<Mutex<Status>>,
@@ -156,13 +157,15 @@ impl ReplicaHandle {
 
     /// The queue of client payments.
     #[must_use]
-    pub fn payments(&self) -> &Payments {
+    pub fn payments(&self) -> &Payments<Job> {
         &self.payments
     }
 
     /// Submits an operation on a shared object and waits until it has run. `None` if the replica stops or pauses.
     pub async fn operate(&self, operation: SignedOperation) -> Option<Outcome> {
-        self.operations.submit(operation).await
+        let (reply, answer) = oneshot::channel();
+        self.operations.push((operation, reply), 1);
+        answer.await.ok()
     }
 
     /// Shared objects as this replica has them now, to be read on any thread. None on networks without them.

@@ -8,7 +8,7 @@
 //! | `programs` | the thread that runs the programs of shared objects |
 //! | [`ingress`], `signature_cache` | verify the messages of peers |
 //! | [`payments`], [`operations`] | queue and verify clients' payments and operations |
-//! | `batcher` | groups clients' calls into batches |
+//! | `batcher` | verifies clients' calls in groups |
 //! | [`watches`] | returns the outcomes of payments to waiting calls |
 //! | [`events`] | passes the core's events to watches and subscribers |
 //! | `indexer`, [`history`] | write the index of payments, and read account histories from it |

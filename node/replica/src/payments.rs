@@ -1,8 +1,7 @@
 //! A bounded queue of client payments whose signatures are verified in batches.
 //!
-//! One thread takes a group of calls ([`batcher`](crate::batcher)), verifies them together and passes the valid
-//! payments to the core as one job. At low load, a payment is verified at once. Messages of peers are verified
-//! elsewhere ([`ingress`](crate::ingress)), so neither side waits for the other.
+//! Calls are verified in groups ([`batcher`](crate::batcher)), and the valid payments of a group go to the core as one job. Messages of
+//! peers are verified elsewhere ([`ingress`](crate::ingress)), so neither side waits for the other.
 //!
 //! A payment holds one of [`WAITING_MAX`] permits from its submission to the core's answer. If verification or the core
 //! is stuck, clients are refused and nothing grows.
@@ -10,7 +9,7 @@
 //! When the core's queue is full, payers who have waited come first: a single payment whose payer has not paid for [`WAITED_S`] seconds
 //! may use the queue's reserve.
 
-use crate::batcher::{Batcher, Pace};
+use crate::batcher::Batcher;
 use crate::watches::{SubmitError, Ticket};
 use smt_api::stage::core_stage;
 use smt_consensus::verify::{Gate, Submission};
@@ -21,6 +20,7 @@ use std::collections::HashMap;
 use std::hash::{BuildHasher as _, RandomState};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::sync::mpsc::SyncSender;
 use std::time::Instant;
 
 /// Maximum number of client payments waiting for the core's answer.
@@ -92,12 +92,11 @@ impl Gauge {
 
 /// The core's access to the gauge.
 #[derive(Debug)]
-pub(crate) struct Room(Arc<Gauge>, Arc<Pace>);
+pub(crate) struct Room(Arc<Gauge>);
 
 impl Room {
-    /// Reports the free space in the core's queue, and how long a batch waits for more payments.
-    pub(crate) fn set(&self, payments: usize, wait_us: u64) {
-        self.1.set(wait_us);
+    /// Reports the free space in the core's queue.
+    pub(crate) fn set(&self, payments: usize) {
         self.0.room.store(payments, Ordering::Relaxed);
     }
 }
@@ -154,17 +153,15 @@ pub struct Checked {
     answers: Answers,
 }
 
-/// The queue's entry, owned by the replica's handle.
-#[derive(Debug)]
-pub struct Payments {
-    calls: Batcher<Call>,
+/// The queue's entry, owned by the replica's handle. `J` is a job of the core.
+pub struct Payments<J> {
+    calls: Batcher<Call, J>,
     gauge: Arc<Gauge>,
     payers: Arc<Payers>,
 }
 
-impl Payments {
-    /// Starts the thread. `hand_on` gives checked calls to the core, waiting for it; false if the core has ended. The thread ends then, or when
-    /// this is dropped.
+impl<J: Send + 'static> Payments<J> {
+    /// Opens the queue. Checked calls go to `core` as a `job`.
     ///
     /// # Errors
     /// The thread cannot be started.
@@ -172,16 +169,16 @@ impl Payments {
         node: NodeId,
         gate: Gate,
         room: usize,
-        hand_on: impl Fn(Vec<Checked>) -> bool + Send + 'static,
-    ) -> std::io::Result<Payments> {
+        core: SyncSender<J>,
+        job: fn(Vec<Checked>) -> J,
+    ) -> std::io::Result<Self> {
         let gauge = Arc::new(Gauge { room: AtomicUsize::new(room), ..Gauge::default() });
         let payers = Arc::new(Payers::new());
         let noted = payers.clone();
-        let calls = Batcher::start(format!("verify {node}"), move |calls| {
+        let calls = Batcher::start(format!("verify {node}"), core, move |calls| {
             let checked = check(&gate, calls);
             noted.note(checked.iter().flat_map(Checked::payers));
-            // Waiting for the core is right: the permits stay taken, so clients are refused meanwhile.
-            checked.is_empty() || hand_on(checked)
+            (!checked.is_empty()).then(|| job(checked))
         })?;
         Ok(Payments { calls, gauge, payers })
     }
@@ -197,14 +194,14 @@ impl Payments {
         if missing == 0 {
             answers.send();
         } else {
-            // If the thread has ended, this drops the ticket.
+            // If the core has ended, this drops the ticket.
             self.calls.push(Call { payments, answers }, missing);
         }
     }
 
     /// The core's access to the gauge.
     pub(crate) fn room(&self) -> Room {
-        Room(self.gauge.clone(), self.calls.pace.clone())
+        Room(self.gauge.clone())
     }
 
     /// Whether any further payment would be refused now, unless it may use the reserve.
@@ -233,7 +230,7 @@ impl Payments {
     /// Number of payments submitted and not verified.
     #[must_use]
     pub fn unchecked(&self) -> usize {
-        self.calls.pace.queued()
+        self.calls.queued()
     }
 }
 

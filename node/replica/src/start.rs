@@ -1,5 +1,6 @@
 //! Opens a store and starts a replica from it.
 
+use crate::batcher::Batcher;
 use crate::core::Core;
 use crate::disk_space::DiskSpace;
 use crate::events::Events;
@@ -13,7 +14,7 @@ use crate::hierarchy::{self, Folding};
 use crate::indexer::Indexer;
 use crate::ingress::{self, Answerer};
 use crate::job::Job;
-use crate::operations::{Operations, Waiting};
+use crate::operations::{self, Waiting};
 use crate::payments::{Payments, Replies};
 use crate::peers::{self, Authenticator, PeerBook};
 use crate::programs::Programs;
@@ -360,14 +361,12 @@ pub async fn start(
     let gauges = Arc::new(Gauges::start());
     gauges.beat(from.clock.now(), replica.behind(), replica.cut_time_us());
     let (objects, live_objects) = tokio::sync::watch::channel(replica.ledger().live_objects().cloned());
-    let to_core = jobs.clone();
-    let hand_on = move |checked| to_core.send(Job::Submit(checked)).is_ok();
-    let payments = Payments::start(node, gate.clone(), from.params.hold_max, hand_on)
+    let payments = Payments::start(node, gate.clone(), from.params.hold_max, jobs.clone(), Job::Submit)
         .map_err(|source| StartError::Thread { node, source })?;
-    let to_core = jobs.clone();
-    let operate = move |calls| to_core.send(Job::Operate(calls)).is_ok();
-    let operations =
-        Operations::start(node, gate.clone(), operate).map_err(|source| StartError::Thread { node, source })?;
+    let checking = gate.clone();
+    let verify = move |calls| operations::check(&checking, calls).map(Job::Operate);
+    let operations = Batcher::start(format!("objects {node}"), jobs.clone(), verify)
+        .map_err(|source| StartError::Thread { node, source })?;
     let (hierarchy_inbox, to_fold) = mpsc::channel(hierarchy::WAITING_MAX);
     let (ahead, to_ask) = mpsc::channel(hand_overs::WAITING_MAX);
     let (alive, ended) = tokio::sync::watch::channel(());
@@ -417,7 +416,6 @@ pub async fn start(
         replies: Replies::default(),
         waiting: Waiting::default(),
         room: handle.payments.room(),
-        operations_pace: handle.operations.pace(),
         disk_space: DiskSpace::new(from.disk_reserve_mib),
         deferred: Default::default(),
         deferred_results: Vec::new(),

@@ -48,6 +48,7 @@ impl Certify {
         for digest in done {
             self.forget_batch(cx, digest, decided);
         }
+        self.hasten(cx);
         if decided.0.saturating_sub(cx.id.committee.since().0) >= KEEP_FOR_RECEIPTS {
             self.forget_closed(cx, decided);
         }

@@ -2,19 +2,21 @@
 
 use super::pool::Pending;
 use super::thrifty::Spared;
-use super::{Certify, SlotState};
+use super::{BatchState, Certify, SlotState};
 use crate::archive;
 use crate::clocks::Stamp;
-use crate::context::{Cx, Identity, Timer};
+use crate::context::{Cx, Timer};
 use crate::effect::{Effect, Event, Ignored, Reject, Stage, Token};
 use crate::fetch::Fetcher;
+use crate::pacing;
 use crate::ports::{Ledger, Reader};
 use crate::timeouts::Wait;
 use crate::verify::verified::{Submission, Verified};
 use smt_types::batch::{self, Batch, BatchHeader};
 use smt_types::message::{Message, VoteRefusal};
+use smt_types::report::MAX_CUT_BATCHES;
 use smt_types::vote::{Vote, VotePart};
-use smt_types::{Address, Bounded, Digest, PaymentId, ReplicaIndex, Seq, SignedPayment, Slot};
+use smt_types::{Address, BatchNumber, Bounded, Digest, PaymentId, ReplicaIndex, Seq, SignedPayment, Slot};
 
 /// How often a batch or its certificate is sent again to those who have not answered. Then the cut catches them up.
 const RESENDS: u32 = 8;
@@ -22,8 +24,8 @@ const RESENDS: u32 = 8;
 /// Longest time before a slow committee is reminded of a batch, microseconds.
 const PATIENCE_US_MAX: u64 = 3_200_000;
 
-/// Payments a second from which on a batch waits no longer.
-const RATE_MAX: u64 = 2_500;
+/// Most open batches that count for the next one's wait.
+const OPEN_COUNTED: usize = 64;
 
 impl Certify {
     /// A client's payment. Idempotent: the same payment again is answered with its present stage.
@@ -113,7 +115,10 @@ impl Certify {
         let held = self.is_held(cx, &payment, &slot);
         let pending =
             Pending { payment, id, since: cx.now, not_before, tries: 0, in_batch: false, held, is_stuck: false };
-        self.pool.arrivals.count(cx.now);
+        self.pool.fresh = self.pool.fresh.saturating_add(usize::from(!held));
+        if self.pool.fresh == usize::from(cx.id.params.batch_max) {
+            self.hasten(cx);
+        }
         let wait = cx.id.params.hold_us;
         if self.pool.first_wait().is_none() {
             cx.arm(wait, Timer::Waits);
@@ -139,28 +144,33 @@ impl Certify {
     /// The payer's queue may have something to batch now.
     pub(crate) fn line_up(&mut self, cx: &mut Cx<'_>, payer: Address) {
         if self.pool.line_up(payer) && self.flush_at.is_none() {
-            self.flush_in(cx, self.batch_wait_us(cx.id));
+            self.flush_in(cx, 0);
         }
     }
 
-    /// A batch waits longer the more payments come in, the more of our batches are in no cut, and the longer voters take to answer: a shard
-    /// on slow machines would spend all its time on small batches.
-    pub(crate) fn batch_wait_us(&self, id: &Identity) -> u64 {
-        let params = &id.params;
-        let rate = self.pool.arrivals.per_second().min(RATE_MAX);
-        let delay = |rate: u64| params.batch_delay_us.saturating_mul(rate) / 100;
-        let by_rate = delay(rate);
-        let by_answer = (self.answer_us.saturating_mul(rate.min(100)) / 100).min(delay(RATE_MAX));
-        let live = self.load.get(&id.node.replica).map_or(0, |load| load.batches);
-        let share = smt_types::report::MAX_CUT_BATCHES.checked_div(id.committee.size()).unwrap_or(1).max(1);
-        let stretch = live.saturating_mul(32).checked_div(share).and_then(|s| u64::try_from(s).ok()).unwrap_or(0);
-        let by_share = params.batch_delay_us.saturating_mul(stretch);
-        by_rate.max(by_share).max(by_answer)
+    /// How much longer the next batch has to wait, microseconds. A full one waits for no answers.
+    fn batch_wait_us(&self, cx: &Cx<'_>) -> u64 {
+        let (me, params) = (cx.me().replica, &cx.id.params);
+        let numbers = self.numbers.range((me, BatchNumber(0))..=(me, self.next_number)).rev().take(OPEN_COUNTED);
+        let mut own = numbers.filter_map(|(_, digest)| self.batches.get(digest)).peekable();
+        let Some(newest_at) = own.peek().map(|state| state.opened_at) else { return 0 };
+        let is_full = self.pool.fresh >= usize::from(params.batch_max);
+        let open = own.take_while(|state| !is_full && !state.returned && state.votes.len() < cx.id.committee.quorum());
+        let for_answers = pacing::for_answers_us(params, open.map(BatchState::count));
+        let live = self.load.get(&me).map_or(0, |load| load.batches);
+        let for_room = pacing::for_room_us(params, live as u64, cx.id.share_of(MAX_CUT_BATCHES) as u64);
+        for_answers.max(for_room).saturating_sub(cx.now.abs_diff(newest_at))
     }
 
     fn flush_in(&mut self, cx: &mut Cx<'_>, wait: u64) {
-        self.flush_at = Some(cx.now.saturating_add(wait));
-        cx.arm(wait, Timer::Flush);
+        cx.rearm(&mut self.flush_at, Some(wait), Timer::Flush);
+    }
+
+    /// If a batch waits, its reason may be gone.
+    pub(crate) fn hasten(&mut self, cx: &mut Cx<'_>) {
+        if self.flush_at.is_some() {
+            self.flush_in(cx, 0);
+        }
     }
 
     /// Makes batches of what is ready.
@@ -175,6 +185,10 @@ impl Certify {
             self.flush_in(cx, wait);
             return;
         }
+        if let wait @ 1.. = self.batch_wait_us(cx) {
+            return self.flush_in(cx, wait);
+        }
+        self.pool.fresh = 0;
         let limit = usize::from(cx.id.params.batch_max.clamp(1, batch::MAX_BATCH_PAYMENTS));
         let mut payments: Vec<SignedPayment> = Vec::new();
         while let Some(payer) = self.pool.next_payer() {
@@ -297,6 +311,7 @@ impl Certify {
         let was_open = !state.certified.is_full();
         self.merge_vote(cx, vote);
         self.recount(cx, digest);
+        self.hasten(cx);
         if was_open && voter != cx.me().replica {
             self.note_answer(cx, digest, voter);
         }

@@ -89,7 +89,8 @@ impl Rate {
 /// The queue of one gateway.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Pool {
-    pub(crate) arrivals: Rate,
+    /// Payments that have come since the last batch.
+    pub(crate) fresh: usize,
     /// Payments that left the queue because they are applied.
     pub(crate) departures: Rate,
     /// The committee's. The queue also holds the payments whose votes are on their way.

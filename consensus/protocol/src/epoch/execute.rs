@@ -95,7 +95,8 @@ impl Parts {
     /// Begins to execute the decision if everything that it names is here, and its entries have run.
     pub(super) fn try_execute(&mut self, cx: &mut Cx<'_>) {
         let Parts { certify, epoch, links, order, .. } = self;
-        let is_here = |value: &CutValue| value.bits.iter().all(|e| certify.batches.contains_key(&e.header));
+        // From the end, because missing batches arrive from the front, and each leads here.
+        let is_here = |value: &CutValue| value.bits.iter().rev().all(|e| certify.batches.contains_key(&e.header));
         let waiting = epoch.decision.as_ref().filter(|_| epoch.executing.is_none() && epoch.unknown_rules().is_none());
         // The log comes first: every payment's message leads here while the cut waits for the executor, and the rest costs much more.
         let waiting = waiting.filter(|decision| order.cover(cx, &decision.value) && is_here(&decision.value));

@@ -5,7 +5,7 @@ use super::load::{entry_time, share_of};
 use super::pool::{Claim, Waiting};
 use super::shares::Share;
 use crate::archive;
-use crate::context::{Cx, Identity, Timer};
+use crate::context::{Cx, Timer};
 use crate::effect::{Done, Effect, Ignored, Token, Unordered};
 use crate::ports::LaneState;
 use crate::timeouts::Wait;
@@ -16,9 +16,6 @@ use smt_types::{Bounded, OperationId, PublicKey, ReplicaIndex, Seq, Signature, S
 
 /// How far ahead of its lane's next seq an operation may be.
 const AHEAD_MAX: u64 = 1_024;
-
-/// Operations a second from which on an entry waits no longer for others.
-const RATE_MAX: u64 = 500;
 
 /// Bytes of operations in one message, about.
 const MESSAGE_BYTES: usize = 1 << 20;
@@ -38,7 +35,6 @@ impl Order {
             // Peers expect a member's operation in the log whatever its seq, so it must not wait for its turn here.
             let state = (!is_member(cx, &signed.operation.caller)).then_some(state);
             self.keep(cx, me, signed.clone(), state);
-            self.arrivals.count(cx.now);
             self.fresh.push(signed);
         }
         if let Some(waiting) = self.pool.get_mut(&key, seq) {
@@ -109,7 +105,6 @@ impl Order {
             Some(reason) => cx.out(Effect::Done(token, Err(Unordered::NotVoting(reason)))),
             None => {
                 self.confirming.push(token);
-                self.arrivals.count(cx.now);
                 self.flush_soon(cx);
             }
         }
@@ -152,32 +147,26 @@ impl Order {
         }
     }
 
-    /// Operations wait for company, the longer the more of them come in: an entry costs the same whatever its size.
-    pub(crate) fn entry_wait_us(&self, id: &Identity) -> u64 {
-        id.params.batch_delay_us.saturating_mul(self.arrivals.per_second().min(RATE_MAX)) / 100
-    }
-
+    /// Operations go on once the driver has passed in all that it has at hand.
     pub(crate) fn flush_soon(&mut self, cx: &mut Cx<'_>) {
         self.look(cx);
-        if self.flush_at.is_none() {
-            let wait = self.entry_wait_us(cx.id);
-            self.flush_at = Some(cx.now.saturating_add(wait));
-            cx.arm(wait, Timer::Order);
+        if !std::mem::replace(&mut self.is_flushing, true) {
+            cx.arm(0, Timer::Order);
         }
     }
 
     pub(crate) fn on_flush_timer(&mut self, cx: &mut Cx<'_>) {
-        if self.flush_at.is_none_or(|due| due > cx.now) {
-            return;
-        }
-        (self.flush_at, self.pace.held_at) = (None, None);
+        (self.is_flushing, self.pace.held_at) = (false, None);
         if cx.is_working() {
             self.sign_confirmation(cx);
         }
         let fresh = std::mem::take(&mut self.fresh);
         // Those of the sequencer's clients go with its entries.
-        if !self.log.is_sequencer() {
-            for message in messages(fresh) {
+        for message in if self.log.is_sequencer() { Vec::new() } else { messages(fresh) } {
+            // In a triad one suspicion is enough to start a hand-over, so the third member needs a copy only if an operation is late.
+            if cx.id.is_pair_enough() {
+                cx.send(cx.id.peer(self.log.cut().sequencer), message);
+            } else {
                 cx.broadcast(message);
             }
         }
@@ -218,7 +207,6 @@ impl Order {
             && self.pool.has_room(&claim(cx, from.replica, operation), &key, operation.seq, state);
         if is_new {
             self.keep(cx, from.replica, signed, state);
-            self.arrivals.count(cx.now);
         }
         is_new
     }

@@ -3,7 +3,7 @@
 use super::backlog::waits_for_cut;
 use super::gateway::{UNSIGNED, is_member};
 use super::load::needs_cut;
-use super::log::{Counted, Link, OPEN_MAX, Taken};
+use super::log::{Counted, Link, OPEN_MAX, Taken, UNCUT_MAX};
 use super::pool::Waiting;
 use super::{Order, entry_row};
 use crate::archive;
@@ -11,6 +11,7 @@ use crate::clocks::{Limit, Stamp};
 use crate::context::{Cx, Timer};
 use crate::effect::{Done, Effect, Ignored, Unordered};
 use crate::executor::Results;
+use crate::pacing;
 use crate::planted::{Bug, planted};
 use crate::ports::{Column, Executed, Ran};
 use crate::timeouts::Wait;
@@ -47,13 +48,13 @@ impl Order {
 
     /// Puts tasks and ready operations into an entry, if it is this replica's turn and there is room. Entry and own vote are one synced record.
     fn make_entry(&mut self, cx: &mut Cx<'_>) -> bool {
-        if self.flush_at.is_some() || !cx.is_working() || self.is_far_ahead(cx) || needs_cut(cx) {
+        if self.is_flushing || !cx.is_working() || self.is_far_ahead(cx) || needs_cut(cx) {
             return false;
         }
         let Some(end) = self.log.next_entry() else { return false };
-        let pause_us = self.entry_pause_us(cx);
-        if pause_us > 0 {
-            cx.arm(pause_us, Timer::Tasks);
+        let wait_us = self.entry_wait_us(cx);
+        cx.rearm(&mut self.pace.next_at, (wait_us > 0).then_some(wait_us), Timer::Entry);
+        if wait_us > 0 {
             return false;
         }
         let items = self.select(cx);
@@ -86,15 +87,18 @@ impl Order {
         true
     }
 
-    /// How long the next entry has to wait, microseconds. Only [`OPEN_MAX`] may be open, each for one and a half round trips. Among distant
-    /// replicas they are spread over that time: else they would leave in a burst, and all later operations would wait for its votes.
-    fn entry_pause_us(&self, cx: &Cx<'_>) -> u64 {
-        let is_open = self.log.end().position > self.log.last_final().position;
-        if !is_open || !cx.round_trip().is_far() {
-            return 0;
-        }
-        let gap_us = cx.round_trip().as_us().saturating_mul(3) / (2 * OPEN_MAX);
-        gap_us.saturating_sub(cx.now.abs_diff(self.pace.entry_at))
+    /// How much longer the next entry has to wait, microseconds.
+    fn entry_wait_us(&self, cx: &Cx<'_>) -> u64 {
+        let (params, end, last) = (&cx.id.params, self.log.end().position, self.log.last_final().position);
+        let for_answers = if end > last && cx.round_trip().is_far() {
+            // Only `OPEN_MAX` may be open, each for one and a half round trips. In a burst, they would make all later operations wait that long.
+            cx.round_trip().as_us().saturating_mul(3) / (2 * OPEN_MAX)
+        } else {
+            let open = self.entries.range(last.saturating_add(1)..);
+            pacing::for_answers_us(params, open.map(|(_, entry)| entry.signed.header.count))
+        };
+        let for_room = pacing::for_room_us(params, end.saturating_sub(self.log.cut().end.position), UNCUT_MAX);
+        for_answers.max(for_room).saturating_sub(cx.now.abs_diff(self.pace.entry_at))
     }
 
     /// Entries that are not final for a while are sent again, the same bytes.

@@ -8,10 +8,10 @@ impl World {
     }
 
     pub(super) fn params(&self) -> Params {
-        let Faults { batch_max, batch_delay: batch_delay_us, cut_slice, answer_bytes, .. } = self.faults;
+        let Faults { batch_max, answer_wait: answer_wait_us, cut_slice, answer_bytes, .. } = self.faults;
         // Where entries are fetched quickly, replicas that are behind also run out of memory for them.
         let backlog_bytes = if answer_bytes < 1 << 20 { usize::MAX } else { 64 << 10 };
-        Params { batch_max, batch_delay_us, cut_slice, answer_bytes, backlog_bytes, ..Params::default() }
+        Params { batch_max, answer_wait_us, cut_slice, answer_bytes, backlog_bytes, ..Params::default() }
     }
 
     pub(super) fn restart(&mut self, node: usize, life: u64) -> Result<(), Broken> {
@@ -70,13 +70,21 @@ impl World {
         let host = &mut self.nodes[node];
         let Some(replica) = &mut host.replica else { return Ok(()) };
         let mut effects = Effects::default();
-        replica.step(now, input, &host.store, &mut effects);
+        // Inputs that come during a sync form a group, whose timers the node runs last.
+        let is_grouped = host.flushing && !matches!(input, Input::Tick);
+        if is_grouped {
+            replica.receive(now, input, &host.store, &mut effects);
+        } else {
+            replica.step(now, input, &host.store, &mut effects);
+        }
         self.watch.writes(host.me, &effects.writes, &host.store)?;
         let was = host.me;
         self.keeps_to_its_executor(node, &effects.writes)?;
         self.take_role(node);
         self.done(node, was, effects);
-        self.arm(node);
+        if !is_grouped {
+            self.arm(node);
+        }
         Ok(())
     }
 
@@ -153,6 +161,7 @@ impl World {
             }
         }
         self.send_answers(node)?;
+        self.arm(node);
         if left < usize::MAX && self.nodes[node].doom == Some(Doom::After) {
             let down = self.random.below(self.faults.down);
             self.count("crash while sending");

@@ -18,6 +18,7 @@ mod hierarchy;
 mod liars;
 mod objects;
 mod order;
+mod pacing;
 mod progress;
 mod prune;
 mod scenarios;
