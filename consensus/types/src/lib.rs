@@ -11,6 +11,7 @@
 //! | [`payment`], [`batch`], [`vote`], [`receipt`] | certification |
 //! | [`report`], [`cut`], [`header`], [`credit`] | epoch cut, snapshot header, payments between shards |
 //! | [`operation`], [`log`] | operations on shared objects, and their order |
+//! | [`patch`] | the difference between two answers of a watched getter |
 //! | [`proof`] | proofs of an account, of an object's value, and of what took a seq |
 //! | [`registry`] | the addresses of built-in objects, and how programs are published |
 //! | [`seat`] | changes of a committee's keys and of the rules |
@@ -35,6 +36,7 @@ pub mod limits;
 pub mod log;
 pub mod message;
 pub mod operation;
+pub mod patch;
 pub mod payment;
 pub mod proof;
 pub mod receipt;
