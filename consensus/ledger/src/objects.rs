@@ -13,6 +13,7 @@
 //! | | `size`, `price` | what rows cost, and quotas; the price of storage |
 //! | | `queue`, `records` | each object's balance and pending calls; the registry's state |
 //! | | `lanes` | the next seq of each lane of operations, until they have expired |
+//! | | `journal` | what recent entries have changed, and what a getter has read |
 //! | one call | `call` | context, fuel, reads and writes |
 //! | | `outbound` | payments, messages, nested and scheduled calls |
 //! | | `charges`, `deposits` | who pays for a row, and whether a call fits; buying and releasing storage |
@@ -46,6 +47,7 @@ mod failure;
 mod fit;
 mod host;
 mod instance;
+mod journal;
 mod key_value;
 mod lanes;
 mod limiter;
@@ -77,6 +79,7 @@ pub use engine::{call_once, describe, needs_floats};
 pub use entry::{Replay, Touched};
 pub use failure::{invalid_arguments, refuse, unknown_method};
 pub use instance::{Instance, Step, Upgrade};
+pub use journal::{Journal, KeyRange, ReadSet};
 pub use key_value::KeyValue;
 pub use live::{LiveObjects, Queried, built_in, built_in_description, registry_of};
 pub use price::{MAX_MEMO_UNITS, funding_memo, price_of};

@@ -10,8 +10,8 @@ pub struct RpcConfig {
     pub connections_max: usize,
     /// Open connections per address (IPv6: per /64). Behind a proxy: concurrent requests and WebSockets per client.
     pub connections_per_address_max: usize,
-    /// Memory for all clients: running requests, and unsent replies and events. One half is divided equally among
-    /// connections. Of the other half, a connection may use a quarter of what is free.
+    /// Memory for all clients: running requests, and unsent replies and events. One half is kept for connections that use
+    /// little. Of the other half, a connection may use a quarter of what is free.
     pub memory_bytes_max: usize,
     /// Length of a request or WebSocket message.
     pub request_bytes_max: usize,
@@ -19,8 +19,8 @@ pub struct RpcConfig {
     pub response_bytes_max: usize,
     /// Calls per batch.
     pub batch_calls_max: usize,
-    /// Subscriptions per connection. Beyond the first 16 of each connection, an address may have as many, and all clients together
-    /// four times as many.
+    /// Subscriptions per connection. Beyond the first 4 of each connection, an address may have as many, and all clients together
+    /// 32 times as many.
     pub subscriptions_max: usize,
     /// Events queued per subscription before its reader counts as too slow.
     pub subscription_queue_max: usize,
@@ -55,7 +55,7 @@ pub struct RpcConfig {
 impl Default for RpcConfig {
     fn default() -> Self {
         RpcConfig {
-            connections_max: 256,
+            connections_max: 10_240,
             connections_per_address_max: 64,
             memory_bytes_max: 256 << 20,
             request_bytes_max: 1 << 20,

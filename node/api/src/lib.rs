@@ -8,6 +8,7 @@
 //! | [`schema`], [`wire`], [`describe`] | requests and replies, their basic types, and their JSON schemas |
 //! | [`error`] | the table of error kinds |
 //! | [`methods`], [`backend`] | the methods, and the trait by which a node implements them |
+//! | [`subscription`] | the queue of a subscription |
 //! | [`check`], [`convert`] | check requests and convert them to the network's types |
 //! | [`config`], [`memory`] | the limits of an endpoint, and its budget of memory |
 //! | [`traffic`] | counts calls and errors for `/metrics` |
@@ -28,11 +29,13 @@ pub mod methods;
 pub mod openrpc;
 pub mod schema;
 pub mod stage;
+pub mod subscription;
 pub mod traffic;
 pub mod wire;
 
-pub use backend::{Backend, EventSink, Health};
+pub use backend::{Backend, Health};
 pub use client::{Client, ClientError};
 pub use config::RpcConfig;
 pub use error::{ErrorKind, RpcError};
 pub use methods::MethodDef;
+pub use subscription::EventSink;

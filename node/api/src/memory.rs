@@ -2,6 +2,9 @@
 //!
 //! One half is divided equally among connections. Of the other half, a connection may use a quarter of what is free at
 //! that moment. Requests beyond that are refused; nothing waits for memory.
+//!
+//! Divided among thousands of connections, the parts would be too small for an ordinary reply. Then only a quarter is divided equally,
+//! and another quarter gives larger parts to as many connections as it can.
 
 use crate::error::{ErrorKind, RpcError};
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -10,6 +13,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 /// One connection may use 1/SHARE of the free memory in the common half.
 const SHARE: usize = 4;
 
+/// Most parts.
+const PARTS_MAX: usize = 256;
+
 /// The memory account of an endpoint.
 #[derive(Debug)]
 pub struct Memory {
@@ -17,6 +23,9 @@ pub struct Memory {
     max: usize,
     /// Each connection's own part.
     part: usize,
+    /// If there are more connections than parts: the memory that is divided among all, and what each gets of it.
+    reserve: usize,
+    guaranteed: usize,
 }
 
 #[derive(Debug, Default)]
@@ -47,7 +56,10 @@ pub struct Charge {
 impl Memory {
     /// An account of `max` bytes for at most `connections` connections.
     pub fn new(max: usize, connections: usize) -> Arc<Memory> {
-        Arc::new(Memory { used: Mutex::default(), max, part: (max / 2).checked_div(connections).unwrap_or(0) })
+        let reserve = if connections > PARTS_MAX { max / 4 } else { 0 };
+        let guaranteed = reserve.checked_div(connections).unwrap_or(0);
+        let part = (max / 2).saturating_sub(reserve).checked_div(connections.min(PARTS_MAX)).unwrap_or(0);
+        Arc::new(Memory { used: Mutex::default(), max, part, reserve, guaranteed })
     }
 
     /// Bytes used now.
@@ -81,7 +93,8 @@ impl Share {
         let held = own.load(Ordering::Relaxed);
         let after = held.saturating_add(bytes);
         let free = (of.max / 2).saturating_sub(used.common);
-        if of.common(after) > free / SHARE {
+        let needs_reserve = used.all.saturating_add(bytes) > of.max.saturating_sub(of.reserve);
+        if of.common(after) > free / SHARE || (needs_reserve && after > of.guaranteed) {
             let text = format!(
                 "no memory for {bytes} bytes: this connection uses {held}, and all together use {} of {} (memory_bytes_max); read the pending answers, or ask for less at once",
                 used.all, of.max
@@ -124,6 +137,16 @@ impl Drop for Charge {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn ten_thousand_greedy_connections_stay_within_the_bound_and_each_gets_something() {
+        const MAX: usize = 256 << 20;
+        let memory = Memory::new(MAX, 10_000);
+        let fill = |share: Share| std::iter::from_fn(|| share.take(2 << 10).ok()).collect::<Vec<_>>();
+        let held: Vec<_> = (0..10_000).map(|_| fill(Share::of(&memory))).collect();
+        assert!(memory.used() <= MAX && held.iter().all(|charges| charges.len() >= 3));
+        assert!(held.iter().take(PARTS_MAX).all(|charges| charges.len() >= 128));
+    }
 
     #[test]
     fn greedy_connections_leave_everybody_his_part() {

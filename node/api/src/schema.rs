@@ -846,6 +846,9 @@ pub struct Subscribe {
     /// Its arguments, a CBOR array, for topic `answer`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub arguments: Option<HexBytes>,
+    /// For topic `answer`: whether answers come as [patches in binary messages](rpc-methods.md#patches). Default `false`: whole, in JSON.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub patches: Option<bool>,
 }
 
 /// Reply of `smt_subscribe`.
@@ -951,10 +954,6 @@ impl Event {
             Event::Stages(text) => text.bytes(),
             // Hex doubles their length.
             Event::Operation(operation) => operation.bytes().saturating_mul(2).saturating_add(1_024),
-            Event::Answer(event) => {
-                let answer = event.answer.as_ref().map_or(0, |answer| answer.0.len());
-                answer.saturating_mul(2).saturating_add(1_024)
-            }
             _ => 256,
         }
     }

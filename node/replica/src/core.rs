@@ -445,6 +445,7 @@ impl Core {
             Event::Decided(epoch) => {
                 debug!(%node, epoch = epoch.0, "cut decided");
                 self.gauges.executed();
+                self.events.executed(self.replica.ledger().parts().accounts);
                 self.with_status(|status| status.epoch = epoch.0);
             }
             Event::Voting => {

@@ -1,24 +1,43 @@
 //! Passes the core's events on: stages of payments to [`watches`](crate::watches) and subscribers, and headers to subscribers.
 //!
-//! It runs on the core's thread. While no client waits or subscribes, an event costs two atomic loads. An event for many payments is
+//! It runs on the core's thread. While no client waits or subscribes, an event costs three atomic operations. An event for many payments is
 //! encoded once for all subscribers.
 
 use crate::watches::{Reached, Watches};
-use smt_api::backend::EventSink;
+use serde::{Deserialize, Serialize};
+use smt_api::EventSink;
 use smt_api::schema::{self, StagesEvent, StagesText};
 use smt_api::stage::{GIVEN_UP_KEPT, GIVEN_UP_MAX, STAGES_FOLLOWED, Stage, core_stage, end_stage};
 use smt_api::wire::Decimal;
 use smt_consensus::{Event, Reject};
 use smt_types::header::CertifiedHeader;
-use smt_types::{Epoch, PaymentId, SignedPayment};
+use smt_types::{Digest, Epoch, PaymentId, SignedPayment};
 use std::collections::{HashMap, VecDeque};
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
-use tokio::sync::broadcast;
+use tokio::sync::{broadcast, watch};
 
 /// Maximum number of ids in one event of topic `stages`.
 pub const IDS_MAX: usize = 1_024;
+
+/// Counters that tell subscriptions when to look again. Only their changes have a meaning.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Activity {
+    /// Changes when a payment reaches a stage, or a cut changes an account.
+    pub payments: u64,
+    /// Changes when a header is certified.
+    pub headers: u64,
+}
+
+impl Activity {
+    /// Advances these counters. Returns whether any has changed.
+    pub fn count(&mut self, payments: bool, headers: bool) -> bool {
+        self.payments = self.payments.wrapping_add(payments.into());
+        self.headers = self.headers.wrapping_add(headers.into());
+        payments || headers
+    }
+}
 
 /// Consecutive payments that have reached the same stage, not published yet.
 #[derive(Debug, Default)]
@@ -69,6 +88,11 @@ pub struct Events {
     run: Mutex<Run>,
     given_up: Mutex<GivenUp>,
     headers: broadcast::Sender<Arc<CertifiedHeader>>,
+    activity: watch::Sender<Activity>,
+    /// Whether payments have moved since the last flush.
+    has_moved: AtomicBool,
+    /// The root of the accounts at the newest cut.
+    accounts: Mutex<Digest>,
 }
 
 impl Default for Events {
@@ -80,6 +104,9 @@ impl Default for Events {
             run: Mutex::default(),
             given_up: Mutex::default(),
             headers: broadcast::channel(256).0,
+            activity: watch::Sender::default(),
+            has_moved: AtomicBool::new(false),
+            accounts: Mutex::default(),
         }
     }
 }
@@ -110,6 +137,12 @@ impl Events {
 
     /// Publishes an event. Steps of payments with the same stage and epoch are collected until [`Self::flush`].
     pub fn publish(&self, event: &Event) {
+        if matches!(
+            event,
+            Event::Stages { .. } | Event::Credited { .. } | Event::Incoming { .. } | Event::GaveUp { .. }
+        ) {
+            self.has_moved.store(true, Ordering::Relaxed);
+        }
         match event {
             Event::Stages { stage, epoch, payments, batch } if self.is_wanted(core_stage(*stage)) => {
                 self.flush();
@@ -130,10 +163,25 @@ impl Events {
                     self.notify(stage, None, &[*id]);
                 }
             }
-            // There may be no subscribers.
-            Event::Header(header) => drop(self.headers.send(Arc::new(header.as_ref().clone()))),
+            Event::Header(header) => {
+                // There may be no subscribers.
+                drop(self.headers.send(Arc::new(header.as_ref().clone())));
+                self.activity.send_if_modified(|activity| activity.count(false, true));
+            }
             _ => {}
         }
+    }
+
+    /// Takes the root of the accounts after a cut. Fees and the payments of objects change it without an event.
+    pub(crate) fn executed(&self, accounts: Digest) {
+        if std::mem::replace(&mut *lock(&self.accounts), accounts) != accounts {
+            self.has_moved.store(true, Ordering::Relaxed);
+        }
+    }
+
+    /// Subscribes to the activity of the own shard.
+    pub fn activity(&self) -> watch::Receiver<Activity> {
+        self.activity.subscribe()
     }
 
     /// Subscribes to certified headers of the own shard.
@@ -159,6 +207,9 @@ impl Events {
 
     /// Publishes the collected steps.
     pub fn flush(&self) {
+        if self.has_moved.swap(false, Ordering::Relaxed) {
+            self.activity.send_if_modified(|activity| activity.count(true, false));
+        }
         let mut run = lock(&self.run);
         self.publish_run(&mut run);
     }

@@ -14,7 +14,7 @@ use std::sync::{Condvar, LazyLock, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 use tokio::sync::oneshot;
 
-/// Most calls that wait. Each subscription to a getter may have one, and an endpoint has 4,096 of those by default.
+/// Most calls that wait. A watch whose call is dropped tries again.
 const WAITING_MAX: usize = 8_192;
 
 /// A call that waits. Answers how long it has run.
@@ -159,9 +159,13 @@ pub(crate) async fn run<T: Send + 'static>(
             format!("{WAITING_MAX} reads wait at this node, most of them for this object: try again in a moment");
         return Err(RpcError::new(ErrorKind::Overloaded, text).with("max", WAITING_MAX));
     };
-    // Subscriptions and other nodes' requests have no client to charge.
-    SPENT.try_with(|spent| spent.set(spent.get().saturating_add(took))).unwrap_or_default();
+    spend(took);
     Ok(result.unwrap_or_else(|panic| resume_unwind(panic)))
+}
+
+/// Charges time to the client of the request that is being processed. Subscriptions and other nodes' requests have none.
+pub(crate) fn spend(time: Duration) {
+    SPENT.try_with(|spent| spent.set(spent.get().saturating_add(time))).unwrap_or_default();
 }
 
 /// Runs a request. Also returns how long the pool has worked for it.

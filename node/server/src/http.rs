@@ -6,7 +6,7 @@
 //!
 //! | module | purpose |
 //! | --- | --- |
-//! | [`server`], [`socket`] | HTTP and WebSocket |
+//! | [`server`], [`socket`], `frames` | HTTP and WebSocket |
 //! | `caller`, [`rate`], [`origin`], `stall` | identify callers and enforce their limits |
 //! | `request`, [`dispatch`], `subscriptions` | parse a request and pass its calls to the back end |
 //! | `pages` | serves the explorer |
@@ -19,6 +19,7 @@
 
 pub(crate) mod caller;
 pub mod dispatch;
+mod frames;
 pub mod origin;
 pub mod pages;
 pub mod rate;

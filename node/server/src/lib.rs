@@ -5,6 +5,7 @@
 //! | [`faucet`] | the kinds of faucet, their limits, and the book that keeps them across restarts |
 //! | `getters` | the threads that run getters and replays |
 //! | [`http`] | accepts connections, enforces limits and dispatches calls; it does not know the node behind it |
+//! | `live` | the tables of live queries: cached answers, watchers, and who waits for which keys |
 //! | [`metrics`] | the table of metrics, and their text |
 //! | [`methods`] | what each method does: answers it from the local replica or forwards it to another shard |
 //! | [`member`] | starts and stops store, replica, swarm and endpoint together |
@@ -13,6 +14,7 @@
 pub mod faucet;
 mod getters;
 pub mod http;
+mod live;
 pub mod member;
 pub mod methods;
 pub mod metrics;

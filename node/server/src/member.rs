@@ -123,6 +123,7 @@ impl Member {
         tokio::task::block_in_place(|| local.restore_proof());
         tokio::spawn(keep_up(Arc::downgrade(&local)));
         tasks.push(tokio::spawn(watch::run(local.clone())));
+        tasks.push(tokio::spawn(local.clone().announce_behind()));
         tasks.push(tokio::spawn(prune::run(local.clone(), retention)));
         let backend = Arc::new(NodeBackend::new(local.clone()));
         tasks.push(tokio::spawn(backend.clone().resubmit_faucet_payments()));

@@ -13,19 +13,21 @@
 //! | [`lookup`], [`receipts`], `batches`, `seq` | look up payments, their receipts, and proofs of used seqs |
 //! | `objects`, `storage` | operations and reads on shared objects; their quotas |
 //! | `cuts`, `link` | global cuts and headers, and links between two states of a shard |
-//! | `subscribe`, `epochs` | subscriptions |
+//! | `subscribe`, `answers`, `epochs`, `feeds` | subscriptions, and the news that wake them |
 //! | `faucet` | pays from the node's faucet |
 //! | `state` | serves the shard's state to other nodes |
 //! | `info`, `seats`, [`health`], [`measure`] | report on this node, its committee, its health and its metrics |
 //! | [`prune`] | deletes old epochs |
 //! | [`convert`] | converts the core's types to those of the API |
 
+mod answers;
 mod batches;
 pub mod bulk;
 pub mod convert;
 mod cuts;
 mod epochs;
 mod faucet;
+mod feeds;
 pub mod forward;
 mod freshness;
 mod guard;

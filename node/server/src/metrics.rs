@@ -92,6 +92,10 @@ pub struct Sample {
     pub waiting: (usize, usize),
     /// Getters and replays that wait for a thread.
     pub getters_waiting: usize,
+    /// Runs of getters.
+    pub getter_runs: usize,
+    /// Look-ups of subscriptions.
+    pub subscription_lookups: usize,
     /// Counters of commits.
     pub store: StoreCounters,
     /// Size of the store's tables.
@@ -307,6 +311,8 @@ metrics! {
     Gauge "smt_rpc_connections": "Open connections of clients", |s| count(s.traffic.connections);
     Gauge "smt_rpc_held_bytes": "Memory held for running requests and unsent replies and events; at most `memory_bytes_max`", |s| count(s.traffic.held);
     Gauge "smt_getters_waiting": "Getters and replays that wait for a thread; at most 8,192", |s| count(s.getters_waiting);
+    Counter "smt_getter_runs_total": "Getters that have run because the cache lacked their answer", |s| count(s.getter_runs);
+    Counter "smt_subscription_lookups_total": "Times that a subscription has looked for a new answer, operation, balance or stage", |s| count(s.subscription_lookups);
     Counter "smt_rpc_calls_total" by "method": "Calls of clients", |s| counts(&s.traffic.calls);
     Counter "smt_rpc_errors_total" by "kind": "Calls that failed, by kind of error", |s| counts(&s.traffic.errors);
     Gauge "smt_uptime_seconds": "Time since the start of the process", |s| one(s.uptime_s);

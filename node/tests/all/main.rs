@@ -41,6 +41,7 @@ mod network_proofs;
 mod network_seats;
 mod network_storage;
 mod network_sync;
+mod network_watches;
 mod object_cli;
 mod objects_build;
 mod objects_guide;

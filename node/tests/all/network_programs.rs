@@ -56,7 +56,7 @@ fn watch(
     arguments: &Value,
     is_over: &AtomicBool,
 ) -> Vec<Value> {
-    let params = json!({ "topic": "answer", "address": object, "method": method, "arguments": cbor(arguments) });
+    let params = json!({ "topic": "answer", "address": object, "method": method, "arguments": cbor(arguments), "patches": true });
     let mut socket = Socket::subscribe(endpoint.client.url(), params);
     let mut answers = Vec::new();
     while !is_over.load(Ordering::Relaxed) {

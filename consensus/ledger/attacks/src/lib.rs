@@ -102,10 +102,11 @@ pub fn stray_payments() -> Source {
     repeating(&[CONTEXT, &while_fuel(30_000, &format!("{NEW_ADDRESS} {pay}"))].concat())
 }
 
-/// Grows its memory to 8 MiB, and calls [`WORK`] of `next`.
+/// Grows its memory to 8 MiB, and calls [`WORK`] of `next`. It reads the time, so no node can cache its answer.
 #[must_use]
 pub fn memory_chain(next: &[u8; 32]) -> Source {
-    let work = "(drop (memory.grow (i32.const 127))) (drop (call $invoke (i32.const 0) (i32.const 2) (i32.const 0) (i32.const 0)))";
+    let work = "(call $context (i32.const 1024)) (drop (memory.grow (i32.const 127)))
+        (drop (call $invoke (i32.const 0) (i32.const 2) (i32.const 0) (i32.const 0)))";
     Source { more: data(0, next), ..repeating(work) }
 }
 

@@ -45,6 +45,9 @@ impl LiveObjects {
         budget.spend(Cost { fuel: 0, bytes: ENTRY_BYTES }, &self.limits);
         self.queues(&mut done).end(&budget);
         self.ran = entry.signed.header.position;
+        let objects: BTreeSet<_> = entry.items.iter().filter_map(Item::object).collect();
+        let keys = done.changed.iter().map(|key| key.to_vec());
+        self.journal.push(self.ran, keys.chain(objects.iter().map(|object| object.0.to_vec())).collect());
         done
     }
 

@@ -6,6 +6,7 @@
 use super::built_in::answer;
 use super::call::{Call, MAX_LOG_BYTES};
 use super::failure::{failure, refuse};
+use super::journal::VOLATILE;
 use super::limiter::Limiter;
 use super::state::{MAX_KEY_BYTES, MAX_VALUE_BYTES};
 use smt_types::operation::{Cause, Failure, MAX_ANSWER_BYTES, MAX_ARGUMENT_BYTES, MAX_FAILURE_BYTES};
@@ -50,7 +51,7 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
     linker
         .func_wrap("smt", "context", |mut caller: Caller<'_, Run>, to: u32| -> Result<(), Error> {
             with(&mut caller, |call| call.pay(HOST_FUEL, 0))?;
-            let bytes = context(&caller.data().call);
+            let bytes = context(&mut caller.data_mut().call);
             put(&mut caller, to, u32::MAX, Some(&bytes)).map(|_| ())
         })?
         .func_wrap("smt", "arguments", |mut caller: Caller<'_, Run>, to: u32| -> Result<(), Error> {
@@ -197,8 +198,9 @@ fn put(caller: &mut Caller<'_, Run>, at: u32, room: u32, bytes: Option<&[u8]>) -
     Ok(i32::try_from(bytes.len()).unwrap_or(i32::MAX))
 }
 
-/// The 144 bytes of `context`.
-fn context(call: &Call) -> Vec<u8> {
+/// The 144 bytes of `context`. They include the time, so a getter that fetches them depends on it.
+fn context(call: &mut Call) -> Vec<u8> {
+    call.reads.extend(call.is_query.then_some(VOLATILE));
     let context = &call.context;
     let time_ms = context.time_us / 1_000;
     let addresses = [&context.caller.0, &context.owner.0, &context.object.0, &context.seed.0].map(|part| &part[..]);

@@ -1,10 +1,11 @@
 //! The live state of all objects: finds an object's program, calls it, and answers queries.
 
-use super::call::{Call, Called, Context, MAX_FUEL, Reads, Shard};
+use super::call::{Call, Called, Context, MAX_FUEL, Shard};
 use super::charges;
 use super::engine::Module;
 use super::failure::{failure, unknown_method, unknown_object};
 use super::instance::{Instance, Upgrade};
+use super::journal::{Journal, ReadSet, VOLATILE};
 use super::key_value::KeyValue;
 use super::lanes;
 use super::program::Program;
@@ -39,6 +40,7 @@ pub struct LiveObjects {
     /// The programs that `states` has published.
     pub(crate) programs: Programs,
     pub(crate) ran: u64,
+    pub(super) journal: Journal,
 }
 
 /// What an entry of the log has done.
@@ -60,15 +62,15 @@ pub struct Queried {
     pub outcome: Outcome,
     /// Fuel that it has used.
     pub fuel: u64,
-    reads: Reads,
+    /// What the answer depends on.
+    pub reads: ReadSet,
 }
 
 impl Queried {
     /// The memory that it takes, about.
     #[must_use]
     pub fn bytes(&self) -> usize {
-        let range = |(first, last): &(Vec<u8>, Vec<u8>)| [first.len(), last.len(), 64].iter().sum::<usize>();
-        self.reads.iter().map(range).chain(self.outcome.iter().map(Vec::len)).sum()
+        self.reads.bytes().saturating_add(self.outcome.as_ref().map_or_else(|failure| failure.text.len(), Vec::len))
     }
 }
 
@@ -98,6 +100,7 @@ impl LiveObjects {
             states,
             programs: Programs::new(rules),
             ran,
+            journal: Journal::after(ran),
         };
         live.uncompiled().iter().for_each(|program| live.compile(program));
         live
@@ -111,7 +114,7 @@ impl LiveObjects {
     /// The same objects in an earlier state, whose last entry is number `ran`. It lacks the programs that have been removed since:
     /// see [`LiveObjects::with_removed_programs`].
     pub(crate) fn at(&self, states: States, ran: u64) -> LiveObjects {
-        LiveObjects { states, ran, ..self.clone() }
+        LiveObjects { states, ran, journal: Journal::after(ran), ..self.clone() }
     }
 
     /// Compiles the programs that this earlier state has and the newest lacks. `None` if they are too many for a reader to wait for.
@@ -289,18 +292,16 @@ impl LiveObjects {
     pub fn query(&self, object: &Address, method: u32, arguments: &[u8], time_us: u64) -> Option<Queried> {
         let context = Context { object: *object, ordinal: self.last_ordinal(), time_us, ..Context::default() };
         let call = Call { is_query: true, ..Call::new(context, &self.states, MAX_FUEL) };
-        let Called { outcome, reads, fuel, .. } = self.has(object).then(|| self.call(call, method, arguments))?;
-        Some(Queried { outcome, fuel, reads })
+        let Called { outcome, mut reads, fuel, .. } = self.has(object).then(|| self.call(call, method, arguments))?;
+        // The registry does not record what it reads.
+        reads.extend((*object == self.registry).then_some(VOLATILE));
+        Some(Queried { outcome, fuel, reads: ReadSet::new(reads) })
     }
 
-    /// Whether a query would read the same as at an earlier state.
+    /// What the newest entries have changed.
     #[must_use]
-    pub fn reads_same(&self, earlier: &LiveObjects, queried: &Queried) -> bool {
-        queried.reads.iter().all(|(first, last)| {
-            let range = (Bound::Included(first.as_slice()), Bound::Included(last.as_slice()));
-            // Values that have not changed are the same bytes in memory, so this is quick.
-            self.states.range::<_, [u8]>(range).eq(earlier.states.range::<_, [u8]>(range))
-        })
+    pub fn journal(&self) -> &Journal {
+        &self.journal
     }
 
     /// Entries of an object's own state behind a key, up to about `bytes`.

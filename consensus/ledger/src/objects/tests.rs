@@ -252,7 +252,10 @@ fn a_long_upgrade_converts_the_state_while_getters_go_on() {
         entries += 1;
         assert!(entries < 10_000);
     }
-    assert!(!world.live.reads_same(&earlier, &before), "watchers see that the program has changed");
+    assert!(
+        !world.live.journal().is_unchanged(earlier.ran(), &before.reads),
+        "watchers see that the program has changed"
+    );
     assert_eq!(world.live.instance(&room).unwrap().error, "");
     let keys: Vec<Vec<u8>> = world.live.entries(&room, &[], usize::MAX).into_iter().map(|(key, _)| key).collect();
     assert_eq!(keys.iter().filter(|key| key.starts_with(b"profiles\0")).count(), 10_001);
@@ -321,9 +324,9 @@ fn a_watched_getter_is_called_again_only_if_it_may_answer_otherwise() {
     let room = room(&mut world, 0);
     let (earlier, latest) = (world.live.clone(), world.live.query(&room, 2, &cbor(&(10,)), 0).unwrap());
     world.call::<()>(BOB, room, 3, &("Bob",));
-    assert!(world.live.reads_same(&earlier, &latest), "a name changes no message");
+    assert!(world.live.journal().is_unchanged(earlier.ran(), &latest.reads), "a name changes no message");
     world.call::<u32>(BOB, room, 4, &("hi",));
-    assert!(!world.live.reads_same(&earlier, &latest));
+    assert!(!world.live.journal().is_unchanged(earlier.ran(), &latest.reads));
 }
 
 #[test]

@@ -148,6 +148,9 @@ impl Check for schema::Subscribe {
         if self.shard.is_some() && self.topic != Topic::Epochs {
             return Err("only topic epochs accepts shard".into());
         }
+        if self.patches.is_some() && self.topic != Topic::Answer {
+            return Err("only topic answer accepts patches".into());
+        }
         let call = (self.method.is_some(), self.arguments.is_some());
         if call != (self.topic == Topic::Answer, self.topic == Topic::Answer) {
             return Err("topic answer needs method and arguments, and no other topic accepts them".into());
@@ -160,9 +163,7 @@ impl Check for schema::Subscribe {
             (Topic::Epochs, _) => Err("topic epochs accepts neither id, address nor stages".into()),
             (Topic::Transaction, _) => Err("topic transaction needs id and accepts nothing else".into()),
             (Topic::Object, _) => Err("topic object needs address, and accepts from".into()),
-            (Topic::Answer, _) => {
-                Err("topic answer needs address, method and arguments and accepts nothing else".into())
-            }
+            (Topic::Answer, _) => Err("topic answer needs address, method and arguments, and accepts patches".into()),
             (Topic::Account, _) => Err("topic account needs address and accepts nothing else".into()),
             (Topic::Stages, _) => Err("topic stages needs stages and accepts nothing else".into()),
         }

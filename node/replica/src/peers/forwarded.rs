@@ -4,7 +4,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::value::{RawValue, to_raw_value};
 use smt_api::error::{ErrorKind, RpcError};
-use smt_api::wire::Hex32;
+use smt_api::wire::{Hex32, HexBytes};
 use smt_gossip::Bytes;
 
 /// A page of address records.
@@ -19,9 +19,16 @@ pub const PROVEN: &str = "proven";
 pub const OFFER_PROOF: &str = "offer_proof";
 /// Receipts, from this replica's own records only; null where it has none.
 pub const RECEIPTS: &str = "receipts";
+/// Like `smt_readObject`, but also returns what the getter has read ([`Evaluation`]).
+pub const EVALUATE: &str = "evaluate";
+/// The keys that have changed [`Since`] a position of the log ([`Changes`]).
+pub const CHANGES: &str = "changes";
+/// The replica's counters of activity, [`Since`] those that the asker knows.
+pub const ACTIVITY: &str = "activity";
 
 /// Those of the questions above that followers may ask.
-pub const FOR_FOLLOWERS: [&str; 5] = [ADDRESSES, CREDITED, OFFER_PROOF, PROVEN, WAIT_CREDITED];
+pub const FOR_FOLLOWERS: [&str; 8] =
+    [ACTIVITY, ADDRESSES, CHANGES, CREDITED, EVALUATE, OFFER_PROOF, PROVEN, WAIT_CREDITED];
 
 /// Parameters of [`WAIT_CREDITED`].
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -30,6 +37,35 @@ pub struct WaitCredited {
     pub ids: Vec<Hex32>,
     /// The longest wait.
     pub timeout_ms: u32,
+}
+
+/// Parameters of [`CHANGES`] and [`ACTIVITY`].
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Since<T> {
+    /// What the asker knows.
+    pub known: T,
+    /// Whether to wait a while for something newer.
+    pub waits: bool,
+}
+
+/// Answer to [`CHANGES`].
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Changes {
+    /// Position of the last entry that has run.
+    pub end: u64,
+    /// `None` if they are too many, or forgotten.
+    pub keys: Option<Vec<HexBytes>>,
+}
+
+/// Answer to [`EVALUATE`].
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Evaluation {
+    /// The state includes all operations up to this ordinal.
+    pub ordinal: u64,
+    /// The getter's answer or failure.
+    pub outcome: Result<HexBytes, RpcError>,
+    /// The first and last key of each range that it has read.
+    pub reads: Vec<(HexBytes, HexBytes)>,
 }
 
 /// A forwarded call.

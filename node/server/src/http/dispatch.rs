@@ -3,34 +3,32 @@
 use super::caller::Client;
 use super::rate::RateLimit;
 use super::request::{self, Call, Request};
-use super::subscriptions::{Pool, Subscriptions};
+use super::subscriptions::{Pool, SHORT, Start, Subscriptions};
 use crate::getters;
-use axum::body::Bytes;
 use futures::FutureExt;
 use futures::future::{BoxFuture, join_all};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
-use smt_api::backend::{Backend, EventSink, EventSource, Health};
+use smt_api::EventSink;
+use smt_api::backend::{Backend, Health};
 use smt_api::check::{self, Check};
 use smt_api::config::RpcConfig;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::memory::{Charge, Share};
 use smt_api::methods::{self, CallSubscribe, CallUnsubscribe, Discover, MethodDef, MethodRow, Permission, SetLogLevel};
-use smt_api::schema::{self, Subscribe, Topic};
+use smt_api::schema::{self, Subscribe};
 use smt_api::traffic::{Traffic, TrafficSample};
 use smt_api::{for_each_method, openrpc};
 use smt_base::logging::{self, FilterError};
 use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
+use std::sync::atomic::AtomicUsize;
 use std::time::{Duration, Instant};
 
 /// Maximum length of an id in bytes.
 const ID_BYTES_MAX: usize = 256;
-
-/// Results up to this length are always sent, even if the client's memory is used up. Bytes.
-const SHORT: usize = 1 << 10;
 
 /// A getter or a replay costs a unit of the rate limit for so many microseconds that it runs: about what a query takes.
 const UNIT_US: u128 = 50;
@@ -97,13 +95,6 @@ pub(crate) struct Caller<'a> {
     pub(crate) admin: bool,
 }
 
-/// A subscription to start after the reply with its id.
-pub(crate) struct Start {
-    pub(crate) id: String,
-    pub(crate) topic: Topic,
-    pub(crate) source: EventSource,
-}
-
 /// A reply's text with the memory held for it.
 pub(crate) struct Reply {
     pub(crate) text: String,
@@ -126,6 +117,13 @@ pub(crate) struct Answer {
     pub(crate) starts: Vec<Start>,
 }
 
+impl Answer {
+    /// The answer to a request that has no valid calls.
+    pub(crate) fn failed(error: &RpcError) -> Answer {
+        Answer { reply: Some(short(failure(error))), starts: Vec::new() }
+    }
+}
+
 /// A result and the subscription it announces.
 type Done = (String, Option<Start>);
 
@@ -145,13 +143,15 @@ pub(crate) struct Dispatcher {
     rate: RateLimit,
     subscriptions: Pool,
     traffic: Traffic,
+    /// Open calls of all WebSockets.
+    pub(crate) socket_calls: AtomicUsize,
 }
 
 impl Dispatcher {
     pub(crate) fn new<B: Backend>(backend: Arc<B>, config: RpcConfig) -> Dispatcher {
         let (rate, traffic) = (RateLimit::new(&config), Traffic::default());
         let subscriptions = Pool::new(config.subscriptions_max);
-        Dispatcher { handler: Box::new(Erased(backend)), rate, subscriptions, traffic, config }
+        Dispatcher { handler: Box::new(Erased(backend)), rate, subscriptions, traffic, config, socket_calls: 0.into() }
     }
 
     pub(crate) fn health(&self) -> Health {
@@ -166,14 +166,14 @@ impl Dispatcher {
 
     /// Answers an HTTP body or a WebSocket message, for which `charge` holds memory. Never fails and never panics:
     /// errors are in the reply.
-    pub(crate) async fn process(&self, body: Bytes, mut charge: Charge, caller: Caller<'_>) -> Answer {
+    pub(crate) async fn process(&self, body: Vec<u8>, mut charge: Charge, caller: Caller<'_>) -> Answer {
         let (calls, is_batch) = match self.parse(&body, caller) {
             Ok(Request::One(call)) => (vec![self.begin(call, caller)], false),
             // Start calls in order, so that payments of one payer stay in seq order.
             Ok(Request::Many { calls, .. }) => (calls.into_iter().map(|call| self.begin(call, caller)).collect(), true),
             Err(error) => {
                 self.traffic.failed(error.kind);
-                return Answer { reply: Some(short(failure(&error))), starts: Vec::new() };
+                return Answer::failed(&error);
             }
         };
         // Calls may wait for a minute: free the request before.
@@ -338,20 +338,21 @@ impl Dispatcher {
                 let subscriptions = caller.subscriptions.ok_or_else(websocket_only)?;
                 let id = subscriptions.reserve(&self.subscriptions, caller.client)?;
                 Ok(Box::pin(async move {
-                    let topic = request.topic;
+                    let (topic, wants_patches) = (request.topic, request.patches.unwrap_or_default());
                     let (sink, source) = EventSink::new(self.config.subscription_queue_max, caller.memory.clone());
                     if let Err(error) = self.handler.subscribe(request, sink).await {
-                        subscriptions.remove(&id);
+                        subscriptions.remove(id);
                         return Err(error);
                     }
-                    let reply = encode(&schema::Subscribed { subscription: id.clone() })?;
-                    Ok((reply, Some(Start { id, topic, source })))
+                    let reply = encode(&schema::Subscribed { subscription: id.to_string() })?;
+                    Ok((reply, Some(Start { id, topic, wants_patches, source })))
                 }))
             }
             CallUnsubscribe::NAME => {
                 let request = decode::<schema::Unsubscribe>(params)?;
                 let subscriptions = caller.subscriptions.ok_or_else(websocket_only)?;
-                now(encode(&schema::Unsubscribed { removed: subscriptions.remove(&request.subscription) })?)
+                let removed = request.subscription.parse().is_ok_and(|id| subscriptions.remove(id));
+                now(encode(&schema::Unsubscribed { removed })?)
             }
             SetLogLevel::NAME => {
                 let request = decode::<schema::LogFilter>(params)?;
@@ -454,7 +455,7 @@ fn envelope(id: &str, outcome: Result<String, RpcError>) -> String {
         Ok(result) => ("result", result),
         Err(error) => ("error", json!(error).to_string()),
     };
-    format!(r#"{{"jsonrpc":"2.0","id":{id},"{name}":{value}}}"#)
+    [r#"{"jsonrpc":"2.0","id":"#, id, ",\"", name, "\":", &value, "}"].concat()
 }
 
 /// A reply without held memory.

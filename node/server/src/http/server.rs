@@ -1,6 +1,6 @@
 //! The HTTP server: accepting connections, their limits, routes.
 //!
-//! It uses hyper directly; axum supplies the WebSocket upgrade and the body types. Connection limit, header timeout and
+//! It uses hyper directly; axum supplies the body types. Connection limit, header timeout and
 //! graceful shutdown need our own accept loop, and `axum::serve` offers none of them.
 
 use super::caller::{Addresses, Client, Entry, Proxies};
@@ -8,10 +8,7 @@ use super::dispatch::{Caller, Dispatcher, body_too_large, failure};
 use super::stall::StallLimit;
 use super::{origin, pages, socket, threads};
 use axum::body::{Body, Bytes, HttpBody};
-use axum::extract::FromRequestParts;
-use axum::extract::ws::WebSocketUpgrade;
 use axum::http::{HeaderMap, Method, Request, Response, StatusCode, header};
-use axum::response::IntoResponse;
 use futures::StreamExt;
 use hyper::body::Incoming;
 use hyper::service::service_fn;
@@ -33,6 +30,7 @@ use std::time::Duration;
 use tokio::net::TcpStream;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use tokio::task::AbortHandle;
+use tokio_tungstenite::tungstenite::handshake::server::create_response_with_body;
 use tokio_util::sync::CancellationToken;
 
 /// Number of connections beyond the limits that still get an answer: the health checks, or an error with the limit. The
@@ -40,8 +38,6 @@ use tokio_util::sync::CancellationToken;
 const LATE_MAX: usize = 32;
 /// Time limit for such a connection.
 const LATE_TIMEOUT: Duration = Duration::from_secs(2);
-/// Read buffer of a WebSocket in bytes. The library's default is 128 KiB each.
-const SOCKET_BUFFER: usize = 16 << 10;
 /// Content type of `/metrics`.
 const METRICS_TYPE: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
@@ -50,8 +46,8 @@ const SCRAPE_COST: u32 = 5;
 
 /// Cost of a file of the page, in units of the rate limit.
 const PAGE_COST: u32 = 5;
-/// Maximum length of a request's head in bytes.
-const HEAD_BYTES_MAX: usize = 64 << 10;
+/// Maximum length of a request's head in bytes. Every connection may hold so much without being charged.
+const HEAD_BYTES_MAX: usize = 16 << 10;
 /// A body up to this many times the limit is read and discarded, so that the client gets the error instead of a reset
 /// connection.
 const DRAIN_FACTOR: usize = 16;
@@ -347,7 +343,7 @@ async fn route(request: Request<Incoming>, peer: Peer, shared: &Arc<Shared>) -> 
     match path.as_str() {
         "/" if request.method() == Method::POST => call(request, client, &peer.memory, shared).await,
         "/" | "/ws" if request.method() == Method::GET && request.headers().contains_key(header::UPGRADE) => {
-            upgrade(request, client, peer, entry, shared).await
+            upgrade(request, client, peer, entry, shared)
         }
         "/livez" if get => live(shared),
         "/readyz" if get => ready(shared),
@@ -430,7 +426,7 @@ async fn call(request: Request<Incoming>, client: Client, memory: &Share, shared
     };
     charge.shrink(body.len());
     let caller = Caller { client, memory, subscriptions: None, admin };
-    match shared.dispatcher.process(body.into(), charge, caller).await.reply {
+    match shared.dispatcher.process(body, charge, caller).await.reply {
         // Held until the last byte is sent.
         Some(reply) => json_response(StatusCode::OK, Bytes::from_owner(reply)),
         None => {
@@ -464,16 +460,15 @@ async fn read_body(request: Request<Incoming>, expected: usize, max: usize) -> R
     if length > max { Err(body_too_large(length, max)) } else { Ok(body) }
 }
 
-async fn upgrade(
+fn upgrade(
     request: Request<Incoming>,
     client: Client,
     peer: Peer,
     entry: Option<Entry>,
     shared: &Shared,
 ) -> Response<Body> {
-    let (mut parts, _body) = request.into_parts();
-    let upgrade = match WebSocketUpgrade::from_request_parts(&mut parts, &()).await {
-        Ok(upgrade) => upgrade,
+    let response = match create_response_with_body(&request, Body::empty) {
+        Ok(response) => response,
         Err(rejection) => {
             let text = format!("send calls with POST /; GET / is only for WebSockets: {rejection}");
             return error_response(StatusCode::BAD_REQUEST, &RpcError::new(ErrorKind::InvalidRequest, text));
@@ -481,21 +476,15 @@ async fn upgrade(
     };
     let dispatcher = shared.dispatcher.clone();
     let (stop, abort) = (shared.stop.clone(), shared.abort.clone());
-    let max = dispatcher.config.request_bytes_max;
-    let Peer { memory, lease, .. } = peer;
-    upgrade
-        .max_message_size(max)
-        .max_frame_size(max)
-        .read_buffer_size(SOCKET_BUFFER)
-        .write_buffer_size(SOCKET_BUFFER)
-        .on_upgrade(move |socket| async move {
-            tokio::select! {
-                () = socket::run(socket, dispatcher, client, memory, stop) => {}
-                () = abort.cancelled() => {}
-            }
-            drop((lease, entry));
-        })
-        .into_response()
+    let (Peer { memory, lease, .. }, upgraded) = (peer, hyper::upgrade::on(request));
+    let serve = Box::pin(async move {
+        if let Ok(stream) = upgraded.await {
+            socket::run(TokioIo::new(stream), &dispatcher, client, memory, stop).await;
+        }
+        drop((lease, entry));
+    });
+    tokio::spawn(abort.run_until_cancelled_owned(serve));
+    response
 }
 
 fn json_response(status: StatusCode, body: impl Into<Body>) -> Response<Body> {

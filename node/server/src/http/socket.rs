@@ -1,203 +1,251 @@
 //! A WebSocket connection: concurrent calls, subscriptions, pings.
 //!
-//! It has three kinds of tasks: the reader, a writer that owns the sending half, and a forwarder per subscription. All
-//! messages go through one bounded channel to the writer. If the client stops reading, its forwarders block, then its
-//! subscription queues overflow, and at last it is disconnected. Nothing else waits for it, and the connection's
-//! [`Share`] limits its memory.
+//! One task reads the socket, runs the calls and writes all that is ready in one system call. So a call that need not wait costs one read
+//! and one write, and an event one write. If the client stops reading, its replies pile up until no more calls are read, its subscriptions
+//! overflow, and at last it is disconnected. Nothing else waits for it, and the connection's [`Share`] limits its memory.
 
 use super::caller::Client;
-use super::dispatch::{Answer, Caller, Dispatcher, Start, failure};
-use super::subscriptions::Subscriptions;
-use axum::extract::ws::{CloseFrame, Message, WebSocket, close_code};
-use futures::stream::{SplitSink, SplitStream};
-use futures::{SinkExt, StreamExt};
+use super::dispatch::{Answer, Caller, Dispatcher};
+use super::frames::{self, CloseCode, Control, Data, Decoder, OpCode, Received};
+use super::subscriptions::{Outgoing, Subscriptions};
+use futures::future::BoxFuture;
+use futures::stream::FuturesUnordered;
+use futures::{FutureExt as _, StreamExt as _};
 use smt_api::memory::{Charge, Share};
-use smt_api::schema::{Event, Notification, Topic};
-use std::sync::Arc;
+use std::collections::VecDeque;
+use std::future::poll_fn;
+use std::mem::MaybeUninit;
+use std::pin::Pin;
+use std::sync::atomic::Ordering;
+use std::task::{Context, Poll, ready};
 use std::time::{Duration, Instant};
-use tokio::sync::mpsc;
-use tokio::task::JoinSet;
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::time::{Interval, MissedTickBehavior};
 use tokio_util::sync::CancellationToken;
 
-/// Maximum number of messages waiting for the writer.
-const OUT_QUEUE: usize = 64;
 /// Time limit for the closing handshake.
 const CLOSE_TIMEOUT: Duration = Duration::from_millis(500);
-
-/// A message for the writer, with the memory held for it.
-struct Outgoing {
-    message: Message,
-    charges: Vec<Charge>,
-}
-
-impl From<Message> for Outgoing {
-    fn from(message: Message) -> Outgoing {
-        Outgoing { message, charges: Vec::new() }
-    }
-}
-
-fn notification(id: &str, topic: Topic, event: Option<Event>, closed: Option<&str>) -> Message {
-    let params = Notification { subscription: id.to_owned(), topic, event, closed: closed.map(ToOwned::to_owned) };
-    // Events that are already JSON text are copied as they are.
-    let params = serde_json::to_string(&params).unwrap_or_default();
-    format!(r#"{{"jsonrpc":"2.0","method":"smt_subscription","params":{params}}}"#).into()
-}
-
-async fn forward(
-    id: String,
-    topic: Topic,
-    mut source: smt_api::backend::EventSource,
-    out: mpsc::Sender<Outgoing>,
-    subscriptions: Arc<Subscriptions>,
-) {
-    loop {
-        match source.next().await {
-            Ok((event, charge)) => {
-                let message = notification(&id, topic, Some(event), None);
-                if out.send(Outgoing { message, charges: vec![charge] }).await.is_err() {
-                    return;
-                }
-            }
-            Err(reason) => {
-                // The writer may have ended.
-                drop(out.send(notification(&id, topic, None, Some(reason)).into()).await);
-                subscriptions.remove(&id);
-                return;
-            }
-        }
-    }
-}
-
-async fn write(mut sink: SplitSink<WebSocket, Message>, mut queue: mpsc::Receiver<Outgoing>, limit: Duration) {
-    // The library's buffer keeps the size of the longest message, so keep holding memory for it.
-    let mut longest = Vec::new();
-    let bytes = |charges: &[Charge]| charges.iter().map(Charge::bytes).sum::<usize>();
-    while let Some(Outgoing { message, charges }) = queue.recv().await {
-        let last = matches!(message, Message::Close(_));
-        // Answers come in bursts, and each write to the socket wakes the client. Let the other calls queue theirs first. Not within the time
-        // limit below: it would have to set its timer then.
-        if queue.is_empty() {
-            tokio::task::yield_now().await;
-        }
-        let written = async {
-            sink.feed(message).await?;
-            if last || queue.is_empty() { sink.flush().await } else { Ok(()) }
-        };
-        match tokio::time::timeout(limit, written).await {
-            Ok(Ok(())) if !last => {}
-            _ => return,
-        }
-        if bytes(&charges) > bytes(&longest) {
-            longest = charges;
-        }
-    }
-}
+/// Bytes that are read ahead of the present message, and collected for one write.
+const BUFFER_BYTES: usize = 8 << 10;
+/// Most bytes of a long message that are read at once.
+const READ_BYTES_MAX: usize = 32 << 10;
+/// Rounds after which other connections get their turn. A round takes at most one request and one reply.
+const ROUNDS_MAX: usize = 64;
+/// With so many open calls on all WebSockets together, each connection is held to [`CALLS_GUARANTEED`].
+const CALLS_SHARED: usize = 32_768;
+const CALLS_GUARANTEED: usize = 2;
 
 /// Serves a connection until it closes, is silent for too long, or `stop` is cancelled.
 pub(crate) async fn run(
-    socket: WebSocket,
-    dispatcher: Arc<Dispatcher>,
+    stream: impl AsyncRead + AsyncWrite + Unpin,
+    dispatcher: &Dispatcher,
     client: Client,
     memory: Share,
     stop: CancellationToken,
 ) {
-    let (sink, stream) = socket.split();
-    let (out, queue) = mpsc::channel(OUT_QUEUE);
-    let limit = Duration::from_millis(u64::from(dispatcher.config.write_timeout_ms));
-    let mut writer = tokio::spawn(write(sink, queue, limit));
-    let subscriptions = Arc::new(Subscriptions::default());
-    let connection = Connection { dispatcher, client, memory, subscriptions: subscriptions.clone(), out: out.clone() };
-    let code = tokio::select! {
-        code = read(connection, stream) => code,
-        () = stop.cancelled() => close_code::AWAY,
-        _ = &mut writer => { subscriptions.end(); return; }
+    let subscriptions = Subscriptions::default();
+    let mut pings = tokio::time::interval(Duration::from_millis(u64::from(dispatcher.config.ping_ms.max(1))));
+    pings.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    // The first tick would be immediate.
+    pings.reset();
+    let mut connection = Connection {
+        stream,
+        dispatcher,
+        caller: Caller { client, memory: &memory, subscriptions: Some(&subscriptions), admin: false },
+        subscriptions: &subscriptions,
+        decoder: Decoder::new(memory.clone(), dispatcher.config.request_bytes_max),
+        calls: FuturesUnordered::new(),
+        answers: VecDeque::new(),
+        output: Output::default(),
+        pong: None,
+        pings,
+        last_message: Instant::now(),
     };
-    let farewell = async {
-        for (id, topic) in subscriptions.end() {
-            out.send(notification(&id, topic, None, Some("stopping")).into()).await?;
-        }
-        out.send(Message::Close(Some(CloseFrame { code, reason: "".into() })).into()).await
-    };
-    if tokio::time::timeout(CLOSE_TIMEOUT, farewell).await.is_ok_and(|sent| sent.is_ok()) {
-        drop(out);
-        drop(tokio::time::timeout(CLOSE_TIMEOUT, &mut writer).await);
+    let code = stop.run_until_cancelled(poll_fn(|context| connection.poll(context))).await;
+    // The client may be gone.
+    tokio::time::timeout(CLOSE_TIMEOUT, connection.close(code.unwrap_or(CloseCode::Away))).await.ok();
+}
+
+struct Connection<'a, S> {
+    stream: S,
+    dispatcher: &'a Dispatcher,
+    caller: Caller<'a>,
+    subscriptions: &'a Subscriptions,
+    decoder: Decoder,
+    calls: FuturesUnordered<BoxFuture<'a, Answer>>,
+    /// Calls that have ended and wait for room in `output`.
+    answers: VecDeque<Answer>,
+    output: Output,
+    /// The payload of the newest ping that is not answered.
+    pong: Option<Vec<u8>>,
+    pings: Interval,
+    last_message: Instant,
+}
+
+/// Frames that the socket has not taken yet.
+#[derive(Default)]
+struct Output {
+    bytes: Vec<u8>,
+    written: usize,
+    charges: Vec<Charge>,
+}
+
+impl Output {
+    fn has_room(&self) -> bool {
+        self.bytes.len() < BUFFER_BYTES
     }
-    writer.abort();
+
+    fn control(&mut self, kind: Control, payload: &[u8]) {
+        frames::encode(OpCode::Control(kind), payload, &mut self.bytes);
+    }
+
+    fn message(&mut self, kind: Data, payload: &[u8], charges: impl IntoIterator<Item = Charge>) {
+        frames::encode(OpCode::Data(kind), payload, &mut self.bytes);
+        self.charges.extend(charges);
+    }
 }
 
-struct Connection {
-    dispatcher: Arc<Dispatcher>,
-    client: Client,
-    memory: Share,
-    subscriptions: Arc<Subscriptions>,
-    out: mpsc::Sender<Outgoing>,
+impl<S> Connection<'_, S> {
+    fn open_calls(&self) -> usize {
+        self.calls.len().saturating_add(self.answers.len())
+    }
 }
 
-/// Reads messages. Returns the close code.
-async fn read(connection: Connection, mut stream: SplitStream<WebSocket>) -> u16 {
-    let Connection { dispatcher, client, memory, subscriptions, out } = connection;
-    let period = Duration::from_millis(u64::from(dispatcher.config.ping_ms.max(1)));
-    let silence_max = period.saturating_mul(2);
-    let mut pings = tokio::time::interval(period);
-    // The first tick is immediate.
-    pings.tick().await;
-    pings.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
-    let mut last_message = Instant::now();
-    let mut calls = JoinSet::new();
-    loop {
-        // While the maximum number of calls is running, do not read: this slows down the client.
-        let open = calls.len() < dispatcher.config.socket_calls_max;
-        let message = tokio::select! {
-            message = stream.next(), if open => message,
-            Some(_) = calls.join_next(), if !calls.is_empty() => {
-                if !open {
-                    last_message = Instant::now();
-                }
-                continue;
+impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
+    /// Does all that can be done now. Ready with the close code.
+    fn poll(&mut self, context: &mut Context<'_>) -> Poll<CloseCode> {
+        self.turn(context).err().map_or(Poll::Pending, Poll::Ready)
+    }
+
+    fn turn(&mut self, context: &mut Context<'_>) -> Result<(), CloseCode> {
+        self.subscriptions.register(context.waker());
+        while self.pings.poll_tick(context).is_ready() {
+            if self.may_read() && self.last_message.elapsed() > self.pings.period().saturating_mul(2) {
+                return Err(CloseCode::Policy);
             }
-            _ = pings.tick() => {
-                if open && last_message.elapsed() > silence_max {
-                    return close_code::POLICY;
-                }
-                // If the queue is full, the writer is writing, which tests the connection as well.
-                drop(out.try_send(Message::Ping(Vec::new().into()).into()));
-                continue;
+            // Otherwise the write that waits tests the connection.
+            if self.output.has_room() {
+                self.output.control(Control::Ping, &[]);
             }
+        }
+        for round in (0..ROUNDS_MAX).rev() {
+            let mut is_busy = self.may_read() && self.read(context)?;
+            if let Poll::Ready(Some(answer)) = self.calls.poll_next_unpin(context) {
+                self.answers.push_back(answer);
+                is_busy = true;
+            }
+            is_busy |= self.fill();
+            if !self.output.has_room() {
+                is_busy |= self.poll_write(context)?.is_ready();
+            }
+            if !is_busy {
+                break;
+            }
+            if round == 0 {
+                context.waker().wake_by_ref();
+            }
+        }
+        // A full output has just been tried.
+        if self.output.has_room()
+            && let Poll::Ready(written) = self.poll_write(context)
+        {
+            return written;
+        }
+        Ok(())
+    }
+
+    /// While too many calls are open, the socket is not read. That slows the client down.
+    fn may_read(&self) -> bool {
+        let (own, all) = (self.open_calls(), self.dispatcher.socket_calls.load(Ordering::Relaxed));
+        own < self.dispatcher.config.socket_calls_max && (own < CALLS_GUARANTEED || all < CALLS_SHARED)
+    }
+
+    /// Takes one message, or else reads once. Returns whether there was anything.
+    fn read(&mut self, context: &mut Context<'_>) -> Result<bool, CloseCode> {
+        let Some(received) = self.decoder.decode()? else {
+            let mut room = [MaybeUninit::uninit(); READ_BYTES_MAX];
+            let wanted = self.decoder.missing().clamp(BUFFER_BYTES, READ_BYTES_MAX);
+            let mut buffer = ReadBuf::uninit(room.split_at_mut(wanted).0);
+            match Pin::new(&mut self.stream).poll_read(context, &mut buffer) {
+                Poll::Pending => return Ok(false),
+                Poll::Ready(Ok(())) if !buffer.filled().is_empty() => self.decoder.feed(buffer.filled()),
+                Poll::Ready(_) => return Err(CloseCode::Normal),
+            }
+            return Ok(true);
         };
-        last_message = Instant::now();
-        let body: axum::body::Bytes = match message {
-            Some(Ok(Message::Text(text))) => text.into(),
-            Some(Ok(Message::Binary(bytes))) => bytes,
-            Some(Ok(Message::Ping(_) | Message::Pong(_))) => continue,
-            Some(Ok(Message::Close(_))) | None => return close_code::NORMAL,
-            // Too long, or invalid.
-            Some(Err(_)) => return close_code::SIZE,
-        };
-        let charge = match memory.take(body.len()) {
-            Ok(charge) => charge,
-            Err(error) => {
-                let refusal = Message::from(failure(&error));
-                // Read nothing else meanwhile.
-                if out.send(refusal.into()).await.is_err() {
-                    return close_code::ERROR;
+        self.last_message = Instant::now();
+        match received {
+            Received::Ping(payload) => self.pong = Some(payload),
+            Received::Pong => {}
+            Received::Message(message) => {
+                self.dispatcher.socket_calls.fetch_add(1, Ordering::Relaxed);
+                match message {
+                    Ok((body, charge)) => self.calls.push(self.dispatcher.process(body, charge, self.caller).boxed()),
+                    Err(error) => self.answers.push_back(Answer::failed(&error)),
                 }
-                continue;
             }
+        }
+        Ok(true)
+    }
+
+    /// Moves one of each to the output, so that none starves the others: a pong, a reply, a notification. Returns whether more may wait.
+    fn fill(&mut self) -> bool {
+        if !self.output.has_room() {
+            return false;
+        }
+        if let Some(payload) = self.pong.take() {
+            self.output.control(Control::Pong, &payload);
+        }
+        let has_replied = self.reply();
+        let Some(Outgoing { kind, payload, charge }) = self.subscriptions.take(self.caller.memory) else {
+            return has_replied;
         };
-        let (dispatcher, memory, subscriptions, out) =
-            (dispatcher.clone(), memory.clone(), subscriptions.clone(), out.clone());
-        calls.spawn(async move {
-            let caller = Caller { client, memory: &memory, subscriptions: Some(&subscriptions), admin: false };
-            let Answer { reply, starts } = dispatcher.process(body, charge, caller).await;
-            if let Some(reply) = reply
-                && out.send(Outgoing { message: reply.text.into(), charges: reply.charges }).await.is_err()
-            {
-                return;
+        self.output.message(kind, &payload, charge);
+        true
+    }
+
+    /// Moves the oldest reply to the output. Returns whether there was one.
+    fn reply(&mut self) -> bool {
+        if !self.may_read() {
+            // The client is not silent if nobody listens.
+            self.last_message = Instant::now();
+        }
+        let Some(Answer { reply, starts }) = self.answers.pop_front() else {
+            self.answers.shrink_to(4);
+            return false;
+        };
+        self.dispatcher.socket_calls.fetch_sub(1, Ordering::Relaxed);
+        if let Some(reply) = reply {
+            self.output.message(Data::Text, reply.text.as_bytes(), reply.charges);
+        }
+        starts.into_iter().for_each(|start| self.subscriptions.start(start));
+        true
+    }
+
+    /// Writes the whole output. The stream fails if the client accepts nothing for too long.
+    fn poll_write(&mut self, context: &mut Context<'_>) -> Poll<Result<(), CloseCode>> {
+        while let Some(rest @ [_, ..]) = self.output.bytes.get(self.output.written..) {
+            match ready!(Pin::new(&mut self.stream).poll_write(context, rest)) {
+                Ok(0) | Err(_) => return Poll::Ready(Err(CloseCode::Error)),
+                Ok(bytes) => self.output.written = self.output.written.saturating_add(bytes),
             }
-            for Start { id, topic, source } in starts {
-                let forwarder = forward(id.clone(), topic, source, out.clone(), subscriptions.clone());
-                subscriptions.start(&id, topic, forwarder);
-            }
-        });
+        }
+        self.output = Output::default();
+        Poll::Ready(Ok(()))
+    }
+
+    async fn close(mut self, code: CloseCode) -> Result<(), CloseCode> {
+        while self.reply() {}
+        for Outgoing { kind, payload, charge } in self.subscriptions.end() {
+            self.output.message(kind, &payload, charge);
+        }
+        self.output.control(Control::Close, &u16::from(code).to_be_bytes());
+        poll_fn(|context| self.poll_write(context)).await
+    }
+}
+
+impl<S> Drop for Connection<'_, S> {
+    fn drop(&mut self) {
+        self.dispatcher.socket_calls.fetch_sub(self.open_calls(), Ordering::Relaxed);
     }
 }

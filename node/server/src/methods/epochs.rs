@@ -7,7 +7,7 @@
 use super::local::Local;
 use super::route::{NodeBackend, QUESTION};
 use super::subscribe::unless_behind;
-use smt_api::backend::EventSink;
+use smt_api::EventSink;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::methods::GetSnapshot;
 use smt_api::schema::{EpochEvent, Event, GapEvent, Snapshot, SnapshotQuery};
@@ -15,14 +15,10 @@ use smt_api::wire::Decimal;
 use smt_consensus::archive;
 use smt_types::header::CertifiedHeader;
 use smt_types::{Epoch, ShardAddress};
-use std::time::Duration;
 use tokio::sync::broadcast::error::RecvError;
 
 /// Number of headers read at once.
 const PAGE: usize = 64;
-
-/// Shortest pause before asking another shard for its next header.
-const PAUSE_MIN: Duration = Duration::from_millis(50);
 
 /// The event for a header.
 fn event_of(certified: &CertifiedHeader) -> EpochEvent {
@@ -82,7 +78,7 @@ async fn follow_elsewhere(
     from: Option<u64>,
     sink: EventSink,
 ) -> Result<(), RpcError> {
-    let pause = Duration::from_millis(u64::from(backend.local.view.genesis.epoch_ms) / 4).max(PAUSE_MIN);
+    let mut feed = backend.local.activity(shard);
     // Of the shard alone: others have no history of it.
     let get = async |epoch: Option<u64>| {
         let query = SnapshotQuery { shard: shard.into(), epoch: epoch.map(Decimal), round: None };
@@ -109,7 +105,7 @@ async fn follow_elsewhere(
                     }
                 }
             }
-            Err(_) => tokio::time::sleep(pause).await,
+            Err(_) => feed.changed(|activity| activity.headers).await?,
         }
     }
 }

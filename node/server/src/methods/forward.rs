@@ -16,8 +16,8 @@ use smt_gossip::{Bytes, RequestError};
 use smt_replica::ingress::Forwarded;
 use smt_replica::peers::discovery::Ask;
 use smt_replica::peers::forwarded::{
-    ADDRESSES, Answer, CREDITED, Call, FOR_FOLLOWERS, OFFER_PROOF, PROVEN, RECEIPTS, WAIT_CREDITED, WaitCredited,
-    decode, encode,
+    ACTIVITY, ADDRESSES, Answer, CHANGES, CREDITED, Call, EVALUATE, FOR_FOLLOWERS, OFFER_PROOF, PROVEN, RECEIPTS,
+    WAIT_CREDITED, WaitCredited, decode, encode,
 };
 use smt_replica::seat::candidates::Progress;
 use smt_replica::sync;
@@ -48,7 +48,7 @@ const ANSWERS_MAX: usize = 4096;
 const WAITING: [&str; 3] = [SubmitTransactions::NAME, SubmitOperation::NAME, WAIT_CREDITED];
 
 /// Requests that go to the next replica if one is not ready for them: it has accepted nothing. All do if it is behind.
-const PASSED_ON: [&str; 3] = [SubmitTransactions::NAME, SubmitOperation::NAME, ReadObject::NAME];
+const PASSED_ON: [&str; 5] = [SubmitTransactions::NAME, SubmitOperation::NAME, ReadObject::NAME, EVALUATE, CHANGES];
 
 /// A method that a node answers about its own shard, for its clients and for other nodes.
 pub(super) trait OfShard: MethodDef {
@@ -314,6 +314,9 @@ impl Local {
         }
         match call.method.as_str() {
             ADDRESSES => reply(&params::<Ask>(&call.params)?.answer(&self.view.records).map_err(invalid)?),
+            EVALUATE => reply(&self.evaluate(params(&call.params)?).await?),
+            CHANGES => reply(&self.serve_changes(params(&call.params)?).await?),
+            ACTIVITY => reply(&self.serve_activity(params(&call.params)?).await?),
             PROVEN => reply(&self.newer(&params(&call.params)?)),
             OFFER_PROOF => reply(&self.take_from_follower(params(&call.params)?)?),
             CREDITED => {

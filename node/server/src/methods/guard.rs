@@ -4,9 +4,10 @@ use super::freshness::Behind;
 use super::local::Local;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::methods::{MethodDef, Needs};
+use std::sync::Arc;
 use std::time::Duration;
 
-/// Interval between checks for a subscription.
+/// Interval between checks for all subscriptions together.
 const LOOK: Duration = Duration::from_millis(500);
 
 /// Errors that may only mean that this node has missed something.
@@ -46,11 +47,11 @@ impl Local {
         Err(RpcError::new(ErrorKind::Behind, text))
     }
 
-    /// Returns the error as soon as this node is behind.
-    pub(super) async fn until_behind(&self) -> RpcError {
+    /// Ends the subscriptions that this node feeds whenever it is behind. Runs until the task is aborted.
+    pub(crate) async fn announce_behind(self: Arc<Self>) {
         loop {
-            if let Err(behind) = self.check_fresh() {
-                return behind;
+            if self.behind().is_some() {
+                self.fell_behind.notify_waiters();
             }
             tokio::time::sleep(LOOK).await;
         }

@@ -9,6 +9,9 @@ use super::batches::Fresh;
 use super::convert;
 use super::queues::Queues;
 use crate::faucet::Faucet;
+use crate::live::cache::Cache;
+use crate::live::wakeups::Wakeups;
+use crate::live::watches::Watches;
 use smt_api::check::Check as _;
 use smt_api::convert::address_text;
 use smt_api::error::{ErrorKind, RpcError};
@@ -19,6 +22,7 @@ use smt_consensus::verify::Submission;
 use smt_consensus::{Ledger as _, Reader as _, Replica, archive};
 use smt_ledger::ShardLedger;
 use smt_replica::ReplicaHandle;
+use smt_replica::events::Activity;
 use smt_replica::history::{HistoryEntry, HistoryReader};
 use smt_replica::peers::NetworkView;
 use smt_replica::seat::SeatService;
@@ -32,8 +36,10 @@ use smt_types::hierarchy::global_root;
 use smt_types::{Address, Amount, Bounded, Canonical, Digest, Epoch, PaymentId, ReplicaIndex, Seq, ShardAddress, Slot};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
-use std::sync::{Arc, OnceLock};
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
+use tokio::sync::{Notify, Semaphore};
 
 use counters::Tally;
 use proven::Proven;
@@ -51,8 +57,19 @@ pub struct Local {
     pub(crate) proven: Proven,
     pub(crate) queues: Queues,
     pub(crate) seat_service: Arc<SeatService>,
+    pub(super) cache: Arc<Cache>,
+    pub(super) watches: Watches,
+    pub(super) wakeups: Mutex<BTreeMap<ShardAddress, Wakeups>>,
+    /// The activity of other shards, while anybody follows it.
+    pub(super) activities: Mutex<BTreeMap<ShardAddress, tokio::sync::watch::Sender<Activity>>>,
+    pub(super) lookups: Semaphore,
+    pub(super) lookup_count: AtomicUsize,
+    pub(super) fell_behind: Notify,
     genesis_root: OnceLock<Field>,
 }
+
+/// Most subscriptions that look up an account or a payment at once. One payment wakes all of them, and they must not fill the core's queue.
+const LOOKUPS_MAX: usize = 256;
 
 /// Maximum number of incoming payments in an answer.
 const INCOMING_MAX: usize = 100;
@@ -75,6 +92,13 @@ impl Local {
             proven,
             queues: Queues::default(),
             seat_service,
+            cache: Arc::default(),
+            watches: Watches::default(),
+            wakeups: Mutex::default(),
+            activities: Mutex::default(),
+            lookups: Semaphore::new(LOOKUPS_MAX),
+            lookup_count: AtomicUsize::new(0),
+            fell_behind: Notify::new(),
             genesis_root: OnceLock::new(),
         }
     }
@@ -85,6 +109,17 @@ impl Local {
             let leaves: Vec<Field> = self.view.network.genesis_headers.iter().map(|header| header.poseidon()).collect();
             global_root(self.view.genesis.level, &leaves).expect("a network has one header for each shard")
         })
+    }
+
+    /// Whether this node is a replica of the shard.
+    pub(super) fn takes_part(&self, shard: ShardAddress) -> bool {
+        shard == self.handle.node().shard && !self.handle.node().is_follower()
+    }
+
+    /// Counts a look-up of a subscription, and boxes it, so that the task is small while it is idle.
+    pub(super) fn counted<F: Future>(&self, lookup: F) -> std::pin::Pin<Box<F>> {
+        self.lookup_count.fetch_add(1, Ordering::Relaxed);
+        Box::pin(lookup)
     }
 
     pub(crate) fn committed(&self) -> Committed<'_> {

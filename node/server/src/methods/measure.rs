@@ -52,6 +52,8 @@ impl Local {
             refused: refused.into_iter().map(|(kind, count)| (kind.word(), count)).collect(),
             waiting: (payments.waiting(), payments.unchecked()),
             getters_waiting: crate::getters::waiting(),
+            getter_runs: self.cache.runs(),
+            subscription_lookups: self.lookup_count.load(std::sync::atomic::Ordering::Relaxed),
             store: store.counters(),
             store_bytes: store.table_bytes(),
             cache_bytes: store.cache_bytes(),

@@ -3,11 +3,10 @@
 use super::convert;
 use super::local::{Local, past};
 use crate::getters::{self, Turn};
-use smt_api::backend::EventSink;
+use crate::live::Query;
 use smt_api::check::Check as _;
 use smt_api::error::{ErrorKind, RpcError};
-use smt_api::memory::Charge;
-use smt_api::schema::{self, Event, OperationRecord, Origin, ReadMode};
+use smt_api::schema::{self, OperationRecord, Origin, ReadMode};
 use smt_api::wire::{Decimal, HexBytes};
 use smt_consensus::budget::{Cost, ENTRY_BYTES};
 use smt_consensus::{Done, Replica, Unordered, archive};
@@ -31,11 +30,11 @@ const BEHIND: Duration = Duration::from_secs(1);
 /// How long a read waits for a quorum to confirm that it is the newest.
 const CONFIRM: Duration = Duration::from_secs(10);
 
-/// Shortest time between two calls of a watched method.
-const WATCH_PAUSE: Duration = Duration::from_millis(10);
+/// Most changed keys that a connection's task looks through to validate a cached answer. More are left to the threads for getters.
+const CHECKED_AT_ONCE: usize = 512;
 
-/// A watched method pauses a microsecond for so much fuel: some fifty times as long as it has run.
-const WATCH_FUEL: u64 = 10;
+/// What it takes to encode and send a byte of an answer, about.
+const BYTE_TIME: Duration = Duration::from_nanos(4);
 
 /// Bytes of one page of operations or of a state, about.
 const PAGE_BYTES: usize = 1 << 20;
@@ -125,7 +124,7 @@ impl Local {
         let from = params.from.map_or(0, |from| from.0).max(ordinal(1, 0));
         // Another replica may be ahead of this one.
         let from = if from == u64::MAX { end } else { from };
-        // Subscriptions ask this all the time, so it must not reach the core.
+        // Subscriptions ask this after every page, so it must not reach the core.
         if from >= end {
             return Ok(schema::Operations { operations: Vec::new(), next: Decimal(from) });
         }
@@ -139,6 +138,15 @@ impl Local {
     }
 
     pub(crate) async fn read_object(&self, params: schema::ReadObject) -> Result<schema::ObjectAnswer, RpcError> {
+        let (newest, queried) = self.read(params).await?;
+        let answer = queried.outcome.clone().map_err(|failure| failed(&failure, newest))?;
+        // Otherwise a long answer from the cache would cost its client no more than a short one.
+        getters::spend(BYTE_TIME.saturating_mul(u32::try_from(answer.len()).unwrap_or(u32::MAX)));
+        Ok(schema::ObjectAnswer { answer: HexBytes(answer), ordinal: Decimal(newest) })
+    }
+
+    /// Calls a getter in a state that is as new as the request demands.
+    pub(super) async fn read(&self, params: schema::ReadObject) -> Result<(u64, Arc<Queried>), RpcError> {
         let object = self.address(&params.object)?;
         self.objects_with(&object).await?;
         if params.read == Some(ReadMode::Confirmed) {
@@ -147,76 +155,29 @@ impl Local {
         if let Some(after) = params.after {
             self.until_ran(position_of(after.0).0).await?;
         }
-        let (live, queried) = self.query(object, params.method, params.arguments.0).await?;
-        let newest = live.last_ordinal();
-        let answer = queried.outcome.map_err(|failure| failed(&failure, newest))?;
-        Ok(schema::ObjectAnswer { answer: HexBytes(answer), ordinal: Decimal(newest) })
+        self.query(Arc::new(Query { object, method: params.method, arguments: params.arguments.0 })).await
     }
 
-    /// Calls a method that only reads. Also returns the state that it has read: the newest when its turn came, so that calls that wait keep
-    /// no old state in memory.
-    async fn query(
-        &self,
-        object: Address,
-        method: u32,
-        arguments: Vec<u8>,
-    ) -> Result<(LiveObjects, Queried), RpcError> {
-        let (objects, clock) = (self.handle.objects.clone(), self.view.clock);
-        let query = move || {
-            let live = objects.borrow().clone()?;
-            let queried = live.query(&object, method, &arguments, clock.now())?;
-            Some((live, queried))
-        };
-        getters::run(Turn::Getters(object), query).await?.ok_or_else(|| unordered(&Unordered::UnknownObject))
-    }
-
-    /// Sends the answer of a method that only reads, and again whenever it has changed. The method is called anew only if something that it has read
-    /// has changed.
-    pub(crate) async fn follow_answer(
-        &self,
-        (object, method, arguments): (Address, u32, Vec<u8>),
-        sink: &EventSink,
-    ) -> Result<(), RpcError> {
-        let mut news = self.handle.objects.clone();
-        let mut last: Option<(LiveObjects, Queried, Charge)> = None;
-        loop {
-            news.mark_unchanged();
-            let live = self.objects_with(&object).await?;
-            let mut pause = WATCH_PAUSE;
-            // Otherwise what it has read would stay in memory, however often it was replaced since.
-            if let Some((earlier, queried, _)) = &mut last
-                && live.reads_same(earlier, queried)
-            {
-                *earlier = live;
-            } else {
-                // No state stays in memory while the call waits for a slow client, or for its turn.
-                drop(live);
-                let before = last.take().map(|(_, queried, charge)| (queried.outcome, charge));
-                sink.until_free().await;
-                let (live, queried) = loop {
-                    match self.query(object, method, arguments.clone()).await {
-                        Err(error) if error.kind == ErrorKind::Overloaded => tokio::time::sleep(BEHIND).await,
-                        queried => break queried?,
-                    }
-                };
-                let is_new = before.is_none_or(|(outcome, _)| outcome != queried.outcome);
-                let Some(charge) = sink.hold(queried.bytes().saturating_add(arguments.len())) else { return Ok(()) };
-                // By fuel, not by the clock: on a busy machine that would hold answers up for seconds.
-                pause = pause.max(Duration::from_micros(queried.fuel / WATCH_FUEL));
-                if is_new {
-                    let newest = live.last_ordinal();
-                    let (answer, error) = answer_or_error(queried.outcome.clone(), newest);
-                    let event = schema::AnswerEvent { ordinal: Decimal(newest), answer, error };
-                    if !sink.send(Event::Answer(Box::new(event))) {
-                        return Ok(());
-                    }
-                }
-                last = Some((live, queried, charge));
-            }
-            tokio::time::sleep(pause).await;
-            // Closed when the replica stops: the next turn reports that.
-            drop(news.changed().await);
+    /// The last ordinal of the newest state, and a getter's answer in it. The getter runs only if the cache lacks that answer.
+    pub(super) async fn query(&self, query: Arc<Query>) -> Result<(u64, Arc<Queried>), RpcError> {
+        if let Some(live) = self.handle.live_objects()?
+            && let Some(queried) = self.cache.get(&query, live.journal(), CHECKED_AT_ONCE)
+        {
+            return Ok((live.last_ordinal(), queried));
         }
+        let (objects, clock, cache) = (self.handle.objects.clone(), self.view.clock, self.cache.clone());
+        let turn = Turn::Getters(query.object);
+        let run = move || {
+            // Taken only now, so that calls that wait keep no old state in memory.
+            let live = objects.borrow().clone()?;
+            let queried = cache.get(&query, live.journal(), usize::MAX).or_else(|| {
+                let queried = Arc::new(live.query(&query.object, query.method, &query.arguments, clock.now())?);
+                cache.insert(query, live.ran(), queried.clone());
+                Some(queried)
+            })?;
+            Some((live.last_ordinal(), queried))
+        };
+        getters::run(turn, run).await?.ok_or_else(|| unordered(&Unordered::UnknownObject))
     }
 
     pub(crate) async fn get_object(&self, params: schema::ObjectQuery) -> Result<schema::ObjectInfo, RpcError> {
@@ -301,7 +262,7 @@ impl Local {
     }
 
     /// Waits until an entry of the log has been run here.
-    async fn until_ran(&self, position: u64) -> Result<(), RpcError> {
+    pub(super) async fn until_ran(&self, position: u64) -> Result<(), RpcError> {
         let ran = |live: &Option<LiveObjects>| live.as_ref().map_or(0, LiveObjects::ran);
         let mut live = self.handle.objects.clone();
         if ran(&live.borrow()) >= position {
@@ -510,7 +471,7 @@ fn answer_or_error(outcome: smt_types::operation::Outcome, ordinal: u64) -> (Opt
 }
 
 /// The error for an operation that has failed. It has used its seq.
-fn failed(failure: &Failure, ordinal: u64) -> RpcError {
+pub(super) fn failed(failure: &Failure, ordinal: u64) -> RpcError {
     let kind = match failure.cause {
         // Only calls between programs meet an upgrade, and they see it as a refusal.
         Cause::Refused | Cause::Upgrading => ErrorKind::Refused,

@@ -6,7 +6,8 @@ use super::local::Local;
 use super::local::past::is_missing;
 use super::objects::signed_operation;
 use crate::metrics::{self, Sample};
-use smt_api::backend::{Backend, EventSink, Health};
+use smt_api::EventSink;
+use smt_api::backend::{Backend, Health};
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::methods::{
     GetAccount, GetAccountHistory, GetNodeInfo, GetObject, GetObjectProof, GetObjectState, GetOperation, GetOperations,
@@ -36,7 +37,7 @@ pub struct NodeBackend {
 /// Which other nodes are asked for a payment.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Search {
-    /// One replica of each shard. That finds all recent payments, and is cheap enough to poll.
+    /// One replica of each shard. That finds all recent payments, and is cheap enough to repeat.
     EachShard,
     /// Also every connected replica, if the first ones have deleted old payments or never had them.
     EveryReplica,
@@ -61,7 +62,7 @@ impl NodeBackend {
     /// Whether this node is a replica of the shard. Only replicas know payments that are not in a cut yet; a follower
     /// asks them.
     pub(crate) fn takes_part(&self, shard: ShardAddress) -> bool {
-        self.here(shard) && !self.local.handle.node().is_follower()
+        self.local.takes_part(shard)
     }
 
     pub(super) fn address(&self, text: &AddressText) -> Result<Address, RpcError> {

@@ -1,25 +1,28 @@
-//! Starts and ends subscriptions. Those to a payment, an account or a shared object are polled here, except for answers of objects of the
-//! own shard.
+//! Starts and ends subscriptions. Each one sleeps until a [feed](super::feeds) reports a change that may concern it.
 //!
 //! A subscription must not fall silent while its shard goes on. So it ends with `behind` if it is fed by this node and that is behind, or by
 //! another shard of which no replica can answer.
 
 use super::route::{NodeBackend, QUESTION, Search};
+use crate::live::Query;
 use futures::FutureExt as _;
-use smt_api::backend::{Backend as _, EventSink};
+use futures::future::select_all;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::methods::GetSnapshot;
 use smt_api::schema::{self, Event, Topic};
 use smt_api::stage::{Stage, rank};
 use smt_api::wire::{AddressText, Decimal};
-use smt_types::PaymentId;
+use smt_api::{Backend as _, EventSink};
+use smt_ledger::objects::ReadSet;
+use smt_types::log::{ordinal, position_of};
+use smt_types::{PaymentId, ShardAddress};
 use std::time::Duration;
 
-/// Interval between checks of a watched payment or account.
+/// Least time between two looks at a payment or an account, and before a retry.
 const LOOK: Duration = Duration::from_millis(100);
 
-/// Interval between checks for new operations of an object.
-const POLL: Duration = Duration::from_millis(20);
+/// Least time between two searches for new operations of an object.
+const SCAN: Duration = Duration::from_millis(20);
 
 /// Passes on the errors that end a subscription as `behind`, and leaves all other results to the caller.
 pub(super) fn unless_behind<T>(result: Result<T, RpcError>) -> Result<Result<T, RpcError>, RpcError> {
@@ -78,8 +81,8 @@ impl NodeBackend {
                 let ((object, method), arguments) = call.ok_or_else(|| needs("`address`, `method` and `arguments`"))?;
                 let is_here = self.elsewhere(&object)?.is_none();
                 self.get_object(schema::ObjectQuery { object: object.clone() }).await?;
-                let read = schema::ReadObject { object, method, arguments, read: None, after: None };
-                (is_here, async move { backend.follow_answer(read, &events).await }.boxed())
+                let query = Query { object: self.address(&object)?, method, arguments: arguments.0 };
+                (is_here, backend.local.follow_answer(query, events).boxed())
             }
         };
         if is_fed_here {
@@ -87,30 +90,33 @@ impl NodeBackend {
         }
         let local = self.local.clone();
         tokio::spawn(async move {
-            let ended = tokio::select! {
-                ended = follow => ended,
-                behind = local.until_behind(), if is_fed_here => Err(behind),
-                () = sink.closed() => Ok(()),
+            let is_behind = tokio::select! {
+                ended = follow => ended.is_err(),
+                () = local.fell_behind.notified(), if is_fed_here => true,
+                () = sink.closed() => false,
             };
-            if ended.is_err() {
+            if is_behind {
                 sink.end(ErrorKind::Behind.word());
             }
         });
         Ok(())
     }
 
-    /// Sends each stage of a payment in order, until it is credited or has ended. It polls, and also sends stages that
+    /// Sends each stage of a payment in order, until it is credited or has ended. It also sends stages that
     /// were passed in between.
     async fn follow_payment(&self, id: PaymentId, sink: &EventSink) -> Result<(), RpcError> {
         const WAY: [Stage; 5] = [Stage::Received, Stage::Certified, Stage::Final, Stage::Snapshotted, Stage::Credited];
-        let (mut sent, mut is_proven) = (0, false);
+        let (mut sent, mut is_proven, mut patience) = (0, false, LOOK);
+        let mut feeds: Vec<_> =
+            ShardAddress::all(self.level()).map(|shard| (shard, self.local.activity(shard))).collect();
         loop {
-            let found = self.find(&id, Search::EachShard).await;
+            let found = self.look(|| async { self.with_credit(self.find(&id, Search::EachShard).await?).await }).await;
             // Until the payment is found, the shard that does not answer may be any other than its own.
             let found = if sent > 0 { unless_behind(found)? } else { found };
-            if let Ok(found) = found
-                && let Ok(found) = self.with_credit(found).await
-            {
+            if let Ok(found) = found {
+                let home = smt_api::convert::shard(&found.shard, self.level())?;
+                let payee = smt_api::convert::shard(&found.payee_shard, self.level())?;
+                feeds.retain(|(shard, _)| [home, payee].contains(shard));
                 let event = |stage: Stage| schema::TransactionEvent {
                     id: id.into(),
                     stage,
@@ -140,15 +146,30 @@ impl NodeBackend {
                 }
             }
             tokio::time::sleep(LOOK).await;
+            let news = feeds.iter_mut().map(|(_, feed)| feed.changed(|activity| activity.payments).boxed());
+            // No event tells that a payment was received or proven, so it also looks by itself, ever more rarely.
+            let late = tokio::time::sleep(patience).map(Ok).boxed();
+            let (woken, index, others) = select_all(news.chain([late])).await;
+            let is_late = index == others.len();
+            patience = if is_late { patience.saturating_mul(2) } else { LOOK };
+            woken?;
         }
+    }
+
+    /// Looks something up for a subscription, in its turn.
+    async fn look<F: Future>(&self, work: impl FnOnce() -> F) -> F::Output {
+        let _turn = self.local.lookups.acquire().await;
+        self.local.counted(work()).await
     }
 
     /// Sends an account whenever its balance or next seq has changed.
     async fn follow_account(&self, address: AddressText, sink: &EventSink) -> Result<(), RpcError> {
-        let mut sent = None;
+        let (mut sent, mut feed) = (None, self.local.activity(self.address(&address)?.shard(self.level())));
         loop {
             let params = schema::ByAddress { address: address.clone() };
-            if let Ok(account) = unless_behind(self.get_account(params).await)?
+            let found = unless_behind(self.look(|| self.get_account(params)).await)?;
+            let is_settled = !found.as_ref().is_err_and(|error| error.retryable);
+            if let Ok(account) = found
                 && sent != Some((account.balance, account.next_seq))
             {
                 sent = Some((account.balance, account.next_seq));
@@ -162,38 +183,9 @@ impl NodeBackend {
                 }
             }
             tokio::time::sleep(LOOK).await;
-        }
-    }
-
-    /// Sends the answer of a method that only reads, and again whenever it has changed. At objects of other shards it asks again and again.
-    async fn follow_answer(&self, mut read: schema::ReadObject, sink: &EventSink) -> Result<(), RpcError> {
-        if self.elsewhere(&read.object)?.is_none() {
-            return self.local.follow_answer((self.address(&read.object)?, read.method, read.arguments.0), sink).await;
-        }
-        let mut sent = None;
-        loop {
-            let (ordinal, answer, error) = match unless_behind(self.read_object(read.clone()).await)? {
-                Ok(found) => (found.ordinal, Some(found.answer), None),
-                Err(error) if error.retryable => {
-                    tokio::time::sleep(LOOK).await;
-                    continue;
-                }
-                Err(error) => {
-                    let ordinal = error.details.get("ordinal").and_then(|ordinal| ordinal.parse().ok());
-                    (ordinal.map(Decimal).or(read.after).unwrap_or(Decimal(0)), None, Some(error))
-                }
-            };
-            // Another replica may answer next time, and be behind this one.
-            read.after = Some(ordinal);
-            let outcome = (answer, error.as_ref().map(|error| error.message.clone()));
-            if sent.as_ref() != Some(&outcome) {
-                let event = schema::AnswerEvent { ordinal, answer: outcome.0.clone(), error };
-                if !sink.send_in_turn(Event::Answer(Box::new(event))).await {
-                    return Ok(());
-                }
-                sent = Some(outcome);
+            if is_settled {
+                feed.changed(|activity| activity.payments).await?;
             }
-            tokio::time::sleep(LOOK).await;
         }
     }
 
@@ -204,9 +196,11 @@ impl NodeBackend {
         mut next: Decimal<u64>,
         sink: &EventSink,
     ) -> Result<(), RpcError> {
+        let address = self.address(&object)?;
+        let reads = ReadSet::operations_of(&address);
         loop {
             let query = schema::OperationsQuery { object: object.clone(), from: Some(next), limit: None };
-            match unless_behind(self.get_operations(query).await)? {
+            match unless_behind(self.local.counted(self.get_operations(query)).await)? {
                 Ok(page) => {
                     for operation in page.operations {
                         if !sink.send_in_turn(Event::Operation(Box::new(operation))).await {
@@ -216,12 +210,15 @@ impl NodeBackend {
                     if std::mem::replace(&mut next, page.next) != page.next {
                         continue;
                     }
+                    let waiter = self.local.await_change(&address, position_of(next.0).0.saturating_sub(1), &reads);
+                    tokio::time::sleep(SCAN).await;
+                    // The entries in between need no search, and may be deleted by now.
+                    next.0 = next.0.max(ordinal(waiter.changed().await?.saturating_add(1), 0));
                 }
                 // What was deleted never comes back.
                 Err(error) if !error.retryable => return Ok(()),
-                Err(_) => {}
+                Err(_) => tokio::time::sleep(LOOK).await,
             }
-            tokio::time::sleep(POLL).await;
         }
     }
 }

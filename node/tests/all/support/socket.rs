@@ -3,6 +3,8 @@
 use crate::support::net::LONG;
 use futures::{SinkExt as _, StreamExt as _};
 use serde_json::{Value, json};
+use smt_types::patch::{self, Frame};
+use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio_tungstenite::tungstenite::Message;
 use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, connect_async};
@@ -10,13 +12,17 @@ use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, connect_async};
 pub struct Socket {
     stream: WebSocketStream<MaybeTlsStream<tokio::net::TcpStream>>,
     runtime: tokio::runtime::Runtime,
+    /// The newest answer of each subscription that gets patches.
+    answers: BTreeMap<u64, Vec<u8>>,
+    /// Bytes of all messages so far.
+    pub received: usize,
 }
 
 impl Socket {
     pub fn open(url: &str) -> Socket {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
         let stream = runtime.block_on(connect_async(url.replace("http://", "ws://") + "/")).unwrap().0;
-        Socket { stream, runtime }
+        Socket { stream, runtime, answers: BTreeMap::new(), received: 0 }
     }
 
     pub fn subscribe(url: &str, params: Value) -> Socket {
@@ -30,13 +36,23 @@ impl Socket {
         self.runtime.block_on(self.stream.send(Message::text(call.to_string()))).unwrap();
     }
 
-    /// The next reply or notification, unless nothing comes for so long.
+    /// The next reply or notification, unless nothing comes for so long. A patch becomes a notification with the whole answer.
     pub fn within(&mut self, limit: Duration) -> Option<Value> {
         loop {
             let message =
                 self.runtime.block_on(async { tokio::time::timeout(limit, self.stream.next()).await }).ok()?;
-            if let Message::Text(text) = message.expect("the connection stays open").unwrap() {
-                return Some(serde_json::from_str(&text).unwrap());
+            let message = message.expect("the connection stays open").unwrap();
+            self.received += message.len();
+            match message {
+                Message::Text(text) => return Some(serde_json::from_str(&text).unwrap()),
+                Message::Binary(bytes) => {
+                    let frame = Frame::parse(&bytes).unwrap();
+                    let answer = self.answers.entry(frame.subscription).or_default();
+                    *answer = patch::apply(answer, frame.patch).unwrap();
+                    let event = json!({ "ordinal": frame.ordinal.to_string(), "answer": hex::encode(answer) });
+                    return Some(json!({ "params": { "topic": "answer", "event": event } }));
+                }
+                _ => {}
             }
         }
     }

@@ -198,9 +198,9 @@ fn a_watched_getter_follows_the_objects_that_it_asks() {
     assert_eq!(kind(&ask(9).outcome), "read_only");
     let (earlier, asked) = (world.live.clone(), ask(1));
     world.run(Vec::new());
-    assert!(asked.outcome.is_ok() && world.live.reads_same(&earlier, &asked));
+    assert!(asked.outcome.is_ok() && world.live.journal().is_unchanged(earlier.ran(), &asked.reads));
     world.call::<()>(ANN, two, 3, &(bytes(&PAYER.0), 1, 0));
-    assert!(!world.live.reads_same(&earlier, &asked));
+    assert!(!world.live.journal().is_unchanged(earlier.ran(), &asked.reads));
 }
 
 #[test]

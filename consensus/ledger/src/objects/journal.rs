@@ -1,0 +1,156 @@
+//! What the newest entries of the log have changed, and what a getter has read. Together they tell whether its answer still holds.
+//!
+//! Neither is part of the state: a journal starts empty after a restart or a state sync.
+
+use imbl::Vector;
+use smt_types::Address;
+use std::sync::Arc;
+
+/// Most memory of a journal beside its newest span. That is some thousand lone operations.
+const JOURNAL_BYTES_MAX: usize = 1 << 20;
+
+/// The memory that a key takes beside its bytes, about.
+const KEY_BYTES: usize = 48;
+
+/// A range of keys: the first and the last.
+pub type KeyRange = (Vec<u8>, Vec<u8>);
+
+/// Stands for all that changes without a write, such as the time. No row has the empty key.
+pub(super) const VOLATILE: KeyRange = (Vec::new(), Vec::new());
+
+/// The keys on which something depends, as disjoint ranges in order. No range spans two objects. Copies share the bytes.
+#[derive(Clone, Debug)]
+pub struct ReadSet(Arc<[KeyRange]>);
+
+impl ReadSet {
+    /// The union of these ranges.
+    #[must_use]
+    pub fn new(mut ranges: Vec<KeyRange>) -> ReadSet {
+        ranges.sort_unstable();
+        ranges.dedup_by(|(first, last), (_, end)| {
+            let overlaps = first <= end;
+            if overlaps && last > end {
+                std::mem::swap(last, end);
+            }
+            overlaps
+        });
+        ReadSet(ranges.into())
+    }
+
+    /// Depends on every operation of an object, including those that change nothing. A journal lists them under the bare address.
+    #[must_use]
+    pub fn operations_of(object: &Address) -> ReadSet {
+        ReadSet::new(vec![(object.0.to_vec(), object.0.to_vec())])
+    }
+
+    /// Its ranges.
+    #[must_use]
+    pub fn ranges(&self) -> &[KeyRange] {
+        &self.0
+    }
+
+    /// Whether a range has this key.
+    #[must_use]
+    pub fn contains(&self, key: &[u8]) -> bool {
+        let index = self.0.partition_point(|(_, last)| last.as_slice() < key);
+        self.0.get(index).is_some_and(|(first, _)| first.as_slice() <= key)
+    }
+
+    /// Whether the answer can change although none of the keys does, as when the getter has read the time.
+    #[must_use]
+    pub fn is_volatile(&self) -> bool {
+        self.0.first() == Some(&VOLATILE)
+    }
+
+    /// The memory that it takes, about.
+    #[must_use]
+    pub fn bytes(&self) -> usize {
+        self.0.iter().flat_map(|(first, last)| [first.len(), KEY_BYTES, last.len(), KEY_BYTES]).sum()
+    }
+}
+
+/// The keys that consecutive entries have changed.
+#[derive(Debug)]
+struct Span {
+    /// Position of the last of them.
+    end: u64,
+    keys: Vec<Vec<u8>>,
+}
+
+impl Span {
+    fn bytes(&self) -> usize {
+        self.keys.iter().flat_map(|key| [key.len(), KEY_BYTES]).fold(KEY_BYTES, usize::saturating_add)
+    }
+}
+
+/// The keys that the newest entries have changed. A copy costs nothing and stays as it is.
+#[derive(Clone, Debug, Default)]
+pub struct Journal {
+    /// It has all changes after this position.
+    start: u64,
+    spans: Arc<Vector<Arc<Span>>>,
+    bytes: usize,
+}
+
+impl Journal {
+    /// A journal that knows nothing of the entries up to `position`.
+    #[must_use]
+    pub fn after(position: u64) -> Journal {
+        Journal { start: position, ..Journal::default() }
+    }
+
+    /// Position of its last entry.
+    #[must_use]
+    pub fn end(&self) -> u64 {
+        self.spans.back().map_or(self.start, |span| span.end)
+    }
+
+    /// Appends what the entries up to `end` have changed, and forgets the oldest ones.
+    pub fn push(&mut self, end: u64, keys: Vec<Vec<u8>>) {
+        let (spans, span) = (Arc::make_mut(&mut self.spans), Span { end, keys });
+        while self.bytes > JOURNAL_BYTES_MAX
+            && let Some(oldest) = spans.pop_front()
+        {
+            (self.start, self.bytes) = (oldest.end, self.bytes.saturating_sub(oldest.bytes()));
+        }
+        self.bytes = self.bytes.saturating_add(span.bytes());
+        spans.push_back(Arc::new(span));
+    }
+
+    /// The keys that have changed after `position`, some perhaps twice. `None` if it does not reach back so far.
+    #[must_use]
+    pub fn since(&self, position: u64) -> Option<impl Iterator<Item = &[u8]>> {
+        let spans = self.spans.iter().rev().take_while(move |span| span.end > position);
+        (position >= self.start).then(|| spans.flat_map(|span| &span.keys).map(Vec::as_slice))
+    }
+
+    /// Whether it is certain that no key of `reads` has changed after `position`.
+    #[must_use]
+    pub fn is_unchanged(&self, position: u64, reads: &ReadSet) -> bool {
+        self.since(position).is_some_and(|mut keys| !keys.any(|key| reads.contains(key)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn read_set_is_the_union_of_its_ranges() {
+        let ranges = [(7, 7), (1, 4), (2, 3), (4, 5), (7, 7)].map(|(first, last)| (vec![first], vec![last]));
+        let reads = ReadSet::new(ranges.to_vec());
+        assert_eq!((0..9).filter(|key| reads.contains(&[*key])).collect::<Vec<u8>>(), [1, 2, 3, 4, 5, 7]);
+        assert!(!reads.is_volatile() && ReadSet::new([&ranges[..], &[VOLATILE]].concat()).is_volatile());
+    }
+
+    #[test]
+    fn what_is_forgotten_counts_as_changed() {
+        let (mut journal, reads) = (Journal::after(5), ReadSet::new(vec![(vec![1], vec![1])]));
+        assert_eq!([4, 5].map(|position| journal.is_unchanged(position, &reads)), [false, true]);
+        journal.push(7, vec![vec![1]]);
+        journal.push(8, vec![vec![2; JOURNAL_BYTES_MAX]]);
+        assert_eq!([5, 6, 7].map(|position| journal.is_unchanged(position, &reads)), [false, false, true]);
+        journal.push(9, Vec::new());
+        assert_eq!([7, 8, 9].map(|position| journal.is_unchanged(position, &reads)), [false, true, true]);
+    }
+}

@@ -1,0 +1,188 @@
+//! The queue between the source of a subscription's events and its connection.
+//!
+//! Events wait in order. Of a getter's answers only the newest waits, and all its watchers share it.
+
+use crate::error::RpcError;
+use crate::memory::{Charge, Share};
+use crate::schema::Event;
+use std::collections::VecDeque;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::task::Waker;
+use tokio::sync::Notify;
+
+/// An answer of a watched getter.
+#[derive(Debug)]
+pub struct Version {
+    /// Counts the answers of its watch.
+    pub number: u64,
+    /// The answer.
+    pub outcome: Result<Vec<u8>, RpcError>,
+    /// Turns the answer with the previous number into this one.
+    pub patch: Option<Vec<u8>>,
+}
+
+/// What a connection sends next for a subscription.
+#[derive(Debug)]
+pub enum Delivery {
+    /// An event, with the memory held for it.
+    Event(Event, Charge),
+    /// The answer at an ordinal.
+    Answer(u64, Arc<Version>),
+    /// The reason of [`EventSink::end`], or `finished` if all sinks were dropped.
+    End(&'static str),
+}
+
+/// The sending end of a subscription. Its queue is bounded in events and bytes, and sending never blocks. A subscriber
+/// that falls behind is told so and loses the subscription.
+#[derive(Clone, Debug)]
+pub struct EventSink(Arc<Sender>);
+
+/// The receiving end. Dropping it ends the subscription.
+#[derive(Debug)]
+pub struct EventSource(Arc<Queue>);
+
+#[derive(Debug)]
+struct Sender {
+    queue: Arc<Queue>,
+    memory: Share,
+}
+
+#[derive(Debug)]
+struct Queue {
+    state: Mutex<State>,
+    capacity: usize,
+    /// Signals that a full queue has room again, or has ended.
+    senders: Notify,
+}
+
+#[derive(Debug, Default)]
+struct State {
+    events: VecDeque<(Event, Charge)>,
+    answer: Option<(u64, Arc<Version>)>,
+    end: Option<&'static str>,
+    receiver: Option<Waker>,
+}
+
+impl Queue {
+    fn lock(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Changes the state and wakes the receiver, unless the subscription has ended. Returns whether it goes on.
+    fn update(&self, change: impl FnOnce(&mut State)) -> bool {
+        let mut state = self.lock();
+        if state.end.is_some() {
+            return false;
+        }
+        change(&mut state);
+        let (receiver, is_open) = (state.receiver.take(), state.end.is_none());
+        drop(state);
+        if let Some(receiver) = receiver {
+            receiver.wake();
+        }
+        if !is_open {
+            self.senders.notify_waiters();
+        }
+        is_open
+    }
+
+    fn end(&self, reason: &'static str) {
+        // Nobody would be charged for the answer any more.
+        self.update(|state| (state.end, state.answer) = (Some(reason), None));
+    }
+
+    async fn until(&self, holds: impl Fn(&State) -> bool) {
+        loop {
+            let changed = self.senders.notified();
+            if holds(&self.lock()) {
+                return;
+            }
+            changed.await;
+        }
+    }
+}
+
+impl EventSink {
+    /// A queue for at most `capacity` events, and as many bytes as `memory` permits.
+    pub fn new(capacity: usize, memory: Share) -> (EventSink, EventSource) {
+        let queue = Arc::new(Queue { state: Mutex::default(), capacity: capacity.max(1), senders: Notify::new() });
+        (EventSink(Arc::new(Sender { queue: queue.clone(), memory })), EventSource(queue))
+    }
+
+    /// Queues an event. Returns `false` if the subscription has ended (unsubscribed, disconnected or queue full): then
+    /// drop the sink.
+    #[must_use]
+    pub fn send(&self, event: Event) -> bool {
+        let Some(charge) = self.hold(event.bytes()) else { return false };
+        self.0.queue.update(|state| match state.events.len() < self.0.queue.capacity {
+            true => state.events.push_back((event, charge)),
+            false => state.end = Some("slow_reader"),
+        })
+    }
+
+    /// The same, but waits for space in the queue: for events that can be read again and must not be lost. Use one task
+    /// per sink.
+    pub async fn send_in_turn(&self, event: Event) -> bool {
+        self.0.queue.until(|state| state.events.len() < self.0.queue.capacity || state.end.is_some()).await;
+        self.send(event)
+    }
+
+    /// Sends an answer in place of one that still waits.
+    pub fn send_answer(&self, ordinal: u64, version: Arc<Version>) {
+        self.0.queue.update(|state| state.answer = Some((ordinal, version)));
+    }
+
+    /// Counts `bytes` that are kept for the subscription as memory of its connection. Ends the subscription if that has no more.
+    #[must_use]
+    pub fn hold(&self, bytes: usize) -> Option<Charge> {
+        self.0.memory.take(bytes).inspect_err(|_| self.end("slow_reader")).ok()
+    }
+
+    /// Ends the subscription after the queued events. The first reason counts.
+    pub fn end(&self, reason: &'static str) {
+        self.0.queue.end(reason);
+    }
+
+    /// Returns when the subscription has ended.
+    pub async fn closed(&self) {
+        self.0.queue.until(|state| state.end.is_some()).await;
+    }
+
+    /// Whether the subscription has ended.
+    #[must_use]
+    pub fn is_closed(&self) -> bool {
+        self.0.queue.lock().end.is_some()
+    }
+}
+
+impl EventSource {
+    /// Takes what comes next. If there is nothing, `waker` is woken once when there is.
+    pub fn take(&self, waker: &Waker) -> Option<Delivery> {
+        let mut state = self.0.lock();
+        if state.events.len() == self.0.capacity {
+            self.0.senders.notify_waiters();
+        }
+        if let Some((event, charge)) = state.events.pop_front() {
+            return Some(Delivery::Event(event, charge));
+        }
+        if let Some((ordinal, version)) = state.answer.take() {
+            return Some(Delivery::Answer(ordinal, version));
+        }
+        state.events.shrink_to_fit();
+        state.receiver = state.end.is_none().then(|| waker.clone());
+        state.end.map(Delivery::End)
+    }
+}
+
+impl Drop for Sender {
+    fn drop(&mut self) {
+        self.queue.end("finished");
+    }
+}
+
+impl Drop for EventSource {
+    fn drop(&mut self) {
+        *self.0.lock() = State { end: Some("finished"), ..State::default() };
+        self.0.senders.notify_waiters();
+    }
+}

@@ -1,0 +1,206 @@
+//! Turns the bytes of a WebSocket into messages and back (RFC 6455, section 5).
+//!
+//! The library only parses and writes the headers. Its own reader reserves the announced length of a message without asking, and its
+//! buffers never shrink, so a stranger could take megabytes with each of 10,000 connections. Here a message is charged to its connection
+//! before it is stored, and an idle connection has no buffer.
+
+use smt_api::error::RpcError;
+use smt_api::memory::{Charge, Share};
+use std::io::Cursor;
+use tokio_tungstenite::tungstenite::protocol::frame::FrameHeader;
+pub(super) use tokio_tungstenite::tungstenite::protocol::frame::coding::{CloseCode, Control, Data, OpCode};
+
+/// Longest payload of a control frame.
+const CONTROL_BYTES_MAX: usize = 125;
+
+/// A text or binary message, or why there was no memory for it.
+type Message = Result<(Vec<u8>, Charge), RpcError>;
+
+/// What a client has sent.
+#[derive(Debug)]
+pub(super) enum Received {
+    Message(Message),
+    Ping(Vec<u8>),
+    Pong,
+}
+
+/// The reading half of a WebSocket.
+pub(super) struct Decoder {
+    memory: Share,
+    bytes_max: usize,
+    input: Vec<u8>,
+    /// Bytes of `input` that are decoded.
+    consumed: usize,
+    frame: Option<Frame>,
+    /// The message that has begun, and the length of its frames so far.
+    message: Option<(Message, usize)>,
+}
+
+/// A frame whose header has arrived.
+struct Frame {
+    opcode: OpCode,
+    is_final: bool,
+    /// Rotated so that it fits the next byte.
+    mask: [u8; 4],
+    missing: usize,
+}
+
+impl Decoder {
+    pub(super) fn new(memory: Share, bytes_max: usize) -> Decoder {
+        Decoder { memory, bytes_max, input: Vec::new(), consumed: 0, frame: None, message: None }
+    }
+
+    /// Adds bytes from the socket.
+    pub(super) fn feed(&mut self, bytes: &[u8]) {
+        self.input.extend_from_slice(bytes);
+    }
+
+    /// Bytes that the present frame still lacks.
+    pub(super) fn missing(&self) -> usize {
+        self.frame.as_ref().map_or(0, |frame| frame.missing)
+    }
+
+    /// The next message; `None` if more bytes are needed.
+    ///
+    /// # Errors
+    /// The code with which to close the connection.
+    pub(super) fn decode(&mut self) -> Result<Option<Received>, CloseCode> {
+        while let Some(mut frame) = self.next_frame()? {
+            let (rest, mut control) = (self.input.get(self.consumed..).unwrap_or_default(), Vec::new());
+            let (part, to) = match (frame.opcode, rest.get(..frame.missing), &mut self.message) {
+                (OpCode::Control(_), all, _) => (all.unwrap_or_default(), Some(&mut control)),
+                (_, all, Some((Ok((bytes, _)), _))) => (all.unwrap_or(rest), Some(bytes)),
+                (_, all, _) => (all.unwrap_or(rest), None),
+            };
+            if let Some(to) = to {
+                unmask(part, &mut frame.mask, to);
+            }
+            self.consumed = self.consumed.saturating_add(part.len());
+            frame.missing = frame.missing.saturating_sub(part.len());
+            if frame.missing > 0 {
+                self.frame = Some(frame);
+                break;
+            }
+            return match frame.opcode {
+                OpCode::Control(Control::Ping) => Ok(Some(Received::Ping(control))),
+                OpCode::Control(Control::Pong) => Ok(Some(Received::Pong)),
+                OpCode::Control(_) => Err(CloseCode::Normal),
+                OpCode::Data(_) if frame.is_final => Ok(self.message.take().map(|(whole, _)| Received::Message(whole))),
+                OpCode::Data(_) => continue,
+            };
+        }
+        self.input = self.input.get(std::mem::take(&mut self.consumed)..).unwrap_or_default().to_vec();
+        Ok(None)
+    }
+
+    /// The frame that has begun, or else the next one.
+    fn next_frame(&mut self) -> Result<Option<Frame>, CloseCode> {
+        if self.frame.is_some() {
+            return Ok(self.frame.take());
+        }
+        let mut rest = Cursor::new(self.input.get(self.consumed..).unwrap_or_default());
+        let Some((header, length)) = FrameHeader::parse(&mut rest).map_err(|_| CloseCode::Protocol)? else {
+            return Ok(None);
+        };
+        let [header_bytes, missing] = [rest.position(), length].map(|n| usize::try_from(n).unwrap_or(usize::MAX));
+        self.consumed = self.consumed.saturating_add(header_bytes);
+        let FrameHeader { is_final, rsv1: false, rsv2: false, rsv3: false, opcode, mask: Some(mask) } = header else {
+            return Err(CloseCode::Protocol);
+        };
+        match (opcode, &self.message) {
+            (OpCode::Control(_), _) if is_final && missing <= CONTROL_BYTES_MAX => {}
+            (OpCode::Data(Data::Text | Data::Binary), None) | (OpCode::Data(Data::Continue), Some(_)) => {
+                self.reserve(missing)?;
+            }
+            _ => return Err(CloseCode::Protocol),
+        }
+        Ok(Some(Frame { opcode, is_final, mask, missing }))
+    }
+
+    /// Makes room for a frame in the message.
+    fn reserve(&mut self, more: usize) -> Result<(), CloseCode> {
+        let (begun, length) = self.message.take().unzip();
+        let length = length.unwrap_or(0).saturating_add(more);
+        if length > self.bytes_max {
+            return Err(CloseCode::Size);
+        }
+        let message = match begun {
+            None => self.memory.take(length).map(|charge| (Vec::with_capacity(length), charge)),
+            Some(Ok((mut bytes, charge))) if length > bytes.capacity() => {
+                drop(charge);
+                bytes.reserve(more);
+                self.memory.take(bytes.capacity()).map(|charge| (bytes, charge))
+            }
+            Some(message) => message,
+        };
+        self.message = Some((message, length));
+        Ok(())
+    }
+}
+
+fn unmask(part: &[u8], mask: &mut [u8; 4], to: &mut Vec<u8>) {
+    let start = to.len();
+    to.extend_from_slice(part);
+    let (words, tail) = to.split_at_mut(start).1.as_chunks_mut();
+    for word in words {
+        *word = (u32::from_ne_bytes(*word) ^ u32::from_ne_bytes(*mask)).to_ne_bytes();
+    }
+    tail.iter_mut().zip(*mask).for_each(|(byte, mask)| *byte ^= mask);
+    mask.rotate_left(tail.len());
+}
+
+/// Appends a message of the server.
+pub(super) fn encode(opcode: OpCode, payload: &[u8], to: &mut Vec<u8>) {
+    let (header, length) = (FrameHeader { opcode, ..FrameHeader::default() }, payload.len() as u64);
+    to.reserve(header.len(length).saturating_add(payload.len()));
+    header.format(length, to).expect("a vector accepts all bytes");
+    to.extend_from_slice(payload);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use smt_api::memory::Memory;
+
+    fn frame(first: u8, payload: &[u8]) -> Vec<u8> {
+        let mask = [0x37, 0xfa, 0x21, 0x3d];
+        let masked = payload.iter().zip(mask.iter().cycle()).map(|(byte, mask)| byte ^ mask);
+        [first, 0x80 | payload.len() as u8].into_iter().chain(mask).chain(masked).collect()
+    }
+
+    /// There is memory for 50 bytes, and a message may have 100.
+    fn decoded(bytes: &[u8], step: usize) -> Result<Vec<String>, CloseCode> {
+        let (mut decoder, mut all) = (Decoder::new(Share::of(&Memory::new(80, 1)), 100), Vec::new());
+        for part in bytes.chunks(step) {
+            decoder.feed(part);
+            while let Some(received) = decoder.decode()? {
+                all.push(match received {
+                    Received::Message(Ok((bytes, _))) | Received::Ping(bytes) => String::from_utf8(bytes).unwrap(),
+                    Received::Message(Err(error)) => error.kind.to_string(),
+                    Received::Pong => "pong".to_owned(),
+                });
+            }
+        }
+        assert_eq!(decoder.input.capacity(), 0);
+        Ok(all)
+    }
+
+    #[test]
+    fn fragments_and_pings_are_decoded_wherever_the_bytes_are_split() {
+        let fragmented = [frame(0x01, b"Hello"), frame(0x89, b"ping"), frame(0x00, b""), frame(0x80, b", world")];
+        let bytes = [fragmented.concat(), frame(0x82, &[0; 99]), frame(0x8a, b""), frame(0x81, b"end")].concat();
+        for step in 1..=bytes.len() {
+            assert_eq!(decoded(&bytes, step).unwrap(), ["ping", "Hello, world", "overloaded", "pong", "end"]);
+        }
+    }
+
+    #[test]
+    fn violations_close_the_connection() {
+        let (unmasked, nested) = (vec![0x81, 0], frame(0x01, b"a").repeat(2));
+        for bytes in [unmasked, nested, frame(0x80, b""), frame(0xc1, b""), frame(0x09, b""), frame(0x8b, b"")] {
+            assert_eq!(decoded(&bytes, 1), Err(CloseCode::Protocol), "{bytes:?}");
+        }
+        assert_eq!(decoded(&[frame(0x01, &[0; 60]), frame(0x80, &[0; 41])].concat(), 1), Err(CloseCode::Size));
+        assert_eq!(decoded(&[&[0x81], &[0xff; 13][..]].concat(), 1), Err(CloseCode::Size));
+    }
+}

@@ -1,0 +1,104 @@
+//! Recent answers of getters.
+//!
+//! Writes do not touch the cache. Instead, a reader checks in the journal of its own state that nothing has changed which the getter read.
+//! So it gets exactly the answer that running the getter would give.
+
+use super::{Query, lock};
+use smt_ledger::objects::{Journal, Queried};
+use std::collections::HashMap;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
+
+/// When the young generation has so many bytes, it replaces the old one.
+const GENERATION_BYTES: usize = 8 << 20;
+
+/// The memory of an entry beside arguments, answer and keys, about.
+const ENTRY_BYTES: usize = 384;
+
+#[derive(Default)]
+pub(crate) struct Cache(Mutex<Generations>);
+
+#[derive(Default)]
+struct Generations {
+    young: HashMap<Arc<Query>, Arc<Entry>>,
+    young_bytes: usize,
+    runs: usize,
+    old: HashMap<Arc<Query>, Arc<Entry>>,
+}
+
+struct Entry {
+    queried: Arc<Queried>,
+    /// The newest position of the log at which the answer is known to hold.
+    position: AtomicU64,
+    bytes: usize,
+}
+
+impl Cache {
+    /// The answer at the end of `journal`, if looking at `keys_max` changed keys is enough to know it.
+    pub(crate) fn get(&self, query: &Query, journal: &Journal, keys_max: usize) -> Option<Arc<Queried>> {
+        let entry = {
+            let generations = lock(&self.0);
+            generations.young.get(query).or_else(|| generations.old.get(query))?.clone()
+        };
+        let position = entry.position.load(Ordering::Relaxed);
+        let mut changed = journal.since(position).filter(|_| position <= journal.end())?.enumerate();
+        if changed.any(|(count, key)| count >= keys_max || entry.queried.reads.contains(key)) {
+            return None;
+        }
+        entry.position.fetch_max(journal.end(), Ordering::Relaxed);
+        Some(entry.queried.clone())
+    }
+
+    /// How often getters have run.
+    pub(crate) fn runs(&self) -> usize {
+        lock(&self.0).runs
+    }
+
+    /// Remembers the answer of a run at a position of the log.
+    pub(crate) fn insert(&self, query: Arc<Query>, position: u64, queried: Arc<Queried>) {
+        let Generations { young, young_bytes, old, runs } = &mut *lock(&self.0);
+        *runs = runs.wrapping_add(1);
+        if queried.reads.is_volatile() {
+            return;
+        }
+        let bytes = queried.bytes().saturating_add(query.arguments.len()).saturating_add(ENTRY_BYTES);
+        let replaced = young.insert(query, Arc::new(Entry { queried, position: position.into(), bytes }));
+        *young_bytes = young_bytes.saturating_add(bytes).saturating_sub(replaced.map_or(0, |entry| entry.bytes));
+        if *young_bytes > GENERATION_BYTES {
+            (*old, *young_bytes) = (std::mem::take(young), 0);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use smt_ledger::objects::ReadSet;
+
+    fn insert(cache: &Cache, method: u32) -> Arc<Query> {
+        let query = Arc::new(Query { object: smt_types::Address::default(), method, arguments: Vec::new() });
+        let queried = Queried { outcome: Ok(vec![0; 1 << 20]), fuel: 0, reads: ReadSet::new(vec![(vec![1], vec![2])]) };
+        cache.insert(query.clone(), 5, Arc::new(queried));
+        query
+    }
+
+    #[test]
+    fn answer_is_served_only_for_states_in_which_it_is_known_to_hold() {
+        let (cache, mut journal) = (Cache::default(), Journal::after(5));
+        let query = insert(&cache, 1);
+        let hits = |journal: &Journal, keys_max| cache.get(&query, journal, keys_max).is_some();
+        assert_eq!([4, 5, 6].map(|position| hits(&Journal::after(position), 9)), [false, true, false]);
+        journal.push(6, vec![vec![3]]);
+        assert_eq!([0, 1, 0].map(|keys_max| hits(&journal, keys_max)), [false, true, true]);
+        journal.push(7, vec![vec![1, 0]]);
+        assert!(!hits(&journal, 9));
+    }
+
+    #[test]
+    fn memory_is_bounded() {
+        let cache = Cache::default();
+        let queries: Vec<_> = (0..40).map(|method| insert(&cache, method)).collect();
+        let kept = queries.iter().filter_map(|query| cache.get(query, &Journal::after(5), 0)).count();
+        assert!((8..=16).contains(&kept), "{kept}");
+    }
+}

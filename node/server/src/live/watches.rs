@@ -1,0 +1,132 @@
+//! The watchers of each getter and its arguments.
+//!
+//! They share one [`Watch`], whose memory is charged to the oldest of them that can afford it.
+
+use super::{Query, lock};
+use smt_api::memory::Charge;
+use smt_api::subscription::{EventSink, Version};
+use std::collections::{BTreeMap, HashMap};
+use std::ops::Range;
+use std::sync::{Arc, Mutex};
+use tokio::sync::Notify;
+use tokio_util::sync::CancellationToken;
+
+#[derive(Default)]
+pub(crate) struct Watches(Mutex<HashMap<Arc<Query>, Arc<Watch>>>);
+
+/// A getter that is watched.
+pub(crate) struct Watch {
+    pub(crate) query: Arc<Query>,
+    /// Signals a new watcher.
+    pub(crate) joined: Notify,
+    /// Cancelled when the last watcher has left, or the getter can no longer be followed.
+    pub(crate) ended: CancellationToken,
+    watchers: Mutex<Watchers>,
+}
+
+#[derive(Default)]
+struct Watchers {
+    /// Numbered in the order in which they have joined.
+    sinks: BTreeMap<u64, EventSink>,
+    issued: u64,
+    payer: Option<(u64, Charge)>,
+}
+
+/// Dropping it leaves the watch.
+pub(crate) struct Watcher<'a> {
+    watches: &'a Watches,
+    pub(crate) watch: Arc<Watch>,
+    number: u64,
+}
+
+impl Watches {
+    pub(crate) fn join(&self, query: Query, sink: EventSink) -> Watcher<'_> {
+        let mut table = lock(&self.0);
+        let watch = table.get(&query).filter(|watch| !watch.ended.is_cancelled()).cloned().unwrap_or_else(|| {
+            let (joined, ended, watchers) = Default::default();
+            let watch = Arc::new(Watch { query: Arc::new(query), joined, ended, watchers });
+            table.insert(watch.query.clone(), watch.clone());
+            watch
+        });
+        let mut watchers = lock(&watch.watchers);
+        let number = watchers.issued;
+        watchers.issued = number.saturating_add(1);
+        watchers.sinks.insert(number, sink);
+        if number > 0 {
+            watch.joined.notify_one();
+        }
+        Watcher { watches: self, watch: watch.clone(), number }
+    }
+}
+
+impl Watchers {
+    fn charge(&mut self, bytes: usize) {
+        self.payer = None;
+        self.payer = self.sinks.iter().find_map(|(number, sink)| Some((*number, sink.hold(bytes)?)));
+    }
+}
+
+impl Watch {
+    /// The number that the next watcher gets.
+    pub(crate) fn issued(&self) -> u64 {
+        lock(&self.watchers).issued
+    }
+
+    /// Sets the memory that the watch takes. Watchers that cannot afford it in their turn lose their subscription.
+    pub(crate) fn charge(&self, bytes: usize) {
+        lock(&self.watchers).charge(bytes);
+    }
+
+    /// Sends an answer to the watchers with these numbers.
+    pub(crate) fn send(&self, to: Range<u64>, ordinal: u64, version: &Arc<Version>) {
+        lock(&self.watchers).sinks.range(to).for_each(|(_, sink)| sink.send_answer(ordinal, version.clone()));
+    }
+}
+
+impl Watcher<'_> {
+    /// Whether it has created the watch, and so has to start the task that runs the getter.
+    pub(crate) fn is_first(&self) -> bool {
+        self.number == 0
+    }
+}
+
+impl Drop for Watcher<'_> {
+    fn drop(&mut self) {
+        let (mut table, mut watchers) = (lock(&self.watches.0), lock(&self.watch.watchers));
+        watchers.sinks.remove(&self.number);
+        if let Some(bytes) =
+            watchers.payer.take_if(|(payer, _)| *payer == self.number).map(|(_, charge)| charge.bytes())
+        {
+            watchers.charge(bytes);
+        }
+        if watchers.sinks.is_empty() {
+            self.watch.ended.cancel();
+            // A watch that has failed may have a successor already.
+            if table.get(&self.watch.query).is_some_and(|listed| Arc::ptr_eq(listed, &self.watch)) {
+                table.remove(&self.watch.query);
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use smt_api::memory::{Memory, Share};
+
+    #[test]
+    fn watch_is_charged_once_until_its_last_watcher_leaves() {
+        let (watches, memory) = (Watches::default(), Memory::new(1 << 20, 4));
+        let [first, second] = [(); 2].map(|()| {
+            let (sink, source) = EventSink::new(1, Share::of(&memory));
+            (watches.join(Query { object: smt_types::Address::default(), method: 1, arguments: vec![] }, sink), source)
+        });
+        assert!(first.0.is_first() && !second.0.is_first());
+        let watch = first.0.watch.clone();
+        watch.charge(1_000);
+        drop(first);
+        assert_eq!((memory.used(), watch.ended.is_cancelled()), (1_000, false));
+        drop(second);
+        assert_eq!((memory.used(), watch.ended.is_cancelled(), lock(&watches.0).len()), (0, true, 0));
+    }
+}
