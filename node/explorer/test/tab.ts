@@ -18,7 +18,7 @@ export async function open(url: string, use: (tab: Page) => Promise<void>, alter
       });
       await tab.routeWebSocket(/./, (socket) => {
         const node = socket.connectToServer();
-        node.onMessage((message) => socket.send(alter(String(message))));
+        node.onMessage((message) => socket.send(typeof message === "string" ? alter(message) : message));
       });
     }
     await tab.goto(url);

@@ -5,9 +5,11 @@ use super::session::{Known, Session, method, usage};
 use super::values::{self, text};
 use serde_json::{Value, json};
 use smt_api::methods;
-use smt_api::schema::{OperationRecord, OperationsQuery, ReplayQuery, Touched};
+use smt_api::schema::{AnswerEvent, OperationRecord, OperationsQuery, ReplayQuery, Touched};
 use smt_api::wire::{AddressText, Decimal};
 use smt_base::output::{self, Failure, Report, one_line, say};
+use smt_client::Connection;
+use smt_client::blocking::block_on;
 use smt_ledger::objects::{FieldKind, MethodKind, Named, Plain, Type};
 use std::time::Duration;
 
@@ -37,6 +39,14 @@ impl Outage {
     }
 }
 
+/// The events of a subscription until it ends for whatever reason. The caller then sends a plain request, which reports the cause, and which
+/// also works if the endpoint offers no WebSocket.
+fn events(session: &Session, topic: &Value) -> impl Iterator<Item = AnswerEvent> + use<> {
+    let url = session.remote.url().ok();
+    let mut events = block_on(async { Connection::new(url).ok()?.subscribe(topic).await.ok() });
+    std::iter::from_fn(move || serde_json::from_value(block_on(events.as_mut()?.next())?.ok()?).ok())
+}
+
 pub(super) fn watch(session: &Session, flags: &Watch, as_json: bool) -> Result<Report, Failure> {
     let object = session.find(&flags.object)?;
     let method = method(&object.description, &flags.method)?;
@@ -44,14 +54,21 @@ pub(super) fn watch(session: &Session, flags: &Watch, as_json: bool) -> Result<R
         return Err(usage(format!("{} changes the object: only methods that read can be watched", method.name)));
     }
     let arguments = values::arguments(method, &flags.arguments, session.hrp).map_err(usage)?;
+    let (address, encoded) = (session.show(&object.address), hex::encode(&arguments));
+    let topic =
+        json!({ "topic": "answer", "address": address, "method": method.id, "arguments": encoded, "patches": true });
     let (mut last, mut outage) = (None, Outage::default());
     loop {
         match session.ask(&object, method, arguments.clone(), false) {
-            Ok(answer) => {
+            Ok(first) => {
                 outage.end();
-                if last.as_ref() != Some(&answer) {
-                    print(&if as_json { answer.to_string() } else { text(&method.returns, &answer) })?;
-                    last = Some(answer);
+                let later = std::iter::once_with(|| events(session, &topic)).flatten();
+                let later = later.map_while(|event| Some(values::read(&method.returns, &event.answer?.0, session.hrp)));
+                for answer in std::iter::once(first).chain(later) {
+                    if last.as_ref() != Some(&answer) {
+                        print(&if as_json { answer.to_string() } else { text(&method.returns, &answer) })?;
+                        last = Some(answer);
+                    }
                 }
             }
             Err(failure) if failure.exit == smt_base::output::Exit::Unfinished => outage.begin(&failure.message),

@@ -17,9 +17,9 @@ pub(super) const SDK: [(&str, &str); 14] = files!("../../../sdk/object/", "":
 );
 
 /// The libraries that clients stand on.
-const PYTHON: [(&str, &str); 29] = files!("../../../sdk/python/smt_client/", "smt_client/":
+const PYTHON: [(&str, &str); 30] = files!("../../../sdk/python/smt_client/", "smt_client/":
     "__init__.py" "background.py" "blocking.py" "calls.py" "channel.py" "codec.py" "committee.py" "connection.py" "endpoints.py"
-    "error.py" "evidence.py" "form.py" "history.py" "journal.py" "key.py" "locks.py" "network.py" "object.py" "operation.py"
+    "error.py" "evidence.py" "form.py" "history.py" "journal.py" "key.py" "locks.py" "network.py" "object.py" "operation.py" "patch.py"
     "payment.py" "poseidon.py" "proofs.py" "py.typed" "registry.py" "reply.py" "requirements.txt" "sender.py" "stream.py" "wallet.py"
 );
 const TYPESCRIPT: [(&str, &str); 3] = [

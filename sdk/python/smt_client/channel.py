@@ -17,6 +17,7 @@ from websockets.asyncio.client import ClientConnection, connect
 from websockets.exceptions import WebSocketException
 
 from .error import SmtError, bad_reply, invalid
+from .patch import apply_patch, read_frame
 from .reply import Reply
 
 OPEN_SECONDS = 5
@@ -28,6 +29,8 @@ WAIT_MS, WAIT_MS_MAX = 5000, 60_000
 MESSAGE_BYTES_MAX = 16 << 20
 #: A subscription whose reader is further behind ends, and is made again once the reader has caught up.
 BACKLOG_BYTES_MAX = 1 << 20
+#: The size of an event beside its answer, about.
+EVENT_BYTES = 256
 
 
 class Subscription:
@@ -37,6 +40,8 @@ class Subscription:
         self.id: str | None = None
         #: Why no more events come: the channel's error, or the node's word in `closed`.
         self.ended: SmtError | str | None = None
+        #: The answer to which the next patch applies.
+        self.answer = b""
         self._events: collections.deque[tuple[Reply, int]] = collections.deque()
         self._bytes = 0
         self._news = asyncio.Event()
@@ -171,6 +176,8 @@ class Channel:
         self.fail(SmtError("disconnected", f"the connection to {self._name} is lost", True))
 
     def _receive(self, text: str | bytes) -> None:
+        if isinstance(text, bytes):
+            return self._patch(*read_frame(text))
         try:
             message = Reply(json.loads(text))
         except (ValueError, RecursionError):
@@ -195,6 +202,13 @@ class Channel:
         subscription.id, self._subscriptions[id] = id, subscription
         if subscription.ended:
             self.unsubscribe(subscription)
+
+    def _patch(self, id: str, ordinal: str, patch: bytes) -> None:
+        if subscription := self._subscriptions.get(id):
+            subscription.answer = apply_patch(subscription.answer, patch)
+            event = {"ordinal": ordinal, "answer": subscription.answer.hex()}
+            # What counts is the size in memory, because a short patch can make a long answer.
+            self._notify(Reply({"subscription": id, "event": event}), len(event["answer"]) + EVENT_BYTES)
 
     def _notify(self, news: Reply, size: int) -> None:
         # Events may still come after `smt_unsubscribe`.

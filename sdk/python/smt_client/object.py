@@ -185,7 +185,7 @@ class AsyncAnswer(Generic[_T]):
                 with contextlib.suppress(SmtError):
                     await self._read_once(True)
             oldest, is_stale = self._calls.newest(self._address), False
-            return {**self._request, "topic": "answer", "address": self._address}
+            return {**self._request, "topic": "answer", "address": self._address, "patches": True}
 
         def read(event: Reply) -> bytes | SmtError:
             nonlocal is_stale

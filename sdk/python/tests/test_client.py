@@ -149,7 +149,7 @@ class Asyncio(unittest.IsolatedAsyncioTestCase):
 
         async def answer(node):
             async for text in node:
-                if json.loads(text).get("id") in hidden:
+                if isinstance(text, str) and json.loads(text).get("id") in hidden:
                     self.arrived.set()
                 else:
                     await client.send(text)

@@ -223,8 +223,7 @@ impl Topic for Answers {
 
     fn start(&self) -> (Value, u64) {
         let Answers { of, method, arguments } = self;
-        let params =
-            json!({ "topic": "answer", "address": of.address.to_string(), "method": method, "arguments": arguments });
+        let params = json!({ "topic": "answer", "address": of.address.to_string(), "method": method, "arguments": arguments, "patches": true });
         (params, of.shared.newest())
     }
 

@@ -9,6 +9,7 @@ use crate::{Error, Result, lock};
 use futures::{SinkExt as _, StreamExt as _};
 use rustls_platform_verifier::BuilderVerifierExt as _;
 use serde_json::{Value, json};
+use smt_types::patch::{self, Frame};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -37,6 +38,8 @@ const CALLS_MAX: usize = 200;
 const MESSAGE_BYTES_MAX: usize = 16 << 20;
 /// Most bytes of events that wait for one reader.
 const INBOX_BYTES_MAX: u32 = 2 << 20;
+/// The size of an event beside its answer, about.
+const EVENT_BYTES: usize = 256;
 /// Longest id of a subscription.
 const SUBSCRIPTION_BYTES_MAX: usize = 256;
 
@@ -85,6 +88,8 @@ struct Pending {
 struct Inbox {
     events: mpsc::UnboundedSender<Result<Queued>>,
     room: Arc<Semaphore>,
+    /// The answer to which the next patch applies.
+    answer: Vec<u8>,
 }
 
 impl Socket {
@@ -110,7 +115,8 @@ impl Socket {
 
     pub(crate) async fn subscribe(&self, params: &Value) -> Result<Subscription> {
         let (sender, events) = mpsc::unbounded_channel();
-        let inbox = Inbox { events: sender, room: Arc::new(Semaphore::new(INBOX_BYTES_MAX as usize)) };
+        let inbox =
+            Inbox { events: sender, room: Arc::new(Semaphore::new(INBOX_BYTES_MAX as usize)), answer: Vec::new() };
         let id = field(&self.exchange("smt_subscribe", params, Some(inbox)).await?, "subscription")?;
         Ok(Subscription { state: self.state.clone(), id, events })
     }
@@ -196,6 +202,19 @@ impl State {
         Ok(())
     }
 
+    /// Takes a binary message, and delivers it like an event with the whole answer. An error ends the socket.
+    fn receive_patch(&mut self, bytes: &[u8]) -> Result<()> {
+        let malformed = || bad_reply("the endpoint has sent a malformed patch");
+        let frame = Frame::parse(bytes).ok_or_else(malformed)?;
+        let id = frame.subscription.to_string();
+        let Some(inbox) = self.inboxes.get_mut(&id) else { return Ok(()) };
+        inbox.answer = patch::apply(&inbox.answer, frame.patch).ok_or_else(malformed)?;
+        // What counts is the size in memory, because a short patch can make a long answer.
+        let size = 2 * inbox.answer.len() + EVENT_BYTES;
+        let event = json!({ "ordinal": frame.ordinal.to_string(), "answer": hex::encode(&inbox.answer) });
+        self.deliver(json!({ "subscription": id, "event": event }), size)
+    }
+
     fn deliver(&mut self, mut news: Value, bytes: usize) -> Result<()> {
         let id: String = field(&news, "subscription")?;
         // Events may be under way when a subscription ends.
@@ -252,8 +271,10 @@ impl Task {
             while let Some(message) = reader.next().await {
                 let (message, mut state) = (message.map_err(lost)?, lock(&self.0));
                 state.heard = Instant::now();
-                if message.is_text() || message.is_binary() {
-                    state.receive(&message.into_data())?;
+                match message {
+                    Message::Text(text) => state.receive(text.as_bytes())?,
+                    Message::Binary(bytes) => state.receive_patch(&bytes)?,
+                    _ => {}
                 }
             }
             Ok(())

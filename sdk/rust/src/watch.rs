@@ -40,6 +40,19 @@ impl<T> Stream for Watch<T> {
     }
 }
 
+impl Connection {
+    /// Makes one attempt at `smt_subscribe`, and returns the events, with patches applied. The first error is the last item.
+    pub async fn subscribe(&self, params: &Value) -> Result<Watch<Value>> {
+        let subscription = self.while_open(async { self.link().await?.socket.subscribe(params).await }).await?;
+        Ok(Watch::new(stream::unfold(Some((self.clone(), subscription)), |open| async {
+            let (connection, mut subscription) = open?;
+            let event = connection.while_open(subscription.next()).await;
+            let goes_on = event.is_ok();
+            Some((event, goes_on.then_some((connection, subscription))))
+        })))
+    }
+}
+
 /// What to subscribe to.
 pub(crate) trait Topic: Send + 'static {
     type Item: Send;

@@ -81,6 +81,7 @@ export class Connection {
         notify(options.status, false);
       },
       notified: (params) => this.#subscriptions.notified(params),
+      patched: (frame) => this.#subscriptions.patched(frame),
       misled: (error) => this.#subscriptions.endAll(error),
     });
     this.#subscriptions = new Subscriptions(this.#link);

@@ -1,6 +1,7 @@
 // The socket of a connection: it picks an endpoint of the right network, matches replies to requests, and replaces a socket that fails.
 // Nothing that an endpoint sends makes a handler throw. A message that no honest node sends counts as a lost socket.
 import { badReply, SmtError } from "./error.js";
+import { type Frame, readFrame } from "./patch.js";
 import { type Deadline } from "./wait.js";
 
 /** What a link reports. Each function is called at once, because a reply and its first notification can come in one turn of the event loop. */
@@ -9,6 +10,7 @@ export interface LinkListener {
   lost(): void;
   /** `params` of `smt_subscription`. */
   notified(params: any): void;
+  patched(frame: Frame): void;
   /** No endpoint belongs to the network. The link keeps trying. */
   misled(error: SmtError): void;
 }
@@ -130,6 +132,7 @@ export class Link {
       return this.#openNext();
     }
     this.#socket = socket;
+    socket.binaryType = "arraybuffer";
     const ifCurrent = (work: (event: any) => void) => (event: unknown) => socket === this.#socket && work(event);
     const lose = ifCurrent((cause) => this.#lose(cause instanceof SmtError ? cause.message : "the socket has failed"));
     this.#after(OPEN_MS, () => lose(undefined));
@@ -217,6 +220,8 @@ export class Link {
   #receive(data: unknown): void {
     const message = parse(data);
     this.#listen();
+    const frame = isObject(data) && readFrame(new Uint8Array(data as ArrayBuffer));
+    if (frame) return this.#listener.patched(frame);
     if (message?.method === "smt_subscription" && isObject(message.params)) return this.#listener.notified(message.params);
     if (!this.#requests.get(message?.id)?.isSent) return this.#lose("it has sent something that answers no request");
     const { done, failed } = this.#take(message.id)!;

@@ -154,7 +154,7 @@ export class SharedObject {
       const doubt = shared(() => this.#readOnce(request, true).catch(() => {}));
       const start = () => {
         oldest = calls.newest(address);
-        return { topic: "answer", address, ...request };
+        return { topic: "answer", address, ...request, patches: true };
       };
       const event = (event: unknown) => {
         const [ordinal, outcome] = [u64Field(event, "ordinal"), readOutcome(event)];

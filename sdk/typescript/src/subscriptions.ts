@@ -1,6 +1,8 @@
 // The subscriptions of a connection. All share its socket, and start anew on the next one.
+import { bytesToHex } from "@noble/hashes/utils.js";
 import { badReply, notify, SmtError } from "./error.js";
 import { closed, type Link } from "./link.js";
+import { applyPatch, type Frame } from "./patch.js";
 import { OUT_OF_DATE, recover } from "./retry.js";
 import { PATIENCE_MS } from "./wait.js";
 
@@ -14,6 +16,8 @@ export interface Topic {
 interface Subscription extends Topic {
   /** The node's name for it, on the present socket. */
   id?: string | undefined;
+  /** The answer to which the next patch applies. */
+  answer?: Uint8Array | undefined;
   /** Changes with each start and stop, so that the reply to an earlier start is recognized. */
   start: number;
   timer?: ReturnType<typeof setTimeout>;
@@ -64,8 +68,22 @@ export class Subscriptions {
     if (!subscription) return;
     if (reason === "finished") return this.#end(subscription, new SmtError("pruned", "the node no longer has what comes next"));
     if (reason !== undefined) return this.#restart(subscription, new SmtError(reason === "behind" ? reason : "ended", "the node has ended the subscription"));
+    this.#deliver(subscription, () => event);
+  }
+
+  /** The topic gets the event that it would have got without patches. */
+  patched({ subscription: id, ordinal, patch }: Frame): void {
+    const subscription = this.#byId.get(id);
+    if (!subscription) return;
+    this.#deliver(subscription, () => {
+      subscription.answer = applyPatch(subscription.answer ?? new Uint8Array(), patch);
+      return { ordinal, answer: bytesToHex(subscription.answer) };
+    });
+  }
+
+  #deliver(subscription: Subscription, read: () => unknown): void {
     try {
-      subscription.event(event);
+      subscription.event(read());
     } catch (error) {
       this.#restart(subscription, error instanceof SmtError && error.retryable ? error : badReply("an event is malformed"));
     }
@@ -111,7 +129,7 @@ export class Subscriptions {
     subscription.start++;
     clearTimeout(subscription.timer);
     if (this.#byId.delete(subscription.id)) this.#unsubscribe(subscription.id!);
-    subscription.id = undefined;
+    subscription.id = subscription.answer = undefined;
   }
 
   #unsubscribe(subscription: string): void {

@@ -6,6 +6,7 @@ import { createServer as createSecureServer } from "node:https";
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { WebSocket, WebSocketServer } from "ws";
 import { digest } from "../src/key.js";
+import { applyPatch, readFrame } from "../src/patch.js";
 import { TLS } from "./runner.js";
 
 /** A JSON-RPC reply without its id. */
@@ -69,6 +70,12 @@ export function readOperation(hex: string) {
   return { id: bytesToHex(digest("smt 2026-12-22 operation", record)), network: record.readUInt32LE(0), arguments: record.toString("hex", 108) };
 }
 
+/** The newest answer of a subscription, and whether the client was told another one. */
+interface Answers {
+  honest: Uint8Array;
+  isForged: boolean;
+}
+
 export class Endpoint {
   /** Everything signed that has arrived here, in hex, whether or not it was passed on. */
   readonly payments = new Set<string>();
@@ -106,6 +113,23 @@ export class Endpoint {
     this.#server.close();
   }
 
+  /** `notify` sees the whole answer. It may change that, or set `patch` in the event. */
+  #passPatch(client: WebSocket, message: Buffer, answers: Map<string, Answers>): void {
+    const { subscription, ordinal, patch } = readFrame(message)!;
+    const before = answers.get(subscription);
+    const honest = applyPatch(before?.honest ?? new Uint8Array(), patch);
+    const params: any = { subscription, topic: "answer", event: { ordinal, answer: bytesToHex(honest) } };
+    const isPassed = this.notify(params);
+    const { event } = params;
+    const isForged = !isPassed || event?.answer !== bytesToHex(honest);
+    answers.set(subscription, { honest, isForged });
+    if (!isPassed) return;
+    if (!event) return client.send(JSON.stringify({ jsonrpc: "2.0", method: "smt_subscription", params }));
+    const hex = (number: string | number, bytes: number) => BigInt(number).toString(16).padStart(2 * bytes, "0");
+    const steps = isForged || before?.isForged ? `01${hex(event.answer.length / 2, 4)}${event.answer}` : bytesToHex(patch);
+    client.send(hexToBytes(hex(subscription, 8) + hex(event.ordinal, 8) + (event.patch ?? steps)));
+  }
+
   #serve(client: WebSocket, url: string): void {
     const node = new WebSocket(url);
     const opened = new Promise((open) => node.on("open", open));
@@ -122,7 +146,9 @@ export class Endpoint {
       const reply = await this.answer({ id, method, params, line, honest });
       if (reply) line.send(JSON.stringify({ jsonrpc: "2.0", id, ...reply }));
     });
-    node.on("message", (data) => {
+    const answers = new Map<string, Answers>();
+    node.on("message", (data, isBinary) => {
+      if (isBinary) return void setImmediate(() => this.lines.has(line) && this.#passPatch(client, data as Buffer, answers));
       const { id, result, error, method, params } = JSON.parse(String(data));
       // A reply passes through promises, and a subscription's first event must not overtake it.
       const pass = () => this.lines.has(line) && this.notify(params) && line.send(JSON.stringify({ jsonrpc: "2.0", method, params }));

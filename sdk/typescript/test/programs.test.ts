@@ -63,7 +63,7 @@ test("a to-do list keeps changes while it is offline, and sends each once and in
     let line: "down" | "deaf" | "up" = "down";
     await ann.routeWebSocket(/./, (socket) => {
       if (line === "down") return socket.close();
-      socket.connectToServer().onMessage((message) => (line === "up" || !message.includes('"answer"')) && socket.send(message));
+      socket.connectToServer().onMessage((message) => (line === "up" || (typeof message === "string" && !message.includes('"answer"'))) && socket.send(message));
     });
     await ann.goto(bob.url());
     await shows(ann, "status", "offline");
