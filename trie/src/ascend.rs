@@ -60,7 +60,10 @@ impl Partition {
     fn block(&self, at: Ref, slot: u8) -> Option<Block> {
         match at.named() {
             Named::Nothing => None,
-            Named::Leaf(number) => Some(self.leaves.get(number).block(slot)),
+            Named::Leaf(number) => {
+                let leaf = self.leaves.get(number);
+                Some(leaf.block(slot, &leaf.content(&self.long)))
+            }
             Named::Node(number) => {
                 let node = self.nodes.get(number);
                 let levels = Levels::new(node, slot, || self.path_below(node, Moments::NOW));

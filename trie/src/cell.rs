@@ -10,8 +10,9 @@
     reason = "arithmetic kernel: depths are below 162, powers are looked up for depths up to 40"
 )]
 
+use crate::values::{ValueRef, Values, padded};
 use bytemuck::{Pod, Zeroable};
-use smt_trie_proof::{Block, Content, Hash, Key, LEADING_TRITS, VALUE_INLINE_MAX, leaf_block};
+use smt_trie_proof::{Block, Content, Hash, Key, LEADING_TRITS, leaf_block};
 
 /// Powers of three up to the number of trits in a head.
 pub(crate) const POWERS: [u64; LEADING_TRITS as usize + 1] = {
@@ -153,77 +154,53 @@ impl NodeCell {
     }
 }
 
-/// A leaf.
+/// Longest value that a leaf's cell holds itself.
+const SHORT_MAX: usize = 16;
+
+/// A leaf: one cache line.
 #[derive(Clone, Copy, Debug, Pod, Zeroable)]
-#[repr(C, align(128))]
+#[repr(C, align(64))]
 pub(crate) struct LeafCell {
-    /// As hashed: the value, or the digest of a long one.
-    pub(crate) content: Content,
     pub(crate) key: Key,
+    /// A short value, or the number of a long one; then zeros.
+    value: [u8; SHORT_MAX],
     pub(crate) sum: u64,
-    /// Where a long value is kept; 0 for a short one.
-    pub(crate) long: u32,
-    _unused: u8,
-    pub(crate) stamp: Stamp,
     /// Length of the value in bytes.
-    pub(crate) value_len: u16,
-    _unused_too: [u8; 14],
+    value_len: u16,
+    pub(crate) stamp: Stamp,
+    _unused: [u8; 3],
 }
 
 impl LeafCell {
-    pub(crate) fn new(key: Key, content: Content, value_len: u16, sum: u64, stamp: Stamp) -> Self {
-        Self { key, content, sum, value_len, stamp, ..Self::zeroed() }
+    /// A long value is put into `long`.
+    #[inline]
+    pub(crate) fn new(key: Key, value: &[u8], sum: u64, stamp: Stamp, long: &mut Values) -> Self {
+        let value_len = u16::try_from(value.len()).expect("an update checks that values are at most 1,024 bytes");
+        let value = if value.len() <= SHORT_MAX { padded(value) } else { padded(&long.put(value).to_le_bytes()) };
+        Self { key, value, sum, value_len, stamp, ..Self::zeroed() }
+    }
+
+    /// Where its value is kept, if that is long.
+    #[inline]
+    pub(crate) fn long(&self) -> Option<ValueRef> {
+        let ([a, b, c, d, ..], len) = (self.value, self.value_len);
+        (usize::from(len) > SHORT_MAX).then_some(ValueRef { number: u32::from_le_bytes([a, b, c, d]), len })
+    }
+
+    #[inline]
+    pub(crate) fn value<'a>(&'a self, long: &'a Values) -> &'a [u8] {
+        self.long().map_or_else(|| &self.value[..self.value_len.into()], |at| long.get(at))
+    }
+
+    /// Its value as it is hashed.
+    #[inline]
+    pub(crate) fn content(&self, long: &Values) -> Content {
+        self.long().map_or_else(|| padded(&self.value), |at| smt_trie_proof::content(long.get(at)))
     }
 
     /// The preimage of its hash in a slot at depth `slot`.
     #[inline]
-    pub(crate) fn block(&self, slot: u8) -> Block {
-        leaf_block(slot, &self.key, &self.content, self.value_len, self.sum)
-    }
-
-    /// The value, if it is short.
-    pub(crate) fn short_value(&self) -> Option<&[u8]> {
-        let len = usize::from(self.value_len);
-        (len <= VALUE_INLINE_MAX).then(|| &self.content[..len])
-    }
-}
-
-/// Values that do not fit their leaf's cell.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct LongValues {
-    values: Vec<Box<[u8]>>,
-    free: Vec<u32>,
-    bytes: usize,
-}
-
-impl LongValues {
-    /// Stores a value and returns its number, from 1 on.
-    pub(crate) fn put(&mut self, value: &[u8]) -> u32 {
-        self.bytes += value.len();
-        if let Some(number) = self.free.pop() {
-            self.values[number as usize - 1] = value.into();
-            return number;
-        }
-        self.values.push(value.into());
-        u32::try_from(self.values.len()).expect("a partition holds fewer than 2^31 leaves")
-    }
-
-    pub(crate) fn get(&self, number: u32) -> &[u8] {
-        &self.values[number as usize - 1]
-    }
-
-    pub(crate) fn free(&mut self, number: u32) {
-        let value = std::mem::take(&mut self.values[number as usize - 1]);
-        self.bytes -= value.len();
-        self.free.push(number);
-    }
-
-    #[cfg(test)]
-    pub(crate) fn is_empty(&self) -> bool {
-        self.bytes == 0 && self.free.len() == self.values.len()
-    }
-
-    pub(crate) fn bytes(&self) -> usize {
-        self.bytes + self.values.capacity() * size_of::<Box<[u8]>>()
+    pub(crate) fn block(&self, slot: u8, content: &Content) -> Block {
+        leaf_block(slot, &self.key, content, self.value_len, self.sum)
     }
 }

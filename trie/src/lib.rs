@@ -12,7 +12,7 @@
 //! # In memory
 //!
 //! Keys are parted by their first trits into partitions, each with arenas of its own: cells of 128
-//! bytes for inner nodes and leaves, named by 32-bit numbers. A batch is sorted once and goes through each
+//! bytes for inner nodes and of 64 for leaves, named by 32-bit numbers. A batch is sorted once and goes through each
 //! partition level by level: down, with the cells of the next level prefetched, and up, with each
 //! level hashed many nodes at a time; partitions are spread over threads. See `update.rs`.
 //!
@@ -35,6 +35,7 @@ mod stream;
 mod top;
 mod trie;
 mod update;
+mod values;
 mod view;
 
 pub use entry::{Entry, Leaf};

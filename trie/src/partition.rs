@@ -13,11 +13,12 @@
 
 mod read;
 
-use crate::cell::{LeafCell, LongValues, Named, NodeCell, Ref, Stamp};
+use crate::cell::{LeafCell, Named, NodeCell, Ref};
 use crate::levels::Levels;
 use crate::past::{Moments, Past};
 use crate::slab::Slab;
-use smt_trie_proof::{EMPTY_HASH, Hash, Key, KeyPath, LEADING_TRITS, block_hash};
+use crate::values::{ValueRef, Values};
+use smt_trie_proof::{Content, EMPTY_HASH, Hash, Key, KeyPath, LEADING_TRITS, block_hash};
 use std::collections::VecDeque;
 
 /// A part of the key space: all keys that share the trits before its slot.
@@ -27,7 +28,7 @@ pub(crate) struct Partition {
     pub(crate) slot: u8,
     pub(crate) nodes: Slab<NodeCell>,
     pub(crate) leaves: Slab<LeafCell>,
-    pub(crate) long: LongValues,
+    pub(crate) long: Values,
     pub(crate) root: PartitionRoot,
     versions: VecDeque<Version>,
     past_nodes: Past,
@@ -52,7 +53,7 @@ pub(crate) struct PartitionRoot {
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Apex {
     Empty,
-    Leaf(LeafCell),
+    Leaf(LeafCell, Content),
     /// With the path of some key below where the cell does not hold the whole prefix.
     Node(NodeCell, Option<KeyPath>),
 }
@@ -64,7 +65,7 @@ impl PartitionRoot {
     pub(crate) fn hash_at(&self, slot: u8) -> Hash {
         match &self.apex {
             Apex::Empty => EMPTY_HASH,
-            Apex::Leaf(leaf) => block_hash(&leaf.block(slot)),
+            Apex::Leaf(leaf, content) => block_hash(&leaf.block(slot, content)),
             Apex::Node(cell, path) => {
                 let path = || path.expect("a deep apex comes with its path");
                 let levels = Levels::new(cell, slot, path);
@@ -77,7 +78,7 @@ impl PartitionRoot {
     pub(crate) fn head(&self) -> u64 {
         match &self.apex {
             Apex::Empty => 0,
-            Apex::Leaf(leaf) => smt_trie_proof::leading_trits(&leaf.key),
+            Apex::Leaf(leaf, _) => smt_trie_proof::leading_trits(&leaf.key),
             Apex::Node(cell, _) => cell.head,
         }
     }
@@ -101,7 +102,7 @@ struct Version {
     last_nodes: Vec<u32>,
     last_leaves: Vec<u32>,
     /// Long values of leaves that it is the newest to reach.
-    last_long: Vec<u32>,
+    last_long: Vec<ValueRef>,
 }
 
 impl Partition {
@@ -111,7 +112,7 @@ impl Partition {
             slot,
             nodes: Slab::new(huge_pages),
             leaves: Slab::new(huge_pages),
-            long: LongValues::default(),
+            long: Values::new(huge_pages),
             root: PartitionRoot::EMPTY,
             versions: VecDeque::new(),
             past_nodes: Past::default(),
@@ -184,7 +185,7 @@ impl Partition {
     pub(crate) fn resident_bytes(&self) -> usize {
         let stale = |version: &Version| {
             let Version { last_nodes, last_leaves, last_long, .. } = version;
-            4 * (last_nodes.capacity() + last_leaves.capacity() + last_long.capacity())
+            4 * (last_nodes.capacity() + last_leaves.capacity()) + size_of::<ValueRef>() * last_long.capacity()
         };
         self.nodes.bytes()
             + self.leaves.bytes()
@@ -244,7 +245,8 @@ impl Partition {
 
     /// The current content no longer reaches the leaf.
     pub(crate) fn drop_leaf(&mut self, number: u32) {
-        let LeafCell { long, stamp, .. } = *self.leaves.get(number);
+        let leaf = self.leaves.get(number);
+        let (long, stamp) = (leaf.long(), leaf.stamp);
         let changed = self.newest.leaves.is_before(stamp);
         match self.versions.back_mut() {
             Some(_) if stamp == self.newest.leaves.stamp() => self.leaves.free(number),
@@ -258,9 +260,9 @@ impl Partition {
     }
 
     /// The current content no longer has the long value `long`; `changed` says that no version has it either.
-    fn drop_long(&mut self, long: u32, changed: bool) {
+    fn drop_long(&mut self, long: Option<ValueRef>, changed: bool) {
+        let Some(long) = long else { return };
         match self.versions.back_mut() {
-            _ if long == 0 => {}
             Some(newest) if !changed => newest.last_long.push(long),
             _ => self.long.free(long),
         }
@@ -268,7 +270,7 @@ impl Partition {
 
     /// A new leaf.
     pub(crate) fn new_leaf(&mut self, key: &Key, value: &[u8], sum: u64) -> u32 {
-        let cell = self.leaf_cell(key, value, sum, self.newest.leaves.stamp());
+        let cell = LeafCell::new(*key, value, sum, self.newest.leaves.stamp(), &mut self.long);
         self.leaves.alloc(cell)
     }
 
@@ -277,7 +279,7 @@ impl Partition {
     #[inline]
     pub(crate) fn set_leaf(&mut self, number: u32, value: &[u8], sum: u64) -> (u32, u64) {
         let old = *self.leaves.get(number);
-        let LeafCell { key, sum: before, long, mut stamp, .. } = old;
+        let LeafCell { key, sum: before, mut stamp, .. } = old;
         let changed = self.newest.leaves.is_before(stamp);
         if !changed {
             let Some((kept, index)) = self.past_leaves.push(&mut self.leaves) else {
@@ -288,19 +290,9 @@ impl Partition {
             self.versions.back_mut().expect("without versions every stamp is after the newest").past_leaves += 1;
             stamp = kept;
         }
-        self.drop_long(long, changed);
-        *self.leaves.get_mut(number) = self.leaf_cell(&key, value, sum, stamp);
+        self.drop_long(old.long(), changed);
+        *self.leaves.get_mut(number) = LeafCell::new(key, value, sum, stamp, &mut self.long);
         (number, before)
-    }
-
-    fn leaf_cell(&mut self, key: &Key, value: &[u8], sum: u64, stamp: Stamp) -> LeafCell {
-        let content = smt_trie_proof::content(value);
-        let len = u16::try_from(value.len()).expect("an update checks that values are at most 1,024 bytes");
-        let mut cell = LeafCell::new(*key, content, len, sum, stamp);
-        if cell.short_value().is_none() {
-            cell.long = self.long.put(value);
-        }
-        cell
     }
 }
 
@@ -331,8 +323,8 @@ mod tests {
     }
 
     /// Versions 1 to 3 of three keys, of which each changes one after the one before was retained.
-    fn assert_versions_hold(trie: &mut Trie) {
-        let entry = |byte: u8, sum| ([byte; 32], Some(Leaf { value: vec![byte; 100], sum }));
+    fn assert_versions_hold(trie: &mut Trie, value_len: usize) {
+        let entry = |byte: u8, sum| ([byte; 32], Some(Leaf { value: vec![byte; value_len], sum }));
         trie.update(&[entry(1, 1), entry(2, 2), entry(200, 3)]).unwrap();
         for epoch in 1..4 {
             trie.retain(epoch);
@@ -341,7 +333,7 @@ mod tests {
             trie.update(&[entry(1, 10 * epoch), entry(2, 2), ([3; 32], None)]).unwrap();
         }
         for epoch in 1..4 {
-            let whole = |(key, entry): (&[u8; 32], Entry<'_>)| entry.value == [key[0]; 100];
+            let whole = |(key, entry): (&[u8; 32], Entry<'_>)| entry.value == vec![key[0]; value_len];
             assert!(trie.view(epoch).unwrap().iter().all(whole));
             assert_eq!(sums(trie, epoch), [if epoch == 1 { 1 } else { 10 * (epoch - 1) }, 2, 3], "epoch {epoch}");
         }
@@ -359,8 +351,9 @@ mod tests {
     fn versions_outlive_the_count_of_records() {
         for skipped in [0, 1, 1 << 22, (1 << 22) + 1] {
             let mut trie = trie_after(skipped);
-            assert_versions_hold(&mut trie);
-            assert_versions_hold(&mut trie);
+            for value_len in [0, 16, 17, 32, 33, 64, 65, 100] {
+                assert_versions_hold(&mut trie, value_len);
+            }
         }
     }
 
@@ -390,7 +383,7 @@ mod tests {
             let mut trie = trie_after(0);
             trie.partitions[0].past_nodes.limit(nodes);
             trie.partitions[0].past_leaves.limit(leaves);
-            assert_versions_hold(&mut trie);
+            assert_versions_hold(&mut trie, 100);
         }
     }
 }

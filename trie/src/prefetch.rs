@@ -20,9 +20,11 @@ fn prefetch_line<T>(cell: &T, offset: usize) {
     let _ = (cell, offset);
 }
 
-/// Asks for both cache lines of `cell`.
+/// Asks for the one or two cache lines of `cell`.
 #[inline]
 pub(crate) fn prefetch<T>(cell: &T) {
     prefetch_line(cell, 0);
-    prefetch_line(cell, LINE);
+    if size_of::<T>() > align_of::<T>().min(LINE) {
+        prefetch_line(cell, LINE);
+    }
 }

@@ -1,8 +1,8 @@
 //! Storage for cells of equal size, named by numbers.
 //!
-//! A trie has no allocation per node: cells stand in chunks of [`CHUNK_CELLS`], on huge pages once
-//! there is more than one chunk's worth and the settings allow it. With random keys every step down
-//! the trie is a cache miss, and with 4 KiB pages a TLB miss as well; 2 MiB pages save the latter.
+//! A trie has no allocation per node: cells stand in chunks of [`CHUNK_BYTES`]. With random keys every step down the trie is a cache
+//! miss, and with 4 KiB pages a TLB miss as well, so a chunk moves to a huge page if the settings allow it. It does so only when it is
+//! full, because a huge page takes all of its memory at once.
 
 #![allow(
     clippy::indexing_slicing,
@@ -14,11 +14,8 @@
 use bytemuck::Pod;
 use memmap2::{MmapMut, MmapOptions};
 
-/// Bytes of a cell: two cache lines.
-pub(crate) const CELL_BYTES: usize = 128;
-/// Cells in a chunk: 2 MiB, one huge page.
-const CHUNK_CELLS: usize = 1 << 14;
-const CHUNK_BYTES: usize = CHUNK_CELLS * CELL_BYTES;
+/// Bytes of a chunk: one huge page.
+const CHUNK_BYTES: usize = 2 << 20;
 /// From so many cells on a first chunk gets its whole length.
 const EARLY_CELLS: usize = 1 << 10;
 /// Cells in a run.
@@ -58,11 +55,12 @@ struct Mapped {
 
 impl Mapped {
     /// `None` if the system refuses the mapping; the caller takes ordinary memory then.
-    fn new() -> Option<Self> {
+    #[cfg_attr(not(target_os = "linux"), expect(unused_variables, reason = "only Linux takes the hint"))]
+    fn new(is_huge: bool) -> Option<Self> {
         let map = MmapOptions::new().len(2 * CHUNK_BYTES).map_anon().ok()?;
         // A hint: without huge pages in the kernel the memory is as good, only slower.
         #[cfg(target_os = "linux")]
-        let _hint = map.advise(memmap2::Advice::HugePage);
+        let _hint = map.advise(if is_huge { memmap2::Advice::HugePage } else { memmap2::Advice::NoHugePage });
         let start = map.as_ptr().align_offset(CHUNK_BYTES);
         (start <= CHUNK_BYTES).then_some(Self { map, start })
     }
@@ -90,21 +88,23 @@ impl<T: Pod> Chunk<T> {
 }
 
 impl<T: Pod> Slab<T> {
+    const CHUNK_CELLS: usize = CHUNK_BYTES / size_of::<T>();
+
     pub(crate) fn new(huge_pages: bool) -> Self {
-        const { assert!(size_of::<T>() == CELL_BYTES && align_of::<T>() <= CELL_BYTES) };
+        const { assert!(CHUNK_BYTES.is_multiple_of(RUN_CELLS * size_of::<T>())) };
         Self { chunks: Vec::new(), len: 1, free: Vec::new(), runs: 0, free_runs: Vec::new(), huge_pages }
     }
 
     #[inline]
     pub(crate) fn get(&self, number: u32) -> &T {
         let number = number as usize;
-        &self.chunks[number / CHUNK_CELLS].cells()[number % CHUNK_CELLS]
+        &self.chunks[number / Self::CHUNK_CELLS].cells()[number % Self::CHUNK_CELLS]
     }
 
     #[inline]
     pub(crate) fn get_mut(&mut self, number: u32) -> &mut T {
         let number = number as usize;
-        &mut self.chunks[number / CHUNK_CELLS].cells_mut()[number % CHUNK_CELLS]
+        &mut self.chunks[number / Self::CHUNK_CELLS].cells_mut()[number % Self::CHUNK_CELLS]
     }
 
     /// Stores a cell.
@@ -126,38 +126,38 @@ impl<T: Pod> Slab<T> {
         let number = self.len;
         let index = number as usize;
         assert!(index < CELLS_MAX, "a partition holds at most 2^31 cells of a kind; choose more partitions");
-        if index / CHUNK_CELLS == self.chunks.len() {
-            let chunk = if index < CHUNK_CELLS { Chunk::Heap(vec![T::zeroed()]) } else { self.whole_chunk() };
+        if index / Self::CHUNK_CELLS == self.chunks.len() {
+            let chunk =
+                if index < Self::CHUNK_CELLS { Chunk::Heap(vec![T::zeroed()]) } else { self.whole_chunk(false) };
             self.chunks.push(chunk);
         }
         let huge_pages = self.huge_pages;
-        let chunk = &mut self.chunks[index / CHUNK_CELLS];
+        let chunk = &mut self.chunks[index / Self::CHUNK_CELLS];
         match chunk {
             Chunk::Heap(cells) => {
                 if cells.len() == EARLY_CELLS {
                     // Reserved at once, memory that is not touched costs nothing; grown by doubling, it would leave holes.
-                    cells.reserve_exact(CHUNK_CELLS - EARLY_CELLS);
+                    cells.reserve_exact(Self::CHUNK_CELLS - EARLY_CELLS);
                 }
                 cells.push(cell);
-                if cells.len() == CHUNK_CELLS
-                    && huge_pages
-                    && let Some(mapped) = Mapped::new()
-                {
-                    let cells = std::mem::take(cells);
-                    *chunk = Chunk::Mapped(mapped);
-                    chunk.cells_mut().copy_from_slice(&cells);
-                }
             }
-            Chunk::Mapped(_) => chunk.cells_mut()[index % CHUNK_CELLS] = cell,
+            Chunk::Mapped(_) => chunk.cells_mut()[index % Self::CHUNK_CELLS] = cell,
+        }
+        if (index + 1).is_multiple_of(Self::CHUNK_CELLS)
+            && huge_pages
+            && let Some(mapped) = Mapped::new(true)
+        {
+            let full = std::mem::replace(chunk, Chunk::Mapped(mapped));
+            chunk.cells_mut().copy_from_slice(full.cells());
         }
         self.len += 1;
         number
     }
 
-    fn whole_chunk(&self) -> Chunk<T> {
-        match self.huge_pages.then(Mapped::new).flatten() {
+    fn whole_chunk(&self, is_huge: bool) -> Chunk<T> {
+        match self.huge_pages.then(|| Mapped::new(is_huge)).flatten() {
             Some(mapped) => Chunk::Mapped(mapped),
-            None => Chunk::Heap(Vec::with_capacity(CHUNK_CELLS)),
+            None => Chunk::Heap(Vec::with_capacity(Self::CHUNK_CELLS)),
         }
     }
 
@@ -195,7 +195,7 @@ impl<T: Pod> Slab<T> {
 
     /// Changes every cell, in use or not.
     pub(crate) fn for_each_mut(&mut self, change: impl FnMut(&mut T)) {
-        self.chunks.iter_mut().flat_map(Chunk::cells_mut).for_each(change);
+        self.chunks.iter_mut().flat_map(Chunk::cells_mut).take(self.len as usize).for_each(change);
     }
 
     /// Asks the processor to fetch a cell that is needed soon.
@@ -212,7 +212,7 @@ impl<T: Pod> Slab<T> {
     /// Bytes of memory held, in use or not.
     pub(crate) fn bytes(&self) -> usize {
         let chunk = |chunk: &Chunk<T>| match chunk {
-            Chunk::Heap(cells) => cells.capacity() * CELL_BYTES,
+            Chunk::Heap(cells) => cells.capacity() * size_of::<T>(),
             Chunk::Mapped(_) => CHUNK_BYTES,
         };
         self.chunks.iter().map(chunk).sum::<usize>() + (self.free.capacity() + self.free_runs.capacity()) * 4
@@ -232,12 +232,12 @@ impl<T: Pod> Clone for Slab<T> {
         for (index, chunk) in self.chunks.iter().enumerate() {
             let mut copy = match chunk {
                 Chunk::Heap(cells) => Chunk::Heap(cells.clone()),
-                Chunk::Mapped(_) => clone.whole_chunk(),
+                Chunk::Mapped(_) => clone.whole_chunk(true),
             };
             match (&mut copy, chunk) {
                 // The mapping was refused. A chunk on the heap ends with its last cell, so that the next one is pushed.
                 (Chunk::Heap(cells), Chunk::Mapped(_)) => {
-                    let used = (self.len as usize - index * CHUNK_CELLS).min(CHUNK_CELLS);
+                    let used = (self.len as usize - index * Self::CHUNK_CELLS).min(Self::CHUNK_CELLS);
                     cells.extend_from_slice(&chunk.cells()[..used]);
                 }
                 (Chunk::Mapped(_), _) => copy.cells_mut().copy_from_slice(chunk.cells()),
@@ -264,7 +264,7 @@ mod tests {
 
     #[test]
     fn clones_grow_whatever_memory_they_get() {
-        let chunk = CHUNK_CELLS as u64;
+        let chunk = Slab::<NodeCell>::CHUNK_CELLS as u64;
         for count in [chunk - 2, chunk - 1, chunk, 2 * chunk - 1, 2 * chunk, 2 * chunk + 5] {
             for (huge_pages, later) in [(true, true), (true, false), (false, true), (false, false)] {
                 let mut slab = filled(huge_pages, count);

@@ -241,7 +241,7 @@ impl Trie {
         for change in [first, last] {
             let key = batch.key(change.position);
             let got = match prefix.map(|root| &root.apex) {
-                Some(Apex::Leaf(leaf)) => KeyPath::new(&leaf.key).common_trits(&KeyPath::new(key)),
+                Some(Apex::Leaf(leaf, _)) => KeyPath::new(&leaf.key).common_trits(&KeyPath::new(key)),
                 Some(Apex::Node(_, Some(path))) => path.common_trits(&KeyPath::new(key)),
                 Some(Apex::Node(cell, None)) => common_head(cell.head, change.head),
                 _ => KeyPath::new(batch.key(first.position)).common_trits(&KeyPath::new(key)),

@@ -38,7 +38,7 @@ impl Partition {
 
     /// The value of a leaf.
     pub(crate) fn value<'a>(&'a self, leaf: &'a LeafCell) -> &'a [u8] {
-        leaf.short_value().unwrap_or_else(|| self.long.get(leaf.long))
+        leaf.value(&self.long)
     }
 
     /// The path of some key below a node, as it was at a moment. Cost: a walk down; needed only for prefixes of more than
@@ -91,7 +91,10 @@ impl Partition {
     pub(crate) fn apex(&self, at: Ref) -> Apex {
         match at.named() {
             Named::Nothing => Apex::Empty,
-            Named::Leaf(leaf) => Apex::Leaf(*self.leaves.get(leaf)),
+            Named::Leaf(leaf) => {
+                let leaf = self.leaves.get(leaf);
+                Apex::Leaf(*leaf, leaf.content(&self.long))
+            }
             Named::Node(node) => {
                 let node = self.nodes.get(node);
                 let path = || self.path_below(node, Moments::NOW);
