@@ -3,6 +3,7 @@
 
 mod common;
 mod cuts;
+mod dispatch;
 mod fees;
 mod network;
 mod returns;
