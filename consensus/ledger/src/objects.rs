@@ -63,6 +63,7 @@ mod records;
 mod registry;
 mod rehearsal;
 mod runs;
+mod sandbox;
 mod scheduled;
 mod size;
 mod state;

@@ -1,7 +1,7 @@
 //! Compiles WebAssembly modules and runs them as programs. `host.rs` has the functions that they import.
 //!
 //! A module exports `memory` and `call(method, length) -> i32`, which returns 0 for an answer and 1 for a refusal. Every call gets a new
-//! instance, so nothing is left over for the next one.
+//! or reset instance (`sandbox.rs`), so nothing is left over for the next one.
 //!
 //! Fuel, limits and the engine's exact version are part of the network's rules, because a call must fail in the same way on every replica.
 //! For the same reason, an outcome never depends on the machine:
@@ -19,6 +19,7 @@ use super::description::{Description, Method, MethodKind};
 use super::failure::{failure, invalid_arguments, out_of_fuel, refuse, unknown_method};
 use super::host::{self, Run, Stopped};
 use super::program::Program;
+use super::sandbox::{Sandbox, resettable};
 use super::state::States;
 use super::structure::{PAGE_FUEL, Structure};
 use smt_types::operation::{Cause, Failure, Outcome};
@@ -26,9 +27,7 @@ use std::fmt;
 use std::mem::take;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use wasmi::errors::ErrorKind;
-use wasmi::{
-    CompilationMode, Config, CustomFuelCosts, Engine, Error, Linker, OperatorCost, Store, TrapCode, TypedFunc,
-};
+use wasmi::{CompilationMode, Config, CustomFuelCosts, Engine, Error, Linker, OperatorCost, Store, TrapCode};
 
 /// Functions that may be active at once, and the bytes of their locals and operands.
 const DEPTH_MAX: usize = 512;
@@ -54,6 +53,7 @@ pub(crate) struct Module {
     module: wasmi::Module,
     linker: Linker<Run>,
     text: String,
+    is_resettable: bool,
     /// Fuel of starting an instance.
     pub(super) start_fuel: u64,
     pub(crate) description: Description,
@@ -133,13 +133,14 @@ fn instruction_fuel() -> OperatorCost {
 impl Module {
     /// Checks a module's structure and compiles it. Cost: some 40 µs a kilobyte.
     pub(super) fn new(bytes: &[u8], floats: bool) -> Result<Module, Defect> {
-        let Structure { description, start_fuel, .. } = Structure::check(bytes)?;
+        let Structure { description, start_fuel, prevents_reset, .. } = Structure::check(bytes)?;
         let text = description.ok_or_else(|| Defect::new("the module has no `#[shared_object]`"))?;
         let text = str::from_utf8(text).map_err(|_| Defect::new("the description is not UTF-8"))?;
         let description = Description::parse(text)?;
         let linker = linker(floats);
+        let resettable = if prevents_reset { None } else { resettable(bytes) };
         let compile = |bytes| guarded(|| wasmi::Module::new(linker.engine(), bytes));
-        let module = compile(bytes)?.map_err(|error| {
+        let module = compile(resettable.as_deref().unwrap_or(bytes))?.map_err(|error| {
             let is_exhausted =
                 matches!(error.kind(), ErrorKind::Translation(why) if why.to_string().contains(NO_MEMORY));
             stop_if(is_exhausted);
@@ -147,37 +148,32 @@ impl Module {
             Defect::found(format!("not a valid module{hint}"), error)
         })?;
         drop(compile(INVALID));
-        Ok(Module { module, linker, text: text.to_owned(), start_fuel, description })
+        Ok(Module {
+            module,
+            linker,
+            text: text.to_owned(),
+            is_resettable: resettable.is_some(),
+            start_fuel,
+            description,
+        })
     }
 
     /// Starts an instance and drops it. If that works once, it works for every call.
     pub(super) fn try_start(&self) -> Result<(), Defect> {
-        let mut store = self.store(Run::default());
-        let started = guarded(|| self.start(&mut store));
-        stop_if(store.data().limiter.is_exhausted);
+        let mut is_exhausted = false;
+        let started = guarded(|| self.start(&mut is_exhausted));
+        stop_if(is_exhausted);
         let text = "the module does not start. It must export `memory` and `call`, and import only host functions";
         started?.map(|_| ()).map_err(|error| Defect::found(text, error))
     }
 
-    fn store(&self, run: Run) -> Store<Run> {
-        let mut store = Store::new(self.linker.engine(), run);
+    /// Starts an instance. Sets `is_exhausted` if the machine has no memory for it.
+    fn start(&self, is_exhausted: &mut bool) -> Result<Sandbox, Error> {
+        let mut store = Store::new(self.linker.engine(), Run::default());
         store.limiter(|run| &mut run.limiter);
-        store
-    }
-
-    /// Starts an instance, and returns its function `call`.
-    fn start(&self, store: &mut Store<Run>) -> Result<TypedFunc<(u32, u32), u32>, Error> {
-        let instance = self.linker.instantiate_and_start(&mut *store, &self.module)?;
-        let memory = instance.get_memory(&*store, "memory").ok_or_else(|| Error::new("it exports no memory"))?;
-        store.data_mut().memory = Some(memory);
-        instance.get_typed_func(&*store, "call")
-    }
-
-    fn enter(&self, store: &mut Store<Run>, method: u32) -> Result<u32, Error> {
-        let call = self.start(store)?;
-        store.set_fuel(store.data().call.fuel())?;
-        let length = u32::try_from(store.data().arguments.len()).unwrap_or(u32::MAX);
-        call.call(store, (method, length))
+        let instance = self.linker.instantiate_and_start(&mut store, &self.module);
+        *is_exhausted = store.data().limiter.is_exhausted;
+        Sandbox::new(store, instance?, self.is_resettable)
     }
 }
 
@@ -227,11 +223,17 @@ pub fn needs_floats(bytes: &[u8]) -> bool {
 impl Program for Module {
     fn call(&self, method: u32, arguments: &[u8], call: &mut Call) -> Outcome {
         call.pay(self.start_fuel, 0)?;
-        let mut store = self.store(Run { call: take(call), arguments: arguments.to_vec(), ..Run::default() });
-        let result = self.enter(&mut store, method);
-        let left = store.get_fuel().unwrap_or_default();
-        let Run { call: back, answer, limiter, .. } = store.into_data();
+        let mut is_exhausted = false;
+        let sandbox = Sandbox::spare(self.linker.engine()).map_or_else(|| self.start(&mut is_exhausted), Ok);
+        stop_if(is_exhausted);
+        let mut sandbox = sandbox.map_err(why).inspect_err(|_| call.set_fuel(0))?;
+        let result = sandbox.enter(Run { call: take(call), arguments: arguments.to_vec(), ..Run::default() }, method);
+        let left = sandbox.store.get_fuel().unwrap_or_default();
+        let Run { call: back, answer, limiter, .. } = take(sandbox.store.data_mut());
         stop_if(limiter.is_exhausted);
+        if result.is_ok() {
+            sandbox.keep();
+        }
         *call = back;
         call.set_fuel(left);
         match result {

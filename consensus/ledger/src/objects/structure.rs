@@ -42,6 +42,8 @@ pub(super) struct Structure<'a> {
     pub(super) description: Option<&'a [u8]>,
     /// Fuel of starting an instance.
     pub(super) start_fuel: u64,
+    /// Each call needs a new instance.
+    pub(super) prevents_reset: bool,
     elements: u64,
     locals: u64,
 }
@@ -119,7 +121,9 @@ impl<'a> Structure<'a> {
                 _ = at_most(count, FUNCTIONS_MAX, "functions", "Split the program")?
             }
             Payload::CodeSectionEntry(body) => {
-                let sum = self.locals.saturating_add(function(&body)?);
+                let (locals, prevents_reset) = function(&body)?;
+                self.prevents_reset |= prevents_reset;
+                let sum = self.locals.saturating_add(locals);
                 self.locals = at_most(sum, ALL_LOCALS_MAX, "locals in all functions", "Split the program")?;
             }
             Payload::CustomSection(section) if section.name() == DESCRIPTION_SECTION => {
@@ -152,14 +156,14 @@ pub fn imports(bytes: &[u8]) -> Vec<(&str, &str)> {
 
 const MULTI_VALUE: &str = "Compile it without multi-value";
 
-/// Checks a function. Returns the number of its locals.
-fn function(body: &FunctionBody<'_>) -> Result<u64, Defect> {
+/// Checks a function. Returns the number of its locals, and whether one of its instructions prevents a reset.
+fn function(body: &FunctionBody<'_>) -> Result<(u64, bool), Defect> {
     let mut locals = 0u64;
     for group in body.get_locals_reader()? {
         locals = locals.saturating_add(group?.0.into());
     }
     at_most(locals, LOCALS_MAX, "locals in a function", "Split the function")?;
-    let (mut operators, mut depth) = (body.get_operators_reader()?, 0u32);
+    let (mut operators, mut depth, mut prevents) = (body.get_operators_reader()?, 0u32, false);
     while !operators.eof() {
         match operators.read()? {
             Operator::Block { blockty } | Operator::Loop { blockty } | Operator::If { blockty } => {
@@ -170,10 +174,25 @@ fn function(body: &FunctionBody<'_>) -> Result<u64, Defect> {
                 at_most(depth, NESTING_MAX, "nested blocks", "Split the function, or its longest `match`")?;
             }
             Operator::End => depth = depth.saturating_sub(1),
-            _ => {}
+            other => prevents |= prevents_reset(&other),
         }
     }
-    Ok(locals)
+    Ok((locals, prevents))
+}
+
+/// Whether an instruction changes something that `sandbox.rs` does not restore.
+fn prevents_reset(operator: &Operator<'_>) -> bool {
+    matches!(
+        operator,
+        Operator::GlobalSet { global_index: 1.. }
+            | Operator::TableSet { .. }
+            | Operator::TableGrow { .. }
+            | Operator::TableFill { .. }
+            | Operator::TableCopy { .. }
+            | Operator::TableInit { .. }
+            | Operator::ElemDrop { .. }
+            | Operator::DataDrop { .. }
+    )
 }
 
 /// Returns `count`, unless it is above `max`.

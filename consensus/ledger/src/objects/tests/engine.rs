@@ -168,3 +168,57 @@ fn built_in_programs_decode_no_nested_arguments() {
     let read = |arguments: &[u8]| built_in::read::<(Value,)>(arguments, 1, "").is_ok();
     assert!(read(&[0x81, 0x41, 0]) && !read(&[0x81, 0x81, 0]) && !read(&[0x82, 0, 0]) && !read(&[0x81, 0, 0]));
 }
+
+#[test]
+fn a_call_sees_nothing_of_the_one_before() {
+    let items = r#"(global (mut i32) (i32.const 5)) (global (mut i32) (i32.const 6)) (func $f) (table 2 funcref)
+        (elem func $f) (elem (i32.const 1) $f) (data "passive") (data (i32.const 100) "active")"#;
+    let seen =
+        ["global.get 0", "global.get 1", "memory.size", "table.size 0", "ref.is_null (table.get 0 (i32.const 0))"];
+    let look: String =
+        seen.iter().enumerate().map(|(at, it)| format!("(i32.store8 (i32.const {at}) ({it}))")).collect();
+    let look = format!(
+        "{look} (memory.init 0 (i32.const 50) (i32.const 0) (i32.const 7)) (call $answer (i32.const 0) (i32.const 65536))"
+    );
+    let scribble = "(global.set 0 (i32.const 9)) (memory.fill (i32.const 0) (i32.const 9) (i32.const 65536))";
+    for (change, more, spares) in [
+        ("", "", 1),
+        ("(return (i32.const 1))", "", 1),
+        ("", r#"(export "smt.global" (global 1))"#, 0),
+        ("unreachable", "", 0),
+        ("(drop (memory.grow (i32.const 1)))", "", 0),
+        ("(global.set 1 (i32.const 9))", "", 0),
+        ("(table.set 0 (i32.const 0) (ref.func $f))", "", 0),
+        ("(drop (table.grow 0 (ref.func $f) (i32.const 1)))", "", 0),
+        ("(table.fill 0 (i32.const 0) (ref.func $f) (i32.const 1))", "", 0),
+        ("(table.copy (i32.const 0) (i32.const 1) (i32.const 1))", "", 0),
+        ("(table.init 0 (i32.const 0) (i32.const 0) (i32.const 1))", "", 0),
+        ("(elem.drop 0)", "", 0),
+        ("(data.drop 0)", "", 0),
+    ] {
+        let source =
+            Source { more: [items, more].concat(), ..Source::new(&[(1, &look), (2, &[scribble, change].concat())]) };
+        // A new thread has no instances yet.
+        let case = std::thread::spawn(move || {
+            let mut trial = Trial::default();
+            let object = deploy(&mut trial, &source);
+            let first = trial.call(object, 1, &[]);
+            drop(trial.call(object, 2, &[]));
+            assert_eq!(sandbox::spare_count(), spares, "{change}");
+            assert!(first.0.is_ok() && trial.call(object, 1, &[]) == first, "{change}");
+            assert!(sandbox::spare_count() <= 1);
+        });
+        case.join().unwrap();
+    }
+}
+
+#[test]
+fn a_thread_keeps_four_instances_of_compiled_programs() {
+    let case = std::thread::spawn(|| {
+        for count in [1, 2, 3, 4, 4] {
+            call_once(&module("chat"), 1, &[0x80]).unwrap();
+            assert_eq!(sandbox::spare_count(), count);
+        }
+    });
+    case.join().unwrap();
+}

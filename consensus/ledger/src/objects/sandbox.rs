@@ -1,0 +1,119 @@
+//! The WebAssembly instance in which a call runs. Starting one costs several times as much as resetting it, so each thread keeps a few.
+//!
+//! Replicas keep different instances, so a program must not be able to tell a reset one from a new one. This is all that it can change:
+//!
+//! | state | why nothing is left over |
+//! | --- | --- |
+//! | the memory's content | it is overwritten with a copy that was taken at the start |
+//! | the memory's size | an instance that has grown is dropped |
+//! | the first global, which compilers use as the stack pointer | it is set to its value at the start |
+//! | other globals, the table, segments | a module that has an instruction to change them always gets a new instance |
+
+use super::host::Run;
+use std::cell::RefCell;
+use wasmi::{Engine, Error, Global, Instance, Memory, Store, TypedFunc, Val};
+use wasmparser::{BinaryReader, Parser, Payload};
+
+/// Instances that a thread keeps, and the largest module and memory of each. An instance keeps its code even if the program is removed, so
+/// they take up to 12 MiB together.
+const SPARES_MAX: usize = 4;
+const MODULE_BYTES_MAX: usize = 128 << 10;
+const MEMORY_BYTES_MAX: usize = 256 << 10;
+
+/// The name under which the first global is exported. The engine gives access to no others.
+const GLOBAL: &str = "smt.global";
+
+thread_local! {
+    /// The most recently used one first.
+    static SPARES: RefCell<Vec<Sandbox>> = const { RefCell::new(Vec::new()) };
+}
+
+/// A started instance.
+pub(super) struct Sandbox {
+    pub(super) store: Store<Run>,
+    memory: Memory,
+    call: TypedFunc<(u32, u32), u32>,
+    /// `None` if it cannot be reset.
+    start: Option<Start>,
+}
+
+/// What an instance was before its first call.
+struct Start {
+    bytes: Box<[u8]>,
+    global: Global,
+    value: Val,
+}
+
+impl Sandbox {
+    /// `is_resettable`: the module comes from [`resettable`].
+    pub(super) fn new(store: Store<Run>, instance: Instance, is_resettable: bool) -> Result<Sandbox, Error> {
+        let memory = instance.get_memory(&store, "memory").ok_or_else(|| Error::new("it exports no memory"))?;
+        let (call, bytes) = (instance.get_typed_func(&store, "call")?, memory.data(&store));
+        let global = instance.get_global(&store, GLOBAL).filter(|_| is_resettable && bytes.len() <= MEMORY_BYTES_MAX);
+        let start = global.map(|global| Start { bytes: bytes.into(), global, value: global.get(&store) });
+        Ok(Sandbox { store, memory, call, start })
+    }
+
+    /// Takes an instance of this engine's module that the thread has kept, and resets it.
+    pub(super) fn spare(engine: &Engine) -> Option<Sandbox> {
+        let fits = |spare: &mut Sandbox| Engine::same(spare.store.engine(), engine);
+        let mut spare = SPARES.with_borrow_mut(|spares| spares.extract_if(.., fits).next())?;
+        let Start { bytes, global, value } = spare.start.as_ref()?;
+        spare.memory.data_mut(&mut spare.store).copy_from_slice(bytes);
+        global.set(&mut spare.store, value.clone()).ok()?;
+        Some(spare)
+    }
+
+    /// Runs a method. The caller takes `run` back from the store.
+    pub(super) fn enter(&mut self, run: Run, method: u32) -> Result<u32, Error> {
+        let (fuel, length) = (run.call.fuel(), u32::try_from(run.arguments.len()).unwrap_or(u32::MAX));
+        *self.store.data_mut() = Run { memory: Some(self.memory), ..run };
+        self.store.set_fuel(fuel)?;
+        self.call.call(&mut self.store, (method, length))
+    }
+
+    /// Keeps it for another call, if it can be reset.
+    pub(super) fn keep(self) {
+        if self.start.as_ref().is_some_and(|start| start.bytes.len() == self.memory.data_size(&self.store)) {
+            SPARES.with_borrow_mut(|spares| {
+                spares.insert(0, self);
+                spares.truncate(SPARES_MAX);
+            });
+        }
+    }
+}
+
+/// A module whose instructions allow a reset, with an export of its first global added. It is valid exactly if the original is. `None` if it is too
+/// large, has no stack pointer, or uses the name.
+pub(super) fn resettable(module: &[u8]) -> Option<Vec<u8>> {
+    const EXPORT_SECTION: u8 = 7;
+    const FIRST_GLOBAL: [u8; 2] = [3, 0];
+
+    let mut sections = Parser::new(0).parse_all(module).map_while(Result::ok);
+    let globals = sections.find_map(|payload| match payload {
+        Payload::GlobalSection(globals) => Some(globals),
+        _ => None,
+    })?;
+    let Payload::ExportSection(exports) = sections.next()? else { return None };
+    let is_name_free = exports.clone().into_iter().all(|export| export.is_ok_and(|export| export.name != GLOBAL));
+    if module.len() > MODULE_BYTES_MAX || !is_name_free || !globals.clone().into_iter().next()?.ok()?.ty.mutable {
+        return None;
+    }
+    let mut old = BinaryReader::new(module.get(exports.range())?, 0);
+    let count = usize::try_from(old.read_var_u32().ok()?).ok()?.checked_add(1)?;
+    let old = old.read_bytes(old.bytes_remaining()).ok()?;
+    let new = [&leb128(count), old, &leb128(GLOBAL.len()), GLOBAL.as_bytes(), &FIRST_GLOBAL].concat();
+    let (before, after) = (module.get(..globals.range().end)?, module.get(exports.range().end..)?);
+    Some([before, &[EXPORT_SECTION], &leb128(new.len()), &new, after].concat())
+}
+
+/// A number below 2^21, padded to three bytes.
+fn leb128(number: usize) -> [u8; 3] {
+    [number | 0x80, (number >> 7) | 0x80, number >> 14].map(|part| part.to_le_bytes()[0])
+}
+
+/// How many instances this thread keeps.
+#[cfg(test)]
+pub(super) fn spare_count() -> usize {
+    SPARES.with_borrow(Vec::len)
+}
