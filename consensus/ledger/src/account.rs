@@ -1,10 +1,126 @@
-//! An account as the ledger keeps it in its trie.
+//! Accounts as the ledger keeps them: in its trie, and in a table for quick look-ups.
 
+use foldhash::fast::RandomState;
+use hashbrown::HashTable;
+use hashbrown::hash_table::Entry;
 use smt_trie::Leaf;
-use smt_types::Canonical;
+use smt_types::Address;
 pub(crate) use smt_types::proof::{ACCOUNT_BYTES, Account, StateParts};
+use std::hash::BuildHasher;
 
 /// The account's leaf in the trie.
-pub(crate) fn leaf_of(account: &Account) -> Leaf {
-    Leaf { value: account.to_bytes(), sum: account.balance.0 }
+pub(crate) fn leaf_of(account: &Account) -> Leaf<[u8; ACCOUNT_BYTES]> {
+    let mut value = [0; ACCOUNT_BYTES];
+    borsh::to_writer(&mut value[..], account).expect("an account has a fixed length");
+    Leaf { value, sum: account.balance.0 }
+}
+
+/// The accounts of a cut. Up to half of a hash table is empty, so the table has only positions, and the accounts lie side by side.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Accounts {
+    rows: Vec<(Address, Account)>,
+    positions: HashTable<u32>,
+    /// Seeded for each process, so that nobody can choose addresses that collide.
+    hasher: RandomState,
+}
+
+#[allow(clippy::indexing_slicing, reason = "the table has exactly the positions of the rows")]
+impl Accounts {
+    /// # Errors
+    /// An address that comes twice.
+    pub(crate) fn new(rows: Vec<(Address, Account)>) -> Result<Accounts, Address> {
+        let (positions, hasher) = (HashTable::with_capacity(rows.len()), RandomState::default());
+        let mut accounts = Accounts { rows, positions, hasher };
+        for position in 0..accounts.len() {
+            let (address, _) = accounts.rows[position];
+            if accounts.find_or_add(&address, position).is_some() {
+                return Err(address);
+            }
+        }
+        Ok(accounts)
+    }
+
+    pub(crate) fn len(&self) -> usize {
+        self.rows.len()
+    }
+
+    /// All of them, in an order that differs between replicas.
+    pub(crate) fn unordered(&self) -> &[(Address, Account)] {
+        &self.rows
+    }
+
+    pub(crate) fn get(&self, address: &Address) -> Option<&Account> {
+        let found = self.positions.find(self.hasher.hash_one(address), |at| self.rows[*at as usize].0 == *address);
+        found.map(|at| &self.rows[*at as usize].1)
+    }
+
+    /// Loads accounts into the processor's cache: first all positions, then all rows. In such short loops it waits for many at once.
+    pub(crate) fn prefetch<'a>(&self, addresses: impl IntoIterator<Item = &'a Address>) {
+        let likely = |address| self.positions.find(self.hasher.hash_one(address), |_| true).copied();
+        let positions: Vec<u32> = addresses.into_iter().filter_map(likely).collect();
+        for at in positions {
+            std::hint::black_box(self.rows[at as usize]);
+        }
+    }
+
+    /// Sets an account, and returns what it was.
+    pub(crate) fn insert(&mut self, address: Address, account: Account) -> Option<Account> {
+        let Some(position) = self.find_or_add(&address, self.len()) else {
+            self.rows.push((address, account));
+            return None;
+        };
+        Some(std::mem::replace(&mut self.rows[position].1, account))
+    }
+
+    /// Removes an account. The last one takes its position.
+    pub(crate) fn remove(&mut self, address: &Address) -> Option<Account> {
+        let Accounts { rows, positions, hasher } = self;
+        let entry = positions.find_entry(hasher.hash_one(address), |at| rows[*at as usize].0 == *address);
+        let (position, _) = entry.ok()?.remove();
+        let (_, account) = rows.swap_remove(position as usize);
+        if let Some((moved, _)) = rows.get(position as usize) {
+            let last = positions.find_mut(hasher.hash_one(moved), |at| *at as usize == rows.len());
+            *last.expect("every row is in the table") = position;
+        }
+        Some(account)
+    }
+
+    /// The position of an address. If it has none yet, it gets `new`.
+    fn find_or_add(&mut self, address: &Address, new: usize) -> Option<usize> {
+        let Accounts { rows, positions, hasher } = self;
+        let key = |at: &u32| &rows[*at as usize].0;
+        match positions.entry(hasher.hash_one(address), |at| key(at) == address, |at| hasher.hash_one(key(at))) {
+            Entry::Occupied(entry) => Some(*entry.get() as usize),
+            Entry::Vacant(entry) => {
+                entry.insert(u32::try_from(new).expect("2^32 accounts would take a terabyte of memory"));
+                None
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+    use smt_types::{Amount, Seq};
+    use std::collections::BTreeMap;
+
+    proptest! {
+        #[test]
+        fn accounts_agree_with_a_model(changes in prop::collection::vec((0..40u8, any::<Option<u64>>()), 0..200)) {
+            let (mut accounts, mut model) = (Accounts::default(), BTreeMap::new());
+            for (byte, balance) in changes {
+                let address = Address([byte; 32]);
+                prop_assert_eq!(accounts.get(&address), model.get(&address));
+                match balance.map(|balance| Account { balance: Amount(balance), next_seq: Seq(0) }) {
+                    Some(account) => prop_assert_eq!(accounts.insert(address, account), model.insert(address, account)),
+                    None => prop_assert_eq!(accounts.remove(&address), model.remove(&address)),
+                }
+                prop_assert_eq!(accounts.len(), model.len());
+            }
+            let rows = accounts.unordered();
+            prop_assert_eq!(Accounts::new(rows.repeat(2)).err(), rows.first().map(|(address, _)| *address));
+        }
+    }
 }

@@ -1,6 +1,6 @@
 //! [`ShardLedger`]: one shard's state in memory. It implements the protocol's [`Ledger`] port.
 
-use crate::account::{Account, StateParts, leaf_of};
+use crate::account::{Account, Accounts, StateParts, leaf_of};
 use crate::error::LedgerError;
 use crate::execution::Execution;
 use crate::link::{Link, link_changes, put_links};
@@ -17,7 +17,7 @@ use smt_consensus::budget::Budget;
 use smt_consensus::ports::{
     ApplyError, Arrivals, CutError, Known, LaneState, Ledger, LiveAccount, ObjectChanges, Runner, Snapshot, Task, Write,
 };
-use smt_consensus::table::{PREFETCH_MAX, Table};
+use smt_consensus::table::PREFETCH_MAX;
 use smt_trie::{History, Root, Settings, Trie};
 use smt_types::clock::SierpinskiClock;
 use smt_types::credit::{Channel, Credit};
@@ -47,7 +47,7 @@ pub struct ShardLedger {
     pub(crate) epoch: Epoch,
     /// The accounts twice: committed to, and for quick look-ups.
     pub(crate) trie: Trie,
-    pub(crate) accounts: Table<Address, Account>,
+    pub(crate) accounts: Accounts,
     /// The trie's root at the newest cut. While the next one is executed, the trie is ahead.
     root: Root,
     /// The next cut, while it is executed.
@@ -124,12 +124,8 @@ impl ShardLedger {
         let leaves = accounts.iter().map(|(address, account)| (address.0, leaf_of(account)));
         let trie = build_trie(settings, leaves).map_err(refused)?;
         let saved = Saved::default().whole(parts.epoch, accounts.len());
-        let mut table = Table::new();
-        for (address, account) in accounts {
-            if table.insert(address, account).is_some() {
-                return Err(refused(smt_trie::UpdateError::DuplicateKey { key: address.0 }));
-            }
-        }
+        let accounts =
+            Accounts::new(accounts).map_err(|twice| refused(smt_trie::UpdateError::DuplicateKey { key: twice.0 }))?;
         let CutParts { limits, fee_account, epoch, links, history, levels, objects } = parts;
         if limits.prices.is_some() != fee_account.is_some_and(|account| shard.contains(&account)) {
             return Err(GenesisError::FeeAccounts.into());
@@ -146,7 +142,7 @@ impl ShardLedger {
             epoch,
             root: trie.root(),
             trie,
-            accounts: table,
+            accounts,
             execution: None,
             links,
             outboxes,
@@ -284,16 +280,8 @@ impl ShardLedger {
     pub fn accounts_at(&self, epoch: Epoch) -> Option<CutAccounts> {
         let (parts, mut changed) =
             if epoch == self.epoch { (self.parts(), BTreeMap::new()) } else { self.past.at(epoch)? };
-        // Those that the next cut adds are not in the table yet.
-        let present = self.trie.iter().map(|(key, _)| Address(*key));
-        // Those that it deletes may have left the trie.
-        let next = self.execution.iter().flat_map(|execution| &execution.plan.accounts).map(|(address, _)| *address);
-        let present = present.chain(next.filter(|address| self.trie.get(&address.0).is_none()));
-        let then = |address| {
-            let account = changed.remove(&address).unwrap_or_else(|| self.accounts.get(&address).copied());
-            Some((address, account?))
-        };
-        let mut accounts: Vec<_> = present.filter_map(then).collect();
+        let then = |&(address, account)| Some((address, changed.remove(&address).unwrap_or(Some(account))?));
+        let mut accounts: Vec<_> = self.accounts.unordered().iter().filter_map(then).collect();
         // What is left has been deleted since.
         accounts.extend(changed.into_iter().filter_map(|(address, account)| Some((address, account?))));
         Some(CutAccounts { shard: self.shard, parts, accounts })

@@ -4,7 +4,7 @@
 //! payment signed as applied never falls out of the live state because another one did. The fee is debited with the amount, and reaches the fee
 //! account only in a cut.
 
-use crate::account::Account;
+use crate::account::Accounts;
 use crate::history::{Entry, Fate};
 use smt_consensus::ports::{ApplyError, Known, LiveAccount};
 use smt_consensus::table::Table;
@@ -58,17 +58,12 @@ impl Live {
         self.overlay.prefetch(addresses);
     }
 
-    pub(crate) fn account(&self, cut: &Table<Address, Account>, address: &Address) -> Option<LiveAccount> {
+    pub(crate) fn account(&self, cut: &Accounts, address: &Address) -> Option<LiveAccount> {
         self.overlay.get(address).copied().or_else(|| cut.get(address).map(|account| (*account).into()))
     }
 
     /// Debits the payer, if the slot is next and funded; changes nothing otherwise. A payee inside has an account from here on.
-    pub(crate) fn apply(
-        &mut self,
-        cut: &Table<Address, Account>,
-        slot: Slot,
-        transfer: Transfer,
-    ) -> Result<(), ApplyError> {
+    pub(crate) fn apply(&mut self, cut: &Accounts, slot: Slot, transfer: Transfer) -> Result<(), ApplyError> {
         let mut payer = self.account(cut, &slot.payer).unwrap_or_default();
         if payer.next_seq != slot.seq {
             return Err(ApplyError::Seq { next: payer.next_seq });
@@ -86,7 +81,7 @@ impl Live {
     }
 
     /// Credits the payee of a payment that has been applied and is final.
-    pub(crate) fn credit(&mut self, cut: &Table<Address, Account>, slot: Slot, transfer: Transfer) {
+    pub(crate) fn credit(&mut self, cut: &Accounts, slot: Slot, transfer: Transfer) {
         if !transfer.inside {
             return;
         }
@@ -103,7 +98,7 @@ impl Live {
     ///
     /// Returns the payments that fell out: those at slots that the cut passed without them. Beyond the fault bound also
     /// those that their payer can no longer fund. Cost: a few look-ups for each payment ahead.
-    pub(crate) fn rebase(&mut self, cut: &Table<Address, Account>, passed: &[Entry]) -> Vec<(Slot, PaymentId)> {
+    pub(crate) fn rebase(&mut self, cut: &Accounts, passed: &[Entry]) -> Vec<(Slot, PaymentId)> {
         self.overlay.clear();
         // The first bytes of payers fit into the processor's cache, and nearly always decide the search.
         let head = |slot: &Slot| slot.payer.0.first_chunk().map_or(0, |head| u64::from_be_bytes(*head));

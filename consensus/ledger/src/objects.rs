@@ -7,7 +7,7 @@
 //!
 //! | layer | module | contains |
 //! | --- | --- | --- |
-//! | data | `state` | the map that holds all objects' state, and the layout of its keys |
+//! | data | `map`, `state` | the map that holds all objects' state; the layout of its keys |
 //! | | `failure`, `built_in` | the errors of a call; CBOR for built-in programs |
 //! | | `instance` | an object's program, owner and pending upgrade |
 //! | | `size`, `price` | what rows cost, and quotas; the price of storage |
@@ -21,7 +21,7 @@
 //! | | `description` | what an object offers |
 //! | | `fit` | whether a new version is compatible with stored data and old clients |
 //! | | `program` | the trait that all programs implement |
-//! | | `limiter`, `host`, `engine` | WebAssembly: an instance's memory, host functions, compiling and running |
+//! | | `limiter`, `host`, `sandbox`, `engine` | WebAssembly: an instance's memory, host functions, reusing instances, compiling and running |
 //! | | `programs` | the compiled modules of a state |
 //! | | `key_value`, `registry` | the built-in table; publishing programs and creating objects |
 //! | the shard | `live` | the live state: finds an object's program and calls it |
@@ -52,6 +52,7 @@ mod key_value;
 mod lanes;
 mod limiter;
 mod live;
+mod map;
 mod outbound;
 mod pinned;
 mod price;

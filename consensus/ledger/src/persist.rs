@@ -26,7 +26,7 @@ impl ShardLedger {
     /// The accounts and the objects' rows, made one at a time. They have no effect on a store until [`ShardLedger::replacing`] follows.
     pub fn bulk(&self) -> impl Iterator<Item = Write> {
         let rows = self.live_objects().into_iter().flat_map(LiveObjects::all);
-        let rows = rows.map(|(key, value)| object_write(self.saved.side, (key.to_vec(), Some(value.to_vec()))));
+        let rows = rows.map(|(key, value)| object_write(self.saved.side, (key, Some(value.to_vec()))));
         self.saved.pages(&self.trie).chain(rows)
     }
 

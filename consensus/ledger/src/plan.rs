@@ -1,10 +1,10 @@
 //! What a cut would change (`docs/internals/protocol.md`, 4.5). Everything is computed and checked here, and nothing is changed.
 
-use crate::account::Account;
+use crate::account::{Account, Accounts};
 use crate::history::{Entry, Fate};
 use crate::link::Link;
 use smt_consensus::ports::{CutError, Joined, Known};
-use smt_consensus::table::{PREFETCH_MAX, Table};
+use smt_consensus::table::PREFETCH_MAX;
 use smt_types::clock::SierpinskiClock;
 use smt_types::credit::{Channel, Content, Credit};
 use smt_types::payment::MAX_MEMO_BYTES;
@@ -17,7 +17,7 @@ use std::mem::take;
 /// The state a cut extends.
 pub(crate) struct Base<'a> {
     pub(crate) shard: ShardAddress,
-    pub(crate) accounts: &'a Table<Address, Account>,
+    pub(crate) accounts: &'a Accounts,
     pub(crate) links: &'a BTreeMap<ShardAddress, Link>,
     pub(crate) levels: &'a SierpinskiClock,
     pub(crate) supply: Amount,

@@ -3,8 +3,8 @@
 use smt_types::limits::UNIT_BYTES;
 use smt_types::{Amount, Genesis, Limits, Prices};
 
-/// Memory that an account takes at each replica of its shard, in bytes.
-const ACCOUNT_BYTES: u64 = 451;
+/// Memory that an account takes at each replica of its shard, in bytes. A test of the ledger measures it.
+const ACCOUNT_BYTES: u64 = 225;
 
 /// The storage of the two built-in objects together.
 const BUILT_IN_UNITS: u64 = 512;
@@ -37,7 +37,7 @@ pub struct Wanted {
     pub fuel_per_second: Option<u64>,
     /// See [`Limits::bytes_per_second`].
     pub bytes_per_second: Option<u64>,
-    /// The fee. By default a hundredth of the price of a unit, because an account takes about that share of a unit's memory.
+    /// The fee. By default a hundredth of the price of a unit, because an account takes less than that share of a unit's memory.
     pub fee: Option<u64>,
     /// The first price of a unit. By default the lowest round one at which the whole supply cannot buy all units of a shard.
     pub unit_price: Option<u64>,
@@ -195,7 +195,7 @@ mod tests {
         let free = crate::Shape::new(1, 3, 1, 1_000);
         let text = explain_bounds(&crate::Shape { public_limits: true, ..free }.genesis());
         assert!(text.contains("12 GiB of memory") && text.contains("51 GiB of disk"), "{text}");
-        assert!(text.contains("1291 MiB for each million") && text.contains("--retain-bytes 26GiB"), "{text}");
+        assert!(text.contains("644 MiB for each million") && text.contains("--retain-bytes 26GiB"), "{text}");
         assert!(Bounds::of(&free.genesis()).is_none());
     }
 
@@ -212,7 +212,7 @@ mod tests {
         assert_eq!(usual.prices, Some(Prices { fee: Amount(1_000), unit_price: Amount(100_000), units_max: 1 << 15 }));
         assert_eq!(usual.prices.unwrap().cost_of_all(), 100_000 * 2_048 * 65_535);
         let text = explain(&usual, Amount(9_010_000_000_000));
-        assert!(text.contains("units of 64 KiB in each shard, 2 GiB") && text.contains("3969 KiB a day"), "{text}");
+        assert!(text.contains("units of 64 KiB in each shard, 2 GiB") && text.contains("1980 KiB a day"), "{text}");
         let rich = public.limits(Amount(1 << 60), true);
         assert_eq!(rich.prices.unwrap().unit_price, Amount(AFFORDABLE));
         assert!(explain(&rich, Amount(1 << 60)).contains("THE SUPPLY CAN PAY"));

@@ -123,7 +123,7 @@ impl Call {
         let fuel = fuel.saturating_sub(left).max(CALL_FUEL);
         match outcome {
             Ok(answer) => {
-                changes.retain(|key, value| states.get(key) != value.as_ref());
+                changes.retain(|key, value| states.get(key) != value.as_deref());
                 Called { outcome: Ok(answer), changes, reads, fuel, notes, requests }
             }
             Err(mut failure) => {
@@ -164,8 +164,8 @@ impl Call {
         if is_good { Ok([&self.base, key].concat()) } else { Err(bad_key()) }
     }
 
-    pub(super) fn get(&self, full: &[u8]) -> Option<&Bytes> {
-        self.changes.get(full).map_or_else(|| self.states.get(full), Option::as_ref)
+    pub(super) fn get(&self, full: &[u8]) -> Option<&[u8]> {
+        self.changes.get(full).map_or_else(|| self.states.get(full), Option::as_deref)
     }
 
     /// The value at a key of the object's state.
@@ -175,10 +175,10 @@ impl Call {
     pub fn read(&mut self, key: &[u8]) -> Result<Option<Vec<u8>>, Failure> {
         let full = self.full_key(key)?;
         self.pay(READ_FUEL, key.len())?;
-        let value = self.get(&full).cloned();
+        let value = self.get(&full).map(<[u8]>::to_vec);
         self.reads.push((full.clone(), full));
         self.pay(0, value.as_ref().map_or(0, |value| value.len()))?;
-        Ok(value.map(|value| value.to_vec()))
+        Ok(value)
     }
 
     /// The first entry of the object's state behind `key` whose key begins with the same `prefix` bytes. An empty key is before all others.
@@ -193,30 +193,30 @@ impl Call {
         // No key with this prefix is behind it.
         let end = || [prefix.as_slice(), &[u8::MAX; MAX_KEY_BYTES]].concat();
         self.reads.push((first, found.as_ref().map_or_else(end, |(key, _)| key.to_vec())));
-        let found = found.as_ref().map(|(full, value)| (full.get(self.base.len()..).unwrap_or_default(), value));
-        let bytes = found.map_or(0, |(key, value)| key.len().saturating_add(value.len()));
+        let found = found.map(|(mut full, value)| (full.split_off(self.base.len()), value));
+        let bytes = found.as_ref().map_or(0, |(key, value)| key.len().saturating_add(value.len()));
         self.pay(SKIP_FUEL.saturating_mul(skipped), bytes)?;
-        Ok(found.map(|(key, value)| (key.to_vec(), value.to_vec())))
+        Ok(found)
     }
 
     /// The first entry behind a full key that begins with `prefix`, and how many that the call has removed lie before it.
-    fn first_behind(&self, key: &[u8], prefix: &[u8]) -> (Option<(Bytes, Bytes)>, u64) {
+    fn first_behind(&self, key: &[u8], prefix: &[u8]) -> (Option<StateEntry>, u64) {
         let behind = (Bound::Excluded(key), Bound::Unbounded);
-        let mut old = self.states.range::<_, [u8]>(behind).peekable();
+        let mut old = self.states.behind(key).peekable();
         let (mut found, mut skipped) = (None, 0u64);
         for (key, value) in self.changes.range::<[u8], _>(behind) {
-            if !key.starts_with(prefix) || old.peek().is_some_and(|(old, _)| *old < key) {
+            if !key.starts_with(prefix) || old.peek().is_some_and(|(old, _)| **old < **key) {
                 break;
             }
             if let Some(value) = value {
-                found = Some((key, value));
+                found = Some((key.to_vec(), &**value));
                 break;
             }
-            old.next_if(|(old, _)| *old == key);
+            old.next_if(|(old, _)| **old == **key);
             skipped = skipped.saturating_add(1);
         }
         let found = found.or_else(|| old.next().filter(|(key, _)| key.starts_with(prefix)));
-        (found.map(|(key, value)| (key.clone(), value.clone())), skipped)
+        (found.map(|(key, value)| (key, value.to_vec())), skipped)
     }
 
     /// Sets the value at a key, or removes it.
@@ -236,7 +236,7 @@ impl Call {
             ));
         }
         self.pay(WRITE_FUEL, key.len().saturating_add(bytes))?;
-        if self.get(&full).map(|value| &**value) != value {
+        if self.get(&full) != value {
             self.changes.insert(full.into(), value.map(Bytes::from));
         }
         Ok(())

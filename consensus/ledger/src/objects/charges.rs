@@ -31,7 +31,7 @@ pub(super) fn charge(storage: &Storage, full: &[u8], value: &[u8]) -> Option<Cha
 fn tally(storage: &Storage, states: &States, changes: &Changes) -> Tally {
     let mut tally = Tally::default();
     for (full, value) in changes {
-        let [old, new] = [states.get(full), value.as_ref()].map(|value| charge(storage, full, value?));
+        let [old, new] = [states.get(full), value.as_deref()].map(|value| charge(storage, full, value?));
         tally.change(states, old, new);
     }
     tally
@@ -41,7 +41,7 @@ fn tally(storage: &Storage, states: &States, changes: &Changes) -> Tally {
 pub(super) fn rows(storage: &Storage, states: &States, changes: &Changes) -> Changes {
     let mut users: BTreeMap<Bytes, u64> = BTreeMap::new();
     for (full, value) in changes {
-        for (value, step) in [(states.get(full), -1), (value.as_ref(), 1)] {
+        for (value, step) in [(states.get(full), -1), (value.as_deref(), 1)] {
             for program in value.into_iter().flat_map(|value| programs_used(&storage.registry, full, value)) {
                 let count = users.entry(users_key(&program)).or_insert_with_key(|key| size::value(states.get(key)));
                 *count = count.saturating_add_signed(step);
@@ -49,7 +49,7 @@ pub(super) fn rows(storage: &Storage, states: &States, changes: &Changes) -> Cha
         }
     }
     let users = users.into_iter().map(|(key, count)| (key, size::row(&count)));
-    users.filter(|(key, row)| states.get(key) != row.as_ref()).chain(tally(storage, states, changes).rows()).collect()
+    users.filter(|(key, row)| states.get(key) != row.as_deref()).chain(tally(storage, states, changes).rows()).collect()
 }
 
 /// Refuses changes and scheduled calls with which a holder grows beyond its bound. Shrinking always works.
@@ -69,7 +69,7 @@ fn check(
             continue;
         }
         let key = quota_key(&holder);
-        let quota = size::value(changes.get(&key).map_or_else(|| states.get(&key), Option::as_ref));
+        let quota = size::value(changes.get(&key).map_or_else(|| states.get(&key), Option::as_deref));
         let capacity = storage.capacity(&holder, quota);
         if after.bytes() > capacity {
             return Err(state_full(storage, &holder, after.bytes(), capacity));

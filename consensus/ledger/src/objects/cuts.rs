@@ -4,11 +4,12 @@
 //! proofs, replays and state sync.
 
 use super::live::LiveObjects;
+use super::map::PAGE_BYTES;
 use super::pinned::Pinned;
 use super::queue;
 use super::runs::{Lent, Run, Runs, Settled};
 use super::size::row_cost;
-use super::state::{Bytes, Changes, States, full_key, row_key};
+use super::state::{Changes, States, full_key, row_key};
 use crate::error::LedgerError;
 use crate::tries::build_trie;
 use smt_consensus::planted::{Bug, planted};
@@ -18,13 +19,17 @@ use smt_types::credit::Credit;
 use smt_types::proof::{trie_key, value_digest};
 use smt_types::{Address, Digest, Epoch, Limits, LogPoint, Rules, ShardAddress};
 use std::collections::VecDeque;
+use std::mem::take;
 use std::sync::Arc;
 
 /// Most memory for earlier cuts, which serve proofs and replays.
 const PAST_BYTES_MAX: u64 = 256 << 20;
 
-/// What a changed row costs beside its old version: copies of the nodes above it, in the map and in the trie.
-const PATH_BYTES: u64 = 1 << 10;
+/// What a changed row costs beside its old version: copies of its page, and of the nodes above it in the map and in the trie.
+const PATH_BYTES: u64 = PAGE_BYTES as u64 + (1 << 10);
+
+/// The live state is rebased once cuts have taken so many times as many changes as would have to be applied again.
+const REBASE_RATIO: usize = 8;
 
 /// Cuts that are remembered.
 const PAST_CUTS_MAX: usize = 4_096;
@@ -81,6 +86,10 @@ pub(crate) struct Objects {
     lent: Option<Changes>,
     /// Entries that no cut holds.
     ahead: VecDeque<Run>,
+    /// Changes that cuts have taken since [`Objects::rebase`] last did its work.
+    unshared: usize,
+    /// A cut has ended since it last looked.
+    is_rebase_due: bool,
     trie: Trie,
     /// The trie's root at the newest cut. While the next one is executed, the trie is ahead.
     root: Digest,
@@ -105,14 +114,26 @@ impl Objects {
         epoch: Epoch,
         (rules, states, end): (Rules, States, LogPoint),
     ) -> Result<Objects, LedgerError> {
-        let leaves = states.iter().map(|(key, value)| (row_key(key), leaf(value)));
+        let leaves = states.iter().map(|(key, value)| (row_key(&key), leaf(value)));
         let mut trie =
             build_trie(Settings::small(0), leaves).map_err(|source| LedgerError::Accounts { shard, source })?;
         trie.retain(epoch.0);
         let root = Digest(trie.root().hash);
         let cuts = VecDeque::from([Cut { epoch, end: end.position, states: states.clone(), replaced: 0 }]);
         let live = LiveObjects::new(shard, limits, rules, states, end.position);
-        Ok(Objects { live, lent: None, ahead: VecDeque::new(), trie, root, end, cuts, pinned: None, rules })
+        Ok(Objects {
+            live,
+            lent: None,
+            ahead: VecDeque::new(),
+            unshared: 0,
+            is_rebase_due: false,
+            trie,
+            root,
+            end,
+            cuts,
+            pinned: None,
+            rules,
+        })
     }
 
     /// The same objects in a shard with this fee account.
@@ -155,6 +176,23 @@ impl Objects {
         self.live = live;
         self.live.apply(self.lent.take().unwrap_or_default());
         self.ahead.extend(runs);
+        self.rebase();
+    }
+
+    /// Builds the live state again from the newest cut and the entries behind it. Its content stays the same. Both apply each change to their
+    /// own map, so without this they would end up with two copies of every page.
+    fn rebase(&mut self) {
+        if self.lent.is_some() || !take(&mut self.is_rebase_due) {
+            return;
+        }
+        if self.ahead.iter().map(|run| run.changes.len()).sum::<usize>() > self.unshared / REBASE_RATIO {
+            return;
+        }
+        let mut states = self.newest().clone();
+        for (key, value) in self.ahead.iter().flat_map(|run| &run.changes) {
+            states.set(key, value.as_ref());
+        }
+        (self.live.states, self.unshared) = (states, 0);
     }
 
     /// Runs the next entry at once.
@@ -212,19 +250,16 @@ impl Objects {
             && let Some((key, value)) = open.pop_first()
         {
             let old = states.get(&key);
-            if old == value.as_ref() {
+            if old == value.as_deref() {
                 work = work.saturating_sub(LOOK_WORK);
                 continue;
             }
-            let length = |value: Option<&Bytes>| value.map_or(0, |value| value.len());
-            work = work.saturating_sub(ROW_WORK).saturating_sub(length(value.as_ref()));
+            let length = |value: Option<&[u8]>| value.map_or(0, <[u8]>::len);
+            work = work.saturating_sub(ROW_WORK).saturating_sub(length(value.as_deref()));
             *replaced = replaced.saturating_add(row_cost(key.len(), length(old))).saturating_add(PATH_BYTES);
             leaves.push((row_key(&key), value.as_deref().map(leaf)));
             changed.push((key.to_vec(), value.as_deref().map(<[u8]>::to_vec)));
-            match value {
-                Some(value) => drop(states.insert(key, value)),
-                None => drop(states.remove(&key)),
-            }
+            states.set(&key, value.as_ref());
         }
         self.trie.update(&leaves).expect("values are short and without a sum");
     }
@@ -237,13 +272,16 @@ impl Objects {
             None => drop(self.live.apply(arrivals)),
         }
         (self.root, self.end) = (Digest(self.trie.root().hash), end);
-        self.ahead.drain(..self.ahead.partition_point(|run| run.position <= end.position));
+        let taken = self.ahead.drain(..self.ahead.partition_point(|run| run.position <= end.position));
+        self.unshared = taken.map(|run| run.changes.len()).fold(self.unshared, usize::saturating_add);
         if changed.is_empty() {
             return Vec::new();
         }
         self.trie.retain(epoch.0);
         self.cuts.push_back(Cut { epoch, end: end.position, states, replaced });
         self.forget();
+        self.is_rebase_due = true;
+        self.rebase();
         changed
     }
 
@@ -257,6 +295,13 @@ impl Objects {
         }
         let oldest = self.cuts.front().map(|cut| cut.epoch.0);
         self.trie.prune(oldest.into_iter().chain(self.pinned).min().unwrap_or_default());
+    }
+
+    /// Forgets all cuts but the newest.
+    #[cfg(all(test, target_os = "linux"))]
+    pub(super) fn forget_past(&mut self) {
+        self.cuts.drain(..self.cuts.len().saturating_sub(1));
+        self.forget();
     }
 
     /// The trie and the states at the cut of `epoch`. `None` if they are not remembered.

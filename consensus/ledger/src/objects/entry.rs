@@ -15,7 +15,6 @@ use smt_types::operation::Outcome;
 use smt_types::{Domain, Operation, OperationId, hash};
 use std::collections::BTreeSet;
 use std::mem::take;
-use std::ops::Bound;
 
 const _: () = assert!(UNCUT_MAX * (ENTRY_FUEL + MAX_FUEL) / SEND_FUEL <= MAX_SENT_BY_OBJECTS as u64);
 
@@ -137,8 +136,7 @@ impl LiveObjects {
             let (_, Called { outcome, fuel, reads, .. }) = self.run_item(item, context(index), &mut done)?;
             let object = item.object()?;
             let read = |(first, last): &(Vec<u8>, Vec<u8>)| {
-                let range = (Bound::Included(first.as_slice()), Bound::Included(last.as_slice()));
-                before.range::<_, [u8]>(range).map(|(key, _)| key.clone()).take(TOUCHED_MAX).collect::<Vec<_>>()
+                before.between(first, last).map(|(key, _)| Bytes::from(key)).take(TOUCHED_MAX).collect::<Vec<_>>()
             };
             let keys: BTreeSet<Bytes> = reads.iter().flat_map(read).chain(done.changed).collect();
             let value = |states: &States, key: &Bytes| states.get(key).map(|value| value.to_vec());

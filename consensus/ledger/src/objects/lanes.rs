@@ -15,7 +15,6 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use smt_consensus::planted::{Bug, planted};
 use smt_types::log::MAX_ENTRY_ITEMS;
 use smt_types::{Canonical, LaneId, Operation, Seq};
-use std::ops::Bound;
 
 /// Most lanes that an entry deletes: twice as many as it can begin.
 const DELETED_MAX: usize = 2 * MAX_ENTRY_ITEMS as usize;
@@ -72,7 +71,7 @@ pub(super) fn advance(states: &States, operation: &Operation, time_us: u64) -> O
 pub(super) fn ended(states: &States, time_us: u64) -> Changes {
     let (first, end) = (index_key(0, &[]), index_key(time_us.saturating_add(1), &[]));
     let length = first.len();
-    let index = states.range::<_, Bytes>((Bound::Included(first), Bound::Excluded(end))).take(DELETED_MAX);
-    let keys = index.flat_map(|(key, _)| [key.clone(), row_key(key.get(length..).unwrap_or_default())]);
+    let index = states.starting_at(&first).take_while(|(key, _)| **key < *end).take(DELETED_MAX);
+    let keys = index.flat_map(|(key, _)| [row_key(key.get(length..).unwrap_or_default()), key.into()]);
     keys.map(|key| (key, None)).collect()
 }

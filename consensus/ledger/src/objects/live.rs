@@ -21,7 +21,6 @@ use smt_types::log::{MAX_ENTRY_ITEMS, ordinal};
 use smt_types::operation::{Cause, Outcome};
 pub use smt_types::registry::{built_in, registry_of};
 use smt_types::{Address, Digest, LaneId, Limits, Rules, Seq, ShardAddress};
-use std::ops::Bound;
 use std::sync::Arc;
 
 /// Most removed programs that a replay compiles again.
@@ -127,7 +126,7 @@ impl LiveObjects {
     /// The published programs that are not compiled.
     fn uncompiled(&self) -> Vec<Digest> {
         let prefix = program_prefix(&self.registry);
-        let rows = self.states.range::<_, [u8]>((Bound::Included(&*prefix), Bound::Unbounded));
+        let rows = self.states.starting_at(&prefix);
         let programs = rows.map_while(|(key, _)| key.strip_prefix(&*prefix)?.try_into().ok().map(Digest));
         programs.filter(|program| self.programs.get(program).is_none()).collect()
     }
@@ -168,8 +167,8 @@ impl LiveObjects {
     }
 
     /// All objects' states: object ‖ key, and value.
-    pub(crate) fn all(&self) -> impl Iterator<Item = (&[u8], &[u8])> {
-        self.states.iter().map(|(key, value)| (&**key, &**value))
+    pub(crate) fn all(&self) -> impl Iterator<Item = (Vec<u8>, &[u8])> {
+        self.states.iter()
     }
 
     /// The highest ordinal that an operation in it could have.
@@ -250,6 +249,9 @@ impl LiveObjects {
 
     /// Enters changes, compiles the programs that they publish, and drops those that they remove. Returns their keys.
     pub(crate) fn apply(&mut self, mut changes: Changes) -> Vec<Bytes> {
+        if changes.is_empty() {
+            return Vec::new();
+        }
         changes.extend(charges::rows(&self.storage(), &self.states, &changes));
         let keys = apply(&mut self.states, changes);
         let prefix = program_prefix(&self.registry);
@@ -308,15 +310,15 @@ impl LiveObjects {
     #[must_use]
     pub fn entries(&self, object: &Address, behind: &[u8], bytes: usize) -> Vec<StateEntry> {
         let first = if behind.is_empty() { before_own(&object.0) } else { full_key(object, behind) };
-        let entries = self.states.range::<_, [u8]>((Bound::Excluded(&*first), Bound::Unbounded));
-        let own = entries.map_while(|(key, value)| Some((key.strip_prefix(&object.0[..])?, value)));
+        let entries = self.states.behind(&first);
+        let own = entries.map_while(|(key, value)| Some((key.strip_prefix(&object.0[..])?.to_vec(), value)));
         let mut length = 0usize;
-        let fits = |(key, value): &(&[u8], &Bytes)| {
+        let fits = |(key, value): &(Vec<u8>, &[u8])| {
             let before = length;
             length = length.saturating_add(key.len()).saturating_add(value.len());
             before < bytes
         };
-        own.take_while(fits).map(|(key, value)| (key.to_vec(), value.to_vec())).collect()
+        own.take_while(fits).map(|(key, value)| (key, value.to_vec())).collect()
     }
 }
 

@@ -39,7 +39,7 @@ impl Call {
     }
 
     fn counters(&self) -> Counters {
-        self.get(&counters_key(&self.context.object)).and_then(|bytes| decode(bytes)).unwrap_or_default()
+        self.get(&counters_key(&self.context.object)).and_then(decode).unwrap_or_default()
     }
 
     fn set_counters(&mut self, counters: Counters) {

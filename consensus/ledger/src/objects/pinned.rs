@@ -1,9 +1,9 @@
 //! The rows of a held cut in the order of the object trie, so that a chunk of the trie can travel with its rows.
 //!
-//! The trie has only hashes, and the map of rows is ordered by key. An index from one to the other would cost every replica 64 bytes a row all
+//! The trie has only hashes, and the map of rows is ordered by key. An index from one to the other would cost every replica 100 bytes a row all
 //! the time, so it is built when a cut is held.
 
-use super::state::{Bytes, StateEntry, States, row_key};
+use super::state::{StateEntry, States, row_key};
 use smt_trie::Key;
 use std::sync::{Arc, LazyLock};
 
@@ -17,28 +17,28 @@ pub(crate) struct Pinned {
 
 #[derive(Debug)]
 struct Index {
-    /// Key in the trie, key and value; ascending.
-    rows: Vec<(Key, Bytes, Bytes)>,
+    states: States,
+    /// Each row's key in the trie and in the map; ascending.
+    keys: Vec<(Key, Box<[u8]>)>,
     bytes: usize,
 }
 
 impl Index {
-    fn new(states: &States) -> Index {
-        let mut rows = Vec::with_capacity(states.len());
-        rows.extend(states.iter().map(|(key, value)| (row_key(key), key.clone(), value.clone())));
-        rows.sort_unstable_by_key(|row| row.0);
-        Index { bytes: bytes_of(&rows), rows }
+    fn new(states: States) -> Index {
+        let (mut keys, mut bytes) = (Vec::with_capacity(states.len()), 0usize);
+        for (key, value) in states.iter() {
+            bytes = bytes.saturating_add(key.len()).saturating_add(value.len());
+            keys.push((row_key(&key), key.into()));
+        }
+        keys.sort_unstable_by_key(|row| row.0);
+        Index { states, keys, bytes }
     }
-}
-
-fn bytes_of(rows: &[(Key, Bytes, Bytes)]) -> usize {
-    rows.iter().flat_map(|(_, key, value)| [key.len(), value.len()]).sum()
 }
 
 impl Pinned {
     /// Costs nothing. The first use builds the index, in about half a microsecond a row.
     pub(super) fn new(version: u64, states: States) -> Pinned {
-        Pinned { version, index: Arc::new(LazyLock::new(Box::new(move || Index::new(&states)))) }
+        Pinned { version, index: Arc::new(LazyLock::new(Box::new(move || Index::new(states)))) }
     }
 
     /// Bytes of all keys and values.
@@ -48,9 +48,11 @@ impl Pinned {
 
     /// `count` rows from the leaf `first` on. `None` if they are several and have more than `bytes_max` bytes.
     pub(crate) fn rows(&self, first: &Key, count: usize, bytes_max: usize) -> Option<Vec<StateEntry>> {
-        let rows = &self.index.rows;
-        let rows = rows.get(rows.partition_point(|row| row.0 < *first)..)?.get(..count)?;
-        let copy = || rows.iter().map(|(_, key, value)| (key.to_vec(), value.to_vec())).collect();
-        (count == 1 || bytes_of(rows) <= bytes_max).then(copy)
+        let Index { states, keys, .. } = &**self.index;
+        let keys = keys.get(keys.partition_point(|row| row.0 < *first)..)?.get(..count)?;
+        let rows: Vec<_> = keys.iter().map(|(_, key)| Some((key, states.get(key)?))).collect::<Option<_>>()?;
+        let bytes: usize = rows.iter().flat_map(|(key, value)| [key.len(), value.len()]).sum();
+        let copy = || rows.iter().map(|(key, value)| (key.to_vec(), value.to_vec())).collect();
+        (count == 1 || bytes <= bytes_max).then(copy)
     }
 }

@@ -24,7 +24,6 @@ use smt_consensus::ports::Task;
 use smt_types::credit::{Content, Credit};
 use smt_types::log::Item;
 use smt_types::{Address, Amount, Canonical, Domain, Epoch, PaymentId, Seq, hash};
-use std::ops::Bound;
 
 /// Most arrivals that one `Deliver` item moves.
 const DELIVER_MAX: usize = 512;
@@ -157,7 +156,7 @@ pub(crate) fn arrivals(epoch: Epoch, time_us: u64, credits: &[Credit]) -> Change
 
 /// How many arrivals wait. Cost: reads their keys.
 pub(super) fn waiting(states: &States) -> usize {
-    states.range(key(b'a', &[])..key(b'b', &[])).count()
+    states.with_prefix(key(b'a', &[])).count()
 }
 
 /// How many arrivals an entry has taken. Only cuts add any.
@@ -167,8 +166,7 @@ pub(super) fn delivered(changes: &Changes) -> usize {
 
 /// The values of the keys that begin with `prefix`, in key order.
 fn rows<T: Canonical>(states: &States, prefix: Bytes) -> impl Iterator<Item = T> {
-    let rows = states.range::<_, Bytes>((Bound::Included(prefix.clone()), Bound::Unbounded));
-    rows.take_while(move |(key, _)| key.starts_with(&prefix)).filter_map(|(_, value)| decode(value))
+    states.with_prefix(prefix).filter_map(|(_, value)| decode(value))
 }
 
 /// An object's queue, in order.
@@ -182,16 +180,16 @@ pub(super) fn scheduled_methods(states: &States, object: &Address) -> Vec<u32> {
 }
 
 pub(super) fn counters(states: &States, object: &Address) -> Counters {
-    states.get(&counters_key(object)).and_then(|bytes| decode(bytes)).unwrap_or_default()
+    states.get(&counters_key(object)).and_then(decode).unwrap_or_default()
 }
 
 /// The time of the newest entry.
 pub(super) fn time_us(states: &States) -> u64 {
-    states.get(&key(b'n', &[])).and_then(|bytes| decode(bytes)).unwrap_or(0)
+    states.get(&key(b'n', &[])).and_then(decode).unwrap_or(0)
 }
 
 pub(super) fn budget(states: &States) -> Budget {
-    states.get(&key(b'f', &[])).and_then(|bytes| decode(bytes)).unwrap_or_default()
+    states.get(&key(b'f', &[])).and_then(decode).unwrap_or_default()
 }
 
 /// The oldest delivery, then the first calls of up to `limit` objects whose turn has come at `until_us`, in the order of their turns.
@@ -215,7 +213,7 @@ pub(super) struct Queues<'a> {
 
 impl Queues<'_> {
     fn get<T: Canonical>(&self, key: &Bytes) -> Option<T> {
-        self.states.get(key).and_then(|bytes| decode(bytes))
+        self.states.get(key).and_then(decode)
     }
 
     fn put(&mut self, key: Bytes, value: &impl Canonical) {
@@ -230,7 +228,7 @@ impl Queues<'_> {
 
     /// Changes a row, and the usage of its holder.
     fn set(&mut self, key: Bytes, value: Option<Bytes>) {
-        let [old, new] = [self.states.get(&key), value.as_ref()].map(|value| charge(&key, value?));
+        let [old, new] = [self.states.get(&key), value.as_deref()].map(|value| charge(&key, value?));
         let mut tally = Tally::default();
         tally.change(self.states, old, new);
         self.changed.extend(apply(self.states, tally.rows().chain([(key, value)]).collect()));

@@ -83,9 +83,9 @@ impl LiveObjects {
     pub fn audit(&self, account: impl Fn(&Address) -> Amount) -> Result<(), String> {
         let (storage, nothing) = (self.storage(), States::new());
         let (mut tally, mut users) = (Tally::default(), BTreeMap::new());
-        for (key, value) in &self.states {
-            tally.change(&nothing, None, charge(&storage, key, value));
-            for program in programs_used(&self.registry, key, value) {
+        for (key, value) in self.states.iter() {
+            tally.change(&nothing, None, charge(&storage, &key, value));
+            for program in programs_used(&self.registry, &key, value) {
                 let count: &mut u64 = users.entry(program).or_default();
                 *count = count.saturating_add(1);
             }
@@ -103,8 +103,7 @@ impl LiveObjects {
         let users = users.iter().map(|(program, count)| (users_key(program), Some(count.to_bytes().into())));
         let counted: BTreeMap<Bytes, Option<Bytes>> = tally.rows().chain(users).collect();
         let stored = self.ledger_rows(b'b').chain(self.ledger_rows(b'p'));
-        let stored: BTreeMap<Bytes, Option<Bytes>> =
-            stored.map(|(key, row)| (key.clone(), Some(row.clone()))).collect();
+        let stored: BTreeMap<Bytes, Option<Bytes>> = stored.map(|(key, row)| (key.into(), Some(row.into()))).collect();
         if let Some(key) = counted.keys().chain(stored.keys()).find(|key| counted.get(*key) != stored.get(*key)) {
             return Err(format!("the row {key:?} has {:?}, counted is {:?}", stored.get(key), counted.get(key)));
         }
@@ -129,9 +128,8 @@ impl LiveObjects {
     }
 
     /// The rows of one kind under the address of zeros.
-    fn ledger_rows(&self, kind: u8) -> impl Iterator<Item = (&Bytes, &Bytes)> {
-        let prefix: Bytes = full_key(&Address::default(), &[kind]).into();
-        self.states.range::<_, Bytes>(prefix.clone()..).take_while(move |(key, _)| key.starts_with(&prefix))
+    fn ledger_rows(&self, kind: u8) -> impl Iterator<Item = (Vec<u8>, &[u8])> {
+        self.states.with_prefix(full_key(&Address::default(), &[kind]))
     }
 }
 

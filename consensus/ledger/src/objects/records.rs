@@ -11,11 +11,10 @@
 
 use super::instance::Instance;
 use super::size::{Charge, OBJECT_BYTES, Usage, compiled_cost, row_cost};
-use super::state::{Bytes, States, decode, full_key};
+use super::state::{States, decode, full_key};
 use borsh::{BorshDeserialize, BorshSerialize};
 pub use smt_types::registry::PART_BYTES;
 use smt_types::{Address, Canonical, Digest};
-use std::ops::Bound;
 
 /// Most parts.
 pub(super) const PARTS_MAX: u32 = 17;
@@ -66,7 +65,7 @@ pub(crate) fn turn_key(registry: &Address) -> Vec<u8> {
 }
 
 pub(crate) fn instance(registry: &Address, states: &States, object: &Address) -> Option<Instance> {
-    states.get(instance_key(registry, object).as_slice()).and_then(|bytes| decode(bytes))
+    states.get(instance_key(registry, object).as_slice()).and_then(decode)
 }
 
 /// Among all states: what the keys of all published programs begin with. The hash follows.
@@ -78,15 +77,15 @@ pub(crate) fn program_prefix(registry: &Address) -> Vec<u8> {
 pub(crate) fn module(registry: &Address, states: &States, program: &Digest) -> Option<Vec<u8>> {
     let get = |key: Vec<u8>| states.get(full_key(registry, &key).as_slice());
     let published: Published = decode(get(program_key(program))?)?;
-    let parts: Option<Vec<&Bytes>> =
+    let parts: Option<Vec<&[u8]>> =
         (0..published.parts).map(|number| get(part_key(program, &published.uploader, number))).collect();
-    Some(parts?.into_iter().flat_map(|part| part.iter().copied()).collect())
+    Some(parts?.concat())
 }
 
 /// The first `limit` programs of which a key has uploaded parts, published or not.
 pub(super) fn uploads(registry: &Address, states: &States, uploader: &Address, limit: usize) -> Vec<Digest> {
     let prefix = full_key(registry, &key("part", &[&uploader.0]));
-    let rows = states.range::<_, [u8]>((Bound::Included(prefix.as_slice()), Bound::Unbounded));
+    let rows = states.starting_at(&prefix);
     let programs = rows.map_while(|(key, _)| key.strip_prefix(prefix.as_slice())?.first_chunk().copied().map(Digest));
     let mut last = None;
     programs.filter(|program| last.replace(*program) != Some(*program)).take(limit).collect()

@@ -39,7 +39,7 @@ pub(super) struct Runs {
 impl Run {
     /// `live`: the state after the entry.
     fn of(live: &LiveObjects, done: &Done) -> Run {
-        let with_value = |key: &Bytes| (key.clone(), live.states.get(key).cloned());
+        let with_value = |key: &Bytes| (key.clone(), live.states.get_shared(key));
         Run {
             position: live.ran,
             changes: done.changed.iter().map(with_value).collect(),

@@ -28,7 +28,8 @@ const BUILT_IN_BYTES: u64 = 256 * UNIT_BYTES;
 /// a call that could fail, so they are paid for in advance.
 pub const OBJECT_BYTES: u64 = 12 << 10;
 
-/// What a row costs beside its key and value: about what maps and trie need for it.
+/// What a row costs beside its key and value: map and trie need about half of that, and more while the live state and the
+/// newest cut each have their own copy of the row.
 const ROW_BYTES: u64 = 512;
 
 /// The memory that a replica needs for a row, in bytes. `key_len` includes the object's address.
@@ -113,8 +114,8 @@ pub(super) fn quota_key(holder: &Address) -> Bytes {
 }
 
 /// The value of one of these rows.
-pub(super) fn value<T: Canonical + Default>(row: Option<&Bytes>) -> T {
-    row.and_then(|bytes| decode(bytes)).unwrap_or_default()
+pub(super) fn value<T: Canonical + Default>(row: Option<&[u8]>) -> T {
+    row.and_then(decode).unwrap_or_default()
 }
 
 /// The row for such a value.

@@ -6,7 +6,7 @@
 //! | object, a key that begins with `2` or more | the program's own data |
 //! | the address of zeros, … | balances and queues of all objects (`queue.rs`), quotas (`size.rs`), lanes (`lanes.rs`) |
 
-use imbl::OrdMap;
+use super::map::Map;
 pub use smt_types::proof::MAX_VALUE_BYTES;
 pub(crate) use smt_types::proof::row_key;
 use smt_types::{Address, Canonical};
@@ -29,7 +29,7 @@ pub(crate) type Bytes = Arc<[u8]>;
 pub type StateEntry = (Vec<u8>, Vec<u8>);
 
 /// All objects' states: object ‖ key → value. A copy costs nothing and stays as it is.
-pub(crate) type States = OrdMap<Bytes, Bytes>;
+pub(crate) type States = Map;
 
 /// New values by object ‖ key, none for those that are gone.
 pub(crate) type Changes = BTreeMap<Bytes, Option<Bytes>>;
@@ -47,10 +47,7 @@ pub(crate) fn full_key(object: &Address, key: &[u8]) -> Vec<u8> {
 pub(crate) fn apply(states: &mut States, changes: Changes) -> Vec<Bytes> {
     let mut keys = Vec::new();
     for (key, value) in changes {
-        match value {
-            Some(value) => drop(states.insert(key.clone(), value)),
-            None => drop(states.remove(&key)),
-        }
+        states.set(&key, value.as_ref());
         keys.push(key);
     }
     keys

@@ -5,6 +5,8 @@
 mod budget;
 mod engine;
 mod lanes;
+#[cfg(target_os = "linux")]
+mod memory;
 mod outbound;
 mod quotas;
 
@@ -38,7 +40,7 @@ fn cbor(value: &impl Serialize) -> Vec<u8> {
 /// Root of the object trie over these states, built at once.
 fn root(states: &States) -> Digest {
     let leaves =
-        states.iter().map(|(key, value)| (row_key(key), smt_trie::Leaf { value: value_digest(value).0, sum: 0 }));
+        states.iter().map(|(key, value)| (row_key(&key), smt_trie::Leaf { value: value_digest(value).0, sum: 0 }));
     Digest(smt_trie::Trie::build(smt_trie::Settings::small(0), leaves).unwrap().root().hash)
 }
 

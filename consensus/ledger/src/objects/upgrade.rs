@@ -21,7 +21,6 @@ use super::live::{Done, LiveObjects};
 use super::records::{instance_key, turn_key, upgrade_key};
 use super::state::{Bytes, Changes, SAVED};
 use smt_types::{Address, Canonical};
-use std::ops::Bound;
 
 /// Steps of one upgrade that the sequencer puts into an entry.
 pub(super) const ENTRY_STEPS: usize = 4;
@@ -47,11 +46,10 @@ const DONE: &[u8] = &[0xf5];
 impl LiveObjects {
     /// The objects that are being upgraded, beginning behind that of the last step.
     pub(super) fn upgrading(&self) -> impl Iterator<Item = Address> {
-        let last = self.states.get(turn_key(&self.registry).as_slice()).map_or(&[][..], |last| last);
+        let last = self.states.get(turn_key(&self.registry).as_slice()).unwrap_or_default();
         let behind = |last: &[u8]| {
             let prefix = upgrade_key(&self.registry, &[]);
-            let first: Bytes = upgrade_key(&self.registry, last).into();
-            let rows = self.states.range((Bound::Excluded(first), Bound::Unbounded));
+            let rows = self.states.behind(&upgrade_key(&self.registry, last));
             rows.map_while(move |(key, _)| key.strip_prefix(prefix.as_slice())?.try_into().ok().map(Address))
         };
         behind(last).chain(behind(&[]).take_while(move |object| object.0.as_slice() <= last))
@@ -176,20 +174,20 @@ impl LiveObjects {
     /// Entries of a program's own under `from`, as they are to be under `to`; and the last of their keys if there are more. `behind`: the last key
     /// that has been copied.
     fn copy(&self, from: &[u8], to: &[u8], behind: &[u8]) -> (Changes, Option<Vec<u8>>) {
-        let first = [from, if behind.is_empty() { OWN } else { behind }].concat();
-        let range =
-            (if behind.is_empty() { Bound::Included(&*first) } else { Bound::Excluded(&*first) }, Bound::Unbounded);
-        let entries =
-            self.states.range::<_, [u8]>(range).map_while(|(key, value)| Some((key.strip_prefix(from)?, value)));
+        let first = if behind.is_empty() { [from, OWN].concat() } else { [from, behind, &[0]].concat() };
+        let entries = self
+            .states
+            .starting_at(&first)
+            .map_while(|(key, _)| Some((key.strip_prefix(from)?.to_vec(), self.states.get_shared(&key)?)));
         let mut length = 0usize;
-        let fits = |(_, value): &(&[u8], &Bytes)| {
+        let fits = |(_, value): &(Vec<u8>, Bytes)| {
             let before = length;
             length = length.saturating_add(value.len());
             before < MOVE_BYTES
         };
-        let entries: Vec<(&[u8], &Bytes)> = entries.take(MOVE_MAX).take_while(fits).collect();
+        let entries: Vec<(Vec<u8>, Bytes)> = entries.take(MOVE_MAX).take_while(fits).collect();
         let last = entries.last().map(|(key, _)| key.to_vec());
-        let copy = |(key, value): (&[u8], &Bytes)| ([to, key].concat().into(), Some(value.clone()));
+        let copy = |(key, value): (Vec<u8>, Bytes)| ([to, &key].concat().into(), Some(value));
         (entries.into_iter().map(copy).collect(), last)
     }
 
@@ -197,8 +195,8 @@ impl LiveObjects {
     fn delete(&self, object: &[u8], first: &[u8]) -> Changes {
         let start = [object, first].concat();
         let prefix = if first == OWN { object } else { &start };
-        let entries = self.states.range::<_, [u8]>((Bound::Included(&*start), Bound::Unbounded));
+        let entries = self.states.starting_at(&start);
         let keys = entries.map(|(key, _)| key).take_while(|key| key.starts_with(prefix)).take(MOVE_MAX);
-        keys.map(|key| (key.clone(), None)).collect()
+        keys.map(|key| (key.into(), None)).collect()
     }
 }

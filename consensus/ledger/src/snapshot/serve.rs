@@ -17,7 +17,7 @@ const CHUNK_ROW_BYTES: usize = 2 << 20;
 /// The same if a program has chosen its keys so that they are not.
 const CHUNK_ROW_BYTES_MAX: usize = 4 << 20;
 
-/// Bytes of a leaf or an inner node of a trie.
+/// Most bytes of a leaf or an inner node of a trie.
 const CELL_BYTES: usize = 128;
 
 /// What the old versions of the tries may take for a held cut of any size.

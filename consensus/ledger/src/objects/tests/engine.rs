@@ -144,7 +144,7 @@ fn next_merges_the_state_with_the_changes_of_the_call() {
         let (mut states, mut expected) = (States::new(), Vec::new());
         let kinds = [0, 1, 2, 3].map(|place| (vec![b'a' + place / 2, place], case / 6usize.pow(place.into()) % 6));
         for (key, _) in kinds.iter().filter(|(_, kind)| kind % 2 == 1) {
-            states.insert(full_key(&Address::default(), key).into(), [0].into());
+            states.set(&full_key(&Address::default(), key), Some(&[0].into()));
         }
         let mut call = Call::new(Context::default(), &states, MAX_FUEL);
         for (key, kind) in kinds {

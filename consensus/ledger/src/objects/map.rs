@@ -1,0 +1,248 @@
+//! An ordered map from bytes to bytes: a copy-on-write B+ tree whose leaves are packed pages.
+//!
+//! A general map needs two allocations and two pointers for each row, and repeats the object's address in every key. For a small row, that
+//! is several times its content. The shape of the tree depends on the order of the changes, and nothing outside this module can see it.
+
+#![allow(
+    clippy::indexing_slicing,
+    clippy::arithmetic_side_effects,
+    reason = "a branch has one more child than bounds, and lengths are those of bytes in memory"
+)]
+
+mod page;
+#[cfg(test)]
+mod tests;
+
+use page::{Page, Value};
+use std::fmt;
+use std::mem::take;
+use std::sync::Arc;
+
+/// A larger page is split, and so is a branch with more children. Below a third of that, a node is merged with its neighbour.
+pub(super) const PAGE_BYTES: usize = 1 << 10;
+const CHILDREN_MAX: usize = 16;
+
+/// A key and its value.
+pub(crate) type Row<'a> = (Vec<u8>, &'a [u8]);
+
+/// A copy costs nothing and stays as it is.
+#[derive(Clone, Default)]
+pub(crate) struct Map {
+    root: Node,
+    len: usize,
+}
+
+#[derive(Clone)]
+enum Node {
+    Leaf(Arc<Page>),
+    Branch(Arc<Branch>),
+}
+
+#[derive(Clone)]
+struct Branch {
+    /// The keys of child `i` are less than bound `i`, and those of the next child are not. Bounds seldom change, so copies share them.
+    bounds: Arc<[Arc<[u8]>]>,
+    /// At least two, all of the same height.
+    children: Vec<Node>,
+}
+
+impl Map {
+    pub(crate) fn new() -> Map {
+        Map::default()
+    }
+
+    pub(crate) fn len(&self) -> usize {
+        self.len
+    }
+
+    pub(crate) fn get(&self, key: &[u8]) -> Option<&[u8]> {
+        self.page(key).0.seek(key).value.map(Value::bytes)
+    }
+
+    /// A value to keep. A long one is not copied.
+    pub(crate) fn get_shared(&self, key: &[u8]) -> Option<Arc<[u8]>> {
+        self.page(key).0.seek(key).value.map(|value| match value {
+            Value::Short(bytes) => bytes.into(),
+            Value::Long(bytes) => bytes.clone(),
+        })
+    }
+
+    pub(crate) fn contains_key(&self, key: &[u8]) -> bool {
+        self.get(key).is_some()
+    }
+
+    /// Sets the value at a key, or removes it.
+    pub(crate) fn set(&mut self, key: &[u8], value: Option<&Arc<[u8]>>) {
+        let was_there = self.root.set(key, value.map(Value::of));
+        self.len = self.len + usize::from(value.is_some()) - usize::from(was_there);
+        if let Some((bound, right)) = self.root.split_if_large() {
+            self.root = Node::branch(&[bound], vec![take(&mut self.root), right]);
+        } else if let Node::Branch(branch) = &self.root
+            && let [only] = &branch.children[..]
+        {
+            self.root = only.clone();
+        }
+    }
+
+    /// All rows, in the order of their keys.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = Row<'_>> {
+        self.starting_at(&[])
+    }
+
+    /// The rows whose keys are not less than `first`.
+    pub(crate) fn starting_at<'a>(&'a self, first: &[u8]) -> impl Iterator<Item = Row<'a>> + use<'a> {
+        let seek = |key: &[u8]| {
+            let (page, end) = self.page(key);
+            (page.seek(key).rows, end)
+        };
+        let ((mut rows, mut end), mut key) = (seek(first), first.to_vec());
+        std::iter::from_fn(move || {
+            loop {
+                if let Some(row) = rows.next() {
+                    row.advance(&mut key);
+                    return Some((key.clone(), row.value.bytes()));
+                }
+                (rows, end) = seek(end?);
+            }
+        })
+    }
+
+    /// The rows whose keys are greater than `key`.
+    pub(crate) fn behind<'a>(&'a self, key: &[u8]) -> impl Iterator<Item = Row<'a>> + use<'a> {
+        self.starting_at(&[key, &[0]].concat())
+    }
+
+    /// The rows from `first` to `last`, both included.
+    pub(crate) fn between(&self, first: &[u8], last: &[u8]) -> impl Iterator<Item = Row<'_>> {
+        self.starting_at(first).take_while(move |(key, _)| key.as_slice() <= last)
+    }
+
+    /// The rows whose keys begin with `prefix`.
+    pub(crate) fn with_prefix(&self, prefix: impl AsRef<[u8]>) -> impl Iterator<Item = Row<'_>> {
+        self.starting_at(prefix.as_ref()).take_while(move |(key, _)| key.starts_with(prefix.as_ref()))
+    }
+
+    /// The page to which a key belongs, and the bound at which the next page begins.
+    fn page(&self, key: &[u8]) -> (&Page, Option<&[u8]>) {
+        let (mut node, mut end) = (&self.root, None);
+        loop {
+            match node {
+                Node::Leaf(page) => return (page, end),
+                Node::Branch(branch) => {
+                    let index = branch.index_of(key);
+                    (node, end) = (&branch.children[index], branch.bounds.get(index).map(|bound| &**bound).or(end));
+                }
+            }
+        }
+    }
+}
+
+impl Default for Node {
+    fn default() -> Node {
+        Node::Leaf(Arc::default())
+    }
+}
+
+impl Node {
+    fn branch(bounds: &[Arc<[u8]>], children: Vec<Node>) -> Node {
+        Node::Branch(Arc::new(Branch { bounds: bounds.into(), children }))
+    }
+
+    /// Returns whether the key was there. The node may become too large or too small, which its parent mends.
+    fn set(&mut self, key: &[u8], value: Option<Value<'_>>) -> bool {
+        match self {
+            Node::Leaf(page) => {
+                let (new, was_there) = page.with(key, value);
+                *page = Arc::new(new);
+                was_there
+            }
+            Node::Branch(branch) => {
+                let (index, branch) = (branch.index_of(key), Arc::make_mut(branch));
+                let was_there = branch.children[index].set(key, value);
+                branch.rebalance(index);
+                was_there
+            }
+        }
+    }
+
+    fn is_small(&self) -> bool {
+        match self {
+            Node::Leaf(page) => page.weight() < PAGE_BYTES / 3,
+            Node::Branch(branch) => branch.children.len() < CHILDREN_MAX / 3,
+        }
+    }
+
+    /// Keeps the first half, and returns the second with the bound between them.
+    fn split_if_large(&mut self) -> Option<(Arc<[u8]>, Node)> {
+        match self {
+            Node::Leaf(page) if page.weight() > PAGE_BYTES => {
+                let (left, bound, right) = page.split()?;
+                *page = Arc::new(left);
+                Some((bound, Node::Leaf(Arc::new(right))))
+            }
+            Node::Branch(branch) if branch.children.len() > CHILDREN_MAX => {
+                let (Branch { bounds, children }, half) = (&**branch, branch.children.len() / 2);
+                let right = (bounds[half - 1].clone(), Node::branch(&bounds[half..], children[half..].to_vec()));
+                *self = Node::branch(&bounds[..half - 1], children[..half].to_vec());
+                Some(right)
+            }
+            _ => None,
+        }
+    }
+}
+
+impl Branch {
+    fn index_of(&self, key: &[u8]) -> usize {
+        self.bounds.partition_point(|bound| **bound <= *key)
+    }
+
+    /// Merges or splits a child that has changed.
+    fn rebalance(&mut self, mut index: usize) {
+        let Branch { bounds, children } = self;
+        if children[index].is_small() {
+            index = index.saturating_sub(1);
+            let right = children.remove(index + 1);
+            children[index] = match (&children[index], right) {
+                (Node::Leaf(left), Node::Leaf(right)) => Node::Leaf(Arc::new(left.merged(&right))),
+                (Node::Branch(left), Node::Branch(right)) => Node::branch(
+                    &[&left.bounds, &bounds[index..=index], &right.bounds].concat(),
+                    [&left.children[..], &right.children].concat(),
+                ),
+                _ => unreachable!("siblings have the same height"),
+            };
+            *bounds = [&bounds[..index], &bounds[index + 1..]].concat().into();
+        }
+        if let Some((bound, right)) = children[index].split_if_large() {
+            *bounds = [&bounds[..index], &[bound], &bounds[index..]].concat().into();
+            children.insert(index + 1, right);
+        }
+    }
+}
+
+impl<K: AsRef<[u8]>, V: Into<Arc<[u8]>>> Extend<(K, V)> for Map {
+    fn extend<I: IntoIterator<Item = (K, V)>>(&mut self, rows: I) {
+        for (key, value) in rows {
+            self.set(key.as_ref(), Some(&value.into()));
+        }
+    }
+}
+
+impl<K: AsRef<[u8]>, V: Into<Arc<[u8]>>> FromIterator<(K, V)> for Map {
+    fn from_iter<I: IntoIterator<Item = (K, V)>>(rows: I) -> Map {
+        let mut map = Map::new();
+        map.extend(rows);
+        map
+    }
+}
+
+impl PartialEq for Map {
+    fn eq(&self, other: &Map) -> bool {
+        self.iter().eq(other.iter())
+    }
+}
+
+impl fmt::Debug for Map {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_map().entries(self.iter()).finish()
+    }
+}

@@ -1,0 +1,212 @@
+//! A leaf of the map: neighbouring rows in one allocation. Each key omits the bytes that it shares with the key before it, as in a block
+//! of LevelDB.
+//!
+//! | bytes | part of a row |
+//! | --- | --- |
+//! | 4 | the length of the longest prefix that its key shares with the one before; 0 in the first row |
+//! | 4 | the length of the rest of the key |
+//! | 1 | the length of the value, or [`LONG`] |
+//! | | the rest of the key, then the value unless it is long |
+
+use std::sync::Arc;
+
+const HEAD_BYTES: usize = 9;
+
+/// Longer values have their own allocation, which copies of the page share.
+const SHORT_MAX: u8 = 64;
+const LONG: u8 = u8::MAX;
+
+/// Rows in the order of their keys. A page never changes.
+#[derive(Default)]
+pub(super) struct Page {
+    bytes: Box<[u8]>,
+    /// In the order of their rows.
+    long: Box<[Arc<[u8]>]>,
+}
+
+/// A row's value, where it is stored.
+#[derive(Clone, Copy)]
+pub(super) enum Value<'a> {
+    Short(&'a [u8]),
+    Long(&'a Arc<[u8]>),
+}
+
+impl<'a> Value<'a> {
+    pub(super) fn of(value: &'a Arc<[u8]>) -> Value<'a> {
+        if value.len() <= SHORT_MAX.into() { Value::Short(value) } else { Value::Long(value) }
+    }
+
+    pub(super) fn bytes(self) -> &'a [u8] {
+        match self {
+            Value::Short(bytes) => bytes,
+            Value::Long(bytes) => bytes,
+        }
+    }
+}
+
+pub(super) struct Row<'a> {
+    shared: usize,
+    suffix: &'a [u8],
+    pub(super) value: Value<'a>,
+}
+
+impl Row<'_> {
+    /// Its key, given any key from that of the row before up to its own.
+    fn key(&self, before: &[u8]) -> Vec<u8> {
+        [&before[..self.shared], self.suffix].concat()
+    }
+
+    /// The same in place.
+    pub(super) fn advance(&self, key: &mut Vec<u8>) {
+        key.truncate(self.shared);
+        key.extend_from_slice(self.suffix);
+    }
+}
+
+/// Consecutive rows of a page.
+#[derive(Clone, Default)]
+pub(super) struct Rows<'a> {
+    bytes: &'a [u8],
+    long: &'a [Arc<[u8]>],
+}
+
+impl Rows<'_> {
+    fn weight(&self) -> usize {
+        self.bytes.len() + self.long.len() * usize::from(SHORT_MAX)
+    }
+}
+
+impl<'a> Iterator for Rows<'a> {
+    type Item = Row<'a>;
+
+    #[inline]
+    fn next(&mut self) -> Option<Row<'a>> {
+        let &[a, b, c, d, e, f, g, h, length, ref rest @ ..] = self.bytes else { return None };
+        let (suffix, mut rest) = rest.split_at(u32::from_le_bytes([e, f, g, h]) as usize);
+        let value = match length {
+            LONG => Value::Long(self.long.split_off_first()?),
+            _ => Value::Short(rest.split_off(..usize::from(length))?),
+        };
+        self.bytes = rest;
+        Some(Row { shared: u32::from_le_bytes([a, b, c, d]) as usize, suffix, value })
+    }
+}
+
+/// Where a key is in a page, or would be.
+pub(super) struct Place<'a> {
+    /// The rows with this key or a greater one.
+    pub(super) rows: Rows<'a>,
+    pub(super) value: Option<Value<'a>>,
+    /// Bytes that the key shares with the row before these.
+    shared: usize,
+}
+
+impl Page {
+    /// A measure of the work of copying it, in bytes.
+    pub(super) fn weight(&self) -> usize {
+        self.rows().weight()
+    }
+
+    pub(super) fn seek(&self, key: &[u8]) -> Place<'_> {
+        let (mut next, mut shared) = (self.rows(), 0);
+        loop {
+            let rows = next.clone();
+            // The row before is less than the key, and differs from it at byte `shared`. So a row that departs from that row earlier is
+            // greater than the key, and one that departs later is still less.
+            let row = match next.next() {
+                Some(row) if row.shared > shared => continue,
+                Some(row) if row.shared == shared => row,
+                _ => return Place { rows, value: None, shared },
+            };
+            let more = common(row.suffix, &key[shared..]);
+            let order = row.suffix.get(more).cmp(&key.get(shared + more));
+            if order.is_ge() {
+                return Place { rows, value: order.is_eq().then_some(row.value), shared };
+            }
+            shared += more;
+        }
+    }
+
+    /// The page with a row set or removed, and whether the key was there before.
+    pub(super) fn with(&self, key: &[u8], value: Option<Value<'_>>) -> (Page, bool) {
+        let Place { mut rows, value: old, shared } = self.seek(key);
+        let front = self.before(&rows);
+        if old.is_some() {
+            rows.next();
+        }
+        // A row that gets another predecessor is encoded again.
+        let next = if old.is_some() == value.is_some() { None } else { rows.next() };
+        let next = next.map(|row| (row.key(key), row.value));
+        let middle = [value.map(|value| (key, value)), next.as_ref().map(|(key, value)| (&key[..], *value))];
+        (Page::join(&front, &key[..shared], middle.into_iter().flatten(), &rows), old.is_some())
+    }
+
+    /// Its halves, and the shortest key that is above the first and not above the second. `None` if it has fewer than two rows.
+    pub(super) fn split(&self) -> Option<(Page, Arc<[u8]>, Page)> {
+        let (mut rows, none) = (self.rows(), Rows::default());
+        let mut key = rows.next()?.key(&[]);
+        loop {
+            let (front, row) = (self.before(&rows), rows.next()?);
+            row.advance(&mut key);
+            if front.weight() >= rows.weight() {
+                let left = Page { bytes: front.bytes.into(), long: front.long.into() };
+                return Some((left, key[..=row.shared].into(), Page::join(&none, &[], [(&key[..], row.value)], &rows)));
+            }
+        }
+    }
+
+    /// Its rows followed by those of `right`.
+    pub(super) fn merged(&self, right: &Page) -> Page {
+        let (mut last, mut rows) = (Vec::new(), right.rows());
+        self.rows().for_each(|row| row.advance(&mut last));
+        let first = rows.next().map(|row| (row.suffix, row.value));
+        Page::join(&self.rows(), &last, first, &rows)
+    }
+
+    fn rows(&self) -> Rows<'_> {
+        Rows { bytes: &self.bytes, long: &self.long }
+    }
+
+    /// The rows before its last ones.
+    fn before(&self, last: &Rows<'_>) -> Rows<'_> {
+        let Page { bytes, long } = self;
+        Rows { bytes: &bytes[..bytes.len() - last.bytes.len()], long: &long[..long.len() - last.long.len()] }
+    }
+
+    /// Encodes rows between others. `before`: the last key of `front`, at least as far as the next key shares it.
+    fn join<'a>(
+        front: &Rows<'_>,
+        mut before: &'a [u8],
+        middle: impl IntoIterator<Item = (&'a [u8], Value<'a>)>,
+        back: &Rows<'_>,
+    ) -> Page {
+        let (mut bytes, mut long) = (Vec::new(), Vec::new());
+        for (key, value) in middle {
+            let shared = common(before, key);
+            let (length, short) = match value {
+                Value::Short(value) => (u8::try_from(value.len()).expect("a short value has at most 64 bytes"), value),
+                Value::Long(value) => {
+                    long.push(value.clone());
+                    (LONG, &[][..])
+                }
+            };
+            let encode = |length| u32::try_from(length).expect("no message or store has a key of 4 GiB").to_le_bytes();
+            bytes.reserve(HEAD_BYTES + key.len() + short.len());
+            for part in [&encode(shared)[..], &encode(key.len() - shared), &[length], &key[shared..], short] {
+                bytes.extend_from_slice(part);
+            }
+            before = key;
+        }
+        Page {
+            bytes: [front.bytes, &bytes, back.bytes].concat().into(),
+            long: [front.long, &long, back.long].concat().into(),
+        }
+    }
+}
+
+/// The length of the longest common prefix.
+fn common(a: &[u8], b: &[u8]) -> usize {
+    let words = a.as_chunks::<8>().0.iter().zip(b.as_chunks::<8>().0);
+    let whole = 8 * words.take_while(|(a, b)| a == b).count();
+    whole + a[whole..].iter().zip(&b[whole..]).take_while(|(a, b)| a == b).count()
+}
