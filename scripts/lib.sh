@@ -90,6 +90,14 @@ apt_install() {
   { apt-get update -q && apt-get install -q -y --no-install-recommends "$1"; } </dev/null >&2
 }
 
+# apt_download FOLDER PACKAGE…: downloads the packages and their dependencies, except those that are installed. Needs no root.
+apt_download() {
+  mkdir -p "$1/partial"
+  ((EUID != 0)) || apt-get update -q </dev/null
+  apt-get install -q -y --download-only --no-install-recommends -o Debug::NoLocking=1 -o APT::Sandbox::User=root \
+    -o Dir::Cache::archives="$1" "${@:2}" </dev/null
+}
+
 # Whether Python is new enough for the client.
 has_python() { python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))'; }
 
@@ -162,12 +170,9 @@ wasm_toolchain() {
   local own=$1 work=$1/work package
   [[ ! -x "$own/rustc" ]] || return 0
   rm -rf "${own:?}"/*
-  mkdir -p "$work/packages/partial" "$work/src"
+  mkdir -p "$work/src"
 
-  # All that is not installed already, shared libraries too.
-  ((EUID != 0)) || apt-get update -q </dev/null
-  apt-get install -q -y --download-only --no-install-recommends -o Debug::NoLocking=1 -o APT::Sandbox::User=root \
-    -o Dir::Cache::archives="$work/packages" rustc-web rust-web-src lld-22 </dev/null
+  apt_download "$work/packages" rustc-web rust-web-src lld-22
   for package in "$work"/packages/*.deb; do
     # Of the sources, the standard library alone.
     dpkg-deb --fsys-tarfile "$package" | tar -x -C "$own" --no-wildcards-match-slash --exclude='./usr/share' --exclude='./usr/src/*/[!l]*'

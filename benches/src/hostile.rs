@@ -122,7 +122,7 @@ impl Bench<'_> {
         std::fs::write(&settings, "[rpc]\nconnections_per_address_max = 256\n")?;
         let flags =
             ["--retain-bytes".into(), options.retain_bytes().to_string().into(), "--config".into(), settings.into()];
-        let spec = Spec { node, shape, layout: Layout::Processes };
+        let spec = Spec { node, shape, layout: Layout::Processes, genesis_flags: "" };
         let processes = Processes::start(&spec, dir, &|_, words| [words, flags.to_vec()].concat())?;
         let Target { genesis, endpoints, .. } = Target::of(&processes)?;
         let endpoints = endpoints.iter().map(|endpoint| endpoint.rpc).collect();

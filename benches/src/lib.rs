@@ -7,6 +7,7 @@
 //! | [`load`] | payments on a schedule, read back and accounted for; the run from end to end |
 //! | [`network`] | the network under load: separate processes, or one that is there |
 //! | [`objects`] | operations on a shared object, beside payments; the same among distant replicas |
+//! | [`peers`] | writes, reads and watchers beside etcd and PostgreSQL |
 //! | [`hostile`] | payments and a chat while strangers try to exhaust the shard |
 //! | [`testnet`] | a network under load whose replicas are killed, upgraded or replaced |
 //! | [`proofs`] | what a recursive proof costs |
@@ -21,6 +22,7 @@ pub mod load;
 pub mod measure;
 pub mod network;
 pub mod objects;
+pub mod peers;
 pub mod proofs;
 pub mod report;
 pub mod result;

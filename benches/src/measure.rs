@@ -15,3 +15,10 @@ pub mod procfs;
 pub mod recorder;
 pub mod stages;
 pub mod syncs;
+
+/// The value below which this share of the values lies; NaN if there are none.
+pub(crate) fn quantile(mut values: Vec<f64>, share: f64) -> f64 {
+    values.sort_by(f64::total_cmp);
+    let below = values.len() as f64 * share;
+    values.into_iter().zip(1u32..).find(|(_, rank)| f64::from(*rank) > below).map_or(f64::NAN, |(value, _)| value)
+}

@@ -171,7 +171,7 @@ fn next(seq: &mut u64) -> Seq {
     Seq(taken)
 }
 
-fn cbor(value: &Value) -> Vec<u8> {
+pub(crate) fn cbor(value: &Value) -> Vec<u8> {
     let mut bytes = Vec::new();
     // Writing to memory cannot fail.
     ciborium::into_writer(value, &mut bytes).unwrap_or_default();
@@ -277,7 +277,7 @@ impl Bench {
     /// Starts one shard of `replicas`. The `count` clients connect to them in turn.
     fn start(node: PathBuf, dir: &Path, replicas: u8, count: u32, layout: Layout) -> Result<Bench> {
         let shape = Shape { accounts: count.saturating_add(1), balance: 1 << 40, ..Shape::new(1, replicas, 1, 1_000) };
-        let processes = Processes::start(&Spec { node, shape, layout }, dir, &|_, words| words)?;
+        let processes = Processes::start(&Spec { node, shape, layout, genesis_flags: "" }, dir, &|_, words| words)?;
         let first = processes.endpoints().first().context("no endpoints")?.rpc;
         let info = client(first).call::<methods::GetNodeInfo>(&Empty {})?;
         let object = info.object.context("the network has no shared objects")?;
@@ -386,18 +386,6 @@ impl Bench {
         Ok(spent.as_secs_f64() * 1e6 / answered.len().max(1) as f64)
     }
 
-    /// Publishes an example program and creates an object.
-    fn publish(&self, node: &Path, dir: &Path, name: &str) -> Result<Address> {
-        let module = example(node, name)?;
-        let rpc = self.endpoints().first().context("no endpoints")?.to_string();
-        let mut command = std::process::Command::new(node);
-        command.args(["object", "publish", "--json", "--rpc", &format!("http://{rpc}"), "--wallet-dir"]).arg(dir);
-        let output = command.arg(&module).output().context("smt-node object publish")?;
-        let made: Value = serde_json::from_slice(&output.stdout).context("smt-node object publish has no answer")?;
-        let address = made.get("object").and_then(Value::as_str).with_context(|| format!("{made}"))?;
-        Ok(Address::parse(address)?.1)
-    }
-
     /// From now on, operations on programs are these calls.
     fn aim(&mut self, object: Address, method: u32, arguments: &Value) {
         let program = Call { object, method, arguments: cbor(arguments), lane: Lane::default() };
@@ -405,10 +393,9 @@ impl Bench {
     }
 
     /// What operations on programs cost, beside payments; the ratio is printed for each.
-    fn programs(&mut self, options: &Options, node: &Path, dir: &Path, seconds: f64) -> Result<()> {
-        let counter = self.publish(node, dir, "counter")?;
-        let chat = self.publish(node, dir, "chat")?;
-        let scores = self.publish(node, dir, "scores")?;
+    fn programs(&mut self, options: &Options, node: &Path, seconds: f64) -> Result<()> {
+        let publish = |name| anyhow::Ok(Address::parse(&self.processes.publish(&example(node, name)?)?.0)?.1);
+        let (counter, chat, scores) = (publish("counter")?, publish("chat")?, publish("scores")?);
         // One call has fuel for so many entries.
         let (entries, each) = (if options.short { 10_000 } else { 100_000 }, 100u32);
         let mut filler = self.clients.first().context("no clients")?.clone();
@@ -539,14 +526,13 @@ impl Bench {
 }
 
 /// A value of an endpoint's `/metrics`.
-fn metric(rpc: SocketAddr, name: &str) -> Result<f64> {
+pub(crate) fn metric(rpc: SocketAddr, name: &str) -> Result<f64> {
     let value = probe::metrics(&format!("http://{rpc}"), name)?.into_iter().find(|(found, _)| found == name);
     value.map(|(_, value)| value).with_context(|| format!("{rpc} has no metric {name}"))
 }
 
-fn median(mut values: Vec<f64>) -> f64 {
-    values.sort_by(f64::total_cmp);
-    values.get(values.len() / 2).copied().unwrap_or(f64::NAN)
+fn median(values: Vec<f64>) -> f64 {
+    crate::measure::quantile(values, 0.5)
 }
 
 fn median_ms(answered: &[Answered]) -> f64 {
@@ -584,7 +570,7 @@ pub fn run(options: &Options) -> Result<()> {
         "at {rate} a second, one a call, CPU time of all replicas: payment {payment_us:.0} µs, operation {operation_us:.0} µs"
     );
     println!("  ratio {:.2} (bound 1.3)", operation_us / payment_us);
-    bench.programs(options, &node, dir.path(), seconds / 2.0)?;
+    bench.programs(options, &node, seconds / 2.0)?;
     let (all, ()) = bench.run(Kind::Operation, 0, seconds / 2.0, |_| Ok(()))?;
     let most = all.len() as f64 / (seconds / 2.0);
     println!("most operations a second, one a call: {most:.0}, median {:.1} ms", median_ms(&all));

@@ -156,7 +156,12 @@ fn network(options: &Options, folder: &RunFolder, progress: &mut Progress) -> Re
         let target = Target::at(&options.endpoints, options.genesis.as_deref())?;
         return Ok((None, target, BTreeMap::new()));
     }
-    let spec = Spec { node: program(options.node.as_deref())?, shape: options.shape(), layout: options.layout()? };
+    let spec = Spec {
+        node: program(options.node.as_deref())?,
+        shape: options.shape(),
+        layout: options.layout()?,
+        genesis_flags: "",
+    };
     let tracer = if options.no_trace { Err("not asked for".into()) } else { Tracer::find() };
     if let Err(why) = &tracer {
         progress.say(&format!("syncs are not counted by the kernel: {why}"));

@@ -73,6 +73,13 @@ impl Reading {
         })
     }
 
+    /// CPU time between `earlier` and this reading: exact, or right to a few ticks if a thread has ended in between.
+    #[must_use]
+    pub fn cpu_since(&self, earlier: &Reading) -> Duration {
+        let at_least = self.cpu.saturating_sub(earlier.cpu).saturating_sub(tick().saturating_mul(2));
+        at_least.max(self.threads_since(earlier).values().sum())
+    }
+
     /// CPU time by thread name between `earlier` and this reading, of the threads that live at its moment.
     #[must_use]
     pub fn threads_since(&self, earlier: &Reading) -> BTreeMap<String, Duration> {

@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use serde::Deserialize;
+use smt_api::wire::AddressText;
 use smt_genesis::Shape;
 use smt_harness::{Home, Process, Ready, Signal, home, output, ports, probe};
 use smt_types::message::NodeId;
@@ -32,6 +33,8 @@ pub struct Spec {
     pub shape: Shape,
     /// Where replicas run.
     pub layout: Layout,
+    /// Further flags of `smt-node genesis`, which [`Layout::OneProcess`] does not run.
+    pub genesis_flags: &'static str,
 }
 
 /// Where replicas run.
@@ -131,7 +134,8 @@ impl Processes {
     fn start_each(&mut self, spec: &Spec, hosts: &str, wrap: Wrap<'_>) -> Result<Vec<String>> {
         let nodes = spec.shape.nodes();
         let port = ports::reserve(u16::try_from(nodes.len().saturating_mul(2)).context("too many replicas")?)?;
-        output(&mut self.home.genesis(&format!("{} --host {hosts} --base-port {port}", shape_flags(spec))))?;
+        let flags = format!("{} {} --host {hosts} --base-port {port}", shape_flags(spec), spec.genesis_flags);
+        output(&mut self.home.genesis(&flags))?;
         for name in nodes.into_iter().map(home::name) {
             self.spawn(&format!("replica {name}"), &name, &self.home.listed(&name), wrap)?;
         }
@@ -166,6 +170,18 @@ impl Processes {
     /// Name (`replica SHARD-REPLICA` or `all replicas`) and id of every process with replicas.
     pub fn pids(&self) -> Vec<(String, u32)> {
         self.replicas.iter().map(|process| (process.name.clone(), process.pid())).collect()
+    }
+
+    /// Publishes a program and creates an object that runs it.
+    pub(crate) fn publish(&self, module: &Path) -> Result<AddressText> {
+        #[derive(Deserialize)]
+        struct Published {
+            object: AddressText,
+        }
+        let rpc = self.endpoints.first().context("no endpoints")?.rpc;
+        let mut command = self.home.command(&format!("object publish --json --rpc http://{rpc} --wallet-dir"));
+        let printed = output(command.arg(&self.home.dir).arg(module))?;
+        Ok(serde_json::from_str::<Published>(&printed).context("reading what smt-node object publish printed")?.object)
     }
 
     /// Ends a replica at once, as a crash would.

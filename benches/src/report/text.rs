@@ -129,14 +129,11 @@ impl Table {
     /// Lines with aligned columns.
     #[must_use]
     pub fn text(&self) -> String {
-        let width = |column: usize| {
-            self.rows.iter().filter_map(|row| Some(row.get(column)?.chars().count())).max().unwrap_or(0)
-        };
         let mut text = String::new();
         for row in &self.rows {
             let mut line = String::new();
             for (column, cell) in row.iter().enumerate() {
-                let pad = " ".repeat(width(column).saturating_sub(cell.chars().count()));
+                let pad = " ".repeat(self.width(column).saturating_sub(cell.chars().count()));
                 let gap = if column == 0 { "" } else { "  " };
                 line +=
                     &if column == 0 || self.words { format!("{gap}{cell}{pad}") } else { format!("{gap}{pad}{cell}") };
@@ -145,6 +142,21 @@ impl Table {
             text.push('\n');
         }
         text
+    }
+
+    /// The same in Markdown, for a table with a head.
+    #[must_use]
+    pub fn markdown(&self) -> String {
+        let line = |row: &Vec<String>| {
+            let cells = row.iter().enumerate().map(|(column, cell)| format!("{cell:0$}", self.width(column)));
+            format!("| {} |\n", cells.collect::<Vec<_>>().join(" | "))
+        };
+        let Some((head, rows)) = self.rows.split_first() else { return String::new() };
+        [head, &vec!["---".to_owned(); head.len()]].into_iter().chain(rows).map(line).collect()
+    }
+
+    fn width(&self, column: usize) -> usize {
+        self.rows.iter().filter_map(|row| Some(row.get(column)?.chars().count())).max().unwrap_or(0)
     }
 }
 
