@@ -1,6 +1,7 @@
 //! Chooses a network's limits and prices, and explains them.
 
 use smt_types::limits::UNIT_BYTES;
+use smt_types::report::MAX_CUT_BATCHES;
 use smt_types::{Amount, Genesis, Limits, Prices};
 
 /// Memory that an account takes at each replica of its shard, in bytes. A test of the ledger measures it.
@@ -17,6 +18,10 @@ const ARRIVAL_BYTES: u64 = 2_560;
 
 /// Disk that a payment takes until it is pruned.
 const PAYMENT_DISK_BYTES: u64 = 900;
+
+/// The same for a batch, and for each member's records of it. At a low rate, each payment has a batch of its own.
+const BATCH_DISK_BYTES: u64 = 700;
+const MEMBER_DISK_BYTES: u64 = 300;
 
 /// Payments a second for which the printed figures hold.
 const USUAL_PAYMENTS: u64 = 1_000;
@@ -80,6 +85,8 @@ pub struct Bounds {
     state: u64,
     bytes_per_second: u64,
     epoch_ms: u32,
+    /// Disk that a batch takes beside its payments.
+    batch_bytes: u64,
 }
 
 impl Bounds {
@@ -96,7 +103,9 @@ impl Bounds {
             (bytes_per_second, LANE_SECONDS),
             (arrivals_max.into(), ARRIVAL_BYTES),
         ]);
-        Some(Bounds { state, bytes_per_second, epoch_ms: genesis.epoch_ms })
+        let members = genesis.committees.iter().map(|members| members.len() as u64).max().unwrap_or(0);
+        let batch_bytes = sum([(1, BATCH_DISK_BYTES), (members, MEMBER_DISK_BYTES)]);
+        Some(Bounds { state, bytes_per_second, epoch_ms: genesis.epoch_ms, batch_bytes })
     }
 
     /// Memory: the state, twice as much again while another replica fetches it, and all that does not depend on the genesis.
@@ -110,7 +119,10 @@ impl Bounds {
         // A replica that serves its state keeps later epochs for 3.4 terms.
         let served_s = (self.state / 2_000_000).saturating_add(120).saturating_mul(34) / 10;
         let kept_s = served_s.max(u64::from(self.epoch_ms).saturating_mul(64) / 1_000);
-        let written = sum([(self.bytes_per_second, 1), (payments_per_second, PAYMENT_DISK_BYTES)]);
+        let batches_max =
+            (MAX_CUT_BATCHES as u64).saturating_mul(1_000).checked_div(self.epoch_ms.into()).unwrap_or(u64::MAX);
+        let batches = (payments_per_second.min(batches_max), self.batch_bytes);
+        let written = sum([(self.bytes_per_second, 1), (payments_per_second, PAYMENT_DISK_BYTES), batches]);
         written.saturating_mul(kept_s)
     }
 
@@ -194,8 +206,8 @@ mod tests {
     fn a_public_network_has_the_bounds_of_the_guide_and_a_free_one_has_none() {
         let free = crate::Shape::new(1, 3, 1, 1_000);
         let text = explain_bounds(&crate::Shape { public_limits: true, ..free }.genesis());
-        assert!(text.contains("12 GiB of memory") && text.contains("51 GiB of disk"), "{text}");
-        assert!(text.contains("644 MiB for each million") && text.contains("--retain-bytes 26GiB"), "{text}");
+        assert!(text.contains("12 GiB of memory") && text.contains("63 GiB of disk"), "{text}");
+        assert!(text.contains("644 MiB for each million") && text.contains("--retain-bytes 35GiB"), "{text}");
         assert!(Bounds::of(&free.genesis()).is_none());
     }
 
