@@ -60,12 +60,20 @@ impl Decoder {
         self.frame.as_ref().map_or(0, |frame| frame.missing)
     }
 
+    /// Whether a message has begun and not ended.
+    pub(super) fn is_within_message(&self) -> bool {
+        self.message.is_some()
+    }
+
     /// The next message; `None` if more bytes are needed.
     ///
     /// # Errors
     /// The code with which to close the connection.
     pub(super) fn decode(&mut self) -> Result<Option<Received>, CloseCode> {
         while let Some(mut frame) = self.next_frame()? {
+            if let OpCode::Data(_) = frame.opcode {
+                self.reserve(frame.missing.min(self.input.len().saturating_sub(self.consumed)), frame.is_final);
+            }
             let (rest, mut control) = (self.input.get(self.consumed..).unwrap_or_default(), Vec::new());
             let (part, to) = match (frame.opcode, rest.get(..frame.missing), &mut self.message) {
                 (OpCode::Control(_), all, _) => (all.unwrap_or_default(), Some(&mut control)),
@@ -84,6 +92,7 @@ impl Decoder {
             return match frame.opcode {
                 OpCode::Control(Control::Ping) => Ok(Some(Received::Ping(control))),
                 OpCode::Control(Control::Pong) => Ok(Some(Received::Pong)),
+                OpCode::Control(_) if control.len() == 1 => Err(CloseCode::Protocol),
                 OpCode::Control(_) => Err(CloseCode::Normal),
                 OpCode::Data(_) if frame.is_final => Ok(self.message.take().map(|(whole, _)| Received::Message(whole))),
                 OpCode::Data(_) => continue,
@@ -110,31 +119,41 @@ impl Decoder {
         match (opcode, &self.message) {
             (OpCode::Control(_), _) if is_final && missing <= CONTROL_BYTES_MAX => {}
             (OpCode::Data(Data::Text | Data::Binary), None) | (OpCode::Data(Data::Continue), Some(_)) => {
-                self.reserve(missing)?;
+                self.announce(missing)?;
             }
             _ => return Err(CloseCode::Protocol),
         }
         Ok(Some(Frame { opcode, is_final, mask, missing }))
     }
 
-    /// Makes room for a frame in the message.
-    fn reserve(&mut self, more: usize) -> Result<(), CloseCode> {
+    /// Adds the length of a frame to the message. That takes no memory, because a header costs its sender nothing.
+    fn announce(&mut self, more: usize) -> Result<(), CloseCode> {
         let (begun, length) = self.message.take().unzip();
         let length = length.unwrap_or(0).saturating_add(more);
         if length > self.bytes_max {
             return Err(CloseCode::Size);
         }
-        let message = match begun {
-            None => self.memory.take(length).map(|charge| (Vec::with_capacity(length), charge)),
-            Some(Ok((mut bytes, charge))) if length > bytes.capacity() => {
-                drop(charge);
-                bytes.reserve(more);
-                self.memory.take(bytes.capacity()).map(|charge| (bytes, charge))
-            }
-            Some(message) => message,
-        };
+        let message = begun.unwrap_or_else(|| self.memory.take(0).map(|charge| (Vec::new(), charge)));
         self.message = Some((message, length));
         Ok(())
+    }
+
+    /// Makes room for bytes of the message that have arrived.
+    fn reserve(&mut self, more: usize, is_final: bool) {
+        let Some((Ok((bytes, charge)), length)) = &mut self.message else { return };
+        let needed = bytes.len().saturating_add(more);
+        if needed <= bytes.capacity() {
+            return;
+        }
+        let room = needed.saturating_mul(2).min(if is_final { *length } else { self.bytes_max });
+        charge.shrink(0);
+        match self.memory.take(room) {
+            Ok(larger) => {
+                *charge = larger;
+                bytes.reserve_exact(room.saturating_sub(bytes.len()));
+            }
+            Err(error) => self.message = Some((Err(error), *length)),
+        }
     }
 }
 
@@ -195,9 +214,28 @@ mod tests {
     }
 
     #[test]
+    fn only_bytes_that_have_arrived_take_memory() {
+        let (memory, bytes) = (Memory::new(1 << 20, 1), frame(0x81, &[0; 100]));
+        let mut decoder = Decoder::new(Share::of(&memory), 100);
+        for (part, used) in bytes.chunks(6).zip([0, 12, 12, 36]) {
+            decoder.feed(part);
+            assert!(decoder.decode().unwrap().is_none() && decoder.is_within_message());
+            assert_eq!(memory.used(), used);
+        }
+    }
+
+    #[test]
     fn violations_close_the_connection() {
         let (unmasked, nested) = (vec![0x81, 0], frame(0x01, b"a").repeat(2));
-        for bytes in [unmasked, nested, frame(0x80, b""), frame(0xc1, b""), frame(0x09, b""), frame(0x8b, b"")] {
+        for bytes in [
+            unmasked,
+            nested,
+            frame(0x80, b""),
+            frame(0xc1, b""),
+            frame(0x09, b""),
+            frame(0x8b, b""),
+            frame(0x88, b"a"),
+        ] {
             assert_eq!(decoded(&bytes, 1), Err(CloseCode::Protocol), "{bytes:?}");
         }
         assert_eq!(decoded(&[frame(0x01, &[0; 60]), frame(0x80, &[0; 41])].concat(), 1), Err(CloseCode::Size));

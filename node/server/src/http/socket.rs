@@ -123,10 +123,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
             if self.may_read() && self.last_message.elapsed() > self.pings.period().saturating_mul(2) {
                 return Err(CloseCode::Policy);
             }
-            // Otherwise the write that waits tests the connection.
-            if self.output.has_room() {
-                self.output.control(Control::Ping, &[]);
-            }
+            // Also behind a full output: a watcher on a slow link sends nothing but pongs.
+            self.output.control(Control::Ping, &[]);
         }
         for round in (0..ROUNDS_MAX).rev() {
             let mut is_busy = self.may_read() && self.read(context)?;
@@ -173,7 +171,10 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
             }
             return Ok(true);
         };
-        self.last_message = Instant::now();
+        // Pongs must not keep an unfinished message in memory for ever.
+        if !self.decoder.is_within_message() {
+            self.last_message = Instant::now();
+        }
         match received {
             Received::Ping(payload) => self.pong = Some(payload),
             Received::Pong => {}

@@ -1,7 +1,7 @@
 //! Wakes those who wait for a change of certain keys of one shard.
 //!
-//! Single keys are indexed by themselves, and ranges by their object. So a changed key costs two look-ups, and one more for each waiter that
-//! has read a range of the same object. Other waiters cost nothing.
+//! Single keys are indexed by themselves, and ranges by their object. So a write looks once at each waiter that has read one of its keys,
+//! or a range of the same object. Other waiters cost nothing.
 
 use super::lock;
 use smt_api::error::RpcError;
@@ -61,11 +61,23 @@ impl Table {
         std::mem::take(&mut self.waiters).into_values().for_each(|(_, waiter)| drop(waiter.send(woken.clone())));
     }
 
-    fn readers(&self, key: &[u8]) -> Vec<u64> {
-        let hashes = [key, object_of(key)].map(|anchor| self.hasher.hash_one(anchor));
-        let near =
-            hashes.into_iter().flat_map(|hash| self.index.range((hash, 0)..=(hash, u64::MAX))).map(|(_, id)| *id);
-        near.filter(|id| self.waiters.get(id).is_some_and(|(reads, _)| reads.contains(key))).collect()
+    fn readers(&self, keys: &BTreeSet<&[u8]>) -> BTreeSet<u64> {
+        let anchors: BTreeSet<&[u8]> = keys.iter().flat_map(|key| [*key, object_of(key)]).collect();
+        let hashes = anchors.into_iter().map(|anchor| self.hasher.hash_one(anchor));
+        let mut near: BTreeSet<u64> =
+            hashes.flat_map(|hash| self.index.range((hash, 0)..=(hash, u64::MAX))).map(|(_, id)| *id).collect();
+        // Strangers choose both sizes, so the smaller side is searched in the larger.
+        let has_read = |reads: &ReadSet| {
+            if keys.len() < reads.ranges().len() {
+                return keys.iter().any(|key| reads.contains(key));
+            }
+            let mut ranges = reads.ranges().iter();
+            ranges.any(|(first, last)| {
+                keys.range::<&[u8], _>(first.as_slice()..).next().is_some_and(|key| *key <= last.as_slice())
+            })
+        };
+        near.retain(|id| self.waiters.get(id).is_some_and(|(reads, _)| has_read(reads)));
+        near
     }
 }
 
@@ -107,9 +119,7 @@ impl Wakeups {
         let Some(keys) = journal.since(known).filter(|_| !table.waiters.is_empty()) else {
             return table.wake_all(&Ok(known));
         };
-        for key in keys {
-            table.readers(key).into_iter().for_each(|id| table.wake(id, Ok(known)));
-        }
+        table.readers(&keys.collect()).into_iter().for_each(|id| table.wake(id, Ok(known)));
     }
 
     /// Fails all waiters, and forgets the journal, which a faulty replica may have invented.

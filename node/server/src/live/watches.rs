@@ -61,6 +61,10 @@ impl Watches {
 
 impl Watchers {
     fn charge(&mut self, bytes: usize) {
+        // What is given back may be gone a moment later.
+        if let Some((_, charge)) = self.payer.as_mut().filter(|(_, charge)| charge.bytes() >= bytes) {
+            return charge.shrink(bytes);
+        }
         self.payer = None;
         self.payer = self.sinks.iter().find_map(|(number, sink)| Some((*number, sink.hold(bytes)?)));
     }

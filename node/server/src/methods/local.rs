@@ -63,6 +63,8 @@ pub struct Local {
     /// The activity of other shards, while anybody follows it.
     pub(super) activities: Mutex<BTreeMap<ShardAddress, tokio::sync::watch::Sender<Activity>>>,
     pub(super) lookups: Semaphore,
+    /// Look-ups that may wait for other nodes have their own turns, or one silent shard would stall all.
+    pub(super) remote_lookups: Semaphore,
     pub(super) lookup_count: AtomicUsize,
     pub(super) fell_behind: Notify,
     genesis_root: OnceLock<Field>,
@@ -97,6 +99,7 @@ impl Local {
             wakeups: Mutex::default(),
             activities: Mutex::default(),
             lookups: Semaphore::new(LOOKUPS_MAX),
+            remote_lookups: Semaphore::new(LOOKUPS_MAX),
             lookup_count: AtomicUsize::new(0),
             fell_behind: Notify::new(),
             genesis_root: OnceLock::new(),

@@ -110,7 +110,8 @@ impl NodeBackend {
         let mut feeds: Vec<_> =
             ShardAddress::all(self.level()).map(|shard| (shard, self.local.activity(shard))).collect();
         loop {
-            let found = self.look(|| async { self.with_credit(self.find(&id, Search::EachShard).await?).await }).await;
+            let found =
+                self.look(false, || async { self.with_credit(self.find(&id, Search::EachShard).await?).await }).await;
             // Until the payment is found, the shard that does not answer may be any other than its own.
             let found = if sent > 0 { unless_behind(found)? } else { found };
             if let Ok(found) = found {
@@ -157,17 +158,19 @@ impl NodeBackend {
     }
 
     /// Looks something up for a subscription, in its turn.
-    async fn look<F: Future>(&self, work: impl FnOnce() -> F) -> F::Output {
-        let _turn = self.local.lookups.acquire().await;
+    async fn look<F: Future>(&self, is_local: bool, work: impl FnOnce() -> F) -> F::Output {
+        let turns = if is_local { &self.local.lookups } else { &self.local.remote_lookups };
+        let _turn = turns.acquire().await;
         self.local.counted(work()).await
     }
 
     /// Sends an account whenever its balance or next seq has changed.
     async fn follow_account(&self, address: AddressText, sink: &EventSink) -> Result<(), RpcError> {
-        let (mut sent, mut feed) = (None, self.local.activity(self.address(&address)?.shard(self.level())));
+        let shard = self.address(&address)?.shard(self.level());
+        let (mut sent, mut feed) = (None, self.local.activity(shard));
         loop {
             let params = schema::ByAddress { address: address.clone() };
-            let found = unless_behind(self.look(|| self.get_account(params)).await)?;
+            let found = unless_behind(self.look(self.takes_part(shard), || self.get_account(params)).await)?;
             let is_settled = !found.as_ref().is_err_and(|error| error.retryable);
             if let Ok(account) = found
                 && sent != Some((account.balance, account.next_seq))
