@@ -72,7 +72,7 @@ fn measure(cli: &Cli) -> ExitCode {
     let (meter, started) = (Meter::default(), Instant::now());
     let plain = (0..20).map(|_| meter.plain_ns()).fold(f64::MAX, f64::min);
     println!(
-        "the plain loop takes {plain:.2} ns a fuel, so the bound of {RATIO_MAX}× is {:.1} ns here",
+        "the plain loop counts as {plain:.2} ns a fuel, so the bound of {RATIO_MAX}× is {:.1} ns here",
         plain * RATIO_MAX
     );
     let mut broken = 0;

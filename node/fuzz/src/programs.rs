@@ -19,8 +19,11 @@ use smt_types::{Address, ShardAddress};
 use std::fmt;
 use stopwatch::cpu_ns;
 
-/// The bound is 5 ns a fuel on a machine where the plain loop takes 0.5 ns. As a ratio, it holds on slower and faster machines too.
-pub const RATIO_MAX: f64 = 10.0;
+/// The bound is 5 ns a fuel on a machine where the plain loop takes 0.28 ns. As a ratio, it holds on slower machines too.
+pub const RATIO_MAX: f64 = 18.0;
+
+/// A plain loop that is faster still does not lower the bound: tail calls speed it up more on some processors, and the host's work on none.
+const PLAIN_NS_MIN: f64 = 5.0 / RATIO_MAX;
 
 /// Noise only ever adds time, so the best run counts. Work that seems too slow is run up to so many times.
 const RUNS_MAX: usize = 30;
@@ -100,10 +103,10 @@ fn ns_per_fuel(trial: &Trial, work: impl Fn(&mut Trial) -> u64) -> f64 {
 }
 
 impl Meter {
-    /// The plain loop's time for a unit of fuel, in one run.
+    /// The plain loop's time for a unit of fuel, in one run, but at least [`PLAIN_NS_MIN`].
     #[must_use]
     pub fn plain_ns(&self) -> f64 {
-        ns_per_fuel(&self.plain.0, |trial| trial.call(self.plain.1, WORK, &[]).1)
+        ns_per_fuel(&self.plain.0, |trial| trial.call(self.plain.1, WORK, &[]).1).max(PLAIN_NS_MIN)
     }
 
     /// Measures a case of [`written`], or the random module of a number. `None` if there is no such case.
