@@ -69,7 +69,7 @@ pub enum Direction {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Topic {
-    /// Each decided epoch cut of each shard, in order per shard. With `from`, starts with earlier ones.
+    /// Each decided epoch cut of one shard, in order. With `from`, starts with earlier ones.
     Epochs,
     /// Each stage of one payment in order, including those already reached. Needs `id`. Ends (`finished`) at
     /// `credited`, `rejected`, `void` and `expired`.
