@@ -14,7 +14,6 @@ use crate::job::{Adoption, Job};
 use crate::peers::PeerBook;
 use crate::sync::search::{Search, SearchError, Step};
 use crate::sync::state::{ImportError, ShardState};
-use smt_base::process::lower_priority;
 use smt_consensus::Network;
 use smt_ledger::{LedgerError, ShardLedger};
 use smt_store::disk::Disk;
@@ -182,20 +181,14 @@ impl Fetch {
     }
 }
 
-/// Runs long work with a low priority, and so that the node can stop meanwhile. The work can ask whether its result is still wanted.
+/// Runs long work so that the node can stop meanwhile. The work can ask whether its result is still wanted.
 async fn on_thread<T: Send + 'static>(
     work: impl FnOnce(&dyn Fn() -> bool) -> Result<T, FetchError> + Send + 'static,
 ) -> Result<T, FetchError> {
     let (sender, result) = oneshot::channel();
     tokio::task::spawn_blocking(move || {
-        let run = || {
-            lower_priority();
-            work(&|| !sender.is_closed())
-        };
-        // On a thread of its own, because that of the runtime could not raise its priority again.
-        if let Ok(done) = std::thread::scope(|scope| scope.spawn(run).join()) {
-            drop(sender.send(done));
-        }
+        let done = work(&|| !sender.is_closed());
+        drop(sender.send(done));
     });
     result.await.map_err(|_| FetchError::Stopped)?
 }

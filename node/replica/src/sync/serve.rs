@@ -6,7 +6,6 @@
 
 use super::lease::Lease;
 use super::wire::{Answer, Ask, Standing};
-use smt_base::process::lower_priority;
 use smt_consensus::{Column, Reader as _, Replica, archive, links};
 use smt_ledger::ShardLedger;
 use smt_ledger::snapshot::Held;
@@ -139,7 +138,7 @@ impl StateServer {
         replica.ledger_mut().hold();
         let Some(held) = replica.ledger().held().cloned() else { return };
         let epoch = held.epoch();
-        match in_background(move || held.prepare()) {
+        match Builder::new().name("held cut".to_owned()).spawn(move || held.prepare()) {
             Ok(thread) => self.hold = Hold::Preparing(epoch, thread),
             Err(_) => self.release(replica),
         }
@@ -164,7 +163,7 @@ impl StateServer {
         self.held_bytes = 0;
         if let Some(held) = replica.ledger_mut().release() {
             // If there is no thread, it is dropped here.
-            drop(in_background(move || drop(held)));
+            drop(Builder::new().name("held cut".to_owned()).spawn(move || drop(held)));
         }
     }
 
@@ -188,12 +187,4 @@ impl StateServer {
             held: if let Hold::Offered(epoch, _) = self.hold { Some(epoch) } else { None },
         }
     }
-}
-
-/// Work on the held cut that takes seconds for a large state. Any stranger can cause it, so the shard's own work goes first.
-fn in_background<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> std::io::Result<JoinHandle<T>> {
-    Builder::new().name("held cut".to_owned()).spawn(move || {
-        lower_priority();
-        work()
-    })
 }

@@ -10,7 +10,7 @@ use smt_replica::sync::{Answer, Ask};
 use smt_store::disk::Committed;
 use smt_types::Canonical as _;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tokio::sync::{Semaphore, oneshot};
 use tokio::task::block_in_place;
 use tracing::debug;
@@ -24,10 +24,8 @@ const FOR_GUESTS_MAX: usize = 4;
 /// Maximum number of open requests of other peers: more than the swarm lets all of them have.
 const GUESTS_WAITING_MAX: usize = 1024;
 
-/// Bounds of the rest after a chunk for another peer, which is twice as long as the chunk took. The core's thread reads chunks, and
-/// strangers must not keep it from payments, least of all when it is busy.
-const REST_MIN: Duration = Duration::from_millis(8);
-const REST_MAX: Duration = Duration::from_millis(64);
+/// Rest after a chunk for another peer. The core's thread reads chunks, and strangers must not keep it from payments.
+const GUEST_CHUNK_REST: Duration = Duration::from_millis(8);
 
 /// Limits the work for requests. Those of other peers wait in line, so that strangers can slow a follower down but not lock it out.
 pub(crate) struct Turns {
@@ -49,10 +47,10 @@ impl Turns {
     /// Answers a request of another node in its turn. Dropping its slot tells the sender that there is no answer.
     pub(crate) fn answer(&self, handle: Arc<ReplicaHandle>, clock: Clock, ask: Ask, request: Forwarded) {
         let Forwarded { reply, is_guest, .. } = request;
-        let (places, line, rests) = match (is_guest, &ask) {
-            (false, _) => (&self.replicas, None, false),
-            (true, Ask::Chunk(..)) => (&self.waiting, Some(self.guest_chunks.clone()), true),
-            (true, _) => (&self.waiting, Some(self.guests.clone()), false),
+        let (places, line, rest) = match (is_guest, &ask) {
+            (false, _) => (&self.replicas, None, None),
+            (true, Ask::Chunk(..)) => (&self.waiting, Some(self.guest_chunks.clone()), Some(GUEST_CHUNK_REST)),
+            (true, _) => (&self.waiting, Some(self.guests.clone()), None),
         };
         let Ok(place) = places.clone().try_acquire_owned() else { return };
         tokio::spawn(async move {
@@ -60,15 +58,14 @@ impl Turns {
                 Some(line) => line.acquire_owned().await.ok(),
                 None => None,
             };
-            let began = Instant::now();
             if let Some(answer) = answer(&handle, clock, ask).await
                 && let Err(error) = reply.send(Bytes::from(answer.to_bytes()))
             {
                 debug!(%error, "cannot send part of the state");
             }
             drop((place, handle));
-            if rests {
-                tokio::time::sleep(began.elapsed().saturating_mul(2).clamp(REST_MIN, REST_MAX)).await;
+            if let Some(rest) = rest {
+                tokio::time::sleep(rest).await;
             }
         });
     }
