@@ -75,7 +75,7 @@ mod trial;
 mod upgrade;
 mod usage;
 
-pub use call::{Call, Context, MAX_FUEL};
+pub use call::{Call, Context, LOGIN_REQUIRED, MAX_FUEL};
 pub use description::{Description, Event, Field, FieldKind, Method, MethodKind, Named, Plain, Type, UPGRADE};
 pub use engine::{call_once, describe, needs_floats};
 pub use entry::{Replay, Touched};

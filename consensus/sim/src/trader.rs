@@ -92,7 +92,7 @@ pub struct Counts {
 /// Asks a trader. `None` if it is not there.
 #[must_use]
 pub fn counts(live: &LiveObjects, trader: &Address) -> Option<Counts> {
-    let answer = live.query(trader, 1, &[0x80], 0)?.outcome.unwrap();
+    let answer = live.query(trader, 1, &[0x80], 0, None)?.outcome.unwrap();
     let ([held, planned, rung, told, heard, faults], _): ([u64; 6], u64) = ciborium::from_reader(&*answer).unwrap();
     Some(Counts { held, planned, rung, told, heard, faults })
 }

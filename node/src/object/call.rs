@@ -87,6 +87,7 @@ fn offers(object: &Known) -> Report {
         let kind = match method.kind {
             MethodKind::Getter => "reads  ",
             MethodKind::Mutator => "changes",
+            MethodKind::Init => "creates",
             MethodKind::Receiver => {
                 return format!("  takes payments, and has {}  {}", object.info.balance.0, method.text);
             }

@@ -188,7 +188,8 @@ pub const COSTLY: &[Costly] = &[
     ("short-cases", || described(&format!(r#"{{"choice":"","cases":[{}""]}}"#, r#""a","#.repeat(8_000)))),
     // Host functions.
     ("context", || {
-        forever("(call $context (i32.const 0)) (call $arguments (i32.const 0)) (drop (call $fuel))").module()
+        forever("(call $caller (i32.const 0)) (drop (call $time)) (call $arguments (i32.const 0)) (drop (call $fuel))")
+            .module()
     }),
     ("answers", || Source { pages: 4, ..forever("(call $answer (i32.const 0) (i32.const 262144))") }.module()),
     ("refusal", || {

@@ -13,8 +13,8 @@ pub const START: u32 = 1;
 /// The method that does the harm.
 pub const WORK: u32 = 2;
 
-/// Keeps the context at 0, whose seed at 96 makes keys and addresses that no other call has.
-const CONTEXT: &str = "(call $context (i32.const 0))";
+/// Keeps the seed at 96. It makes keys and addresses that no other call has.
+const SEED: &str = "(call $seed (i32.const 96))";
 
 /// A new key of 16 bytes at 96.
 const NEW_KEY: &str = "(i32.store (i32.const 100) (local.get $i)) (i32.store8 (i32.const 96) (i32.const 9))";
@@ -35,7 +35,7 @@ pub fn repeating(work: &str) -> Source {
 fn with_noise(pages: u32, work: &str) -> Source {
     let next = |x: &u64| Some(x.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1));
     let noise: Vec<u8> = std::iter::successors(Some(1), next).map(|x| x.to_be_bytes()[0]).take(1 << 16).collect();
-    Source { pages, more: data(1_024, &noise), ..repeating(&format!("{CONTEXT} {work}")) }
+    Source { pages, more: data(1_024, &noise), ..repeating(&format!("{SEED} {work}")) }
 }
 
 /// Uses all its fuel for additions.
@@ -50,7 +50,7 @@ pub fn greedy_until(end_ms: u64) -> Source {
     let cancel: String = (1..=4).map(|call| format!("(call $cancel (i64.const {call}))")).collect();
     let burn = while_fuel(800_000, &"(local.set $x (i64.add (local.get $x) (i64.const 1)))".repeat(100));
     repeating(&format!(
-        "{CONTEXT} (if (i64.gt_u (i64.load (i32.const 128)) (i64.const {end_ms})) (then {cancel})
+        "(call $object (i32.const 64)) (if (i64.gt_u (call $time) (i64.const {end_ms})) (then {cancel})
             (else (if (i32.and (i32.load8_u (i32.const 79)) (i32.const 1)) (then {burn})
                 (else (call $answer (i32.const 1024) (i32.const 32768))))))"
     ))
@@ -76,7 +76,7 @@ pub fn overwrites() -> Source {
 #[must_use]
 pub fn empty_values() -> Source {
     let write = "(call $write (i32.const 96) (i32.const 16) (i32.const 0) (i32.const 0))";
-    repeating(&[CONTEXT, &while_fuel(6_000, &format!("{NEW_KEY} {write}"))].concat())
+    repeating(&[SEED, &while_fuel(6_000, &format!("{NEW_KEY} {write}"))].concat())
 }
 
 /// Answers 256 KiB and emits 64 KiB. Its state stays empty, but replicas store outcomes.
@@ -92,20 +92,20 @@ pub fn long_answers() -> Source {
 #[must_use]
 pub fn stray_messages(bytes: u32) -> Source {
     let send = format!("(call $send (i32.const 96) (i32.const 1) (i32.const 0) (i32.const {bytes}))");
-    repeating(&[CONTEXT, &while_fuel(30_000, &format!("{NEW_ADDRESS} {send}"))].concat())
+    repeating(&[SEED, &while_fuel(30_000, &format!("{NEW_ADDRESS} {send}"))].concat())
 }
 
 /// Pays 1 to addresses without an object. It needs a balance.
 #[must_use]
 pub fn stray_payments() -> Source {
     let pay = "(call $pay (i32.const 96) (i64.const 1) (i32.const 0) (i32.const 0))";
-    repeating(&[CONTEXT, &while_fuel(30_000, &format!("{NEW_ADDRESS} {pay}"))].concat())
+    repeating(&[SEED, &while_fuel(30_000, &format!("{NEW_ADDRESS} {pay}"))].concat())
 }
 
 /// Grows its memory to 8 MiB, and calls [`WORK`] of `next`. It reads the time, so no node can cache its answer.
 #[must_use]
 pub fn memory_chain(next: &[u8; 32]) -> Source {
-    let work = "(call $context (i32.const 1024)) (drop (memory.grow (i32.const 127)))
+    let work = "(drop (call $time)) (drop (memory.grow (i32.const 127)))
         (drop (call $invoke (i32.const 0) (i32.const 2) (i32.const 0) (i32.const 0)))";
     Source { more: data(0, next), ..repeating(work) }
 }

@@ -4,7 +4,14 @@ use serde_json::{Value, json};
 
 /// The host functions with their types. A module imports those that it calls.
 const IMPORTS: &[(&str, &str)] = &[
-    ("context", "(param i32)"),
+    ("caller", "(param i32)"),
+    ("owner", "(param i32)"),
+    ("object", "(param i32)"),
+    ("seed", "(param i32)"),
+    ("program", "(param i32)"),
+    ("registry", "(param i32)"),
+    ("time", "(result i64)"),
+    ("ordinal", "(result i64)"),
     ("arguments", "(param i32)"),
     ("answer", "(param i32 i32)"),
     ("panicked", "(param i32 i32)"),

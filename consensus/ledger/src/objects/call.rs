@@ -3,6 +3,7 @@
 //! A call can read only what is identical on all replicas, so equal logs produce equal states.
 
 use super::failure::{out_of_fuel, read_only, refuse};
+use super::journal::VOLATILE;
 use super::queue::Request;
 use super::state::{Bytes, Changes, FIRST_KEY_BYTE, MAX_KEY_BYTES, MAX_VALUE_BYTES, StateEntry, States, before_own};
 use smt_consensus::planted::{Bug, planted};
@@ -27,6 +28,9 @@ const SKIP_FUEL: u64 = 16;
 /// Most fuel that a call may have. The ledger runs no call for longer, whatever its caller allows.
 pub const MAX_FUEL: u64 = 1_000_000;
 
+/// The refusal of a query that asks for its caller, and has none.
+pub const LOGIN_REQUIRED: &str = "login_required";
+
 /// Who calls, and when. The same on all replicas.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Context {
@@ -34,7 +38,8 @@ pub struct Context {
     pub object: Address,
     /// Who has created it. Zeros for built-in objects.
     pub owner: Address,
-    /// Who has signed the operation, paid, sent the message, or called from another object. In a scheduled call, the object. Zeros in a query.
+    /// Who has signed the operation, paid, sent the message, or called from another object. In a scheduled call, the object. In a query, who
+    /// has logged in, or zeros.
     pub caller: Address,
     /// The operation's number in the log of the shard. In a query, that of the newest one.
     pub ordinal: u64,
@@ -44,6 +49,10 @@ pub struct Context {
     pub seed: Digest,
     /// The fee of each payment.
     pub fee: Amount,
+    /// Hash of the program that runs. Zeros for built-in objects.
+    pub program: Digest,
+    /// The registry of the shard.
+    pub registry: Address,
 }
 
 /// Ranges of keys, first and last, that a call has read.
@@ -78,6 +87,7 @@ pub struct Call {
     pub(super) changes: Changes,
     pub(super) requests: Vec<(Address, Request)>,
     pub(super) reads: Reads,
+    pub(super) has_read_caller: bool,
     pub(super) fuel: u64,
     pub(super) notes: Notes,
 }
@@ -88,6 +98,8 @@ pub(crate) struct Called {
     /// None if it has failed.
     pub(crate) changes: Changes,
     pub(crate) reads: Reads,
+    /// Whether the program has asked who calls. The objects that it calls in turn do not count: they see only its address.
+    pub(super) has_read_caller: bool,
     /// Fuel it has used: at least [`CALL_FUEL`], however early it has failed and however little it has brought.
     pub(crate) fuel: u64,
     pub(crate) notes: Notes,
@@ -99,7 +111,15 @@ impl Called {
     /// An operation that has failed before its program was called.
     pub(crate) fn failed(failure: Failure) -> Called {
         let (changes, reads, notes) = (Changes::new(), Reads::new(), Notes::default());
-        Called { outcome: Err(failure), changes, reads, fuel: CALL_FUEL, notes, requests: Vec::new() }
+        Called {
+            outcome: Err(failure),
+            changes,
+            reads,
+            has_read_caller: false,
+            fuel: CALL_FUEL,
+            notes,
+            requests: Vec::new(),
+        }
     }
 }
 
@@ -119,19 +139,19 @@ impl Call {
             0..=MAX_ANSWER_BYTES => Ok(answer),
             bytes => Err(refuse("answer_too_long", format!("the answer has {bytes} bytes"))),
         });
-        let Call { mut changes, reads, fuel: left, mut notes, states, requests, .. } = self;
+        let Call { mut changes, reads, has_read_caller, fuel: left, mut notes, states, requests, .. } = self;
         let fuel = fuel.saturating_sub(left).max(CALL_FUEL);
         match outcome {
             Ok(answer) => {
                 changes.retain(|key, value| states.get(key) != value.as_deref());
-                Called { outcome: Ok(answer), changes, reads, fuel, notes, requests }
+                Called { outcome: Ok(answer), changes, reads, has_read_caller, fuel, notes, requests }
             }
             Err(mut failure) => {
                 truncate(&mut failure.kind, MAX_FAILURE_BYTES / 4);
                 truncate(&mut failure.text, MAX_FAILURE_BYTES);
                 notes.events.clear();
                 notes.sent.retain(|_| planted(Bug::PayDespiteFailure));
-                Called { reads, fuel, notes, ..Called::failed(failure) }
+                Called { reads, has_read_caller, fuel, notes, ..Called::failed(failure) }
             }
         }
     }
@@ -157,6 +177,23 @@ impl Call {
         let left = self.fuel.checked_sub(price.saturating_add(bytes));
         self.fuel = left.unwrap_or_default();
         left.map(|_| ()).ok_or_else(out_of_fuel)
+    }
+
+    /// Who calls. A query without a login has no caller, and ends here.
+    pub(super) fn caller(&mut self) -> Result<Address, Failure> {
+        self.has_read_caller = true;
+        if self.is_query && self.context.caller == Address::default() {
+            return Err(refuse(LOGIN_REQUIRED, "this method asks who calls it: log in with a key first"));
+        }
+        Ok(self.context.caller)
+    }
+
+    /// The context, for its time or ordinal. Those change without a write, and with them the answer of a query.
+    pub(super) fn moment(&mut self) -> &Context {
+        if self.is_query && self.reads.last() != Some(&VOLATILE) {
+            self.reads.push(VOLATILE);
+        }
+        &self.context
     }
 
     fn full_key(&self, key: &[u8]) -> Result<Vec<u8>, Failure> {

@@ -98,6 +98,8 @@ pub enum MethodKind {
     Mutator,
     /// The ledger calls it for each payment to the object. Nobody else can.
     Receiver,
+    /// The ledger calls it once, when it creates the object. Nobody else can.
+    Init,
 }
 
 /// A method.
@@ -312,7 +314,7 @@ impl Method {
     /// Whether clients and other objects can call it.
     #[must_use]
     pub fn is_callable(&self) -> bool {
-        self.id != UPGRADE && self.kind != MethodKind::Receiver
+        self.id != UPGRADE && matches!(self.kind, MethodKind::Getter | MethodKind::Mutator)
     }
 }
 

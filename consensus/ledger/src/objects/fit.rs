@@ -106,6 +106,7 @@ fn method_misfit(old: &Method, new: &Method) -> Option<String> {
             MethodKind::Getter => "getter",
             MethodKind::Mutator => "mutator",
             MethodKind::Receiver => "receiver",
+            MethodKind::Init => "init",
         };
         return Some(format!("it was a {} and is a {}", word(old), word(new)));
     }

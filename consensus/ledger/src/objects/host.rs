@@ -6,7 +6,6 @@
 use super::built_in::answer;
 use super::call::{Call, MAX_LOG_BYTES};
 use super::failure::{failure, refuse};
-use super::journal::VOLATILE;
 use super::limiter::Limiter;
 use super::state::{MAX_KEY_BYTES, MAX_VALUE_BYTES};
 use smt_types::operation::{Cause, Failure, MAX_ANSWER_BYTES, MAX_ARGUMENT_BYTES, MAX_FAILURE_BYTES};
@@ -49,11 +48,16 @@ fn stopped(failure: Failure) -> Error {
 pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
     let mut linker = Linker::new(engine);
     linker
-        .func_wrap("smt", "context", |mut caller: Caller<'_, Run>, to: u32| -> Result<(), Error> {
-            with(&mut caller, |call| call.pay(HOST_FUEL, 0))?;
-            let bytes = context(&mut caller.data_mut().call);
-            put(&mut caller, to, u32::MAX, Some(&bytes)).map(|_| ())
-        })?
+        .func_wrap("smt", "caller", bytes32(|call| Ok(call.caller()?.0)))?
+        .func_wrap("smt", "owner", bytes32(|call| Ok(call.context.owner.0)))?
+        .func_wrap("smt", "object", bytes32(|call| Ok(call.context.object.0)))?
+        .func_wrap("smt", "seed", bytes32(|call| Ok(call.context.seed.0)))?
+        .func_wrap("smt", "program", bytes32(|call| Ok(call.context.program.0)))?
+        .func_wrap("smt", "registry", bytes32(|call| Ok(call.context.registry.0)))?
+        .func_wrap("smt", "time", number(|call| call.moment().time_us / 1_000))?
+        .func_wrap("smt", "ordinal", number(|call| call.moment().ordinal))?
+        .func_wrap("smt", "fuel", number(|call| call.fuel()))?
+        .func_wrap("smt", "fee", number(|call| call.context.fee.0))?
         .func_wrap("smt", "arguments", |mut caller: Caller<'_, Run>, to: u32| -> Result<(), Error> {
             with(&mut caller, |call| call.pay(HOST_FUEL, 0))?;
             let bytes = take(&mut caller.data_mut().arguments);
@@ -95,13 +99,7 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
             let text = text(&caller, at, length, MAX_VALUE_BYTES)?;
             Err(stopped(failure(Cause::Panicked, text.lines().take(MAX_FAILURE_BYTES).collect::<Vec<_>>().join(" "))))
         })?
-        .func_wrap("smt", "fuel", |mut caller: Caller<'_, Run>| {
-            with(&mut caller, |call| call.pay(HOST_FUEL, 0).map(|()| call.fuel()))
-        })?
         .func_wrap("smt", "balance", |mut caller: Caller<'_, Run>| with(&mut caller, |call| Ok(call.balance()?.0)))?
-        .func_wrap("smt", "fee", |mut caller: Caller<'_, Run>| {
-            with(&mut caller, |call| call.pay(HOST_FUEL, 0).map(|()| call.context.fee.0))
-        })?
         .func_wrap("smt", "pay", |mut caller: Caller<'_, Run>, payee: u32, amount: u64, at: u32, length: u32| {
             let (payee, memo) = (address(&caller, payee)?, get(&caller, at, length, MAX_ARGUMENT_BYTES)?);
             with(&mut caller, |call| call.transfer(payee, Amount(amount), memo))
@@ -153,6 +151,19 @@ fn schedule(
     with(&mut caller, |call| call.schedule(time_us, every_us, method, arguments))
 }
 
+/// A function that writes an address or a hash into the module's memory.
+fn bytes32(read: fn(&mut Call) -> Result<[u8; 32], Failure>) -> impl Fn(Caller<'_, Run>, u32) -> Result<(), Error> {
+    move |mut caller, to| {
+        let bytes = with(&mut caller, |call| call.pay(HOST_FUEL, 0).and_then(|()| read(call)))?;
+        put(&mut caller, to, u32::MAX, Some(&bytes)).map(|_| ())
+    }
+}
+
+/// A function that returns a number.
+fn number(read: fn(&mut Call) -> u64) -> impl Fn(Caller<'_, Run>) -> Result<u64, Error> {
+    move |mut caller| with(&mut caller, |call| call.pay(HOST_FUEL, 0).map(|()| read(call)))
+}
+
 /// Runs a part of a call that pays for itself.
 fn with<T>(caller: &mut Caller<'_, Run>, act: impl FnOnce(&mut Call) -> Result<T, Failure>) -> Result<T, Error> {
     let fuel = caller.get_fuel()?;
@@ -196,13 +207,4 @@ fn put(caller: &mut Caller<'_, Run>, at: u32, room: u32, bytes: Option<&[u8]>) -
     with(caller, |call| call.pay(0, fitting.len()))?;
     memory(caller)?.write(caller, at as usize, fitting).map_err(|_| Error::from(TrapCode::MemoryOutOfBounds))?;
     Ok(i32::try_from(bytes.len()).unwrap_or(i32::MAX))
-}
-
-/// The 144 bytes of `context`. They include the time, so a getter that fetches them depends on it.
-fn context(call: &mut Call) -> Vec<u8> {
-    call.reads.extend(call.is_query.then_some(VOLATILE));
-    let context = &call.context;
-    let time_ms = context.time_us / 1_000;
-    let addresses = [&context.caller.0, &context.owner.0, &context.object.0, &context.seed.0].map(|part| &part[..]);
-    [&addresses.concat()[..], &time_ms.to_le_bytes(), &context.ordinal.to_le_bytes()].concat()
 }

@@ -61,8 +61,10 @@ pub struct Queried {
     pub outcome: Outcome,
     /// Fuel that it has used.
     pub fuel: u64,
-    /// What the answer depends on.
+    /// What the answer depends on, including [the time](ReadSet::is_volatile).
     pub reads: ReadSet,
+    /// Whether the getter has asked who calls, with or without a login. If not, everybody gets this answer.
+    pub has_read_caller: bool,
 }
 
 impl Queried {
@@ -76,6 +78,7 @@ impl Queried {
 /// A program, and the object that runs it.
 pub(super) struct Found {
     pub(super) program: Arc<dyn Program>,
+    hash: Digest,
     owner: Address,
     upgrade: Option<Upgrade>,
 }
@@ -207,7 +210,7 @@ impl LiveObjects {
     }
 
     pub(super) fn find(&self, object: &Address) -> Option<Found> {
-        let built_in = |program| Some(Found { program, owner: Address::default(), upgrade: None });
+        let built_in = |program| Some(Found { program, hash: Digest::ZERO, owner: Address::default(), upgrade: None });
         if *object == self.table {
             return built_in(Arc::new(KeyValue));
         }
@@ -216,7 +219,7 @@ impl LiveObjects {
             return built_in(Arc::new(Registry { shard, storage, programs }));
         }
         let Instance { program, owner, upgrade, .. } = self.instance(object).filter(|found| !found.is_removed())?;
-        Some(Found { program: self.module(&program)?, owner, upgrade })
+        Some(Found { program: self.module(&program)?, hash: program, owner, upgrade })
     }
 
     /// The log's time: that of the last entry that has been run, microseconds.
@@ -272,6 +275,11 @@ impl LiveObjects {
         Queues { storage: self.storage(), states: &mut self.states, changed: &mut done.changed }
     }
 
+    /// Completes the context of a call with what follows from its object and the shard.
+    pub(super) fn context(&self, program: Digest, owner: Address, context: Context) -> Context {
+        Context { program, owner, registry: self.registry, fee: self.limits.fee(), ..context }
+    }
+
     /// Calls any method of an object's program.
     pub(super) fn enter(&self, found: &Found, mut call: Call, method: u32, arguments: &[u8]) -> Called {
         if let Some(upgrade) = found.upgrade.as_ref().filter(|upgrade| !upgrade.is_open()) {
@@ -283,21 +291,31 @@ impl LiveObjects {
                 call.base.extend(SAVED);
             }
         }
-        (call.context.owner, call.context.fee) = (found.owner, self.limits.fee());
+        call.context = self.context(found.hash, found.owner, call.context);
         call.fuel = call.fuel.min(found.program.fuel_max());
         call.objects = Some(Box::new(self.clone()));
         charges::admit(&self.storage(), &self.states, call.run(&*found.program, method, arguments))
     }
 
-    /// Calls a method that only reads. `None` if there is no such object. `time_us`: the time that it sees.
+    /// Calls a method that only reads. `None` if there is no such object. `time_us`: the time that it sees. `caller`: who has logged in.
     #[must_use]
-    pub fn query(&self, object: &Address, method: u32, arguments: &[u8], time_us: u64) -> Option<Queried> {
-        let context = Context { object: *object, ordinal: self.last_ordinal(), time_us, ..Context::default() };
+    pub fn query(
+        &self,
+        object: &Address,
+        method: u32,
+        arguments: &[u8],
+        time_us: u64,
+        caller: Option<Address>,
+    ) -> Option<Queried> {
+        let caller = caller.unwrap_or_default();
+        let context = Context { object: *object, caller, ordinal: self.last_ordinal(), time_us, ..Context::default() };
         let call = Call { is_query: true, ..Call::new(context, &self.states, MAX_FUEL) };
-        let Called { outcome, mut reads, fuel, .. } = self.has(object).then(|| self.call(call, method, arguments))?;
+        let Called { outcome, mut reads, has_read_caller, fuel, .. } =
+            self.has(object).then(|| self.call(call, method, arguments))?;
         // The registry does not record what it reads.
         reads.extend((*object == self.registry).then_some(VOLATILE));
-        Some(Queried { outcome, fuel, reads: ReadSet::new(reads) })
+        let has_read_caller = has_read_caller || *object == self.registry;
+        Some(Queried { outcome, fuel, reads: ReadSet::new(reads), has_read_caller })
     }
 
     /// What the newest entries have changed.

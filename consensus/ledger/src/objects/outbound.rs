@@ -177,7 +177,7 @@ impl Call {
 
     /// Takes over what the call of another object has done.
     fn join(&mut self, called: Called) -> Result<Outcome, Failure> {
-        let Called { outcome, changes, reads, fuel, notes, requests } = called;
+        let Called { outcome, changes, reads, fuel, notes, requests, .. } = called;
         self.reads.extend(reads);
         self.pay(fuel, 0)?;
         self.add_notes(notes)?;

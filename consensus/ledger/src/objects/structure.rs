@@ -20,7 +20,7 @@ const FUNCTIONS_MAX: u32 = 2_048;
 const PARAMETERS_MAX: u32 = 32;
 const LOCALS_MAX: u32 = 1_024;
 const ALL_LOCALS_MAX: u32 = 32_768;
-const IMPORTS_MAX: u32 = 32;
+const IMPORTS_MAX: u32 = 64;
 const EXPORTS_MAX: u32 = 16;
 
 /// Most types, globals, element segments and data segments, each.

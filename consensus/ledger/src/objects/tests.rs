@@ -117,7 +117,7 @@ impl World {
     }
 
     fn read<T: DeserializeOwned>(&self, object: Address, method: u32, arguments: &impl Serialize) -> T {
-        let answer = self.live.query(&object, method, &cbor(arguments), 0).unwrap().outcome.unwrap();
+        let answer = self.live.query(&object, method, &cbor(arguments), 0, None).unwrap().outcome.unwrap();
         ciborium::from_reader(answer.as_slice()).unwrap()
     }
 
@@ -169,7 +169,7 @@ fn trouble_has_clear_errors_and_changes_nothing() {
         ("panics", vec![0xff], Cause::InvalidArguments, ""),
     ] {
         let Failure { cause: found, text: found_text, .. } =
-            world.live.query(&scores, id(name), &arguments, 0).unwrap().outcome.unwrap_err();
+            world.live.query(&scores, id(name), &arguments, 0, None).unwrap().outcome.unwrap_err();
         assert!(found == cause && found_text.contains(text), "{name}: {found:?} {found_text}");
     }
     let unknown = world.try_call(ANN, scores, 999, &[0u8; 0]).unwrap_err();
@@ -181,7 +181,7 @@ fn trouble_has_clear_errors_and_changes_nothing() {
 fn a_getter_changes_nothing() {
     let mut world = World::new(Rules::FLOATS);
     let scores = world.create("scores");
-    let add = |world: &World| world.live.query(&scores, 1, &cbor(&(1, 5)), 0).unwrap().outcome.unwrap_err();
+    let add = |world: &World| world.live.query(&scores, 1, &cbor(&(1, 5)), 0, None).unwrap().outcome.unwrap_err();
     assert_eq!(add(&world).kind, "read_only");
     assert_eq!(world.call::<u32>(ANN, scores, 1, &(1, 5)), 5);
 }
@@ -232,7 +232,7 @@ fn room(world: &mut World, names: u32) -> Address {
 fn a_long_upgrade_converts_the_state_while_getters_go_on() {
     let mut world = World::new(Rules::OBJECTS);
     let room = room(&mut world, 10_000);
-    let topic = |world: &World| world.live.query(&room, 2, &cbor(&(10,)), 0).unwrap();
+    let topic = |world: &World| world.live.query(&room, 2, &cbor(&(10,)), 0, None).unwrap();
     let before = topic(&world);
     let program = world.publish(&module("chat2")).unwrap();
     let upgrade = (bytes(&room.0), bytes(&program.0));
@@ -324,7 +324,7 @@ fn a_past_operation_runs_again_and_shows_what_it_touched() {
 fn a_watched_getter_is_called_again_only_if_it_may_answer_otherwise() {
     let mut world = World::new(Rules::OBJECTS);
     let room = room(&mut world, 0);
-    let (earlier, latest) = (world.live.clone(), world.live.query(&room, 2, &cbor(&(10,)), 0).unwrap());
+    let (earlier, latest) = (world.live.clone(), world.live.query(&room, 2, &cbor(&(10,)), 0, None).unwrap());
     world.call::<()>(BOB, room, 3, &("Bob",));
     assert!(world.live.journal().is_unchanged(earlier.ran(), &latest.reads), "a name changes no message");
     world.call::<u32>(BOB, room, 4, &("hi",));
@@ -354,7 +354,7 @@ fn nobody_calls_upgrade_but_the_network() {
     let mut world = World::new(Rules::OBJECTS);
     let room = world.create("chat2");
     assert_eq!(world.try_call(ANN, room, UPGRADE, &[0u8; 0]).unwrap_err().cause, Cause::UnknownMethod);
-    let asked = world.live.query(&room, UPGRADE, &[0x80], 0).unwrap().outcome;
+    let asked = world.live.query(&room, UPGRADE, &[0x80], 0, None).unwrap().outcome;
     assert_eq!(asked.unwrap_err().cause, Cause::UnknownMethod);
 }
 

@@ -142,13 +142,8 @@ impl LiveObjects {
             upgrade.undo();
             return (Changes::new(), 0);
         };
-        let context = Context {
-            object: *object,
-            owner: instance.owner,
-            caller: instance.owner,
-            fee: self.limits.fee(),
-            ..context
-        };
+        let context = Context { object: *object, caller: instance.owner, ..context };
+        let context = self.context(upgrade.program, instance.owner, context);
         let called = Call::new(context, &self.states, MAX_FUEL).run(&*new, UPGRADE, &[0x80]);
         let called = admit(&self.storage(), &self.states, called);
         let error = match &called.outcome {

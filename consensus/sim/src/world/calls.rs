@@ -171,7 +171,7 @@ impl World {
             ciborium::into_writer(&(crate::callers::COUNT,), &mut arguments).unwrap();
             let object = smt_ledger::objects::built_in(node.id.shard);
             let live = replica.ledger().live_objects();
-            let answer = live.and_then(|live| live.query(&object, 4, &arguments, 0)?.outcome.ok());
+            let answer = live.and_then(|live| live.query(&object, 4, &arguments, 0, None)?.outcome.ok());
             let Some((ran, answer)) = live.map(LiveObjects::ran).zip(answer) else {
                 return Err(("15 one log", format!("{} has no built-in object", node.id)));
             };

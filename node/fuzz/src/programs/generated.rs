@@ -12,7 +12,7 @@ use wasmparser::{BinaryReader, FuncType, FunctionBody, Operator, Parser, Payload
 
 /// Host functions, with their numbers of parameters and whether they return a value. All of these are `i32`.
 const HOST: [(&str, usize, bool); 10] = [
-    ("context", 1, false),
+    ("seed", 1, false),
     ("arguments", 1, false),
     ("answer", 2, false),
     ("log", 2, false),

@@ -77,7 +77,12 @@ mod tests {
 
     fn insert(cache: &Cache, method: u32) -> Arc<Query> {
         let query = Arc::new(Query { object: smt_types::Address::default(), method, arguments: Vec::new() });
-        let queried = Queried { outcome: Ok(vec![0; 1 << 20]), fuel: 0, reads: ReadSet::new(vec![(vec![1], vec![2])]) };
+        let queried = Queried {
+            outcome: Ok(vec![0; 1 << 20]),
+            fuel: 0,
+            has_read_caller: false,
+            reads: ReadSet::new(vec![(vec![1], vec![2])]),
+        };
         cache.insert(query.clone(), 5, Arc::new(queried));
         query
     }

@@ -171,7 +171,7 @@ impl Local {
             // Taken only now, so that calls that wait keep no old state in memory.
             let live = objects.borrow().clone()?;
             let queried = cache.get(&query, live.journal(), usize::MAX).or_else(|| {
-                let queried = Arc::new(live.query(&query.object, query.method, &query.arguments, clock.now())?);
+                let queried = Arc::new(live.query(&query.object, query.method, &query.arguments, clock.now(), None)?);
                 cache.insert(query, live.ran(), queried.clone());
                 Some(queried)
             })?;

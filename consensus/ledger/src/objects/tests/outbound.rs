@@ -131,7 +131,7 @@ fn an_object_spends_what_it_has_received_and_no_more() {
     assert_eq!(kind(&world.try_call(ANN, trader, 3, &(bytes(&PAYER.0), 51, 0))), "insufficient_funds");
     assert_eq!(kind(&world.try_call(ANN, trader, 3, &(bytes(&trader.0), 1, 0))), "bad_payment");
     assert_eq!(kind(&world.try_call(ANN, trader, 4, &(bytes(&PAYER.0), 0))), "unknown_object");
-    let asked = world.live.query(&trader, 3, &cbor(&(bytes(&PAYER.0), 1, 0)), 0).unwrap();
+    let asked = world.live.query(&trader, 3, &cbor(&(bytes(&PAYER.0), 1, 0)), 0, None).unwrap();
     assert_eq!(kind(&asked.outcome), "read_only");
     world.call::<()>(ANN, trader, 3, &(bytes(&PAYER.0), 50, 0));
     assert_eq!(world.counts(trader)[0], 0);
@@ -194,7 +194,7 @@ fn a_chain_has_each_object_once_and_at_most_eight() {
 fn a_watched_getter_follows_the_objects_that_it_asks() {
     let mut world = World::new(Rules::OBJECTS);
     let (one, two) = (world.trader(), world.trader());
-    let ask = |method: u32| world.live.query(&one, 11, &cbor(&(bytes(&two.0), method)), 0).unwrap();
+    let ask = |method: u32| world.live.query(&one, 11, &cbor(&(bytes(&two.0), method)), 0, None).unwrap();
     assert_eq!(kind(&ask(9).outcome), "read_only");
     let (earlier, asked) = (world.live.clone(), ask(1));
     world.run(Vec::new());
