@@ -21,7 +21,7 @@ import tomllib
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
-TEST_TOOLS = ["consensus/sim", "gossip/hostile", "node/fuzz", "node/harness", "benches", "sdk/examples"]
+TEST_TOOLS = ["consensus/sim", "gossip/hostile", "node/fuzz", "node/harness", "benches", "sdk/examples", "sdk/fixtures"]
 
 NOISE = re.compile(
     r'//[^\n]*|/\*.*?\*/|b?r(#*)".*?"\1|b?"(?:\\.|[^"\\])*"|b?\'(?:\\.[^\']*|[^\\\'])\'', re.S

@@ -83,7 +83,7 @@ impl Cluster for Smt {
     }
 
     fn clients(&self, role: Role, count: u32) -> Result<Vec<Box<dyn Protocol>>> {
-        // The methods of sdk/examples: post, latest; add, total; add, first.
+        // The methods of chat, counter and scores: post, latest; add, total; add, first.
         let (object, method, arguments) = match role {
             Role::Append | Role::Pay => (&self.chat, 4, json!([TEXT])),
             Role::WatchChat => (&self.chat, 2, json!([20])),

@@ -1,4 +1,4 @@
-//! Calls of the program `sdk/examples/trader`, which uses all that programs can do beyond their object.
+//! Calls of the program `sdk/fixtures/trader`, which uses all that programs can do beyond their object.
 
 use crate::random::Random;
 use crate::shape::Shape;

@@ -9,7 +9,7 @@ import { test } from "node:test";
 import { WebSocket } from "ws";
 import { addressBytes, Connection, SharedObject } from "../../../sdk/typescript/src/index.js";
 import { skipBrowser } from "../../../sdk/typescript/test/browser.js";
-import { circuits, command, EXAMPLES, publish, skip, skipCompiler, start } from "../../../sdk/typescript/test/dev.js";
+import { circuits, command, FIXTURES, publish, skip, skipCompiler, start } from "../../../sdk/typescript/test/dev.js";
 import { open, openWallet } from "./tab.js";
 
 const skipProofs = !circuits && "SMT_CIRCUITS names no folder with circuits";
@@ -54,7 +54,7 @@ test("what objects take, pay, refuse and keep is proven, with fees and deposits,
     await tab.locator("tr", { hasText: /returned.*\+4\D103/ }).waitFor();
     assert.deepEqual(failures, ["on_request", "out_of_fuel"]);
     connection.close();
-    await command("object", "publish", `${EXAMPLES}/trader`, "--upgrade", trader, "--yes", "--rpc", elsewhere, ...owner);
+    await command("object", "publish", `${FIXTURES}/trader`, "--upgrade", trader, "--yes", "--rpc", elsewhere, ...owner);
 
     await command("object", "call", cup, "announce", String(250n + fee), String(Date.now() + 10_000), "--rpc", elsewhere, ...owner);
     await pay(cup, String(250n + fee));

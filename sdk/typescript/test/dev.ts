@@ -15,6 +15,7 @@ export const { SMT_NODE: _, SMT_CIRCUITS: circuits, ...env } = process.env;
 export const python = process.env.CLIENT_PYTHON;
 export const skipPython = !python && "CLIENT_PYTHON names no Python with the client's requirements";
 export const EXAMPLES = "../../sdk/examples";
+export const FIXTURES = "../../sdk/fixtures";
 
 const compiler = binary && spawnSync(env.RUSTC ?? "rustc", ["--print", "target-libdir", "--target", "wasm32-unknown-unknown"], { encoding: "utf8" });
 export const skipCompiler = !(compiler && compiler.status === 0 && existsSync(compiler.stdout.trim())) && "there is no Rust for WebAssembly";
@@ -24,9 +25,10 @@ const objectEnv = { CARGO_NET_OFFLINE: "true", CARGO_TARGET_DIR: resolve("../../
 /** Runs `smt-node` and returns what it prints. The proxies below work meanwhile. */
 export const command = async (...args: string[]) => (await promisify(execFile)(binary!, args, { env: objectEnv })).stdout;
 
-/** Publishes an example program and returns the address of its object. */
+/** Publishes the fixture of this name, or else the example, and returns the address of its object. */
 export async function publish(program: string, endpoint: string, ...flags: string[]): Promise<Address> {
-  return JSON.parse(await command("object", "publish", `${EXAMPLES}/${program}`, "--json", "--rpc", endpoint, ...flags)).object;
+  const parent = existsSync(`${FIXTURES}/${program}`) ? FIXTURES : EXAMPLES;
+  return JSON.parse(await command("object", "publish", `${parent}/${program}`, "--json", "--rpc", endpoint, ...flags)).object;
 }
 
 const started: ChildProcess[] = [];

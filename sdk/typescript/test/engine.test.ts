@@ -30,7 +30,7 @@ const programs: Record<string, (cells: number[]) => Made> = {
     ),
   game: (cells) => {
     // Beside a cell that somebody holds.
-    const held = cells.flatMap((holder, cell) => (holder > 0 ? [cell] : []));
+    const held = [...cells].flatMap((holder, cell) => (holder > 0 ? [cell] : []));
     const cell = held.length > 0 ? one(...held) + one(-17, -16, -15, -1, 1, 15, 16, 17) : 0;
     const [join, claim]: Made[] = [[2, t.tuple(t.string), [word(25)]], [3, t.tuple(t.u8, t.u8), [cell & 15, (cell >> 4) & 31]]];
     return one<Made[]>([1, t.tuple(), []], join!, join!, claim!, claim!, claim!, claim!, claim!);

@@ -1,4 +1,4 @@
-//! Money, calls among objects, and queues. The program is `sdk/examples/trader`.
+//! Money, calls among objects, and queues. The program is `sdk/fixtures/trader`.
 
 use super::*;
 use crate::objects::live::Done;
