@@ -200,6 +200,8 @@ domains! {
     Candidate = "smt 2026-12-22 seat candidate";
     /// A replica's signed addresses.
     AddressRecord = "smt 2026-11-20 address record";
+    /// A login without its signature: what a client signs to prove its key to an endpoint.
+    Login = "smt 2026-12-28 login";
 }
 
 /// Hashes `bytes` in `domain`. Cost: one BLAKE3 derive-key hash; the context key is derived each time from cache.

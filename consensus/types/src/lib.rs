@@ -12,6 +12,7 @@
 //! | [`report`], [`cut`], [`header`], [`credit`] | epoch cut, snapshot header, payments between shards |
 //! | [`operation`], [`log`] | operations on shared objects, and their order |
 //! | [`patch`] | the difference between two answers of a watched getter |
+//! | [`login`] | how a client proves its key to an endpoint |
 //! | [`proof`] | proofs of an account, of an object's value, and of what took a seq |
 //! | [`registry`] | the addresses of built-in objects, and how programs are published |
 //! | [`seat`] | changes of a committee's keys and of the rules |
@@ -34,6 +35,7 @@ pub mod ids;
 pub mod kind;
 pub mod limits;
 pub mod log;
+pub mod login;
 pub mod message;
 pub mod operation;
 pub mod patch;
