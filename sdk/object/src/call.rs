@@ -54,7 +54,7 @@ pub const fn describe<T: Object>() -> Text {
     message = "a method cannot return `{Self}`",
     label = "not a type for answers",
     note = "a method returns `Data`, or a `Result` of it whose error is a `Refusal`",
-    note = "write `#[derive(Data)]` on your own types; instead of `usize` use `u32`, instead of `HashMap` a `Vec` of pairs"
+    note = "write `#[derive(Data)]` on your own types; instead of `usize` use `u32`, instead of `HashMap` a `BTreeMap`"
 )]
 pub trait Answer {
     /// The answer's type in the program's description.

@@ -1,5 +1,8 @@
 //! The byte form of values: a part of CBOR (RFC 8949) in which a value has one form. Lengths are shortest and known in advance, floats
 //! take 8 bytes, and there are no tags.
+//!
+//! The engine charges for the whole body of a function or loop, also for branches that are not taken. So rare cases have functions of
+//! their own, which are never inlined.
 
 /// The bytes are not a value of the wanted type.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -32,21 +35,53 @@ pub struct Writer(pub Vec<u8>);
 impl Writer {
     /// A major type and its number: the value of an integer, or the length of all others.
     pub fn head(&mut self, major: u8, number: u64) {
-        let bytes = number.to_be_bytes();
-        let (short, from) = match number {
-            0..24 => (bytes[7], 8),
-            24..0x100 => (24, 7),
-            0x100..0x1_0000 => (25, 6),
-            0x1_0000..0x1_0000_0000 => (26, 4),
-            _ => (27, 0),
-        };
-        self.0.push(major << 5 | short);
-        self.0.extend_from_slice(&bytes[from..]);
+        if number < 24 { self.put(&[major << 5 | number as u8]) } else { self.long_head(major << 5, number) }
+    }
+
+    #[inline(never)]
+    fn long_head(&mut self, first: u8, number: u64) {
+        match u16::try_from(number).map(u16::to_le_bytes) {
+            Ok([low, 0]) => self.put(&[first | 24, low]),
+            Ok([low, high]) => self.put(&[first | 25, high, low]),
+            Err(_) => self.longest_head(first, number),
+        }
+    }
+
+    #[inline(never)]
+    fn longest_head(&mut self, first: u8, number: u64) {
+        let (short, skipped) = if number >> 32 == 0 { (26, 4) } else { (27, 0) };
+        self.put(&[first | short]);
+        self.put(&number.to_be_bytes()[skipped..]);
+    }
+
+    /// Appends bytes. Unlike `extend_from_slice` it is always inlined, so that a few bytes take a few instructions.
+    #[inline(always)]
+    pub(crate) fn put(&mut self, bytes: &[u8]) {
+        let len = self.0.len();
+        if self.0.capacity().wrapping_sub(len) < bytes.len() {
+            self.grow(bytes.len());
+        }
+        // SAFETY: the vector has room for the bytes, and they cannot lie in it while it is borrowed.
+        unsafe {
+            self.0.as_mut_ptr().add(len).copy_from_nonoverlapping(bytes.as_ptr(), bytes.len());
+            self.0.set_len(len.wrapping_add(bytes.len()));
+        }
+    }
+
+    #[inline(never)]
+    fn grow(&mut self, more: usize) {
+        self.0.reserve(more);
+    }
+
+    /// An integer that is not negative.
+    pub fn unsigned(&mut self, number: u64) {
+        self.head(UNSIGNED, number);
     }
 
     /// An integer that may be negative.
     pub fn signed(&mut self, number: i64) {
-        if number < 0 { self.head(NEGATIVE, !number as u64) } else { self.head(UNSIGNED, number as u64) }
+        let (major, number) = if number < 0 { (NEGATIVE, !number) } else { (UNSIGNED, number) };
+        self.head(major, number as u64);
     }
 
     /// The head of an array. Its values follow.
@@ -54,10 +89,19 @@ impl Writer {
         self.head(ARRAY, len as u64);
     }
 
+    /// The start of an enum's variant. Its fields follow.
+    #[inline]
+    pub fn variant(&mut self, number: u32, fields: usize) {
+        if fields > 0 {
+            self.array(fields + 1);
+        }
+        self.unsigned(number.into());
+    }
+
     /// A string: `major` is [`BYTES`] or [`TEXT`].
     pub fn string(&mut self, major: u8, bytes: &[u8]) {
         self.head(major, bytes.len() as u64);
-        self.0.extend_from_slice(bytes);
+        self.put(bytes);
     }
 }
 
@@ -72,32 +116,48 @@ impl<'a> Reader<'a> {
     }
 
     /// The next bytes.
+    #[inline(always)]
     pub fn take(&mut self, len: usize) -> Result<&'a [u8], Malformed> {
         let (taken, rest) = self.0.split_at_checked(len).ok_or(Malformed)?;
         self.0 = rest;
         Ok(taken)
     }
 
+    /// The next bytes, if their number is known in advance.
+    #[inline(always)]
+    pub(crate) fn chunk<const LEN: usize>(&mut self) -> Result<&'a [u8; LEN], Malformed> {
+        let (taken, rest) = self.0.split_first_chunk().ok_or(Malformed)?;
+        self.0 = rest;
+        Ok(taken)
+    }
+
     /// A major type and its number.
+    #[inline]
     pub fn head(&mut self) -> Result<(u8, u64), Malformed> {
-        let first = self.take(1)?[0];
-        let (major, short) = (first >> 5, first & 31);
-        let (len, least) = match short {
-            0..24 => return Ok((major, short.into())),
-            24 => (1, 24),
-            25 => (2, 0x100),
-            26 => (4, 0x1_0000),
-            27 => (8, 0x1_0000_0000),
-            _ => return Err(Malformed),
-        };
-        let number = self.take(len)?.iter().fold(0, |number, byte| number << 8 | u64::from(*byte));
-        if number < least { Err(Malformed) } else { Ok((major, number)) }
+        let major = self.peek().ok_or(Malformed)? >> 5;
+        Ok((major, self.number(major)?))
     }
 
     /// The number of a value of this major type.
-    pub fn number(&mut self, wanted: u8) -> Result<u64, Malformed> {
-        let (major, number) = self.head()?;
-        if major == wanted { Ok(number) } else { Err(Malformed) }
+    #[inline(never)]
+    pub fn number(&mut self, major: u8) -> Result<u64, Malformed> {
+        // With another major type, this is 32 or more.
+        let short = self.chunk::<1>()?[0] ^ major << 5;
+        if short < 24 { Ok(short.into()) } else { self.long_number(short) }
+    }
+
+    #[inline(never)]
+    fn long_number(&mut self, short: u8) -> Result<u64, Malformed> {
+        let &(len, least) = [(1, 24), (2, 1 << 8), (4, 1 << 16), (8, 1 << 32)]
+            .get(usize::from(short.wrapping_sub(24)))
+            .ok_or(Malformed)?;
+        let number = self.take(len)?.iter().fold(0, |number, byte| number << 8 | u64::from(*byte));
+        if number < least { Err(Malformed) } else { Ok(number) }
+    }
+
+    /// An integer that is not negative.
+    pub fn unsigned(&mut self) -> Result<u64, Malformed> {
+        self.number(UNSIGNED)
     }
 
     /// An integer that may be negative.
@@ -112,6 +172,7 @@ impl<'a> Reader<'a> {
     }
 
     /// The length of an array, whose values follow.
+    #[inline(always)]
     pub fn array(&mut self) -> Result<usize, Malformed> {
         self.number(ARRAY)?.try_into().map_err(|_| Malformed)
     }
@@ -121,6 +182,21 @@ impl<'a> Reader<'a> {
     pub fn record(&mut self, most: usize) -> Result<usize, Malformed> {
         let len = self.array()?;
         if len <= most { Ok(len) } else { Err(Malformed) }
+    }
+
+    /// The head of an array that has exactly this many values.
+    pub fn tuple(&mut self, len: usize) -> Result<(), Malformed> {
+        if self.array()? == len { Ok(()) } else { Err(Malformed) }
+    }
+
+    /// The number of an enum's variant, and how many of its fields follow.
+    pub fn variant(&mut self) -> Result<(u32, usize), Malformed> {
+        let (number, fields) = match self.head()? {
+            (UNSIGNED, number) => (number, 0),
+            (ARRAY, len @ 2..) => (self.unsigned()?, len - 1),
+            _ => return Err(Malformed),
+        };
+        number.try_into().ok().zip(fields.try_into().ok()).ok_or(Malformed)
     }
 
     /// Fails unless everything has been read.
@@ -133,4 +209,23 @@ impl<'a> Reader<'a> {
         let len = self.number(major)?.try_into().map_err(|_| Malformed)?;
         self.take(len)
     }
+
+    /// A text.
+    pub fn text(&mut self) -> Result<&'a str, Malformed> {
+        let bytes = self.string(TEXT)?;
+        if is_ascii(bytes) {
+            // SAFETY: ASCII is UTF-8.
+            return Ok(unsafe { str::from_utf8_unchecked(bytes) });
+        }
+        str::from_utf8(bytes).map_err(|_| Malformed)
+    }
+}
+
+/// By hand, because the standard library reads only four bytes at a time in WebAssembly.
+fn is_ascii(bytes: &[u8]) -> bool {
+    let word = |bytes: &[u8; 8]| u64::from_le_bytes(*bytes);
+    let Some(last) = bytes.last_chunk() else { return bytes.iter().all(u8::is_ascii) };
+    let (blocks, words) = bytes.as_chunks().0.as_chunks();
+    let bits = blocks.iter().fold(word(last), |bits, [a, b, c, d]| bits | word(a) | word(b) | word(c) | word(d));
+    words.iter().fold(bits, |bits, next| bits | word(next)) & 0x8080_8080_8080_8080 == 0
 }

@@ -8,9 +8,21 @@ pub enum Type {
     Plain(&'static str),
     Option(&'static Type),
     List(&'static Type),
+    Bytes(usize),
+    Array(&'static Type, usize),
+    Set(&'static Type),
+    Map(&'static Type, &'static Type),
     Tuple(&'static [&'static Type]),
-    Record { name: &'static str, fields: &'static [Named] },
-    Choice { name: &'static str, cases: &'static [&'static str] },
+    Record { name: &'static str, parameters: &'static [&'static Type], fields: &'static [Named] },
+    Choice { name: &'static str, parameters: &'static [&'static Type], cases: &'static [Case] },
+}
+
+/// A variant of an enum.
+#[derive(Debug)]
+#[expect(missing_docs, reason = "the names explain them")]
+pub struct Case {
+    pub name: &'static str,
+    pub fields: &'static [Named],
 }
 
 impl Type {
@@ -94,7 +106,7 @@ pub struct Method {
 }
 
 /// Most bytes of a description.
-pub const DESCRIPTION_BYTES_MAX: usize = 16 * 1024;
+pub const DESCRIPTION_BYTES_MAX: usize = 32 * 1024;
 
 /// A text that grows while the compiler runs, where there is no `String`.
 #[derive(Debug)]
@@ -161,7 +173,7 @@ const fn has_events(mut fields: &[Field]) -> bool {
 
 impl Text {
     const fn push(&mut self, byte: u8) {
-        assert!(self.len < DESCRIPTION_BYTES_MAX, "the program's description exceeds 16 KiB: shorten its doc comments");
+        assert!(self.len < DESCRIPTION_BYTES_MAX, "the program's description exceeds 32 KiB: shorten its doc comments");
         self.bytes[self.len] = byte;
         self.len += 1;
     }
@@ -259,23 +271,79 @@ impl Text {
                 self.raw("{\"list\":");
                 self.of(of);
             }
+            Type::Bytes(len) => {
+                self.raw("{\"bytes\":");
+                self.number(*len as u32);
+            }
+            Type::Array(of, len) => {
+                self.raw("{\"array\":");
+                self.of(of);
+                self.raw(",\"len\":");
+                self.number(*len as u32);
+            }
+            Type::Set(of) => {
+                self.raw("{\"set\":");
+                self.of(of);
+            }
+            Type::Map(key, of) => {
+                self.raw("{\"map\":");
+                self.of(of);
+                self.raw(",\"key\":");
+                self.of(key);
+            }
             Type::Tuple(parts) => {
                 self.raw("{\"tuple\":");
                 list!(self, parts, part => self.of(part));
             }
-            Type::Record { name, fields } => {
-                self.raw("{\"record\":");
-                self.quoted(name);
-                self.raw(",\"fields\":");
+            Type::Record { fields, .. } => {
+                self.raw("{\"record\":\"");
+                self.title(of);
+                self.raw("\",\"fields\":");
                 list!(self, fields, field => self.named(field));
             }
-            Type::Choice { name, cases } => {
-                self.raw("{\"choice\":");
-                self.quoted(name);
-                self.raw(",\"cases\":");
-                list!(self, cases, case => self.quoted(case));
+            Type::Choice { cases, .. } => {
+                self.raw("{\"choice\":\"");
+                self.title(of);
+                self.raw("\",\"cases\":");
+                list!(self, cases, case => self.case(case));
             }
         }
         self.raw("}");
+    }
+
+    const fn case(&mut self, case: &Case) {
+        if case.fields.is_empty() {
+            return self.quoted(case.name);
+        }
+        self.raw("{\"name\":");
+        self.quoted(case.name);
+        self.raw(",\"fields\":");
+        list!(self, case.fields, field => self.named(field));
+        self.raw("}");
+    }
+
+    /// The name of a type with those of its parameters: `Page<Message>`.
+    const fn title(&mut self, of: &Type) {
+        let (name, parameters): (_, &[&Type]) = match *of {
+            Type::Plain(name) => (name, &[]),
+            Type::Bytes(_) => ("ByteArray", &[]),
+            Type::Option(of) => ("Option", &[of]),
+            Type::List(of) => ("List", &[of]),
+            Type::Array(of, _) => ("Array", &[of]),
+            Type::Set(of) => ("Set", &[of]),
+            Type::Map(key, of) => ("Map", &[key, of]),
+            Type::Tuple(parts) => ("Tuple", parts),
+            Type::Record { name, parameters, .. } | Type::Choice { name, parameters, .. } => (name, parameters),
+        };
+        self.raw(name);
+        let mut index = 0;
+        while index < parameters.len() {
+            self.raw(if index == 0 { "<" } else { ", " });
+            self.title(parameters[index]);
+            index += 1;
+        }
+        if index > 0 {
+            self.raw(">");
+        }
     }
 }

@@ -56,7 +56,7 @@ pub mod test;
 
 pub use call::{Refusal, Result};
 pub use context::{caller, emit, fuel_left, now, object, ordinal, owner, seed};
-pub use data::{Address, Data, Malformed};
+pub use data::{Address, Bytes, Data, Malformed};
 pub use reach::{Payment, balance, call, cancel, fee, pay, schedule, schedule_every, send, undelivered};
 pub use smt_object_macros::{Data, getter, mutator, receiver, shared_object};
 pub use state::{Event, List, Map, Value, old};

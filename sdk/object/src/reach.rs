@@ -29,7 +29,7 @@ pub trait Arguments: Data {
 
 impl Arguments for () {
     fn array(&self) -> Vec<u8> {
-        Vec::<u8>::new().to_bytes()
+        Vec::<()>::new().to_bytes()
     }
 }
 
@@ -38,6 +38,8 @@ macro_rules! arguments {
 }
 
 arguments!((A)(A B)(A B C)(A B C D)(A B C D E)(A B C D E F));
+arguments!((A B C D E F G)(A B C D E F G H)(A B C D E F G H I)(A B C D E F G H I J));
+arguments!((A B C D E F G H I J K)(A B C D E F G H I J K L));
 
 /// What the object has received and not spent, in base units.
 pub fn balance() -> u64 {

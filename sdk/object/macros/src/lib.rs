@@ -1,10 +1,12 @@
 //! The macros of `smt-object`, which documents them.
 
+mod data;
+
 use proc_macro::TokenStream;
 use proc_macro2::{Span, TokenStream as Tokens, TokenTree};
 use quote::{quote, quote_spanned};
 use syn::ext::IdentExt;
-use syn::{Attribute, Data, DataEnum, DeriveInput, Error, Expr, ExprLit, Fields, FnArg, Ident, ImplItem, ImplItemFn};
+use syn::{Attribute, DeriveInput, Error, Expr, ExprLit, Fields, FnArg, Ident, ImplItem, ImplItemFn};
 use syn::{
     ItemImpl, ItemStruct, Lit, LitInt, LitStr, Meta, MetaNameValue, Pat, Result, ReturnType, Type, parse_macro_input,
 };
@@ -60,19 +62,10 @@ fn misplaced(item: TokenStream) -> TokenStream {
     [item, error].into_iter().collect()
 }
 
-/// Makes a struct, or an enum without fields, a value that can be stored, taken as an argument and returned.
+/// Makes a struct or an enum a value that can be stored, taken as an argument and returned.
 #[proc_macro_derive(Data)]
 pub fn data(item: TokenStream) -> TokenStream {
-    let item = parse_macro_input!(item as DeriveInput);
-    let made = match &item.data {
-        _ if !item.generics.params.is_empty() => {
-            Err(Error::new_spanned(&item.generics, "`Data` has no type parameters"))
-        }
-        Data::Struct(of) => record(&item.ident, &of.fields),
-        Data::Enum(of) => choice(&item.ident, of),
-        Data::Union(_) => Err(Error::new_spanned(item, "a union cannot be `Data`")),
-    };
-    made.unwrap_or_else(Error::into_compile_error).into()
+    data::derive(&parse_macro_input!(item as DeriveInput)).unwrap_or_else(Error::into_compile_error).into()
 }
 
 fn state(item: &ItemStruct) -> Result<Tokens> {
@@ -233,59 +226,6 @@ fn method(id: u32, kind: &str, method: &ImplItemFn) -> Result<(Tokens, Tokens)> 
     Ok((description, call))
 }
 
-fn record(name: &Ident, of: &Fields) -> Result<Tokens> {
-    let (names, types) = named(of)?;
-    let contains =
-        |of: &&Type| quote!(#of).to_string().split(|c: char| !c.is_alphanumeric() && c != '_').any(|word| name == word);
-    if let Some(own) = types.iter().find(contains) {
-        return Err(Error::new_spanned(
-            own,
-            format!("`{name}` cannot contain itself; store an index in a `List` instead"),
-        ));
-    }
-    let (count, described, read) = (names.len(), descriptions(&names, &types), read(&names, &types));
-    Ok(quote_spanned! { Span::mixed_site() =>
-        impl ::smt_object::Data for #name {
-            const TYPE: &'static ::smt_object::description::Type =
-                &::smt_object::description::Type::Record { name: stringify!(#name), fields: &[#(#described),*] };
-            fn write(&self, to: &mut ::smt_object::cbor::Writer) {
-                to.array(#count);
-                #(<#types as ::smt_object::Data>::write(&self.#names, to);)*
-            }
-            fn read(from: &mut ::smt_object::cbor::Reader) -> ::core::result::Result<Self, ::smt_object::Malformed> {
-                #read
-                Ok(Self { #(#names),* })
-            }
-        }
-    })
-}
-
-/// An enum is written as the number of its case.
-fn choice(name: &Ident, of: &DataEnum) -> Result<Tokens> {
-    if let Some(case) =
-        of.variants.iter().find(|case| !matches!(case.fields, Fields::Unit) || case.discriminant.is_some())
-    {
-        return Err(Error::new_spanned(case, "the cases of an enum that is `Data` have neither fields nor numbers"));
-    }
-    let cases: Vec<_> = of.variants.iter().map(|case| &case.ident).collect();
-    let numbers: Vec<_> = (0u32..).take(cases.len()).collect();
-    Ok(quote! {
-        impl ::smt_object::Data for #name {
-            const TYPE: &'static ::smt_object::description::Type =
-                &::smt_object::description::Type::Choice { name: stringify!(#name), cases: &[#(stringify!(#cases)),*] };
-            fn write(&self, to: &mut ::smt_object::cbor::Writer) {
-                ::smt_object::Data::write(&match self { #(Self::#cases => #numbers),* }, to);
-            }
-            fn read(from: &mut ::smt_object::cbor::Reader) -> ::core::result::Result<Self, ::smt_object::Malformed> {
-                match <u32 as ::smt_object::Data>::read(from)? {
-                    #(#numbers => Ok(Self::#cases),)*
-                    _ => Err(::smt_object::Malformed),
-                }
-            }
-        }
-    })
-}
-
 /// Names and types of a struct's fields.
 fn named(of: &Fields) -> Result<(Vec<Ident>, Vec<Type>)> {
     if !matches!(of, Fields::Named(_)) {
@@ -302,12 +242,12 @@ fn descriptions(names: &[Ident], types: &[Type]) -> Vec<Tokens> {
     names.iter().zip(types).map(description).collect()
 }
 
-/// Reads a record's fields, or arguments, into variables with their names.
+/// Reads arguments into variables with their names.
 fn read(names: &[Ident], types: &[Type]) -> Tokens {
-    let count = names.len();
+    let (most, places) = (names.len(), 0..names.len());
     quote_spanned! { Span::mixed_site() =>
-        let left = &mut from.record(#count)?;
-        #(let #names = <#types as ::smt_object::Data>::field(from, left)?;)*
+        let count = from.record(#most)?;
+        #(let #names = <#types as ::smt_object::Data>::read_if(#places < count, from)?;)*
     }
 }
 

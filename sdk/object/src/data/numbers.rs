@@ -1,0 +1,105 @@
+//! Integers and floats. A number has the same bytes in each type that holds it, so an upgrade can widen a type.
+
+use super::Data;
+use crate::cbor::{self, Malformed, Reader, Writer};
+use crate::description::Type;
+
+macro_rules! integers {
+    ($($type:ident $({ $($more:tt)* })?),+ => $write:ident, $read:ident) => { $(
+        impl Data for $type {
+            const TYPE: &'static Type = &Type::Plain(stringify!($type));
+            #[inline]
+            fn write(&self, to: &mut Writer) {
+                to.$write((*self).into());
+            }
+            #[inline]
+            fn read(from: &mut Reader) -> Result<Self, Malformed> {
+                from.$read()?.try_into().map_err(|_| Malformed)
+            }
+            $($($more)*)?
+        }
+    )+ };
+}
+
+integers!(u16, u32, u64 => unsigned, unsigned);
+integers!(i8, i16, i32, i64 => signed, signed);
+integers!(u8 {
+    const IS_BYTE: bool = true;
+    fn write_many(items: &[u8], to: &mut Writer) {
+        to.string(cbor::BYTES, items);
+    }
+    fn read_many(from: &mut Reader) -> Result<Vec<u8>, Malformed> {
+        from.string(cbor::BYTES).map(<[u8]>::to_vec)
+    }
+} => unsigned, unsigned);
+
+/// The major type and number of an integer that CBOR has: from −2⁶⁴ to 2⁶⁴ − 1.
+fn head(number: impl TryInto<i128>) -> Option<(u8, u64)> {
+    let number = number.try_into().ok()?;
+    let (major, number) = if number < 0 { (cbor::NEGATIVE, !number) } else { (cbor::UNSIGNED, number) };
+    Some((major, number.try_into().ok()?))
+}
+
+macro_rules! wide_integers {
+    ($($type:ident),+) => { $(
+        /// A number beyond CBOR's integers is a string of 16 bytes, big-endian.
+        impl Data for $type {
+            const TYPE: &'static Type = &Type::Plain(stringify!($type));
+            fn write(&self, to: &mut Writer) {
+                match head(*self) {
+                    Some((major, number)) => to.head(major, number),
+                    None => to.string(cbor::BYTES, &self.to_be_bytes()),
+                }
+            }
+            fn read(from: &mut Reader) -> Result<Self, Malformed> {
+                let number = match from.head()? {
+                    (cbor::UNSIGNED, number) => Some(number.into()),
+                    (cbor::NEGATIVE, number) => Self::checked_sub(0, Self::from(number) + 1),
+                    (cbor::BYTES, 16) => Some(Self::from_be_bytes(*from.chunk()?)).filter(|wide| head(*wide).is_none()),
+                    _ => None,
+                };
+                number.ok_or(Malformed)
+            }
+        }
+    )+ };
+}
+
+wide_integers!(u128, i128);
+
+impl Data for f64 {
+    const TYPE: &'static Type = &Type::Plain("f64");
+    fn write(&self, to: &mut Writer) {
+        let mut bytes = [cbor::FLOAT; 9];
+        // "Not a number" has many bit patterns. One is used.
+        *bytes.last_chunk_mut().expect("8 of 9 bytes") = if self.is_nan() { f64::NAN } else { *self }.to_be_bytes();
+        to.put(&bytes);
+    }
+    /// Also takes an integer that a float holds exactly: in JavaScript, 1.0 is written as 1.
+    fn read(from: &mut Reader) -> Result<Self, Malformed> {
+        if from.peek() != Some(cbor::FLOAT) {
+            return whole_float(from);
+        }
+        let [_, bytes @ ..] = from.chunk::<9>()?;
+        let number = f64::from_be_bytes(*bytes);
+        if number.is_nan() && *bytes != f64::NAN.to_be_bytes() { Err(Malformed) } else { Ok(number) }
+    }
+}
+
+#[inline(never)]
+fn whole_float(from: &mut Reader) -> Result<f64, Malformed> {
+    let number = from.signed()?;
+    if number.unsigned_abs() <= 1 << f64::MANTISSA_DIGITS { Ok(number as f64) } else { Err(Malformed) }
+}
+
+impl Data for f32 {
+    const TYPE: &'static Type = &Type::Plain("f32");
+    fn write(&self, to: &mut Writer) {
+        f64::from(*self).write(to);
+    }
+    /// Rounds, because most clients have only `f64`. A number that is too large is refused.
+    fn read(from: &mut Reader) -> Result<Self, Malformed> {
+        let wide = f64::read(from)?;
+        let number = wide as f32;
+        if number.is_infinite() && wide.is_finite() { Err(Malformed) } else { Ok(number) }
+    }
+}
