@@ -10,8 +10,8 @@ pub struct RpcConfig {
     pub connections_max: usize,
     /// Open connections per address (IPv6: per /64). Behind a proxy: concurrent requests and WebSockets per client.
     pub connections_per_address_max: usize,
-    /// Memory for all clients: running requests, and unsent replies and events. One half is kept for connections that use
-    /// little. Of the other half, a connection may use a quarter of what is free.
+    /// Memory for all clients: running requests, and unsent replies and events. One half is kept for clients that use
+    /// little. Of the other half, an address may use a quarter of what is free.
     pub memory_bytes_max: usize,
     /// Length of a request or WebSocket message.
     pub request_bytes_max: usize,

@@ -36,7 +36,7 @@ pub(crate) fn parse(body: &[u8], calls_max: usize) -> Result<Request<'_>, serde_
     // A body may come from a file, as with `curl -d @FILE`.
     let body = body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(body);
     let mut reader = serde_json::Deserializer::from_slice(body);
-    let request = ShardState(calls_max).deserialize(&mut reader)?;
+    let request = RequestSeed(calls_max).deserialize(&mut reader)?;
     reader.end()?;
     Ok(request)
 }
@@ -68,16 +68,16 @@ macro_rules! scalars {
     };
 }
 
-struct ShardState(usize);
+struct RequestSeed(usize);
 
-impl<'de> DeserializeSeed<'de> for ShardState {
+impl<'de> DeserializeSeed<'de> for RequestSeed {
     type Value = Request<'de>;
     fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<Request<'de>, D::Error> {
         deserializer.deserialize_any(self)
     }
 }
 
-impl<'de> Visitor<'de> for ShardState {
+impl<'de> Visitor<'de> for RequestSeed {
     type Value = Request<'de>;
     scalars!(Request::One(None));
 

@@ -3,7 +3,7 @@
 //! It uses hyper directly; axum supplies the body types. Connection limit, header timeout and
 //! graceful shutdown need our own accept loop, and `axum::serve` offers none of them.
 
-use super::caller::{Addresses, Client, Entry, Proxies};
+use super::caller::{Addresses, Client, Entry, Proxies, subnet};
 use super::dispatch::{Caller, Dispatcher, body_too_large, failure};
 use super::stall::StallLimit;
 use super::{origin, pages, socket, threads};
@@ -327,8 +327,11 @@ async fn handle(request: Request<Incoming>, peer: Peer, shared: &Arc<Shared>) ->
     response
 }
 
-async fn route(request: Request<Incoming>, peer: Peer, shared: &Arc<Shared>) -> Response<Body> {
+async fn route(request: Request<Incoming>, mut peer: Peer, shared: &Arc<Shared>) -> Response<Body> {
     let client = shared.proxies.client(peer.ip, request.headers());
+    if !client.is_free {
+        peer.memory = peer.memory.for_address(subnet(client.ip));
+    }
     // A forwarded request counts as a connection of its client while it runs.
     let entry = if shared.proxies.has(peer.ip) {
         match shared.enter_as(client.ip) {
