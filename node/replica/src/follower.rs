@@ -110,11 +110,13 @@ async fn request(handle: &ReplicaHandle, peer_book: &PeerBook, node: NodeId, ask
     };
     match answer {
         Ok(Answer::Messages(messages)) => {
-            for message in messages {
-                match ingress::take(handle, node, message).await {
-                    Taken::Handed | Taken::Dropped => {}
-                    Taken::Refused => ingress::blame(handle, peer_book, node, peer),
-                    Taken::Stopped => return false,
+            // A cut has hundreds of small batches. One by one, each would cost a check of its own and a commit.
+            let mut messages = messages.into_iter().map(|message| (node, message)).peekable();
+            while messages.peek().is_some() {
+                let group = messages.by_ref().take(ingress::GROUP_MAX).collect();
+                let Some(taken) = ingress::take_all(handle, group).await else { return false };
+                for _ in taken.into_iter().filter(|taken| *taken == Taken::Refused) {
+                    ingress::blame(handle, peer_book, node, peer);
                 }
             }
         }

@@ -24,7 +24,7 @@ const MANY: usize = 96;
 const PER_MESSAGE: usize = 8;
 
 /// Most messages in one group. A peer is blamed for false ones only after the whole group.
-const GROUP_MAX: usize = 32;
+pub(crate) const GROUP_MAX: usize = 32;
 
 /// Bytes of messages after which no more are taken into one group: some 1,500 payments.
 const GROUP_BYTES: usize = 256 << 10;
@@ -149,7 +149,7 @@ pub(crate) async fn take(handle: &ReplicaHandle, from: NodeId, message: Message)
 }
 
 /// Verifies messages and passes the valid ones to the core as one job. Returns what became of each; `None` if the core has ended.
-async fn take_all(handle: &ReplicaHandle, messages: Vec<(NodeId, Message)>) -> Option<Vec<Taken>> {
+pub(crate) async fn take_all(handle: &ReplicaHandle, messages: Vec<(NodeId, Message)>) -> Option<Vec<Taken>> {
     let named: Vec<_> = messages.iter().map(|(from, message)| (*from, message.kind())).collect();
     let (mut taken, mut valid) = (Vec::new(), Vec::new());
     for ((from, kind), checked) in named.into_iter().zip(verify(handle, messages).await?) {
