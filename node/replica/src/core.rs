@@ -211,12 +211,13 @@ impl Core {
         }
     }
 
+    /// Returns `false` if the replica has to stop.
     fn take(&mut self, job: Job, effects: &mut Effects) -> bool {
         let job = if self.disk_space.is_short() { self.leave(job) } else { Some(job) };
         let Some(job) = job else { return true };
         match job {
             Job::Messages(messages, _) => {
-                messages.into_iter().all(|(from, message)| self.take_input(Input::Message(from, message), effects))
+                messages.into_iter().for_each(|(from, message)| self.take_input(Input::Message(from, message), effects))
             }
             Job::Submit(calls) => {
                 self.replica.ledger().prefetch(&calls.iter().flat_map(Checked::payers).collect::<Vec<_>>());
@@ -225,14 +226,12 @@ impl Core {
                         self.take_input(Input::Submit(token, payment), effects);
                     }
                 }
-                true
             }
             Job::Operate(calls) => {
                 for (operation, reply) in calls {
                     let token = self.waiting.open(reply);
                     self.take_input(Input::Operate(token, operation), effects);
                 }
-                true
             }
             Job::Confirm(reply) => {
                 let token = self.waiting.open(reply);
@@ -245,36 +244,31 @@ impl Core {
                 let mut step = Effects::default();
                 self.replica.report_evidence(*evidence, replica, &self.disk, &mut step);
                 self.add_step(step, effects);
-                true
             }
             Job::Ask(question) => {
                 self.questions.push(question);
-                true
             }
             Job::Met(node) => self.take_input(Input::Met(node), effects),
             Job::Sync(ask, reply) => {
                 self.sync_requests.push((ask, reply));
-                true
             }
             Job::Expect(is_expected) => {
                 self.replica.expect_state(is_expected);
-                true
             }
             Job::Adopt(adoption) => {
                 self.adoption = Some(adoption);
-                true
             }
             Job::StepBack(reason) => {
                 self.replica.step_back(reason, effects);
-                true
             }
             Job::Fail(reason) => {
                 error!(node = %self.replica.me(), %reason, "this replica stops");
                 self.failure = Some(reason);
-                false
+                return false;
             }
-            Job::Stop => false,
+            Job::Stop => return false,
         }
+        true
     }
 
     /// Continues from a later cut that was fetched from others, and whose bulk the store has: one synced write set, then the same
@@ -316,7 +310,7 @@ impl Core {
         Ok(())
     }
 
-    fn take_input(&mut self, input: Input, effects: &mut Effects) -> bool {
+    fn take_input(&mut self, input: Input, effects: &mut Effects) {
         let mut step = Effects::default();
         let now = self.clock.now();
         let received = match &input {
@@ -332,7 +326,6 @@ impl Core {
         }
         self.state_server.look(&mut self.replica, now);
         self.add_step(step, effects);
-        true
     }
 
     /// Adds a step's effects to those of its group.
