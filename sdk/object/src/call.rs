@@ -1,11 +1,9 @@
-//! How the bytes of a call reach a method, and how its answer returns.
+//! What a method returns: an answer or a refusal.
 
 use core::fmt::Display;
 
 use crate::data::{Data, Malformed};
-use crate::description::{self, Method, Text, Type};
-use crate::host;
-use crate::state::State;
+use crate::description::Type;
 
 /// Why a program refused a call. Nothing that the call changed is kept.
 ///
@@ -34,21 +32,6 @@ impl From<Malformed> for Refusal {
     }
 }
 
-/// An object's methods. `#[shared_object]` on an `impl` implements it.
-pub trait Object: State {
-    /// The methods in the program's description.
-    const METHODS: &'static [Method];
-
-    /// Calls the method with this id.
-    fn call(&mut self, method: u32, arguments: &[u8]) -> Result<Vec<u8>>;
-}
-
-/// The description of an object's program.
-#[doc(hidden)]
-pub const fn describe<T: Object>() -> Text {
-    description::json(T::NAME, T::TEXT, T::FIELDS, T::METHODS)
-}
-
 /// What a method can return: [`Data`], or a [`Result`] of it.
 #[diagnostic::on_unimplemented(
     message = "a method cannot return `{Self}`",
@@ -61,6 +44,8 @@ pub trait Answer {
     const TYPE: &'static Type;
     /// The answer's bytes.
     fn into_bytes(self) -> Result<Vec<u8>>;
+    /// `None` for a refusal.
+    fn value(&self) -> Option<&impl Data>;
 }
 
 impl<T: Data> Answer for T {
@@ -68,6 +53,7 @@ impl<T: Data> Answer for T {
     fn into_bytes(self) -> Result<Vec<u8>> {
         Ok(self.to_bytes())
     }
+    fn value(&self) -> Option<&impl Data> { Some(self) }
 }
 
 impl<T: Data> Answer for Result<T> {
@@ -75,56 +61,20 @@ impl<T: Data> Answer for Result<T> {
     fn into_bytes(self) -> Result<Vec<u8>> {
         self.map(|value| value.to_bytes())
     }
+    fn value(&self) -> Option<&impl Data> { self.as_ref().ok() }
 }
 
-/// Runs one call, with arguments of `len` bytes: 0 if it is answered, 1 if it is refused.
-pub fn run<T: Object>(method: u32, len: u32) -> u32 {
-    #[cfg(target_arch = "wasm32")]
-    std::panic::set_hook(Box::new(|panic| host::panicked(&panic.to_string())));
+/// What `#[init]`, `#[joined]` and `#[left]` methods can return.
+#[diagnostic::on_unimplemented(
+    message = "this method returns nothing or `Result<()>`, not `{Self}`",
+    note = "change the object through `&mut self`"
+)]
+pub trait NoAnswer: Answer {}
 
-    let arguments = host::arguments(len as usize);
-    let mut object = T::load();
-    match object.call(method, &arguments) {
-        Ok(answer) => {
-            if T::METHODS.iter().any(|known| known.id == method && known.kind != "getter") {
-                object.store();
-            }
-            host::answer(&answer);
-            0
-        }
-        Err(refusal) => {
-            host::answer(&(refusal.kind, refusal.text).to_bytes());
-            1
-        }
-    }
-}
+impl NoAnswer for () {}
+impl NoAnswer for Result<()> {}
 
-/// Makes a type the object of its module.
 #[doc(hidden)]
-#[macro_export]
-macro_rules! export {
-    ($object:ty) => {
-        // All such macros have one place in a crate, so a second object does not compile.
-        #[doc(hidden)]
-        #[macro_export]
-        macro_rules! a_program_has_only_one_shared_object {
-            () => {};
-        }
-
-        const _: () = {
-            use $crate::call::describe;
-            use $crate::description::{Text, exact};
-
-            const TEXT: Text = describe::<$object>();
-
-            #[cfg_attr(target_arch = "wasm32", used, unsafe(link_section = "smt.object"))]
-            static DESCRIPTION: [u8; TEXT.len] = exact(&TEXT);
-
-            #[cfg(target_arch = "wasm32")]
-            #[unsafe(no_mangle)]
-            extern "C" fn call(method: u32, len: u32) -> u32 {
-                $crate::call::run::<$object>(method, len)
-            }
-        };
-    };
+pub fn no_answer<A: NoAnswer>(answer: A) -> Result<Vec<u8>> {
+    answer.into_bytes()
 }

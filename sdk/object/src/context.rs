@@ -4,34 +4,45 @@ use crate::data::{Address, Data};
 use crate::host;
 
 /// The account that signed the operation or paid, or the object that called or sent the message. In a scheduled call it is the object itself.
-/// When a client calls a getter, nobody signed, and the address is all zeros.
+/// In a getter it is the key that the client has logged in with. Without a login, the call ends with `login_required`.
 pub fn caller() -> Address {
-    host::context().caller
+    Address(host::caller())
 }
 
-/// The account that created the object.
+/// The account that created the object, or that owns the object that did.
 pub fn owner() -> Address {
-    host::context().owner
+    Address(host::owner())
 }
 
 /// The object's own address.
 pub fn object() -> Address {
-    host::context().object
+    Address(host::object())
 }
 
 /// When the operation was put in order, in milliseconds since 1970. It never goes back.
 pub fn now() -> u64 {
-    host::context().time
+    host::time()
 }
 
 /// The number of the operation in the order of its shard. Later operations have larger numbers, and no two have the same.
 pub fn ordinal() -> u64 {
-    host::context().ordinal
+    host::ordinal()
 }
 
-/// 32 bytes that differ in every operation. They are not fit for lotteries: the replica that orders operations can influence them.
+/// The hash of the running program, with which [`create`](crate::create) makes more objects like this one.
+pub fn program() -> [u8; 32] {
+    host::program()
+}
+
+/// 32 bytes that differ in every call. They are no secret: see [`random`](mod@crate::random), which is based on them.
+///
+/// # Panics
+/// In a getter that a client calls, because only an operation has a seed.
 pub fn seed() -> [u8; 32] {
-    host::context().seed
+    let seed = host::seed();
+    let is_missing = host::scratch(|scratch| scratch.is_getter) && seed == [0; 32];
+    assert!(!is_missing, "a getter has no seed: draw random numbers in a mutator, and store them");
+    seed
 }
 
 /// How much more this call may do. An instruction costs about 1, reading an entry 2,000 and writing one 5,000.

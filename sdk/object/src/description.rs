@@ -52,6 +52,7 @@ pub enum Kind {
     Value(&'static Type),
     List(&'static Type),
     Map(&'static Type, &'static Type),
+    Presence(&'static Type),
     /// Not at all: the description lists it among the events.
     Event(&'static Type),
 }
@@ -92,14 +93,14 @@ pub const fn declares(fields: &[Field], name: &str) -> bool {
 }
 
 /// A method that clients can call.
-#[derive(Debug)]
+#[derive(Debug, Clone, Copy)]
 #[expect(missing_docs, reason = "the names explain them")]
 pub struct Method {
     pub id: u32,
     pub name: &'static str,
     /// The doc comment.
     pub text: &'static str,
-    /// `getter`, `mutator` or `receiver`.
+    /// `getter`, `mutator`, `receiver` or `init`.
     pub kind: &'static str,
     pub arguments: &'static [Named],
     pub returns: &'static Type,
@@ -161,6 +162,17 @@ pub(crate) const fn json(name: &str, doc: &str, fields: &[Field], methods: &[Met
     text
 }
 
+/// Stops the compiler with a message that is made of these parts.
+pub(crate) const fn fail(mut parts: &[&str]) -> ! {
+    let mut text = Text { bytes: [0; DESCRIPTION_BYTES_MAX], len: 0 };
+    while let [part, rest @ ..] = parts {
+        text.raw(part);
+        parts = rest;
+    }
+    let Ok(message) = str::from_utf8(text.bytes.split_at(text.len).0) else { unreachable!() };
+    panic!("{}", message)
+}
+
 const fn has_events(mut fields: &[Field]) -> bool {
     while let [field, others @ ..] = fields {
         if field.is_event() {
@@ -216,6 +228,7 @@ impl Text {
         let (label, value, of) = match &field.kind {
             Kind::Plain(of) => ("kind", "plain", of),
             Kind::Value(of) => ("kind", "value", of),
+            Kind::Presence(of) => ("kind", "presence", of),
             Kind::List(of) => ("kind", "list", of),
             Kind::Map(key, of) => {
                 self.raw(",\"key\":");

@@ -32,8 +32,10 @@
 //! | [`cbor`] | the byte form of these values |
 //! | [`state`] | fields of an object: plain values, [`Value`], [`List`], [`Map`] and [`Event`] |
 //! | [`context`] | the caller, the time and the rest of what a method can ask; undeclared events |
-//! | [`reach`] | payments, calls of other objects, messages, scheduled calls |
-//! | [`call`](mod@call) | how the bytes of a call reach a method; [`Refusal`] |
+//! | [`reach`] | payments, calls of other objects, messages, scheduled calls, new objects |
+//! | [`presence`] | who is online |
+//! | [`random`](mod@random) | random numbers, and who can predict them |
+//! | [`call`](mod@call) | what a method can return; [`Refusal`] |
 //! | [`description`] | the description of a program, from which clients are generated |
 //! | [`host`] | the functions that the host offers to a program |
 //! | `test` | objects in unit tests |
@@ -48,17 +50,26 @@ pub mod cbor;
 pub mod context;
 pub mod data;
 pub mod description;
+#[doc(hidden)]
+pub mod dispatch;
 pub mod host;
+pub mod presence;
+pub mod random;
 pub mod reach;
 pub mod state;
 #[cfg(not(target_arch = "wasm32"))]
 pub mod test;
 
 pub use call::{Refusal, Result};
-pub use context::{caller, emit, fuel_left, now, object, ordinal, owner, seed};
+pub use context::{caller, emit, fuel_left, now, object, ordinal, owner, program, seed};
+pub use dispatch::Object;
+pub use presence::Presence;
+pub use random::{random, shuffle};
+#[doc(hidden)]
+pub use smt_object_macros::SharedObject;
 pub use data::{Address, Bytes, Data, Malformed};
-pub use reach::{Payment, balance, call, cancel, fee, pay, schedule, schedule_every, send, undelivered};
-pub use smt_object_macros::{Data, getter, mutator, receiver, shared_object};
+pub use reach::{Payment, balance, call, cancel, create, destroy, fee, pay, schedule, schedule_every, send, undelivered};
+pub use smt_object_macros::{Data, getter, init, joined, left, mutator, receiver, shared_object};
 pub use state::{Event, List, Map, Value, old};
 
 /// Refuses the call unless the condition holds: `ensure!(caller() == owner(), "not_owner", "only {} may do this", owner())`.

@@ -1,4 +1,4 @@
-//! What a mutator can do beyond its object: pay, call other objects, send messages, schedule calls.
+//! What a mutator can do beyond its object: pay, call other objects, send messages, schedule calls, create objects.
 //!
 //! If the mutator returns an error or panics, none of it happens.
 
@@ -68,7 +68,26 @@ pub fn pay(payee: Address, amount: u64, memo: &str) {
 /// # Panics
 /// If the answer is not a `T`.
 pub fn call<T: Data>(object: Address, method: u32, arguments: impl Arguments) -> Result<T> {
-    let result = host::invoke(&object, method, &arguments.array());
+    invoke(object, method, &arguments.array())
+}
+
+/// Creates an object of a published program in this shard, and runs its `#[init]` with these arguments. There, `caller()` is this object. Both
+/// have the same owner. For the hash, see [`program()`](crate::program) and `smt-node object publish`.
+///
+/// # Errors
+/// The refusal of `init`, or `call_failed`, `unknown_program`, `too_few_units`, `busy`; `not_allowed` within an `init`.
+pub fn create(program: [u8; 32], arguments: impl Arguments) -> Result<Address> {
+    const CREATE: u32 = 3;
+    invoke(Address(host::registry()), CREATE, &(program, arguments.array()).array())
+}
+
+/// Removes this object once the call has succeeded. Its state and scheduled calls are deleted, and its money and deposit go to its owner.
+pub fn destroy() {
+    host::destroy();
+}
+
+fn invoke<T: Data>(object: Address, method: u32, arguments: &[u8]) -> Result<T> {
+    let result = host::invoke(&object, method, arguments);
     if result[0] == 0 {
         return Ok(T::from_bytes(&result[1..]).expect("the other object has answered with another type"));
     }

@@ -1,4 +1,4 @@
-//! Fields of an object. A plain field is read before each call and written after each mutator, so it suits small values. [`Value`],
+//! Fields of an object. A plain field is read before each call and written when it has changed, so it suits small values. [`Value`],
 //! [`List`] and [`Map`] read and write only what a method touches. An [`Event`] stores nothing.
 //!
 //! An entry's key is the field's name, a zero byte, and for lists and maps the index or key in CBOR. A list has its length under the bare
@@ -25,9 +25,16 @@ pub trait State: Sized {
     const FIELDS: &'static [Field];
 
     /// Reads the plain fields.
-    fn load() -> Self;
-    /// Writes the plain fields.
-    fn store(&self);
+    fn load(loaded: &mut Loaded) -> Self;
+    /// Writes the plain fields that have changed.
+    fn store(&self, loaded: &mut Loaded);
+}
+
+/// The bytes that the plain fields had when the call began, in the order of the fields.
+#[derive(Debug, Default)]
+pub struct Loaded {
+    fields: Vec<Option<Vec<u8>>>,
+    stored: usize,
 }
 
 /// A type that a field of an object can have: [`Data`] with a default, [`Value`], [`List`], [`Map`] or [`Event`].
@@ -38,13 +45,17 @@ pub trait State: Sized {
     note = "write `#[derive(Data, Default)]` on your own types",
     note = "instead of `HashMap` use `Map`, instead of `usize` use `u32` or `u64`"
 )]
-pub trait Stored {
+pub trait Stored: Sized {
     /// The field in the program's description.
     const KIND: Kind;
     /// The field with this name.
     fn load(name: &'static str) -> Self;
-    /// Writes a plain field.
-    fn store(&self, name: &'static str);
+    /// The same. A plain field also notes its bytes.
+    fn load_noting(name: &'static str, _: &mut Loaded) -> Self {
+        Self::load(name)
+    }
+    /// Writes a plain field, if it has changed.
+    fn store(&self, _name: &'static str, _: &mut Loaded) {}
 }
 
 impl<T: Data + Default> Stored for T {
@@ -52,8 +63,19 @@ impl<T: Data + Default> Stored for T {
     fn load(name: &'static str) -> Self {
         read(&key(name, &[])).unwrap_or_default()
     }
-    fn store(&self, name: &'static str) {
-        write(&key(name, &[]), self);
+    fn load_noting(name: &'static str, loaded: &mut Loaded) -> Self {
+        let bytes = host::read(&key(name, &[]));
+        let value = bytes.as_ref().map(|bytes| known(T::from_bytes(bytes)));
+        loaded.fields.push(bytes);
+        value.unwrap_or_default()
+    }
+    fn store(&self, name: &'static str, loaded: &mut Loaded) {
+        let bytes = self.to_bytes();
+        // A comparison costs fuel for each byte. For a long value, it is cheaper to let the host find that nothing has changed.
+        if bytes.len() > 128 || loaded.fields[loaded.stored].as_ref() != Some(&bytes) {
+            write_bytes(&key(name, &[]), &bytes);
+        }
+        loaded.stored += 1;
     }
 }
 
@@ -114,7 +136,6 @@ impl<T: Data> Stored for Event<T> {
     fn load(name: &'static str) -> Self {
         Event { name, of: PhantomData }
     }
-    fn store(&self, _: &'static str) {}
 }
 
 /// A value that is read only when a method asks for it.
@@ -251,35 +272,37 @@ macro_rules! stored {
             fn load(name: &'static str) -> Self {
                 $type { name, of: PhantomData }
             }
-            fn store(&self, _: &'static str) {}
         }
     )+ };
 }
 
 stored! { Value<T> List<T> Map<K, V> }
 
-fn key(name: &str, rest: &[u8]) -> Vec<u8> {
+pub(crate) fn key(name: &str, rest: &[u8]) -> Vec<u8> {
     let key = [name.as_bytes(), &[0], rest].concat();
     assert!(key.len() <= KEY_BYTES_MAX, "a key in `{name}` has {} bytes; {KEY_BYTES_MAX} are allowed", key.len());
     key
 }
 
-fn read<T: Data>(key: &[u8]) -> Option<T> {
+pub(crate) fn read<T: Data>(key: &[u8]) -> Option<T> {
     host::read(key).map(|bytes| known(T::from_bytes(&bytes)))
 }
 
-fn write<T: Data>(key: &[u8], value: &T) {
-    let (bytes, name) = (value.to_bytes(), key.split(|byte| *byte == 0).next().unwrap_or_default());
+pub(crate) fn write<T: Data>(key: &[u8], value: &T) {
+    write_bytes(key, &value.to_bytes());
+}
+
+fn write_bytes(key: &[u8], bytes: &[u8]) {
     assert!(
         bytes.len() <= VALUE_BYTES_MAX,
         "a value in `{}` has {} bytes; {VALUE_BYTES_MAX} are allowed",
-        String::from_utf8_lossy(name),
+        String::from_utf8_lossy(key.split(|byte| *byte == 0).next().unwrap_or_default()),
         bytes.len()
     );
-    host::write(key, &bytes);
+    host::write(key, bytes);
 }
 
 /// The host refuses an upgrade whose types do not fit what is stored.
-fn known<T>(value: Result<T, Malformed>) -> T {
+pub(crate) fn known<T>(value: Result<T, Malformed>) -> T {
     value.expect("a stored value has another type")
 }

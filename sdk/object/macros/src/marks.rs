@@ -1,0 +1,83 @@
+//! The attributes that mark methods, and the `#[cfg]` conditions under which they count.
+
+use proc_macro2::TokenStream as Tokens;
+use quote::quote;
+use syn::punctuated::Punctuated;
+use syn::{Attribute, Error, ImplItemFn, LitInt, Meta, Result, Token};
+
+const WITH_ID: [&str; 3] = ["getter", "mutator", "receiver"];
+const WITHOUT_ID: [&str; 3] = ["init", "joined", "left"];
+
+/// Ids from this one on are the SDK's.
+const FIRST_RESERVED: u32 = 0xFFFF_FF00;
+
+pub(crate) struct Mark {
+    /// The attribute's name.
+    pub(crate) kind: &'static str,
+    pub(crate) meta: Meta,
+    /// A predicate for `#[cfg]`.
+    pub(crate) condition: Tokens,
+}
+
+impl Mark {
+    /// `None` for the kinds that have none.
+    pub(crate) fn id(&self) -> Result<Option<u32>> {
+        let (kind, error) = (self.kind, |text: String| Err(Error::new_spanned(&self.meta, text)));
+        if WITHOUT_ID.contains(&kind) {
+            let text = format!("clients cannot call this method, so it has no id: write `#[{kind}]`");
+            return self.meta.require_path_only().map_or_else(|_| error(text), |_| Ok(None));
+        }
+        match self.meta.require_list().and_then(|list| list.parse_args::<LitInt>()?.base10_parse()) {
+            Ok(FIRST_RESERVED..) => error(format!("ids from {FIRST_RESERVED:#X} on are reserved for the SDK")),
+            Ok(id) => Ok(Some(id)),
+            Err(_) => error(format!("a method for clients has a number as its id: `#[{kind}(1)]`")),
+        }
+    }
+}
+
+/// The predicate under which an item with these attributes is compiled.
+pub(crate) fn condition(attributes: &[Attribute]) -> Tokens {
+    let all = attributes.iter().flat_map(|attribute| unfold(&attribute.meta, quote!(all())));
+    let predicates = all.filter(|(meta, _)| meta.path().is_ident("cfg")).filter_map(|(meta, applies)| {
+        let predicate = &meta.require_list().ok()?.tokens;
+        Some(quote!(any(not(#applies), #predicate)))
+    });
+    quote!(all(#(#predicates),*))
+}
+
+/// Removes the marks from a method, and returns them.
+pub(crate) fn take(method: &mut ImplItemFn) -> Vec<Mark> {
+    let (compiled, mut marks) = (condition(&method.attrs), Vec::new());
+    for attribute in std::mem::take(&mut method.attrs) {
+        let parts = unfold(&attribute.meta, compiled.clone());
+        if parts.iter().all(|(meta, _)| kind(meta).is_none()) {
+            method.attrs.push(attribute);
+            continue;
+        }
+        for (meta, condition) in parts {
+            match kind(&meta) {
+                Some(kind) => marks.push(Mark { kind, meta, condition }),
+                None => method.attrs.push(syn::parse_quote!(#[cfg_attr(#condition, #meta)])),
+            }
+        }
+    }
+    marks
+}
+
+fn kind(meta: &Meta) -> Option<&'static str> {
+    let path = meta.path();
+    let written = quote!(#path).to_string().replace(' ', "");
+    let name = written.trim_start_matches("::").trim_start_matches("smt_object::");
+    WITH_ID.into_iter().chain(WITHOUT_ID).find(|kind| name == *kind)
+}
+
+/// The attributes within a `cfg_attr`, or else the attribute itself, each with the predicate under which it applies.
+fn unfold(meta: &Meta, outer: Tokens) -> Vec<(Meta, Tokens)> {
+    let list = meta.require_list().ok().filter(|list| list.path.is_ident("cfg_attr"));
+    let parts = list.and_then(|list| list.parse_args_with(Punctuated::<Meta, Token![,]>::parse_terminated).ok());
+    let mut parts = parts.into_iter().flatten();
+    match parts.next() {
+        Some(predicate) => parts.flat_map(|inner| unfold(&inner, quote!(all(#outer, #predicate)))).collect(),
+        None => vec![(meta.clone(), outer)],
+    }
+}

@@ -1,0 +1,99 @@
+//! `#[shared_object]` on a struct: its state, and the module's entry point.
+
+use proc_macro2::{Span, TokenStream as Tokens};
+use quote::{quote, quote_spanned};
+use syn::ext::IdentExt;
+use syn::{Attribute, Error, Ident, ItemStruct, Result, Type};
+
+use crate::{documentation, named, slots};
+
+/// Most bytes of a field's name: it stands in the key of each entry.
+const NAME_BYTES_MAX: usize = 64;
+
+/// Hands the struct to [`derive()`], because the compiler applies `#[cfg]` to the input of a derive, but not to that of an attribute.
+pub(crate) fn attribute(item: &ItemStruct) -> Tokens {
+    let derives_default = |attribute: &Attribute| {
+        let list = attribute.meta.require_list().ok().filter(|list| list.path.is_ident("derive"));
+        list.is_some_and(|list| list.tokens.clone().into_iter().any(|token| token.to_string() == "Default"))
+    };
+    let name = &item.ident;
+    let text = format!(
+        "a new `{name}` does not use `impl Default for {name}`: remove it, and set the first state in `#[init] fn init(&mut self)`"
+    );
+    let check = quote_spanned! { name.span() =>
+        const _: () = {
+            #[allow(unused_imports)]
+            use ::smt_object::dispatch::Absent as _;
+            assert!(!::smt_object::dispatch::Probe::<#name>::HAS_DEFAULT, #text);
+        };
+    };
+    // A derived `Default` gives what a new object has anyway.
+    let check = (item.generics.params.is_empty() && !item.attrs.iter().any(derives_default)).then_some(check);
+    quote!(#[derive(::smt_object::SharedObject)] #item #check)
+}
+
+pub(crate) fn derive(item: &ItemStruct) -> Result<Tokens> {
+    if !item.generics.params.is_empty() {
+        return Err(Error::new_spanned(&item.generics, "a shared object has no type parameters"));
+    }
+    let (name, text) = (&item.ident, documentation(&item.attrs));
+    let (fields, types) = named(&item.fields)?;
+    let names: Vec<_> = fields.iter().map(|field| field.unraw().to_string()).collect();
+    if let Some(long) = fields.iter().find(|field| field.unraw().to_string().len() > NAME_BYTES_MAX) {
+        return Err(Error::new_spanned(long, format!("the name of a field has at most {NAME_BYTES_MAX} bytes")));
+    }
+    let texts = item.fields.iter().map(|field| documentation(&field.attrs));
+    let methods = methods(name, &types);
+    Ok(quote_spanned! { Span::mixed_site() =>
+        impl ::smt_object::state::State for #name {
+            const NAME: &'static str = stringify!(#name);
+            const TEXT: &'static str = #text;
+            const FIELDS: &'static [::smt_object::description::Field] = &[#(::smt_object::description::Field {
+                name: #names,
+                text: #texts,
+                kind: <#types as ::smt_object::state::Stored>::KIND,
+            }),*];
+            #[inline(never)]
+            fn load(loaded: &mut ::smt_object::state::Loaded) -> Self {
+                Self { #(#fields: <#types as ::smt_object::state::Stored>::load_noting(#names, loaded)),* }
+            }
+            #[inline(never)]
+            fn store(&self, loaded: &mut ::smt_object::state::Loaded) {
+                #(<#types as ::smt_object::state::Stored>::store(&self.#fields, #names, loaded);)*
+            }
+        }
+        #methods
+        ::smt_object::export!(#name);
+    })
+}
+
+/// Collects the methods of all `impl` blocks from their [`slots`], and those that fields bring.
+fn methods(name: &Ident, fields: &[Type]) -> Tokens {
+    let slots = slots::all();
+    let [joined, left] = ["joined", "left"].map(slots::only);
+    quote! {
+        const _: () = {
+            use ::smt_object::dispatch::{self as __dispatch, Absent as _};
+
+            #[allow(dead_code, non_upper_case_globals)]
+            trait __Empty {
+                #(const #slots: __dispatch::Group = &[];)*
+                const #joined: __dispatch::Hook = None;
+                const #left: __dispatch::Hook = None;
+            }
+            impl __Empty for #name {}
+
+            const __GROUPS: &[__dispatch::Group] =
+                &[#(#name::#slots,)* #(__dispatch::Probe::<(#name, #fields)>::METHODS,)*];
+            const __COUNT: usize = __dispatch::count(__GROUPS);
+            const __TABLE: __dispatch::Methods<__COUNT> = __dispatch::collect::<#name, __COUNT>(__GROUPS);
+
+            impl __dispatch::Object for #name {
+                const METHODS: &'static [::smt_object::description::Method] = &{ __TABLE.descriptions };
+                const HANDLERS: &'static [(u32, __dispatch::Handler)] = &{ __TABLE.handlers };
+                const JOINED: __dispatch::Hook = #name::#joined;
+                const LEFT: __dispatch::Hook = #name::#left;
+            }
+        };
+    }
+}

@@ -1,0 +1,211 @@
+//! How a call reaches its method. Only the code that `#[shared_object]` generates uses this.
+
+use core::marker::PhantomData;
+
+use crate::call::{Answer, Refusal, Result};
+use crate::cbor::{Reader, Writer};
+use crate::data::{Address, Data};
+use crate::description::{self, Field, Kind, Method, Text};
+use crate::host;
+use crate::state::{Loaded, State};
+
+/// The id of `#[init]`, and the first of those that are reserved for the SDK.
+pub const INIT: u32 = 0xFFFF_FF00;
+
+/// Runs a method: reads its arguments, and returns the bytes of its answer.
+pub type Handler = fn(&mut Reader) -> Result<Vec<u8>>;
+
+/// Runs the `#[joined]` or `#[left]` method, if there is one.
+pub type Hook = Option<fn(Address) -> Result<Vec<u8>>>;
+
+/// Some methods of an object.
+pub type Group = &'static [Entry];
+
+/// A method of an object.
+pub struct Entry {
+    /// Its description.
+    pub method: Method,
+    /// Its code.
+    pub handler: Handler,
+}
+
+/// A struct with `#[shared_object]`, and the methods of all its `impl` blocks.
+#[diagnostic::on_unimplemented(message = "`{Self}` is not a shared object", note = "put `#[shared_object]` on the struct")]
+pub trait Object: State + 'static {
+    /// The methods in the program's description.
+    const METHODS: &'static [Method];
+    /// Their code, by id. It is apart from the descriptions, which would otherwise be loaded for each call.
+    const HANDLERS: &'static [(u32, Handler)];
+    /// Runs when a user's first session begins.
+    const JOINED: Hook;
+    /// Runs when a user's last session has ended.
+    const LEFT: Hook;
+}
+
+/// Asks the compiler about a type. Where no inherent constant applies, that of [`Absent`] does.
+pub struct Probe<T>(PhantomData<T>);
+
+/// The negative answers of a [`Probe`].
+pub trait Absent {
+    /// The type does not implement `Default`.
+    const HAS_DEFAULT: bool = false;
+    /// The field brings no methods.
+    const METHODS: Group = &[];
+}
+
+impl<T> Absent for Probe<T> {}
+
+impl<T: Default> Probe<T> {
+    /// The type implements `Default`.
+    pub const HAS_DEFAULT: bool = true;
+}
+
+/// All methods of an object.
+pub struct Methods<const COUNT: usize> {
+    /// See [`Object::METHODS`].
+    pub descriptions: [Method; COUNT],
+    /// See [`Object::HANDLERS`].
+    pub handlers: [(u32, Handler); COUNT],
+}
+
+/// How many methods these groups have.
+pub const fn count(mut groups: &[Group]) -> usize {
+    let mut count = 0;
+    while let [group, rest @ ..] = groups {
+        (count, groups) = (count + group.len(), rest);
+    }
+    count
+}
+
+/// Joins the groups, and stops the compiler if they do not fit together.
+pub const fn collect<T: Object, const COUNT: usize>(mut groups: &[Group]) -> Methods<COUNT> {
+    assert!(
+        presence_field(T::FIELDS).is_some() || (T::JOINED.is_none() && T::LEFT.is_none()),
+        "`#[joined]` and `#[left]` need a field of the type `Presence`"
+    );
+    let blank = Method { id: 0, name: "", text: "", kind: "", arguments: &[], returns: <() as Data>::TYPE };
+    let mut all = Methods { descriptions: [blank; COUNT], handlers: [(0, |_| Ok(Vec::new())); COUNT] };
+    let mut filled = 0;
+    while let &[mut group, ref rest @ ..] = groups {
+        while let [Entry { method, handler }, others @ ..] = group {
+            check_against(method, all.descriptions.split_at(filled).0);
+            (all.descriptions[filled], all.handlers[filled]) = (*method, (method.id, *handler));
+            (filled, group) = (filled + 1, others);
+        }
+        groups = rest;
+    }
+    all
+}
+
+const fn check_against(method: &Method, mut others: &[Method]) {
+    while let [other, rest @ ..] = others {
+        if method.id == other.id {
+            description::fail(&["the methods `", other.name, "` and `", method.name, "` have the same id"]);
+        }
+        let both_receive = matches!((method.kind.as_bytes(), other.kind.as_bytes()), (b"receiver", b"receiver"));
+        assert!(!both_receive, "an object has one receiver; tell payments apart by their memos");
+        others = rest;
+    }
+}
+
+/// The name of the field of the type `Presence`.
+pub(crate) const fn presence_field(mut fields: &[Field]) -> Option<&'static str> {
+    let mut found = None;
+    while let [field, rest @ ..] = fields {
+        if matches!(field.kind, Kind::Presence(_)) {
+            assert!(found.is_none(), "an object has at most one `Presence`; put all that a user shows into its value");
+            found = Some(field.name);
+        }
+        fields = rest;
+    }
+    found
+}
+
+/// The description of an object's program.
+pub const fn describe<T: Object>() -> Text {
+    description::json(T::NAME, T::TEXT, T::FIELDS, T::METHODS)
+}
+
+/// Runs a getter.
+pub fn view<T: State, A>(getter: impl FnOnce(&T) -> A) -> A {
+    host::scratch(|scratch| scratch.is_getter = true);
+    getter(&T::load(&mut Loaded::default()))
+}
+
+/// Runs a mutator, and stores the plain fields that it has changed.
+pub fn change<T: State, A>(mutator: impl FnOnce(&mut T) -> Result<A>) -> Result<A> {
+    let mut loaded = Loaded::default();
+    let mut object = T::load(&mut loaded);
+    mutator(&mut object).inspect(|_| object.store(&mut loaded))
+}
+
+/// Runs one call, with arguments of `len` bytes: 0 if it is answered, 1 if it is refused.
+#[cfg(target_arch = "wasm32")]
+pub fn run(handlers: &[(u32, Handler)], method: u32, len: u32) -> u32 {
+    std::panic::set_hook(Box::new(|panic| host::panicked(&panic.to_string())));
+    let (code, answer) = match handle(handlers, method, &host::arguments(len as usize)) {
+        Ok(answer) => (0, answer),
+        Err(refusal) => (1, (refusal.kind, refusal.text).to_bytes()),
+    };
+    host::answer(&answer);
+    code
+}
+
+pub(crate) fn handle(handlers: &[(u32, Handler)], method: u32, arguments: &[u8]) -> Result<Vec<u8>> {
+    match handlers.iter().find(|(id, _)| *id == method) {
+        Some((_, handler)) => handler(&mut Reader(arguments)),
+        None => Err(Refusal::new("unknown_method", format!("there is no method {method}"))),
+    }
+}
+
+/// In a unit test, checks and charges the arguments of a method that the test calls directly.
+#[inline(always)]
+pub fn measure_arguments(_write: impl FnOnce(&mut Writer)) {
+    #[cfg(not(target_arch = "wasm32"))]
+    if host::machine::nest(1) == Some(1) {
+        let mut arguments = Writer::default();
+        _write(&mut arguments);
+        host::machine::take_arguments(&arguments.0);
+    }
+}
+
+/// Runs that method, and does the same for its answer.
+#[inline(always)]
+pub fn measure_answer<A: Answer>(method: impl FnOnce() -> A) -> A {
+    let answer = method();
+    #[cfg(not(target_arch = "wasm32"))]
+    if let (Some(0), Some(value)) = (host::machine::nest(-1), answer.value()) {
+        host::machine::give_answer(&value.to_bytes());
+    }
+    answer
+}
+
+/// Makes a type the object of its module.
+#[doc(hidden)]
+#[macro_export]
+macro_rules! export {
+    ($object:ty) => {
+        // All such macros have one place in a crate, so a second object does not compile.
+        #[doc(hidden)]
+        #[macro_export]
+        macro_rules! a_program_has_only_one_shared_object {
+            () => {};
+        }
+
+        const _: () = {
+            use $crate::dispatch::describe;
+            use $crate::description::{Text, exact};
+
+            const TEXT: Text = describe::<$object>();
+
+            #[cfg_attr(target_arch = "wasm32", used, unsafe(link_section = "smt.object"))]
+            static DESCRIPTION: [u8; TEXT.len] = exact(&TEXT);
+
+            #[cfg(target_arch = "wasm32")]
+            #[unsafe(no_mangle)]
+            extern "C" fn call(method: u32, len: u32) -> u32 {
+                $crate::dispatch::run(<$object as $crate::dispatch::Object>::HANDLERS, method, len)
+            }
+        };
+    };
+}

@@ -1,0 +1,68 @@
+//! The network's limits and prices, as unit tests apply them. A test of the ledger compares them with its own.
+
+use crate::cbor::{BYTES, FLOAT, Reader, TEXT};
+
+/// Most fuel of a call.
+pub const FUEL_MAX: u64 = 10_000_000;
+/// Most bytes of a call's arguments.
+pub const ARGUMENT_BYTES_MAX: usize = 64 << 10;
+/// Most bytes of an answer.
+pub const ANSWER_BYTES_MAX: usize = 256 << 10;
+/// Most bytes of all events of a call, with their names.
+pub const EVENT_BYTES_MAX: usize = 64 << 10;
+/// Most scheduled calls that wait at an object.
+pub const SCHEDULED_MAX: usize = 10_000;
+/// Most objects in a chain of calls.
+pub const CHAIN_MAX: usize = 8;
+/// In the long run, an object sends one message or creates one object in so many milliseconds.
+pub const MESSAGE_MS: u64 = 10;
+/// It can do so this many times at once.
+pub const MESSAGE_BURST: u64 = 1_000;
+/// The longest pause, in milliseconds, that failures impose on a repeated call.
+pub const BACK_OFF_MS_MAX: u64 = 60_000;
+
+/// Fuel of a call.
+pub const CALL_FUEL: u64 = 10_000;
+/// Fuel of a host function without a price of its own.
+pub const HOST_FUEL: u64 = 100;
+/// Fuel of reading an entry.
+pub const READ_FUEL: u64 = 2_000;
+/// Fuel of writing an entry, and of an event.
+pub const WRITE_FUEL: u64 = 5_000;
+/// Fuel of a payment, a message and a scheduled call.
+pub const SEND_FUEL: u64 = 25_000;
+/// Fuel of calling another object, for each entry that has changed so far.
+pub const CHANGE_FUEL: u64 = 400;
+/// Fuel of moving a byte.
+pub const BYTE_FUEL: u64 = 2;
+
+/// Estimates of what a native test cannot count: starting the module, creating an object, and the SDK's work for an entry's key. The
+/// same test compares the sums with the fuel of a real module.
+pub(super) const START_FUEL: u64 = 12_000;
+pub(super) const CREATE_FUEL: u64 = 60_000;
+pub(super) const KEY_FUEL: u64 = 1_000;
+
+/// An estimate of the fuel for encoding these CBOR bytes.
+pub(super) fn encoding(bytes: &[u8]) -> u64 {
+    weigh(bytes, 300, 500, 0)
+}
+
+/// The same for decoding them, which also validates text.
+pub(super) fn decoding(bytes: &[u8]) -> u64 {
+    weigh(bytes, 300, 500, 4)
+}
+
+fn weigh(bytes: &[u8], item: u64, string: u64, text_byte: u64) -> u64 {
+    let mut from = Reader(bytes);
+    let next = || {
+        if from.peek()? == FLOAT {
+            return from.take(9).ok().map(|_| item);
+        }
+        match from.head().ok()? {
+            (BYTES, len) => from.take(len as usize).ok().map(|_| string),
+            (TEXT, len) => from.take(len as usize).ok().map(|_| string + text_byte * len),
+            _ => Some(item),
+        }
+    };
+    core::iter::from_fn(next).sum()
+}

@@ -1,0 +1,241 @@
+//! Runs the calls of a unit test: counts their fuel, ends them where the network would, and rolls back those that fail.
+
+use std::any::Any;
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Display;
+use std::hash::{Hash, Hasher};
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::sync::Arc;
+
+use super::limits::*;
+use super::scratch::{Generator, Scratch};
+use super::shard::{Counters, Instance, Program, Shard};
+use crate::call::{Refusal, Result};
+use crate::data::Address;
+
+thread_local!(static MACHINE: RefCell<Option<Machine>> = const { RefCell::new(None) });
+
+/// One operation or query.
+pub(crate) struct Machine {
+    /// Shared, so that a query needs no copy.
+    pub(super) shard: Arc<Shard>,
+    pub(super) is_query: bool,
+    pub(super) fuel: u64,
+    pub(super) event_bytes: usize,
+    /// The keys that have been written.
+    pub(super) changed: BTreeSet<Vec<u8>>,
+    /// The chain of calls, the running one last.
+    pub(super) frames: Vec<Frame>,
+    /// How many calls have begun.
+    pub(super) calls: u64,
+    undo: Vec<Undo>,
+}
+
+type Undo = Box<dyn FnOnce(&mut Shard)>;
+
+/// One call.
+pub(super) struct Frame {
+    pub(super) object: Address,
+    pub(super) caller: Option<Address>,
+    pub(super) seed: [u8; 32],
+    pub(super) scratch: Scratch,
+    pub(super) is_init: bool,
+    /// How many of the object's methods are running within each other.
+    depth: i32,
+}
+
+/// Why a call has failed.
+pub(crate) enum Failure {
+    /// The program has returned an error.
+    Refused(Refusal),
+    /// It has panicked, or broken a rule of the network.
+    Ended(Refusal),
+}
+
+impl From<Failure> for Refusal {
+    fn from((Failure::Refused(refusal) | Failure::Ended(refusal)): Failure) -> Refusal {
+        refusal
+    }
+}
+
+/// Runs an operation or a query, which must not panic outside of [`enter`]. Also returns the fuel that it has used.
+pub(crate) fn run<A>(shard: &mut Arc<Shard>, is_query: bool, act: impl FnOnce() -> A) -> (A, u64) {
+    let (event_bytes, changed, frames, calls, undo) = Default::default();
+    let machine =
+        Machine { shard: std::mem::take(shard), is_query, fuel: FUEL_MAX, event_bytes, changed, frames, calls, undo };
+    // A test may read one object while it is calling another.
+    let outer = MACHINE.replace(Some(machine));
+    let answer = act();
+    let machine = MACHINE.replace(outer).expect("it was set above");
+    *shard = machine.shard;
+    (answer, FUEL_MAX - machine.fuel)
+}
+
+/// Runs code as one call of an object.
+pub(crate) fn enter<A>(object: Address, caller: Option<Address>, act: impl FnOnce() -> Result<A>) -> Result<A, Failure> {
+    let (undo_count, event_bytes) = with(|machine| {
+        machine.calls += 1;
+        let Shard { seed, ordinal, .. } = *machine.shard;
+        let seed = if machine.is_query { [0; 32] } else { digest((seed, ordinal, machine.calls)) };
+        machine.frames.push(Frame { object, caller, seed, scratch: Scratch::NEW, is_init: false, depth: 0 });
+        (machine.undo.len(), machine.event_bytes)
+    });
+    let outcome = catch_unwind(AssertUnwindSafe(|| {
+        with(|machine| {
+            machine.pay(CALL_FUEL + START_FUEL, 0);
+            machine.shard.objects.get(&object).filter(|found| !found.counters.is_destroyed).map(drop)
+        })
+        .unwrap_or_else(|| end("unknown_object", format!("there is no object at {object}")));
+        act().map_err(Failure::Refused)
+    }));
+    let outcome = outcome.unwrap_or_else(|panic| Err(Failure::Ended(reason(&*panic))));
+    with(|machine| {
+        if outcome.is_err() {
+            machine.event_bytes = event_bytes;
+            machine.undo.drain(undo_count..).rev().for_each(|undo| undo(Arc::make_mut(&mut machine.shard)));
+        } else if machine.object().counters.is_destroyed {
+            let rest = (machine.object().owner, std::mem::take(&mut machine.counters().balance));
+            if rest.1 > 0 {
+                machine.push(|object| &mut object.paid, rest);
+            }
+        }
+        machine.frames.pop();
+    });
+    outcome
+}
+
+/// Runs a method of the object that has been entered, from bytes to bytes.
+pub(crate) fn handle(method: u32, arguments: &[u8]) -> Result<Vec<u8>> {
+    nest(1);
+    take_arguments(arguments);
+    with(|machine| machine.object().program.handle)(method, arguments).inspect(|answer| give_answer(answer))
+}
+
+/// Adds an object, and runs its `init`.
+pub(crate) fn create(address: Address, new: Instance, caller: Address, arguments: &[u8]) -> Result<(), Failure> {
+    let program: Program = new.program;
+    let remove = move |shard: &mut Shard| drop(shard.objects.remove(&address));
+    with(|machine| {
+        Arc::make_mut(&mut machine.shard).objects.insert(address, new);
+        machine.undo.push(Box::new(remove));
+    });
+    let init = || {
+        with(|machine| machine.frame().is_init = true);
+        match program.only("init") {
+            Some(init) => handle(init, arguments).map(drop),
+            None if arguments.len() <= 1 => Ok(()),
+            None => Err(Refusal::new("invalid_arguments", "the program has no `init` that could take arguments")),
+        }
+    };
+    enter(address, Some(caller), init).inspect_err(|_| with(|machine| remove(Arc::make_mut(&mut machine.shard))))
+}
+
+/// Notes that a method begins or ends. Returns how many are running then; `None` outside of a call.
+pub(crate) fn nest(step: i32) -> Option<i32> {
+    MACHINE.with_borrow_mut(|machine| {
+        let frame = machine.as_mut()?.frame();
+        frame.depth += step;
+        Some(frame.depth)
+    })
+}
+
+pub(crate) fn take_arguments(bytes: &[u8]) {
+    bound("the arguments", bytes.len(), ARGUMENT_BYTES_MAX);
+    with(|machine| machine.pay(HOST_FUEL + decoding(bytes), 2 * bytes.len()));
+}
+
+pub(crate) fn give_answer(bytes: &[u8]) {
+    with(|machine| machine.pay(HOST_FUEL + encoding(bytes), bytes.len()));
+    bound("the answer", bytes.len(), ANSWER_BYTES_MAX);
+}
+
+pub(super) fn bound(what: &str, len: usize, max: usize) {
+    if len > max {
+        end("too_long", format!("{len} bytes in {what}, where at most {max} are allowed"));
+    }
+}
+
+/// Ends the running call.
+pub(super) fn end(kind: &str, text: impl Display) -> ! {
+    resume_unwind(Box::new(Refusal::new(kind, text)))
+}
+
+fn reason(panic: &(dyn Any + Send)) -> Refusal {
+    let text = panic.downcast_ref::<String>().map(String::as_str).or(panic.downcast_ref::<&str>().copied());
+    panic.downcast_ref().cloned().unwrap_or_else(|| Refusal::new("panicked", text.unwrap_or_default()))
+}
+
+/// Stands in for the network's hashes.
+pub(crate) fn digest(of: impl Hash) -> [u8; 32] {
+    let (mut hasher, mut bytes) = (Generator::default(), [0; 32]);
+    for part in bytes.as_chunks_mut().0 {
+        of.hash(&mut hasher);
+        *part = hasher.finish().to_le_bytes();
+    }
+    bytes
+}
+
+pub(super) fn with<T>(act: impl FnOnce(&mut Machine) -> T) -> T {
+    MACHINE.with_borrow_mut(|machine| act(machine.as_mut().expect("this works only within a call: use `Local::by` or `Local::get`")))
+}
+
+impl Machine {
+    pub(super) fn pay(&mut self, price: u64, bytes: usize) {
+        let left = self.fuel.checked_sub(price + BYTE_FUEL * bytes as u64);
+        self.fuel = left.unwrap_or(0);
+        if left.is_none() {
+            end("out_of_fuel", format!("the call needs more than {FUEL_MAX} fuel: do less in one call"));
+        }
+    }
+
+    pub(super) fn frame(&mut self) -> &mut Frame {
+        self.frames.last_mut().expect("a call is running")
+    }
+
+    pub(super) fn object(&mut self) -> &Instance {
+        let address = self.frame().object;
+        &self.shard.objects[&address]
+    }
+
+    /// Sets or removes an entry in one of the object's maps.
+    pub(super) fn set<K: Ord + Clone + 'static, V: 'static>(
+        &mut self,
+        map: fn(&mut Instance) -> &mut BTreeMap<K, V>,
+        key: K,
+        value: Option<V>,
+    ) {
+        let put = move |object: &mut Instance, value| match value {
+            Some(value) => map(object).insert(key.clone(), value),
+            None => map(object).remove(&key),
+        };
+        let old = put(self.changing(), value);
+        self.on_failure(move |object| drop(put(object, old)));
+    }
+
+    /// Appends to one of the object's lists.
+    pub(super) fn push<T: 'static>(&mut self, list: fn(&mut Instance) -> &mut Vec<T>, item: T) {
+        list(self.changing()).push(item);
+        self.on_failure(move |object| drop(list(object).pop()));
+    }
+
+    /// The object's counters, for a change.
+    pub(super) fn counters(&mut self) -> &mut Counters {
+        let old = self.changing().counters;
+        self.on_failure(move |object| object.counters = old);
+        &mut self.changing().counters
+    }
+
+    fn changing(&mut self) -> &mut Instance {
+        if self.is_query {
+            end("read_only", "a getter cannot change anything");
+        }
+        let address = self.frame().object;
+        Arc::make_mut(&mut self.shard).object(&address)
+    }
+
+    fn on_failure(&mut self, undo: impl FnOnce(&mut Instance) + 'static) {
+        let address = self.frame().object;
+        self.undo.push(Box::new(move |shard| undo(shard.object(&address))));
+    }
+}

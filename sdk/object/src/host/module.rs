@@ -1,0 +1,171 @@
+//! The imports of a module, behind safe functions.
+
+use core::cell::RefCell;
+
+use super::scratch::Scratch;
+use crate::data::Address;
+
+/// The host takes no longer texts.
+const LOG_BYTES_MAX: usize = 4096;
+
+mod smt {
+    use super::Address;
+
+    #[link(wasm_import_module = "smt")]
+    unsafe extern "C" {
+        pub(super) fn caller(to: *mut [u8; 32]);
+pub(super) fn owner(to: *mut [u8; 32]);
+pub(super) fn object(to: *mut [u8; 32]);
+pub(super) fn seed(to: *mut [u8; 32]);
+pub(super) fn program(to: *mut [u8; 32]);
+pub(super) fn registry(to: *mut [u8; 32]);
+pub(super) fn time() -> u64;
+pub(super) fn ordinal() -> u64;
+        pub(super) fn arguments(to: *mut u8);
+        pub(super) fn answer(at: *const u8, len: usize);
+        pub(super) fn read(key: *const u8, key_len: usize, to: *mut u8, room: usize) -> i32;
+        pub(super) fn next(key: *const u8, key_len: usize, prefix_len: usize, to: *mut u8, room: usize) -> i32;
+        pub(super) fn previous(key: *const u8, key_len: usize, prefix_len: usize, to: *mut u8, room: usize) -> i32;
+pub(super) fn write(key: *const u8, key_len: usize, at: *const u8, len: usize);
+        pub(super) fn remove(key: *const u8, key_len: usize);
+        pub(super) fn emit(name: *const u8, name_len: usize, at: *const u8, len: usize);
+        pub(super) fn log(at: *const u8, len: usize);
+        pub(super) fn panicked(at: *const u8, len: usize) -> !;
+        pub(super) fn fuel() -> u64;
+        pub(super) fn balance() -> u64;
+        pub(super) fn fee() -> u64;
+        pub(super) fn pay(payee: &Address, amount: u64, memo: *const u8, len: usize);
+        pub(super) fn send(object: &Address, method: u32, at: *const u8, len: usize);
+        pub(super) fn undelivered() -> u64;
+        pub(super) fn invoke(object: &Address, method: u32, at: *const u8, len: usize) -> usize;
+        pub(super) fn schedule(time: u64, every: u64, method: u32, at: *const u8, len: usize) -> u64;
+        pub(super) fn cancel(number: u64);
+pub(super) fn destroy();
+    }
+}
+
+// SAFETY, in all functions: the host reads and writes only the ranges that it is given.
+
+macro_rules! of_32_bytes {
+    ($($name:ident)+) => { $(
+        pub fn $name() -> [u8; 32] {
+            let mut bytes = [0; 32];
+            unsafe { smt::$name(&mut bytes) };
+            bytes
+        }
+    )+ };
+}
+
+of_32_bytes!(caller owner object seed program registry);
+
+pub fn time() -> u64 { unsafe { smt::time() } }
+
+pub fn ordinal() -> u64 { unsafe { smt::ordinal() } }
+
+pub(crate) fn arguments(len: usize) -> Vec<u8> {
+    let mut bytes = vec![0; len];
+    unsafe { smt::arguments(bytes.as_mut_ptr()) };
+    bytes
+}
+
+pub(crate) fn answer(bytes: &[u8]) {
+    unsafe { smt::answer(bytes.as_ptr(), bytes.len()) }
+}
+
+pub fn read(key: &[u8]) -> Option<Vec<u8>> {
+    receive(|to, room| unsafe { smt::read(key.as_ptr(), key.len(), to, room) })
+}
+
+pub fn next(prefix: &[u8], after: &[u8]) -> Option<(Vec<u8>, Vec<u8>)> {
+split(receive(|to, room| unsafe { smt::next(after.as_ptr(), after.len(), prefix.len(), to, room) })?)
+}
+
+pub fn previous(prefix: &[u8], before: &[u8]) -> Option<(Vec<u8>, Vec<u8>)> {
+split(receive(|to, room| unsafe { smt::previous(before.as_ptr(), before.len(), prefix.len(), to, room) })?)
+}
+
+pub fn write(key: &[u8], value: &[u8]) {
+    unsafe { smt::write(key.as_ptr(), key.len(), value.as_ptr(), value.len()) }
+}
+
+pub fn remove(key: &[u8]) {
+    unsafe { smt::remove(key.as_ptr(), key.len()) }
+}
+
+pub fn emit(name: &str, event: &[u8]) {
+    unsafe { smt::emit(name.as_ptr(), name.len(), event.as_ptr(), event.len()) }
+}
+
+pub fn log(text: &str) {
+    unsafe { smt::log(text.as_ptr(), text.len().min(LOG_BYTES_MAX)) }
+}
+
+pub fn panicked(text: &str) -> ! {
+    unsafe { smt::panicked(text.as_ptr(), text.len().min(LOG_BYTES_MAX)) }
+}
+
+pub fn fuel() -> u64 {
+    unsafe { smt::fuel() }
+}
+
+pub fn balance() -> u64 {
+    unsafe { smt::balance() }
+}
+
+pub fn fee() -> u64 {
+    unsafe { smt::fee() }
+}
+
+pub fn pay(payee: &Address, amount: u64, memo: &str) {
+    unsafe { smt::pay(payee, amount, memo.as_ptr(), memo.len()) }
+}
+
+pub fn send(object: &Address, method: u32, bytes: &[u8]) {
+    unsafe { smt::send(object, method, bytes.as_ptr(), bytes.len()) }
+}
+
+pub fn undelivered() -> u64 {
+    unsafe { smt::undelivered() }
+}
+
+pub fn invoke(object: &Address, method: u32, bytes: &[u8]) -> Vec<u8> {
+    arguments(unsafe { smt::invoke(object, method, bytes.as_ptr(), bytes.len()) })
+}
+
+pub fn schedule(time: u64, every: u64, method: u32, bytes: &[u8]) -> u64 {
+    unsafe { smt::schedule(time, every, method, bytes.as_ptr(), bytes.len()) }
+}
+
+pub fn cancel(number: u64) {
+    unsafe { smt::cancel(number) }
+}
+
+pub fn destroy() { unsafe { smt::destroy() } }
+
+pub(crate) fn scratch<T>(act: impl FnOnce(&mut Scratch) -> T) -> T {
+    // Each call begins with fresh memory.
+    thread_local!(static SCRATCH: RefCell<Scratch> = const { RefCell::new(Scratch::NEW) });
+    SCRATCH.with_borrow_mut(act)
+}
+
+/// The host returns the length, or −1 if there is nothing. If the bytes do not fit, it keeps them for `arguments`.
+fn receive(ask: impl FnOnce(*mut u8, usize) -> i32) -> Option<Vec<u8>> {
+    const ROOM: usize = 128;
+    let mut bytes = Vec::with_capacity(ROOM);
+    let len = usize::try_from(ask(bytes.as_mut_ptr(), ROOM)).ok()?;
+    if len > ROOM {
+        return Some(arguments(len));
+    }
+    // SAFETY: the host has written so many bytes.
+    unsafe { bytes.set_len(len) };
+    Some(bytes)
+}
+
+/// An entry is the length of its key, the key, and the value. The value stays in its block, because memory is never freed.
+fn split(mut entry: Vec<u8>) -> Option<(Vec<u8>, Vec<u8>)> {
+    let end = 4 + u32::from_le_bytes(*entry.first_chunk()?) as usize;
+    let key = entry[4..end].to_vec();
+    entry.copy_within(end.., 0);
+    entry.truncate(entry.len() - end);
+    Some((key, entry))
+}

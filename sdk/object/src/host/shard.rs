@@ -1,0 +1,85 @@
+//! The objects of a unit test.
+
+use std::collections::BTreeMap;
+
+use crate::call::Result;
+use crate::data::Address;
+use crate::description::Method;
+
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Shard {
+    pub(crate) objects: BTreeMap<Address, Instance>,
+    /// Those that are published.
+    pub(crate) programs: Vec<Program>,
+    pub(crate) time: u64,
+    pub(crate) ordinal: u64,
+    pub(crate) seed: u64,
+    pub(crate) fee: u64,
+}
+
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Program {
+    pub(crate) hash: [u8; 32],
+    pub(crate) methods: &'static [Method],
+    pub(crate) handle: fn(u32, &[u8]) -> Result<Vec<u8>>,
+}
+
+impl Program {
+    /// Whether operations and other objects may call this method.
+    pub(crate) fn offers(&self, id: u32) -> bool {
+        id != 0 && self.methods.iter().any(|method| method.id == id && matches!(method.kind, "getter" | "mutator"))
+    }
+
+    /// The id of its `init` or its `receiver`.
+    pub(crate) fn only(&self, kind: &str) -> Option<u32> {
+        self.methods.iter().find(|method| method.kind == kind).map(|method| method.id)
+    }
+}
+
+#[derive(Debug, Clone)]
+pub(crate) struct Instance {
+    pub(crate) program: Program,
+    pub(crate) owner: Address,
+    pub(crate) state: BTreeMap<Vec<u8>, Vec<u8>>,
+    /// By number.
+    pub(crate) scheduled: BTreeMap<u64, Scheduled>,
+    pub(crate) counters: Counters,
+    pub(crate) events: Vec<(String, Vec<u8>)>,
+    pub(crate) paid: Vec<(Address, u64)>,
+    pub(crate) messages: Vec<(Address, u32, Vec<u8>)>,
+}
+
+impl Instance {
+    pub(crate) fn new(program: Program, owner: Address) -> Instance {
+        let (state, scheduled, counters, events, paid, messages) = Default::default();
+        Instance { program, owner, state, scheduled, counters, events, paid, messages }
+    }
+}
+
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Counters {
+    pub(crate) balance: u64,
+    pub(crate) undelivered: u64,
+    /// The number of the newest scheduled call.
+    pub(crate) calls: u64,
+    /// Until when its messages have used up its rate.
+    pub(crate) busy_until: u64,
+    pub(crate) is_destroyed: bool,
+}
+
+#[derive(Debug, Clone)]
+pub(crate) struct Scheduled {
+    pub(crate) time: u64,
+    /// 0 for once.
+    pub(crate) every: u64,
+    pub(crate) method: u32,
+    pub(crate) arguments: Vec<u8>,
+    /// How often it has failed in a row.
+    pub(crate) failures: u32,
+}
+
+impl Shard {
+    pub(crate) fn object(&mut self, address: &Address) -> &mut Instance {
+        self.objects.get_mut(address).expect("there is no object at this address")
+    }
+}

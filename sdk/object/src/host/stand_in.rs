@@ -1,0 +1,273 @@
+//! The host functions in a unit test.
+
+use std::collections::btree_map::Range;
+use std::ops::Bound::{self, Excluded, Unbounded};
+
+use super::limits::*;
+use super::machine::{self, Failure, Machine, bound, digest, end, with};
+use super::scratch::Scratch;
+use super::shard::{Instance, Scheduled};
+use crate::call::{Refusal, Result};
+use crate::data::{Address, Data};
+use crate::ensure;
+
+const REGISTRY: Address = Address(*b"the registry of a test's objects");
+
+fn paying<T>(price: u64, bytes: usize, act: impl FnOnce(&mut Machine) -> T) -> T {
+    with(|machine| {
+        machine.pay(price, bytes);
+        act(machine)
+    })
+}
+
+/// Who calls. Ends a query without a login.
+pub fn caller() -> [u8; 32] {
+    let caller = paying(HOST_FUEL, 32, |machine| machine.frame().caller);
+    caller.unwrap_or_else(|| end("login_required", "this getter asks who calls it: use `Local::get_as`")).0
+}
+
+/// Who owns the object.
+pub fn owner() -> [u8; 32] {
+    paying(HOST_FUEL, 32, |machine| machine.object().owner.0)
+}
+
+/// The object's address.
+pub fn object() -> [u8; 32] {
+    paying(HOST_FUEL, 32, |machine| machine.frame().object.0)
+}
+
+/// The call's seed. Zeros in a query.
+pub fn seed() -> [u8; 32] {
+    paying(HOST_FUEL, 32, |machine| machine.frame().seed)
+}
+
+/// The hash of the running program.
+pub fn program() -> [u8; 32] {
+    paying(HOST_FUEL, 32, |machine| machine.object().program.hash)
+}
+
+/// The address of the shard's registry.
+pub fn registry() -> [u8; 32] {
+    paying(HOST_FUEL, 32, |_| REGISTRY.0)
+}
+
+/// Milliseconds since 1970.
+pub fn time() -> u64 {
+    paying(HOST_FUEL, 0, |machine| machine.shard.time)
+}
+
+/// The number of the operation.
+pub fn ordinal() -> u64 {
+    paying(HOST_FUEL, 0, |machine| machine.shard.ordinal)
+}
+
+/// The value under this key.
+pub fn read(key: &[u8]) -> Option<Vec<u8>> {
+    paying(READ_FUEL + KEY_FUEL, key.len(), |machine| {
+        machine.object().state.get(key).cloned().inspect(|value| machine.pay(decoding(value), 2 * value.len()))
+    })
+}
+
+/// The first entry whose key is greater than `after` and begins with `prefix`. `after` begins with `prefix` too.
+pub fn next(prefix: &[u8], after: &[u8]) -> Option<(Vec<u8>, Vec<u8>)> {
+    step(prefix, (Excluded(after), Unbounded), |mut entries| entries.next())
+}
+
+/// The last entry whose key is less than `before` and begins with `prefix`. `before` begins with `prefix` too.
+pub fn previous(prefix: &[u8], before: &[u8]) -> Option<(Vec<u8>, Vec<u8>)> {
+    step(prefix, (Unbounded, Excluded(before)), |mut entries| entries.next_back())
+}
+
+fn step(
+    prefix: &[u8],
+    bounds: (Bound<&[u8]>, Bound<&[u8]>),
+    pick: impl FnOnce(Range<'_, Vec<u8>, Vec<u8>>) -> Option<(&Vec<u8>, &Vec<u8>)>,
+) -> Option<(Vec<u8>, Vec<u8>)> {
+    paying(READ_FUEL + KEY_FUEL, 0, |machine| {
+        let found = pick(machine.object().state.range::<[u8], _>(bounds)).filter(|(key, _)| key.starts_with(prefix));
+        let found = found.map(|(key, value)| (key.clone(), value.clone()));
+        found.inspect(|(key, value)| machine.pay(decoding(value), 2 * (key.len() + value.len())))
+    })
+}
+
+/// Adds or replaces an entry. Ends the call in a getter.
+pub fn write(key: &[u8], value: &[u8]) {
+    set(key, Some(value));
+}
+
+/// Removes an entry, if there is one. Ends the call in a getter.
+pub fn remove(key: &[u8]) {
+    set(key, None);
+}
+
+fn set(key: &[u8], value: Option<&[u8]>) {
+    let bytes = value.unwrap_or_default();
+    paying(WRITE_FUEL + KEY_FUEL + encoding(bytes), key.len() + bytes.len(), |machine| {
+        machine.changed.insert(key.to_vec());
+        machine.set(|object| &mut object.state, key.to_vec(), value.map(<[u8]>::to_vec));
+    });
+}
+
+/// Sends an event to those who watch the object. Those of a query go nowhere.
+pub fn emit(name: &str, event: &[u8]) {
+    bound("the name of an event", name.len(), 256);
+    paying(WRITE_FUEL + encoding(event), name.len() + event.len(), |machine| {
+        machine.event_bytes += name.len() + event.len();
+        bound("the events of a call", machine.event_bytes, EVENT_BYTES_MAX);
+        if !machine.is_query {
+            machine.push(|object| &mut object.events, (name.to_owned(), event.to_vec()));
+        }
+    });
+}
+
+/// Writes a line to the object's log. This also works outside of a call.
+pub fn log(text: &str) {
+    println!("{text}");
+    if machine::nest(0).is_some() {
+        paying(HOST_FUEL, text.len(), |_| ());
+    }
+}
+
+/// The fuel that is left.
+pub fn fuel() -> u64 {
+    paying(HOST_FUEL, 0, |machine| machine.fuel)
+}
+
+/// What the object can spend.
+pub fn balance() -> u64 {
+    paying(READ_FUEL, 0, |machine| machine.object().counters.balance)
+}
+
+/// The fee of a payment.
+pub fn fee() -> u64 {
+    paying(HOST_FUEL, 0, |machine| machine.shard.fee)
+}
+
+/// Pays. Ends the call if that is not possible.
+pub fn pay(payee: &Address, amount: u64, memo: &str) {
+    paying(SEND_FUEL, memo.len(), |machine| {
+        let (balance, fee) = (machine.counters().balance, machine.shard.fee);
+        if amount == 0 {
+            return;
+        }
+        if memo.len() > 64 || *payee == machine.frame().object {
+            end("bad_payment", "a memo has at most 64 bytes, and an object cannot pay itself");
+        }
+        let Some(rest) = amount.checked_add(fee).and_then(|cost| balance.checked_sub(cost)) else {
+            end("insufficient_funds", format!("the object has {balance} and cannot pay {amount} and the fee of {fee}"));
+        };
+        machine.counters().balance = rest;
+        machine.push(|object| &mut object.paid, (*payee, amount));
+    });
+}
+
+/// Sends a message.
+pub fn send(object: &Address, method: u32, bytes: &[u8]) {
+    bound("a message", bytes.len(), 1024);
+    paying(SEND_FUEL + encoding(bytes), bytes.len(), |machine| {
+        count_message(machine).unwrap_or_else(|busy| end(&busy.kind, busy.text));
+        machine.push(|object| &mut object.messages, (*object, method, bytes.to_vec()));
+    });
+}
+
+fn count_message(machine: &mut Machine) -> Result<()> {
+    let (now, counters) = (machine.shard.time, machine.counters());
+    let until = counters.busy_until.max(now) + MESSAGE_MS;
+    ensure!((until - now) / MESSAGE_MS <= MESSAGE_BURST, "busy", "too many messages and new objects: let time pass");
+    counters.busy_until = until;
+    Ok(())
+}
+
+/// How many messages have come back.
+pub fn undelivered() -> u64 {
+    paying(READ_FUEL, 0, |machine| machine.object().counters.undelivered)
+}
+
+/// Calls another object. Returns a byte 0 and the answer, or a byte 1 and the refusal.
+pub fn invoke(object: &Address, method: u32, bytes: &[u8]) -> Vec<u8> {
+    bound("the arguments", bytes.len(), ARGUMENT_BYTES_MAX);
+    with(|machine| machine.pay(READ_FUEL + CHANGE_FUEL * machine.changed.len() as u64 + encoding(bytes), bytes.len()));
+    let result = match call(*object, method, bytes) {
+        Ok(answer) => [vec![0], answer].concat(),
+        Err(Refusal { kind, text }) => [vec![1], (kind, text).to_bytes()].concat(),
+    };
+    paying(HOST_FUEL + decoding(&result), result.len(), |_| result)
+}
+
+fn call(object: Address, method: u32, bytes: &[u8]) -> Result<Vec<u8>> {
+    let caller = with(|machine| {
+        let is_new = machine.frames.iter().all(|frame| frame.object != object);
+        ensure!(is_new, "reentrant", "an object occurs only once in a chain of calls");
+        if machine.frames.len() >= CHAIN_MAX {
+            end("too_deep", format!("a chain of calls has at most {CHAIN_MAX} objects"));
+        }
+        let is_offered = machine.shard.objects.get(&object).is_none_or(|found| found.program.offers(method));
+        ensure!(is_offered, "call_failed", "in the other object: the program has no method {method}");
+        Ok(machine.frame().object)
+    })?;
+    if object == REGISTRY {
+        ensure!(method == 3, "not_allowed", "a program can call only `create` of the registry");
+        return create(caller, bytes);
+    }
+    machine::enter(object, Some(caller), || machine::handle(method, bytes)).map_err(seen_by_caller)
+}
+
+fn create(caller: Address, bytes: &[u8]) -> Result<Vec<u8>> {
+    let (hash, arguments): ([u8; 32], Vec<u8>) = Data::from_bytes(bytes)?;
+    let (address, new) = paying(CREATE_FUEL, 0, |machine| {
+        ensure!(machine.frames.iter().all(|frame| !frame.is_init), "not_allowed", "`init` cannot create objects");
+        let program = machine.shard.programs.iter().find(|program| program.hash == hash).copied();
+        let program = program.ok_or_else(|| Refusal::new("unknown_program", "publish it with `Local::publish`"))?;
+        count_message(machine)?;
+        let address = Address(digest((caller, machine.shard.ordinal, machine.calls)));
+        Ok((address, Instance::new(program, machine.object().owner)))
+    })?;
+    machine::create(address, new, caller, &arguments).map(|()| address.to_bytes()).map_err(seen_by_caller)
+}
+
+/// What becomes of another object's failure.
+fn seen_by_caller(failure: Failure) -> Refusal {
+    let refusal = Refusal::from(failure);
+    match refusal.kind.as_str() {
+        "out_of_fuel" | "too_deep" => end(&refusal.kind, refusal.text),
+        "panicked" | "invalid_arguments" => Refusal::new("call_failed", format!("in the other object: {}", refusal.text)),
+        _ => refusal,
+    }
+}
+
+/// Schedules a call, and returns its number. `every`: 0 for once.
+pub fn schedule(time: u64, every: u64, method: u32, bytes: &[u8]) -> u64 {
+    bound("the arguments", bytes.len(), ARGUMENT_BYTES_MAX);
+    paying(SEND_FUEL + encoding(bytes), bytes.len(), |machine| {
+        machine.counters().calls += 1;
+        if !machine.object().program.offers(method) {
+            end("bad_schedule", format!("the program has no mutator {method} to schedule"));
+        }
+        if machine.object().scheduled.len() >= SCHEDULED_MAX {
+            end("too_many_calls", format!("at most {SCHEDULED_MAX} scheduled calls wait at an object"));
+        }
+        let (number, time) = (machine.object().counters.calls, time.max(machine.shard.time));
+        let call = Scheduled { time, every, method, arguments: bytes.to_vec(), failures: 0 };
+        machine.set(|object| &mut object.scheduled, number, Some(call));
+        number
+    })
+}
+
+/// Cancels a scheduled call.
+pub fn cancel(number: u64) {
+    paying(2 * WRITE_FUEL, 0, |machine| machine.set(|object| &mut object.scheduled, number, None));
+}
+
+/// Removes the object once the call has succeeded.
+pub fn destroy() {
+    paying(SEND_FUEL, 0, |machine| {
+        if machine.frame().is_init {
+            end("not_allowed", "`init` cannot destroy its object: return an error instead");
+        }
+        machine.counters().is_destroyed = true;
+    });
+}
+
+pub(crate) fn scratch<T>(act: impl FnOnce(&mut Scratch) -> T) -> T {
+    with(|machine| act(&mut machine.frame().scratch))
+}

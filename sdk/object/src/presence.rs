@@ -1,0 +1,101 @@
+//! Who is online.
+//!
+//! Each connection of a user is a *session* with a lease, which its client renews. A session ends when it leaves or its lease runs out.
+//! One scheduled call, the *sweep*, ends the leases of all users, so their number does not count against the limit of scheduled calls.
+//!
+//! | key, after the field's name | value |
+//! | --- | --- |
+//! | none | how many users are present |
+//! | `v`, user | the value that the user shows. A renewal changes neither this nor the count, so it wakes no watcher |
+//! | `s`, user | the user's `Sessions` |
+//! | `d`, time, user | the sweep is due for this user. While the user is present: `RESERVE` |
+
+mod methods;
+mod sessions;
+
+use core::marker::PhantomData;
+
+use crate::data::{Address, Data};
+use crate::description::Kind;
+use crate::dispatch::{Group, Object, Probe};
+use crate::host;
+use crate::state::{Stored, key, known, read};
+#[cfg(not(target_arch = "wasm32"))]
+pub(crate) use methods::{JOIN, LEAVE};
+use sessions::{Roster, VALUES};
+
+/// The users who are connected to the object, each with a value of at most 1 KiB, such as a cursor or a status. Clients set it with
+/// `room.online.join(value)`, and the program only reads it. An object has at most one such field.
+///
+/// ```
+/// # use smt_object::*;
+/// #[shared_object]
+/// pub struct Room {
+///     online: Presence<String>,
+///     last_seen: Map<Address, u64>,
+/// }
+///
+/// #[shared_object]
+/// impl Room {
+///     #[joined]
+///     fn admit(&mut self, user: Address) -> Result<()> {
+///         ensure!(self.online.len() <= 100 || user == owner(), "full", "the room is full");
+///         Ok(())
+///     }
+///
+///     #[left]
+///     fn note(&mut self, user: Address) {
+///         self.last_seen.insert(&user, &now());
+///     }
+/// }
+/// ```
+#[derive(Debug)]
+pub struct Presence<T> {
+    name: &'static str,
+    of: PhantomData<T>,
+}
+
+impl<T: Data> Presence<T> {
+    /// The user's value. Of several sessions, the one that has changed its value last counts.
+    pub fn get(&self, user: &Address) -> Option<T> {
+        read(&Roster(self.name).key(VALUES, user))
+    }
+
+    /// Whether the user has a session.
+    pub fn contains(&self, user: &Address) -> bool {
+        host::read(&Roster(self.name).key(VALUES, user)).is_some()
+    }
+
+    /// How many users are present.
+    pub fn len(&self) -> u32 {
+        Roster(self.name).len()
+    }
+
+    /// Whether nobody is present.
+    pub fn is_empty(&self) -> bool {
+        self.len() == 0
+    }
+
+    /// The users and their values, in the order of their addresses. Each step reads one entry.
+    pub fn iter(&self) -> impl Iterator<Item = (Address, T)> + use<T> {
+        let prefix = key(self.name, &[VALUES]);
+        let mut after = prefix.clone();
+        core::iter::from_fn(move || {
+            let value;
+            (after, value) = host::next(&prefix, &after)?;
+            Some((Address(*after.last_chunk()?), known(T::from_bytes(&value))))
+        })
+    }
+}
+
+impl<T: Data> Stored for Presence<T> {
+    const KIND: Kind = Kind::Presence(T::TYPE);
+    fn load(name: &'static str) -> Self {
+        Presence { name, of: PhantomData }
+    }
+}
+
+impl<O: Object, T: Data> Probe<(O, Presence<T>)> {
+    /// The methods that a presence field adds to its object.
+    pub const METHODS: Group = &methods::all::<O, T>();
+}

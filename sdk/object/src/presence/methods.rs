@@ -1,0 +1,139 @@
+//! The mutators that a presence field adds to its object. They load the object only to run a hook.
+
+use super::sessions::{LEASE_MS, Roster, Sessions};
+use crate::call::{Answer, Result};
+use crate::cbor::Reader;
+use crate::context::{caller, now, object};
+use crate::data::{Address, Data};
+use crate::description::{Method, Named};
+use crate::dispatch::{Entry, Handler, INIT, Object, presence_field};
+use crate::reach::{Arguments, cancel, schedule};
+use crate::state::{read, write};
+use crate::{ensure, host};
+
+pub(crate) const JOIN: u32 = INIT + 1;
+pub(crate) const LEAVE: u32 = INIT + 2;
+const SWEEP: u32 = INIT + 3;
+const FAREWELL: u32 = INIT + 4;
+
+const VALUE_BYTES_MAX: usize = 1024;
+
+/// Most users that one sweep visits. Its fuel suffices even if each has all sessions with the longest values.
+const BATCH: usize = 32;
+
+/// The sweep is a repeated call with this period, so that it survives a failure.
+const REPEAT_MS: u64 = 1_000;
+
+/// The key of the sweep's number. It lies outside the field, so that the sweep can still be cancelled after an upgrade has renamed that.
+const TIMER: &[u8] = b"#presence\0";
+
+pub(super) const fn all<O: Object, T: Data>() -> [Entry; 4] {
+    const SESSION: Named = Named { name: "session", of: <u64 as Data>::TYPE };
+    const fn entry(id: u32, name: &'static str, arguments: &'static [Named], handler: Handler) -> Entry {
+        Entry { method: Method { id, name, text: "", kind: "mutator", arguments, returns: <() as Data>::TYPE }, handler }
+    }
+    [
+        entry(JOIN, "presence_join", const { &[SESSION, Named { name: "value", of: <T as Data>::TYPE }] }, |from| {
+            let (session, value): (u64, T) = arguments(from)?;
+            join::<O>(session, value.to_bytes()).into_bytes()
+        }),
+        entry(LEAVE, "presence_leave", &[SESSION], |from| arguments(from).map(|(id,)| leave::<O>(id)).into_bytes()),
+        entry(SWEEP, "presence_sweep", &[], |_| scheduled().map(|()| sweep::<O>()).into_bytes()),
+        entry(FAREWELL, "presence_left", &[Named { name: "user", of: <Address as Data>::TYPE }], |from| {
+            scheduled().and(arguments(from)).and_then(|(user,)| farewell::<O>(user)).into_bytes()
+        }),
+    ]
+}
+
+fn arguments<A: Data>(from: &Reader) -> Result<A> {
+    Ok(A::from_bytes(from.0)?)
+}
+
+fn scheduled() -> Result<()> {
+    ensure!(caller() == object(), "not_allowed", "only the object itself calls this method");
+    Ok(())
+}
+
+fn roster<O: Object>() -> Roster {
+    Roster(const { presence_field(O::FIELDS).expect("only a presence field brings these methods") })
+}
+
+fn join<O: Object>(session: u64, value: Vec<u8>) -> Result<()> {
+    let (user, now, len) = (caller(), now(), value.len());
+    ensure!(len <= VALUE_BYTES_MAX, "too_long", "a presence value has at most {VALUE_BYTES_MAX} bytes, not {len}");
+    let mut sessions = roster::<O>().sessions(&user);
+    ensure!(!sessions.has_ended(session), "session_ended", "this session has left: join with a new one");
+    if sessions.due.is_none() && host::read(TIMER).is_none() {
+        set_timer(Some(now + LEASE_MS));
+    }
+    let (was_present, farewell) = (sessions.is_present(), sessions.farewell.take());
+    sessions.renew(session, value, now);
+    roster::<O>().store(&user, sessions, was_present, now);
+    match (farewell, O::JOINED) {
+        // The program has not heard that the user was away. So the hooks still alternate.
+        (Some(call), _) => cancel(call),
+        (None, Some(joined)) if !was_present => drop(joined(user)?),
+        _ => (),
+    }
+    Ok(())
+}
+
+fn leave<O: Object>(session: u64) {
+    let user = caller();
+    let sessions = roster::<O>().sessions(&user);
+    // Somebody whom `#[joined]` has never admitted must not take storage.
+    if sessions.due.is_some() && !sessions.has_ended(session) {
+        close::<O>(user, sessions, |sessions| sessions.end(session));
+    }
+}
+
+/// Closes some of a user's sessions. `#[left]` gets a call of its own, so that it can neither keep this user nor hold up others.
+fn close<O: Object>(user: Address, mut sessions: Sessions, close: impl FnOnce(&mut Sessions)) {
+    let (was_present, now) = (sessions.is_present(), now());
+    close(&mut sessions);
+    if was_present && !sessions.is_present() && O::LEFT.is_some() {
+        sessions.farewell = Some(schedule(now, FAREWELL, (user,)));
+    }
+    roster::<O>().store(&user, sessions, was_present, now);
+}
+
+fn farewell<O: Object>(user: Address) -> Result<()> {
+    let mut sessions = roster::<O>().sessions(&user);
+    if sessions.is_present() {
+        return Ok(());
+    }
+    if sessions.farewell.take().is_some() {
+        roster::<O>().store(&user, sessions, false, now());
+    }
+    O::LEFT.map_or(Ok(()), |left| left(user).map(drop))
+}
+
+fn sweep<O: Object>() {
+    let (roster, now) = (roster::<O>(), now());
+    for visited in 0..BATCH {
+        let (due, user) = match roster.first_due() {
+            None => return set_timer(None),
+            Some((due, user)) if due <= now => (due, user),
+            // No lease that begins later ends sooner than this.
+            Some((due, _)) if visited == 0 => return set_timer(Some(due.min(now + LEASE_MS))),
+            // Scheduling needs storage, and its failure would undo this work. The next repetition does it.
+            Some(_) => return,
+        };
+        match roster.sessions(&user) {
+            sessions if sessions.is_present() => close::<O>(user, sessions, |sessions| sessions.expire(now)),
+            _ => roster.forget(&user, due),
+        }
+    }
+    // This call comes after the farewells, so they do not pile up.
+    set_timer(Some(now));
+}
+
+fn set_timer(time: Option<u64>) {
+    if let Some(call) = read(TIMER) {
+        cancel(call);
+    }
+    match time {
+        Some(time) => write(TIMER, &host::schedule(time, REPEAT_MS, SWEEP, &().array())),
+        None => host::remove(TIMER),
+    }
+}

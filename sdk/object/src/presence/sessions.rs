@@ -1,0 +1,132 @@
+//! A user's sessions, and the entries that follow from them.
+
+use crate::data::{Address, Data};
+use crate::host;
+use crate::state::{key, read, write};
+
+/// How long a session lasts without a renewal.
+pub(super) const LEASE_MS: u64 = 60_000;
+
+/// How long a user is remembered after leaving. By then, the renewals that a client has signed have expired.
+const MEMORY_MS: u64 = 120_000;
+
+/// Most open sessions of a user, and most ended ones that are remembered.
+const OPEN_MAX: usize = 8;
+const ENDED_MAX: usize = 16;
+
+/// Storage that a present user holds for the scheduled call of `#[left]`. Otherwise nobody could leave an object whose quota is used up.
+const RESERVE: usize = 640;
+
+/// The first bytes of keys.
+pub(super) const VALUES: u8 = b'v';
+const SESSIONS: u8 = b's';
+const DUE: u8 = b'd';
+
+#[derive(crate::Data)]
+struct Session {
+    id: u64,
+    until: u64,
+    value: Vec<u8>,
+}
+
+#[derive(crate::Data, Default)]
+pub(super) struct Sessions {
+    /// The one that has changed its value last comes last.
+    open: Vec<Session>,
+    /// Those that have left, so that a late renewal does not bring them back.
+    ended: Vec<u64>,
+    /// When the first lease ends, or else when the user is forgotten. `None` if the user is unknown.
+    pub(super) due: Option<u64>,
+    /// The scheduled call of `#[left]`, until it has succeeded.
+    pub(super) farewell: Option<u64>,
+}
+
+impl Sessions {
+    pub(super) fn is_present(&self) -> bool {
+        !self.open.is_empty()
+    }
+
+    pub(super) fn has_ended(&self, id: u64) -> bool {
+        self.ended.contains(&id)
+    }
+
+    /// Opens or renews a session. One too many replaces the stalest, so that dead sessions cannot lock their user out.
+    pub(super) fn renew(&mut self, id: u64, value: Vec<u8>, now: u64) {
+        let until = now + LEASE_MS;
+        if let Some(same) = self.open.iter_mut().find(|open| open.id == id && open.value == value) {
+            same.until = until;
+            return;
+        }
+        self.open.retain(|open| open.id != id);
+        if self.open.len() == OPEN_MAX {
+            self.open.remove((0..OPEN_MAX).min_by_key(|place| self.open[*place].until).unwrap_or(0));
+        }
+        self.open.push(Session { id, until, value });
+    }
+
+    pub(super) fn end(&mut self, id: u64) {
+        self.open.retain(|open| open.id != id);
+        if self.ended.len() == ENDED_MAX {
+            self.ended.remove(0);
+        }
+        self.ended.push(id);
+    }
+
+    /// Closes the sessions whose leases have run out. They may join again, as after a computer's sleep.
+    pub(super) fn expire(&mut self, now: u64) {
+        self.open.retain(|open| open.until > now);
+    }
+}
+
+/// The entries of the presence field with this name.
+#[derive(Clone, Copy)]
+pub(super) struct Roster(pub(super) &'static str);
+
+impl Roster {
+    pub(super) fn len(self) -> u32 {
+        read(&key(self.0, &[])).unwrap_or(0)
+    }
+
+    pub(super) fn sessions(self, user: &Address) -> Sessions {
+        read(&self.key(SESSIONS, user)).unwrap_or_default()
+    }
+
+    /// Stores a user's sessions, and updates the other entries to match.
+    pub(super) fn store(self, user: &Address, mut sessions: Sessions, was_present: bool, now: u64) {
+        let is_present = sessions.is_present();
+        if is_present != was_present {
+            write(&key(self.0, &[]), &if is_present { self.len() + 1 } else { self.len() - 1 });
+        }
+        match sessions.open.last() {
+            Some(shown) => host::write(&self.key(VALUES, user), &shown.value),
+            None => host::remove(&self.key(VALUES, user)),
+        }
+        let due = sessions.open.iter().map(|open| open.until).min().unwrap_or(now + MEMORY_MS);
+        if let Some(old) = sessions.due.replace(due) {
+            host::remove(&self.due_key(old, user));
+        }
+        host::write(&self.due_key(due, user), &vec![0u8; if is_present { RESERVE } else { 0 }].to_bytes());
+        write(&self.key(SESSIONS, user), &sessions);
+    }
+
+    /// Removes the entries of a user who is not present.
+    pub(super) fn forget(self, user: &Address, due: u64) {
+        host::remove(&self.due_key(due, user));
+        host::remove(&self.key(SESSIONS, user));
+    }
+
+    /// When the sweep has work next, and for whom.
+    pub(super) fn first_due(self) -> Option<(u64, Address)> {
+        let prefix = key(self.0, &[DUE]);
+        let (found, _) = host::next(&prefix, &prefix)?;
+        Some((u64::from_be_bytes(*found[prefix.len()..].first_chunk()?), Address(*found.last_chunk()?)))
+    }
+
+    pub(super) fn key(self, kind: u8, user: &Address) -> Vec<u8> {
+        key(self.0, &[&[kind], &user.0[..]].concat())
+    }
+
+    fn due_key(self, due: u64, user: &Address) -> Vec<u8> {
+        key(self.0, &[&[DUE], &due.to_be_bytes()[..], &user.0].concat())
+    }
+}

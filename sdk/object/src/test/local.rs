@@ -1,0 +1,296 @@
+//! An object in a unit test.
+
+use core::cell::Cell;
+use core::marker::PhantomData;
+use std::sync::Arc;
+
+use crate::call::{Refusal, Result};
+use crate::data::{Address, Data};
+use crate::dispatch::{self, Object};
+use crate::host::limits::BACK_OFF_MS_MAX;
+use crate::host::machine::{self, Failure};
+use crate::host::shard::{Instance, Program, Shard};
+use crate::presence::{JOIN, LEAVE};
+use crate::reach::{Arguments, Payment};
+
+/// An object that exists only in a test.
+#[derive(Debug)]
+pub struct Local<T> {
+    pub(super) shard: Arc<Shard>,
+    address: Address,
+    fuel_used: Cell<u64>,
+    of: PhantomData<T>,
+}
+
+impl<T: Object> Local<T> {
+    /// An object that `owner` has just created, without arguments. Panics if its `init` fails.
+    #[track_caller]
+    pub fn new(owner: Address) -> Self {
+        Self::create(owner, ()).expect("`init` has failed; `Local::create` passes arguments to it")
+    }
+
+    /// An object that `owner` has just created with these arguments for `init`.
+    pub fn create(owner: Address, arguments: impl Arguments) -> Result<Self> {
+        let (address, program, arguments) = (Address([0xff; 32]), program::<T>(), arguments.array());
+        let mut local = Self::at(address, Shard { time: 1_767_225_600_000, programs: vec![program], ..Shard::default() });
+        local.operate(|| machine::create(address, Instance::new(program, owner), owner, &arguments))?;
+        Ok(local)
+    }
+
+    /// The same object in a network where each payment costs this fee. Otherwise payments are free.
+    #[must_use]
+    pub fn with_fee(mut self, fee: u64) -> Self {
+        self.shard().fee = fee;
+        self
+    }
+
+    /// The same object with other random numbers from now on. The same seed and calls always give the same numbers.
+    #[must_use]
+    pub fn with_seed(mut self, seed: u64) -> Self {
+        self.shard().seed = seed;
+        self
+    }
+
+    /// Runs a mutator. The whole closure is one call, with the fuel of one. Nothing that it changed is kept if it returns an error or panics.
+    ///
+    /// # Panics
+    /// If the mutator does, or if the network would end the call, as with `out_of_fuel`.
+    #[track_caller]
+    pub fn by<A: Outcome>(&mut self, caller: Address, mutator: impl FnOnce(&mut T) -> A) -> A {
+        or_panic(self.try_by(caller, mutator))
+    }
+
+    /// Like [`Local::by`], but returns an error where that panics.
+    pub fn try_by<A: Outcome>(&mut self, caller: Address, mutator: impl FnOnce(&mut T) -> A) -> Result<A> {
+        let (address, mut answer) = (self.address, None);
+        let change = || dispatch::change(|object| answer.insert(mutator(object)).refusal().cloned().map_or(Ok(()), Err));
+        match self.operate(|| machine::enter(address, Some(caller), change)) {
+            Err(Failure::Ended(reason)) => Err(reason),
+            _ => Ok(answer.expect("the mutator has returned")),
+        }
+    }
+
+    /// Runs a getter for a client that has not logged in. Panics as [`Local::by`] does.
+    #[track_caller]
+    pub fn get<A>(&self, getter: impl FnOnce(&T) -> A) -> A {
+        or_panic(self.query(None, getter))
+    }
+
+    /// Runs a getter for a user who has logged in.
+    #[track_caller]
+    pub fn get_as<A>(&self, caller: Address, getter: impl FnOnce(&T) -> A) -> A {
+        or_panic(self.query(Some(caller), getter))
+    }
+
+    /// Like [`Local::get`], but returns an error where that panics.
+    pub fn try_get<A>(&self, getter: impl FnOnce(&T) -> A) -> Result<A> {
+        self.query(None, getter)
+    }
+
+    /// Runs a method by its id, from bytes to bytes: an array of the arguments, and the answer. Unlike a client, a test can call the upgrade.
+    pub fn call(&mut self, caller: Address, method: u32, arguments: &[u8]) -> Result<Vec<u8>> {
+        crate::ensure!(method == 0 || program::<T>().offers(method), "unknown_method", "there is no method {method}");
+        Ok(self.handle(self.address, caller, method, arguments)?)
+    }
+
+    /// A session of the user enters the object's `Presence`, or renews its lease. Nothing else renews it, so it ends after 60 seconds.
+    pub fn join(&mut self, user: Address, session: u64, value: impl Data) -> Result<()> {
+        self.call(user, JOIN, &(session, value).array()).map(drop)
+    }
+
+    /// A session leaves, and the calls that are due run, `#[left]` among them. Returns what [`Local::pass`] does.
+    #[track_caller]
+    pub fn leave(&mut self, user: Address, session: u64) -> Vec<Refusal> {
+        or_panic(self.call(user, LEAVE, &(session,).array()));
+        self.pass(0)
+    }
+
+    /// Lets time pass, and runs the scheduled calls whose time comes, also those of the objects beside this one. A repeated call that fails
+    /// backs off. Returns the refusals of those that fail, and panics as [`Local::by`] does.
+    #[track_caller]
+    pub fn pass(&mut self, milliseconds: u64) -> Vec<Refusal> {
+        let refusals = self.run_scheduled(milliseconds).into_iter().map(|failure| match failure {
+            Failure::Refused(refusal) => Ok(refusal),
+            Failure::Ended(reason) => Err(reason),
+        });
+        or_panic(refusals.collect())
+    }
+
+    /// Like [`Local::pass`], but also returns the failures at which that panics.
+    pub fn try_pass(&mut self, milliseconds: u64) -> Vec<Refusal> {
+        self.run_scheduled(milliseconds).into_iter().map(Refusal::from).collect()
+    }
+
+    /// Somebody pays the object. After an error the payer has the money back.
+    pub fn pay(&mut self, payer: Address, amount: u64, memo: &str) -> Result<()> {
+        let receiver = program::<T>().only("receiver");
+        let receiver = receiver.ok_or_else(|| Refusal::new("no_receiver", "the program takes no payments"))?;
+        let payment = Payment { amount, memo: memo.to_owned(), returned: false };
+        self.object_mut().counters.balance += amount;
+        let received = self.handle(self.address, payer, receiver, &(payment,).array());
+        Ok(received.map(drop).inspect_err(|_| self.object_mut().counters.balance -= amount)?)
+    }
+
+    /// The object's address.
+    pub fn address(&self) -> Address {
+        self.address
+    }
+
+    /// The test's clock, in milliseconds since 1970.
+    pub fn now(&self) -> u64 {
+        self.shard.time
+    }
+
+    /// An estimate of the last call's fuel, without the program's own instructions.
+    pub fn fuel_used(&self) -> u64 {
+        self.fuel_used.get()
+    }
+
+    /// Whether the object has destroyed itself. Calls then end with `unknown_object`.
+    pub fn is_destroyed(&self) -> bool {
+        self.object().counters.is_destroyed
+    }
+
+    /// What the object can spend.
+    pub fn balance(&self) -> u64 {
+        self.object().counters.balance
+    }
+
+    /// Payees and amounts of all that the program has paid, oldest first.
+    pub fn paid(&self) -> &[(Address, u64)] {
+        &self.object().paid
+    }
+
+    /// All messages that it has sent, oldest first: the object, the method, and the arguments as [`Local::call`] takes them.
+    pub fn messages(&self) -> &[(Address, u32, Vec<u8>)] {
+        &self.object().messages
+    }
+
+    /// So many of its messages come back without having run.
+    pub fn return_messages(&mut self, count: u64) {
+        self.object_mut().counters.undelivered += count;
+    }
+
+    /// All events with this name, oldest first.
+    pub fn events<E: Data>(&self, name: &str) -> Vec<E> {
+        let events = self.object().events.iter().filter(|(of, _)| of == name);
+        events.map(|(_, bytes)| E::from_bytes(bytes).expect("an event of another type")).collect()
+    }
+
+    /// Publishes another program, and returns the hash with which this object can create objects of it.
+    pub fn publish<U: Object>(&mut self) -> [u8; 32] {
+        self.shard().programs.push(program::<U>());
+        program::<U>().hash
+    }
+
+    /// Puts another object at an address, where this one can call it. The objects beside it come along, and the later clock counts.
+    pub fn put<U: Object>(&mut self, address: Address, other: Local<U>) {
+        assert!(address != self.address, "this object is at that address");
+        let (mut brought, shard) = (Arc::unwrap_or_clone(other.shard), self.shard());
+        shard.objects.extend(brought.objects.remove(&other.address).map(|object| (address, object)));
+        brought.objects.into_iter().for_each(|(address, object)| _ = shard.objects.entry(address).or_insert(object));
+        brought.programs.retain(|program| shard.programs.iter().all(|known| known.hash != program.hash));
+        shard.programs.extend(brought.programs);
+        (shard.time, shard.ordinal) = (shard.time.max(brought.time), shard.ordinal.max(brought.ordinal));
+    }
+
+    /// Takes out an object that was put or created at an address, with all that calls have changed.
+    #[track_caller]
+    pub fn take<U: Object>(&mut self, address: Address) -> Local<U> {
+        let object = self.shard().objects.remove(&address).expect("no object was put or created there");
+        assert!(object.program.hash == program::<U>().hash, "the object at this address is no `{}`", U::NAME);
+        let (objects, programs) = ([(address, object)].into(), self.shard.programs.clone());
+        Local::at(address, Shard { objects, programs, ..*self.shard })
+    }
+
+    fn at(address: Address, shard: Shard) -> Self {
+        Local { shard: Arc::new(shard), address, fuel_used: Cell::new(0), of: PhantomData }
+    }
+
+    fn shard(&mut self) -> &mut Shard {
+        Arc::make_mut(&mut self.shard)
+    }
+
+    pub(super) fn object(&self) -> &Instance {
+        &self.shard.objects[&self.address]
+    }
+
+    fn object_mut(&mut self) -> &mut Instance {
+        Arc::make_mut(&mut self.shard).object(&self.address)
+    }
+
+    fn operate<A>(&mut self, act: impl FnOnce() -> A) -> A {
+        self.shard().ordinal += 1;
+        let (answer, fuel) = machine::run(&mut self.shard, false, act);
+        self.fuel_used.set(fuel);
+        answer
+    }
+
+    fn query<A>(&self, caller: Option<Address>, getter: impl FnOnce(&T) -> A) -> Result<A> {
+        let view = || machine::enter(self.address, caller, || Ok(dispatch::view(getter)));
+        let (answer, fuel) = machine::run(&mut self.shard.clone(), true, view);
+        self.fuel_used.set(fuel);
+        Ok(answer?)
+    }
+
+    fn handle(&mut self, object: Address, caller: Address, method: u32, bytes: &[u8]) -> Result<Vec<u8>, Failure> {
+        self.operate(|| machine::enter(object, Some(caller), || machine::handle(method, bytes)))
+    }
+
+    fn run_scheduled(&mut self, milliseconds: u64) -> Vec<Failure> {
+        let (end, mut failures) = (self.now() + milliseconds, Vec::new());
+        while let Some((time, number, object)) = self.first_scheduled().filter(|(time, ..)| *time <= end) {
+            let now = time.max(self.now());
+            self.shard().time = now;
+            let waiting = &mut self.shard().object(&object).scheduled;
+            let call = waiting[&number].clone();
+            if call.every == 0 {
+                waiting.remove(&number);
+            }
+            let failure = self.handle(object, object, call.method, &call.arguments).err();
+            if let Some(again) = self.shard().object(&object).scheduled.get_mut(&number) {
+                again.failures = if failure.is_some() { again.failures + 1 } else { 0 };
+                let pause = again.every.saturating_mul(2u64.saturating_pow(again.failures.saturating_sub(1)));
+                again.time = now.saturating_add(pause.min(BACK_OFF_MS_MAX).max(again.every));
+            }
+            failures.extend(failure);
+        }
+        self.shard().time = end;
+        failures
+    }
+
+    /// Its time, its number and its object.
+    fn first_scheduled(&self) -> Option<(u64, u64, Address)> {
+        let living = self.shard.objects.iter().filter(|(_, object)| !object.counters.is_destroyed);
+        living.flat_map(|(at, object)| object.scheduled.iter().map(|(number, call)| (call.time, *number, *at))).min()
+    }
+}
+
+fn program<T: Object>() -> Program {
+    let handle = |method, arguments: &[u8]| dispatch::handle(T::HANDLERS, method, arguments);
+    Program { hash: machine::digest(core::any::type_name::<T>()), methods: T::METHODS, handle }
+}
+
+#[track_caller]
+fn or_panic<A>(result: Result<A>) -> A {
+    match result {
+        Ok(answer) => answer,
+        Err(Refusal { kind, text }) => panic!("{kind}: {text}"),
+    }
+}
+
+/// Whether a call succeeded, by what it returned.
+pub trait Outcome {
+    /// `None` if it did.
+    fn refusal(&self) -> Option<&Refusal> {
+        None
+    }
+}
+
+impl<T: Data> Outcome for T {}
+
+impl<T> Outcome for Result<T> {
+    fn refusal(&self) -> Option<&Refusal> {
+        self.as_ref().err()
+    }
+}
