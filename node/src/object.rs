@@ -73,7 +73,7 @@ fn run(command: ObjectCommand) -> Result<Report, Failure> {
         command(&session, &key(&session, signer)?)
     };
     match action {
-        Action::New(flags) => new::create(&flags.folder),
+        Action::New(flags) => new::create(&flags.folder, flags.template),
         Action::Dev(flags) => dev::run(&flags, choice.remote(rpc.clone())?, &choice),
         Action::Build(flags) => compile(&flags),
         Action::Publish(flags) => signed(&flags.signer, &|session, key| publish::run(session, key, &flags)),

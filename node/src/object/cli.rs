@@ -78,6 +78,24 @@ pub struct New {
     /// Folder to create. Its name is that of the program
     #[arg(value_name = "FOLDER")]
     pub folder: PathBuf,
+    /// The application to start from
+    #[arg(long, value_name = "NAME", default_value = "counter")]
+    pub template: Template,
+}
+
+/// The folders of `sdk/examples` that `object new` can copy.
+#[derive(Clone, Copy, Debug, clap::ValueEnum)]
+pub enum Template {
+    /// The smallest program
+    Counter,
+    /// A chat with channels, presence and a React page
+    Chat,
+    /// A multiplayer game with 20 ticks a second
+    Arena,
+    /// A work queue with Python workers
+    Queue,
+    /// A card game with a lobby and hidden hands
+    Cards,
 }
 
 /// Flags of `object dev`.

@@ -10,6 +10,7 @@ use super::template::{library_files, write};
 use serde_json::{Value, json};
 use smt_base::output::{Failure, Report, one_line, say};
 use smt_codegen::{Language, Library};
+use smt_ledger::objects::Description;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -17,19 +18,27 @@ use std::path::{Path, PathBuf};
 const PACKAGE: &str = "smt-client";
 
 pub(super) fn run(flags: &Client, session: impl Fn() -> Result<Session, Failure>) -> Result<Report, Failure> {
-    let (folder, out, language) = (Path::new(&flags.source), flags.out.as_path(), flags.language);
-    let (description, place) = if folder.is_dir() {
-        // Relative, so that the file is the same in every checkout.
-        let way = relative(&resolved(out), &resolved(folder));
-        (described(folder)?.1, format!("in the folder ./{}", way.display()))
-    } else {
-        // The client will sign on the word of this description.
-        let session = session()?;
-        let (object, _) = session.verified(&flags.source, PATIENCE)?;
-        (object.description, format!("at {}", session.show(&object.address)))
-    };
+    let folder = Path::new(&flags.source);
+    if folder.is_dir() {
+        return write_for_folder(flags, &described(folder)?.1);
+    }
+    // The client will sign on the word of this description.
+    let session = session()?;
+    let (object, _) = session.verified(&flags.source, PATIENCE)?;
+    write_client(flags, &object.description, &format!("at {}", session.show(&object.address)))
+}
+
+/// Writes the client of a program whose folder has been compiled.
+pub(super) fn write_for_folder(flags: &Client, description: &Description) -> Result<Report, Failure> {
+    // Relative, so that the file is the same in every checkout.
+    let way = relative(&resolved(&flags.out), &resolved(flags.source.as_ref()));
+    write_client(flags, description, &format!("in the folder ./{}", way.display()))
+}
+
+fn write_client(flags: &Client, description: &Description, place: &str) -> Result<Report, Failure> {
+    let (out, language) = (flags.out.as_path(), flags.language);
     let library = flags.library.unwrap_or(if has_package(out, language) { Library::Package } else { Library::Copy });
-    let smt_codegen::Client { name, file, code } = smt_codegen::generate(language, &description, library);
+    let smt_codegen::Client { name, file, code } = smt_codegen::generate(language, description, library);
     let (path, source) = (out.join(&file), format!("{} {place}", description.name).escape_default().to_string());
     let label = if matches!(language, Language::Python) { "# Source: " } else { "// Source: " };
     if path.exists() {

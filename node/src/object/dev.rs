@@ -2,6 +2,7 @@
 //! its state stays.
 
 mod network;
+mod page;
 mod server;
 mod watch;
 
@@ -39,7 +40,9 @@ struct Remembered {
 pub(super) fn run(flags: &Dev, remote: Remote, choice: &Choice) -> Result<Report, Failure> {
     let folder = flags.folder.as_path();
     let mut sources = Sources::new(folder);
-    let (module, _) = sources.build()?;
+    let (module, description) = sources.build()?;
+    page::write_clients(folder, &description)?;
+    let _bundler = page::Bundler::start(folder)?;
     let (session, _network) = connect(remote, choice, flags.public_limits)?;
     let signer = &Signing::of(choice.dir()?, &session, &flags.signer)?;
     take_money(&session, signer)?;
@@ -73,7 +76,7 @@ pub(super) fn run(flags: &Dev, remote: Remote, choice: &Choice) -> Result<Report
         if !sources.have_changed() {
             continue;
         }
-        let upgraded = sources.build().and_then(|(module, _)| {
+        let upgraded = sources.build().and_then(|(module, description)| {
             let next = program_hash(&module);
             if next != program {
                 preview::confirm_upgrade(&session, &object, &module, flags.yes)?;
@@ -85,6 +88,7 @@ pub(super) fn run(flags: &Dev, remote: Remote, choice: &Choice) -> Result<Report
                 drop(call(&session, signer, RegistryMethod::RemoveProgram, &(bytes(&unused.0),)));
                 upgraded?;
             }
+            page::write_clients(folder, &description).unwrap_or_else(|failure| say(&failure.message));
             Ok(next)
         });
         match upgraded {

@@ -3,17 +3,18 @@
 //! A program on its own gets a copy of the SDK. Within a Cargo workspace it becomes a member, and all members share one SDK, because cargo refuses
 //! two packages of one name.
 
+use super::cli::Template;
 use super::files::relative;
 use super::session::usage;
-use super::template::{SDK, write};
+use super::template::{sources, write};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use smt_base::output::{Exit, Failure, Report};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// The first program.
-const PROGRAM: &str = include_str!("../../../sdk/examples/counter/src/lib.rs");
+/// What builds and `object dev` leave in the folder.
+const IGNORED: &str = "target\nnode_modules\ndist\ngenerated\n__pycache__\n.venv\n";
 
 /// The SDK's package, and its folder in a workspace.
 const PACKAGE: &str = "smt-object";
@@ -32,7 +33,7 @@ struct Workspace {
 }
 
 /// Creates the folder of a new program.
-pub(super) fn create(folder: &Path) -> Result<Report, Failure> {
+pub(super) fn create(folder: &Path, template: Template) -> Result<Report, Failure> {
     let name = folder.file_name().and_then(|name| name.to_str()).unwrap_or_default();
     let is_good = name.starts_with(|first: char| first.is_ascii_alphabetic())
         && name.chars().all(|letter| letter.is_ascii_alphanumeric() || ['-', '_'].contains(&letter));
@@ -61,15 +62,27 @@ pub(super) fn create(folder: &Path) -> Result<Report, Failure> {
         copy_sdk(&real.join("sdk"))?;
         (r#"{ path = "sdk" }"#.to_owned(), "\n[workspace]\n")
     };
-    let package = format!("[package]\nname = \"{name}\"\nversion = \"0.1.0\"\nedition = \"2024\"\n");
-    write(folder, "Cargo.toml", &format!("{package}\n[dependencies]\n{PACKAGE} = {sdk}\n{end}"))?;
-    write(folder, "src/lib.rs", PROGRAM)?;
-    write(folder, ".gitignore", "target\n")?;
+    for (path, text) in sources(&format!("examples/{template:?}").to_lowercase()) {
+        let text = if path == "Cargo.toml" { manifest(text, name, &sdk) + end } else { text.to_owned() };
+        write(folder, path, &text)?;
+    }
+    write(folder, ".gitignore", IGNORED)?;
     Ok(Report::new(human, json!({ "folder": folder })))
 }
 
+/// An example's manifest, for a package of the user's.
+fn manifest(example: &str, name: &str, sdk: &str) -> String {
+    let line = |line: &str| match line.split(" = ").next() {
+        Some("name") => format!("name = {}\n", quoted(name)),
+        Some(PACKAGE) => format!("{PACKAGE} = {sdk}\n"),
+        Some("license" | "publish") => String::new(),
+        _ => format!("{line}\n"),
+    };
+    example.lines().map(line).collect()
+}
+
 fn copy_sdk(to: &Path) -> Result<(), Failure> {
-    SDK.iter().try_for_each(|(path, text)| write(to, path, text))
+    sources("object").try_for_each(|(path, text)| write(to, path, text))
 }
 
 /// The workspace that a new package in this folder belongs in, and its root.
@@ -138,7 +151,7 @@ mod tests {
     fn members(manifest: &str, programs: &[&str]) -> Vec<String> {
         let root = tempfile::tempdir().unwrap();
         write(root.path(), "Cargo.toml", manifest).unwrap();
-        programs.iter().for_each(|program| _ = create(&root.path().join(program)).unwrap());
+        programs.iter().for_each(|program| _ = create(&root.path().join(program), Template::Counter).unwrap());
         let output = Command::new("cargo")
             .current_dir(&root)
             .args(["metadata", "--no-deps", "--format-version=1"])
@@ -164,7 +177,7 @@ mod tests {
     #[test]
     fn a_program_within_a_program_uses_its_sdk() {
         let root = tempfile::tempdir().unwrap();
-        ["a", "a/b"].iter().for_each(|program| _ = create(&root.path().join(program)).unwrap());
+        ["a", "a/b"].iter().for_each(|program| _ = create(&root.path().join(program), Template::Counter).unwrap());
         assert!(
             std::fs::read_to_string(root.path().join("a/b/Cargo.toml")).unwrap().contains(r#"{ path = "../sdk" }"#)
         );

@@ -10,11 +10,8 @@ macro_rules! files {
     ($from:literal, $to:literal: $($name:literal)*) => { [$((concat!($to, $name), include_str!(concat!($from, $name)))),*] };
 }
 
-/// The SDK for programs.
-pub(super) const SDK: [(&str, &str); 14] = files!("../../../sdk/object/", "":
-    "Cargo.toml" "macros/Cargo.toml" "macros/src/lib.rs" "src/allocator.rs" "src/call.rs" "src/cbor.rs" "src/context.rs" "src/data.rs"
-    "src/description.rs" "src/host.rs" "src/lib.rs" "src/reach.rs" "src/state.rs" "src/test.rs"
-);
+/// The SDK for programs and the templates, by their path in `sdk`. `build.rs` lists them.
+const SOURCES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/sdk.rs"));
 
 /// The libraries that clients stand on.
 const PYTHON: [(&str, &str); 30] = files!("../../../sdk/python/smt_client/", "smt_client/":
@@ -44,4 +41,9 @@ pub(super) fn library_files(language: Language) -> Vec<(String, String)> {
         Language::Rust => return smt_codegen::rust_library(),
     };
     files.iter().map(|(path, text)| ((*path).to_owned(), (*text).to_owned())).collect()
+}
+
+/// The paths and texts of the files in a folder of `sdk`.
+pub(super) fn sources(folder: &str) -> impl Iterator<Item = (&'static str, &'static str)> {
+    SOURCES.iter().filter_map(move |(path, text)| Some((path.strip_prefix(folder)?.strip_prefix('/')?, *text)))
 }

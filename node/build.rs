@@ -1,0 +1,47 @@
+//! Lists the files that `smt-node object new` copies: the SDK for programs, and the examples that serve as templates.
+
+use std::fmt::Write as _;
+use std::path::{Path, PathBuf};
+use std::{env, fs, io};
+
+/// Folders in `sdk`.
+const FOLDERS: [&str; 6] =
+    ["object", "examples/counter", "examples/chat", "examples/arena", "examples/queue", "examples/cards"];
+
+const EXTENSIONS: [&str; 12] = ["rs", "toml", "md", "json", "html", "css", "js", "mjs", "ts", "tsx", "py", "txt"];
+
+/// What tools generate.
+const GENERATED: [&str; 6] = ["target", "node_modules", "dist", "generated", "venv", "package-lock.json"];
+
+fn main() -> Result<(), Box<dyn std::error::Error>> {
+    let (sdk, mut list) = (Path::new("../sdk"), String::new());
+    for folder in FOLDERS.map(|folder| sdk.join(folder)) {
+        // Integration tests name their package, and a template gets another name.
+        for file in files(&folder)?.into_iter().filter(|file| !file.starts_with(folder.join("tests"))) {
+            // Not the whole folder, or running an example would make cargo compile the node again.
+            println!("cargo::rerun-if-changed={}", file.display());
+            let name = file.strip_prefix(sdk)?.to_string_lossy();
+            writeln!(list, r#"("{name}", include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/../sdk/{name}"))),"#)?;
+        }
+    }
+    Ok(fs::write(Path::new(&env::var("OUT_DIR")?).join("sdk.rs"), format!("&[\n{list}]\n"))?)
+}
+
+/// The source files in and below a folder, in order.
+fn files(folder: &Path) -> io::Result<Vec<PathBuf>> {
+    let mut found = Vec::new();
+    for entry in fs::read_dir(folder).into_iter().flatten() {
+        let path = entry?.path();
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        if name.starts_with('.') || name.starts_with("bench") || GENERATED.contains(&&*name) {
+            continue;
+        }
+        if path.is_dir() {
+            found.extend(files(&path)?);
+        } else if path.extension().is_some_and(|extension| EXTENSIONS.iter().any(|known| extension == *known)) {
+            found.push(path);
+        }
+    }
+    found.sort();
+    Ok(found)
+}
