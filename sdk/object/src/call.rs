@@ -53,7 +53,9 @@ impl<T: Data> Answer for T {
     fn into_bytes(self) -> Result<Vec<u8>> {
         Ok(self.to_bytes())
     }
-    fn value(&self) -> Option<&impl Data> { Some(self) }
+    fn value(&self) -> Option<&impl Data> {
+        Some(self)
+    }
 }
 
 impl<T: Data> Answer for Result<T> {
@@ -61,7 +63,9 @@ impl<T: Data> Answer for Result<T> {
     fn into_bytes(self) -> Result<Vec<u8>> {
         self.map(|value| value.to_bytes())
     }
-    fn value(&self) -> Option<&impl Data> { self.as_ref().ok() }
+    fn value(&self) -> Option<&impl Data> {
+        self.as_ref().ok()
+    }
 }
 
 /// What `#[init]`, `#[joined]` and `#[left]` methods can return.

@@ -30,7 +30,10 @@ pub struct Entry {
 }
 
 /// A struct with `#[shared_object]`, and the methods of all its `impl` blocks.
-#[diagnostic::on_unimplemented(message = "`{Self}` is not a shared object", note = "put `#[shared_object]` on the struct")]
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` is not a shared object",
+    note = "put `#[shared_object]` on the struct"
+)]
 pub trait Object: State + 'static {
     /// The methods in the program's description.
     const METHODS: &'static [Method];
@@ -193,8 +196,8 @@ macro_rules! export {
         }
 
         const _: () = {
-            use $crate::dispatch::describe;
             use $crate::description::{Text, exact};
+            use $crate::dispatch::describe;
 
             const TEXT: Text = describe::<$object>();
 

@@ -62,13 +62,15 @@ pub mod test;
 
 pub use call::{Refusal, Result};
 pub use context::{caller, emit, fuel_left, now, object, ordinal, owner, program, seed};
+pub use data::{Address, Bytes, Data, Malformed};
 pub use dispatch::Object;
 pub use presence::Presence;
 pub use random::{random, shuffle};
+pub use reach::{
+    Payment, balance, call, cancel, create, destroy, fee, pay, schedule, schedule_every, send, undelivered,
+};
 #[doc(hidden)]
 pub use smt_object_macros::SharedObject;
-pub use data::{Address, Bytes, Data, Malformed};
-pub use reach::{Payment, balance, call, cancel, create, destroy, fee, pay, schedule, schedule_every, send, undelivered};
 pub use smt_object_macros::{Data, getter, init, joined, left, mutator, receiver, shared_object};
 pub use state::{Event, List, Map, Value, old};
 

@@ -8,7 +8,8 @@
 //! | none | how many users are present |
 //! | `v`, user | the value that the user shows. A renewal changes neither this nor the count, so it wakes no watcher |
 //! | `s`, user | the user's `Sessions` |
-//! | `d`, time, user | the sweep is due for this user. While the user is present: `RESERVE` |
+//! | `d`, time, user | nothing: the sweep is due for this user then |
+//! | `r`, user | zeros, which reserve the storage that leaving needs |
 
 mod methods;
 mod sessions;

@@ -71,12 +71,20 @@ impl<T: Data + Default> Stored for T {
     }
     fn store(&self, name: &'static str, loaded: &mut Loaded) {
         let bytes = self.to_bytes();
-        // A comparison costs fuel for each byte. For a long value, it is cheaper to let the host find that nothing has changed.
-        if bytes.len() > 128 || loaded.fields[loaded.stored].as_ref() != Some(&bytes) {
+        if !loaded.fields[loaded.stored].as_ref().is_some_and(|old| are_equal(old, &bytes)) {
             write_bytes(&key(name, &[]), &bytes);
         }
         loaded.stored += 1;
     }
+}
+
+/// In a module, `==` compares byte by byte, which costs more fuel than writing the bytes.
+fn are_equal(one: &[u8], other: &[u8]) -> bool {
+    let ((words, rest), (other_words, other_rest)) = (one.as_chunks(), other.as_chunks());
+    let mut pairs = words.iter().zip(other_words);
+    one.len() == other.len()
+        && pairs.all(|(a, b)| u128::from_le_bytes(*a) == u128::from_le_bytes(*b))
+        && rest == other_rest
 }
 
 /// A field of the previous version, for `upgrade`: `old::<Map<Address, u32>>("scores")`.

@@ -3,8 +3,8 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use smt_object::dispatch::describe;
 use smt_object::description::{Text, exact};
+use smt_object::dispatch::describe;
 use smt_object::test::{Local, user};
 use smt_object::*;
 

@@ -200,11 +200,15 @@ fn address(caller: &Caller<'_, Run>, at: u32) -> Result<Address, Error> {
     get(caller, at, 32, 32).map(|bytes| Address(bytes.try_into().unwrap_or_default()))
 }
 
-/// Writes as many of the bytes as there is room for. Answers how many there are, −1 for none.
+/// Writes as many of the bytes as there is room for. Answers how many there are, −1 for none. If they do not fit, `arguments` fetches
+/// them, so that a long value is not looked up twice.
 fn put(caller: &mut Caller<'_, Run>, at: u32, room: u32, bytes: Option<&[u8]>) -> Result<i32, Error> {
     let Some(bytes) = bytes else { return Ok(-1) };
     let fitting = bytes.get(..room as usize).unwrap_or(bytes);
     with(caller, |call| call.pay(0, fitting.len()))?;
     memory(caller)?.write(caller, at as usize, fitting).map_err(|_| Error::from(TrapCode::MemoryOutOfBounds))?;
+    if fitting.len() < bytes.len() {
+        bytes.clone_into(&mut caller.data_mut().arguments);
+    }
     Ok(i32::try_from(bytes.len()).unwrap_or(i32::MAX))
 }

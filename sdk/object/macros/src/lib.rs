@@ -1,19 +1,18 @@
 //! The macros of `smt-object`, which documents them.
 
 mod data;
-
 mod marks;
 mod methods;
 mod object;
 mod slots;
 
 use proc_macro::TokenStream;
-use proc_macro2::{Span, TokenStream as Tokens, TokenTree};
+use proc_macro2::{Span, TokenStream as Tokens};
 use quote::{quote, quote_spanned};
 use syn::ext::IdentExt;
-use syn::{Attribute, DeriveInput, Error, Expr, ExprLit, Fields, FnArg, Ident, ImplItem, ImplItemFn};
 use syn::{
-    ItemImpl, ItemStruct, Lit, LitInt, LitStr, Meta, MetaNameValue, Pat, Result, ReturnType, Type, parse_macro_input,
+    Attribute, DeriveInput, Error, Expr, ExprLit, Fields, Ident, Lit, Meta, MetaNameValue, Result, Type,
+    parse_macro_input,
 };
 
 /// Makes a struct the state of a program, and the marked methods of an `impl` callable. The object can have several such blocks, in any
@@ -89,7 +88,6 @@ fn refused(item: TokenStream, text: &str) -> TokenStream {
 pub fn data(item: TokenStream) -> TokenStream {
     data::derive(&parse_macro_input!(item as DeriveInput)).unwrap_or_else(Error::into_compile_error).into()
 }
-
 
 /// Names and types of a struct's fields.
 fn named(of: &Fields) -> Result<(Vec<Ident>, Vec<Type>)> {

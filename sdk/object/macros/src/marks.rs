@@ -1,9 +1,10 @@
 //! The attributes that mark methods, and the `#[cfg]` conditions under which they count.
 
 use proc_macro2::TokenStream as Tokens;
-use quote::quote;
+use quote::{ToTokens, quote};
+use syn::parse::ParseStream;
 use syn::punctuated::Punctuated;
-use syn::{Attribute, Error, ImplItemFn, LitInt, Meta, Result, Token};
+use syn::{Attribute, Error, ImplItemFn, LitBool, LitInt, Meta, Result, Token};
 
 const WITH_ID: [&str; 3] = ["getter", "mutator", "receiver"];
 const WITHOUT_ID: [&str; 3] = ["init", "joined", "left"];
@@ -74,10 +75,19 @@ fn kind(meta: &Meta) -> Option<&'static str> {
 /// The attributes within a `cfg_attr`, or else the attribute itself, each with the predicate under which it applies.
 fn unfold(meta: &Meta, outer: Tokens) -> Vec<(Meta, Tokens)> {
     let list = meta.require_list().ok().filter(|list| list.path.is_ident("cfg_attr"));
-    let parts = list.and_then(|list| list.parse_args_with(Punctuated::<Meta, Token![,]>::parse_terminated).ok());
-    let mut parts = parts.into_iter().flatten();
-    match parts.next() {
-        Some(predicate) => parts.flat_map(|inner| unfold(&inner, quote!(all(#outer, #predicate)))).collect(),
+    let parse = |input: ParseStream| {
+        let predicate = if input.peek(LitBool) {
+            input.parse::<LitBool>()?.into_token_stream()
+        } else {
+            input.parse::<Meta>()?.into_token_stream()
+        };
+        input.parse::<Token![,]>()?;
+        Ok((predicate, Punctuated::<Meta, Token![,]>::parse_terminated(input)?))
+    };
+    match list.and_then(|list| list.parse_args_with(parse).ok()) {
+        Some((predicate, parts)) => {
+            parts.iter().flat_map(|part| unfold(part, quote!(all(#outer, #predicate)))).collect()
+        }
         None => vec![(meta.clone(), outer)],
     }
 }

@@ -87,7 +87,8 @@ fn entry(id: Option<u32>, kind: &str, method: &ImplItemFn) -> Result<Tokens> {
         return Err(Error::new_spanned(signature, text));
     }
     let (name, text) = (&signature.ident, documentation(&method.attrs));
-    let (described, named, read) = (name.unraw().to_string(), descriptions(&arguments, &types), read(&arguments, &types));
+    let (described, named, read) =
+        (name.unraw().to_string(), descriptions(&arguments, &types), read(&arguments, &types));
     let access = if kind == "getter" { quote!(view) } else { quote!(change) };
     let (id, encode) = match id {
         Some(id) => (quote!(#id), quote!(<#returns as ::smt_object::call::Answer>::into_bytes)),
@@ -181,4 +182,3 @@ fn undeclared(object: &Type, code: Tokens) -> Tokens {
     }
     checks
 }
-

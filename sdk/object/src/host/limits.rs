@@ -35,6 +35,8 @@ pub const SEND_FUEL: u64 = 25_000;
 pub const CHANGE_FUEL: u64 = 400;
 /// Fuel of moving a byte.
 pub const BYTE_FUEL: u64 = 2;
+/// Fuel of a byte that replicas store.
+pub const STORED_BYTE_FUEL: u64 = 10;
 
 /// Estimates of what a native test cannot count: starting the module, creating an object, and the SDK's work for an entry's key. The
 /// same test compares the sums with the fuel of a real module.

@@ -73,7 +73,11 @@ pub(crate) fn run<A>(shard: &mut Arc<Shard>, is_query: bool, act: impl FnOnce() 
 }
 
 /// Runs code as one call of an object.
-pub(crate) fn enter<A>(object: Address, caller: Option<Address>, act: impl FnOnce() -> Result<A>) -> Result<A, Failure> {
+pub(crate) fn enter<A>(
+    object: Address,
+    caller: Option<Address>,
+    act: impl FnOnce() -> Result<A>,
+) -> Result<A, Failure> {
     let (undo_count, event_bytes) = with(|machine| {
         machine.calls += 1;
         let Shard { seed, ordinal, .. } = *machine.shard;
@@ -177,7 +181,9 @@ pub(crate) fn digest(of: impl Hash) -> [u8; 32] {
 }
 
 pub(super) fn with<T>(act: impl FnOnce(&mut Machine) -> T) -> T {
-    MACHINE.with_borrow_mut(|machine| act(machine.as_mut().expect("this works only within a call: use `Local::by` or `Local::get`")))
+    MACHINE.with_borrow_mut(|machine| {
+        act(machine.as_mut().expect("this works only within a call: use `Local::by` or `Local::get`"))
+    })
 }
 
 impl Machine {

@@ -14,19 +14,19 @@ mod smt {
     #[link(wasm_import_module = "smt")]
     unsafe extern "C" {
         pub(super) fn caller(to: *mut [u8; 32]);
-pub(super) fn owner(to: *mut [u8; 32]);
-pub(super) fn object(to: *mut [u8; 32]);
-pub(super) fn seed(to: *mut [u8; 32]);
-pub(super) fn program(to: *mut [u8; 32]);
-pub(super) fn registry(to: *mut [u8; 32]);
-pub(super) fn time() -> u64;
-pub(super) fn ordinal() -> u64;
+        pub(super) fn owner(to: *mut [u8; 32]);
+        pub(super) fn object(to: *mut [u8; 32]);
+        pub(super) fn seed(to: *mut [u8; 32]);
+        pub(super) fn program(to: *mut [u8; 32]);
+        pub(super) fn registry(to: *mut [u8; 32]);
+        pub(super) fn time() -> u64;
+        pub(super) fn ordinal() -> u64;
         pub(super) fn arguments(to: *mut u8);
         pub(super) fn answer(at: *const u8, len: usize);
         pub(super) fn read(key: *const u8, key_len: usize, to: *mut u8, room: usize) -> i32;
         pub(super) fn next(key: *const u8, key_len: usize, prefix_len: usize, to: *mut u8, room: usize) -> i32;
         pub(super) fn previous(key: *const u8, key_len: usize, prefix_len: usize, to: *mut u8, room: usize) -> i32;
-pub(super) fn write(key: *const u8, key_len: usize, at: *const u8, len: usize);
+        pub(super) fn write(key: *const u8, key_len: usize, at: *const u8, len: usize);
         pub(super) fn remove(key: *const u8, key_len: usize);
         pub(super) fn emit(name: *const u8, name_len: usize, at: *const u8, len: usize);
         pub(super) fn log(at: *const u8, len: usize);
@@ -40,7 +40,7 @@ pub(super) fn write(key: *const u8, key_len: usize, at: *const u8, len: usize);
         pub(super) fn invoke(object: &Address, method: u32, at: *const u8, len: usize) -> usize;
         pub(super) fn schedule(time: u64, every: u64, method: u32, at: *const u8, len: usize) -> u64;
         pub(super) fn cancel(number: u64);
-pub(super) fn destroy();
+        pub(super) fn destroy();
     }
 }
 
@@ -58,9 +58,13 @@ macro_rules! of_32_bytes {
 
 of_32_bytes!(caller owner object seed program registry);
 
-pub fn time() -> u64 { unsafe { smt::time() } }
+pub fn time() -> u64 {
+    unsafe { smt::time() }
+}
 
-pub fn ordinal() -> u64 { unsafe { smt::ordinal() } }
+pub fn ordinal() -> u64 {
+    unsafe { smt::ordinal() }
+}
 
 pub(crate) fn arguments(len: usize) -> Vec<u8> {
     let mut bytes = vec![0; len];
@@ -77,11 +81,11 @@ pub fn read(key: &[u8]) -> Option<Vec<u8>> {
 }
 
 pub fn next(prefix: &[u8], after: &[u8]) -> Option<(Vec<u8>, Vec<u8>)> {
-split(receive(|to, room| unsafe { smt::next(after.as_ptr(), after.len(), prefix.len(), to, room) })?)
+    split(receive(|to, room| unsafe { smt::next(after.as_ptr(), after.len(), prefix.len(), to, room) })?)
 }
 
 pub fn previous(prefix: &[u8], before: &[u8]) -> Option<(Vec<u8>, Vec<u8>)> {
-split(receive(|to, room| unsafe { smt::previous(before.as_ptr(), before.len(), prefix.len(), to, room) })?)
+    split(receive(|to, room| unsafe { smt::previous(before.as_ptr(), before.len(), prefix.len(), to, room) })?)
 }
 
 pub fn write(key: &[u8], value: &[u8]) {
@@ -140,7 +144,9 @@ pub fn cancel(number: u64) {
     unsafe { smt::cancel(number) }
 }
 
-pub fn destroy() { unsafe { smt::destroy() } }
+pub fn destroy() {
+    unsafe { smt::destroy() }
+}
 
 pub(crate) fn scratch<T>(act: impl FnOnce(&mut Scratch) -> T) -> T {
     // Each call begins with fresh memory.

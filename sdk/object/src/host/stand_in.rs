@@ -20,6 +20,10 @@ fn paying<T>(price: u64, bytes: usize, act: impl FnOnce(&mut Machine) -> T) -> T
     })
 }
 
+fn storing<T>(price: u64, bytes: usize, act: impl FnOnce(&mut Machine) -> T) -> T {
+    paying(price + STORED_BYTE_FUEL * bytes as u64, 0, act)
+}
+
 /// Who calls. Ends a query without a login.
 pub fn caller() -> [u8; 32] {
     let caller = paying(HOST_FUEL, 32, |machine| machine.frame().caller);
@@ -102,7 +106,7 @@ pub fn remove(key: &[u8]) {
 
 fn set(key: &[u8], value: Option<&[u8]>) {
     let bytes = value.unwrap_or_default();
-    paying(WRITE_FUEL + KEY_FUEL + encoding(bytes), key.len() + bytes.len(), |machine| {
+    storing(WRITE_FUEL + KEY_FUEL + encoding(bytes), key.len() + bytes.len(), |machine| {
         machine.changed.insert(key.to_vec());
         machine.set(|object| &mut object.state, key.to_vec(), value.map(<[u8]>::to_vec));
     });
@@ -111,7 +115,7 @@ fn set(key: &[u8], value: Option<&[u8]>) {
 /// Sends an event to those who watch the object. Those of a query go nowhere.
 pub fn emit(name: &str, event: &[u8]) {
     bound("the name of an event", name.len(), 256);
-    paying(WRITE_FUEL + encoding(event), name.len() + event.len(), |machine| {
+    storing(WRITE_FUEL + encoding(event), name.len() + event.len(), |machine| {
         machine.event_bytes += name.len() + event.len();
         bound("the events of a call", machine.event_bytes, EVENT_BYTES_MAX);
         if !machine.is_query {
@@ -145,7 +149,7 @@ pub fn fee() -> u64 {
 
 /// Pays. Ends the call if that is not possible.
 pub fn pay(payee: &Address, amount: u64, memo: &str) {
-    paying(SEND_FUEL, memo.len(), |machine| {
+    storing(SEND_FUEL, memo.len(), |machine| {
         let (balance, fee) = (machine.counters().balance, machine.shard.fee);
         if amount == 0 {
             return;
@@ -164,7 +168,7 @@ pub fn pay(payee: &Address, amount: u64, memo: &str) {
 /// Sends a message.
 pub fn send(object: &Address, method: u32, bytes: &[u8]) {
     bound("a message", bytes.len(), 1024);
-    paying(SEND_FUEL + encoding(bytes), bytes.len(), |machine| {
+    storing(SEND_FUEL + encoding(bytes), bytes.len(), |machine| {
         count_message(machine).unwrap_or_else(|busy| end(&busy.kind, busy.text));
         machine.push(|object| &mut object.messages, (*object, method, bytes.to_vec()));
     });
@@ -230,7 +234,9 @@ fn seen_by_caller(failure: Failure) -> Refusal {
     let refusal = Refusal::from(failure);
     match refusal.kind.as_str() {
         "out_of_fuel" | "too_deep" => end(&refusal.kind, refusal.text),
-        "panicked" | "invalid_arguments" => Refusal::new("call_failed", format!("in the other object: {}", refusal.text)),
+        "panicked" | "invalid_arguments" => {
+            Refusal::new("call_failed", format!("in the other object: {}", refusal.text))
+        }
         _ => refusal,
     }
 }
@@ -238,7 +244,7 @@ fn seen_by_caller(failure: Failure) -> Refusal {
 /// Schedules a call, and returns its number. `every`: 0 for once.
 pub fn schedule(time: u64, every: u64, method: u32, bytes: &[u8]) -> u64 {
     bound("the arguments", bytes.len(), ARGUMENT_BYTES_MAX);
-    paying(SEND_FUEL + encoding(bytes), bytes.len(), |machine| {
+    storing(SEND_FUEL + encoding(bytes), bytes.len(), |machine| {
         machine.counters().calls += 1;
         if !machine.object().program.offers(method) {
             end("bad_schedule", format!("the program has no mutator {method} to schedule"));
@@ -260,7 +266,7 @@ pub fn cancel(number: u64) {
 
 /// Removes the object once the call has succeeded.
 pub fn destroy() {
-    paying(SEND_FUEL, 0, |machine| {
+    storing(SEND_FUEL, 0, |machine| {
         if machine.frame().is_init {
             end("not_allowed", "`init` cannot destroy its object: return an error instead");
         }

@@ -30,7 +30,10 @@ const TIMER: &[u8] = b"#presence\0";
 pub(super) const fn all<O: Object, T: Data>() -> [Entry; 4] {
     const SESSION: Named = Named { name: "session", of: <u64 as Data>::TYPE };
     const fn entry(id: u32, name: &'static str, arguments: &'static [Named], handler: Handler) -> Entry {
-        Entry { method: Method { id, name, text: "", kind: "mutator", arguments, returns: <() as Data>::TYPE }, handler }
+        Entry {
+            method: Method { id, name, text: "", kind: "mutator", arguments, returns: <() as Data>::TYPE },
+            handler,
+        }
     }
     [
         entry(JOIN, "presence_join", const { &[SESSION, Named { name: "value", of: <T as Data>::TYPE }] }, |from| {

@@ -1,6 +1,6 @@
 //! A user's sessions, and the entries that follow from them.
 
-use crate::data::{Address, Data};
+use crate::data::Address;
 use crate::host;
 use crate::state::{key, read, write};
 
@@ -15,11 +15,12 @@ const OPEN_MAX: usize = 8;
 const ENDED_MAX: usize = 16;
 
 /// Storage that a present user holds for the scheduled call of `#[left]`. Otherwise nobody could leave an object whose quota is used up.
-const RESERVE: usize = 640;
+const RESERVE_BYTES: usize = 200;
 
 /// The first bytes of keys.
 pub(super) const VALUES: u8 = b'v';
 const SESSIONS: u8 = b's';
+const RESERVE: u8 = b'r';
 const DUE: u8 = b'd';
 
 #[derive(crate::Data)]
@@ -94,8 +95,12 @@ impl Roster {
     /// Stores a user's sessions, and updates the other entries to match.
     pub(super) fn store(self, user: &Address, mut sessions: Sessions, was_present: bool, now: u64) {
         let is_present = sessions.is_present();
-        if is_present != was_present {
-            write(&key(self.0, &[]), &if is_present { self.len() + 1 } else { self.len() - 1 });
+        if is_present && !was_present {
+            write(&key(self.0, &[]), &(self.len() + 1));
+            write(&self.key(RESERVE, user), &vec![0u8; RESERVE_BYTES]);
+        } else if was_present && !is_present {
+            write(&key(self.0, &[]), &(self.len() - 1));
+            host::remove(&self.key(RESERVE, user));
         }
         match sessions.open.last() {
             Some(shown) => host::write(&self.key(VALUES, user), &shown.value),
@@ -105,7 +110,7 @@ impl Roster {
         if let Some(old) = sessions.due.replace(due) {
             host::remove(&self.due_key(old, user));
         }
-        host::write(&self.due_key(due, user), &vec![0u8; if is_present { RESERVE } else { 0 }].to_bytes());
+        host::write(&self.due_key(due, user), &[]);
         write(&self.key(SESSIONS, user), &sessions);
     }
 

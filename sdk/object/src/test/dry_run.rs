@@ -18,7 +18,8 @@ impl<T: Object> Local<T> {
     #[track_caller]
     pub fn dry_run<A: Data>(&self, caller: Address, method: u32, arguments: impl Arguments) -> (Result<A>, u64) {
         // Cargo runs a test in the folder of its package.
-        let node = Command::new("smt-node").args(["object", "dry-run"]).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn();
+        let node =
+            Command::new("smt-node").args(["object", "dry-run"]).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn();
         let mut node = node.expect("a dry run needs `smt-node` in the PATH");
         let request = self.dry_run_request(caller, method, &arguments.array());
         let sent = node.stdin.take().expect("it is a pipe").write_all(&request);

@@ -32,7 +32,8 @@ impl<T: Object> Local<T> {
     /// An object that `owner` has just created with these arguments for `init`.
     pub fn create(owner: Address, arguments: impl Arguments) -> Result<Self> {
         let (address, program, arguments) = (Address([0xff; 32]), program::<T>(), arguments.array());
-        let mut local = Self::at(address, Shard { time: 1_767_225_600_000, programs: vec![program], ..Shard::default() });
+        let mut local =
+            Self::at(address, Shard { time: 1_767_225_600_000, programs: vec![program], ..Shard::default() });
         local.operate(|| machine::create(address, Instance::new(program, owner), owner, &arguments))?;
         Ok(local)
     }
@@ -63,7 +64,8 @@ impl<T: Object> Local<T> {
     /// Like [`Local::by`], but returns an error where that panics.
     pub fn try_by<A: Outcome>(&mut self, caller: Address, mutator: impl FnOnce(&mut T) -> A) -> Result<A> {
         let (address, mut answer) = (self.address, None);
-        let change = || dispatch::change(|object| answer.insert(mutator(object)).refusal().cloned().map_or(Ok(()), Err));
+        let change =
+            || dispatch::change(|object| answer.insert(mutator(object)).refusal().cloned().map_or(Ok(()), Err));
         match self.operate(|| machine::enter(address, Some(caller), change)) {
             Err(Failure::Ended(reason)) => Err(reason),
             _ => Ok(answer.expect("the mutator has returned")),
