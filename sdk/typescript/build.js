@@ -1,5 +1,5 @@
 // Builds the client in two forms:
-//   dist  one module with its dependencies, and its types. The node embeds both, so they are committed. With --check they are only verified.
+//   dist  one module with its dependencies, the hooks, and their types. The node embeds them, so they are committed. --check only verifies them.
 //   lib   the npm package's modules, with source maps and types. `npm pack` builds them with --package.
 import { execFileSync } from "node:child_process";
 import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -21,9 +21,11 @@ async function script() {
   return withNotices(await build({ entryPoints: ["src/index.ts"], absWorkingDir: import.meta.dirname, ...options }));
 }
 
+const compiled = (file) => readFileSync(`lib/${file}`, "utf8").replace(/^\/\/# sourceMappingURL.*\n?/m, "");
+
 /** The declarations of `lib` that `index.ts` needs, in one file. Only what it names is exported. */
 function types() {
-  const read = (name) => readFileSync(`lib/${name}.d.ts`, "utf8").replace(/^\/\/# sourceMappingURL.*\n?/m, "");
+  const read = (name) => compiled(`${name}.d.ts`);
   const needed = new Set(["index"]);
   for (const name of needed) for (const [, other] of read(name).matchAll(/ from "\.\/(.*)\.js";/g)) needed.add(other);
   needed.delete("index");
@@ -34,6 +36,7 @@ function types() {
 buildPackage();
 if (!process.argv.includes("--package")) {
   const made = { "dist/smt-client.js": await script(), "dist/smt-client.d.ts": types() };
+  for (const file of ["react.js", "react.d.ts"]) made[`dist/${file}`] = compiled(file);
   if (process.argv.includes("--check")) {
     const old = Object.keys(made).filter((path) => readFileSync(path, "utf8") !== made[path]);
     if (old.length > 0) {
@@ -45,5 +48,5 @@ if (!process.argv.includes("--package")) {
     for (const [path, text] of Object.entries(made)) writeFileSync(path, text);
   }
   // Users may have neither the types of the DOM nor those of Node.
-  tsc("--ignoreConfig", "--noEmit", "--strict", "--module", "nodenext", "--lib", "es2022", "--types", "", "lib/index.d.ts", "dist/smt-client.d.ts");
+  tsc("--ignoreConfig", "--noEmit", "--strict", "--module", "nodenext", "--lib", "es2022", "--types", "", "lib/react.d.ts", "dist/smt-client.d.ts");
 }

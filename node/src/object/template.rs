@@ -14,16 +14,19 @@ macro_rules! files {
 const SOURCES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/sdk.rs"));
 
 /// The libraries that clients stand on.
-const PYTHON: [(&str, &str); 30] = files!("../../../sdk/python/smt_client/", "smt_client/":
+const PYTHON: [(&str, &str); 33] = files!("../../../sdk/python/smt_client/", "smt_client/":
     "__init__.py" "background.py" "blocking.py" "calls.py" "channel.py" "codec.py" "committee.py" "connection.py" "endpoints.py"
     "error.py" "evidence.py" "form.py" "history.py" "journal.py" "key.py" "locks.py" "network.py" "object.py" "operation.py" "patch.py"
     "payment.py" "poseidon.py" "proofs.py" "py.typed" "registry.py" "reply.py" "requirements.txt" "sender.py" "stream.py" "wallet.py"
+    "login.py" "page.py" "presence.py"
 );
-const TYPESCRIPT: [(&str, &str); 3] = [
+const TYPESCRIPT: [(&str, &str); 5] = [
     // Without it, a CommonJS project would read the library as CommonJS.
     ("smt-client/package.json", "{ \"type\": \"module\", \"main\": \"index.js\", \"private\": true }\n"),
     ("smt-client/index.js", include_str!("../../../sdk/typescript/dist/smt-client.js")),
     ("smt-client/index.d.ts", include_str!("../../../sdk/typescript/dist/smt-client.d.ts")),
+    ("smt-client/react.js", include_str!("../../../sdk/typescript/dist/react.js")),
+    ("smt-client/react.d.ts", include_str!("../../../sdk/typescript/dist/react.d.ts")),
 ];
 
 /// Writes a file and the folders above it.

@@ -4,7 +4,7 @@
 """
 
 from . import form as t
-from .blocking import Answer, Connection, SharedObject, Stream, Wallet
+from .blocking import Answer, Connection, Presence, PresenceSession, SharedObject, Stream, Wallet
 from .calls import OpenCall
 from .connection import AsyncConnection
 from .error import SmtError
@@ -14,7 +14,9 @@ from .key import Address, Key, Signer
 from .network import Network
 from .object import AsyncAnswer, AsyncSharedObject
 from .operation import Emitted, Event, Operation, Sent
+from .page import PageRange, async_rows, rows
 from .payment import Payment
+from .presence import AsyncPresence, AsyncPresenceSession
 from .stream import AsyncStream, Failed
 from .wallet import AsyncWallet, OpenPayment, WaitFor
 
@@ -23,6 +25,8 @@ __all__ = [
     "Answer",
     "AsyncAnswer",
     "AsyncConnection",
+    "AsyncPresence",
+    "AsyncPresenceSession",
     "AsyncSharedObject",
     "AsyncStream",
     "AsyncWallet",
@@ -37,7 +41,10 @@ __all__ = [
     "OpenCall",
     "OpenPayment",
     "Operation",
+    "PageRange",
     "Payment",
+    "Presence",
+    "PresenceSession",
     "Sent",
     "SharedObject",
     "Signer",
@@ -45,5 +52,7 @@ __all__ = [
     "Stream",
     "WaitFor",
     "Wallet",
+    "async_rows",
+    "rows",
     "t",
 ]

@@ -1,6 +1,6 @@
 """The blocking classes. Each runs its asynchronous twin on a background thread, so both follow the same rules.
 
-Threads and forked processes may share all of them, except a stream. Each process gets a WebSocket of its own.
+Threads and forked processes may share all of them, except a stream or a session. Each process gets a WebSocket of its own.
 """
 
 import functools
@@ -19,6 +19,7 @@ from .key import Address, Signer
 from .object import AsyncAnswer, AsyncSharedObject
 from .operation import Event, Operation
 from .payment import Payment
+from .presence import AsyncPresence, AsyncPresenceSession
 from .stream import AsyncStream, Failed
 from .wallet import AsyncWallet
 
@@ -117,6 +118,7 @@ class Connection:
     verify_receipt = _blocking(AsyncConnection.verify_receipt)
     publish = _blocking(AsyncConnection.publish)
     create = _blocking(AsyncConnection.create)
+    create_with = _blocking(AsyncConnection.create_with)
     open_calls = _blocking(AsyncConnection.open_calls)
     finish_calls = _blocking(AsyncConnection.finish_calls)
 
@@ -183,6 +185,10 @@ class SharedObject:
     def __init__(self, connection: Connection, address: Address, key: Signer | None = None) -> None:
         self._twin = AsyncSharedObject(_twin_of(connection), address, key)
 
+    @property
+    def object_address(self) -> Address:
+        return self._twin.object_address
+
     def ask(self, method: int, form: Form[Any], values: Sequence[Any], returns: Form[_T]) -> Answer[_T]:
         """Prepares a call of a method that only reads."""
         return Answer(self._twin.ask(method, form, values, returns))
@@ -200,6 +206,41 @@ class SharedObject:
         return Stream(run(self._twin.events(name, form, start, failed).__aenter__()))
 
     proof_of = _blocking(AsyncSharedObject.proof_of)
+
+
+class PresenceSession(Generic[_T]):
+    """A user's presence. The background thread keeps it up, across lost connections, until you leave or close the connection."""
+
+    def __init__(self, twin: AsyncPresenceSession[_T]) -> None:
+        self._twin = twin
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.leave()
+
+    @property
+    def error(self) -> Exception | None:
+        """Why the last renewal has failed, if it has. The session keeps trying."""
+        return self._twin.error
+
+    def update(self, value: _T, *, timeout: float | None = None) -> None:
+        """Changes the value. After an error, the session goes on with the one before."""
+        run(self._twin.update(value, timeout=timeout))
+
+    leave = _blocking(AsyncPresenceSession.leave)
+
+
+class Presence(Generic[_T]):
+    """The presence field of an object."""
+
+    def __init__(self, of: SharedObject, form: Form[_T]) -> None:
+        self._twin = AsyncPresence(of._twin, form)
+
+    def join(self, value: _T, *, timeout: float | None = None) -> PresenceSession[_T]:
+        """Makes the client's key present with this value. It fails as a mutator does."""
+        return PresenceSession(run(self._twin.join(value, timeout=timeout)))
 
 
 def _twin_of(connection: Connection) -> AsyncConnection:

@@ -92,7 +92,9 @@ class Calls:
 
         return confirmed
 
-    async def operate(self, signer: Signer, address: Address, method: int, arguments: bytes, wait: Wait, fuel: int = FUEL_MAX) -> bytes:
+    async def operate(
+        self, signer: Signer, address: Address, method: int, arguments: bytes, wait: Wait, fuel: int = FUEL_MAX, *, is_journaled: bool = True
+    ) -> bytes:
         """Returns the answer's CBOR. The calls of one key to one object go one after the other."""
         endpoints, caller = self._endpoints, public_key_of(signer)
         name = (asyncio.get_running_loop(), address, caller)
@@ -107,12 +109,8 @@ class Calls:
                 lane = self._lanes.pop(name, None)
                 if lane is None or lane.is_stale():
                     lane = _Lane(secrets.randbits(64), await self._ahead_seconds(wait))
-                lane.signed_at = time.time()
-                expiry = int((lane.signed_at + lane.ahead + CALL_SECONDS) * 1e6)
-                head = _HEAD.pack(network.number, target, caller, lane.number, lane.next, expiry, fuel, method, len(arguments))
-                record = head + arguments
-                call = _open_call(network, record + await signature(signer, caller, _id(record)))
-                if store := self._journal and self._journal.store(network.hash):
+                call = _open_call(network, await _sign(signer, network, lane, target, method, arguments, fuel))
+                if store := self._journal.store(network.hash) if self._journal and is_journaled else None:
                     store.claim(bytes.fromhex(call.id), claims)
                     await store.add_call(call.signed)
             outcome = await self._submit(call, wait)
@@ -126,6 +124,11 @@ class Calls:
         if isinstance(outcome, SmtError):
             raise outcome
         return outcome
+
+    async def sign_alone(self, signer: Signer, address: Address, method: int, arguments: bytes, wait: Wait) -> bytes:
+        """Signs a call in a lane of its own, for somebody else to submit. The caller is `within` the `wait`."""
+        network, lane = await self._endpoints.network(wait), _Lane(secrets.randbits(64), await self._ahead_seconds(wait))
+        return await _sign(signer, network, lane, address_bytes(address, network.prefix), method, arguments, FUEL_MAX)
 
     async def open_calls(self, wait: Wait) -> list[OpenCall]:
         if self._journal is None:
@@ -193,6 +196,13 @@ class Calls:
         for name, lane in list(itertools.islice(self._lanes.items(), 2)):
             if lane.is_stale():
                 self._lanes.pop(name, None)
+
+
+async def _sign(signer: Signer, network: Network, lane: _Lane, target: bytes, method: int, arguments: bytes, fuel: int) -> bytes:
+    caller, lane.signed_at = public_key_of(signer), time.time()
+    expiry = int((lane.signed_at + lane.ahead + CALL_SECONDS) * 1e6)
+    record = _HEAD.pack(network.number, target, caller, lane.number, lane.next, expiry, fuel, method, len(arguments)) + arguments
+    return record + await signature(signer, caller, _id(record))
 
 
 async def _close(call: OpenCall, outcome: bytes | SmtError, store: Store) -> None:

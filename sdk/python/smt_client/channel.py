@@ -15,6 +15,7 @@ from urllib.parse import urlsplit
 
 from websockets.asyncio.client import ClientConnection, connect
 from websockets.exceptions import WebSocketException
+from websockets.uri import parse_uri
 
 from .error import SmtError, bad_reply, invalid
 from .patch import apply_patch, read_frame
@@ -83,7 +84,12 @@ class _Request:
 class Channel:
     """An open WebSocket. It belongs to the event loop that has opened it."""
 
-    def __init__(self, socket: ClientConnection, name: str) -> None:
+    def __init__(self, socket: ClientConnection, name: str, host: str) -> None:
+        #: From the URL, not from the endpoint.
+        self.host = host
+        #: In hex, by public key.
+        self.logins: dict[bytes, str] = {}
+        self.logging_in: dict[bytes, asyncio.Lock] = {}
         #: Why it has ended.
         self.failure: SmtError | None = None
         self._socket, self._name = socket, name
@@ -104,11 +110,11 @@ class Channel:
             socket = await _Direct(url, ssl=tls, proxy=None, compression=None, open_timeout=OPEN_SECONDS, max_size=MESSAGE_BYTES_MAX)
         except (OSError, EOFError, ValueError, WebSocketException) as error:
             raise SmtError("unreachable", f"cannot connect to {name}: {str(error)[:200] or type(error).__name__}", True) from None
-        return Channel(socket, name)
+        return Channel(socket, name, parse_uri(url).host)
 
-    async def call(self, method: str, params: dict[str, Any], subscription: Subscription | None = None) -> Any:
+    async def call(self, method: str, params: dict[str, Any], subscription: Subscription | None = None, login: str | None = None) -> Any:
         """Returns the result of a call. If it is `smt_subscribe`, the events go to `subscription`."""
-        reply = await self._send(method, params, subscription)
+        reply = await self._send(method, params, subscription, login)
         if isinstance(reply, SmtError):
             raise copy(reply)
         if reply.has("error"):
@@ -139,12 +145,15 @@ class Channel:
         for task in self.tasks:
             task.cancel()
 
-    def _send(self, method: str, params: dict[str, Any], subscription: Subscription | None) -> asyncio.Future[Reply | SmtError]:
+    def _send(
+        self, method: str, params: dict[str, Any], subscription: Subscription | None, login: str | None = None
+    ) -> asyncio.Future[Reply | SmtError]:
         if self.failure:
             raise copy(self.failure)
         id, loop = next(self._ids), self._socket.loop
+        call = {"jsonrpc": "2.0", "id": id, "method": method, "params": params}
         try:
-            self._outbox.put_nowait(json.dumps({"jsonrpc": "2.0", "id": id, "method": method, "params": params}))
+            self._outbox.put_nowait(json.dumps({**call, "login": login} if login else call))
         except (TypeError, ValueError):
             raise invalid("the parameters cannot be written as JSON") from None
         wait_ms = params.get("timeout_ms")

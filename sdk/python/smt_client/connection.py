@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 from typing import Any, Self
 
+from . import form as t
 from . import history
 from .calls import OUTCOME_SECONDS, Calls, OpenCall
 from .endpoints import Endpoints, Wait
@@ -49,15 +50,19 @@ class AsyncConnection:
         """Fails all calls and watches with `closed`, now and later. Those that have signed something fail with `outcome_unknown`."""
         await self._endpoints.close()
 
-    async def call(self, method: str, params: dict[str, Any] | None = None, *, timeout: float | None = None) -> Any:
-        """Makes one attempt at one JSON-RPC call, and returns its result unchecked."""
+    async def call(
+        self, method: str, params: dict[str, Any] | None = None, *, signer: Signer | None = None, timeout: float | None = None
+    ) -> Any:
+        """Makes one attempt at one JSON-RPC call, and returns its result unchecked. `signer` logs in if the endpoint asks for that."""
         async with self._endpoints.within(Wait(timeout)):
-            return await self._endpoints.call(method, params or {})
+            return await self._endpoints.call(method, params or {}, signer)
 
-    async def insist(self, method: str, params: dict[str, Any] | None = None, *, timeout: float | None = None) -> Any:
+    async def insist(
+        self, method: str, params: dict[str, Any] | None = None, *, signer: Signer | None = None, timeout: float | None = None
+    ) -> Any:
         """Repeats a JSON-RPC call until its answer is definite. All calls but the faucet may be repeated."""
         async with self._endpoints.within(Wait(timeout)) as wait:
-            return await self._endpoints.repeat(lambda: self._endpoints.call(method, params or {}), wait)
+            return await self._endpoints.repeat(lambda: self._endpoints.call(method, params or {}, signer), wait)
 
     async def info(self, *, timeout: float | None = None) -> dict[str, Any]:
         """Returns the reply to `smt_nodeInfo`, which is the endpoint's word."""
@@ -93,7 +98,13 @@ class AsyncConnection:
 
     async def create(self, program: str, signer: Signer, *, timeout: float | None = None) -> Address:
         """Creates an object that runs a published program and belongs to the signer. Returns its address, according to the endpoint."""
-        return await self._registry.create(program, signer, Wait(timeout, OUTCOME_SECONDS))
+        return await self.create_with(program, signer, t.tuple(), [], timeout=timeout)
+
+    async def create_with(
+        self, program: str, signer: Signer, form: t.Form[Any], values: Sequence[Any], *, timeout: float | None = None
+    ) -> Address:
+        """Like `create`, with the arguments of the program's `init`. If that refuses, no object is made."""
+        return await self._registry.create(program, signer, form, values, Wait(timeout, OUTCOME_SECONDS))
 
     async def open_calls(self, *, timeout: float | None = None) -> list[OpenCall]:
         """Lists the calls in the connection's journal whose outcome no caller has received, oldest first."""

@@ -9,7 +9,7 @@ import os
 import random
 import re
 import weakref
-from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Hashable, Sequence
+from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Coroutine, Hashable, Sequence
 from typing import Any, TypeVar
 
 from websockets.exceptions import InvalidURI
@@ -18,6 +18,8 @@ from websockets.uri import parse_uri
 from .channel import Channel, Subscription, copy
 from .codec import Unproven
 from .error import SmtError, bad_reply, invalid
+from .key import Signer
+from .login import Reader
 from .network import Network, genesis_hash
 from .reply import Reply, decimal
 
@@ -82,6 +84,7 @@ class Session:
         #: The endpoints that have not shown the genesis since one has.
         self.unfit: set[int] = set()
         self.timeouts: set[asyncio.Timeout] = set()
+        self._spawned: set[asyncio.Task[None]] = set()
         self._locks: weakref.WeakValueDictionary[Hashable, asyncio.Lock] = weakref.WeakValueDictionary()
 
     @property
@@ -96,15 +99,23 @@ class Session:
         """Tasks get it in the order in which they ask."""
         return self._locks.setdefault(name, asyncio.Lock())
 
+    def spawn(self, work: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
+        """Runs some work that nobody waits for, until the connection is closed."""
+        self._spawned.add(task := self.loop.create_task(work))
+        task.add_done_callback(self._spawned.discard)
+        task.add_done_callback(lambda task: task.cancelled() or task.exception())
+        return task
+
     def end(self) -> list[asyncio.Task[Any]]:
         """Interrupts all that waits. Returns the tasks that are about to end."""
         for timeout in self.timeouts:
             if not timeout.expired():
                 timeout.reschedule(self.loop.time())
-        tasks: list[asyncio.Task[Any]] = []
+        tasks: list[asyncio.Task[Any]] = [*self._spawned]
         if self.opening:
-            self.opening.cancel()
             tasks.append(self.opening)
+        for task in tasks:
+            task.cancel()
         if self.channel:
             self.channel.fail(_closed())
             tasks += self.channel.tasks
@@ -175,13 +186,16 @@ class Endpoints:
             raise copy(opened)
         return opened
 
-    async def call(self, method: str, params: dict[str, Any]) -> Any:
-        """Makes one attempt at one call."""
-        return await (await self.channel()).call(method, params)
+    def reader(self, signer: Signer | None) -> Reader:
+        return Reader(signer, lambda: self.network(Wait(None)))
 
-    async def ask(self, method: str, /, **params: Any) -> Reply:
+    async def call(self, method: str, params: dict[str, Any], signer: Signer | None = None) -> Any:
+        """Makes one attempt at one call. `signer` logs in if the endpoint asks for that."""
+        return await self.reader(signer).call(await self.channel(), method, params)
+
+    async def ask(self, method: str, signer: Signer | None = None, /, **params: Any) -> Reply:
         """The same, for a result that is a JSON object."""
-        return Reply(await self.call(method, params))
+        return Reply(await self.call(method, params, signer))
 
     async def repeat(self, attempt: Callable[[], Awaitable[_T]], wait: Wait, again: Callable[[SmtError], bool] = is_passing) -> _T:
         """Repeats an attempt while it fails with errors that `again` accepts. The caller is `within` the same `wait`."""
@@ -200,11 +214,11 @@ class Endpoints:
                 wait.cause = None
                 return result
 
-    async def insist(self, read: Callable[[Reply], _T], wait: Wait, method: str, /, **params: Any) -> _T:
+    async def insist(self, read: Callable[[Reply], _T], wait: Wait, method: str, signer: Signer | None = None, /, **params: Any) -> _T:
         """Repeats a call until `read` accepts its result, or its error is definite."""
 
         async def attempt() -> _T:
-            return read(await self.ask(method, **params))
+            return read(await self.ask(method, signer, **params))
 
         return await self.repeat(attempt, wait)
 
@@ -217,7 +231,7 @@ class Endpoints:
         return self._network
 
     async def subscribe(
-        self, request: Callable[[], Awaitable[dict[str, Any]]], read: Callable[[Reply], _T]
+        self, request: Callable[[], Awaitable[dict[str, Any]]], read: Callable[[Reply], _T], reader: Reader | None = None
     ) -> AsyncGenerator[_T | SmtError, None]:
         """Yields the events of a topic across lost connections, and an error for each half minute in which no endpoint has a recent state.
 
@@ -228,7 +242,7 @@ class Endpoints:
             try:
                 params, channel, subscription = await request(), await self.channel(), Subscription()
                 try:
-                    await channel.call("smt_subscribe", params, subscription)
+                    await (reader or self.reader(None)).call(channel, "smt_subscribe", params, subscription)
                     while event := await subscription.next():
                         if self._is_closed:
                             raise _closed()

@@ -34,6 +34,10 @@ class AsyncSharedObject:
         self._address, self._signer = address.lower(), key
         self._endpoints, self._calls = connection._endpoints, connection._calls
 
+    @property
+    def object_address(self) -> Address:
+        return self._address
+
     def ask(self, method: int, form: Form[Any], values: Sequence[Any], returns: Form[_T]) -> "AsyncAnswer[_T]":
         """Prepares a call of a method that only reads."""
         return AsyncAnswer(self, {"method": method, "arguments": self._encode(method, form, values).hex()}, returns)
@@ -45,9 +49,7 @@ class AsyncSharedObject:
         within `timeout`, it fails as `outcome_unknown`.
         """
         arguments = self._encode(method, form, values)
-        if self._signer is None:
-            raise SmtError("no_key", "changing an object needs a key")
-        answer = await self._calls.operate(self._signer, self._address, method, arguments, Wait(timeout, OUTCOME_SECONDS))
+        answer = await self._calls.operate(self._key(), self._address, method, arguments, Wait(timeout, OUTCOME_SECONDS))
         return returns.decode(answer, self._prefix)
 
     def operations(self, start: int | None = None) -> AsyncStream[Operation]:
@@ -80,7 +82,7 @@ class AsyncSharedObject:
             return reply.fields
 
         async with self._endpoints.within(Wait(timeout)) as wait:
-            return await self._endpoints.insist(read, wait, "smt_getObjectProof", object=self._address, key=stored.hex())
+            return await self._endpoints.insist(read, wait, "smt_getObjectProof", self._signer, object=self._address, key=stored.hex())
 
     def _follow(self, start: int | None, pick: Callable[[Operation], Iterable[_T | SmtError]], failed: Failed | None) -> AsyncStream[_T]:
         endpoints, address = self._endpoints, self._address
@@ -91,7 +93,7 @@ class AsyncSharedObject:
             if start is None:
                 async with endpoints.within(Wait(None)) as wait:
                     beyond = {"object": address, "from": str(2**64 - 1)}
-                    start = await endpoints.insist(lambda reply: reply.number("next"), wait, "smt_getOperations", **beyond)
+                    start = await endpoints.insist(lambda reply: reply.number("next"), wait, "smt_getOperations", self._signer, **beyond)
 
         def read(record: Reply) -> Operation:
             nonlocal start
@@ -107,13 +109,18 @@ class AsyncSharedObject:
 
         async def items() -> AsyncGenerator[_T | SmtError, None]:
             await begin()
-            operations = endpoints.subscribe(request, read)
+            operations = endpoints.subscribe(request, read, endpoints.reader(self._signer))
             async with contextlib.aclosing(operations):
                 async for operation in operations:
                     for item in [operation] if isinstance(operation, SmtError) else pick(operation):
                         yield item
 
         return AsyncStream(endpoints, items(), failed, begin)
+
+    def _key(self) -> Signer:
+        if self._signer is None:
+            raise SmtError("no_key", "changing an object needs a key")
+        return self._signer
 
     def _encode(self, method: int, form: Form[Any], values: Sequence[Any]) -> bytes:
         t.u32.read(method, "")
@@ -128,7 +135,7 @@ class AsyncAnswer(Generic[_T]):
 
     def __init__(self, of: AsyncSharedObject, request: dict[str, Any], form: Form[_T]) -> None:
         self._endpoints, self._calls, self._address, self._prefix = of._endpoints, of._calls, of._address, of._prefix
-        self._request, self._form = request, form
+        self._request, self._form, self._signer = request, form, of._signer
 
     async def get(self, *, timeout: float | None = None) -> _T:
         """Returns the answer. It is never older than one that this connection has seen."""
@@ -166,7 +173,7 @@ class AsyncAnswer(Generic[_T]):
         saw = self._calls.doubt(self._address) if is_confirmed else functools.partial(self._calls.saw, self._address)
         age = {"read": "confirmed"} if is_confirmed else {"after": str(self._calls.newest(self._address))}
         try:
-            reply = await self._endpoints.ask("smt_readObject", **self._request, object=self._address, **age)
+            reply = await self._endpoints.ask("smt_readObject", self._signer, **self._request, object=self._address, **age)
         except SmtError as error:
             saw(error)
             raise
@@ -175,7 +182,7 @@ class AsyncAnswer(Generic[_T]):
         return answer
 
     async def _answers(self) -> AsyncGenerator[_T | SmtError, None]:
-        oldest, is_stale = 0, False
+        oldest, is_stale, reader = 0, False, self._endpoints.reader(self._signer)
         last: bytes | str | None = None
 
         async def request() -> dict[str, Any]:
@@ -192,10 +199,12 @@ class AsyncAnswer(Generic[_T]):
             if is_stale := event.number("ordinal") < oldest:
                 raise SmtError("behind", "this replica is behind an earlier answer", True)
             answer = event.error() if event.has("error") else event.hex("answer")
+            if isinstance(answer, SmtError) and reader.can_help(answer):
+                raise SmtError(answer.kind, answer.message, True)
             self._calls.saw(self._address, event.number("ordinal"))
             return answer
 
-        async with contextlib.aclosing(self._endpoints.subscribe(request, read)) as answers:
+        async with contextlib.aclosing(self._endpoints.subscribe(request, read, reader)) as answers:
             async for answer in answers:
                 # A new subscription begins with the answer that the last one has ended with.
                 before, last = last, str(answer) if isinstance(answer, SmtError) else answer

@@ -1,6 +1,8 @@
 """Publishes programs and creates objects, through the registry of the endpoint's shard."""
 
 import contextlib
+from collections.abc import Sequence
+from typing import Any
 
 import cbor2
 
@@ -39,12 +41,14 @@ class Registry:
         await self._call(signer, _PUBLISH, [program, len(parts)], wait)
         return program.hex()
 
-    async def create(self, program: str, signer: Signer, wait: Wait) -> Address:
+    async def create(self, program: str, signer: Signer, form: t.Form[Any], values: Sequence[Any], wait: Wait) -> Address:
         name = unhex(program) if isinstance(program, str) else None
         if name is None or len(name) != 32:
             raise invalid("a program is named by 64 hex digits, as `publish` returns them")
-        answer = await self._call(signer, _CREATE, [name], wait)
-        return t.address.decode(answer, split_address(self._address or "")[0])
+        async with self._endpoints.within(wait):
+            prefix = (await self._endpoints.network(wait)).prefix
+        arguments = form.write(values, prefix)
+        return t.address.decode(await self._call(signer, _CREATE, [name, arguments] if values else [name], wait), prefix)
 
     async def _call(self, signer: Signer, method: int, values: list[object], wait: Wait) -> bytes:
         async with self._endpoints.within(wait):

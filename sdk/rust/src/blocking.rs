@@ -6,11 +6,13 @@
 
 mod connection;
 mod object;
+mod presence;
 mod runtime;
 mod wallet;
 
 pub use connection::Connection;
-pub use object::{Answer, Iter, SharedObject};
+pub use object::{Answer, Iter, SharedObject, rows};
+pub use presence::{Presence, PresenceSession};
 pub use runtime::block_on;
 pub use wallet::Wallet;
 

@@ -120,13 +120,33 @@ impl Connection {
         arguments: &[u8],
     ) -> Result<Outcome> {
         let (start, caller) = (Instant::now(), signer.public()?);
-        let arguments = Bounded::truncated(check_length(arguments)?.to_vec());
+        check_length(arguments)?;
         let lane = self.objects().shared(object).lane(*caller.as_bytes());
         // By default it waits for the key's earlier calls, which have their own timeouts.
         let mut last = self.within(self.deadline(TIMEOUT_MAX), async { Ok(lane.lock().await) }).await?;
         let network = self.since(start).network().await?;
+        let (signed, lane) = self.since(start).sign_call(signer, last.take(), object, method, arguments).await?;
+        let record = match self.call_journal(&network) {
+            Some(journal) => Some(journal.insert(&signed).await?),
+            None => None,
+        };
+        let outcome = self.since(start).send(&signed, object).await.report(record);
+        *last = ordinal(&outcome).map(|_| lane);
+        outcome
+    }
+
+    /// Signs the next call of a lane, or the first of a new one. Returns it with the lane as it is once the call has run.
+    pub(crate) async fn sign_call(
+        &self,
+        signer: &Checked,
+        last: Option<Lane>,
+        object: Address,
+        method: u32,
+        arguments: &[u8],
+    ) -> Result<(SignedOperation, Lane)> {
+        let (start, network) = (Instant::now(), self.network().await?);
         let raw = object.within(network.prefix())?;
-        let lane = match last.take().filter(Lane::is_recent) {
+        let lane = match last.filter(Lane::is_recent) {
             Some(lane) => lane,
             None => self.since(start).new_lane().await?,
         };
@@ -134,24 +154,17 @@ impl Connection {
         let operation = Operation {
             network: NetworkId(network.number()),
             object: raw,
-            caller,
+            caller: signer.public()?,
             lane: lane.number,
             seq: Seq(lane.next),
             expires_us: (signed_at_us + CALL_US).saturating_add_signed(lane.ahead_us),
             fuel: FUEL,
             method,
-            arguments,
+            arguments: Bounded::truncated(check_length(arguments)?.to_vec()),
         };
         let signature =
             self.within(self.since(start).deadline(OUTCOME_PATIENCE), signer.sign(operation.id().0)).await?;
-        let signed = SignedOperation { operation, signature };
-        let record = match self.call_journal(&network) {
-            Some(journal) => Some(journal.insert(&signed).await?),
-            None => None,
-        };
-        let outcome = self.since(start).send(&signed, object).await.report(record);
-        *last = ordinal(&outcome).map(|_| Lane { next: lane.next + 1, signed_at_us, ..lane });
-        outcome
+        Ok((SignedOperation { operation, signature }, Lane { next: lane.next + 1, signed_at_us, ..lane }))
     }
 
     fn call_journal(&self, network: &Network) -> Option<Journal> {

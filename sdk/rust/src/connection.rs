@@ -11,11 +11,13 @@ pub use builder::Builder;
 use crate::error::{bad_reply, digest_field, field, unreadable};
 use crate::key::random;
 use crate::lane::Objects;
+use crate::signer::Checked;
 use crate::socket::Socket;
-use crate::{Digest, Error, Network, Prefix, Result, lock};
+use crate::{Digest, Error, Network, Prefix, Result, Signer, lock};
 use serde_json::{Value, json};
+use std::collections::BTreeMap;
 use std::fmt;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::sync::{OnceCell, watch};
@@ -39,6 +41,9 @@ const ELSEWHERE: &[&str] =
 pub struct Connection {
     inner: Arc<Inner>,
     timeout: Option<Duration>,
+    /// Logs in if a request needs it.
+    reader: Option<Checked>,
+    journal: Option<Arc<Path>>,
 }
 
 struct Inner {
@@ -46,7 +51,6 @@ struct Inner {
     /// The genesis hash that the user has named.
     genesis: Option<Digest>,
     genesis_file: Option<Vec<u8>>,
-    journal: Option<PathBuf>,
     network: OnceCell<Network>,
     route: Mutex<Route>,
     /// Held while a socket is being opened.
@@ -69,6 +73,10 @@ struct Route {
 /// A socket, and what its endpoint claims about its network.
 pub(crate) struct Link {
     pub(crate) socket: Socket,
+    /// From the URL, not from the endpoint.
+    pub(crate) host: String,
+    /// In hex, by public key.
+    pub(crate) logins: Mutex<BTreeMap<[u8; 32], Arc<OnceCell<String>>>>,
     genesis: Digest,
     prefix: Prefix,
 }
@@ -89,7 +97,13 @@ impl Connection {
     /// minute, and a signed call waits two and a half minutes for its outcome.
     #[must_use]
     pub fn with_timeout(&self, timeout: Duration) -> Connection {
-        Connection { inner: self.inner.clone(), timeout: Some(timeout.min(TIMEOUT_MAX)) }
+        Connection { timeout: Some(timeout.min(TIMEOUT_MAX)), ..self.clone() }
+    }
+
+    /// The same connection, but its requests log in with this key if the endpoint asks for a login. The client of an object does that by itself.
+    #[must_use]
+    pub fn with_login(&self, signer: &dyn Signer) -> Connection {
+        Connection { reader: Some(Checked::new(signer)), ..self.clone() }
     }
 
     /// The time that [`with_timeout`](Self::with_timeout) has set.
@@ -138,8 +152,9 @@ impl Connection {
 
     /// Makes one attempt at one JSON-RPC call, and returns its result.
     pub async fn call(&self, method: &str, params: &Value) -> Result<Value> {
+        let send = |link: Arc<Link>, login| async move { link.socket.call(method, params, login).await };
         // Without a timeout of the user's, those of the socket apply.
-        self.within(self.deadline(TIMEOUT_MAX), async { self.link().await?.socket.call(method, params).await }).await
+        self.within(self.deadline(TIMEOUT_MAX), self.logged_in(false, send)).await
     }
 
     /// Repeats a JSON-RPC call until its answer is definite or the time is over. All calls but the faucet may be repeated.
@@ -215,7 +230,7 @@ impl Connection {
     /// The same connection for one of several steps that began at `start`: it has what is left of the user's timeout.
     pub(crate) fn since(&self, start: Instant) -> Connection {
         let timeout = self.timeout.map(|timeout| timeout.saturating_sub(start.elapsed()));
-        Connection { inner: self.inner.clone(), timeout }
+        Connection { timeout, ..self.clone() }
     }
 
     pub(crate) fn endpoint_count(&self) -> usize {
@@ -228,7 +243,15 @@ impl Connection {
 
     /// The folder for open calls.
     pub(crate) fn journal(&self) -> Option<&Path> {
-        self.inner.journal.as_deref()
+        self.journal.as_deref()
+    }
+
+    pub(crate) fn without_journal(&self) -> Connection {
+        Connection { journal: None, ..self.clone() }
+    }
+
+    pub(crate) fn reader(&self) -> Option<&Checked> {
+        self.reader.as_ref()
     }
 
     pub(crate) fn turn(&self) -> u64 {
@@ -272,13 +295,14 @@ impl Connection {
 
     async fn open(&self, url: &Uri) -> Result<Link> {
         let socket = Socket::open(url).await?;
-        let info = socket.call("smt_nodeInfo", &json!({})).await?;
+        let info = socket.call("smt_nodeInfo", &json!({}), None).await?;
         let genesis = digest_field(&info, "genesis_hash")?;
         if !self.fits(genesis) {
             return Err(Error::new("wrong_network", format!("it belongs to another network, with genesis {genesis}")));
         }
         let prefix = Prefix::parse(&field::<String>(&info, "address_prefix")?);
-        Ok(Link { socket, genesis, prefix: prefix.ok_or_else(|| unreadable("address_prefix"))? })
+        let (host, logins) = (url.host().unwrap_or_default().to_ascii_lowercase(), Mutex::default());
+        Ok(Link { socket, host, logins, genesis, prefix: prefix.ok_or_else(|| unreadable("address_prefix"))? })
     }
 
     fn adopt(&self, link: Link) -> Result<Arc<Link>> {
@@ -323,7 +347,7 @@ impl Connection {
     async fn fetch_network(&self) -> Result<Network> {
         let link = self.link().await?;
         // The endpoint must not choose the kind of this error: `pay` passes it on, and it could be `paid`.
-        let reply = link.socket.call("smt_getGenesis", &json!({})).await;
+        let reply = link.socket.call("smt_getGenesis", &json!({}), None).await;
         let reply = reply.map_err(|error| bad_reply(format!("the endpoint does not send its genesis: {error}")))?;
         let network = match &self.inner.genesis_file {
             Some(file) => Network::from_file(file, &reply, Some(link.genesis))?,

@@ -26,17 +26,32 @@ pub type Call<T> = Pin<Box<dyn Future<Output = Result<T>> + Send>>;
 /// An object, with its methods by id. Generated clients stand on this.
 #[derive(Clone)]
 pub struct SharedObject {
-    connection: Connection,
-    address: Address,
+    pub(crate) connection: Connection,
+    pub(crate) address: Address,
     signer: Option<Checked>,
     shared: Arc<Shared>,
 }
 
 impl SharedObject {
-    /// Without a signer it can only read.
+    /// Without a signer it can only read. With one, it logs in when a getter or a closed network asks who is reading.
     pub fn new(connection: &Connection, address: Address, signer: Option<&dyn Signer>) -> SharedObject {
         let shared = connection.objects().shared(address);
-        SharedObject { connection: connection.clone(), address, signer: signer.map(Checked::new), shared }
+        let connection = signer.map_or_else(|| connection.clone(), |signer| connection.with_login(signer));
+        SharedObject { connection, address, signer: signer.map(Checked::new), shared }
+    }
+
+    /// The object's address.
+    pub fn object_address(&self) -> Address {
+        self.address
+    }
+
+    /// For calls that must not be finished after a restart.
+    pub(crate) fn without_journal(&self) -> SharedObject {
+        SharedObject { connection: self.connection.without_journal(), ..self.clone() }
+    }
+
+    pub(crate) fn signer(&self) -> Result<&Checked> {
+        self.signer.as_ref().ok_or_else(|| Error::new("no_key", "changing an object needs a key"))
     }
 
     /// The same object, but its calls and reads give up after this time.
@@ -66,8 +81,7 @@ impl SharedObject {
 
     /// Like [`change`](Self::change), with arguments and answer in CBOR.
     pub async fn operate(&self, method: u32, arguments: &[u8]) -> Result<Outcome> {
-        let signer = self.signer.as_ref().ok_or_else(|| Error::new("no_key", "changing an object needs a key"))?;
-        self.connection.operate(signer, self.address, method, arguments).await
+        self.connection.operate(self.signer()?, self.address, method, arguments).await
     }
 
     /// Like [`Answer::get`] or [`Answer::confirmed`], with arguments and answer in CBOR.
@@ -175,7 +189,8 @@ impl<T: Data> Answer<T> {
             Err(error) => return Watch::new(stream::iter([Err(error)])),
         };
         let (prefix, mut last) = (of.address.prefix(), None);
-        let answers = follow(of.connection.clone(), Answers { of, method, arguments }).map(Result::flatten);
+        let answers =
+            follow(of.connection.clone(), Answers { of, method, arguments, needs_login: false }).map(Result::flatten);
         // Each new subscription begins with the current answer, which may be known already.
         let changes = answers.filter(move |answer| {
             let now = answer.clone().map_err(|error| error.to_string());
@@ -216,19 +231,31 @@ struct Answers {
     of: SharedObject,
     method: u32,
     arguments: String,
+    needs_login: bool,
 }
 
 impl Topic for Answers {
     type Item = Result<Vec<u8>>;
 
     fn start(&self) -> (Value, u64) {
-        let Answers { of, method, arguments } = self;
+        let Answers { of, method, arguments, .. } = self;
         let params = json!({ "topic": "answer", "address": of.address.to_string(), "method": method, "arguments": arguments, "patches": true });
         (params, of.shared.newest())
     }
 
     fn read(&mut self, ordinal: u64, event: &Value) -> Result<Self::Item> {
-        read_answer(event).inspect(|_| self.of.shared.saw(ordinal))
+        let can_log_in = !self.needs_login && self.of.connection.reader().is_some();
+        match read_answer(event).inspect(|_| self.of.shared.saw(ordinal))? {
+            Err(error) if can_log_in && error.is(&["login_required"]) => {
+                self.needs_login = true;
+                Err(Error { retryable: true, ..error })
+            }
+            answer => Ok(answer),
+        }
+    }
+
+    fn needs_login(&self) -> bool {
+        self.needs_login
     }
 
     async fn doubt(&mut self) {

@@ -57,8 +57,15 @@ impl Connection {
     /// `unknown_program`; `no_quota` or `too_few_units` if the signer has to buy storage first; those of
     /// [`change`](crate::SharedObject::change).
     pub async fn create(&self, program: Digest, signer: &dyn Signer) -> Result<Address> {
+        self.create_with(program, signer, &[]).await
+    }
+
+    /// Like [`create`](Self::create), with the arguments of the program's `init`. If that refuses, no object is made.
+    pub async fn create_with(&self, program: Digest, signer: &dyn Signer, init: &[&dyn Data]) -> Result<Address> {
         let registry = Registry::of(self, signer).await?;
-        let answer = registry.call(RegistryMethod::Create, &[&Bytes(program.0.into())]).await?;
+        let (name, encoded) = (Bytes(program.0.to_vec()), Bytes(arguments(init, registry.address.prefix())?));
+        let values: &[&dyn Data] = if init.is_empty() { &[&name] } else { &[&name, &encoded] };
+        let answer = registry.call(RegistryMethod::Create, values).await?;
         decode(&answer, registry.address.prefix())
     }
 }

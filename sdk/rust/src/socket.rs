@@ -108,16 +108,26 @@ impl Socket {
         self.process == std::process::id() && lock(&self.state).outgoing.is_ok()
     }
 
-    /// Sends a call and returns its result.
-    pub(crate) async fn call(&self, method: &str, params: &Value) -> Result<Value> {
-        self.exchange(method, params, None).await
+    /// Waits for the end of the socket, without keeping it open.
+    pub(crate) fn ended(&self) -> impl Future<Output = ()> + use<> {
+        let outgoing = lock(&self.state).outgoing.clone();
+        async move {
+            if let Ok(outgoing) = outgoing {
+                outgoing.closed().await;
+            }
+        }
     }
 
-    pub(crate) async fn subscribe(&self, params: &Value) -> Result<Subscription> {
+    /// Sends a call and returns its result.
+    pub(crate) async fn call(&self, method: &str, params: &Value, login: Option<String>) -> Result<Value> {
+        self.exchange(method, params, login, None).await
+    }
+
+    pub(crate) async fn subscribe(&self, params: &Value, login: Option<String>) -> Result<Subscription> {
         let (sender, events) = mpsc::unbounded_channel();
         let inbox =
             Inbox { events: sender, room: Arc::new(Semaphore::new(INBOX_BYTES_MAX as usize)), answer: Vec::new() };
-        let id = field(&self.exchange("smt_subscribe", params, Some(inbox)).await?, "subscription")?;
+        let id = field(&self.exchange("smt_subscribe", params, login, Some(inbox)).await?, "subscription")?;
         Ok(Subscription { state: self.state.clone(), id, events })
     }
 
@@ -127,9 +137,15 @@ impl Socket {
         self.task.abort();
     }
 
-    async fn exchange(&self, method: &str, params: &Value, inbox: Option<Inbox>) -> Result<Value> {
+    async fn exchange(
+        &self,
+        method: &str,
+        params: &Value,
+        login: Option<String>,
+        inbox: Option<Inbox>,
+    ) -> Result<Value> {
         let turn = self.calls.clone().acquire_owned().await.ok();
-        let reply = lock(&self.state).send(method, params, inbox, turn)?;
+        let reply = lock(&self.state).send(method, params, login, inbox, turn)?;
         reply.await.unwrap_or_else(|_| Err(lost("the socket has closed")))
     }
 }
@@ -161,10 +177,14 @@ impl State {
         &mut self,
         method: &str,
         params: &Value,
+        login: Option<String>,
         inbox: Option<Inbox>,
         turn: Option<OwnedSemaphorePermit>,
     ) -> Result<oneshot::Receiver<Result<Value>>> {
-        let call = json!({ "jsonrpc": "2.0", "id": self.next_id, "method": method, "params": params });
+        let mut call = json!({ "jsonrpc": "2.0", "id": self.next_id, "method": method, "params": params });
+        if let Some(login) = login {
+            call["login"] = login.into();
+        }
         self.outgoing.as_ref().map_err(Error::clone)?.send(call.to_string()).map_err(lost)?;
         let wait = Duration::from_millis(field(params, "timeout_ms").unwrap_or(WAIT_MS_DEFAULT).into());
         let (reply, receiver) = oneshot::channel();
@@ -176,7 +196,7 @@ impl State {
     fn unsubscribe(&mut self, id: &str) {
         if self.inboxes.remove(id).is_some() {
             // Nobody waits for the reply, and a socket that has ended has no subscriptions.
-            drop(self.send("smt_unsubscribe", &json!({ "subscription": id }), None, None));
+            drop(self.send("smt_unsubscribe", &json!({ "subscription": id }), None, None, None));
         }
     }
 

@@ -1,12 +1,13 @@
 //! Streams, and subscriptions that outlast failing endpoints.
 
-use crate::connection::{PATIENCE, Retry};
+use crate::connection::{Link, PATIENCE, Retry};
 use crate::error::field;
 use crate::socket::Subscription;
 use crate::{Connection, Error, Result};
 use futures::stream::{self, BoxStream, Stream, StreamExt as _};
 use serde_json::Value;
 use std::pin::Pin;
+use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 use tokio::time::{self, Instant};
@@ -43,13 +44,18 @@ impl<T> Stream for Watch<T> {
 impl Connection {
     /// Makes one attempt at `smt_subscribe`, and returns the events, with patches applied. The first error is the last item.
     pub async fn subscribe(&self, params: &Value) -> Result<Watch<Value>> {
-        let subscription = self.while_open(async { self.link().await?.socket.subscribe(params).await }).await?;
+        let subscription = self.while_open(self.subscription(params, params["topic"] == "answer")).await?;
         Ok(Watch::new(stream::unfold(Some((self.clone(), subscription)), |open| async {
             let (connection, mut subscription) = open?;
             let event = connection.while_open(subscription.next()).await;
             let goes_on = event.is_ok();
             Some((event, goes_on.then_some((connection, subscription))))
         })))
+    }
+
+    async fn subscription(&self, params: &Value, needs_login: bool) -> Result<Subscription> {
+        self.logged_in(needs_login, |link: Arc<Link>, login| async move { link.socket.subscribe(params, login).await })
+            .await
     }
 }
 
@@ -59,6 +65,11 @@ pub(crate) trait Topic: Send + 'static {
 
     /// The parameters of `smt_subscribe` for a new start, and the lowest ordinal that may then come.
     fn start(&self) -> (Value, u64);
+
+    /// Whether an event has asked for a login.
+    fn needs_login(&self) -> bool {
+        false
+    }
 
     /// Reads an event. After an error the subscription starts again.
     fn read(&mut self, ordinal: u64, event: &Value) -> Result<Self::Item>;
@@ -103,7 +114,7 @@ impl<T: Topic> Follower<T> {
         loop {
             let mut open = match self.open.take() {
                 Some(open) => open,
-                None => Open::new(connection, self.topic.start()).await?,
+                None => Open::new(connection, self.topic.start(), self.topic.needs_login()).await?,
             };
             let error = match open.next().await.and_then(|(ordinal, event)| self.topic.read(ordinal, &event)) {
                 Ok(item) => {
@@ -131,10 +142,10 @@ impl<T: Topic> Follower<T> {
 }
 
 impl Open {
-    async fn new(connection: &Connection, (params, oldest): (Value, u64)) -> Result<Open> {
+    async fn new(connection: &Connection, (params, oldest): (Value, u64), needs_login: bool) -> Result<Open> {
         let attempt = || async {
             let turn = connection.turn();
-            let subscription = connection.link().await?.socket.subscribe(&params).await?;
+            let subscription = connection.subscription(&params, needs_login).await?;
             Ok(Open { subscription, since: Instant::now(), turn, oldest, is_stale: false })
         };
         connection.repeat(Instant::now() + PATIENCE, attempt).await

@@ -51,6 +51,8 @@ interface Unsigned {
     method: number;
     arguments: Uint8Array;
     fuel: number;
+    /** It must not be finished after a restart. */
+    skipsJournal?: boolean;
 }
 /** A number that is written as a float even if it is whole. */
 declare class Float {
@@ -121,9 +123,9 @@ declare class Connection {
     /** How many endpoints it has. */
     get endpoints(): number;
     /** One attempt at one method of `docs/reference/rpc-methods.md`. It waits for ten seconds at most. The result is the endpoint's word. */
-    call<T = any>(method: string, params?: object, options?: WaitOptions): Promise<T>;
+    call<T = any>(method: string, params?: object, options?: WaitOptions & LoginOptions): Promise<T>;
     /** Repeats a method until its answer is definite. For methods that may be repeated: all but the faucet. It fails as `repeat` does. */
-    insist<T = any>(method: string, params?: object, options?: WaitOptions): Promise<T>;
+    insist<T = any>(method: string, params?: object, options?: WaitOptions & LoginOptions): Promise<T>;
     /** What the present endpoint says about itself and its network. */
     info(options?: WaitOptions): Promise<NodeInfo>;
     /**
@@ -151,7 +153,7 @@ declare class Connection {
      * `failed` gets the error that ends the subscription. It also gets a retryable error for each half minute in which no endpoint has a recent
      * state; the subscription goes on then.
      */
-    subscribe(request: () => object, event: (event: any) => void, failed: (error: SmtError) => void): () => void;
+    subscribe(request: () => object, event: (event: any) => void, failed: (error: SmtError) => void, login?: LoginOptions): () => void;
     /**
      * Publishes a program in the shard of the present endpoint, unless it is there already. Returns its hash in hex.
      * `module`: the WebAssembly that `smt-node object build` makes. Fails with `no_quota` if the signer has to buy storage first.
@@ -159,6 +161,8 @@ declare class Connection {
     publish(module: Uint8Array, signer: Signer, options?: WaitOptions): Promise<string>;
     /** Creates an object of a published program, owned by the signer. Returns its address. It is a call, and fails as `SharedObject.change` does. */
     create(program: string, signer: Signer, options?: WaitOptions): Promise<Address>;
+    /** Like `create`, with the arguments of the program's `init`. If that refuses, no object is made. */
+    createWith<A extends unknown[]>(program: string, signer: Signer, form: Form<A>, values: A, options?: WaitOptions): Promise<Address>;
     /** The calls in the journal whose outcome no caller has received, oldest first. Those that this connection is sending are left out. */
     openCalls(options?: WaitOptions): Promise<OpenCall[]>;
     /**
@@ -203,6 +207,8 @@ declare class SmtError extends Error {
 declare const isOfEndpoint: (error: SmtError) => boolean;
 /** The endpoint has sent something that no honest node sends. `Connection.repeat` then tries the next one. */
 declare const badReply: (why: string) => SmtError;
+/** What a signer throws must not pass for a fault of the endpoint, or the user would be asked again and again. */
+declare const signerError: (error: unknown) => SmtError;
 /** Calls a function of the user. What it throws is reported as uncaught, but does not interrupt the library's own work. */
 declare function notify<T>(listener: ((value: T) => void) | undefined, value: T): void;
 /** An account or object: 32 bytes in bech32m. */
@@ -360,6 +366,47 @@ declare const addressText: (address: Uint8Array, prefix: string) => string;
 declare function addressBytes(text: string, prefix?: string): Uint8Array;
 /** What stands before the `1` of an address. */
 declare const addressPrefix: (text: string) => string;
+/** What a user interface shows of an answer. */
+interface AnswerState<T> {
+    /** With optimistic updates. Undefined before the first answer, and after an error that is not retryable. */
+    value: T | undefined;
+    /** It is gone with the next answer. */
+    error: SmtError | undefined;
+    isLoading: boolean;
+}
+/** An answer as the state of a user interface. It is watched while it has listeners, and all answers with the same key share one watch. */
+declare class LiveAnswer<T> {
+    #private;
+    constructor(answer: Answer<T>);
+    /** The same object until something changes. */
+    get state(): AnswerState<T>;
+    /** Calls `listener` after each change of `state`. Returns what ends that. */
+    subscribe(listener: (state: AnswerState<T>) => void): () => void;
+}
+/** What a user interface shows of a list. `isLoading` is true while the first or a further page is awaited. */
+interface PagesState<T> extends AnswerState<T[]> {
+    /** All rows loaded so far, in the query's order and with optimistic updates. They stay after an error. */
+    value: T[];
+    hasMore: boolean;
+}
+/** A list that is loaded page by page and stays up to date. It starts with its first listener, and forgets its rows with the last. */
+declare class LivePages<T> {
+    #private;
+    constructor(query: PagedQuery<T>, options?: PagesOptions<T>);
+    /** The same object until something changes. */
+    get state(): PagesState<T>;
+    /** Calls `listener` after each change of `state`. Returns what ends that. */
+    subscribe(listener: (state: PagesState<T>) => void): () => void;
+    /** Loads one more page, and moves the focus there. Does nothing at the end of the list, or while a page is awaited. */
+    more(): void;
+    /** Names the index of a row that the user sees. The pages around it are watched; distant ones keep the rows that they had. */
+    focus(row: number): void;
+}
+/** In whose name a request is made. */
+interface LoginOptions {
+    /** Logs in if the endpoint asks for that. */
+    signer?: Signer | undefined;
+}
 /** What payments and storage cost, in base units. */
 interface Prices {
     /** Of each payment, beside its amount. */
@@ -401,6 +448,8 @@ declare function verifyGenesis(reply: unknown, expected?: string): Network;
 interface Answer<T> extends Promise<T>, Stream<T> {
     /** The answer after everything that was answered to anybody before. Costs as much as an operation. */
     confirmed(options?: WaitOptions): Promise<T>;
+    /** The same for the same connection, object, signer, method and arguments. */
+    readonly key: string;
 }
 /** An event with its declared type. */
 interface ObjectEvent<T> {
@@ -423,8 +472,9 @@ interface ObjectProof {
 /** What generated clients extend. */
 declare class SharedObject {
     #private;
-    /** Without a signer it can only read. */
+    /** Without a signer it can only read. With one, it logs in when a getter or a closed network asks who is reading. */
     constructor(connection: Connection, address: Address, signer?: Signer);
+    get objectAddress(): Address;
     /**
      * Calls a method that may change the object. It takes effect at most once, however often connections and nodes fail meanwhile.
      *
@@ -499,6 +549,68 @@ declare function readOutcome(record: any): {
 } | {
     error: SmtError;
 };
+/**
+ * Shows the expected effect of a call at once, in all hooks and live states of an answer or a list. The effect is withdrawn if the call fails,
+ * and otherwise replaced by the first answer that includes the call. Returns `call`, which you must have made just now.
+ *
+ * `update` runs again for each answer that lacks the call, so it must return a new value and change nothing.
+ */
+declare function optimistic<R, T>(call: Promise<R>, query: PagedQuery<T>, update: (items: T[]) => NoInfer<T>[]): Promise<R>;
+declare function optimistic<R, T>(call: Promise<R>, answer: Answer<T>, update: (value: T) => NoInfer<T>): Promise<R>;
+/** A position in a query. Only the program knows what its bytes mean. */
+type Cursor = Uint8Array;
+/** Asks for up to `limit` rows behind the cursor `after`, up to and including `until`. Null stands for an end of the query. */
+interface PageRange {
+    after: Cursor | null;
+    until: Cursor | null;
+    limit: number;
+}
+/** Rows of a query. `next` is the cursor of the last one, if more follow within the range. */
+interface Page<T> {
+    items: T[];
+    next: Cursor | null;
+}
+/** A getter that returns a page, with all its arguments but the range. */
+type PagedQuery<T> = (range: PageRange) => Answer<Page<T>>;
+/** All rows of a query, read `size` at a time (default 100). Each page is read when it is needed, so together they are no snapshot. */
+declare function rows<T>(query: PagedQuery<T>, { size }?: {
+    size?: number | undefined;
+}): AsyncGenerator<T, void, undefined>;
+/** The same for queries that differ in nothing but the range. */
+declare const queryKey: (query: PagedQuery<unknown>) => string;
+/** How a list is loaded. */
+interface PagesOptions<T> {
+    /** The most rows that one page asks for; 100 by default. */
+    size?: number | undefined;
+    /** How many pages are watched: the first, the last, and those around the focus. 16 by default, and at least 3. */
+    livePages?: number | undefined;
+    /** Identifies a row. Pass it if rows can change their place in the order, so that one which moves to another page is shown once. */
+    key?: ((row: T) => string | number | bigint) | undefined;
+}
+/** `timeout` and `signal` apply to joining for the first time. */
+interface JoinOptions extends WaitOptions {
+    /** Called after each update and renewal, with its error if it has failed. The session keeps trying. */
+    status?: ((error: SmtError | undefined) => void) | undefined;
+}
+/** A user's presence. It lasts, across lost connections, until you leave or close the connection. */
+interface PresenceSession<T> {
+    /**
+     * Changes the value. Call it as often as you like: one call is under way at a time, the next takes the newest value, and an unchanged one
+     * is not sent. After a refusal, the session goes on with the value before.
+     */
+    update(value: T): Promise<void>;
+    /** Ends the session, and waits until the object knows. */
+    leave(options?: WaitOptions): Promise<void>;
+}
+/** The presence field of an object. */
+declare class Presence<T> {
+    #private;
+    constructor(object: SharedObject, form: Form<T>);
+    /** The same for the same connection, object and signer. */
+    get key(): string;
+    /** Makes the client's key present with this value. It fails as `SharedObject.change` does. */
+    join(value: T, options?: JoinOptions): Promise<PresenceSession<T>>;
+}
 /** A payment that a receipt proves. Every field comes from the verified bytes. */
 interface FinalPayment {
     /** In hex. */
@@ -571,6 +683,8 @@ declare class Deadline implements WaitOptions {
     race<T>(work: T | PromiseLike<T>): Promise<T>;
     sleep(ms: number): Promise<void>;
 }
+/** A timeout covers all steps. Without one, each step has its own default. */
+declare const overall: (options?: WaitOptions) => WaitOptions;
 /** Lets callers that come while `work` is under way wait for the same run. */
 declare function shared<T>(work: () => Promise<T>): () => Promise<T>;
 /** Stages that a payment can be awaited at. It is paid at `final`; its payee can spend it at `credited`. */
@@ -668,6 +782,13 @@ export { type Emitted, type Operation, type Sent };
 export { programHash };
 export { type Stream };
 export { type Signal, type WaitOptions };
+export { type AnswerState, LiveAnswer };
+export { LivePages, type PagesState };
+export { type LoginOptions };
+export { optimistic };
+export { type Cursor, type Page, type PagedQuery, type PageRange, queryKey, rows };
+export { type PagesOptions };
+export { type JoinOptions, Presence, type PresenceSession };
 export { type HistoryEntry, type IncomingOptions, type IncomingPayment };
 export { Journal };
 export { type Network, type Prices, verifyGenesis };

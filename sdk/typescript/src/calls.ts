@@ -45,6 +45,14 @@ export interface Unsigned {
   method: number;
   arguments: Uint8Array;
   fuel: number;
+  /** It must not be finished after a restart. */
+  skipsJournal?: boolean;
+}
+
+/** A call that has succeeded. Its answer is CBOR. */
+interface Outcome {
+  answer: Uint8Array;
+  ordinal: bigint;
 }
 
 /** Calls that run in the order of their seqs. Its number is random, so no other client with the same key uses it. */
@@ -123,8 +131,8 @@ export class Calls {
     };
   }
 
-  /** Signs a call and sends it until it has an outcome. Returns its answer in CBOR. See `SharedObject.change` for the errors. */
-  async make(signer: Signer, unsigned: Unsigned, options: WaitOptions = {}): Promise<Uint8Array> {
+  /** Signs a call and sends it until it has an outcome. See `SharedObject.change` for the errors. */
+  async make(signer: Signer, unsigned: Unsigned, options: WaitOptions = {}): Promise<Outcome> {
     const whole = new Deadline(options, Infinity);
     const name = `${unsigned.object} ${bytesToHex(publicKeyOf(signer))}`;
     const line = this.#lines.get(name) ?? { signed: Promise.resolve() };
@@ -136,7 +144,8 @@ export class Calls {
     const { network, call, lane } = await signing;
     try {
       // An expired call is answered with its outcome, so it is worth sending for a little longer.
-      return await this.#deliver(network, call, options.timeout === undefined ? new Deadline(options, CALL_MS + PATIENCE_MS) : whole);
+      const deadline = options.timeout === undefined ? new Deadline(options, CALL_MS + PATIENCE_MS) : whole;
+      return await this.#deliver(network, call, deadline, unsigned.skipsJournal);
     } catch (error) {
       const hasRun = this.saw(call.object, error as SmtError);
       if (!hasRun && line.lane === lane) line.lane = this.#clock = undefined;
@@ -145,6 +154,14 @@ export class Calls {
       lane.underWay--;
       lane.freed?.();
     }
+  }
+
+  /** Signs a call in a lane of its own, for somebody else to submit. Returns it in hex. */
+  async signAlone(signer: Signer, unsigned: Unsigned, options: WaitOptions): Promise<string> {
+    const [line, deadline] = [{ signed: Promise.resolve() }, new Deadline(options)];
+    const { call } = await this.#sign(signer, { ...unsigned, skipsJournal: true }, line, line.signed, deadline, deadline);
+    this.#sending.delete(call.id);
+    return call.operation;
   }
 
   /** See `Connection.openCalls`. */
@@ -167,7 +184,7 @@ export class Calls {
     const finish = async (call: OpenCall): Promise<FinishedCall> => {
       const network = await this.#connection.network();
       try {
-        return { call, answer: await this.#deliver(network, call, deadline) };
+        return { call, answer: (await this.#deliver(network, call, deadline)).answer };
       } catch (thrown) {
         const error = thrown as SmtError;
         this.saw(call.object, error);
@@ -203,7 +220,7 @@ export class Calls {
     const call = openCall(await this.#link.until(signRecord(signer, DOMAIN, record), whole), network);
     this.#sending.add(call.id);
     try {
-      await this.#journal?.putCall(network.hash, call.id, call.operation);
+      if (!unsigned.skipsJournal) await this.#journal?.putCall(network.hash, call.id, call.operation);
     } catch (error) {
       this.#sending.delete(call.id);
       throw error;
@@ -237,12 +254,12 @@ export class Calls {
   readonly #measureClock = shared(async () => Number(u64Field(await this.#connection.call("smt_nodeInfo"), "time_us") / 1000n) - Date.now());
 
   /** Sends the same bytes until they have an outcome, and then removes them from the journal. Throws only `SmtError`. */
-  async #deliver(network: Network, call: OpenCall, deadline: Deadline): Promise<Uint8Array> {
+  async #deliver(network: Network, call: OpenCall, deadline: Deadline, skipsJournal = false): Promise<Outcome> {
     this.#sending.add(call.id);
     try {
-      const answer = await this.#submit(call, deadline);
-      await this.#forget(network, call);
-      return answer;
+      const outcome = await this.#submit(call, deadline);
+      if (!skipsJournal) await this.#forget(network, call);
+      return outcome;
     } catch (thrown) {
       const error = thrown as SmtError;
       // From here on, no error may read as "nothing was sent", even if an endpoint has chosen its word.
@@ -257,7 +274,7 @@ export class Calls {
     }
   }
 
-  #submit({ id, object, operation }: OpenCall, deadline: Deadline): Promise<Uint8Array> {
+  #submit({ id, object, operation }: OpenCall, deadline: Deadline): Promise<Outcome> {
     let forgotten = this.#link.endpoints > 1 ? FORGOTTEN_MAX : 0;
     const failed = (error: SmtError) => {
       // At `seq_conflict` ours may still win in other replicas. Others may know what one replica has forgotten.
@@ -267,9 +284,9 @@ export class Calls {
     return this.#connection.repeat(async () => {
       const reply = await this.#connection.call("smt_submitOperation", { operation }).catch(failed);
       if ((reply.id ?? id) !== id) throw badReply("it is about another call");
-      const answer = bytesField(reply, "answer");
-      this.saw(object, u64Field(reply, "ordinal"));
-      return answer;
+      const outcome = { answer: bytesField(reply, "answer"), ordinal: u64Field(reply, "ordinal") };
+      this.saw(object, outcome.ordinal);
+      return outcome;
     }, deadline);
   }
 

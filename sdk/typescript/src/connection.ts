@@ -1,11 +1,13 @@
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { type CallJournal, Calls, type FinishedCall, type OpenCall } from "./calls.js";
+import { type Plain } from "./cbor.js";
 import { distrust } from "./distrust.js";
 import { badReply, notify, SmtError } from "./error.js";
-import { type Address } from "./form.js";
+import { type Address, type Form, t } from "./form.js";
 import { history, type HistoryEntry, incoming, type IncomingOptions, type IncomingPayment } from "./history.js";
-import { hex32, type Signer } from "./key.js";
+import { hex32, publicKeyOf, type Signer } from "./key.js";
 import { closed, Link } from "./link.js";
+import { type LoginOptions, Logins } from "./login.js";
 import { type Network, verifyGenesis } from "./network.js";
 import { bindMethods } from "./reactive.js";
 import { type FinalPayment } from "./receipt.js";
@@ -49,14 +51,19 @@ export interface NodeInfo {
   faucet?: { address: string; amount_default: string; amount_max: string };
 }
 
+let connectionsMade = 0;
+
 /**
  * One WebSocket for all calls and watches, to one of several endpoints of a network. If it is lost, if a request gets no answer for ten seconds,
  * or if the endpoint sends nonsense, the next endpoint is tried. A connection lives until `close`.
  */
 export class Connection {
+  /** Tells connections apart in the keys of answers. @internal */
+  readonly number = connectionsMade++;
   readonly #options: ConnectionOptions;
   readonly #genesis: string | undefined;
   readonly #link: Link;
+  readonly #logins: Logins;
   readonly #subscriptions: Subscriptions;
   readonly #calls: Calls;
   #network: Network | undefined;
@@ -84,7 +91,8 @@ export class Connection {
       patched: (frame) => this.#subscriptions.patched(frame),
       misled: (error) => this.#subscriptions.endAll(error),
     });
-    this.#subscriptions = new Subscriptions(this.#link);
+    this.#logins = new Logins(this, this.#link);
+    this.#subscriptions = new Subscriptions(this.#link, this.#logins);
     this.#calls = new Calls(this, this.#link, options.journal);
   }
 
@@ -94,16 +102,16 @@ export class Connection {
   }
 
   /** One attempt at one method of `docs/reference/rpc-methods.md`. It waits for ten seconds at most. The result is the endpoint's word. */
-  async call<T = any>(method: string, params: object = {}, options?: WaitOptions): Promise<T> {
+  async call<T = any>(method: string, params: object = {}, options: WaitOptions & LoginOptions = {}): Promise<T> {
     const deadline = new Deadline(options, Infinity);
     deadline.check();
     let withdraw = () => {};
-    return deadline.race(new Promise<T>((done, failed) => (withdraw = this.#link.request(method, params, done, failed)))).finally(withdraw);
+    return deadline.race(new Promise<T>((done, failed) => (withdraw = this.#logins.request(method, params, options, done, failed)))).finally(withdraw);
   }
 
   /** Repeats a method until its answer is definite. For methods that may be repeated: all but the faucet. It fails as `repeat` does. */
-  insist<T = any>(method: string, params: object = {}, options?: WaitOptions): Promise<T> {
-    return this.repeat(() => this.call(method, params), options);
+  insist<T = any>(method: string, params: object = {}, options: WaitOptions & LoginOptions = {}): Promise<T> {
+    return this.repeat(() => this.call(method, params, { signer: options.signer }), options);
   }
 
   /**
@@ -185,8 +193,9 @@ export class Connection {
    * `failed` gets the error that ends the subscription. It also gets a retryable error for each half minute in which no endpoint has a recent
    * state; the subscription goes on then.
    */
-  subscribe(request: () => object, event: (event: any) => void, failed: (error: SmtError) => void): () => void {
-    return this.#subscriptions.add({ request, event, failed });
+  subscribe(request: () => object, event: (event: any) => void, failed: (error: SmtError) => void, login: LoginOptions = {}): () => void {
+    if (login.signer) publicKeyOf(login.signer);
+    return this.#subscriptions.add({ request, event, failed, login });
   }
 
   /**
@@ -199,7 +208,12 @@ export class Connection {
 
   /** Creates an object of a published program, owned by the signer. Returns its address. It is a call, and fails as `SharedObject.change` does. */
   create(program: string, signer: Signer, options?: WaitOptions): Promise<Address> {
-    return create(this, program, signer, options);
+    return this.createWith(program, signer, t.tuple(), [], options);
+  }
+
+  /** Like `create`, with the arguments of the program's `init`. If that refuses, no object is made. */
+  createWith<A extends unknown[]>(program: string, signer: Signer, form: Form<A>, values: A, options?: WaitOptions): Promise<Address> {
+    return create(this, program, signer, (prefix) => form.write(values, prefix) as Plain[], options);
   }
 
   /** The calls in the journal whose outcome no caller has received, oldest first. Those that this connection is sending are left out. */
@@ -213,6 +227,11 @@ export class Connection {
    */
   finishCalls(options?: WaitOptions): Promise<FinishedCall[]> {
     return this.#calls.finish(options);
+  }
+
+  /** @internal */
+  link(): Link {
+    return this.#link;
   }
 
   /** @internal */

@@ -51,6 +51,9 @@ export const isOfEndpoint = (error: SmtError): boolean => error.refused || ofEnd
 /** The endpoint has sent something that no honest node sends. `Connection.repeat` then tries the next one. */
 export const badReply = (why: string): SmtError => new SmtError("bad_reply", `the endpoint's reply is invalid: ${why}`, true);
 
+/** What a signer throws must not pass for a fault of the endpoint, or the user would be asked again and again. */
+export const signerError = (error: unknown): SmtError => (error instanceof SmtError ? error : new SmtError("signer_failed", `the signer has failed: ${error}`));
+
 /** Calls a function of the user. What it throws is reported as uncaught, but does not interrupt the library's own work. */
 export function notify<T>(listener: ((value: T) => void) | undefined, value: T): void {
   try {

@@ -11,6 +11,14 @@ export { programHash } from "./registry.js";
 export { type Stream } from "./stream.js";
 export { type Signal, type WaitOptions } from "./wait.js";
 
+export { type AnswerState, LiveAnswer } from "./live-answer.js";
+export { LivePages, type PagesState } from "./live-pages.js";
+export { type LoginOptions } from "./login.js";
+export { optimistic } from "./optimistic.js";
+export { type Cursor, type Page, type PagedQuery, type PageRange, queryKey, rows } from "./page.js";
+export { type PagesOptions } from "./pager.js";
+export { type JoinOptions, Presence, type PresenceSession } from "./presence.js";
+
 export { type HistoryEntry, type IncomingOptions, type IncomingPayment } from "./history.js";
 export { Journal } from "./journal.js";
 export { type Network, type Prices, verifyGenesis } from "./network.js";

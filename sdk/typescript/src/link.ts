@@ -40,6 +40,8 @@ export class Link {
   /** Counts the sockets that were given up. While it stays the same, all replies come from one endpoint. */
   generation = 0;
   isClosed = false;
+  /** Called when a socket has opened, and when the link is closed. */
+  readonly observers = new Set<() => void>();
   readonly #urls: string[];
   readonly #Socket: typeof WebSocket;
   readonly #listener: LinkListener;
@@ -71,13 +73,24 @@ export class Link {
     return this.#openedAt !== undefined;
   }
 
+  /** Of the present endpoint, as the user has named it. */
+  get host(): string {
+    return new URL(this.#url).hostname;
+  }
+
+  /** Throws unless this is still the generation. For what is meant for one socket only. */
+  expect(generation: number): void {
+    if (this.isClosed) throw closed();
+    if (generation !== this.generation) throw new SmtError("disconnected", "the connection was lost", true);
+  }
+
   /** Sends a request as soon as a socket is open. Returns a function that withdraws it, unless it has been sent. */
-  request(method: string, params: object, done: Request["done"], failed: Request["failed"]): () => void {
+  request(method: string, params: object, done: Request["done"], failed: Request["failed"], login?: string): () => void {
     if (this.isClosed) {
       failed(closed());
       return () => {};
     }
-    const [id, request] = this.#enter(method, params, done, failed);
+    const [id, request] = this.#enter(method, params, done, failed, login);
     if (this.isOpen) this.#send(request);
     return () => void (request.isSent || this.#take(id));
   }
@@ -112,6 +125,7 @@ export class Link {
     this.#fail(closed(), () => true);
     for (const end of this.#waits) end(closed());
     this.#lose("it was closed");
+    for (const observer of this.observers) observer();
   }
 
   get #url(): string {
@@ -156,6 +170,7 @@ export class Link {
     this.#listen();
     for (const request of this.#requests.values()) this.#send(request);
     this.#listener.opened();
+    for (const observer of this.observers) observer();
   }
 
   #leaveForeign(): void {
@@ -192,9 +207,9 @@ export class Link {
     if (this.isOpen) this.#after(SILENCE_MS, () => this.request("smt_nodeInfo", {}, ignore, ignore));
   }
 
-  #enter(method: string, params: object, done: Request["done"], failed: Request["failed"]): [number, Request] {
+  #enter(method: string, params: object, done: Request["done"], failed: Request["failed"], login?: string): [number, Request] {
     const id = this.#requestsMade++;
-    const text = stringify({ jsonrpc: "2.0", id, method, params });
+    const text = stringify({ jsonrpc: "2.0", id, method, params, login });
     const timer = setTimeout(() => {
       if (!this.#take(id)!.isSent) return failed(this.unreachable());
       this.#lose(`${method} got no answer`);

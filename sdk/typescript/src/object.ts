@@ -1,11 +1,14 @@
 import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
-import { decode, encode } from "./cbor.js";
+import { type Unsigned } from "./calls.js";
+import { decode, encode, type Plain } from "./cbor.js";
 import { type Connection } from "./connection.js";
 import { isKind } from "./distrust.js";
 import { SmtError } from "./error.js";
 import { type Address, type Form, t } from "./form.js";
-import { addressBytes, addressPrefix, type Signer } from "./key.js";
+import { addressBytes, addressPrefix, publicKeyOf, type Signer } from "./key.js";
+import { type LoginOptions } from "./login.js";
 import { type Operation, readOperation, readOutcome } from "./operation.js";
+import { type Bounds } from "./overlay.js";
 import { bindMethods } from "./reactive.js";
 import { bytesField, textField, u64Field } from "./reply.js";
 import { OUT_OF_DATE } from "./retry.js";
@@ -16,6 +19,20 @@ import { shared, type WaitOptions } from "./wait.js";
 export interface Answer<T> extends Promise<T>, Stream<T> {
   /** The answer after everything that was answered to anybody before. Costs as much as an operation. */
   confirmed(options?: WaitOptions): Promise<T>;
+  /** The same for the same connection, object, signer, method and arguments. */
+  readonly key: string;
+  /** Like `watch`, with the ordinal of each answer. @internal */
+  versions(show: (value: T, ordinal: bigint) => void, failed: (error: SmtError) => void): () => void;
+  /** Waits for a call to succeed, and tells which ordinals of this answer include it. @internal */
+  boundsOf(call: Promise<unknown>): Promise<Bounds>;
+}
+
+/** What a client is made of. It has no such members, because their names would be lost to programs. @internal */
+export interface Parts {
+  connection: Connection;
+  address: Address;
+  signer: Signer | undefined;
+  key(): string;
 }
 
 /** An event with its declared type. */
@@ -44,19 +61,29 @@ const FUEL_MAX = 1_000_000;
 /** After so many endpoints that are behind, one attempt at a read is confirmed: the ordinal that they lack may be false. */
 const BEHIND_MAX = 2;
 
+const PARTS = Symbol();
+/** By the promise that `change` has returned. */
+const succeeded = new WeakMap<Promise<unknown>, { object: Address; ordinal: bigint }>();
+
 /** What generated clients extend. */
 export class SharedObject {
   readonly #connection: Connection;
   readonly #address: Address;
-  readonly #signer: Signer | undefined;
+  readonly #login: LoginOptions;
 
-  /** Without a signer it can only read. */
+  /** Without a signer it can only read. With one, it logs in when a getter or a closed network asks who is reading. */
   constructor(connection: Connection, address: Address, signer?: Signer) {
     bindMethods(this);
     addressBytes(address);
     this.#connection = connection;
     this.#address = address.toLowerCase();
-    this.#signer = signer;
+    this.#login = { signer };
+    const key = () => `${connection.number} ${this.#address} ${signer ? bytesToHex(publicKeyOf(signer)) : ""}`;
+    Object.defineProperty(this, PARTS, { value: (): Parts => ({ connection, address: this.#address, signer, key }) });
+  }
+
+  get objectAddress(): Address {
+    return this.#address;
   }
 
   /**
@@ -66,22 +93,45 @@ export class SharedObject {
    * instead. If it cannot run within two minutes, it fails with `operation_expired`, without effect. By default it waits 30 seconds for an
    * endpoint, and 150 seconds for the outcome.
    */
-  async change<A extends unknown[], T>(method: number, form: Form<A>, values: A, returns: Form<T>, options?: WaitOptions): Promise<T> {
-    const call = { object: this.#address, method, arguments: this.#encode(method, form, values), fuel: FUEL_MAX };
-    if (!this.#signer) throw new SmtError("no_key", "changing an object needs a key or another signer");
-    return this.#decode(returns, await this.#connection.calls().make(this.#signer, call, options));
+  change<A extends unknown[], T>(method: number, form: Form<A>, values: A, returns: Form<T>, options?: WaitOptions): Promise<T> {
+    const make = async () => {
+      const call = this.#encode(method, form, values);
+      const { answer, ordinal } = await this.#connection.calls().make(signerOf(partsOf(this)), call, options);
+      succeeded.set(made, { object: this.#address, ordinal });
+      return this.#decode(returns, answer);
+    };
+    const made = make();
+    return made;
   }
 
   /** Calls a method that only reads. `options` apply to reading it once. */
   ask<A extends unknown[], T>(method: number, form: Form<A>, values: A, returns: Form<T>, options?: WaitOptions): Answer<T> {
-    const request = () => ({ method, arguments: bytesToHex(this.#encode(method, form, values)) });
+    const request = () => ({ method, arguments: bytesToHex(this.#encode(method, form, values).arguments) });
     const read = async (isConfirmed = false, wait = options) => this.#decode(returns, await this.#read(request(), isConfirmed, wait));
+    const { key } = partsOf(this);
     return {
       ...streamOf(() => this.#answers(request(), returns), { newestOnly: true }),
       then: (done, failed) => read().then(done, failed),
       catch: (failed) => read().catch(failed),
       finally: (ended) => read().finally(ended),
       confirmed: (wait) => read(true, wait),
+      get key() {
+        try {
+          return `${key()} ${method} ${request().arguments}`;
+        } catch (error) {
+          // Watching it reports the error.
+          return String(error);
+        }
+      },
+      versions: (show, failed) => {
+        try {
+          return this.#answers(request(), returns)(show, failed);
+        } catch (error) {
+          const timer = setTimeout(() => failed(error as SmtError));
+          return () => clearTimeout(timer);
+        }
+      },
+      boundsOf: (call) => this.#boundsOf(call, () => read(true)),
       [Symbol.toStringTag]: "Answer",
     };
   }
@@ -90,7 +140,7 @@ export class SharedObject {
   async proofOf(key: Uint8Array | string, options?: WaitOptions): Promise<ObjectProof> {
     const params = { object: this.#address, key: bytesToHex(typeof key === "string" ? utf8ToBytes(key) : key) };
     return this.#connection.repeat(async () => {
-      const reply = await this.#connection.call("smt_getObjectProof", params);
+      const reply = await this.#connection.call("smt_getObjectProof", params, this.#login);
       for (const name of ["epoch", "header", "proof"]) textField(reply, name);
       return reply;
     }, options);
@@ -120,6 +170,19 @@ export class SharedObject {
     });
   }
 
+  async #boundsOf(call: Promise<unknown>, confirm: () => Promise<unknown>): Promise<Bounds> {
+    await call;
+    const known = succeeded.get(call);
+    if (known?.object !== this.#address) {
+      // It has called another object, or is a promise of the user's own.
+      await confirm();
+      return { last: this.#connection.calls().newest(this.#address) };
+    }
+    // It may have used another connection.
+    this.#connection.calls().saw(known.object, known.ordinal);
+    return { first: known.ordinal, last: known.ordinal };
+  }
+
   #read(request: object, isConfirmed: boolean, options: WaitOptions | undefined): Promise<Uint8Array> {
     let behind = 0;
     return this.#connection.repeat(() => {
@@ -136,7 +199,7 @@ export class SharedObject {
     const [calls, object] = [this.#connection.calls(), this.#address];
     const saw = isConfirmed ? calls.doubt(object) : (seen: bigint | SmtError) => calls.saw(object, seen);
     const age = isConfirmed ? { read: "confirmed" } : { after: String(calls.newest(object)) };
-    const reply = await this.#connection.call("smt_readObject", { ...request, object, ...age }).catch((error) => {
+    const reply = await this.#connection.call("smt_readObject", { ...request, object, ...age }, this.#login).catch((error) => {
       saw(error);
       throw error;
     });
@@ -145,7 +208,7 @@ export class SharedObject {
     return answer;
   }
 
-  #answers<T>(request: object, form: Form<T>): Source<T> {
+  #answers<T>(request: object, form: Form<T>): Answer<T>["versions"] {
     const [calls, address] = [this.#connection.calls(), this.#address];
     return (show, failed) => {
       let last: string | undefined;
@@ -168,13 +231,14 @@ export class SharedObject {
         if (now === last) return;
         last = now;
         if ("error" in outcome) failed(outcome.error);
-        else this.#deliver(form, outcome.answer, ordinal, show, failed);
+        else this.#deliver(form, outcome.answer, ordinal, (value) => show(value, ordinal), failed);
       };
-      return this.#connection.subscribe(start, event, (error) => {
+      const interrupted = (error: SmtError) => {
         // The same answer is shown again when it is back.
         last = undefined;
         failed(error);
-      });
+      };
+      return this.#connection.subscribe(start, event, interrupted, this.#login);
     };
   }
 
@@ -189,7 +253,8 @@ export class SharedObject {
         this.#connection.calls().saw(this.#address, operation.ordinal);
         show(operation);
       };
-      const follow = () => this.#connection.subscribe(() => ({ topic: "object", address: this.#address, from: String(next) }), event, failed);
+      const start = () => ({ topic: "object", address: this.#address, from: String(next) });
+      const follow = () => this.#connection.subscribe(start, event, failed, this.#login);
       if (next !== undefined) return follow();
 
       const stopping = new AbortController();
@@ -205,16 +270,12 @@ export class SharedObject {
   /** The ordinal that comes next. A lost connection before the first event would otherwise leave a gap. */
   #end(options: WaitOptions): Promise<bigint> {
     const last = { object: this.#address, from: String(2n ** 64n - 1n), limit: 1 };
-    return this.#connection.repeat(async () => u64Field(await this.#connection.call("smt_getOperations", last), "next"), options);
+    return this.#connection.repeat(async () => u64Field(await this.#connection.call("smt_getOperations", last, this.#login), "next"), options);
   }
 
-  #encode<A>(method: number, form: Form<A>, values: A): Uint8Array {
+  #encode<A>(method: number, form: Form<A>, values: A): Unsigned {
     t.u32.write(method, "");
-    const args = encode(form.write(values, addressPrefix(this.#address)));
-    if (args.length > ARGUMENT_BYTES_MAX) {
-      throw new SmtError("invalid_value", `the arguments have ${args.length} bytes; at most ${ARGUMENT_BYTES_MAX} are allowed`);
-    }
-    return args;
+    return unsigned(this.#address, method, form.write(values, addressPrefix(this.#address)));
   }
 
   #decode<T>(form: Form<T>, bytes: Uint8Array, details = {}): T {
@@ -236,4 +297,22 @@ export class SharedObject {
     }
     show(value);
   }
+}
+
+/** @internal */
+export const partsOf = (object: SharedObject): Parts => Reflect.get(object, PARTS)();
+
+/** @internal */
+export function signerOf({ signer }: Parts): Signer {
+  if (!signer) throw new SmtError("no_key", "changing an object needs a key or another signer");
+  return signer;
+}
+
+/** Throws `invalid_value` if the arguments are too long. @internal */
+export function unsigned(object: Address, method: number, values: Plain): Unsigned {
+  const args = encode(values);
+  if (args.length > ARGUMENT_BYTES_MAX) {
+    throw new SmtError("invalid_value", `the arguments have ${args.length} bytes; at most ${ARGUMENT_BYTES_MAX} are allowed`);
+  }
+  return { object, method, arguments: args, fuel: FUEL_MAX };
 }

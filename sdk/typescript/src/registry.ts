@@ -6,7 +6,7 @@ import { badReply, SmtError } from "./error.js";
 import { type Address } from "./form.js";
 import { addressText, digest, hex32, little, type Signer } from "./key.js";
 import { bytesField, textField } from "./reply.js";
-import { Deadline, type WaitOptions } from "./wait.js";
+import { overall, type WaitOptions } from "./wait.js";
 
 const [UPLOAD, PUBLISH, CREATE] = [1, 2, 3];
 const MODULE_BYTES_MAX = 128 << 10;
@@ -32,18 +32,16 @@ export async function publish(connection: Connection, module: Uint8Array, signer
 }
 
 /** See `Connection.create`. @internal */
-export async function create(connection: Connection, program: string, signer: Signer, options?: WaitOptions): Promise<Address> {
+export async function create(connection: Connection, program: string, signer: Signer, init: (prefix: string) => Plain[], options?: WaitOptions): Promise<Address> {
   const [name, wait] = [hex32(program, "a program's hash"), overall(options)];
   const { address_prefix } = await connection.network(wait);
   const call = await registryOf(connection, signer, wait);
-  const answer = await call(CREATE, name);
+  const values = init(address_prefix);
+  const answer = await call(CREATE, name, ...(values.length > 0 ? [encode(values)] : []));
   // A byte string of 32 bytes.
   if (answer.length !== 34 || answer[0] !== 0x58 || answer[1] !== 32) throw new SmtError("unexpected_answer", "the registry has answered no address");
   return addressText(decode(answer) as Uint8Array, address_prefix);
 }
-
-/** A timeout covers all steps. Without one, each step has its own default. */
-const overall = (options: WaitOptions = {}): WaitOptions => (options.timeout === undefined ? options : new Deadline(options));
 
 function isPublished(connection: Connection, program: string, options: WaitOptions): Promise<boolean> {
   return connection.repeat(async () => {
@@ -68,7 +66,7 @@ async function registryOf(connection: Connection, signer: Signer, options: WaitO
   const object = addressText(registryAddress(level, shard), address_prefix);
   return async (method: number, ...values: Plain[]) => {
     try {
-      return await connection.calls().make(signer, { object, method, arguments: encode(values), fuel: FUEL }, options);
+      return (await connection.calls().make(signer, { object, method, arguments: encode(values), fuel: FUEL }, options)).answer;
     } catch (error) {
       if (error instanceof SmtError && ["no_quota", "state_full", "too_few_units"].includes(error.kind)) {
         error.message += "; buy storage for the signer's key with `smt-node object fund`";

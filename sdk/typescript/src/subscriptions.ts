@@ -2,6 +2,7 @@
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { badReply, notify, SmtError } from "./error.js";
 import { closed, type Link } from "./link.js";
+import { type LoginOptions, type Logins } from "./login.js";
 import { applyPatch, type Frame } from "./patch.js";
 import { OUT_OF_DATE, recover } from "./retry.js";
 import { PATIENCE_MS } from "./wait.js";
@@ -11,6 +12,7 @@ export interface Topic {
   request: () => object;
   event: (event: any) => void;
   failed: (error: SmtError) => void;
+  login: LoginOptions;
 }
 
 interface Subscription extends Topic {
@@ -31,12 +33,15 @@ const RESTART_MS = 200;
 /** A subscription that was ended before the node had confirmed it takes room there for a round trip more. */
 const REFUSALS_MAX = 10;
 
+/** @internal */
 export class Subscriptions {
   readonly #link: Link;
+  readonly #logins: Logins;
   readonly #all = new Set<Subscription>();
   readonly #byId = new Map<unknown, Subscription>();
 
-  constructor(link: Link) {
+  constructor(link: Link, logins: Logins) {
+    this.#logins = logins;
     this.#link = link;
   }
 
@@ -68,7 +73,10 @@ export class Subscriptions {
     if (!subscription) return;
     if (reason === "finished") return this.#end(subscription, new SmtError("pruned", "the node no longer has what comes next"));
     if (reason !== undefined) return this.#restart(subscription, new SmtError(reason === "behind" ? reason : "ended", "the node has ended the subscription"));
-    this.#deliver(subscription, () => event);
+    const { signer, needsLogin } = subscription.login;
+    if (!signer || needsLogin || event?.error?.data?.kind !== "login_required") return this.#deliver(subscription, () => event);
+    subscription.login = { signer, needsLogin: true };
+    this.#start(subscription);
   }
 
   /** The topic gets the event that it would have got without patches. */
@@ -100,7 +108,7 @@ export class Subscriptions {
       Object.assign(subscription, { id, reportAt: undefined, refusals: 0 });
       this.#byId.set(id, subscription);
     };
-    this.#link.request("smt_subscribe", subscription.request(), done, failed);
+    this.#logins.request("smt_subscribe", subscription.request(), subscription.login, done, failed);
   }
 
   #refused(subscription: Subscription, error: SmtError): void {

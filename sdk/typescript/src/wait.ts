@@ -76,6 +76,9 @@ export class Deadline implements WaitOptions {
   }
 }
 
+/** A timeout covers all steps. Without one, each step has its own default. */
+export const overall = (options: WaitOptions = {}): WaitOptions => (options.timeout === undefined ? options : new Deadline(options));
+
 /** Lets callers that come while `work` is under way wait for the same run. */
 export function shared<T>(work: () => Promise<T>): () => Promise<T> {
   let running: Promise<T> | undefined;

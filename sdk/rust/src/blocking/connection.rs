@@ -1,7 +1,7 @@
 //! The blocking form of a connection.
 
 use super::runtime::block_on;
-use crate::{Address, Builder, Digest, Network, OpenCall, Outcome, Prefix, Result, Signer};
+use crate::{Address, Builder, Data, Digest, Network, OpenCall, Outcome, Prefix, Result, Signer};
 use serde_json::Value;
 use std::time::Duration;
 
@@ -35,6 +35,12 @@ impl Connection {
     #[must_use]
     pub fn with_timeout(&self, timeout: Duration) -> Connection {
         Connection(self.0.with_timeout(timeout))
+    }
+
+    /// See [`crate::Connection::with_login`].
+    #[must_use]
+    pub fn with_login(&self, signer: &dyn Signer) -> Connection {
+        Connection(self.0.with_login(signer))
     }
 
     /// The time that [`with_timeout`](Self::with_timeout) has set.
@@ -95,5 +101,10 @@ impl Connection {
     /// See [`crate::Connection::create`].
     pub fn create(&self, program: Digest, signer: &dyn Signer) -> Result<Address> {
         block_on(self.0.create(program, signer))
+    }
+
+    /// See [`crate::Connection::create_with`].
+    pub fn create_with(&self, program: Digest, signer: &dyn Signer, init: &[&dyn Data]) -> Result<Address> {
+        block_on(self.0.create_with(program, signer, init))
     }
 }

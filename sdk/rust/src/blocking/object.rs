@@ -2,7 +2,7 @@
 
 use super::connection::Connection;
 use super::runtime::block_on;
-use crate::{Address, Data, Event, Operation, Outcome, Result, Signer, Watch};
+use crate::{Address, Data, Event, Operation, Outcome, Page, PageRange, Result, Signer, Watch};
 use serde_json::Value;
 use std::time::Duration;
 
@@ -25,6 +25,11 @@ impl SharedObject {
     /// The same object in its asynchronous form.
     pub fn as_async(&self) -> &crate::SharedObject {
         &self.0
+    }
+
+    /// The object's address.
+    pub fn object_address(&self) -> Address {
+        self.0.object_address()
     }
 
     /// The same object, but its calls and reads give up after this time.
@@ -88,6 +93,11 @@ impl<T: Data> Answer<T> {
     pub fn watch(self) -> Iter<T> {
         Iter(self.0.watch())
     }
+}
+
+/// See [`crate::rows`].
+pub fn rows<T: Data>(size: u32, mut query: impl FnMut(PageRange) -> Answer<Page<T>> + Send + 'static) -> Iter<T> {
+    Iter(crate::rows(size, move |range| query(range).0))
 }
 
 /// The blocking form of a [`Watch`].

@@ -67,14 +67,14 @@ impl<C: From<Connection>> Builder<C> {
             endpoints,
             genesis: named.or(known),
             genesis_file: self.genesis_file,
-            journal: self.journal,
             network: OnceCell::new_with(self.network),
             route: Default::default(),
             opening: Default::default(),
             is_closed: watch::Sender::new(false),
             objects: Default::default(),
         };
-        Ok(Connection { inner: Arc::new(inner), timeout: None }.into())
+        Ok(Connection { inner: Arc::new(inner), timeout: None, reader: None, journal: self.journal.map(Arc::from) }
+            .into())
     }
 }
 

@@ -1,0 +1,66 @@
+//! Getters that return their rows a page at a time.
+
+use crate::{Answer, Bytes, Cbor, Data, Error, Prefix, Result, Watch, fields};
+use futures::{TryStreamExt as _, stream};
+
+/// Asks a getter for some of its rows.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PageRange {
+    /// The rows begin behind this cursor, or else at the start.
+    pub after: Option<Bytes>,
+    /// They end with this cursor, or else at the end.
+    pub until: Option<Bytes>,
+    /// The most rows to return.
+    pub limit: u32,
+}
+
+/// Some rows of a getter.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Page<T> {
+    /// In the getter's order.
+    pub items: Vec<T>,
+    /// The cursor of the last one, if more follow within the range.
+    pub next: Option<Bytes>,
+}
+
+/// All rows of a getter, read `size` at a time. Each page is read when it is needed, so together they are no snapshot. An error is the
+/// last item.
+pub fn rows<T: Data>(size: u32, mut query: impl FnMut(PageRange) -> Answer<Page<T>> + Send + 'static) -> Watch<T> {
+    if size == 0 {
+        return Watch::new(stream::iter([Err(Error::new("invalid_value", "the size of a page is at least 1"))]));
+    }
+    let pages = stream::try_unfold(Some(None), move |after: Option<Option<Bytes>>| {
+        let asked = after.map(|after| (query(PageRange { after: after.clone(), until: None, limit: size }), after));
+        async move {
+            let Some((answer, after)) = asked else { return Ok(None) };
+            let Page { items, next } = answer.get().await?;
+            if next.is_some() && next == after {
+                let text = "the page ends where it begins; does the getter use its range?";
+                return Err(Error::new("unexpected_answer", text));
+            }
+            Ok(Some((stream::iter(items.into_iter().map(Ok::<T, Error>)), next.map(Some))))
+        }
+    });
+    Watch::new(pages.try_flatten())
+}
+
+impl Data for PageRange {
+    fn write(&self, prefix: Prefix) -> Result<Cbor> {
+        (self.after.clone(), self.until.clone(), self.limit).write(prefix)
+    }
+
+    fn read(value: Cbor, prefix: Prefix) -> Result<Self> {
+        Data::read(value, prefix).map(|(after, until, limit)| PageRange { after, until, limit })
+    }
+}
+
+impl<T: Data> Data for Page<T> {
+    fn write(&self, prefix: Prefix) -> Result<Cbor> {
+        Ok(Cbor::Array(vec![self.items.write(prefix)?, self.next.write(prefix)?]))
+    }
+
+    fn read(value: Cbor, prefix: Prefix) -> Result<Self> {
+        let mut field = fields(value)?;
+        Ok(Page { items: Data::read(field(), prefix)?, next: Data::read(field(), prefix)? })
+    }
+}
