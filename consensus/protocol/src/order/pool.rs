@@ -16,13 +16,14 @@ use smt_types::clock::MAX_DRIFT_US;
 use smt_types::{LaneId, Operation, OperationId, ReplicaIndex, Seq, SignedOperation};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Most operations in the pool.
+/// Most slots in the pool. An operation takes one for each [`SLOT_BYTES`] of its arguments, so they bound both operations and bytes.
 const POOL_MAX: usize = 16_384;
+const SLOT_BYTES: usize = 8 << 10;
 
 /// One part in so many of a member's portion is for operations that others have to come before. Those may never come.
 const EARLY_PART: usize = 4;
 
-/// Such operations that a share may hold even if others have used that part up.
+/// Slots for such operations that a share may hold even if others have used that part up.
 const EARLY_MIN: usize = 16;
 
 /// How often every operation is sent again, and how many of each share after that. Others follow as these run. Each copy costs its
@@ -58,6 +59,10 @@ pub(crate) struct Waiting {
     is_listed: bool,
     /// Clients that wait for its outcome.
     pub(crate) tokens: Vec<Token>,
+}
+
+fn slots(signed: &SignedOperation) -> usize {
+    signed.operation.arguments.len().div_ceil(SLOT_BYTES).max(1)
 }
 
 /// The operations of one lane.
@@ -119,23 +124,30 @@ pub(crate) struct Claim {
 }
 
 impl Claim {
-    /// Most operations of a member's portion.
+    /// The slots of a member's portion. Its last operation may reach beyond them.
     fn portion_max(&self) -> usize {
         POOL_MAX.checked_div(self.members).unwrap_or(POOL_MAX)
     }
 }
 
-/// How much so many operations count for a share of this weight.
+/// How much so many slots count for a share of this weight.
 fn load(count: usize, weight: u32) -> u64 {
     crate::budget::scale(u64::try_from(count).unwrap_or(u64::MAX), 1 << 20, weight.into())
 }
 
-/// What a share holds of a portion: its weight, and its operations by their numbers.
-type Holding = (u32, BTreeMap<u64, (LaneId, Seq)>);
+/// What a share holds of a portion.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+struct Holding {
+    weight: u32,
+    slots: usize,
+    /// By their numbers.
+    operations: BTreeMap<u64, (LaneId, Seq)>,
+}
 
 /// Operations that came from one member.
 #[derive(Clone, Debug, Default)]
 struct Portion {
+    /// The slots of all of them, and of those that are not in turn.
     all: usize,
     early: usize,
     holdings: BTreeMap<Share, Holding>,
@@ -146,24 +158,29 @@ struct Portion {
 impl Portion {
     fn change(&mut self, share: Share, change: impl FnOnce(&mut Holding)) {
         let holding = self.holdings.entry(share).or_default();
-        self.loads.remove(&(load(holding.1.len(), holding.0), share));
+        self.loads.remove(&(load(holding.slots, holding.weight), share));
         change(holding);
-        if holding.1.is_empty() {
+        if holding.operations.is_empty() {
             self.holdings.remove(&share);
         } else {
-            self.loads.insert((load(holding.1.len(), holding.0), share));
+            self.loads.insert((load(holding.slots, holding.weight), share));
         }
     }
 
     fn count(&self, share: &Share) -> usize {
-        self.holdings.get(share).map_or(0, |(_, operations)| operations.len())
+        self.holdings.get(share).map_or(0, |holding| holding.slots)
     }
 
-    /// The newest operation of the share with the highest load, if that is higher than the claim's would be.
-    fn displaced_by(&self, claim: &Claim) -> Option<(LaneId, Seq)> {
+    /// Whether another share has a higher load than the claim's would be.
+    fn yields_to(&self, claim: &Claim) -> bool {
         let own = load(self.count(&claim.share).saturating_add(1), claim.weight);
-        let (_, heaviest) = self.loads.last().filter(|(load, share)| *load > own && *share != claim.share)?;
-        self.holdings.get(heaviest)?.1.values().next_back().copied()
+        self.loads.last().is_some_and(|(load, share)| *load > own && *share != claim.share)
+    }
+
+    /// The newest operation of the share with the highest load.
+    fn next_to_go(&self) -> Option<(LaneId, Seq)> {
+        let (_, heaviest) = self.loads.last()?;
+        self.holdings.get(heaviest)?.operations.values().next_back().copied()
     }
 }
 
@@ -193,7 +210,7 @@ impl Pool {
     pub(crate) fn has_room(&self, claim: &Claim, key: &LaneId, seq: Seq, state: Option<LaneState>) -> bool {
         let Some(portion) = self.portions.get(&claim.from) else { return true };
         let may_be_early = portion.early < claim.portion_max() / EARLY_PART || portion.count(&claim.share) < EARLY_MIN;
-        (portion.all < claim.portion_max() || portion.displaced_by(claim).is_some())
+        (portion.all < claim.portion_max() || portion.yields_to(claim))
             && (may_be_early || self.is_in_turn(key, seq, state))
     }
 
@@ -209,7 +226,7 @@ impl Pool {
     }
 
     /// Adds an operation at a seq where none waits, to be sent again at `due`. `state` as above.
-    /// Returns the operation that has to give up its place.
+    /// Returns the operations that have to give up their places.
     pub(crate) fn insert(
         &mut self,
         now: u64,
@@ -217,13 +234,9 @@ impl Pool {
         claim: &Claim,
         signed: SignedOperation,
         state: Option<LaneState>,
-    ) -> Option<Waiting> {
+    ) -> Vec<Waiting> {
         let Claim { from, share, weight, .. } = *claim;
-        let full = self.portions.get(&from).filter(|portion| portion.all >= claim.portion_max());
-        let displaced = full.and_then(|portion| portion.displaced_by(claim)).and_then(|(key, seq)| {
-            self.stall(&key, seq);
-            self.remove(&key, seq)
-        });
+        let (displaced, taken) = (self.make_room(claim), slots(&signed));
         let operation = &signed.operation;
         let (key, seq, id, number) = (operation.lane_id(), operation.seq, operation.id(), self.arrived);
         if state.is_some() {
@@ -231,10 +244,10 @@ impl Pool {
         }
         let is_in_turn = self.is_in_turn(&key, seq, state);
         let portion = self.portions.entry(from).or_default();
-        (portion.all, portion.early) = (portion.all.saturating_add(1), portion.early.saturating_add(1));
+        (portion.all, portion.early) = (portion.all.saturating_add(taken), portion.early.saturating_add(taken));
         portion.change(share, |holding| {
-            holding.0 = weight;
-            holding.1.insert(number, (key, seq));
+            (holding.weight, holding.slots) = (weight, holding.slots.saturating_add(taken));
+            holding.operations.insert(number, (key, seq));
         });
         (self.count, self.arrived) = (self.count.saturating_add(1), number.saturating_add(1));
         let new = Lane { state, share, operations: BTreeMap::new(), resume: None, ready_since: None, place: None };
@@ -261,6 +274,19 @@ impl Pool {
         }
         self.line_up(key);
         displaced
+    }
+
+    /// Displaces operations until the claim's portion has a free slot, if the claim has the right to that.
+    fn make_room(&mut self, claim: &Claim) -> Vec<Waiting> {
+        let may_displace = self.portions.get(&claim.from).is_some_and(|portion| portion.yields_to(claim));
+        let displace = || {
+            let full =
+                self.portions.get(&claim.from).filter(|portion| may_displace && portion.all >= claim.portion_max());
+            let (key, seq) = full?.next_to_go()?;
+            self.stall(&key, seq);
+            self.remove(&key, seq)
+        };
+        std::iter::from_fn(displace).collect()
     }
 
     fn set_ready(&mut self, key: &LaneId, since: Option<u64>) {
@@ -324,7 +350,7 @@ impl Pool {
             waiting.is_in_turn = true;
             next = found.next();
             if let Some(portion) = self.portions.get_mut(&waiting.from) {
-                portion.early = portion.early.saturating_sub(1);
+                portion.early = portion.early.saturating_sub(slots(&waiting.signed));
             }
         }
     }
@@ -344,12 +370,14 @@ impl Pool {
             self.lanes.remove(key);
         }
         self.count = self.count.saturating_sub(1);
+        let taken = slots(&waiting.signed);
         if let Some(portion) = self.portions.get_mut(&waiting.from) {
             portion.change(share, |holding| {
-                holding.1.remove(&waiting.number);
+                holding.slots = holding.slots.saturating_sub(taken);
+                holding.operations.remove(&waiting.number);
             });
-            portion.all = portion.all.saturating_sub(1);
-            portion.early = portion.early.saturating_sub(usize::from(!waiting.is_in_turn));
+            portion.all = portion.all.saturating_sub(taken);
+            portion.early = portion.early.saturating_sub(if waiting.is_in_turn { 0 } else { taken });
         }
         Some(waiting)
     }
@@ -539,7 +567,7 @@ impl Pool {
         for (_, waiting) in lane.operations.range_mut(seq..).take_while(|(_, waiting)| waiting.is_in_turn) {
             waiting.is_in_turn = false;
             if let Some(portion) = self.portions.get_mut(&waiting.from) {
-                portion.early = portion.early.saturating_add(1);
+                portion.early = portion.early.saturating_add(slots(&waiting.signed));
             }
         }
         if lane.operations.values().next().is_none_or(|first| !first.is_in_turn) {

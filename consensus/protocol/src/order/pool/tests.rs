@@ -19,9 +19,11 @@ fn check(pool: &Pool, now: u64, at: &str) {
             assert_eq!(waiting.is_in_turn, is_in_turn, "{at}: is_in_turn");
             turn = seq.next().filter(|_| is_in_turn);
             let portion = model.portions.entry(waiting.from).or_default();
-            (portion.all, portion.early) = (portion.all + 1, portion.early + usize::from(!is_in_turn));
-            let holding = portion.holdings.entry(lane.share).or_insert((2, BTreeMap::new()));
-            holding.1.insert(waiting.number, (*key, *seq));
+            let taken = slots(&waiting.signed);
+            (portion.all, portion.early) = (portion.all + taken, portion.early + taken * usize::from(!is_in_turn));
+            let holding = portion.holdings.entry(lane.share).or_default();
+            (holding.weight, holding.slots) = (2, holding.slots + taken);
+            holding.operations.insert(waiting.number, (*key, *seq));
             model.count += 1;
         }
         assert_eq!(lane.ready_since.is_some(), lane.operations.values().next().unwrap().is_in_turn, "{at}: since");
@@ -31,8 +33,11 @@ fn check(pool: &Pool, now: u64, at: &str) {
     }
     assert_eq!((&pool.ready, &pool.lines, pool.count), (&model.ready, &model.lines, model.count), "{at}");
     for (from, portion) in &pool.portions {
+        let held = pool.lanes.values().flat_map(|lane| lane.operations.values()).filter(|held| held.from == *from);
+        let bytes: usize = held.map(|held| held.signed.operation.arguments.len()).sum();
+        assert!(bytes < 12 * SLOT_BYTES + (64 << 10), "{at}: {bytes} bytes");
         let Portion { all, early, holdings, .. } = model.portions.remove(from).unwrap_or_default();
-        let loads = holdings.iter().map(|(share, (weight, held))| (load(held.len(), *weight), *share)).collect();
+        let loads = holdings.iter().map(|(share, held)| (load(held.slots, held.weight), *share)).collect();
         assert_eq!((portion.all, portion.early), (all, early), "{at}");
         assert_eq!((&portion.holdings, &portion.loads), (&holdings, &loads), "{at}");
     }
@@ -86,6 +91,8 @@ fn indexes_and_counters_follow_the_lanes() {
                     // Portions of twelve fill up.
                     let claim = Claim { from: ReplicaIndex(draw(2) as _), members: POOL_MAX / 12, share, weight: 2 };
                     if pool.get_mut(&key, seq).is_none() && pool.has_room(&claim, &key, seq, state) {
+                        let arguments = Bounded::truncated(vec![0; [0, 0, 0, 9_000, 64 << 10][draw(5) as usize]]);
+                        let operation = Operation { arguments, ..operation };
                         let signed = SignedOperation { operation, signature: Signature([0; 64]) };
                         pool.insert(now, now, &claim, signed, state);
                     }
