@@ -182,7 +182,7 @@ def quorum(replicas):
 
 def verify_receipt(H, data, committee, shard, network, keys):
     """The steps of "Receipt": returns the id of the payment and the epoch it is final in."""
-    need(len(data) <= 8192, "too long")
+    need(len(data) <= 65536, "too long")
     r = Reader(data)
     need(r.number(4) == network and r.take(5) == shard and r.take(32) == committee, "another committee")
     need(r.number(1) in keys, "gateway")

@@ -14,10 +14,10 @@ use futures::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use libp2p::{StreamProtocol, request_response};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-use crate::config::RESPONSE_BYTES_MAX;
+use crate::config::{OTHER_REQUEST_BYTES_MAX, RESPONSE_BYTES_MAX};
 
 /// Bodies up to this size need no budget.
-const FREE_BYTES: usize = 64 << 10;
+const FREE_BYTES: usize = OTHER_REQUEST_BYTES_MAX;
 /// Growth of a buffer while its body arrives.
 pub(crate) const CHUNK_BYTES: usize = 64 << 10;
 

@@ -10,8 +10,8 @@ use crate::handshake::{Admission, NetworkTag};
 pub const REQUEST_BYTES_MAX: usize = 4 << 20;
 /// Most bytes of a response's body.
 pub const RESPONSE_BYTES_MAX: usize = 8 << 20;
-/// Most bytes of a request from a peer that is no committee member.
-pub const OTHER_REQUEST_BYTES_MAX: usize = 64 << 10;
+/// Most bytes of a request from a peer that is no committee member. A follower forwards operations of 64 KiB in hexadecimal.
+pub const OTHER_REQUEST_BYTES_MAX: usize = 132 << 10;
 /// Most bytes of a one-way message: a frame less its length prefix.
 pub const MESSAGE_BYTES_MAX: usize = REQUEST_BYTES_MAX - 4;
 /// Most bytes of a gossiped body: libp2p's 64 KiB less room for the topic and the envelope.
@@ -92,7 +92,7 @@ pub struct Limits {
     pub inbox_count_max: usize,
     /// Bytes of bodies waiting for the application; at least one frame's worth is always allowed.
     pub inbox_bytes_max: usize,
-    /// Bytes of bodies above 64 KiB being read at one time, over all peers.
+    /// Bytes of bodies above 132 KiB being read at one time, over all peers.
     pub reading_bytes_max: usize,
     /// Inbound connections of peers that are no committee members. Beyond, the oldest of the address with most of them is closed.
     pub other_peers_max: u32,

@@ -14,9 +14,10 @@
 //! | | `queue`, `records` | each object's balance and pending calls; the registry's state |
 //! | | `lanes` | the next seq of each lane of operations, until they have expired |
 //! | | `journal` | what recent entries have changed, and what a getter has read |
-//! | one call | `call` | context, fuel, reads and writes |
+//! | one call | `bill`, `call` | what the fuel was spent on; context, fuel, reads and writes |
 //! | | `outbound` | payments, messages, nested and scheduled calls |
 //! | | `charges`, `deposits` | who pays for a row, and whether a call fits; buying and releasing storage |
+//! | | `removal`, `creation` | how an object ends; how it begins |
 //! | programs | `defect`, `structure` | why a module is refused; the limits on its structure |
 //! | | `description` | what an object offers |
 //! | | `fit` | whether a new version is compatible with stored data and old clients |
@@ -34,9 +35,11 @@
 //! | cuts | `pinned` | the rows of a cut that is served to other nodes |
 //! | | `cuts` | the state at each cut, its trie and its proofs |
 
+mod bill;
 mod built_in;
 mod call;
 mod charges;
+mod creation;
 mod cuts;
 mod defect;
 mod deposits;
@@ -63,6 +66,7 @@ mod quotas;
 mod records;
 mod registry;
 mod rehearsal;
+mod removal;
 mod runs;
 mod sandbox;
 mod scheduled;
@@ -76,8 +80,9 @@ mod upgrade;
 mod usage;
 
 pub use call::{Call, Context, LOGIN_REQUIRED, MAX_FUEL};
-pub use description::{Description, Event, Field, FieldKind, Method, MethodKind, Named, Plain, Type, UPGRADE};
-pub use engine::{call_once, describe, needs_floats};
+pub use creation::NO_ARGUMENTS;
+pub use description::{Description, Event, Field, FieldKind, INIT, Method, MethodKind, Named, Plain, Type, UPGRADE};
+pub use engine::{call_once, describe};
 pub use entry::{Replay, Touched};
 pub use failure::{invalid_arguments, refuse, unknown_method};
 pub use instance::{Instance, Step, Upgrade};
@@ -86,6 +91,7 @@ pub use key_value::KeyValue;
 pub use live::{LiveObjects, Queried, built_in, built_in_description, registry_of};
 pub use price::{MAX_MEMO_UNITS, funding_memo, price_of};
 pub use program::Program;
+pub use queue::Failing;
 pub use records::{PART_BYTES, object_key, program_cost};
 pub use registry::{MAX_REGISTRY_FUEL, NO_QUOTA, RegistryMethod};
 pub use rehearsal::{Rehearsal, program_hash, rehearse};

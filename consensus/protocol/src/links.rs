@@ -25,7 +25,7 @@ use smt_types::report::{MAX_CUT_BATCHES, SourceCount};
 use smt_types::{Bounded, Canonical, CutValue, Digest, Epoch, ReplicaIndex, ShardAddress, SnapshotHeader};
 use std::collections::BTreeMap;
 
-/// Credits that one header may add: as many as a cut can hold payments, as many again from objects, and the returns. A source shows its headers
+/// Credits that one header may add: as many as a cut can hold payments, those from objects, and the returns. A source shows its headers
 /// one after another, so this is enough however long a shard was away.
 const STAGED_MAX: usize = MAX_CUT_BATCHES * MAX_BATCH_PAYMENTS as usize + MAX_SENT_BY_OBJECTS + RETURNED_MAX;
 
@@ -34,7 +34,7 @@ const STAGED_MAX: usize = MAX_CUT_BATCHES * MAX_BATCH_PAYMENTS as usize + MAX_SE
 const RETURNED_MAX: usize = CONSUMED_MAX as usize + MAX_ARRIVALS as usize;
 
 /// Most payments and messages that objects can send with one cut. Their price in fuel sees to that.
-pub const MAX_SENT_BY_OBJECTS: usize = 1 << 21;
+pub const MAX_SENT_BY_OBJECTS: usize = 1 << 22;
 
 /// How long staged credits wait for the next ones, microseconds: a megabyte over a slow line.
 const STAGED_US: u64 = 5_000_000;

@@ -124,7 +124,9 @@ impl Caller {
         let kept = last.filter(|last| last.expires_us > now + left_us);
         let (lane, seq) = kept.map_or((seq as u64, 0), |last| (last.lane, last.seq.0 + 1));
         let operation = sign(self.key, self.object, seq, call).operation;
-        Some(keys::sign_operation(Operation { lane, expires_us: now + lifetime_us, ..operation }))
+        // Traders run out of fuel on request. With less of it, that takes less time.
+        let fuel = if traders.contains(&self.object) { 1_000_000 } else { operation.fuel };
+        Some(keys::sign_operation(Operation { lane, fuel, expires_us: now + lifetime_us, ..operation }))
     }
 
     /// Makes a new call if few are open, and repeats those. Answers operations by their indices, each with a replica that is to take it.

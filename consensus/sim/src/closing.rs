@@ -202,7 +202,7 @@ pub const SCENES: [Scene; 9] = [
     Scene { name: "nine-wiped", level: 0, replicas: 9, dead: 1, change: Change::Wiped(2) },
     Scene { name: "nine-rotated", level: 0, replicas: 9, dead: 2, change: Change::Rotated(0) },
     Scene { name: "objects", level: 0, replicas: 3, dead: 0, change: Change::Rules(Rules::PAYMENTS) },
-    Scene { name: "floats", level: 0, replicas: 3, dead: 0, change: Change::Rules(Rules::OBJECTS) },
+    Scene { name: "drill", level: 0, replicas: 3, dead: 0, change: Change::Rules(Rules::OBJECTS) },
 ];
 
 /// What goes wrong in a hop. Messages are counted in the order in which they arrive.

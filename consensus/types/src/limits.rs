@@ -89,7 +89,7 @@ impl Limits {
         let within = |name, got, allowed: RangeInclusive<u64>| {
             if allowed.contains(&got) { Ok(()) } else { Err(OutOfRange { name, got, allowed }) }
         };
-        // A second holds at least one call with all its fuel, and its longest arguments.
+        // A call may overdraw the buckets, so even the lowest rates run every call. The shard then pauses until they have recovered.
         within("the fuel per second", self.fuel_per_second, 1_000_000..=100_000_000_000)?;
         within("the number of bytes per second", self.bytes_per_second, 64 << 10..=1 << 30)?;
         within("the number of waiting arrivals", self.arrivals_max.into(), 1..=MAX_ARRIVALS.into())?;

@@ -1,7 +1,7 @@
 //! Operations on shared objects, and what comes of them.
 //!
 //! Byte layout of an operation (all integers little endian): network u32 · object 32 B · caller's key 32 B · lane u64 · seq u64 · expiry u64 ·
-//! fuel u64 · method u32 · length of the arguments u32 and that many bytes (≤ 8,192). Its id is the hash of these bytes in
+//! fuel u64 · method u32 · length of the arguments u32 and that many bytes (≤ 65,536). Its id is the hash of these bytes in
 //! [`Domain::Operation`]; the caller signs the 32 bytes of the id with ed25519. A signed operation is the operation followed by the 64-byte
 //! signature.
 
@@ -13,7 +13,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use std::fmt;
 
 /// Most bytes of arguments.
-pub const MAX_ARGUMENT_BYTES: usize = 8 << 10;
+pub const MAX_ARGUMENT_BYTES: usize = 64 << 10;
 
 /// Longest signed operation, in bytes.
 pub const MAX_OPERATION_BYTES: usize = 4 + 32 + 32 + 4 * 8 + 4 + 4 + MAX_ARGUMENT_BYTES + 64;

@@ -3,10 +3,10 @@
 use crate::{Address, Digest, Domain, ShardAddress, hash};
 
 /// Longest module, in bytes.
-pub const MAX_MODULE_BYTES: usize = 128 << 10;
+pub const MAX_MODULE_BYTES: usize = 512 << 10;
 
 /// Bytes of a part of a module: what fits an operation.
-pub const PART_BYTES: usize = 8_000;
+pub const PART_BYTES: usize = 64_000;
 
 /// Methods of the registry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -16,7 +16,8 @@ pub enum RegistryMethod {
     Upload = 1,
     /// `publish(program, parts)`.
     Publish = 2,
-    /// `create(program)`: answers the object's address. With prices, it moves one unit from the caller's quota to the object's.
+    /// `create(program)`, or `create(program, arguments)` with the bytes of the CBOR array for `init`: answers the object's address. With
+    /// prices, it moves the units that the object needs from the caller's quota. Programs may call this method, and no other.
     Create = 3,
     /// `upgrade(object, program)`.
     Upgrade = 4,

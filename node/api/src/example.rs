@@ -1,7 +1,7 @@
 //! The worked example of `docs/reference/formats.md`, computed from fixed seeds by the code that the node runs.
 
 use smt_ledger::history::{Entry, Fate, SeqProof, Transactions, commitment};
-use smt_ledger::objects::{MAX_FUEL, built_in};
+use smt_ledger::objects::built_in;
 use smt_ledger::{Account, AccountProof, GenesisState, StateParts};
 use smt_trie::{HistoryLog, Leaf, Trie};
 use smt_types::address::Hrp;
@@ -62,7 +62,7 @@ pub fn signed_operation() -> SignedOperation {
         lane: 0x1122_3344_5566_7788,
         seq: Seq(0),
         expires_us: 1_800_000_120_000_000,
-        fuel: MAX_FUEL,
+        fuel: 1_000_000,
         method: 1,
         arguments: Bounded::truncated(arguments),
     }

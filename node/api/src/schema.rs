@@ -25,8 +25,8 @@ pub use limits::{LimitsInfo, PricesInfo};
 pub use objects::{
     AnswerEvent, OPERATIONS_LIMIT_MAX, ObjectAnswer, ObjectEvent, ObjectInfo, ObjectProofQuery, ObjectQuery,
     ObjectState, ObjectStateQuery, OperationQuery, OperationRecord, OperationResult, Operations, OperationsQuery,
-    Origin, ProgramQuery, ProgramReply, ReadMode, ReadObject, ReplayQuery, Replayed, Sent, StateEntry, SubmitOperation,
-    Touched,
+    Origin, ProgramQuery, ProgramReply, ReadMode, ReadObject, ReplayQuery, Replayed, ScheduleError, Sent, StateEntry,
+    SubmitOperation, Touched,
 };
 pub use seats::{Change, OwnApproval, Seat, SeatCandidate, Seats};
 pub use storage::{QUOTA_PROGRAMS_MAX, QuotaInfo};

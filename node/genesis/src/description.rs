@@ -155,12 +155,7 @@ impl File {
             return Err("only a test network can have a faucet".to_owned());
         }
         let level = Shape::new(self.shards, self.replicas, 0, epoch_ms).level();
-        // Floating-point numbers have been compared on x86-64 processors alone: not for money yet.
-        let rules = match kind {
-            _ if self.payments_only => Rules::PAYMENTS,
-            NetworkKind::Value => Rules::OBJECTS,
-            _ => Rules::FLOATS,
-        };
+        let rules = if self.payments_only { Rules::PAYMENTS } else { Rules::OBJECTS };
         Ok(Description {
             name: self.name.clone(),
             kind,

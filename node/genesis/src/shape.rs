@@ -189,7 +189,7 @@ impl Shape {
             committees: Bounded::truncated(ShardAddress::all(self.level()).map(committee).collect()),
             accounts: Bounded::truncated(accounts),
             faucets: Bounded::truncated(faucets),
-            rules: Rules::FLOATS,
+            rules: Rules::NEWEST,
             limits: Wanted { is_public: self.public_limits, ..Wanted::default() }.limits(supply, true),
             fee_accounts: Bounded::truncated(
                 priced.map(|shard| self.fee_account(shard).key.public().address()).collect(),

@@ -1,6 +1,6 @@
 //! The threads that run getters, replays and scans of the log for clients.
 //!
-//! A getter may run for milliseconds and take 32 MiB, so the process has a fixed number of threads for them, with a low priority. Objects
+//! A getter may run for 50 ms and take 128 MiB, so the process has a fixed number of threads for them, with a low priority. Objects
 //! share the threads by the time that their calls have taken (start-time fair queueing). So a cheap getter does not wait for the queue of an
 //! expensive one.
 

@@ -143,7 +143,7 @@ impl Development {
             let (address, amount) = named_account(text).with_context(|| format!("--account {text}"))?;
             ensure!(named.insert(address, amount).is_none(), "--account {text}: this account is given twice");
         }
-        let rules = if self.payments_only { Rules::PAYMENTS } else { Rules::FLOATS };
+        let rules = if self.payments_only { Rules::PAYMENTS } else { Rules::NEWEST };
         let limits = self.limits()?;
         Ok(Plan {
             shards: self.shards,

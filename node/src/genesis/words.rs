@@ -35,8 +35,7 @@ pub(super) fn network(genesis: &Genesis, hash: &Digest) -> anyhow::Result<String
         sizes.iter().map(|size| format!("{size} replicas, of which {} must sign", quorum(*size))).collect();
     let rules = match genesis.rules {
         Rules::PAYMENTS => "payments only",
-        Rules::OBJECTS => "payments and shared objects, without floating-point numbers",
-        _ => "payments and shared objects, with floating-point numbers",
+        _ => "payments and shared objects",
     };
     let faucet = match &*genesis.faucets {
         [] => "none".to_owned(),

@@ -5,11 +5,13 @@
 //! | `cargo` | runs cargo and reads its messages |
 //! | `flags` | the compiler's flags: the project's, and those that make a build reproducible |
 //! | `record` | what each compiled unit was made of, so that a stale one is never used |
+//! | `metering` | rewrites the module so that skipped code costs no fuel |
 //! | `advice` | what a network will refuse, and what to do about it |
 
 mod advice;
 mod cargo;
 mod flags;
+mod metering;
 mod record;
 
 use anyhow::{Context, Result, ensure};
@@ -38,7 +40,13 @@ pub(super) fn described_with_inputs(folder: &Path, inputs: &mut Inputs) -> Resul
     let description = describe(&module)
         .map_err(|refusal| Failure::text(Exit::Failed, &refusal.kind, advice::refused(&module, &refusal.text)))?;
     advice::warnings(&module).for_each(|warning| say(&format!("warning: {warning}")));
-    Ok((module, description))
+    let refined = metering::refine(&module).ok().filter(|refined| describe(refined).is_ok());
+    if refined.is_none() {
+        say(
+            "warning: the module is too close to its limits for finer metering, so code that it skips may cost fuel too",
+        );
+    }
+    Ok((refined.unwrap_or(module), description))
 }
 
 fn compile(folder: &Path, inputs: &mut Inputs) -> Result<Vec<u8>> {

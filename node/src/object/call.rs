@@ -8,7 +8,7 @@ use super::{preview, storage};
 use serde_json::json;
 use smt_base::output::{Failure, Report, lines};
 use smt_base::text::without_0x;
-use smt_ledger::objects::{Method, MethodKind, RegistryMethod, Type, UPGRADE};
+use smt_ledger::objects::{Method, MethodKind, RegistryMethod, Type};
 use smt_types::Digest;
 use std::time::Duration;
 
@@ -95,7 +95,11 @@ fn offers(object: &Known) -> Report {
         let returns = spelled(&method.returns);
         format!("  {kind} {}({}) -> {returns}  {}", method.name, arguments.join(", "), method.text)
     };
-    let methods = description.methods.iter().filter(|method| method.id != UPGRADE).map(method);
+    let methods = description
+        .methods
+        .iter()
+        .filter(|method| method.is_listed() || method.kind == MethodKind::Receiver)
+        .map(method);
     let events = description
         .events
         .iter()

@@ -104,6 +104,9 @@ pub struct Dev {
     /// Folder of the program
     #[arg(value_name = "FOLDER", default_value = ".")]
     pub folder: PathBuf,
+    /// Arguments of the program's `init`, as for `call`. They are used whenever a new object is created
+    #[arg(value_name = "ARGUMENT", allow_negative_numbers = true)]
+    pub arguments: Vec<String>,
     /// Port of the page; the next free one if it is in use
     #[arg(long, value_name = "PORT", default_value_t = 9200)]
     pub port: u16,
@@ -142,6 +145,9 @@ pub struct Publish {
     /// Folder of the program, or a compiled module
     #[arg(value_name = "FOLDER|FILE", default_value = ".")]
     pub program: PathBuf,
+    /// Arguments of the program's `init`, as for `call`
+    #[arg(value_name = "ARGUMENT", allow_negative_numbers = true, conflicts_with = "upgrade")]
+    pub arguments: Vec<String>,
     /// Upgrade this object instead of creating one. First the upgrade is tried out on a copy of its state
     #[arg(long, value_name = "OBJECT")]
     pub upgrade: Option<String>,
@@ -162,6 +168,9 @@ pub struct Create {
     /// Hash of the program, as `publish` has shown it
     #[arg(value_name = "PROGRAM")]
     pub program: String,
+    /// Arguments of the program's `init`, as for `call`
+    #[arg(value_name = "ARGUMENT", allow_negative_numbers = true)]
+    pub arguments: Vec<String>,
     /// The new object's storage.
     #[command(flatten)]
     pub quota: FirstQuota,

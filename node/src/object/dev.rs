@@ -171,6 +171,9 @@ fn start(session: &Session, signer: &Signing, flags: &Dev, module: &[u8]) -> Res
         found => found.and_then(Result::ok),
     };
     if let Some(known) = found {
+        if !flags.arguments.is_empty() {
+            say("The folder has an object already, whose `init` does not run again. --fresh creates a new one.");
+        }
         if known.info.program.as_ref().is_some_and(|running| running.0 == program.0) {
             return Ok((known.address, program));
         }
@@ -184,8 +187,9 @@ fn start(session: &Session, signer: &Signing, flags: &Dev, module: &[u8]) -> Res
             }
         }
     }
+    let arguments = publish::init_arguments(session, module, &flags.arguments)?;
     publish::provide(session, signer, (None, FIRST_UNITS), (None, is_play_money(session)))?;
-    let object = publish::create_object(session, signer, program, FIRST_UNITS)?;
+    let object = publish::create_object(session, signer, program, &arguments, FIRST_UNITS)?;
     let remembered = Remembered { genesis_hash, object: session.show(&object) };
     let text = serde_json::to_vec(&remembered).unwrap_or_default();
     let folder = flags.folder.join("target");

@@ -12,7 +12,9 @@ use super::values;
 use serde_json::json;
 use smt_base::durable;
 use smt_base::output::{Exit, Failure, Report, one_line, say};
-use smt_ledger::objects::{MAX_MODULE_BYTES, Plain, RegistryMethod, Type, program_cost, program_hash, units_for};
+use smt_ledger::objects::{
+    MAX_MODULE_BYTES, NO_ARGUMENTS, Plain, RegistryMethod, Type, program_cost, program_hash, units_for,
+};
 use smt_types::address::Hrp;
 use smt_types::{Address, Digest};
 use std::time::{Duration, Instant};
@@ -30,13 +32,10 @@ pub(super) fn run(session: &Session, signer: &Signing, flags: &Publish) -> Resul
         durable::read(&flags.program, MAX_MODULE_BYTES).map_err(|error| Failure::file(&flags.program, &error))?
     };
     let Some(object) = &flags.upgrade else {
-        if session.prices().is_some() {
-            // Before any money is locked for it.
-            description_of(&module)?;
-        }
+        let arguments = init_arguments(session, &module, &flags.arguments)?;
         provide(session, signer, (Some(&module), flags.quota.units), (None, flags.yes))?;
         let program = upload(session, signer, &module)?;
-        return Ok(created(session, &create_object(session, signer, program, flags.quota.units)?, program));
+        return Ok(created(session, &create_object(session, signer, program, &arguments, flags.quota.units)?, program));
     };
     let object = session.find(object)?;
     check_owner(session, signer, &object)?;
@@ -107,10 +106,24 @@ pub(super) fn upload(session: &Session, signer: &Signing, module: &[u8]) -> Resu
 /// Creates another object of a published program.
 pub(super) fn create(session: &Session, signer: &Signing, flags: &Create) -> Result<Report, Failure> {
     let program = Digest::from_hex(&flags.program).ok_or_else(|| usage("a program is named by 64 hex digits"))?;
-    // Before any money is locked for it.
-    session.module(program, &session.registry()?)?;
+    let arguments = init_arguments(session, &session.module(program, &session.registry()?)?, &flags.arguments)?;
     provide(session, signer, (None, flags.quota.units), (None, flags.yes))?;
-    Ok(created(session, &create_object(session, signer, program, flags.quota.units)?, program))
+    Ok(created(session, &create_object(session, signer, program, &arguments, flags.quota.units)?, program))
+}
+
+/// Checks a module and encodes the arguments of its `init`, before any money is locked for it. Options at the end may be left out.
+pub(super) fn init_arguments(session: &Session, module: &[u8], given: &[String]) -> Result<Vec<u8>, Failure> {
+    let description = description_of(module)?;
+    let Some(init) = description.init() else {
+        let text = format!("{} has no `#[init]`, so a new object takes no arguments", one_line(&description.name));
+        return if given.is_empty() { Ok(NO_ARGUMENTS.to_vec()) } else { Err(usage(text)) };
+    };
+    let (mut given, missing) = (given.to_vec(), init.arguments.get(given.len()..).unwrap_or_default());
+    if missing.iter().all(|named| matches!(named.of, Type::Option { .. })) {
+        given.extend(missing.iter().map(|_| "null".to_owned()));
+    }
+    values::arguments(init, &given, session.hrp)
+        .map_err(|why| usage(format!("{why}. The arguments of `init` follow the program's folder, file or hash")))
 }
 
 fn created(session: &Session, object: &Address, program: Digest) -> Report {
@@ -124,17 +137,19 @@ pub(super) fn create_object(
     session: &Session,
     signer: &Signing,
     program: Digest,
+    arguments: &[u8],
     count: u32,
 ) -> Result<Address, Failure> {
-    let answer = call(session, signer, RegistryMethod::Create, &(bytes(&program.0),))?;
+    let answer = call(session, signer, RegistryMethod::Create, &(bytes(&program.0), bytes(arguments)))?;
     let address = values::read(&Type::Plain(Plain::Address), &answer, session.hrp);
     let object = session.parse(address.as_str().unwrap_or_default())?;
     if session.prices().is_some() || session.hrp != Hrp::Dev {
         check_created(session, signer, &object, program)?;
     }
-    // `create` has moved the first one.
-    if let Err(failure) = assign(session, signer, &object, count.saturating_sub(1)) {
-        say(&format!("The object may have only one unit of storage; `object fund` buys more: {}", failure.message));
+    // `create` has moved those that `init` has filled.
+    let moved = session.prices().and_then(|_| session.quota(&object).ok()).map_or(1, |quota| quota.units);
+    if let Err(failure) = assign(session, signer, &object, count.saturating_sub(moved)) {
+        say(&format!("The object may have no storage to spare; `object fund` buys more: {}", failure.message));
     }
     Ok(object)
 }

@@ -168,7 +168,7 @@ impl Session {
 
 /// A method by its name.
 pub(super) fn method<'a>(description: &'a Description, name: &str) -> Result<&'a Method, Failure> {
-    let callable = || description.methods.iter().filter(|method| method.is_callable());
+    let callable = || description.methods.iter().filter(|method| method.is_listed());
     callable().find(|method| method.name == name).ok_or_else(|| {
         let names: Vec<&str> = callable().map(|method| method.name.as_str()).collect();
         let text = format!("{} has no method {:?}; it has {}", description.name, unless_secret(name), names.join(", "));

@@ -8,7 +8,7 @@ use super::registry::{bytes, call, check_owner, confirm};
 use super::session::{Session, usage};
 use serde_json::json;
 use smt_api::error::ErrorKind;
-use smt_api::schema::{QUOTA_PROGRAMS_MAX, QuotaInfo};
+use smt_api::schema::{QUOTA_PROGRAMS_MAX, QuotaInfo, ScheduleError};
 use smt_base::output::{self, Exit, Failure, Report, say};
 use smt_ledger::objects::{RegistryMethod, units_for};
 use smt_types::{Address, Digest};
@@ -50,6 +50,14 @@ pub(super) fn show(session: &Session, holder: &Address) -> Result<Report, Failur
         lines.extend(info.program.map(|program| ("program", program.to_string())));
         lines.extend(info.owner.as_ref().map(|owner| ("owner", format!("{}{sealed}", owner.0))));
         lines.push(("balance", info.balance.0.to_string()));
+        if let Some(ScheduleError { method, failures, ordinal, error, next_us }) = &info.schedule_error {
+            let name =
+                object.description.method(*method).map_or_else(|| method.to_string(), |found| found.name.clone());
+            let times = if *failures == 1 { "once".to_owned() } else { format!("{failures} times in a row") };
+            let next = if next_us.is_some() { "will run again" } else { "does not repeat" };
+            lines.push(("schedule", format!("`{name}` has failed {times}, last at ordinal {ordinal}, and {next}")));
+            lines.push(("error", format!("{} ({})", error.message, error.kind.word())));
+        }
     }
     lines
         .push(("storage", format!("{} of {} KiB", quota.used_bytes.0.div_ceil(1 << 10), quota.capacity_bytes.0 >> 10)));

@@ -101,7 +101,7 @@ fn getter_that_reads_the_time_follows_it() {
     let (local, wallet) = (Local::start(1, 3, 500), tempfile::tempdir().unwrap());
     let at = &local.net.endpoints[0];
     // Answers the eight bytes of the time as a number in CBOR.
-    let body = "(call $context (i32.const 0)) (i64.store (i32.const 201) (i64.load (i32.const 128)))
+    let body = "(i64.store (i32.const 201) (call $time))
         (call $answer (i32.const 200) (i32.const 9))";
     let path = wallet.path().join("clock.wasm");
     std::fs::write(&path, Source { more: data(200, &[0x1b]), ..Source::new(&[(1, body)]) }.module()).unwrap();

@@ -130,7 +130,7 @@ fn the_client_of_another_folder_with_the_same_name_is_not_replaced() {
 }
 
 #[test]
-fn a_build_takes_the_flags_of_the_project_and_warns_of_floats() {
+fn a_build_takes_the_flags_of_the_project_and_accepts_floats() {
     let top = tempfile::tempdir().unwrap();
     let (top, program) = (top.path(), checkout(top.path(), "App"));
     write(top, ".cargo/config.toml", "build.rustflags = ['--cfg', 'mine', '-Aunexpected_cfgs']");
@@ -140,7 +140,7 @@ fn a_build_takes_the_flags_of_the_project_and_warns_of_floats() {
         &source(r#"if cfg!(mine) { "Set" } else { "Lost" }"#, "f64::from(method).sqrt() as u32"),
     );
     let printed = build(top, &program);
-    assert!(printed.starts_with("Set has ") && printed.contains("floating-point"), "{printed}");
+    assert!(printed.starts_with("Set has ") && !printed.contains("floating-point"), "{printed}");
 
     let output = object(top).env("RUSTFLAGS", "--no-such-flag").arg("build").arg(&program).output().unwrap();
     assert!(output.status.success() && String::from_utf8_lossy(&output.stderr).contains("RUSTFLAGS are ignored"));

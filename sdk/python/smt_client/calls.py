@@ -16,7 +16,7 @@ from .key import Address, Signer, account_of, address_bytes, address_text, diges
 from .network import Network
 from .reply import Reply, decimal
 
-FUEL_MAX = 1_000_000
+FUEL_MAX = 10_000_000
 #: A call expires so long after it is signed.
 CALL_SECONDS = 120
 #: The default timeout. It outlasts the call, because an expired operation is answered with its outcome.

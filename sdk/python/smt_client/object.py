@@ -16,7 +16,7 @@ from .operation import Event, Operation, read_operation
 from .reply import Reply
 from .stream import AsyncStream, Failed
 
-ARGUMENT_BYTES_MAX = 8192
+ARGUMENT_BYTES_MAX = 64 << 10
 #: After so many endpoints that are behind, one attempt at a read is confirmed: the ordinal that they lack may be false.
 BEHIND_MAX = 2
 _T = TypeVar("_T")

@@ -13,9 +13,9 @@ from .error import SmtError, bad_reply, invalid
 from .key import Address, Signer, address_text, digest, split_address
 from .reply import unhex
 
-MODULE_BYTES_MAX = 128 << 10
-PART_BYTES = 8000
-FUEL_MAX = 8_000_000
+MODULE_BYTES_MAX = 512 << 10
+PART_BYTES = 64_000
+FUEL_MAX = 30_000_000
 _UPLOAD, _PUBLISH, _CREATE = 1, 2, 3
 
 

@@ -27,7 +27,7 @@ impl Connection {
     }
 
     /// Publishes a WebAssembly module in the endpoint's shard, unless it is there already, and returns the hash that names the program. Takes
-    /// one call for each 8,000 bytes, and one more. You can repeat it after any error.
+    /// one call for each 64,000 bytes, and one more. You can repeat it after any error.
     ///
     /// # Errors
     /// `bad_module`; `no_quota` or `state_full` if the signer has to buy storage first; those of [`change`](crate::SharedObject::change).

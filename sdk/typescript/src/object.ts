@@ -55,9 +55,9 @@ export interface ObjectProof {
   light?: string;
 }
 
-const ARGUMENT_BYTES_MAX = 8_192;
+const ARGUMENT_BYTES_MAX = 64 << 10;
 /** A call gets no more than this, whatever it asks for. */
-const FUEL_MAX = 1_000_000;
+const FUEL_MAX = 10_000_000;
 /** After so many endpoints that are behind, one attempt at a read is confirmed: the ordinal that they lack may be false. */
 const BEHIND_MAX = 2;
 

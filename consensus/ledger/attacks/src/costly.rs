@@ -5,13 +5,13 @@
 #![allow(clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "small numbers of our own")]
 
 use crate::binary::{CUSTOM, Sections, instructions, sized};
-use crate::source::{Source, data, while_fuel};
+use crate::source::{INIT, Source, data, while_fuel};
 
 /// A name, and what makes the module.
 pub type Costly = (&'static str, fn() -> Vec<u8>);
 
 /// Bytes of code that leave room for the rest of a module.
-const LONG: usize = 130_000;
+const LONG: usize = 523_000;
 
 /// A number in `$i` that the processor cannot predict.
 const SHUFFLE: &str = "(local.set $i (i32.add (i32.mul (local.get $i) (i32.const 1664525)) (i32.const 1013904223)))";
@@ -125,12 +125,12 @@ pub const COSTLY: &[Costly] = &[
     // Memory and tables.
     ("pointer-chase", || {
         let link = "(i32.store (i32.shl (local.get $i) (i32.const 6)) (i32.shl (i32.and
-            (i32.add (i32.mul (local.get $i) (i32.const 1664525)) (i32.const 1013904223)) (i32.const 32767)) (i32.const 6)))";
+            (i32.add (i32.mul (local.get $i) (i32.const 1664525)) (i32.const 1013904223)) (i32.const 131071)) (i32.const 6)))";
         let chase = format!(
             "(local.set $i (i32.const 0)) (loop $l local.get $i {} local.set $i br $l)",
             "i32.load ".repeat(200)
         );
-        Source { pages: 32, ..once(&[times(32_768, link), chase].concat()) }.module()
+        Source { pages: 128, ..once(&[times(131_072, link), chase].concat()) }.module()
     }),
     ("scattered-loads", || {
         let load = "(local.set $i (i32.add (local.get $i) (i32.load (i32.shr_u (local.get $i) (i32.const 10)))))";
@@ -167,11 +167,11 @@ pub const COSTLY: &[Costly] = &[
     // Starting an instance.
     ("nothing", || once("").module()),
     ("elements", || Source { more: elements(), ..once("") }.module()),
-    ("functions", || Source { more: "(func)".repeat(2_047), ..once("") }.module()),
+    ("functions", || Source { more: "(func)".repeat(4_095), ..once("") }.module()),
     ("functions-with-locals", || {
-        let mut sections = Sections::of(&Source { more: "(func)".repeat(2_047), ..once("") }.module());
+        let mut sections = Sections::of(&Source { more: "(func)".repeat(4_095), ..once("") }.module());
         let locals = b"\x01\x80\x08\x7e\x0b";
-        sections.change_bodies(|index, body| if index < 31 { locals.to_vec() } else { body.to_vec() });
+        sections.change_bodies(|index, body| if index < 63 { locals.to_vec() } else { body.to_vec() });
         sections.module()
     }),
     ("everything", || {
@@ -179,7 +179,7 @@ pub const COSTLY: &[Costly] = &[
         let types: String = types.map(|parameters| format!("(type (func (param{parameters})))")).collect();
         let items = "(global i32 (i32.const 0)) (data \"\") (elem func)".repeat(511);
         let nested = ["(func", &" block".repeat(512), &" end".repeat(512), ")"].concat();
-        Source { more: [types, items, "(func)".repeat(2_046), nested, elements()].concat(), ..once("") }.module()
+        Source { more: [types, items, "(func)".repeat(4_094), nested, elements()].concat(), ..once("") }.module()
     }),
     ("long-types", || described(&wide(r#""u8""#, 6_400))),
     ("nested-types", || {
@@ -188,15 +188,15 @@ pub const COSTLY: &[Costly] = &[
     ("short-cases", || described(&format!(r#"{{"choice":"","cases":[{}""]}}"#, r#""a","#.repeat(8_000)))),
     // Host functions.
     ("context", || {
-        forever("(call $caller (i32.const 0)) (drop (call $time)) (call $arguments (i32.const 0)) (drop (call $fuel))")
+        forever("(call $context (i32.const 0)) (drop (call $time)) (call $arguments (i32.const 0)) (drop (call $fuel))")
             .module()
     }),
     ("answers", || Source { pages: 4, ..forever("(call $answer (i32.const 0) (i32.const 262144))") }.module()),
     ("refusal", || {
-        // A text in 45,000 empty pieces.
-        let work = "(memory.fill (i32.const 2) (i32.const 0x60) (i32.const 45000)) (call $answer (i32.const 0) (i32.const 45002))
+        // A text in 250,000 empty pieces.
+        let work = "(memory.fill (i32.const 2) (i32.const 0x60) (i32.const 250000)) (call $answer (i32.const 0) (i32.const 250002))
             (return (i32.const 1))";
-        Source { more: data(0, &[0x82, 0x7f]), ..once(work) }.module()
+        Source { pages: 4, more: data(0, &[0x82, 0x7f]), ..once(work) }.module()
     }),
     ("short-lines", || forever("(call $log (i32.const 0) (i32.const 1))").module()),
     ("invalid-lines", || {
@@ -206,7 +206,7 @@ pub const COSTLY: &[Costly] = &[
         once("(memory.fill (i32.const 0) (i32.const 10) (i32.const 4096)) (call $panicked (i32.const 0) (i32.const 4096))").module()
     }),
     ("events", || forever("(call $emit (i32.const 0) (i32.const 256) (i32.const 0) (i32.const 0))").module()),
-    ("writes", || once(&while_fuel(6_000, &[KEY, WRITE].concat())).module()),
+    ("writes", || once(&while_fuel(9_000, &[KEY, WRITE].concat())).module()),
     ("reads", || {
         filled(&while_fuel(
             6_000,
@@ -214,7 +214,7 @@ pub const COSTLY: &[Costly] = &[
         ))
     }),
     ("next-over-removed", || {
-        filled(&[times(90, &[KEY, REMOVE].concat()), format!("(loop $l {NEXT} (br $l))")].concat())
+        filled(&[times(650, &[KEY, REMOVE].concat()), format!("(loop $l {NEXT} (br $l))")].concat())
     }),
     ("schedules", || {
         let schedule =
@@ -226,9 +226,11 @@ pub const COSTLY: &[Costly] = &[
         once(&["(call $arguments (i32.const 0))", &while_fuel(30_000, send)].concat()).module()
     }),
     ("invocations", || invoking("", 0, 3, 0)),
-    ("invocations-with-changes", || invoking(&times(90, &[KEY, WRITE].concat()), 0, 3, 0)),
-    ("unknown-methods", || invoking("", 0, 99, 8_192)),
-    ("tiny-arguments", || invoking("(i32.store (i32.const 64) (i32.const 0xf01f9981))", 32, 4, 8_180)),
+    ("invocations-with-changes", || invoking(&times(650, &[KEY, WRITE].concat()), 0, 3, 0)),
+    ("unknown-methods", || invoking("", 0, 99, 65_000)),
+    ("tiny-arguments", || invoking("(i32.store (i32.const 64) (i32.const 0x00fd9981))", 32, 4, 64_772)),
+    ("creations", || creating(false)),
+    ("creations-with-init", || creating(true)),
 ];
 
 fn once(work: &str) -> Source {
@@ -294,14 +296,23 @@ pub fn described(of: &str) -> Vec<u8> {
     sections.module()
 }
 
-/// Does `work` on a state with 150 long keys.
+/// Does `work` on a state with 1,200 long keys.
 fn filled(work: &str) -> Vec<u8> {
-    Source::new(&[(1, &times(150, &[KEY, WRITE].concat())), (2, work)]).module()
+    Source::new(&[(1, &times(1_200, &[KEY, WRITE].concat())), (2, work)]).module()
 }
 
 /// Does `first`, and then keeps calling a method of the object whose address is at `object`, with the `length` bytes at 64.
 fn invoking(first: &str, object: u32, method: u32, length: u32) -> Vec<u8> {
     let invoke =
         format!("(drop (call $invoke (i32.const {object}) (i32.const {method}) (i32.const 64) (i32.const {length})))");
-    once(&["(call $arguments (i32.const 0))", first, &while_fuel(70_000, &invoke)].concat()).module()
+    once(&["(call $arguments (i32.const 0))", first, &while_fuel(500_000, &invoke)].concat()).module()
+}
+
+/// Keeps creating objects of its own program.
+fn creating(has_init: bool) -> Vec<u8> {
+    let create = "(call $registry (i32.const 0)) (call $program (i32.const 67))
+        (drop (call $invoke (i32.const 0) (i32.const 3) (i32.const 64) (i32.const 35)))";
+    let mut source = Source { more: data(64, &[0x81, 0x58, 32]), ..once(&while_fuel(500_000, create)) };
+    source.methods.extend(has_init.then(|| (INIT, String::new())));
+    source.module()
 }

@@ -2,6 +2,7 @@
 
 pub mod binary;
 mod costly;
+pub mod floats;
 mod source;
 
 pub use costly::{COSTLY, Costly, described};
@@ -44,11 +45,12 @@ pub fn plain_loop() -> Source {
     repeating(&while_fuel(10_000, &"(local.set $i (i32.add (local.get $i) (i32.const 1)))".repeat(1_000)))
 }
 
-/// Each call uses 200,000 units of fuel or answers 32 KiB, depending on its object's address. After `end_ms` it cancels its schedule.
+/// Each call uses 2 million units of fuel or answers 32 KiB, depending on its object's address. After `end_ms` it cancels its schedule.
 #[must_use]
 pub fn greedy_until(end_ms: u64) -> Source {
     let cancel: String = (1..=4).map(|call| format!("(call $cancel (i64.const {call}))")).collect();
-    let burn = while_fuel(800_000, &"(local.set $x (i64.add (local.get $x) (i64.const 1)))".repeat(100));
+    // Skipped code costs fuel and no time, which keeps simulations quick.
+    let burn = while_fuel(8_000_000, &format!("(block (br_if 0 (local.get 0)) {})", "(drop (call $fuel))".repeat(300)));
     repeating(&format!(
         "(call $object (i32.const 64)) (if (i64.gt_u (call $time) (i64.const {end_ms})) (then {cancel})
             (else (if (i32.and (i32.load8_u (i32.const 79)) (i32.const 1)) (then {burn})
@@ -60,7 +62,7 @@ pub fn greedy_until(end_ms: u64) -> Source {
 #[must_use]
 pub fn large_values() -> Source {
     let write = "(call $write (i32.const 96) (i32.const 16) (i32.const 1024) (i32.const 65536))";
-    with_noise(2, &while_fuel(140_000, &format!("{NEW_KEY} {write}")))
+    with_noise(2, &while_fuel(670_000, &format!("{NEW_KEY} {write}")))
 }
 
 /// Overwrites 64 values of 64 KiB again and again, so that its state changes and does not grow.
@@ -69,7 +71,7 @@ pub fn overwrites() -> Source {
     let write = "(i64.store (i32.const 1024) (i64.load (i32.const 104))) (i32.store8 (i32.const 96) (i32.const 9))
         (i32.store8 (i32.const 97) (i32.and (i32.add (i32.load (i32.const 97)) (i32.const 1)) (i32.const 63)))
         (call $write (i32.const 96) (i32.const 2) (i32.const 1024) (i32.const 65536))";
-    with_noise(2, &while_fuel(140_000, write))
+    with_noise(2, &while_fuel(670_000, write))
 }
 
 /// Writes empty values under new keys.
@@ -92,7 +94,7 @@ pub fn long_answers() -> Source {
 #[must_use]
 pub fn stray_messages(bytes: u32) -> Source {
     let send = format!("(call $send (i32.const 96) (i32.const 1) (i32.const 0) (i32.const {bytes}))");
-    repeating(&[SEED, &while_fuel(30_000, &format!("{NEW_ADDRESS} {send}"))].concat())
+    repeating(&[SEED, &while_fuel(40_000, &format!("{NEW_ADDRESS} {send}"))].concat())
 }
 
 /// Pays 1 to addresses without an object. It needs a balance.

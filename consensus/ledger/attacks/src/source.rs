@@ -4,6 +4,7 @@ use serde_json::{Value, json};
 
 /// The host functions with their types. A module imports those that it calls.
 const IMPORTS: &[(&str, &str)] = &[
+    ("context", "(param i32)"),
     ("caller", "(param i32)"),
     ("owner", "(param i32)"),
     ("object", "(param i32)"),
@@ -29,8 +30,12 @@ const IMPORTS: &[(&str, &str)] = &[
     ("undelivered", "(result i64)"),
     ("invoke", "(param i32 i32 i32 i32) (result i32)"),
     ("schedule", "(param i64 i64 i32 i32 i32) (result i64)"),
+    ("destroy", ""),
     ("cancel", "(param i64)"),
 ];
+
+/// The id of `init`.
+pub(crate) const INIT: u32 = 0xFFFF_FF00;
 
 /// The source of a module. Method bodies have the locals `$i` (i32) and `$x` (i64), and call host functions by name: `(call $fuel)`.
 #[derive(Clone, Debug)]
@@ -69,7 +74,11 @@ impl Source {
         let is_called = |function: &str| [&bodies, more].iter().any(|text| text.contains(&format!("call ${function}")));
         let import = |(function, ty): &(&str, &str)| format!(r#"(import "smt" "{function}" (func ${function} {ty}))"#);
         let imports: String = IMPORTS.iter().filter(|(function, _)| is_called(function)).map(import).collect();
-        let kind = |id: u32| if Some(id) == *receiver { "receiver" } else { "mutator" };
+        let kind = |id: u32| match id {
+            INIT => "init",
+            _ if Some(id) == *receiver => "receiver",
+            _ => "mutator",
+        };
         let offered: Vec<Value> =
             methods.iter().map(|(id, _)| json!([id, format!("m{id}"), kind(*id), "", [], "unit"])).collect();
         let state: Vec<Value> = fields.iter().map(|field| json!([field, "map", null, "u8"])).collect();

@@ -2,6 +2,7 @@
 //!
 //! A call can read only what is identical on all replicas, so equal logs produce equal states.
 
+use super::bill::{Bill, Expense};
 use super::failure::{out_of_fuel, read_only, refuse};
 use super::journal::VOLATILE;
 use super::queue::Request;
@@ -22,11 +23,14 @@ pub(super) const READ_FUEL: u64 = 2_000;
 pub(super) const WRITE_FUEL: u64 = 5_000;
 pub(crate) const BYTE_FUEL: u64 = 2;
 
+/// Fuel of a byte that replicas store. It keeps what one call takes from a public shard's bucket of bytes below half a second's worth.
+const STORED_BYTE_FUEL: u64 = 10;
+
 /// Fuel of passing over an entry that the call has removed.
 const SKIP_FUEL: u64 = 16;
 
 /// Most fuel that a call may have. The ledger runs no call for longer, whatever its caller allows.
-pub const MAX_FUEL: u64 = 1_000_000;
+pub const MAX_FUEL: u64 = 10_000_000;
 
 /// The refusal of a query that asks for its caller, and has none.
 pub const LOGIN_REQUIRED: &str = "login_required";
@@ -45,7 +49,7 @@ pub struct Context {
     pub ordinal: u64,
     /// Time of its entry, microseconds since 1970. In a query, the time of the replica.
     pub time_us: u64,
-    /// 32 bytes that differ for each operation. The sequencer can choose among many: no lottery may rest on them. Zeros in a query.
+    /// 32 bytes that differ for each call. The sequencer can choose among many: no lottery may rest on them. Zeros in a query.
     pub seed: Digest,
     /// The fee of each payment.
     pub fee: Amount,
@@ -63,11 +67,14 @@ pub(super) trait Shard: Debug + Send + Sync {
     /// Whether an address lies in this shard.
     fn contains(&self, object: &Address) -> bool;
 
-    /// Whether an object exists and lets others call this method.
-    fn offers(&self, object: &Address, method: u32) -> bool;
+    /// Whether a program lets others call this method.
+    fn offers(&self, program: &Digest, method: u32) -> bool;
 
     /// Calls such a method of the object in the call's context.
     fn call(&self, call: Call, method: u32, arguments: &[u8]) -> Called;
+
+    /// Calls `init` of that object, which the operation has just created.
+    fn init(&self, call: Call, arguments: &[u8]) -> Called;
 }
 
 /// One call: its context, its fuel, and the state of its object.
@@ -89,6 +96,9 @@ pub struct Call {
     pub(super) reads: Reads,
     pub(super) has_read_caller: bool,
     pub(super) fuel: u64,
+    pub(super) bill: Bill,
+    /// The object ends with this call, if that succeeds.
+    pub(super) is_last: bool,
     pub(super) notes: Notes,
 }
 
@@ -102,6 +112,7 @@ pub(crate) struct Called {
     pub(super) has_read_caller: bool,
     /// Fuel it has used: at least [`CALL_FUEL`], however early it has failed and however little it has brought.
     pub(crate) fuel: u64,
+    pub(super) bill: Bill,
     pub(crate) notes: Notes,
     /// None if it has failed.
     pub(super) requests: Vec<(Address, Request)>,
@@ -117,6 +128,7 @@ impl Called {
             reads,
             has_read_caller: false,
             fuel: CALL_FUEL,
+            bill: Bill::default(),
             notes,
             requests: Vec::new(),
         }
@@ -139,19 +151,19 @@ impl Call {
             0..=MAX_ANSWER_BYTES => Ok(answer),
             bytes => Err(refuse("answer_too_long", format!("the answer has {bytes} bytes"))),
         });
-        let Call { mut changes, reads, has_read_caller, fuel: left, mut notes, states, requests, .. } = self;
+        let Call { mut changes, reads, has_read_caller, fuel: left, bill, mut notes, states, requests, .. } = self;
         let fuel = fuel.saturating_sub(left).max(CALL_FUEL);
         match outcome {
             Ok(answer) => {
                 changes.retain(|key, value| states.get(key) != value.as_deref());
-                Called { outcome: Ok(answer), changes, reads, has_read_caller, fuel, notes, requests }
+                Called { outcome: Ok(answer), changes, reads, has_read_caller, fuel, bill, notes, requests }
             }
             Err(mut failure) => {
                 truncate(&mut failure.kind, MAX_FAILURE_BYTES / 4);
                 truncate(&mut failure.text, MAX_FAILURE_BYTES);
                 notes.events.clear();
                 notes.sent.retain(|_| planted(Bug::PayDespiteFailure));
-                Called { reads, has_read_caller, fuel, notes, ..Called::failed(failure) }
+                Called { reads, has_read_caller, fuel, bill, notes, ..Called::failed(failure) }
             }
         }
     }
@@ -171,10 +183,24 @@ impl Call {
         self.fuel = fuel;
     }
 
-    /// Takes `price` and the price of `bytes` that are moved.
-    pub(crate) fn pay(&mut self, price: u64, bytes: usize) -> Result<(), Failure> {
-        let bytes = u64::try_from(bytes).unwrap_or(u64::MAX).saturating_mul(BYTE_FUEL);
-        let left = self.fuel.checked_sub(price.saturating_add(bytes));
+    /// Begins a step: takes `price`, and the price of `bytes` that are moved.
+    pub(super) fn spend(&mut self, expense: Expense, price: u64, bytes: usize) -> Result<(), Failure> {
+        self.charge(Some(expense), price, bytes, BYTE_FUEL)
+    }
+
+    /// The same for `bytes` that are stored.
+    pub(super) fn store(&mut self, expense: Expense, price: u64, bytes: usize) -> Result<(), Failure> {
+        self.charge(Some(expense), price, bytes, STORED_BYTE_FUEL)
+    }
+
+    /// Takes more for the step that has begun last.
+    pub(super) fn pay(&mut self, price: u64, bytes: usize) -> Result<(), Failure> {
+        self.charge(None, price, bytes, BYTE_FUEL)
+    }
+
+    fn charge(&mut self, new: Option<Expense>, price: u64, bytes: usize, byte_fuel: u64) -> Result<(), Failure> {
+        let fuel = u64::try_from(bytes).unwrap_or(u64::MAX).saturating_mul(byte_fuel).saturating_add(price);
+        let left = self.bill.charge(new, fuel, self.fuel);
         self.fuel = left.unwrap_or_default();
         left.map(|_| ()).ok_or_else(out_of_fuel)
     }
@@ -211,7 +237,7 @@ impl Call {
     /// A key that no program can have; out of fuel.
     pub fn read(&mut self, key: &[u8]) -> Result<Option<Vec<u8>>, Failure> {
         let full = self.full_key(key)?;
-        self.pay(READ_FUEL, key.len())?;
+        self.spend(Expense::Read, READ_FUEL, key.len())?;
         let value = self.get(&full).map(<[u8]>::to_vec);
         self.reads.push((full.clone(), full));
         self.pay(0, value.as_ref().map_or(0, |value| value.len()))?;
@@ -225,7 +251,7 @@ impl Call {
     pub fn next(&mut self, key: &[u8], prefix: usize) -> Result<Option<StateEntry>, Failure> {
         let first = if key.is_empty() { before_own(&self.base) } else { self.full_key(key)? };
         let prefix = [&self.base, key.get(..prefix).ok_or_else(bad_key)?].concat();
-        self.pay(READ_FUEL, 0)?;
+        self.spend(Expense::Read, READ_FUEL, 0)?;
         let (found, skipped) = self.first_behind(&first, &prefix);
         // No key with this prefix is behind it.
         let end = || [prefix.as_slice(), &[u8::MAX; MAX_KEY_BYTES]].concat();
@@ -272,7 +298,7 @@ impl Call {
                 format!("the value has {bytes} bytes; at most {MAX_VALUE_BYTES} are allowed"),
             ));
         }
-        self.pay(WRITE_FUEL, key.len().saturating_add(bytes))?;
+        self.store(Expense::Write, WRITE_FUEL, key.len().saturating_add(bytes))?;
         if self.get(&full) != value {
             self.changes.insert(full.into(), value.map(Bytes::from));
         }
@@ -284,7 +310,7 @@ impl Call {
     /// # Errors
     /// Too long, or out of fuel.
     pub fn emit(&mut self, name: String, event: Vec<u8>) -> Result<(), Failure> {
-        self.pay(WRITE_FUEL, name.len().saturating_add(event.len()))?;
+        self.store(Expense::Effect, WRITE_FUEL, name.len().saturating_add(event.len()))?;
         self.add_notes(Notes { events: vec![(self.context.object, name, event)], ..Notes::default() })
     }
 

@@ -52,19 +52,24 @@ pub(super) fn rows(storage: &Storage, states: &States, changes: &Changes) -> Cha
     users.filter(|(key, row)| states.get(key) != row.as_deref()).chain(tally(storage, states, changes).rows()).collect()
 }
 
-/// Refuses changes and scheduled calls with which a holder grows beyond its bound. Shrinking always works.
-fn check(
+/// What changes and scheduled calls do to their holders' usage.
+pub(super) fn with_requests(
     storage: &Storage,
     states: &States,
     changes: &Changes,
     requests: &[(Address, Request)],
-) -> Result<(), Failure> {
+) -> Tally {
     let mut tally = tally(storage, states, changes);
     for (object, request) in requests {
         let Request::Schedule(queued) = request else { continue };
         tally.change(states, None, Some((*object, Usage { other: queued.cost(object), ..Usage::default() })));
     }
-    for (holder, (before, after)) in tally.0 {
+    tally
+}
+
+/// Refuses a call with which a holder grows beyond its bound. Shrinking always works.
+fn check(storage: &Storage, states: &States, Called { changes, requests, .. }: &Called) -> Result<(), Failure> {
+    for (holder, (before, after)) in with_requests(storage, states, changes, requests).0 {
         if after.bytes() <= before.bytes() {
             continue;
         }
@@ -80,9 +85,9 @@ fn check(
 
 /// The call as it is if it fits, and else as a failure.
 pub(super) fn admit(storage: &Storage, states: &States, called: Called) -> Called {
-    let Err(failure) = check(storage, states, &called.changes, &called.requests) else { return called };
+    let Err(failure) = check(storage, states, &called) else { return called };
     let notes = Notes { log: called.notes.log, ..Notes::default() };
-    Called { reads: called.reads, fuel: called.fuel, notes, ..Called::failed(failure) }
+    Called { reads: called.reads, fuel: called.fuel, bill: called.bill, notes, ..Called::failed(failure) }
 }
 
 fn state_full(storage: &Storage, holder: &Address, bytes: u64, capacity: u64) -> Failure {

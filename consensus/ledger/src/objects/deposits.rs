@@ -3,6 +3,7 @@
 //! The deposits are part of the registry's balance. Units that move or are released take their share of the quota's deposit with them, so
 //! nobody gains by a change of the price.
 
+use super::bill::Expense;
 use super::call::{Call, READ_FUEL, WRITE_FUEL};
 use super::failure::{read_only, refuse};
 use super::price::purchase;
@@ -36,7 +37,7 @@ fn overflow() -> Failure {
 impl Call {
     /// Reads a row of `size.rs`.
     pub(super) fn tallied<T: Canonical + Default>(&mut self, key: &Bytes) -> Result<T, Failure> {
-        self.pay(READ_FUEL, 0)?;
+        self.spend(Expense::Read, READ_FUEL, 0)?;
         Ok(size::value(self.get(key)))
     }
 
@@ -45,7 +46,7 @@ impl Call {
         if self.is_query {
             return Err(read_only());
         }
-        self.pay(WRITE_FUEL, 0)?;
+        self.spend(Expense::Write, WRITE_FUEL, 0)?;
         self.changes.insert(key, row);
         Ok(())
     }
@@ -105,8 +106,10 @@ impl Call {
         let quota: Quota = self.tallied(&quota_key(holder))?;
         let free = quota.units.saturating_sub(units_for(usage(self.states(), holder).bytes()));
         let Some((taken, rest)) = quota.split(units).filter(|_| units <= free) else {
-            let text =
-                format!("this takes {units} free units, but only {free} of the quota's {} are free", quota.units);
+            let text = format!(
+                "this takes {units} free units, but only {free} of the quota's {} are free. `smt-node object fund` buys more",
+                quota.units
+            );
             return Err(refuse("too_few_units", text));
         };
         self.set_row(quota_key(holder), size::row(&rest)).map(|()| taken)
@@ -118,9 +121,9 @@ impl Call {
     }
 }
 
-/// The rows that move the whole quota of a removed object to its owner.
-pub(super) fn hand_back(states: &States, object: &Address, owner: &Address) -> Changes {
-    let both = size::quota(states, owner).plus(size::quota(states, object));
+/// The rows that move the whole quota of a removed object to its creator or owner.
+pub(super) fn hand_back(states: &States, object: &Address, heir: &Address) -> Changes {
+    let both = size::quota(states, heir).plus(size::quota(states, object));
     let both = both.expect("units have a cap, and the registry's balance holds both deposits");
-    Changes::from([(quota_key(object), None), (quota_key(owner), size::row(&both))])
+    Changes::from([(quota_key(object), None), (quota_key(heir), size::row(&both))])
 }

@@ -27,6 +27,9 @@ const MAX_NAME_BYTES: usize = 64;
 /// The method that converts the state for a new version. Clients cannot call it.
 pub const UPGRADE: u32 = 0;
 
+/// The method that runs when an object is created. The ids from here on belong to the SDK.
+pub const INIT: u32 = 0xFFFF_FF00;
+
 /// An object's name, state, methods and events.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -67,6 +70,8 @@ pub enum FieldKind {
     Plain,
     /// Read when it is asked for.
     Value,
+    /// A value for each user who is online.
+    Presence,
     /// Values by number.
     List,
     /// Values by key.
@@ -265,6 +270,9 @@ impl Description {
         if ids.len() < found.methods.len() {
             return Err(Defect::new("two methods have the same id"));
         }
+        if found.methods.iter().any(|method| (method.kind == MethodKind::Init) != (method.id == INIT)) {
+            return Err(Defect::new(format!("the kind `init` and the id {INIT} belong together")));
+        }
         let is_good = |name: &str| (1..=MAX_NAME_BYTES).contains(&name.len()) && name.bytes().all(|byte| byte >= b' ');
         match found.state.iter().find(|field| !is_good(&field.name)) {
             Some(field) => {
@@ -303,6 +311,12 @@ impl Description {
         self.events.iter().find(|event| event.name == name)
     }
 
+    /// The method that runs when an object is created.
+    #[must_use]
+    pub fn init(&self) -> Option<&Method> {
+        self.method(INIT)
+    }
+
     /// A method by its id.
     #[must_use]
     pub fn method(&self, id: u32) -> Option<&Method> {
@@ -315,6 +329,12 @@ impl Method {
     #[must_use]
     pub fn is_callable(&self) -> bool {
         self.id != UPGRADE && matches!(self.kind, MethodKind::Getter | MethodKind::Mutator)
+    }
+
+    /// Whether it is also the program's own, and not the SDK's. Tools offer only these.
+    #[must_use]
+    pub fn is_listed(&self) -> bool {
+        self.is_callable() && self.id < INIT
     }
 }
 
@@ -381,6 +401,7 @@ impl fmt::Display for Field {
         match (&self.key, self.kind) {
             (Some(key), _) => write!(f, "a map from {key} to {}", self.of),
             (None, FieldKind::List) => write!(f, "a list of {}", self.of),
+            (None, FieldKind::Presence) => write!(f, "a presence with {}", self.of),
             (None, _) => self.of.fmt(f),
         }
     }

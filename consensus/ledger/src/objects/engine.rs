@@ -66,7 +66,7 @@ impl fmt::Debug for Module {
 }
 
 /// An engine with the functions that modules import. Each module has its own: an engine keeps the code of all its modules until it ends.
-fn linker(floats: bool) -> Linker<Run> {
+fn linker() -> Linker<Run> {
     let mut config = Config::default();
     // The other two prices are for compiling during a call.
     let copying = CustomFuelCosts {
@@ -84,7 +84,6 @@ fn linker(floats: bool) -> Linker<Run> {
         .set_max_stack_height(STACK_BYTES_MAX)
         .set_max_cached_stacks(0)
         .allow_start_fn(false)
-        .floats(floats)
         .wasm_multi_value(false)
         .wasm_tail_call(false)
         .wasm_multi_memory(false)
@@ -132,20 +131,19 @@ fn instruction_fuel() -> OperatorCost {
 
 impl Module {
     /// Checks a module's structure and compiles it. Cost: some 40 µs a kilobyte.
-    pub(super) fn new(bytes: &[u8], floats: bool) -> Result<Module, Defect> {
+    pub(super) fn new(bytes: &[u8]) -> Result<Module, Defect> {
         let Structure { description, start_fuel, prevents_reset, .. } = Structure::check(bytes)?;
         let text = description.ok_or_else(|| Defect::new("the module has no `#[shared_object]`"))?;
         let text = str::from_utf8(text).map_err(|_| Defect::new("the description is not UTF-8"))?;
         let description = Description::parse(text)?;
-        let linker = linker(floats);
+        let linker = linker();
         let resettable = if prevents_reset { None } else { resettable(bytes) };
         let compile = |bytes| guarded(|| wasmi::Module::new(linker.engine(), bytes));
         let module = compile(resettable.as_deref().unwrap_or(bytes))?.map_err(|error| {
             let is_exhausted =
                 matches!(error.kind(), ErrorKind::Translation(why) if why.to_string().contains(NO_MEMORY));
             stop_if(is_exhausted);
-            let hint = if floats { "" } else { " (this network's programs have no floating-point numbers)" };
-            Defect::found(format!("not a valid module{hint}"), error)
+            Defect::found("not a valid module", error)
         })?;
         drop(compile(INVALID));
         Ok(Module {
@@ -192,9 +190,9 @@ fn stop_if(is_exhausted: bool) {
     assert!(!is_exhausted, "this machine has no memory left for a program");
 }
 
-/// Compiles and starts a module as the newest rules do.
+/// Compiles and starts a module as a network does.
 fn checked(bytes: &[u8]) -> Result<Module, Defect> {
-    let module = Module::new(bytes, true)?;
+    let module = Module::new(bytes)?;
     module.try_start().map(|()| module)
 }
 
@@ -212,12 +210,6 @@ pub fn call_once(module: &[u8], method: u32, arguments: &[u8]) -> Outcome {
 /// The refusal that a network would give, followed by the engine's explanation if there is one.
 pub fn describe(bytes: &[u8]) -> Result<Description, Failure> {
     Ok(checked(bytes)?.description)
-}
-
-/// Whether a module is valid only under rules that allow floating-point numbers.
-#[must_use]
-pub fn needs_floats(bytes: &[u8]) -> bool {
-    Module::new(bytes, false).is_err() && Module::new(bytes, true).is_ok()
 }
 
 impl Program for Module {

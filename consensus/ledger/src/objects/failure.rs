@@ -23,8 +23,9 @@ pub fn invalid_arguments(text: impl Into<String>) -> Failure {
     failure(Cause::InvalidArguments, text)
 }
 
+/// It gets its text from the bill when the call ends.
 pub(crate) fn out_of_fuel() -> Failure {
-    failure(Cause::OutOfFuel, "the call needs more fuel than it may use")
+    failure(Cause::OutOfFuel, "")
 }
 
 pub(super) fn read_only() -> Failure {

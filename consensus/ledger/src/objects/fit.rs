@@ -36,7 +36,7 @@ impl Description {
             ))
         });
         let old_ids: BTreeMap<&str, u32> = old.methods.iter().map(|was| (was.name.as_str(), was.id)).collect();
-        let methods = old.methods.iter().filter(|was| was.id != UPGRADE).filter_map(|was| {
+        let methods = old.methods.iter().filter(|was| was.id != UPGRADE && was.kind != MethodKind::Init).filter_map(|was| {
             let (id, now) = (was.id, self.method(was.id)?);
             if let Some(other) = old_ids.get(now.name.as_str()).filter(|_| now.name != was.name) {
                 return Some(format!(
@@ -59,7 +59,7 @@ impl Description {
     #[must_use]
     pub fn remarks(&self, old: &Description) -> Vec<String> {
         let mut remarks = Vec::new();
-        for was in old.methods.iter().filter(|was| was.is_callable()) {
+        for was in old.methods.iter().filter(|was| was.is_listed()) {
             let method = format!("Method {} `{}`", was.id, was.name);
             let Some(now) = self.method(was.id) else {
                 remarks.push(format!("{method} is removed, so old clients' calls of it fail. Never use its id again."));

@@ -3,6 +3,7 @@
 //! `docs/reference/host-functions.md` lists them with their parameters and prices. Each one only copies bytes from and to the module's memory,
 //! and leaves the work to a method of [`Call`].
 
+use super::bill::Expense;
 use super::built_in::answer;
 use super::call::{Call, MAX_LOG_BYTES};
 use super::failure::{failure, refuse};
@@ -48,6 +49,7 @@ fn stopped(failure: Failure) -> Error {
 pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
     let mut linker = Linker::new(engine);
     linker
+        .func_wrap("smt", "context", context)?
         .func_wrap("smt", "caller", bytes32(|call| Ok(call.caller()?.0)))?
         .func_wrap("smt", "owner", bytes32(|call| Ok(call.context.owner.0)))?
         .func_wrap("smt", "object", bytes32(|call| Ok(call.context.object.0)))?
@@ -59,12 +61,12 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
         .func_wrap("smt", "fuel", number(|call| call.fuel()))?
         .func_wrap("smt", "fee", number(|call| call.context.fee.0))?
         .func_wrap("smt", "arguments", |mut caller: Caller<'_, Run>, to: u32| -> Result<(), Error> {
-            with(&mut caller, |call| call.pay(HOST_FUEL, 0))?;
+            with(&mut caller, |call| call.spend(Expense::Host, HOST_FUEL, 0))?;
             let bytes = take(&mut caller.data_mut().arguments);
             put(&mut caller, to, u32::MAX, Some(&bytes)).map(|_| ())
         })?
         .func_wrap("smt", "answer", |mut caller: Caller<'_, Run>, at: u32, length: u32| -> Result<(), Error> {
-            with(&mut caller, |call| call.pay(HOST_FUEL, length as usize))?;
+            with(&mut caller, |call| call.spend(Expense::Host, HOST_FUEL, length as usize))?;
             caller.data_mut().answer = get(&caller, at, length, MAX_ANSWER_BYTES)?;
             Ok(())
         })?
@@ -89,13 +91,13 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
             with(&mut caller, |call| call.emit(name, event))
         })?
         .func_wrap("smt", "log", |mut caller: Caller<'_, Run>, at: u32, length: u32| {
-            with(&mut caller, |call| call.pay(HOST_FUEL, length as usize))?;
+            with(&mut caller, |call| call.spend(Expense::Host, HOST_FUEL, length as usize))?;
             let line = text(&caller, at, length, MAX_VALUE_BYTES)?;
             caller.data_mut().call.note(&line);
             Ok::<_, Error>(())
         })?
         .func_wrap("smt", "panicked", |mut caller: Caller<'_, Run>, at: u32, length: u32| -> Result<(), Error> {
-            with(&mut caller, |call| call.pay(HOST_FUEL, length as usize))?;
+            with(&mut caller, |call| call.spend(Expense::Host, HOST_FUEL, length as usize))?;
             let text = text(&caller, at, length, MAX_VALUE_BYTES)?;
             Err(stopped(failure(Cause::Panicked, text.lines().take(MAX_FAILURE_BYTES).collect::<Vec<_>>().join(" "))))
         })?
@@ -109,6 +111,7 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
             with(&mut caller, |call| call.message(object, method, arguments))
         })?
         .func_wrap("smt", "undelivered", |mut caller: Caller<'_, Run>| with(&mut caller, Call::undelivered))?
+        .func_wrap("smt", "destroy", |mut caller: Caller<'_, Run>| with(&mut caller, Call::destroy))?
         .func_wrap("smt", "invoke", invoke)?
         .func_wrap("smt", "schedule", schedule)?
         .func_wrap("smt", "cancel", |mut caller: Caller<'_, Run>, number: u64| {
@@ -151,17 +154,28 @@ fn schedule(
     with(&mut caller, |call| call.schedule(time_us, every_us, method, arguments))
 }
 
+/// Writes 144 bytes at once. A getter that fetches them depends on its caller and on the time.
+fn context(mut caller: Caller<'_, Run>, to: u32) -> Result<(), Error> {
+    let bytes = with(&mut caller, |call| {
+        call.spend(Expense::Host, HOST_FUEL, 0)?;
+        let (who, context) = (call.caller()?, call.moment());
+        let numbers = [context.time_us / 1_000, context.ordinal].map(u64::to_le_bytes).concat();
+        Ok([[who.0, context.owner.0, context.object.0, context.seed.0].concat(), numbers].concat())
+    })?;
+    put(&mut caller, to, u32::MAX, Some(&bytes)).map(|_| ())
+}
+
 /// A function that writes an address or a hash into the module's memory.
 fn bytes32(read: fn(&mut Call) -> Result<[u8; 32], Failure>) -> impl Fn(Caller<'_, Run>, u32) -> Result<(), Error> {
     move |mut caller, to| {
-        let bytes = with(&mut caller, |call| call.pay(HOST_FUEL, 0).and_then(|()| read(call)))?;
+        let bytes = with(&mut caller, |call| call.spend(Expense::Host, HOST_FUEL, 0).and_then(|()| read(call)))?;
         put(&mut caller, to, u32::MAX, Some(&bytes)).map(|_| ())
     }
 }
 
 /// A function that returns a number.
 fn number(read: fn(&mut Call) -> u64) -> impl Fn(Caller<'_, Run>) -> Result<u64, Error> {
-    move |mut caller| with(&mut caller, |call| call.pay(HOST_FUEL, 0).map(|()| read(call)))
+    move |mut caller| with(&mut caller, |call| call.spend(Expense::Host, HOST_FUEL, 0).map(|()| read(call)))
 }
 
 /// Runs a part of a call that pays for itself.

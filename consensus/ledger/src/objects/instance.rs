@@ -9,7 +9,7 @@ use smt_types::{Address, Digest};
 pub struct Instance {
     /// Hash of its program.
     pub program: Digest,
-    /// Who has created it.
+    /// The key that has created it, or that owns its creator.
     pub owner: Address,
     /// Its upgrade, if one is going on.
     pub upgrade: Option<Upgrade>,
@@ -17,14 +17,16 @@ pub struct Instance {
     pub error: String,
     /// Its owner has given up the right to upgrade it, to remove it, and to release its storage.
     pub is_sealed: bool,
+    /// The object that has created it. That gets its storage back.
+    pub creator: Option<Address>,
 }
 
 impl Instance {
     pub(super) fn new(program: Digest, owner: Address) -> Instance {
-        Instance { program, owner, upgrade: None, error: String::new(), is_sealed: false }
+        Instance { program, owner, upgrade: None, error: String::new(), is_sealed: false, creator: None }
     }
 
-    /// Whether its owner has removed it. The record stays until its state is deleted.
+    /// Whether it has been removed or destroyed. The record stays until its state is deleted.
     pub(super) fn is_removed(&self) -> bool {
         self.upgrade.as_ref().is_some_and(|upgrade| upgrade.step == Step::Remove)
     }

@@ -2,6 +2,7 @@
 
 use super::call::{Call, Called, Context, MAX_FUEL, Shard};
 use super::charges;
+use super::description::INIT;
 use super::engine::Module;
 use super::failure::{failure, unknown_method, unknown_object};
 use super::instance::{Instance, Upgrade};
@@ -210,6 +211,15 @@ impl LiveObjects {
     }
 
     pub(super) fn find(&self, object: &Address) -> Option<Found> {
+        self.find_by(object, || self.instance(object).filter(|found| !found.is_removed()))
+    }
+
+    /// The same for the object of a call, whose operation may have created or destroyed it.
+    fn find_for(&self, call: &Call) -> Option<Found> {
+        self.find_by(&call.context.object, || call.instance(&self.registry, &call.context.object))
+    }
+
+    fn find_by(&self, object: &Address, instance: impl FnOnce() -> Option<Instance>) -> Option<Found> {
         let built_in = |program| Some(Found { program, hash: Digest::ZERO, owner: Address::default(), upgrade: None });
         if *object == self.table {
             return built_in(Arc::new(KeyValue));
@@ -218,7 +228,7 @@ impl LiveObjects {
             let (shard, storage, programs) = (self.shard, self.storage(), self.programs.clone());
             return built_in(Arc::new(Registry { shard, storage, programs }));
         }
-        let Instance { program, owner, upgrade, .. } = self.instance(object).filter(|found| !found.is_removed())?;
+        let Instance { program, owner, upgrade, .. } = instance()?;
         Some(Found { program: self.module(&program)?, hash: program, owner, upgrade })
     }
 
@@ -345,13 +355,18 @@ impl Shard for LiveObjects {
         self.shard.contains(object)
     }
 
-    fn offers(&self, object: &Address, method: u32) -> bool {
-        self.find(object).is_some_and(|found| found.program.offers(method))
+    fn offers(&self, program: &Digest, method: u32) -> bool {
+        self.module(program).is_some_and(|module| module.offers(method))
+    }
+
+    fn init(&self, call: Call, arguments: &[u8]) -> Called {
+        let Some(found) = self.find_for(&call) else { return Called::failed(unknown_object()) };
+        self.enter(&found, call, INIT, arguments)
     }
 
     fn call(&self, call: Call, method: u32, arguments: &[u8]) -> Called {
         let (object, is_query) = (call.context.object, call.is_query);
-        let mut called = match self.find(&object) {
+        let mut called = match self.find_for(&call) {
             None => Called::failed(unknown_object()),
             Some(found) if !found.program.offers(method) => Called::failed(unknown_method(method)),
             Some(found) => self.enter(&found, call, method, arguments),

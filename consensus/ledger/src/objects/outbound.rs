@@ -2,6 +2,7 @@
 //!
 //! They take effect only if the operation succeeds. Programs can read the error texts in this file, so those are part of the network's rules.
 
+use super::bill::Expense;
 use super::call::{Call, Called, Context, READ_FUEL, Shard, WRITE_FUEL};
 use super::failure::{out_of_fuel, read_only, refuse};
 use super::queue::{Counters, Queued, Request, Source, counters_key};
@@ -9,7 +10,7 @@ use super::state::decode;
 use smt_types::credit::Content;
 use smt_types::operation::{Cause, Failure, Outcome};
 use smt_types::payment::check_form;
-use smt_types::{Address, Amount, Bounded, Canonical};
+use smt_types::{Address, Amount, Bounded, Canonical, Domain, hash};
 
 /// Fuel of a payment, a message or a scheduled call.
 pub(super) const SEND_FUEL: u64 = 25_000;
@@ -27,19 +28,22 @@ const CHANGE_FUEL: u64 = 400;
 /// Most scheduled calls that wait at one object.
 const SCHEDULED_MAX: u32 = 10_000;
 
-/// An object sends one message in so many microseconds in the long run, and `MESSAGE_BURST` at once. A shard runs about as many if each uses
-/// all its fuel.
+/// An object sends one message in so many microseconds in the long run, and `MESSAGE_BURST` at once. Creating an object counts as one.
 const MESSAGE_US: u64 = 10_000;
 const MESSAGE_BURST: u64 = 1_000;
 
 impl Call {
     /// The shard's objects. An upgrade has no outbound effects, because it must be possible to undo it.
-    fn objects(&self) -> Result<&dyn Shard, Failure> {
+    pub(super) fn objects(&self) -> Result<&dyn Shard, Failure> {
         self.objects.as_deref().ok_or_else(|| refuse("in_upgrade", "`upgrade` cannot pay, send, call or schedule"))
     }
 
-    fn counters(&self) -> Counters {
-        self.get(&counters_key(&self.context.object)).and_then(decode).unwrap_or_default()
+    pub(super) fn counters(&self) -> Counters {
+        self.counters_of(&self.context.object)
+    }
+
+    fn counters_of(&self, object: &Address) -> Counters {
+        self.get(&counters_key(object)).and_then(decode).unwrap_or_default()
     }
 
     fn set_counters(&mut self, counters: Counters) {
@@ -47,14 +51,14 @@ impl Call {
     }
 
     /// Checks that this call may act, and takes the fuel.
-    fn act(&mut self, price: u64, bytes: usize) -> Result<(), Failure> {
+    pub(super) fn act(&mut self, price: u64, bytes: usize) -> Result<(), Failure> {
         self.objects()?;
-        if self.is_query { Err(read_only()) } else { self.pay(price, bytes) }
+        if self.is_query { Err(read_only()) } else { self.store(Expense::Effect, price, bytes) }
     }
 
     /// The object's counters, as a program reads them.
     fn read_counters(&mut self) -> Result<Counters, Failure> {
-        self.pay(READ_FUEL, 0)?;
+        self.spend(Expense::Read, READ_FUEL, 0)?;
         let key = counters_key(&self.context.object);
         self.reads.push((key.to_vec(), key.to_vec()));
         Ok(self.counters())
@@ -97,16 +101,24 @@ impl Call {
             return Err(refuse("unknown_object", "only objects get messages, and this is the address of a key"));
         }
         let arguments = Bounded::new(arguments).map_err(|_| refuse("too_long", "a message has at most 1 KiB"))?;
-        let (now, mut counters) = (self.context.time_us, self.counters());
-        counters.messages_us = counters.messages_us.max(now).saturating_add(MESSAGE_US);
-        if counters.messages_us.saturating_sub(now) / MESSAGE_US > MESSAGE_BURST {
-            return Err(refuse("busy", "an object sends at most 1,000 messages at once, and 100 a second"));
-        }
-        self.set_counters(counters);
+        self.count_message(self.context.object)?;
         self.send(to, Amount::ZERO, Content::Message(method, arguments))
     }
 
-    fn send(&mut self, payee: Address, amount: Amount, content: Content) -> Result<(), Failure> {
+    /// Counts a message or a creation against an object's rate. Returns a number that is higher each time.
+    pub(super) fn count_message(&mut self, object: Address) -> Result<u64, Failure> {
+        let (now, mut counters) = (self.context.time_us, self.counters_of(&object));
+        counters.messages_us = counters.messages_us.max(now).saturating_add(MESSAGE_US);
+        if counters.messages_us.saturating_sub(now) / MESSAGE_US > MESSAGE_BURST {
+            let text =
+                "an object sends at most 1,000 messages at once, and 100 a second. Creating an object counts as one";
+            return Err(refuse("busy", text));
+        }
+        self.changes.insert(counters_key(&object), Some(counters.to_bytes().into()));
+        Ok(counters.messages_us)
+    }
+
+    pub(super) fn send(&mut self, payee: Address, amount: Amount, content: Content) -> Result<(), Failure> {
         let (mut counters, fee) = (self.counters(), self.context.fee);
         let Some(credit) = counters.send(self.context.object, payee, amount, content, fee) else {
             let text = format!("the object has {} and cannot pay {amount} and the fee of {fee}", counters.balance);
@@ -127,7 +139,7 @@ impl Call {
     ) -> Result<u64, Failure> {
         self.act(SEND_FUEL, arguments.len())?;
         // Fail now, because no client is waiting when the scheduled call runs.
-        if !self.objects()?.offers(&self.context.object, method) {
+        if !self.objects()?.offers(&self.context.program, method) {
             return Err(refuse("bad_schedule", format!("the program has no mutator {method} to schedule")));
         }
         let mut counters = self.counters();
@@ -137,7 +149,7 @@ impl Call {
         counters.scheduled = counters.scheduled.saturating_add(1);
         let (call, time_us) = (counters.next_call(), time_us.max(self.context.time_us));
         self.set_counters(counters);
-        let queued = Queued { time_us, call, source: Source::Schedule { method, arguments, every_us } };
+        let queued = Queued { time_us, call, source: Source::Schedule { method, arguments, every_us, failures: 0 } };
         self.requests.push((self.context.object, Request::Schedule(queued)));
         Ok(call)
     }
@@ -154,38 +166,18 @@ impl Call {
     /// # Errors
     /// What ends this call too: no fuel is left, or the chain is too long.
     pub(super) fn invoke(&mut self, object: Address, method: u32, arguments: &[u8]) -> Result<Outcome, Failure> {
-        let changes = u64::try_from(self.changes.len()).unwrap_or(u64::MAX);
-        self.pay(CHANGE_FUEL.saturating_mul(changes).saturating_add(READ_FUEL), arguments.len())?;
-        let objects = self.objects()?;
-        let chain = [self.chain.as_slice(), &[self.context.object]].concat();
-        let refused = match () {
-            () if chain.contains(&object) => refuse("reentrant", "an object occurs only once in a chain of calls"),
-            () if chain.len() >= CHAIN_MAX => {
-                let text = format!("a chain of calls has at most {CHAIN_MAX} objects. Send a message instead");
-                return Err(refuse(TOO_DEEP, text));
+        self.spend(Expense::Host, READ_FUEL, arguments.len())?;
+        let outcome = match () {
+            () if !self.objects()?.contains(&object) => Err(refuse("other_shard", "send a message to an object there")),
+            () if object == self.context.registry && self.chain.contains(&object) => {
+                Err(refuse("not_allowed", "`init` cannot create objects. Schedule a call that does"))
             }
-            () if !objects.contains(&object) => refuse("other_shard", "send a message to an object there"),
-            () => {
-                let context = Context { object, caller: self.context.object, ..self.context };
-                let (is_query, changes) = (self.is_query, self.changes.clone());
-                let inner = Call { is_query, chain, changes, ..Call::new(context, self.states(), self.fuel()) };
-                return self.join(objects.call(inner, method, arguments));
+            () if object == self.context.object || self.chain.contains(&object) => {
+                Err(refuse("reentrant", "an object occurs only once in a chain of calls"))
             }
+            () => self.nest(object, self.context.object, |shard, inner| shard.call(inner, method, arguments))?,
         };
-        Ok(Err(refused))
-    }
-
-    /// Takes over what the call of another object has done.
-    fn join(&mut self, called: Called) -> Result<Outcome, Failure> {
-        let Called { outcome, changes, reads, fuel, notes, requests, .. } = called;
-        self.reads.extend(reads);
-        self.pay(fuel, 0)?;
-        self.add_notes(notes)?;
-        self.requests.extend(requests);
-        let Err(failure) = outcome else {
-            self.changes = changes;
-            return Ok(outcome);
-        };
+        let Err(failure) = outcome else { return Ok(outcome) };
         Ok(Err(match failure.cause {
             Cause::OutOfFuel => return Err(out_of_fuel()),
             Cause::Refused if failure.kind == TOO_DEEP => return Err(failure),
@@ -196,5 +188,38 @@ impl Call {
                 refuse("call_failed", format!("in the other object: {}", failure.text))
             }
         }))
+    }
+
+    /// Lets `enter` run a call of `object` inside this one, and takes over what it has done.
+    ///
+    /// # Errors
+    /// As for [`Call::invoke`].
+    pub(super) fn nest(
+        &mut self,
+        object: Address,
+        caller: Address,
+        enter: impl FnOnce(&dyn Shard, Call) -> Called,
+    ) -> Result<Outcome, Failure> {
+        self.pay(CHANGE_FUEL.saturating_mul(u64::try_from(self.changes.len()).unwrap_or(u64::MAX)), 0)?;
+        let chain = [self.chain.as_slice(), &[self.context.object]].concat();
+        if chain.len() >= CHAIN_MAX {
+            let text = format!("a chain of calls has at most {CHAIN_MAX} objects. Send a message instead");
+            return Err(refuse(TOO_DEEP, text));
+        }
+        let (is_query, changes, seed) = (self.is_query, self.changes.clone(), self.context.seed);
+        // Each nested call finds less fuel left, and so gets a seed of its own.
+        let seed = if is_query { seed } else { hash::hash_of(Domain::OperationSeed, &(seed, self.fuel)) };
+        let context = Context { object, caller, seed, ..self.context };
+        let inner = Call { is_query, chain, changes, ..Call::new(context, self.states(), self.fuel) };
+        let Called { outcome, changes, reads, fuel, bill, notes, requests, .. } = enter(self.objects()?, inner);
+        self.reads.extend(reads);
+        self.bill.include(&bill);
+        self.fuel = std::mem::take(&mut self.fuel).checked_sub(fuel).ok_or_else(out_of_fuel)?;
+        self.add_notes(notes)?;
+        self.requests.extend(requests);
+        if outcome.is_ok() {
+            self.changes = changes;
+        }
+        Ok(outcome)
     }
 }

@@ -1,8 +1,9 @@
 //! The interface of a program: methods that read and change the state of an object.
 
+use super::bill::Expense;
 use super::call::{CALL_FUEL, Call, Called, MAX_FUEL};
 use super::description::UPGRADE;
-use smt_types::operation::Outcome;
+use smt_types::operation::{Cause, Outcome};
 
 /// A program. Modules run in an engine behind this trait; built-in programs are Rust.
 pub trait Program: Send + Sync {
@@ -15,7 +16,7 @@ pub trait Program: Send + Sync {
     /// What it offers: see [`Description`](super::Description).
     fn description(&self) -> &str;
 
-    /// Whether operations, messages and other objects may call a method. Only the ledger calls the upgrade and the receiver.
+    /// Whether operations, messages and other objects may call a method. Only the ledger calls `init`, the upgrade and the receiver.
     fn offers(&self, method: u32) -> bool {
         method != UPGRADE
     }
@@ -35,7 +36,15 @@ impl Call {
     /// Runs a method of a program in this call.
     pub(crate) fn run(mut self, program: &dyn Program, method: u32, arguments: &[u8]) -> Called {
         let fuel = self.fuel;
-        let answer = self.pay(CALL_FUEL, arguments.len()).and_then(|()| program.call(method, arguments, &mut self));
+        let started = self.spend(Expense::Start, CALL_FUEL, arguments.len());
+        let mut answer = started.and_then(|()| program.call(method, arguments, &mut self));
+        match &mut answer {
+            Ok(_) if self.is_last => answer = self.remove_own_object().and(answer),
+            Err(failure) if failure.cause == Cause::OutOfFuel && failure.text.is_empty() => {
+                failure.text = self.bill.explain(fuel, program.fuel_max());
+            }
+            _ => {}
+        }
         self.finish(fuel, answer)
     }
 }

@@ -1,5 +1,6 @@
 //! The compiled form of every program that a state has published, so that no call has to compile.
 
+use super::bill::Expense;
 use super::call::Call;
 use super::engine::Module;
 use imbl::OrdMap;
@@ -8,7 +9,7 @@ use smt_types::{Digest, Rules};
 use std::sync::Arc;
 
 /// Fuel of publishing a module, and for each of its bytes. It covers compiling twice: for the check, and when the program enters the state.
-const PUBLISH_FUEL: u64 = 800_000;
+const PUBLISH_FUEL: u64 = 1_600_000;
 const PUBLISH_BYTE_FUEL: u64 = 45;
 
 /// Compiled modules by hash. Like the state that it belongs to, a copy costs nothing and stays as it is. A module is freed with the last
@@ -35,15 +36,15 @@ impl Programs {
     /// Out of fuel, or `bad_module`. The engine's own explanation goes into the call's log, to which no cut commits.
     pub(super) fn check(&self, call: &mut Call, bytes: &[u8]) -> Result<(), Failure> {
         let length = u64::try_from(bytes.len()).unwrap_or(u64::MAX);
-        call.pay(PUBLISH_BYTE_FUEL.saturating_mul(length).saturating_add(PUBLISH_FUEL), 0)?;
-        let module = Module::new(bytes, self.rules.has_floats()).map_err(|defect| defect.refusal(call))?;
+        call.spend(Expense::Host, PUBLISH_BYTE_FUEL.saturating_mul(length).saturating_add(PUBLISH_FUEL), 0)?;
+        let module = Module::new(bytes).map_err(|defect| defect.refusal(call))?;
         call.pay(module.start_fuel, 0)?;
         module.try_start().map_err(|defect| defect.refusal(call))
     }
 
     /// Compiles a module whose hash is `program`, and keeps it.
     pub(super) fn insert(&mut self, program: Digest, bytes: &[u8]) -> Result<(), Failure> {
-        self.compiled.insert(program, Arc::new(Module::new(bytes, self.rules.has_floats())?));
+        self.compiled.insert(program, Arc::new(Module::new(bytes)?));
         Ok(())
     }
 

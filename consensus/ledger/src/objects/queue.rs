@@ -9,6 +9,7 @@
 //! | --- | --- |
 //! | `a`, epoch, number | [`Arrival`] |
 //! | `c`, object | [`Counters`] |
+//! | `e`, object | [`Failing`] |
 //! | `f` | the shard's [`Budget`] |
 //! | `n` | the time of the newest entry |
 //! | `o`, object | the time of its turn, if its queue has a call |
@@ -23,10 +24,14 @@ use smt_consensus::budget::Budget;
 use smt_consensus::ports::Task;
 use smt_types::credit::{Content, Credit};
 use smt_types::log::Item;
+use smt_types::operation::Failure;
 use smt_types::{Address, Amount, Canonical, Domain, Epoch, PaymentId, Seq, hash};
 
 /// Most arrivals that one `Deliver` item moves.
 const DELIVER_MAX: usize = 512;
+
+/// Longest pause of a repeated call that keeps failing, unless its period is longer.
+const BACK_OFF_US_MAX: u64 = 60_000_000;
 
 /// What the ledger counts for an object.
 #[derive(Clone, Copy, Debug, Default, BorshSerialize, BorshDeserialize)]
@@ -34,7 +39,7 @@ pub(super) struct Counters {
     /// What its program has received and not spent. Its account holds at least as much.
     pub(super) balance: Amount,
     /// Payments and messages that it has sent.
-    sent: u64,
+    pub(super) sent: u64,
     /// Calls that have entered its queue.
     calls: u64,
     /// Scheduled calls that are in its queue.
@@ -105,8 +110,8 @@ pub(super) fn charge(full: &[u8], value: &[u8]) -> Option<Charge> {
 pub(super) enum Source {
     /// A payment or message has arrived.
     Credit(Credit),
-    /// The object has scheduled it. `every_us`: 0 if it runs once.
-    Schedule { method: u32, arguments: Vec<u8>, every_us: u64 },
+    /// The object has scheduled it. `every_us`: 0 if it runs once. `failures`: how often it has failed in a row.
+    Schedule { method: u32, arguments: Vec<u8>, every_us: u64, failures: u32 },
 }
 
 /// What a program wants done to its queue, if its operation succeeds.
@@ -114,6 +119,23 @@ pub(super) enum Source {
 pub(super) enum Request {
     Schedule(Queued),
     Cancel(u64),
+    /// The object gets a new program, so its failing call need not wait any longer.
+    Retry,
+}
+
+/// The scheduled call of an object that has failed last. It is forgotten when a scheduled call of the same method succeeds.
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Failing {
+    /// The number that `schedule` has returned.
+    pub call: u64,
+    /// Its method.
+    pub method: u32,
+    /// How often it has failed in a row.
+    pub failures: u32,
+    /// The ordinal of its last run.
+    pub ordinal: u64,
+    /// Why that has failed.
+    pub failure: Failure,
 }
 
 fn key(kind: u8, parts: &[&[u8]]) -> Bytes {
@@ -122,6 +144,10 @@ fn key(kind: u8, parts: &[&[u8]]) -> Bytes {
 
 pub(super) fn counters_key(object: &Address) -> Bytes {
     key(b'c', &[&object.0])
+}
+
+pub(super) fn failing_key(object: &Address) -> Bytes {
+    key(b'e', &[&object.0])
 }
 
 fn queued_key(object: &Address, time_us: u64, call: u64) -> Bytes {
@@ -174,6 +200,16 @@ pub(super) fn queue<'a>(states: &'a States, object: &Address) -> impl Iterator<I
     rows(states, key(b'q', &[&object.0]))
 }
 
+/// The time and number of each call in an object's queue. Unlike [`queue`], it does not copy their arguments.
+pub(super) fn heads<'a>(states: &'a States, object: &Address) -> impl Iterator<Item = (u64, u64)> + use<'a> {
+    states.with_prefix(key(b'q', &[&object.0])).filter_map(|(_, queued)| decode(queued.first_chunk::<16>()?))
+}
+
+/// When a scheduled call runs next.
+pub(super) fn scheduled_us(states: &States, object: &Address, call: u64) -> Option<u64> {
+    states.get(&scheduled_key(object, call)).and_then(decode::<(u64, u32)>).map(|(time_us, _)| time_us)
+}
+
 /// The methods of an object's scheduled calls.
 pub(super) fn scheduled_methods(states: &States, object: &Address) -> Vec<u32> {
     rows::<(u64, u32)>(states, key(b's', &[&object.0])).map(|(_, method)| method).collect()
@@ -198,7 +234,7 @@ pub(super) fn tasks(states: &States, until_us: u64, limit: usize) -> impl Iterat
     let delivery = rows(states, key(b'a', &[])).next().map(deliver);
     let turns = rows::<(u64, Address)>(states, key(b't', &[])).take_while(move |(time_us, _)| *time_us <= until_us);
     let first = |(time_us, object)| {
-        queue(states, &object).next().map(|Queued { call, .. }| Task { time_us, item: Item::Due { object, call } })
+        heads(states, &object).next().map(|(_, call)| Task { time_us, item: Item::Due { object, call } })
     };
     delivery.into_iter().chain(turns.take(limit).filter_map(first))
 }
@@ -278,7 +314,7 @@ impl Queues<'_> {
         self.keep_turn(&object);
     }
 
-    /// Whether the payee's quota has room for this payment or message in its queue. Programs cannot call the registry, so it has none for
+    /// Whether the payee's quota has room for this payment or message in its queue. The registry has none for
     /// messages: they could only keep out the payments that buy storage.
     pub(super) fn has_room(&self, credit: &Credit) -> bool {
         let queued = Queued { time_us: 0, call: 0, source: Source::Credit(credit.clone()) };
@@ -291,6 +327,11 @@ impl Queues<'_> {
         match request {
             Request::Schedule(queued) => self.push(object, queued),
             Request::Cancel(call) => self.cancel(object, *call),
+            Request::Retry => {
+                if let Some(Failing { call, .. }) = self.get(&failing_key(object)) {
+                    self.back_off(object, call, 0);
+                }
+            }
         }
         self.keep_turn(object);
     }
@@ -304,7 +345,7 @@ impl Queues<'_> {
 
     /// Removes a scheduled call. Payments and messages cannot be removed so.
     fn cancel(&mut self, object: &Address, call: u64) {
-        let Some((time_us, _)) = self.get::<(u64, u32)>(&scheduled_key(object, call)) else { return };
+        let Some(time_us) = scheduled_us(self.states, object, call) else { return };
         self.remove(scheduled_key(object, call));
         self.remove(queued_key(object, time_us, call));
         self.count(object, |counters| counters.scheduled = counters.scheduled.saturating_sub(1));
@@ -326,6 +367,47 @@ impl Queues<'_> {
         self.set_turn(object, now);
     }
 
+    /// A scheduled call has failed.
+    pub(super) fn failed(&mut self, object: &Address, failing: &Failing) {
+        self.put(failing_key(object), failing);
+        self.back_off(object, failing.call, failing.failures);
+    }
+
+    /// A scheduled call of this method has succeeded. `recovered`: its number, if it had failed the time before.
+    pub(super) fn succeeded(&mut self, object: &Address, method: u32, recovered: Option<u64>) {
+        if let Some(call) = recovered {
+            self.back_off(object, call, 0);
+        }
+        if self.get::<Failing>(&failing_key(object)).is_some_and(|failing| failing.method == method) {
+            self.remove(failing_key(object));
+        }
+    }
+
+    /// Moves a repeated call that has failed `count` times in a row. Each failure after the first doubles its pause. It moves by whole periods, so
+    /// a call for each full minute stays one.
+    fn back_off(&mut self, object: &Address, call: u64, count: u32) -> Option<()> {
+        let old = queued_key(object, scheduled_us(self.states, object, call)?, call);
+        let mut queued: Queued = self.get(&old)?;
+        let Source::Schedule { every_us, failures, .. } = &mut queued.source else { return None };
+        let periods = 2u64.saturating_pow(count.saturating_sub(1)).min(BACK_OFF_US_MAX.checked_div(*every_us)?);
+        let (now, skipped_us) = (self.now(), every_us.saturating_mul(periods.saturating_sub(1)));
+        let next_us = queued.time_us.saturating_sub(now).saturating_sub(1).checked_rem(*every_us)?.saturating_add(1);
+        (*failures, queued.time_us) = (count, now.saturating_add(next_us).saturating_add(skipped_us));
+        self.remove(old);
+        self.push(object, &queued);
+        self.keep_turn(object);
+        Some(())
+    }
+
+    /// Cancels up to `limit` scheduled calls of a removed object. Returns how many.
+    pub(super) fn cancel_some(&mut self, object: &Address, limit: usize) -> u64 {
+        let rows = self.states.with_prefix(key(b's', &[&object.0])).take(limit);
+        let calls: Vec<u64> = rows.filter_map(|(key, _)| key.last_chunk().copied().map(u64::from_be_bytes)).collect();
+        calls.iter().for_each(|call| self.cancel(object, *call));
+        self.keep_turn(object);
+        u64::try_from(calls.len()).unwrap_or(u64::MAX)
+    }
+
     /// An object's queue has changed. If it was waiting for its turn, it does not lose its rank.
     fn keep_turn(&mut self, object: &Address) {
         let turn = self.get(&key(b'o', &[&object.0])).unwrap_or(u64::MAX);
@@ -339,7 +421,7 @@ impl Queues<'_> {
         if let Some(old) = self.get(&own) {
             self.remove(in_order(old));
         }
-        let turn = queue(self.states, object).next().map(|first| first.time_us.max(earliest_us));
+        let turn = heads(self.states, object).next().map(|(time_us, _)| time_us.max(earliest_us));
         let Some(turn) = turn else { return self.remove(own) };
         self.put(in_order(turn), &(turn, *object));
         self.put(own, &turn);

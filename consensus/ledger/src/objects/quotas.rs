@@ -122,7 +122,7 @@ impl LiveObjects {
         require(u128::from(held.0) >= deposits, || format!("the registry has {held} for deposits of {deposits}"))?;
         holders(b'c').try_for_each(|object| {
             let (balance, account) = (queue::counters(&self.states, &object).balance, account(&object));
-            require(self.has(&object), || format!("{object:?} has counters, and is no object"))?;
+            require(exists(&object), || format!("{object:?} has counters, and is no object"))?;
             require(balance <= account, || format!("{object:?} can spend {balance}, and its account has {account}"))
         })
     }

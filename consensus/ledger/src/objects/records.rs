@@ -16,7 +16,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 pub use smt_types::registry::PART_BYTES;
 use smt_types::{Address, Canonical, Digest};
 
-/// Most parts.
+/// Most parts: the longest module fits even if each is only half full.
 pub(super) const PARTS_MAX: u32 = 17;
 
 /// Who has uploaded a program, in how many parts, and its length.

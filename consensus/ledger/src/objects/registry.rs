@@ -3,16 +3,18 @@
 //! A module does not fit into one operation, so it is uploaded in parts. Its hash identifies it. `registry.json` describes the methods, and
 //! `records.rs` the state. On a network with prices, a payment to the registry buys storage (`deposits.rs`).
 
+use super::bill::Expense;
 use super::built_in::{answer, read};
-use super::call::Call;
+use super::call::{Call, WRITE_FUEL};
+use super::creation::NO_ARGUMENTS;
 use super::description::UPGRADE;
-use super::failure::{invalid_arguments, out_of_fuel, refuse, unknown_method, unknown_object};
+use super::failure::{invalid_arguments, refuse, unknown_method, unknown_object};
 use super::instance::{Instance, Step, Upgrade};
 use super::price::read_memo;
 use super::program::Program;
 use super::programs::Programs;
-use super::queue::{counters, counters_key, queue, scheduled_methods};
-use super::records::{PART_BYTES, PARTS_MAX, Published, former_key, key, object_key, part_key, program_key};
+use super::queue::{Request, counters, counters_key, queue, scheduled_methods};
+use super::records::{PART_BYTES, PARTS_MAX, Published, key, object_key, part_key, program_key};
 use super::size::{Quota, Storage, quota_key, usage, users_key};
 use super::state::{Changes, decode, full_key};
 use ciborium::Value;
@@ -24,11 +26,8 @@ use smt_types::{Address, Amount, Canonical, Digest, Domain, Prices, ShardAddress
 const COMPARE_FUEL: usize = 64;
 const SCHEDULED_FUEL: usize = 200;
 
-/// Fuel of trying an address for a new object. The more shards there are, the more tries it takes.
-const ADDRESS_FUEL: u64 = 50;
-
-/// Most fuel that a call of the registry may have: compiling the longest module takes 7 million.
-pub const MAX_REGISTRY_FUEL: u64 = 8_000_000;
+/// Most fuel that a call of the registry may have: compiling the longest module takes up to 28 million.
+pub const MAX_REGISTRY_FUEL: u64 = 30_000_000;
 
 /// The method that takes payments.
 const FUND: u32 = 11;
@@ -103,17 +102,11 @@ impl Registry {
         answer(&())
     }
 
-    fn create(&self, call: &mut Call, program: Digest) -> Outcome {
+    fn create(&self, call: &mut Call, program: Digest, arguments: &[u8]) -> Outcome {
         self.check_published(call, &program)?;
-        let ordinal = call.context.ordinal;
-        let address = |number: u32| Address::of_object(hash::hash_of(Domain::Object, &(self.shard, ordinal, number)).0);
-        let mut tries = (0..=u32::MAX).map_while(|number| call.pay(ADDRESS_FUEL, 0).ok().map(|()| address(number)));
-        let object = tries.find(|address| self.shard.contains(address)).ok_or_else(out_of_fuel)?;
-        let instance = Instance::new(program, call.context.caller);
-        call.write(&object_key(&object), Some(&instance.to_bytes()))?;
-        if self.storage.prices.is_some() {
-            call.assign(&object, 1)?;
-        }
+        let has_init = self.programs.get(&program).is_some_and(|module| module.description.init().is_some());
+        let object = call.add_object(self.shard, program)?;
+        call.initialise(&self.storage, object, has_init, arguments)?;
         answer(&Value::Bytes(object.0.to_vec()))
     }
 
@@ -161,7 +154,7 @@ impl Registry {
         let (old, new) = (module(&instance.program)?, module(&program)?);
         let compared = old.description().len().saturating_add(new.description().len()).saturating_mul(COMPARE_FUEL);
         let waiting = (counters(call.states(), &object).scheduled as usize).saturating_mul(SCHEDULED_FUEL);
-        call.pay(u64::try_from(compared.saturating_add(waiting)).unwrap_or(u64::MAX), 0)?;
+        call.spend(Expense::Host, u64::try_from(compared.saturating_add(waiting)).unwrap_or(u64::MAX), 0)?;
         let mut against = new.description.against(&old.description);
         let scheduled = scheduled_methods(call.states(), &object);
         let gone = scheduled.into_iter().find(|method| !new.offers(*method));
@@ -170,6 +163,7 @@ impl Registry {
             return Err(refuse("does_not_fit", against.join("; ")));
         }
         instance.error.clear();
+        call.requests.push((object, Request::Retry));
         let step = if new.description.method(UPGRADE).is_some() {
             Some(Step::Save(Vec::new()))
         } else {
@@ -233,7 +227,7 @@ impl Registry {
     }
 
     fn remove(&self, call: &mut Call, object: Address) -> Outcome {
-        let mut instance = Registry::own_unsealed(call, &object)?;
+        let instance = Registry::own_unsealed(call, &object)?;
         let balance = counters(call.states(), &object).balance;
         if balance != Amount::ZERO {
             return Err(refuse("not_empty", format!("the object has a balance of {balance}: pay it out first")));
@@ -243,12 +237,8 @@ impl Registry {
             return Err(refuse("not_empty", text));
         }
         call.set_row(counters_key(&object), None)?;
-        if self.storage.prices.is_none() {
-            call.write(&former_key(&object), Some(&instance.owner.0))?;
-        }
-        instance.upgrade = Some(Upgrade { program: instance.program, step: Step::Remove, reserved: 0 });
-        call.write(&key("upgrade", &[&object.0]), Some(&[]))?;
-        call.write(&object_key(&object), Some(&instance.to_bytes()))?;
+        call.pay(WRITE_FUEL.saturating_mul(3), 0)?;
+        call.remove_object(&object, instance, true);
         answer(&())
     }
 
@@ -279,9 +269,9 @@ impl Program for Registry {
             let (payment,) = ciborium::from_reader(arguments).map_err(|_| invalid_arguments("fund takes a payment"))?;
             return self.fund(call, payment);
         }
-        // A program could multiply itself, or change another one in the middle of its call.
-        if call.context.caller.is_object() {
-            return Err(refuse("not_allowed", "a program cannot call the registry"));
+        // A program could change another one in the middle of its call.
+        if call.context.caller.is_object() && method != RegistryMethod::Create as u32 {
+            return Err(refuse("not_allowed", "a program can call only `create` of the registry"));
         }
         let caller = call.context.caller;
         if self.storage.capacity(&caller, call.tallied::<Quota>(&quota_key(&caller))?) == 0 {
@@ -302,8 +292,14 @@ impl Program for Registry {
                 self.publish(call, Digest(hash(program)?), parts)
             }
             3 => {
-                let (program,): (Value,) = read(arguments, 1, "create takes [program]: bytes")?;
-                self.create(call, Digest(hash(program)?))
+                let usage = "create takes [program] or [program, arguments]: bytes and bytes";
+                let alone = read(arguments, 1, usage).map(|(program,)| (program, Value::from(NO_ARGUMENTS)));
+                let (program, arguments): (Value, Value) = alone.or_else(|_| read(arguments, 2, usage))?;
+                self.create(
+                    call,
+                    Digest(hash(program)?),
+                    &arguments.into_bytes().map_err(|_| invalid_arguments(usage))?,
+                )
             }
             4 => {
                 let usage = "upgrade takes [object, program]: bytes and bytes";

@@ -14,10 +14,9 @@ use std::cell::RefCell;
 use wasmi::{Engine, Error, Global, Instance, Memory, Store, TypedFunc, Val};
 use wasmparser::{BinaryReader, Parser, Payload};
 
-/// Instances that a thread keeps, and the largest module and memory of each. An instance keeps its code even if the program is removed, so
-/// they take up to 12 MiB together.
+/// Instances that a thread keeps, and the largest memory of each. An instance keeps its code even if the program is removed, so
+/// they take up to 36 MiB together.
 const SPARES_MAX: usize = 4;
-const MODULE_BYTES_MAX: usize = 128 << 10;
 const MEMORY_BYTES_MAX: usize = 256 << 10;
 
 /// The name under which the first global is exported. The engine gives access to no others.
@@ -83,8 +82,8 @@ impl Sandbox {
     }
 }
 
-/// A module whose instructions allow a reset, with an export of its first global added. It is valid exactly if the original is. `None` if it is too
-/// large, has no stack pointer, or uses the name.
+/// A module whose instructions allow a reset, with an export of its first global added. It is valid exactly if the original is. `None` if it has no
+/// stack pointer, or uses the name.
 pub(super) fn resettable(module: &[u8]) -> Option<Vec<u8>> {
     const EXPORT_SECTION: u8 = 7;
     const FIRST_GLOBAL: [u8; 2] = [3, 0];
@@ -96,7 +95,7 @@ pub(super) fn resettable(module: &[u8]) -> Option<Vec<u8>> {
     })?;
     let Payload::ExportSection(exports) = sections.next()? else { return None };
     let is_name_free = exports.clone().into_iter().all(|export| export.is_ok_and(|export| export.name != GLOBAL));
-    if module.len() > MODULE_BYTES_MAX || !is_name_free || !globals.clone().into_iter().next()?.ok()?.ty.mutable {
+    if !is_name_free || !globals.clone().into_iter().next()?.ok()?.ty.mutable {
         return None;
     }
     let mut old = BinaryReader::new(module.get(exports.range())?, 0);

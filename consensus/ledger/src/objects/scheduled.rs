@@ -6,7 +6,8 @@ use super::call::{Call, Called, Context, MAX_FUEL, Shard, WRITE_FUEL};
 use super::failure::{refuse, unknown_object};
 use super::live::{Done, LiveObjects};
 use super::outbound::SEND_FUEL;
-use super::queue::{self, Queued, Source};
+use super::queue::{self, Failing, Source, failing_key};
+use super::state::decode;
 use super::upgrade::ENTRY_STEPS;
 use smt_consensus::planted::{Bug, planted};
 use smt_consensus::ports::Task;
@@ -30,8 +31,8 @@ impl LiveObjects {
         match *first {
             Item::Due { call: UPGRADE_STEP, .. } => vec![first.clone(); ENTRY_STEPS.min(limit)],
             Item::Due { object, .. } => {
-                let due = queue::queue(&self.states, &object).take_while(|queued| queued.time_us <= time_us);
-                due.take(limit).map(|Queued { call, .. }| Item::Due { object, call }).collect()
+                let due = queue::heads(&self.states, &object).take_while(|(due_us, _)| *due_us <= time_us);
+                due.take(limit).map(|(_, call)| Item::Due { object, call }).collect()
             }
             Item::Deliver { .. } | Item::Operation(_) => vec![first.clone()],
         }
@@ -47,6 +48,14 @@ impl LiveObjects {
     #[must_use]
     pub fn scheduled(&self, object: &Address) -> u32 {
         queue::counters(&self.states, object).scheduled
+    }
+
+    /// An object's scheduled call that has failed last, and when it runs again, microseconds.
+    #[must_use]
+    pub fn failing(&self, object: &Address) -> Option<(Failing, Option<u64>)> {
+        let failing: Failing = decode(self.states.get(&failing_key(object))?)?;
+        let next_us = queue::scheduled_us(&self.states, object, failing.call);
+        Some((failing, next_us))
     }
 
     /// How many of an object's messages have come back without having run.
@@ -101,28 +110,47 @@ impl LiveObjects {
     /// Runs a `Due` item. Nothing happens unless `call` is the first in the queue of the context's object, and its time has come.
     pub(super) fn run_due(&mut self, call: u64, context: Context, done: &mut Done) -> Option<Called> {
         let Context { object, time_us, .. } = context;
-        let is_due = |first: &Queued| first.call == call && first.time_us <= time_us;
-        let first = queue::queue(&self.states, &object).next().filter(is_due)?;
+        queue::heads(&self.states, &object).next().filter(|(due_us, first)| *first == call && *due_us <= time_us)?;
+        let first = queue::queue(&self.states, &object).next()?;
         // For the work on the queue, and for the payment that may go back.
         done.fuel = done.fuel.saturating_add(SEND_FUEL);
-        if self.instance(&object).and_then(|instance| instance.upgrade).is_some_and(|upgrade| !upgrade.is_open()) {
+        let closed =
+            self.instance(&object).filter(|found| found.upgrade.as_ref().is_some_and(|upgrade| !upgrade.is_open()));
+        if closed.as_ref().is_some_and(|closed| !closed.is_removed()) {
             self.queues(done).set_turn(&object, time_us.saturating_add(CLOSED_US));
             return None;
         }
         self.queues(done).pop(&object, &first);
-        let (caller, due) = match first.source {
-            Source::Schedule { method, arguments, .. } => (object, DueCall { credit: None, method, arguments }),
-            Source::Credit(credit) => match credit.content.clone() {
-                Content::Message(method, arguments) => {
-                    (credit.payer, DueCall { credit: Some(credit), method, arguments: arguments.into_inner() })
+        Some(match (first.source, closed) {
+            (Source::Schedule { .. }, Some(_)) => return None,
+            (Source::Credit(credit), Some(removed)) => send_back(credit, removed.owner),
+            (Source::Schedule { method, arguments, failures, .. }, None) => {
+                let called = self.call_due(object, context, DueCall { credit: None, method, arguments });
+                let mut queues = self.queues(done);
+                match called.outcome.as_ref().err().cloned() {
+                    Some(failure) => {
+                        let (failures, ordinal) = (failures.saturating_add(1), context.ordinal);
+                        queues.failed(&object, &Failing { call, method, failures, ordinal, failure });
+                    }
+                    None => queues.succeeded(&object, method, (failures > 0).then_some(call)),
                 }
-                _ => return Some(self.receive(credit, context, done)),
+                called
+            }
+            (Source::Credit(credit), None) => match credit.content.clone() {
+                Content::Message(method, arguments) => {
+                    let arguments = arguments.into_inner();
+                    self.call_due(credit.payer, context, DueCall { credit: Some(credit), method, arguments })
+                }
+                _ => self.receive(credit, context, done),
             },
-        };
+        })
+    }
+
+    fn call_due(&self, caller: Address, context: Context, due: DueCall) -> Called {
         let call = Call::new(Context { caller, ..context }, &self.states, MAX_FUEL);
         let mut called = self.call(call, due.method, &due.arguments);
         called.notes.due = Some(due);
-        Some(called)
+        called
     }
 
     /// Adds a payment to the balance of its payee and calls the receiver. The money goes back unless that succeeds.
@@ -149,4 +177,11 @@ impl LiveObjects {
         called.notes.due = Some(DueCall { credit: Some(credit), method, arguments });
         called
     }
+}
+
+/// Returns what has waited at an object that destroyed itself. Its own money that had come back goes to its `owner`.
+fn send_back(credit: Credit, owner: Address) -> Called {
+    let back = credit.returned().unwrap_or_else(|| credit.passed_on(owner, credit.content.clone()));
+    let due = DueCall { credit: Some(credit), method: 0, arguments: Vec::new() };
+    Called { notes: Notes { sent: vec![back], due: Some(due), ..Notes::default() }, ..Called::failed(unknown_object()) }
 }

@@ -16,10 +16,10 @@ pub(super) const ELEMENTS_MAX: u32 = 10_000;
 /// Most blocks inside each other. A `match` compiles to one for each arm, and a program may have 256 methods.
 const NESTING_MAX: u32 = 512;
 
-const FUNCTIONS_MAX: u32 = 2_048;
+const FUNCTIONS_MAX: u32 = 4_096;
 const PARAMETERS_MAX: u32 = 32;
 const LOCALS_MAX: u32 = 1_024;
-const ALL_LOCALS_MAX: u32 = 32_768;
+const ALL_LOCALS_MAX: u32 = 65_536;
 const IMPORTS_MAX: u32 = 64;
 const EXPORTS_MAX: u32 = 16;
 

@@ -4,7 +4,9 @@
 
 mod budget;
 mod engine;
+mod fuel;
 mod lanes;
+mod life;
 #[cfg(target_os = "linux")]
 mod memory;
 mod outbound;
@@ -155,7 +157,7 @@ fn a_counter_counts() {
 
 #[test]
 fn trouble_has_clear_errors_and_changes_nothing() {
-    let mut world = World::new(Rules::FLOATS);
+    let mut world = World::new(Rules::OBJECTS);
     let scores = world.create("scores");
     let before = world.live.entries(&scores, &[], usize::MAX);
     let methods = world.live.description(&scores).map(|text| Description::read(&text).unwrap()).unwrap();
@@ -179,7 +181,7 @@ fn trouble_has_clear_errors_and_changes_nothing() {
 
 #[test]
 fn a_getter_changes_nothing() {
-    let mut world = World::new(Rules::FLOATS);
+    let mut world = World::new(Rules::OBJECTS);
     let scores = world.create("scores");
     let add = |world: &World| world.live.query(&scores, 1, &cbor(&(1, 5)), 0, None).unwrap().outcome.unwrap_err();
     assert_eq!(add(&world).kind, "read_only");
@@ -195,19 +197,17 @@ fn bad_modules_are_refused() {
     random.splice(..8, *b"\0asm\x01\0\0\0");
     assert_eq!(refused(&mut world, &random).kind, "bad_module");
     assert!(refused(&mut world, b"\0asm\x01\0\0\0").text.contains("shared_object"));
-    let floats = refused(&mut world, &module("scores"));
-    assert!(floats.text.contains("floating-point"), "{}", floats.text);
     let wrong = world.registry(ANN, RegistryMethod::Publish, &(bytes(&[9; 32]), 0u32)).unwrap_err();
     assert_eq!(wrong.kind, "wrong_hash");
 }
 
 #[test]
 fn an_entry_has_fuel_for_so_many_and_the_rest_waits() {
-    let mut world = World::new(Rules::FLOATS);
+    let mut world = World::new(Rules::OBJECTS);
     let scores = world.create("scores");
     let methods = Description::read(&world.live.description(&scores).unwrap()).unwrap();
     let endless = methods.methods.iter().find(|method| method.name == "endless").unwrap().id;
-    world.fuel = MAX_FUEL;
+    world.fuel = MAX_FUEL / 10;
     let all: Vec<SignedOperation> = (10..60).map(|caller| world.sign(caller, scores, endless, &[0u8; 0])).collect();
     let outcomes = world.run(all);
     assert_eq!(outcomes.len(), 10, "10 million fuel, a million each");

@@ -18,6 +18,8 @@ use super::deposits::hand_back;
 use super::description::UPGRADE;
 use super::instance::{Instance, Step};
 use super::live::{Done, LiveObjects};
+use super::outbound::SEND_FUEL;
+use super::queue::{counters_key, failing_key, heads};
 use super::records::{instance_key, turn_key, upgrade_key};
 use super::state::{Bytes, Changes, SAVED};
 use smt_types::{Address, Canonical};
@@ -30,6 +32,9 @@ const MOVE_FUEL: u64 = 1_000;
 
 /// Most entries that are moved in one go.
 const MOVE_MAX: usize = 1_000;
+
+/// Most scheduled calls that a step of a removal cancels.
+const CANCEL_MAX: usize = 64;
 
 /// Bytes that are copied in one go, about.
 const MOVE_BYTES: usize = 256 << 10;
@@ -64,6 +69,10 @@ impl LiveObjects {
     pub(super) fn upgrade(&mut self, context: Context, done: &mut Done) {
         let object = context.object;
         let Some(mut instance) = self.instance(&object).filter(|instance| instance.upgrade.is_some()) else { return };
+        if instance.is_removed() {
+            let cancelled = self.queues(done).cancel_some(&object, CANCEL_MAX);
+            done.fuel = done.fuel.saturating_add(cancelled.saturating_mul(SEND_FUEL));
+        }
         let (mut changes, fuel) = self.step(&object, &mut instance, context);
         changes.insert(turn_key(&self.registry).into(), Some(object.0.as_slice().into()));
         if instance.upgrade.is_none() {
@@ -103,10 +112,12 @@ impl LiveObjects {
                 let (changes, last) = self.copy(&saved, &object.0, from);
                 (changes, Some(last.map_or_else(|| Step::Clear(vec![SAVED.to_vec()]), Step::Restore)))
             }
-            Step::Remove => match self.delete(&object.0, OWN) {
-                changes if changes.is_empty() => {
-                    let mut changes = hand_back(&self.states, object, &instance.owner);
-                    changes.insert(instance_key(&self.registry, object).into(), None);
+            Step::Remove => match self.delete(&object.0, &[]) {
+                changes if changes.is_empty() && heads(&self.states, object).next().is_none() => {
+                    let heir = instance.creator.filter(|creator| self.has(creator)).unwrap_or(instance.owner);
+                    let mut changes = hand_back(&self.states, object, &heir);
+                    let rows = [instance_key(&self.registry, object).into(), counters_key(object), failing_key(object)];
+                    changes.extend(rows.into_iter().filter(|key| self.states.contains_key(key)).map(|key| (key, None)));
                     (changes, None)
                 }
                 changes => (changes, Some(Step::Remove)),

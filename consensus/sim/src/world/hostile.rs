@@ -8,7 +8,7 @@ use smt_types::Limits;
 
 /// So small that a simulation can afford to exhaust them.
 pub(super) const LIMITS: Limits =
-    Limits { fuel_per_second: 2_000_000, bytes_per_second: 256 << 10, ..Limits::DEVELOPMENT };
+    Limits { fuel_per_second: 20_000_000, bytes_per_second: 256 << 10, ..Limits::DEVELOPMENT };
 
 /// The stranger's objects.
 const OBJECTS: usize = 3;

@@ -11,8 +11,8 @@ use smt_sim::{keys, trader};
 use smt_types::operation::CALL_US;
 use smt_types::{Address, Epoch, Limits, Rules, ShardAddress};
 
-/// A fifth of a public network's fuel, so that the tests are quick. One call takes 50 ms of it.
-const LIMITS: Limits = Limits { fuel_per_second: 20_000_000, prices: None, ..Limits::PUBLIC };
+/// The rates of a public network. A call with all its fuel takes 100 ms of them.
+const LIMITS: Limits = Limits { prices: None, ..Limits::PUBLIC };
 
 const HONEST: u64 = 1;
 

@@ -72,7 +72,7 @@ fn an_approval_that_stays_or_is_sent_again_changes_nothing() {
 fn changes_that_are_approved_at_once_are_made_one_after_another() {
     let mut trial = Trial::new(&shape(0, 3));
     let [(one, first), (_, rival), (two, second)] = [1, 1, 2].map(|old| trial.lab.newcomer(old));
-    trial.approve(&[first, rival, second, Reconfiguration::Rules(Rules::FLOATS)]);
+    trial.approve(&[first, rival, second, Reconfiguration::Rules(Rules::DRILL)]);
     trial.call(0);
     // Of the two for seat 1 only one is made: the other names a key that has gone by then.
     trial.settle(3).unwrap();
@@ -367,7 +367,7 @@ fn views_may_change_in_the_closing_epoch() {
 
 #[test]
 fn other_scenes_bear_a_sample_of_troubles() {
-    for (scene, stride) in [("moved", 7), ("credits", 23), ("objects", 11), ("floats", 11)] {
+    for (scene, stride) in [("moved", 7), ("credits", 23), ("objects", 11), ("drill", 11)] {
         search(scene, 1, stride, |_| true);
     }
 }

@@ -253,6 +253,25 @@ pub struct ObjectInfo {
     /// Why its last upgrade has failed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub upgrade_error: Option<String>,
+    /// Its scheduled call that has failed last. Absent once a scheduled call of that method has succeeded.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub schedule_error: Option<ScheduleError>,
+}
+
+/// A scheduled call that has failed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct ScheduleError {
+    /// Id of its method.
+    pub method: u32,
+    /// How often it has failed in a row.
+    pub failures: u32,
+    /// Ordinal of its last run.
+    pub ordinal: Decimal<u64>,
+    /// Why that has failed.
+    pub error: RpcError,
+    /// When it runs again, in microseconds since 1970. Absent if it does not repeat.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub next_us: Option<Decimal<u64>>,
 }
 
 /// Request of `smt_getProgram`.

@@ -71,7 +71,7 @@ fn the_network_follows_from_the_content_of_the_files_alone() {
     let (folder, other) = (Folder::new(), Folder::new());
     let founded = folder.build(&folder.description).unwrap();
     let Founded { genesis, book } = &founded;
-    assert_eq!((genesis.kind(), genesis.rules, genesis.faucets.len()), (NetworkKind::Test, Rules::FLOATS, 1));
+    assert_eq!((genesis.kind(), genesis.rules, genesis.faucets.len()), (NetworkKind::Test, Rules::OBJECTS, 1));
     assert!(genesis.limits.prices.is_some());
     book.check(genesis).unwrap();
     let holders: Vec<&str> = book.holders.values().map(|holder| holder.keys.trim_end_matches(".key")).collect();

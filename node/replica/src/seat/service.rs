@@ -218,9 +218,9 @@ mod tests {
     #[test]
     fn an_approval_is_over_when_it_lapses_or_is_fulfilled() {
         let succession = Succession::new(Arc::new(example::committee()));
-        let approval = Approval { change: Reconfiguration::Rules(Rules::FLOATS), lapses: Epoch(10) };
+        let approval = Approval { change: Reconfiguration::Rules(Rules::DRILL), lapses: Epoch(10) };
         assert_eq!(over(&approval, &succession, Rules::OBJECTS, Epoch(9)), None);
         assert!(over(&approval, &succession, Rules::OBJECTS, Epoch(10)).is_some());
-        assert!(over(&approval, &succession, Rules::FLOATS, Epoch(9)).is_some());
+        assert!(over(&approval, &succession, Rules::DRILL, Epoch(9)).is_some());
     }
 }

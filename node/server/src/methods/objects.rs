@@ -195,6 +195,13 @@ impl Local {
             upgrade_error = Some(instance.error).filter(|error| !error.is_empty());
         }
         let (balance, scheduled) = (Decimal(live.balance(&object).0), live.scheduled(&object));
+        let schedule_error = live.failing(&object).map(|(last, next_us)| schema::ScheduleError {
+            method: last.method,
+            failures: last.failures,
+            ordinal: Decimal(last.ordinal),
+            error: failed(&last.failure, last.ordinal),
+            next_us: next_us.map(Decimal),
+        });
         Ok(schema::ObjectInfo {
             object: params.object,
             description,
@@ -205,6 +212,7 @@ impl Local {
             owner,
             upgrade,
             upgrade_error,
+            schedule_error,
         })
     }
 

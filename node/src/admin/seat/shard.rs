@@ -132,7 +132,7 @@ impl Shard {
             Reconfiguration::Rules(rules) => {
                 let what = match *rules {
                     Rules::OBJECTS => "allow shared objects",
-                    Rules::FLOATS => "allow shared objects whose programs have floating-point numbers",
+                    Rules::DRILL => "allow shared objects, as rules 1 do",
                     _ => "be as the release notes say",
                 };
                 format!(

@@ -1,14 +1,11 @@
 //! Explains what common crates do to a module, because the compiler and the engine name only the symptom.
 
-use smt_ledger::objects::{MAX_MODULE_BYTES, imports, needs_floats};
+use smt_ledger::objects::{MAX_MODULE_BYTES, imports};
 
 const INSTEAD: &str = "Every replica has to get the same result, so a program has no clock, random numbers or files of its own: use `now()` for \
                        the time, and `seed()` for bytes that differ in each call.";
 
 const FIND: &str = "`cargo tree --target wasm32-unknown-unknown --edges features` shows which crate brings it in.";
-
-const FLOATS: &str = "the module has floating-point instructions. Development and test networks take it, but a network of value refuses it. \
-                      Use integers instead. Crates can bring floats in too, as serde_json does: take structs with `#[derive(Data)]` instead of JSON.";
 
 const CLOCK: &str =
     "the module calls `SystemTime::now` or `Instant::now`, which panic in a program. Use `now()` instead.";
@@ -16,10 +13,10 @@ const CLOCK: &str =
 /// The standard library's panic for that.
 const NO_CLOCK: &[u8] = b"time not implemented on this platform";
 
-/// What will go wrong with a module that a development network takes.
+/// What will go wrong with a module that a network takes.
 pub(super) fn warnings(module: &[u8]) -> impl Iterator<Item = &'static str> {
     let has_clock = module.windows(NO_CLOCK.len()).any(|bytes| bytes == NO_CLOCK);
-    needs_floats(module).then_some(FLOATS).into_iter().chain(has_clock.then_some(CLOCK))
+    has_clock.then_some(CLOCK).into_iter()
 }
 
 /// Why a module is refused, with the likely causes.

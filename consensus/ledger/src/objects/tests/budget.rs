@@ -5,7 +5,7 @@ use smt_attacks::{START, Source};
 use smt_consensus::budget::OVERDRAFT_BYTES;
 use smt_types::Limits;
 
-const LIMITS: Limits = Limits { fuel_per_second: 3_000_000, bytes_per_second: 1 << 20, ..Limits::DEVELOPMENT };
+const LIMITS: Limits = Limits { fuel_per_second: 8_000_000, bytes_per_second: 1 << 20, ..Limits::DEVELOPMENT };
 
 /// A world with small limits, and an object whose schedule has started.
 fn started(source: &Source) -> (World, Address) {
@@ -36,7 +36,7 @@ fn no_sequencer_gets_more_out_of_a_second_than_the_rates_and_one_call() {
         }
         let total = world.live.budget().total;
         assert!(total.fuel - before.fuel <= 5 * LIMITS.fuel_per_second + MAX_FUEL + 25_000);
-        assert!((stored as u64..=6 * LIMITS.bytes_per_second).contains(&(total.bytes - before.bytes)));
+        assert!((stored as u64..=7 * LIMITS.bytes_per_second).contains(&(total.bytes - before.bytes)));
     }
 }
 
@@ -52,4 +52,20 @@ fn items_that_do_nothing_count_and_too_many_get_no_vote() {
     assert!(world.live.budget().taken(&LIMITS).bytes > LIMITS.bytes_per_second + OVERDRAFT_BYTES);
     assert_eq!([3, 4].map(|count| before.is_overdrawn_by(entries[..count].iter(), &LIMITS)), [false, true]);
     assert_eq!(world.items((1..=4).map(|call| Item::Due { object, call }).collect()), []);
+}
+
+/// The sequencer lists an expensive call once the buckets are half full. If that could empty them, all other calls would wait.
+#[test]
+fn no_call_takes_half_a_second_of_a_public_shard() {
+    let schedule = "(drop (call $schedule (i64.const -1) (i64.const 0) (i32.const 2) (i32.const 0) (i32.const 65536)))";
+    let schedules = smt_attacks::repeating(&smt_attacks::while_fuel(700_000, schedule));
+    for source in
+        [smt_attacks::large_values(), smt_attacks::empty_values(), smt_attacks::stray_messages(1_024), schedules]
+    {
+        let (mut world, object) = started(&source);
+        let before = world.live.budget().total;
+        world.try_call(ANN, object, smt_attacks::WORK, &[0u8; 0]).unwrap();
+        let bytes = world.live.budget().total.bytes - before.bytes;
+        assert!((1 << 20..Limits::PUBLIC.bytes_per_second / 2).contains(&bytes), "{bytes}");
+    }
 }

@@ -53,7 +53,10 @@ fn an_account_takes_225_bytes() {
 fn an_entry_of_24_bytes_takes_266() {
     alone(|| {
         let write = "(i32.store8 (i32.const 7) (local.get $i)) (call $write (i32.const 0) (i32.const 8) (i32.const 0) (i32.const 16))";
-        let source = Source::new(&[(WORK, &format!("(call $arguments (i32.const 0)) {}", while_fuel(6_000, write)))]);
+        let source = Source::new(&[(
+            WORK,
+            &format!("(call $arguments (i32.const 0)) {}", while_fuel(MAX_FUEL - 1_000_000, write)),
+        )]);
         let mut trial = Trial::default();
         let program = trial.publish(&source.module()).unwrap();
         let object = trial.create(&program).unwrap();

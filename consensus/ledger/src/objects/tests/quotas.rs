@@ -8,14 +8,14 @@ use smt_types::limits::UNIT_BYTES;
 use smt_types::{Amount, Limits, PaymentId, Prices, Seq};
 use std::collections::BTreeMap;
 
-const PRICES: Prices = Prices { fee: Amount(10), unit_price: Amount(100), units_max: 256 };
-const NONE: [u8; 0] = [];
+pub(super) const PRICES: Prices = Prices { fee: Amount(10), unit_price: Amount(100), units_max: 256 };
+pub(super) const NONE: [u8; 0] = [];
 
-fn key(caller: u8) -> Address {
+pub(super) fn key(caller: u8) -> Address {
     SecretKey::from_seed([caller; 32]).public().address()
 }
 
-fn kind(outcome: Outcome) -> String {
+pub(super) fn kind(outcome: Outcome) -> String {
     outcome.err().map(|failure| failure.kind).unwrap_or_default()
 }
 
@@ -24,7 +24,7 @@ fn kind(outcome: Outcome) -> String {
 fn filler(version: usize) -> Vec<u8> {
     let add = |index: usize| {
         format!(
-            "(call $context (i32.const 0)) (i32.store16 (i32.const 96) (i32.const {}))
+            "(call $seed (i32.const 96)) (i32.store16 (i32.const 96) (i32.const {}))
              (call $write (i32.const 96) (i32.const 16) (i32.const 1024) (i32.const 8192))",
             9 + 256 * index
         )
@@ -40,21 +40,21 @@ fn filler(version: usize) -> Vec<u8> {
 }
 
 /// A shard whose books are audited after every step.
-struct Market {
-    world: World,
-    accounts: BTreeMap<Address, u64>,
+pub(super) struct Market {
+    pub(super) world: World,
+    pub(super) accounts: BTreeMap<Address, u64>,
     /// What keys have got from objects.
-    paid: Vec<(Address, u64)>,
+    pub(super) paid: Vec<(Address, u64)>,
 }
 
 impl Market {
-    fn new(prices: Option<Prices>) -> Market {
+    pub(super) fn new(prices: Option<Prices>) -> Market {
         let mut world = World::new(Rules::OBJECTS);
         world.live.limits = Limits { prices, ..Limits::DEVELOPMENT };
         Market { world, accounts: BTreeMap::new(), paid: Vec::new() }
     }
 
-    fn items(&mut self, items: Vec<Item>) -> Vec<Ran> {
+    pub(super) fn items(&mut self, items: Vec<Item>) -> Vec<Ran> {
         let ran = self.world.items(items);
         for credit in ran.iter().flat_map(|ran| &ran.notes.sent) {
             let fee = if matches!(credit.content, Content::Memo(_)) { self.world.live.limits.fee().0 } else { 0 };
@@ -67,19 +67,19 @@ impl Market {
     }
 
     /// Runs one entry of tasks. Returns whether there were any.
-    fn step(&mut self) -> bool {
+    pub(super) fn step(&mut self) -> bool {
         let tasks = self.world.live.tasks((self.world.live.ran + 1) * 1_000_000, 64);
         let has_tasks = !tasks.is_empty();
         self.items(tasks.into_iter().map(|task| task.item).collect());
         has_tasks
     }
 
-    fn work(&mut self) {
+    pub(super) fn work(&mut self) {
         while self.step() {}
     }
 
     /// A cut brings `count` equal payments of Ann.
-    fn bring(&mut self, payee: Address, amount: u64, memo: &str, count: usize) {
+    pub(super) fn bring(&mut self, payee: Address, amount: u64, memo: &str, count: usize) {
         let content = Content::Memo(Bounded::new(memo.into()).unwrap());
         let (seq, payment) = (Seq(0), PaymentId(Digest::ZERO));
         let credit = Credit { payer: key(ANN), seq, payment, payee, amount: Amount(amount), content };
@@ -95,31 +95,31 @@ impl Market {
         self.paid.iter().map(|(_, amount)| amount).sum()
     }
 
-    fn fund(&mut self, holder: Address, units: u32) {
+    pub(super) fn fund(&mut self, holder: Address, units: u32) {
         self.pay(1 << 40, &funding_memo(&holder, Some(units)));
     }
 
-    fn call(&mut self, caller: u8, object: Address, method: u32, arguments: &impl Serialize) -> Outcome {
+    pub(super) fn call(&mut self, caller: u8, object: Address, method: u32, arguments: &impl Serialize) -> Outcome {
         let signed = self.world.sign(caller, object, method, arguments);
         self.items(vec![Item::Operation(signed)]).remove(0).outcome
     }
 
-    fn registry(&mut self, caller: u8, method: RegistryMethod, arguments: &impl Serialize) -> Outcome {
+    pub(super) fn registry(&mut self, caller: u8, method: RegistryMethod, arguments: &impl Serialize) -> Outcome {
         self.call(caller, self.world.live.registry, method as u32, arguments)
     }
 
-    fn publish(&mut self, caller: u8, module: &[u8]) -> Outcome {
+    pub(super) fn publish(&mut self, caller: u8, module: &[u8]) -> Outcome {
         let name = bytes(&program_hash(module).0);
         self.registry(caller, RegistryMethod::Upload, &(&name, 0, bytes(module)))?;
         self.registry(caller, RegistryMethod::Publish, &(name, 1))
     }
 
-    fn create(&mut self, caller: u8, module: &[u8]) -> Result<Address, Failure> {
+    pub(super) fn create(&mut self, caller: u8, module: &[u8]) -> Result<Address, Failure> {
         let answer = self.registry(caller, RegistryMethod::Create, &(bytes(&program_hash(module).0),))?;
         Ok(Address(answer[2..].try_into().unwrap()))
     }
 
-    fn upgrade(&mut self, caller: u8, object: Address, module: &[u8]) -> Outcome {
+    pub(super) fn upgrade(&mut self, caller: u8, object: Address, module: &[u8]) -> Outcome {
         self.registry(caller, RegistryMethod::Upgrade, &(bytes(&object.0), bytes(&program_hash(module).0)))
     }
 
