@@ -26,6 +26,11 @@ pub struct Case {
 }
 
 impl Type {
+    /// Whether it is one of the integer types.
+    pub const fn is_integer(&self) -> bool {
+        matches!(self, Type::Plain(name) if matches!(name.as_bytes(), [b'u' | b'i', b'0'..=b'9', ..]))
+    }
+
     /// Whether a value can be CBOR's null.
     pub(crate) const fn can_be_null(&self) -> bool {
         match self {
@@ -51,10 +56,38 @@ pub enum Kind {
     Plain(&'static Type),
     Value(&'static Type),
     List(&'static Type),
-    Map(&'static Type, &'static Type),
+    Table(Keys, &'static Type),
     Presence(&'static Type),
     /// Not at all: the description lists it among the events.
     Event(&'static Type),
+}
+
+/// The key and the indexes of a table.
+#[derive(Debug)]
+pub struct Keys {
+    /// The type of the key.
+    pub key: &'static Type,
+    /// The fields of a row that form it. None in a map.
+    pub fields: &'static [&'static str],
+    /// Whether the table numbers its rows itself.
+    pub is_auto: bool,
+    /// Its indexes.
+    pub indexes: &'static [Index],
+}
+
+/// An index of a table.
+#[derive(Debug)]
+pub struct Index {
+    /// Its name.
+    pub name: &'static str,
+    /// The fields by which it orders the rows.
+    pub fields: &'static [&'static str],
+    /// Their type.
+    pub key: &'static Type,
+    /// Whether no two rows may agree in them.
+    pub is_unique: bool,
+    /// Whether they include the whole key of the row.
+    pub includes_key: bool,
 }
 
 /// A field of the object.
@@ -230,10 +263,9 @@ impl Text {
             Kind::Value(of) => ("kind", "value", of),
             Kind::Presence(of) => ("kind", "presence", of),
             Kind::List(of) => ("kind", "list", of),
-            Kind::Map(key, of) => {
-                self.raw(",\"key\":");
-                self.of(key);
-                ("kind", "map", of)
+            Kind::Table(keys, of) => {
+                self.keys(keys);
+                ("kind", "table", of)
             }
             Kind::Event(of) => {
                 assert!(field.name.is_ascii(), "the name of an event has only ASCII letters, digits and `_`");
@@ -247,6 +279,28 @@ impl Text {
         self.raw(",\"type\":");
         self.of(of);
         self.raw("}");
+    }
+
+    const fn keys(&mut self, keys: &Keys) {
+        self.raw(",\"key\":");
+        self.of(keys.key);
+        if !keys.fields.is_empty() {
+            self.raw(",\"key_fields\":");
+            list!(self, keys.fields, field => self.quoted(field));
+            self.raw(if keys.is_auto { ",\"auto\":true" } else { "" });
+            self.raw(",\"indexes\":");
+            list!(self, keys.indexes, index => self.index(index));
+        }
+    }
+
+    const fn index(&mut self, index: &Index) {
+        self.raw("{\"name\":");
+        self.quoted(index.name);
+        self.raw(",\"fields\":");
+        list!(self, index.fields, field => self.quoted(field));
+        self.raw(",\"key\":");
+        self.of(index.key);
+        self.raw(if index.is_unique { ",\"unique\":true}" } else { ",\"unique\":false}" });
     }
 
     const fn method(&mut self, method: &Method) {

@@ -4,13 +4,16 @@ use core::marker::PhantomData;
 
 use crate::call::{Answer, Refusal, Result};
 use crate::cbor::{Reader, Writer};
-use crate::data::{Address, Data};
+use crate::data::{Address, Data, Malformed};
 use crate::description::{self, Field, Kind, Method, Text};
 use crate::host;
 use crate::state::{Loaded, State};
 
 /// The id of `#[init]`, and the first of those that are reserved for the SDK.
 pub const INIT: u32 = 0xFFFF_FF00;
+
+/// The id with which an upgrade fills an index. The description omits it, so nobody else can call it.
+const FILL_INDEX: u32 = 0xFFFF_FF10;
 
 /// Runs a method: reads its arguments, and returns the bytes of its answer.
 pub type Handler = fn(&mut Reader) -> Result<Vec<u8>>;
@@ -144,9 +147,9 @@ pub fn change<T: State, A>(mutator: impl FnOnce(&mut T) -> Result<A>) -> Result<
 
 /// Runs one call, with arguments of `len` bytes: 0 if it is answered, 1 if it is refused.
 #[cfg(target_arch = "wasm32")]
-pub fn run(handlers: &[(u32, Handler)], method: u32, len: u32) -> u32 {
+pub fn run<T: Object>(method: u32, len: u32) -> u32 {
     std::panic::set_hook(Box::new(|panic| host::panicked(&panic.to_string())));
-    let (code, answer) = match handle(handlers, method, &host::arguments(len as usize)) {
+    let (code, answer) = match handle::<T>(method, &host::arguments(len as usize)) {
         Ok(answer) => (0, answer),
         Err(refusal) => (1, (refusal.kind, refusal.text).to_bytes()),
     };
@@ -154,11 +157,23 @@ pub fn run(handlers: &[(u32, Handler)], method: u32, len: u32) -> u32 {
     code
 }
 
-pub(crate) fn handle(handlers: &[(u32, Handler)], method: u32, arguments: &[u8]) -> Result<Vec<u8>> {
-    match handlers.iter().find(|(id, _)| *id == method) {
+pub(crate) fn handle<T: Object>(method: u32, arguments: &[u8]) -> Result<Vec<u8>> {
+    match T::HANDLERS.iter().find(|(id, _)| *id == method) {
         Some((_, handler)) => handler(&mut Reader(arguments)),
+        None if method == FILL_INDEX && const { has_indexes(T::FIELDS) } => fill_index::<T>(arguments),
         None => Err(Refusal::new("unknown_method", format!("there is no method {method}"))),
     }
+}
+
+const fn has_indexes(fields: &[Field]) -> bool {
+    let [field, rest @ ..] = fields else { return false };
+    matches!(&field.kind, Kind::Table(keys, _) if !keys.indexes.is_empty()) || has_indexes(rest)
+}
+
+#[inline(never)]
+fn fill_index<T: State>(arguments: &[u8]) -> Result<Vec<u8>> {
+    let (prefix, cursor) = <(Vec<u8>, Vec<u8>)>::from_bytes(arguments)?;
+    T::fill_index(&prefix, &cursor).ok_or(Malformed)?.map(|next| next.to_bytes())
 }
 
 /// In a unit test, checks and charges the arguments of a method that the test calls directly.
@@ -207,7 +222,7 @@ macro_rules! export {
             #[cfg(target_arch = "wasm32")]
             #[unsafe(no_mangle)]
             extern "C" fn call(method: u32, len: u32) -> u32 {
-                $crate::dispatch::run(<$object as $crate::dispatch::Object>::HANDLERS, method, len)
+                $crate::dispatch::run::<$object>(method, len)
             }
         };
     };

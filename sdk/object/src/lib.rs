@@ -30,7 +30,8 @@
 //! | --- | --- |
 //! | [`data`] | the trait [`Data`]: types of arguments, answers and stored values |
 //! | [`cbor`] | the byte form of these values |
-//! | [`state`] | fields of an object: plain values, [`Value`], [`List`], [`Map`] and [`Event`] |
+//! | [`state`] | fields of an object: plain values, [`Value`], [`List`] and [`Event`] |
+//! | [`table`] | [`Table`] and [`Map`]: ordered keys, indexes, queries and pages |
 //! | [`context`] | the caller, the time and the rest of what a method can ask; undeclared events |
 //! | [`reach`] | payments, calls of other objects, messages, scheduled calls, new objects |
 //! | [`presence`] | who is online |
@@ -57,6 +58,7 @@ pub mod presence;
 pub mod random;
 pub mod reach;
 pub mod state;
+pub mod table;
 #[cfg(not(target_arch = "wasm32"))]
 pub mod test;
 
@@ -71,8 +73,9 @@ pub use reach::{
 };
 #[doc(hidden)]
 pub use smt_object_macros::SharedObject;
-pub use smt_object_macros::{Data, getter, init, joined, left, mutator, receiver, shared_object};
-pub use state::{Event, List, Map, Value, old};
+pub use smt_object_macros::{Data, Row, getter, init, joined, left, mutator, receiver, shared_object};
+pub use state::{Event, List, Value, old};
+pub use table::{Map, Page, PageRange, Row, Table};
 
 /// Refuses the call unless the condition holds: `ensure!(caller() == owner(), "not_owner", "only {} may do this", owner())`.
 ///

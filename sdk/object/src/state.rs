@@ -1,11 +1,11 @@
 //! Fields of an object. A plain field is read before each call and written when it has changed, so it suits small values. [`Value`],
-//! [`List`] and [`Map`] read and write only what a method touches. An [`Event`] stores nothing.
+//! [`List`] and [tables](crate::table) read and write only what a method touches. An [`Event`] stores nothing.
 //!
-//! An entry's key is the field's name, a zero byte, and for lists and maps the index or key in CBOR. A list has its length under the bare
-//! name.
+//! An entry's key is the field's name, a zero byte, and for lists the index in CBOR. A list has its length under the bare name.
 
 use core::marker::PhantomData;
 
+use crate::call::Refusal;
 use crate::data::{Data, Malformed};
 use crate::description::{Field, Kind};
 use crate::host;
@@ -28,7 +28,12 @@ pub trait State: Sized {
     fn load(loaded: &mut Loaded) -> Self;
     /// Writes the plain fields that have changed.
     fn store(&self, loaded: &mut Loaded);
+    /// Asks each field for [`Stored::fill_index`].
+    fn fill_index(prefix: &[u8], cursor: &[u8]) -> Option<Filled>;
 }
+
+/// One step of filling an index: the cursor for the next step, or `None` after the last.
+pub type Filled = Result<Option<Vec<u8>>, Refusal>;
 
 /// The bytes that the plain fields had when the call began, in the order of the fields.
 #[derive(Debug, Default)]
@@ -37,11 +42,11 @@ pub struct Loaded {
     stored: usize,
 }
 
-/// A type that a field of an object can have: [`Data`] with a default, [`Value`], [`List`], [`Map`] or [`Event`].
+/// A type that a field of an object can have: [`Data`] with a default, [`Value`], [`List`], a [table](crate::table) or [`Event`].
 #[diagnostic::on_unimplemented(
     message = "a field of a shared object cannot be a `{Self}`",
     label = "not a type for fields",
-    note = "a field is a `Map`, a `List`, a `Value`, an `Event`, or any `Data` with a `Default`",
+    note = "a field is a `Table`, a `Map`, a `List`, a `Value`, an `Event`, or any `Data` with a `Default`",
     note = "write `#[derive(Data, Default)]` on your own types",
     note = "instead of `HashMap` use `Map`, instead of `usize` use `u32` or `u64`"
 )]
@@ -56,6 +61,10 @@ pub trait Stored: Sized {
     }
     /// Writes a plain field, if it has changed.
     fn store(&self, _name: &'static str, _: &mut Loaded) {}
+    /// Adds the rows after a cursor to the index whose entries have this prefix, if the field has it. An upgrade calls this.
+    fn fill_index(_name: &'static str, _prefix: &[u8], _cursor: &[u8]) -> Option<Filled> {
+        None
+    }
 }
 
 impl<T: Data + Default> Stored for T {
@@ -223,56 +232,6 @@ impl<T: Data> List<T> {
     }
 }
 
-/// Values by key.
-#[derive(Debug)]
-pub struct Map<K, V> {
-    name: &'static str,
-    of: PhantomData<(K, V)>,
-}
-
-impl<K: Data, V: Data> Map<K, V> {
-    /// The value under this key.
-    pub fn get(&self, key: &K) -> Option<V> {
-        read(&self.key(key))
-    }
-
-    /// Adds the value, or replaces the one under this key.
-    pub fn insert(&mut self, key: &K, value: &V) {
-        write(&self.key(key), value);
-    }
-
-    /// Removes the value, if there is one.
-    pub fn remove(&mut self, key: &K) {
-        host::remove(&self.key(key));
-    }
-
-    /// All entries. Unsigned numbers and addresses come in their order, strings by length first.
-    ///
-    /// Each step reads one entry, so `iter().take(100)` is cheap in a large map. Entries may be changed and removed meanwhile.
-    pub fn iter(&self) -> impl Iterator<Item = (K, V)> + use<K, V> {
-        self.entries(key(self.name, &[]))
-    }
-
-    /// The entries after this key, which need not be in the map: the next page of a long list.
-    pub fn iter_after(&self, key: &K) -> impl Iterator<Item = (K, V)> + use<K, V> {
-        self.entries(self.key(key))
-    }
-
-    fn entries(&self, mut after: Vec<u8>) -> impl Iterator<Item = (K, V)> + use<K, V> {
-        let prefix = key(self.name, &[]);
-        core::iter::from_fn(move || {
-            let (key, value) = host::next(&prefix, &after)?;
-            let entry = (known(K::from_bytes(&key[prefix.len()..])), known(V::from_bytes(&value)));
-            after = key;
-            Some(entry)
-        })
-    }
-
-    fn key(&self, of: &K) -> Vec<u8> {
-        key(self.name, &of.to_bytes())
-    }
-}
-
 macro_rules! stored {
     ($($type:ident<$($part:ident),+>)+) => { $(
         impl<$($part: Data),+> Stored for $type<$($part),+> {
@@ -284,7 +243,7 @@ macro_rules! stored {
     )+ };
 }
 
-stored! { Value<T> List<T> Map<K, V> }
+stored! { Value<T> List<T> }
 
 pub(crate) fn key(name: &str, rest: &[u8]) -> Vec<u8> {
     let key = [name.as_bytes(), &[0], rest].concat();

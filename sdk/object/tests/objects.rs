@@ -72,8 +72,8 @@ fn the_description_is_json() {
         {"name":"colour","kind":"plain","type":{"choice":"Colour","cases":["Red","Green"]}},
         {"name":"large","kind":"value","type":"string"},
         {"name":"numbers","kind":"list","type":"u16"},
-        {"name":"scores","key":"u32","kind":"map","type":"u8"},
-        {"name":"type","key":"string","kind":"map","type":{"record":"Note","fields":[{"name":"text","type":"string"},
+        {"name":"scores","key":"u32","kind":"table","type":"u8"},
+        {"name":"type","key":"string","kind":"table","type":{"record":"Note","fields":[{"name":"text","type":"string"},
             {"name":"left","type":{"option":"u8"}},
             {"name":"from","type":{"option":{"tuple":["address","f64"]}}}]}}],"methods":[
         {"id":1,"name":"number","kind":"getter","text":"","arguments":[],"returns":"i32"},

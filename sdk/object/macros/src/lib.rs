@@ -4,6 +4,7 @@ mod data;
 mod marks;
 mod methods;
 mod object;
+mod row;
 mod slots;
 
 use proc_macro::TokenStream;
@@ -87,6 +88,19 @@ fn refused(item: TokenStream, text: &str) -> TokenStream {
 #[proc_macro_derive(Data)]
 pub fn data(item: TokenStream) -> TokenStream {
     data::derive(&parse_macro_input!(item as DeriveInput)).unwrap_or_else(Error::into_compile_error).into()
+}
+
+/// Makes a struct the row of a `Table`, and `Data`.
+///
+/// `#[key]` marks the fields of its key, `#[key(auto)]` an integer that the table assigns. Above the struct,
+/// `#[index(by_due = (due, id))]` and `#[unique(by_name = name)]` declare indexes. They become methods of the table, through a trait
+/// with the struct's name and `Indexes`.
+#[proc_macro_derive(Row, attributes(key, index, unique))]
+pub fn row(item: TokenStream) -> TokenStream {
+    let item = parse_macro_input!(item as DeriveInput);
+    let [data, row] =
+        [data::derive(&item), row::derive(&item)].map(|made| made.unwrap_or_else(Error::into_compile_error));
+    quote!(#data #row).into()
 }
 
 /// Names and types of a struct's fields.

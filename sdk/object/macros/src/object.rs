@@ -61,6 +61,10 @@ pub(crate) fn derive(item: &ItemStruct) -> Result<Tokens> {
             fn store(&self, loaded: &mut ::smt_object::state::Loaded) {
                 #(<#types as ::smt_object::state::Stored>::store(&self.#fields, #names, loaded);)*
             }
+            fn fill_index(prefix: &[u8], cursor: &[u8]) -> ::core::option::Option<::smt_object::state::Filled> {
+                ::core::option::Option::None
+                    #(.or_else(|| <#types as ::smt_object::state::Stored>::fill_index(#names, prefix, cursor)))*
+            }
         }
         #methods
         ::smt_object::export!(#name);

@@ -269,7 +269,7 @@ impl<T: Object> Local<T> {
 }
 
 fn program<T: Object>() -> Program {
-    let handle = |method, arguments: &[u8]| dispatch::handle(T::HANDLERS, method, arguments);
+    let handle = dispatch::handle::<T>;
     Program { hash: machine::digest(core::any::type_name::<T>()), methods: T::METHODS, handle }
 }
 

@@ -1,0 +1,26 @@
+//! Collections with ordered keys: [`Table`], and [`Map`] for simple cases. A [`Query`] reads ranges of both, and cuts them into a [`Page`].
+//!
+//! A key is any [`Data`](crate::Data) without floats. Keys have the order that `#[derive(Ord)]` gives, with variants in the order in
+//! which they are declared.
+
+mod key;
+mod layout;
+mod map;
+mod order;
+mod page;
+mod query;
+mod row;
+mod rows;
+mod scan;
+#[cfg(test)]
+mod tests;
+
+pub use key::{AsKey, KeyPrefix, KeyRange};
+pub use map::Map;
+#[doc(hidden)]
+pub use order::is_ordered;
+pub use page::{PAGE_BYTES_MAX, PAGE_ITEMS_MAX, Page, PageRange};
+pub use query::Query;
+pub use row::Row;
+pub use rows::Table;
+pub use scan::Found;

@@ -1,0 +1,109 @@
+//! [`Map`]: a table whose keys are apart from its values.
+
+use core::marker::PhantomData;
+use core::ops::Bound;
+
+use super::key::{Borrowed, KeyPrefix, KeyRange, Parts};
+use super::layout::{Layout, Slot, insist};
+use super::order::is_ordered;
+use super::query::Query;
+use super::scan::Scan;
+use crate::data::Data;
+use crate::description::{Keys, Kind};
+use crate::state::{self, Stored};
+
+/// Values in the order of their keys: a [`Table`](super::Table) without indexes, which needs no struct for its rows.
+#[derive(Debug)]
+pub struct Map<K, V> {
+    layout: Layout,
+    of: PhantomData<(K, V)>,
+}
+
+impl<K: Data, V: Data> Map<K, V> {
+    /// How many keys there are. This reads one entry.
+    pub fn len(&self) -> u32 {
+        self.layout.counters().0
+    }
+
+    /// Whether there are no keys.
+    pub fn is_empty(&self) -> bool {
+        self.len() == 0
+    }
+
+    /// The value under this key.
+    pub fn get(&self, key: &K) -> Option<V> {
+        self.slot(key).get()
+    }
+
+    /// Whether there is a value under this key.
+    pub fn contains(&self, key: &K) -> bool {
+        self.slot(key).read().is_some()
+    }
+
+    /// Adds the value, or replaces the one under this key. Panics if the key is too long.
+    #[track_caller]
+    pub fn insert(&mut self, key: &K, value: &V) {
+        let slot = self.slot(key);
+        insist(self.layout.check_length(&slot.entry));
+        if slot.read().is_none() {
+            self.layout.count(1);
+        }
+        state::write(&slot.entry, value);
+    }
+
+    /// Removes the value, if there is one.
+    pub fn remove(&mut self, key: &K) {
+        let slot = self.slot(key);
+        if slot.read().is_some() {
+            slot.remove();
+        }
+    }
+
+    /// All keys with their values.
+    pub fn iter(&self) -> Query<K, (K, V)> {
+        Query::new(Scan::new(self.layout, None), |found| Some((found.key(), found.row())))
+    }
+
+    /// Those after this key, which need not be in the map.
+    pub fn iter_after(&self, key: &K) -> Query<K, (K, V)> {
+        self.range::<(Parts<0>, Borrowed)>((Bound::Excluded(key), Bound::Unbounded))
+    }
+
+    /// All keys.
+    pub fn keys(&self) -> Query<K, K> {
+        self.iter().keys()
+    }
+
+    /// See [`Query::range`].
+    pub fn range<How>(&self, range: impl KeyRange<K, How>) -> Query<K, (K, V)> {
+        self.iter().range(range)
+    }
+
+    /// See [`Query::prefix`].
+    pub fn prefix<How>(&self, parts: impl KeyPrefix<K, How>) -> Query<K, (K, V)> {
+        self.iter().prefix(parts)
+    }
+
+    /// See [`Query::starts_with`].
+    pub fn starts_with<How>(&self, start: impl KeyPrefix<K, How>) -> Query<K, (K, V)> {
+        self.iter().starts_with(start)
+    }
+
+    fn slot(&self, key: &K) -> Slot {
+        self.layout.slot(K::TYPE, &key.to_bytes())
+    }
+}
+
+impl<K: Data, V: Data> Stored for Map<K, V> {
+    const KIND: Kind = {
+        assert!(
+            is_ordered(K::TYPE),
+            "a map's key cannot contain a float, which has no total order: round it to an integer"
+        );
+        Kind::Table(Keys { key: K::TYPE, fields: &[], is_auto: false, indexes: &[] }, V::TYPE)
+    };
+
+    fn load(name: &'static str) -> Self {
+        Map { layout: Layout(name), of: PhantomData }
+    }
+}

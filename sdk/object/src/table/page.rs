@@ -1,0 +1,79 @@
+//! Long results in pages.
+
+use super::scan::{Found, Scan};
+use crate::cbor::Writer;
+use crate::data::Data;
+use crate::host;
+
+/// Most items of a page.
+pub const PAGE_ITEMS_MAX: u32 = 1_000;
+/// Most bytes of a page's items, unless it has only one. Two pages fit into an answer.
+pub const PAGE_BYTES_MAX: usize = 120 * 1024;
+
+/// Which page a client wants. Cursors come from [`Page::next`]. No cursor, even a forged one, leads outside the query.
+#[derive(smt_object_macros::Data, Clone, Debug, PartialEq, Eq)]
+pub struct PageRange {
+    /// The page begins after this cursor, or at the start of the query.
+    pub after: Option<Vec<u8>>,
+    /// It ends with this cursor at the latest. A watched page sets it, so that new rows do not move its end.
+    pub until: Option<Vec<u8>>,
+    /// Most items.
+    pub limit: u32,
+}
+
+impl PageRange {
+    /// The first page.
+    pub fn first(limit: u32) -> Self {
+        PageRange { after: None, until: None, limit }
+    }
+}
+
+/// A part of a query's result.
+#[derive(smt_object_macros::Data, Clone, Debug, PartialEq, Eq)]
+pub struct Page<T> {
+    /// In the order of the query. There may be fewer than requested although more follow.
+    pub items: Vec<T>,
+    /// The cursor after which the next page begins. `None` at the end of the requested range.
+    pub next: Option<Vec<u8>>,
+}
+
+impl<T> Default for Page<T> {
+    fn default() -> Self {
+        Page { items: Vec::new(), next: None }
+    }
+}
+
+impl<T> Page<T> {
+    /// Converts the items. If that takes much fuel or makes them larger, map the query instead, so that the page can end in time.
+    pub fn map<U>(self, convert: impl FnMut(T) -> U) -> Page<U> {
+        Page { items: self.items.into_iter().map(convert).collect(), next: self.next }
+    }
+}
+
+pub(super) fn collect<T: Data>(
+    mut scan: Scan,
+    range: PageRange,
+    mut select: impl FnMut(&Found) -> Option<T>,
+) -> Page<T> {
+    let mut cursor = Writer(range.after.unwrap_or_default());
+    scan.resume(&cursor.0, range.until.as_deref());
+    // The other half is enough to write the answer, because the items are written here too.
+    let (limit, reserve) = (range.limit.min(PAGE_ITEMS_MAX) as usize, host::fuel() / 2);
+    let (mut items, mut written, mut is_full) = (Vec::new(), Writer::default(), limit == 0);
+    while let Some(found) = scan.next() {
+        if is_full {
+            return Page { items, next: Some(cursor.0) };
+        }
+        if let Some(item) = select(&found) {
+            item.write(&mut written);
+            if written.0.len() > PAGE_BYTES_MAX && !items.is_empty() {
+                return Page { items, next: Some(cursor.0) };
+            }
+            items.push(item);
+        }
+        cursor.0.clear();
+        cursor.put(scan.cursor());
+        is_full = items.len() == limit || host::fuel() < reserve;
+    }
+    Page { items, next: None }
+}

@@ -1,0 +1,230 @@
+//! [`Table`]: rows that contain their keys, with indexes.
+
+use core::marker::PhantomData;
+
+use super::key::{AsKey, KeyPrefix, KeyRange, cbor_of};
+use super::layout::{Layout, Slot, insist};
+use super::query::Query;
+use super::row::{Row, all_indexed, indexed, primary};
+use super::scan::Scan;
+use crate::call::{Refusal, Result};
+use crate::data::Data;
+use crate::description::{Index, Kind};
+use crate::host;
+use crate::state::{self, Filled, Stored, known};
+
+/// Rows in the order of their keys, with indexes that are always up to date. A method reads only the rows that it asks for.
+///
+/// ```
+/// # use smt_object::*;
+/// #[derive(Row)]
+/// #[index(by_due = (due, id), by_owner = (owner, id))]
+/// pub struct Job {
+///     #[key(auto)]
+///     id: u64,
+///     owner: Address,
+///     /// `None`: not in `by_due`.
+///     due: Option<u64>,
+/// }
+///
+/// fn lease(jobs: &mut Table<Job>) {
+///     for job in jobs.by_due().range(..=now()).take(10) {
+///         jobs.update(job.id, |job| job.due = Some(now() + 30_000));
+///     }
+/// }
+///
+/// fn newest(jobs: &Table<Job>, range: PageRange) -> Page<Job> {
+///     jobs.by_owner().prefix(caller()).rev().page(range)
+/// }
+/// ```
+#[derive(Debug)]
+pub struct Table<R> {
+    layout: Layout,
+    of: PhantomData<R>,
+}
+
+impl<R: Row> Table<R> {
+    /// How many rows there are. This reads one entry.
+    pub fn len(&self) -> u32 {
+        self.layout.counters().0
+    }
+
+    /// Whether there are no rows.
+    pub fn is_empty(&self) -> bool {
+        self.len() == 0
+    }
+
+    /// The row with this key.
+    pub fn get<How>(&self, key: impl AsKey<R::Key, How>) -> Option<R> {
+        self.slot(&cbor_of(&key)).get()
+    }
+
+    /// Whether a row has this key.
+    pub fn contains<How>(&self, key: impl AsKey<R::Key, How>) -> bool {
+        self.slot(&cbor_of(&key)).read().is_some()
+    }
+
+    /// Adds the row, or replaces the one with its key, and returns the key. An automatic key gets the next number, whatever the row says.
+    ///
+    /// Panics if another row has the same fields in a unique index, or if a key is too long.
+    #[track_caller]
+    pub fn insert(&mut self, row: R) -> R::Key {
+        insist(if R::KEYS.is_auto { self.append(row) } else { self.put(&row, true) })
+    }
+
+    /// Adds a new row. Refuses with `duplicate` if its key or its fields in a unique index are taken, and with `too_long` if a key is.
+    /// The table is then unchanged.
+    pub fn try_insert(&mut self, row: R) -> Result<R::Key> {
+        if R::KEYS.is_auto { self.append(row) } else { self.put(&row, false) }
+    }
+
+    /// Like [`Table::insert`], but keeps an automatic key as it is, which a migration needs. Later rows get higher numbers.
+    #[track_caller]
+    pub fn insert_with_key(&mut self, row: R) -> R::Key {
+        let key = insist(self.put(&row, true));
+        if let (true, Ok(number)) = (R::KEYS.is_auto, u64::from_bytes(&key.to_bytes())) {
+            let (len, highest) = self.layout.counters();
+            self.layout.set_counters((len, highest.max(number)));
+        }
+        key
+    }
+
+    /// Changes a row, and returns what the closure returns. `None` if there is no such row.
+    ///
+    /// Panics like [`Table::insert`], and if the closure changes the key.
+    #[track_caller]
+    pub fn update<How, T>(&mut self, key: impl AsKey<R::Key, How>, change: impl FnOnce(&mut R) -> T) -> Option<T> {
+        insist(self.change(&cbor_of(&key), |row| Ok(change(row))))
+    }
+
+    /// Changes a row unless the closure refuses. Also refuses with `not_found`, and like [`Table::try_insert`]. The table is then unchanged.
+    pub fn try_update<How, T>(
+        &mut self,
+        key: impl AsKey<R::Key, How>,
+        change: impl FnOnce(&mut R) -> Result<T>,
+    ) -> Result<T> {
+        self.change(&cbor_of(&key), change)?.ok_or_else(|| refuse("not_found", self.layout, "has no row with this key"))
+    }
+
+    /// Removes a row and returns it.
+    pub fn remove<How>(&mut self, key: impl AsKey<R::Key, How>) -> Option<R> {
+        let slot = self.slot(&cbor_of(&key));
+        let row = slot.get()?;
+        insist(slot.reindex(R::KEYS.indexes, &all_indexed(&row), &[]));
+        slot.remove();
+        Some(row)
+    }
+
+    /// All rows, in the order of their keys.
+    pub fn iter(&self) -> Query<R::Key, R> {
+        self.query(None)
+    }
+
+    /// All keys.
+    pub fn keys(&self) -> Query<R::Key, R::Key> {
+        self.iter().keys()
+    }
+
+    /// See [`Query::range`].
+    pub fn range<How>(&self, range: impl KeyRange<R::Key, How>) -> Query<R::Key, R> {
+        self.iter().range(range)
+    }
+
+    /// See [`Query::prefix`].
+    pub fn prefix<How>(&self, parts: impl KeyPrefix<R::Key, How>) -> Query<R::Key, R> {
+        self.iter().prefix(parts)
+    }
+
+    /// See [`Query::starts_with`].
+    pub fn starts_with<How>(&self, start: impl KeyPrefix<R::Key, How>) -> Query<R::Key, R> {
+        self.iter().starts_with(start)
+    }
+
+    /// The rows in the order of an index with keys of the type `K`.
+    #[doc(hidden)]
+    pub fn query<K>(&self, index: Option<&Index>) -> Query<K, R> {
+        Query::new(Scan::new(self.layout, index), |found| Some(found.row()))
+    }
+
+    fn slot(&self, key: &[u8]) -> Slot {
+        self.layout.slot(R::Key::TYPE, key)
+    }
+
+    fn append(&mut self, mut row: R) -> Result<R::Key> {
+        let (len, highest) = self.layout.counters();
+        let number = highest.checked_add(1).filter(|number| row.set_number(*number).is_some());
+        let number =
+            number.ok_or_else(|| refuse("table_full", self.layout, "has used all its keys: widen their type"))?;
+        let key = primary(&row);
+        store(&self.slot(&key), &[], &row)?;
+        self.layout.set_counters((len + 1, number));
+        Ok(known(Data::from_bytes(&key)))
+    }
+
+    fn put(&mut self, row: &R, may_replace: bool) -> Result<R::Key> {
+        let key = primary(row);
+        let slot = self.slot(&key);
+        match slot.get::<R>() {
+            Some(old) if may_replace => store(&slot, &all_indexed(&old), row)?,
+            Some(_) => return Err(refuse("duplicate", self.layout, "already has a row with this key")),
+            None => store(&slot, &[], row).map(|()| self.layout.count(1))?,
+        }
+        Ok(known(Data::from_bytes(&key)))
+    }
+
+    fn change<T>(&mut self, key: &[u8], change: impl FnOnce(&mut R) -> Result<T>) -> Result<Option<T>> {
+        let slot = self.slot(key);
+        let Some(mut row) = slot.get() else { return Ok(None) };
+        let old = all_indexed(&row);
+        let answer = change(&mut row)?;
+        if primary(&row) != key {
+            return Err(refuse(
+                "key_changed",
+                self.layout,
+                "cannot change a row's key: remove the row and insert it again",
+            ));
+        }
+        store(&slot, &old, &row).map(|()| Some(answer))
+    }
+}
+
+/// Writes a row whose indexed fields were `old`.
+fn store<R: Row>(slot: &Slot, old: &[Vec<u8>], row: &R) -> Result<()> {
+    slot.table.check_length(&slot.entry)?;
+    if !R::KEYS.indexes.is_empty() {
+        slot.reindex(R::KEYS.indexes, old, &all_indexed(row))?;
+    }
+    state::write(&slot.entry, row);
+    Ok(())
+}
+
+#[inline(never)]
+fn refuse(kind: &str, Layout(name): Layout, text: &str) -> Refusal {
+    Refusal::new(kind, format!("`{name}` {text}"))
+}
+
+impl<R: Row> Stored for Table<R> {
+    const KIND: Kind = Kind::Table(R::KEYS, R::TYPE);
+
+    fn load(name: &'static str) -> Self {
+        Table { layout: Layout(name), of: PhantomData }
+    }
+
+    fn fill_index(name: &'static str, prefix: &[u8], cursor: &[u8]) -> Option<Filled> {
+        let place = R::KEYS.indexes.iter().position(|index| Layout(name).prefix(Some(index)).0 == prefix)?;
+        Some(fill::<R>(Layout(name), place, cursor))
+    }
+}
+
+/// Adds the rows after the cursor to an index. It uses only a quarter of its fuel, because large rows would otherwise fill the memory.
+fn fill<R: Row>(table: Layout, place: usize, cursor: &[u8]) -> Filled {
+    let (mut scan, reserve) = (Scan::new(table, None), host::fuel() / 4 * 3);
+    scan.resume(cursor, None);
+    while let Some(found) = scan.next() {
+        found.slot.reindex(&R::KEYS.indexes[place..=place], &[], &[indexed(&found.row::<R>(), place)])?;
+        if host::fuel() < reserve {
+            return Ok(Some(scan.cursor().to_vec()));
+        }
+    }
+    Ok(None)
+}

@@ -1,0 +1,157 @@
+//! Walks through a range of a table's rows, or of one of its indexes.
+
+use core::ops::Bound;
+
+use super::layout::{INDEX_WRITES, Layout, Slot, decode};
+use super::order::BEYOND;
+use crate::data::{Data, Malformed};
+use crate::description::Index;
+use crate::host;
+use crate::state::{KEY_BYTES_MAX, known};
+
+/// The entries strictly between two places. Each step asks the host anew, so the table may change meanwhile.
+#[derive(Clone)]
+pub(super) struct Scan {
+    table: Layout,
+    low: Vec<u8>,
+    high: Vec<u8>,
+    /// The length of the names that all entries begin with.
+    base: usize,
+    /// How many bytes both ends have in common. The host looks no further, so live queries do not wake for other keys.
+    shared: usize,
+    pub(super) is_reversed: bool,
+    /// `None` unless it walks through an index.
+    visited: Option<Visited>,
+}
+
+/// A row that a query has found. In an index, the row itself has not been read yet.
+pub struct Found {
+    pub(super) slot: Slot,
+    bytes: Option<Vec<u8>>,
+}
+
+impl Found {
+    pub(super) fn key<K: Data>(&self) -> K {
+        decode(self.slot.key())
+    }
+
+    pub(super) fn row<T: Data>(&self) -> T {
+        known(match &self.bytes {
+            Some(bytes) => T::from_bytes(bytes),
+            None => self.slot.get().ok_or(Malformed),
+        })
+    }
+}
+
+impl Scan {
+    pub(super) fn new(table: Layout, index: Option<&Index>) -> Scan {
+        let (low, mut high) = (table.prefix(index).0, table.prefix(index));
+        high.put(&[BEYOND]);
+        let visited = index.map(|_| Visited { keys: Vec::new(), unsorted: Vec::new(), writes: INDEX_WRITES.get() });
+        Scan { table, base: low.len(), shared: low.len(), low, high: high.0, is_reversed: false, visited }
+    }
+
+    /// Keeps the entries between two prefixes. The range can only shrink, so the bytes may come from anybody.
+    pub(super) fn narrow(&mut self, low: Bound<&[u8]>, high: Bound<&[u8]>) {
+        if let Bound::Included(prefix) | Bound::Excluded(prefix) = low {
+            self.low = self.place(prefix, matches!(low, Bound::Excluded(_))).max(core::mem::take(&mut self.low));
+        }
+        if let Bound::Included(prefix) | Bound::Excluded(prefix) = high {
+            self.high = self.place(prefix, matches!(high, Bound::Included(_))).min(core::mem::take(&mut self.high));
+        }
+        let rest = self.low[self.base..].iter().zip(&self.high[self.base..]);
+        self.shared = self.base + rest.take_while(|(low, high)| low == high).count();
+    }
+
+    /// The place before or behind all entries with a prefix that ends between two values.
+    fn place(&self, prefix: &[u8], is_behind: bool) -> Vec<u8> {
+        let mut place = super::key::buffer();
+        place.put(&self.low[..self.base]);
+        place.put(prefix);
+        if is_behind {
+            place.put(&[BEYOND]);
+        }
+        // No entry is longer, so the rest decides nothing.
+        place.0.truncate(KEY_BYTES_MAX);
+        place.0
+    }
+
+    /// Keeps the entries after one cursor and up to another, in its direction. The empty cursor is the start.
+    pub(super) fn resume(&mut self, after: &[u8], until: Option<&[u8]>) {
+        let after = if after.is_empty() { Bound::Unbounded } else { Bound::Excluded(after) };
+        let until = until.map_or(Bound::Unbounded, |until| {
+            if until.is_empty() { Bound::Excluded(until) } else { Bound::Included(until) }
+        });
+        if self.is_reversed { self.narrow(until, after) } else { self.narrow(after, until) }
+    }
+
+    /// The cursor of the entry that [`Scan::next`] has just found.
+    pub(super) fn cursor(&self) -> &[u8] {
+        let entry = if self.is_reversed { &self.high } else { &self.low };
+        &entry[self.base..entry.len() - 1]
+    }
+
+    pub(super) fn next(&mut self) -> Option<Found> {
+        self.step(self.is_reversed)
+    }
+
+    pub(super) fn step(&mut self, is_down: bool) -> Option<Found> {
+        loop {
+            let value = self.advance(is_down)?;
+            let Some(visited) = &mut self.visited else {
+                let entry = if is_down { &self.high } else { &self.low }.clone();
+                return Some(Found { slot: Slot { table: self.table, entry }, bytes: Some(value) });
+            };
+            let slot = self.table.slot_with(|entry| entry.put(&value));
+            if visited.insert(value) {
+                return Some(Found { slot, bytes: None });
+            }
+        }
+    }
+
+    /// Moves one end to the nearest entry, and returns its value.
+    fn advance(&mut self, is_down: bool) -> Option<Vec<u8>> {
+        let (prefix, low) = self.low.split_at(self.shared);
+        if is_down {
+            let (key, value) = host::previous(prefix, &self.high).filter(|(key, _)| key[self.shared..] > *low)?;
+            self.high = key;
+            Some(value)
+        } else {
+            let (key, value) =
+                host::next(prefix, &self.low).filter(|(key, _)| key[self.shared..] < self.high[self.shared..])?;
+            self.low = key;
+            Some(value)
+        }
+    }
+}
+
+/// The rows that a walk through an index has found. An update can move a row ahead of the walk, which would then update it again and
+/// again: the Halloween problem.
+#[derive(Clone)]
+struct Visited {
+    /// Sorted.
+    keys: Vec<Vec<u8>>,
+    /// Found before any index was written. A walk that only reads never compares them.
+    unsorted: Vec<Vec<u8>>,
+    writes: u32,
+}
+
+impl Visited {
+    /// Returns whether the key is new.
+    fn insert(&mut self, key: Vec<u8>) -> bool {
+        if self.writes != INDEX_WRITES.get() {
+            return self.insert_sorted(key);
+        }
+        self.unsorted.push(key);
+        true
+    }
+
+    #[inline(never)]
+    fn insert_sorted(&mut self, key: Vec<u8>) -> bool {
+        let mut insert = |key| self.keys.binary_search(&key).map_err(|place| self.keys.insert(place, key)).is_err();
+        for earlier in self.unsorted.drain(..) {
+            insert(earlier);
+        }
+        insert(key)
+    }
+}
