@@ -220,7 +220,7 @@ fn put(caller: &mut Caller<'_, Run>, at: u32, room: u32, bytes: Option<&[u8]>) -
     let Some(bytes) = bytes else { return Ok(-1) };
     let fitting = bytes.get(..room as usize).unwrap_or(bytes);
     with(caller, |call| call.pay(0, fitting.len()))?;
-    memory(caller)?.write(caller, at as usize, fitting).map_err(|_| Error::from(TrapCode::MemoryOutOfBounds))?;
+    memory(caller)?.write(&mut *caller, at as usize, fitting).map_err(|_| Error::from(TrapCode::MemoryOutOfBounds))?;
     if fitting.len() < bytes.len() {
         bytes.clone_into(&mut caller.data_mut().arguments);
     }
