@@ -46,9 +46,10 @@ use cli::{Action, Build, Signer};
 use operate::Signing;
 use serde_json::json;
 use session::Session;
-use smt_base::output::{Failure, Report, finish};
+use smt_base::output::{Exit, Failure, Report, finish};
 use smt_ledger::objects::program_hash;
 use smt_wallet::names::NetworkName;
+use std::io::Read as _;
 use std::process::ExitCode;
 
 impl ObjectCommand {
@@ -76,6 +77,7 @@ fn run(command: ObjectCommand) -> Result<Report, Failure> {
         Action::New(flags) => new::create(&flags.folder, flags.template),
         Action::Dev(flags) => dev::run(&flags, choice.remote(rpc.clone())?, &choice),
         Action::Build(flags) => compile(&flags),
+        Action::DryRun => dry_run(),
         Action::Publish(flags) => signed(&flags.signer, &|session, key| publish::run(session, key, &flags)),
         Action::Create(flags) => signed(&flags.signer, &|session, key| publish::create(session, key, &flags)),
         Action::Show(flags) => {
@@ -105,4 +107,12 @@ fn compile(flags: &Build) -> Result<Report, Failure> {
     let program = program_hash(&module).to_string();
     let human = format!("{} has {} bytes. Its hash is {program}", description.name, module.len());
     Ok(Report::new(human, json!({ "program": program, "bytes": module.len() })))
+}
+
+fn dry_run() -> Result<Report, Failure> {
+    let (failed, mut request) = (|text: String| Failure::text(Exit::Failed, "dry_run", text), Vec::new());
+    std::io::stdin().read_to_end(&mut request).map_err(|error| failed(error.to_string()))?;
+    let reply = smt_ledger::objects::dry_run(&described(".".as_ref())?.0, &request);
+    let reply = hex::encode(reply.map_err(|refusal| failed(refusal.text))?);
+    Ok(Report::new(reply.clone(), json!({ "reply": reply })))
 }

@@ -32,6 +32,7 @@
 //! | | `entry` | runs a log entry |
 //! | | `runs` | runs entries on a copy of the live state, off the core's thread |
 //! | | `rehearsal`, `trial` | a dry run of an upgrade; objects without a log, for tests |
+//! | | `dry_run` | one call of a module on the state of a program's unit test |
 //! | cuts | `pinned` | the rows of a cut that is served to other nodes |
 //! | | `cuts` | the state at each cut, its trie and its proofs |
 
@@ -44,6 +45,7 @@ mod cuts;
 mod defect;
 mod deposits;
 mod description;
+mod dry_run;
 mod engine;
 mod entry;
 mod failure;
@@ -82,6 +84,7 @@ mod usage;
 pub use call::{Call, Context, LOGIN_REQUIRED, MAX_FUEL};
 pub use creation::NO_ARGUMENTS;
 pub use description::{Description, Event, Field, FieldKind, INIT, Method, MethodKind, Named, Plain, Type, UPGRADE};
+pub use dry_run::dry_run;
 pub use engine::{call_once, describe};
 pub use entry::{Replay, Touched};
 pub use failure::{invalid_arguments, refuse, unknown_method};

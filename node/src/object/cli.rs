@@ -32,6 +32,9 @@ pub enum Action {
     /// Compile a program to a module. The same sources and the same Rust give the same module. Like cargo, it runs the build
     /// scripts and macros of the program and its dependencies
     Build(Build),
+    /// Run one call of the program in this folder for `Local::dry_run`, which passes the state on standard input
+    #[command(hide = true)]
+    DryRun,
     /// Publish a program with a first object, or upgrade an object to it
     Publish(Publish),
     /// Create another object that runs a published program

@@ -1,4 +1,46 @@
 //! How a call reaches its method. Only the code that `#[shared_object]` generates uses this.
+//!
+//! The compiler refuses an id that two blocks use,
+//!
+//! ```compile_fail,E0592
+//! # use smt_object::*;
+//! # #[shared_object] pub struct App { max: u32 }
+//! #[shared_object] impl App { #[getter(1)] fn a(&self) {} }
+//! #[shared_object] impl App { #[getter(1)] fn b(&self) {} }
+//! ```
+//!
+//! also a large one,
+//!
+//! ```compile_fail,E0080
+//! # use smt_object::*;
+//! # #[shared_object] pub struct App { max: u32 }
+//! #[shared_object] impl App { #[getter(300)] fn a(&self) {} #[getter(900)] fn b(&self) {} }
+//! #[shared_object] impl App { #[getter(900)] fn c(&self) {} }
+//! ```
+//!
+//! a hook that would never run,
+//!
+//! ```compile_fail,E0080
+//! # use smt_object::*;
+//! # #[shared_object] pub struct App { max: u32 }
+//! #[shared_object] impl App { #[left] fn left(&mut self, _user: Address) {} }
+//! ```
+//!
+//! an id that would mean nothing,
+//!
+//! ```compile_fail
+//! # use smt_object::*;
+//! # #[shared_object] pub struct App { max: u32 }
+//! #[shared_object] impl App { #[init(9)] fn init(&mut self) {} }
+//! ```
+//!
+//! and a first state that would be ignored.
+//!
+//! ```compile_fail,E0080
+//! # use smt_object::*;
+//! # #[shared_object] pub struct App { max: u32 }
+//! impl Default for App { fn default() -> App { App { max: 100 } } }
+//! ```
 
 use core::marker::PhantomData;
 

@@ -15,7 +15,7 @@ use std::ops::Bound;
 
 /// Most bytes of a call's log, and of all its events.
 pub(super) const MAX_LOG_BYTES: usize = 4 << 10;
-const MAX_EVENT_BYTES: usize = 64 << 10;
+pub(super) const MAX_EVENT_BYTES: usize = 64 << 10;
 
 /// Fuel of a call, of reading an entry, and of changing one. Each byte that is moved costs [`BYTE_FUEL`] besides.
 pub(super) const CALL_FUEL: u64 = 10_000;
@@ -24,7 +24,7 @@ pub(super) const WRITE_FUEL: u64 = 5_000;
 pub(crate) const BYTE_FUEL: u64 = 2;
 
 /// Fuel of a byte that replicas store. It keeps what one call takes from a public shard's bucket of bytes below half a second's worth.
-const STORED_BYTE_FUEL: u64 = 10;
+pub(super) const STORED_BYTE_FUEL: u64 = 10;
 
 /// Fuel of passing over an entry that the call has removed.
 const SKIP_FUEL: u64 = 16;

@@ -17,7 +17,7 @@ use wasmi::errors::HostError;
 use wasmi::{Caller, Engine, Error, Linker, Memory, TrapCode};
 
 /// Fuel of calling the host, beside what it does.
-const HOST_FUEL: u64 = 100;
+pub(super) const HOST_FUEL: u64 = 100;
 
 /// A call that is being run.
 #[derive(Default)]

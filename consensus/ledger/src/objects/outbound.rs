@@ -16,21 +16,21 @@ use smt_types::{Address, Amount, Bounded, Canonical, Domain, hash};
 pub(super) const SEND_FUEL: u64 = 25_000;
 
 /// Most objects in a chain of calls.
-const CHAIN_MAX: usize = 8;
+pub(super) const CHAIN_MAX: usize = 8;
 
 /// The refusal of a longer chain. It ends the whole operation, as a lack of fuel does: the first caller chooses how long the chain is, and
 /// must not choose which calls of another program fail.
 const TOO_DEEP: &str = "too_deep";
 
 /// Fuel of calling another object, for each entry that the operation has changed so far. That call copies and checks them all.
-const CHANGE_FUEL: u64 = 400;
+pub(super) const CHANGE_FUEL: u64 = 400;
 
 /// Most scheduled calls that wait at one object.
-const SCHEDULED_MAX: u32 = 10_000;
+pub(super) const SCHEDULED_MAX: u32 = 10_000;
 
 /// An object sends one message in so many microseconds in the long run, and `MESSAGE_BURST` at once. Creating an object counts as one.
-const MESSAGE_US: u64 = 10_000;
-const MESSAGE_BURST: u64 = 1_000;
+pub(super) const MESSAGE_US: u64 = 10_000;
+pub(super) const MESSAGE_BURST: u64 = 1_000;
 
 impl Call {
     /// The shard's objects. An upgrade has no outbound effects, because it must be possible to undo it.

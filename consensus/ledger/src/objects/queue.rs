@@ -31,7 +31,7 @@ use smt_types::{Address, Amount, Canonical, Domain, Epoch, PaymentId, Seq, hash}
 const DELIVER_MAX: usize = 512;
 
 /// Longest pause of a repeated call that keeps failing, unless its period is longer.
-const BACK_OFF_US_MAX: u64 = 60_000_000;
+pub(super) const BACK_OFF_US_MAX: u64 = 60_000_000;
 
 /// What the ledger counts for an object.
 #[derive(Clone, Copy, Debug, Default, BorshSerialize, BorshDeserialize)]

@@ -11,6 +11,7 @@ mod life;
 mod memory;
 mod outbound;
 mod quotas;
+mod sdk;
 
 use super::state::full_key;
 use super::*;

@@ -338,3 +338,23 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn users_leave_an_object_whose_storage_is_full() {
+    let mut market = Market::new(Some(PRICES));
+    market.fund(key(ANN), 64);
+    let club = market.world.create("club");
+    let joins = (1..=40).map(|user| Item::Operation(market.world.sign(user, club, sdk::JOIN, &(1, "")))).collect();
+    let joined = market.items(joins).iter().filter(|ran| ran.outcome.is_ok()).count();
+    // A longer value takes the last bytes.
+    let grow =
+        |(user, len): (u8, usize)| Item::Operation(market.world.sign(user, club, sdk::JOIN, &(1, "a".repeat(len))));
+    let longer = (2..).zip((0..10).rev().map(|bits| 1 << bits)).map(grow).collect();
+    market.items(longer);
+    assert_eq!(kind(market.call(ANN, club, sdk::JOIN, &(1, "some more"))), "state_full");
+
+    market.call(ANN, club, sdk::LEAVE, &(1,)).unwrap();
+    assert_eq!(market.world.read::<usize>(club, 2, &NONE), joined - 1);
+    (0..65).for_each(|_| _ = market.step());
+    assert_eq!(market.world.read::<usize>(club, 2, &NONE), 0);
+}
