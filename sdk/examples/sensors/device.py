@@ -42,7 +42,7 @@ def main(path, address, *endpoints):
         log = Sensors(connection, address, key)
         while True:
             more_come = measuring.is_alive()
-            batch = [Reading(*row) for row in db.execute("SELECT * FROM readings ORDER BY number LIMIT 25")]
+            batch = [Reading(*row) for row in db.execute("SELECT * FROM readings ORDER BY number LIMIT 100")]
             if not batch:
                 if not more_come:
                     return

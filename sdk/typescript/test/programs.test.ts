@@ -91,5 +91,6 @@ test("a device's readings arrive once and in order, although it was offline and 
   copyFileSync(`${cwd}/device.db`, `${cwd}/copy.db`);
   assert.deepEqual(await once(run("device.db", endpoint, []), "exit"), [0, null]);
   assert.deepEqual(await once(run("copy.db", endpoint, values.slice(60)), "exit"), [0, null]);
-  assert.deepEqual(JSON.parse(await object("call", log, "readings", device, "null")).map(({ value }: any) => value), values);
+  const { items } = JSON.parse(await object("call", log, "readings", device, '{"after":null,"until":null,"limit":200}'));
+  assert.deepEqual(items.map(({ value }: any) => value).reverse(), values);
 });

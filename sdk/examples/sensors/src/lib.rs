@@ -6,10 +6,17 @@ const KEPT: u64 = 10_000;
 /// The newest readings of devices that the owner has admitted.
 #[shared_object]
 pub struct Sensors {
-    admitted: Map<Address, bool>,
-    /// The number of each device's newest reading.
-    newest: Map<Address, u64>,
+    devices: Table<Device>,
     readings: Map<(Address, u64), Reading>,
+}
+
+#[derive(Row)]
+pub struct Device {
+    #[key]
+    pub address: Address,
+    pub is_admitted: bool,
+    /// The number of its newest reading.
+    pub newest: u64,
 }
 
 #[derive(Data)]
@@ -24,29 +31,29 @@ pub struct Reading {
 
 #[shared_object]
 impl Sensors {
-    /// Up to 100 readings of a device, oldest first. They end before the number `before`, or with the newest.
+    /// The readings of a device, newest first.
     #[getter(1)]
-    pub fn readings(&self, device: Address, before: Option<u64>) -> Vec<Reading> {
-        let next = self.newest.get(&device).unwrap_or(0) + 1;
-        let end = before.unwrap_or(next).min(next);
-        (end.saturating_sub(100)..end).filter_map(|number| self.readings.get(&(device, number))).collect()
+    pub fn readings(&self, device: Address, range: PageRange) -> Page<Reading> {
+        self.readings.prefix(device).rev().map(|(_, reading)| reading).page(range)
     }
 
     /// The owner lets a device write, or stops it.
     #[mutator(2)]
     pub fn admit(&mut self, device: Address, admitted: bool) -> Result<()> {
         ensure!(caller() == owner(), "not_owner", "only the log's owner admits devices");
-        self.admitted.insert(&device, &admitted);
+        let newest = self.devices.get(device).map_or(0, |device| device.newest);
+        self.devices.insert(Device { address: device, is_admitted: admitted, newest });
         Ok(())
     }
 
-    /// Takes up to 25 readings. A device that has lost its power before the answer sends them again, and they count once.
+    /// Takes up to 100 readings. A device that has lost its power before the answer sends them again, and they count once.
     #[mutator(3)]
     pub fn record(&mut self, readings: Vec<Reading>) -> Result<()> {
         let device = caller();
-        ensure!(self.admitted.get(&device) == Some(true), "not_admitted", "the owner has not admitted this device");
-        ensure!(readings.len() <= 25, "too_many", "a call takes at most 25 readings, not {}", readings.len());
-        let mut newest = self.newest.get(&device).unwrap_or(0);
+        let Some(Device { is_admitted: true, mut newest, .. }) = self.devices.get(device) else {
+            return Err(Refusal::new("not_admitted", "the owner has not admitted this device"));
+        };
+        ensure!(readings.len() <= 100, "too_many", "a call takes at most 100 readings, not {}", readings.len());
         for reading in readings {
             ensure!(reading.number <= newest + 1, "gap", "reading {} has to come first", newest + 1);
             if reading.number > newest {
@@ -55,8 +62,13 @@ impl Sensors {
                 self.readings.remove(&(device, newest.saturating_sub(KEPT)));
             }
         }
-        self.newest.insert(&device, &newest);
+        self.devices.update(device, |device| device.newest = newest);
         Ok(())
+    }
+
+    #[getter(4)]
+    pub fn devices(&self, range: PageRange) -> Page<Device> {
+        self.devices.iter().page(range)
     }
 }
 
@@ -81,7 +93,13 @@ mod tests {
         record(log, 1..3, 7).unwrap();
         record(log, 1..4, 8).unwrap();
         assert_eq!(record(log, 5..6, 9).unwrap_err().kind, "gap");
-        assert!(log.get(|log| log.readings(DEVICE, None)).iter().map(|reading| reading.value).eq([7, 7, 8]));
+        assert!(
+            log.get(|log| log.readings(DEVICE, PageRange::first(9)))
+                .items
+                .iter()
+                .map(|reading| reading.value)
+                .eq([8, 7, 7])
+        );
     }
 
     #[test]
@@ -89,6 +107,6 @@ mod tests {
         let log = &mut Local::<Sensors>::new(OWNER);
         log.by(OWNER, |log| log.admit(DEVICE, true)).unwrap();
         (1..KEPT + 50).step_by(25).for_each(|first| record(log, first..first + 25, 0).unwrap());
-        assert_eq!(log.get(|log| log.readings(DEVICE, Some(60)))[0].number, 51);
+        assert_eq!(log.get(|log| log.readings.keys().next()).unwrap().1, 51);
     }
 }
