@@ -32,7 +32,7 @@ export async function tabs(url: string, use: (ann: Page, bob: Page) => Promise<v
       tab.on("pageerror", (error) => errors.push(error.message));
       tab.setDefaultTimeout(20_000);
       await tab.goto(url);
-      await shows(tab, "status", "connected");
+      await tab.waitForSelector("#status:has-text('connected'), #offline[hidden]", { state: "attached" });
     }
     await use(...both);
     assert.deepEqual(errors, []);
