@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
-"""Runs the commands of README.md and docs/start against a real development network.
+"""Runs the commands of README.md, docs/start and docs/apps against a real development network.
 
   scripts/docs_test.py SMT_NODE [PAGE…]
 
 Each page gets its own bash and a temporary folder that stands in for the checkout. In a block of `sh`, a line that begins with `$ ` is a
 command, and the lines below it are its whole output, where `…` stands for anything. A command must succeed, unless that output begins
-with `error:`. A block of `rust` whose first line is a comment with a path is written to that file.
+with `error:`. A block of `rust` whose first line is a comment with a path is written to that file. A block whose first line is
+the comment `from PATH` has to be an excerpt of that file in sdk/examples.
 
 README's program is compiled too, and its client runs against it with CLIENT_PYTHON, a Python that has the client's libraries.
 """
@@ -26,6 +27,7 @@ SECONDS_MAX = 300  # For one command, which may have to compile the SDK's librar
 NOT_RUN = {
     "./scripts/test": "it runs this test",
     "rustup target add wasm32-unknown-unknown": "it needs the internet; scripts/test provides the target",
+    "pip install": "CLIENT_PYTHON has the libraries",
 }
 
 
@@ -92,8 +94,8 @@ class Terminal:
         raise Failure(f"$ {command}\n{output.read_text()}\n-- did not finish")
 
     def run(self, command, expected=""):
-        if command in NOT_RUN:
-            print(f"  not run: {command} ({NOT_RUN[command]})")
+        if reason := next((reason for start, reason in NOT_RUN.items() if command.startswith(start)), None):
+            print(f"  not run: {command} ({reason})")
             return
         is_network, is_page = command.startswith("./scripts/run"), command.startswith("smt-node object dev")
         is_server, real = is_network or is_page, self.with_real_ports(command)
@@ -114,12 +116,24 @@ class Terminal:
             compare(command, self.with_real_ports(expected), found)
 
 
+def check_excerpt(path, excerpt):
+    source, wanted = (" ".join(text.split()) for text in ((ROOT / "sdk/examples" / path).read_text(), excerpt))
+    if not re.search(".*".join(map(re.escape, wanted.split("…"))), source):
+        raise Failure(f"{path} does not contain:\n{excerpt}")
+
+
 def run_page(terminal, page):
+    if page.parent.name == "apps":  # These chapters begin after the installation.
+        (terminal.folder / "sdk").symlink_to(ROOT / "sdk")
+        terminal.run('export PATH="$PWD/target/release:${CLIENT_PYTHON:+${CLIENT_PYTHON%/*}:}$PATH"')
+        terminal.run("./scripts/run --shards 1")
     for language, text in blocks(page):
         if language == "sh" and text.startswith("$ "):
             for step in re.split(r"^\$ ", text, flags=re.M)[1:]:
                 command, _, expected = step.partition("\n")
                 terminal.run(re.sub(r"\s+# .*", "", command), expected)
+        elif excerpt := re.fullmatch(r"(?://|#) from (\S+)\n(.*)", text, re.S):
+            check_excerpt(*excerpt.groups())
         elif language == "rust" and text.startswith("// "):
             name, _, source = text[3:].partition("\n")
             terminal.write(name, source)
@@ -149,7 +163,7 @@ def main():
     for number in (signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, lambda *_: sys.exit(1))  # So that the terminal is closed.
     node = Path(sys.argv[1]).absolute()
-    pages = [Path(name) for name in sys.argv[2:]] or [ROOT / "README.md", *sorted(ROOT.glob("docs/start/*.md"))]
+    pages = [Path(name) for name in sys.argv[2:]] or [ROOT / "README.md", *sorted(ROOT.glob("docs/start/*.md")), *sorted(ROOT.glob("docs/apps/*.md"))]
     failed = 0
     for page in pages:
         started, verdict = time.monotonic(), "ok"
