@@ -6,7 +6,7 @@
 use crate::source::{Source, data};
 
 /// What [`digest`] must be on every machine.
-pub const DIGEST: u64 = 0;
+pub const DIGEST: u64 = 0xb5b0_280f_e4e4_8940;
 
 const UNARY: [&str; 7] = ["abs", "neg", "ceil", "floor", "trunc", "nearest", "sqrt"];
 const BINARY: [&str; 7] = ["add", "sub", "mul", "div", "min", "max", "copysign"];

@@ -16,7 +16,7 @@ const PUBLISH_BYTE_FUEL: u64 = 45;
 /// copy that has it.
 #[derive(Clone, Debug)]
 pub(crate) struct Programs {
-    /// Which modules are valid depends on them. Higher rules accept all that lower ones do.
+    /// A later release can accept more modules under higher rules. So far all rules accept the same.
     pub(super) rules: Rules,
     compiled: OrdMap<Digest, Arc<Module>>,
 }

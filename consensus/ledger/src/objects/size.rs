@@ -26,7 +26,7 @@ const BUILT_IN_BYTES: u64 = 256 * UNIT_BYTES;
 
 /// What an object costs before it stores anything: its instance at its longest, its counters, its turn, its last failure and its quota. These rows
 /// change without a call that could fail, so they are paid for in advance.
-pub const OBJECT_BYTES: u64 = 14 << 10;
+pub const OBJECT_BYTES: u64 = 13 << 10;
 
 /// What a row costs beside its key and value: map and trie need about half of that, and more while the live state and the
 /// newest cut each have their own copy of the row.

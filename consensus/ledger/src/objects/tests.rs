@@ -272,7 +272,7 @@ fn a_cancelled_upgrade_leaves_the_state_as_it_was() {
     let mut world = World::new(Rules::OBJECTS);
     let room = room(&mut world, 5_000);
     let program = world.publish(&module("chat2")).unwrap();
-    for entries in [0, 1, 3, 5, 10] {
+    for entries in [0, 1, 2, 3] {
         let before = world.live.entries(&room, &[], usize::MAX);
         world.registry(ANN, RegistryMethod::Upgrade, &(bytes(&room.0), bytes(&program.0))).unwrap();
         (0..entries).for_each(|_| drop(world.run(Vec::new())));

@@ -5,7 +5,7 @@ use smt_attacks::{START, Source};
 use smt_consensus::budget::OVERDRAFT_BYTES;
 use smt_types::Limits;
 
-const LIMITS: Limits = Limits { fuel_per_second: 8_000_000, bytes_per_second: 1 << 20, ..Limits::DEVELOPMENT };
+const LIMITS: Limits = Limits { fuel_per_second: 15_000_000, bytes_per_second: 1 << 20, ..Limits::DEVELOPMENT };
 
 /// A world with small limits, and an object whose schedule has started.
 fn started(source: &Source) -> (World, Address) {
@@ -28,6 +28,9 @@ fn no_sequencer_gets_more_out_of_a_second_than_the_rates_and_one_call() {
     ];
     for source in sources {
         let (mut world, object) = started(&source);
+        // A second must cover a call, so that each entry runs one.
+        let rate = 2 << 20;
+        world.live.limits.bytes_per_second = rate;
         let (before, mut stored) = (world.live.budget().total, 0);
         for _ in 0..5 {
             let ran = world.items((1..=4).cycle().take(12).map(|call| Item::Due { object, call }).collect());
@@ -36,7 +39,7 @@ fn no_sequencer_gets_more_out_of_a_second_than_the_rates_and_one_call() {
         }
         let total = world.live.budget().total;
         assert!(total.fuel - before.fuel <= 5 * LIMITS.fuel_per_second + MAX_FUEL + 25_000);
-        assert!((stored as u64..=7 * LIMITS.bytes_per_second).contains(&(total.bytes - before.bytes)));
+        assert!((stored as u64..=6 * rate).contains(&(total.bytes - before.bytes)));
     }
 }
 

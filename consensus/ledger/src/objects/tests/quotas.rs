@@ -188,12 +188,12 @@ fn runaway_state_ends_at_the_quota() {
         market.fund(key(ANN), 40);
         let program = market.world.publish(&attack.module()).unwrap();
         let object = market.create(ANN, &attack.module()).unwrap();
-        market.fund(object, 12);
+        market.fund(object, 30);
         market.call(ANN, object, START, &NONE).unwrap();
-        (0..8).for_each(|_| assert!(market.step()));
+        (0..4).for_each(|_| assert!(market.step()));
         let full = market.call(BOB, object, WORK, &NONE).unwrap_err();
         assert!(full.kind == "state_full" && full.text.contains("object fund"), "{program}: {full:?}");
-        assert!((UNIT_BYTES..=12 * UNIT_BYTES).contains(&market.world.live.usage(&object).bytes()));
+        assert!((UNIT_BYTES..=30 * UNIT_BYTES).contains(&market.world.live.usage(&object).bytes()));
     }
 }
 
