@@ -125,9 +125,17 @@ pub struct EntryHeader {
     pub lamport: Lamport,
     /// Dense stamp: the time that programs see.
     pub dense: DenseTime,
+    /// Bytes of the sequencer's choice that clients cannot guess, unlike the other fields.
+    pub salt: Digest,
 }
 
 impl EntryHeader {
+    /// What the seeds of its calls are derived from. It does not follow from the digest, which every proof of an account reveals.
+    #[must_use]
+    pub fn seed(&self) -> Digest {
+        hash::hash_of(Domain::OperationSeed, self)
+    }
+
     /// The digest that is signed, voted on and named by the next entry.
     #[must_use]
     pub fn digest(&self) -> Digest {

@@ -214,6 +214,12 @@ impl Call {
         Ok(self.context.caller)
     }
 
+    /// The seed that the program sees. It cannot derive from it the seeds of the objects that it calls.
+    pub(super) fn seed(&self) -> Digest {
+        let Context { seed, object, .. } = self.context;
+        if self.is_query { seed } else { smt_types::hash::hash_of(smt_types::Domain::OperationSeed, &(seed, object)) }
+    }
+
     /// The context, for its time or ordinal. Those change without a write, and with them the answer of a query.
     pub(super) fn moment(&mut self) -> &Context {
         if self.is_query && self.reads.last() != Some(&VOLATILE) {

@@ -53,12 +53,12 @@ impl LiveObjects {
     /// Runs the first items of an entry. Also returns what calls see at each index: when they are, and their seed.
     fn run_items(&mut self, entry: &Entry, count: usize) -> (Done, impl Fn(u16) -> Context + use<>) {
         let (mut done, header) = (Done::default(), &entry.signed.header);
-        let (position, digest) = (header.position, header.digest());
+        let (position, seed) = (header.position, header.seed());
         let time_us = self.queues(&mut done).begin(header.dense.time_us);
         done.budget = self.budget().at(time_us);
         done.changed.extend(self.apply(lanes::ended(&self.states, time_us)));
         let context = move |index| {
-            let seed = hash::hash_of(Domain::OperationSeed, &(digest, index));
+            let seed = hash::hash_of(Domain::OperationSeed, &(seed, index));
             Context { ordinal: ordinal(position, index), time_us, seed, ..Context::default() }
         };
         for (item, index) in entry.items.iter().zip(0u16..).take(count) {

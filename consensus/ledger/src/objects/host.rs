@@ -53,7 +53,7 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
         .func_wrap("smt", "caller", bytes32(|call| Ok(call.caller()?.0)))?
         .func_wrap("smt", "owner", bytes32(|call| Ok(call.context.owner.0)))?
         .func_wrap("smt", "object", bytes32(|call| Ok(call.context.object.0)))?
-        .func_wrap("smt", "seed", bytes32(|call| Ok(call.context.seed.0)))?
+        .func_wrap("smt", "seed", bytes32(|call| Ok(call.seed().0)))?
         .func_wrap("smt", "program", bytes32(|call| Ok(call.context.program.0)))?
         .func_wrap("smt", "registry", bytes32(|call| Ok(call.context.registry.0)))?
         .func_wrap("smt", "time", number(|call| call.moment().time_us / 1_000))?

@@ -79,6 +79,7 @@ impl World {
     fn items(&mut self, items: Vec<Item>) -> Vec<Ran> {
         let position = self.live.ran + 1;
         let header = EntryHeader {
+            salt: smt_types::Digest::ZERO,
             network: NetworkId(7),
             shard: ShardAddress::ROOT,
             committee: Digest::ZERO,

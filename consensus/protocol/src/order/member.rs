@@ -17,6 +17,7 @@ use crate::ports::{Column, Executed, Ran};
 use crate::timeouts::Wait;
 use smt_types::cut::Phase;
 use smt_types::evidence::Evidence;
+use smt_types::hash::{Domain, hash};
 use smt_types::log::{Entry, EntryHeader, Item, LogCertificate, LogVote, SignedEntryHeader};
 use smt_types::message::{Message, NodeId};
 use smt_types::{Address, Bounded, CutValue, LogPoint};
@@ -61,7 +62,7 @@ impl Order {
         let Ok(count @ 1..) = u16::try_from(items.len()) else { return false };
         let Some(Stamp { lamport, dense }) = cx.clocks.stamp(cx.now) else { return false };
         let me = cx.me();
-        let header = EntryHeader {
+        let mut header = EntryHeader {
             network: cx.id.network.id,
             shard: me.shard,
             committee: cx.id.committee.digest(),
@@ -73,7 +74,10 @@ impl Order {
             count,
             lamport,
             dense,
+            salt: smt_types::Digest::ZERO,
         };
+        // The core has no randomness, but only this replica can compute its signature.
+        header.salt = hash(Domain::OperationSeed, &cx.id.signer.sign(&header.seed()).0);
         let signature = cx.id.signer.sign(&header.digest());
         let entry = Entry { signed: SignedEntryHeader { header, signature }, items: Bounded::truncated(items) };
         self.hold(cx, &entry);

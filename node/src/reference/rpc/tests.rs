@@ -279,6 +279,7 @@ fn evidence_tables_are_the_encoding() {
     };
     let entry = SignedEntryHeader {
         header: EntryHeader {
+            salt: smt_types::Digest::ZERO,
             network: header.network,
             shard: header.shard,
             committee: header.committee,
@@ -305,6 +306,7 @@ fn evidence_tables_are_the_encoding() {
         &[2; 32],
         &3u16.to_le_bytes(),
         &stamps.concat(),
+        &[0; 32],
     ]
     .concat();
     assert_eq!(entry.header.digest(), hash::hash(Domain::EntryHeader, &entry_fields));

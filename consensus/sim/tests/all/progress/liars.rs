@@ -50,6 +50,7 @@ pub(crate) fn report_after(Proposal { value, reports, .. }: &Proposal, liar: usi
 fn entry(lab: &Lab, before: LogPoint, items: Vec<Item>) -> (Message, LogPoint) {
     let position = before.position + 1;
     let header = EntryHeader {
+        salt: smt_types::Digest::ZERO,
         network: lab.shape.network.id,
         shard: lab.places[0].id.shard,
         committee: lab.replica(1).committee().digest(),
