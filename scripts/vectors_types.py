@@ -69,6 +69,7 @@ DOMAINS = {
     "DueCall": "due call",
     "Candidate": "seat candidate",
     "AddressRecord": "address record",
+    "Login": "login",
 }
 
 # Those of the log and of shared objects came later than the others.
@@ -80,6 +81,8 @@ def context(text, date="2026-11-20"):
 
 
 def context_of(domain):
+    if domain == "Login":
+        return context(DOMAINS[domain], "2026-12-28")
     return context(DOMAINS[domain], "2026-12-22") if domain in LATER else context(DOMAINS[domain])
 
 

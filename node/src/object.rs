@@ -46,7 +46,7 @@ use cli::{Action, Build, Signer};
 use operate::Signing;
 use serde_json::json;
 use session::Session;
-use smt_base::output::{Exit, Failure, Report, finish};
+use smt_base::output::{Exit, Failure, Report, finish, say};
 use smt_ledger::objects::program_hash;
 use smt_wallet::names::NetworkName;
 use std::io::Read as _;
@@ -82,6 +82,13 @@ fn run(command: ObjectCommand) -> Result<Report, Failure> {
         Action::Create(flags) => signed(&flags.signer, &|session, key| publish::create(session, key, &flags)),
         Action::Show(flags) => {
             let session = session()?;
+            // Only its owner sees an object's errors. Everything else needs no key.
+            if session.info.closed
+                && flags.holder.is_some()
+                && let Err(failure) = key(&session, &flags.signer)
+            {
+                say(&format!("note: without a login, a closed network hides an object's errors: {}", failure.message));
+            }
             let own = || Ok(key(&session, &flags.signer)?.key.public().address());
             storage::show(&session, &flags.holder.as_ref().map_or_else(own, |name| storage::holder(&session, name))?)
         }
@@ -92,10 +99,10 @@ fn run(command: ObjectCommand) -> Result<Report, Failure> {
             let session = session()?;
             call::run(&session, &flags, || key(&session, &flags.signer))
         }
-        Action::Watch(flags) => look::watch(&session()?, &flags, json),
-        Action::Logs(flags) => look::logs(&session()?, &flags, json),
+        Action::Watch(flags) => session()?.reading(&flags.signer, |session| look::watch(session, &flags, json)),
+        Action::Logs(flags) => session()?.reading(&flags.signer, |session| look::logs(session, &flags, json)),
         Action::Client(flags) => client::run(&flags, session),
-        Action::Replay(flags) => look::replay(&session()?, &flags),
+        Action::Replay(flags) => session()?.reading(&flags.signer, |session| look::replay(session, &flags)),
     }
 }
 

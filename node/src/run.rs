@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | [`settings`] | what it can be set to |
 //! | [`replica_files`] | genesis, address book and keys, checked against each other before anything is opened |
+//! | `admission` | explains how a node without a seat gets into a closed network |
 //! | `faucet` | checks a faucet's settings against the network |
 //! | [`cli`] | the command: start, ready line, stop |
 //!
@@ -12,6 +13,7 @@
 //! *Ready* means that the endpoint answers and peers are being dialled. A replica votes only after q − 1 members of its
 //! committee have reported what they know about its earlier votes; readiness in `smt_getNodeInfo` shows this.
 
+pub(crate) mod admission;
 pub mod cli;
 mod faucet;
 pub mod replica_files;

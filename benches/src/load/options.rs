@@ -212,7 +212,7 @@ impl Options {
     /// The network to make.
     pub fn shape(&self) -> Shape {
         let Options { shards, replicas, seed, epoch_ms, balance, public_limits, .. } = *self;
-        Shape { shards, replicas, seed, epoch_ms, accounts: self.accounts(), balance, nonce: 0, public_limits }
+        Shape { accounts: self.accounts(), balance, public_limits, ..Shape::new(shards, replicas, seed, epoch_ms) }
     }
 
     /// Where its replicas run.

@@ -243,7 +243,7 @@ pub(crate) fn example(node: &Path, name: &str) -> Result<PathBuf> {
 
 /// What the network is made of, in flags that `smt-node genesis` and `smt-node dev` share.
 fn shape_flags(spec: &Spec) -> String {
-    let Shape { shards, replicas, seed, epoch_ms, accounts, balance, nonce: _, public_limits } = spec.shape;
+    let Shape { shards, replicas, seed, epoch_ms, accounts, balance, public_limits, .. } = spec.shape;
     let limits = if public_limits { " --public-limits" } else { "" };
     format!(
         "--shards {shards} --replicas {replicas} --seed {seed} --epoch-ms {epoch_ms} --accounts {accounts} --balance {balance}{limits}"

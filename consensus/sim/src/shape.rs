@@ -117,6 +117,7 @@ fn build(level: u8, replicas: usize, rules: Rules, limits: Limits) -> Shape {
         rules,
         limits,
         fee_accounts: Bounded::truncated(fee_accounts),
+        access: smt_types::Access::Open,
     };
     let state = GenesisState::build(&genesis, &committees).expect("the genesis is well formed");
     let network = Network {

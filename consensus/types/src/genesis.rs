@@ -8,6 +8,7 @@ use crate::hash::{self, Digest, Domain};
 use crate::limits::OutOfRange;
 use crate::{Address, Amount, Canonical, Limits, NetworkId, NetworkKind, ReplicaKeys, Rules, ShardAddress};
 use borsh::{BorshDeserialize, BorshSerialize};
+use std::io;
 
 /// Deepest hierarchy: 3^9 = 19,683 shards.
 pub const MAX_LEVEL: u8 = 9;
@@ -34,6 +35,44 @@ pub enum Purpose {
     Test(Option<Box<[u8; VERIFYING_KEY_BYTES]>>),
 }
 
+/// Who may see the state of objects. It ends the genesis file: the byte 1 for a closed network, and nothing for an open one.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Access {
+    /// Everybody.
+    #[default]
+    Open,
+    /// The nodes that the operators admit, and each object's owner.
+    Closed,
+}
+
+impl Access {
+    /// From a flag.
+    #[must_use]
+    pub fn closed_if(is_closed: bool) -> Access {
+        if is_closed { Access::Closed } else { Access::Open }
+    }
+}
+
+impl BorshSerialize for Access {
+    fn serialize<W: io::Write>(&self, writer: &mut W) -> io::Result<()> {
+        match self {
+            Access::Open => Ok(()),
+            Access::Closed => writer.write_all(&[1]),
+        }
+    }
+}
+
+impl BorshDeserialize for Access {
+    fn deserialize_reader<R: io::Read>(reader: &mut R) -> io::Result<Access> {
+        let mut byte = [0];
+        match (reader.read(&mut byte)?, byte) {
+            (0, _) => Ok(Access::Open),
+            (_, [1]) => Ok(Access::Closed),
+            _ => Err(crate::codec::invalid("only the byte 1 may follow the fee accounts")),
+        }
+    }
+}
+
 /// The genesis file's content; the file is its canonical bytes.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Genesis {
@@ -57,6 +96,8 @@ pub struct Genesis {
     pub limits: Limits,
     /// The accounts that collect the fees: a key of each shard, in shard order. Empty on a network without prices.
     pub fee_accounts: Bounded<Address, 19_683>,
+    /// Whether the network is open or closed.
+    pub access: Access,
 }
 
 /// Why a genesis is refused.
@@ -129,6 +170,7 @@ impl Genesis {
             rules,
             limits: Limits::DEVELOPMENT,
             fee_accounts: Bounded::default(),
+            access: Access::Open,
         }
     }
 
@@ -196,6 +238,12 @@ impl Genesis {
     #[must_use]
     pub fn is_development(&self) -> bool {
         self.purpose == Purpose::Development
+    }
+
+    /// Whether this is a closed network.
+    #[must_use]
+    pub fn is_closed(&self) -> bool {
+        self.access == Access::Closed
     }
 
     /// Prefix of this network's addresses.

@@ -54,7 +54,7 @@ pub use bitmap::Bitmap;
 pub use clock::{DenseTime, HybridClock, Lamport};
 pub use committee::{Committee, ReplicaKeys};
 pub use cut::CutValue;
-pub use genesis::{Genesis, Purpose};
+pub use genesis::{Access, Genesis, Purpose};
 pub use header::SnapshotHeader;
 pub use ids::{BatchNumber, Epoch, NetworkId, ReplicaIndex, Rules, Seq, View};
 pub use kind::NetworkKind;

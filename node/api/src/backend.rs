@@ -5,6 +5,7 @@ use crate::for_each_method;
 use crate::schema::{self, Readiness, Subscribe};
 use crate::subscription::EventSink;
 use crate::traffic::TrafficSample;
+use smt_types::{Digest, NetworkId};
 use std::future::Future;
 
 /// The node's health.
@@ -18,11 +19,26 @@ pub struct Health {
     pub live: bool,
 }
 
+/// What an endpoint checks logins and wills against.
+#[derive(Clone, Copy, Debug)]
+pub struct Realm {
+    /// The network's number.
+    pub network: NetworkId,
+    /// Its genesis hash.
+    pub genesis_hash: Digest,
+    /// Whether it is closed.
+    pub is_closed: bool,
+    /// Tells this node from all others.
+    pub node: [u8; 32],
+    /// The shard's time, microseconds since 1970.
+    pub time_us: u64,
+}
+
 macro_rules! backend_trait {
     (
         backend {
             $($name:literal, $def:ident, $call:ident, $forwarding:ident, $needs:ident, $params:ty => $reply:ty,
-              $permission:ident, $cost:literal, $per_item:expr, $errors:expr, $summary:literal;)*
+              $permission:ident, $audience:ident, $cost:literal, $per_item:expr, $errors:expr, $summary:literal;)*
         }
         server { $($ignored:tt)* }
     ) => {
@@ -44,6 +60,9 @@ macro_rules! backend_trait {
 
             /// The node's health. Must not block, because it is called on the connection's task.
             fn health(&self) -> Health;
+
+            /// The network, the node and the time. Must not block either.
+            fn realm(&self) -> Realm;
 
             /// The text of `/metrics`, with what the endpoint has counted.
             fn metrics(&self, traffic: TrafficSample) -> impl Future<Output = String> + Send;

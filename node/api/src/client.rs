@@ -4,13 +4,16 @@
 //! SSL_CERT_FILE. Texts in answers are as the endpoint has sent them: print them through [`smt_base::output`].
 
 use crate::error::{ErrorKind, RpcError};
-use crate::methods::{GetNodeInfo, MethodDef};
+use crate::methods::{GetChallenge, GetNodeInfo, MethodDef};
 use crate::schema::{Empty, NodeInfo};
 use serde_json::{Value, json};
 use smt_base::output::one_line;
+use smt_types::crypto::SecretKey;
+use smt_types::login::{CHALLENGE_BYTES, Challenge, Login};
+use smt_types::{Canonical as _, Digest};
 use std::fmt;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 use ureq::tls::{RootCerts, TlsConfig};
 
@@ -101,6 +104,14 @@ pub struct Client {
     agent: ureq::Agent,
     authorization: Option<String>,
     next_id: Arc<AtomicU64>,
+    user: OnceLock<Arc<User>>,
+}
+
+/// A key that has logged in.
+struct User {
+    key: SecretKey,
+    genesis_hash: Digest,
+    login: Mutex<String>,
 }
 
 impl fmt::Debug for Client {
@@ -132,13 +143,39 @@ impl Client {
             Some(("wss", rest)) => format!("https://{rest}"),
             _ => url,
         };
-        Client { url, agent: config.new_agent(), authorization: None, next_id: Arc::default() }
+        Client { url, agent: config.new_agent(), authorization: None, next_id: Arc::default(), user: OnceLock::new() }
     }
 
     /// Adds the token for `admin_*` methods.
     #[must_use]
     pub fn with_token(self, token: &str) -> Client {
         Client { authorization: Some(format!("Bearer {token}")), ..self }
+    }
+
+    /// Makes all further calls with a login of `key`, and renews that when it expires. A client keeps its first key.
+    ///
+    /// # Errors
+    /// As [`Client::login`].
+    pub fn log_in(&self, key: &SecretKey, genesis_hash: Digest) -> Result<(), ClientError> {
+        let login = Mutex::new(self.login(key, genesis_hash)?);
+        self.user.get_or_init(|| Arc::new(User { key: key.clone(), genesis_hash, login }));
+        Ok(())
+    }
+
+    /// Fetches a challenge and signs it. Returns the `login` of a call to this endpoint.
+    ///
+    /// # Errors
+    /// As [`Client::call`]; also if the challenge is not for the network with `genesis_hash`.
+    pub fn login(&self, key: &SecretKey, genesis_hash: Digest) -> Result<String, ClientError> {
+        let reply = self.send(GetChallenge::NAME, &json!({}), None)?;
+        let login = || {
+            let bytes = hex::decode(reply.get("challenge")?.as_str()?).ok()?;
+            let challenge = Challenge::from_bytes(&bytes, CHALLENGE_BYTES).ok()?;
+            let login = Login::new(challenge, key.public(), self.url.parse::<ureq::http::Uri>().ok()?.host()?)?;
+            (challenge.genesis == genesis_hash.0).then(|| hex::encode(login.sign(key).to_bytes()))
+        };
+        let text = "it is no challenge of this network".to_owned();
+        login().ok_or_else(|| ClientError::Protocol { url: self.url.clone(), method: GetChallenge::NAME, text })
     }
 
     /// The endpoint.
@@ -163,6 +200,20 @@ impl Client {
     /// # Errors
     /// As [`Client::call`].
     pub fn call_value(&self, method: &'static str, params: Value) -> Result<Value, ClientError> {
+        let Some(user) = self.user.get() else { return self.send(method, &params, None) };
+        let kept = || user.login.lock().unwrap_or_else(PoisonError::into_inner);
+        let login = kept().clone();
+        match self.send(method, &params, Some(login)) {
+            Err(error) if error.kind() == Some(ErrorKind::LoginExpired) => {
+                let login = self.login(&user.key, user.genesis_hash)?;
+                kept().clone_from(&login);
+                self.send(method, &params, Some(login))
+            }
+            reply => reply,
+        }
+    }
+
+    fn send(&self, method: &'static str, params: &Value, login: Option<String>) -> Result<Value, ClientError> {
         let protocol = |text: String| ClientError::Protocol { url: self.url.clone(), method, text };
         let transport =
             |source: ureq::Error| ClientError::Transport { url: self.url.clone(), source: Box::new(source) };
@@ -172,7 +223,10 @@ impl Client {
             .unwrap_or(u64::from(crate::schema::TIMEOUT_MS_DEFAULT))
             .min(u64::from(crate::schema::TIMEOUT_MS_MAX));
         let id = self.next_id.fetch_add(1, Ordering::Relaxed);
-        let request = json!({ "jsonrpc": "2.0", "id": id, "method": method, "params": params });
+        let mut request = json!({ "jsonrpc": "2.0", "id": id, "method": method, "params": params });
+        if let Some((fields, login)) = request.as_object_mut().zip(login) {
+            fields.insert("login".to_owned(), login.into());
+        }
         let mut call = self
             .agent
             .post(&self.url)

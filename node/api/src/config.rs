@@ -44,7 +44,8 @@ pub struct RpcConfig {
     /// Addresses or networks (`10.0.0.0/8`) of proxies in front of the endpoint. Only their header `X-Forwarded-For` is
     /// used, and limits apply to the client it names.
     pub proxies: Vec<String>,
-    /// Names accepted in `Host`, beside `localhost` and IP addresses.
+    /// Names accepted in `Host`, beside `localhost` and IP addresses. On a closed network, also list the IP address that clients dial if it is
+    /// not the machine's own, because logins are signed for it.
     pub allowed_hosts: Vec<String>,
     /// Values accepted in `Origin`, beside that of the endpoint itself. Requests without `Origin` do not come from web pages.
     pub allowed_origins: Vec<String>,

@@ -8,7 +8,7 @@ use smt_types::payment::{FormError, MAX_MEMO_BYTES, MAX_PAYMENT_BYTES};
 use smt_types::seat::MAX_HAND_OVER_BYTES;
 use smt_types::{
     Address, Canonical, DecodeError, Digest, HandOver, JubSignature, NetworkId, PaymentId, ReplicaIndex, ShardAddress,
-    Signature, SignedPayment,
+    Signature, SignedOperation, SignedPayment,
 };
 
 /// Offset of the memo's length in a payment, after network, payer key, seq, payee and amount.
@@ -142,6 +142,22 @@ impl From<Hex32> for PaymentId {
     fn from(id: Hex32) -> Self {
         PaymentId(Digest(id.0))
     }
+}
+
+/// Decodes a signed operation of at most `max` bytes.
+///
+/// # Errors
+/// `weak_key`, `operation_too_long` or `bad_encoding`.
+pub fn signed_operation(bytes: &HexBytes, max: usize) -> Result<SignedOperation, RpcError> {
+    SignedOperation::from_bytes(&bytes.0, max).map_err(|error| match error {
+        DecodeError::WeakKey => RpcError::new(ErrorKind::WeakKey, "the caller's key has small order"),
+        DecodeError::TooLong { got, max } => RpcError::new(
+            ErrorKind::OperationTooLong,
+            format!("the operation has {got} bytes; at most {max} are allowed"),
+        )
+        .with("max", max),
+        other => RpcError::new(ErrorKind::BadEncoding, format!("not a signed operation: {other}")),
+    })
 }
 
 #[cfg(test)]

@@ -65,6 +65,14 @@ kinds! {
     Forbidden = "forbidden", -32600, false;
     /// The method controls the node, and the request lacks the node's token (`Authorization: Bearer …`).
     Unauthorized = "unauthorized", -32600, false;
+    /// The call needs a [login](rpc.md#login): the getter asks for its caller, or the network is closed.
+    LoginRequired = "login_required", -32003, false;
+    /// The login has expired, or was signed for another node. Sign a new challenge, and repeat the call.
+    LoginExpired = "login_expired", -32000, false;
+    /// The login is malformed, has an invalid signature, or was signed for another network or host.
+    BadLogin = "bad_login", -32000, false;
+    /// The network is [closed](../concepts/privacy.md), and the key that has logged in may not see this.
+    AccessDenied = "access_denied", -32003, false;
     /// There is no such method. `rpc.discover` lists all methods.
     UnknownMethod = "unknown_method", -32601, false;
     /// A parameter is missing, unknown, out of range or has a wrong type.
@@ -81,6 +89,8 @@ kinds! {
     TooManyConnections = "too_many_connections", -32005, true;
     /// The connection, its address or the node has too many subscriptions.
     TooManySubscriptions = "too_many_subscriptions", -32005, false;
+    /// The connection has too many wills.
+    TooManyWills = "too_many_wills", -32005, false;
     /// The payment or operation was signed for another network.
     WrongNetwork = "wrong_network", -32000, false;
     /// The address is invalid: mistyped (the checksum fails) or of a wrong length.

@@ -8,6 +8,7 @@
 //! | [`schema`], [`wire`], [`describe`] | requests and replies, their basic types, and their JSON schemas |
 //! | [`error`] | the table of error kinds |
 //! | [`methods`], [`backend`] | the methods, and the trait by which a node implements them |
+//! | [`access`] | who may see what on a closed network |
 //! | [`subscription`] | the queue of a subscription |
 //! | [`check`], [`convert`] | check requests and convert them to the network's types |
 //! | [`config`], [`memory`] | the limits of an endpoint, and its budget of memory |
@@ -15,6 +16,7 @@
 //! | [`client`], [`admin`] | a typed blocking client; the token for `admin_*` methods |
 //! | [`openrpc`], [`example`] | the answer to `rpc.discover`; the worked example of the reference |
 
+pub mod access;
 pub mod admin;
 pub mod backend;
 pub mod check;

@@ -3,6 +3,7 @@
 //! `ARCHITECTURE.md` has the recipe for a new method.
 
 use super::error::ErrorKind::*;
+use crate::access::Audience;
 use crate::check::Check;
 use crate::describe::{Describe as _, names};
 use crate::error::ErrorKind;
@@ -92,6 +93,8 @@ pub struct MethodRow {
     pub needs: Needs,
     /// Who may call it.
     pub permission: Permission,
+    /// Who gets its answer on a closed network.
+    pub audience: Audience,
     /// Cost of a call, in units of the rate limit.
     pub cost: u32,
     /// An array parameter; each item of it costs `cost` again.
@@ -128,6 +131,8 @@ pub const COMMON_ERRORS: &[ErrorKind] = &[
     MalformedJson,
     InvalidRequest,
     Forbidden,
+    BadLogin,
+    LoginExpired,
     UnknownMethod,
     InvalidParams,
     BodyTooLarge,
@@ -172,41 +177,41 @@ macro_rules! for_each_method {
             backend {
                 "smt_submitTransaction", SubmitTransaction, submit_transaction, Never, Nothing,
                     schema::SubmitTransaction => schema::Submitted,
-                    Write, 10, None, PAYMENT_ERRORS,
+                    Write, Anyone, 10, None, PAYMENT_ERRORS,
                     "Submits a signed payment and answers when it has reached the wanted stage. Any endpoint accepts payments \
              of all shards. Sending the same bytes again is always safe: the answer is the stage that the payment has reached.";
                 "smt_submitTransactions", SubmitTransactions, submit_transactions, Followers, Nothing,
                     schema::SubmitTransactions => schema::SubmittedAll,
-                    Write, 10, Some("payments"), PAYMENT_ERRORS,
+                    Write, Anyone, 10, Some("payments"), PAYMENT_ERRORS,
                     "Submits many signed payments and answers with one result for each.";
                 "smt_getAccount", GetAccount, get_account, Followers, Present,
                     schema::ByAddress => schema::Account,
-                    Read, 1, None, ACCOUNT_ERRORS,
+                    Read, Anyone, 1, None, ACCOUNT_ERRORS,
                     "An account: its spendable balance, next seq, incoming payments, and its state in the newest cut.";
                 "smt_getAccountHistory", GetAccountHistory, get_account_history, Followers, Present,
                     schema::AccountHistory => schema::History,
-                    Read, 5, None, &[BadAddress, WrongPrefix, Pruned, ShardUnavailable],
+                    Read, Anyone, 5, None, &[BadAddress, WrongPrefix, Pruned, ShardUnavailable],
                     "An account's payments that are in a cut, in pages: newest first, or oldest first to follow an account with `after`. A payment appears a second or two after it is final. Empty for an address that has never received a payment.";
                 "smt_getTransaction", GetTransaction, get_transaction, Followers, Past,
                     schema::ById => schema::Transaction,
-                    Read, 1, None, &[UnknownTransaction, Pruned, ShardUnavailable],
+                    Read, Anyone, 1, None, &[UnknownTransaction, Pruned, ShardUnavailable],
                     "A payment and the stage it has reached.";
                 "smt_getTransactions", GetTransactions, get_transactions, Never, Present,
                     schema::ByIds => schema::Transactions,
-                    Read, 1, Some("ids"), &[ShardUnavailable],
+                    Read, Anyone, 1, Some("ids"), &[ShardUnavailable],
                     "Many payments and the stages they have reached. The node answers only from its own shard, so query a replica \
              of the payers' shard.";
                 "smt_getReceipt", GetReceipt, get_receipt, Followers, Past,
                     schema::ById => schema::ReceiptReply,
-                    Read, 2, None, &[UnknownTransaction, Pruned, NotYet, SlotVoid, ShardUnavailable],
+                    Read, Anyone, 2, None, &[UnknownTransaction, Pruned, NotYet, SlotVoid, ShardUnavailable],
                     "The receipt of a final payment. It can be verified offline with the committee in the genesis.";
                 "smt_getProof", GetProof, get_proof, Followers, Past,
                     schema::ByAddress => schema::Proof,
-                    Read, 5, None, &[BadAddress, WrongPrefix, NotYet, ShardUnavailable],
+                    Read, Anyone, 5, None, &[BadAddress, WrongPrefix, NotYet, ShardUnavailable],
                     "Proves an account's state with the newest certified header of its shard, or proves that an address has no account.";
                 "smt_submitOperation", SubmitOperation, submit_operation, Followers, Past,
                     schema::SubmitOperation => schema::OperationResult,
-                    Write, 10, None, &[WrongNetwork, BadSignature, WeakKey, OperationTooLong, NoObjects, UnknownObject, SeqUsed, SeqConflict,
+                    Write, Anyone, 10, None, &[WrongNetwork, BadSignature, WeakKey, OperationTooLong, NoObjects, UnknownObject, SeqUsed, SeqConflict,
                                        SeqTooHigh, ExpiresTooLate, OperationExpired, OutcomeUnknown, Refused, NoSuchMethod, InvalidArguments, OutOfFuel,
                                        Panicked, Trapped, NoQuota, Expired, ShardUnavailable],
                     "Submits a signed operation on a shared object and answers when it has run. All replicas run the same operations in the \
@@ -214,134 +219,144 @@ macro_rules! for_each_method {
              looks its outcome up by id, in a confirmed read. It gives the same answer while it keeps that outcome, and `outcome_unknown` later.";
                 "smt_getOperation", GetOperation, get_operation, Followers, Past,
                     schema::OperationQuery => schema::OperationRecord,
-                    Read, 2, None, &[BadAddress, WrongPrefix, NoObjects, UnknownObject, UnknownOperation, ShardUnavailable],
+                    Read, Redacted, 2, None, &[LoginRequired, BadAddress, WrongPrefix, NoObjects, UnknownObject, UnknownOperation, ShardUnavailable],
                     "An operation that has run, with its outcome.";
                 "smt_getOperations", GetOperations, get_operations, Followers, Present,
                     schema::OperationsQuery => schema::Operations,
-                    Read, 10, None, &[BadAddress, WrongPrefix, NoObjects, UnknownObject, Pruned, ShardUnavailable],
+                    Read, Owner, 10, None, &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, NoObjects, UnknownObject, Pruned, ShardUnavailable],
                     "The operations of a shared object in order, in pages. A page may be short or empty although more follow, because the node scans \
              a limited part of the log per call. The end is reached when `next` is the `from` of the call.";
                 "smt_readObject", ReadObject, read_object, Followers, Present,
                     schema::ReadObject => schema::ObjectAnswer,
-                    Read, 5, None, &[BadAddress, WrongPrefix, NoObjects, UnknownObject, Refused, NoSuchMethod, InvalidArguments, OutOfFuel, Panicked, Trapped,
+                    Read, Anyone, 5, None, &[LoginRequired, BadAddress, WrongPrefix, NoObjects, UnknownObject, Refused, NoSuchMethod, InvalidArguments, OutOfFuel, Panicked, Trapped,
                                      Expired, ShardUnavailable],
-                    "Calls a method of a shared object that only reads. It needs no key and is not recorded in the log.";
+                    "Calls a method of a shared object that only reads. It is not recorded in the log, and needs a login only if it asks for its caller.";
                 "smt_getObject", GetObject, get_object, Followers, Present,
                     schema::ObjectQuery => schema::ObjectInfo,
-                    Read, 2, None, &[BadAddress, WrongPrefix, NoObjects, UnknownObject, ShardUnavailable],
+                    Read, Redacted, 2, None, &[BadAddress, WrongPrefix, NoObjects, UnknownObject, ShardUnavailable],
                     "A shared object's interface and owner.";
                 "smt_getProgram", GetProgram, get_program, Followers, Past,
                     schema::ProgramQuery => schema::ProgramReply,
-                    Read, 10, None, &[BadAddress, WrongPrefix, NoObjects, UnknownProgram, ShardUnavailable],
+                    Read, Anyone, 10, None, &[BadAddress, WrongPrefix, NoObjects, UnknownProgram, ShardUnavailable],
                     "A program that was published in the node's shard, or in that of `object`.";
                 "smt_getQuota", GetQuota, get_quota, Followers, Present,
                     schema::ByAddress => schema::QuotaInfo,
-                    Read, 2, None, &[BadAddress, WrongPrefix, NoObjects, ShardUnavailable],
+                    Read, Anyone, 2, None, &[BadAddress, WrongPrefix, NoObjects, ShardUnavailable],
                     "The storage of an object, or of a key in the node's shard: units, use, deposit, and the present price.";
                 "smt_getObjectState", GetObjectState, get_object_state, Followers, Present,
                     schema::ObjectStateQuery => schema::ObjectState,
-                    Read, 20, None, &[BadAddress, WrongPrefix, NoObjects, UnknownObject, ShardUnavailable],
+                    Read, Owner, 20, None, &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, NoObjects, UnknownObject, ShardUnavailable],
                     "The state of a shared object, in pages. Operations may run between two pages.";
                 "smt_replayOperation", ReplayOperation, replay_operation, Followers, Past,
                     schema::ReplayQuery => schema::Replayed,
-                    Read, 50, None, &[BadAddress, WrongPrefix, NoObjects, UnknownObject, UnknownOperation, Pruned, ShardUnavailable],
+                    Read, Owner, 50, None, &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, NoObjects, UnknownObject, UnknownOperation, Pruned, ShardUnavailable],
                     "Replays an operation from the last few minutes, and returns the entries that it read and changed.";
                 "smt_getObjectProof", GetObjectProof, get_object_proof, Followers, Past,
                     schema::ObjectProofQuery => schema::Proof,
-                    Read, 5, None, &[BadAddress, WrongPrefix, NoObjects, UnknownObject, NotYet, ShardUnavailable],
+                    Read, SoleOwner, 5, None, &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, NoObjects, UnknownObject, NotYet, ShardUnavailable],
                     "Proves a value in a shared object's state with the newest certified header of its shard, or proves that there is none.";
                 "smt_getPaymentProof", GetPaymentProof, get_payment_proof, Replicas, Past,
                     schema::ById => schema::PaymentProof,
-                    Read, 20, None, &[UnknownTransaction, Pruned, NotYet, SlotVoid, NotAvailable, ShardUnavailable],
+                    Read, Anyone, 20, None, &[UnknownTransaction, Pruned, NotYet, SlotVoid, NotAvailable, ShardUnavailable],
                     "Proves a payment with the newest proven state: the payer has signed it, and its shard has applied it. The proof can be \
              verified offline with the genesis hash.";
                 "smt_getSeqProof", GetSeqProof, get_seq_proof, Replicas, Past,
                     schema::ById => schema::SeqProof,
-                    Read, 20, None, &[UnknownTransaction, Pruned, NotYet, ShardUnavailable],
+                    Read, Anyone, 20, None, &[UnknownTransaction, Pruned, NotYet, ShardUnavailable],
                     "Proves what consumed the seq of a payment (the payment itself, another one, or nothing) with the newest certified header \
              of the payer's shard. A wallet signs a payment again only if this proves that the first one will never be applied.";
                 "smt_getLink", GetLink, get_link, Followers, Past,
                     schema::LinkQuery => schema::Link,
-                    Read, 20, None, &[UnknownShard, NotYet, Pruned, ShardUnavailable],
+                    Read, Anyone, 20, None, &[UnknownShard, NotYet, Pruned, ShardUnavailable],
                     "Proves that a shard's state of one epoch continues that of an earlier epoch: its history begins with the earlier history, \
              and hand-overs lead from the earlier committee to its own.";
                 "smt_getSnapshot", GetSnapshot, get_snapshot, Followers, Past,
                     schema::SnapshotQuery => schema::Snapshot,
-                    Read, 2, None, &[UnknownShard, NotYet, Pruned, NotAvailable, ShardUnavailable],
+                    Read, Anyone, 2, None, &[UnknownShard, NotYet, Pruned, NotAvailable, ShardUnavailable],
                     "A shard's certified snapshot header of one epoch.";
                 "smt_getHandOvers", GetHandOvers, get_hand_overs, Followers, Nothing,
                     schema::HandOversQuery => schema::HandOvers,
-                    Read, 2, None, &[UnknownShard],
+                    Read, Anyone, 2, None, &[UnknownShard],
                     "The changes of a shard's committee since genesis. They can be verified offline, and establish the committee's current keys.";
                 "smt_getGlobalCut", GetGlobalCut, get_global_cut, Followers, Present,
                     schema::GlobalCutQuery => schema::GlobalCut,
-                    Read, 5, None, &[NotYet, UnknownShard, InvalidParams, ShardUnavailable],
+                    Read, Anyone, 5, None, &[NotYet, UnknownShard, InvalidParams, ShardUnavailable],
                     "The state of the whole network, or of a triangle of shards, in one round of about a second: its root, its parts, and its \
              totals, which confirm that no money has appeared or vanished.";
                 "smt_getGlobalProof", GetGlobalProof, get_global_proof, Never, Nothing,
                     schema::GlobalProofQuery => schema::GlobalProof,
-                    Read, 1, None, &[NotYet, NotAvailable],
+                    Read, Anyone, 1, None, &[NotYet, NotAvailable],
                     "The newest recursive proof of the whole network's state. It can be verified offline with the genesis hash.";
                 "smt_submitGlobalProof", SubmitGlobalProof, submit_global_proof, Never, Nothing,
                     schema::SubmitGlobalProof => schema::TakenGlobalProof,
-                    Write, 50, None, &[NotYet, NotAvailable],
+                    Write, Anyone, 50, None, &[NotYet, NotAvailable],
                     "Submits a proof of a newer cut, made by `smt-node prove`. Anybody may do so, because the node verifies it.";
                 "smt_getEvidence", GetEvidence, get_evidence, Never, Nothing,
                     schema::Empty => schema::Evidence,
-                    Read, 5, None, &[],
+                    Read, Redacted, 5, None, &[],
                     "The evidence of misbehaviour that this node has.";
                 "smt_getSeats", GetSeats, get_seats, Never, Nothing,
                     schema::Empty => schema::Seats,
-                    Read, 5, None, &[],
+                    Read, Anyone, 5, None, &[],
                     "The seats and rules of this node's shard, and who approves which change of them.";
                 "smt_getPeers", GetPeers, get_peers, Never, Nothing,
                     schema::Empty => schema::Peers,
-                    Read, 1, None, &[],
+                    Read, Anyone, 1, None, &[],
                     "The peers of this node.";
                 "smt_getBootnodes", GetBootnodes, get_bootnodes, Never, Nothing,
                     schema::Empty => schema::Bootnodes,
-                    Read, 5, None, &[],
+                    Read, Anyone, 5, None, &[],
                     "Addresses through which a new node can join. Each is signed by its replica, so the endpoint need not be trusted.";
                 "smt_faucet", CallFaucet, faucet, Replicas, Nothing,
                     schema::Faucet => schema::Submitted,
-                    Write, 50, None, &[BadAddress, WrongPrefix, FaucetLimit, FaucetDrained, NotAvailable, AmountZero,
+                    Write, Anyone, 50, None, &[BadAddress, WrongPrefix, FaucetLimit, FaucetDrained, NotAvailable, AmountZero,
                                        InsufficientFunds, SelfPayment, ShardUnavailable, Expired],
                     "Pays an address from the faucet's account, on a development or test network. It creates no money. Each call is a new payment, \
              so do not repeat it after `timeout`: the payment continues.";
                 "smt_getReplica", GetReplica, get_replica, Never, Nothing,
                     schema::ReplicaQuery => schema::NodeInfo,
-                    Read, 2, None, &[UnknownShard, ShardUnavailable],
+                    Read, Anyone, 2, None, &[UnknownShard, ShardUnavailable],
                     "Fetches `smt_nodeInfo` from another replica. A node of a network with more than 27 replicas reaches only its own committee \
              and the replicas of its own index in other shards.";
                 "smt_nodeInfo", GetNodeInfo, node_info, Followers, Nothing,
                     schema::Empty => schema::NodeInfo,
-                    Read, 1, None, &[],
+                    Read, Anyone, 1, None, &[],
                     "The network, this node's shard and index, and whether it is ready.";
                 "smt_getCounters", GetCounters, get_counters, Never, Nothing,
                     schema::Empty => schema::Counters,
-                    Read, 1, None, &[ShardUnavailable],
+                    Read, Anyone, 1, None, &[ShardUnavailable],
                     "Totals and gauges of this node, for load tests and monitoring.";
                 "smt_getGenesis", GetGenesis, get_genesis, Never, Nothing,
                     schema::Empty => schema::GenesisReply,
-                    Read, 5, None, &[],
+                    Read, Anyone, 5, None, &[],
                     "The network's initial state: committees with their keys, supply, and the genesis file.";
             }
             server {
                 "smt_subscribe", CallSubscribe,
                     schema::Subscribe => schema::Subscribed,
-                    Read, 5, true, &[NotAvailable, TooManySubscriptions, BadAddress, WrongPrefix, NoObjects, UnknownObject, ShardUnavailable],
+                    Read, Anyone, 5, true, &[LoginRequired, AccessDenied, NotAvailable, TooManySubscriptions, BadAddress, WrongPrefix, NoObjects, UnknownObject, ShardUnavailable],
                     "Starts a stream of `smt_subscription` notifications. WebSocket only.";
                 "smt_unsubscribe", CallUnsubscribe,
                     schema::Unsubscribe => schema::Unsubscribed,
-                    Read, 1, true, &[NotAvailable],
+                    Read, Anyone, 1, true, &[NotAvailable],
                     "Ends a stream.";
+                "smt_getChallenge", GetChallenge,
+                    schema::Empty => schema::LoginChallenge,
+                    Read, Anyone, 1, false, &[],
+                    "A challenge that a client signs to [log in](rpc.md#login) at this endpoint.";
+                "smt_setWill", SetWill,
+                    schema::Will => schema::WillCount,
+                    Write, Anyone, 10, true, &[NotAvailable, TooManyWills, WrongNetwork, BadSignature, WeakKey, OperationTooLong,
+                                               OperationExpired, ExpiresTooLate],
+                    "Deposits, replaces or withdraws a [will](rpc.md#wills): a signed operation that the node submits when this connection ends. \
+             WebSocket only.";
                 "admin_setLogLevel", SetLogLevel,
                     schema::LogFilter => schema::LogFilterSet,
-                    Admin, 1, false, &[Unauthorized],
+                    Admin, Anyone, 1, false, &[Unauthorized],
                     "Changes the node's log filter until it stops.";
                 "rpc.discover", Discover,
                     schema::Empty => schema::Document,
-                    Read, 10, false, &[],
+                    Read, Anyone, 10, false, &[],
                     "This interface as an OpenRPC document; also at `GET /openrpc.json`.";
             }
         }
@@ -352,11 +367,11 @@ macro_rules! define {
     (
         backend {
             $($name:literal, $def:ident, $call:ident, $forwarding:ident, $needs:ident, $params:ty => $reply:ty,
-              $permission:ident, $cost:literal, $per_item:expr, $errors:expr, $summary:literal;)*
+              $permission:ident, $audience:ident, $cost:literal, $per_item:expr, $errors:expr, $summary:literal;)*
         }
         server {
             $($sname:literal, $sdef:ident, $sparams:ty => $sreply:ty,
-              $spermission:ident, $scost:literal, $websocket:literal, $serrors:expr, $ssummary:literal;)*
+              $spermission:ident, Anyone, $scost:literal, $websocket:literal, $serrors:expr, $ssummary:literal;)*
         }
     ) => {
         $(
@@ -390,6 +405,7 @@ macro_rules! define {
                 forwarding: Forwarding::$forwarding,
                 needs: Needs::$needs,
                 permission: Permission::$permission,
+                audience: Audience::$audience,
                 cost: $cost,
                 cost_per_item: $per_item,
                 websocket_only: false,
@@ -403,6 +419,7 @@ macro_rules! define {
                 forwarding: Forwarding::Never,
                 needs: Needs::Nothing,
                 permission: Permission::$spermission,
+                audience: Audience::Anyone,
                 cost: $scost,
                 cost_per_item: None,
                 websocket_only: $websocket,

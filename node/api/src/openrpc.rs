@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use std::sync::OnceLock;
 
 /// Version of this interface. It changes when a method or field changes its meaning.
-pub const API_VERSION: &str = "4.3.0";
+pub const API_VERSION: &str = "5.0.0";
 
 /// The document.
 #[must_use]
@@ -68,6 +68,7 @@ fn method(row: &MethodRow, generator: &mut SchemaGenerator) -> Value {
         "result": { "name": describe::label(&reply), "schema": reply },
         "errors": errors,
         "x-permission": row.permission.word(),
+        "x-audience": row.audience.word(),
         "x-cost": row.cost,
         "x-websocket-only": row.websocket_only,
     })

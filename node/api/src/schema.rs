@@ -9,6 +9,7 @@ mod bulk;
 mod global;
 mod kind;
 mod limits;
+mod login;
 mod objects;
 mod rules;
 mod seats;
@@ -22,6 +23,7 @@ pub use global::{
 };
 pub use kind::NetworkKind;
 pub use limits::{LimitsInfo, PricesInfo};
+pub use login::{LoginChallenge, WILL_BYTES_MAX, WILLS_MAX, Will, WillCount};
 pub use objects::{
     AnswerEvent, OPERATIONS_LIMIT_MAX, ObjectAnswer, ObjectEvent, ObjectInfo, ObjectProofQuery, ObjectQuery,
     ObjectState, ObjectStateQuery, OperationQuery, OperationRecord, OperationResult, Operations, OperationsQuery,
@@ -611,7 +613,7 @@ pub struct EvidenceRecord {
     pub shard: ShardWord,
     /// Index of the replica in its committee.
     pub replica: u8,
-    /// The canonical evidence: the conflicting signed records.
+    /// The canonical evidence: the conflicting signed records. Empty on a closed network.
     pub record: HexBytes,
 }
 
@@ -690,6 +692,9 @@ pub struct NodeInfo {
     pub network: u32,
     /// What the network's keys and money are worth.
     pub kind: NetworkKind,
+    /// Whether it is a [closed network](../concepts/privacy.md), which shows an object's state and log only to its owner.
+    #[serde(default)]
+    pub closed: bool,
     /// Prefix of addresses: `smtdev`, `smttest` or `smt`, by the kind of network.
     pub address_prefix: String,
     /// The genesis hash.

@@ -151,6 +151,9 @@ function build({ endpoints, genesis, object: address, description }) {
     find("operations").children[OPERATIONS_MAX]?.remove();
   };
   const follow = async () => {
+    if ((await connection.info()).closed) {
+      return make(find("operations"), "li", "This network is closed, so only the object's owner sees its operations, with `smt-node object logs`.");
+    }
     // The newest entries of the log. The last ordinal of all asks for its end.
     const { next } = await connection.insist("smt_getOperations", { object: address, from: String(2n ** 64n - 1n), limit: 1 });
     const from = BigInt(next) - 200n * 1024n;

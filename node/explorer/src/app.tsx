@@ -79,7 +79,7 @@ function Page({ route: [page = "", ...rest], info, proven }: { route: string[]; 
     case "payment": return <PaymentPage key={rest[0]} id={rest[0] ?? ""} info={info} />;
     case "account": return <AccountPage key={rest[0]} address={rest[0] ?? ""} info={info} />;
     case "object":
-      return rest[1] ? <OperationPage key={rest[1]} object={rest[0]!} id={rest[1]} /> : <ObjectPage key={rest[0]} address={rest[0] ?? ""} />;
+      return rest[1] ? <OperationPage key={rest[1]} object={rest[0]!} id={rest[1]} /> : <ObjectPage key={rest[0]} address={rest[0] ?? ""} isClosed={info.closed} />;
     case "shard": return <ShardPage key={rest[0]} shard={rest[0] ?? ""} epoch={rest[1]} info={info} />;
     case "replicas": return <ReplicasPage info={info} />;
     case "wallet": return <WalletPage info={info} />;
@@ -104,6 +104,7 @@ function App() {
       <header>
         <a class="brand" href="#/">smt-node</a>
         {info?.kind === "test" && <span class="quiet">Test network: its money is worthless</span>}
+        {info?.closed && <span class="quiet">Closed network: payments are public, the contents of objects are not</span>}
         <nav aria-label="Pages">
           {PAGES.map(([at, name]) => <a key={at} href={`#/${at}`} aria-current={page === at ? "page" : undefined}>{name}</a>)}
         </nav>

@@ -72,9 +72,14 @@ function Changes({ of: { object, ordinal }, description }: { of: Operation; desc
 const CALLERS = { signed: "Caller", payment: "Paid by", message: "Message from", schedule: "Scheduled by" };
 const KINDS: Record<string, string> = { getter: "reads", mutator: "changes", receiver: "takes payments" };
 
+function Closed({ object }: { object: string }) {
+  return <p>This network is closed, so only the object's owner can see its state, operations and events, with <code>smt-node object logs {object}</code>. Others see what its methods answer them.</p>;
+}
+
 export function OperationPage({ object, id }: { object: string; id: string }) {
   const { reply: info, error: unknown } = useReply<ObjectInfo>("smt_getObject", { object });
   const { reply: operation, error } = useReply<Operation>("smt_getOperation", { object, id });
+  if (error?.kind === "login_required") return <main><h1>Operation</h1><p><code>{id}</code></p><Closed object={object} /></main>;
   if (!info || !operation) return <main><h1>Operation</h1><p><code>{id}</code></p><Trouble of={unknown ?? error} what="This operation" /></main>;
   const description: Description = JSON.parse(info.description);
   const method = description.methods.find(({ id }) => id === operation.method);
@@ -105,7 +110,7 @@ export function OperationPage({ object, id }: { object: string; id: string }) {
 
 const type = (type: Type) => foreign(typeof type === "string" ? type : JSON.stringify(type));
 
-export function ObjectPage({ address }: { address: string }) {
+export function ObjectPage({ address, isClosed }: { address: string; isClosed: boolean }) {
   const { reply, error } = useReply<ObjectInfo>("smt_getObject", { object: address }, 5000);
   if (!reply) return <main><h1>Object</h1><p><code>{address}</code></p><Trouble of={error} what="This object" /></main>;
   const { name, text, methods }: Description = JSON.parse(reply.description);
@@ -114,7 +119,8 @@ export function ObjectPage({ address }: { address: string }) {
       <h1><bdi>{foreign(name)}</bdi></h1>
       <p><code>{address}</code></p>
       <p><bdi>{foreign(text)}</bdi></p>
-      <p><a class="button" href={`${home}object.html#${address}`}>Use it: state, methods and operations, live</a></p>
+      {isClosed && <Closed object={address} />}
+      <p><a class="button" href={`${home}object.html#${address}`}>{isClosed ? "Use its methods" : "Use it: state, methods and operations, live"}</a></p>
       <Facts
         of={[
           ["Owner", reply.owner ? <Name of={reply.owner} to="account" /> : "nobody: it is built in"],

@@ -3,6 +3,7 @@
 export interface NodeInfo {
   network: number;
   kind: "development" | "test" | "value";
+  closed: boolean;
   address_prefix: string;
   genesis_hash: string;
   version: string;

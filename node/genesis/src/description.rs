@@ -11,7 +11,7 @@ use smt_base::durable;
 use smt_base::text::decode;
 use smt_types::address::AddressError;
 use smt_types::genesis::VERIFYING_KEY_BYTES;
-use smt_types::{Address, Amount, NetworkKind, Rules, ShardAddress};
+use smt_types::{Access, Address, Amount, NetworkKind, Rules, ShardAddress};
 use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -46,6 +46,8 @@ pub struct Description {
     pub fee_accounts: Option<Vec<Address>>,
     /// Limits and prices.
     pub limits: Wanted,
+    /// Whether the network is open or closed.
+    pub access: Access,
 }
 
 /// Why a description cannot be used.
@@ -73,6 +75,8 @@ struct File {
     epoch_ms: Option<u32>,
     #[serde(default)]
     payments_only: bool,
+    #[serde(default)]
+    closed: bool,
     operators: Vec<PathBuf>,
     verifying_key: Option<PathBuf>,
     faucet: Option<Faucet>,
@@ -168,6 +172,7 @@ impl File {
             faucet: self.faucet.as_ref().map(|faucet| address("faucet", &faucet.account, kind)).transpose()?,
             accounts: self.balances(kind)?,
             limits: self.limits.wanted(kind)?,
+            access: Access::closed_if(self.closed),
             fee_accounts: self.collectors(kind, level)?,
         })
     }

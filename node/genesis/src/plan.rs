@@ -8,7 +8,7 @@ use smt_types::crypto::SecretKey;
 use smt_types::genesis::MAX_GENESIS_ACCOUNTS;
 use smt_types::hash::{self, Domain};
 use smt_types::message::NodeId;
-use smt_types::{Address, Amount, Bounded, Digest, Genesis, Limits, NetworkId, Purpose, Rules, ShardAddress};
+use smt_types::{Access, Address, Amount, Bounded, Digest, Genesis, Limits, NetworkId, Purpose, Rules, ShardAddress};
 use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
@@ -41,6 +41,8 @@ pub struct Plan {
     pub rules: Rules,
     /// The bounds of each shard, and prices.
     pub limits: Wanted,
+    /// Whether the network is open or closed.
+    pub access: Access,
 }
 
 /// The secrets of a replica.
@@ -155,6 +157,7 @@ impl Plan {
             faucets: Bounded::truncated(faucets),
             rules: self.rules,
             limits,
+            access: self.access,
             fee_accounts: Bounded::truncated(fee_seeds.values().map(|seed| address_of(seed)).collect()),
         };
         let (_, genesis_hash) = network_of(&genesis)?;
@@ -177,7 +180,7 @@ impl Plan {
         let Plan { seed, accounts, balance, .. } = *self;
         let size = (self.shards, self.replicas, self.epoch_ms);
         let named: Vec<(Address, Amount)> = self.named.iter().map(|(address, amount)| (*address, *amount)).collect();
-        let all = ("network of processes", size, seed, (accounts, balance), named, self.rules, limits);
+        let all = ("network of processes", size, seed, (accounts, balance), named, self.rules, limits, self.access);
         let [a, b, c, d, ..] = hash::hash_of(Domain::DevelopmentSeed, &all).0;
         NetworkId(u32::from_le_bytes([a, b, c, d]) | DEVELOPMENT_NUMBERS)
     }

@@ -8,7 +8,7 @@ use smt_base::config::Broken;
 use smt_types::crypto::SecretKey;
 use smt_types::hash::{self, Domain};
 use smt_types::message::NodeId;
-use smt_types::{Amount, Bounded, Genesis, NetworkId, ReplicaIndex, Rules, ShardAddress};
+use smt_types::{Access, Amount, Bounded, Genesis, NetworkId, ReplicaIndex, Rules, ShardAddress};
 use std::fmt;
 use std::ops::RangeInclusive;
 
@@ -51,11 +51,14 @@ pub struct Shape {
     /// Whether it has the limits and prices of a public network.
     #[serde(default)]
     pub public_limits: bool,
+    /// Whether it is a closed network.
+    #[serde(default)]
+    pub closed: bool,
 }
 
 impl fmt::Display for Shape {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Shape { shards, replicas, seed, epoch_ms, accounts, balance, nonce: _, public_limits } = self;
+        let Shape { shards, replicas, seed, epoch_ms, accounts, balance, nonce: _, public_limits, closed } = self;
         let plural = if *shards == 1 { "shard" } else { "shards" };
         write!(f, "{shards} {plural} × {replicas} replicas, seed {seed}, epochs of {epoch_ms} ms")?;
         if *accounts > 0 {
@@ -63,6 +66,9 @@ impl fmt::Display for Shape {
         }
         if *public_limits {
             write!(f, ", public limits")?;
+        }
+        if *closed {
+            write!(f, ", closed")?;
         }
         Ok(())
     }
@@ -82,7 +88,17 @@ impl Shape {
     /// A shape without load accounts.
     #[must_use]
     pub fn new(shards: u16, replicas: u8, seed: u64, epoch_ms: u32) -> Shape {
-        Shape { shards, replicas, seed, epoch_ms, accounts: 0, balance: 0, nonce: 0, public_limits: false }
+        Shape {
+            shards,
+            replicas,
+            seed,
+            epoch_ms,
+            accounts: 0,
+            balance: 0,
+            nonce: 0,
+            public_limits: false,
+            closed: false,
+        }
     }
 
     /// Allowed numbers of shards: 3^h for h up to 3.
@@ -125,6 +141,7 @@ impl Shape {
             if self.nonce == 0 { digest } else { hash::hash_of(Domain::DevelopmentSeed, &(digest, self.nonce)) };
         let digest =
             if self.public_limits { hash::hash_of(Domain::DevelopmentSeed, &(digest, "public")) } else { digest };
+        let digest = if self.closed { hash::hash_of(Domain::DevelopmentSeed, &(digest, "closed")) } else { digest };
         let [a, b, c, d, ..] = digest.0;
         // Development networks have numbers in the upper half of the range.
         NetworkId(u32::from_le_bytes([a, b, c, d]) | 0x8000_0000)
@@ -191,6 +208,7 @@ impl Shape {
             faucets: Bounded::truncated(faucets),
             rules: Rules::NEWEST,
             limits: Wanted { is_public: self.public_limits, ..Wanted::default() }.limits(supply, true),
+            access: Access::closed_if(self.closed),
             fee_accounts: Bounded::truncated(
                 priced.map(|shard| self.fee_account(shard).key.public().address()).collect(),
             ),

@@ -7,7 +7,7 @@ use crate::gossip::Gossip;
 use crate::handle::ReplicaHandle;
 use crate::hierarchy;
 use crate::job::{Job, Taken, Unavailable};
-use crate::peers::{Contact, PeerBook};
+use crate::peers::{Contact, Guests, PeerBook};
 use smt_base::clock::Clock;
 use smt_consensus::verify::{Refused, Verified};
 use smt_gossip::{Bytes, EventReceiver, PeerId, ReplySlot, SwarmEvent, Verdict};
@@ -47,6 +47,7 @@ pub(crate) async fn run(
     handle: Arc<ReplicaHandle>,
     mut events: EventReceiver,
     peer_book: Arc<PeerBook>,
+    guests: Guests,
     clock: Clock,
     answer: Answerer,
 ) {
@@ -88,7 +89,12 @@ pub(crate) async fn run(
             Some(SwarmEvent::Request { from, body, reply }) if peer_book.speaker(&from).is_some() => {
                 answer(Forwarded { body, reply, is_guest: false })
             }
-            Some(SwarmEvent::OtherRequest { body, reply, .. }) => answer(Forwarded { body, reply, is_guest: true }),
+            // The handshake also lets in peers that are only to be asked for hand-overs.
+            Some(SwarmEvent::OtherRequest { from, body, reply })
+                if guests.has(&from) || peer_book.node(&from).is_some() =>
+            {
+                answer(Forwarded { body, reply, is_guest: true })
+            }
             Some(SwarmEvent::Refused { peer, refusal }) => {
                 warn!(%peer, %refusal, "disconnected from a peer");
                 // There may be no subscribers.

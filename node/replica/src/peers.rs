@@ -31,7 +31,7 @@ mod schedule;
 mod view;
 
 pub use discovery::Discovery;
-pub use handshake::Authenticator;
+pub use handshake::{Authenticator, Guests};
 pub use identity::Identity;
 pub use names::Names;
 pub use peer_book::PeerBook;

@@ -16,7 +16,7 @@ use crate::ingress::{self, Answerer};
 use crate::job::Job;
 use crate::operations::{self, Waiting};
 use crate::payments::{Payments, Replies};
-use crate::peers::{self, Authenticator, PeerBook};
+use crate::peers::{self, Authenticator, Guests, PeerBook};
 use crate::programs::Programs;
 use crate::signature_cache::SignatureCache;
 use crate::sync::StateServer;
@@ -148,6 +148,8 @@ pub struct StartReplica {
     pub roster: Roster,
     /// Peers that the operator has named, see [`Authenticator::trusting`].
     pub bootnodes: Vec<PeerId>,
+    /// On a closed network, the only peers without a seat that it serves.
+    pub admitted: Vec<PeerId>,
     /// The directory of its store.
     pub dir: PathBuf,
     /// Its network.
@@ -313,6 +315,7 @@ pub async fn start(
     let (node, committee) = (replica.me(), replica.committee().clone());
     let keypair =
         keypair_from_seed(&mut from.secrets.identity_seed()).map_err(|source| StartError::Swarm { node, source })?;
+    let guests = if from.genesis.is_closed() { Guests::Only(from.admitted.clone()) } else { Guests::Anyone };
     let authenticator = Authenticator::new(
         node,
         Box::new(from.secrets.clone()),
@@ -321,6 +324,7 @@ pub async fn start(
         from.peer_book.clone(),
     )
     .sharing(from.roster.clone())
+    .serving(guests.clone())
     .trusting(from.bootnodes.clone());
     let network = NetworkTag { newest: from.wire_version_max, ..peers::tag(from.network.id, from.genesis_hash) };
     let above = (0..node.shard.level()).filter_map(|level| node.shard.prefix(level));
@@ -439,7 +443,7 @@ pub async fn start(
         HandOvers { handle: handle.clone(), peer_book: from.peer_book.clone(), contacts, ahead: to_ask }.run(),
     )];
     let answerer = answer(&handle);
-    tokio::spawn(ingress::run(handle.clone(), swarm_events, from.peer_book.clone(), from.clock, answerer));
+    tokio::spawn(ingress::run(handle.clone(), swarm_events, from.peer_book.clone(), guests, from.clock, answerer));
     if is_follower {
         let pace = Duration::from_micros(from.params.epoch_us / 2).max(Duration::from_millis(50));
         tokio::spawn(Follower { handle: handle.clone(), peer_book: from.peer_book.clone(), asks, pace }.run());

@@ -8,6 +8,7 @@
 //! | `live` | the tables of live queries: cached answers, watchers, and who waits for which keys |
 //! | [`metrics`] | the table of metrics, and their text |
 //! | [`methods`] | what each method does: answers it from the local replica or forwards it to another shard |
+//! | `viewer` | the key that the running call has logged in with |
 //! | [`member`] | starts and stops store, replica, swarm and endpoint together |
 #![cfg_attr(test, allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests"))]
 
@@ -18,3 +19,4 @@ mod live;
 pub mod member;
 pub mod methods;
 pub mod metrics;
+mod viewer;

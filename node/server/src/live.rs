@@ -19,6 +19,15 @@ pub(crate) struct Query {
     pub(crate) object: Address,
     pub(crate) method: u32,
     pub(crate) arguments: Vec<u8>,
+    /// Who has logged in.
+    pub(crate) caller: Option<Address>,
+}
+
+impl Query {
+    /// The same call without a login. Its answer holds for all callers, unless the getter has asked who calls.
+    pub(crate) fn anonymous(&self) -> Query {
+        Query { arguments: self.arguments.clone(), caller: None, ..*self }
+    }
 }
 
 pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {

@@ -8,6 +8,7 @@
 //! | [`route`] | finds the shard of a request |
 //! | [`local`] | answers from the local replica; holds the newest proof, the counters and the free disk space |
 //! | [`forward`], `queues`, `shuffle` | send requests to other replicas, and serve theirs |
+//! | `access` | decides who may see an answer on a closed network |
 //! | `freshness`, `guard` | detect that this node is behind, and keep it from serving old state |
 //! | [`bulk`], [`submit`] | sort payments by shard, and submit them in their own shard |
 //! | [`lookup`], [`receipts`], `batches`, `seq` | look up payments, their receipts, and proofs of used seqs |
@@ -20,6 +21,7 @@
 //! | [`prune`] | deletes old epochs |
 //! | [`convert`] | converts the core's types to those of the API |
 
+mod access;
 mod answers;
 mod batches;
 pub mod bulk;

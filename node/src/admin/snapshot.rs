@@ -66,6 +66,9 @@ struct ExportCommand {
     /// Address of a running replica of the shard, /ip4/ADDRESS/tcp/PORT/p2p/PEER. May be repeated.
     #[arg(long, value_name = "MULTIADDR", required_unless_present = "state", conflicts_with = "state")]
     from: Vec<String>,
+    /// For --from on a closed network: a directory of `smt-node init` whose peer id the replicas admit.
+    #[arg(long, value_name = "DIR", requires = "from")]
+    identity: Option<PathBuf>,
     /// State directory of a stopped node.
     #[arg(long, value_name = "DIR")]
     state: Option<PathBuf>,
@@ -123,7 +126,7 @@ impl ExportCommand {
         let mut part = self.file.clone().into_os_string();
         part.push(".part");
         let part = PathBuf::from(part);
-        let state = self.state.clone().unwrap_or_default();
+        let state = self.state.clone().or(self.identity.clone()).unwrap_or_default();
         let files = files(&self.genesis, self.keys.as_deref(), self.shard.as_deref(), &state)?;
         let (shard, epoch, accounts) = match &self.state {
             Some(_) => offline(files, &state, &part)?,
@@ -136,7 +139,11 @@ impl ExportCommand {
 
     /// From running replicas.
     async fn fetch(&self, files: ReplicaFiles, part: &Path) -> anyhow::Result<(String, u64, usize)> {
-        let ReplicaFiles { network, genesis_hash, node, secrets, .. } = files;
+        let ReplicaFiles { genesis, network, genesis_hash, node, secrets, .. } = files;
+        ensure!(
+            !genesis.is_closed() || self.identity.is_some(),
+            "this network is closed, so its replicas serve only admitted peers: add --identity DIR"
+        );
         let (network, peer_book) = (Arc::new(network), Arc::new(PeerBook::default()));
         let signer = Box::new(secrets.clone());
         let read = |text: &String| {
@@ -212,6 +219,7 @@ fn offline(files: ReplicaFiles, state: &Path, part: &Path) -> anyhow::Result<(St
         next_secrets: None,
         roster: Roster::new(&network),
         bootnodes: Vec::new(),
+        admitted: Vec::new(),
         dir: state.to_owned(),
         network,
         params: params(genesis.epoch_ms),

@@ -195,6 +195,7 @@ impl DevNetwork {
             next_secrets: None,
             roster: self.view.roster.clone(),
             bootnodes: Vec::new(),
+            admitted: Vec::new(),
             dir: self.state.replica(node),
             network: self.view.network.clone(),
             genesis: self.view.genesis.clone(),

@@ -31,6 +31,8 @@ pub struct DevSettings {
     pub balance: u64,
     /// Use the limits and prices of a public network.
     pub public_limits: bool,
+    /// Run a closed network.
+    pub closed: bool,
     /// Address that the endpoints listen on.
     pub host: IpAddr,
     /// Port of the first endpoint; 0 lets the system choose.
@@ -62,6 +64,7 @@ impl Default for DevSettings {
             accounts: 0,
             balance: 1_000_000_000,
             public_limits: false,
+            closed: false,
             host: Ipv4Addr::LOCALHOST.into(),
             rpc_port: 9100,
             exact_ports: false,

@@ -11,7 +11,7 @@ use smt_genesis::limits::Wanted;
 use smt_genesis::plan::{LOAD_ACCOUNTS_MAX, Made, Plan};
 use smt_genesis::shape::check_size;
 use smt_genesis::{FEES_DIR, GENESIS_FILE, KEYS_DIR, KeyFile, NETWORK_FILE};
-use smt_types::{Address, Amount, Canonical, NetworkKind, Rules};
+use smt_types::{Access, Address, Amount, Canonical, NetworkKind, Rules};
 use std::collections::BTreeMap;
 use std::fs;
 use std::io::IsTerminal;
@@ -53,6 +53,9 @@ pub(super) struct Development {
     /// Create a network without shared objects.
     #[arg(long)]
     payments_only: bool,
+    /// Create a closed network: only an object's owner sees its state, log and events, and followers must be admitted.
+    #[arg(long)]
+    closed: bool,
     /// Give the network the limits and prices of a public one.
     #[arg(long)]
     public_limits: bool,
@@ -155,6 +158,7 @@ impl Development {
             balance: Amount(self.balance),
             rules,
             limits,
+            access: Access::closed_if(self.closed),
         })
     }
 

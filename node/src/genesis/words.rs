@@ -10,7 +10,7 @@ use smt_genesis::{GENESIS_FILE, NETWORK_FILE, NetworkKey};
 use smt_replica::seat::Fingerprint;
 use smt_types::committee::quorum;
 use smt_types::message::NodeId;
-use smt_types::{Address, Amount, Bounded, Digest, Genesis, NetworkKind, ReplicaIndex, Rules, ShardAddress};
+use smt_types::{Access, Address, Amount, Bounded, Digest, Genesis, NetworkKind, ReplicaIndex, Rules, ShardAddress};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -47,11 +47,16 @@ pub(super) fn network(genesis: &Genesis, hash: &Digest) -> anyhow::Result<String
         _ if burns_fees(genesis) => "burned: they go to the fee accounts, whose keys nobody has",
         _ => "go to the fee account of each shard",
     };
+    let access = match genesis.access {
+        Access::Open => "open: anybody can read all objects and run a follower",
+        Access::Closed => "closed: only an object's owner sees its state and log, and followers must be admitted",
+    };
     let proofs = NetworkKey::of(genesis)?.map(|key| key.trust().to_string());
     let rows = [
         ["genesis".to_owned(), hash.to_hex()],
         ["network".to_owned(), genesis.network.to_string()],
         ["kind".to_owned(), format!("{kind}. Addresses begin with {}1", genesis.hrp().as_str())],
+        ["access".to_owned(), access.to_owned()],
         ["shards".to_owned(), format!("{}, each with {}", genesis.committees.len(), sizes.join(", or "))],
         ["epochs".to_owned(), format!("{} ms", genesis.epoch_ms)],
         ["rules".to_owned(), format!("{}: {rules}", genesis.rules)],

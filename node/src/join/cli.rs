@@ -3,7 +3,7 @@
 use super::endpoint::{self, Verified};
 use super::progress::Progress;
 use crate::run::cli::{RPC_DEFAULT, run_observed};
-use crate::run::{RunCommand, RunSettings};
+use crate::run::{RunCommand, RunSettings, admission};
 use crate::wallet::choice::wallet_dir;
 use crate::wallet::cli::parse_digest;
 use anyhow::Context as _;
@@ -87,6 +87,7 @@ impl JoinCommand {
         let reply = client.call::<GetGenesis>(&Empty {});
         let verified = endpoint::genesis(&self.url, reply, self.genesis_hash, kept, given)?;
         describe(&verified, &state)?;
+        admission::check(&settings, &verified.genesis, &state)?;
 
         let shard = shard(&verified, &state)?;
         if settings.keys.is_none() && settings.next_keys.is_none() && settings.faucet_key.is_none() {

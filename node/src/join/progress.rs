@@ -30,7 +30,7 @@ pub(super) struct Progress {
 impl Progress {
     pub(super) fn new(bootnodes: &[String]) -> Progress {
         let advice = format!(
-            "smt-node: too few replicas answer; still trying. They may not have started yet, or a firewall may block outgoing \
+            "smt-node: too few replicas answer; still trying. They may not have started yet, a closed network may not admit this node, or a firewall may block outgoing \
              connections. Bootnodes: {}",
             if bootnodes.is_empty() { "none".to_owned() } else { bootnodes.join(", ") }
         );

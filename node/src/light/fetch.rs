@@ -1,6 +1,7 @@
 //! `smt-node light fetch`: assembles a proof file from a node's answers. It trusts them; `light verify` does not.
 
 use super::file::{path_of, read, refused};
+use crate::object::cli::Signer;
 use crate::wallet::choice::Choice;
 use crate::wallet::cli::parse_digest;
 use crate::wallet::commands::account_of;
@@ -40,6 +41,8 @@ pub(super) struct Fetch {
     /// File to write
     #[arg(long, value_name = "FILE")]
     out: PathBuf,
+    #[command(flatten, next_help_heading = "The owner's key, for an object on a closed network")]
+    signer: Signer,
 }
 
 /// What a file's path leads to.
@@ -119,6 +122,13 @@ pub(super) fn fetch(choice: &Choice, rpc: Option<String>, flags: &Fetch) -> Resu
         (None, Some(earlier)) => Some(Subject::of_file(&earlier.shown, &client)?),
         (subject, _) => subject,
     };
+    if let Some(Subject::Value(_)) = subject {
+        let info = client.call::<methods::GetNodeInfo>(&Empty {}).map_err(failed)?;
+        if info.closed {
+            let key = flags.signer.key(&choice.dir()?, prefix(&client)?)?;
+            client.log_in(&key, Digest(info.genesis_hash.0)).map_err(failed)?;
+        }
+    }
     let mut bytes = if let Some(subject) = subject {
         subject.fetch(&client)?
     } else {

@@ -26,7 +26,8 @@ pub(super) fn run(
     let method = method(&object.description, name)?;
     let arguments = values::arguments(method, &flags.arguments, session.hrp).map_err(usage)?;
     if method.kind == MethodKind::Getter {
-        let answer = session.ask(&object, method, arguments, flags.confirmed)?;
+        let answer = session
+            .reading(&flags.signer, |session| session.ask(&object, method, arguments.clone(), flags.confirmed))?;
         return Ok(Report::new(text(&method.returns, &answer), json!({ "answer": answer })));
     }
     let signer = key()?;

@@ -126,6 +126,9 @@ pub struct Dev {
     /// Try the program under the limits and prices of a public network. The faucet pays for its storage
     #[arg(long)]
     pub public_limits: bool,
+    /// Try the program on a closed network, where users see only what its getters answer them
+    #[arg(long)]
+    pub closed: bool,
     /// The key that signs.
     #[command(flatten)]
     pub signer: Signer,
@@ -291,6 +294,9 @@ pub struct Watch {
     /// Its arguments, as for `call`
     #[arg(value_name = "ARGUMENT", allow_negative_numbers = true)]
     pub arguments: Vec<String>,
+    /// The key that logs in, if the node requires that.
+    #[command(flatten)]
+    pub signer: Signer,
 }
 
 /// Flags of `object logs`.
@@ -305,6 +311,9 @@ pub struct Logs {
     /// Print the operations so far, then exit
     #[arg(long)]
     pub once: bool,
+    /// The key that logs in, if the node requires that.
+    #[command(flatten)]
+    pub signer: Signer,
 }
 
 /// Flags of `object client`.
@@ -336,4 +345,7 @@ pub struct Replay {
     /// The operation's ordinal, as `logs` shows it
     #[arg(value_name = "ORDINAL")]
     pub ordinal: u64,
+    /// The key that logs in, if the node requires that.
+    #[command(flatten)]
+    pub signer: Signer,
 }

@@ -43,7 +43,7 @@ pub(super) fn run(flags: &Dev, remote: Remote, choice: &Choice) -> Result<Report
     let (module, description) = sources.build()?;
     page::write_clients(folder, &description)?;
     let _bundler = page::Bundler::start(folder)?;
-    let (session, _network) = connect(remote, choice, flags.public_limits)?;
+    let (session, _network) = connect(remote, choice, flags)?;
     let signer = &Signing::of(choice.dir()?, &session, &flags.signer)?;
     take_money(&session, signer)?;
     let (object, mut program) = start(&session, signer, flags, &module)?;
@@ -142,19 +142,23 @@ fn log(session: &Session, object: &Address, query: &mut OperationsQuery) {
 }
 
 /// The node that was given or that runs here, or a new network.
-fn connect(remote: Remote, choice: &Choice, public_limits: bool) -> Result<(Session, Option<Network>), Failure> {
+fn connect(remote: Remote, choice: &Choice, flags: &Dev) -> Result<(Session, Option<Network>), Failure> {
     let is_local = remote.is_local();
     match Session::open(remote, choice) {
-        Ok(session) if public_limits && session.info.limits.prices.is_none() => {
+        Ok(session) if flags.public_limits && session.info.limits.prices.is_none() => {
             let text =
                 "--public-limits: the network that is running has no prices. Stop it, or start it with the same flag";
+            return Err(Failure::text(Exit::Usage, "network", text));
+        }
+        Ok(session) if flags.closed && !session.info.closed => {
+            let text = "--closed: the network that is running is open. Stop it, or start it with the same flag";
             return Err(Failure::text(Exit::Usage, "network", text));
         }
         Ok(session) => return Ok((session, None)),
         Err(failure) if !is_local => return Err(failure),
         Err(_) => say("No development network runs here: starting one with `smt-node dev --shards 1`."),
     }
-    let network = Network::start(public_limits)?;
+    let network = Network::start(flags)?;
     Ok((Session::open(Remote::new(None), choice)?, Some(network)))
 }
 

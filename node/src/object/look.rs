@@ -43,7 +43,14 @@ impl Outage {
 /// also works if the endpoint offers no WebSocket.
 fn events(session: &Session, topic: &Value) -> impl Iterator<Item = AnswerEvent> + use<> {
     let url = session.remote.url().ok();
-    let mut events = block_on(async { Connection::new(url).ok()?.subscribe(topic).await.ok() });
+    let mut events = block_on(async {
+        let mut connection = Connection::new(url).ok()?;
+        if let Some(key) = session.user.get() {
+            let pinned = Connection::builder(url).network((**session.pinned().ok()?).clone());
+            connection = pinned.build().ok()?.with_login(&smt_client::Key::from(key.clone()));
+        }
+        connection.subscribe(topic).await.ok()
+    });
     std::iter::from_fn(move || serde_json::from_value(block_on(events.as_mut()?.next())?.ok()?).ok())
 }
 

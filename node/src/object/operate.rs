@@ -48,19 +48,33 @@ pub(super) struct Signing {
     announced: Once,
 }
 
+impl Signer {
+    /// The named key, or else the wallet's only key. On a development network the default is a key for objects alone, which needs no
+    /// passphrase. No recovery phrase restores that one, so it must own nothing on other networks.
+    pub(crate) fn key(&self, dir: &Path, hrp: Hrp) -> Result<SecretKey, Failure> {
+        if self.is_key_for_objects(hrp) {
+            return key_for_objects(dir);
+        }
+        signing_key(dir, self.from.as_ref(), self.key_file.as_deref(), &self.passphrase)
+    }
+
+    fn is_key_for_objects(&self, hrp: Hrp) -> bool {
+        self.from.is_none() && self.key_file.is_none() && hrp == Hrp::Dev
+    }
+}
+
 impl Signing {
-    /// The key that signs: the named one, or else the wallet's only key. On a development network the default is a key for objects alone,
-    /// which needs no passphrase. No recovery phrase restores that one, so it must own nothing on other networks.
+    /// The key that signs. On a closed network, the session logs in with it.
     pub(super) fn of(dir: PathBuf, session: &Session, signer: &Signer) -> Result<Signing, Failure> {
         let network = session.pinned()?;
         let builder = Connection::builder([session.remote.url()?]).network((**network).clone());
         let connection = builder.journal(dir.join(JOURNAL_DIR)).build().map_err(failure)?;
         let hrp = network.hrp();
-        let (key, sponsor) = if signer.from.is_some() || signer.key_file.is_some() || hrp != Hrp::Dev {
-            (signing_key(&dir, signer.from.as_ref(), signer.key_file.as_deref(), &signer.passphrase)?, None)
-        } else {
-            (key_for_objects(&dir)?, Some(signer.passphrase.clone()))
-        };
+        let (key, sponsor) =
+            (signer.key(&dir, hrp)?, signer.is_key_for_objects(hrp).then(|| signer.passphrase.clone()));
+        if network.genesis().is_closed() {
+            session.log_in(&key)?;
+        }
         let name = match (&signer.from, &signer.key_file) {
             (Some(name), _) => format!("your key {name}"),
             (None, Some(_)) => "the key of --key-file".to_owned(),

@@ -2,6 +2,7 @@
 //!
 //! A description turns a method's name into the id that is signed. So an endpoint that made up descriptions could have the user sign any
 //! call. Here the shard's committee vouches for the program's hash, the hash for the module, and the module carries the description.
+//! A closed network proves nothing about its registry, so there the hash is the word of the organisation's endpoint.
 
 use super::session::{Known, Session};
 use smt_api::methods;
@@ -28,8 +29,8 @@ impl Session {
             if built_in_description(object.address.shard(self.info.level), &object.address).is_some() {
                 return Ok((object, None));
             }
-            let why = match self.signed_instance(self.pinned()?, &object.address) {
-                Ok(Some(Instance { program, owner, .. })) if object.info.program == Some(program.into()) => {
+            let why = match self.program_and_owner(self.pinned()?, &object) {
+                Ok(Some((program, owner))) if object.info.program == Some(program.into()) => {
                     match self.module(program, &object.address) {
                         Ok(module) => {
                             object.description = description_of(&module)?;
@@ -53,10 +54,16 @@ impl Session {
         }
     }
 
-    /// The registry's record of an object in a state that its committee has signed.
-    fn signed_instance(&self, network: &Network, object: &Address) -> Result<Option<Instance>, Failure> {
-        let (value, _) = self.remote.object_value(network, &self.registry_for(object), &object_key(object))?;
-        Ok(value.and_then(|value| Instance::from_bytes(&value, MAX_VALUE_BYTES).ok()))
+    /// From the registry's record of an object, in a state that its committee has signed.
+    fn program_and_owner(&self, network: &Network, object: &Known) -> Result<Option<(Digest, Address)>, Failure> {
+        let Known { address, info, .. } = object;
+        if network.genesis().is_closed() {
+            let owner = info.owner.as_ref().map(|owner| self.parse(&owner.0)).transpose()?;
+            return Ok(info.program.map(|program| Digest(program.0)).zip(owner));
+        }
+        let (value, _) = self.remote.object_value(network, &self.registry_for(address), &object_key(address))?;
+        let instance = value.and_then(|value| Instance::from_bytes(&value, MAX_VALUE_BYTES).ok());
+        Ok(instance.map(|instance| (instance.program, instance.owner)))
     }
 
     /// The module with this hash, from the shard of `object`.

@@ -1,5 +1,6 @@
 //! A node, and the objects that it shows.
 
+use super::cli::Signer;
 use super::values;
 use crate::wallet::choice::Choice;
 use crate::wallet::commands::contact;
@@ -12,6 +13,7 @@ use smt_base::output::{Exit, Failure, one_line};
 use smt_base::text::unless_secret;
 use smt_ledger::objects::{Description, Method, built_in, built_in_description, registry_of};
 use smt_types::address::Hrp;
+use smt_types::crypto::SecretKey;
 use smt_types::{Address, NetworkId, NetworkKind, ShardAddress};
 use smt_wallet::endpoint::CallError;
 use smt_wallet::network::Network;
@@ -26,6 +28,8 @@ pub(super) struct Session {
     pub(super) hrp: Hrp,
     choice: Choice,
     pinned: OnceLock<Network>,
+    /// The key that has logged in.
+    pub(super) user: OnceLock<SecretKey>,
 }
 
 /// An object and what it offers.
@@ -58,7 +62,8 @@ impl Session {
         let hrp = Hrp::parse(&info.address_prefix);
         let hrp =
             hrp.ok_or_else(|| Failure::text(Exit::Failed, "protocol", "the node has an unknown address prefix"))?;
-        let session = Session { remote, info, hrp, choice: choice.clone(), pinned: OnceLock::new() };
+        let session =
+            Session { remote, info, hrp, choice: choice.clone(), pinned: OnceLock::new(), user: OnceLock::new() };
         let is_development = NetworkKind::of_number(NetworkId(session.info.network)) == NetworkKind::Development;
         if session.remote.name().is_some() || !is_development {
             session.pinned()?;
@@ -87,6 +92,27 @@ impl Session {
             return Err(Failure::text(Exit::Failed, "protocol", text));
         }
         Ok(self.pinned.get_or_init(|| network))
+    }
+
+    /// Makes all further requests with a login of this key.
+    pub(super) fn log_in(&self, key: &SecretKey) -> Result<(), Failure> {
+        Ok(self.remote.log_in(self.user.get_or_init(|| key.clone()), self.pinned()?)?)
+    }
+
+    /// Runs something that only reads, and again with a login if the node requires one. So most reads need no passphrase.
+    pub(super) fn reading<T>(
+        &self,
+        signer: &Signer,
+        read: impl Fn(&Session) -> Result<T, Failure>,
+    ) -> Result<T, Failure> {
+        match read(self) {
+            Err(failure) if failure.kind == ErrorKind::LoginRequired.word() => {
+                let hrp = self.pinned()?.hrp();
+                self.log_in(&signer.key(&self.choice.dir()?, hrp)?)?;
+                read(self)
+            }
+            done => done,
+        }
     }
 
     pub(super) fn show(&self, address: &Address) -> String {

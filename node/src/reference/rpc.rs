@@ -121,6 +121,8 @@ fn limits(config: &RpcConfig) -> Placeholders {
         ("batch_calls_max", config.batch_calls_max.to_string()),
         ("subscriptions_max", config.subscriptions_max.to_string()),
         ("subscription_queue_max", config.subscription_queue_max.to_string()),
+        ("wills_max", smt_api::schema::WILLS_MAX.to_string()),
+        ("will_bytes_max", smt_api::schema::WILL_BYTES_MAX.to_string()),
         ("socket_calls_max", config.socket_calls_max.to_string()),
         ("rate_per_s", config.rate_per_s.to_string()),
         ("rate_burst_ms", config.rate_burst_ms.to_string()),
@@ -142,7 +144,9 @@ fn tables() -> Placeholders {
     let types = &document["components"]["schemas"];
     let error = json!({ "jsonrpc": "2.0", "id": 1, "error": RpcError::example() });
     let name = |method: &MethodRow| format!("[`{0}`](rpc-methods.md#{1})", method.name, anchor(method.name));
-    let method = |method: &MethodRow| row(&[&name(method), method.permission.word(), &cost(method), method.summary]);
+    let method = |method: &MethodRow| {
+        row(&[&name(method), method.permission.word(), method.audience.word(), &cost(method), method.summary])
+    };
     let needing =
         |needs| METHODS.iter().filter(|method| method.needs == needs).map(name).collect::<Vec<_>>().join(", ");
     let kind = |kind: &ErrorKind| {
@@ -256,6 +260,7 @@ fn call_example(method: &MethodRow) -> Value {
             let operation = hex::encode(example::signed_operation().to_bytes());
             json!({ "operation": operation, "timeout_ms": TIMEOUT_MS_DEFAULT })
         }
+        "smt_setWill" => json!({ "name": "lobby", "operation": hex::encode(example::signed_operation().to_bytes()) }),
         "smt_readObject" => {
             let object = example::signed_operation().operation.object.to_bech32(Hrp::Dev);
             json!({ "object": object, "method": 4, "arguments": "8166636f6c6f7572", "read": "confirmed", "after": "1024" })

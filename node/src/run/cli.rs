@@ -1,8 +1,8 @@
 //! The command line of `smt-node run`.
 
-use super::faucet;
 use super::replica_files::{ReplicaFiles, read_genesis};
 use super::settings::{RunSettings, bootnode};
+use super::{admission, faucet};
 use crate::prove::child;
 use smt_base::clock::Clock;
 use smt_base::config::{ConfigError, Layered};
@@ -81,6 +81,10 @@ pub struct RunCommand {
     /// /dns4/NAME/tcp/PORT/p2p/PEER. May be repeated.
     #[arg(long = "bootnode", value_name = "MULTIADDR")]
     bootnodes: Vec<String>,
+    /// On a closed network: serve the node with this peer id although it has no seat, such as a follower. It can then
+    /// read everything. May be repeated.
+    #[arg(long, value_name = "PEER")]
+    admit: Vec<String>,
     /// Address that peers reach this replica at, if it differs from --listen. May be repeated.
     #[arg(long, value_name = "MULTIADDR")]
     announce: Vec<String>,
@@ -157,6 +161,7 @@ impl RunCommand {
             ("--next-keys", "next_keys", path(&self.next_keys)),
             ("--follow", "follow", self.follow.clone().map(Value::from)),
             ("--bootnode", "bootnodes", texts(&self.bootnodes)),
+            ("--admit", "admit", texts(&self.admit)),
             ("--announce", "announce", texts(&self.announce)),
             ("--state", "state", path(&self.state)),
             ("--rpc", "rpc_addr", self.rpc.map(|addr| Value::from(addr.to_string()))),
@@ -369,6 +374,7 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
     let files = tokio::task::spawn_blocking(read).await??;
     let next_secrets = settings.next_keys.as_deref().map(|file| files.next_keys(file, &state)).transpose()?;
     let ReplicaFiles { genesis, genesis_hash, network, book, node, place, secrets, is_successor, faucet } = files;
+    admission::check(settings, &genesis, &state)?;
     if let Some(key) = &faucet_key {
         faucet::check(key.public().address(), &genesis, node.shard)?;
     }
@@ -409,6 +415,7 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
         next_secrets,
         roster,
         bootnodes: bootnodes.iter().map(|entry| entry.peer).collect(),
+        admitted: settings.admit.iter().filter_map(|text| text.parse().ok()).collect(),
         dir: state.clone(),
         network: network.clone(),
         genesis: view.genesis.clone(),
@@ -481,6 +488,9 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
     let is_far = fixed.iter().any(|entry| names.of(&entry.addr).iter().any(|at| !at.ip().is_loopback()));
     for doubt in doubts(is_found_on_loopback, is_far, fixed.is_empty() && !is_kept) {
         tracing::warn!("{doubt}");
+    }
+    if node.is_follower() && view.genesis.is_closed() {
+        output::say(&admission::reminder(peer));
     }
     let twin = member.replica().clone();
     let discovery = Discovery {

@@ -5,7 +5,7 @@ use smt_api::RpcConfig;
 use smt_base::config::{Broken, Settings};
 use smt_base::host::{is_place, socket_addr};
 use smt_consensus::prune::RETAINED_MIN;
-use smt_gossip::PeerAddr;
+use smt_gossip::{PeerAddr, PeerId};
 use smt_replica::disk_space::DISK_RESERVE_MIB;
 use smt_replica::peers::record::{ADDRESSES_MAX, is_plain};
 use smt_replica::peers::{PROTOCOL_VERSION, PROTOCOL_VERSION_MIN};
@@ -24,6 +24,8 @@ pub struct RunSettings {
     pub address_book: Option<PathBuf>,
     /// Replicas to start from, as multiaddrs that end in `/p2p/…`.
     pub bootnodes: Vec<String>,
+    /// On a closed network: peer ids of the nodes without a seat that this replica serves.
+    pub admit: Vec<String>,
     /// Addresses where peers reach this replica; by default the listen address.
     pub announce: Vec<String>,
     /// The replica's key file.
@@ -73,6 +75,7 @@ impl Default for RunSettings {
             genesis: None,
             address_book: None,
             bootnodes: Vec::new(),
+            admit: Vec::new(),
             announce: Vec::new(),
             keys: None,
             next_keys: None,
@@ -132,6 +135,9 @@ impl Settings for RunSettings {
         if self.announce.len() > ADDRESSES_MAX {
             let text = self.announce.join(",");
             return broken("announce", &text, &format!("at most {ADDRESSES_MAX} addresses"));
+        }
+        if let Some(text) = self.admit.iter().find(|text| text.parse::<PeerId>().is_err()) {
+            return broken("admit", text, "must be a peer id, as `smt-node init` prints it");
         }
         match self.bootnodes.iter().find(|text| bootnode(text).is_none()) {
             Some(text) => {

@@ -130,6 +130,10 @@ impl Backend for Examples {
         self.sinks.lock().unwrap().push(sink);
         Ok(())
     }
+    fn realm(&self) -> smt_api::backend::Realm {
+        let (network, genesis_hash) = (smt_types::NetworkId(1), smt_types::Digest::ZERO);
+        smt_api::backend::Realm { network, genesis_hash, is_closed: false, node: [0; 32], time_us: 0 }
+    }
     fn health(&self) -> Health {
         let reasons = self.not_ready.lock().unwrap().clone();
         let readiness = if reasons.is_empty() { Readiness::Ready } else { Readiness::NoQuorum };

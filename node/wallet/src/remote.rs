@@ -87,6 +87,14 @@ impl Remote {
         self.client().map(Client::url)
     }
 
+    /// Makes all further calls with a login of `key`.
+    ///
+    /// # Errors
+    /// [`CallError`].
+    pub fn log_in(&self, key: &smt_types::crypto::SecretKey, network: &Network) -> Result<(), CallError> {
+        Ok(self.client()?.log_in(key, network.hash())?)
+    }
+
     /// The stage of a payment.
     ///
     /// # Errors

@@ -53,6 +53,9 @@ class Network:
         #: What each payment costs beside its amount, and the lowest price of a unit of storage. Both are 0 without prices.
         self.fee, self.unit_price = prices[:2]
         _fee_accounts = reader.take(32 * reader.number(4))
+        #: Whether only an object's owner sees its state, log and events.
+        self.is_closed = reader.at < len(file)
+        need(not self.is_closed or reader.number(1) == 1, "it has more bytes than it should")
         reader.end()
 
     def __repr__(self) -> str:

@@ -43,6 +43,8 @@ export class Network {
   readonly fee: bigint;
   /** Whether nothing that is signed for it can be valid in a test network or a network of value. */
   readonly isDevelopment: boolean;
+  /** Whether only an object's owner sees its state, log and events. */
+  readonly isClosed: boolean;
   readonly #members: Uint8Array[][];
   readonly #successions = new Map<number, Succession>();
 
@@ -74,6 +76,8 @@ export class Network {
     if (reader.number(1) === 1) this.prices = { fee: reader.u64(), unitPrice: reader.u64(), unitsMax: reader.number(4) };
     this.fee = this.prices?.fee ?? 0n;
     skipAddresses();
+    this.isClosed = !reader.isAtEnd;
+    need(!this.isClosed || reader.number(1) === 1, "it has more than it should");
     reader.end();
 
     const supply = balances.reduce((sum, balance) => sum + balance, 0n);

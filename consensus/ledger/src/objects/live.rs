@@ -193,6 +193,13 @@ impl LiveObjects {
         records::instance(&self.registry, &self.states, object)
     }
 
+    /// The owner of each such object.
+    pub fn owners(&self) -> impl Iterator<Item = Address> {
+        let prefix = full_key(&self.registry, &records::key("object", &[]));
+        let rows = self.states.starting_at(&prefix).take_while(move |(key, _)| key.starts_with(&prefix));
+        rows.filter_map(|(_, value)| Some(super::state::decode::<Instance>(value)?.owner))
+    }
+
     /// What an object offers, as JSON. `None` if there is no such object.
     #[must_use]
     pub fn description(&self, object: &Address) -> Option<String> {
@@ -301,10 +308,17 @@ impl LiveObjects {
                 call.base.extend(SAVED);
             }
         }
+        // An operation's log is for the owner of its object. Built-in objects have no owner, and pass on the log of `init`.
+        let owners = [call.context.owner, found.owner];
+        let is_foreign = call.context.owner != found.owner && !owners.contains(&Address::default());
         call.context = self.context(found.hash, found.owner, call.context);
         call.fuel = call.fuel.min(found.program.fuel_max());
         call.objects = Some(Box::new(self.clone()));
-        charges::admit(&self.storage(), &self.states, call.run(&*found.program, method, arguments))
+        let mut called = call.run(&*found.program, method, arguments);
+        if is_foreign {
+            called.notes.log.clear();
+        }
+        charges::admit(&self.storage(), &self.states, called)
     }
 
     /// Calls a method that only reads. `None` if there is no such object. `time_us`: the time that it sees. `caller`: who has logged in.

@@ -307,7 +307,7 @@ impl Progress {
 }
 
 async fn ask(swarm: &SwarmHandle, peer: PeerId, after: Option<NodeId>) -> Result<Vec<String>, String> {
-    let body = forwarded::encode(ADDRESSES, &Ask::after(after), false).map_err(|error| error.to_string())?;
+    let body = forwarded::encode(ADDRESSES, &Ask::after(after), None, false).map_err(|error| error.to_string())?;
     let answer = swarm.request(peer, body, PATIENCE).await.map_err(|error| error.to_string())?;
     let records: Vec<String> = forwarded::decode(&answer).map_err(|error| error.to_string())?;
     if records.len() > PAGE_MAX { Err(format!("a page of {} records", records.len())) } else { Ok(records) }

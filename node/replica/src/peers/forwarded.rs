@@ -6,6 +6,7 @@ use serde_json::value::{RawValue, to_raw_value};
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::wire::{Hex32, HexBytes};
 use smt_gossip::Bytes;
+use smt_types::Address;
 
 /// A page of address records.
 pub const ADDRESSES: &str = "addresses";
@@ -66,6 +67,8 @@ pub struct Evaluation {
     pub outcome: Result<HexBytes, RpcError>,
     /// The first and last key of each range that it has read.
     pub reads: Vec<(HexBytes, HexBytes)>,
+    /// Whether it has asked who calls.
+    pub has_read_caller: bool,
 }
 
 /// A forwarded call.
@@ -79,6 +82,16 @@ pub struct Call {
     /// Whether a replica that is behind should refuse, whatever the method is, because the asker has others to turn to.
     #[serde(default)]
     pub only_if_fresh: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    viewer: Option<Hex32>,
+}
+
+impl Call {
+    /// Who has logged in at the asking node. That is its word, but any node that may ask could also fetch the whole state.
+    #[must_use]
+    pub fn viewer(&self) -> Option<Address> {
+        self.viewer.map(|address| Address(address.0))
+    }
 }
 
 /// Its answer.
@@ -92,9 +105,16 @@ pub enum Answer {
 }
 
 /// Encodes a call.
-pub fn encode<P: Serialize>(method: &str, params: &P, only_if_fresh: bool) -> Result<Bytes, RpcError> {
+pub fn encode<P: Serialize>(
+    method: &str,
+    params: &P,
+    viewer: Option<Address>,
+    only_if_fresh: bool,
+) -> Result<Bytes, RpcError> {
     let strange = |error: serde_json::Error| RpcError::new(ErrorKind::Internal, format!("encoding a call: {error}"));
-    let call = Call { method: method.to_owned(), params: to_raw_value(params).map_err(strange)?, only_if_fresh };
+    let viewer = viewer.map(|address| Hex32(address.0));
+    let call =
+        Call { method: method.to_owned(), params: to_raw_value(params).map_err(strange)?, only_if_fresh, viewer };
     Ok(Bytes::from(serde_json::to_vec(&call).map_err(strange)?))
 }
 

@@ -9,7 +9,8 @@
 //!
 //! The connection proves both peer ids, and the nonce is fresh. So a recorded or forwarded proof is useless elsewhere.
 //!
-//! A node whose key has been replaced is admitted like a follower, so that it can request the hand-over.
+//! A node whose key has been replaced is admitted like a follower, so that it can request the hand-over. On a closed network, both must be
+//! among the [`Guests`].
 
 use super::PeerBook;
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -37,12 +38,31 @@ enum Proof {
     Successor(NodeId, Epoch, Signature),
 }
 
+/// The peers that a node serves although they have no seat.
+#[derive(Clone, Debug)]
+pub enum Guests {
+    /// All, as on an open network.
+    Anyone,
+    /// Those that the operator has admitted.
+    Only(Vec<PeerId>),
+}
+
+impl Guests {
+    pub(crate) fn has(&self, peer: &PeerId) -> bool {
+        match self {
+            Guests::Anyone => true,
+            Guests::Only(admitted) => admitted.contains(peer),
+        }
+    }
+}
+
 /// Performs a node's part of handshakes.
 pub struct Authenticator {
     node: NodeId,
     genesis_hash: Digest,
     roster: Roster,
     trusted: Vec<PeerId>,
+    guests: Guests,
     peer_book: Arc<PeerBook>,
     // Signers need not be `Sync`.
     signer: Mutex<Box<dyn Signer>>,
@@ -70,6 +90,7 @@ impl Authenticator {
             genesis_hash,
             roster: Roster::new(&network),
             trusted: Vec::new(),
+            guests: Guests::Anyone,
             peer_book,
             signer: Mutex::new(signer),
         }
@@ -86,6 +107,17 @@ impl Authenticator {
     #[must_use]
     pub fn trusting(self, trusted: Vec<PeerId>) -> Authenticator {
         Authenticator { trusted, ..self }
+    }
+
+    /// Refuses all peers without a seat but these.
+    #[must_use]
+    pub fn serving(self, guests: Guests) -> Authenticator {
+        Authenticator { guests, ..self }
+    }
+
+    fn admit_guest(&self, peer: &PeerId) -> Result<PeerRole, String> {
+        let refusal = || format!("it has no seat in this closed network; if it is your node, add --admit {peer}");
+        self.guests.has(peer).then_some(PeerRole::Other).ok_or_else(refusal)
     }
 
     fn digest(&self, node: NodeId, challenge: &Challenge) -> Digest {
@@ -126,7 +158,7 @@ impl Authenticator {
             return Err(format!("the proof is not signed by the consensus key of replica {node}"));
         }
         if !known.newest().seats(node.replica, &keys.ed25519) {
-            return Ok(PeerRole::Other);
+            return self.admit_guest(&challenge.speaker);
         }
         if challenge.speaker == challenge.listener {
             return Err("it is this node itself".to_owned());
@@ -170,7 +202,7 @@ impl Admission for Authenticator {
                 Some(node) => {
                     Err(format!("it has the peer id of replica {node}, but does not prove to have its consensus key"))
                 }
-                None => Ok(PeerRole::Other),
+                None => self.admit_guest(&challenge.speaker),
             },
             Err(error) => Err(error.to_string()),
         }

@@ -1,10 +1,12 @@
 //! Processes a request from its bytes to the bytes of the reply.
 
 use super::caller::Client;
+use super::login;
 use super::rate::RateLimit;
 use super::request::{self, Call, Request};
 use super::subscriptions::{Pool, SHORT, Start, Subscriptions};
-use crate::getters;
+use super::wills::Wills;
+use crate::{getters, viewer};
 use futures::FutureExt;
 use futures::future::{BoxFuture, join_all};
 use serde::Serialize;
@@ -12,16 +14,22 @@ use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
 use smt_api::EventSink;
-use smt_api::backend::{Backend, Health};
+use smt_api::backend::{Backend, Health, Realm};
 use smt_api::check::{self, Check};
 use smt_api::config::RpcConfig;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::memory::{Charge, Share};
-use smt_api::methods::{self, CallSubscribe, CallUnsubscribe, Discover, MethodDef, MethodRow, Permission, SetLogLevel};
+use smt_api::methods::{
+    self, CallSubscribe, CallUnsubscribe, Discover, GetChallenge, MethodDef, MethodRow, Permission, SetLogLevel,
+    SetWill,
+};
 use smt_api::schema::{self, Subscribe};
 use smt_api::traffic::{Traffic, TrafficSample};
+use smt_api::wire::HexBytes;
 use smt_api::{for_each_method, openrpc};
 use smt_base::logging::{self, FilterError};
+use smt_types::Address;
+use std::net::IpAddr;
 use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
@@ -33,12 +41,18 @@ const ID_BYTES_MAX: usize = 256;
 /// A getter or a replay costs a unit of the rate limit for so many microseconds that it runs: about what a query takes.
 const UNIT_US: u128 = 50;
 
+/// How long the wills of a connection are retried, and the pause between two tries.
+const WILL_PATIENCE: Duration = Duration::from_secs(10);
+const WILL_PAUSE: Duration = Duration::from_millis(250);
+
 /// A back end without its type, so that the server is compiled once and not for each back end.
 trait Handler: Send + Sync {
     /// Decodes the parameters at once. The result does not borrow `params`.
     fn call<'a>(&'a self, row: &'static MethodRow, params: &str) -> Result<Work<'a, String>, RpcError>;
     fn subscribe<'a>(&'a self, request: Subscribe, sink: EventSink) -> BoxFuture<'a, Result<(), RpcError>>;
+    fn submit(&self, operation: HexBytes) -> Work<'_, schema::OperationResult>;
     fn health(&self) -> Health;
+    fn realm(&self) -> Realm;
     fn metrics(&self, traffic: TrafficSample) -> BoxFuture<'_, String>;
 }
 
@@ -51,7 +65,7 @@ macro_rules! handler {
     (
         backend {
             $($name:literal, $def:ident, $call:ident, $forwarding:ident, $needs:ident, $params:ty => $reply:ty,
-              $permission:ident, $cost:literal, $per_item:expr, $errors:expr, $summary:literal;)*
+              $permission:ident, $audience:ident, $cost:literal, $per_item:expr, $errors:expr, $summary:literal;)*
         }
         server { $($ignored:tt)* }
     ) => {
@@ -68,6 +82,14 @@ macro_rules! handler {
 
             fn subscribe<'a>(&'a self, request: Subscribe, sink: EventSink) -> BoxFuture<'a, Result<(), RpcError>> {
                 Box::pin(self.0.subscribe(request, sink))
+            }
+
+            fn submit(&self, operation: HexBytes) -> Work<'_, schema::OperationResult> {
+                Box::pin(self.0.submit_operation(schema::SubmitOperation { operation, timeout_ms: None }))
+            }
+
+            fn realm(&self) -> Realm {
+                self.0.realm()
             }
 
             fn health(&self) -> Health {
@@ -91,6 +113,10 @@ pub(crate) struct Caller<'a> {
     pub(crate) memory: &'a Share,
     /// The connection's subscriptions, if it is a WebSocket.
     pub(crate) subscriptions: Option<&'a Subscriptions>,
+    /// Its wills, likewise.
+    pub(crate) wills: Option<&'a Wills>,
+    /// The address of this machine that it is connected to.
+    pub(crate) local: IpAddr,
     /// Whether the request has the node's token.
     pub(crate) admin: bool,
 }
@@ -245,7 +271,7 @@ impl Dispatcher {
             Begun { id, bytes: 0, work: Err(error) }
         };
         let nameless = Some("null".to_owned());
-        let Some(Call { jsonrpc, id, method, params }) = call else {
+        let Some(Call { jsonrpc, id, method, params, login }) = call else {
             return refuse(nameless, "a request must be an object with jsonrpc, id, method and params");
         };
         let id = id.map(RawValue::get);
@@ -260,10 +286,16 @@ impl Dispatcher {
             return refuse(id, "method must be a string");
         };
         let params = params.map_or("{}", RawValue::get);
-        Begun { id, bytes: params.len(), work: self.prepare(&method, params, caller) }
+        Begun { id, bytes: params.len(), work: self.prepare(&method, params, login, caller) }
     }
 
-    fn prepare<'a>(&'a self, method: &str, params: &str, caller: Caller<'a>) -> Result<Work<'a, Done>, RpcError> {
+    fn prepare<'a>(
+        &'a self,
+        method: &str,
+        params: &str,
+        login: Option<Value>,
+        caller: Caller<'a>,
+    ) -> Result<Work<'a, Done>, RpcError> {
         let Some(row) = methods::find(method) else {
             return self.pay(caller.client, 1).and(Err(unknown_method(method)));
         };
@@ -274,7 +306,8 @@ impl Dispatcher {
         if row.permission == Permission::Admin && !caller.admin {
             return Err(unauthorized(row.name));
         }
-        let work = AssertUnwindSafe(self.route(row, params, caller)?).catch_unwind();
+        let viewer = login.map(|login| self.verify(&login, caller)).transpose()?;
+        let work = AssertUnwindSafe(viewer::scope(viewer, self.route(row, params, caller)?)).catch_unwind();
         let limit = Duration::from_millis(u64::from(self.config.call_timeout_ms));
         Ok(Box::pin(async move {
             let (outcome, spent) = getters::timed(tokio::time::timeout(limit, work)).await;
@@ -295,6 +328,26 @@ impl Dispatcher {
                 }
             }
         }))
+    }
+
+    fn verify(&self, login: &Value, caller: Caller<'_>) -> Result<Address, RpcError> {
+        let text = login.as_str().ok_or_else(|| RpcError::new(ErrorKind::BadLogin, "login must be a string"))?;
+        login::verify(text, &self.handler.realm(), &self.config.allowed_hosts, caller.local)
+    }
+
+    /// Submits the wills of a connection that has ended. Its client has paid for them already.
+    pub(super) async fn execute(&self, wills: &Wills) {
+        let wills = wills.take();
+        let all = wills.iter().map(|(operation, _)| self.insist(operation)).collect::<Vec<_>>();
+        if tokio::time::timeout(WILL_PATIENCE, join_all(all)).await.is_err() {
+            tracing::debug!("a will has not run in time");
+        }
+    }
+
+    async fn insist(&self, operation: &HexBytes) {
+        while self.handler.submit(operation.clone()).await.is_err_and(|error| error.retryable) {
+            tokio::time::sleep(WILL_PAUSE).await;
+        }
     }
 
     /// Waits for a call's result: a reply, or none for a notification.
@@ -354,6 +407,14 @@ impl Dispatcher {
                 let removed = request.subscription.parse().is_ok_and(|id| subscriptions.remove(id));
                 now(encode(&schema::Unsubscribed { removed })?)
             }
+            GetChallenge::NAME => {
+                decode::<schema::Empty>(params)?;
+                now(encode(&login::challenge(&self.handler.realm()))?)
+            }
+            SetWill::NAME => {
+                let wills = caller.wills.ok_or_else(websocket_only)?;
+                now(encode(&wills.set(decode(params)?, &self.handler.realm(), caller.memory)?)?)
+            }
             SetLogLevel::NAME => {
                 let request = decode::<schema::LogFilter>(params)?;
                 let refused = |error: FilterError| RpcError::new(ErrorKind::InvalidParams, error.to_string());
@@ -404,7 +465,10 @@ fn unauthorized(method: &str) -> RpcError {
 }
 
 fn websocket_only() -> RpcError {
-    RpcError::new(ErrorKind::NotAvailable, "subscriptions need a WebSocket: connect to / with ws:// instead of http://")
+    RpcError::new(
+        ErrorKind::NotAvailable,
+        "wills and subscriptions need a WebSocket: connect to / with ws:// instead of http://",
+    )
 }
 
 pub(crate) fn body_too_large(got: usize, max: usize) -> RpcError {

@@ -15,6 +15,7 @@ pub(crate) struct Call<'a> {
     pub(crate) id: Option<&'a RawValue>,
     pub(crate) method: Option<Value>,
     pub(crate) params: Option<&'a RawValue>,
+    pub(crate) login: Option<Value>,
 }
 
 /// A request's body. Items that are no objects are `None`.
@@ -131,6 +132,7 @@ fn call<'de, A: MapAccess<'de>>(mut map: A) -> Result<Call<'de>, A::Error> {
             "id" => call.id = Some(map.next_value()?),
             "method" => call.method = Some(map.next_value()?),
             "params" => call.params = Some(map.next_value()?),
+            "login" => call.login = map.next_value()?,
             _ => drop(map.next_value::<Value>()?),
         }
     }

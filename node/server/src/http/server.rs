@@ -24,7 +24,7 @@ use smt_api::schema::Readiness;
 use std::collections::VecDeque;
 use std::convert::Infallible;
 use std::io;
-use std::net::{IpAddr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::TcpStream;
@@ -194,6 +194,8 @@ struct Lease {
 #[derive(Clone)]
 struct Peer {
     ip: IpAddr,
+    /// The address of this machine that it has reached.
+    local: IpAddr,
     memory: Share,
     lease: Lease,
 }
@@ -220,7 +222,8 @@ async fn accept(listener: tokio::net::TcpListener, shared: Arc<Shared>, alive: m
         match shared.enter(peer.ip()) {
             Ok(permit) => {
                 let lease = Lease { _permit: Arc::new(permit), _alive: alive.clone() };
-                let peer = Peer { ip: peer.ip(), memory: Share::of(&shared.memory), lease };
+                let local = stream.local_addr().map_or(Ipv4Addr::LOCALHOST.into(), |addr| addr.ip());
+                let peer = Peer { ip: peer.ip(), local, memory: Share::of(&shared.memory), lease };
                 tokio::spawn(connection(stream, peer, shared.clone()));
             }
             Err(error) => {
@@ -344,7 +347,7 @@ async fn route(request: Request<Incoming>, mut peer: Peer, shared: &Arc<Shared>)
     let path = request.uri().path().to_owned();
     let get = reads(&request);
     match path.as_str() {
-        "/" if request.method() == Method::POST => call(request, client, &peer.memory, shared).await,
+        "/" if request.method() == Method::POST => call(request, client, &peer, shared).await,
         "/" | "/ws" if request.method() == Method::GET && request.headers().contains_key(header::UPGRADE) => {
             upgrade(request, client, peer, entry, shared)
         }
@@ -402,8 +405,8 @@ async fn measured(client: Client, shared: &Shared) -> Response<Body> {
     response
 }
 
-async fn call(request: Request<Incoming>, client: Client, memory: &Share, shared: &Shared) -> Response<Body> {
-    let config = &shared.dispatcher.config;
+async fn call(request: Request<Incoming>, client: Client, peer: &Peer, shared: &Shared) -> Response<Body> {
+    let (config, memory) = (&shared.dispatcher.config, &peer.memory);
     let admin = shared.admin.as_ref().is_some_and(|admin| token(request.headers()).is_some_and(|t| admin.is_token(t)));
     // The announced length, or the maximum.
     let length = request.body().size_hint().upper().and_then(|length| usize::try_from(length).ok());
@@ -428,7 +431,7 @@ async fn call(request: Request<Incoming>, client: Client, memory: &Share, shared
         }
     };
     charge.shrink(body.len());
-    let caller = Caller { client, memory, subscriptions: None, admin };
+    let caller = Caller { client, memory, subscriptions: None, wills: None, local: peer.local, admin };
     match shared.dispatcher.process(body, charge, caller).await.reply {
         // Held until the last byte is sent.
         Some(reply) => json_response(StatusCode::OK, Bytes::from_owner(reply)),
@@ -479,10 +482,10 @@ fn upgrade(
     };
     let dispatcher = shared.dispatcher.clone();
     let (stop, abort) = (shared.stop.clone(), shared.abort.clone());
-    let (Peer { memory, lease, .. }, upgraded) = (peer, hyper::upgrade::on(request));
+    let (Peer { local, memory, lease, .. }, upgraded) = (peer, hyper::upgrade::on(request));
     let serve = Box::pin(async move {
         if let Ok(stream) = upgraded.await {
-            socket::run(TokioIo::new(stream), &dispatcher, client, memory, stop).await;
+            socket::run(TokioIo::new(stream), &dispatcher, client, local, memory, stop).await;
         }
         drop((lease, entry));
     });

@@ -8,6 +8,7 @@ use super::caller::Client;
 use super::dispatch::{Answer, Caller, Dispatcher};
 use super::frames::{self, CloseCode, Control, Data, Decoder, OpCode, Received};
 use super::subscriptions::{Outgoing, Subscriptions};
+use super::wills::Wills;
 use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt as _, StreamExt as _};
@@ -15,6 +16,7 @@ use smt_api::memory::{Charge, Share};
 use std::collections::VecDeque;
 use std::future::poll_fn;
 use std::mem::MaybeUninit;
+use std::net::IpAddr;
 use std::pin::Pin;
 use std::sync::atomic::Ordering;
 use std::task::{Context, Poll, ready};
@@ -35,15 +37,17 @@ const ROUNDS_MAX: usize = 64;
 const CALLS_SHARED: usize = 32_768;
 const CALLS_GUARANTEED: usize = 2;
 
-/// Serves a connection until it closes, is silent for too long, or `stop` is cancelled.
+/// Serves a connection until it closes, is silent for too long, or `stop` is cancelled. Then submits its wills, and meanwhile still counts as a
+/// connection, which bounds them.
 pub(crate) async fn run(
     stream: impl AsyncRead + AsyncWrite + Unpin,
     dispatcher: &Dispatcher,
     client: Client,
+    local: IpAddr,
     memory: Share,
     stop: CancellationToken,
 ) {
-    let subscriptions = Subscriptions::default();
+    let (subscriptions, wills) = (Subscriptions::default(), Wills::default());
     let mut pings = tokio::time::interval(Duration::from_millis(u64::from(dispatcher.config.ping_ms.max(1))));
     pings.set_missed_tick_behavior(MissedTickBehavior::Delay);
     // The first tick would be immediate.
@@ -51,7 +55,14 @@ pub(crate) async fn run(
     let mut connection = Connection {
         stream,
         dispatcher,
-        caller: Caller { client, memory: &memory, subscriptions: Some(&subscriptions), admin: false },
+        caller: Caller {
+            client,
+            memory: &memory,
+            subscriptions: Some(&subscriptions),
+            wills: Some(&wills),
+            local,
+            admin: false,
+        },
         subscriptions: &subscriptions,
         decoder: Decoder::new(memory.clone(), dispatcher.config.request_bytes_max),
         calls: FuturesUnordered::new(),
@@ -62,8 +73,9 @@ pub(crate) async fn run(
         last_message: Instant::now(),
     };
     let code = stop.run_until_cancelled(poll_fn(|context| connection.poll(context))).await;
+    let closing = tokio::time::timeout(CLOSE_TIMEOUT, connection.close(code.unwrap_or(CloseCode::Away)));
     // The client may be gone.
-    tokio::time::timeout(CLOSE_TIMEOUT, connection.close(code.unwrap_or(CloseCode::Away))).await.ok();
+    futures::future::join(dispatcher.execute(&wills), closing).await.1.ok();
 }
 
 struct Connection<'a, S> {

@@ -12,7 +12,7 @@ macro_rules! readers {
     (
         backend {
             $($name:literal, $def:ident, $call:ident, $forwarding:ident, $needs:ident, $params:ty => $reply:ty,
-              $permission:ident, $cost:literal, $per_item:expr, $errors:expr, $summary:literal;)*
+              $permission:ident, $audience:ident, $cost:literal, $per_item:expr, $errors:expr, $summary:literal;)*
         }
         server { $($ignored:tt)* }
     ) => {
@@ -22,6 +22,7 @@ macro_rules! readers {
                 $($name => decode::<$params>(params).map(drop),)*
                 "smt_subscribe" => decode::<schema::Subscribe>(params).map(drop),
                 "smt_unsubscribe" => decode::<schema::Unsubscribe>(params).map(drop),
+                "smt_setWill" => decode::<schema::Will>(params).map(drop),
                 other => Err(unknown_method(other)),
             }
         }

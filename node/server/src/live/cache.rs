@@ -36,6 +36,13 @@ struct Entry {
 impl Cache {
     /// The answer at the end of `journal`, if looking at `keys_max` changed keys is enough to know it.
     pub(crate) fn get(&self, query: &Query, journal: &Journal, keys_max: usize) -> Option<Arc<Queried>> {
+        self.find(query, journal, keys_max).or_else(|| {
+            query.caller?;
+            self.find(&query.anonymous(), journal, keys_max).filter(|queried| !queried.has_read_caller)
+        })
+    }
+
+    fn find(&self, query: &Query, journal: &Journal, keys_max: usize) -> Option<Arc<Queried>> {
         let entry = {
             let generations = lock(&self.0);
             generations.young.get(query).or_else(|| generations.old.get(query))?.clone()
@@ -56,6 +63,8 @@ impl Cache {
 
     /// Remembers the answer of a run at a position of the log.
     pub(crate) fn insert(&self, query: Arc<Query>, position: u64, queried: Arc<Queried>) {
+        let is_shared = query.caller.is_some() && !queried.has_read_caller;
+        let query = if is_shared { Arc::new(query.anonymous()) } else { query };
         let Generations { young, young_bytes, old, runs } = &mut *lock(&self.0);
         *runs = runs.wrapping_add(1);
         if queried.reads.is_volatile() {
@@ -76,7 +85,8 @@ mod tests {
     use smt_ledger::objects::ReadSet;
 
     fn insert(cache: &Cache, method: u32) -> Arc<Query> {
-        let query = Arc::new(Query { object: smt_types::Address::default(), method, arguments: Vec::new() });
+        let query =
+            Arc::new(Query { object: smt_types::Address::default(), method, arguments: Vec::new(), caller: None });
         let queried = Queried {
             outcome: Ok(vec![0; 1 << 20]),
             fuel: 0,

@@ -1,6 +1,7 @@
 //! The watchers of each getter and its arguments.
 //!
-//! They share one [`Watch`], whose memory is charged to the oldest of them that can afford it.
+//! They share one [`Watch`], whose memory is charged to the oldest of them that can afford it. Watchers with a login begin in the anonymous
+//! watch too, and are dismissed from it when the getter asks for its caller.
 
 use super::{Query, lock};
 use smt_api::memory::Charge;
@@ -8,7 +9,7 @@ use smt_api::subscription::{EventSink, Version};
 use std::collections::{BTreeMap, HashMap};
 use std::ops::Range;
 use std::sync::{Arc, Mutex};
-use tokio::sync::Notify;
+use tokio::sync::{Notify, oneshot};
 use tokio_util::sync::CancellationToken;
 
 #[derive(Default)]
@@ -28,6 +29,8 @@ pub(crate) struct Watch {
 struct Watchers {
     /// Numbered in the order in which they have joined.
     sinks: BTreeMap<u64, EventSink>,
+    /// Tells those with a login to move to a watch of their own.
+    logged_in: BTreeMap<u64, oneshot::Sender<()>>,
     issued: u64,
     payer: Option<(u64, Charge)>,
 }
@@ -40,7 +43,8 @@ pub(crate) struct Watcher<'a> {
 }
 
 impl Watches {
-    pub(crate) fn join(&self, query: Query, sink: EventSink) -> Watcher<'_> {
+    /// `dismissal`: for a watcher with a login who joins an anonymous watch.
+    pub(crate) fn join(&self, query: Query, sink: EventSink, dismissal: Option<oneshot::Sender<()>>) -> Watcher<'_> {
         let mut table = lock(&self.0);
         let watch = table.get(&query).filter(|watch| !watch.ended.is_cancelled()).cloned().unwrap_or_else(|| {
             let (joined, ended, watchers) = Default::default();
@@ -52,6 +56,7 @@ impl Watches {
         let number = watchers.issued;
         watchers.issued = number.saturating_add(1);
         watchers.sinks.insert(number, sink);
+        watchers.logged_in.extend(dismissal.map(|dismissal| (number, dismissal)));
         if number > 0 {
             watch.joined.notify_one();
         }
@@ -81,6 +86,16 @@ impl Watch {
         lock(&self.watchers).charge(bytes);
     }
 
+    /// Sends nothing more to the watchers that have a login, and tells them so.
+    pub(crate) fn dismiss_logged_in(&self) {
+        let mut watchers = lock(&self.watchers);
+        for (number, dismissal) in std::mem::take(&mut watchers.logged_in) {
+            watchers.sinks.remove(&number);
+            // The watcher may be leaving anyway.
+            dismissal.send(()).ok();
+        }
+    }
+
     /// Sends an answer to the watchers with these numbers.
     pub(crate) fn send(&self, to: Range<u64>, ordinal: u64, version: &Arc<Version>) {
         lock(&self.watchers).sinks.range(to).for_each(|(_, sink)| sink.send_answer(ordinal, version.clone()));
@@ -98,6 +113,7 @@ impl Drop for Watcher<'_> {
     fn drop(&mut self) {
         let (mut table, mut watchers) = (lock(&self.watches.0), lock(&self.watch.watchers));
         watchers.sinks.remove(&self.number);
+        watchers.logged_in.remove(&self.number);
         if let Some(bytes) =
             watchers.payer.take_if(|(payer, _)| *payer == self.number).map(|(_, charge)| charge.bytes())
         {
@@ -123,7 +139,8 @@ mod tests {
         let (watches, memory) = (Watches::default(), Memory::new(1 << 20, 4));
         let [first, second] = [(); 2].map(|()| {
             let (sink, source) = EventSink::new(1, Share::of(&memory));
-            (watches.join(Query { object: smt_types::Address::default(), method: 1, arguments: vec![] }, sink), source)
+            let query = Query { object: smt_types::Address::default(), method: 1, arguments: vec![], caller: None };
+            (watches.join(query, sink, None), source)
         });
         assert!(first.0.is_first() && !second.0.is_first());
         let watch = first.0.watch.clone();

@@ -1,11 +1,12 @@
 //! Topic `answer`: one task runs a getter for all its watchers, and again when something changes that it has read.
 
 use super::local::Local;
-use super::objects::failed;
+use super::objects::answer_of;
 use super::route::QUESTION;
 use crate::getters::{self, Turn};
 use crate::live::Query;
-use crate::live::watches::Watch;
+use crate::live::watches::{Watch, Watcher};
+use crate::viewer;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema::ReadObject;
 use smt_api::subscription::{EventSink, Version};
@@ -15,7 +16,9 @@ use smt_replica::peers::forwarded::{EVALUATE, Evaluation};
 use smt_types::log::position_of;
 use smt_types::patch;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
+use tokio::sync::oneshot;
 use tokio::time::sleep;
 
 /// Runs of a watched getter begin at least a microsecond apart for so much fuel: some ten times as long as they take. Counting by the
@@ -34,11 +37,15 @@ const COMPARED_AT_ONCE_BYTES: usize = 16 << 10;
 /// The memory of a watch beside its arguments, answer and keys, about.
 const WATCH_BYTES: usize = 2 << 10;
 
+/// The number of the next watch's first answer. Watches count far apart, so a watcher that moves never gets a patch for another's answer.
+static FIRST_VERSION: AtomicU64 = AtomicU64::new(0);
+
 /// One run of a getter, on any node.
 struct Run {
     ordinal: u64,
     outcome: Result<Vec<u8>, RpcError>,
     reads: ReadSet,
+    has_read_caller: bool,
     pause: Duration,
 }
 
@@ -46,20 +53,41 @@ impl Local {
     /// Sends the answer of a getter, and again whenever it has changed.
     pub(super) async fn follow_answer(self: Arc<Self>, query: Query, sink: EventSink) -> Result<(), RpcError> {
         let Some(_arguments) = sink.hold(query.arguments.len()) else { return Ok(()) };
-        let watcher = self.watches.join(query, sink);
+        let (dismissal, mut dismissed) = oneshot::channel();
+        let shared = self.join_watch(query.anonymous(), sink.clone(), query.caller.map(|_| dismissal));
+        let is_dismissed = tokio::select! {
+            Ok(()) = &mut dismissed => true,
+            // It also ends when all its watchers were dismissed.
+            () = shared.watch.ended.cancelled() => dismissed.try_recv().is_ok(),
+        };
+        drop(shared);
+        if is_dismissed {
+            self.join_watch(query, sink, None).watch.ended.cancelled().await;
+        }
+        // The client learns the cause when it subscribes again.
+        Err(RpcError::new(ErrorKind::Behind, "the getter can no longer be followed"))
+    }
+
+    /// Joins a watch, and starts its task if it is new.
+    fn join_watch(
+        self: &Arc<Self>,
+        query: Query,
+        sink: EventSink,
+        dismissal: Option<oneshot::Sender<()>>,
+    ) -> Watcher<'_> {
+        let watcher = self.watches.join(query, sink, dismissal);
         if watcher.is_first() {
             let (local, watch) = (self.clone(), watcher.watch.clone());
             let guard = watch.ended.clone().drop_guard();
             self.handle.spawn(Box::pin(async move {
-                if let Some(Err(error)) = watch.ended.run_until_cancelled(Box::pin(local.serve_watch(&watch))).await {
+                let serve = viewer::scope(watch.query.caller, Box::pin(local.serve_watch(&watch)));
+                if let Some(Err(error)) = watch.ended.run_until_cancelled(serve).await {
                     tracing::debug!(%error, "a watch has ended");
                 }
                 drop(guard);
             }));
         }
-        watcher.watch.ended.cancelled().await;
-        // The client learns the cause when it subscribes again.
-        Err(RpcError::new(ErrorKind::Behind, "the getter can no longer be followed"))
+        watcher
     }
 
     async fn serve_watch(self: &Arc<Self>, watch: &Watch) -> Result<(), RpcError> {
@@ -68,13 +96,16 @@ impl Local {
             // Later watchers wait for the next run, because they may know a newer state than this one reads.
             let (joined, began) = (watch.issued(), Instant::now());
             let run = self.counted(self.run_getter(&watch.query, after));
-            let Run { ordinal, outcome, reads, pause } = match run.await {
+            let Run { ordinal, outcome, reads, has_read_caller, pause } = match run.await {
                 Err(error) if matches!(error.kind, ErrorKind::Overloaded | ErrorKind::Timeout) => {
                     sleep(TICK).await;
                     continue;
                 }
                 run => run?,
             };
+            if has_read_caller {
+                watch.dismiss_logged_in();
+            }
             let waiter = self.await_change(&watch.query.object, position_of(ordinal).0, &reads);
             // The patch is at most as long as the answer.
             let bytes = outcome.as_ref().map_or_else(|error| error.message.len(), Vec::len).saturating_mul(2);
@@ -104,9 +135,15 @@ impl Local {
         let shard = query.object.shard(self.view.genesis.level);
         if self.takes_part(shard) {
             let (ordinal, queried) = self.query(query.clone()).await?;
-            let outcome = queried.outcome.clone().map_err(|failure| failed(&failure, ordinal));
+            let outcome = answer_of(&queried, ordinal);
             let pause = Duration::from_micros(queried.fuel / FUEL_PER_US);
-            return Ok(Run { ordinal, outcome, reads: queried.reads.clone(), pause });
+            return Ok(Run {
+                ordinal,
+                outcome,
+                reads: queried.reads.clone(),
+                has_read_caller: queried.has_read_caller,
+                pause,
+            });
         }
         let read = ReadObject {
             object: smt_api::convert::address_text(&query.object, self.view.hrp()),
@@ -115,18 +152,19 @@ impl Local {
             read: None,
             after: Some(Decimal(after)),
         };
-        let Evaluation { ordinal, outcome, reads } = self.ask_shard(shard, EVALUATE, &read, QUESTION).await?;
+        let Evaluation { ordinal, outcome, reads, has_read_caller } =
+            self.ask_shard(shard, EVALUATE, &read, QUESTION).await?;
         let reads = ReadSet::new(reads.into_iter().map(|(first, last)| (first.0, last.0)).collect());
-        Ok(Run { ordinal, outcome: outcome.map(|answer| answer.0), reads, pause: REMOTE_PAUSE })
+        Ok(Run { ordinal, outcome: outcome.map(|answer| answer.0), reads, has_read_caller, pause: REMOTE_PAUSE })
     }
 
     /// Runs a getter that is watched at another node.
     pub(super) async fn evaluate(&self, read: ReadObject) -> Result<Evaluation, RpcError> {
         self.check_fresh()?;
         let (ordinal, queried) = self.read(read).await?;
-        let outcome = queried.outcome.clone().map(HexBytes).map_err(|failure| failed(&failure, ordinal));
+        let outcome = answer_of(&queried, ordinal).map(HexBytes);
         let reads = queried.reads.ranges().iter().cloned().map(|(first, last)| (HexBytes(first), HexBytes(last)));
-        Ok(Evaluation { ordinal, outcome, reads: reads.collect() })
+        Ok(Evaluation { ordinal, outcome, reads: reads.collect(), has_read_caller: queried.has_read_caller })
     }
 }
 
@@ -138,7 +176,9 @@ fn is_same(old: &Result<Vec<u8>, RpcError>, new: &Result<Vec<u8>, RpcError>) -> 
 }
 
 async fn next_version(query: &Query, last: Option<Arc<Version>>, outcome: Result<Vec<u8>, RpcError>) -> Version {
-    let Some(last) = last else { return Version { number: 0, outcome, patch: None } };
+    let Some(last) = last else {
+        return Version { number: FIRST_VERSION.fetch_add(1 << 32, Ordering::Relaxed), outcome, patch: None };
+    };
     let patch = match (&last.outcome, &outcome) {
         (Ok(old), Ok(new)) if old.len().max(new.len()) <= COMPARED_AT_ONCE_BYTES => Some(patch::between(old, new)),
         (Ok(old), Ok(new)) => {

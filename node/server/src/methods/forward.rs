@@ -1,8 +1,10 @@
 //! Forwards requests to other replicas and serves theirs, as JSON over libp2p.
 
+use super::access::OfShard;
 use super::local::Local;
 use super::receipts::Wanted;
 use super::state::Turns;
+use crate::viewer;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::value::{RawValue, to_raw_value};
@@ -49,12 +51,6 @@ const WAITING: [&str; 3] = [SubmitTransactions::NAME, SubmitOperation::NAME, WAI
 
 /// Requests that go to the next replica if one is not ready for them: it has accepted nothing. All do if it is behind.
 const PASSED_ON: [&str; 5] = [SubmitTransactions::NAME, SubmitOperation::NAME, ReadObject::NAME, EVALUATE, CHANGES];
-
-/// A method that a node answers about its own shard, for its clients and for other nodes.
-pub(super) trait OfShard: MethodDef {
-    /// Calls the function of [`Local`] with its name.
-    fn answer(local: &Local, params: Self::Params) -> impl Future<Output = Result<Self::Reply, RpcError>> + Send;
-}
 
 impl Local {
     /// Answers a method from the local replica, unless that is too far behind for it.
@@ -107,7 +103,7 @@ impl Local {
         patience: Duration,
         is_waiting: bool,
     ) -> Result<R, RpcError> {
-        let mut body = encode(method, params, true)?;
+        let mut body = encode(method, params, viewer::current(), true)?;
         let Some(committee) = self.view.network.committee(shard) else {
             return Err(RpcError::new(ErrorKind::UnknownShard, format!("there is no shard {shard}")));
         };
@@ -124,7 +120,7 @@ impl Local {
                 break;
             }
             if round > 0 && attempt == 0 && is_any_behind {
-                body = encode(method, params, false)?;
+                body = encode(method, params, viewer::current(), false)?;
             }
             let replica =
                 ReplicaIndex(self.handle.node().replica.0.wrapping_add(attempt).checked_rem(size).unwrap_or(0));
@@ -189,7 +185,7 @@ impl Local {
         let unavailable = |why: String| RpcError::new(ErrorKind::ShardUnavailable, format!("replica {node}: {why}"));
         let peer = self.view.peer_book.peer(node).filter(|peer| self.handle.swarm().connected().contains(peer));
         let peer = peer.ok_or_else(|| unavailable("not connected".to_owned()))?;
-        let body = encode(method, params, false)?;
+        let body = encode(method, params, viewer::current(), false)?;
         let answer = self.handle.swarm().request(peer, body, patience).await;
         decode(&answer.map_err(|error| unavailable(error.to_string()))?)
     }
@@ -222,14 +218,18 @@ pub(crate) fn answerer(local: Arc<Local>, clients: Handle) -> impl Fn(Forwarded)
                     ErrorKind::UnknownMethod,
                     format!("{} is not answered for guests", call.method),
                 )),
-                Ok(call) => match tokio::time::timeout(patience, answer_method(&local, &call)).await {
-                    Ok(Ok(value)) => Answer::Result(value),
-                    Ok(Err(error)) => Answer::Error(error),
-                    Err(_) => Answer::Error(RpcError::new(
-                        ErrorKind::Timeout,
-                        "no answer within the time limit for peers outside the committees",
-                    )),
-                },
+                Ok(call) => {
+                    match tokio::time::timeout(patience, viewer::scope(call.viewer(), answer_method(&local, &call)))
+                        .await
+                    {
+                        Ok(Ok(value)) => Answer::Result(value),
+                        Ok(Err(error)) => Answer::Error(error),
+                        Err(_) => Answer::Error(RpcError::new(
+                            ErrorKind::Timeout,
+                            "no answer within the time limit for peers outside the committees",
+                        )),
+                    }
+                }
                 Err(error) => Answer::Error(RpcError::new(ErrorKind::InvalidRequest, error.to_string())),
             };
             let body = serde_json::to_vec(&answer).unwrap_or_default();
@@ -263,17 +263,6 @@ fn not_answered(method: &str) -> RpcError {
     RpcError::new(ErrorKind::UnknownMethod, format!("{method} is not answered for other replicas"))
 }
 
-macro_rules! of_shard {
-    (Never, $def:ident, $call:ident) => {};
-    ($forwarding:ident, $def:ident, $call:ident) => {
-        impl OfShard for methods::$def {
-            async fn answer(local: &Local, params: Self::Params) -> Result<Self::Reply, RpcError> {
-                local.$call(params).await
-            }
-        }
-    };
-}
-
 /// Answers a method of the table, if it is one that is forwarded.
 macro_rules! answer_method {
     (Never, $local:ident, $def:ident, $call:ident) => {
@@ -289,12 +278,10 @@ macro_rules! answer_methods {
     (
         backend {
             $($name:literal, $def:ident, $call:ident, $forwarding:ident, $needs:ident, $params:ty => $reply:ty,
-              $permission:ident, $cost:literal, $per_item:expr, $errors:expr, $summary:literal;)*
+              $permission:ident, $audience:ident, $cost:literal, $per_item:expr, $errors:expr, $summary:literal;)*
         }
         server { $($ignored:tt)* }
     ) => {
-        $(of_shard!($forwarding, $def, $call);)*
-
         /// Answers a forwarded call.
         async fn answer_method(local: &Local, call: &Call) -> Result<Box<RawValue>, RpcError> {
             match call.method.as_str() {

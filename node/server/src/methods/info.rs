@@ -1,6 +1,7 @@
 //! Describes this node for `smt_nodeInfo`.
 
 use super::local::Local;
+use smt_api::backend::Realm;
 use smt_api::error::RpcError;
 use smt_api::openrpc::API_VERSION;
 use smt_api::schema;
@@ -23,6 +24,7 @@ impl Local {
         Ok(schema::NodeInfo {
             network: view.genesis.network.0,
             kind: view.genesis.kind().into(),
+            closed: view.genesis.is_closed(),
             address_prefix: view.hrp().as_str().to_owned(),
             genesis_hash: view.genesis_hash.into(),
             version: env!("CARGO_PKG_VERSION").to_owned(),
@@ -37,8 +39,7 @@ impl Local {
             epoch_ms: view.genesis.epoch_ms,
             readiness: health.readiness,
             readiness_reasons: health.reasons,
-            // If all clocks were set back, the shard's time waits for them.
-            time_us: Decimal(self.peers_time_us().max(self.handle.pulse().cut_us)),
+            time_us: Decimal(self.realm().time_us),
             uptime_ms: Decimal(view.clock.uptime_ms()),
             lamport: Decimal(lamport.0),
             payments: Decimal(self.handle.pulse().reached(Stage::Final)),
@@ -50,6 +51,17 @@ impl Local {
             object: built_in(smt_ledger::objects::built_in),
             registry: built_in(smt_ledger::objects::registry_of),
         })
+    }
+
+    pub(super) fn realm(&self) -> Realm {
+        Realm {
+            network: self.view.genesis.network,
+            genesis_hash: self.view.genesis_hash,
+            is_closed: self.view.genesis.is_closed(),
+            node: blake3::hash(&self.handle.swarm().local_peer().to_bytes()).into(),
+            // If all clocks were set back, the shard's time waits for them.
+            time_us: self.peers_time_us().max(self.handle.pulse().cut_us),
+        }
     }
 
     fn limits_info(&self) -> schema::LimitsInfo {

@@ -410,7 +410,7 @@ impl Local {
         })
     }
 
-    pub(crate) fn evidence(&self) -> Result<schema::Evidence, RpcError> {
+    pub(crate) async fn get_evidence(&self, _: schema::Empty) -> Result<schema::Evidence, RpcError> {
         let rows = self
             .handle
             .store()

@@ -4,7 +4,9 @@ use super::convert;
 use super::local::{Local, past};
 use crate::getters::{self, Turn};
 use crate::live::Query;
+use crate::viewer;
 use smt_api::check::Check as _;
+use smt_api::convert::signed_operation;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema::{self, OperationRecord, Origin, ReadMode};
 use smt_api::wire::{Decimal, HexBytes};
@@ -20,7 +22,7 @@ use smt_types::address::Hrp;
 use smt_types::credit::{Content, Credit};
 use smt_types::log::{Entry, Item, ordinal, position_of};
 use smt_types::operation::{Cause, DueCall, Failure, MAX_OPERATION_BYTES, Notes};
-use smt_types::{Address, Canonical, DecodeError, Epoch, OperationId, Seq, SignedOperation};
+use smt_types::{Address, Canonical, Epoch, OperationId, Seq, SignedOperation};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -48,7 +50,7 @@ impl Local {
         params: schema::SubmitOperation,
     ) -> Result<schema::OperationResult, RpcError> {
         params.check().map_err(|text| RpcError::new(ErrorKind::InvalidParams, text))?;
-        self.operate(signed_operation(&params.operation)?, params.timeout()).await
+        self.operate(signed_operation(&params.operation, MAX_OPERATION_BYTES)?, params.timeout()).await
     }
 
     /// Submits an operation on an object of this shard and waits until it has run.
@@ -139,7 +141,7 @@ impl Local {
 
     pub(crate) async fn read_object(&self, params: schema::ReadObject) -> Result<schema::ObjectAnswer, RpcError> {
         let (newest, queried) = self.read(params).await?;
-        let answer = queried.outcome.clone().map_err(|failure| failed(&failure, newest))?;
+        let answer = answer_of(&queried, newest)?;
         // Otherwise a long answer from the cache would cost its client no more than a short one.
         getters::spend(BYTE_TIME.saturating_mul(u32::try_from(answer.len()).unwrap_or(u32::MAX)));
         Ok(schema::ObjectAnswer { answer: HexBytes(answer), ordinal: Decimal(newest) })
@@ -155,7 +157,13 @@ impl Local {
         if let Some(after) = params.after {
             self.until_ran(position_of(after.0).0).await?;
         }
-        self.query(Arc::new(Query { object, method: params.method, arguments: params.arguments.0 })).await
+        self.query(Arc::new(Query {
+            object,
+            method: params.method,
+            arguments: params.arguments.0,
+            caller: viewer::current(),
+        }))
+        .await
     }
 
     /// The last ordinal of the newest state, and a getter's answer in it. The getter runs only if the cache lacks that answer.
@@ -171,7 +179,8 @@ impl Local {
             // Taken only now, so that calls that wait keep no old state in memory.
             let live = objects.borrow().clone()?;
             let queried = cache.get(&query, live.journal(), usize::MAX).or_else(|| {
-                let queried = Arc::new(live.query(&query.object, query.method, &query.arguments, clock.now(), None)?);
+                let queried =
+                    Arc::new(live.query(&query.object, query.method, &query.arguments, clock.now(), query.caller)?);
                 cache.insert(query, live.ran(), queried.clone());
                 Some(queried)
             })?;
@@ -286,7 +295,7 @@ impl Local {
     }
 
     /// The live objects, if there is one at this address. Another replica may have created it a moment ago.
-    async fn objects_with(&self, object: &Address) -> Result<LiveObjects, RpcError> {
+    pub(super) async fn objects_with(&self, object: &Address) -> Result<LiveObjects, RpcError> {
         let live = || self.handle.live_objects()?.ok_or_else(|| unordered(&Unordered::NoObjects));
         let known = live()?;
         if known.has(object) {
@@ -458,19 +467,6 @@ fn paused() -> RpcError {
     )
 }
 
-/// Decodes a signed operation.
-pub(super) fn signed_operation(bytes: &HexBytes) -> Result<SignedOperation, RpcError> {
-    SignedOperation::from_bytes(&bytes.0, MAX_OPERATION_BYTES).map_err(|error| match error {
-        DecodeError::WeakKey => RpcError::new(ErrorKind::WeakKey, "the caller's key has small order"),
-        DecodeError::TooLong { got, max } => RpcError::new(
-            ErrorKind::OperationTooLong,
-            format!("the operation has {got} bytes; at most {max} are allowed"),
-        )
-        .with("max", max),
-        other => RpcError::new(ErrorKind::BadEncoding, format!("not a signed operation: {other}")),
-    })
-}
-
 fn answer_or_error(outcome: smt_types::operation::Outcome, ordinal: u64) -> (Option<HexBytes>, Option<RpcError>) {
     match outcome {
         Ok(answer) => (Some(HexBytes(answer)), None),
@@ -478,8 +474,18 @@ fn answer_or_error(outcome: smt_types::operation::Outcome, ordinal: u64) -> (Opt
     }
 }
 
+/// A getter's answer or error, for the viewer.
+pub(super) fn answer_of(queried: &Queried, ordinal: u64) -> Result<Vec<u8>, RpcError> {
+    queried.outcome.clone().map_err(|failure| match viewer::current() {
+        None if failure.kind == smt_ledger::objects::LOGIN_REQUIRED => {
+            RpcError::new(ErrorKind::LoginRequired, failure.text).with("ordinal", ordinal)
+        }
+        _ => failed(&failure, ordinal),
+    })
+}
+
 /// The error for an operation that has failed. It has used its seq.
-pub(super) fn failed(failure: &Failure, ordinal: u64) -> RpcError {
+fn failed(failure: &Failure, ordinal: u64) -> RpcError {
     let kind = match failure.cause {
         // Only calls between programs meet an upgrade, and they see it as a refusal.
         Cause::Refused | Cause::Upgrading => ErrorKind::Refused,

@@ -1,18 +1,18 @@
 //! The back end of the JSON-RPC interface: decides which shard a request belongs to, and answers or forwards it.
 
+use super::access::OfShard;
 use super::convert;
-use super::forward::OfShard;
 use super::local::Local;
 use super::local::past::is_missing;
-use super::objects::signed_operation;
 use crate::metrics::{self, Sample};
 use smt_api::EventSink;
-use smt_api::backend::{Backend, Health};
+use smt_api::backend::{Backend, Health, Realm};
+use smt_api::convert::signed_operation;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::methods::{
-    GetAccount, GetAccountHistory, GetNodeInfo, GetObject, GetObjectProof, GetObjectState, GetOperation, GetOperations,
-    GetPaymentProof, GetProgram, GetProof, GetQuota, GetReceipt, GetSeqProof, GetTransaction, GetTransactions,
-    MethodDef as _, ReadObject, ReplayOperation, SubmitOperation,
+    GetAccount, GetAccountHistory, GetEvidence, GetNodeInfo, GetObject, GetObjectProof, GetObjectState, GetOperation,
+    GetOperations, GetPaymentProof, GetProgram, GetProof, GetQuota, GetReceipt, GetSeqProof, GetTransaction,
+    GetTransactions, MethodDef as _, ReadObject, ReplayOperation, SubmitOperation,
 };
 use smt_api::schema;
 use smt_api::stage::{Stage, rank};
@@ -22,6 +22,7 @@ use smt_genesis::NetworkKey;
 use smt_replica::peers::forwarded::CREDITED;
 use smt_types::committee::ReplicaKeys;
 use smt_types::message::NodeId;
+use smt_types::operation::MAX_OPERATION_BYTES;
 use smt_types::{Address, Canonical, PaymentId, ReplicaIndex, ShardAddress};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -208,7 +209,7 @@ impl Backend for NodeBackend {
     }
 
     async fn submit_operation(&self, params: schema::SubmitOperation) -> Result<schema::OperationResult, RpcError> {
-        let signed = signed_operation(&params.operation)?;
+        let signed = signed_operation(&params.operation, MAX_OPERATION_BYTES)?;
         let shard = signed.operation.object.shard(self.level());
         if self.takes_part(shard) {
             return self.local.guard::<SubmitOperation>(false, self.local.operate(signed, params.timeout())).await;
@@ -318,8 +319,8 @@ impl Backend for NodeBackend {
         Ok(schema::TakenGlobalProof { newest: taken })
     }
 
-    async fn get_evidence(&self, _: schema::Empty) -> Result<schema::Evidence, RpcError> {
-        self.local.evidence()
+    async fn get_evidence(&self, params: schema::Empty) -> Result<schema::Evidence, RpcError> {
+        self.local.answer_here::<GetEvidence>(params).await
     }
 
     async fn get_seats(&self, _: schema::Empty) -> Result<schema::Seats, RpcError> {
@@ -410,6 +411,10 @@ impl Backend for NodeBackend {
 
     fn health(&self) -> Health {
         self.local.signs().health()
+    }
+
+    fn realm(&self) -> Realm {
+        self.local.realm()
     }
 
     async fn metrics(&self, traffic: TrafficSample) -> String {

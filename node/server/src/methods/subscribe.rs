@@ -3,10 +3,13 @@
 //! A subscription must not fall silent while its shard goes on. So it ends with `behind` if it is fed by this node and that is behind, or by
 //! another shard of which no replica can answer.
 
+use super::access::check_owner;
 use super::route::{NodeBackend, QUESTION, Search};
 use crate::live::Query;
+use crate::viewer;
 use futures::FutureExt as _;
 use futures::future::select_all;
+use smt_api::access::Audience;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::methods::GetSnapshot;
 use smt_api::schema::{self, Event, Topic};
@@ -38,6 +41,11 @@ impl NodeBackend {
         let (backend, events) = (NodeBackend::new(self.local.clone()), sink.clone());
         let needs =
             |what| RpcError::new(ErrorKind::InvalidParams, format!("topic {} needs {what}", request.topic.word()));
+        if self.local.view.genesis.is_closed() && request.topic.audience() != Audience::Anyone {
+            let object = request.address.clone().ok_or_else(|| needs("`address`"))?;
+            let owner = self.get_object(schema::ObjectQuery { object }).await?.owner;
+            check_owner(owner.map(|owner| self.address(&owner)).transpose()?)?;
+        }
         let (is_fed_here, follow) = match request.topic {
             Topic::Epochs => {
                 let shard = request.shard.map(|shard| smt_api::convert::shard(&shard, self.level())).transpose()?;
@@ -81,14 +89,15 @@ impl NodeBackend {
                 let ((object, method), arguments) = call.ok_or_else(|| needs("`address`, `method` and `arguments`"))?;
                 let is_here = self.elsewhere(&object)?.is_none();
                 self.get_object(schema::ObjectQuery { object: object.clone() }).await?;
-                let query = Query { object: self.address(&object)?, method, arguments: arguments.0 };
+                let query =
+                    Query { object: self.address(&object)?, method, arguments: arguments.0, caller: viewer::current() };
                 (is_here, backend.local.follow_answer(query, events).boxed())
             }
         };
         if is_fed_here {
             self.local.check_fresh()?;
         }
-        let local = self.local.clone();
+        let (local, follow) = (self.local.clone(), viewer::scope(viewer::current(), follow));
         tokio::spawn(async move {
             let is_behind = tokio::select! {
                 ended = follow => ended.is_err(),

@@ -1,0 +1,58 @@
+//! Wills: signed operations that the node submits when their connection ends. The term is MQTT's.
+
+use smt_api::backend::Realm;
+use smt_api::convert::signed_operation;
+use smt_api::error::{ErrorKind, RpcError};
+use smt_api::memory::{Charge, Share};
+use smt_api::schema::{WILL_BYTES_MAX, WILLS_MAX, Will, WillCount};
+use smt_api::wire::HexBytes;
+use smt_types::SignedOperation;
+use std::collections::BTreeMap;
+use std::sync::{Mutex, PoisonError};
+
+/// The memory of a will beside its operation, about.
+const ENTRY_BYTES: usize = 256;
+
+/// The wills of a connection, by name.
+#[derive(Default)]
+pub(crate) struct Wills(Mutex<BTreeMap<String, (HexBytes, Charge)>>);
+
+impl Wills {
+    /// Deposits, replaces or withdraws a will. After an error, the old one stays.
+    pub(super) fn set(&self, will: Will, realm: &Realm, memory: &Share) -> Result<WillCount, RpcError> {
+        let mut wills = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(operation) = will.operation {
+            if wills.len() >= WILLS_MAX && !wills.contains_key(&will.name) {
+                let text = format!("this connection already has {WILLS_MAX} wills, the maximum");
+                return Err(RpcError::new(ErrorKind::TooManyWills, text).with("max", WILLS_MAX));
+            }
+            check(&signed_operation(&operation, WILL_BYTES_MAX)?, realm)?;
+            let charge = memory.take(operation.0.len().saturating_add(ENTRY_BYTES))?;
+            wills.insert(will.name, (operation, charge));
+        } else {
+            wills.remove(&will.name);
+        }
+        Ok(WillCount { wills: u32::try_from(wills.len()).unwrap_or(u32::MAX) })
+    }
+
+    /// Removes all of them.
+    pub(super) fn take(&self) -> Vec<(HexBytes, Charge)> {
+        std::mem::take(&mut *self.0.lock().unwrap_or_else(PoisonError::into_inner)).into_values().collect()
+    }
+}
+
+/// Refuses now what could not run, because nobody will be there to get the error later.
+fn check(SignedOperation { operation, signature }: &SignedOperation, realm: &Realm) -> Result<(), RpcError> {
+    let (kind, text) = if operation.network != realm.network {
+        (ErrorKind::WrongNetwork, "the will was signed for another network")
+    } else if operation.expires_us <= realm.time_us {
+        (ErrorKind::OperationExpired, "the will has expired")
+    } else if !operation.is_timely(realm.time_us) {
+        (ErrorKind::ExpiresTooLate, "the will expires more than ten minutes from now")
+    } else if !operation.caller.verify(operation.id().0.as_bytes(), signature) {
+        (ErrorKind::BadSignature, "the caller's signature is invalid")
+    } else {
+        return Ok(());
+    };
+    Err(RpcError::new(kind, text))
+}
