@@ -11,7 +11,7 @@ use smt_attacks::{Source, data};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-const RUNS: &str = "smt_getter_runs_total";
+pub const RUNS: &str = "smt_getter_runs_total";
 const LOOKS: &str = "smt_subscription_lookups_total";
 const QUIET: Duration = Duration::from_millis(1_500);
 
@@ -19,7 +19,7 @@ const QUIET: Duration = Duration::from_millis(1_500);
 const GET: u32 = 4;
 const LIST: u32 = 5;
 
-fn metric(endpoint: &Endpoint, name: &str) -> u64 {
+pub fn metric(endpoint: &Endpoint, name: &str) -> u64 {
     use std::io::Write as _;
     let mut stream = std::net::TcpStream::connect(endpoint.client.url().trim_start_matches("http://")).unwrap();
     stream.write_all(b"GET /metrics HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n").unwrap();
@@ -27,12 +27,12 @@ fn metric(endpoint: &Endpoint, name: &str) -> u64 {
     text.lines().find_map(|line| line.strip_prefix(name)?.trim().strip_suffix(".0")?.parse().ok()).unwrap()
 }
 
-fn getter(object: &AddressText, method: u32, arguments: Value) -> Value {
+pub fn getter(object: &AddressText, method: u32, arguments: Value) -> Value {
     json!({ "topic": "answer", "address": object, "method": method, "arguments": cbor(&arguments), "patches": true })
 }
 
 /// The parameters of the next notification.
-fn notification(socket: &mut Socket) -> Value {
+pub fn notification(socket: &mut Socket) -> Value {
     loop {
         let mut message = socket.next();
         assert!(message["error"].is_null(), "{message}");
@@ -42,7 +42,7 @@ fn notification(socket: &mut Socket) -> Value {
     }
 }
 
-fn answer(socket: &mut Socket) -> Value {
+pub fn answer(socket: &mut Socket) -> Value {
     let params = notification(socket);
     let text = params["event"]["answer"].as_str().unwrap_or_else(|| panic!("{params}"));
     from_cbor(&HexBytes(hex::decode(text).unwrap()))

@@ -294,6 +294,10 @@ impl Endpoint {
         self.client.call::<GetNodeInfo>(&Empty {})
     }
 
+    pub fn login(&self, key: &SecretKey) -> String {
+        self.client.login(key, smt_types::Digest(self.info().unwrap().genesis_hash.0)).unwrap()
+    }
+
     pub fn account(&self, person: &Person) -> Result<Account, ClientError> {
         self.client.call::<GetAccount>(&ByAddress { address: person.text() })
     }

@@ -16,13 +16,15 @@ pub struct Socket {
     answers: BTreeMap<u64, Vec<u8>>,
     /// Bytes of all messages so far.
     pub received: usize,
+    /// Sent with each call.
+    pub login: Option<String>,
 }
 
 impl Socket {
     pub fn open(url: &str) -> Socket {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
         let stream = runtime.block_on(connect_async(url.replace("http://", "ws://") + "/")).unwrap().0;
-        Socket { stream, runtime, answers: BTreeMap::new(), received: 0 }
+        Socket { stream, runtime, answers: BTreeMap::new(), received: 0, login: None }
     }
 
     pub fn subscribe(url: &str, params: Value) -> Socket {
@@ -32,7 +34,7 @@ impl Socket {
     }
 
     pub fn send(&mut self, id: u64, method: &str, params: Value) {
-        let call = json!({ "jsonrpc": "2.0", "id": id, "method": method, "params": params });
+        let call = json!({ "jsonrpc": "2.0", "id": id, "method": method, "params": params, "login": self.login });
         self.runtime.block_on(self.stream.send(Message::text(call.to_string()))).unwrap();
     }
 
