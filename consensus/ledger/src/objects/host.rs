@@ -158,9 +158,9 @@ fn schedule(
 fn context(mut caller: Caller<'_, Run>, to: u32) -> Result<(), Error> {
     let bytes = with(&mut caller, |call| {
         call.spend(Expense::Host, HOST_FUEL, 0)?;
-        let (who, context) = (call.caller()?, call.moment());
+        let (who, seed, context) = (call.caller()?, call.seed(), call.moment());
         let numbers = [context.time_us / 1_000, context.ordinal].map(u64::to_le_bytes).concat();
-        Ok([[who.0, context.owner.0, context.object.0, context.seed.0].concat(), numbers].concat())
+        Ok([[who.0, context.owner.0, context.object.0, seed.0].concat(), numbers].concat())
     })?;
     put(&mut caller, to, u32::MAX, Some(&bytes)).map(|_| ())
 }

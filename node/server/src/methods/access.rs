@@ -162,6 +162,7 @@ impl Redact for schema::ObjectInfo {
         let Self {
             object,
             upgrade_error,
+            schedule_error,
             description: _,
             balance: _,
             scheduled: _,
@@ -171,7 +172,7 @@ impl Redact for schema::ObjectInfo {
             upgrade: _,
         } = self;
         if !local.is_viewers(object) {
-            *upgrade_error = None;
+            (*upgrade_error, *schedule_error) = (None, None);
         }
         Ok(())
     }

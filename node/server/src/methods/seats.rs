@@ -40,7 +40,7 @@ impl Local {
                 announced: replica.announced().map(change),
             }
         });
-        let (mut seats, evidence) = (asked.await?, self.get_evidence(schema::Empty {}).await?.records);
+        let (mut seats, evidence) = (asked.await?, self.get_evidence(smt_api::schema::Empty {}).await?.records);
         for seat in &mut seats.seats {
             let against = evidence.iter().filter(|record| record.replica == seat.replica);
             seat.evidence = against.map(|record| record.kind.clone()).collect::<BTreeSet<_>>().into_iter().collect();
