@@ -120,6 +120,16 @@ impl Address {
     pub fn short(&self) -> String {
         hex(&self.0[..4])
     }
+
+    /// Whether it belongs to an object and not to a key. An object that calls yours can see the answer and then undo the call.
+    pub fn is_object(&self) -> bool {
+        *self == Address::of_object(self.0)
+    }
+
+    /// The first half of a hash, and its complement.
+    pub(crate) fn of_object(hash: [u8; 32]) -> Address {
+        Address(core::array::from_fn(|at| if at < 16 { hash[at] } else { !hash[at % 16] }))
+    }
 }
 
 impl fmt::Display for Address {

@@ -223,7 +223,7 @@ fn create(caller: Address, bytes: &[u8]) -> Result<Vec<u8>> {
         let program = machine.shard.programs.iter().find(|program| program.hash == hash).copied();
         let program = program.ok_or_else(|| Refusal::new("unknown_program", "publish it with `Local::publish`"))?;
         count_message(machine)?;
-        let address = Address(digest((caller, machine.shard.ordinal, machine.calls)));
+        let address = Address::of_object(digest((caller, machine.shard.ordinal, machine.calls)));
         Ok((address, Instance::new(program, machine.object().owner)))
     })?;
     machine::create(address, new, caller, &arguments).map(|()| address.to_bytes()).map_err(seen_by_caller)

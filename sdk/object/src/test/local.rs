@@ -31,7 +31,7 @@ impl<T: Object> Local<T> {
 
     /// An object that `owner` has just created with these arguments for `init`.
     pub fn create(owner: Address, arguments: impl Arguments) -> Result<Self> {
-        let (address, program, arguments) = (Address([0xff; 32]), program::<T>(), arguments.array());
+        let (address, program, arguments) = (Address::of_object([0xff; 32]), program::<T>(), arguments.array());
         let mut local =
             Self::at(address, Shard { time: 1_767_225_600_000, programs: vec![program], ..Shard::default() });
         local.operate(|| machine::create(address, Instance::new(program, owner), owner, &arguments))?;
