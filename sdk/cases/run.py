@@ -10,8 +10,22 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import sampler_client as generated
 from sampler_client import Sample, Sampler
 from smt_client import Connection, Key, SmtError, Wallet
+
+MIXTURE = generated.Mixture(
+    wide=(1, 2**128 - 1, -(2**64), -(2**127)),
+    single=1.5,
+    letter="🍵",
+    blobs=generated.PairOfBytesAndByteArray(b"\xc8", b"\1\2"),
+    lists=generated.PairOfArrayOfU8AndListOfTupleOfI8AndI8([3, 4], [(1, -1)]),
+    colours={"Red", "Green"},
+    scores={"a": 5},
+    by_record=[(generated.PairOfU8AndBool(1, True), 2)],
+    changes=[None, (None,), (7,)],
+    steps=[generated.StepPass(), generated.StepPlay(card=9, face_up=True), generated.StepPaint("Green"), generated.StepMove(1, -1)],
+)
 
 
 class Foreign:
@@ -80,6 +94,10 @@ class Runner:
                 integers = (255, 65535, 2**32 - 1, 2**64 - 1), (-128, -32768, -(2**31), -(2**63))
                 sample = Sample(*integers, [1.0, float("inf")], "\ufeffü🍵", account, ["Green", None], True)
                 return sampler.echo(sample).get() == sample
+            case ["mix"]:
+                return sampler.mix(MIXTURE).get() == MIXTURE
+            case ["return steps"]:
+                return len(sampler.steps(sampler.steps([]).get()).get())
             case "note", text, times:
                 note = sampler.note(text * times).get()
                 return [note.text, note.likes]

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { isDeepStrictEqual } from "node:util";
 import { WebSocket } from "ws";
-import { type Sample, Sampler } from "./Sampler.js";
+import { type Mixture, type Sample, Sampler } from "./Sampler.js";
 import { Connection, type FinalPayment, Journal, Key, type ObjectEvent, type Operation, type Payment } from "./smt-client/index.js";
 import { type Signer, SmtError, type Stage, type Stream, Wallet } from "./smt-client/index.js";
 
@@ -91,6 +91,16 @@ const verbs: Record<string, (...values: any[]) => unknown> = {
     };
     return isDeepStrictEqual(await sampler.echo(sample), sample);
   },
+  mix: async () => {
+    const mixture: Mixture = {
+      wide: [1n, 2n ** 128n - 1n, -(2n ** 64n), -(2n ** 127n)], single: 1.5, letter: "🍵",
+      blobs: { first: Uint8Array.of(200), second: Uint8Array.of(1, 2) }, lists: { first: [3, 4], second: [[1, -1]] },
+      colours: new Set(["Red", "Green"]), scores: new Map([["a", 5n]]), byRecord: new Map([[{ first: 1, second: true }, 2]]), changes: [null, [null], [7]],
+      steps: [{ tag: "Pass" }, { tag: "Play", value: { card: 9, faceUp: true } }, { tag: "Paint", value: "Green" }, { tag: "Move", value: [1, -1] }],
+    };
+    return isDeepStrictEqual(await sampler.mix(mixture), mixture);
+  },
+  "return steps": async () => (await sampler.steps(await sampler.steps([]))).length,
   note: (text, times) => sampler.note(text.repeat(times)).then(({ text, likes }) => [text, likes]),
   total: () => sampler.total({ timeout }),
   "confirmed total": () => sampler.total().confirmed(),

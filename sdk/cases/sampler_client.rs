@@ -2,9 +2,11 @@
 #![allow(dead_code, missing_docs, nonstandard_style, unused_imports, clippy::all, reason = "the program chooses names and methods")]
 
 smt_client::data! {
+    #[derive(Copy, Eq, PartialOrd, Ord, Hash)]
     pub enum Colour {
         Red = 0,
         Green = 1,
+        _ => Unknown,
     }
 }
 
@@ -24,6 +26,52 @@ smt_client::data! {
     pub struct Note {
         pub text: String,
         pub likes: Option<u8>,
+    }
+}
+
+smt_client::data! {
+    pub struct PairOfBytesAndByteArray {
+        pub first: smt_client::Bytes,
+        pub second: smt_client::ByteArray<2>,
+    }
+}
+
+smt_client::data! {
+    pub struct PairOfArrayOfU8AndListOfTupleOfI8AndI8 {
+        pub first: [u8; 2],
+        pub second: Vec<(i8, i8)>,
+    }
+}
+
+smt_client::data! {
+    pub struct PairOfU8AndBool {
+        pub first: u8,
+        pub second: bool,
+    }
+}
+
+smt_client::data! {
+    pub enum Step {
+        Pass = 0,
+        Play { card: u8, face_up: Option<bool> } = 1,
+        Paint(_0: Colour) = 2,
+        Move(_0: i8, _1: i8) = 3,
+        _ => Unknown,
+    }
+}
+
+smt_client::data! {
+    pub struct Mixture {
+        pub wide: (u128, u128, i128, i128),
+        pub single: f32,
+        pub letter: char,
+        pub blobs: PairOfBytesAndByteArray,
+        pub lists: PairOfArrayOfU8AndListOfTupleOfI8AndI8,
+        pub colours: std::collections::BTreeSet<Colour>,
+        pub scores: std::collections::BTreeMap<String, u64>,
+        pub by_record: Vec<(PairOfU8AndBool, u8)>,
+        pub changes: Vec<Option<(Option<u8>,)>>,
+        pub steps: Vec<Step>,
     }
 }
 
@@ -81,6 +129,14 @@ impl Sampler {
     /// Emits undeclared events with the values 0, 1 and so on.
     pub fn ring(&self, name: &str, times: u8) -> smt_client::Call<()> {
         self.object.change(8, &[&name.to_owned(), &times])
+    }
+
+    pub fn mix(&self, mixture: Mixture) -> smt_client::Answer<Mixture> {
+        self.object.ask(20, &[&mixture])
+    }
+
+    pub fn steps(&self, steps: Vec<Step>) -> smt_client::Answer<Vec<Step>> {
+        self.object.ask(21, &[&steps])
     }
 
     /// The total after each `add`.
@@ -147,6 +203,14 @@ pub mod blocking {
         /// Emits undeclared events with the values 0, 1 and so on.
         pub fn ring(&self, name: &str, times: u8) -> smt_client::Result<()> {
             self.object.change(8, &[&name.to_owned(), &times])
+        }
+
+        pub fn mix(&self, mixture: Mixture) -> smt_client::blocking::Answer<Mixture> {
+            self.object.ask(20, &[&mixture])
+        }
+
+        pub fn steps(&self, steps: Vec<Step>) -> smt_client::blocking::Answer<Vec<Step>> {
+            self.object.ask(21, &[&steps])
         }
 
         /// The total after each `add`.

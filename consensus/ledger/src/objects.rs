@@ -83,7 +83,9 @@ mod usage;
 
 pub use call::{Call, Context, LOGIN_REQUIRED, MAX_FUEL};
 pub use creation::NO_ARGUMENTS;
-pub use description::{Description, Event, Field, FieldKind, INIT, Method, MethodKind, Named, Plain, Type, UPGRADE};
+pub use description::{
+    Case, Description, Event, Field, FieldKind, INIT, Method, MethodKind, Named, Plain, Type, UPGRADE,
+};
 pub use dry_run::dry_run;
 pub use engine::{call_once, describe};
 pub use entry::{Replay, Touched};

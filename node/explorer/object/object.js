@@ -11,28 +11,46 @@ function make(parent, tag, text = "", properties = {}) {
   return element;
 }
 
-const whole = (type) => /^[iu]\d/.test(type);
-const big = (type) => type === "u64" || type === "i64";
+const big = (type) => /^[iu](64|128)$/.test(type);
+const float = (type) => type === "f32" || type === "f64";
+const areWords = (type) => type.cases?.every((one) => typeof one === "string");
+const itemOf = (type) => type.list ?? type.array ?? type.set ?? (type.map && { tuple: [type.key, type.map] });
 
-/** What JSON says as a value of a type: JSON has no 64-bit integers. */
-function revive(type, json) {
-  if (json === null || json === undefined) return json;
-  if (big(type)) return /^-?\d+$/.test(json) ? BigInt(json) : json;
-  if (type.option) return revive(type.option, json);
-  if (type.list && Array.isArray(json)) return json.map((item) => revive(type.list, item));
-  if (type.tuple && Array.isArray(json)) return json.map((item, place) => revive(type.tuple[place], item));
-  if (type.record) return Object.fromEntries(type.fields.map((field) => [field.name, revive(field.type, json[field.name])]));
-  return json;
+/** The type of a variant's value. */
+function payloadOf({ fields }) {
+  if (fields.some(({ name }, place) => name !== `${place}`)) return { fields };
+  return fields.length === 1 ? fields[0].type : { tuple: fields.map(({ type }) => type) };
 }
+
+/** What JSON says as a value of a type. It takes the forms of the command line, and those that this page shows. */
+function revive(type, json) {
+  if (type === undefined || json === null || json === undefined) return json ?? null;
+  if (big(type)) return /^-?\d+$/.test(json) ? BigInt(json) : json;
+  if (/^[iuf]\d/.test(type)) return /^(-?\d+|-?Infinity|NaN)$/.test(json) && typeof json === "string" ? Number(json) : json;
+  if (type.option) return revive(type.option, json);
+  if (itemOf(type) && Array.isArray(json)) return json.map((item) => revive(itemOf(type), item));
+  if (type.map && typeof json === "object") return revive(type, Object.entries(json));
+  if (type.tuple && Array.isArray(json)) return json.map((item, place) => revive(type.tuple[place], item));
+  if (type.fields && typeof json === "object") return Object.fromEntries(type.fields.map(({ name, type }) => [name, revive(type, json[name])]));
+  if (!type.cases || areWords(type)) return json;
+  const [tag, value] = typeof json === "string" ? [json] : json.tag ? [json.tag, json.value] : (Object.entries(json)[0] ?? []);
+  const variant = type.cases.find(({ name }) => name !== undefined && name === tag);
+  return { tag, value: variant && revive(payloadOf(variant), value) };
+}
+
+/** Keeps the digits of an integer that a `number` would round. */
+const exact = (_, value, { source = "" } = {}) => (/^-?\d+$/.test(source) && !Number.isSafeInteger(value) ? source : value);
 
 /** An example of a type, as JSON. */
 function example(type) {
   if (type.option) return example(type.option);
-  if (type.list) return [example(type.list)];
+  if (itemOf(type)) return [example(itemOf(type))];
   if (type.tuple) return type.tuple.map(example);
-  if (type.record) return Object.fromEntries(type.fields.map((field) => [field.name, example(field.type)]));
-  if (type.choice) return type.cases[0];
-  return { bool: true, string: "text", address: "smt…" }[type] ?? 0;
+  if (type.fields) return Object.fromEntries(type.fields.map((field) => [field.name, example(field.type)]));
+  const variant = type.cases?.find(({ fields }) => fields);
+  if (type.cases) return variant ? { [variant.name]: example(payloadOf(variant)) } : (type.cases[0] ?? null);
+  if (type.bytes) return "00ff…";
+  return type === "unit" ? null : ({ bool: true, char: "a", string: "text", bytes: "00ff", address: "smt…" }[type] ?? 0);
 }
 
 /** An input for an argument, and what reads its value. */
@@ -42,20 +60,25 @@ function field(parent, id, { name, type }) {
     const input = make(label, "input", "", { id, type: "checkbox" });
     return () => input.checked;
   }
-  if (type.choice) {
+  if (areWords(type)) {
     const input = make(label, "select", "", { id });
     for (const word of type.cases) make(input, "option", word, { value: word });
     return () => input.value;
   }
+  if (type === "unit") return () => undefined;
+  if (type === "bytes" || type.bytes) {
+    const input = make(label, "input", "", { id, autocomplete: "off", placeholder: "hex digits" });
+    return () => input.value.trim();
+  }
   if (typeof type === "string") {
-    const input = make(label, "input", "", { id, autocomplete: "off", inputMode: type === "f64" ? "decimal" : type === "u64" ? "numeric" : "text" });
-    if (["string", "address", "bytes"].includes(type)) return () => input.value;
-    return () => (input.value.trim() === "" ? fail("a number is needed") : revive(type, whole(type) && big(type) ? input.value.trim() : Number(input.value)));
+    const input = make(label, "input", "", { id, autocomplete: "off", inputMode: float(type) ? "decimal" : type === "u64" ? "numeric" : "text" });
+    if (["string", "char", "address"].includes(type)) return () => input.value;
+    return () => (input.value.trim() === "" ? fail("a number is needed") : revive(type, big(type) ? input.value.trim() : Number(input.value)));
   }
   const input = make(label, "textarea", "", { id, rows: 2, placeholder: `JSON, such as ${foreign(JSON.stringify(example(type)))}` });
   return () => {
     try {
-      return revive(type, JSON.parse(input.value));
+      return revive(type, JSON.parse(input.value, exact));
     } catch {
       return fail("this is no JSON");
     }

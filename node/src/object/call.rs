@@ -8,7 +8,7 @@ use super::{preview, storage};
 use serde_json::json;
 use smt_base::output::{Failure, Report, lines};
 use smt_base::text::without_0x;
-use smt_ledger::objects::{Method, MethodKind, RegistryMethod, Type};
+use smt_ledger::objects::{Case, Method, MethodKind, Named, RegistryMethod, Type};
 use smt_types::Digest;
 use std::time::Duration;
 
@@ -64,15 +64,27 @@ fn confirm_registry_call(
     }
 }
 
-/// A type with the fields of its records.
+/// A type with the fields of its records and variants.
 fn spelled(of: &Type) -> String {
-    match of {
-        Type::Record { record, fields } => {
-            let fields: Vec<String> =
-                fields.iter().map(|field| format!("{}: {}", field.name, spelled(&field.of))).collect();
-            format!("{record} {{{}}}", fields.join(", "))
+    let named = |name: &str, fields: &[Named]| {
+        let fields: Vec<_> = fields.iter().map(|field| format!("{}: {}", field.name, spelled(&field.of))).collect();
+        format!("{name} {{{}}}", fields.join(", "))
+    };
+    let case = |case: &Case| match case {
+        _ if case.is_unit() => case.name.clone(),
+        _ if case.is_tuple() => {
+            let parts: Vec<_> = case.fields.iter().map(|field| spelled(&field.of)).collect();
+            format!("{}({})", case.name, parts.join(", "))
         }
-        Type::Choice { cases, .. } => cases.join(" | "),
+        _ => named(&case.name, &case.fields),
+    };
+    match of {
+        Type::Record { record, fields } => named(record, fields),
+        Type::Choice { cases, .. } => cases.iter().map(case).collect::<Vec<_>>().join(" | "),
+        Type::Tuple { tuple } => format!("({})", tuple.iter().map(spelled).collect::<Vec<_>>().join(", ")),
+        Type::Array { array, len } => format!("list of {len} {}", spelled(array)),
+        Type::Set { set } => format!("set of {}", spelled(set)),
+        Type::Map { key, map } => format!("map from {} to {}", spelled(key), spelled(map)),
         Type::List { list } => format!("list of {}", spelled(list)),
         Type::Option { option } => format!("{} or null", spelled(option)),
         other => other.to_string(),

@@ -1,6 +1,6 @@
 //! Between the byte form of data, CBOR, and JSON, by the types of a description.
 //!
-//! Each value has one byte form: shortest heads, no tags, definite lengths, floats in 8 bytes, a record as the array of its fields. In JSON, 64-bit
+//! Each value has one byte form: shortest heads, no tags, definite lengths, floats in 8 bytes, a record as the array of its fields. In JSON, wide
 //! integers are decimal strings, bytes are hex and addresses are bech32m, as everywhere in the node's interface. JSON has no numbers for
 //! `Infinity`, `-Infinity` and `NaN`, so they are strings. Errors never repeat a value: it may be a secret in the wrong place.
 
@@ -8,10 +8,10 @@ use ciborium::Value as Cbor;
 use serde_json::value::RawValue;
 use serde_json::{Map, Value, json};
 use smt_base::output::one_line;
-use smt_ledger::objects::{Method, Named, Plain, Type};
+use smt_ledger::objects::{Case, Method, Named, Plain, Type};
 use smt_types::Address;
 use smt_types::address::Hrp;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The first three bits of a CBOR value.
 const UNSIGNED: u8 = 0;
@@ -44,14 +44,18 @@ pub(super) fn arguments(method: &Method, given: &[String], hrp: Hrp) -> Result<V
 
 fn parse(of: &Type, text: &str) -> Result<Value, String> {
     match of {
-        Type::Plain(Plain::String | Plain::Address | Plain::Bytes | Plain::F64) => Ok(text.into()),
-        Type::Choice { .. } => Ok(text.into()),
+        Type::Plain(Plain::String | Plain::Char | Plain::Address | Plain::F32 | Plain::F64) => Ok(text.into()),
+        Type::Plain(Plain::Bytes) | Type::Bytes { .. } | Type::Choice { .. }
+            if !text.trim_start().starts_with(['[', '{', '"']) =>
+        {
+            Ok(text.into())
+        }
         Type::Option { option } if text != "null" => parse(option, text),
         _ => exact_json(text).map_err(|_| format!("this is no JSON; {of} is wanted")),
     }
 }
 
-/// JSON with floats that are rounded correctly. Those of `serde_json` can be wrong in the last digit.
+/// JSON with floats that are rounded correctly. Those of `serde_json` can be wrong in the last digit. Integers beyond 64 bits become strings.
 fn exact_json(text: &str) -> serde_json::Result<Value> {
     match serde_json::from_str(text)? {
         Value::Array(_) => {
@@ -61,6 +65,7 @@ fn exact_json(text: &str) -> serde_json::Result<Value> {
             let fields: BTreeMap<String, &RawValue> = serde_json::from_str(text)?;
             fields.into_iter().map(|(name, value)| Ok((name, exact_json(value.get())?))).collect()
         }
+        Value::Number(number) if number.is_f64() && !text.contains(['.', 'e', 'E']) => Ok(text.trim().into()),
         Value::Number(number) if number.is_f64() => Ok(float(text.trim()).map_or(Value::Number(number), Value::from)),
         other => Ok(other),
     }
@@ -93,6 +98,7 @@ fn run(kind: u8, bytes: &[u8], to: &mut Vec<u8>) {
 fn write(of: &Type, value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> Result<(), String> {
     let wrong = || match of {
         Type::Plain(Plain::Address) => format!("this is no address of the network ({}1…)", hrp.as_str()),
+        Type::Plain(Plain::Bytes) => "bytes are hex digits, two for each, or a list of numbers".into(),
         _ => format!("this is no {of}"),
     };
     let items = |count: Option<usize>| {
@@ -102,38 +108,106 @@ fn write(of: &Type, value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> Result<(), Str
         Type::Plain(of) => plain(*of, value, hrp, to).ok_or_else(wrong)?,
         Type::Option { .. } if value.is_null() => to.push(0xf6),
         Type::Option { option } => write(option, value, hrp, to)?,
-        Type::List { list } => {
-            let items = items(None)?;
-            head(ARRAY, items.len(), to);
-            for (place, item) in items.iter().enumerate() {
-                write(list, item, hrp, to).map_err(|error| format!("[{place}] {error}"))?;
-            }
+        Type::Bytes { bytes: len } => {
+            run(BYTES, &bytes(value).filter(|bytes| bytes.len() == *len).ok_or_else(wrong)?, to)
+        }
+        Type::List { list } => write_items(list, items(None)?, hrp, to)?,
+        Type::Array { array, len } => write_items(array, items(Some(*len))?, hrp, to)?,
+        Type::Set { set } => {
+            write_items(set, items(None)?, hrp, to)?;
+            check_distinct(set, items(None)?.iter(), hrp)?;
+        }
+        Type::Map { key, map } => {
+            let pairs = match value {
+                Value::Object(entries) => entries.iter().map(|entry| json!(entry)).collect(),
+                _ => items(None)?.clone(),
+            };
+            write_items(&pair(key, map), &pairs, hrp, to)?;
+            check_distinct(key, pairs.iter().filter_map(|pair| pair.get(0)), hrp)?;
         }
         Type::Tuple { tuple } => {
             let items = items(Some(tuple.len()))?;
             head(ARRAY, items.len(), to);
             tuple.iter().zip(items).try_for_each(|(part, item)| write(part, item, hrp, to))?;
         }
-        Type::Record { fields, .. } => {
-            let given = value.as_object().ok_or_else(wrong)?;
-            if let Some(name) = given.keys().find(|name| fields.iter().all(|field| field.name != **name)) {
-                return Err(format!("{of} has no field {}", smt_base::text::unless_secret(name)));
-            }
+        Type::Record { record, fields } => {
             head(ARRAY, fields.len(), to);
-            for Named { name, of } in fields {
-                let value = given.get(name).unwrap_or(&Value::Null);
-                write(of, value, hrp, to).map_err(|error| match given.contains_key(name) {
-                    true => format!("{name}: {error}"),
-                    false => format!("{name} is missing; it is a {of}"),
-                })?;
-            }
+            write_fields(record, fields, value, hrp, to)?;
         }
-        Type::Choice { cases, .. } => {
-            let place = cases.iter().position(|case| value == case.as_str());
-            head(UNSIGNED, place.ok_or_else(|| format!("this is none of {}", cases.join(", ")))?, to);
+        Type::Choice { cases, .. } => write_variant(cases, value, hrp, to)?,
+    }
+    Ok(())
+}
+
+/// The type of a map's entries.
+fn pair(key: &Type, value: &Type) -> Type {
+    Type::Tuple { tuple: vec![key.clone(), value.clone()] }
+}
+
+fn write_items(of: &Type, items: &[Value], hrp: Hrp, to: &mut Vec<u8>) -> Result<(), String> {
+    head(ARRAY, items.len(), to);
+    let write = |(place, item)| write(of, item, hrp, to).map_err(|error| format!("[{place}] {error}"));
+    items.iter().enumerate().try_for_each(write)
+}
+
+fn check_distinct<'a>(of: &Type, keys: impl Iterator<Item = &'a Value>, hrp: Hrp) -> Result<(), String> {
+    let mut seen = BTreeSet::new();
+    for (place, key) in keys.enumerate() {
+        let mut bytes = Vec::new();
+        write(of, key, hrp, &mut bytes)?;
+        if !seen.insert(bytes) {
+            return Err(format!("[{place}] this key comes twice"));
         }
     }
     Ok(())
+}
+
+/// `whole` is the name of the record or variant.
+fn write_fields(whole: &str, fields: &[Named], value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> Result<(), String> {
+    let given = value.as_object().ok_or_else(|| format!("this is no {whole}"))?;
+    if let Some(name) = given.keys().find(|name| fields.iter().all(|field| field.name != **name)) {
+        return Err(format!("{whole} has no field {}", smt_base::text::unless_secret(name)));
+    }
+    fields.iter().try_for_each(|Named { name, of }| {
+        write(of, given.get(name).unwrap_or(&Value::Null), hrp, to).map_err(|error| match given.contains_key(name) {
+            true => format!("{name}: {error}"),
+            false => format!("{name} is missing; it is a {of}"),
+        })
+    })
+}
+
+/// A variant is its name, or `{"Name": fields}`, as in serde.
+fn write_variant(cases: &[Case], value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> Result<(), String> {
+    let entry = value.as_object().filter(|entries| entries.len() == 1).and_then(|entries| entries.iter().next());
+    let (name, given) = entry.map_or((value.as_str(), None), |(name, given)| (Some(name), Some(given)));
+    let Some((place, case)) = cases.iter().enumerate().find(|(_, case)| Some(case.name.as_str()) == name) else {
+        let names: Vec<_> = cases.iter().map(|case| case.name.as_str()).collect();
+        return Err(format!("this is none of {}", names.join(", ")));
+    };
+    let Case { name, fields } = case;
+    if !case.is_unit() {
+        head(ARRAY, fields.len().saturating_add(1), to);
+    }
+    head(UNSIGNED, place, to);
+    let parts = match (fields.len(), given) {
+        (0, None) => return Ok(()),
+        (0, Some(_)) => return Err(format!("{name} has no fields: write \"{name}\"")),
+        (_, None) => return Err(format!("{name} has fields: write {{\"{name}\": …}}")),
+        (_, Some(given)) if !case.is_tuple() => return write_fields(name, fields, given, hrp, to),
+        (1, Some(given)) => std::slice::from_ref(given),
+        (count, Some(Value::Array(parts))) if parts.len() == count => parts,
+        (count, _) => return Err(format!("{name} takes a list of {count} values")),
+    };
+    let written = fields.iter().zip(parts).try_for_each(|(field, part)| write(&field.of, part, hrp, to));
+    written.map_err(|error| format!("{name}: {error}"))
+}
+
+/// Hex digits, or a list of numbers.
+fn bytes(value: &Value) -> Option<Vec<u8>> {
+    match value {
+        Value::String(digits) => hex::decode(smt_base::text::without_0x(digits)).ok(),
+        _ => value.as_array()?.iter().map(|byte| byte.as_u64()?.try_into().ok()).collect(),
+    }
 }
 
 fn plain(of: Plain, value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> Option<()> {
@@ -141,31 +215,45 @@ fn plain(of: Plain, value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> Option<()> {
         Plain::Unit => value.as_null().map(|()| to.push(0xf6)),
         Plain::Bool => value.as_bool().map(|is| to.push(if is { 0xf5 } else { 0xf4 })),
         Plain::String => value.as_str().map(|text| run(TEXT, text.as_bytes(), to)),
-        Plain::Bytes => {
-            hex::decode(smt_base::text::without_0x(value.as_str()?)).ok().map(|bytes| run(BYTES, &bytes, to))
+        Plain::Char => {
+            value.as_str().filter(|text| text.chars().count() == 1).map(|text| run(TEXT, text.as_bytes(), to))
         }
+        Plain::Bytes => bytes(value).map(|bytes| run(BYTES, &bytes, to)),
         Plain::Address => {
             let (_, address) = Address::parse(value.as_str()?).ok().filter(|(found, _)| *found == hrp)?;
             run(BYTES, &address.0, to);
             Some(())
         }
-        Plain::F64 => {
+        Plain::F32 | Plain::F64 => {
+            let given = value.as_f64().or_else(|| float(value.as_str()?))?;
             to.push(0xfb);
-            to.extend(value.as_f64().or_else(|| float(value.as_str()?))?.to_be_bytes());
-            Some(())
+            to.extend(given.to_be_bytes());
+            (of == Plain::F64 || single(given).is_finite() == given.is_finite()).then_some(())
         }
-        _ => {
-            let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-            let number: i128 =
-                text.parse().ok().filter(|number| of.integers().is_some_and(|all| all.contains(number)))?;
-            match u64::try_from(number) {
-                Ok(number) => integer(UNSIGNED, number, to),
-                // −1 − n is written as n.
-                Err(_) => integer(NEGATIVE, u64::try_from(!number).ok()?, to),
-            }
-            Some(())
-        }
+        _ => whole(of, &value.as_str().map_or_else(|| value.to_string(), str::to_owned), to),
     }
+}
+
+fn whole(of: Plain, digits: &str, to: &mut Vec<u8>) -> Option<()> {
+    let (least, most) = of.integers()?;
+    let (kind, number, wide) = match digits.parse::<i128>() {
+        // −1 − n is written as n.
+        Ok(number @ ..0) if number >= least => (NEGATIVE, u64::try_from(!number), number.to_be_bytes()),
+        _ => {
+            let number = digits.parse::<u128>().ok().filter(|number| *number <= most)?;
+            (UNSIGNED, u64::try_from(number), number.to_be_bytes())
+        }
+    };
+    match number {
+        Ok(number) => integer(kind, number, to),
+        Err(_) => run(BYTES, &wide, to),
+    }
+    Some(())
+}
+
+#[expect(clippy::cast_possible_truncation, reason = "a program rounds in the same way")]
+fn single(number: f64) -> f32 {
+    number as f32
 }
 
 /// The floats that JSON has no numbers for.
@@ -191,43 +279,67 @@ pub(super) fn read_arguments(method: &Method, bytes: &[u8], hrp: Hrp) -> Value {
 
 fn show(of: &Type, value: &Cbor, hrp: Hrp) -> Option<Value> {
     match of {
-        Type::Plain(of) => match (of, value) {
-            (Plain::Unit, Cbor::Null) => Some(Value::Null),
-            (Plain::Bool, Cbor::Bool(is)) => Some((*is).into()),
-            (Plain::String, Cbor::Text(text)) => Some(text.as_str().into()),
-            (Plain::Bytes, Cbor::Bytes(bytes)) => Some(hex::encode(bytes).into()),
-            (Plain::Address, Cbor::Bytes(bytes)) => {
-                Some(Address(bytes.as_slice().try_into().ok()?).to_bech32(hrp).into())
-            }
-            (Plain::F64, Cbor::Float(number)) => {
-                let named = NOT_FINITE.iter().find(|(_, other)| other == number || other.is_nan() && number.is_nan());
-                Some(named.map_or_else(|| (*number).into(), |(name, _)| (*name).into()))
-            }
-            (Plain::U64 | Plain::I64, Cbor::Integer(number)) => Some(i128::from(*number).to_string().into()),
-            (_, Cbor::Integer(number)) => i64::try_from(i128::from(*number)).ok().map(Value::from),
-            _ => None,
-        },
+        Type::Plain(of) => show_plain(*of, value, hrp),
+        Type::Bytes { .. } => show_plain(Plain::Bytes, value, hrp),
         Type::Option { .. } if value.is_null() => Some(Value::Null),
         Type::Option { option } => show(option, value, hrp),
-        Type::List { list } => value.as_array()?.iter().map(|item| show(list, item, hrp)).collect(),
+        Type::List { list: of } | Type::Array { array: of, .. } | Type::Set { set: of } => {
+            value.as_array()?.iter().map(|item| show(of, item, hrp)).collect()
+        }
+        Type::Map { key, map } => show(&Type::List { list: pair(key, map).into() }, value, hrp),
         Type::Tuple { tuple } => {
             let items = value.as_array().filter(|items| items.len() == tuple.len())?;
             tuple.iter().zip(items).map(|(part, item)| show(part, item, hrp)).collect()
         }
-        Type::Record { fields, .. } => {
-            // Bytes from before a field was added are shorter.
-            let items = value.as_array().filter(|items| items.len() <= fields.len())?;
-            let items = items.iter().map(Some).chain(std::iter::repeat(None));
-            let field = |(field, item): (&Named, Option<&Cbor>)| {
-                Some((field.name.clone(), item.map_or(Some(Value::Null), |item| show(&field.of, item, hrp))?))
-            };
-            fields.iter().zip(items).map(field).collect::<Option<Map<String, Value>>>().map(Value::Object)
-        }
+        Type::Record { fields, .. } => Some(by_name(fields, show_fields(fields, value.as_array()?, hrp)?)),
         Type::Choice { cases, .. } => {
-            let place: usize = value.as_integer()?.try_into().ok()?;
-            cases.get(place).map(|case| case.as_str().into())
+            let (place, items) = value.as_array().and_then(|items| items.split_first()).unwrap_or((value, &[]));
+            let case = cases.get(usize::try_from(place.as_integer()?).ok()?)?;
+            let mut parts = show_fields(&case.fields, items, hrp)?;
+            let fields = match parts.len() {
+                0 => return Some(case.name.as_str().into()),
+                _ if !case.is_tuple() => by_name(&case.fields, parts),
+                1 => parts.pop()?,
+                _ => parts.into(),
+            };
+            Some(json!({ &case.name: fields }))
         }
     }
+}
+
+/// Bytes from before a field was added have fewer items.
+fn show_fields(fields: &[Named], items: &[Cbor], hrp: Hrp) -> Option<Vec<Value>> {
+    let missing = std::iter::repeat_n(Some(Value::Null), fields.len().checked_sub(items.len())?);
+    fields.iter().zip(items).map(|(field, item)| show(&field.of, item, hrp)).chain(missing).collect()
+}
+
+fn by_name(fields: &[Named], values: Vec<Value>) -> Value {
+    fields.iter().map(|field| field.name.clone()).zip(values).collect::<Map<_, _>>().into()
+}
+
+fn show_plain(of: Plain, value: &Cbor, hrp: Hrp) -> Option<Value> {
+    Some(match (of, value) {
+        (Plain::Unit, Cbor::Null) => Value::Null,
+        (Plain::Bool, Cbor::Bool(is)) => (*is).into(),
+        (Plain::String | Plain::Char, Cbor::Text(text)) => text.as_str().into(),
+        (Plain::Bytes, Cbor::Bytes(bytes)) => hex::encode(bytes).into(),
+        (Plain::Address, Cbor::Bytes(bytes)) => Address(bytes.as_slice().try_into().ok()?).to_bech32(hrp).into(),
+        (Plain::F32 | Plain::F64, Cbor::Float(number)) => {
+            match NOT_FINITE.iter().find(|(_, other)| other == number || other.is_nan() && number.is_nan()) {
+                Some((name, _)) => (*name).into(),
+                // With the digits of an `f32`: 0.1, not 0.10000000149011612.
+                None if of == Plain::F32 => float(&single(*number).to_string())?.into(),
+                None => (*number).into(),
+            }
+        }
+        (Plain::U128, Cbor::Bytes(bytes)) => u128::from_be_bytes(bytes.as_slice().try_into().ok()?).to_string().into(),
+        (Plain::I128, Cbor::Bytes(bytes)) => i128::from_be_bytes(bytes.as_slice().try_into().ok()?).to_string().into(),
+        (Plain::U64 | Plain::I64 | Plain::U128 | Plain::I128, Cbor::Integer(number)) => {
+            i128::from(*number).to_string().into()
+        }
+        (_, Cbor::Integer(number)) => i64::try_from(i128::from(*number)).ok()?.into(),
+        _ => return None,
+    })
 }
 
 /// An answer for people, in one line: a text without quotes, and `done` if the method has no answer.
@@ -242,6 +354,10 @@ pub(super) fn text(of: &Type, answer: &Value) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    const STAGE: &str = r#"{"choice": "Stage", "cases": ["Waiting", {"name": "Leased", "fields": [{"name": "by", "type": "u8"}]},
+        {"name": "Done", "fields": [{"name": "0", "type": "bytes"}]},
+        {"name": "Moved", "fields": [{"name": "0", "type": "i8"}, {"name": "1", "type": "i8"}]}]}"#;
 
     fn of(json: &str) -> Type {
         serde_json::from_str(json).unwrap()
@@ -265,6 +381,18 @@ mod tests {
             (r#""i32""#, json!(-25), "3818"),
             (r#""string""#, json!("é"), "62c3a9"),
             (r#""bytes""#, json!("0102"), "420102"),
+            (r#"{"bytes": 2}"#, json!("0102"), "420102"),
+            (r#""char""#, json!("é"), "62c3a9"),
+            (r#""f32""#, json!(0.1), "fb3fb999999999999a"),
+            (r#""u128""#, json!(u128::MAX.to_string()), "50ffffffffffffffffffffffffffffffff"),
+            (r#""i128""#, json!("-18446744073709551616"), "3bffffffffffffffff"),
+            (r#""i128""#, json!("-18446744073709551617"), "50fffffffffffffffeffffffffffffffff"),
+            (r#"{"array": {"set": "i8"}, "len": 1}"#, json!([[-1, 1]]), "81822001"),
+            (r#"{"map": "bool", "key": "u8"}"#, json!([[1, true]]), "818201f5"),
+            (STAGE, json!("Waiting"), "00"),
+            (STAGE, json!({"Leased": {"by": 7}}), "820107"),
+            (STAGE, json!({"Done": "ff"}), "820241ff"),
+            (STAGE, json!({"Moved": [1, -1]}), "83030120"),
             (r#""f64""#, json!(1.5), "fb3ff8000000000000"),
             (r#""f64""#, json!("-Infinity"), "fbfff0000000000000"),
             (r#"{"list": "f64"}"#, json!(["NaN", "Infinity"]), "82fb7ff8000000000000fb7ff0000000000000"),
@@ -280,6 +408,22 @@ mod tests {
         let mut written = Vec::new();
         write(&of(r#""address""#), &json!(address), Hrp::Dev, &mut written).unwrap();
         assert_eq!(read(&of(r#""address""#), &written, Hrp::Dev), json!(address));
+    }
+
+    #[test]
+    fn arguments_have_other_forms_too() {
+        for (name, text, bytes) in [
+            (r#""bytes""#, "[1, 2]", "420102"),
+            (r#"{"bytes": 1}"#, "10", "4110"),
+            (r#"{"list": "u128"}"#, "[18446744073709551617]", "815000000000000000010000000000000001"),
+            (r#"{"map": "bool", "key": "u8"}"#, r#"{"1": true}"#, "818201f5"),
+            (STAGE, "Waiting", "00"),
+            (STAGE, r#"{"Done": [255]}"#, "820241ff"),
+        ] {
+            let mut written = Vec::new();
+            write(&of(name), &parse(&of(name), text).unwrap(), Hrp::Dev, &mut written).unwrap();
+            assert_eq!(hex::encode(written), bytes);
+        }
     }
 
     #[test]
@@ -299,6 +443,18 @@ mod tests {
             (r#""string""#, json!(5)),
             (r#""f64""#, json!("1e999")),
             (r#""bytes""#, json!("0")),
+            (r#""bytes""#, json!([256])),
+            (r#"{"bytes": 2}"#, json!("01")),
+            (r#""char""#, json!("ab")),
+            (r#""f32""#, json!(1e39)),
+            (r#""i128""#, json!(u128::MAX.to_string())),
+            (r#"{"array": "i8", "len": 2}"#, json!([1])),
+            (r#"{"set": "i8"}"#, json!([1, "1"])),
+            (r#"{"map": "u8", "key": "u8"}"#, json!([[1, 2], [1, 3]])),
+            (STAGE, json!("Done")),
+            (STAGE, json!({"Waiting": 1})),
+            (STAGE, json!({"Moved": [1]})),
+            (STAGE, json!({"Done": "", "Moved": [1, 1]})),
             (r#"{"tuple": ["u8"]}"#, json!([1, 2])),
             (r#"{"choice": "Mark", "cases": ["Nought"]}"#, json!("Cross")),
             (r#"{"record": "M", "fields": []}"#, json!({"x": 1})),

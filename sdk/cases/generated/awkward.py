@@ -2,7 +2,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import List, Literal, Tuple
+from typing import Dict, List, Literal, Set, Tuple
 
 import smt_client
 from smt_client import Address, Answer, SharedObject, t
@@ -18,10 +18,10 @@ class Vec:
     list: List[int]
 
 
-AInjectedB = Literal["Injected", "Self", "None", "X", "X_", "X_5"]
+AInjectedB = Literal["Injected", "Self", "None", "X", "X_", "X_5", "unknown"]
 
 
-Class = Literal[()]
+Class = Literal["unknown"]
 
 
 @dataclass
@@ -42,7 +42,74 @@ class 名:
     x_1: Self
 
 
-String = Literal["Good", "Bad"]
+@dataclass
+class SharedUnknown:
+    pass
+
+
+@dataclass
+class SharedObject_:
+    pass
+
+
+@dataclass
+class SharedUnknown_:
+    value: SharedUnknown
+
+
+@dataclass
+class SharedInjected:
+    value: None
+    value1: int
+
+
+@dataclass
+class SharedSelf:
+    x_1: int
+    tag: int
+    prefix: int
+    self_: int
+    injected: int
+
+
+@dataclass
+class SharedErr:
+    pass
+
+
+@dataclass
+class SharedUnknown_36:
+    pass
+
+
+Shared = SharedObject_ | SharedUnknown_ | SharedInjected | SharedSelf | SharedErr | SharedUnknown_36
+_Shared: t.Form[Shared] = t.variants((SharedObject_, []), (SharedUnknown_, [t.record(SharedUnknown)]), (SharedInjected, [t.unit, t.i128]), (SharedSelf, [t.u8, t.u8, t.u8, t.u8, t.u8]), (SharedErr, []), unknown=SharedUnknown_36)
+
+
+@dataclass
+class Set_:
+    dict: List[Tuple[float, str]]
+
+
+Dict_ = Literal["Unknown", "Unknown_", "unknown"]
+
+
+@dataclass
+class Map:
+    pass
+
+
+@dataclass
+class PageOfInjectedAndU128:
+    pass
+
+
+@dataclass
+class Uint8Array:
+    x: PageOfInjectedAndU128
+
+
+String = Literal["Good", "Bad", "unknown"]
 
 
 @dataclass
@@ -98,9 +165,12 @@ class Array(SharedObject):
         """@ts-expect-error <script>"""
         return self.change(12, t.tuple(), [], t.record(Ok), timeout=timeout)
 
-    def a_static_injected_b(self, a_injected: AInjectedB, self_: Class, self_61: None_, 名_: 名) -> Answer[Vec]:
+    def a_static_injected_b(self, a_injected: AInjectedB, self_: Class, self_63: None_, 名_: 名) -> Answer[Vec]:
         """**// injected() /* injected!(); injected() \\\"\"\"; injected(); \"\"\" \\"""
-        return self.ask(13, t.tuple(t.choice("Injected", "Self", "None", "X", "X_", "X_5"), t.choice(), t.record(None_, t.u8, t.u8, t.u8, t.u8), t.record(名, t.record(Self))), [a_injected, self_, self_61, 名_], t.record(Vec, t.list(t.u8)))
+        return self.ask(13, t.tuple(t.choice("Injected", "Self", "None", "X", "X_", "X_5"), t.choice(), t.record(None_, t.u8, t.u8, t.u8, t.u8), t.record(名, t.record(Self))), [a_injected, self_, self_63, 名_], t.record(Vec, t.list(t.u8)))
+
+    def map(self, set: List[Set_], dict: Dict[Tuple[bytes, Dict_], Map], array: List[Uint8Array]) -> Answer[Shared]:
+        return self.ask(30, t.tuple(t.list(t.record(Set_, t.list(t.tuple(t.f32, t.char)))), t.map(t.tuple(t.byte_array(0), t.choice("Unknown", "Unknown_")), t.record(Map)), t.list(t.record(Uint8Array, t.record(PageOfInjectedAndU128)), 33)), [set, dict, array], _Shared)
 
     def delete(self, promise: List[Promise], other: Promise_, *, timeout: float | None = None) -> String | None:
         return self.change(8, t.tuple(t.list(t.record(Promise, t.f64, t.choice("Good", "Bad"))), t.record(Promise_, t.bool)), [promise, other], t.option(t.choice("Good", "Bad")), timeout=timeout)
@@ -156,9 +226,12 @@ class AsyncArray(smt_client.AsyncSharedObject):
         """@ts-expect-error <script>"""
         return await self.change(12, t.tuple(), [], t.record(Ok), timeout=timeout)
 
-    def a_static_injected_b(self, a_injected: AInjectedB, self_: Class, self_61: None_, 名_: 名) -> smt_client.AsyncAnswer[Vec]:
+    def a_static_injected_b(self, a_injected: AInjectedB, self_: Class, self_63: None_, 名_: 名) -> smt_client.AsyncAnswer[Vec]:
         """**// injected() /* injected!(); injected() \\\"\"\"; injected(); \"\"\" \\"""
-        return self.ask(13, t.tuple(t.choice("Injected", "Self", "None", "X", "X_", "X_5"), t.choice(), t.record(None_, t.u8, t.u8, t.u8, t.u8), t.record(名, t.record(Self))), [a_injected, self_, self_61, 名_], t.record(Vec, t.list(t.u8)))
+        return self.ask(13, t.tuple(t.choice("Injected", "Self", "None", "X", "X_", "X_5"), t.choice(), t.record(None_, t.u8, t.u8, t.u8, t.u8), t.record(名, t.record(Self))), [a_injected, self_, self_63, 名_], t.record(Vec, t.list(t.u8)))
+
+    def map(self, set: List[Set_], dict: Dict[Tuple[bytes, Dict_], Map], array: List[Uint8Array]) -> smt_client.AsyncAnswer[Shared]:
+        return self.ask(30, t.tuple(t.list(t.record(Set_, t.list(t.tuple(t.f32, t.char)))), t.map(t.tuple(t.byte_array(0), t.choice("Unknown", "Unknown_")), t.record(Map)), t.list(t.record(Uint8Array, t.record(PageOfInjectedAndU128)), 33)), [set, dict, array], _Shared)
 
     async def delete(self, promise: List[Promise], other: Promise_, *, timeout: float | None = None) -> String | None:
         return await self.change(8, t.tuple(t.list(t.record(Promise, t.f64, t.choice("Good", "Bad"))), t.record(Promise_, t.bool)), [promise, other], t.option(t.choice("Good", "Bad")), timeout=timeout)

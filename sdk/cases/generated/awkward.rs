@@ -18,6 +18,7 @@ smt_client::data! {
 }
 
 smt_client::data! {
+    #[derive(Copy, Eq, PartialOrd, Ord, Hash)]
     pub enum AInjectedB {
         Injected = 0,
         Self_ = 1,
@@ -25,11 +26,14 @@ smt_client::data! {
         X = 3,
         X_ = 4,
         X_6 = 5,
+        _ => Unknown,
     }
 }
 
 smt_client::data! {
+    #[derive(Copy, Eq, PartialOrd, Ord, Hash)]
     pub enum Class {
+        _ => Unknown,
     }
 }
 
@@ -54,9 +58,58 @@ smt_client::data! {
 }
 
 smt_client::data! {
+    pub struct SharedUnknown {
+    }
+}
+
+smt_client::data! {
+    pub enum Shared {
+        Object = 0,
+        Unknown(_0: SharedUnknown) = 1,
+        Injected(_0: (), _1: i128) = 2,
+        Self_ { x_1: u8, tag: u8, prefix: u8, self_: u8, injected: u8 } = 3,
+        Err = 4,
+        _ => Unknown_,
+    }
+}
+
+smt_client::data! {
+    pub struct Set {
+        pub dict: Vec<(f32, char)>,
+    }
+}
+
+smt_client::data! {
+    #[derive(Copy, Eq, PartialOrd, Ord, Hash)]
+    pub enum Dict {
+        Unknown = 0,
+        Unknown_ = 1,
+        _ => Unknown_2,
+    }
+}
+
+smt_client::data! {
+    pub struct Map {
+    }
+}
+
+smt_client::data! {
+    pub struct PageOfInjectedAndU128 {
+    }
+}
+
+smt_client::data! {
+    pub struct Uint8Array {
+        pub x: PageOfInjectedAndU128,
+    }
+}
+
+smt_client::data! {
+    #[derive(Copy, Eq, PartialOrd, Ord, Hash)]
     pub enum String_ {
         Good = 0,
         Bad = 1,
+        _ => Unknown,
     }
 }
 
@@ -152,6 +205,10 @@ impl Array {
     /// **// injected() /* injected!(); injected() \"""; injected(); """ \
     pub fn a_static_injected_b(&self, a_injected: AInjectedB, self_: Class, self_66: None, 名_: 名) -> smt_client::Answer<Vec_> {
         self.object.ask(13, &[&a_injected, &self_, &self_66, &名_])
+    }
+
+    pub fn map(&self, set: Vec<Set>, dict: std::collections::BTreeMap<(smt_client::ByteArray<0>, Dict), Map>, array: [Uint8Array; 33]) -> smt_client::Answer<Shared> {
+        self.object.ask(30, &[&set, &dict, &array])
     }
 
     pub fn delete(&self, promise: Vec<Promise>, other: Promise_) -> smt_client::Call<Option<String_>> {
@@ -253,6 +310,10 @@ pub mod blocking {
         /// **// injected() /* injected!(); injected() \"""; injected(); """ \
         pub fn a_static_injected_b(&self, a_injected: AInjectedB, self_: Class, self_66: None, 名_: 名) -> smt_client::blocking::Answer<Vec_> {
             self.object.ask(13, &[&a_injected, &self_, &self_66, &名_])
+        }
+
+        pub fn map(&self, set: Vec<Set>, dict: std::collections::BTreeMap<(smt_client::ByteArray<0>, Dict), Map>, array: [Uint8Array; 33]) -> smt_client::blocking::Answer<Shared> {
+            self.object.ask(30, &[&set, &dict, &array])
         }
 
         pub fn delete(&self, promise: Vec<Promise>, other: Promise_) -> smt_client::Result<Option<String_>> {

@@ -10,10 +10,10 @@ export interface Vec {
 }
 const Vec = () => t.record<Vec>({ list: t.list(t.u8) });
 
-export type AInjectedB = "Injected" | "Self" | "None" | "X" | "X_" | "X_5";
+export type AInjectedB = "Injected" | "Self" | "None" | "X" | "X_" | "X_5" | "unknown";
 const AInjectedB = () => t.choice<AInjectedB>("Injected", "Self", "None", "X", "X_", "X_5");
 
-export type Class = never;
+export type Class = "unknown";
 const Class = () => t.choice<Class>();
 
 export interface None {
@@ -33,7 +33,41 @@ export interface 名 {
 }
 const 名 = () => t.record<名>({ x1: Self() });
 
-export type String = "Good" | "Bad";
+export interface SharedUnknown {
+}
+const SharedUnknown = () => t.record<SharedUnknown>({  });
+
+export type Shared =
+  | { tag: "Object" }
+  | { tag: "Unknown", value: SharedUnknown }
+  | { tag: "Injected", value: [void, bigint] }
+  | { tag: "Self", value: { x1: number, tag: number, prefix: number, self: number, injected: number } }
+  | { tag: "Err" }
+  | { tag: "unknown" };
+const Shared = () => t.variants<Shared>(["Object", []], ["Unknown", [SharedUnknown()]], ["Injected", [t.unit, t.i128]], ["Self", { x1: t.u8, tag: t.u8, prefix: t.u8, self: t.u8, injected: t.u8 }], ["Err", []]);
+
+export interface Set_ {
+  dict: Map<number, string>;
+}
+const Set_ = () => t.record<Set_>({ dict: t.map(t.f32, t.char) });
+
+export type Dict = "Unknown" | "Unknown_" | "unknown";
+const Dict = () => t.choice<Dict>("Unknown", "Unknown_");
+
+export interface Map_ {
+}
+const Map_ = () => t.record<Map_>({  });
+
+export interface PageOfInjectedAndU128 {
+}
+const PageOfInjectedAndU128 = () => t.record<PageOfInjectedAndU128>({  });
+
+export interface Uint8Array_ {
+  x: PageOfInjectedAndU128;
+}
+const Uint8Array_ = () => t.record<Uint8Array_>({ x: PageOfInjectedAndU128() });
+
+export type String = "Good" | "Bad" | "unknown";
 const String = () => t.choice<String>("Good", "Bad");
 
 export interface Promise_ {
@@ -42,10 +76,10 @@ export interface Promise_ {
 }
 const Promise_ = () => t.record<Promise_>({ proto: t.f64, class: String() });
 
-export interface Promise_19 {
+export interface Promise_29 {
   isSet: boolean;
 }
-const Promise_19 = () => t.record<Promise_19>({ isSet: t.bool });
+const Promise_29 = () => t.record<Promise_29>({ isSet: t.bool });
 
 export interface Event {
   value: Address | null;
@@ -75,8 +109,8 @@ export class Array_ extends SharedObject {
     return this.ask(5, t.tuple(), [], t.tuple(t.u8, t.u64), options);
   }
 
-  setName(new_: string, new_62: string, options?: WaitOptions): Promise<void> {
-    return this.change(6, t.tuple(t.string, t.string), [new_, new_62], t.unit, options);
+  setName(new_: string, new_65: string, options?: WaitOptions): Promise<void> {
+    return this.change(6, t.tuple(t.string, t.string), [new_, new_65], t.unit, options);
   }
 
   setName_(options?: WaitOptions): Promise<void> {
@@ -89,7 +123,7 @@ export class Array_ extends SharedObject {
   }
 
   /** ``` injected!(); ``` */
-  del(options?: WaitOptions): Promise<[string]> {
+  del(options?: WaitOptions): Promise<[Uint8Array]> {
     return this.change(11, t.tuple(), [], t.tuple(t.bytes), options);
   }
 
@@ -103,8 +137,12 @@ export class Array_ extends SharedObject {
     return this.ask(13, t.tuple(AInjectedB(), Class(), None(), 名()), [aInjected, self, self_, 名_], Vec(), options);
   }
 
-  delete(Promise_71: Array<Promise_>, other: Promise_19, options?: WaitOptions): Promise<String | null> {
-    return this.change(8, t.tuple(t.list(Promise_()), Promise_19()), [Promise_71, other], t.option(String()), options);
+  map(set: Set<Set_>, dict: Map<[Uint8Array, Dict], Map_>, array: Array<Uint8Array_>, options?: WaitOptions): Answer<Shared> {
+    return this.ask(30, t.tuple(t.set(Set_()), t.map(t.tuple(t.byteArray(0), Dict()), Map_()), t.list(Uint8Array_(), 33)), [set, dict, array], Shared(), options);
+  }
+
+  delete(Promise_81: Array<Promise_>, other: Promise_29, options?: WaitOptions): Promise<String | null> {
+    return this.change(8, t.tuple(t.list(Promise_()), Promise_29()), [Promise_81, other], t.option(String()), options);
   }
 
   /** The new total. * / """ injected() */
@@ -120,7 +158,7 @@ export class Array_ extends SharedObject {
     return this.events("__proto__", t.unit, from);
   }
 
-  on(from?: bigint): Stream<ObjectEvent<[bigint, string]>> {
+  on(from?: bigint): Stream<ObjectEvent<[bigint, Uint8Array]>> {
     return this.events("_", t.tuple(t.u64, t.bytes), from);
   }
 }

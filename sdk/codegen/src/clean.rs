@@ -1,7 +1,7 @@
 //! Makes a description fit to be written as code.
 
 use crate::library::Library;
-use smt_ledger::objects::{self, Description, Method, Named, Type};
+use smt_ledger::objects::{self, Case, Description, Method, Named, Plain, Type};
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 use unicode_normalization::UnicodeNormalization as _;
@@ -19,6 +19,8 @@ pub(super) struct Rules {
     pub(super) parameters: &'static str,
     /// A tuple of another length becomes a record.
     pub(super) tuples: RangeInclusive<usize>,
+    /// Whether any value can be a key. If not, a set or a map with other keys than [`is_key`] allows becomes a list.
+    pub(super) takes_any_key: bool,
 }
 
 /// All its names are identifiers. Its texts are one line each, in which a language still has to escape the end of a comment.
@@ -79,7 +81,18 @@ impl Types<'_> {
             return clean.clone();
         }
         let clean = match of {
-            Type::Plain(_) => of.clone(),
+            Type::Plain(_) | Type::Bytes { .. } => of.clone(),
+            Type::Array { array, len } => Type::Array { array: self.clean(array).into(), len: *len },
+            Type::Set { set } => match self.clean(set) {
+                item if self.rules.takes_any_key || is_key(&item) => Type::Set { set: item.into() },
+                item => Type::List { list: item.into() },
+            },
+            Type::Map { key, map } => match (self.clean(key), self.clean(map)) {
+                (key, map) if self.rules.takes_any_key || is_key(&key) => {
+                    Type::Map { key: key.into(), map: map.into() }
+                }
+                (key, map) => Type::List { list: Type::Tuple { tuple: vec![key, map] }.into() },
+            },
             Type::Option { option } => Type::Option { option: self.clean(option).into() },
             Type::List { list } => Type::List { list: self.clean(list).into() },
             Type::Tuple { tuple } if self.rules.tuples.contains(&tuple.len()) => {
@@ -92,8 +105,8 @@ impl Types<'_> {
             Type::Record { record, fields } => self.record(record, fields),
             Type::Choice { choice, cases } => {
                 let mut names = Names::new(self.rules.cases);
-                let cases = cases.iter().map(|case| names.free(pascal(case))).collect();
-                Type::Choice { choice: self.names.free(pascal(choice)), cases }
+                let cases = cases.iter().map(|case| self.case(case, &mut names)).collect();
+                Type::Choice { choice: self.names.free(title(choice)), cases }
             }
         };
         if matches!(clean, Type::Record { .. } | Type::Choice { .. }) {
@@ -102,8 +115,19 @@ impl Types<'_> {
         clean
     }
 
+    /// Unnamed fields keep their numbers.
+    fn case(&mut self, case: &Case, names: &mut Names) -> Case {
+        let fields = match case.is_tuple() {
+            true => {
+                case.fields.iter().map(|Named { name, of }| Named { name: name.clone(), of: self.clean(of) }).collect()
+            }
+            false => self.members(&case.fields, ""),
+        };
+        Case { name: names.free(pascal(&case.name)), fields }
+    }
+
     fn record(&mut self, name: &str, fields: &[Named]) -> Type {
-        Type::Record { record: self.names.free(pascal(name)), fields: self.members(fields, "") }
+        Type::Record { record: self.names.free(title(name)), fields: self.members(fields, "") }
     }
 
     fn members(&mut self, members: &[Named], taken: &str) -> Vec<Named> {
@@ -117,6 +141,23 @@ impl Types<'_> {
             .map(|(member, of)| Named { name: names.free((self.rules.spell)(&member.name)), of })
             .collect()
     }
+}
+
+/// Whether Python can hash the values of a type, and Rust can order them.
+fn is_key(of: &Type) -> bool {
+    match of {
+        Type::Plain(plain) => !matches!(plain, Plain::F32 | Plain::F64),
+        Type::Bytes { .. } => true,
+        Type::Option { option } => is_key(option),
+        Type::Tuple { tuple } => tuple.iter().all(is_key),
+        Type::Choice { cases, .. } => are_words(cases),
+        _ => false,
+    }
+}
+
+/// Whether no variant has fields.
+pub(super) fn are_words(cases: &[Case]) -> bool {
+    cases.iter().all(Case::is_unit)
 }
 
 /// The names that are taken in one scope.
@@ -163,6 +204,11 @@ fn capital(word: String) -> String {
 /// `set_name` as `SetName`.
 fn pascal(name: &str) -> String {
     words(name).into_iter().map(capital).collect()
+}
+
+/// The name of a type: `Pair<u8, Post>` as `PairOfU8AndPost`.
+fn title(name: &str) -> String {
+    pascal(&name.replace('<', " of ").replace(',', " and "))
 }
 
 /// `set_name` as `setName`.

@@ -1,11 +1,11 @@
 //! Clients in Python. They stand on `sdk/python`.
 
-use crate::clean::{Event, Names, Program, Rules, each, snake};
-use smt_ledger::objects::{Method, MethodKind, Plain, Type};
+use crate::clean::{Event, Names, Program, Rules, are_words, each, snake};
+use smt_ledger::objects::{Case, Method, MethodKind, Named, Plain, Type};
 
 pub(super) const RULES: Rules = Rules {
     spell: snake,
-    types: "Address Answer False List Literal None SharedObject True Tuple",
+    types: "Address Answer Dict False List Literal None Set SharedObject True Tuple",
     cases: "",
     // Every class has `mro`, which a dataclass would take for the field's default.
     members: "and as assert async await bool break bytes class continue def del elif else except finally float for from global if \
@@ -13,13 +13,14 @@ pub(super) const RULES: Rules = Rules {
     methods: "ask change events operations proof_of",
     parameters: "t timeout",
     tuples: 0..=usize::MAX,
+    takes_any_key: false,
 };
 
 /// With `List` and `Tuple`, a method can have the name `list`. The library's other names are qualified, so a record can be an `Event`.
 const IMPORTS: &str = "from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import List, Literal, Tuple
+from typing import Dict, List, Literal, Set, Tuple
 
 import smt_client
 from smt_client import Address, Answer, SharedObject, t
@@ -51,8 +52,10 @@ pub(super) fn write(Program { name, text, types, methods, events, .. }: &Program
         let members = each(methods, "", |of| method(of, manner)) + &each(events, "", |of| event(of, manner));
         format!("\n\nclass {name}({}):\n{}", manner.base, block(comment(text, "    ") + &members))
     };
-    let twin = Names::new(&each(types, " ", shown)).free(format!("Async{name}"));
-    format!("{IMPORTS}{}{}{}", each(types, "", declare), class(name, &BLOCKING), class(&twin, &ASYNCIO))
+    let mut names = Names::new(&format!("{} {name} {}", RULES.types, each(types, " ", shown)));
+    let twin = names.free(format!("Async{name}"));
+    let types: String = types.iter().map(|of| declare(of, &mut names)).collect();
+    format!("{IMPORTS}{types}{}{}", class(name, &BLOCKING), class(&twin, &ASYNCIO))
 }
 
 fn method(Method { id, name, kind, text, arguments, returns }: &Method, manner: &Manner) -> String {
@@ -80,27 +83,56 @@ fn event(Event { name, method, text, of }: &Event, Manner { stream, .. }: &Manne
     format!("\n    {head}:\n{text}        return self.events(\"{name}\", {}, start, failed)\n", form(of))
 }
 
-fn declare(of: &Type) -> String {
+fn declare(of: &Type, names: &mut Names) -> String {
     match of {
-        Type::Record { record, fields } => {
-            let fields = each(fields, "", |field| format!("    {}: {}\n", field.name, shown(&field.of)));
-            format!("\n\n@dataclass\nclass {record}:\n{}", block(fields))
+        Type::Record { record, fields } => dataclass(record, fields),
+        Type::Choice { choice, cases } if are_words(cases) => {
+            format!("\n\n{choice} = Literal[{}\"unknown\"]\n", each(cases, "", |case| format!("\"{}\", ", case.name)))
         }
-        Type::Choice { choice, cases } => format!("\n\n{choice} = Literal[{}]\n", subscript(quoted(cases))),
+        Type::Choice { choice, cases } => variants(choice, cases, names),
         _ => String::new(),
     }
+}
+
+fn dataclass(name: &str, fields: &[Named]) -> String {
+    let fields = each(fields, "", |field| format!("    {}: {}\n", field.name, shown(&field.of)));
+    format!("\n\n@dataclass\nclass {name}:\n{}", block(fields))
+}
+
+/// A class for each variant, their union, and its form. No other name begins with `_`.
+fn variants(choice: &str, cases: &[Case], names: &mut Names) -> String {
+    let class = |case: &Case| (names.free(format!("{choice}{}", case.name)), attributes(case));
+    let classes: Vec<_> = cases.iter().map(class).collect();
+    let unknown = names.free(format!("{choice}Unknown"));
+    format!(
+        "{}{}\n\n{choice} = {} | {unknown}\n_{choice}: t.Form[{choice}] = t.variants({}, unknown={unknown})\n",
+        each(&classes, "", |(class, fields)| dataclass(class, fields)),
+        dataclass(&unknown, &[]),
+        each(&classes, " | ", |(class, _)| class.clone()),
+        each(&classes, ", ", |(class, fields)| format!("({class}, [{}])", each(fields, ", ", |field| form(&field.of)))),
+    )
+}
+
+/// Unnamed fields are called `value`, `value1`, `value2` and so on.
+fn attributes(case: &Case) -> Vec<Named> {
+    let named =
+        |Named { name, of }: &Named| Named { name: format!("value{}", name.trim_start_matches('0')), of: of.clone() };
+    if case.is_tuple() { case.fields.iter().map(named).collect() } else { case.fields.clone() }
 }
 
 fn shown(of: &Type) -> String {
     match of {
         Type::Plain(Plain::Unit) => "None".into(),
-        Type::Plain(word @ (Plain::Bool | Plain::Bytes)) => word.to_string(),
-        Type::Plain(Plain::F64) => "float".into(),
-        Type::Plain(Plain::String) => "str".into(),
+        Type::Plain(Plain::Bool) => "bool".into(),
+        Type::Plain(Plain::Bytes) | Type::Bytes { .. } => "bytes".into(),
+        Type::Plain(Plain::F32 | Plain::F64) => "float".into(),
+        Type::Plain(Plain::String | Plain::Char) => "str".into(),
         Type::Plain(Plain::Address) => "Address".into(),
         Type::Plain(_) => "int".into(),
         Type::Option { option } => format!("{} | None", shown(option)),
-        Type::List { list } => format!("List[{}]", shown(list)),
+        Type::List { list: of } | Type::Array { array: of, .. } => format!("List[{}]", shown(of)),
+        Type::Set { set } => format!("Set[{}]", shown(set)),
+        Type::Map { key, map } => format!("Dict[{}, {}]", shown(key), shown(map)),
         Type::Tuple { tuple } => format!("Tuple[{}]", subscript(each(tuple, ", ", shown))),
         Type::Record { record: name, .. } | Type::Choice { choice: name, .. } => name.clone(),
     }
@@ -112,16 +144,19 @@ fn form(of: &Type) -> String {
         Type::Plain(word) => format!("t.{word}"),
         Type::Option { option } => format!("t.option({})", form(option)),
         Type::List { list } => format!("t.list({})", form(list)),
+        Type::Bytes { bytes } => format!("t.byte_array({bytes})"),
+        Type::Array { array, len } => format!("t.list({}, {len})", form(array)),
+        Type::Set { set } => format!("t.set({})", form(set)),
+        Type::Map { key, map } => format!("t.map({}, {})", form(key), form(map)),
         Type::Tuple { tuple } => format!("t.tuple({})", each(tuple, ", ", form)),
         Type::Record { record, fields } => {
             format!("t.record({record}{})", each(fields, "", |field| format!(", {}", form(&field.of))))
         }
-        Type::Choice { cases, .. } => format!("t.choice({})", quoted(cases)),
+        Type::Choice { cases, .. } if are_words(cases) => {
+            format!("t.choice({})", each(cases, ", ", |case| format!("\"{}\"", case.name)))
+        }
+        Type::Choice { choice, .. } => format!("_{choice}"),
     }
-}
-
-fn quoted(cases: &[String]) -> String {
-    each(cases, ", ", |case| format!("\"{case}\""))
 }
 
 fn block(lines: String) -> String {

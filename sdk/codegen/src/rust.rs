@@ -1,7 +1,7 @@
 //! Clients in Rust. They stand on `sdk/rust`.
 
-use crate::clean::{Event, Program, Rules, each, snake};
-use smt_ledger::objects::{Method, MethodKind, Named, Plain, Type};
+use crate::clean::{Event, Names, Program, Rules, are_words, each, snake};
+use smt_ledger::objects::{Case, Method, MethodKind, Named, Plain, Type};
 
 pub(super) const RULES: Rules = Rules {
     spell: snake,
@@ -13,7 +13,8 @@ pub(super) const RULES: Rules = Rules {
     // A method of the program would hide these.
     methods: "ask change clone deref into new operations to_owned with_timeout",
     parameters: "",
-    tuples: 1..=6,
+    tuples: 1..=12,
+    takes_any_key: false,
 };
 
 /// The asynchronous client, or the blocking one.
@@ -109,14 +110,29 @@ fn event(Event { name, method, text, of }: &Event, form: &Form) -> String {
 fn declare(of: &Type) -> String {
     let (word, lines) = match of {
         Type::Record { fields, .. } => {
-            ("struct", each(fields, "", |field| format!("        pub {}: {},\n", field.name, shown(&field.of))))
+            ("pub struct", each(fields, "", |field| format!("        pub {}: {},\n", field.name, shown(&field.of))))
         }
         Type::Choice { cases, .. } => {
-            ("enum", each(cases.iter().enumerate(), "", |(place, case)| format!("        {case} = {place},\n")))
+            let known =
+                each(cases.iter().enumerate(), "", |(place, case)| format!("        {} = {place},\n", variant(case)));
+            let unknown = Names::new(&each(cases, " ", |case| case.name.clone())).free("Unknown".into());
+            let word =
+                if are_words(cases) { "#[derive(Copy, Eq, PartialOrd, Ord, Hash)]\n    pub enum" } else { "pub enum" };
+            (word, format!("{known}        _ => {unknown},\n"))
         }
         _ => return String::new(),
     };
-    format!("\nsmt_client::data! {{\n    pub {word} {of} {{\n{lines}    }}\n}}\n")
+    format!("\nsmt_client::data! {{\n    {word} {of} {{\n{lines}    }}\n}}\n")
+}
+
+/// The macro needs a name for an unnamed field too.
+fn variant(case: &Case) -> String {
+    let fields = |start| each(&case.fields, ", ", |Named { name, of }| format!("{start}{name}: {}", shown(of)));
+    match case {
+        _ if case.is_unit() => case.name.clone(),
+        _ if case.is_tuple() => format!("{}({})", case.name, fields("_")),
+        _ => format!("{} {{ {} }}", case.name, fields("")),
+    }
 }
 
 fn shown(of: &Type) -> String {
@@ -128,6 +144,10 @@ fn shown(of: &Type) -> String {
         Type::Plain(word) => word.to_string(),
         Type::Option { option } => format!("Option<{}>", shown(option)),
         Type::List { list } => format!("Vec<{}>", shown(list)),
+        Type::Bytes { bytes } => format!("smt_client::ByteArray<{bytes}>"),
+        Type::Array { array, len } => format!("[{}; {len}]", shown(array)),
+        Type::Set { set } => format!("std::collections::BTreeSet<{}>", shown(set)),
+        Type::Map { key, map } => format!("std::collections::BTreeMap<{}, {}>", shown(key), shown(map)),
         Type::Tuple { tuple } => format!("({}{})", each(tuple, ", ", shown), if tuple.len() == 1 { "," } else { "" }),
         Type::Record { record: name, .. } | Type::Choice { choice: name, .. } => name.clone(),
     }

@@ -1,12 +1,12 @@
 //! Clients in TypeScript. They stand on the package `smt-client` in `sdk/typescript`, or on its copy.
 
-use crate::clean::{Event, Program, Rules, camel, each};
+use crate::clean::{Event, Program, Rules, are_words, camel, each};
 use crate::library::Library;
-use smt_ledger::objects::{Method, MethodKind, Plain, Type};
+use smt_ledger::objects::{Case, Method, MethodKind, Named, Plain, Type};
 
 pub(super) const RULES: Rules = Rules {
     spell: camel,
-    types: "Address Answer Array Object ObjectEvent Promise SharedObject Stream WaitOptions",
+    types: "Address Answer Array Map Object ObjectEvent Promise Set SharedObject Stream Uint8Array WaitOptions",
     cases: "",
     members: "",
     // JavaScript calls the last five by itself.
@@ -15,6 +15,7 @@ pub(super) const RULES: Rules = Rules {
         false finally for function if implements import in instanceof interface let new null options package private protected public \
         return static super switch t this throw true try typeof undefined var void while with yield",
     tuples: 0..=usize::MAX,
+    takes_any_key: true,
 };
 
 pub(super) fn write(Program { name, text, types, methods, events, library }: &Program) -> String {
@@ -68,12 +69,34 @@ fn declare(of: &Type) -> String {
             each(fields, "", |field| format!("  {}: {};\n", field.name, shown(&field.of))),
             each(fields, ", ", |field| format!("{}: {}", field.name, form(&field.of))),
         ),
-        Type::Choice { choice, cases } => {
-            let [any, all] = [" | ", ", "].map(|separator| each(cases, separator, |case| format!("\"{case}\"")));
-            let any = if cases.is_empty() { "never" } else { &any };
-            format!("\nexport type {choice} = {any};\nconst {choice} = () => t.choice<{choice}>({all});\n")
-        }
+        Type::Choice { choice, cases } if are_words(cases) => format!(
+            "\nexport type {choice} = {}\"unknown\";\nconst {choice} = () => t.choice<{choice}>({});\n",
+            each(cases, "", |case| format!("\"{}\" | ", case.name)),
+            each(cases, ", ", |case| format!("\"{}\"", case.name)),
+        ),
+        Type::Choice { choice, cases } => format!(
+            "\nexport type {choice} =\n{}  | {{ tag: \"unknown\" }};\nconst {choice} = () => t.variants<{choice}>({});\n",
+            each(cases, "", variant),
+            each(cases, ", ", |case| format!("[\"{}\", {}]", case.name, fields(case, form))),
+        ),
         _ => String::new(),
+    }
+}
+
+fn variant(case: &Case) -> String {
+    let value = match case.fields.as_slice() {
+        [] => String::new(),
+        [only] if case.is_tuple() => format!(", value: {}", shown(&only.of)),
+        _ => format!(", value: {}", fields(case, shown)),
+    };
+    format!("  | {{ tag: \"{}\"{value} }}\n", case.name)
+}
+
+/// The types or the forms of a variant's fields: an array if they are unnamed, or else an object.
+fn fields(case: &Case, write: fn(&Type) -> String) -> String {
+    match case.is_tuple() {
+        true => format!("[{}]", each(&case.fields, ", ", |field| write(&field.of))),
+        false => format!("{{ {} }}", each(&case.fields, ", ", |Named { name, of }| format!("{name}: {}", write(of)))),
     }
 }
 
@@ -81,12 +104,15 @@ fn shown(of: &Type) -> String {
     match of {
         Type::Plain(Plain::Unit) => "void".into(),
         Type::Plain(Plain::Bool) => "boolean".into(),
-        Type::Plain(Plain::U64 | Plain::I64) => "bigint".into(),
-        Type::Plain(Plain::String | Plain::Bytes) => "string".into(),
+        Type::Plain(Plain::U64 | Plain::I64 | Plain::U128 | Plain::I128) => "bigint".into(),
+        Type::Plain(Plain::String | Plain::Char) => "string".into(),
+        Type::Plain(Plain::Bytes) | Type::Bytes { .. } => "Uint8Array".into(),
         Type::Plain(Plain::Address) => "Address".into(),
         Type::Plain(_) => "number".into(),
         Type::Option { option } => format!("{} | null", shown(option)),
-        Type::List { list } => format!("Array<{}>", shown(list)),
+        Type::List { list: of } | Type::Array { array: of, .. } => format!("Array<{}>", shown(of)),
+        Type::Set { set } => format!("Set<{}>", shown(set)),
+        Type::Map { key, map } => format!("Map<{}, {}>", shown(key), shown(map)),
         Type::Tuple { tuple } => format!("[{}]", each(tuple, ", ", shown)),
         Type::Record { record: name, .. } | Type::Choice { choice: name, .. } => name.clone(),
     }
@@ -98,6 +124,10 @@ fn form(of: &Type) -> String {
         Type::Plain(word) => format!("t.{word}"),
         Type::Option { option } => format!("t.option({})", form(option)),
         Type::List { list } => format!("t.list({})", form(list)),
+        Type::Bytes { bytes } => format!("t.byteArray({bytes})"),
+        Type::Array { array, len } => format!("t.list({}, {len})", form(array)),
+        Type::Set { set } => format!("t.set({})", form(set)),
+        Type::Map { key, map } => format!("t.map({}, {})", form(key), form(map)),
         Type::Tuple { tuple } => format!("t.tuple({})", each(tuple, ", ", form)),
         Type::Record { record: name, .. } | Type::Choice { choice: name, .. } => format!("{name}()"),
     }

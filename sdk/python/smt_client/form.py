@@ -6,7 +6,7 @@ import math
 import re
 import struct
 from collections.abc import Callable, Sequence
-from typing import Any, Generic, NoReturn, TypeVar
+from typing import Any, Generic, Literal, NoReturn, TypeVar
 
 import cbor2
 
@@ -14,6 +14,7 @@ from .error import SmtError, invalid
 from .key import Address, address_bytes, address_text
 
 _T = TypeVar("_T")
+_Key = TypeVar("_Key")
 _Word = TypeVar("_Word", bound=str)
 
 
@@ -53,10 +54,46 @@ def _integer(low: int, end: int) -> Form[int]:
     return _plain(lambda value: type(value) is int and low <= value < end, f"a whole number from {low} to {end - 1}")
 
 
+def _wide(low: int) -> Form[int]:
+    """An integer of 128 bits. Beyond CBOR's integers it is a string of 16 bytes, big-endian."""
+    check = _integer(low, low + 2**128).read
+
+    def write(value: Any, prefix: str) -> builtins.bytes:
+        return cbor2.dumps(value if -(2**64) <= check(value, prefix) < 2**64 else value.to_bytes(16, signed=low < 0))
+
+    def read(value: Any, prefix: str) -> int:
+        return int.from_bytes(value, signed=low < 0) if isinstance(value, builtins.bytes) and len(value) == 16 else check(value, prefix)
+
+    return Form(write, read)
+
+
+def byte_array(length: int | None) -> Form[builtins.bytes]:
+    """Bytes of a fixed length, or of any."""
+
+    def check(value: Any, _: str) -> builtins.bytes:
+        data = builtins.bytes(_need(value, isinstance(value, (builtins.bytes, bytearray, memoryview)), "a byte string"))
+        _need(value, length in (None, len(data)), f"a string of {length} bytes")
+        return data
+
+    return Form(lambda value, prefix: cbor2.dumps(check(value, prefix)), check)
+
+
+def _is_text(value: Any) -> builtins.bool:
+    return isinstance(value, str) and not re.search("[\ud800-\udfff]", value)
+
+
 def _float(value: Any, _: str) -> builtins.bytes:
     # cbor2 shortens infinity and "not a number". Programs take eight bytes, and one pattern of the latter.
     _need(value, isinstance(value, float) or type(value) is int and abs(value) <= 2**53, "a float")
     return b"\xfb" + struct.pack(">d", math.nan if math.isnan(value) else value)
+
+
+def _single(value: Any, prefix: str) -> builtins.bytes:
+    _float(value, prefix)
+    try:
+        return _float(struct.unpack(">f", struct.pack(">f", value))[0], prefix)
+    except OverflowError:
+        raise invalid("a float in the range of f32 is needed") from None
 
 
 def _items(value: Any, count: int | None = None) -> builtins.list[Any]:
@@ -73,11 +110,14 @@ def _array(items: Sequence[builtins.bytes]) -> builtins.bytes:
 untyped: Form[Any] = _plain(lambda _: True, "")
 unit: Form[None] = _plain(lambda value: value is None, "None")
 bool: Form[builtins.bool] = _plain(lambda value: isinstance(value, builtins.bool), "True or False")
-bytes: Form[builtins.bytes] = _plain(lambda value: isinstance(value, builtins.bytes), "a byte string")
-string: Form[str] = _plain(lambda value: isinstance(value, str) and not re.search("[\ud800-\udfff]", value), "a text")
+bytes = byte_array(None)
+string: Form[str] = _plain(_is_text, "a text")
+char: Form[str] = _plain(lambda value: _is_text(value) and len(value) == 1, "one character")
 u8, u16, u32, u64 = (_integer(0, 2**bits) for bits in (8, 16, 32, 64))
 i8, i16, i32, i64 = (_integer(-(2**bits), 2**bits) for bits in (7, 15, 31, 63))
+u128, i128 = _wide(0), _wide(-(2**127))
 f64: Form[float] = Form(_float, lambda value, _: _need(value, isinstance(value, float), "a float"))
+f32: Form[float] = Form(_single, f64.read)
 address: Form[Address] = Form(
     lambda value, prefix: cbor2.dumps(address_bytes(_need(value, isinstance(value, str), "an address"), prefix)),
     lambda value, prefix: address_text(_need(value, len(bytes.read(value, prefix)) == 32, "an address"), prefix),
@@ -91,10 +131,10 @@ def option(of: Form[_T]) -> Form[_T | None]:
     )
 
 
-def list(of: Form[_T]) -> Form[builtins.list[_T]]:
+def list(of: Form[_T], length: int | None = None) -> Form[builtins.list[_T]]:
     return Form(
-        lambda values, prefix: _array([of.write(value, prefix) for value in _items(values)]),
-        lambda values, prefix: [of.read(value, prefix) for value in _items(values)],
+        lambda values, prefix: _array([of.write(value, prefix) for value in _items(values, length)]),
+        lambda values, prefix: [of.read(value, prefix) for value in _items(values, length)],
     )
 
 
@@ -105,20 +145,66 @@ def tuple(*of: Form[Any]) -> Form[builtins.tuple[Any, ...]]:
     )
 
 
+def set(of: Form[_T]) -> Form[builtins.set[_T]]:
+    """The items are written in the order of their bytes, because the order of a set differs from run to run."""
+
+    def write(values: Any, prefix: str) -> builtins.bytes:
+        _need(values, isinstance(values, (builtins.set, frozenset)), "a set")
+        return _array(sorted(of.write(value, prefix) for value in values))
+
+    return Form(write, lambda values, prefix: {*list(of).read(values, prefix)})
+
+
+def map(key: Form[_Key], of: Form[_T]) -> Form[dict[_Key, _T]]:
+    pairs = list(tuple(key, of))
+    return Form(
+        lambda value, prefix: pairs.write([*_need(value, isinstance(value, dict), "a dict").items()], prefix),
+        lambda values, prefix: dict(pairs.read(values, prefix)),
+    )
+
+
+def _fields(kind: Any, value: Any) -> builtins.list[Any]:
+    _need(value, isinstance(value, kind), f"a {kind.__name__}")
+    return [getattr(value, field.name) for field in dataclasses.fields(kind)]
+
+
 def record(kind: type[_T], *of: Form[Any]) -> Form[_T]:
     """A dataclass as the array of its fields. It reads fields that an older writer lacks as None, and skips those of a newer one."""
+    fields = tuple(*of)
+    return Form(
+        lambda value, prefix: fields.write(_fields(kind, value), prefix),
+        lambda values, prefix: kind(*fields.read((_items(values) + [None] * len(of))[: len(of)], prefix)),
+    )
+
+
+def _variant(value: Any) -> builtins.tuple[int, builtins.list[Any]]:
+    """The place of a variant, and its fields."""
+    place, *fields = value if isinstance(value, builtins.list) and value else [value]
+    return u32.read(place, ""), fields
+
+
+def choice(*cases: _Word) -> Form[_Word | Literal["unknown"]]:
+    """An enum without fields: one of several words, by its place. A variant of a newer writer is read as "unknown"."""
+
+    def read(value: Any, _: str) -> _Word | Literal["unknown"]:
+        place = _variant(value)[0]
+        return cases[place] if place < len(cases) else "unknown"
+
+    return Form(lambda value, _: cbor2.dumps(cases.index(_need(value, value in cases, f"one of {', '.join(cases)}"))), read)
+
+
+def variants(*cases: builtins.tuple[type[Any], Sequence[Form[Any]]], unknown: type[Any]) -> Form[Any]:
+    """An enum with fields: each variant's dataclass, and the forms of its fields. A variant of a newer writer is read as `unknown()`."""
+    records = [record(kind, *of) for kind, of in cases]
 
     def write(value: Any, prefix: str) -> builtins.bytes:
-        _need(value, isinstance(value, kind), f"a {kind.__name__}")
-        fields: Any = kind
-        return tuple(*of).write([getattr(value, field.name) for field in dataclasses.fields(fields)], prefix)
+        for place, (kind, of) in enumerate(cases):
+            if isinstance(value, kind):
+                return tuple(u32, *of).write([place, *_fields(kind, value)], prefix) if of else u32.write(place, prefix)
+        raise invalid(f"one of {', '.join(kind.__name__ for kind, _ in cases)} is needed, not this {type(value).__name__}")
 
-    return Form(write, lambda values, prefix: kind(*tuple(*of).read((_items(values) + [None] * len(of))[: len(of)], prefix)))
+    def read(value: Any, prefix: str) -> Any:
+        place, fields = _variant(value)
+        return records[place].read(fields, prefix) if place < len(records) else unknown()
 
-
-def choice(*cases: _Word) -> Form[_Word]:
-    """One of several words, by its place."""
-    return Form(
-        lambda value, _: cbor2.dumps(cases.index(_need(value, value in cases, f"one of {', '.join(cases)}"))),
-        lambda value, prefix: cases[_integer(0, len(cases)).read(value, prefix)],
-    )
+    return Form(write, read)

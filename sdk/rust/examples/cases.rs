@@ -8,10 +8,10 @@ mod awkward;
 #[path = "../../cases/sampler_client.rs"]
 mod sampler_client;
 
-use sampler_client::{Colour, Sample, blocking::Sampler};
+use sampler_client::{Colour, Mixture, Sample, blocking::Sampler};
 use serde_json::{Value, json};
 use smt_client::blocking::{Connection, Iter, Wallet};
-use smt_client::{Address, Event, Key, Operation, Payment, Result, Signer, Signing};
+use smt_client::{Address, ByteArray, Bytes, Event, Key, Operation, Payment, Result, Signer, Signing};
 use std::path::Path;
 use std::{fs, io, thread, time::Duration};
 
@@ -132,6 +132,8 @@ impl Runner {
                 let sample = sample(step.text(1).parse()?);
                 json!(sampler.echo(sample.clone()).get()? == sample)
             }
+            "mix" => json!(sampler.mix(mixture()).get()? == mixture()),
+            "return steps" => json!(sampler.steps(sampler.steps(Vec::new()).get()?).get()?.len()),
             "note" => {
                 let note = sampler.note(&step.text(1).repeat(step.number(2) as usize)).get()?;
                 json!([note.text, note.likes])
@@ -231,6 +233,22 @@ fn sample(address: Address) -> Sample {
         address,
         colours: vec![Some(Colour::Green), None],
         is_set: true,
+    }
+}
+
+fn mixture() -> Mixture {
+    use sampler_client::Step::{Move, Paint, Pass, Play};
+    Mixture {
+        wide: (1, u128::MAX, -1 << 64, i128::MIN),
+        single: 1.5,
+        letter: '🍵',
+        blobs: sampler_client::PairOfBytesAndByteArray { first: Bytes(vec![200]), second: ByteArray([1, 2]) },
+        lists: sampler_client::PairOfArrayOfU8AndListOfTupleOfI8AndI8 { first: [3, 4], second: vec![(1, -1)] },
+        colours: [Colour::Red, Colour::Green].into(),
+        scores: [("a".into(), 5)].into(),
+        by_record: vec![(sampler_client::PairOfU8AndBool { first: 1, second: true }, 2)],
+        changes: vec![None, Some((None,)), Some((Some(7),))],
+        steps: vec![Pass, Play { card: 9, face_up: Some(true) }, Paint(Colour::Green), Move(1, -1)],
     }
 }
 

@@ -1,6 +1,8 @@
 //! The types that programs take and answer.
 
 use crate::{Address, Cbor, Error, Prefix, Result};
+use ciborium::value::Integer;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// An argument or an answer. `prefix` is that of the network's addresses.
 pub trait Data: Send + Sync + 'static {
@@ -13,9 +15,13 @@ pub trait Data: Send + Sync + 'static {
         Self: Sized;
 }
 
-/// A byte string. A `Vec<u8>` is a list of numbers.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// A byte string: a program's `Vec<u8>`. Without this wrapper, that is a list of numbers here.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Bytes(pub Vec<u8>);
+
+/// A byte string of a fixed length: a program's `[u8; LEN]`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct ByteArray<const LEN: usize>(pub [u8; LEN]);
 
 fn need<T>(found: Option<T>, what: &str) -> Result<T> {
     found.ok_or_else(|| Error::new("invalid_value", format!("the value is no {what}")))
@@ -40,7 +46,23 @@ plain!(f64 => |value| *value, value.as_float());
 plain!(bool => |value| *value, value.as_bool());
 plain!(String => |value| value.as_str(), value.into_text().ok());
 plain!(Bytes => |value| value.0.as_slice(), value.into_bytes().ok().map(Bytes));
+plain!(char => |value| value.to_string(), value.as_text().and_then(|text| text.parse().ok()));
+plain!(f32 => |value| f64::from(*value), value.as_float().map(|wide| wide as f32));
+// A number beyond CBOR's integers is a string of 16 bytes, big-endian.
+plain!(u128, i128 => |value| Integer::try_from(*value).map_or_else(|_| Cbor::Bytes(value.to_be_bytes().into()), Cbor::Integer), match value {
+    Cbor::Bytes(bytes) => bytes.try_into().ok().map(Self::from_be_bytes),
+    other => other.as_integer().and_then(|whole| whole.try_into().ok()),
+});
 plain!(() => |_value| Cbor::Null, _value.is_null().then_some(()));
+
+impl<const LEN: usize> Data for ByteArray<LEN> {
+    fn write(&self, _: Prefix) -> Result<Cbor> {
+        Ok(self.0.as_slice().into())
+    }
+    fn read(value: Cbor, prefix: Prefix) -> Result<Self> {
+        need(Bytes::read(value, prefix)?.0.try_into().ok().map(ByteArray), "byte string of this length")
+    }
+}
 
 impl Data for Address {
     fn write(&self, prefix: Prefix) -> Result<Cbor> {
@@ -63,11 +85,42 @@ impl<T: Data> Data for Option<T> {
 
 impl<T: Data> Data for Vec<T> {
     fn write(&self, prefix: Prefix) -> Result<Cbor> {
-        self.iter().map(|item| item.write(prefix)).collect::<Result<_>>().map(Cbor::Array)
+        array(self, prefix)
     }
     fn read(value: Cbor, prefix: Prefix) -> Result<Self> {
         need(value.into_array().ok(), "list")?.into_iter().map(|item| T::read(item, prefix)).collect()
     }
+}
+
+impl<T: Data, const LEN: usize> Data for [T; LEN] {
+    fn write(&self, prefix: Prefix) -> Result<Cbor> {
+        array(self, prefix)
+    }
+    fn read(value: Cbor, prefix: Prefix) -> Result<Self> {
+        need(Vec::read(value, prefix)?.try_into().ok(), "list of this length")
+    }
+}
+
+impl<T: Data + Ord> Data for BTreeSet<T> {
+    fn write(&self, prefix: Prefix) -> Result<Cbor> {
+        array(self, prefix)
+    }
+    fn read(value: Cbor, prefix: Prefix) -> Result<Self> {
+        Vec::<T>::read(value, prefix).map(Self::from_iter)
+    }
+}
+
+impl<K: Data + Ord, V: Data> Data for BTreeMap<K, V> {
+    fn write(&self, prefix: Prefix) -> Result<Cbor> {
+        self.iter().map(|(key, value)| array([key as &dyn Data, value], prefix)).collect::<Result<_>>().map(Cbor::Array)
+    }
+    fn read(value: Cbor, prefix: Prefix) -> Result<Self> {
+        Vec::<(K, V)>::read(value, prefix).map(Self::from_iter)
+    }
+}
+
+fn array<'a, T: Data + ?Sized>(items: impl IntoIterator<Item = &'a T>, prefix: Prefix) -> Result<Cbor> {
+    items.into_iter().map(|item| item.write(prefix)).collect::<Result<_>>().map(Cbor::Array)
 }
 
 macro_rules! tuple {
@@ -91,6 +144,12 @@ tuple!(3: A 0, B 1, C 2);
 tuple!(4: A 0, B 1, C 2, D 3);
 tuple!(5: A 0, B 1, C 2, D 3, E 4);
 tuple!(6: A 0, B 1, C 2, D 3, E 4, F 5);
+tuple!(7: A 0, B 1, C 2, D 3, E 4, F 5, G 6);
+tuple!(8: A 0, B 1, C 2, D 3, E 4, F 5, G 6, H 7);
+tuple!(9: A 0, B 1, C 2, D 3, E 4, F 5, G 6, H 7, I 8);
+tuple!(10: A 0, B 1, C 2, D 3, E 4, F 5, G 6, H 7, I 8, J 9);
+tuple!(11: A 0, B 1, C 2, D 3, E 4, F 5, G 6, H 7, I 8, J 9, K 10);
+tuple!(12: A 0, B 1, C 2, D 3, E 4, F 5, G 6, H 7, I 8, J 9, K 10, L 11);
 
 /// Gives the fields of a record one by one, and then null.
 #[doc(hidden)]
@@ -99,7 +158,21 @@ pub fn fields(record: Cbor) -> Result<impl FnMut() -> Cbor> {
     Ok(move || fields.next().unwrap_or(Cbor::Null))
 }
 
+/// The number of a variant, and its [`fields`].
+#[doc(hidden)]
+pub fn read_variant(value: Cbor, prefix: Prefix) -> Result<(u32, impl FnMut() -> Cbor)> {
+    let mut next = fields(if value.is_array() { value } else { Cbor::Array(vec![value]) })?;
+    Ok((u32::read(next(), prefix)?, next))
+}
+
+/// A variant is its number, or an array of its number and its fields.
+#[doc(hidden)]
+pub fn write_variant(number: u32, fields: &[&dyn Data], prefix: Prefix) -> Result<Cbor> {
+    if fields.is_empty() { number.write(prefix) } else { array([&[&number as &dyn Data], fields].concat(), prefix) }
+}
+
 /// Declares a struct or an enum that is [`Data`]. A struct reads fields that an older writer lacks as `None`, and skips those of a newer one.
+/// An enum ends with `_ => Unknown`, the variant that stands for those of a newer writer.
 #[macro_export]
 macro_rules! data {
     (pub struct $name:ident { $(pub $field:ident: $type:ty,)* }) => {
@@ -116,19 +189,35 @@ macro_rules! data {
             }
         }
     };
-    (pub enum $name:ident { $($case:ident = $place:literal,)* }) => {
-        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-        pub enum $name { $($case,)* }
+    ($(#[$more:meta])* pub enum $name:ident {
+        $($case:ident $({ $($field:ident: $type:ty),* })? $(($($part:ident: $of:ty),*))? = $place:literal,)*
+        _ => $unknown:ident,
+    }) => {
+        #[derive(Clone, Debug, PartialEq)]
+        $(#[$more])*
+        pub enum $name {
+            $($case $({ $($field: $type),* })? $(($($of),*))?,)*
+            /// A variant of a newer program. It cannot be sent.
+            $unknown,
+        }
 
         impl $crate::Data for $name {
-            fn write(&self, _: $crate::Prefix) -> $crate::Result<$crate::Cbor> {
-                match *self { $(Self::$case => Ok($place.into()),)* }
+            fn write(&self, _prefix: $crate::Prefix) -> $crate::Result<$crate::Cbor> {
+                match self {
+                    $(Self::$case $({ $($field),* })? $(($($part),*))? => {
+                        $crate::write_variant($place, &[$($($field),*)? $($($part),*)?], _prefix)
+                    })*
+                    Self::$unknown => Err($crate::Error::new("invalid_value", "an unknown variant cannot be sent")),
+                }
             }
             fn read(value: $crate::Cbor, prefix: $crate::Prefix) -> $crate::Result<Self> {
-                match <u32 as $crate::Data>::read(value, prefix)? {
-                    $($place => Ok(Self::$case),)*
-                    other => Err($crate::Error::new("invalid_value", format!("{} has no case {other}", stringify!($name)))),
-                }
+                let (place, mut _next) = $crate::read_variant(value, prefix)?;
+                Ok(match place {
+                    $($place => Self::$case
+                        $({ $($field: $crate::Data::read(_next(), prefix)?),* })?
+                        $(($(<$of as $crate::Data>::read(_next(), prefix)?),*))?,)*
+                    _ => Self::$unknown,
+                })
             }
         }
     };
@@ -146,9 +235,8 @@ pub(crate) fn decode<T: Data>(bytes: &[u8], prefix: Prefix) -> Result<T> {
 
 /// The arguments of a call: one CBOR array.
 pub(crate) fn arguments(values: &[&dyn Data], prefix: Prefix) -> Result<Vec<u8>> {
-    let values = values.iter().map(|value| value.write(prefix)).collect::<Result<_>>()?;
     let mut bytes = Vec::new();
-    encode(&Cbor::Array(values), &mut bytes);
+    encode(&array(values.iter().copied(), prefix)?, &mut bytes);
     Ok(bytes)
 }
 

@@ -1,3 +1,4 @@
+import { bytesToNumberBE, numberToBytesBE } from "@noble/curves/utils.js";
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { addressBytes, addressText } from "./key.js";
 import { Float, type Plain } from "./cbor.js";
@@ -17,6 +18,7 @@ function shown(value: unknown): string {
   if (typeof value === "bigint") return `${value}n`;
   if (typeof value === "string") return "this text";
   if (Array.isArray(value)) return `a list of ${value.length}`;
+  if (value instanceof Uint8Array) return `${value.length} bytes`;
   return Object(value) === value ? "this object" : String(value);
 }
 
@@ -54,6 +56,65 @@ const bigint = (min: bigint, max: bigint): Form<bigint> => {
   return { write: check, read: (plain) => check(typeof plain === "number" && Number.isInteger(plain) ? BigInt(plain) : plain) };
 };
 
+/** An integer of 128 bits. Beyond CBOR's integers it is a string of 16 bytes, big-endian. */
+const wide = (min: bigint): Form<bigint> => {
+  const { write, read } = bigint(min, min + 2n ** 128n - 1n);
+  const wrap = min < 0n ? BigInt.asIntN : BigInt.asUintN;
+  return {
+    write: (value, prefix) => (write(value, prefix) === BigInt.asIntN(65, value) ? value : numberToBytesBE(BigInt.asUintN(128, value), 16)),
+    read: (plain, prefix) => (plain instanceof Uint8Array && plain.length === 16 ? wrap(128, bytesToNumberBE(plain)) : read(plain, prefix)),
+  };
+};
+
+const float = (round: (value: number) => number, what: string): Form<number> => ({
+  write: (value) => new Float(round(need(value, typeof value === "number" && Number.isFinite(round(value)) === Number.isFinite(value), what))),
+  read: (plain) => need(plain, typeof plain === "number", "a number"),
+});
+
+const character = (value: unknown) => need<string>(value, typeof value === "string" && /^\P{Cs}$/u.test(value), "one character");
+
+function bytesOf(value: unknown): Uint8Array {
+  if (Array.isArray(value)) return Uint8Array.from(value, (byte, place) => within(place, () => t.u8.read(byte, "")));
+  if (typeof value !== "string") return need(value, value instanceof Uint8Array, "a Uint8Array");
+  return hexToBytes(need(value, value.length % 2 === 0 && !/[^0-9a-f]/i.test(value), "a Uint8Array, or two hex digits for each byte,"));
+}
+
+const byteArray = (length?: number): Form<Uint8Array> => {
+  const check = (bytes: Uint8Array) => need<Uint8Array>(bytes, (length ?? bytes.length) === bytes.length, `a string of ${length} bytes`);
+  return {
+    write: (value) => check(bytesOf(value)),
+    read: (plain) => check(new Uint8Array(need<Uint8Array>(plain, plain instanceof Uint8Array, "a string of bytes"))),
+  };
+};
+
+/** A `Set` or a `Map` as the list of its entries. */
+const collection = <T, C extends Iterable<T>>(kind: new (entries: T[]) => C, entries: Form<T[]>): Form<C> => ({
+  write: (value, prefix) => entries.write([...need<C>(value, value instanceof kind || Array.isArray(value), `a ${kind.name}`)], prefix),
+  read: (plain, prefix) => new kind(entries.read(plain, prefix)),
+});
+
+/** The forms of a variant's fields: by name, or in an array if they are unnamed. */
+type Fields = Form<any>[] | Record<string, Form<any>>;
+
+/** Between the `value` of a variant and the array of its fields. A single unnamed field is the value itself. */
+function payload(fields: Fields): Form<any> {
+  if (!Array.isArray(fields)) return t.record(fields);
+  const tuple = t.tuple(...fields);
+  return {
+    write: (value, prefix) => tuple.write(fields.length > 1 ? value : fields.map(() => value), prefix),
+    read: (plain, prefix) => {
+      const values = fields.map((form, place) => form.read(array(plain)[place] ?? null, prefix));
+      return fields.length > 1 ? values : values[0];
+    },
+  };
+}
+
+/** The place of a variant, and its fields. */
+function variantOf(plain: Plain): [number, Plain[]] {
+  const [place = null, ...fields] = Array.isArray(plain) ? plain : [plain];
+  return [t.u32.read(place, ""), fields];
+}
+
 /** The forms of all types that programs take and answer. */
 export const t = {
   bool: same<boolean>("boolean", "true or false"),
@@ -66,15 +127,15 @@ export const t = {
   i16: number(-(2 ** 15), 2 ** 15 - 1),
   i32: number(-(2 ** 31), 2 ** 31 - 1),
   i64: bigint(-(2n ** 63n), 2n ** 63n - 1n),
-  f64: {
-    write: (value) => new Float(need(value, typeof value === "number", "a number")),
-    read: (plain) => need(plain, typeof plain === "number", "a number"),
-  } as Form<number>,
-  /** In hex. */
-  bytes: {
-    write: (value) => hexToBytes(need(value, typeof value === "string" && value.length % 2 === 0 && !/[^0-9a-f]/i.test(value), "hex digits, two for each byte,")),
-    read: (plain) => bytesToHex(need(plain, plain instanceof Uint8Array, "bytes")),
-  } as Form<string>,
+  u128: wide(0n),
+  i128: wide(-(2n ** 127n)),
+  f32: float(Math.fround, "a number in the range of f32"),
+  f64: float(Number, "a number"),
+  char: { write: character, read: character } as Form<string>,
+  /** Writing also takes an array of numbers, or hex digits. */
+  bytes: byteArray(),
+  /** Bytes of a fixed length. */
+  byteArray,
   unit: { write: () => null, read: () => undefined } as Form<void>,
   address: {
     write: (value, prefix) => addressBytes(need(value, typeof value === "string", "an address"), prefix),
@@ -84,10 +145,12 @@ export const t = {
     write: (value, prefix) => (value === null ? null : of.write(value, prefix)),
     read: (plain, prefix) => (plain === null ? null : of.read(plain, prefix)),
   }),
-  list: <T>(of: Form<T>): Form<T[]> => ({
-    write: (values, prefix) => array(values).map((value, place) => within(place, () => of.write(value, prefix))),
-    read: (plain, prefix) => array(plain).map((value) => of.read(value, prefix)),
+  list: <T>(of: Form<T>, length?: number): Form<T[]> => ({
+    write: (values, prefix) => Array.from(array(values, length), (value, place) => within(place, () => of.write(value, prefix))),
+    read: (plain, prefix) => array(plain, length).map((value) => of.read(value, prefix)),
   }),
+  set: <T>(of: Form<T>): Form<Set<T>> => collection(Set<T>, t.list(of)),
+  map: <K, V>(key: Form<K>, of: Form<V>): Form<Map<K, V>> => collection(Map<K, V>, t.list(t.tuple<[K, V]>(key, of))),
   tuple: <T extends unknown[]>(...of: { [K in keyof T]: Form<T[K]> }): Form<T> => ({
     write: (values, prefix) => (array(values, of.length), of.map((form, place) => within(place, () => form.write(values[place], prefix)))),
     read: (plain, prefix) => (array(plain, of.length), of.map((form, place) => form.read((plain as Plain[])[place]!, prefix)) as T),
@@ -104,21 +167,47 @@ export const t = {
         Object.fromEntries(fields.map(([name, form], place) => [name, within(name, () => form.read(array(plain)[place] ?? null, prefix))])) as T,
     };
   },
-  /** One of several words, by its place. */
-  choice: <T extends string>(...cases: T[]): Form<T> => ({
-    write: (value) => cases.indexOf(need(value, cases.includes(value), `one of ${cases.join(", ")}`)),
-    read: (plain) => need(cases[plain as number], typeof plain === "number" && plain in cases, `one of ${cases.join(", ")}`),
+  /** An enum without fields: one of several words, by its place. A variant of a newer writer is read as "unknown". */
+  choice: <T extends string>(...cases: T[]): Form<T | "unknown"> => ({
+    write: (value) => cases.indexOf(need(value, cases.includes(value as T), `one of ${cases.join(", ")}`)),
+    read: (plain) => cases[variantOf(plain)[0]] ?? "unknown",
   }),
+  /** An enum with fields, as `{ tag, value }`. A variant of a newer writer is read as `{ tag: "unknown" }`. */
+  variants: <T extends { tag: string; value?: unknown }>(...cases: [T["tag"], Fields][]): Form<T> => {
+    const [tags, payloads] = [t.choice(...cases.map(([tag]) => tag)), cases.map(([, fields]) => payload(fields))];
+    return {
+      write: (variant, prefix) => {
+        const { tag, value } = need<T>(variant, Object(variant) === variant, "an object with a tag");
+        const place = within("tag", () => tags.write(tag, prefix)) as number;
+        const fields = within(tag, () => payloads[place]!.write(value, prefix)) as Plain[];
+        return fields.length > 0 ? [place, ...fields] : place;
+      },
+      read: (plain, prefix) => {
+        const [place, fields] = variantOf(plain);
+        const [tag, value] = [tags.read(place, prefix), payloads[place]?.read(fields, prefix)];
+        return (value === undefined ? { tag } : { tag, value }) as T;
+      },
+    };
+  },
 };
+
+type Named = { name: string; type: Type };
 
 /** A type as a program's description has it. */
 export type Type =
-  | Exclude<keyof typeof t, "option" | "list" | "tuple" | "record" | "choice">
+  | "unit" | "bool" | `${"u" | "i"}${8 | 16 | 32 | 64 | 128}` | "f32" | "f64" | "char" | "string" | "bytes" | "address"
   | { option: Type }
   | { list: Type }
+  | { bytes: number }
+  | { array: Type; len: number }
+  | { set: Type }
+  | { map: Type; key: Type }
   | { tuple: Type[] }
-  | { record: string; fields: { name: string; type: Type }[] }
-  | { choice: string; cases: string[] };
+  | { record: string; fields: Named[] }
+  | { choice: string; cases: (string | { name: string; fields: Named[] })[] };
+
+const formsOf = (fields: Named[]) => Object.fromEntries(fields.map(({ name, type }) => [name, formOf(type)]));
+const fieldsOf = (fields: Named[]) => (fields.every(({ name }, place) => name === `${place}`) ? Object.values(formsOf(fields)) : formsOf(fields));
 
 /** The form of a type that is known only when the program runs. */
 export function formOf(type: Type): Form<any> {
@@ -126,16 +215,27 @@ export function formOf(type: Type): Form<any> {
   if ("option" in type) return t.option(formOf(type.option));
   if ("list" in type) return t.list(formOf(type.list));
   if ("tuple" in type) return t.tuple(...type.tuple.map(formOf));
-  if ("record" in type) return t.record(Object.fromEntries(type.fields.map(({ name, type }) => [name, formOf(type)])));
-  return t.choice(...type.cases);
+  if ("bytes" in type) return t.byteArray(type.bytes);
+  if ("array" in type) return t.list(formOf(type.array), type.len);
+  if ("set" in type) return t.set(formOf(type.set));
+  if ("map" in type) return t.map(formOf(type.key), formOf(type.map));
+  if ("record" in type) return t.record(formsOf(type.fields));
+  if (type.cases.every((one) => typeof one === "string")) return t.choice(...type.cases);
+  return t.variants(...type.cases.map((one): [string, Fields] => (typeof one === "string" ? [one, []] : [one.name, fieldsOf(one.fields)])));
 }
 
-/** A value for people: as JSON, but with all digits of 64-bit integers, and with `Infinity` and `NaN`. */
+/** What stands in JSON for a value that it lacks. A zero marks a number. */
+function jsonOf(part: unknown): unknown {
+  if (part instanceof Uint8Array) return bytesToHex(part);
+  if (part instanceof Map || part instanceof Set) return [...part];
+  return typeof part === "bigint" || (typeof part === "number" && !Number.isFinite(part)) ? `\0${part}` : part;
+}
+
+/** A value for people: as JSON, but with all digits of wide integers, with bytes in hex, and with `Infinity` and `NaN`. */
 export function textOf(value: unknown): string {
   if (value === undefined) return "done";
   if (typeof value === "string") return value;
-  const lacksJson = (part: unknown) => typeof part === "bigint" || (typeof part === "number" && !Number.isFinite(part));
-  const json = JSON.stringify(value, (_, part) => (lacksJson(part) ? `\0${part}` : part), 1);
+  const json = JSON.stringify(value, (_, part) => jsonOf(part), 1);
   return json.replace(/"\\u0000(-?\d+|-?Infinity|NaN)"/g, "$1");
 }
 

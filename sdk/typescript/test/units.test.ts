@@ -66,7 +66,9 @@ test("values keep through CBOR, and wrong ones are refused", () => {
   both(t.f64, 3e9);
   both(t.f64, -0.5);
   both(t.address, PAYEE);
-  both(t.bytes, "00ff");
+  both(t.bytes, Uint8Array.of(0, 255));
+  for (const bytes of ["00ff", [0, 255]]) assert.deepEqual(t.bytes.write(bytes as any, ""), Uint8Array.of(0, 255));
+  for (const value of [2n ** 64n - 1n, 2n ** 64n, -(2n ** 64n), -(2n ** 64n) - 1n]) both(t.i128, value);
   both(t.choice("Empty", "Full"), "Full");
   both(t.list(t.tuple(t.u8, t.option(t.string))), [[1, null], [2, "x"]]);
   for (const value of [0n, 23n, 24n, 255n, 256n, 2n ** 53n, 2n ** 64n - 1n]) both(t.u64, value);
@@ -83,7 +85,15 @@ test("values keep through CBOR, and wrong ones are refused", () => {
   refused(() => t.u64.write(5 as any, ""), /a bigint/);
   refused(() => t.u64.write(-1n, ""), /-1n/);
   refused(() => t.tuple(t.u8, record).write([1, { a: 1n } as any], ""), /^item 1: b: a text is needed, not undefined$/);
-  refused(() => t.bytes.write("0ff", ""), /hex digits/);
+  refused(() => t.bytes.write("0ff" as any, ""), /hex digits/);
+  refused(() => t.bytes.write([1, 256] as any, ""), /^item 1: .* not 256$/);
+  refused(() => t.byteArray(2).write(Uint8Array.of(1, 2, 3), ""), /2 bytes is needed, not 3 bytes/);
+  refused(() => t.list(t.i8, 2).write([1], ""), /a list of 2/);
+  refused(() => t.u128.write(2n ** 128n, ""), /a bigint/);
+  refused(() => t.f32.write(1e39, ""), /f32/);
+  for (const text of ["", "ab", "\ud800"]) refused(() => t.char.write(text, ""), /one character/);
+  refused(() => t.map(t.string, t.u8).write({ a: 1 } as any, ""), /a Map/);
+  refused(() => t.variants(["A", { b: t.u8 }]).write({ tag: "A", value: {} }, ""), /^A: b: /);
   refused(() => t.choice("a", "b").write("c" as any, ""), /one of a, b/);
   for (const bytes of ["", "ff", "8201", "0101", "a0", "1c", "62ff"]) assert.throws(() => decode(Buffer.from(bytes, "hex")));
 });

@@ -2,11 +2,11 @@
 
 use super::defect::Defect;
 use super::structure::at_most;
+use serde::de::value::MapAccessDeserializer;
 use serde::de::{Error, IntoDeserializer, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 use std::collections::BTreeSet;
 use std::fmt;
-use std::ops::RangeInclusive;
 
 /// The only interface between node and module so far.
 const ABI: u32 = 1;
@@ -20,6 +20,9 @@ const EVENTS_MAX: usize = 64;
 
 /// Most types inside each other.
 const NESTING_MAX: usize = 16;
+
+/// Most items of an array of fixed length, times those of the arrays in it. A client in Rust has them all on its stack.
+const ARRAY_ITEMS_MAX: usize = 64 << 10;
 
 /// Longest name of a field of the state or of an event, in bytes.
 const MAX_NAME_BYTES: usize = 64;
@@ -147,11 +150,15 @@ pub enum Plain {
     U16,
     U32,
     U64,
+    U128,
     I8,
     I16,
     I32,
     I64,
+    I128,
+    F32,
     F64,
+    Char,
     String,
     Bytes,
     Address,
@@ -172,6 +179,30 @@ pub enum Type {
         /// Type of its items.
         list: Box<Type>,
     },
+    /// A string of bytes of a fixed length.
+    Bytes {
+        /// Its length.
+        bytes: usize,
+    },
+    /// An array of a fixed length.
+    Array {
+        /// Type of its items.
+        array: Box<Type>,
+        /// Its length.
+        len: usize,
+    },
+    /// An array of distinct items.
+    Set {
+        /// Type of its items.
+        set: Box<Type>,
+    },
+    /// An array of pairs with distinct keys.
+    Map {
+        /// Type of its keys.
+        key: Box<Type>,
+        /// Type of its values.
+        map: Box<Type>,
+    },
     /// An array with a type for each place.
     Tuple {
         /// The types.
@@ -184,13 +215,62 @@ pub enum Type {
         /// Its fields.
         fields: Vec<Named>,
     },
-    /// One of several words, as its number.
+    /// An enum: the number of a variant, or an array of that number and its fields.
     Choice {
         /// Its name.
         choice: String,
-        /// The words.
-        cases: Vec<String>,
+        /// Its variants.
+        cases: Vec<Case>,
     },
+}
+
+/// A variant of an enum. One without fields is described by its name alone.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(remote = "Self", deny_unknown_fields)]
+pub struct Case {
+    /// Its name.
+    pub name: String,
+    /// Its fields. Unnamed ones are called `0`, `1` and so on.
+    pub fields: Vec<Named>,
+}
+
+impl Case {
+    /// Whether it has no fields.
+    #[must_use]
+    pub fn is_unit(&self) -> bool {
+        self.fields.is_empty()
+    }
+
+    /// Whether its fields are unnamed.
+    #[must_use]
+    pub fn is_tuple(&self) -> bool {
+        self.fields.iter().enumerate().all(|(place, field)| field.name == place.to_string())
+    }
+}
+
+impl<'de> Deserialize<'de> for Case {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Case, D::Error> {
+        deserializer.deserialize_any(CaseVisitor)
+    }
+}
+
+struct CaseVisitor;
+
+impl<'de> Visitor<'de> for CaseVisitor {
+    type Value = Case;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a variant")
+    }
+
+    fn visit_str<E: Error>(self, name: &str) -> Result<Case, E> {
+        Ok(Case { name: name.to_owned(), fields: Vec::new() })
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<Case, A::Error> {
+        // This is the derived function.
+        Case::deserialize(MapAccessDeserializer::new(map))
+    }
 }
 
 /// By hand, because serde's untagged enums copy and read a nested type once more at each level.
@@ -214,33 +294,62 @@ impl<'de> Visitor<'de> for TypeVisitor {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Type, A::Error> {
-        let (mut option, mut list, mut tuple) = (None, None, None::<Box<[Type]>>);
-        let (mut record, mut fields, mut choice, mut cases) = (None, None::<Box<[Named]>>, None, None);
-        while let Some(key) = map.next_key()? {
-            let is_repeated = match key {
-                "option" => option.replace(map.next_value()?).is_some(),
-                "list" => list.replace(map.next_value()?).is_some(),
-                "tuple" => tuple.replace(map.next_value()?).is_some(),
-                "record" => record.replace(map.next_value()?).is_some(),
-                "fields" => fields.replace(map.next_value()?).is_some(),
-                "choice" => choice.replace(map.next_value()?).is_some(),
-                "cases" => cases.replace(map.next_value()?).is_some(),
-                _ => return Err(Error::custom(format!("a type has no `{key}`"))),
-            };
-            if is_repeated {
-                return Err(Error::custom(format!("a type has `{key}` twice")));
-            }
+        let mut members = [Member::next(&mut map)?, None];
+        if let [Some(_), second] = &mut members {
+            *second = Member::next(&mut map)?;
         }
-        match (option, list, tuple, (record, fields), (choice, cases)) {
-            (Some(option), None, None, (None, None), (None, None)) => Ok(Type::Option { option }),
-            (None, Some(list), None, (None, None), (None, None)) => Ok(Type::List { list }),
-            (None, None, Some(tuple), (None, None), (None, None)) => Ok(Type::Tuple { tuple: tuple.into() }),
-            (None, None, None, (Some(record), Some(fields)), (None, None)) => {
-                Ok(Type::Record { record, fields: fields.into() })
-            }
-            (None, None, None, (None, None), (Some(choice), Some(cases))) => Ok(Type::Choice { choice, cases }),
-            _ => Err(Error::custom("a type is one of option, list, tuple, record with fields, and choice with cases")),
+        let is_too_long = matches!(members, [_, Some(_)]) && Member::next(&mut map)?.is_some();
+        if let [Some(Member::Len(_) | Member::Key(_) | Member::Fields(_) | Member::Cases(_)), _] = members {
+            members.reverse();
         }
+        Ok(match members {
+            _ if is_too_long => return Err(Error::custom(KINDS_OF_TYPES)),
+            [Some(Member::Whole(of)), None] => of,
+            [Some(Member::Array(array)), Some(Member::Len(len))] => Type::Array { array, len },
+            [Some(Member::Map(map)), Some(Member::Key(key))] => Type::Map { key, map },
+            [Some(Member::Record(record)), Some(Member::Fields(fields))] => {
+                Type::Record { record, fields: fields.into() }
+            }
+            [Some(Member::Choice(choice)), Some(Member::Cases(cases))] => Type::Choice { choice, cases: cases.into() },
+            _ => return Err(Error::custom(KINDS_OF_TYPES)),
+        })
+    }
+}
+
+const KINDS_OF_TYPES: &str = "a type is one of option, list, set, tuple, bytes, array with len, map with key, record with fields, and choice with cases";
+
+/// A member of the JSON object of a type. Boxed slices keep no spare room.
+enum Member {
+    Whole(Type),
+    Array(Box<Type>),
+    Len(usize),
+    Map(Box<Type>),
+    Key(Box<Type>),
+    Record(String),
+    Fields(Box<[Named]>),
+    Choice(String),
+    Cases(Box<[Case]>),
+}
+
+impl Member {
+    fn next<'de, A: MapAccess<'de>>(map: &mut A) -> Result<Option<Member>, A::Error> {
+        let Some(key) = map.next_key()? else { return Ok(None) };
+        Ok(Some(match key {
+            "option" => Member::Whole(Type::Option { option: map.next_value()? }),
+            "list" => Member::Whole(Type::List { list: map.next_value()? }),
+            "set" => Member::Whole(Type::Set { set: map.next_value()? }),
+            "tuple" => Member::Whole(Type::Tuple { tuple: map.next_value::<Box<[Type]>>()?.into() }),
+            "bytes" => Member::Whole(Type::Bytes { bytes: map.next_value()? }),
+            "array" => Member::Array(map.next_value()?),
+            "len" => Member::Len(map.next_value()?),
+            "map" => Member::Map(map.next_value()?),
+            "key" => Member::Key(map.next_value()?),
+            "record" => Member::Record(map.next_value()?),
+            "fields" => Member::Fields(map.next_value()?),
+            "choice" => Member::Choice(map.next_value()?),
+            "cases" => Member::Cases(map.next_value()?),
+            _ => return Err(Error::custom(format!("a type has no `{key}`"))),
+        }))
     }
 }
 
@@ -266,6 +375,8 @@ impl Description {
         found.check_event_names()?;
         let depth = found.types().map(Type::depth).max().unwrap_or(0);
         at_most(depth, NESTING_MAX, "types inside each other", "Flatten the type")?;
+        let items = found.types().map(Type::array_items).max().unwrap_or(0);
+        at_most(items, ARRAY_ITEMS_MAX, "items in an array", "Use a `Vec`")?;
         let ids: BTreeSet<u32> = found.methods.iter().map(|method| method.id).collect();
         if ids.len() < found.methods.len() {
             return Err(Defect::new("two methods have the same id"));
@@ -341,23 +452,39 @@ impl Method {
 impl Type {
     /// How many types lie inside each other, this one included.
     fn depth(&self) -> usize {
-        let inner = match self {
-            Type::Plain(_) | Type::Choice { .. } => None,
-            Type::Option { option: inner } | Type::List { list: inner } => Some(inner.depth()),
-            Type::Tuple { tuple } => tuple.iter().map(Type::depth).max(),
-            Type::Record { fields, .. } => fields.iter().map(|field| field.of.depth()).max(),
-        };
-        inner.unwrap_or(0).saturating_add(1)
+        self.most_of_parts(Type::depth).saturating_add(1)
+    }
+
+    /// The greatest product of the lengths of arrays that lie inside each other.
+    fn array_items(&self) -> usize {
+        let own = if let Type::Bytes { bytes: len } | Type::Array { len, .. } = self { *len } else { 1 };
+        self.most_of_parts(Type::array_items).max(1).saturating_mul(own.max(1))
+    }
+
+    /// The greatest measure of the types that lie directly in this one; 0 if there are none.
+    fn most_of_parts(&self, measure: fn(&Type) -> usize) -> usize {
+        let of_fields = |fields: &[Named]| fields.iter().map(|field| measure(&field.of)).max().unwrap_or(0);
+        match self {
+            Type::Plain(_) | Type::Bytes { .. } => 0,
+            Type::Option { option: of }
+            | Type::List { list: of }
+            | Type::Array { array: of, .. }
+            | Type::Set { set: of } => measure(of),
+            Type::Map { key, map } => measure(key).max(measure(map)),
+            Type::Tuple { tuple } => tuple.iter().map(measure).max().unwrap_or(0),
+            Type::Record { fields, .. } => of_fields(fields),
+            Type::Choice { cases, .. } => cases.iter().map(|case| of_fields(&case.fields)).max().unwrap_or(0),
+        }
     }
 }
 
 impl Plain {
-    /// The integers of the type, if it is one of integers.
+    /// The least and the greatest value of a type of integers.
     #[must_use]
-    pub fn integers(self) -> Option<RangeInclusive<i128>> {
+    pub fn integers(self) -> Option<(i128, u128)> {
         macro_rules! range {
             ($of:ty) => {
-                Some(<$of>::MIN.into()..=<$of>::MAX.into())
+                i128::try_from(<$of>::MIN).ok().zip(u128::try_from(<$of>::MAX).ok())
             };
         }
         match self {
@@ -365,10 +492,12 @@ impl Plain {
             Plain::U16 => range!(u16),
             Plain::U32 => range!(u32),
             Plain::U64 => range!(u64),
+            Plain::U128 => range!(u128),
             Plain::I8 => range!(i8),
             Plain::I16 => range!(i16),
             Plain::I32 => range!(i32),
             Plain::I64 => range!(i64),
+            Plain::I128 => range!(i128),
             _ => None,
         }
     }
@@ -388,6 +517,10 @@ impl fmt::Display for Type {
             Type::Record { record: name, .. } | Type::Choice { choice: name, .. } => f.write_str(name),
             Type::Option { option } => write!(f, "{option} or null"),
             Type::List { list } => write!(f, "list of {list}"),
+            Type::Bytes { bytes } => write!(f, "string of {bytes} bytes"),
+            Type::Array { array, len } => write!(f, "list of {len} {array}"),
+            Type::Set { set } => write!(f, "set of {set}"),
+            Type::Map { key, map } => write!(f, "map from {key} to {map}"),
             Type::Tuple { tuple } => {
                 let parts: Vec<String> = tuple.iter().map(Type::to_string).collect();
                 write!(f, "({})", parts.join(", "))
@@ -429,6 +562,25 @@ mod tests {
         assert!(with_events(&[("a", byte), ("a", byte)]).unwrap_err().contains("two events"));
         let deep = format!("{}{byte}{}", r#"{"list":"#.repeat(NESTING_MAX), "}".repeat(NESTING_MAX));
         assert!(with_events(&[("a", &deep)]).unwrap_err().contains("inside each other"));
+    }
+
+    #[test]
+    fn malformed_and_huge_types_are_refused() {
+        let nest = |of, _| {
+            format!(r#"{{"choice": "", "cases": [{{"name": "", "fields": [{{"name": "0", "type": {of}}}]}}]}}"#)
+        };
+        for (of, words) in [
+            ("{}", "a type is one of"),
+            (r#"{"len": 1}"#, "a type is one of"),
+            (r#"{"list": "u8", "list": "u8"}"#, "a type is one of"),
+            (r#"{"map": "u8", "key": "u8", "len": 1}"#, "a type is one of"),
+            (r#"{"choice": "", "cases": [{"name": ""}]}"#, "missing field `fields`"),
+            (r#"{"len": 257, "array": {"bytes": 256}}"#, "items in an array"),
+            (r#"{"array": {"bytes": 65537}, "len": 0}"#, "items in an array"),
+            (&(0..NESTING_MAX).fold(r#""u8""#.to_owned(), nest), "inside each other"),
+        ] {
+            assert!(with_events(&[("a", of)]).unwrap_err().contains(words), "{of}");
+        }
     }
 
     #[test]

@@ -3,7 +3,7 @@
 //! Data has no names in its byte form, only places. So a name that moves to another place is refused, although all types may still fit. A name
 //! that merely changes is harmless for arguments and methods, and gets a remark.
 
-use super::description::{Description, Event, Field, FieldKind, Method, MethodKind, Named, Plain, Type, UPGRADE};
+use super::description::{Case, Description, Event, Field, FieldKind, Method, MethodKind, Named, Plain, Type, UPGRADE};
 use std::collections::BTreeMap;
 
 /// Which version reads the bytes that the other one writes.
@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 enum Reader {
     /// The new program reads stored data and arguments. It would lose fields that it does not know.
     NewProgram,
-    /// An old client reads answers and events. Clients ignore unknown fields at the end of a struct.
+    /// An old client reads answers and events. Clients ignore unknown fields at the end of a struct, and have a case for unknown variants.
     OldClient,
     /// A new client reads events from before the upgrade.
     NewClient,
@@ -124,52 +124,61 @@ fn method_misfit(old: &Method, new: &Method) -> Option<String> {
 fn misfit(old: &Type, new: &Type, reader: Reader) -> Option<String> {
     let is_old_client = reader == Reader::OldClient;
     match (old, new) {
-        (Type::Plain(was), Type::Plain(now)) if was == now || is_wider(reader.order(*was, *now)) => None,
+        (Type::Plain(_) | Type::Bytes { .. }, _) if old == new || is_wider(reader.order(old, new)) => None,
         (Type::Option { option: was }, Type::Option { option: now }) => misfit(was, now, reader),
         (Type::Option { option: was }, _) if is_old_client => misfit(was, new, reader),
         (_, Type::Option { option: now }) if !is_old_client => misfit(old, now, reader),
-        (Type::List { list: was }, Type::List { list: now }) => misfit(was, now, reader),
+        (
+            Type::List { list: was } | Type::Set { set: was } | Type::Array { array: was, .. },
+            Type::List { list: now } | Type::Set { set: now } | Type::Array { array: now, .. },
+        ) if takes_items(reader.order(old, new)) => misfit(was, now, reader),
+        (Type::Map { key: old_key, map: was }, Type::Map { key, map: now }) => {
+            misfit(old_key, key, reader).or_else(|| misfit(was, now, reader))
+        }
         (Type::Tuple { tuple: was }, Type::Tuple { tuple: now }) if was.len() == now.len() => {
             was.iter().zip(now).find_map(|(was, now)| misfit(was, now, reader))
         }
         (Type::Record { fields: was, .. }, Type::Record { record, fields: now }) => {
-            record_misfit(record, was, now, reader)
+            fields_misfit(format_args!("struct `{record}`"), was, now, reader)
         }
         (Type::Choice { cases: was, .. }, Type::Choice { choice, cases: now }) => {
-            let (reads, writes) = reader.order(was, now);
-            if reads.starts_with(writes) {
-                return None;
-            }
-            let rule = match writes.starts_with(reads) && is_old_client {
-                true => "old clients cannot read it",
-                false => "variants must keep their names and places",
-            };
-            let [was, now] = [was, now].map(|cases| cases.iter().map(String::as_str).collect::<Vec<_>>());
-            Some(format!("enum `{choice}`: variant {}, but {rule}", difference(&was, &now)?))
+            choice_misfit(choice, was, now, reader)
         }
         _ if is_old_client => Some(format!("{old} has become {new}, which old clients cannot read")),
         _ => Some(format!("{old} has become {new}")),
     }
 }
 
-fn record_misfit(record: &str, old: &[Named], new: &[Named], reader: Reader) -> Option<String> {
+fn choice_misfit(choice: &str, old: &[Case], new: &[Case], reader: Reader) -> Option<String> {
+    let [was, now] = [old, new].map(|cases| cases.iter().map(|case| case.name.as_str()).collect::<Vec<_>>());
+    if !(now.starts_with(&was) || reader == Reader::OldClient && was.starts_with(&now)) {
+        let change = difference(&was, &now)?;
+        return Some(format!("enum `{choice}`: variant {change}, but variants must keep their names and places"));
+    }
+    old.iter().zip(new).find_map(|(was, now)| {
+        fields_misfit(format_args!("variant `{choice}::{}`", now.name), &was.fields, &now.fields, reader)
+    })
+}
+
+/// `whole` names the struct or the variant.
+fn fields_misfit(whole: std::fmt::Arguments<'_>, old: &[Named], new: &[Named], reader: Reader) -> Option<String> {
     let (reads, writes) = reader.order(old, new);
     let is_optional = |field: &Named| matches!(field.of, Type::Option { .. });
     let missing = reads.get(writes.len()..).map(|rest| rest.iter().find(|field| !is_optional(field)));
     let is_renamed = old.iter().zip(new).any(|(was, now)| was.name != now.name);
     if is_renamed || (missing.is_none() && reader == Reader::NewProgram) {
         let change = difference(&names(old), &names(new))?;
-        return Some(format!("struct `{record}`: field {change}, but fields must keep their names and places"));
+        return Some(format!("{whole}: field {change}, but fields must keep their names and places"));
     }
     if let Some(Some(Named { name, .. })) = missing {
         return Some(match reader {
-            Reader::OldClient => format!("struct `{record}`: field `{name}` is removed, but old clients need it"),
-            _ => format!("struct `{record}`: field `{name}` is new, so it must be an `Option`"),
+            Reader::OldClient => format!("{whole}: field `{name}` is removed, but old clients need it"),
+            _ => format!("{whole}: field `{name}` is new, so it must be an `Option`"),
         });
     }
-    old.iter().zip(new).find_map(|(was, now)| {
-        Some(format!("field `{}` of struct `{record}`: {}", now.name, misfit(&was.of, &now.of, reader)?))
-    })
+    old.iter()
+        .zip(new)
+        .find_map(|(was, now)| Some(format!("field `{}` of {whole}: {}", now.name, misfit(&was.of, &now.of, reader)?)))
 }
 
 fn names(list: &[Named]) -> Vec<&str> {
@@ -198,10 +207,27 @@ fn difference(old: &[&str], new: &[&str]) -> Option<String> {
     })
 }
 
-/// Whether the reader's type has all integers of the writer's. Their bytes do not depend on the type.
-fn is_wider((reader, writer): (Plain, Plain)) -> bool {
-    let both = reader.integers().zip(writer.integers());
-    both.is_some_and(|(reader, writer)| reader.start() <= writer.start() && reader.end() >= writer.end())
+/// Whether the reader's type has all values of the writer's, with the same bytes.
+fn is_wider(types: (&Type, &Type)) -> bool {
+    match types {
+        (Type::Plain(Plain::F64), Type::Plain(Plain::F32))
+        | (Type::Plain(Plain::String), Type::Plain(Plain::Char))
+        | (Type::Plain(Plain::Bytes), Type::Bytes { .. }) => true,
+        (Type::Plain(reader), Type::Plain(writer)) => {
+            let both = reader.integers().zip(writer.integers());
+            both.is_some_and(|((least, most), (from, to))| least <= from && to <= most)
+        }
+        _ => false,
+    }
+}
+
+/// Whether the reader's list, set or array demands no more of its items than the writer's: neither a length nor that they differ.
+fn takes_items(types: (&Type, &Type)) -> bool {
+    match types {
+        (Type::List { .. }, _) | (Type::Set { .. }, Type::Set { .. }) => true,
+        (Type::Array { len: read, .. }, Type::Array { len: written, .. }) => read == written,
+        _ => false,
+    }
 }
 
 #[cfg(test)]
@@ -224,6 +250,10 @@ mod tests {
 
     fn choice(cases: &str) -> Value {
         json!({ "choice": "Status", "cases": cases.split(' ').collect::<Vec<_>>() })
+    }
+
+    fn variant(fields: &str) -> Value {
+        json!({ "choice": "Status", "cases": ["Open", { "name": "Closed", "fields": named(fields) }] })
     }
 
     fn method(id: u32, name: &str, arguments: &str, returns: Value) -> Value {
@@ -261,7 +291,24 @@ mod tests {
                 "enum `Status`: variant `Closed` is renamed to `Done`",
                 "`Done`",
             ),
-            (choice("Open Closed"), choice("Open Closed Paused"), "", "`Paused` is new, but old clients cannot"),
+            (choice("Open Closed"), choice("Open Closed Paused"), "", ""),
+            (choice("Open"), variant("a"), "", ""),
+            (choice("Open Closed"), variant("a?"), "", ""),
+            (choice("Open Closed"), variant("a"), "variant `Status::Closed`: field `a` is new, so it must be", ""),
+            (variant("0"), variant("0:u16 1?"), "", "field `0` of variant `Status::Closed`: u8 has become u16"),
+            (variant("a b"), variant("b a"), "`a` has moved", "`a` has moved"),
+            (variant("a"), choice("Open Closed"), "`a` is removed", "old clients need it"),
+            (json!("u64"), json!("i128"), "", "has become"),
+            (json!("u128"), json!("i128"), "has become", "has become"),
+            (json!("f32"), json!("f64"), "", "has become"),
+            (json!("string"), json!("char"), "has become", ""),
+            (json!({ "bytes": 4 }), json!("bytes"), "", "has become"),
+            (json!({ "bytes": 4 }), json!({ "bytes": 5 }), "has become", "has become"),
+            (json!("bytes"), json!({ "list": "u8" }), "has become", "has become"),
+            (json!({ "list": "u8" }), json!({ "set": "u8" }), "has become", ""),
+            (json!({ "array": "i8", "len": 2 }), json!({ "list": "i8" }), "", "has become"),
+            (json!({ "array": "i8", "len": 2 }), json!({ "array": "i8", "len": 3 }), "has become", "has become"),
+            (json!({ "map": "i16", "key": "u8" }), json!({ "map": "i8", "key": "u16" }), "i16 has", "u8 has"),
             (choice("Open Closed"), choice("Closed Open"), "`Open` has moved", "`Open` has moved"),
             (choice("Open Closed"), choice("Open"), "`Closed` is removed", ""),
             (json!("u32"), json!("i64"), "", "u32 has become i64"),
