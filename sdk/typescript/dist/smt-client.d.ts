@@ -218,6 +218,9 @@ interface Form<T> {
     write(value: T, prefix: string): Plain;
     read(plain: Plain, prefix: string): T;
 }
+declare const byteArray: (length?: number) => Form<Uint8Array>;
+/** The forms of a variant's fields: by name, or in an array if they are unnamed. */
+type Fields = Form<any>[] | Record<string, Form<any>>;
 /** The forms of all types that programs take and answer. */
 declare const t: {
     bool: Form<boolean>;
@@ -230,39 +233,66 @@ declare const t: {
     i16: Form<number>;
     i32: Form<number>;
     i64: Form<bigint>;
+    u128: Form<bigint>;
+    i128: Form<bigint>;
+    f32: Form<number>;
     f64: Form<number>;
-    /** In hex. */
-    bytes: Form<string>;
+    char: Form<string>;
+    /** Writing also takes an array of numbers, or hex digits. */
+    bytes: Form<Uint8Array<ArrayBufferLike>>;
+    /** Bytes of a fixed length. */
+    byteArray: typeof byteArray;
     unit: Form<void>;
     address: Form<Address>;
     option: <T>(of: Form<T>) => Form<T | null>;
-    list: <T>(of: Form<T>) => Form<T[]>;
+    list: <T>(of: Form<T>, length?: number) => Form<T[]>;
+    set: <T>(of: Form<T>) => Form<Set<T>>;
+    map: <K, V>(key: Form<K>, of: Form<V>) => Form<Map<K, V>>;
     tuple: <T extends unknown[]>(...of: { [K in keyof T]: Form<T[K]>; }) => Form<T>;
     /** The array of its fields. Those that an older writer did not have are read as null; those of a newer one are passed over. */
     record: <T extends object>(of: { [K in keyof T]: Form<T[K]>; }) => Form<T>;
-    /** One of several words, by its place. */
-    choice: <T extends string>(...cases: T[]) => Form<T>;
+    /** An enum without fields: one of several words, by its place. A variant of a newer writer is read as "unknown". */
+    choice: <T extends string>(...cases: T[]) => Form<T | "unknown">;
+    /** An enum with fields, as `{ tag, value }`. A variant of a newer writer is read as `{ tag: "unknown" }`. */
+    variants: <T extends {
+        tag: string;
+        value?: unknown;
+    }>(...cases: [T["tag"], Fields][]) => Form<T>;
+};
+type Named = {
+    name: string;
+    type: Type;
 };
 /** A type as a program's description has it. */
-type Type = Exclude<keyof typeof t, "option" | "list" | "tuple" | "record" | "choice"> | {
+type Type = "unit" | "bool" | `${"u" | "i"}${8 | 16 | 32 | 64 | 128}` | "f32" | "f64" | "char" | "string" | "bytes" | "address" | {
     option: Type;
 } | {
     list: Type;
 } | {
+    bytes: number;
+} | {
+    array: Type;
+    len: number;
+} | {
+    set: Type;
+} | {
+    map: Type;
+    key: Type;
+} | {
     tuple: Type[];
 } | {
     record: string;
-    fields: {
-        name: string;
-        type: Type;
-    }[];
+    fields: Named[];
 } | {
     choice: string;
-    cases: string[];
+    cases: (string | {
+        name: string;
+        fields: Named[];
+    })[];
 };
 /** The form of a type that is known only when the program runs. */
 declare function formOf(type: Type): Form<any>;
-/** A value for people: as JSON, but with all digits of 64-bit integers, and with `Infinity` and `NaN`. */
+/** A value for people: as JSON, but with all digits of wide integers, with bytes in hex, and with `Infinity` and `NaN`. */
 declare function textOf(value: unknown): string;
 /** What somebody else has written: without characters that change the order or the look of what follows. Ends of lines stay. */
 declare const foreign: (text: string) => string;
@@ -433,6 +463,8 @@ declare class Network {
     readonly fee: bigint;
     /** Whether nothing that is signed for it can be valid in a test network or a network of value. */
     readonly isDevelopment: boolean;
+    /** Whether only an object's owner sees its state, log and events. */
+    readonly isClosed: boolean;
     /**
      * Verifies a receipt (bytes or hex) without any node, and returns the payment that it proves. Check its payee, amount and memo yourself.
      * Throws `bad_receipt`. Cost: some 10 ms; with hand-overs some 100 ms once, and 20 ms for each new one.
