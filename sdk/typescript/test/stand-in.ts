@@ -6,7 +6,7 @@ import { genesis } from "./genesis.js";
 
 export { genesis };
 
-export type Notify = (event: object | undefined, closed?: string) => void;
+export type Notify = { (event: object | undefined, closed?: string): void; isActive(): boolean };
 
 /** An endpoint whose answers are those of a function. It may throw errors of the node, made by `refuse`. */
 export async function serve(answer: (method: string, params: any, notify: Notify, socket: WebSocket) => unknown) {
@@ -27,10 +27,13 @@ export async function serve(answer: (method: string, params: any, notify: Notify
         if (active.has(subscription)) send(message);
         else early.push(message);
       };
+      let isConfirmed = false;
+      notify.isActive = () => socket.readyState === WebSocket.OPEN && (!isConfirmed || active.has(subscription));
       try {
         const result = await answer(method, params, notify, socket);
         if (method !== "smt_subscribe") return reply({ result });
         active.add(subscription);
+        isConfirmed = true;
         reply({ result: { subscription } });
         early.splice(0).forEach(send);
       } catch (error) {
