@@ -12,7 +12,7 @@ from pathlib import Path
 
 import sampler_client as generated
 from sampler_client import Sample, Sampler
-from smt_client import Connection, Key, SmtError, Wallet
+from smt_client import Connection, Key, SmtError, Wallet, rows
 
 MIXTURE = generated.Mixture(
     wide=(1, 2**128 - 1, -(2**64), -(2**127)),
@@ -126,6 +126,35 @@ class Runner:
                 return len(connection.open_calls())
             case ["finish calls"]:
                 return [outcome(answer) for _, answer in connection.finish_calls(timeout=timeout)]
+            case _:
+                return self.use_application(step)
+
+    def use_application(self, step):
+        connection, sampler = self.connection, self.sampler
+        match step:
+            case "create", path, total:
+                program = connection.publish(Path(path).read_bytes(), self.signer)
+                return Sampler.create(connection, program, self.signer, total).object_address
+            case ["me"]:
+                return sampler.me().get()
+            case "me as", secret:
+                return Sampler(connection, self.object, secret and Key(secret)).me().get()
+            case ["watch me"]:
+                self.callers = sampler.me().watch()
+            case ["watched me"]:
+                return next(self.callers)
+            case "fill", count:
+                sampler.fill(count)
+            case "rows", size:
+                return [number.value for number in rows(sampler.numbers, size)]
+            case "join", text, times:
+                self.session = sampler.online.join(text * times)
+            case "update", text, times:
+                self.session.update(text * times)
+            case ["leave"]:
+                self.session.leave()
+            case ["statuses"]:
+                return sampler.statuses().confirmed()
             case _:
                 return self.follow(step)
 

@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from "node:util";
 import { WebSocket } from "ws";
 import { type Mixture, type Sample, Sampler } from "./Sampler.js";
 import { Connection, type FinalPayment, Journal, Key, type ObjectEvent, type Operation, type Payment } from "./smt-client/index.js";
-import { type Signer, SmtError, type Stage, type Stream, Wallet } from "./smt-client/index.js";
+import { type PresenceSession, rows, type Signer, SmtError, type Stage, type Stream, Wallet } from "./smt-client/index.js";
 
 interface Settings {
   endpoints: string[];
@@ -47,6 +47,8 @@ let sampler: Sampler;
 let wallet: Wallet;
 let timeout: number | undefined;
 let totals: Follower<number>;
+let callers: Follower<[string, number]>;
+let session: PresenceSession<string>;
 let operations: Follower<Operation> | undefined;
 let events: Follower<ObjectEvent<number>> | undefined;
 let incoming: AsyncGenerator<FinalPayment & { cursor: string }>;
@@ -118,6 +120,22 @@ const verbs: Record<string, (...values: any[]) => unknown> = {
   publish: async (path) => connection.create(await connection.publish(readFileSync(path), signer), signer),
   "open calls": async () => (await connection.openCalls()).length,
   "finish calls": async () => (await connection.finishCalls({ timeout })).map(({ answer, error }) => error?.kind ?? hex(answer!)),
+
+  create: async (path, total) => (await Sampler.create(connection, await connection.publish(readFileSync(path), signer), signer, total)).objectAddress,
+  me: () => sampler.me(),
+  "me as": (secret) => new Sampler(connection, settings.object, secret ? Key.import(secret) : undefined).me(),
+  "watch me": () => void (callers = new Follower(sampler.me())),
+  "watched me": () => callers.next(),
+  fill: (count) => sampler.fill(count),
+  rows: async (size) => {
+    const values = [];
+    for await (const { value } of rows(sampler.numbers, { size })) values.push(value);
+    return values;
+  },
+  join: async (text, times) => void (session = await sampler.online.join(text.repeat(times))),
+  update: (text, times) => session.update(text.repeat(times)),
+  leave: () => session.leave(),
+  statuses: () => sampler.statuses().confirmed(),
 
   watch: () => void (totals = new Follower(sampler.total())),
   watched: () => totals.next(),

@@ -75,6 +75,16 @@ smt_client::data! {
     }
 }
 
+smt_client::data! {
+    pub struct Number {
+        pub value: u32,
+    }
+}
+
+pub type PageOfNumber = smt_client::Page<Number>;
+
+pub type PageRange = smt_client::PageRange;
+
 /// Counts, takes money, and knows every type.
 #[derive(Clone)]
 pub struct Sampler {
@@ -99,6 +109,15 @@ impl Sampler {
     #[must_use]
     pub fn with_timeout(&self, timeout: std::time::Duration) -> Self {
         Self { object: self.object.with_timeout(timeout) }
+    }
+
+    /// Creates an object of a published program, owned by the signer.
+    pub async fn create(connection: &smt_client::Connection, program: smt_client::Digest, signer: &dyn smt_client::Signer, total: Option<i32>) -> smt_client::Result<Self> {
+        connection.create_with(program, signer, &[&total]).await.map(|address| Self::new(connection, address, Option::Some(signer)))
+    }
+
+    pub fn online(&self) -> smt_client::Presence<String> {
+        smt_client::Presence::new(&self.object)
     }
 
     pub fn total(&self) -> smt_client::Answer<i32> {
@@ -139,6 +158,22 @@ impl Sampler {
         self.object.ask(21, &[&steps])
     }
 
+    pub fn me(&self) -> smt_client::Answer<(smt_client::Address, i32)> {
+        self.object.ask(30, &[])
+    }
+
+    pub fn statuses(&self) -> smt_client::Answer<Vec<String>> {
+        self.object.ask(31, &[])
+    }
+
+    pub fn fill(&self, count: u32) -> smt_client::Call<()> {
+        self.object.change(32, &[&count])
+    }
+
+    pub fn numbers(&self, range: PageRange) -> smt_client::Answer<PageOfNumber> {
+        self.object.ask(33, &[&range])
+    }
+
     /// The total after each `add`.
     pub async fn on_added(&self, from: Option<u64>) -> smt_client::Result<smt_client::Watch<smt_client::Event<i32>>> {
         self.object.events("added", from).await
@@ -173,6 +208,15 @@ pub mod blocking {
         #[must_use]
         pub fn with_timeout(&self, timeout: std::time::Duration) -> Self {
             Self { object: self.object.with_timeout(timeout) }
+        }
+
+        /// Creates an object of a published program, owned by the signer.
+        pub fn create(connection: &smt_client::blocking::Connection, program: smt_client::Digest, signer: &dyn smt_client::Signer, total: Option<i32>) -> smt_client::Result<Self> {
+            connection.create_with(program, signer, &[&total]).map(|address| Self::new(connection, address, Option::Some(signer)))
+        }
+
+        pub fn online(&self) -> smt_client::blocking::Presence<String> {
+            smt_client::blocking::Presence::new(&self.object)
         }
 
         pub fn total(&self) -> smt_client::blocking::Answer<i32> {
@@ -211,6 +255,22 @@ pub mod blocking {
 
         pub fn steps(&self, steps: Vec<Step>) -> smt_client::blocking::Answer<Vec<Step>> {
             self.object.ask(21, &[&steps])
+        }
+
+        pub fn me(&self) -> smt_client::blocking::Answer<(smt_client::Address, i32)> {
+            self.object.ask(30, &[])
+        }
+
+        pub fn statuses(&self) -> smt_client::blocking::Answer<Vec<String>> {
+            self.object.ask(31, &[])
+        }
+
+        pub fn fill(&self, count: u32) -> smt_client::Result<()> {
+            self.object.change(32, &[&count])
+        }
+
+        pub fn numbers(&self, range: PageRange) -> smt_client::blocking::Answer<PageOfNumber> {
+            self.object.ask(33, &[&range])
         }
 
         /// The total after each `add`.

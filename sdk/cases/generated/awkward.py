@@ -131,6 +131,21 @@ class Event:
 class Array(SharedObject):
     """A program whose names clash with those of the languages, and which tries to inject code and to end the comment: */."""
 
+    @classmethod
+    def create_object(cls, connection: smt_client.Connection, program: str, signer: smt_client.Signer, program_: str, cls_: Address, *, timeout: float | None = None) -> Array:
+        """Creates an object of a published program, owned by the signer."""
+        return cls(connection, connection.create_with(program, signer, t.tuple(t.string, t.address), [program_, cls_], timeout=timeout), signer)
+
+    @property
+    def property_presence(self) -> smt_client.Presence[None]:
+        return smt_client.Presence(self, t.unit)
+
+    def create(self, *, timeout: float | None = None) -> None:
+        return self.change(40, t.tuple(), [], t.unit, timeout=timeout)
+
+    def property(self) -> Answer[None]:
+        return self.ask(41, t.tuple(), [], t.unit)
+
     def total(self) -> Answer[int]:
         """The sum."""
         return self.ask(1, t.tuple(), [], t.i32)
@@ -191,6 +206,21 @@ class Array(SharedObject):
 
 class AsyncArray(smt_client.AsyncSharedObject):
     """A program whose names clash with those of the languages, and which tries to inject code and to end the comment: */."""
+
+    @classmethod
+    async def create_object(cls, connection: smt_client.AsyncConnection, program: str, signer: smt_client.Signer, program_: str, cls_: Address, *, timeout: float | None = None) -> AsyncArray:
+        """Creates an object of a published program, owned by the signer."""
+        return cls(connection, await connection.create_with(program, signer, t.tuple(t.string, t.address), [program_, cls_], timeout=timeout), signer)
+
+    @property
+    def property_presence(self) -> smt_client.AsyncPresence[None]:
+        return smt_client.AsyncPresence(self, t.unit)
+
+    async def create(self, *, timeout: float | None = None) -> None:
+        return await self.change(40, t.tuple(), [], t.unit, timeout=timeout)
+
+    def property(self) -> smt_client.AsyncAnswer[None]:
+        return self.ask(41, t.tuple(), [], t.unit)
 
     def total(self) -> smt_client.AsyncAnswer[int]:
         """The sum."""

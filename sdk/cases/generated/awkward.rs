@@ -158,6 +158,23 @@ impl Array {
         Self { object: self.object.with_timeout(timeout) }
     }
 
+    /// Creates an object of a published program, owned by the signer.
+    pub async fn create_object(connection: &smt_client::Connection, program: smt_client::Digest, signer: &dyn smt_client::Signer, program_: &str, cls_: smt_client::Address) -> smt_client::Result<Self> {
+        connection.create_with(program, signer, &[&program_.to_owned(), &cls_]).await.map(|address| Self::new(connection, address, Option::Some(signer)))
+    }
+
+    pub fn property_presence(&self) -> smt_client::Presence<()> {
+        smt_client::Presence::new(&self.object)
+    }
+
+    pub fn create(&self) -> smt_client::Call<()> {
+        self.object.change(40, &[])
+    }
+
+    pub fn property(&self) -> smt_client::Answer<()> {
+        self.object.ask(41, &[])
+    }
+
     /// The sum.
     pub fn total(&self) -> smt_client::Answer<i32> {
         self.object.ask(1, &[])
@@ -261,6 +278,23 @@ pub mod blocking {
         #[must_use]
         pub fn with_timeout(&self, timeout: std::time::Duration) -> Self {
             Self { object: self.object.with_timeout(timeout) }
+        }
+
+        /// Creates an object of a published program, owned by the signer.
+        pub fn create_object(connection: &smt_client::blocking::Connection, program: smt_client::Digest, signer: &dyn smt_client::Signer, program_: &str, cls_: smt_client::Address) -> smt_client::Result<Self> {
+            connection.create_with(program, signer, &[&program_.to_owned(), &cls_]).map(|address| Self::new(connection, address, Option::Some(signer)))
+        }
+
+        pub fn property_presence(&self) -> smt_client::blocking::Presence<()> {
+            smt_client::blocking::Presence::new(&self.object)
+        }
+
+        pub fn create(&self) -> smt_client::Result<()> {
+            self.object.change(40, &[])
+        }
+
+        pub fn property(&self) -> smt_client::blocking::Answer<()> {
+            self.object.ask(41, &[])
         }
 
         /// The sum.

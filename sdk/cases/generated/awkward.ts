@@ -1,5 +1,5 @@
 // The client of Array_, made by `smt-node object client`. Do not edit.
-import { type Address, type Answer, type ObjectEvent, SharedObject, type Stream, t, type WaitOptions } from "./smt-client/index.js";
+import { type Address, type Answer, type Connection, type ObjectEvent, Presence, SharedObject, type Signer, type Stream, t, type WaitOptions } from "./smt-client/index.js";
 
 export interface Ok {
 }
@@ -76,10 +76,10 @@ export interface Promise_ {
 }
 const Promise_ = () => t.record<Promise_>({ proto: t.f64, class: String() });
 
-export interface Promise_29 {
+export interface Promise_32 {
   isSet: boolean;
 }
-const Promise_29 = () => t.record<Promise_29>({ isSet: t.bool });
+const Promise_32 = () => t.record<Promise_32>({ isSet: t.bool });
 
 export interface Event {
   value: Address | null;
@@ -88,6 +88,21 @@ const Event = () => t.record<Event>({ value: t.option(t.address) });
 
 /** A program whose names clash with those of the languages, and which tries to inject code and to end the comment: * /. */
 export class Array_ extends SharedObject {
+  readonly propertyPresence: Presence<void> = new Presence(this, t.unit);
+
+  /** Creates an object of a published program, owned by the signer. */
+  static async createObject(connection: Connection, program: string, signer: Signer, program_: string, cls_: Address, options?: WaitOptions): Promise<Array_> {
+    return new Array_(connection, await connection.createWith(program, signer, t.tuple(t.string, t.address), [program_, cls_], options), signer);
+  }
+
+  create(options?: WaitOptions): Promise<void> {
+    return this.change(40, t.tuple(), [], t.unit, options);
+  }
+
+  property(options?: WaitOptions): Answer<void> {
+    return this.ask(41, t.tuple(), [], t.unit, options);
+  }
+
   /** The sum. */
   total(options?: WaitOptions): Answer<number> {
     return this.ask(1, t.tuple(), [], t.i32, options);
@@ -109,8 +124,8 @@ export class Array_ extends SharedObject {
     return this.ask(5, t.tuple(), [], t.tuple(t.u8, t.u64), options);
   }
 
-  setName(new_: string, new_65: string, options?: WaitOptions): Promise<void> {
-    return this.change(6, t.tuple(t.string, t.string), [new_, new_65], t.unit, options);
+  setName(new_: string, new_68: string, options?: WaitOptions): Promise<void> {
+    return this.change(6, t.tuple(t.string, t.string), [new_, new_68], t.unit, options);
   }
 
   setName_(options?: WaitOptions): Promise<void> {
@@ -141,8 +156,8 @@ export class Array_ extends SharedObject {
     return this.ask(30, t.tuple(t.set(Set_()), t.map(t.tuple(t.byteArray(0), Dict()), Map_()), t.list(Uint8Array_(), 33)), [set, dict, array], Shared(), options);
   }
 
-  delete(Promise_81: Array<Promise_>, other: Promise_29, options?: WaitOptions): Promise<String | null> {
-    return this.change(8, t.tuple(t.list(Promise_()), Promise_29()), [Promise_81, other], t.option(String()), options);
+  delete(Promise_84: Array<Promise_>, other: Promise_32, options?: WaitOptions): Promise<String | null> {
+    return this.change(8, t.tuple(t.list(Promise_()), Promise_32()), [Promise_84, other], t.option(String()), options);
   }
 
   /** The new total. * / """ injected() */

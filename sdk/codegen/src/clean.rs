@@ -1,7 +1,7 @@
 //! Makes a description fit to be written as code.
 
 use crate::library::Library;
-use smt_ledger::objects::{self, Case, Description, Method, Named, Plain, Type};
+use smt_ledger::objects::{self, Case, Description, FieldKind, Method, Named, Plain, Type};
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 use unicode_normalization::UnicodeNormalization as _;
@@ -32,6 +32,10 @@ pub(super) struct Program {
     /// Those that clients can call.
     pub(super) methods: Vec<Method>,
     pub(super) events: Vec<Event>,
+    /// The function that creates an object, and the arguments of `init`.
+    pub(super) create: (String, Vec<Named>),
+    /// The member for the presence field, and the type of its values.
+    pub(super) presence: Option<Named>,
     pub(super) library: Library,
 }
 
@@ -56,7 +60,7 @@ pub(super) fn program(of: &Description, rules: &Rules, library: Library) -> Prog
         arguments: types.members(&method.arguments, rules.parameters),
         ..*method
     };
-    let methods = of.methods.iter().filter(|method| method.is_callable()).map(method).collect();
+    let methods = of.methods.iter().filter(|method| method.is_listed()).map(method).collect();
     let event = |event: &objects::Event| Event {
         name: event.name.chars().filter(|letter| letter.is_ascii_alphanumeric() || *letter == '_').collect(),
         method: names.free((rules.spell)(&format!("on_{}", event.name))),
@@ -64,8 +68,15 @@ pub(super) fn program(of: &Description, rules: &Rules, library: Library) -> Prog
         of: types.clean(&event.of),
     };
     let events = of.events.iter().map(event).collect();
+    let presence = of.state.iter().find(|field| field.kind == FieldKind::Presence).map(|field| Named {
+        name: names.free_of([field.name.clone(), format!("{}_presence", field.name)].map(|name| (rules.spell)(&name))),
+        of: types.clean(&field.of),
+    });
+    let taken = format!("{} cls connection program signer", rules.parameters);
+    let init = of.init().map(|init| types.members(&init.arguments, &taken)).unwrap_or_default();
+    let create = (names.free_of(["create", "create_object"].map(rules.spell)), init);
     let types = types.declared.into_iter().map(|(_, clean)| clean).collect();
-    Program { name, text: line(&of.text), types, methods, events, library }
+    Program { name, text: line(&of.text), types, methods, events, create, presence, library }
 }
 
 struct Types<'a> {
@@ -168,6 +179,11 @@ impl Names {
         Names(taken.split_whitespace().map(str::to_owned).collect())
     }
 
+    /// Takes the first name, or the second if that is taken.
+    fn free_of(&mut self, [first, second]: [String; 2]) -> String {
+        self.free(if self.0.contains(&first) { second } else { first })
+    }
+
     /// Takes the name. If it is taken, it gets a `_`, and then a number.
     pub(super) fn free(&mut self, name: String) -> String {
         let mut name = identifier(&name);
@@ -236,6 +252,24 @@ fn line(text: &str) -> String {
             || matches!(letter, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
     };
     text.split(is_gap).filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" ")
+}
+
+/// Whether these are the fields of the SDK's `PageRange`. The libraries have that type, so that they can walk the pages of any program.
+pub(super) fn is_page_range(fields: &[Named]) -> bool {
+    matches!(fields, [after, until, Named { name, of: Type::Plain(Plain::U32) }]
+        if is_cursor(after, "after") && is_cursor(until, "until") && name == "limit")
+}
+
+/// The type of the items, if these are the fields of the SDK's `Page`.
+pub(super) fn page_item(fields: &[Named]) -> Option<&Type> {
+    match fields {
+        [Named { name, of: Type::List { list } }, next] if name == "items" && is_cursor(next, "next") => Some(list),
+        _ => None,
+    }
+}
+
+fn is_cursor(field: &Named, name: &str) -> bool {
+    field.name == name && matches!(&field.of, Type::Option { option } if **option == Type::Plain(Plain::Bytes))
 }
 
 /// Writes each item, with a separator between them.

@@ -82,7 +82,10 @@ mod tests {
                 std::fs::write(&path, &code).unwrap();
             }
             assert_eq!(code, std::fs::read_to_string(path).unwrap(), "renew it with SMT_UPDATE=1");
-            assert!(!code.contains("upgrade") && !code.contains("receive"), "clients cannot call these");
+            assert!(
+                !["upgrade", "receive", "leave"].iter().any(|name| code.contains(name)),
+                "clients cannot call these"
+            );
         }
     }
 

@@ -1,6 +1,6 @@
 //! Clients in Python. They stand on `sdk/python`.
 
-use crate::clean::{Event, Names, Program, Rules, are_words, each, snake};
+use crate::clean::{Event, Names, Program, Rules, are_words, each, is_page_range, snake};
 use smt_ledger::objects::{Case, Method, MethodKind, Named, Plain, Type};
 
 pub(super) const RULES: Rules = Rules {
@@ -10,7 +10,7 @@ pub(super) const RULES: Rules = Rules {
     // Every class has `mro`, which a dataclass would take for the field's default.
     members: "and as assert async await bool break bytes class continue def del elif else except finally float for from global if \
         import in int is lambda mro nonlocal not or pass raise return self smt_client str try while with yield",
-    methods: "ask change events operations proof_of",
+    methods: "ask change events object_address operations proof_of",
     parameters: "t timeout",
     tuples: 0..=usize::MAX,
     takes_any_key: false,
@@ -30,26 +30,29 @@ from smt_client import Address, Answer, SharedObject, t
 struct Manner {
     base: &'static str,
     answer: &'static str,
-    stream: &'static str,
+    /// What the names of the library's other classes begin with.
+    library: &'static str,
     def: &'static str,
     wait: &'static str,
 }
 
 const BLOCKING: Manner =
-    Manner { base: "SharedObject", answer: "Answer", stream: "smt_client.Stream", def: "def", wait: "" };
+    Manner { base: "SharedObject", answer: "Answer", library: "smt_client.", def: "def", wait: "" };
 
 const ASYNCIO: Manner = Manner {
     base: "smt_client.AsyncSharedObject",
     answer: "smt_client.AsyncAnswer",
-    stream: "smt_client.AsyncStream",
+    library: "smt_client.Async",
     def: "async def",
     wait: "await ",
 };
 
 /// The code is the same for the package and for a copy: Python finds either as `smt_client`.
-pub(super) fn write(Program { name, text, types, methods, events, .. }: &Program) -> String {
+pub(super) fn write(Program { name, text, types, methods, events, create, presence, .. }: &Program) -> String {
     let class = |name: &str, manner: &Manner| {
-        let members = each(methods, "", |of| method(of, manner)) + &each(events, "", |of| event(of, manner));
+        // These come first, because a method could hide their decorators.
+        let first = constructor(name, create, manner) + &each(presence, "", |of| presence_field(of, manner));
+        let members = first + &each(methods, "", |of| method(of, manner)) + &each(events, "", |of| event(of, manner));
         format!("\n\nclass {name}({}):\n{}", manner.base, block(comment(text, "    ") + &members))
     };
     let mut names = Names::new(&format!("{} {name} {}", RULES.types, each(types, " ", shown)));
@@ -60,13 +63,7 @@ pub(super) fn write(Program { name, text, types, methods, events, .. }: &Program
 
 fn method(Method { id, name, kind, text, arguments, returns }: &Method, manner: &Manner) -> String {
     let Manner { answer, def, wait, .. } = manner;
-    let parameters = each(arguments, "", |argument| format!(", {}: {}", argument.name, shown(&argument.of)));
-    let call = format!(
-        "{id}, t.tuple({}), [{}], {}",
-        each(arguments, ", ", |argument| form(&argument.of)),
-        each(arguments, ", ", |argument| argument.name.clone()),
-        form(returns),
-    );
+    let (parameters, call) = (parameters(arguments), format!("{id}, {}, {}", values(arguments), form(returns)));
     let (returns, text) = (shown(returns), comment(text, "        "));
     if *kind == MethodKind::Getter {
         format!("\n    def {name}(self{parameters}) -> {answer}[{returns}]:\n{text}        return self.ask({call})\n")
@@ -76,15 +73,48 @@ fn method(Method { id, name, kind, text, arguments, returns }: &Method, manner: 
     }
 }
 
-fn event(Event { name, method, text, of }: &Event, Manner { stream, .. }: &Manner) -> String {
+fn constructor(
+    class: &str,
+    (name, arguments): &(String, Vec<Named>),
+    Manner { library, def, wait, .. }: &Manner,
+) -> String {
+    format!(
+        r#"
+    @classmethod
+    {def} {name}(cls, connection: {library}Connection, program: str, signer: smt_client.Signer{}, *, timeout: float | None = None) -> {class}:
+        """Creates an object of a published program, owned by the signer."""
+        return cls(connection, {wait}connection.create_with(program, signer, {}, timeout=timeout), signer)
+"#,
+        parameters(arguments),
+        values(arguments),
+    )
+}
+
+fn parameters(arguments: &[Named]) -> String {
+    each(arguments, "", |Named { name, of }| format!(", {name}: {}", shown(of)))
+}
+
+/// The form of the arguments, and their list.
+fn values(arguments: &[Named]) -> String {
+    let forms = each(arguments, ", ", |argument| form(&argument.of));
+    format!("t.tuple({forms}), [{}]", each(arguments, ", ", |argument| argument.name.clone()))
+}
+
+fn presence_field(Named { name, of }: &Named, Manner { library, .. }: &Manner) -> String {
+    let head = format!("def {name}(self) -> {library}Presence[{}]", shown(of));
+    format!("\n    @property\n    {head}:\n        return {library}Presence(self, {})\n", form(of))
+}
+
+fn event(Event { name, method, text, of }: &Event, Manner { library, .. }: &Manner) -> String {
     let parameters = "self, start: int | None = None, failed: smt_client.Failed | None = None";
-    let head = format!("def {method}({parameters}) -> {stream}[smt_client.Event[{}]]", shown(of));
+    let head = format!("def {method}({parameters}) -> {library}Stream[smt_client.Event[{}]]", shown(of));
     let text = comment(text, "        ");
     format!("\n    {head}:\n{text}        return self.events(\"{name}\", {}, start, failed)\n", form(of))
 }
 
 fn declare(of: &Type, names: &mut Names) -> String {
     match of {
+        Type::Record { record, fields } if is_page_range(fields) => format!("\n\n{record} = smt_client.PageRange\n"),
         Type::Record { record, fields } => dataclass(record, fields),
         Type::Choice { choice, cases } if are_words(cases) => {
             format!("\n\n{choice} = Literal[{}\"unknown\"]\n", each(cases, "", |case| format!("\"{}\", ", case.name)))

@@ -1,6 +1,6 @@
 //! Clients in Rust. They stand on `sdk/rust`.
 
-use crate::clean::{Event, Names, Program, Rules, are_words, each, snake};
+use crate::clean::{Event, Names, Program, Rules, are_words, each, is_page_range, page_item, snake};
 use smt_ledger::objects::{Case, Method, MethodKind, Named, Plain, Type};
 
 pub(super) const RULES: Rules = Rules {
@@ -11,7 +11,7 @@ pub(super) const RULES: Rules = Rules {
         let loop macro match mod move mut override priv pub ref return self static struct super trait true try type typeof unsafe \
         unsized use virtual where while yield",
     // A method of the program would hide these.
-    methods: "ask change clone deref into new operations to_owned with_timeout",
+    methods: "ask change clone deref into new object_address operations to_owned with_timeout",
     parameters: "",
     tuples: 1..=12,
     takes_any_key: false,
@@ -43,9 +43,10 @@ pub mod blocking {{
     )
 }
 
-fn client(Program { name, text, methods, events, .. }: &Program, form: &Form) -> String {
+fn client(Program { name, text, methods, events, create, presence, .. }: &Program, form: &Form) -> String {
     let (text, library) = (comment(text, ""), form.library);
     let (methods, events) = (each(methods, "", |of| method(of, form)), each(events, "", |of| event(of, form)));
+    let (create, presence) = (constructor(create, form), each(presence, "", |of| presence_field(of, form)));
     format!(
         "{text}#[derive(Clone)]
 pub struct {name} {{
@@ -71,7 +72,7 @@ impl {name} {{
     pub fn with_timeout(&self, timeout: std::time::Duration) -> Self {{
         Self {{ object: self.object.with_timeout(timeout) }}
     }}
-{methods}{events}}}
+{create}{presence}{methods}{events}}}
 "
     )
 }
@@ -82,17 +83,40 @@ fn method(Method { id, name, kind, text, arguments, returns }: &Method, form: &F
         (_, true) => ("smt_client::Call".into(), "change"),
         (_, false) => ("smt_client::Result".into(), "change"),
     };
+    let (parameters, values) = passed(arguments);
+    format!(
+        "\n{}    pub fn {name}(&self{parameters}) -> {answer}<{}> {{\n        self.object.{verb}({id}, &[{values}])\n    }}\n",
+        comment(text, "    "),
+        shown(returns),
+    )
+}
+
+fn constructor((name, arguments): &(String, Vec<Named>), Form { library, is_async }: &Form) -> String {
+    let (function, wait) = if *is_async { ("async fn", ".await") } else { ("fn", "") };
+    let (parameters, values) = passed(arguments);
+    format!(
+        "
+    /// Creates an object of a published program, owned by the signer.
+    pub {function} {name}(connection: &{library}::Connection, program: smt_client::Digest, signer: &dyn smt_client::Signer{parameters}) -> smt_client::Result<Self> {{
+        connection.create_with(program, signer, &[{values}]){wait}.map(|address| Self::new(connection, address, Option::Some(signer)))
+    }}
+"
+    )
+}
+
+/// The parameters, and the values that are passed on.
+fn passed(arguments: &[Named]) -> (String, String) {
     let pass = |Named { name, of }: &Named| match of {
         Type::Plain(Plain::String) => (format!(", {name}: &str"), format!("&{name}.to_owned()")),
         _ => (format!(", {name}: {}", shown(of)), format!("&{name}")),
     };
     let (parameters, values): (String, Vec<_>) = arguments.iter().map(pass).unzip();
-    format!(
-        "\n{}    pub fn {name}(&self{parameters}) -> {answer}<{}> {{\n        self.object.{verb}({id}, &[{}])\n    }}\n",
-        comment(text, "    "),
-        shown(returns),
-        values.join(", "),
-    )
+    (parameters, values.join(", "))
+}
+
+fn presence_field(Named { name, of }: &Named, Form { library, .. }: &Form) -> String {
+    let head = format!("pub fn {name}(&self) -> {library}::Presence<{}>", shown(of));
+    format!("\n    {head} {{\n        {library}::Presence::new(&self.object)\n    }}\n")
 }
 
 fn event(Event { name, method, text, of }: &Event, form: &Form) -> String {
@@ -109,7 +133,13 @@ fn event(Event { name, method, text, of }: &Event, form: &Form) -> String {
 
 fn declare(of: &Type) -> String {
     let (word, lines) = match of {
+        Type::Record { fields, .. } if is_page_range(fields) => {
+            return format!("\npub type {of} = smt_client::PageRange;\n");
+        }
         Type::Record { fields, .. } => {
+            if let Some(item) = page_item(fields) {
+                return format!("\npub type {of} = smt_client::Page<{}>;\n", shown(item));
+            }
             ("pub struct", each(fields, "", |field| format!("        pub {}: {},\n", field.name, shown(&field.of))))
         }
         Type::Choice { cases, .. } => {

@@ -6,11 +6,11 @@ use smt_ledger::objects::{Case, Method, MethodKind, Named, Plain, Type};
 
 pub(super) const RULES: Rules = Rules {
     spell: camel,
-    types: "Address Answer Array Map Object ObjectEvent Promise Set SharedObject Stream Uint8Array WaitOptions",
+    types: "Address Answer Array Connection Map Object ObjectEvent Presence Promise Set SharedObject Signer Stream Uint8Array WaitOptions",
     cases: "",
     members: "",
     // JavaScript calls the last five by itself.
-    methods: "ask change constructor events operations proofOf then toJSON toLocaleString toString valueOf",
+    methods: "ask change constructor events objectAddress operations proofOf then toJSON toLocaleString toString valueOf",
     parameters: "arguments await break case catch class const continue debugger default delete do else enum eval export extends \
         false finally for function if implements import in instanceof interface let new null options package private protected public \
         return static super switch t this throw true try typeof undefined var void while with yield",
@@ -18,18 +18,22 @@ pub(super) const RULES: Rules = Rules {
     takes_any_key: true,
 };
 
-pub(super) fn write(Program { name, text, types, methods, events, library }: &Program) -> String {
+pub(super) fn write(Program { name, text, types, methods, events, create, presence, library }: &Program) -> String {
     let types = each(types, "", declare);
-    let code = each(methods, "", body) + &each(events, "", follow) + &types;
+    let first: Vec<_> = presence.iter().map(presence_field).chain([constructor(name, create)]).collect();
+    let code = first.concat() + &each(methods, "", body) + &each(events, "", follow) + &types;
     // Strict projects refuse imports that nothing needs.
     let imports = [
         ("type Address", code.contains("t.address")),
         ("type Answer", methods.iter().any(|method| method.kind == MethodKind::Getter)),
+        ("type Connection", true),
         ("type ObjectEvent", !events.is_empty()),
+        ("Presence", presence.is_some()),
         ("SharedObject", true),
+        ("type Signer", true),
         ("type Stream", !events.is_empty()),
-        ("t", !code.is_empty()),
-        ("type WaitOptions", !methods.is_empty()),
+        ("t", true),
+        ("type WaitOptions", true),
     ];
     let methods = methods.iter().map(|method| comment(&method.text, "  ") + &body(method));
     let events = events.iter().map(|event| comment(&event.text, "  ") + &follow(event));
@@ -38,20 +42,45 @@ pub(super) fn write(Program { name, text, types, methods, events, library }: &Pr
         "import {{ {} }} from \"{from}\";\n{types}\n{}export class {name} extends SharedObject {{\n{}}}\n",
         each(imports.iter().filter(|(_, is_needed)| *is_needed), ", ", |(name, _)| (*name).to_owned()),
         comment(text, ""),
-        each(methods.chain(events), "\n", |member| member),
+        each(first.into_iter().chain(methods).chain(events), "\n", |member| member),
     )
 }
 
 fn body(Method { id, name, kind, arguments, returns, .. }: &Method) -> String {
     let (answer, verb) = if *kind == MethodKind::Getter { ("Answer", "ask") } else { ("Promise", "change") };
     format!(
-        "  {name}({}options?: WaitOptions): {answer}<{}> {{\n    return this.{verb}({id}, t.tuple({}), [{}], {}, options);\n  }}\n",
-        each(arguments, "", |argument| format!("{}: {}, ", argument.name, shown(&argument.of))),
+        "  {name}({}): {answer}<{}> {{\n    return this.{verb}({id}, {}, {}, options);\n  }}\n",
+        parameters(arguments),
         shown(returns),
-        each(arguments, ", ", |argument| form(&argument.of)),
-        each(arguments, ", ", |argument| argument.name.clone()),
+        values(arguments),
         form(returns),
     )
+}
+
+fn constructor(class: &str, (name, arguments): &(String, Vec<Named>)) -> String {
+    format!(
+        "  /** Creates an object of a published program, owned by the signer. */
+  static async {name}(connection: Connection, program: string, signer: Signer, {}): Promise<{class}> {{
+    return new {class}(connection, await connection.createWith(program, signer, {}, options), signer);
+  }}
+",
+        parameters(arguments),
+        values(arguments),
+    )
+}
+
+fn parameters(arguments: &[Named]) -> String {
+    each(arguments, "", |Named { name, of }| format!("{name}: {}, ", shown(of))) + "options?: WaitOptions"
+}
+
+/// The form of the arguments, and their array.
+fn values(arguments: &[Named]) -> String {
+    let forms = each(arguments, ", ", |argument| form(&argument.of));
+    format!("t.tuple({forms}), [{}]", each(arguments, ", ", |argument| argument.name.clone()))
+}
+
+fn presence_field(Named { name, of }: &Named) -> String {
+    format!("  readonly {name}: Presence<{}> = new Presence(this, {});\n", shown(of), form(of))
 }
 
 fn follow(Event { name, method, of, .. }: &Event) -> String {

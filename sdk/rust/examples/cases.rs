@@ -10,7 +10,7 @@ mod sampler_client;
 
 use sampler_client::{Colour, Mixture, Sample, blocking::Sampler};
 use serde_json::{Value, json};
-use smt_client::blocking::{Connection, Iter, Wallet};
+use smt_client::blocking::{Connection, Iter, PresenceSession, Wallet, rows};
 use smt_client::{Address, ByteArray, Bytes, Event, Key, Operation, Payment, Result, Signer, Signing};
 use std::path::Path;
 use std::{fs, io, thread, time::Duration};
@@ -45,6 +45,8 @@ struct Runner {
     client: Option<Client>,
     timeout: Option<Duration>,
     watched: Option<Iter<i32>>,
+    callers: Option<Iter<(Address, i32)>>,
+    session: Option<PresenceSession<String>>,
     operations: Option<Iter<Operation>>,
     events: Option<Iter<Event<i32>>>,
     incoming: Option<Iter<Payment>>,
@@ -117,6 +119,38 @@ impl Runner {
                 let Event { value, ordinal, caller, .. } = next(&mut self.events)?;
                 return Ok(json!({ "value": value, "ordinal": ordinal, "caller": caller.to_string() }));
             }
+            _ => return self.use_application(step),
+        }
+        Ok(Value::Null)
+    }
+
+    fn use_application(&mut self, step: &Step) -> Result<Value> {
+        let (connection, sampler) = (self.connection(), self.sampler());
+        let caller = |(address, total): (Address, i32)| json!([address.to_string(), total]);
+        let status = || step.text(1).repeat(step.number(2) as usize);
+        match step.text(0) {
+            "create" => {
+                let (signer, total) = (&*self.client().signer, step.0[2].as_i64().map(|total| total as i32));
+                let program = connection.publish(&fs::read(step.text(1)).unwrap(), signer)?;
+                return Ok(json!(Sampler::create(&connection, program, signer, total)?.object_address().to_string()));
+            }
+            "me" => return sampler.me().get().map(caller),
+            "me as" => {
+                let key = step.0[1].as_str().map(Key::import).transpose()?;
+                let signer = key.as_ref().map(|key| key as &dyn Signer);
+                return Sampler::new(&connection, sampler.object_address(), signer).me().get().map(caller);
+            }
+            "watch me" => self.callers = Some(sampler.me().watch()),
+            "watched me" => return next(&mut self.callers).map(caller),
+            "fill" => sampler.fill(step.number(1) as u32)?,
+            "rows" => {
+                let numbers = rows(step.number(1) as u32, move |range| sampler.numbers(range));
+                return numbers.map(|number| Ok(number?.value)).collect();
+            }
+            "join" => self.session = Some(sampler.online().join(status())?),
+            "update" => self.session.as_ref().unwrap().update(status())?,
+            "leave" => self.session.take().unwrap().leave()?,
+            "statuses" => return Ok(json!(sampler.statuses().confirmed()?)),
             _ => return self.call(step),
         }
         Ok(Value::Null)

@@ -1,20 +1,21 @@
-// All three clients run sdk/cases/cases.json at the same time, each with a key and an object of its own in one network of three shards.
+// All three clients run the cases of sdk/cases at the same time, each with a key and an object of its own in one network of three shards.
 // They reach it through an endpoint with TLS that the cases steer. sdk/cases/README.md explains the steps.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { readFileSync, rmSync } from "node:fs";
 import { resolve } from "node:path";
-import { test } from "node:test";
+import { test, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Key } from "../src/index.js";
 import { command, EXAMPLES, launch, publish, skip, skipCompiler, skipPython } from "./dev.js";
-import { ask, type Call, Endpoint, readOperation, readPayment, type Reply } from "./endpoint.js";
+import { ask, type Call, Endpoint, type Line, readOperation, readPayment, type Reply } from "./endpoint.js";
 import { loot, type Loot, plans } from "./lies.js";
 import { type Language, LANGUAGES, type Outcome, prepare, Runner, type Step } from "./runner.js";
 import { refuse } from "./stand-in.js";
 
 const FOLDER = resolve("out/cases");
 const MODULE = `${FOLDER}/counter.wasm`;
+const SAMPLER = `${FOLDER}/sampler.wasm`;
 const SOON_MS = 30_000;
 
 /** What happens to the next definite reply to the method `on`, or to the next notification of the topic `on`. */
@@ -26,6 +27,8 @@ interface Fault {
   kill?: boolean;
   /** The network is killed instead, once all clients are so far, and started again. */
   restart?: boolean;
+  /** The node does not get the call, and the client gets an empty result. */
+  swallow?: boolean;
   /** This error comes instead. */
   refuse?: string;
   retryable?: boolean;
@@ -46,7 +49,7 @@ const meetings = new Map<string, Set<Language>>();
 let network: Awaited<ReturnType<typeof launch>>;
 let restarts = 0;
 
-const boot = async () => (network = await launch("--shards", "3", "--state", `${FOLDER}/state`));
+const boot = async (...flags: string[]) => (network = await launch("--shards", "3", "--state", `${FOLDER}/state`, ...flags));
 
 /** Whether all clients have come to this place. */
 function meet(language: Language, place: string): boolean {
@@ -93,13 +96,15 @@ class Client {
   #plan: keyof ReturnType<typeof plans> = "honest";
   #settings = {};
   #signed = 0;
+  #logins = 0;
+  readonly #wills = new Map<Line, number>();
   #subscriptions = 0;
   #read = { arguments: "", after: "", read: "" };
   #changed = Infinity;
 
   constructor(readonly language: Language, object: string, genesis: string, loot: Loot) {
     const [self, payee] = [this.#key, Key.make()].map((key) => key.address("smtdev"));
-    this.#values = { object, genesis, self, payee, module: MODULE, loot };
+    this.#values = { object, genesis, self, payee, module: MODULE, sampler: SAMPLER, loot };
     this.#plans = plans(loot);
     this.runner = new Runner(language, `${FOLDER}/${language}`);
     this.endpoint.answer = (call) => this.#answer(call);
@@ -160,6 +165,12 @@ class Client {
       this.#signed = this.endpoint.payments.size + this.endpoint.operations.size;
       return this.#signed - before;
     },
+    logins: () => {
+      const before = this.#logins;
+      this.#logins = this.endpoint.logins.size;
+      return this.#logins - before;
+    },
+    wills: () => [...this.endpoint.lines].reduce((sum, line) => sum + (this.#wills.get(line) ?? 0), 0),
     sockets: () => this.endpoint.lines.size,
     subscriptions: () => this.#subscriptions,
     "last read": () => ({ ...this.#read, isAfterChange: Number(this.#read.after) >= this.#changed }),
@@ -173,8 +184,10 @@ class Client {
   }
 
   async #answer(call: Call): Promise<Reply | void> {
+    if (this.faults[0]?.on === call.method && this.faults[0].swallow) return (this.faults.shift(), { result: {} });
     const reply: Reply | void = await this.#plans[this.#plan](call);
     if (!reply) return;
+    if (call.method === "smt_setWill") this.#wills.set(call.line, reply.result?.wills);
     if (call.method === "smt_readObject") this.#read = call.params;
     if (call.method === "smt_submitOperation") this.#changed = Number(reply.result?.ordinal);
     if (call.method === "smt_subscribe") this.#closed.delete(reply.result?.subscription);
@@ -197,18 +210,24 @@ class Client {
   }
 }
 
-test("the common cases", { skip: skip || skipCompiler, concurrency: true }, async (context) => {
+const options = { skip: skip || skipCompiler, concurrency: true };
+test("the common cases", options, (context) => runCases(context, "cases", 2));
+test("the cases of applications", options, (context) => runCases(context, "applications", 0, "--closed"));
+
+async function runCases(context: TestContext, file: string, restartsExpected: number, ...flags: string[]) {
+  restarts = 0;
   rmSync(FOLDER, { recursive: true, force: true });
-  const url = (await boot()).urls[0]!;
-  context.after(() => network.node.kill());
+  const url = (await boot(...flags)).urls[0]!;
+  context.after(() => network.node.kill("SIGKILL") && once(network.node, "exit"));
   const [genesis, stolen] = [await ask(url, "smt_getGenesis"), await loot(url, `${FOLDER}/value`)];
   await command("object", "build", `${EXAMPLES}/counter`, "--out", MODULE);
+  await command("object", "build", "../fixtures/sampler", "--out", SAMPLER);
   const objects = new Map<Language, string>();
   for (const language of LANGUAGES) {
     objects.set(language, await publish("sampler", url));
     await prepare(language, `${FOLDER}/${language}`, objects.get(language)!, url);
   }
-  const cases: { name: string; steps: Expectation[] }[] = JSON.parse(readFileSync("../cases/cases.json", "utf8"));
+  const cases: { name: string; steps: Expectation[] }[] = JSON.parse(readFileSync(`../cases/${file}.json`, "utf8"));
 
   const run = async (language: Language) => {
     running.add(language);
@@ -226,7 +245,7 @@ test("the common cases", { skip: skip || skipCompiler, concurrency: true }, asyn
     }
     const signed = [...[...endpoint.payments].map(readPayment), ...[...endpoint.operations].map(readOperation)];
     assert.ok(signed.every(({ network }) => network === genesis.network), "nothing is signed for another network");
-    assert.equal(restarts, 2);
+    assert.equal(restarts, restartsExpected);
   };
   await Promise.all([
     ...LANGUAGES.map((language) => context.test(language, { skip: language === "python" && skipPython }, () => run(language))),
@@ -235,4 +254,4 @@ test("the common cases", { skip: skip || skipCompiler, concurrency: true }, asyn
       assert.equal(read("../cases"), read(`${FOLDER}/rust`), "copy out/cases/rust/sampler_client.rs to sdk/cases, and build again");
     }),
   ]);
-});
+}

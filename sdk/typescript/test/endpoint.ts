@@ -80,6 +80,7 @@ export class Endpoint {
   /** Everything signed that has arrived here, in hex, whether or not it was passed on. */
   readonly payments = new Set<string>();
   readonly operations = new Set<string>();
+  readonly logins = new Set<string>();
   readonly lines = new Set<Line>();
   answer: Answerer = ({ honest }) => honest();
   /** May change a notification of the node. Returns whether the client gets it. */
@@ -139,7 +140,8 @@ export class Endpoint {
     for (const socket of [client, node]) socket.on("error", () => {}).on("close", line.cut);
 
     client.on("message", async (data) => {
-      const { id, method, params } = JSON.parse(String(data));
+      const { id, method, params, login } = JSON.parse(String(data));
+      if (login) this.logins.add(login);
       if (method === "smt_submitTransaction") this.payments.add(params.payment);
       if (method === "smt_submitOperation") this.operations.add(params.operation);
       const honest = () => opened.then(() => new Promise<Reply>((done) => (waiting.set(id, done), node.send(String(data)))));
