@@ -12,7 +12,8 @@ import awkward
 from smt_client import AsyncConnection, Connection, Key, SmtError
 
 calls = [ast.unparse(node.func) for node in ast.walk(ast.parse(inspect.getsource(awkward))) if isinstance(node, ast.Call)]
-assert all(call in ("self.ask", "self.change", "self.events") or call.startswith("t.") for call in calls), calls
+own = {"self.ask", "self.change", "self.events", "cls", "connection.create_with", "smt_client.Presence", "smt_client.AsyncPresence"}
+assert all(call in own or call.startswith("t.") for call in calls), calls
 assert doctest.testmod(awkward).attempted == 0
 
 connection = Connection(sys.argv[1])
