@@ -124,3 +124,28 @@ test("two tabs share a program, which is edited meanwhile", { skip: skipBrowser 
   await program.stop();
   await network.stop();
 });
+
+test("the forms take and show every kind of type", { skip: skipBrowser }, async () => {
+  const fields = (types: object) => Object.entries(types).map(([name, type]) => ({ name, type }));
+  const step = { choice: "Step", cases: ["Pass", { name: "Bid", fields: fields(["u128"]) }, { name: "Play", fields: fields({ card: { option: "u8" } }) }] };
+  const cases: [type: unknown, typed: string, shown: string][] = [
+    [{ bytes: 2 }, "00ff", '"00ff"'],
+    ["char", "7", "7"],
+    ["i128", "-18446744073709551617", "-18446744073709551617"],
+    [{ array: "f32", len: 2 }, '[1.5, "NaN"]', "[1.5,NaN]"],
+    [{ map: { set: "u64" }, key: "u8" }, '{"1": [9007199254740993]}', "[[1,[9007199254740993]]]"],
+    [{ list: step }, '["Pass", {"Bid": 5}, {"Play": {}}]', '[{"tag":"Pass"},{"tag":"Bid","value":5},{"tag":"Play","value":{"card":null}}]'],
+  ];
+  const counter = new Counter();
+  // Each getter answers its only argument.
+  const node = await serve((name, params, ...rest) =>
+    name === "smt_readObject" ? { ordinal: "0", answer: params.arguments.slice(2) } : counter.answer(name, params, ...rest));
+  const methods = cases.map(([value], at) => method(at + 1, `echo${at}`, "getter", { value }, value));
+  await objectTabs({ endpoints: [node.url], object: TABLE, description: { ...COUNTER, methods } }, async (tab) => {
+    for (const [at, [, value, shown]] of cases.entries()) {
+      await call(tab, `echo${at}`, { value });
+      const answer = await tab.locator(`#answer-echo${at}`, { hasText: /[^…]/ }).textContent();
+      assert.equal(answer!.replace(/\s/g, ""), shown);
+    }
+  }).finally(node.close);
+});
