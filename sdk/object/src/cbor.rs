@@ -40,18 +40,21 @@ impl Writer {
 
     #[inline(never)]
     fn long_head(&mut self, first: u8, number: u64) {
-        match u16::try_from(number).map(u16::to_le_bytes) {
-            Ok([low, 0]) => self.put(&[first | 24, low]),
-            Ok([low, high]) => self.put(&[first | 25, high, low]),
-            Err(_) => self.longest_head(first, number),
+        match number {
+            ..0x100 => self.put_number::<1>(first | 24, number),
+            0x100..0x1_0000 => self.put_number::<2>(first | 25, number),
+            0x1_0000..0x1_0000_0000 => self.put_number::<4>(first | 26, number),
+            _ => self.put_number::<8>(first | 27, number),
         }
     }
 
+    /// Appends a byte, and the last `LEN` bytes of a number.
     #[inline(never)]
-    fn longest_head(&mut self, first: u8, number: u64) {
-        let (short, skipped) = if number >> 32 == 0 { (26, 4) } else { (27, 0) };
-        self.put(&[first | short]);
-        self.put(&number.to_be_bytes()[skipped..]);
+    pub(crate) fn put_number<const LEN: usize>(&mut self, first: u8, number: u64) {
+        let byte = |place: u32| (number >> (8 * place)) as u8;
+        let mut bytes = [0, byte(7), byte(6), byte(5), byte(4), byte(3), byte(2), byte(1), byte(0)];
+        bytes[8 - LEN] = first;
+        self.put(&bytes[8 - LEN..]);
     }
 
     /// Appends bytes. Unlike `extend_from_slice` it is always inlined, so that a few bytes take a few instructions.
@@ -212,20 +215,6 @@ impl<'a> Reader<'a> {
 
     /// A text.
     pub fn text(&mut self) -> Result<&'a str, Malformed> {
-        let bytes = self.string(TEXT)?;
-        if is_ascii(bytes) {
-            // SAFETY: ASCII is UTF-8.
-            return Ok(unsafe { str::from_utf8_unchecked(bytes) });
-        }
-        str::from_utf8(bytes).map_err(|_| Malformed)
+        crate::utf8::text(self.string(TEXT)?).ok_or(Malformed)
     }
-}
-
-/// By hand, because the standard library reads only four bytes at a time in WebAssembly.
-fn is_ascii(bytes: &[u8]) -> bool {
-    let word = |bytes: &[u8; 8]| u64::from_le_bytes(*bytes);
-    let Some(last) = bytes.last_chunk() else { return bytes.iter().all(u8::is_ascii) };
-    let (blocks, words) = bytes.as_chunks().0.as_chunks();
-    let bits = blocks.iter().fold(word(last), |bits, [a, b, c, d]| bits | word(a) | word(b) | word(c) | word(d));
-    words.iter().fold(bits, |bits, next| bits | word(next)) & 0x8080_8080_8080_8080 == 0
 }

@@ -61,6 +61,7 @@ pub mod state;
 pub mod table;
 #[cfg(not(target_arch = "wasm32"))]
 pub mod test;
+mod utf8;
 
 pub use call::{Refusal, Result};
 pub use context::{caller, emit, fuel_left, now, object, ordinal, owner, program, seed};

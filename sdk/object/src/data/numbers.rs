@@ -5,24 +5,24 @@ use crate::cbor::{self, Malformed, Reader, Writer};
 use crate::description::Type;
 
 macro_rules! integers {
-    ($($type:ident $({ $($more:tt)* })?),+ => $write:ident, $read:ident) => { $(
+    ($($type:ident $({ $($more:tt)* })?),+ => $method:ident) => { $(
         impl Data for $type {
             const TYPE: &'static Type = &Type::Plain(stringify!($type));
             #[inline]
             fn write(&self, to: &mut Writer) {
-                to.$write((*self).into());
+                to.$method((*self).into());
             }
             #[inline]
             fn read(from: &mut Reader) -> Result<Self, Malformed> {
-                from.$read()?.try_into().map_err(|_| Malformed)
+                from.$method()?.try_into().map_err(|_| Malformed)
             }
             $($($more)*)?
         }
     )+ };
 }
 
-integers!(u16, u32, u64 => unsigned, unsigned);
-integers!(i8, i16, i32, i64 => signed, signed);
+integers!(u16, u32, u64 => unsigned);
+integers!(i8, i16, i32, i64 => signed);
 integers!(u8 {
     const IS_BYTE: bool = true;
     fn write_many(items: &[u8], to: &mut Writer) {
@@ -31,7 +31,7 @@ integers!(u8 {
     fn read_many(from: &mut Reader) -> Result<Vec<u8>, Malformed> {
         from.string(cbor::BYTES).map(<[u8]>::to_vec)
     }
-} => unsigned, unsigned);
+} => unsigned);
 
 /// The major type and number of an integer that CBOR has: from −2⁶⁴ to 2⁶⁴ − 1.
 fn head(number: impl TryInto<i128>) -> Option<(u8, u64)> {
@@ -69,10 +69,8 @@ wide_integers!(u128, i128);
 impl Data for f64 {
     const TYPE: &'static Type = &Type::Plain("f64");
     fn write(&self, to: &mut Writer) {
-        let mut bytes = [cbor::FLOAT; 9];
         // "Not a number" has many bit patterns. One is used.
-        *bytes.last_chunk_mut().expect("8 of 9 bytes") = if self.is_nan() { f64::NAN } else { *self }.to_be_bytes();
-        to.put(&bytes);
+        to.put_number::<8>(cbor::FLOAT, if self.is_nan() { f64::NAN } else { *self }.to_bits());
     }
     /// Also takes an integer that a float holds exactly: in JavaScript, 1.0 is written as 1.
     fn read(from: &mut Reader) -> Result<Self, Malformed> {
