@@ -20,7 +20,7 @@
 //! | | `removal`, `creation` | how an object ends; how it begins |
 //! | programs | `defect`, `structure` | why a module is refused; the limits on its structure |
 //! | | `description` | what an object offers |
-//! | | `fit` | whether a new version is compatible with stored data and old clients |
+//! | | `tables`, `fit` | which indexes a new version builds and drops; whether it is compatible with stored data and old clients |
 //! | | `program` | the trait that all programs implement |
 //! | | `limiter`, `host`, `sandbox`, `engine` | WebAssembly: an instance's memory, host functions, reusing instances, compiling and running |
 //! | | `programs` | the compiled modules of a state |
@@ -75,6 +75,7 @@ mod scheduled;
 mod size;
 mod state;
 mod structure;
+mod tables;
 #[cfg(test)]
 mod tests;
 mod trial;
@@ -84,7 +85,7 @@ mod usage;
 pub use call::{Call, Context, LOGIN_REQUIRED, MAX_FUEL};
 pub use creation::NO_ARGUMENTS;
 pub use description::{
-    Case, Description, Event, Field, FieldKind, INIT, Method, MethodKind, Named, Plain, Type, UPGRADE,
+    Case, Description, Event, Field, FieldKind, INIT, Index, Method, MethodKind, Named, Plain, Type, UPGRADE,
 };
 pub use dry_run::dry_run;
 pub use engine::{call_once, describe};
@@ -104,6 +105,7 @@ pub use size::{OBJECT_BYTES, Quota, Usage, compiled_cost, row_cost, units_for};
 pub use smt_types::proof::{trie_key, value_digest};
 pub use state::{MAX_KEY_BYTES, MAX_VALUE_BYTES, StateEntry};
 pub use structure::{MAX_MODULE_BYTES, imports};
+pub use tables::INDEX;
 pub use trial::{Trial, Tried};
 
 pub(crate) use cuts::{Objects, Settlement};

@@ -145,7 +145,7 @@ fn a_live_upgrade_converts_all_names_while_people_watch() {
             0 => Ok(()),
             left => Err(format!("{left} names are left")),
         });
-        assert_eq!(entries(endpoint, &room, "profiles\0"), names);
+        assert_eq!(entries(endpoint, &room, "profiles\0\x06"), names);
         let info = endpoint.client.call::<methods::GetObject>(&ObjectQuery { object: room.clone() }).unwrap();
         assert_eq!(info.upgrade_error, None);
     }

@@ -21,6 +21,7 @@ const KEY: &str = "(i32.store8 (i32.const 256) (i32.const 9)) (i32.store (i32.co
 const WRITE: &str = "(call $write (i32.const 256) (i32.const 256) (i32.const 0) (i32.const 1))";
 const REMOVE: &str = "(call $remove (i32.const 256) (i32.const 256))";
 const NEXT: &str = "(drop (call $next (i32.const 0) (i32.const 0) (i32.const 0) (i32.const 0) (i32.const 0)))";
+const PREVIOUS: &str = "(drop (call $previous (i32.const 0) (i32.const 0) (i32.const 0) (i32.const 0) (i32.const 0)))";
 const NO_UTF8: &str = "(memory.fill (i32.const 0) (i32.const 255) (i32.const 65536))";
 
 /// All of them.
@@ -215,6 +216,11 @@ pub const COSTLY: &[Costly] = &[
     }),
     ("next-over-removed", || {
         filled(&[times(650, &[KEY, REMOVE].concat()), format!("(loop $l {NEXT} (br $l))")].concat())
+    }),
+    ("previous", || filled(&format!("(loop $l {PREVIOUS} (br $l))"))),
+    ("previous-over-removed", || {
+        let last = format!("(loop $l {PREVIOUS} (br $l))");
+        filled(&[times(150, &[KEY, REMOVE].concat()), last].concat())
     }),
     ("schedules", || {
         let schedule =

@@ -19,6 +19,7 @@ const IMPORTS: &[(&str, &str)] = &[
     ("log", "(param i32 i32)"),
     ("read", "(param i32 i32 i32 i32) (result i32)"),
     ("next", "(param i32 i32 i32 i32 i32) (result i32)"),
+    ("previous", "(param i32 i32 i32 i32 i32) (result i32)"),
     ("write", "(param i32 i32 i32 i32)"),
     ("remove", "(param i32 i32)"),
     ("emit", "(param i32 i32 i32 i32)"),

@@ -6,10 +6,13 @@ use super::bill::{Bill, Expense};
 use super::failure::{out_of_fuel, read_only, refuse};
 use super::journal::VOLATILE;
 use super::queue::Request;
-use super::state::{Bytes, Changes, FIRST_KEY_BYTE, MAX_KEY_BYTES, MAX_VALUE_BYTES, StateEntry, States, before_own};
+use super::state::{
+    Bytes, Changes, FIRST_KEY_BYTE, MAX_KEY_BYTES, MAX_VALUE_BYTES, StateEntry, States, before_own, behind_all, nearest,
+};
 use smt_consensus::planted::{Bug, planted};
 use smt_types::operation::{Failure, MAX_ANSWER_BYTES, MAX_FAILURE_BYTES, Notes, Outcome};
 use smt_types::{Address, Amount, Digest};
+use std::cmp::Ordering;
 use std::fmt::Debug;
 use std::ops::Bound;
 
@@ -256,36 +259,41 @@ impl Call {
     /// A key that no program can have; out of fuel.
     pub fn next(&mut self, key: &[u8], prefix: usize) -> Result<Option<StateEntry>, Failure> {
         let first = if key.is_empty() { before_own(&self.base) } else { self.full_key(key)? };
+        let prefix = self.begin_search(key, prefix)?;
+        let changes = self.changes.range::<[u8], _>((Bound::Excluded(&first[..]), Bound::Unbounded));
+        let (found, skipped) =
+            nearest(self.states.behind(&first), changes, Ordering::Less, |key| key.starts_with(&prefix));
+        self.reads.push((first, found.as_ref().map_or_else(|| behind_all(&prefix), |(key, _)| key.clone())));
+        self.end_search(found, skipped)
+    }
+
+    /// The last entry before `key` whose key begins with the same `prefix` bytes. An empty key is behind all others.
+    ///
+    /// # Errors
+    /// A key that no program can have; out of fuel.
+    pub fn previous(&mut self, key: &[u8], prefix: usize) -> Result<Option<StateEntry>, Failure> {
+        let last = if key.is_empty() { behind_all(&self.base) } else { self.full_key(key)? };
+        // The state that an upgrade has saved lies before the program's own keys.
+        let first = self.begin_search(key, prefix)?.max([&self.base[..], &[FIRST_KEY_BYTE]].concat());
+        let changes = self.changes.range::<[u8], _>((Bound::Unbounded, Bound::Excluded(&last[..]))).rev();
+        let (found, skipped) = nearest(self.states.before(&last), changes, Ordering::Greater, |key| *key >= *first);
+        self.reads.push((found.as_ref().map_or(first, |(key, _)| key.clone()), last));
+        self.end_search(found, skipped)
+    }
+
+    /// Pays for a search, and returns its full prefix.
+    fn begin_search(&mut self, key: &[u8], prefix: usize) -> Result<Vec<u8>, Failure> {
         let prefix = [&self.base, key.get(..prefix).ok_or_else(bad_key)?].concat();
         self.spend(Expense::Read, READ_FUEL, 0)?;
-        let (found, skipped) = self.first_behind(&first, &prefix);
-        // No key with this prefix is behind it.
-        let end = || [prefix.as_slice(), &[u8::MAX; MAX_KEY_BYTES]].concat();
-        self.reads.push((first, found.as_ref().map_or_else(end, |(key, _)| key.to_vec())));
+        Ok(prefix)
+    }
+
+    /// Pays for what a search has passed and found, and returns the entry as the program sees it.
+    fn end_search(&mut self, found: Option<StateEntry>, skipped: u64) -> Result<Option<StateEntry>, Failure> {
         let found = found.map(|(mut full, value)| (full.split_off(self.base.len()), value));
         let bytes = found.as_ref().map_or(0, |(key, value)| key.len().saturating_add(value.len()));
         self.pay(SKIP_FUEL.saturating_mul(skipped), bytes)?;
         Ok(found)
-    }
-
-    /// The first entry behind a full key that begins with `prefix`, and how many that the call has removed lie before it.
-    fn first_behind(&self, key: &[u8], prefix: &[u8]) -> (Option<StateEntry>, u64) {
-        let behind = (Bound::Excluded(key), Bound::Unbounded);
-        let mut old = self.states.behind(key).peekable();
-        let (mut found, mut skipped) = (None, 0u64);
-        for (key, value) in self.changes.range::<[u8], _>(behind) {
-            if !key.starts_with(prefix) || old.peek().is_some_and(|(old, _)| **old < **key) {
-                break;
-            }
-            if let Some(value) = value {
-                found = Some((key.to_vec(), &**value));
-                break;
-            }
-            old.next_if(|(old, _)| **old == **key);
-            skipped = skipped.saturating_add(1);
-        }
-        let found = found.or_else(|| old.next().filter(|(key, _)| key.starts_with(prefix)));
-        (found.map(|(key, value)| (key, value.to_vec())), skipped)
     }
 
     /// Sets the value at a key, or removes it.

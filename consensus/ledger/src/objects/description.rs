@@ -15,6 +15,7 @@ const ABI: u32 = 1;
 const MAX_BYTES: usize = 32 << 10;
 
 const FIELDS_MAX: usize = 64;
+const INDEXES_MAX: usize = 64;
 const METHODS_MAX: usize = 256;
 const EVENTS_MAX: usize = 64;
 
@@ -65,7 +66,7 @@ pub struct Event {
     pub of: Type,
 }
 
-/// How a field is kept. A plain field and a value have one entry, a list and a map have one for each item.
+/// How a field is kept. A plain field and a value have one entry, a list and a table have one for each item.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum FieldKind {
@@ -77,8 +78,9 @@ pub enum FieldKind {
     Presence,
     /// Values by number.
     List,
-    /// Values by key.
-    Map,
+    /// Rows in the order of their keys. A map is a table without indexes.
+    #[serde(alias = "map")]
+    Table,
 }
 
 /// A field of the state.
@@ -89,11 +91,34 @@ pub struct Field {
     pub name: String,
     /// How it is kept.
     pub kind: FieldKind,
-    /// Type of a map's keys.
+    /// Type of a table's keys.
     pub key: Option<Type>,
     /// Type of its values.
     #[serde(rename = "type")]
     pub of: Type,
+    /// The fields of a table's rows that form their key. None in a map.
+    #[serde(default)]
+    pub key_fields: Vec<String>,
+    /// Whether the table numbers its rows itself.
+    #[serde(default)]
+    pub auto: bool,
+    /// The indexes of a table.
+    #[serde(default)]
+    pub indexes: Vec<Index>,
+}
+
+/// An index of a table.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Index {
+    /// Its name.
+    pub name: String,
+    /// The fields by which it orders the rows.
+    pub fields: Vec<String>,
+    /// Their type.
+    pub key: Type,
+    /// Whether no two rows may agree in them.
+    pub unique: bool,
 }
 
 /// Whether a method may change the state.
@@ -370,6 +395,7 @@ impl Description {
             return Err(Defect::new(format!("the module is made for interface {}; this network has {ABI}", found.abi)));
         }
         at_most(found.state.len(), FIELDS_MAX, "fields", "Group some of them in a struct")?;
+        at_most(found.indexes().count(), INDEXES_MAX, "indexes", "Split the program")?;
         at_most(found.methods.len(), METHODS_MAX, "methods", "Split the program")?;
         at_most(found.events.len(), EVENTS_MAX, "events", "Let one event carry an enum")?;
         found.check_event_names()?;
@@ -385,12 +411,18 @@ impl Description {
             return Err(Defect::new(format!("the kind `init` and the id {INIT} belong together")));
         }
         let is_good = |name: &str| (1..=MAX_NAME_BYTES).contains(&name.len()) && name.bytes().all(|byte| byte >= b' ');
-        match found.state.iter().find(|field| !is_good(&field.name)) {
-            Some(field) => {
-                Err(Defect::new(format!("\"{}\" cannot be a field's name", field.name.as_bytes().escape_ascii())))
+        let fields = found.state.iter().map(|field| (&field.name, "a field"));
+        let bad = fields.chain(found.indexes().map(|index| (&index.name, "an index"))).find(|(name, _)| !is_good(name));
+        match bad {
+            Some((name, of)) => {
+                Err(Defect::new(format!("\"{}\" cannot be {of}'s name", name.as_bytes().escape_ascii())))
             }
             None => Ok(found),
         }
+    }
+
+    fn indexes(&self) -> impl Iterator<Item = &Index> {
+        self.state.iter().flat_map(|field| &field.indexes)
     }
 
     fn check_event_names(&self) -> Result<(), Defect> {
@@ -411,6 +443,7 @@ impl Description {
     /// The types of all fields, arguments, answers and events.
     fn types(&self) -> impl Iterator<Item = &Type> {
         let stored = self.state.iter().flat_map(|field| field.key.iter().chain([&field.of]));
+        let stored = stored.chain(self.indexes().map(|index| &index.key));
         let arguments = self.methods.iter().flat_map(|method| &method.arguments).map(|argument| &argument.of);
         let answers = self.methods.iter().map(|method| &method.returns);
         stored.chain(arguments).chain(answers).chain(self.events.iter().map(|event| &event.of))
@@ -532,6 +565,7 @@ impl fmt::Display for Type {
 impl fmt::Display for Field {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match (&self.key, self.kind) {
+            (Some(_), _) if !self.key_fields.is_empty() => write!(f, "a table of {}", self.of),
             (Some(key), _) => write!(f, "a map from {key} to {}", self.of),
             (None, FieldKind::List) => write!(f, "a list of {}", self.of),
             (None, FieldKind::Presence) => write!(f, "a presence with {}", self.of),

@@ -88,15 +88,10 @@ impl Description {
 fn field_misfit(old: &Field, new: &Field) -> Option<String> {
     let is_single = |field: &Field| matches!(field.kind, FieldKind::Plain | FieldKind::Value);
     let is_kept_alike = old.kind == new.kind || (is_single(old) && is_single(new));
-    if is_kept_alike && old.key == new.key {
-        return misfit(&old.of, &new.of, Reader::NewProgram);
+    if !is_kept_alike || old.key.is_some() != new.key.is_some() {
+        return Some(format!("it was {old} and is {new}"));
     }
-    Some(match (&old.key, &new.key) {
-        (Some(was), Some(now)) if was.to_string() == now.to_string() => {
-            format!("its key {was} has changed inside, but the type of a map's keys must stay exactly the same")
-        }
-        _ => format!("it was {old} and is {new}"),
-    })
+    new.key_misfit(old).or_else(|| misfit(&old.of, &new.of, Reader::NewProgram))
 }
 
 /// Why clients of the old method cannot call the new one.

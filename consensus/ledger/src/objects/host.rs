@@ -8,7 +8,7 @@ use super::built_in::answer;
 use super::call::{Call, MAX_LOG_BYTES};
 use super::failure::{failure, refuse};
 use super::limiter::Limiter;
-use super::state::{MAX_KEY_BYTES, MAX_VALUE_BYTES};
+use super::state::{MAX_KEY_BYTES, MAX_VALUE_BYTES, StateEntry};
 use smt_types::operation::{Cause, Failure, MAX_ANSWER_BYTES, MAX_ARGUMENT_BYTES, MAX_FAILURE_BYTES};
 use smt_types::{Address, Amount};
 use std::fmt;
@@ -75,7 +75,8 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
             let value = with(&mut caller, |call| call.read(&key))?;
             put(&mut caller, to, room, value.as_deref())
         })?
-        .func_wrap("smt", "next", next)?
+        .func_wrap("smt", "next", search(Call::next))?
+        .func_wrap("smt", "previous", search(Call::previous))?
         .func_wrap("smt", "write", |mut caller: Caller<'_, Run>, key: u32, length: u32, at: u32, bytes: u32| {
             let key = get(&caller, key, length, MAX_KEY_BYTES)?;
             let value = get(&caller, at, bytes, MAX_VALUE_BYTES)?;
@@ -120,14 +121,19 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
     Ok(linker)
 }
 
-fn next(mut caller: Caller<'_, Run>, key: u32, length: u32, prefix: u32, to: u32, room: u32) -> Result<i32, Error> {
-    let key = get(&caller, key, length, MAX_KEY_BYTES)?;
-    let found = with(&mut caller, |call| call.next(&key, prefix as usize))?;
-    let entry = found.map(|(key, value)| {
-        let length = u32::try_from(key.len()).unwrap_or(u32::MAX);
-        [&length.to_le_bytes()[..], &key, &value].concat()
-    });
-    put(&mut caller, to, room, entry.as_deref())
+/// A function that writes the entry next to a key into the module's memory.
+fn search(
+    find: impl Fn(&mut Call, &[u8], usize) -> Result<Option<StateEntry>, Failure>,
+) -> impl Fn(Caller<'_, Run>, u32, u32, u32, u32, u32) -> Result<i32, Error> {
+    move |mut caller, key, length, prefix, to, room| {
+        let key = get(&caller, key, length, MAX_KEY_BYTES)?;
+        let found = with(&mut caller, |call| find(call, &key, prefix as usize))?;
+        let entry = found.map(|(key, value)| {
+            let length = u32::try_from(key.len()).unwrap_or(u32::MAX);
+            [&length.to_le_bytes()[..], &key, &value].concat()
+        });
+        put(&mut caller, to, room, entry.as_deref())
+    }
 }
 
 fn invoke(mut caller: Caller<'_, Run>, object: u32, method: u32, at: u32, length: u32) -> Result<u32, Error> {

@@ -48,6 +48,15 @@ pub struct Upgrade {
 pub enum Step {
     /// The state is being saved; up to this key it is.
     Save(Vec<u8>),
+    /// The indexes with these prefixes are being built, the last one first.
+    Index {
+        /// What the keys of their entries begin with.
+        prefixes: Vec<Vec<u8>>,
+        /// Where the new program goes on. `None` while the index's former entries are being deleted.
+        cursor: Option<Vec<u8>>,
+        /// How often the program has been called.
+        calls: u32,
+    },
     /// The new program's method 0 is called until it is done; it has been called so often.
     Convert(u32),
     /// What it has written is being deleted.
@@ -65,7 +74,7 @@ impl Upgrade {
     pub(crate) fn undo(&mut self) -> bool {
         self.step = match self.step {
             Step::Save(_) => Step::Clear(vec![SAVED.to_vec()]),
-            Step::Convert(_) => Step::Undo,
+            Step::Index { .. } | Step::Convert(_) => Step::Undo,
             Step::Undo | Step::Restore(_) | Step::Clear(_) | Step::Remove => return false,
         };
         true
@@ -79,6 +88,6 @@ impl Upgrade {
 
     /// Whether getters read the saved state.
     pub(crate) fn has_saved(&self) -> bool {
-        matches!(self.step, Step::Convert(_) | Step::Undo | Step::Restore(_))
+        matches!(self.step, Step::Index { .. } | Step::Convert(_) | Step::Undo | Step::Restore(_))
     }
 }

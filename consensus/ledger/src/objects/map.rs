@@ -112,6 +112,13 @@ impl Map {
         self.starting_at(&[key, &[0]].concat())
     }
 
+    /// The rows whose keys are less than `key`, the greatest first.
+    pub(crate) fn before<'a>(&'a self, key: &[u8]) -> impl Iterator<Item = Row<'a>> + use<'a> {
+        let first = self.page_before(key);
+        let earlier = std::iter::successors(Some(first), |(_, start)| Some(self.page_before((*start)?))).skip(1);
+        first.0.backwards(Some(key)).chain(earlier.flat_map(|(page, _)| page.backwards(None)))
+    }
+
     /// The rows from `first` to `last`, both included.
     pub(crate) fn between(&self, first: &[u8], last: &[u8]) -> impl Iterator<Item = Row<'_>> {
         self.starting_at(first).take_while(move |(key, _)| key.as_slice() <= last)
@@ -120,6 +127,21 @@ impl Map {
     /// The rows whose keys begin with `prefix`.
     pub(crate) fn with_prefix(&self, prefix: impl AsRef<[u8]>) -> impl Iterator<Item = Row<'_>> {
         self.starting_at(prefix.as_ref()).take_while(move |(key, _)| key.starts_with(prefix.as_ref()))
+    }
+
+    /// The page to which the keys just before `key` belong, and the bound at which it begins.
+    fn page_before(&self, key: &[u8]) -> (&Page, Option<&[u8]>) {
+        let (mut node, mut start) = (&self.root, None);
+        loop {
+            match node {
+                Node::Leaf(page) => return (page, start),
+                Node::Branch(branch) => {
+                    let index = branch.bounds.partition_point(|bound| **bound < *key);
+                    (node, start) =
+                        (&branch.children[index], branch.bounds[..index].last().map(|bound| &**bound).or(start));
+                }
+            }
+        }
     }
 
     /// The page to which a key belongs, and the bound at which the next page begins.

@@ -164,11 +164,11 @@ impl Registry {
         }
         instance.error.clear();
         call.requests.push((object, Request::Retry));
-        let step = if new.description.method(UPGRADE).is_some() {
+        let step = if new.description.converts(&old.description) {
             Some(Step::Save(Vec::new()))
         } else {
             instance.program = program;
-            let dropped: Vec<Vec<u8>> = new.description.dropped(&old.description).map(|name| key(name, &[])).collect();
+            let dropped = new.description.obsolete(&old.description);
             (!dropped.is_empty()).then_some(Step::Clear(dropped))
         };
         let reserved = usage(call.states(), &object).state.saturating_mul(2);

@@ -6,10 +6,11 @@
 //! | object, a key that begins with `2` or more | the program's own data |
 //! | the address of zeros, … | balances and queues of all objects (`queue.rs`), quotas (`size.rs`), lanes (`lanes.rs`) |
 
-use super::map::Map;
+use super::map::{Map, Row};
 pub use smt_types::proof::MAX_VALUE_BYTES;
 pub(crate) use smt_types::proof::row_key;
 use smt_types::{Address, Canonical};
+use std::cmp::Ordering;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -37,6 +38,33 @@ pub(crate) type Changes = BTreeMap<Bytes, Option<Bytes>>;
 /// Behind the ledger's keys and before all of a program's own. `base`: what all of them begin with.
 pub(crate) fn before_own(base: &[u8]) -> Vec<u8> {
     [base, SAVED, &[u8::MAX; MAX_KEY_BYTES]].concat()
+}
+
+/// Behind all of a program's keys that begin with `prefix`.
+pub(super) fn behind_all(prefix: &[u8]) -> Vec<u8> {
+    [prefix, &[u8::MAX; MAX_KEY_BYTES + 1]].concat()
+}
+
+/// The first row that is left of `stored` after `changes`, and how many removed ones come before it. Both run in the same direction, in
+/// which an earlier key compares as `earlier`. The search ends at the first key that is not within it.
+pub(super) fn nearest<'a>(
+    stored: impl Iterator<Item = Row<'a>>,
+    changes: impl Iterator<Item = (&'a Bytes, &'a Option<Bytes>)>,
+    earlier: Ordering,
+    is_within: impl Fn(&[u8]) -> bool,
+) -> (Option<StateEntry>, u64) {
+    let (mut stored, mut skipped) = (stored.peekable(), 0u64);
+    for (key, value) in changes {
+        if !is_within(key) || stored.peek().is_some_and(|(old, _)| old.as_slice().cmp(key) == earlier) {
+            break;
+        }
+        if let Some(value) = value {
+            return (Some((key.to_vec(), value.to_vec())), skipped);
+        }
+        stored.next_if(|(old, _)| **old == **key);
+        skipped = skipped.saturating_add(1);
+    }
+    (stored.next().filter(|(key, _)| is_within(key)).map(|(key, value)| (key, value.to_vec())), skipped)
 }
 
 pub(crate) fn full_key(object: &Address, key: &[u8]) -> Vec<u8> {

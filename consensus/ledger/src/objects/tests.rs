@@ -12,6 +12,7 @@ mod memory;
 mod outbound;
 mod quotas;
 mod sdk;
+mod tables;
 
 use super::state::full_key;
 use super::*;
@@ -223,7 +224,7 @@ fn room(world: &mut World, names: u32) -> Address {
     world.call::<u32>(ANN, room, 4, &("hello",));
     let name = |number: u32| {
         let address = [&number.to_be_bytes()[..], &[7; 28]].concat();
-        let key = [b"names\0", cbor(&bytes(&address)).as_slice()].concat();
+        let key = [b"names\0\x06\x20", address.as_slice(), &[0]].concat();
         (full_key(&room, &key).into(), Some(cbor(&format!("user {number}")).into()))
     };
     world.live.apply((0..names).map(name).collect());
@@ -262,7 +263,7 @@ fn a_long_upgrade_converts_the_state_while_getters_go_on() {
     );
     assert_eq!(world.live.instance(&room).unwrap().error, "");
     let keys: Vec<Vec<u8>> = world.live.entries(&room, &[], usize::MAX).into_iter().map(|(key, _)| key).collect();
-    assert_eq!(keys.iter().filter(|key| key.starts_with(b"profiles\0")).count(), 10_001);
+    assert_eq!(keys.iter().filter(|key| key.starts_with(b"profiles\0\x06")).count(), 10_001);
     assert!(!keys.iter().any(|key| key.starts_with(b"names\0")));
     assert!(!world.live.all().any(|(key, _)| key.starts_with(&[&room.0[..], &[1]].concat())), "no copy is left");
     assert_eq!(world.call::<u32>(BOB, room, 4, &("hi",)), 1);
@@ -303,7 +304,7 @@ fn a_rehearsal_shows_the_state_after_an_upgrade() {
     let state = world.live.entries(&room, &[], usize::MAX);
     let modules = [module("chat"), module("chat2")];
     let tried = rehearse([&modules[0], &modules[1]], state, Rules::OBJECTS, 0).unwrap();
-    assert_eq!(tried.state.iter().filter(|(key, _)| key.starts_with(b"profiles\0")).count(), 101);
+    assert_eq!(tried.state.iter().filter(|(key, _)| key.starts_with(b"profiles\0\x06")).count(), 101);
     assert!(rehearse([&modules[1], &modules[0]], tried.state, Rules::OBJECTS, 0).is_err(), "no way back");
 }
 

@@ -3,15 +3,17 @@
 //! A conversion can take longer than one operation may, so it is done in steps, each an item of the log. The old state is kept until it has succeeded:
 //!
 //! ```text
-//! Save ─→ Convert ─→ Clear        getters: old state and program until conversion is done, then the new ones
-//!              └ fails ─→ Undo ─→ Restore ─→ Clear
+//! Save ─→ Index ─→ Convert ─→ Clear        getters: old state and program until conversion is done, then the new ones
+//!           └─────────┴ fails ─→ Undo ─→ Restore ─→ Clear
 //! ```
 //!
 //! Operations wait until `Clear`. The saved state has the same keys behind a byte 1, which no program can write. The object's quota reserves
-//! space for it from the start, so only `Convert` can find the storage full.
+//! space for it from the start, so only `Index` and `Convert` can find the storage full. Indexes come first, so that the program's own
+//! `upgrade` finds them complete.
 //!
 //! Removing an object also takes many entries, so it runs here as the step `Remove`.
 
+use super::built_in::answer;
 use super::call::{BYTE_FUEL, CALL_FUEL, Call, Context, MAX_FUEL};
 use super::charges::admit;
 use super::deposits::hand_back;
@@ -21,8 +23,11 @@ use super::live::{Done, LiveObjects};
 use super::outbound::SEND_FUEL;
 use super::queue::{counters_key, failing_key, heads};
 use super::records::{instance_key, turn_key, upgrade_key};
-use super::state::{Bytes, Changes, SAVED};
-use smt_types::{Address, Canonical};
+use super::state::{Bytes, Changes, MAX_KEY_BYTES, SAVED};
+use super::tables::FILL_INDEX;
+use ciborium::Value;
+use smt_types::{Address, Canonical, Digest};
+use std::io::Read;
 
 /// Steps of one upgrade that the sequencer puts into an entry.
 pub(super) const ENTRY_STEPS: usize = 4;
@@ -41,6 +46,9 @@ const MOVE_BYTES: usize = 256 << 10;
 
 /// Most calls of `upgrade`: enough for some five million entries.
 const CONVERT_MAX: u32 = 100_000;
+
+/// Longest answer of a program that fills an index: a key, with its head in CBOR.
+const CURSOR_BYTES_MAX: u64 = MAX_KEY_BYTES as u64 + 3;
 
 /// The first byte of a program's keys.
 const OWN: &[u8] = &[2];
@@ -97,12 +105,17 @@ impl LiveObjects {
         let (changes, next) = match &upgrade.step {
             Step::Save(from) => {
                 let (changes, last) = self.copy(&object.0, &saved, from);
-                (changes, Some(last.map_or(Step::Convert(0), Step::Save)))
+                (
+                    changes,
+                    Some(last.map_or_else(|| self.first_conversion(&instance.program, &upgrade.program), Step::Save)),
+                )
             }
-            Step::Convert(calls) => {
-                let calls = *calls;
-                return self.convert(object, instance, calls, context);
+            Step::Index { prefixes, cursor: None, calls } => {
+                let changes = prefixes.last().map(|prefix| self.delete(&object.0, prefix)).unwrap_or_default();
+                let cursor = (changes.len() < MOVE_MAX).then(Vec::new);
+                (changes, Some(Step::Index { prefixes: prefixes.clone(), cursor, calls: *calls }))
             }
+            Step::Index { .. } | Step::Convert(_) => return self.convert(object, instance, context),
             Step::Undo => {
                 let changes = self.delete(&object.0, OWN);
                 let is_done = changes.is_empty();
@@ -144,8 +157,13 @@ impl LiveObjects {
         (changes, moved.saturating_add(bytes.saturating_mul(BYTE_FUEL)))
     }
 
-    /// Calls the new program's `upgrade` once.
-    fn convert(&self, object: &Address, instance: &mut Instance, calls: u32, context: Context) -> (Changes, u64) {
+    fn first_conversion(&self, old: &Digest, new: &Digest) -> Step {
+        let (Some(old), Some(new)) = (self.module(old), self.module(new)) else { return Step::Convert(0) };
+        index(new.description.built_indexes(&old.description).map(|(field, index)| field.prefix_of(index)).collect(), 0)
+    }
+
+    /// Calls the new program once: to fill an index, or its `upgrade`.
+    fn convert(&self, object: &Address, instance: &mut Instance, context: Context) -> (Changes, u64) {
         let Some(upgrade) = &mut instance.upgrade else { return (Changes::new(), 0) };
         let (old, new) = (self.module(&instance.program), self.module(&upgrade.program));
         let (Some(old), Some(new)) = (old, new) else {
@@ -155,26 +173,31 @@ impl LiveObjects {
         };
         let context = Context { object: *object, caller: instance.owner, ..context };
         let context = self.context(upgrade.program, instance.owner, context);
-        let called = Call::new(context, &self.states, MAX_FUEL).run(&*new, UPGRADE, &[0x80]);
-        let called = admit(&self.storage(), &self.states, called);
-        let error = match &called.outcome {
-            Ok(answer) if answer == DONE => {
-                let dropped = new.description.dropped(&old.description).map(|name| [name.as_bytes(), &[0]].concat());
-                upgrade.step = Step::Clear(dropped.chain([SAVED.to_vec()]).collect());
-                instance.program = upgrade.program;
-                return (called.changes, called.fuel);
-            }
-            Ok(_) if called.changes.is_empty() => "`upgrade` has answered false without changing anything",
-            Ok(_) if calls >= CONVERT_MAX => "`upgrade` does not end",
-            Ok(_) => {
-                upgrade.step = Step::Convert(calls.saturating_add(1));
-                return (called.changes, called.fuel);
-            }
-            Err(failure) => &failure.text,
+        let (mut changes, mut fuel) = (Changes::new(), 0);
+        let run = |method, arguments: &[u8]| {
+            let called = Call::new(context, &self.states, MAX_FUEL).run(&*new, method, arguments);
+            let called = admit(&self.storage(), &self.states, called);
+            (changes, fuel) = (called.changes, called.fuel);
+            called.outcome.map(|answer| (answer, !changes.is_empty())).map_err(|failure| failure.text)
         };
-        error.clone_into(&mut instance.error);
-        upgrade.undo();
-        (Changes::new(), called.fuel)
+        let next = match &upgrade.step {
+            Step::Index { prefixes, cursor: Some(cursor), calls } => fill(prefixes, cursor, *calls, run).map(Some),
+            Step::Convert(calls) if new.description.method(UPGRADE).is_some() => migrate(*calls, run),
+            _ => Ok(None),
+        };
+        match next {
+            Ok(Some(step)) => upgrade.step = step,
+            Ok(None) => {
+                upgrade.step = Step::Clear([new.description.obsolete(&old.description), vec![SAVED.to_vec()]].concat());
+                instance.program = upgrade.program;
+            }
+            Err(error) => {
+                instance.error = error;
+                upgrade.undo();
+                changes.clear();
+            }
+        }
+        (changes, fuel)
     }
 
     /// Entries of a program's own under `from`, as they are to be under `to`; and the last of their keys if there are more. `behind`: the last key
@@ -204,5 +227,42 @@ impl LiveObjects {
         let entries = self.states.starting_at(&start);
         let keys = entries.map(|(key, _)| key).take_while(|key| key.starts_with(prefix)).take(MOVE_MAX);
         keys.map(|key| (key.into(), None)).collect()
+    }
+}
+
+/// The new program's answer and whether it has changed anything, or why it has failed.
+type Reply = Result<(Vec<u8>, bool), String>;
+
+/// The step that begins the next of these indexes.
+fn index(prefixes: Vec<Vec<u8>>, calls: u32) -> Step {
+    if prefixes.is_empty() { Step::Convert(0) } else { Step::Index { prefixes, cursor: None, calls } }
+}
+
+/// Lets the program add rows to the last of these indexes. Returns the next step.
+fn fill(
+    prefixes: &[Vec<u8>],
+    cursor: &[u8],
+    calls: u32,
+    run: impl FnOnce(u32, &[u8]) -> Reply,
+) -> Result<Step, String> {
+    let Some((prefix, others)) = prefixes.split_last() else { return Ok(Step::Convert(0)) };
+    let arguments = answer(&(Value::from(&prefix[..]), Value::from(cursor))).map_err(|failure| failure.text)?;
+    let ((reply, _), calls) = (run(FILL_INDEX, &arguments)?, calls.saturating_add(1));
+    match ciborium::de::from_reader_with_recursion_limit(reply.as_slice().take(CURSOR_BYTES_MAX), 0) {
+        Ok(Value::Null) => Ok(index(others.to_vec(), calls)),
+        Ok(Value::Bytes(next)) if *next > *cursor && calls <= CONVERT_MAX => {
+            Ok(Step::Index { prefixes: prefixes.to_vec(), cursor: Some(next), calls })
+        }
+        _ => Err("the program does not finish filling an index".to_owned()),
+    }
+}
+
+/// Calls the program's `upgrade`. Returns the next step, unless it is done.
+fn migrate(calls: u32, run: impl FnOnce(u32, &[u8]) -> Reply) -> Result<Option<Step>, String> {
+    match run(UPGRADE, &[0x80])? {
+        (answer, _) if answer == DONE => Ok(None),
+        (_, false) => Err("`upgrade` has answered false without changing anything".to_owned()),
+        _ if calls >= CONVERT_MAX => Err("`upgrade` does not end".to_owned()),
+        _ => Ok(Some(Step::Convert(calls.saturating_add(1)))),
     }
 }

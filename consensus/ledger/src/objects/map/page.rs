@@ -127,6 +127,25 @@ impl Page {
         }
     }
 
+    /// Its keys and values from the last to the first, or only those before a key.
+    pub(super) fn backwards<'a>(&'a self, end: Option<&[u8]>) -> impl Iterator<Item = (Vec<u8>, &'a [u8])> + use<'a> {
+        let front = end.map_or_else(|| self.rows(), |key| self.before(&self.seek(key).rows));
+        // Keys can only be decoded forwards. So keep what each row cuts from the key before it, and put that back on the way down.
+        let (mut key, mut cut, mut steps) =
+            (Vec::new(), Vec::new(), Vec::with_capacity(front.bytes.len() / HEAD_BYTES));
+        for row in front {
+            steps.push((row.shared, cut.len(), row.value.bytes()));
+            cut.extend_from_slice(&key[row.shared..]);
+            row.advance(&mut key);
+        }
+        steps.into_iter().rev().map(move |(shared, start, value)| {
+            let row = (key.clone(), value);
+            key.truncate(shared);
+            key.extend(cut.drain(start..));
+            row
+        })
+    }
+
     /// The page with a row set or removed, and whether the key was there before.
     pub(super) fn with(&self, key: &[u8], value: Option<Value<'_>>) -> (Page, bool) {
         let Place { mut rows, value: old, shared } = self.seek(key);

@@ -54,6 +54,7 @@ fn a_map_and_its_copies_agree_with_a_model_while_it_grows_and_empties() {
             assert_eq!(map.get_shared(&key).as_ref(), model.get(&key));
             assert!(map.starting_at(&key).take(3).eq(model.range(key.clone()..).take(3).map(row)));
             assert_eq!(map.behind(&key).next(), model.range((Excluded(key.clone()), Unbounded)).next().map(row));
+            assert!(map.before(&key).take(3).eq(model.range(..key.clone()).rev().take(3).map(row)));
             if step >= 12_000 {
                 let Some((present, _)) = model.range(key..).chain(&model).next() else { break };
                 key = present.clone();
@@ -74,6 +75,7 @@ fn a_map_and_its_copies_agree_with_a_model_while_it_grows_and_empties() {
         assert_eq!((height(&map.root, true, 0), map.iter().count()), (0, 0));
         let page_max = PAGE_BYTES + 2 * prefixes[2];
         assert!(copies.iter().map(|(map, _)| height(&map.root, true, page_max)).max() >= Some(3));
+        assert!(copies.iter().all(|(map, model)| map.before(&[255; 32]).eq(model.iter().rev().map(row))));
         assert!(copies.iter().all(|(map, model)| map.iter().eq(model.iter().map(row))));
     }
 }

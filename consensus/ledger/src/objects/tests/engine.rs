@@ -138,11 +138,13 @@ fn a_caller_cannot_make_a_call_of_its_callee_fail_and_go_on() {
 }
 
 #[test]
-fn next_merges_the_state_with_the_changes_of_the_call() {
+fn next_and_previous_merge_the_state_with_the_changes_of_the_call() {
     // Each of four keys is absent or stored, and untouched, written or removed.
     for case in 0..6usize.pow(4) {
         let (mut states, mut expected) = (States::new(), Vec::new());
         let kinds = [0, 1, 2, 3].map(|place| (vec![b'a' + place / 2, place], case / 6usize.pow(place.into()) % 6));
+        // A saved state, and the next object.
+        states.extend([(full_key(&Address::default(), b"\x01a"), [9]), (full_key(&Address([1; 32]), b"a"), [9])]);
         for (key, _) in kinds.iter().filter(|(_, kind)| kind % 2 == 1) {
             states.set(&full_key(&Address::default(), key), Some(&[0].into()));
         }
@@ -159,6 +161,16 @@ fn next_merges_the_state_with_the_changes_of_the_call() {
         for (behind, prefix) in [(&b""[..], 0), (b"a", 1), (b"a\0", 0), (b"a\x01", 1), (b"b\x02", 1)] {
             let first = expected.iter().find(|(key, _)| key.as_slice() > behind && key.starts_with(&behind[..prefix]));
             assert_eq!(call.next(behind, prefix).unwrap().as_ref(), first, "{case}");
+            let is_before = |key: &[u8]| (key < behind || behind.is_empty()) && key.starts_with(&behind[..prefix]);
+            let last = expected.iter().rfind(|(key, _)| is_before(key));
+            call.reads.clear();
+            assert_eq!(call.previous(behind, prefix).unwrap().as_ref(), last, "{case}");
+            // A live query wakes for exactly the keys that could change the result.
+            let reads = ReadSet::new(call.reads.clone());
+            for key in [&b"A"[..], b"a\0", b"a\0x", b"b", b"b\x03", b"c"].into_iter().filter(|key| *key != behind) {
+                let matters = is_before(key) && last.is_none_or(|(last, _)| key >= last.as_slice());
+                assert_eq!(reads.contains(&full_key(&Address::default(), key)), matters, "{case}");
+            }
         }
     }
 }
