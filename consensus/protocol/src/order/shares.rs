@@ -17,6 +17,9 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Most that the cost of the next item adds to a rank, in nanoseconds of the budget. A share whose items are expensive still gets its turn.
 pub(super) const QUANTUM_NS: u64 = 10_000_000;
 
+/// What it adds for a share that has not run anything yet.
+const NEWCOMER_NS: u64 = QUANTUM_NS / 2;
+
 /// A debt above this is deep.
 const DEEP_NS: u64 = 2 * QUANTUM_NS;
 
@@ -71,6 +74,9 @@ pub(super) struct Charge {
 pub(super) struct Known {
     /// What the next one will cost. It rises at once and falls slowly.
     pub(super) estimate_ns: u64,
+    /// What its rank adds for being new. Each item halves it. Otherwise many objects could each make one cheap call, and then all go first with
+    /// an expensive one.
+    doubt_ns: u64,
     pub(super) last: Work,
 }
 
@@ -95,7 +101,9 @@ impl Shares {
     /// The lowest rank goes first. Newcomers and deliveries come after what is known to be cheap, and before what is known to be expensive.
     pub(super) fn rank(&self, share: &Share) -> u64 {
         let known = self.known(share).filter(|_| *share != Share::Deliveries);
-        self.debt_ns(share).saturating_add(known.map_or(QUANTUM_NS / 2, |known| known.estimate_ns.min(QUANTUM_NS)))
+        self.debt_ns(share).saturating_add(
+            known.map_or(NEWCOMER_NS, |known| known.estimate_ns.saturating_add(known.doubt_ns).min(QUANTUM_NS)),
+        )
     }
 
     /// An entry has run. `contenders`: the shares that it has charged, and those that have more to do.
@@ -138,8 +146,9 @@ impl Shares {
             return;
         }
         let before_ns = self.known(&share).map_or(0, |known| scale(known.estimate_ns, 3, 4));
+        let doubt_ns = self.known(&share).map_or(NEWCOMER_NS, |known| known.doubt_ns) / 2;
         let [new, old] = &mut self.known;
-        new.insert(share, Known { estimate_ns: time_ns.max(before_ns), last });
+        new.insert(share, Known { estimate_ns: time_ns.max(before_ns), doubt_ns, last });
         if new.len() >= KNOWN_MAX {
             *old = std::mem::take(new);
         }
@@ -189,6 +198,16 @@ mod tests {
             assert!(got.abs_diff(seconds * 1_000 * MS) < seconds * 100 * MS, "{got} ns instead of {seconds} s");
         }
         assert!(waiting.iter().all(|(share, _)| shares.debt_ns(share) < 300 * MS), "debts do not pile up");
+    }
+
+    #[test]
+    fn one_cheap_call_does_not_put_strangers_before_a_share_that_is_known() {
+        let (mut shares, known) = (Shares::default(), (quota(1, 99), MS));
+        let strangers = |cost| (0..50).map(move |number| (quota(1, number), cost));
+        for cheap in [known; 4].into_iter().chain(strangers(MS / 4)) {
+            serve(&mut shares, &[cheap]);
+        }
+        assert_eq!(serve(&mut shares, &strangers(100 * MS).chain([known]).collect::<Vec<_>>()), 50);
     }
 
     #[test]

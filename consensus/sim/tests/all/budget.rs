@@ -68,9 +68,10 @@ fn honest_calls_and_payments_are_served_while_strangers_use_the_whole_budget() {
             lab.submit(1, &pay(&payer, 0, shop, 100));
         }
     }
-    // Until the sequencer has seen what each object's calls cost, one of them can overdraw the buckets.
-    let [first, later] = [&times_us[..20], &times_us[20..]].map(|times_us| *times_us.iter().max().unwrap());
-    assert!(first <= 250_000 && later <= 30_000, "{times_us:?}");
+    // Until the sequencer has seen what each object's calls cost, one of them can overdraw the buckets. The honest call waits for
+    // that one, which takes up to 400 ms of them, and never for two.
+    let [first, later] = [&times_us[..24], &times_us[24..]].map(|times_us| *times_us.iter().max().unwrap());
+    assert!(first <= 420_000 && later <= 30_000, "{times_us:?}");
     let ledger = lab.replica(1).ledger();
     assert_eq!(trader::counts(ledger.live_objects().unwrap(), &shop).unwrap().held, 50, "paid three seconds ago");
     assert_eq!((lab.replica(1).log_head().term, lab.replica(1).log_head().patience), (Epoch(0), 0));
