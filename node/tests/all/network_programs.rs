@@ -153,6 +153,31 @@ fn a_live_upgrade_converts_all_names_while_people_watch() {
 }
 
 #[test]
+fn commands_pass_arguments_to_init_and_show_a_failing_schedule() {
+    let (local, wallet) = (Local::start(1, 3, 300), tempfile::tempdir().unwrap());
+    let run = |arguments: &[&str]| object(&local.net.endpoints[0], &wallet, arguments);
+    let seats = |made: &Value| run(&["call", made["object"].as_str().unwrap(), "seats"])["answer"].clone();
+    let first = run(&["publish", module("club").to_str().unwrap(), "4"]);
+    let program = first["program"].as_str().unwrap();
+    assert_eq!([seats(&first), seats(&run(&["create", program]))], [4, 10]);
+    for (arguments, words) in [(&["0"][..], "needs seats"), (&["-1"], "seats: "), (&["1", "2"], "not 2")] {
+        let failed = run(&[&["create", program], arguments].concat());
+        assert!(failed["message"].to_string().contains(words), "{failed}");
+    }
+
+    let path = wallet.path().join("failing.wasm");
+    std::fs::write(&path, smt_attacks::repeating("unreachable").module()).unwrap();
+    assert!(run(&["publish", path.to_str().unwrap(), "4"])["message"].to_string().contains("has no `#[init]`"));
+    let failing = run(&["publish", path.to_str().unwrap()])["object"].as_str().unwrap().to_owned();
+    run(&["call", &failing, "m1"]);
+    eventually("the error is shown", LONG, || {
+        let shown = &run(&["show", &failing])["object"]["schedule_error"];
+        let is_shown = shown["failures"].as_u64() > Some(3) && shown["error"].to_string().contains("unreachable");
+        if is_shown { Ok(()) } else { Err(shown.to_string()) }
+    });
+}
+
+#[test]
 fn programs_that_cause_trouble_stop_nobody() {
     let local = Local::start(1, 3, 500);
     let (net, wallet) = (&local.net, tempfile::tempdir().unwrap());

@@ -233,6 +233,8 @@ fn a_follower_serves_proofs_and_passes_payments_on() {
     let mut caller = Caller::new(&endpoint, alice.key.clone());
     caller.call(&endpoint, "put", &json!(["colour", "red"]));
     assert_eq!(endpoint.read(&caller.object, "get", &json!(["colour"])), "red");
+    // Even the longest, which the follower forwards in hexadecimal.
+    caller.call(&endpoint, "put", &json!(["k", "v".repeat(smt_types::operation::MAX_ARGUMENT_BYTES - 6)]));
     // It has computed the same state, and proves accounts of its own shard by itself.
     let mut both = net.clone();
     both.endpoints.push(endpoint.clone());
