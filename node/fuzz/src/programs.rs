@@ -163,7 +163,7 @@ impl Meter {
         };
         let mut trial = Trial::default();
         let (object, program) = (deploy(&mut trial, &old), trial.publish(&new).unwrap());
-        (0..20).for_each(|_| drop(trial.call(object, WORK, &[])));
+        (0..2).for_each(|_| drop(trial.call(object, WORK, &[])));
         let beginning = self.ratio(&trial, |trial| trial.upgrade(&object, &program).1);
         let fuel = trial.upgrade(&object, &program).0.map_or(0, |_| trial.clone().finish_upgrade(object));
         let steps = if fuel == 0 { 0.0 } else { self.ratio(&trial, |trial| trial.finish_upgrade(object)) };

@@ -93,11 +93,12 @@ pub const COSTLY: &[Costly] = &[
         forever(&[SHUFFLE, &" block".repeat(256), &jump, &" end".repeat(256)].concat()).module()
     }),
     ("long-branch-table", || {
-        let targets = [vec![0x0e], sized(&noise(LONG).map(|x| u8::from(x % 2 == 0)).collect::<Vec<_>>()), vec![0]];
+        let targets = [vec![0x0e], sized(&noise(LONG / 4).map(|x| u8::from(x % 2 == 0)).collect::<Vec<_>>()), vec![0]];
         with_code(
             "",
             &[instructions("block (result i32) i32.const 0 local.get 0"), targets.concat(), instructions("end drop")]
-                .concat()[..],
+                .concat()
+                .repeat(4),
         )
     }),
     ("tall-stack", || {
@@ -168,9 +169,9 @@ pub const COSTLY: &[Costly] = &[
     // Starting an instance.
     ("nothing", || once("").module()),
     ("elements", || Source { more: elements(), ..once("") }.module()),
-    ("functions", || Source { more: "(func)".repeat(4_095), ..once("") }.module()),
+    ("functions", || Source { more: "(func)".repeat(2_047), ..once("") }.module()),
     ("functions-with-locals", || {
-        let mut sections = Sections::of(&Source { more: "(func)".repeat(4_095), ..once("") }.module());
+        let mut sections = Sections::of(&Source { more: "(func)".repeat(2_047), ..once("") }.module());
         let locals = b"\x01\x80\x08\x7e\x0b";
         sections.change_bodies(|index, body| if index < 63 { locals.to_vec() } else { body.to_vec() });
         sections.module()
@@ -180,7 +181,7 @@ pub const COSTLY: &[Costly] = &[
         let types: String = types.map(|parameters| format!("(type (func (param{parameters})))")).collect();
         let items = "(global i32 (i32.const 0)) (data \"\") (elem func)".repeat(511);
         let nested = ["(func", &" block".repeat(512), &" end".repeat(512), ")"].concat();
-        Source { more: [types, items, "(func)".repeat(4_094), nested, elements()].concat(), ..once("") }.module()
+        Source { more: [types, items, "(func)".repeat(2_046), nested, elements()].concat(), ..once("") }.module()
     }),
     ("long-types", || described(&wide(r#""u8""#, 6_400))),
     ("nested-types", || {

@@ -111,7 +111,7 @@ fn instruction_fuel() -> OperatorCost {
             f32_abs f32_neg f64_abs f64_neg i32_reinterpret_f32 i64_reinterpret_f64 f32_reinterpret_i32 f64_reinterpret_i64
             memory_size table_size ref_func data_drop elem_drop;
         // A load can miss the processor's caches.
-        3: i32_load i64_load f32_load f64_load i32_load8_s i32_load8_u i32_load16_s i32_load16_u
+        5: i32_load i64_load f32_load f64_load i32_load8_s i32_load8_u i32_load16_s i32_load16_u
             i64_load8_s i64_load8_u i64_load16_s i64_load16_u i64_load32_s i64_load32_u;
         4: br_table table_get table_set
             i32_div_s i32_div_u i32_rem_s i32_rem_u i64_div_s i64_div_u i64_rem_s i64_rem_u

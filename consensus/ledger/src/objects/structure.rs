@@ -16,7 +16,10 @@ pub(super) const ELEMENTS_MAX: u32 = 10_000;
 /// Most blocks inside each other. A `match` compiles to one for each arm, and a program may have 256 methods.
 const NESTING_MAX: u32 = 512;
 
-const FUNCTIONS_MAX: u32 = 4_096;
+/// Most functions: so many, or one for every [`FUNCTION_BYTES`] of the module. Even an empty one takes memory, which the length has to pay for.
+const FUNCTIONS_MAX: u32 = 2_048;
+const FUNCTION_BYTES: u64 = 128;
+
 const PARAMETERS_MAX: u32 = 32;
 const LOCALS_MAX: u32 = 1_024;
 const ALL_LOCALS_MAX: u32 = 65_536;
@@ -44,6 +47,7 @@ pub(super) struct Structure<'a> {
     pub(super) start_fuel: u64,
     /// Each call needs a new instance.
     pub(super) prevents_reset: bool,
+    functions_max: u32,
     elements: u64,
     locals: u64,
 }
@@ -58,8 +62,9 @@ impl<'a> Structure<'a> {
     /// Checks the limits. Whether the module is valid is left to the engine.
     pub(super) fn check(bytes: &'a [u8]) -> Result<Structure<'a>, Defect> {
         let length = at_most(bytes.len(), MAX_MODULE_BYTES, "bytes", "Split the program, or use fewer libraries")?;
+        let functions_max = FUNCTIONS_MAX.max(u32::try_from(length / FUNCTION_BYTES).unwrap_or(0));
         // Each instance gets a copy of the data.
-        let mut structure = Structure { start_fuel: length / 2, ..Structure::default() };
+        let mut structure = Structure { start_fuel: length / 2, functions_max, ..Structure::default() };
         for payload in Parser::new(0).parse_all(bytes) {
             structure.section(payload?)?;
         }
@@ -83,7 +88,7 @@ impl<'a> Structure<'a> {
                 self.items(exports.count(), EXPORTS_MAX, "exports", "Only `call` and `memory` are needed")?;
             }
             Payload::FunctionSection(all) => {
-                self.items(all.count(), FUNCTIONS_MAX, "functions", "Split the program")?
+                self.items(all.count(), self.functions_max, "functions", "Split the program")?
             }
             Payload::GlobalSection(all) => self.items(all.count(), ITEMS_MAX, "globals", "Keep them in memory")?,
             Payload::DataSection(all) => self.items(all.count(), ITEMS_MAX, "data segments", "Merge them")?,
@@ -118,7 +123,7 @@ impl<'a> Structure<'a> {
                 return Err(Defect::new("the module has a start function. Do its work in `call`"));
             }
             Payload::CodeSectionStart { count, .. } => {
-                _ = at_most(count, FUNCTIONS_MAX, "functions", "Split the program")?
+                _ = at_most(count, self.functions_max, "functions", "Split the program")?
             }
             Payload::CodeSectionEntry(body) => {
                 let (locals, prevents_reset) = function(&body)?;

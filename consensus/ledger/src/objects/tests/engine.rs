@@ -34,7 +34,7 @@ fn each_limit_accepts_its_number_and_refuses_the_next_as_the_tools_do() {
             with(&vec![" i32"; n - 2].chunks(1_024).map(function).collect::<String>())
         }),
         ("nested blocks", 512, &|n| with(&format!("(func{}{})", " block".repeat(n), " end".repeat(n)))),
-        ("functions", 4_096, &|n| with(&"(func)".repeat(n - 1))),
+        ("functions", 2_048, &|n| with(&"(func)".repeat(n - 1))),
         ("globals", 512, &|n| with(&"(global i32 (i32.const 0))".repeat(n))),
         ("data segments", 512, &|n| with(&"(data \"\")".repeat(n))),
         ("elements", 10_000, &|n| with(&format!("(elem func 0) (elem func{})", " 0".repeat(n - 1)))),

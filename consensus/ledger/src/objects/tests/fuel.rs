@@ -33,8 +33,10 @@ fn out_of_fuel_says_what_the_fuel_was_used_for_also_in_nested_calls() {
 }
 
 #[test]
-fn the_longest_module_can_be_published() {
-    let sized = |bytes| Source { pages: 128, more: data(0, &vec![1; bytes]), ..Source::new(&[]) }.module();
+fn the_longest_module_with_the_most_functions_can_be_published() {
+    let sized = |bytes| {
+        Source { pages: 128, more: data(0, &vec![1; bytes]) + &"(func)".repeat(4_095), ..Source::new(&[]) }.module()
+    };
     let padding = MAX_MODULE_BYTES - (sized(20_000).len() - 20_000);
     Trial::default().publish(&sized(padding)).unwrap();
     assert!(Trial::default().publish(&sized(padding + 1)).unwrap_err().text.contains("524289 bytes"));
