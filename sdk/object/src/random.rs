@@ -3,8 +3,8 @@
 //! They are SipHash-2-4, keyed by the call's [`seed`], over the object's address and a message that grows with each draw. SipHash is a
 //! pseudorandom function, so some numbers give away nothing about the others.
 //!
-//! **Whoever can read the shard's log can compute them all**: in an open network everybody, in a closed one its operators and the object's
-//! owner. The sequencer can also try many seeds before it chooses one, and a program that calls yours can roll back a result that it dislikes.
+//! **Whoever can read the shard's log can compute them all**: in an open network everybody, in a closed one its
+//! operators. The sequencer can also try many seeds before it chooses one, and a program that calls yours can roll back a result that it dislikes.
 //! So they suit games, but not lotteries.
 
 use core::hash::Hasher;
@@ -102,6 +102,8 @@ fn up_to(last: u64) -> u64 {
 }
 
 fn next() -> u64 {
+    #[cfg(not(target_arch = "wasm32"))]
+    host::charge(host::limits::RANDOM_FUEL);
     let mut generator = host::scratch(|scratch| scratch.generator.take()).unwrap_or_else(seeded);
     generator.write(&[0; 8]);
     host::scratch(|scratch| scratch.generator.insert(generator).finish())

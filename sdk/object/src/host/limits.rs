@@ -38,20 +38,27 @@ pub const BYTE_FUEL: u64 = 2;
 /// Fuel of a byte that replicas store.
 pub const STORED_BYTE_FUEL: u64 = 10;
 
-/// Estimates of what a native test cannot count: starting the module, creating an object, and the SDK's work for an entry's key. The
-/// same test compares the sums with the fuel of a real module.
-pub(super) const START_FUEL: u64 = 12_000;
-pub(super) const CREATE_FUEL: u64 = 60_000;
+// The rest are estimates of what a native test cannot count. The same test compares the sums with the fuel of a real module.
+
+/// Starting a module of about 55 KiB.
+pub(super) const START_FUEL: u64 = 40_000;
+/// The registry's work for a new object.
+pub(super) const CREATE_FUEL: u64 = 50_000;
+/// The SDK's work for the key of a look-up, or for a step of a query.
 pub(super) const KEY_FUEL: u64 = 1_000;
+/// Converting a table's key from or to CBOR.
+pub(crate) const CONVERSION_FUEL: u64 = 700;
+/// One random number.
+pub(crate) const RANDOM_FUEL: u64 = 1_000;
 
 /// An estimate of the fuel for encoding these CBOR bytes.
 pub(super) fn encoding(bytes: &[u8]) -> u64 {
-    weigh(bytes, 300, 500, 0)
+    weigh(bytes, 140, 300, 0)
 }
 
 /// The same for decoding them, which also validates text.
 pub(super) fn decoding(bytes: &[u8]) -> u64 {
-    weigh(bytes, 300, 500, 4)
+    weigh(bytes, 330, 400, 2)
 }
 
 fn weigh(bytes: &[u8], item: u64, string: u64, text_byte: u64) -> u64 {

@@ -106,7 +106,7 @@ pub fn remove(key: &[u8]) {
 
 fn set(key: &[u8], value: Option<&[u8]>) {
     let bytes = value.unwrap_or_default();
-    storing(WRITE_FUEL + KEY_FUEL + encoding(bytes), key.len() + bytes.len(), |machine| {
+    storing(WRITE_FUEL + encoding(bytes), key.len() + bytes.len(), |machine| {
         machine.changed.insert(key.to_vec());
         machine.set(|object| &mut object.state, key.to_vec(), value.map(<[u8]>::to_vec));
     });
@@ -127,9 +127,7 @@ pub fn emit(name: &str, event: &[u8]) {
 /// Writes a line to the object's log. This also works outside of a call.
 pub fn log(text: &str) {
     println!("{text}");
-    if machine::nest(0).is_some() {
-        paying(HOST_FUEL, text.len(), |_| ());
-    }
+    charge(HOST_FUEL + BYTE_FUEL * text.len() as u64);
 }
 
 /// The fuel that is left.
@@ -276,4 +274,11 @@ pub fn destroy() {
 
 pub(crate) fn scratch<T>(act: impl FnOnce(&mut Scratch) -> T) -> T {
     with(|machine| act(&mut machine.frame().scratch))
+}
+
+/// Takes fuel, if a call is running.
+pub(crate) fn charge(fuel: u64) {
+    if machine::nest(0).is_some() {
+        paying(fuel, 0, |_| ());
+    }
 }

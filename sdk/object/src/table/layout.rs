@@ -155,6 +155,8 @@ thread_local! {
 /// The key that has these bytes in the form of [`order`].
 pub(super) fn decode<K: Data>(key: &[u8]) -> K {
     let mut cbor = buffer();
+    #[cfg(not(target_arch = "wasm32"))]
+    host::charge(host::limits::CONVERSION_FUEL);
     known(order::decode(&mut Reader(key), &mut cbor).and_then(|()| K::from_bytes(&cbor.0)))
 }
 

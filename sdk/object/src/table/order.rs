@@ -63,6 +63,8 @@ pub const fn is_ordered(of: &Type) -> bool {
 
 /// Appends the key with this CBOR.
 pub(super) fn encode(of: &Type, cbor: &[u8], to: &mut Writer) {
+    #[cfg(not(target_arch = "wasm32"))]
+    crate::host::charge(crate::host::limits::CONVERSION_FUEL);
     value(of, &mut Reader(cbor), to).expect("a key does not have the type that describes it");
 }
 

@@ -41,6 +41,7 @@ fn a_unit_test_has_the_outcome_of_the_module_and_nearly_its_fuel() {
         calls.extend([(10, cbor(&(100, "a".repeat(text), numbers))), (11, cbor(&NONE)), (12, cbor(&(100,)))]);
     }
     calls.extend([(10, cbor(&(2_000, "", 0))), (12, cbor(&(5_000,))), (14, cbor(&(60_000,))), (15, cbor(&(50,)))]);
+    calls.push((JOIN, cbor(&(1, "too late"))));
     for (place, (method, arguments)) in calls.into_iter().enumerate() {
         let reply = dry_run(&module, &club.dry_run_request(user(4), method, &arguments)).unwrap();
         let (fuel, answer, failure): (u64, Vec<u8>, Option<(String, String)>) =
