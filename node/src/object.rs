@@ -15,7 +15,7 @@
 //! | `purchase`, `storage` | buys storage; `show`, `fund`, `release` and `remove` |
 //! | `publish` | uploads programs, creates and upgrades objects |
 //! | `preview` | what an upgrade or a removal would delete |
-//! | `look` | `watch`, `logs` and `replay` |
+//! | `look`, `entries` | `watch`, `logs`, `replay` and `state`; what the entries of a state mean |
 //! | `client` | writes clients in TypeScript, Python and Rust |
 //! | `dev` | compiles, upgrades and serves a page while a program is written |
 
@@ -24,6 +24,7 @@ mod call;
 pub mod cli;
 mod client;
 mod dev;
+mod entries;
 mod files;
 mod look;
 mod new;
@@ -102,6 +103,7 @@ fn run(command: ObjectCommand) -> Result<Report, Failure> {
         Action::Watch(flags) => session()?.reading(&flags.signer, |session| look::watch(session, &flags, json)),
         Action::Logs(flags) => session()?.reading(&flags.signer, |session| look::logs(session, &flags, json)),
         Action::Client(flags) => client::run(&flags, session),
+        Action::State(flags) => session()?.reading(&flags.signer, |session| look::state(session, &flags, json)),
         Action::Replay(flags) => session()?.reading(&flags.signer, |session| look::replay(session, &flags)),
     }
 }

@@ -9,7 +9,7 @@ use clap::Args;
 use serde_json::json;
 use smt_api::convert::address_text;
 use smt_api::schema::{ByAddress, ById, Empty, GlobalProofQuery, LinkQuery, ObjectProofQuery};
-use smt_api::wire::{AddressText, Decimal, Hex32};
+use smt_api::wire::{AddressText, Decimal, Hex32, HexBytes};
 use smt_api::{Client, ClientError, methods};
 use smt_base::durable;
 use smt_base::output::{Exit, Failure, Report};
@@ -29,11 +29,14 @@ pub(super) struct Fetch {
     #[arg(long, value_name = "ID", value_parser = parse_digest, conflicts_with = "account")]
     payment: Option<Digest>,
     /// Include a value in the state of this shared object in the proof file
-    #[arg(long, value_name = "ADDRESS", requires = "key", conflicts_with_all = ["account", "payment"])]
+    #[arg(long, value_name = "ADDRESS", requires = "entry", conflicts_with_all = ["account", "payment"])]
     object: Option<String>,
     /// The key of that value, a text
-    #[arg(long, value_name = "TEXT", requires = "object")]
+    #[arg(long, value_name = "TEXT", requires = "object", group = "entry")]
     key: Option<String>,
+    /// The key of that value in hex, as `object state --json` lists it for a program's fields and rows
+    #[arg(long, value_name = "HEX", requires = "object", group = "entry", value_parser = |text: &str| hex::decode(text).map(HexBytes))]
+    key_hex: Option<HexBytes>,
     /// Include a link to this earlier file of the same shard, for `light verify --after` and `light audit`. By default, fetch the
     /// account, payment or value that it shows
     #[arg(long, value_name = "OLD")]
@@ -68,8 +71,9 @@ fn prefix(client: &Client) -> Result<Hrp, Failure> {
 
 impl Subject {
     fn of_flags(choice: &Choice, flags: &Fetch, client: &Client) -> Result<Option<Subject>, Failure> {
-        let value = flags.object.clone().zip(flags.key.clone());
-        let value = value.map(|(object, key)| ObjectProofQuery { object: object.into(), key: key.into_bytes().into() });
+        let value =
+            flags.object.clone().zip(flags.key.clone().map(|key| key.into_bytes().into()).or(flags.key_hex.clone()));
+        let value = value.map(|(object, key)| ObjectProofQuery { object: object.into(), key });
         let account = match &flags.account {
             Some(name) if Address::parse(name).is_err() => {
                 let hrp = prefix(client)?;

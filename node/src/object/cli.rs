@@ -57,6 +57,8 @@ pub enum Action {
     Client(Client),
     /// Run a past operation again and show what it has read and changed
     Replay(Replay),
+    /// List what an object stores: its fields, rows and indexes
+    State(State),
 }
 
 /// The key that signs.
@@ -334,6 +336,20 @@ pub struct Client {
     /// Replace the client of another object or program without asking
     #[arg(long)]
     pub yes: bool,
+}
+
+/// Flags of `object state`.
+#[derive(Debug, Args)]
+pub struct State {
+    /// Address of the object (smtdev1…), or `table` or `registry`
+    #[arg(value_name = "OBJECT")]
+    pub object: String,
+    /// List only this field
+    #[arg(value_name = "FIELD")]
+    pub field: Option<String>,
+    /// The key that logs in, if the node requires that.
+    #[command(flatten)]
+    pub signer: Signer,
 }
 
 /// Flags of `object replay`.

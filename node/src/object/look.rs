@@ -1,16 +1,17 @@
 //! What happens at an object: answers as they change, operations as they run, and past ones again.
 
-use super::cli::{Logs, Replay, Watch};
+use super::cli::{Logs, Replay, State, Watch};
+use super::entries::{Place, within};
 use super::session::{Known, Session, method, usage};
 use super::values::{self, text};
 use serde_json::{Value, json};
 use smt_api::methods;
-use smt_api::schema::{AnswerEvent, OperationRecord, OperationsQuery, ReplayQuery, Touched};
-use smt_api::wire::{AddressText, Decimal};
+use smt_api::schema::{AnswerEvent, ObjectStateQuery, OperationRecord, OperationsQuery, ReplayQuery, Touched};
+use smt_api::wire::{AddressText, Decimal, HexBytes};
 use smt_base::output::{self, Failure, Report, one_line, say};
 use smt_client::Connection;
 use smt_client::blocking::block_on;
-use smt_ledger::objects::{FieldKind, MethodKind, Named, Plain, Type};
+use smt_ledger::objects::{MethodKind, Named, Plain, Type};
 use std::time::Duration;
 
 /// Pause between two looks.
@@ -165,33 +166,15 @@ pub(super) fn logs(session: &Session, flags: &Logs, as_json: bool) -> Result<Rep
 
 /// An entry of a state for people: the field, the key, and the values before and after.
 fn entry(session: &Session, object: &Known, touched: &Touched) -> String {
-    let key = &touched.key.0;
-    let name = key.split(|byte| *byte == 0).next().unwrap_or_default();
-    let rest = key.get(name.len().saturating_add(1)..).unwrap_or_default();
-    let field = object.description.state.iter().find(|field| field.name.as_bytes() == name);
-    let number = Type::Plain(Plain::U32);
-    let (place, of) = match field {
-        None => (String::from_utf8_lossy(key).into_owned(), None),
-        Some(field) if rest.is_empty() => {
-            let is_length = field.kind == FieldKind::List;
-            let name = if is_length { format!("{}.len()", field.name) } else { field.name.clone() };
-            (name, Some(if is_length { &number } else { &field.of }))
-        }
-        Some(field) => {
-            let key = values::read(field.key.as_ref().unwrap_or(&number), rest, session.hrp);
-            (format!("{}[{key}]", field.name), Some(&field.of))
-        }
-    };
-    let value = |bytes: &Option<smt_api::wire::HexBytes>| match (bytes, of) {
-        (None, _) => "nothing".to_owned(),
-        (Some(bytes), Some(of)) => values::read(of, &bytes.0, session.hrp).to_string(),
-        (Some(bytes), None) => String::from_utf8_lossy(&bytes.0).into_owned(),
+    let place = Place::of(&touched.key.0, &object.description, session.hrp);
+    let value = |bytes: &Option<HexBytes>| {
+        bytes.as_ref().map_or("nothing".to_owned(), |bytes| place.show(&bytes.0, session.hrp))
     };
     let (before, after) = (value(&touched.before), value(&touched.after));
     if before == after {
-        format!("  read     {place} = {before}")
+        format!("  read     {} = {before}", place.name)
     } else {
-        format!("  changed  {place}: {before} -> {after}")
+        format!("  changed  {}: {before} -> {after}", place.name)
     }
 }
 
@@ -204,4 +187,35 @@ pub(super) fn replay(session: &Session, flags: &Replay) -> Result<Report, Failur
     let lines: Vec<String> =
         [first].into_iter().chain(touched).chain([format!("  fuel     {}", found.fuel.0)]).collect();
     Ok(Report::new(lines.join("\n"), json!(found)))
+}
+
+/// Prints the entries of a state as they arrive, so that a large one needs no memory.
+pub(super) fn state(session: &Session, flags: &State, as_json: bool) -> Result<Report, Failure> {
+    let Known { address, description, .. } = session.find(&flags.object)?;
+    let find = |name: &String| {
+        let field = description.state.iter().find(|field| field.name == *name);
+        field.ok_or_else(|| usage(format!("the object has no field `{name}`")))
+    };
+    let field = flags.field.as_ref().map(find).transpose()?;
+    let mut last = flags.field.clone().map(String::into_bytes);
+    loop {
+        let query = ObjectStateQuery { object: AddressText(session.show(&address)), after: last.clone().map(HexBytes) };
+        let mut entries = session.remote.call::<methods::GetObjectState>(&query)?.entries;
+        entries.retain(|entry| {
+            Some(&entry.key.0) > last.as_ref() && field.is_none_or(|field| within(field, &entry.key.0).is_some())
+        });
+        if entries.is_empty() {
+            return Ok(Report::new("", json!({})));
+        }
+        for entry in entries {
+            let place = Place::of(&entry.key.0, &description, session.hrp);
+            let text = format!("{} = {}", place.name, place.show(&entry.value.0, session.hrp));
+            print(&if as_json {
+                json!({ "key": entry.key, "value": entry.value, "text": text }).to_string()
+            } else {
+                one_line(&text)
+            })?;
+            last = Some(entry.key.0);
+        }
+    }
 }

@@ -1,5 +1,6 @@
 //! What an upgrade or a removal would do to an object's state. Every command that deletes entries names them first, through this module.
 
+use super::entries::{is_value, within};
 use super::operate::PATIENCE;
 use super::program::description_of;
 use super::registry::confirm;
@@ -9,7 +10,7 @@ use smt_api::methods;
 use smt_api::schema::ObjectStateQuery;
 use smt_api::wire::{AddressText, HexBytes};
 use smt_base::output::{Exit, Failure, lines, one_line, say};
-use smt_ledger::objects::{Description, Field, FieldKind, Rehearsal, UPGRADE, rehearse, row_cost};
+use smt_ledger::objects::{Description, Field, Rehearsal, rehearse, row_cost};
 use smt_types::{Address, Rules};
 use std::collections::BTreeMap;
 use std::time::SystemTime;
@@ -84,12 +85,19 @@ pub(super) fn upgrade(session: &Session, object: &Address, module: &[u8]) -> Res
     let mut text = vec!["The upgrade, tried out on a copy of the state:".to_owned()];
     text.extend(losses.iter().map(|(field, count)| loss(field, *count)));
     text.extend(new.state.iter().map(|field| changes(session, field, &old, states)));
+    text.extend(
+        new.dropped_indexes(&old)
+            .map(|(field, index)| format!("- {}.{}: the index is dropped", field.name, index.name)),
+    );
+    text.extend(
+        new.built_indexes(&old).map(|(field, index)| format!("+ {}.{}: the index is built", field.name, index.name)),
+    );
     text.extend(new.remarks(&old));
     if entries > 0 {
         text.push(format!("It takes {entries} entries of the log. Until then, the object cannot be changed."));
     }
 
-    let saved = before.iter().filter(|_| new.method(UPGRADE).is_some());
+    let saved = new.converts(&old).then_some(&before).into_iter().flatten();
     let written = after.iter().filter(|(key, value)| before.get(*key) != Some(*value));
     let cost = |(key, value): (&Vec<u8>, &Vec<u8>)| row_cost(object.0.len().saturating_add(key.len()), value.len());
     Ok(Preview {
@@ -114,12 +122,10 @@ fn state(session: &Session, object: &Address) -> Result<State, Failure> {
     }
 }
 
-/// The entries of a field, without the length of a list, which is under its bare name.
-fn of_field<'a>(state: &'a State, field: &Field) -> impl Iterator<Item = (&'a Vec<u8>, &'a Vec<u8>)> + use<'a> {
-    let (prefix, is_list) = ([field.name.as_bytes(), &[0]].concat(), field.kind == FieldKind::List);
-    let length = prefix.len();
-    let entries = state.range(prefix.clone()..).take_while(move |(key, _)| key.starts_with(&prefix));
-    entries.filter(move |(key, _)| !is_list || key.len() > length)
+/// The entries that hold the values of a field.
+fn of_field<'a>(state: &'a State, field: &'a Field) -> impl Iterator<Item = (&'a Vec<u8>, &'a Vec<u8>)> {
+    let entries = state.range([field.name.as_bytes(), &[0]].concat()..);
+    entries.take_while(|(key, _)| within(field, key).is_some()).filter(|(key, _)| is_value(field, key))
 }
 
 /// How many entries of a field are gone afterwards.

@@ -306,7 +306,7 @@ pub struct ObjectStateQuery {
 /// An entry of an object's state.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct StateEntry {
-    /// Its key: the field's name, a zero byte, and for lists and maps the CBOR of the item's number or key.
+    /// Its key: the field's name, a zero byte, and the number of a list's item or the ordered key of a table's row.
     pub key: HexBytes,
     /// Its value in CBOR.
     pub value: HexBytes,

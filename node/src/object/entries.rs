@@ -1,0 +1,171 @@
+//! The entries of an object's state, for people. `sdk/object/src/table` documents the keys of tables.
+
+use super::values;
+use ciborium::Value;
+use smt_ledger::objects::{Description, Field, FieldKind, INDEX, MAX_KEY_BYTES, Named, Plain, Type};
+use smt_types::address::Hrp;
+
+/// In a presence field, the byte before the address of a user whose value the entry holds.
+const PRESENT: u8 = b'v';
+
+/// What the key of an entry means.
+pub(super) struct Place {
+    /// For example `jobs[7]` or `jobs.by_due[[1500,7]]`.
+    pub(super) name: String,
+    content: Content,
+}
+
+enum Content {
+    Data(Type),
+    /// The key of a row, in an index.
+    Key(Type),
+    Unknown,
+}
+
+impl Place {
+    pub(super) fn of(key: &[u8], description: &Description, hrp: Hrp) -> Place {
+        let known = description.state.iter().find_map(|field| Place::in_field(field, key, hrp));
+        known.unwrap_or_else(|| Place { name: raw(key), content: Content::Unknown })
+    }
+
+    /// A value in this place.
+    pub(super) fn show(&self, value: &[u8], hrp: Hrp) -> String {
+        match &self.content {
+            Content::Data(of) => values::read(of, value, hrp).to_string(),
+            Content::Key(of) => show_key(of, value, hrp).unwrap_or_else(|| raw(value)),
+            Content::Unknown => raw(value),
+        }
+    }
+
+    fn in_field(field: &Field, key: &[u8], hrp: Hrp) -> Option<Place> {
+        let (number, item) = (Type::Plain(Plain::U32), || Content::Data(field.of.clone()));
+        let (suffix, content) = match (field.kind, within(field, key)?) {
+            (FieldKind::Plain | FieldKind::Value, []) => (String::new(), item()),
+            (FieldKind::List | FieldKind::Presence, []) => (".len()".to_owned(), Content::Data(number)),
+            (FieldKind::List, rest) => (format!("[{}]", values::read(&number, rest, hrp)), item()),
+            (FieldKind::Presence, [PRESENT, user @ ..]) => {
+                (format!("[{}]", show(&Type::Plain(Plain::Address), &user.into(), hrp)?), item())
+            }
+            (FieldKind::Table, []) => (String::new(), Content::Data(counters())),
+            (FieldKind::Table, [INDEX, ..]) => {
+                let (index, rest) = field
+                    .indexes
+                    .iter()
+                    .find_map(|index| Some((index, key.strip_prefix(&field.prefix_of(index)[..])?)))?;
+                (format!(".{}[{}]", index.name, show_key(&index.key, rest, hrp)?), Content::Key(field.key.clone()?))
+            }
+            (FieldKind::Table, rest) => (format!("[{}]", show_key(field.key.as_ref()?, rest, hrp)?), item()),
+            _ => return None,
+        };
+        Some(Place { name: format!("{}{suffix}", field.name), content })
+    }
+}
+
+/// The rest of a key that belongs to this field.
+pub(super) fn within<'a>(field: &Field, key: &'a [u8]) -> Option<&'a [u8]> {
+    key.strip_prefix(field.name.as_bytes())?.strip_prefix(&[0])
+}
+
+/// Whether an entry holds one of the field's values, rather than its length, an index or a session.
+pub(super) fn is_value(field: &Field, key: &[u8]) -> bool {
+    within(field, key).is_some_and(|rest| match field.kind {
+        FieldKind::Plain | FieldKind::Value => true,
+        FieldKind::List | FieldKind::Table => rest.first().is_some_and(|first| *first != INDEX),
+        FieldKind::Presence => rest.first() == Some(&PRESENT),
+    })
+}
+
+/// The type of the entry under a table's bare name.
+fn counters() -> Type {
+    let fields = ["len", "highest_auto_key"].map(|name| Named { name: name.to_owned(), of: Type::Plain(Plain::U64) });
+    Type::Record { record: "Counters".to_owned(), fields: fields.into() }
+}
+
+/// Built-in objects store texts.
+fn raw(bytes: &[u8]) -> String {
+    str::from_utf8(bytes).map_or_else(|_| bytes.escape_ascii().to_string(), str::to_owned)
+}
+
+fn show(of: &Type, value: &Value, hrp: Hrp) -> Option<String> {
+    let mut cbor = Vec::new();
+    ciborium::into_writer(value, &mut cbor).ok()?;
+    Some(values::read(of, &cbor, hrp).to_string())
+}
+
+/// The key that these bytes begin with. Its length bounds the recursion.
+fn show_key(of: &Type, bytes: &[u8], hrp: Hrp) -> Option<String> {
+    show(of, &decode(&mut bytes.get(..MAX_KEY_BYTES).unwrap_or(bytes))?, hrp)
+}
+
+/// Reads a key in the form of `sdk/object/src/table/order.rs`.
+fn decode(from: &mut &[u8]) -> Option<Value> {
+    Some(match *from.split_off_first()? {
+        1 => Value::Null,
+        first @ (2 | 3) => Value::Bool(first == 3),
+        4 => Value::Bytes(until_zero(from, unescape)?),
+        5 => Value::Text(String::from_utf8(until_zero(from, unescape)?).ok()?),
+        6 => from.split_off_first().and_then(|len| from.split_off(..usize::from(*len)))?.into(),
+        first @ (7 | 8) => match until_zero(from, decode)? {
+            mut variant if first == 8 && variant.len() == 1 => variant.pop()?,
+            parts => Value::Array(parts),
+        },
+        0x63 | 0x9c => from.split_off(..16)?.into(),
+        first @ 0x64..0x80 => Value::Integer((!i128::from(magnitude(first, 0xff, from)?)).try_into().ok()?),
+        first @ 0x80..0x9c => magnitude(first, 0, from)?.into(),
+        _ => return None,
+    })
+}
+
+fn magnitude(first: u8, mask: u8, from: &mut &[u8]) -> Option<u64> {
+    Some(match (first ^ mask) & 31 {
+        short @ 0..24 => short.into(),
+        long => {
+            from.split_off(..1usize << (long & 3))?.iter().fold(0, |number, byte| number << 8 | u64::from(byte ^ mask))
+        }
+    })
+}
+
+fn unescape(from: &mut &[u8]) -> Option<u8> {
+    match *from.split_off_first()? {
+        1 => from.split_off_first()?.checked_sub(1),
+        byte => Some(byte),
+    }
+}
+
+fn until_zero<T>(from: &mut &[u8], read: fn(&mut &[u8]) -> Option<T>) -> Option<Vec<T>> {
+    let mut items = Vec::new();
+    while *from.first()? != 0 {
+        items.push(read(from)?);
+    }
+    from.split_off_first().map(|_| items)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn the_key_from_the_test_of_the_sdk_is_decoded() {
+        let key = b"\x07\x66\xfe\xd4\x98\x18\x05a\x01\x01\0\x06\x01\x09\x01\x03\x08\x81\0\x08\x82\x04\x01\x02\0\0\0";
+        assert_eq!(json!(decode(&mut &key[..])), json!([-300, 24, "a\0", [9], null, true, 1, [2, [1]]]));
+        assert!((0..key.len()).all(|end| decode(&mut &key[..end]).is_none()));
+    }
+
+    #[test]
+    fn rows_indexes_and_foreign_entries_are_shown() {
+        let index = json!({ "name": "by_name", "fields": ["name"], "key": "string", "unique": false });
+        let field = json!({ "name": "t", "kind": "table", "key": "i8", "type": "bool", "indexes": [index] });
+        let description = json!({ "abi": 1, "name": "", "text": "", "state": [field], "methods": [] });
+        let description = Description::read(&description.to_string()).unwrap();
+        for (key, value, shown) in [
+            (&b"t\0\x7f\0"[..], &b"\xf5"[..], "t[-1] true"),
+            (b"t\0\xffby_name\0\x05ann\0\x7f\0", b"\x7f", "t.by_name[\"ann\"] -1"),
+            (b"t\0\xffgone\0", b"x", "t\\x00\\xffgone\\x00 x"),
+        ] {
+            let place = Place::of(key, &description, Hrp::Dev);
+            assert_eq!(format!("{} {}", place.name, place.show(value, Hrp::Dev)), shown);
+            assert_eq!(is_value(&description.state[0], key), shown.starts_with("t["));
+        }
+    }
+}
