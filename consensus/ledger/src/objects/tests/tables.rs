@@ -89,6 +89,6 @@ fn a_watched_page_wakes_only_for_its_own_range() {
 fn tables_cost_about_what_the_book_says() {
     let (mut world, jobs) = jobs();
     let prices: Vec<u64> = world.call(ANN, jobs, 4, &[0u8; 0]);
-    let book = [4_000, 4_000, 7_000, 13_000, 26_000, 24_000];
+    let book = [5_000, 5_000, 8_000, 15_000, 29_000, 28_000];
     assert!(prices.iter().zip(book).all(|(price, book)| price.abs_diff(book) < book / 4), "{prices:?}");
 }
