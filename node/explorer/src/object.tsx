@@ -1,5 +1,6 @@
-import { hexToBytes } from "@noble/hashes/utils.js";
+import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { addressPrefix, decode, formOf, textOf, type Type } from "../../../sdk/typescript/src/index.js";
+import { decodeKey } from "./keys.js";
 import { home, useReply } from "./net.js";
 import { type Operation } from "./rpc.js";
 import { Amount, Facts, foreign, grouped, Name, Trouble } from "./text.js";
@@ -15,17 +16,25 @@ interface ObjectInfo {
   upgrade_error?: string;
 }
 
+interface Field {
+  name: string;
+  kind: "plain" | "value" | "list" | "table" | "presence";
+  type: Type;
+  key?: Type;
+  indexes?: { name: string; key: Type }[];
+}
+
 interface Description {
   name: string;
   text: string;
-  state: { name: string; kind: "plain" | "value" | "list" | "map"; key?: Type; type: Type }[];
+  state: Field[];
   methods: { id: number; name: string; kind: string; text: string; arguments: { name: string; type: Type }[]; returns: Type }[];
 }
 
-/** A value of a type, from CBOR. */
-function value(type: Type | undefined, bytes: Uint8Array, prefix: string): string {
+/** A value of a type, by default from CBOR. */
+function value(type: Type | undefined, bytes: Uint8Array, prefix: string, read = decode): string {
   try {
-    return foreign(textOf(formOf(type!).read(decode(bytes), prefix)).replace(/\n */g, " "));
+    return foreign(textOf(formOf(type!).read(read(bytes), prefix)).replace(/\n */g, " "));
   } catch {
     return "(of an older program)";
   }
@@ -39,19 +48,36 @@ interface Touched {
 
 const plain = (bytes: Uint8Array) => foreign(new TextDecoder().decode(bytes));
 
-/** An entry of a state: the name of its field and, after a zero, its place in a list or its key in a map. Built-in objects have plain texts. */
+/** A name, and the bytes after the zero that ends it. */
+function named(bytes: Uint8Array): [string, Uint8Array] {
+  const end = bytes.includes(0) ? bytes.indexOf(0) : bytes.length;
+  return [plain(bytes.subarray(0, end)), bytes.subarray(end + 1)];
+}
+
+/** The first bytes, after a field's name, of an index's entries and of the values of users who are present. */
+const [INDEX, PRESENT] = [0xff, 0x76];
+const COUNTERS: Type = { record: "Counters", fields: [{ name: "len", type: "u32" }, { name: "highest_auto_key", type: "u64" }] };
+
+/** Where in a field an entry lies, and how to show its value. */
+function place({ kind, type, key, indexes }: Field, rest: Uint8Array, prefix: string): [string, (bytes: Uint8Array) => string] {
+  const show = (of: Type | undefined, read = decode) => (bytes: Uint8Array) => value(of, bytes, prefix, read);
+  if (kind === "plain" || kind === "value") return ["", show(type)];
+  if (rest.length === 0) return kind === "table" ? ["", show(COUNTERS)] : [".length", show("u32")];
+  if (kind === "list") return [`[${show("u32")(rest)}]`, show(type)];
+  if (kind === "presence") return rest[0] === PRESENT ? [`[${show("address", (user) => user)(rest.slice(1))}]`, show(type)] : [" (sessions)", bytesToHex];
+  if (rest[0] !== INDEX) return [`[${show(key, decodeKey)(rest)}]`, show(type)];
+  const [name, fields] = named(rest.subarray(1));
+  return [`.${name}[${show(indexes?.find((index) => index.name === name)?.key, decodeKey)(fields)}]`, show(key, decodeKey)];
+}
+
+/** An entry of a state: its place, and its values before and after. Built-in objects have plain texts. */
 function entry({ key, before, after }: Touched, { state }: Description, prefix: string): [string, string, string] {
   const bytes = hexToBytes(key);
-  const end = bytes.includes(0) ? bytes.indexOf(0) : bytes.length;
-  const name = plain(bytes.subarray(0, end));
+  const [name, rest] = named(bytes);
   const field = state.find((field) => field.name === name);
-  const rest = bytes.subarray(end + 1);
-  const isLength = field?.kind === "list" && rest.length === 0;
-  const read = (hex: string) => (field ? value(isLength ? "u32" : field.type, hexToBytes(hex), prefix) : plain(hexToBytes(hex)));
-  const [from, to] = [before, after].map((hex) => (hex === undefined ? "nothing" : read(hex)));
-  if (!field) return [plain(bytes), from!, to!];
-  const place = isLength ? ".length" : rest.length > 0 ? `[${value(field.key ?? "u32", rest, prefix)}]` : "";
-  return [name + place, from!, to!];
+  const [suffix, show] = field ? place(field, rest, prefix) : ["", plain];
+  const [from, to] = [before, after].map((hex) => (hex === undefined ? "nothing" : show(hexToBytes(hex))));
+  return [field ? name + suffix : plain(bytes), from!, to!];
 }
 
 /** What an operation has changed. Nodes can say so for some minutes. */
