@@ -71,3 +71,10 @@ fn the_lobby_lists_one_valid_table_for_each_host() {
     assert_eq!(lobby.by(EVE, |lobby| lobby.report(None)).unwrap_err().kind, "not_a_table");
     assert_eq!(lobby.get(|lobby| lobby.tables())[0].free_seats, 2);
 }
+
+#[test]
+#[ignore = "needs smt-node"]
+fn the_real_module_opens_a_table() {
+    let (table, _fuel) = Local::<Cards>::new(user(9)).dry_run::<Address>(ANN, 10, ("Ann".to_owned(), 2u8));
+    assert!(table.unwrap().is_object());
+}
