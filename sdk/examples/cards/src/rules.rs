@@ -90,6 +90,8 @@ impl Game {
     }
 
     pub fn sit(&mut self, user: Address, name: String) -> Result<()> {
+        // A program could look at its cards, undo the call, and try again.
+        ensure!(!user.is_object(), "not_a_key", "an object cannot take a seat");
         ensure!((1..=16).contains(&name.chars().count()), "bad_name", "a name has 1 to 16 characters");
         ensure!(self.players.iter().all(|player| player.user != user), "seated", "you already have a seat");
         ensure!(self.free_seats() > 0, "no_seat", "all seats are taken");

@@ -22,7 +22,7 @@ fn hand(table: &mut Local<Cards>, user: Address) -> Vec<Card> {
 
 #[test]
 fn players_see_and_play_only_their_own_cards() {
-    let (mut table, _) = table(1);
+    let (mut table, lobby) = table(1);
     let [ann, bob, eve] = [ANN, BOB, EVE].map(|user| hand(&mut table, user));
     assert_eq!([ann.len(), bob.len(), eve.len()], [5, 5, 0]);
     assert!(ann.iter().all(|card| !bob.contains(card)));
@@ -32,6 +32,7 @@ fn players_see_and_play_only_their_own_cards() {
     assert_eq!(table.by(ANN, |table| table.play(Move::Play { card })).unwrap_err().kind, "no_match");
     assert_eq!(table.by(BOB, |table| table.play(Move::Draw)).unwrap_err().kind, "not_your_turn");
     assert_eq!(table.by(EVE, |table| table.sit("Eve".into())).unwrap_err().kind, "no_seat");
+    assert_eq!(table.by(lobby, |table| table.sit("Bot".into())).unwrap_err().kind, "not_a_key");
 }
 
 #[test]
