@@ -85,7 +85,7 @@ test(`a tab scrolls through ${MESSAGES} messages while new ones arrive`, { skip 
     const ms = performance.now() - began;
     await Promise.all([shows(ann, "messages", "beginning of #archive"), shows(bob, "messages", text(next - 1))]);
     await ann.evaluate(() => void (document.querySelector("#messages")!.scrollTop = 0));
-    await ann.waitForSelector("#messages p:text-matches('^300 ')");
+    await ann.waitForSelector("text=beginning of #archive", { state: "detached" });
     await ann.click("text=Jump to the newest");
     await shows(ann, "messages", text(next - 1));
     report(context, ["ms to load and show a page of 100", ms / (MESSAGES / 100), "≤", 250]);

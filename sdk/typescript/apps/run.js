@@ -20,7 +20,7 @@ const bundle = (entryPoints, outdir, options) => buildSync({ entryPoints, outdir
 
 for (const name of names) {
   // The copy finds React among this package's modules, so it needs no installation of its own.
-  const [source, copy] = [`../examples/${name}`, `out/apps/${name}`];
+  const [source, copy] = [`../examples/${name}`, `./out/apps/${name}`];
   rmSync(copy, { recursive: true, force: true });
   cpSync(source, copy, { recursive: true, filter: (path) => !/\/(target|node_modules|generated)$/.test(path) });
   run(node, "object", "build", source, "--out", `${copy}/program.wasm`);

@@ -1,4 +1,4 @@
-import { memo, useEffect, useRef, useState } from "react";
+import { memo, useEffect, useLayoutEffect, useRef, useState } from "react";
 import type { Message } from "./generated/Chat.js";
 import { usePages } from "./generated/smt-client/react.js";
 import { Avatar } from "./People.js";
@@ -15,19 +15,31 @@ export function Messages({ channel }: { channel: string }) {
   const { items, more, hasMore, isLoading, error } = usePages((range) => chat.messages(channel, range), { size: PAGE });
   const [skipped, setSkipped] = useState(0);
   const list = useRef<HTMLOListElement>(null);
+  const anchor = useRef<{ row: Element; y: number }>(null);
   const hasOlder = items.length > skipped + SHOWN;
 
   function fill() {
     // The list grows upwards, so `scrollTop` is 0 at the newest message, and negative above it.
     const { scrollTop, scrollHeight, clientHeight } = list.current!;
     const isNearTop = scrollHeight - clientHeight + scrollTop < MARGIN;
-    if (isNearTop && hasOlder) setSkipped(skipped + PAGE);
+    if (isNearTop && hasOlder) shift(PAGE);
     else if (isNearTop && hasMore && !isLoading) more();
-    else if (-scrollTop < MARGIN && skipped > 0) setSkipped(skipped - PAGE);
+    else if (-scrollTop < MARGIN && skipped > 0) shift(-PAGE);
   }
   useEffect(fill);
 
+  /** Exchanges messages at both ends, and keeps one in the middle where it is on the screen. */
+  function shift(by: number) {
+    const row = list.current!.children[SHOWN / 2];
+    anchor.current = row ? { row, y: row.getBoundingClientRect().y } : null;
+    setSkipped(skipped + by);
+  }
+  useLayoutEffect(() => {
+    if (anchor.current) list.current!.scrollBy(0, anchor.current.row.getBoundingClientRect().y - anchor.current.y);
+  }, [skipped]);
+
   function jump() {
+    anchor.current = null;
     list.current!.scrollTop = 0;
     setSkipped(0);
   }
