@@ -5,8 +5,8 @@ const canvas = document.querySelector("canvas")!;
 const pen = canvas.getContext("2d", { alpha: false })!;
 const colour = (seed: number, lightness = 62) => `hsl(${(seed * 137.5) % 360} 85% ${lightness}%)`;
 
-/** CSS pixels for one unit of the world. The window reaches one cell to each side, which is what a player is sure to watch. */
-export const zoom = () => Math.max(innerWidth, innerHeight) / (2 * CELL);
+/** CSS pixels for one unit of the world. The window reaches at most one cell to each side, which is what a player is sure to watch. */
+export const zoom = () => Math.max(innerWidth, innerHeight, 1000) / (2 * CELL);
 
 export function draw(camera: Point, blobs: Frame["blobs"], food: Point[], ranking: Rank[], me?: number) {
   const [width, height] = [Math.round(innerWidth * devicePixelRatio), Math.round(innerHeight * devicePixelRatio)];
