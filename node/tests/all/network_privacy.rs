@@ -178,7 +178,8 @@ fn ask_as_peer(
         let (swarm, mut events) = peers::spawn_swarm(config).await.unwrap();
         swarm.add_peer(replica.clone());
         // Both sides send their proof before they judge the other's, so even a stranger is connected for a moment.
-        drop(tokio::time::timeout(Duration::from_secs(5), events.recv()).await);
+        let connected = async { while !matches!(events.recv().await, Some(SwarmEvent::Connected(_)) | None) {} };
+        tokio::time::timeout(Duration::from_secs(5), connected).await.ok();
         let mut answers = Vec::new();
         for (name, body) in requests {
             let answer = swarm.request(replica.peer, body.clone(), Duration::from_secs(5)).await;
@@ -242,7 +243,7 @@ fn no_method_topic_or_peer_request_shows_a_private_channel_to_a_stranger() {
     let requests = peer_requests(&known, owner.key.public().address(), shards[0], Epoch(epoch));
     let answers = ask_as_peer(&home, friend, &replica.peer, &requests);
     let tells = |wanted| answers.iter().any(|(name, answer)| *name == wanted && has_secret(answer));
-    assert!(tells("log") && tells("smt_getObjectState"));
+    assert!(tells("log") && tells("smt_getObjectState"), "{answers:?}");
     assert_eq!(ask_as_peer(&home, foe, &replica.peer, &requests), []);
     replica.process.wait_error(&format!("--admit {refused}"));
     let follower =
