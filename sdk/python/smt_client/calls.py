@@ -10,12 +10,13 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 
 from .endpoints import Endpoints, Wait, is_unproven
-from .error import SmtError
+from .error import SmtError, invalid
 from .journal import Journal, Store
 from .key import Address, Signer, account_of, address_bytes, address_text, digest, public_key_of, signature
 from .network import Network
 from .reply import Reply, decimal
 
+ARGUMENT_BYTES_MAX = 64 << 10
 FUEL_MAX = 10_000_000
 #: A call expires so long after it is signed.
 CALL_SECONDS = 120
@@ -196,6 +197,12 @@ class Calls:
         for name, lane in list(itertools.islice(self._lanes.items(), 2)):
             if lane.is_stale():
                 self._lanes.pop(name, None)
+
+
+def check_length(arguments: bytes) -> bytes:
+    if len(arguments) > ARGUMENT_BYTES_MAX:
+        raise invalid(f"the arguments have {len(arguments)} bytes; at most {ARGUMENT_BYTES_MAX} are allowed")
+    return arguments
 
 
 async def _sign(signer: Signer, network: Network, lane: _Lane, target: bytes, method: int, arguments: bytes, fuel: int) -> bytes:

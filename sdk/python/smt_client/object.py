@@ -6,7 +6,7 @@ from collections.abc import AsyncGenerator, Callable, Iterable, Sequence
 from typing import Any, Generic, TypeVar
 
 from . import form as t
-from .calls import OUTCOME_SECONDS
+from .calls import OUTCOME_SECONDS, check_length
 from .connection import AsyncConnection
 from .endpoints import OUT_OF_DATE, Wait
 from .error import SmtError, bad_reply, invalid
@@ -16,7 +16,6 @@ from .operation import Event, Operation, read_operation
 from .reply import Reply
 from .stream import AsyncStream, Failed
 
-ARGUMENT_BYTES_MAX = 64 << 10
 #: After so many endpoints that are behind, one attempt at a read is confirmed: the ordinal that they lack may be false.
 BEHIND_MAX = 2
 _T = TypeVar("_T")
@@ -124,10 +123,7 @@ class AsyncSharedObject:
 
     def _encode(self, method: int, form: Form[Any], values: Sequence[Any]) -> bytes:
         t.u32.read(method, "")
-        arguments = form.write(values, self._prefix)
-        if len(arguments) > ARGUMENT_BYTES_MAX:
-            raise invalid(f"the arguments have {len(arguments)} bytes; at most {ARGUMENT_BYTES_MAX} are allowed")
-        return arguments
+        return check_length(form.write(values, self._prefix))
 
 
 class AsyncAnswer(Generic[_T]):

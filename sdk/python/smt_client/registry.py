@@ -7,7 +7,7 @@ from typing import Any
 import cbor2
 
 from . import form as t
-from .calls import Calls
+from .calls import Calls, check_length
 from .endpoints import Endpoints, Wait
 from .error import SmtError, bad_reply, invalid
 from .key import Address, Signer, address_text, digest, split_address
@@ -54,7 +54,7 @@ class Registry:
         async with self._endpoints.within(wait):
             registry = self._address or await self._find(wait)
         try:
-            return await self._calls.operate(signer, registry, method, cbor2.dumps(values), wait, FUEL_MAX)
+            return await self._calls.operate(signer, registry, method, check_length(cbor2.dumps(values)), wait, FUEL_MAX)
         except SmtError as error:
             if error.kind != "no_quota":
                 raise

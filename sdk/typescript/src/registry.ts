@@ -5,6 +5,7 @@ import { type Connection } from "./connection.js";
 import { badReply, SmtError } from "./error.js";
 import { type Address } from "./form.js";
 import { addressText, digest, hex32, little, type Signer } from "./key.js";
+import { unsigned } from "./object.js";
 import { bytesField, textField } from "./reply.js";
 import { overall, type WaitOptions } from "./wait.js";
 
@@ -66,7 +67,7 @@ async function registryOf(connection: Connection, signer: Signer, options: WaitO
   const object = addressText(registryAddress(level, shard), address_prefix);
   return async (method: number, ...values: Plain[]) => {
     try {
-      return (await connection.calls().make(signer, { object, method, arguments: encode(values), fuel: FUEL }, options)).answer;
+      return (await connection.calls().make(signer, { ...unsigned(object, method, values), fuel: FUEL }, options)).answer;
     } catch (error) {
       if (error instanceof SmtError && ["no_quota", "state_full", "too_few_units"].includes(error.kind)) {
         error.message += "; buy storage for the signer's key with `smt-node object fund`";
