@@ -127,8 +127,9 @@ impl Arena {
         ensure!(caller() == object(), "not_allowed", "only the arena's schedule calls this");
         let Frame { tick, mut blobs } = self.frame.get().unwrap_or_default();
         self.apply_inputs(&mut blobs);
-        for blob in &mut blobs {
-            blob.advance();
+        blobs.iter_mut().for_each(Blob::advance);
+        // Looking for food is most of a tick's cost, so each blob does it in every second tick.
+        for blob in blobs.iter_mut().filter(|blob| blob.player % 2 != tick % 2) {
             self.eat_food(blob);
         }
         collide(&mut blobs);
