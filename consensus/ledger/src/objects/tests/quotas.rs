@@ -355,6 +355,8 @@ fn users_leave_an_object_whose_storage_is_full() {
 
     market.call(ANN, club, sdk::LEAVE, &(1,)).unwrap();
     assert_eq!(market.world.read::<usize>(club, 2, &NONE), joined - 1);
-    (0..65).for_each(|_| _ = market.step());
+    (0..60).for_each(|_| _ = market.step());
+    // Each step runs one call, and each user has one of `#[left]`.
+    market.work();
     assert_eq!(market.world.read::<usize>(club, 2, &NONE), 0);
 }
