@@ -175,6 +175,22 @@ mod tests {
     }
 
     #[test]
+    fn each_template_has_a_page_and_tests_and_needs_nothing_outside_its_folder() {
+        for template in [Template::Chat, Template::Arena, Template::Queue, Template::Cards] {
+            let root = tempfile::tempdir().unwrap();
+            create(&root.path().join("mine"), template).unwrap();
+            let read = |name: &str| std::fs::read_to_string(root.path().join("mine").join(name)).unwrap();
+            for name in ["Cargo.toml", "src/lib.rs", "src/tests.rs", "package.json", "web/index.html"] {
+                assert!(!read(name).contains("../"), "{template:?}: {name}");
+            }
+            let manifest: Value = toml::from_str(&read("Cargo.toml")).unwrap();
+            assert_eq!(manifest["package"]["name"], "mine");
+            assert_eq!(manifest["package"]["metadata"]["smt"]["clients"]["typescript"], "web/generated");
+            assert_eq!(manifest["dependencies"][PACKAGE]["path"], "sdk");
+        }
+    }
+
+    #[test]
     fn a_program_within_a_program_uses_its_sdk() {
         let root = tempfile::tempdir().unwrap();
         ["a", "a/b"].iter().for_each(|program| _ = create(&root.path().join(program), Template::Counter).unwrap());
