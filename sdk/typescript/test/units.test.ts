@@ -46,10 +46,11 @@ test("an operation has the bytes of the worked example", async () => {
   });
   const connection = connect(server);
   await new SharedObject(connection, TABLE, key).change(1, t.tuple(t.string, t.string), ["colour", "red"], t.unit);
-  // Network, lane and expiry differ, and so does the signature.
+  // Network, lane, expiry and fuel differ, and so does the signature.
   const record = hexToBytes(sent.slice(0, -128));
   assert.equal(Buffer.from(record).readUInt32LE(), genesis.network);
-  for (const at of [0, 68, 84]) record.set(hexToBytes(OPERATION).slice(at, at === 0 ? 4 : at + 8), at);
+  assert.equal(Buffer.from(record).readBigUInt64LE(92), 10_000_000n);
+  for (const at of [0, 68, 84, 92]) record.set(hexToBytes(OPERATION).slice(at, at === 0 ? 4 : at + 8), at);
   assert.equal(bytesToHex(await signRecord(key, "smt 2026-12-22 operation", record)), OPERATION);
   connection.close();
   server.close();
