@@ -28,6 +28,9 @@ const ARRAY_ITEMS_MAX: usize = 64 << 10;
 /// Longest name of a field of the state or of an event, in bytes.
 const MAX_NAME_BYTES: usize = 64;
 
+/// An object pays in advance for its record, in which an upgrade lists the fields and indexes that it works on.
+const PREFIX_BYTES_MAX: usize = FIELDS_MAX * (MAX_NAME_BYTES + 5);
+
 /// The method that converts the state for a new version. Clients cannot call it.
 pub const UPGRADE: u32 = 0;
 
@@ -396,6 +399,7 @@ impl Description {
         }
         at_most(found.state.len(), FIELDS_MAX, "fields", "Group some of them in a struct")?;
         at_most(found.indexes().count(), INDEXES_MAX, "indexes", "Split the program")?;
+        at_most(found.prefix_bytes(), PREFIX_BYTES_MAX, "bytes for the names of fields and indexes", "Shorten them")?;
         at_most(found.methods.len(), METHODS_MAX, "methods", "Split the program")?;
         at_most(found.events.len(), EVENTS_MAX, "events", "Let one event carry an enum")?;
         found.check_event_names()?;
@@ -419,6 +423,15 @@ impl Description {
             }
             None => Ok(found),
         }
+    }
+
+    /// The most that an upgrade stores to list all fields and indexes: their names, separators, and 4 bytes for each length.
+    fn prefix_bytes(&self) -> usize {
+        let of_field = |field: &Field| -> usize {
+            let indexes = field.indexes.iter().flat_map(|index| [field.name.len(), index.name.len(), 7]);
+            indexes.chain([field.name.len(), 5]).sum()
+        };
+        self.state.iter().map(of_field).sum()
     }
 
     fn indexes(&self) -> impl Iterator<Item = &Index> {

@@ -172,5 +172,7 @@ mod tests {
     fn indexes_are_few_and_have_plain_names() {
         assert!(table("indexes", json!([index("a\0", "x", "u8", false)])).unwrap_err().contains("name"));
         assert!(table("indexes", vec![index("a", "x", "u8", false); 65].into()).unwrap_err().contains("indexes"));
+        let long = vec![index(&"a".repeat(64), "x", "u8", false); 64];
+        assert!(table("indexes", long.into()).unwrap_err().contains("names of fields and indexes"));
     }
 }
