@@ -29,7 +29,7 @@ fn filler(version: usize) -> Vec<u8> {
             9 + 256 * index
         )
     };
-    let later = "(drop (call $schedule (i64.const -1) (i64.const 0) (i32.const 2) (i32.const 0) (i32.const 8000)))";
+    let later = "(drop (call $schedule (i64.const -1) (i64.const 0) (i32.const 2) (i32.const 0) (i32.const 7600)))";
     let delete = "(drop (call $next (i32.const 0) (i32.const 0) (i32.const 0) (i32.const 0) (i32.const 9000)))
         (call $remove (i32.const 4) (i32.const 16))";
     let done = "(i32.store8 (i32.const 0) (i32.const 0xf5)) (call $answer (i32.const 0) (i32.const 1))";
