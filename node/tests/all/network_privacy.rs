@@ -260,6 +260,10 @@ fn no_method_topic_or_peer_request_shows_a_private_channel_to_a_stranger() {
         assert_eq!(methods, [of_owner.clone(), ["smt_getOperation", "smt_readObject"].into(), [].into(), [].into()]);
         let topics = viewers.map(|key| subscribe(at, key, &known)).map(|socket| Vec::from_iter(telling_topics(socket)));
         assert_eq!(topics, [vec!["object"], vec!["answer"], vec![], vec![]]);
+        for client in [Some(&stranger.key), None].map(|key| client(at, key)) {
+            let guess = |id| client.call_value("smt_getOperation", json!({ "id": id })).unwrap_err().to_string();
+            assert_eq!(guess(&known["id"]), guess(&known["program"]), "a right guess of an id looks like a wrong one");
+        }
         for path in ["/", "/metrics", "/readyz", "/openrpc.json"] {
             assert!(!has_secret(&probe::get(at.client.url(), path).unwrap().1));
         }

@@ -65,7 +65,7 @@ macro_rules! of_shard_methods {
 }
 for_each_method!(of_shard_methods);
 
-fn logged_in() -> Result<Address, RpcError> {
+pub(super) fn logged_in() -> Result<Address, RpcError> {
     let text = "this network is closed, so only an object's owner may see this: log in with the owner's key";
     viewer::current().ok_or_else(|| RpcError::new(ErrorKind::LoginRequired, text))
 }

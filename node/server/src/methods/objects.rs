@@ -1,7 +1,7 @@
 //! Shared objects: operations, reads, and what has happened to an object.
 
-use super::convert;
 use super::local::{Local, past};
+use super::{access, convert};
 use crate::getters::{self, Turn};
 use crate::live::Query;
 use crate::viewer;
@@ -107,6 +107,10 @@ impl Local {
     }
 
     pub(crate) async fn get_operation(&self, params: schema::OperationQuery) -> Result<OperationRecord, RpcError> {
+        if self.view.genesis.is_closed() {
+            // Before the lookup: an id is a hash over the arguments, so the error must not tell whether it exists.
+            access::logged_in()?;
+        }
         let id = OperationId(smt_types::Digest(params.id.0));
         let object = params.object.map(|object| self.address(&object)).transpose()?;
         if let Some(object) = &object {
