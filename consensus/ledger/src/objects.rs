@@ -19,6 +19,7 @@
 //! | | `charges`, `deposits` | who pays for a row, and whether a call fits; buying and releasing storage |
 //! | | `removal`, `creation` | how an object ends; how it begins |
 //! | programs | `defect`, `structure` | why a module is refused; the limits on its structure |
+//! | | `data_type` | the types of arguments, answers and stored values |
 //! | | `description` | what an object offers |
 //! | | `tables`, `fit` | which indexes a new version builds and drops; whether it is compatible with stored data and old clients |
 //! | | `program` | the trait that all programs implement |
@@ -42,6 +43,7 @@ mod call;
 mod charges;
 mod creation;
 mod cuts;
+mod data_type;
 mod defect;
 mod deposits;
 mod description;
@@ -84,9 +86,8 @@ mod usage;
 
 pub use call::{Call, Context, LOGIN_REQUIRED, MAX_FUEL};
 pub use creation::NO_ARGUMENTS;
-pub use description::{
-    Case, Description, Event, Field, FieldKind, INIT, Index, Method, MethodKind, Named, Plain, Type, UPGRADE,
-};
+pub use data_type::{Case, Named, Plain, Type};
+pub use description::{Description, Event, Field, FieldKind, INIT, Index, Method, MethodKind, UPGRADE};
 pub use dry_run::dry_run;
 pub use engine::{call_once, describe};
 pub use entry::{Replay, Touched};

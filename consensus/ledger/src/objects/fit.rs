@@ -3,7 +3,8 @@
 //! Data has no names in its byte form, only places. So a name that moves to another place is refused, although all types may still fit. A name
 //! that merely changes is harmless for arguments and methods, and gets a remark.
 
-use super::description::{Case, Description, Event, Field, FieldKind, Method, MethodKind, Named, Plain, Type, UPGRADE};
+use super::data_type::{Case, Named, Plain, Type};
+use super::description::{Description, Event, Field, FieldKind, Method, MethodKind, UPGRADE};
 use std::collections::BTreeMap;
 
 /// Which version reads the bytes that the other one writes.

@@ -3,7 +3,8 @@
 //! The program maintains its indexes as ordinary entries. The ledger knows only where they lie: behind the field's name, a zero byte,
 //! [`INDEX`], the index's name and another zero byte.
 
-use super::description::{Description, Field, Index, Named, Type, UPGRADE};
+use super::data_type::{Named, Type};
+use super::description::{Description, Field, Index, UPGRADE};
 
 /// The byte after `field\0` in the entries of indexes. No row's key begins with it.
 pub const INDEX: u8 = 0xff;

@@ -1,0 +1,311 @@
+//! The types of data in a description. `docs/reference/data-types.md` has their JSON and their bytes.
+
+use serde::de::value::MapAccessDeserializer;
+use serde::de::{Error, IntoDeserializer, MapAccess, Visitor};
+use serde::{Deserialize, Deserializer};
+use std::fmt;
+
+/// An argument, or a field of a record.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Named {
+    /// Its name.
+    pub name: String,
+    /// Its type.
+    #[serde(rename = "type")]
+    pub of: Type,
+}
+
+/// A type without parts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+#[expect(missing_docs, reason = "each is the Rust type of that name")]
+pub enum Plain {
+    Unit,
+    Bool,
+    U8,
+    U16,
+    U32,
+    U64,
+    U128,
+    I8,
+    I16,
+    I32,
+    I64,
+    I128,
+    F32,
+    F64,
+    Char,
+    String,
+    Bytes,
+    Address,
+}
+
+/// A type of data.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Type {
+    /// A type without parts.
+    Plain(Plain),
+    /// A value, or null.
+    Option {
+        /// Type of the value.
+        option: Box<Type>,
+    },
+    /// An array.
+    List {
+        /// Type of its items.
+        list: Box<Type>,
+    },
+    /// A string of bytes of a fixed length.
+    Bytes {
+        /// Its length.
+        bytes: usize,
+    },
+    /// An array of a fixed length.
+    Array {
+        /// Type of its items.
+        array: Box<Type>,
+        /// Its length.
+        len: usize,
+    },
+    /// An array of distinct items.
+    Set {
+        /// Type of its items.
+        set: Box<Type>,
+    },
+    /// An array of pairs with distinct keys.
+    Map {
+        /// Type of its keys.
+        key: Box<Type>,
+        /// Type of its values.
+        map: Box<Type>,
+    },
+    /// An array with a type for each place.
+    Tuple {
+        /// The types.
+        tuple: Vec<Type>,
+    },
+    /// An array of named fields.
+    Record {
+        /// Its name.
+        record: String,
+        /// Its fields.
+        fields: Vec<Named>,
+    },
+    /// An enum: the number of a variant, or an array of that number and its fields.
+    Choice {
+        /// Its name.
+        choice: String,
+        /// Its variants.
+        cases: Vec<Case>,
+    },
+}
+
+/// A variant of an enum. One without fields is described by its name alone.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(remote = "Self", deny_unknown_fields)]
+pub struct Case {
+    /// Its name.
+    pub name: String,
+    /// Its fields. Unnamed ones are called `0`, `1` and so on.
+    pub fields: Vec<Named>,
+}
+
+impl Case {
+    /// Whether it has no fields.
+    #[must_use]
+    pub fn is_unit(&self) -> bool {
+        self.fields.is_empty()
+    }
+
+    /// Whether its fields are unnamed.
+    #[must_use]
+    pub fn is_tuple(&self) -> bool {
+        self.fields.iter().enumerate().all(|(place, field)| field.name == place.to_string())
+    }
+}
+
+impl<'de> Deserialize<'de> for Case {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Case, D::Error> {
+        deserializer.deserialize_any(CaseVisitor)
+    }
+}
+
+struct CaseVisitor;
+
+impl<'de> Visitor<'de> for CaseVisitor {
+    type Value = Case;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a variant")
+    }
+
+    fn visit_str<E: Error>(self, name: &str) -> Result<Case, E> {
+        Ok(Case { name: name.to_owned(), fields: Vec::new() })
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<Case, A::Error> {
+        // This is the derived function.
+        Case::deserialize(MapAccessDeserializer::new(map))
+    }
+}
+
+/// By hand, because serde's untagged enums copy and read a nested type once more at each level.
+impl<'de> Deserialize<'de> for Type {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Type, D::Error> {
+        deserializer.deserialize_any(TypeVisitor)
+    }
+}
+
+struct TypeVisitor;
+
+impl<'de> Visitor<'de> for TypeVisitor {
+    type Value = Type;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a type")
+    }
+
+    fn visit_str<E: Error>(self, name: &str) -> Result<Type, E> {
+        Plain::deserialize(name.into_deserializer()).map(Type::Plain)
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Type, A::Error> {
+        let mut members = [Member::next(&mut map)?, None];
+        if let [Some(_), second] = &mut members {
+            *second = Member::next(&mut map)?;
+        }
+        let is_too_long = matches!(members, [_, Some(_)]) && Member::next(&mut map)?.is_some();
+        if let [Some(Member::Len(_) | Member::Key(_) | Member::Fields(_) | Member::Cases(_)), _] = members {
+            members.reverse();
+        }
+        Ok(match members {
+            _ if is_too_long => return Err(Error::custom(KINDS_OF_TYPES)),
+            [Some(Member::Whole(of)), None] => of,
+            [Some(Member::Array(array)), Some(Member::Len(len))] => Type::Array { array, len },
+            [Some(Member::Map(map)), Some(Member::Key(key))] => Type::Map { key, map },
+            [Some(Member::Record(record)), Some(Member::Fields(fields))] => {
+                Type::Record { record, fields: fields.into() }
+            }
+            [Some(Member::Choice(choice)), Some(Member::Cases(cases))] => Type::Choice { choice, cases: cases.into() },
+            _ => return Err(Error::custom(KINDS_OF_TYPES)),
+        })
+    }
+}
+
+const KINDS_OF_TYPES: &str = "a type is one of option, list, set, tuple, bytes, array with len, map with key, record with fields, and choice with cases";
+
+/// A member of the JSON object of a type. Boxed slices keep no spare room.
+enum Member {
+    Whole(Type),
+    Array(Box<Type>),
+    Len(usize),
+    Map(Box<Type>),
+    Key(Box<Type>),
+    Record(String),
+    Fields(Box<[Named]>),
+    Choice(String),
+    Cases(Box<[Case]>),
+}
+
+impl Member {
+    fn next<'de, A: MapAccess<'de>>(map: &mut A) -> Result<Option<Member>, A::Error> {
+        let Some(key) = map.next_key()? else { return Ok(None) };
+        Ok(Some(match key {
+            "option" => Member::Whole(Type::Option { option: map.next_value()? }),
+            "list" => Member::Whole(Type::List { list: map.next_value()? }),
+            "set" => Member::Whole(Type::Set { set: map.next_value()? }),
+            "tuple" => Member::Whole(Type::Tuple { tuple: map.next_value::<Box<[Type]>>()?.into() }),
+            "bytes" => Member::Whole(Type::Bytes { bytes: map.next_value()? }),
+            "array" => Member::Array(map.next_value()?),
+            "len" => Member::Len(map.next_value()?),
+            "map" => Member::Map(map.next_value()?),
+            "key" => Member::Key(map.next_value()?),
+            "record" => Member::Record(map.next_value()?),
+            "fields" => Member::Fields(map.next_value()?),
+            "choice" => Member::Choice(map.next_value()?),
+            "cases" => Member::Cases(map.next_value()?),
+            _ => return Err(Error::custom(format!("a type has no `{key}`"))),
+        }))
+    }
+}
+
+impl Type {
+    /// How many types lie inside each other, this one included.
+    pub(super) fn depth(&self) -> usize {
+        self.most_of_parts(Type::depth).saturating_add(1)
+    }
+
+    /// The greatest product of the lengths of arrays that lie inside each other.
+    pub(super) fn array_items(&self) -> usize {
+        let own = if let Type::Bytes { bytes: len } | Type::Array { len, .. } = self { *len } else { 1 };
+        self.most_of_parts(Type::array_items).max(1).saturating_mul(own.max(1))
+    }
+
+    /// The greatest measure of the types that lie directly in this one; 0 if there are none.
+    fn most_of_parts(&self, measure: fn(&Type) -> usize) -> usize {
+        let of_fields = |fields: &[Named]| fields.iter().map(|field| measure(&field.of)).max().unwrap_or(0);
+        match self {
+            Type::Plain(_) | Type::Bytes { .. } => 0,
+            Type::Option { option: of }
+            | Type::List { list: of }
+            | Type::Array { array: of, .. }
+            | Type::Set { set: of } => measure(of),
+            Type::Map { key, map } => measure(key).max(measure(map)),
+            Type::Tuple { tuple } => tuple.iter().map(measure).max().unwrap_or(0),
+            Type::Record { fields, .. } => of_fields(fields),
+            Type::Choice { cases, .. } => cases.iter().map(|case| of_fields(&case.fields)).max().unwrap_or(0),
+        }
+    }
+}
+
+impl Plain {
+    /// The least and the greatest value of a type of integers.
+    #[must_use]
+    pub fn integers(self) -> Option<(i128, u128)> {
+        macro_rules! range {
+            ($of:ty) => {
+                i128::try_from(<$of>::MIN).ok().zip(u128::try_from(<$of>::MAX).ok())
+            };
+        }
+        match self {
+            Plain::U8 => range!(u8),
+            Plain::U16 => range!(u16),
+            Plain::U32 => range!(u32),
+            Plain::U64 => range!(u64),
+            Plain::U128 => range!(u128),
+            Plain::I8 => range!(i8),
+            Plain::I16 => range!(i16),
+            Plain::I32 => range!(i32),
+            Plain::I64 => range!(i64),
+            Plain::I128 => range!(i128),
+            _ => None,
+        }
+    }
+}
+
+impl fmt::Display for Plain {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&format!("{self:?}").to_lowercase())
+    }
+}
+
+/// As people write it: `list of Message`.
+impl fmt::Display for Type {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Type::Plain(plain) => plain.fmt(f),
+            Type::Record { record: name, .. } | Type::Choice { choice: name, .. } => f.write_str(name),
+            Type::Option { option } => write!(f, "{option} or null"),
+            Type::List { list } => write!(f, "list of {list}"),
+            Type::Bytes { bytes } => write!(f, "string of {bytes} bytes"),
+            Type::Array { array, len } => write!(f, "list of {len} {array}"),
+            Type::Set { set } => write!(f, "set of {set}"),
+            Type::Map { key, map } => write!(f, "map from {key} to {map}"),
+            Type::Tuple { tuple } => {
+                let parts: Vec<String> = tuple.iter().map(Type::to_string).collect();
+                write!(f, "({})", parts.join(", "))
+            }
+        }
+    }
+}
