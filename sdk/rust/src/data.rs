@@ -41,7 +41,11 @@ macro_rules! plain {
     )+ };
 }
 
-plain!(u8, u16, u32, u64, i8, i16, i32, i64 => |value| *value, value.as_integer().and_then(|whole| whole.try_into().ok()));
+fn integer<T: TryFrom<Integer>>(value: &Cbor) -> Option<T> {
+    value.as_integer()?.try_into().ok()
+}
+
+plain!(u8, u16, u32, u64, i8, i16, i32, i64 => |value| *value, integer(&value));
 plain!(f64 => |value| *value, value.as_float());
 plain!(bool => |value| *value, value.as_bool());
 plain!(String => |value| value.as_str(), value.into_text().ok());
@@ -51,7 +55,7 @@ plain!(f32 => |value| f64::from(*value), value.as_float().map(|wide| wide as f32
 // A number beyond CBOR's integers is a string of 16 bytes, big-endian.
 plain!(u128, i128 => |value| Integer::try_from(*value).map_or_else(|_| Cbor::Bytes(value.to_be_bytes().into()), Cbor::Integer), match value {
     Cbor::Bytes(bytes) => bytes.try_into().ok().map(Self::from_be_bytes),
-    other => other.as_integer().and_then(|whole| whole.try_into().ok()),
+    other => integer(&other),
 });
 plain!(() => |_value| Cbor::Null, _value.is_null().then_some(()));
 

@@ -90,9 +90,10 @@ fn every_type_of_key_has_the_order_of_a_btree_map() {
 
 #[test]
 fn prefixes_select_whole_parts_or_the_start_of_a_string() {
+    type Parts = (u8, Vec<u8>, String);
     let key = |random: &mut Random| (random.byte(), random.many::<_, Vec<u8>>(Random::byte), random.text());
     with_model(key, |random, map, model| {
-        let those = |keep: &dyn Fn(&(u8, Vec<u8>, String)) -> bool| {
+        let those = |keep: &dyn Fn(&Parts) -> bool| {
             model.iter().filter(|(key, _)| keep(key)).cloned().collect::<Vec<_>>().into_iter()
         };
         let (((a, b, _), _), range) = (random.pick(&model), range_of(random, Random::byte));
