@@ -178,9 +178,11 @@ fn records_from_before_a_field_was_added_can_be_read() {
 }
 
 #[test]
-#[should_panic = "a key in `type` has 258 bytes; 256 are allowed"]
+#[should_panic = "a key in `type` has 257 bytes; 256 are allowed"]
 fn keys_have_a_limit() {
-    Local::<Everything>::new(ANN).get(|object| object.r#type.get(&"a".repeat(251)));
+    let (mut object, key) = (Local::<Everything>::new(ANN), "a".repeat(249));
+    assert_eq!(object.try_get(|object| object.r#type.get(&key)).ok(), Some(None));
+    object.by(ANN, |object| object.r#type.insert(&key, &Note { text: String::new(), left: None, from: None }));
 }
 
 #[test]
