@@ -14,7 +14,7 @@ pub enum Type {
     Map(&'static Type, &'static Type),
     Tuple(&'static [&'static Type]),
     Record { name: &'static str, parameters: &'static [&'static Type], fields: &'static [Named] },
-    Choice { name: &'static str, parameters: &'static [&'static Type], cases: &'static [Case] },
+    Choice { name: &'static str, parameters: &'static [&'static Type], cases: &'static [Case], ascends: bool },
 }
 
 /// A variant of an enum.

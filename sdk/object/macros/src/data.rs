@@ -30,7 +30,7 @@ pub(crate) fn derive(item: &DeriveInput) -> Result<Tokens> {
         }
         Data::Enum(of) => {
             refuse_recursion(name, of.variants.iter().flat_map(|variant| &variant.fields))?;
-            choice(&title, of)
+            choice(&title, of, &ascends(item, of))
         }
         Data::Union(_) => return Err(Error::new_spanned(name, "a union cannot be `Data`: use an enum")),
     };
@@ -83,7 +83,7 @@ fn structure(title: &Tokens, fields: &Fields) -> Bodies {
 }
 
 /// A variant's number is its place, whatever its discriminant.
-fn choice(title: &Tokens, of: &DataEnum) -> Bodies {
+fn choice(title: &Tokens, of: &DataEnum, ascends: &Tokens) -> Bodies {
     let span = Span::mixed_site();
     let (mut cases, mut writes, mut reads) = (Vec::new(), Vec::new(), Vec::new());
     for (variant, number) in of.variants.iter().zip(0u32..) {
@@ -101,7 +101,7 @@ fn choice(title: &Tokens, of: &DataEnum) -> Bodies {
         reads.push(quote_spanned!(span => (#number, count @ 0..=#count) => Self::#name #read,));
     }
     Bodies {
-        described: quote!(&::smt_object::description::Type::Choice { #title, cases: &[#(#cases),*] }),
+        described: quote!(&::smt_object::description::Type::Choice { #title, cases: &[#(#cases),*], ascends: #ascends }),
         write: quote_spanned!(span => match *self { #(#writes)* }),
         read: quote_spanned! { span =>
             match from.variant()? {
@@ -110,6 +110,20 @@ fn choice(title: &Tokens, of: &DataEnum) -> Bodies {
             }
         },
     }
+}
+
+/// An expression that tells whether the discriminants ascend. An implicit one follows its predecessor, so only the others are compared.
+fn ascends(item: &DeriveInput, of: &DataEnum) -> Tokens {
+    let lists = item.attrs.iter().filter_map(|attribute| attribute.meta.require_list().ok());
+    let mut words = lists.filter(|list| list.path.is_ident("repr")).flat_map(|list| list.tokens.clone());
+    let integer = words.find(|word| word.to_string().starts_with(['i', 'u'])).map_or(quote!(isize), Tokens::from);
+    let values = of.variants.iter().enumerate().filter_map(|(place, variant)| match &variant.discriminant {
+        Some((_, value)) => Some(quote!(#value)),
+        None => (place == 0).then(|| quote!(0)),
+    });
+    let values = values.map(|value| quote!(::core::convert::identity::<#integer>(#value)));
+    let comparisons = values.clone().zip(values.skip(1)).map(|(earlier, later)| quote!(#earlier < #later));
+    quote!(true #(&& #comparisons)*)
 }
 
 fn types(fields: &Fields) -> Vec<&Type> {

@@ -44,7 +44,7 @@ pub(crate) fn derive(item: &DeriveInput) -> Result<Tokens> {
     let (key_type, key_names, write_key) = (type_of(&key), names(&key), write(&key));
     let described = indexes.iter().map(|index| describe(index, &key));
     let (places, writes) = (0..indexes.len(), indexes.iter().map(|index| write(&index.parts)));
-    let checks = key.iter().chain(indexes.iter().flat_map(|index| &index.parts)).map(refuse_floats);
+    let checks = key.iter().chain(indexes.iter().flat_map(|index| &index.parts)).map(refuse_unordered);
     let set_number = is_auto.then(|| set_number(&key[0]));
     let accessors = (!indexes.is_empty()).then(|| accessors(item, &indexes));
     Ok(quote_spanned! { Span::mixed_site() =>
@@ -187,9 +187,10 @@ fn describe(Index { name, parts, is_unique }: &Index, key: &[Part]) -> Tokens {
     })
 }
 
-fn refuse_floats(Part { name, of, .. }: &Part) -> Tokens {
-    let text =
-        format!("`{name}` cannot be in a key or an index, because floats have no total order: round it to an integer");
+fn refuse_unordered(Part { name, of, .. }: &Part) -> Tokens {
+    let text = format!(
+        "`{name}` cannot be in a key or an index: round floats to integers, and sort an enum's variants by their discriminants"
+    );
     quote_spanned!(name.span() => const _: () = assert!(::smt_object::table::is_ordered(<#of as ::smt_object::Data>::TYPE), #text);)
 }
 

@@ -98,7 +98,7 @@ impl<K: Data, V: Data> Stored for Map<K, V> {
     const KIND: Kind = {
         assert!(
             is_ordered(K::TYPE),
-            "a map's key cannot contain a float, which has no total order: round it to an integer"
+            "this type cannot be a map's key: round floats to integers, and sort an enum's variants by their discriminants"
         );
         Kind::Table(Keys { key: K::TYPE, fields: &[], is_auto: false, indexes: &[] }, V::TYPE)
     };

@@ -37,7 +37,8 @@ const WIDE_NEGATIVE: u8 = !WIDE;
 
 type Done = Result<(), Malformed>;
 
-/// Whether a type can be a key: it has no float in it.
+/// Whether a type can be a key: it contains no float, and no enum whose discriminants do not ascend. A derived `Ord` compares
+/// discriminants, but a key has only the variant's place.
 pub const fn is_ordered(of: &Type) -> bool {
     macro_rules! all {
         ($items:expr, $item:ident => $holds:expr) => {{
@@ -57,7 +58,9 @@ pub const fn is_ordered(of: &Type) -> bool {
         Type::Map(key, value) => is_ordered(key) && is_ordered(value),
         Type::Tuple(parts) => all!(parts, part => is_ordered(part)),
         Type::Record { fields, .. } => all!(fields, field => is_ordered(field.of)),
-        Type::Choice { cases, .. } => all!(cases, case => all!(case.fields, field => is_ordered(field.of))),
+        Type::Choice { cases, ascends, .. } => {
+            ascends && all!(cases, case => all!(case.fields, field => is_ordered(field.of)))
+        }
     }
 }
 

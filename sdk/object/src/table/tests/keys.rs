@@ -89,6 +89,22 @@ fn every_type_of_key_has_the_order_of_a_btree_map() {
 }
 
 #[test]
+fn an_enum_is_a_key_only_if_its_discriminants_ascend() {
+    macro_rules! is_key {
+        ($(#[$repr:meta])? { $($variants:tt)* }) => {{
+            #[derive(Data)]
+            $(#[$repr])?
+            enum Key { $($variants)* }
+            is_ordered(<(u8, Option<Key>)>::TYPE)
+        }};
+    }
+    assert!(is_key!({ A = -5, B, C = 1 << 4, D = Self::C as isize + 2 }));
+    assert!(is_key!(#[repr(u64)] { A, B(u8) = 1 << 40, C = u64::MAX }));
+    assert!(!is_key!({ Ace = 14, Two = 2, Three }));
+    assert!(!is_key!(#[repr(i8)] { A(u8), B = -1 }));
+}
+
+#[test]
 fn prefixes_select_whole_parts_or_the_start_of_a_string() {
     type Parts = (u8, Vec<u8>, String);
     let key = |random: &mut Random| (random.byte(), random.many::<_, Vec<u8>>(Random::byte), random.text());
