@@ -64,16 +64,16 @@ impl<R: Row> Table<R> {
         self.slot(&cbor_of(&key)).read().is_some()
     }
 
-    /// Adds the row, or replaces the one with its key, and returns the key. An automatic key gets the next number, whatever the row says.
+    /// Adds the row, or replaces the one with its key, and returns the key. An automatic key must be 0, and gets the next number.
     ///
-    /// Panics if another row has the same fields in a unique index, or if a key is too long.
+    /// Panics if another row has the same fields in a unique index, if a key is too long, or if an automatic key is not 0.
     #[track_caller]
     pub fn insert(&mut self, row: R) -> R::Key {
         insist(if R::KEYS.is_auto { self.append(row) } else { self.put(&row, true) })
     }
 
-    /// Adds a new row. Refuses with `duplicate` if its key or its fields in a unique index are taken, and with `too_long` if a key is.
-    /// The table is then unchanged.
+    /// Adds a new row. Refuses with `duplicate` if its key or its fields in a unique index are taken, with `too_long` if a key is, and
+    /// with `has_key` if an automatic key is not 0. The table is then unchanged.
     pub fn try_insert(&mut self, row: R) -> Result<R::Key> {
         if R::KEYS.is_auto { self.append(row) } else { self.put(&row, false) }
     }
@@ -151,6 +151,11 @@ impl<R: Row> Table<R> {
     }
 
     fn append(&mut self, mut row: R) -> Result<R::Key> {
+        // Whoever reads a row, changes it and inserts it again does not want a copy.
+        if !matches!(primary(&row)[..], [0]) {
+            let text = "numbers its rows itself: give a new row the key 0, or use `update` or `insert_with_key`";
+            return Err(refuse("has_key", self.layout, text));
+        }
         let (len, highest) = self.layout.counters();
         let number = highest.checked_add(1).filter(|number| row.set_number(*number).is_some());
         let number =

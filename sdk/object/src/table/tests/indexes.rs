@@ -86,7 +86,8 @@ fn indexes_agree_with_a_btree_map() {
 fn automatic_keys_are_never_used_again() {
     in_call(|| {
         let mut jobs = old::<Table<Job>>("jobs");
-        assert_eq!(jobs.insert(Job { id: Id(9), ..Job::default() }), Id(1));
+        assert_eq!(jobs.insert(Job::default()), Id(1));
+        assert_eq!(jobs.try_insert(jobs.get(Id(1)).unwrap()).unwrap_err().kind, "has_key");
         jobs.remove(Id(1));
         assert_eq!(jobs.insert(Job::default()), Id(2));
         jobs.insert_with_key(Job { id: Id(254), ..Job::default() });
