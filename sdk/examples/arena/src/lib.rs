@@ -152,6 +152,7 @@ impl Arena {
     fn remove_player(&mut self, user: Address) {
         let (Some(player), Some(mut frame)) = (self.players.by_user().get(user), self.frame.get()) else { return };
         self.players.remove(player.id);
+        self.inputs.remove(&player.id);
         frame.blobs.retain(|blob| blob.player != player.id);
         self.frame.set(&frame);
     }

@@ -84,6 +84,15 @@ fn players_cannot_cheat() {
 }
 
 #[test]
+fn a_player_cannot_pile_up_work_for_the_next_tick() {
+    let mut arena = arena(&[((5.0, 5.0), 20)]);
+    for _ in 0..1_000 {
+        arena.by(ANN, |arena| arena.spawn("Ann".into()).and_then(|blob| arena.steer(blob.at, false))).unwrap();
+    }
+    assert_eq!(run(&mut arena, 1).tick, 1);
+}
+
+#[test]
 #[ignore = "needs smt-node"]
 fn the_tick_of_a_full_arena_fits_its_fuel() {
     let grid = (0..64u8).map(|at| ((f32::from(at % 8) * 370.0 + 99.0, f32::from(at / 8) * 370.0 + 99.0), 40));
