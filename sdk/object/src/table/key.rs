@@ -9,7 +9,7 @@ use crate::cbor::{self, Writer};
 use crate::data::Data;
 use crate::description::Type;
 
-/// A key of the type `K`: by value, by reference, as a `&str` or slice, or as a tuple of these.
+/// A key of the type `K`: by value, by reference, as a `&str` or slice, or as a tuple of up to four of these.
 #[diagnostic::on_unimplemented(message = "`{Self}` is not a key of the type `{K}`")]
 pub trait AsKey<K, How> {
     /// Appends the key's CBOR.
@@ -82,6 +82,12 @@ impl<T: Data> AsKey<Vec<T>, Borrowed> for &[T] {
     }
 }
 
+impl<T: Data, const LEN: usize> AsKey<Vec<T>, Borrowed> for &[T; LEN] {
+    fn write_key(&self, to: &mut Writer) {
+        T::write_many(*self, to);
+    }
+}
+
 /// Tuples by the place of their first borrowed part, so that only one implementation fits each.
 macro_rules! borrowing {
     ($($len:literal: $($part:ident $given:ident $place:tt $how:ident),+ [$($free:ident)*];)+) => { $(
@@ -100,6 +106,10 @@ borrowing! {
     3: A W 0 Borrowed, B X 1 H, C Y 2 I [H I];
     3: A W 0 Owned, B X 1 Borrowed, C Y 2 I [I];
     3: A W 0 Owned, B X 1 Owned, C Y 2 Borrowed [];
+    4: A W 0 Borrowed, B X 1 H, C Y 2 I, D Z 3 J [H I J];
+    4: A W 0 Owned, B X 1 Borrowed, C Y 2 I, D Z 3 J [I J];
+    4: A W 0 Owned, B X 1 Owned, C Y 2 Borrowed, D Z 3 J [J];
+    4: A W 0 Owned, B X 1 Owned, C Y 2 Owned, D Z 3 Borrowed [];
 }
 
 impl<K: Data, How, Q: AsKey<K, How>> KeyPrefix<K, (Parts<0>, How)> for Q {

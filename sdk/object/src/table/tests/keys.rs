@@ -125,6 +125,15 @@ fn prefixes_select_whole_parts_or_the_start_of_a_string() {
     });
 }
 
+#[test]
+fn literals_stand_for_the_parts_of_a_key() {
+    in_call(|| {
+        let mut map = old::<Map<(u8, String, i64, Vec<u8>), ()>>("map");
+        map.insert(&(1, "a".into(), -2, b"xyz".into()), &());
+        assert_eq!([b"xy", b"yz"].map(|start| map.starts_with((1, "a", -2, start)).count()), [1, 0]);
+    });
+}
+
 /// The command line and the explorer decode the same bytes in their tests.
 #[test]
 fn a_key_has_the_documented_bytes() {
