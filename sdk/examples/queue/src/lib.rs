@@ -210,6 +210,15 @@ impl Queue {
         Ok(())
     }
 
+    /// The owner turns an open job into a dead letter. Otherwise jobs with long delays could fill the queue for weeks.
+    #[mutator(18)]
+    pub fn abort(&mut self, id: u64) -> Result<()> {
+        ensure!(caller() == owner(), "not_owner", "only the queue's owner aborts jobs");
+        ensure!(self.job(id)?.due.is_some(), "not_open", "job {id} is already done or dead");
+        self.bury(id, "the queue's owner has aborted it".into());
+        Ok(())
+    }
+
     fn check_user(&self) -> Result<()> {
         let is_admitted = self.users.as_ref().is_none_or(|users| caller() == owner() || users.contains(&caller()));
         ensure!(is_admitted, "not_admitted", "the queue's owner has not admitted this key");

@@ -95,6 +95,17 @@ fn a_restricted_queue_refuses_strangers() {
 }
 
 #[test]
+fn the_owner_frees_the_room_of_a_delayed_job() {
+    let queue = &mut Local::<Queue>::new(OWNER);
+    let id = queue.by(user(3), |queue| queue.submit(vec![7], u32::MAX)).unwrap();
+    assert_eq!(queue.by(WORKER, |queue| queue.abort(id)).unwrap_err().kind, "not_owner");
+    queue.by(OWNER, |queue| queue.abort(id)).unwrap();
+    assert_eq!(queue.by(OWNER, |queue| queue.abort(id)).unwrap_err().kind, "not_open");
+    queue.by(OWNER, |queue| queue.discard(id)).unwrap();
+    assert_eq!(queue.get(|queue| (queue.counts.open, queue.counts.dead, queue.counts.bytes)), (0, 0, 0));
+}
+
+#[test]
 #[ignore = "needs smt-node"]
 fn the_dearest_take_fits_its_fuel() {
     let queue = &mut poisoned(49);
