@@ -84,10 +84,12 @@ impl Chat {
 
     #[getter(5)]
     pub fn typing(&self, channel: String) -> Result<Vec<User>> {
-        self.open(&channel)?;
+        let Channel { is_private, .. } = self.open(&channel)?;
+        // Clients set their own activity, so a stranger can claim to type anywhere.
+        let may_type = |user: &Address| !is_private || self.members.contains(&(*user, channel.clone()));
         let online = self.presence.iter().take(ONLINE_MAX);
         let typing = online.filter(|(_, activity)| activity.typing_in.as_ref() == Some(&channel));
-        Ok(typing.map(|(address, _)| self.user(address)).collect())
+        Ok(typing.map(|(address, _)| address).filter(may_type).map(|address| self.user(address)).collect())
     }
 
     #[getter(6)]

@@ -90,3 +90,15 @@ fn a_page_of_the_longest_messages_fits_its_fuel() {
     let (page, _fuel) = chat.dry_run::<Page<Message>>(BOB, 3, ("general".to_owned(), PageRange::first(100)));
     assert_eq!(page.unwrap().items.len(), 100);
 }
+
+#[test]
+fn a_stranger_does_not_appear_in_a_private_channel() {
+    let (member, stranger) = (user(1), user(2));
+    let mut chat = Local::<Chat>::new(member);
+    chat.by(member, |chat| chat.create_channel("plans".into(), true)).unwrap();
+    for user in [member, stranger] {
+        chat.join(user, 1, Activity { typing_in: Some("plans".into()) }).unwrap();
+    }
+    let typing = chat.get_as(member, |chat| chat.typing("plans".into())).unwrap();
+    assert!(typing.iter().map(|user| user.address).eq([member]));
+}
