@@ -66,7 +66,7 @@ fn join<O: Object>(session: u64, value: Vec<u8>) -> Result<()> {
     ensure!(len <= VALUE_BYTES_MAX, "too_long", "a presence value has at most {VALUE_BYTES_MAX} bytes, not {len}");
     let mut sessions = roster::<O>().sessions(&user);
     ensure!(!sessions.has_ended(session), "session_ended", "this session has left: join with a new one");
-    if sessions.due.is_none() && host::read(TIMER).is_none() {
+    if sessions.due.is_none() && roster::<O>().first_due().is_none() {
         set_timer(Some(now + LEASE_MS));
     }
     let (was_present, farewell) = (sessions.is_present(), sessions.farewell.take());
