@@ -88,6 +88,9 @@ macro_rules! ensure {
             return Err($crate::Refusal::new($kind, format!($($text)+)));
         }
     };
+    ($($other:tt)*) => {
+        compile_error!(r#"`ensure!` takes a condition, a kind and a text: `ensure!(seats > 0, "full", "no seat is left")`"#)
+    };
 }
 
 /// Writes a line to the object's log, which its developers read: `log!("{} joined", caller())`.

@@ -19,16 +19,16 @@ const TAKEN: &str = "contains get insert insert_with_key is_empty iter keys len 
 const USAGE: &str = "an index names one field or several: `#[index(by_owner = owner, by_due = (due, id))]`";
 
 /// A field in a key or an index.
-struct Part<'a> {
+struct Part {
     name: Ident,
-    of: &'a Type,
+    of: Type,
     /// The field is an `Option` of this type, and `None` leaves the row out.
     is_optional: bool,
 }
 
-struct Index<'a> {
+struct Index {
     name: Ident,
-    parts: Vec<Part<'a>>,
+    parts: Vec<Part>,
     is_unique: bool,
 }
 
@@ -71,7 +71,7 @@ pub(crate) fn derive(item: &DeriveInput) -> Result<Tokens> {
 }
 
 /// The fields with `#[key]`, and whether that is `#[key(auto)]`.
-fn key<'a>(row: &Ident, fields: &'a Fields) -> Result<(Vec<Part<'a>>, bool)> {
+fn key(row: &Ident, fields: &Fields) -> Result<(Vec<Part>, bool)> {
     let (mut parts, mut is_auto) = (Vec::new(), false);
     for field in fields {
         let find = |word| field.attrs.iter().find(|attribute| attribute.path().is_ident(word));
@@ -84,7 +84,7 @@ fn key<'a>(row: &Ident, fields: &'a Fields) -> Result<(Vec<Part<'a>>, bool)> {
             Meta::List(list) if list.tokens.to_string() == "auto" => is_auto = true,
             _ => return Err(Error::new_spanned(mark, "write `#[key]` or `#[key(auto)]`")),
         }
-        parts.push(Part { name: name.clone(), of: &field.ty, is_optional: false });
+        parts.push(Part { name: name.clone(), of: field.ty.clone(), is_optional: false });
     }
     match parts.len() {
         0 => {
@@ -98,7 +98,7 @@ fn key<'a>(row: &Ident, fields: &'a Fields) -> Result<(Vec<Part<'a>>, bool)> {
     }
 }
 
-fn indexes<'a>(item: &DeriveInput, fields: &'a Fields) -> Result<Vec<Index<'a>>> {
+fn indexes(item: &DeriveInput, fields: &Fields) -> Result<Vec<Index>> {
     let mut indexes: Vec<Index> = Vec::new();
     for attribute in &item.attrs {
         let is_unique = attribute.path().is_ident("unique");
@@ -116,7 +116,7 @@ fn indexes<'a>(item: &DeriveInput, fields: &'a Fields) -> Result<Vec<Index<'a>>>
                     "an index has 1 to {PARTS_MAX} fields, and a name of at most {NAME_BYTES_MAX} bytes"
                 )));
             }
-            let parts = listed.into_iter().map(|name| part(name, fields)).collect::<Result<_>>()?;
+            let parts = listed.into_iter().map(|name| part(name, fields)).collect();
             indexes.push(Index { name, parts, is_unique });
             Ok(())
         })?;
@@ -136,12 +136,14 @@ fn listed(meta: &ParseNestedMeta) -> Result<Vec<Ident>> {
     if input.is_empty() || input.peek(Token![,]) { Ok(vec![name]) } else { Err(input.error(USAGE)) }
 }
 
-fn part(name: Ident, fields: &Fields) -> Result<Part<'_>> {
+fn part(name: Ident, fields: &Fields) -> Part {
     let Some(field) = fields.iter().find(|field| field.ident.as_ref() == Some(&name)) else {
-        return Err(Error::new_spanned(&name, format!("the row has no field `{name}`")));
+        // The row and its indexes still exist. The name is no type, and the compiler reports no uses of a type that it cannot find.
+        let error = Error::new_spanned(&name, format!("the row has no field `{name}`")).into_compile_error();
+        return Part { of: Type::Verbatim(quote!((#error, #name))), name, is_optional: false };
     };
     let inner = inside_option(&field.ty);
-    Ok(Part { name, of: inner.unwrap_or(&field.ty), is_optional: inner.is_some() })
+    Part { name, of: inner.unwrap_or(&field.ty).clone(), is_optional: inner.is_some() }
 }
 
 fn inside_option(of: &Type) -> Option<&Type> {
@@ -159,7 +161,7 @@ fn names(parts: &[Part]) -> Vec<String> {
 }
 
 fn type_of(parts: &[Part]) -> Tokens {
-    let types = parts.iter().map(|part| part.of);
+    let types = parts.iter().map(|part| &part.of);
     if parts.len() == 1 { quote!(#(#types)*) } else { quote!((#(#types),*)) }
 }
 
@@ -167,7 +169,8 @@ fn type_of(parts: &[Part]) -> Tokens {
 fn write(parts: &[Part]) -> Tokens {
     let (span, count) = (Span::mixed_site(), parts.len());
     let values: Vec<_> = (0..count).map(|place| format_ident!("part{place}", span = span)).collect();
-    let bindings = parts.iter().zip(&values).map(|(Part { name, is_optional, .. }, value)| match is_optional {
+    let bindings = parts.iter().zip(&values).map(|(Part { name, of, is_optional }, value)| match is_optional {
+        _ if matches!(of, Type::Verbatim(_)) => quote_spanned!(span => let #value = &();),
         true => quote_spanned!(span => let ::core::option::Option::Some(#value) = &self.#name else { return };),
         false => quote_spanned!(span => let #value = &self.#name;),
     });

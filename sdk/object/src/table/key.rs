@@ -17,7 +17,10 @@ pub trait AsKey<K, How> {
 }
 
 /// A whole key of the type `K`, its first part, or a tuple of its first parts.
-#[diagnostic::on_unimplemented(message = "a key of the type `{K}` does not begin with a `{Self}`")]
+#[diagnostic::on_unimplemented(
+    message = "a key of the type `{K}` does not begin with a `{Self}`",
+    note = "each condition starts at the key's first part: write `starts_with((a, text))`, not `prefix(a).starts_with(text)`"
+)]
 pub trait KeyPrefix<K, How> {
     /// The type of these parts.
     const PARTS: &'static Type;
@@ -27,7 +30,8 @@ pub trait KeyPrefix<K, How> {
 
 /// A range whose ends are keys of the type `K`, or their leading parts.
 #[diagnostic::on_unimplemented(
-    message = "`{Self}` is not a range of keys of the type `{K}`, or of their leading parts"
+    message = "`{Self}` is not a range of keys of the type `{K}`, or of their leading parts",
+    note = "each condition starts at the key's first part: write `range((a, 1)..(a, 5))`, not `prefix(a).range(1..5)`"
 )]
 pub trait KeyRange<K, How> {
     /// The bytes of both ends.

@@ -18,7 +18,7 @@ use crate::cbor::{Reader, Writer};
 use crate::data::Data;
 use crate::description::{Index, Type};
 use crate::host;
-use crate::state::{self, KEY_BYTES_MAX, known};
+use crate::state::{self, KEY_BYTES_MAX, VALUE_BYTES_MAX, known};
 
 /// The entries of the field with this name.
 #[derive(Clone, Copy, Debug)]
@@ -73,12 +73,16 @@ impl Layout {
     }
 
     pub(super) fn check_length(self, entry: &[u8]) -> Result<()> {
-        if entry.len() <= KEY_BYTES_MAX { Ok(()) } else { Err(self.too_long(entry.len())) }
+        if entry.len() <= KEY_BYTES_MAX { Ok(()) } else { Err(self.too_long("a key in", entry, KEY_BYTES_MAX)) }
+    }
+
+    pub(super) fn check_row(self, row: &[u8]) -> Result<()> {
+        if row.len() <= VALUE_BYTES_MAX { Ok(()) } else { Err(self.too_long("a row of", row, VALUE_BYTES_MAX)) }
     }
 
     #[inline(never)]
-    fn too_long(self, len: usize) -> Refusal {
-        Refusal::new("too_long", format!("a key in `{}` has {len} bytes; {KEY_BYTES_MAX} are allowed", self.0))
+    fn too_long(self, what: &str, bytes: &[u8], max: usize) -> Refusal {
+        Refusal::new("too_long", format!("{what} `{}` has {} bytes; {max} are allowed", self.0, bytes.len()))
     }
 
     #[inline(never)]
@@ -116,7 +120,13 @@ impl Slot {
         for (place, index) in indexes.iter().enumerate().filter(|(place, _)| old.get(*place) != new.get(*place)) {
             let (from, to) = (self.entry_in(index, old.get(place)), self.entry_in(index, new.get(place)));
             if let Some(to) = &to {
-                self.table.check_length(to)?;
+                if to.len() > KEY_BYTES_MAX {
+                    return Err(self.table.too_long(
+                        &format!("a key in the index `{}` of", index.name),
+                        to,
+                        KEY_BYTES_MAX,
+                    ));
+                }
                 if index.is_unique && host::read(to).is_some() {
                     return Err(self.table.duplicate(index));
                 }

@@ -11,7 +11,7 @@ use crate::call::{Refusal, Result};
 use crate::data::Data;
 use crate::description::{Index, Kind};
 use crate::host;
-use crate::state::{self, Filled, Stored, known};
+use crate::state::{Filled, Stored, known};
 
 /// Rows in the order of their keys, with indexes that are always up to date. A method reads only the rows that it asks for.
 ///
@@ -66,14 +66,14 @@ impl<R: Row> Table<R> {
 
     /// Adds the row, or replaces the one with its key, and returns the key. An automatic key must be 0, and gets the next number.
     ///
-    /// Panics if another row has the same fields in a unique index, if a key is too long, or if an automatic key is not 0.
+    /// Panics if another row has the same fields in a unique index, if the row or a key is too long, or if an automatic key is not 0.
     #[track_caller]
     pub fn insert(&mut self, row: R) -> R::Key {
         insist(if R::KEYS.is_auto { self.append(row) } else { self.put(&row, true) })
     }
 
-    /// Adds a new row. Refuses with `duplicate` if its key or its fields in a unique index are taken, with `too_long` if a key is, and
-    /// with `has_key` if an automatic key is not 0. The table is then unchanged.
+    /// Adds a new row. Refuses with `duplicate` if its key or its fields in a unique index are taken, with `too_long` if the row or a
+    /// key is too long, and with `has_key` if an automatic key is not 0. The table is then unchanged.
     pub fn try_insert(&mut self, row: R) -> Result<R::Key> {
         if R::KEYS.is_auto { self.append(row) } else { self.put(&row, false) }
     }
@@ -196,10 +196,12 @@ impl<R: Row> Table<R> {
 /// Writes a row whose indexed fields were `old`.
 fn store<R: Row>(slot: &Slot, old: &[Vec<u8>], row: &R) -> Result<()> {
     slot.table.check_length(&slot.entry)?;
+    let bytes = row.to_bytes();
+    slot.table.check_row(&bytes)?;
     if !R::KEYS.indexes.is_empty() {
         slot.reindex(R::KEYS.indexes, old, &all_indexed(row))?;
     }
-    state::write(&slot.entry, row);
+    host::write(&slot.entry, &bytes);
     Ok(())
 }
 

@@ -141,3 +141,28 @@ fn a_refused_change_leaves_the_table_as_it_was() {
         }
     });
 }
+
+#[test]
+fn a_long_row_or_index_key_is_refused_by_name() {
+    #[derive(Row)]
+    #[index(by_title = title)]
+    struct File {
+        #[key(auto)]
+        id: u64,
+        title: String,
+        body: Vec<u8>,
+    }
+    in_call(|| {
+        let mut files = old::<Table<File>>("files");
+        let file = |id, title, body| File { id, title: "x".repeat(title), body: vec![0; body] };
+        files.insert(file(0, 1, 65_529));
+        for (title, body, words) in [(2, 65_529, "a row of `files` has 65537"), (300, 0, "index `by_title` of `files`")]
+        {
+            let updated = files.try_update(1, |row| Ok(core::mem::replace(row, file(1, title, body)).id));
+            for refusal in [updated, files.try_insert(file(0, title, body))].map(Result::unwrap_err) {
+                assert!(refusal.kind == "too_long" && refusal.text.contains(words), "{refusal:?}");
+            }
+            assert!(files.len() == 1 && files.by_title().keys().eq([1]) && files.by_title().get("x").is_some());
+        }
+    });
+}
