@@ -7,7 +7,7 @@ use super::bill::Expense;
 use super::built_in::{answer, read};
 use super::call::{Call, WRITE_FUEL};
 use super::creation::NO_ARGUMENTS;
-use super::description::UPGRADE;
+use super::description::{INIT, UPGRADE};
 use super::failure::{invalid_arguments, refuse, unknown_method, unknown_object};
 use super::instance::{Instance, Step, Upgrade};
 use super::price::read_memo;
@@ -157,7 +157,8 @@ impl Registry {
         call.spend(Expense::Host, u64::try_from(compared.saturating_add(waiting)).unwrap_or(u64::MAX), 0)?;
         let mut against = new.description.against(&old.description);
         let scheduled = scheduled_methods(call.states(), &object);
-        let gone = scheduled.into_iter().find(|method| !new.offers(*method));
+        // A developer cannot cancel the SDK's own calls, so the queue drops those when they are due.
+        let gone = scheduled.into_iter().find(|method| *method < INIT && !new.offers(*method));
         against.extend(gone.map(|method| format!("a call of method {method} is scheduled: keep that method")));
         if !against.is_empty() {
             return Err(refuse("does_not_fit", against.join("; ")));

@@ -3,17 +3,18 @@
 
 use super::built_in::answer;
 use super::call::{Call, Called, Context, MAX_FUEL, Shard, WRITE_FUEL};
+use super::description::INIT;
 use super::failure::{refuse, unknown_object};
 use super::live::{Done, LiveObjects};
 use super::outbound::SEND_FUEL;
-use super::queue::{self, Failing, Source, failing_key};
+use super::queue::{self, Failing, Request, Source, failing_key};
 use super::state::decode;
 use super::upgrade::ENTRY_STEPS;
 use smt_consensus::planted::{Bug, planted};
 use smt_consensus::ports::Task;
 use smt_types::credit::{Content, Credit};
 use smt_types::log::{Item, UPGRADE_STEP};
-use smt_types::operation::{DueCall, Notes};
+use smt_types::operation::{Cause, DueCall, Notes};
 use smt_types::{Address, Amount, Bounded, Epoch};
 
 /// How long an object that is being upgraded waits for its next turn, microseconds.
@@ -128,6 +129,11 @@ impl LiveObjects {
                 let called = self.call_due(object, context, DueCall { credit: None, method, arguments });
                 let mut queues = self.queues(done);
                 match called.outcome.as_ref().err().cloned() {
+                    // An upgrade has removed the presence field, and with it the code that could cancel this call.
+                    Some(failure) if method >= INIT && failure.cause == Cause::UnknownMethod => {
+                        queues.grant(&object, &Request::Cancel(call));
+                        queues.succeeded(&object, method, None);
+                    }
                     Some(failure) => {
                         let (failures, ordinal) = (failures.saturating_add(1), context.ordinal);
                         queues.failed(&object, &Failing { call, method, failures, ordinal, failure });

@@ -183,3 +183,17 @@ fn a_repeated_call_that_fails_backs_off_until_it_succeeds_or_its_program_changes
     assert_eq!(market.runs(11), [1, 2, 8, 9, 10, 11], "the payment takes two entries");
     assert_eq!(market.world.live.failing(&object), None);
 }
+
+#[test]
+fn a_repeated_call_of_the_sdk_ends_once_an_upgrade_has_removed_its_method() {
+    let init = EACH_SECOND.replace("(i32.const 2)", "(i32.const 0xFFFFFF03)");
+    let module = Source::new(&[(INIT, &init), (0xFFFF_FF03, "")]).module();
+    let mut market = published(Some(PRICES), &module);
+    let object = market.create(ANN, &module).unwrap();
+    assert!(!market.runs(3).is_empty());
+    market.publish(ANN, &lobby("")).unwrap();
+    market.upgrade(ANN, object, &lobby("")).unwrap();
+    market.runs(3);
+    assert!(market.runs(70).is_empty());
+    assert_eq!(market.world.live.failing(&object), None);
+}
