@@ -5,7 +5,7 @@
 
 use super::data_type::{Case, Named, Plain, Type};
 use super::description::{Description, Event, Field, FieldKind, Method, MethodKind, UPGRADE};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Which version reads the bytes that the other one writes.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -25,35 +25,51 @@ impl Reader {
     }
 }
 
+/// Why a new version does not fit.
+enum Misfit {
+    /// The way out depends on where the change is.
+    Change(String),
+    /// A type has new members before old ones. Moving them mends all its uses, so the text names none.
+    Insertion(String),
+}
+
+impl Misfit {
+    /// Adds where a change is.
+    fn within(self, place: impl FnOnce(String) -> String) -> Misfit {
+        if let Misfit::Change(text) = self { Misfit::Change(place(text)) } else { self }
+    }
+}
+
 impl Description {
     /// What prevents this version from following `old`, each with a way that works; nothing if it fits.
     #[must_use]
     pub fn against(&self, old: &Description) -> Vec<String> {
         let fields = old.state.iter().filter_map(|was| {
             let change = field_misfit(was, self.state.iter().find(|now| now.name == was.name)?)?;
-            Some(format!(
-                "field `{}`: {change}. To make this change, give the field a new name, and convert it in `upgrade`",
-                was.name
-            ))
+            let name = &was.name;
+            let advice = format!("give the object's field `{name}` a new name, and convert its data in `upgrade`");
+            Some(change.within(|change| format!("field `{name}`: {change}. To make this change, {advice}")))
         });
         let old_ids: BTreeMap<&str, u32> = old.methods.iter().map(|was| (was.name.as_str(), was.id)).collect();
         let methods = old.methods.iter().filter(|was| was.id != UPGRADE && was.kind != MethodKind::Init).filter_map(|was| {
             let (id, now) = (was.id, self.method(was.id)?);
             if let Some(other) = old_ids.get(now.name.as_str()).filter(|_| now.name != was.name) {
-                return Some(format!(
+                return Some(Misfit::Change(format!(
                     "method `{}` has moved from id {other} to id {id}, which old clients call for `{}`: give it its old id or an unused one",
                     now.name, was.name
-                ));
+                )));
             }
             let change = method_misfit(was, now)?;
-            Some(format!("method {id} `{}`: {change}. To make this change, give it a new id", now.name))
+            Some(change.within(|change| format!("method {id} `{}`: {change}. To make this change, give it a new id", now.name)))
         });
         let events = old.events.iter().filter_map(|was| {
             let Event { name, of, .. } = self.event(&was.name)?;
             let change = misfit(&was.of, of, Reader::OldClient).or_else(|| misfit(&was.of, of, Reader::NewClient))?;
-            Some(format!("event `{name}`: {change}. To make this change, give it a new name"))
+            Some(change.within(|change| format!("event `{name}`: {change}. To make this change, give it a new name")))
         });
-        fields.chain(methods).chain(events).collect()
+        let texts = fields.chain(methods).chain(events).map(|(Misfit::Change(text) | Misfit::Insertion(text))| text);
+        let mut seen = BTreeSet::new();
+        texts.filter(|text| seen.insert(text.clone())).collect()
     }
 
     /// Changes that fit, but that concern old clients: what this version removes or renames.
@@ -86,17 +102,20 @@ impl Description {
 }
 
 /// Why the new field cannot read what the old one has stored.
-fn field_misfit(old: &Field, new: &Field) -> Option<String> {
+fn field_misfit(old: &Field, new: &Field) -> Option<Misfit> {
     let is_single = |field: &Field| matches!(field.kind, FieldKind::Plain | FieldKind::Value);
     let is_kept_alike = old.kind == new.kind || (is_single(old) && is_single(new));
     if !is_kept_alike || old.key.is_some() != new.key.is_some() {
-        return Some(format!("it was {old} and is {new}"));
+        return Some(Misfit::Change(format!("it was {old} and is {new}")));
     }
-    new.key_misfit(old).or_else(|| misfit(&old.of, &new.of, Reader::NewProgram))
+    match misfit(&old.of, &new.of, Reader::NewProgram) {
+        found @ Some(Misfit::Insertion(_)) => found,
+        found => new.key_misfit(old).map(Misfit::Change).or(found),
+    }
 }
 
 /// Why clients of the old method cannot call the new one.
-fn method_misfit(old: &Method, new: &Method) -> Option<String> {
+fn method_misfit(old: &Method, new: &Method) -> Option<Misfit> {
     if old.kind != new.kind {
         let word = |method: &Method| match method.kind {
             MethodKind::Getter => "getter",
@@ -104,20 +123,29 @@ fn method_misfit(old: &Method, new: &Method) -> Option<String> {
             MethodKind::Receiver => "receiver",
             MethodKind::Init => "init",
         };
-        return Some(format!("it was a {} and is a {}", word(old), word(new)));
+        return Some(Misfit::Change(format!("it was a {} and is a {}", word(old), word(new))));
     }
     let [was, now] = [old, new].map(|method| names(&method.arguments));
     if was.len() != now.len() || moved(&was, &now).is_some() {
-        return Some(format!("argument {}, but old clients pass ({})", difference(&was, &now)?, was.join(", ")));
+        return Some(Misfit::Change(format!(
+            "argument {}, but old clients pass ({})",
+            difference(&was, &now)?,
+            was.join(", ")
+        )));
     }
     let argument = old.arguments.iter().zip(&new.arguments).find_map(|(was, now)| {
-        Some(format!("in argument `{}`, {}", now.name, misfit(&was.of, &now.of, Reader::NewProgram)?))
+        Some(
+            misfit(&was.of, &now.of, Reader::NewProgram)?
+                .within(|change| format!("in argument `{}`, {change}", now.name)),
+        )
     });
-    argument.or_else(|| Some(format!("in its answer, {}", misfit(&old.returns, &new.returns, Reader::OldClient)?)))
+    argument.or_else(|| {
+        Some(misfit(&old.returns, &new.returns, Reader::OldClient)?.within(|change| format!("in its answer, {change}")))
+    })
 }
 
 /// The first change of a type after which the reader does not understand all that is written.
-fn misfit(old: &Type, new: &Type, reader: Reader) -> Option<String> {
+fn misfit(old: &Type, new: &Type, reader: Reader) -> Option<Misfit> {
     let is_old_client = reader == Reader::OldClient;
     match (old, new) {
         (Type::Plain(_) | Type::Bytes { .. }, _) if old == new || is_wider(reader.order(old, new)) => None,
@@ -140,16 +168,20 @@ fn misfit(old: &Type, new: &Type, reader: Reader) -> Option<String> {
         (Type::Choice { cases: was, .. }, Type::Choice { choice, cases: now }) => {
             choice_misfit(choice, was, now, reader)
         }
-        _ if is_old_client => Some(format!("{old} has become {new}, which old clients cannot read")),
-        _ => Some(format!("{old} has become {new}")),
+        _ if is_old_client => Some(Misfit::Change(format!("{old} has become {new}, which old clients cannot read"))),
+        _ => Some(Misfit::Change(format!("{old} has become {new}"))),
     }
 }
 
-fn choice_misfit(choice: &str, old: &[Case], new: &[Case], reader: Reader) -> Option<String> {
+fn choice_misfit(choice: &str, old: &[Case], new: &[Case], reader: Reader) -> Option<Misfit> {
     let [was, now] = [old, new].map(|cases| cases.iter().map(|case| case.name.as_str()).collect::<Vec<_>>());
     if !(now.starts_with(&was) || reader == Reader::OldClient && was.starts_with(&now)) {
         let change = difference(&was, &now)?;
-        return Some(format!("enum `{choice}`: variant {change}, but variants must keep their names and places"));
+        let text = format!("enum `{choice}`: variant {change}, but variants must keep their names and places");
+        return Some(match inserted(&was, &now) {
+            Some(added) => Misfit::Insertion(format!("{text}: move `{added}` to the end of `{choice}`")),
+            None => Misfit::Change(text),
+        });
     }
     old.iter().zip(new).find_map(|(was, now)| {
         fields_misfit(format_args!("variant `{choice}::{}`", now.name), &was.fields, &now.fields, reader)
@@ -157,28 +189,39 @@ fn choice_misfit(choice: &str, old: &[Case], new: &[Case], reader: Reader) -> Op
 }
 
 /// `whole` names the struct or the variant.
-fn fields_misfit(whole: std::fmt::Arguments<'_>, old: &[Named], new: &[Named], reader: Reader) -> Option<String> {
+fn fields_misfit(whole: std::fmt::Arguments<'_>, old: &[Named], new: &[Named], reader: Reader) -> Option<Misfit> {
     let (reads, writes) = reader.order(old, new);
     let is_optional = |field: &Named| matches!(field.of, Type::Option { .. });
     let missing = reads.get(writes.len()..).map(|rest| rest.iter().find(|field| !is_optional(field)));
     let is_renamed = old.iter().zip(new).any(|(was, now)| was.name != now.name);
     if is_renamed || (missing.is_none() && reader == Reader::NewProgram) {
         let change = difference(&names(old), &names(new))?;
-        return Some(format!("{whole}: field {change}, but fields must keep their names and places"));
-    }
-    if let Some(Some(Named { name, .. })) = missing {
-        return Some(match reader {
-            Reader::OldClient => format!("{whole}: field `{name}` is removed, but old clients need it"),
-            _ => format!("{whole}: field `{name}` is new, so it must be an `Option`"),
+        let text = format!("{whole}: field {change}, but fields must keep their names and places");
+        return Some(match inserted(&names(old), &names(new)) {
+            Some(added) => Misfit::Insertion(format!("{text}: move `{added}` to the end, as an `Option`")),
+            None => Misfit::Change(text),
         });
     }
-    old.iter()
-        .zip(new)
-        .find_map(|(was, now)| Some(format!("field `{}` of {whole}: {}", now.name, misfit(&was.of, &now.of, reader)?)))
+    if let Some(Some(Named { name, .. })) = missing {
+        return Some(Misfit::Change(match reader {
+            Reader::OldClient => format!("{whole}: field `{name}` is removed, but old clients need it"),
+            _ => format!("{whole}: field `{name}` is new, so it must be an `Option`"),
+        }));
+    }
+    old.iter().zip(new).find_map(|(was, now)| {
+        Some(misfit(&was.of, &now.of, reader)?.within(|change| format!("field `{}` of {whole}: {change}", now.name)))
+    })
 }
 
 fn names(list: &[Named]) -> Vec<&str> {
     list.iter().map(|named| named.name.as_str()).collect()
+}
+
+/// The new names, if all old ones are still there and in their order.
+fn inserted(old: &[&str], new: &[&str]) -> Option<String> {
+    let mut kept = old.iter().copied().peekable();
+    let added: Vec<&str> = new.iter().copied().filter(|name| kept.next_if(|was| was == name).is_none()).collect();
+    kept.next().is_none().then(|| added.join("`, `"))
 }
 
 /// The first name that is at another place in `new`, with both places, counted from 1.
@@ -341,5 +384,14 @@ mod tests {
         for words in ["`give` is renamed to `hand`", "`from` arrives as `giver`", "`take` is removed"] {
             assert!(remarks.contains(words), "{remarks}");
         }
+    }
+
+    #[test]
+    fn an_inserted_variant_is_reported_once() {
+        let version =
+            |cases| program("methods", &[method(1, "a", "", choice(cases)), method(2, "b", "", choice(cases))]);
+        let found = version("Open Waiting Closed").against(&version("Open Closed"));
+        assert!(found.len() == 1 && found[0].ends_with("move `Waiting` to the end of `Status`"), "{found:?}");
+        check(&version("Open Closed"), &version("Waiting Open"), "give it a new id");
     }
 }
