@@ -20,7 +20,7 @@ use record::Record;
 use smt_base::output::{Exit, Failure, say};
 use smt_ledger::objects::{Description, describe};
 use std::collections::BTreeSet;
-use std::io::Write as _;
+use std::io::{IsTerminal as _, Write as _};
 use std::path::{Path, PathBuf};
 
 /// Files and folders that a build depends on. Some may not exist.
@@ -51,6 +51,9 @@ pub(super) fn described_with_inputs(folder: &Path, inputs: &mut Inputs) -> Resul
 
 fn compile(folder: &Path, inputs: &mut Inputs) -> Result<Vec<u8>> {
     ensure!(folder.join("Cargo.toml").exists(), "no program in {}: it has no Cargo.toml", folder.display());
+    if std::io::stderr().is_terminal() {
+        say(&format!("Compiling {} …", folder.display()));
+    }
     let cargo = Cargo::new(folder)?;
     // Other builds wait until the module has been read, because it has the same path in all checkouts.
     let mut record = Record::take(&cargo.out)?;

@@ -64,39 +64,36 @@ fn confirm_registry_call(
     }
 }
 
-/// A type with the fields of its records and variants.
-fn spelled(of: &Type) -> String {
-    let named = |name: &str, fields: &[Named]| {
-        let fields: Vec<_> = fields.iter().map(|field| format!("{}: {}", field.name, spelled(&field.of))).collect();
-        format!("{name} {{{}}}", fields.join(", "))
-    };
+/// Adds a line for each struct and enum in a type, unless `lines` has it already.
+fn define(of: &Type, lines: &mut Vec<String>) {
     let case = |case: &Case| match case {
         _ if case.is_unit() => case.name.clone(),
         _ if case.is_tuple() => {
-            let parts: Vec<_> = case.fields.iter().map(|field| spelled(&field.of)).collect();
+            let parts: Vec<_> = case.fields.iter().map(|field| field.of.to_string()).collect();
             format!("{}({})", case.name, parts.join(", "))
         }
-        _ => named(&case.name, &case.fields),
+        _ => format!("{} {{{}}}", case.name, listed(&case.fields)),
     };
-    match of {
-        Type::Record { record, fields } => named(record, fields),
-        Type::Choice { cases, .. } => cases.iter().map(case).collect::<Vec<_>>().join(" | "),
-        Type::Tuple { tuple } => format!("({})", tuple.iter().map(spelled).collect::<Vec<_>>().join(", ")),
-        Type::Array { array, len } => format!("list of {len} {}", spelled(array)),
-        Type::Set { set } => format!("set of {}", spelled(set)),
-        Type::Map { key, map } => format!("map from {} to {}", spelled(key), spelled(map)),
-        Type::List { list } => format!("list of {}", spelled(list)),
-        Type::Option { option } => format!("{} or null", spelled(option)),
-        other => other.to_string(),
+    let body = match of {
+        Type::Record { fields, .. } => Some(format!("{{{}}}", listed(fields))),
+        Type::Choice { cases, .. } => Some(cases.iter().map(case).collect::<Vec<_>>().join(" | ")),
+        _ => None,
+    };
+    let line = body.map(|body| format!("  type    {of} = {body}")).filter(|line| !lines.contains(line));
+    lines.extend(line);
+    for part in of.parts() {
+        define(part, lines);
     }
+}
+
+fn listed(all: &[Named]) -> String {
+    all.iter().map(|Named { name, of }| format!("{name}: {of}")).collect::<Vec<_>>().join(", ")
 }
 
 /// What an object offers.
 fn offers(object: &Known) -> Report {
     let description = &object.description;
     let method = |method: &Method| {
-        let arguments: Vec<String> =
-            method.arguments.iter().map(|named| format!("{}: {}", named.name, spelled(&named.of))).collect();
         let kind = match method.kind {
             MethodKind::Getter => "reads  ",
             MethodKind::Mutator => "changes",
@@ -105,18 +102,20 @@ fn offers(object: &Known) -> Report {
                 return format!("  takes payments, and has {}  {}", object.info.balance.0, method.text);
             }
         };
-        let returns = spelled(&method.returns);
-        format!("  {kind} {}({}) -> {returns}  {}", method.name, arguments.join(", "), method.text)
+        let returns = &method.returns;
+        format!("  {kind} {}({}) -> {returns}  {}", method.name, listed(&method.arguments), method.text)
     };
     let methods = description
         .methods
         .iter()
         .filter(|method| method.is_listed() || method.kind == MethodKind::Receiver)
         .map(method);
-    let events = description
-        .events
-        .iter()
-        .map(|event| format!("  emits   {}: {}  {}", event.name, spelled(&event.of), event.text));
+    let events =
+        description.events.iter().map(|event| format!("  emits   {}: {}  {}", event.name, event.of, event.text));
+    let mut types = Vec::new();
+    let offered = description.methods.iter().filter(|method| method.is_listed());
+    let used = offered.flat_map(|method| method.arguments.iter().map(|named| &named.of).chain([&method.returns]));
+    used.chain(description.events.iter().map(|event| &event.of)).for_each(|of| define(of, &mut types));
     let all = [format!("{}  {}", description.name, description.text)].into_iter().chain(methods).chain(events);
-    Report::new(lines(all.map(|line| line.trim_end().to_owned())), json!(object.info))
+    Report::new(lines(all.chain(types).map(|line| line.trim_end().to_owned())), json!(object.info))
 }

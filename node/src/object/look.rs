@@ -3,7 +3,7 @@
 use super::cli::{Logs, Replay, State, Watch};
 use super::entries::{Place, within};
 use super::session::{Known, Session, method, usage};
-use super::values::{self, text};
+use super::values::{self, shortened, text};
 use serde_json::{Value, json};
 use smt_api::methods;
 use smt_api::schema::{AnswerEvent, ObjectStateQuery, OperationRecord, OperationsQuery, ReplayQuery, Touched};
@@ -87,29 +87,38 @@ pub(super) fn watch(session: &Session, flags: &Watch, as_json: bool) -> Result<R
 }
 
 /// An argument for people. Of a long string of bytes, such as a part of a module, they see only the length.
-fn argument((value, named): (&Value, &Named)) -> String {
+fn argument(value: &Value, named: &Named) -> String {
     match (value, &named.of) {
         (Value::String(hex), Type::Plain(Plain::Bytes)) if hex.len() > 128 => format!("<{} bytes>", hex.len() / 2),
         _ => value.to_string(),
     }
 }
 
-/// An operation for people.
+/// An operation in a log, where long values are shortened.
 pub(super) fn line(session: &Session, object: &Known, record: &OperationRecord) -> String {
+    operation(session, object, record, shortened)
+}
+
+/// An operation for people. `show` formats each value.
+fn operation(session: &Session, object: &Known, record: &OperationRecord, show: fn(&str) -> String) -> String {
     let method = object.description.method(record.method);
     let call = method.map_or_else(
         || record.amount.map_or(format!("method {}", record.method), |amount| format!("payment of {}", amount.0)),
         |method| {
             let arguments = values::read_arguments(method, &record.arguments.0, session.hrp);
-            let values =
-                arguments.as_array().map(|all| all.iter().zip(&method.arguments).map(argument).collect::<Vec<_>>());
+            let values = arguments.as_array().map(|all| {
+                all.iter()
+                    .zip(&method.arguments)
+                    .map(|(value, named)| show(&argument(value, named)))
+                    .collect::<Vec<_>>()
+            });
             format!("{}({})", method.name, values.unwrap_or_default().join(", "))
         },
     );
     let outcome = match (&record.answer, &record.error) {
         (Some(answer), _) => {
             let of = method.map_or(Type::Plain(Plain::Unit), |method| method.returns.clone());
-            values::read(&of, &answer.0, session.hrp).to_string()
+            show(&values::read(&of, &answer.0, session.hrp).to_string())
         }
         (None, Some(error)) => {
             let word = error.details.get("refusal").map_or(error.kind.word(), String::as_str);
@@ -124,7 +133,7 @@ pub(super) fn line(session: &Session, object: &Known, record: &OperationRecord) 
         // An object that this one has called has declarations of its own.
         let declared = object.description.event(&event.name).filter(|_| event.object == record.object);
         let read = declared.map(|declared| values::read(&declared.of, &event.value.0, session.hrp).to_string());
-        format!("    event {}: {}", event.name, read.unwrap_or_else(|| hex::encode(&event.value.0)))
+        format!("    event {}: {}", event.name, show(&read.unwrap_or_else(|| hex::encode(&event.value.0))))
     });
     let sent = record.sent.iter().flatten().map(|sent| match sent.method {
         Some(method) => format!("    sent a message for method {method} to {}", sent.to.0),
@@ -182,7 +191,7 @@ pub(super) fn replay(session: &Session, flags: &Replay) -> Result<Report, Failur
     let object = session.find(&flags.object)?;
     let query = ReplayQuery { object: AddressText(session.show(&object.address)), ordinal: Decimal(flags.ordinal) };
     let found = session.remote.call::<methods::ReplayOperation>(&query)?;
-    let first = line(session, &object, &found.operation);
+    let first = operation(session, &object, &found.operation, str::to_owned);
     let touched = found.touched.iter().map(|touched| one_line(&entry(session, &object, touched)));
     let lines: Vec<String> =
         [first].into_iter().chain(touched).chain([format!("  fuel     {}", found.fuel.0)]).collect();

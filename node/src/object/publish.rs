@@ -111,18 +111,14 @@ pub(super) fn create(session: &Session, signer: &Signing, flags: &Create) -> Res
     Ok(created(session, &create_object(session, signer, program, &arguments, flags.quota.units)?, program))
 }
 
-/// Checks a module and encodes the arguments of its `init`, before any money is locked for it. Options at the end may be left out.
+/// Checks a module and encodes the arguments of its `init`, before any money is locked for it.
 pub(super) fn init_arguments(session: &Session, module: &[u8], given: &[String]) -> Result<Vec<u8>, Failure> {
     let description = description_of(module)?;
     let Some(init) = description.init() else {
         let text = format!("{} has no `#[init]`, so a new object takes no arguments", one_line(&description.name));
         return if given.is_empty() { Ok(NO_ARGUMENTS.to_vec()) } else { Err(usage(text)) };
     };
-    let (mut given, missing) = (given.to_vec(), init.arguments.get(given.len()..).unwrap_or_default());
-    if missing.iter().all(|named| matches!(named.of, Type::Option { .. })) {
-        given.extend(missing.iter().map(|_| "null".to_owned()));
-    }
-    values::arguments(init, &given, session.hrp)
+    values::arguments(init, given, session.hrp)
         .map_err(|why| usage(format!("{why}. The arguments of `init` follow the program's folder, file or hash")))
 }
 
@@ -140,7 +136,13 @@ pub(super) fn create_object(
     arguments: &[u8],
     count: u32,
 ) -> Result<Address, Failure> {
-    let answer = call(session, signer, RegistryMethod::Create, &(bytes(&program.0), bytes(arguments)))?;
+    let answer = call(session, signer, RegistryMethod::Create, &(bytes(&program.0), bytes(arguments)));
+    let answer = answer.map_err(|mut failure| {
+        if failure.exit == Exit::Failed {
+            failure.message.insert_str(0, "creating the object and running its `init` failed: ");
+        }
+        failure
+    })?;
     let address = values::read(&Type::Plain(Plain::Address), &answer, session.hrp);
     let object = session.parse(address.as_str().unwrap_or_default())?;
     if session.prices().is_some() || session.hrp != Hrp::Dev {

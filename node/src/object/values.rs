@@ -2,12 +2,13 @@
 //!
 //! Each value has one byte form: shortest heads, no tags, definite lengths, floats in 8 bytes, a record as the array of its fields. In JSON, wide
 //! integers are decimal strings, bytes are hex and addresses are bech32m, as everywhere in the node's interface. JSON has no numbers for
-//! `Infinity`, `-Infinity` and `NaN`, so they are strings. Errors never repeat a value: it may be a secret in the wrong place.
+//! `Infinity`, `-Infinity` and `NaN`, so they are strings. Errors repeat no value that may be a secret in the wrong place.
 
 use ciborium::Value as Cbor;
 use serde_json::value::RawValue;
 use serde_json::{Map, Value, json};
 use smt_base::output::one_line;
+use smt_base::text::unless_secret;
 use smt_ledger::objects::{Case, Method, Named, Plain, Type};
 use smt_types::Address;
 use smt_types::address::Hrp;
@@ -20,21 +21,26 @@ const BYTES: u8 = 2;
 const TEXT: u8 = 3;
 const ARRAY: u8 = 4;
 
+/// Most characters of a value in a log or an error.
+const SHOWN_CHARS_MAX: usize = 200;
+
 /// Arguments as the command line has them, one for each of the method's. Texts, addresses, bytes and words are taken as they are, the rest is JSON.
+/// Options at the end may be left out.
 pub(super) fn arguments(method: &Method, given: &[String], hrp: Hrp) -> Result<Vec<u8>, String> {
-    if method.arguments.len() != given.len() {
+    let missing = method.arguments.get(given.len()..);
+    if !missing.is_some_and(|missing| missing.iter().all(|named| matches!(named.of, Type::Option { .. }))) {
         let wanted: Vec<String> =
             method.arguments.iter().map(|named| format!("{}: {}", named.name, named.of)).collect();
-        return Err(format!(
-            "{} takes {} arguments ({}), not {}",
-            method.name,
-            wanted.len(),
-            wanted.join(", "),
-            given.len()
-        ));
+        let wanted = match wanted.as_slice() {
+            [] => "no arguments".to_owned(),
+            [one] => format!("1 argument ({one})"),
+            all => format!("{} arguments ({})", all.len(), all.join(", ")),
+        };
+        return Err(format!("{} takes {wanted}, not {}", method.name, given.len()));
     }
     let mut bytes = Vec::new();
-    head(ARRAY, given.len(), &mut bytes);
+    head(ARRAY, method.arguments.len(), &mut bytes);
+    let given = given.iter().map(String::as_str).chain(std::iter::repeat("null"));
     for (named, text) in method.arguments.iter().zip(given) {
         let value = parse(&named.of, text).map_err(|error| format!("{}: {error}", named.name))?;
         write(&named.of, &value, hrp, &mut bytes).map_err(|error| format!("{}: {error}", named.name))?;
@@ -51,8 +57,27 @@ fn parse(of: &Type, text: &str) -> Result<Value, String> {
             Ok(text.into())
         }
         Type::Option { option } if text != "null" => parse(option, text),
-        _ => exact_json(text).map_err(|_| format!("this is no JSON; {of} is wanted")),
+        _ => exact_json(text).map_err(|_| {
+            let hint = if let Type::Record { fields, .. } = of { such_as(fields) } else { String::new() };
+            format!("expected {of}{hint}, but `{}` is not JSON", shortened(&one_line(unless_secret(text))))
+        }),
     }
+}
+
+/// An example of a record for an error, with the fields that it needs.
+fn such_as(fields: &[Named]) -> String {
+    let field = |Named { name, of }: &Named| match of {
+        Type::Option { .. } => None,
+        Type::Plain(plain) if plain.integers().is_some() => Some(format!(r#""{name}":20"#)),
+        _ => Some(format!(r#""{name}":<{of}>"#)),
+    };
+    format!(", such as '{{{}}}'", fields.iter().filter_map(field).collect::<Vec<_>>().join(","))
+}
+
+/// Cuts a long text, and adds its length.
+pub(super) fn shortened(text: &str) -> String {
+    let start: String = text.chars().take(SHOWN_CHARS_MAX).collect();
+    if start.len() == text.len() { start } else { format!("{start}… ({} characters)", text.chars().count()) }
 }
 
 /// JSON with floats that are rounded correctly. Those of `serde_json` can be wrong in the last digit. Integers beyond 64 bits become strings.
@@ -164,9 +189,9 @@ fn check_distinct<'a>(of: &Type, keys: impl Iterator<Item = &'a Value>, hrp: Hrp
 
 /// `whole` is the name of the record or variant.
 fn write_fields(whole: &str, fields: &[Named], value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> Result<(), String> {
-    let given = value.as_object().ok_or_else(|| format!("this is no {whole}"))?;
+    let given = value.as_object().ok_or_else(|| format!("expected {whole}{}", such_as(fields)))?;
     if let Some(name) = given.keys().find(|name| fields.iter().all(|field| field.name != **name)) {
-        return Err(format!("{whole} has no field {}", smt_base::text::unless_secret(name)));
+        return Err(format!("{whole} has no field {}", unless_secret(name)));
     }
     fields.iter().try_for_each(|Named { name, of }| {
         write(of, given.get(name).unwrap_or(&Value::Null), hrp, to).map_err(|error| match given.contains_key(name) {
@@ -461,5 +486,26 @@ mod tests {
         ] {
             assert!(write(&of(name), &value, Hrp::Dev, &mut Vec::new()).is_err(), "{name} {value}");
         }
+    }
+
+    #[test]
+    fn trailing_options_may_be_missing_and_errors_show_what_to_type() {
+        let method = r#"{"id": 1, "name": "mine", "kind": "getter", "text": "", "returns": "unit", "arguments": [
+            {"name": "range", "type": {"record": "PageRange", "fields": [{"name": "limit", "type": "u32"}]}},
+            {"name": "tag", "type": {"option": "string"}}]}"#;
+        let method: Method = serde_json::from_str(method).unwrap();
+        let call = |text: &str| arguments(&method, &[text.to_owned()], Hrp::Dev);
+        assert_eq!(hex::encode(call(r#"{"limit":20}"#).unwrap()), "828114f6");
+        assert_eq!(call("10").unwrap_err(), r#"range: expected PageRange, such as '{"limit":20}'"#);
+        assert!(call("x1").unwrap_err().contains("`x1`"));
+        assert!(!call(&"ab".repeat(32)).unwrap_err().contains("abab"));
+        assert!(arguments(&method, &[], Hrp::Dev).unwrap_err().contains("takes 2 arguments"));
+    }
+
+    #[test]
+    fn only_long_texts_are_shortened() {
+        let most = "é".repeat(SHOWN_CHARS_MAX);
+        assert_eq!(shortened(&most), most);
+        assert_eq!(shortened(&most.repeat(2)), format!("{most}… (400 characters)"));
     }
 }

@@ -244,17 +244,22 @@ impl Type {
 
     /// The greatest measure of the types that lie directly in this one; 0 if there are none.
     fn most_of_parts(&self, measure: fn(&Type) -> usize) -> usize {
-        let of_fields = |fields: &[Named]| fields.iter().map(|field| measure(&field.of)).max().unwrap_or(0);
+        self.parts().into_iter().map(measure).max().unwrap_or(0)
+    }
+
+    /// The types that lie directly in this one.
+    #[must_use]
+    pub fn parts(&self) -> Vec<&Type> {
         match self {
-            Type::Plain(_) | Type::Bytes { .. } => 0,
+            Type::Plain(_) | Type::Bytes { .. } => Vec::new(),
             Type::Option { option: of }
             | Type::List { list: of }
             | Type::Array { array: of, .. }
-            | Type::Set { set: of } => measure(of),
-            Type::Map { key, map } => measure(key).max(measure(map)),
-            Type::Tuple { tuple } => tuple.iter().map(measure).max().unwrap_or(0),
-            Type::Record { fields, .. } => of_fields(fields),
-            Type::Choice { cases, .. } => cases.iter().map(|case| of_fields(&case.fields)).max().unwrap_or(0),
+            | Type::Set { set: of } => vec![of],
+            Type::Map { key, map } => vec![key, map],
+            Type::Tuple { tuple } => tuple.iter().collect(),
+            Type::Record { fields, .. } => fields.iter().map(|field| &field.of).collect(),
+            Type::Choice { cases, .. } => cases.iter().flat_map(|case| &case.fields).map(|field| &field.of).collect(),
         }
     }
 }
