@@ -1,6 +1,8 @@
 import { Connection, decode, foreign, formOf, Key, SharedObject, t, textOf } from "./smt-client.js";
 
 const OPERATIONS_MAX = 50;
+/** Methods from this id on belong to the SDK: `init`, and those of a presence field. */
+const FIRST_RESERVED = 0xffff_ff00;
 const key = Key.import((sessionStorage.smtKey ??= Key.make().export()));
 const find = (id) => document.getElementById(id);
 const say = (id, text) => (find(id).textContent = foreign(text));
@@ -14,6 +16,7 @@ function make(parent, tag, text = "", properties = {}) {
 const big = (type) => /^[iu](64|128)$/.test(type);
 const float = (type) => type === "f32" || type === "f64";
 const areWords = (type) => type.cases?.every((one) => typeof one === "string");
+const isRange = (type) => type.record === "PageRange";
 const itemOf = (type) => type.list ?? type.array ?? type.set ?? (type.map && { tuple: [type.key, type.map] });
 
 /** The type of a variant's value. */
@@ -76,6 +79,7 @@ function field(parent, id, { name, type }) {
     return () => (input.value.trim() === "" ? fail("a number is needed") : revive(type, big(type) ? input.value.trim() : Number(input.value)));
   }
   const input = make(label, "textarea", "", { id, rows: 2, placeholder: `JSON, such as ${foreign(JSON.stringify(example(type)))}` });
+  if (isRange(type)) input.value = '{"limit":20}';
   return () => {
     try {
       return revive(type, JSON.parse(input.value, exact));
@@ -109,7 +113,7 @@ function build({ endpoints, genesis, object: address, description }) {
   find("methods").replaceChildren();
   find("operations").replaceChildren();
 
-  for (const { id, name, kind, text, arguments: parameters, returns } of methods) {
+  for (const { id, name, kind, text, arguments: parameters, returns } of methods.filter(({ id }) => id < FIRST_RESERVED)) {
     const [takes, gives] = [t.tuple(...parameters.map(({ type }) => formOf(type))), formOf(returns)];
     if (kind === "receiver") {
       make(make(find("methods"), "section"), "p", `It takes payments to ${address}. ${text}`);
@@ -145,6 +149,8 @@ function build({ endpoints, genesis, object: address, description }) {
         show(output, undefined, error);
       }
     };
+    // Later, so that it uses the range that is restored below.
+    if (kind === "getter" && parameters.every(({ type }) => isRange(type))) queueMicrotask(() => call.requestSubmit());
   }
   for (const [id, { value, checked }] of Object.entries(typed)) {
     if (find(id)?.matches("input, select, textarea")) Object.assign(find(id), { value, checked });

@@ -96,6 +96,8 @@ function Changes({ of: { object, ordinal }, description }: { of: Operation; desc
 }
 
 const CALLERS = { signed: "Caller", payment: "Paid by", message: "Message from", schedule: "Scheduled by" };
+/** Methods from this id on belong to the SDK. */
+const FIRST_RESERVED = 0xffff_ff00;
 const KINDS: Record<string, string> = { getter: "reads", mutator: "changes", receiver: "takes payments" };
 
 function Closed({ object }: { object: string }) {
@@ -162,7 +164,7 @@ export function ObjectPage({ address, isClosed }: { address: string; isClosed: b
         <caption>Methods</caption>
         <thead><tr><th>Method</th><th>Takes</th><th>Gives</th><th>What it does</th></tr></thead>
         <tbody>
-          {methods.filter(({ id }) => id !== 0).map((method) => (
+          {methods.filter(({ id }) => id !== 0 && id < FIRST_RESERVED).map((method) => (
             <tr key={method.id}>
               <th scope="row"><bdi>{foreign(method.name)}</bdi> <span class="quiet">{KINDS[method.kind]}</span></th>
               <td>{method.arguments.map(({ name, type: takes }) => <div><bdi>{foreign(name)}</bdi>: {type(takes)}</div>)}</td>

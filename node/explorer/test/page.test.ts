@@ -149,3 +149,14 @@ test("the forms take and show every kind of type", { skip: skipBrowser }, async 
     }
   }).finally(node.close);
 });
+
+test("the page hides the SDK's methods, and asks for a first page by itself", { skip: skipBrowser }, async () => {
+  const range = { record: "PageRange", fields: [{ name: "after", type: { option: "bytes" } }, { name: "limit", type: "u32" }] };
+  const methods = [method(1, "rows", "getter", { range }, "u32"), method(0xffff_ff00, "init", "init", {}, "unit")];
+  const node = await serve(new Counter().answer);
+  await objectTabs({ endpoints: [node.url], object: TABLE, description: { ...COUNTER, methods } }, async (tab) => {
+    assert.equal(await tab.inputValue("#input-rows-range"), '{"limit":20}');
+    await shows(tab, "answer-rows", "0");
+    assert.equal(await tab.locator("form").count(), 1);
+  }).finally(() => node.close());
+});
