@@ -6,7 +6,7 @@ Threads and forked processes may share all of them, except a stream or a session
 import functools
 import time
 from collections.abc import Callable, Coroutine, Sequence
-from typing import Any, Concatenate, Generic, ParamSpec, Self, TypeVar
+from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, Self, TypeVar
 
 from .background import run
 from .connection import AsyncConnection
@@ -165,6 +165,11 @@ class Answer(Generic[_T]):
 
     def __init__(self, twin: AsyncAnswer[_T]) -> None:
         self._twin = twin
+
+    if not TYPE_CHECKING:  # Type checkers would accept any attribute.
+
+        def __getattr__(self, name):
+            raise AttributeError(f"an answer has no attribute {name!r}: fetch its value first, as in answer.get().{name}")
 
     def get(self, *, timeout: float | None = None) -> _T:
         """Returns the answer. It is never older than one that this connection has seen."""

@@ -40,9 +40,21 @@ class _NoTags(dict[int, Any]):
         raise ValueError(f"it has the tag {tag}")
 
 
+def _described(value: Any) -> str:
+    if isinstance(value, type):
+        return f"the class {value.__name__} itself: write {value.__name__}(...) for an instance"
+    return f"this {type(value).__name__}"
+
+
+def _no_variant(value: Any, names: Sequence[str]) -> SmtError:
+    """Shows no more than a word, because the value may be a secret in the wrong place."""
+    shown = repr(value) if isinstance(value, (str, int)) and len(str(value)) < 32 else _described(value)
+    return invalid(f"one of {', '.join(names)} is needed, not {shown}")
+
+
 def _need(value: Any, fits: builtins.bool, what: str) -> Any:
     if not fits:
-        raise invalid(f"{what} is needed, not this {type(value).__name__}")
+        raise invalid(f"{what} is needed, not {_described(value)}")
     return value
 
 
@@ -190,7 +202,12 @@ def choice(*cases: _Word) -> Form[_Word | Literal["unknown"]]:
         place = _variant(value)[0]
         return cases[place] if place < len(cases) else "unknown"
 
-    return Form(lambda value, _: cbor2.dumps(cases.index(_need(value, value in cases, f"one of {', '.join(cases)}"))), read)
+    def write(value: Any, _: str) -> builtins.bytes:
+        if value not in cases:
+            raise _no_variant(value, cases)
+        return cbor2.dumps(cases.index(value))
+
+    return Form(write, read)
 
 
 def variants(*cases: builtins.tuple[type[Any], Sequence[Form[Any]]], unknown: type[Any]) -> Form[Any]:
@@ -201,7 +218,7 @@ def variants(*cases: builtins.tuple[type[Any], Sequence[Form[Any]]], unknown: ty
         for place, (kind, of) in enumerate(cases):
             if isinstance(value, kind):
                 return tuple(u32, *of).write([place, *_fields(kind, value)], prefix) if of else u32.write(place, prefix)
-        raise invalid(f"one of {', '.join(kind.__name__ for kind, _ in cases)} is needed, not this {type(value).__name__}")
+        raise _no_variant(value, [kind.__name__ for kind, _ in cases])
 
     def read(value: Any, prefix: str) -> Any:
         place, fields = _variant(value)

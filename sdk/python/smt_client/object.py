@@ -3,7 +3,7 @@
 import contextlib
 import functools
 from collections.abc import AsyncGenerator, Callable, Iterable, Sequence
-from typing import Any, Generic, TypeVar
+from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 from . import form as t
 from .calls import OUTCOME_SECONDS, check_length
@@ -132,6 +132,11 @@ class AsyncAnswer(Generic[_T]):
     def __init__(self, of: AsyncSharedObject, request: dict[str, Any], form: Form[_T]) -> None:
         self._endpoints, self._calls, self._address, self._prefix = of._endpoints, of._calls, of._address, of._prefix
         self._request, self._form, self._signer = request, form, of._signer
+
+    if not TYPE_CHECKING:  # Type checkers would accept any attribute.
+
+        def __getattr__(self, name):
+            raise AttributeError(f"an answer has no attribute {name!r}: fetch its value first, as in (await answer.get()).{name}")
 
     async def get(self, *, timeout: float | None = None) -> _T:
         """Returns the answer. It is never older than one that this connection has seen."""
