@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { generateKeyPairSync, sign } from "node:crypto";
 import { json } from "node:stream/consumers";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -18,10 +19,17 @@ const tick = async () => (await spectator.near([0, 0])).tick;
 const pay = (seconds: number) =>
   json(start(["out/apps/payer.js", app.endpoint, String(seconds)], { stdio: ["ignore", "pipe", "inherit"] }, process.execPath).stdout!) as Promise<number[]>;
 
+/** Real players sign on their own machines. Here all share one thread, which signing in JavaScript would fill. */
+function nativeKey(): Key {
+  const { privateKey } = generateKeyPairSync("ed25519");
+  const secret = privateKey.export({ type: "pkcs8", format: "der" }).subarray(-32).toString("hex");
+  return Object.assign(Key.import(secret), { sign: (id: Uint8Array) => sign(null, id, privateKey) });
+}
+
 /** A player with a key and a socket of its own. It watches with the page's code, chases food, and starts again when it is eaten. */
 async function bot(name: string) {
   const connection = new Connection(app.endpoint);
-  const arena = new Arena(connection, app.object, Key.make());
+  const arena = new Arena(connection, app.object, nativeKey());
   await arena.online.join(undefined);
   let own = await arena.spawn(name);
   let [missing, isPlaying] = [0, true];

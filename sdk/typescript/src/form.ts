@@ -163,8 +163,12 @@ export const t = {
         need(value, typeof value === "object" && value !== null, "a record");
         return fields.map(([name, form]) => within(name, () => form.write(value[name], prefix)));
       },
-      read: (plain, prefix) =>
-        Object.fromEntries(fields.map(([name, form], place) => [name, within(name, () => form.read(array(plain)[place] ?? null, prefix))])) as T,
+      read: (plain, prefix) => {
+        // Filling a copy that has all keys is much faster than `Object.fromEntries`.
+        const record: Record<string, unknown> = { ...of };
+        fields.forEach(([name, form], place) => (record[name] = within(name, () => form.read(array(plain)[place] ?? null, prefix))));
+        return record as T;
+      },
     };
   },
   /** An enum without fields: one of several words, by its place. A variant of a newer writer is read as "unknown". */

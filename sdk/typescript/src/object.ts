@@ -1,3 +1,4 @@
+import { equalBytes } from "@noble/curves/utils.js";
 import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
 import { type Unsigned } from "./calls.js";
 import { decode, encode, type Plain } from "./cbor.js";
@@ -211,7 +212,7 @@ export class SharedObject {
   #answers<T>(request: object, form: Form<T>): Answer<T>["versions"] {
     const [calls, address] = [this.#connection.calls(), this.#address];
     return (show, failed) => {
-      let last: string | undefined;
+      let last: string | Uint8Array | undefined;
       let oldest = 0n;
       // If this fails, the watch stays behind and tries again.
       const doubt = shared(() => this.#readOnce(request, true).catch(() => {}));
@@ -227,8 +228,8 @@ export class SharedObject {
           throw new SmtError("behind", "this replica is behind what the connection has seen", true);
         }
         calls.saw(address, ordinal);
-        const now = "error" in outcome ? `${outcome.error.kind}: ${outcome.error.message}` : bytesToHex(outcome.answer);
-        if (now === last) return;
+        const now = "error" in outcome ? `${outcome.error.kind}: ${outcome.error.message}` : outcome.answer;
+        if (typeof now === "object" && typeof last === "object" ? equalBytes(now, last) : now === last) return;
         last = now;
         if ("error" in outcome) failed(outcome.error);
         else this.#deliver(form, outcome.answer, ordinal, (value) => show(value, ordinal), failed);

@@ -18,7 +18,9 @@ export const u32Field = (reply: unknown, name: string): number => field(reply, n
 export const u64Field = (reply: unknown, name: string): bigint =>
   BigInt(field(reply, name, (value) => isText(value) && /^\d{1,20}$/.test(value) && BigInt(value) < 2n ** 64n));
 
-export const bytesField = (reply: unknown, name: string): Uint8Array => hexToBytes(field(reply, name, isHex));
+/** Hex in a JSON message, or the bytes themselves in a binary one. */
+export const bytesField = (reply: any, name: string): Uint8Array =>
+  reply?.[name] instanceof Uint8Array ? reply[name] : hexToBytes(field(reply, name, isHex));
 
 /** The node leaves out lists that are empty. */
 export const listField = (reply: unknown, name: string): any[] => field(reply, name, (value) => value === undefined || Array.isArray(value)) ?? [];

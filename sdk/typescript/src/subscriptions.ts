@@ -1,5 +1,4 @@
 // The subscriptions of a connection. All share its socket, and start anew on the next one.
-import { bytesToHex } from "@noble/hashes/utils.js";
 import { badReply, notify, SmtError } from "./error.js";
 import { closed, type Link } from "./link.js";
 import { type LoginOptions, type Logins } from "./login.js";
@@ -79,13 +78,13 @@ export class Subscriptions {
     this.#start(subscription);
   }
 
-  /** The topic gets the event that it would have got without patches. */
+  /** The topic gets the event that it would have got without patches, but with bytes in place of hex. */
   patched({ subscription: id, ordinal, patch }: Frame): void {
     const subscription = this.#byId.get(id);
     if (!subscription) return;
     this.#deliver(subscription, () => {
       subscription.answer = applyPatch(subscription.answer ?? new Uint8Array(), patch);
-      return { ordinal, answer: bytesToHex(subscription.answer) };
+      return { ordinal, answer: subscription.answer.slice() };
     });
   }
 
