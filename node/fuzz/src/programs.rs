@@ -5,7 +5,7 @@
 //!
 //! | what | bound |
 //! | --- | --- |
-//! | CPU time for a unit of fuel | [`RATIO_MAX`] times that of a plain loop |
+//! | CPU time for a unit of the shard's fuel | [`RATIO_MAX`] times that of a plain loop |
 //! | memory that a published module keeps | its price, 256 KiB + 16 × its length |
 //! | memory during a call | 512 KiB, and 48 bytes for a unit of fuel |
 
@@ -147,7 +147,11 @@ impl Meter {
         // Memory costs a unit for 16 bytes. When it grows, the old bytes and room for twice as many are there at once.
         let bounds = [compiled_cost(module.len() as u64), (512 << 10) + 48 * fuel];
         let memory = [kept as f64 / bounds[0] as f64, held as f64 / bounds[1] as f64];
-        Measured { ratios: [publishing, self.ratio(&trial, work)], fuel, memory, ..Measured::default() }
+        let working = self.ratio(&trial, |trial| {
+            work(trial);
+            trial.budget_fuel
+        });
+        Measured { ratios: [publishing, working], fuel, memory, ..Measured::default() }
     }
 
     fn upgrade(&self, name: &str) -> Measured {

@@ -125,15 +125,8 @@ pub const COSTLY: &[Costly] = &[
     ("recursion", || crate::deep_stack(0).module()),
     ("full-stack", || crate::deep_stack(1_024).module()),
     // Memory and tables.
-    ("pointer-chase", || {
-        let link = "(i32.store (i32.shl (local.get $i) (i32.const 6)) (i32.shl (i32.and
-            (i32.add (i32.mul (local.get $i) (i32.const 1664525)) (i32.const 1013904223)) (i32.const 131071)) (i32.const 6)))";
-        let chase = format!(
-            "(local.set $i (i32.const 0)) (loop $l local.get $i {} local.set $i br $l)",
-            "i32.load ".repeat(200)
-        );
-        Source { pages: 128, ..once(&[times(131_072, link), chase].concat()) }.module()
-    }),
+    ("pointer-chase", || pointer_chase(128)),
+    ("cached-pointer-chase", || pointer_chase(8)),
     ("scattered-loads", || {
         let load = "(local.set $i (i32.add (local.get $i) (i32.load (i32.shr_u (local.get $i) (i32.const 10)))))";
         Source { pages: 65, ..forever(&[SHUFFLE, load].concat()) }.module()
@@ -322,4 +315,17 @@ fn creating(has_init: bool) -> Vec<u8> {
     let mut source = Source { more: data(64, &[0x81, 0x58, 32]), ..once(&while_fuel(500_000, create)) };
     source.methods.extend(has_init.then(|| (INIT, String::new())));
     source.module()
+}
+
+/// Follows a chain of pointers through all cache lines of so many pages, a power of two.
+fn pointer_chase(pages: u32) -> Vec<u8> {
+    let lines = pages << 10;
+    let link = format!(
+        "(i32.store (i32.shl (local.get $i) (i32.const 6)) (i32.shl (i32.and
+            (i32.add (i32.mul (local.get $i) (i32.const 1664525)) (i32.const 1013904223)) (i32.const {})) (i32.const 6)))",
+        lines.saturating_sub(1)
+    );
+    let chase =
+        format!("(local.set $i (i32.const 0)) (loop $l local.get $i {} local.set $i br $l)", "i32.load ".repeat(200));
+    Source { pages, ..once(&[times(lines, &link), chase].concat()) }.module()
 }

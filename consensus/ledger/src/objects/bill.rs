@@ -1,4 +1,10 @@
-//! What a call has spent its fuel on, for the text of `out_of_fuel`. That text is part of the outcome, so all replicas must agree on it.
+//! What a call has spent its fuel on, for the shard's budget and the text of `out_of_fuel`. All replicas must agree on both.
+
+/// A memory up to this size stays in the processor's cache. In a larger one, a chain of loads can take 25 ns a fuel.
+const CACHED_BYTES: usize = 512 << 10;
+
+/// How many more times the instructions of a call with a larger memory count in the shard's budget.
+const UNCACHED_SURCHARGE: u64 = 2;
 
 /// What costs fuel beside instructions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -43,6 +49,8 @@ pub(super) struct Bill {
     current: Expense,
     /// The step that could not be paid: its kind, its price, and the fuel that was left.
     unpaid: Option<(Expense, u64, u64)>,
+    /// The largest memory of a program that has run.
+    memory_bytes: usize,
 }
 
 impl Line {
@@ -67,13 +75,27 @@ impl Bill {
     pub(super) fn include(&mut self, inner: &Bill) {
         self.lines.iter_mut().zip(inner.lines).for_each(|(line, more)| line.add(more.count, more.fuel));
         self.unpaid = inner.unpaid;
+        self.note_memory(inner.memory_bytes);
+    }
+
+    pub(super) fn note_memory(&mut self, bytes: usize) {
+        self.memory_bytes = self.memory_bytes.max(bytes);
+    }
+
+    /// What a call that has `used` so much takes from the shard's budget.
+    pub(super) fn budget_fuel(&self, used: u64) -> u64 {
+        let surcharge = if self.memory_bytes > CACHED_BYTES { UNCACHED_SURCHARGE } else { 0 };
+        used.saturating_add(self.instructions(used).saturating_mul(surcharge))
+    }
+
+    fn instructions(&self, used: u64) -> u64 {
+        self.lines.iter().map(|line| line.fuel).fold(used, u64::saturating_sub)
     }
 
     /// Why `given` fuel was too little. `allowed`: what the call could have had.
     pub(super) fn explain(&self, given: u64, allowed: u64) -> String {
         let used = given.saturating_sub(self.unpaid.map_or(0, |(.., left)| left));
-        let instructions = self.lines.iter().map(|line| line.fuel).fold(used, u64::saturating_sub);
-        let mut parts = vec![(instructions, "instructions".to_owned(), COMPUTE_LESS)];
+        let mut parts = vec![(self.instructions(used), "instructions".to_owned(), COMPUTE_LESS)];
         for (Line { count, fuel }, [one, many, advice]) in self.lines.into_iter().zip(WORDS) {
             parts.push((fuel, format!("{} {}", grouped(count), if count == 1 { one } else { many }), advice));
         }

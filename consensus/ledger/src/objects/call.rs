@@ -122,6 +122,11 @@ pub(crate) struct Called {
 }
 
 impl Called {
+    /// The fuel that it takes from the shard's budget.
+    pub(super) fn budget_fuel(&self) -> u64 {
+        self.bill.budget_fuel(self.fuel)
+    }
+
     /// An operation that has failed before its program was called.
     pub(crate) fn failed(failure: Failure) -> Called {
         let (changes, reads, notes) = (Changes::new(), Reads::new(), Notes::default());

@@ -223,10 +223,11 @@ impl Program for Module {
         let left = sandbox.store.get_fuel().unwrap_or_default();
         let Run { call: back, answer, limiter, .. } = take(sandbox.store.data_mut());
         stop_if(limiter.is_exhausted);
+        *call = back;
+        call.bill.note_memory(sandbox.memory_bytes());
         if result.is_ok() {
             sandbox.keep();
         }
-        *call = back;
         call.set_fuel(left);
         match result {
             Ok(0) => Ok(answer),

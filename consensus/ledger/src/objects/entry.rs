@@ -101,7 +101,7 @@ impl LiveObjects {
             Item::Due { object, call } => self.run_due(call, Context { object, ..context }, done)?,
             Item::Deliver { epoch } => self.deliver(epoch, done)?,
         };
-        done.fuel = done.fuel.saturating_add(called.fuel);
+        done.fuel = done.fuel.saturating_add(called.budget_fuel());
         done.changed.extend(self.apply(take(&mut called.changes)));
         for (object, request) in &called.requests {
             self.queues(done).grant(object, request);

@@ -71,9 +71,13 @@ impl Sandbox {
         self.call.call(&mut self.store, (method, length))
     }
 
+    pub(super) fn memory_bytes(&self) -> usize {
+        self.memory.data_size(&self.store)
+    }
+
     /// Keeps it for another call, if it can be reset.
     pub(super) fn keep(self) {
-        if self.start.as_ref().is_some_and(|start| start.bytes.len() == self.memory.data_size(&self.store)) {
+        if self.start.as_ref().is_some_and(|start| start.bytes.len() == self.memory_bytes()) {
             SPARES.with_borrow_mut(|spares| {
                 spares.insert(0, self);
                 spares.truncate(SPARES_MAX);

@@ -19,6 +19,8 @@ const OWNER: Address = Address([2; 32]);
 pub struct Trial {
     pub(super) live: LiveObjects,
     ordinal: u64,
+    /// The fuel that the last call has taken from the shard's budget.
+    pub budget_fuel: u64,
 }
 
 /// What came of a call, and its fuel.
@@ -27,7 +29,7 @@ pub type Tried = (Outcome, u64);
 impl Default for Trial {
     fn default() -> Trial {
         let live = LiveObjects::new(ShardAddress::ROOT, Limits::DEVELOPMENT, Rules::NEWEST, States::new(), 0);
-        Trial { live, ordinal: 0 }
+        Trial { live, ordinal: 0, budget_fuel: 0 }
     }
 }
 
@@ -41,6 +43,7 @@ impl Trial {
         self.ordinal = self.ordinal.saturating_add(1);
         let context = Context { object, caller: OWNER, ordinal: self.ordinal, ..Context::default() };
         let called = self.live.call(Call::new(context, &self.live.states, u64::MAX), method, arguments);
+        self.budget_fuel = called.budget_fuel();
         self.live.apply(called.changes);
         for (object, request) in &called.requests {
             self.live.queues(&mut Done::default()).grant(object, request);

@@ -177,7 +177,7 @@ impl LiveObjects {
         let run = |method, arguments: &[u8]| {
             let called = Call::new(context, &self.states, MAX_FUEL).run(&*new, method, arguments);
             let called = admit(&self.storage(), &self.states, called);
-            (changes, fuel) = (called.changes, called.fuel);
+            (fuel, changes) = (called.budget_fuel(), called.changes);
             called.outcome.map(|answer| (answer, !changes.is_empty())).map_err(|failure| failure.text)
         };
         let next = match &upgrade.step {
