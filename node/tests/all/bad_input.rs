@@ -305,7 +305,7 @@ fn unknown_setting() {
     assert_eq!(code, 2, "{text}");
     assert!(
         text.contains(&format!(
-            "error: unknown key `epoch_mss` in file {file}; known keys: accounts, balance, circuits, disk_reserve_mib,"
+            "error: unknown key `epoch_mss` in file {file}; known keys: accounts, balance, circuits, closed,"
         )),
         "{text}"
     );

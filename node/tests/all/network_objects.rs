@@ -145,7 +145,10 @@ fn each_mistake_has_an_error_of_its_own() {
     let mut forged = caller.sign("get", &json!(["n"]));
     forged.signature.0[3] ^= 1;
     assert_eq!(kind(&forged), ErrorKind::BadSignature);
-    let long = SubmitOperation { operation: HexBytes(vec![1; 9_000]), timeout_ms: None };
+    let long = SubmitOperation {
+        operation: HexBytes(vec![1; smt_types::operation::MAX_OPERATION_BYTES + 1]),
+        timeout_ms: None,
+    };
     let long = endpoint.client.call::<methods::SubmitOperation>(&long).unwrap_err();
     assert_eq!(long.kind(), Some(ErrorKind::OperationTooLong));
     // These use their seqs up.

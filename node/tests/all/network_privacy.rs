@@ -293,5 +293,7 @@ fn no_method_topic_or_peer_request_shows_a_private_channel_to_a_stranger() {
 
     let mut join = home.command(&format!("join {} --genesis-hash {}", replica.rpc, near.info().unwrap().genesis_hash));
     join.arg("--state").arg(home.path("joined"));
-    Process::spawn(join).refused(&["this network is closed", "--admit"]);
+    let mut join = Process::spawn(join);
+    join.wait_error("error: this network is closed");
+    assert!(!join.ended(LONG).0.success());
 }
