@@ -78,6 +78,8 @@ test(`a tab scrolls through ${MESSAGES} messages while new ones arrive`, { skip 
   }
   await tabs(app.page, async (ann, bob) => {
     for (const tab of [ann, bob]) await tab.click("text=# archive").then(() => shows(tab, "messages", text(MESSAGES - 1)));
+    // Chromium draws a tab in the background only once a second.
+    await ann.bringToFront();
     let next = MESSAGES;
     const post = () => chat.post(channel, text(next++));
     const [began, posting] = [performance.now(), setInterval(post, 1000)];
