@@ -35,24 +35,29 @@ export function call(module: WebAssembly.Module, before: State, context: Context
   const text = (at: number, length: number) => new TextDecoder().decode(get(at, length));
   const put = (to: number, bytes: Uint8Array, room = bytes.length) => {
     memory().set(bytes.subarray(0, room), to);
+    if (bytes.length > room) args = bytes;
     return bytes.length;
   };
+  const search = (choose: (keys: string[], from: string) => string | undefined) => (key: number, length: number, prefix: number, to: number, room: number) => {
+    const start = hex(key, prefix);
+    const found = choose([...state.keys()].filter((key) => key.startsWith(start)).sort(), hex(key, length));
+    return found === undefined ? -1 : put(to, concatBytes(little(4, found.length / 2), hexToBytes(found + state.get(found))), room);
+  };
   const smt = {
-    context: (to: number) => {
-      const { caller, owner, object, seed, time_ms, ordinal } = context;
-      put(to, concatBytes(caller, owner, object, seed, little(8, time_ms), little(8, ordinal)));
-    },
+    caller: (to: number) => void put(to, context.caller),
+    owner: (to: number) => void put(to, context.owner),
+    object: (to: number) => void put(to, context.object),
+    seed: (to: number) => void put(to, context.seed),
+    time: () => context.time_ms,
+    ordinal: () => context.ordinal,
     arguments: (to: number) => void put(to, args),
     answer: (at: number, length: number) => void (answer = get(at, length)),
     read: (key: number, length: number, to: number, room: number) => {
       const value = state.get(hex(key, length));
       return value === undefined ? -1 : put(to, hexToBytes(value), room);
     },
-    next: (key: number, length: number, prefix: number, to: number, room: number) => {
-      const [after, start] = [hex(key, length), hex(key, prefix)];
-      const next = [...state.keys()].filter((key) => key > after && key.startsWith(start)).sort()[0];
-      return next === undefined ? -1 : put(to, concatBytes(little(4, next.length / 2), hexToBytes(next + state.get(next))), room);
-    },
+    next: search((keys, from) => keys.find((key) => key > from)),
+    previous: search((keys, from) => keys.filter((key) => key < from || from === "").at(-1)),
     write: (key: number, length: number, at: number, bytes: number) => void state.set(hex(key, length), hex(at, bytes)),
     remove: (key: number, length: number) => void state.delete(hex(key, length)),
     emit: () => {},
@@ -60,7 +65,7 @@ export function call(module: WebAssembly.Module, before: State, context: Context
     panicked: (at: number, length: number) => {
       throw new Panicked(text(at, length));
     },
-    fuel: () => 1_000_000n,
+    fuel: () => 10_000_000n,
   };
   const instance = new WebAssembly.Instance(module, { smt });
   try {
