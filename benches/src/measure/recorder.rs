@@ -311,12 +311,15 @@ mod tests {
     fn a_window_has_what_was_spent_in_it() {
         let recorder = Recorder::start(vec![watch(true)]).unwrap();
         let start = recorder.snapshot();
-        std::thread::Builder::new()
-            .name("verify 1".into())
-            .spawn(|| burn(Duration::from_millis(300)))
-            .unwrap()
-            .join()
-            .unwrap();
+        // By the wall clock, a busy machine could leave it almost no time.
+        let work = || {
+            let now = || Reading::of(std::process::id()).unwrap();
+            let before = now();
+            while now().cpu_since(&before) < Duration::from_millis(200) {
+                burn(Duration::from_millis(20));
+            }
+        };
+        std::thread::Builder::new().name("verify 1".into()).spawn(work).unwrap().join().unwrap();
         let end = recorder.snapshot();
         let usage = end.usage_since(&start);
         let process = &usage.processes[0];
