@@ -655,7 +655,7 @@ def log_records(home, committee):
     leaves = [digest("EntryItem", item) for item in items]
     root = digest("BatchNode", digest("BatchNode", leaves[0] + leaves[1]) + leaves[2])
     header = u32(NETWORK) + shard(home) + committee + u64(9) + u8(1) + u64(77) + blake3(b"before") + root + u16(3)
-    header += u64(1235) + dense(1_770_000_002_000_000, home[0], 1, 4)
+    header += u64(1235) + dense(1_770_000_002_000_000, home[0], 1, 4) + blake3(b"salt")
     name = digest("EntryHeader", header)
     vote = committee + u64(9) + u64(77) + name + u8(1) + u8(1)
     vote_digest = digest("LogVote", vote)
