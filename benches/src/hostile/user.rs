@@ -1,5 +1,6 @@
 //! Somebody with a key, who buys storage, publishes programs and calls objects.
 
+use std::io;
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -116,9 +117,12 @@ impl User {
         Ok(self.client.call_value("smt_readObject", reading(object, method, arguments)).map(drop)?)
     }
 
-    /// Calls a getter `count` times at once, whatever it answers.
+    /// Calls a getter `count` times at once, whatever it answers. A busy node may let an attacker's reads wait until they time out.
     pub(super) fn read_many(&self, object: Address, method: u32, count: usize) -> Result<()> {
-        self.batch("smt_readObject", &vec![reading(object, method, &[]); count])
+        match self.batch("smt_readObject", &vec![reading(object, method, &[]); count]) {
+            Err(error) if error.downcast_ref().map(io::Error::kind) == Some(io::ErrorKind::WouldBlock) => Ok(()),
+            sent => sent,
+        }
     }
 
     fn batch(&self, method: &str, all: &[Value]) -> Result<()> {
