@@ -85,7 +85,7 @@ test("on a network of value the page asks for no secrets", { skip: skip || skipB
 });
 
 test("the page is small once a proxy compresses it", () => {
-  const files = ["src/index.html", "src/explorer.css", "dist/explorer.js", "dist/light.wasm"];
+  const files = ["src/index.html", "dist/explorer.css", "dist/explorer.js", "dist/light.wasm"];
   const bytes = files.reduce((sum, file) => sum + gzipSync(readFileSync(file)).length, 0);
   assert.ok(bytes < 500_000, `${bytes} bytes compressed`);
 });

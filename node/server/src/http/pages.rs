@@ -20,7 +20,7 @@ macro_rules! files {
 files! {
     "/", "text/html; charset=utf-8", "node/explorer/src/index.html";
     "/explorer.js", "text/javascript", "node/explorer/dist/explorer.js";
-    "/explorer.css", "text/css", "node/explorer/src/explorer.css";
+    "/explorer.css", "text/css", "node/explorer/dist/explorer.css";
     "/light.wasm", "application/wasm", "node/explorer/dist/light.wasm";
     "/object.html", "text/html; charset=utf-8", "node/explorer/object/object.html";
     "/object.js", "text/javascript", "node/explorer/object/object.js";

@@ -1,0 +1,16 @@
+// The components that all views are made of. `ui/theme.css` has the colours and what each one means.
+import "./ui/theme.css";
+import "./ui/controls.css";
+import "./ui/layout.css";
+import "./ui/table.css";
+import "./ui/values.css";
+import "./ui/states.css";
+
+export { Command, Copy, Field, Icon, Pager, Tabs, useAction } from "./ui/controls.js";
+export { counted, duration, foreign, grouped, isObject, memo, rate, size } from "./ui/format.js";
+export { Card, Columns, Facts, Page, Stat, Stats } from "./ui/layout.js";
+export { go, href, useRoute } from "./ui/route.js";
+export { Badge, Empty, Loading, Meter, Notice, Reported, type Tone, Trouble } from "./ui/states.js";
+export { type Column, Table } from "./ui/table.js";
+export { Ago, Duration, Time, useNow } from "./ui/time.js";
+export { Address, Amount, Foreign, Id } from "./ui/values.js";

@@ -1,0 +1,88 @@
+import { Check, Copy as CopyIcon, type IconNode, X } from "lucide";
+import { type ComponentChildren, h } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import { foreign } from "./format.js";
+
+/** An icon of the package `lucide`. Screen readers skip it. */
+export const Icon = ({ of }: { of: IconNode }) => (
+  <svg class="icon" viewBox="0 0 24 24" aria-hidden="true">{of.map(([tag, attributes]) => h(tag, attributes as object))}</svg>
+);
+
+async function writeClipboard(text: string) {
+  if (navigator.clipboard) return navigator.clipboard.writeText(text);
+  // A page that another machine serves over plain HTTP has no Clipboard API.
+  const fill = (event: ClipboardEvent) => {
+    event.clipboardData?.setData("text/plain", text);
+    event.preventDefault();
+  };
+  document.addEventListener("copy", fill);
+  const isCopied = document.execCommand("copy");
+  document.removeEventListener("copy", fill);
+  if (!isCopied) throw new Error("the browser refuses to copy");
+}
+
+/** A button that copies a text. `what` names the text for screen readers. */
+export function Copy({ text, what = "" }: { text: string; what?: string }) {
+  const [outcome, setOutcome] = useState<{ icon: IconNode; label: string }>();
+  useEffect(() => {
+    const timer = outcome && setTimeout(() => setOutcome(undefined), 1500);
+    return () => clearTimeout(timer);
+  }, [outcome]);
+  const copy = () => writeClipboard(text).then(() => setOutcome({ icon: Check, label: "Copied" }), () => setOutcome({ icon: X, label: "The browser refuses to copy" }));
+  const label = outcome?.label ?? `Copy ${what}`.trim();
+  return <button type="button" class="copy" title={label} aria-label={label} onClick={copy}><Icon of={outcome?.icon ?? CopyIcon} /></button>;
+}
+
+/** A command for a terminal. */
+export const Command = ({ text }: { text: string }) => <div class="command"><pre>{foreign(text)}</pre><Copy text={foreign(text)} what="the command" /></div>;
+
+/** One input with its label. */
+export const Field = ({ label, hint, error, children }: { label: ComponentChildren; hint?: ComponentChildren; error?: string; children: ComponentChildren }) => (
+  <label class="field">
+    <span>{label} {hint && <small>{hint}</small>}</span>
+    {children}
+    {error && <small class="trouble" role="alert">{error}</small>}
+  </label>
+);
+
+/** Links to the parts of a view. */
+export const Tabs = ({ label, current, of }: { label: string; current: string; of: { id: string; name: ComponentChildren; to: string }[] }) => (
+  <nav class="tabs" aria-label={label}>
+    {of.map(({ id, name, to }) => <a key={id} href={to} aria-current={id === current ? "page" : undefined}>{name}</a>)}
+  </nav>
+);
+
+interface PagerProps {
+  /** Absent on the first page. */
+  back?: () => void;
+  /** Absent on the last page. */
+  next?: () => void;
+  names?: [back: string, next: string];
+  children?: ComponentChildren;
+}
+
+/** The foot of a table that has pages. */
+export function Pager({ back, next, names = ["Newer", "Older"], children }: PagerProps) {
+  if (!back && !next && !children) return null;
+  return (
+    <div class="pager">
+      <span class="quiet">{children}</span>
+      {(back || next) && [back, next].map((turn, at) => <button type="button" class="small" disabled={!turn} onClick={turn}>{names[at]}</button>)}
+    </div>
+  );
+}
+
+/** The state of something that the user starts. `run` catches the error, and `error` is its message. */
+export function useAction() {
+  const [state, setState] = useState<{ busy: boolean; error?: string }>({ busy: false });
+  const run = async (action: () => unknown) => {
+    setState({ busy: true });
+    try {
+      await action();
+      setState({ busy: false });
+    } catch (error) {
+      setState({ busy: false, error: foreign(error instanceof Error ? error.message : String(error)) });
+    }
+  };
+  return { ...state, run };
+}

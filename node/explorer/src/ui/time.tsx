@@ -1,0 +1,41 @@
+import { useEffect, useState } from "preact/hooks";
+import { duration } from "./format.js";
+
+type Microseconds = string | number | bigint;
+
+const FULL = new Intl.DateTimeFormat("en-GB", {
+  year: "numeric", month: "short", day: "numeric", hour: "2-digit", minute: "2-digit", second: "2-digit", timeZoneName: "short",
+});
+
+// One timer serves all ages, so that they change in the same frame.
+const clocks = new Set<(now: number) => void>();
+setInterval(() => document.hidden || clocks.forEach((tick) => tick(Date.now())), 2000);
+
+/** The time in milliseconds. The component renders again every two seconds. */
+export function useNow(): number {
+  const [, tick] = useState(0);
+  useEffect(() => {
+    clocks.add(tick);
+    return () => void clocks.delete(tick);
+  }, []);
+  return Date.now();
+}
+
+function Moment({ us, text }: { us: Microseconds; text?: string }) {
+  const date = new Date(Number(us) / 1000);
+  // A program can schedule a call beyond the last date that JavaScript has.
+  if (Number.isNaN(date.getTime())) return <span class="quiet">beyond the calendar</span>;
+  return <time dateTime={date.toISOString()} title={text ? FULL.format(date) : date.toISOString()}>{text ?? FULL.format(date)}</time>;
+}
+
+/** Date, time and zone of a Unix time in microseconds. */
+export const Time = ({ us }: { us: Microseconds }) => <Moment us={us} />;
+
+/** "5 s ago" or "in 3 min". Its tooltip has date, time and zone. */
+export function Ago({ us }: { us: Microseconds }) {
+  const seconds = Math.trunc((useNow() - Number(us) / 1000) / 1000);
+  const span = duration(1000 * Math.abs(seconds));
+  return <Moment us={us} text={seconds === 0 ? "just now" : seconds > 0 ? `${span} ago` : `in ${span}`} />;
+}
+
+export const Duration = ({ ms }: { ms: number }) => <span class="duration">{duration(ms)}</span>;
