@@ -5,8 +5,8 @@ import { lightClient } from "./light.mjs";
 
 const [module, file, genesis] = process.argv.slice(2);
 try {
-  const verifyDevelopment = await lightClient(readFileSync(module));
-  console.log(JSON.stringify(verifyDevelopment(readFileSync(file), genesis)));
+  const verify = await lightClient(readFileSync(module));
+  console.log(JSON.stringify(verify(readFileSync(file), genesis, "development")));
   console.error("for a development network: anybody can forge such a file");
 } catch (error) {
   console.error(`refused: ${error.message}`);

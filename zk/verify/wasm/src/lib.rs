@@ -1,16 +1,16 @@
 //! The light client for browsers and other hosts of WebAssembly, as four functions over plain memory. `scripts/wasm` builds it,
 //! and `light.mjs` beside this crate calls it from JavaScript.
 //!
-//! 1. [`smt_input`] makes room for the question and says where: the genesis hash (32 bytes), then the file, as `smt-node light
-//!    verify` takes them.
-//! 2. [`smt_verify_development`] checks: 1 if the file holds, 0 if not. It knows the built-in keys alone, under which **anybody can forge**: it is for
-//!    development networks.
+//! 1. [`smt_input`] makes room for the question and says where. The question is the genesis hash (32 bytes), the key, and the file, as
+//!    `smt-node light verify` takes it. The key is the byte 1, the verifying key of the genesis file and its hash; or the byte 0 for the
+//!    built-in keys of development networks, under which **anybody can forge**.
+//! 2. [`smt_check`] returns 1 if the file holds, and 0 if not. The caller must have taken the key from the genesis file with that hash.
 //! 3. [`smt_output`] and [`smt_output_length`] say where the answer is, in UTF-8: what was shown, as JSON, or why nothing was.
 //!
 //! The module asks its host for nothing: it has no imports, no clock and no randomness.
 #![allow(unsafe_code, reason = "names of exported functions count as unsafe; there is no other unsafe code")]
 
-use smt_verify::{Account, ObjectEntry, Payment, Shown, State, Verified};
+use smt_verify::{Account, CIRCUITS, KEY_BYTES, ObjectEntry, Payment, Shown, State, Verified, VerifyingKey};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// Question, then answer.
@@ -18,7 +18,7 @@ static INPUT: Mutex<Vec<u8>> = Mutex::new(Vec::new());
 static OUTPUT: Mutex<String> = Mutex::new(String::new());
 
 /// Longest question.
-const INPUT_MAX: usize = 32 + smt_verify::FILE_BYTES_MAX;
+const INPUT_MAX: usize = 32 + 1 + KEY_BYTES + 32 + smt_verify::FILE_BYTES_MAX;
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
@@ -29,7 +29,7 @@ fn hex(bytes: &[u8]) -> String {
 }
 
 /// What was shown. Numbers are texts: JavaScript's end at 2^53. `time_us` is the file's date, or null if it has none.
-fn json(state: &State, time_us: Option<u64>, shown: Option<&Shown>) -> String {
+fn json(state: &State, time_us: Option<u64>, is_forgeable: bool, shown: Option<&Shown>) -> String {
     let time_us = time_us.map_or("null".to_owned(), |time_us| format!(r#""{time_us}""#));
     let path = match shown {
         None => String::new(),
@@ -53,7 +53,7 @@ fn json(state: &State, time_us: Option<u64>, shown: Option<&Shown>) -> String {
         }
     };
     format!(
-        r#"{{"number":"{}","epoch":"{}","time_us":{time_us},"supply":"{}","global_root":"{}"{path}}}"#,
+        r#"{{"number":"{}","epoch":"{}","time_us":{time_us},"forgeable":{is_forgeable},"supply":"{}","global_root":"{}"{path}}}"#,
         state.number,
         state.epoch,
         state.supply,
@@ -62,13 +62,27 @@ fn json(state: &State, time_us: Option<u64>, shown: Option<&Shown>) -> String {
 }
 
 fn answer(question: &[u8]) -> Result<String, String> {
-    let (genesis, file) = question.split_first_chunk::<32>().ok_or("the question has no genesis hash")?;
-    let Verified { state, time_us, path } =
-        smt_verify::verify_development(file, genesis).map_err(|refused| refused.to_string())?;
-    Ok(json(&state, time_us, path.as_ref().map(|path| &path.shown)))
+    let (genesis, rest) = question.split_first_chunk::<32>().ok_or("the question has no genesis hash")?;
+    let (verified, is_forgeable) = match rest {
+        [0, file @ ..] => (smt_verify::verify_development(file, genesis), true),
+        [1, rest @ ..] => {
+            let (bytes, rest) = rest.split_first_chunk::<KEY_BYTES>().ok_or("the question's key is cut short")?;
+            let (hash, file) = rest.split_first_chunk::<32>().ok_or("the question has no hash of its key")?;
+            let key = VerifyingKey::read(bytes).map_err(|error| format!("the verifying key is refused: {error}"))?;
+            (smt_verify::verify_under(&key, hash, file, genesis), has_public_alpha(bytes))
+        }
+        _ => return Err("the question names no key".to_owned()),
+    };
+    let Verified { state, time_us, path } = verified.map_err(|refused| refused.to_string())?;
+    Ok(json(&state, time_us, is_forgeable, path.as_ref().map(|path| &path.shown)))
 }
 
-/// Makes room for a question of `length` bytes; its address, or 0 if the file is longer than 1 MiB.
+/// Whether a key begins with the alpha of the built-in keys, whose secret everybody knows.
+fn has_public_alpha(key: &[u8; KEY_BYTES]) -> bool {
+    CIRCUITS.iter().any(|circuit| circuit.key.first_chunk::<32>() == key.first_chunk())
+}
+
+/// Makes room for a question of `length` bytes; its address, or 0 if it is longer than one with a key and a file of 1 MiB.
 #[unsafe(no_mangle)]
 pub extern "C" fn smt_input(length: usize) -> usize {
     if length > INPUT_MAX {
@@ -82,7 +96,7 @@ pub extern "C" fn smt_input(length: usize) -> usize {
 
 /// Checks the question: 1 if the file holds, 0 if not. Cost: some 20 ms in Node.
 #[unsafe(no_mangle)]
-pub extern "C" fn smt_verify_development() -> u32 {
+pub extern "C" fn smt_check() -> u32 {
     let answer = answer(&lock(&INPUT));
     let holds = answer.is_ok();
     *lock(&OUTPUT) = answer.unwrap_or_else(|why| why);
@@ -113,16 +127,16 @@ mod tests {
     #[test]
     fn a_question_is_answered_with_what_was_shown_or_why_nothing_was() {
         let genesis = &PROOF_FILE[41..73];
-        let shown = answer(&[genesis, PROOF_FILE].concat()).unwrap();
+        let shown = answer(&[genesis, &[0], PROOF_FILE].concat()).unwrap();
         assert!(shown.starts_with(r#"{"number":"0","epoch":"0","time_us":"0","#), "{shown}");
         assert_eq!(
-            answer(&[&[1; 32], PROOF_FILE.as_slice()].concat()),
+            answer(&[[1; 32].as_slice(), &[0], PROOF_FILE].concat()),
             Err("the proof is about another genesis".to_owned())
         );
         assert!(answer(&genesis[..31]).is_err() && answer(genesis).is_err());
         let account = Account { address: [0xab; 32], epoch: 7, entry: Some((5, 2)) };
         let state = smt_verify::ProofFile::from_bytes(PROOF_FILE).unwrap().state;
-        let text = json(&state, None, Some(&Shown::Account(account)));
+        let text = json(&state, None, true, Some(&Shown::Account(account)));
         assert!(text.contains(r#""time_us":null,"#), "{text}");
         let end = r#"","epoch":"7","exists":true,"balance":"5","next_seq":"2"}}"#;
         assert!(text.ends_with(&format!(r#","account":{{"address":"{}{end}"#, "ab".repeat(32))), "{text}");
@@ -132,7 +146,7 @@ mod tests {
     fn a_question_longer_than_any_is_refused() {
         assert_eq!(smt_input(INPUT_MAX + 1), 0);
         assert_ne!(smt_input(INPUT_MAX), 0);
-        assert_eq!(smt_verify_development(), 0);
+        assert_eq!(smt_check(), 0);
         assert_ne!(smt_output_length(), 0);
     }
 }
