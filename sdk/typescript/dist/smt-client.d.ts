@@ -465,6 +465,15 @@ declare class Network {
     readonly isDevelopment: boolean;
     /** Whether only an object's owner sees its state, log and events. */
     readonly isClosed: boolean;
+    /** The length of an epoch. */
+    readonly epochMs: number;
+    /** Whether the genesis names a key for recursive proofs. */
+    readonly hasProofs: boolean;
+    /** That key, unless it is a built-in one of development networks. */
+    readonly verifyingKey?: {
+        bytes: Uint8Array;
+        hash: Uint8Array;
+    };
     /**
      * Verifies a receipt (bytes or hex) without any node, and returns the payment that it proves. Check its payee, amount and memo yourself.
      * Throws `bad_receipt`. Cost: some 10 ms; with hand-overs some 100 ms once, and 20 ms for each new one.

@@ -15,6 +15,9 @@ export const RECORD_BYTES = 192;
 /** The index of the shard in which an address lies. */
 export const shardOf = (address: Uint8Array, level: number): number => Number((bytesToNumberBE(address) * 3n ** BigInt(level)) >> 256n);
 
+/** The name of the shard with this index, such as `0.2`. */
+export const shardWord = (shard: number, level: number): string => (level === 0 ? "root" : [...shard.toString(3).padStart(level, "0")].join("."));
+
 /** Checks a signature as the node does: by ZIP-215, and without keys of small order. Stricter rules would refuse payments that are final. */
 export const isSigned = (signature: Uint8Array, message: Uint8Array, key: Uint8Array): boolean =>
   ed25519.verify(signature, message, key, { zip215: true }) && !ed25519.Point.fromBytes(key, true).isSmallOrder();
@@ -25,6 +28,8 @@ export interface Header {
   /** Network, level and index of the shard, as encoded. */
   home: Uint8Array;
   epoch: bigint;
+  /** The time of its cut, in microseconds since 1970. */
+  timeUs: bigint;
   stateRoot: Uint8Array;
   supply: bigint;
   /** Elements of the committee that signs this header, and of the one that signs the next. */
@@ -50,13 +55,15 @@ export function readHeader(reader: Reader): Header {
   const [home, epoch] = [reader.take(9), reader.u64()];
   reader.take(32);
   const [stateRoot, supply] = [reader.take(32), reader.u64()];
-  reader.take(32 + 8 + 17);
+  reader.take(32 + 8);
+  const timeUs = reader.u64();
+  reader.take(9);
   const [committee, next] = [bytesToNumberBE(reader.take(32)), bytesToNumberBE(reader.take(32))];
   reader.take(2);
   const level = home[4]!;
   need(reader.take(32).every((byte) => byte === 0) && reader.number(4) === level, "a header is malformed");
   reader.take(80 * level + 32);
-  return { digest: digest("smt 2026-11-20 snapshot header", reader.since(start)), home, epoch, stateRoot, supply, committee, next };
+  return { digest: digest("smt 2026-11-20 snapshot header", reader.since(start)), home, epoch, timeUs, stateRoot, supply, committee, next };
 }
 
 export function readHandOver(reader: Reader): HandOver {
@@ -87,10 +94,14 @@ export class Committee {
     return (this.#element ??= element(this.digest, this.members));
   }
 
+  get quorum(): number {
+    const size = this.members.length;
+    return size === 3 ? 2 : Math.floor((2 * size) / 3) + 1;
+  }
+
   /** Checks that exactly a quorum has signed. `message` gives what the signature at a place in the list is over. */
   checkQuorum(signatures: Signed[], message: (place: number) => Uint8Array): void {
-    const size = this.members.length;
-    need(signatures.length === (size === 3 ? 2 : Math.floor((2 * size) / 3) + 1), "not a quorum has signed");
+    need(signatures.length === this.quorum, "not a quorum has signed");
     signatures.forEach(({ replica, signature }, place) => {
       const record = this.members[replica];
       need(record && replica > (signatures[place - 1]?.replica ?? -1), "its signers are out of order");
@@ -127,6 +138,10 @@ export class Succession {
 
   constructor(first: Committee) {
     this.#committees = [first];
+  }
+
+  get newest(): Committee {
+    return this.#committees.at(-1)!;
   }
 
   /** The hand-overs that have been verified, oldest first. */

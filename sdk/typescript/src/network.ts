@@ -45,6 +45,12 @@ export class Network {
   readonly isDevelopment: boolean;
   /** Whether only an object's owner sees its state, log and events. */
   readonly isClosed: boolean;
+  /** The length of an epoch. */
+  readonly epochMs: number;
+  /** Whether the genesis names a key for recursive proofs. */
+  readonly hasProofs: boolean;
+  /** That key, unless it is a built-in one of development networks. */
+  readonly verifyingKey?: { bytes: Uint8Array; hash: Uint8Array };
   readonly #members: Uint8Array[][];
   readonly #successions = new Map<number, Succession>();
 
@@ -55,7 +61,8 @@ export class Network {
     this.network = reader.number(4);
     const purpose = reader.number(1);
     need(purpose < KINDS.length, "its purpose is unknown");
-    if (purpose === 2 || (purpose === 3 && reader.number(1) === 1)) reader.take(VERIFYING_KEY_BYTES);
+    if (purpose === 2 || (purpose === 3 && reader.number(1) === 1)) this.verifyingKey = { bytes: reader.take(VERIFYING_KEY_BYTES), hash: keyHash };
+    this.hasProofs = keyHash.some((byte) => byte !== 0);
     this.kind = KINDS[purpose]!;
     this.address_prefix = PREFIXES[this.kind];
     this.isDevelopment = this.kind === "development" && this.network >= DEVELOPMENT_NUMBERS;
@@ -63,7 +70,7 @@ export class Network {
     this.level = reader.number(1);
     need(this.level <= LEVEL_MAX, "it has too many shards");
     const shards = 3 ** this.level;
-    reader.take(4);
+    this.epochMs = reader.number(4);
     this.#members = reader.list(shards, () => reader.list(REPLICAS_MAX, () => reader.take(RECORD_BYTES)));
     need(this.#members.length === shards && this.#members.every(({ length }) => length >= 3), "a shard has no committee");
     const balances = reader.list(ACCOUNTS_MAX, () => {

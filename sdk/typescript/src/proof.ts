@@ -1,4 +1,4 @@
-// Account proofs and seq proofs, as in `docs/reference/formats.md`. The caller has certified the header, for the account's shard.
+// Account proofs, object proofs and seq proofs, as in `docs/reference/formats.md`. The caller has certified the header, for the account's shard.
 import { equalBytes } from "@noble/curves/utils.js";
 import { blake3 } from "@noble/hashes/blake3.js";
 import { concatBytes, utf8ToBytes } from "@noble/hashes/utils.js";
@@ -9,16 +9,29 @@ import { provenValue } from "./trie.js";
 
 type State = Pick<Header, "stateRoot" | "epoch">;
 
-/** The account's next seq in the header's state: 0 if it does not exist. `level`: that of the network. */
-export function provenNextSeq(proof: Uint8Array, header: State, address: Uint8Array, level: number): bigint {
+/** The account in the header's state, with zeros if it does not exist. `level`: that of the network. */
+export function provenAccount(proof: Uint8Array, header: State, address: Uint8Array, level: number): { balance: bigint; nextSeq: bigint } {
   const reader = new Reader(proof);
   const { accounts, supply } = readState(reader, header);
   const path = reader.take(reader.number(4));
   reader.end();
   const value = provenValue(path, { hash: accounts, sum: supply, depth: level }, address);
-  if (!value) return 0n;
+  if (!value) return { balance: 0n, nextSeq: 0n };
   need(value.length === 16, "the account is malformed");
-  return new Reader(value.subarray(8)).u64();
+  const fields = new Reader(value);
+  return { balance: fields.u64(), nextSeq: fields.u64() };
+}
+
+/** The value under a key of an object's state, or nothing if the proof shows that there is none. */
+export function provenEntry(proof: Uint8Array, header: State, object: Uint8Array, key: Uint8Array): Uint8Array | undefined {
+  const reader = new Reader(proof);
+  const { objects } = readState(reader, header);
+  const value = reader.number(1) === 0 ? undefined : reader.take(reader.number(4));
+  const path = reader.take(reader.number(4));
+  reader.end();
+  const shown = provenValue(path, { hash: objects, sum: 0n, depth: 0 }, digest("smt 2026-12-22 object key", concatBytes(object, key)));
+  need(value ? shown && equalBytes(shown, digest("smt 2026-12-22 object value", value)) : !shown, "the state has another value");
+  return value;
 }
 
 /** The id of the payment that has consumed a seq of the account, or nothing if the seq was skipped without one. */
@@ -45,10 +58,10 @@ export function provenConsumer(proof: Uint8Array, header: State, address: Uint8A
 function readState(reader: Reader, { stateRoot }: State) {
   const [accounts, supply] = [reader.take(32), reader.u64()];
   reader.take(32 + 32);
-  const history = reader.take(32);
-  reader.take(32 + 40);
+  const [history, objects] = [reader.take(32), reader.take(32)];
+  reader.take(40);
   need(equalBytes(digest("smt 2026-11-20 shard state", reader.since(0)), stateRoot), "it is of another state than its header");
-  return { accounts, supply, history };
+  return { accounts, supply, history, objects };
 }
 
 /** The root that an inclusion proof of RFC 9162 (section 2.1.3.2) leads to, for `entry` at `index` among `size` entries. */

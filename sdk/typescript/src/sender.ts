@@ -5,7 +5,8 @@
 // account proof. `smt-node wallet` and the other clients follow the same rules.
 import { equalBytes } from "@noble/curves/utils.js";
 import { bytesToHex } from "@noble/hashes/utils.js";
-import { HAND_OVERS_MAX, type Header, readHandOver, readHeader, shardOf, type Succession } from "./committee.js";
+import { Certifier } from "./certifier.js";
+import { shardOf } from "./committee.js";
 import { distrust, type Endpoints, isKind } from "./distrust.js";
 import { SmtError } from "./error.js";
 import type { Address } from "./form.js";
@@ -14,11 +15,10 @@ import { addressText } from "./key.js";
 import type { Network } from "./network.js";
 import { accountOf, type SignedPayment } from "./payment.js";
 import { type Entry, PaymentLog, VOID } from "./payment-log.js";
-import { provenConsumer, provenNextSeq } from "./proof.js";
-import { bytesOf, isHex, need, Reader, verifying } from "./reader.js";
+import { provenAccount, provenConsumer } from "./proof.js";
+import { bytesOf, isHex, need, verifying } from "./reader.js";
 import type { FinalPayment } from "./receipt.js";
-import { u32Field, u64Field } from "./reply.js";
-import type { Shelf } from "./shelf.js";
+import { u64Field } from "./reply.js";
 import type { Deadline } from "./wait.js";
 
 /** What has become of a payment, with proof. */
@@ -38,20 +38,14 @@ export class Sender {
   readonly log: PaymentLog;
   readonly #connection: Endpoints;
   readonly #account: Uint8Array;
-  readonly #shard: number;
-  readonly #succession: Succession;
-  readonly #handOvers: Shelf;
-  /** So many hand-overs of the shard are known to be in the journal. */
-  #handOversKept = 0;
+  readonly #certifier: Certifier;
 
   constructor(connection: Endpoints, readonly network: Network, publicKey: Uint8Array, journal: Journal) {
     this.#connection = connection;
     this.#account = accountOf(publicKey);
     this.address = addressText(this.#account, network.address_prefix);
-    this.#shard = shardOf(this.#account, network.level);
-    this.#succession = network.succession(this.#shard);
+    this.#certifier = new Certifier(connection, network, shardOf(this.#account, network.level), journal);
     this.log = new PaymentLog(journal.shelf(network.hash, bytesToHex(this.#account)));
-    this.#handOvers = journal.shelf(network.hash, "hand-overs");
   }
 
   /** The account at an endpoint that has applied the journal's finished payments. */
@@ -75,7 +69,7 @@ export class Sender {
       throw new SmtError("unproven", `the endpoint names ${account.nextSeq} as the account's next seq, but ${proven} is proven`, true);
     };
     const account = await this.#connection.repeat(() => attempt().catch(distrust), deadline);
-    await this.#keepHandOvers();
+    await this.#certifier.keep();
     return account;
   }
 
@@ -130,7 +124,7 @@ export class Sender {
     for (const id of [bytesToHex(payment.id), ...(isHex(usedBy) && usedBy.length === 64 ? [usedBy] : [])]) {
       try {
         const reply = await this.#connection.call("smt_getSeqProof", { id }, deadline);
-        const consumer = provenConsumer(bytesOf(reply.proof), await this.#certified(reply, deadline), this.#account, payment.seq);
+        const consumer = provenConsumer(bytesOf(reply.proof), await this.#certifier.header(reply, deadline), this.#account, payment.seq);
         // If it is this payment, its receipt will follow.
         return consumer && equalBytes(consumer, payment.id) ? undefined : VOID;
       } catch {
@@ -157,7 +151,7 @@ export class Sender {
   }
 
   async #store(entry: Entry, outcome: Outcome): Promise<void> {
-    await this.#keepHandOvers();
+    await this.#certifier.keep();
     if (!(await this.log.outcome(entry))) await this.log.conclude(entry, outcome === VOID ? VOID : outcome.receipt);
   }
 
@@ -175,48 +169,6 @@ export class Sender {
 
   async #provenNextSeq(deadline: Deadline): Promise<bigint> {
     const reply = await this.#connection.call("smt_getProof", { address: this.address }, deadline);
-    return provenNextSeq(bytesOf(reply.proof), await this.#certified(reply, deadline), this.#account, this.network.level);
+    return provenAccount(bytesOf(reply.proof), await this.#certifier.header(reply, deadline), this.#account, this.network.level).nextSeq;
   }
-
-  /** The header in the reply with a proof, if the committee of the account's shard has certified it. */
-  async #certified(reply: { header: string; signatures: { ed25519: string }[] }, deadline: Deadline): Promise<Header> {
-    const header = whole(reply.header, readHeader);
-    await this.#recallHandOvers();
-    if (!this.#succession.at(header.epoch).owns(header)) {
-      const { level } = this.network;
-      const shard = level === 0 ? "root" : [...this.#shard.toString(3).padStart(level, "0")].join(".");
-      const { hand_overs: shown } = await this.#connection.call("smt_getHandOvers", { shard }, deadline);
-      need(shown.length <= HAND_OVERS_MAX, "there are too many hand-overs");
-      this.#succession.follow(shown.map((hex: unknown) => whole(hex, readHandOver)));
-    }
-    const signatures = reply.signatures.map((signed) => ({ replica: u32Field(signed, "replica"), signature: bytesOf(signed.ed25519, 64) }));
-    this.#succession.certify(header, signatures);
-    return header;
-  }
-
-  /** Learns the hand-overs that this or another wallet has verified before, so that a closed committee is never believed again. */
-  async #recallHandOvers(): Promise<void> {
-    for (;;) {
-      const known = this.#succession.handOvers;
-      const next = await this.#handOvers.get(`${this.#shard}-${known.length}`);
-      if (next === undefined) return;
-      verifying("store", "a hand-over in the journal is damaged", () => this.#succession.follow([...known, whole(next, readHandOver)]));
-    }
-  }
-
-  async #keepHandOvers(): Promise<void> {
-    for (const [number, { bytes }] of this.#succession.handOvers.entries()) {
-      const name = `${this.#shard}-${number}`;
-      if (number >= this.#handOversKept && !(await this.#handOvers.get(name))) await this.#handOvers.add(name, bytesToHex(bytes));
-      this.#handOversKept = Math.max(this.#handOversKept, number + 1);
-    }
-  }
-}
-
-/** Reads a record in hex that has nothing after its end. */
-function whole<T>(hex: unknown, read: (reader: Reader) => T): T {
-  const reader = new Reader(bytesOf(hex));
-  const record = read(reader);
-  reader.end();
-  return record;
 }

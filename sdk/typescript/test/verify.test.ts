@@ -7,7 +7,7 @@ import { isSigned, readHandOver, readHeader } from "../src/committee.js";
 import { addressBytes, Journal, Key, verifyGenesis } from "../src/index.js";
 import { signRecord } from "../src/key.js";
 import { PAYMENT_CONTEXT, paymentRecord, readPayment } from "../src/payment.js";
-import { provenConsumer, provenNextSeq } from "../src/proof.js";
+import { provenAccount, provenConsumer } from "../src/proof.js";
 import { Reader } from "../src/reader.js";
 import { Sender } from "../src/sender.js";
 import { provenValue } from "../src/trie.js";
@@ -137,10 +137,10 @@ test("every trie proof of the vectors shows its value or its absence", () => {
 
 test("the account proofs and seq proofs of the worked example hold, and none with a flipped bit does", () => {
   const [payer, state] = [addressBytes(PAYER), { stateRoot: bytes("state root"), epoch: 1n }];
-  assert.equal(provenNextSeq(bytes("account proof"), state, payer, 0), 1n);
-  assert.equal(provenNextSeq(bytes("absence proof"), state, new Uint8Array(32).fill(0xee), 0), 0n);
-  assert.throws(() => provenNextSeq(bytes("absence proof"), state, payer, 0), { kind: "bad_proof" });
-  for (const proof of flips(bytes("account proof"), 5)) assert.throws(() => provenNextSeq(proof, state, payer, 0), { kind: "bad_proof" });
+  assert.equal(provenAccount(bytes("account proof"), state, payer, 0).nextSeq, 1n);
+  assert.equal(provenAccount(bytes("absence proof"), state, new Uint8Array(32).fill(0xee), 0).nextSeq, 0n);
+  assert.throws(() => provenAccount(bytes("absence proof"), state, payer, 0), { kind: "bad_proof" });
+  for (const proof of flips(bytes("account proof"), 5)) assert.throws(() => provenAccount(proof, state, payer, 0), { kind: "bad_proof" });
 
   const later = { stateRoot: bytes("state root of the seq proofs"), epoch: 3n };
   assert.deepEqual(provenConsumer(bytes("seq proof of seq 0"), later, payer, 0n), bytes("id"));
