@@ -1,10 +1,23 @@
 import { useEffect, useState } from "preact/hooks";
 import { OUT_OF_DATE } from "../../../sdk/typescript/src/retry.js";
-import { Connection, type Network, SmtError, verifyGenesis } from "../../../sdk/typescript/src/index.js";
+import { Connection, type Network, SmtError } from "../../../sdk/typescript/src/index.js";
 import type { Cut, NodeInfo, Part } from "./rpc.js";
 
-/** Where this page comes from, also behind a proxy and under a path. The node's endpoint is there too. */
-export const home = new URL("./", location.href).href;
+/** What the publisher of the page's files has set in a `<meta>` of index.html. */
+export const preset = (name: string) => document.querySelector<HTMLMetaElement>(`meta[name="${name}"]`)?.content || undefined;
+
+/** An endpoint's URL for HTTP, unless the text is none. A user name is refused, because it can pass for the host. */
+export function endpointOf(text: string): string | undefined {
+  if (!URL.canParse(text)) return undefined;
+  const { protocol, username, password, href } = new URL(text);
+  return /^(http|ws)s?:$/.test(protocol) && !username && !password ? href.replace(/^ws/, "http") : undefined;
+}
+
+/** The preset endpoint, or else where this page comes from, also behind a proxy and under a path. */
+export const usualEndpoint = endpointOf(preset("smt-endpoint") ?? "") ?? new URL("./", location.href).href;
+const linked = new URLSearchParams(location.search).get("endpoint");
+export const endpoint = endpointOf(linked ?? "") ?? usualEndpoint;
+export const badEndpoint = linked !== null && !endpointOf(linked);
 
 /** What this browser has kept under a name. Some browsers forbid pages to keep anything. */
 export function kept(name: string): string | undefined {
@@ -15,24 +28,19 @@ export function kept(name: string): string | undefined {
   }
 }
 
-export const PINNED = "smt genesis";
-
-/** The genesis hash that the user has compared, if any. */
-export const pinned = () => kept(PINNED);
-
 const listeners = new Set<(connected: boolean) => void>();
-export const connection = new Connection(home, { status: (connected) => listeners.forEach((tell) => tell(connected)) });
+export const connection = new Connection(endpoint, { status: (connected) => listeners.forEach((tell) => tell(connected)) });
 
 let wasConnected = false;
 listeners.add(() => (wasConnected = true));
 
 /** A call. The socket needs two round trips before its first one, so until then it is also sent as a request of its own. */
-const call = <T>(method: string, params: object = {}) =>
+export const call = <T>(method: string, params: object = {}) =>
   new Promise<T>((done, failed) => {
     connection.call<T>(method, params).then(done, failed);
     if (wasConnected) return;
     const body = JSON.stringify({ jsonrpc: "2.0", id: 0, method, params });
-    fetch(home, { method: "POST", body }).then((answer) => answer.json()).then(({ result }) => result && done(result), () => undefined);
+    fetch(endpoint, { method: "POST", body }).then((answer) => answer.json()).then(({ result }) => result && done(result), () => undefined);
   });
 
 export function useConnected(): boolean | undefined {
@@ -42,6 +50,13 @@ export function useConnected(): boolean | undefined {
     return () => void listeners.delete(setConnected);
   }, []);
   return connected;
+}
+
+/** Whether no node has answered in the first seconds. A call waits much longer before it fails. */
+export function useIsUnreachable(): boolean {
+  const [isLate, setLate] = useState(false);
+  useEffect(() => void setTimeout(() => setLate(!wasConnected), 2000), []);
+  return isLate;
 }
 
 export interface Reply<T> {
@@ -56,8 +71,8 @@ const asError = (error: unknown) => (error instanceof SmtError ? error : new Smt
  * What `ask` finds, asked again every `everyMs`; without that, until it is there. It starts anew with other `inputs`, and rests while nobody
  * sees the page.
  */
-function useAsked<T>(ask: (before?: T) => Promise<T>, inputs: string, everyMs?: number): Reply<T> {
-  const [state, setState] = useState<Reply<T>>({});
+export function useAsked<T>(ask: (before?: T) => Promise<T>, inputs: string, everyMs?: number): Reply<T> {
+  const [state, setState] = useState<Reply<T> & { inputs?: string }>({});
   useEffect(() => {
     let timer: ReturnType<typeof setTimeout> | undefined;
     let known: T | undefined;
@@ -69,7 +84,7 @@ function useAsked<T>(ask: (before?: T) => Promise<T>, inputs: string, everyMs?: 
       if (over) return;
       // The page says when its connection is lost. Nothing would say that an answer is old.
       known = OUT_OF_DATE.includes(found.error?.kind ?? "") ? undefined : (found.reply ?? known);
-      setState({ reply: known, error: found.error });
+      setState({ reply: known, error: found.error, inputs });
       over = everyMs === undefined && !found.error?.retryable;
       clearTimeout(timer);
       timer = setTimeout(look, everyMs ?? 1000);
@@ -83,17 +98,20 @@ function useAsked<T>(ask: (before?: T) => Promise<T>, inputs: string, everyMs?: 
       document.removeEventListener("visibilitychange", look);
     };
   }, [inputs, everyMs]);
-  return state;
+  // The first render with new inputs comes before the effect.
+  return state.inputs === inputs ? state : {};
 }
 
 /** The reply of a method. */
 export const useReply = <T>(method: string, params: object = {}, everyMs?: number): Reply<T> =>
   useAsked(() => call<T>(method, params), JSON.stringify([method, params]), everyMs);
 
-/** The network, from its genesis file. That is verified against the pinned hash, or else against the one that the node reports. */
-export function useNetwork({ genesis_hash }: NodeInfo): Reply<Network> {
-  const hash = pinned() ?? genesis_hash;
-  return useAsked(async () => verifyGenesis(await call("smt_getGenesis"), hash), hash);
+const connections = new Map<string, Connection>();
+
+/** A connection that signs for this network only. It outlives the view, so that a payment goes on when the user looks elsewhere. */
+export function signingConnection({ hash }: Network): Connection {
+  if (!connections.has(hash)) connections.set(hash, new Connection(endpoint, { genesis: hash }));
+  return connections.get(hash)!;
 }
 
 /** What the whole network looks like: each triangle and shard by its word. The root is `root`. */

@@ -1,7 +1,7 @@
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { addressPrefix, decode, formOf, textOf, type Type } from "../../../sdk/typescript/src/index.js";
 import { decodeKey } from "./keys.js";
-import { home, useReply } from "./net.js";
+import { endpoint as home, useReply } from "./net.js";
 import { type Operation } from "./rpc.js";
 import { Amount, Facts, foreign, grouped, Name, Trouble } from "./text.js";
 

@@ -21,7 +21,8 @@ export interface NodeInfo {
   peers: number;
   disk_free_bytes?: string;
   limits: { prices?: { fee: string } };
-  faucet?: { amount_default: string; amount_max: string };
+  faucet?: { address: string; amount_default: string; amount_max: string };
+  faucet_url?: string;
   object?: string;
   registry?: string;
 }

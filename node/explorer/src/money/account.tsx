@@ -1,0 +1,70 @@
+import { shardOf, shardWord } from "../../../../sdk/typescript/src/committee.js";
+import { addressBytes } from "../../../../sdk/typescript/src/index.js";
+import { type NodeInfo } from "../rpc.js";
+import { Amount, Card, Columns, counted, grouped, href, Id, isObject, Notice, Page, Reported, Stat, Stats, Time, Trouble } from "../ui.js";
+import { Claim, ProofDate, Statement, Unverified, useProvenAccount } from "../verify.js";
+import { Balance, type Balances, Contradiction, useBalances } from "./balance.js";
+import { Payments } from "./history.js";
+
+const SignedState = ({ of: { signed, unverified } }: { of: Balances }) => (
+  <Card title="Signed state">
+    {signed ? (
+      <Statement
+        of={signed}
+        show={({ balance, epoch, timeUs }) => (
+          <>This browser has checked the signatures: in epoch {grouped(epoch)} it had <Amount of={balance} />. That state is from <Time us={timeUs} />.</>
+        )}
+      />
+    ) : <Unverified of={unverified} what="The signed state" />}
+  </Card>
+);
+
+function ProvenState({ address, waits }: { address: string; waits: boolean }) {
+  const { reply: proof, error } = useProvenAccount(address);
+  return (
+    <Card title="Proven state">
+      {proof && !waits ? (
+        <Statement
+          of={proof}
+          show={({ account: { epoch, exists, balance }, ...shown }) => (
+            <>
+              This browser has checked the proof: in epoch {grouped(epoch)} {exists ? <>it had <Amount of={balance} /></> : "it did not exist"}.
+              That state is from <ProofDate of={shown} />.
+            </>
+          )}
+        />
+      ) : <Unverified of={error} what="The recursive proof" />}
+    </Card>
+  );
+}
+
+export function AccountPage({ address, info: { level } }: { address: string; info: NodeInfo }) {
+  const balances = useBalances(address);
+  const { live, error, signed, unverified, agree, isContradicted } = balances;
+  const head = { title: "Account", subtitle: <Id of={address} full /> };
+  if (!live) return <Page {...head}><Trouble of={error} what="This account" /></Page>;
+  const shard = shardWord(shardOf(addressBytes(address), level), level);
+  const current = agree || isContradicted ? signed : undefined;
+  return (
+    <Page {...head} kind={<a href={href("shard", shard)}>Shard {shard}</a>} actions={isObject(address) && <a class="button" href={href("object", address)}>Open the object</a>}>
+      <Contradiction of={balances} />
+      {error?.is("unknown_account") && !isContradicted && <Notice>The node reports that this address has never been paid.</Notice>}
+      <Stats>
+        <Stat label="Balance" note={signed && !current ? "The signed state has another one so far" : "In base units"}><Balance of={balances} /></Stat>
+        <Stat label="On its way here" note={`${counted(live.incoming.length, "payment")} from other shards`}>
+          <Amount of={live.incoming.reduce((sum, { amount }) => sum + BigInt(amount), 0n)} /> <Reported />
+        </Stat>
+        {!isObject(address) && (
+          <Stat label="Payments made" note="Also the number of its next payment">
+            <Claim of={current} show={({ nextSeq }) => <Amount of={nextSeq} />} otherwise={<Amount of={live.next_seq} />} />
+          </Stat>
+        )}
+      </Stats>
+      <Columns>
+        <SignedState of={balances} />
+        <ProvenState address={address} waits={!signed && (!unverified || unverified.is("unverifiable"))} />
+      </Columns>
+      <Payments address={address} />
+    </Page>
+  );
+}

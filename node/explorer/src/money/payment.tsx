@@ -1,0 +1,119 @@
+import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
+import { Download } from "lucide";
+import { type ComponentChildren } from "preact";
+import { shardOf, shardWord } from "../../../../sdk/typescript/src/committee.js";
+import { addressBytes, type FinalPayment } from "../../../../sdk/typescript/src/index.js";
+import { useReply } from "../net.js";
+import { type Transaction } from "../rpc.js";
+import { Address, Ago, Amount, Card, Columns, Duration, Facts, Foreign, grouped, href, Icon, Id, memo, Notice, Page, Reported, Stat, Stats, Time, Trouble } from "../ui.js";
+import { Claim, isFalse, ProofDate, Statement, Unverified, useProvenPayment, useReceipt, type Verified } from "../verify.js";
+import { Stages } from "./stages.js";
+
+const POLL_MS = 2000;
+
+/** What both a receipt and `smt_getTransaction` say. */
+type Terms = Transaction["payment"] & Pick<Transaction, "shard" | "payee_shard">;
+
+function verifiedTerms({ value: { payer, payee, amount, seq, memo }, network: { level } }: Verified<FinalPayment>): Terms {
+  const home = (address: string) => shardWord(shardOf(addressBytes(address), level), level);
+  return { payer, payee, amount: String(amount), seq: String(seq), memo: bytesToHex(memo), shard: home(payer), payee_shard: home(payee) };
+}
+
+const reportedTerms = ({ payment, shard, payee_shard }: Transaction): Terms => ({ ...payment, shard, payee_shard });
+
+/** Why the reader must not rely on what the node reports, or on the payment. */
+function Warning({ reported, receipt }: { reported: Transaction; receipt?: Verified<FinalPayment> }) {
+  const { stage, reason } = reported;
+  if (receipt) {
+    const told = reportedTerms(reported);
+    const wrong = Object.entries(verifiedTerms(receipt)).flatMap(([name, value]) => (told[name as keyof Terms] === value ? [] : name));
+    if (stage === "void") wrong.push("stage");
+    return wrong.length > 0 && <Notice tone="bad">What the node reports of this payment is FALSE ({wrong.join(", ")}). This page shows the receipt's values.</Notice>;
+  }
+  if (stage === "expired") {
+    return <Notice tone="bad">This node has given it up, but it may still be paid. The payer has to send the same payment again, and no other with its number.</Notice>;
+  }
+  if (stage === "rejected" || stage === "void") return <Notice tone="bad">The node reports it as {stage}{reason && <>: <Foreign text={reason} /></>}.</Notice>;
+  return reason ? <Notice tone="warn">The node reports that it is waiting: <Foreign text={reason} />.</Notice> : null;
+}
+
+function Timing({ id }: { id: string }) {
+  const { time_us, final_us } = useReply<{ time_us?: string; final_us?: string }>("smt_getTiming", { id }, POLL_MS).reply ?? {};
+  return (
+    <>
+      <Stat id="time-to-final" label="Time to final" note={final_us ? "From its arrival at its gateway" : "Its gateway knows this once it is final, and for a while"}>
+        {final_us ? <><Duration ms={Number(final_us) / 1000} /> <Reported /></> : "–"}
+      </Stat>
+      <Stat label="Made" note={time_us && <Time us={time_us} />}>{time_us ? <><Ago us={time_us} /> <Reported /></> : "–"}</Stat>
+    </>
+  );
+}
+
+function download({ id, receipt }: FinalPayment): void {
+  const url = URL.createObjectURL(new Blob([Uint8Array.from(hexToBytes(receipt))]));
+  Object.assign(document.createElement("a"), { href: url, download: `${id.slice(0, 16)}.receipt` }).click();
+  setTimeout(() => URL.revokeObjectURL(url), 10_000);
+}
+
+function Evidence({ receipt: { reply: receipt, error }, proof }: { receipt: ReturnType<typeof useReceipt>; proof: ReturnType<typeof useProvenPayment> }) {
+  const save = receipt && <button class="small" onClick={() => download(receipt.value)}><Icon of={Download} />Download the receipt</button>;
+  return (
+    <Card title="Evidence" actions={save}>
+      {receipt ? (
+        <Statement
+          of={receipt}
+          show={({ signers }) => `This browser has checked the receipt: replicas ${signers.join(", ")} of shard ${verifiedTerms(receipt).shard} have signed that the payment is final.`}
+        />
+      ) : <Unverified of={error} what="The receipt" />}
+      {proof.reply ? (
+        <Statement
+          of={proof.reply}
+          show={(shown) => (
+            <>
+              This browser has checked the proof: the payer has signed this payment, and its shard has applied it in
+              epoch {grouped(shown.payment.epoch)}. The proven state is from <ProofDate of={shown} />.
+            </>
+          )}
+        />
+      ) : <Unverified of={proof.error} what="The recursive proof" />}
+      {receipt && <p class="quiet"><code>smt-node receipt verify</code> checks the downloaded receipt without any node.</p>}
+    </Card>
+  );
+}
+
+const Shard = ({ of }: { of: string }) => <a href={href("shard", of)}><Foreign text={of} /></a>;
+
+export function PaymentPage({ id }: { id: string }) {
+  const { reply: reported, error } = useReply<Transaction>("smt_getTransaction", { id }, POLL_MS);
+  const checked = useReceipt(id);
+  const proof = useProvenPayment(id);
+  const receipt = checked.reply;
+  const head = { title: "Payment", subtitle: <Id of={id} full /> };
+  const terms = receipt ? verifiedTerms(receipt) : reported && reportedTerms(reported);
+  if (!terms) return <Page {...head}>{isFalse(checked.error) ? <Unverified of={checked.error} what="The receipt" /> : <Trouble of={error} what="This payment" />}</Page>;
+  const marked = (figure: ComponentChildren) => <Claim of={receipt} show={() => figure} otherwise={figure} />;
+  return (
+    <Page {...head}>
+      {reported && <Warning reported={reported} receipt={receipt} />}
+      <Stats>
+        <Stat label="Amount" note="In base units">{marked(<Amount of={terms.amount} />)}</Stat>
+        <Timing id={id} />
+      </Stats>
+      <Card title="Stages"><Stages id={id} reported={reported} receipt={receipt} proof={proof.reply} /></Card>
+      <Columns>
+        <Card title="Details">
+          <Facts
+            of={[
+              ["From", marked(<Address of={terms.payer} />)],
+              ["To", marked(<Address of={terms.payee} />)],
+              ["Memo", marked(terms.memo ? <Foreign text={memo(terms.memo)} /> : <i class="quiet">none</i>)],
+              ["Payer's payment number", marked(<Amount of={terms.seq} />)],
+              ["Shard", marked(<><Shard of={terms.shard} />{terms.payee_shard !== terms.shard && <> to <Shard of={terms.payee_shard} /></>}</>)],
+            ]}
+          />
+        </Card>
+        <Evidence receipt={checked} proof={proof} />
+      </Columns>
+    </Page>
+  );
+}

@@ -1,0 +1,29 @@
+// What the header shows in every view.
+import { useEffect } from "preact/hooks";
+import { badEndpoint, endpoint, usualEndpoint } from "../net.js";
+import { foreign, grouped, href, Notice } from "../ui.js";
+import { Mark } from "./marks.js";
+import { pinned } from "./pin.js";
+import { isFalse, useGlobalProof, useNetwork } from "./verified.js";
+
+export function ProofChip() {
+  const { reply: proof } = useGlobalProof();
+  if (proof) return <a href={href("proof")}><Mark of={proof} show={({ number }) => `Proof ${grouped(number)} checked`} /></a>;
+  return pinned() ? null : <a class="mark info" href={href("proof")}>Pin the genesis</a>;
+}
+
+export function TrustAlerts() {
+  const { error: misfit } = useNetwork();
+  const { error } = useGlobalProof();
+  useEffect(() => void document.documentElement.classList.toggle("false", isFalse(error)), [error]);
+  return (
+    <>
+      {badEndpoint && <Notice tone="warn">The endpoint in this link is no http or https URL, so the page uses {endpoint}.</Notice>}
+      {endpoint !== usualEndpoint && <Notice>This page shows the node at <code>{endpoint}</code>.</Notice>}
+      {misfit?.is("wrong_network") && (
+        <Notice tone="bad">Nothing here is verified: {foreign(misfit.message)}. <a href={href("proof")}>Compare the genesis hash.</a></Notice>
+      )}
+      {error && isFalse(error) && <Notice tone="bad">The proof from this node is FALSE: {foreign(error.message)}. Do not believe what it reports.</Notice>}
+    </>
+  );
+}

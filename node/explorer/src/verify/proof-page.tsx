@@ -1,0 +1,90 @@
+import { ShieldOff } from "lucide";
+import { useReply } from "../net.js";
+import { Ago, Amount, Badge, Card, Columns, Empty, Facts, Foreign, grouped, Id, Page, Time } from "../ui.js";
+import { EndpointForm } from "./endpoint-form.js";
+import { GenesisCard } from "./genesis-card.js";
+import { type Shown } from "./light.js";
+import { Claim, Statement, Unverified } from "./marks.js";
+import { useGlobalProof, type Verified } from "./verified.js";
+
+/** The age from which a state is called old, as in `smt-node light verify`. */
+const OLD_MS = 3_600_000;
+
+/** The date of what a recursive proof shows, with a warning if that is long ago. */
+export function ProofDate({ of: { time_us } }: { of: Shown }) {
+  const isOld = Date.now() - Number(time_us) / 1000 >= OLD_MS;
+  return (
+    <>
+      {time_us === null ? "an unknown date" : time_us === "0" ? "genesis" : <><Time us={time_us} />, <Ago us={time_us} /></>}
+      {isOld && " (old: it may have changed since)"}
+    </>
+  );
+}
+
+function forgers({ value, network }: Verified<Shown>): string {
+  if (value.forgeable) return "Anybody, because the secrets of its key are public.";
+  if (network.kind === "test") return "Whoever made the key in the genesis. On a test network that may be the coordinator alone.";
+  return "All participants of the key's ceremony together. Only its transcript shows that there was a ceremony.";
+}
+
+function Proof({ proof }: { proof: Verified<Shown> }) {
+  const says = ({ epoch }: Shown) =>
+    `This browser has checked the proof: every shard has reached epoch ${grouped(epoch)} or a later one, in a state signed by a committee that descends from genesis, and no money was created.`;
+  return (
+    <>
+      <Statement of={proof} show={says} />
+      <Facts
+        of={[
+          ["Number", <Claim of={proof} show={({ number }) => grouped(number)} />],
+          ["Oldest shard state", <Claim of={proof} show={(shown) => <ProofDate of={shown} />} />],
+          ["Supply", <Claim of={proof} show={({ supply }) => <Amount of={supply} />} />],
+          ["Root", <Claim of={proof} show={({ global_root }) => <Id of={global_root} />} />],
+          ["It does not say", "That this is the newest state, that it continues the state of an earlier proof, or that no quorum has signed another one."],
+          ["Who could forge it", forgers(proof)],
+        ]}
+      />
+    </>
+  );
+}
+
+function NoProof({ isForGood }: { isForGood: boolean }) {
+  const reason = useReply<{ reason?: string }>("smt_getProofStatus", {}, 5000).reply?.reason;
+  return (
+    <Empty icon={ShieldOff}>
+      <p>{isForGood ? "This network has no recursive proofs." : "There is no proof yet."} Receipts and signed states are verified without one.</p>
+      {reason && <p>The node says: <Foreign text={reason} /></p>}
+    </Empty>
+  );
+}
+
+const Marks = () => (
+  <Card title="What the marks mean">
+    <Facts
+      of={[
+        ["verified, in green", "This browser has read the figure from bytes that it has checked against the pinned genesis."],
+        ["reported", "It is the node's word. Lists, rates, times, operations and the answers of getters have no proofs."],
+        ["not pinned", "The check has passed, but against a genesis that the node has chosen."],
+        ["outdated", "The signatures are valid, but the state is more than a minute old."],
+        ["old keys", "The signatures are valid, but their committee has been replaced since."],
+      ]}
+    />
+  </Card>
+);
+
+export function ProofPage() {
+  const { reply: proof, error } = useGlobalProof();
+  return (
+    <Page title="Proof" subtitle="One proof of 325 bytes covers the state of the whole network. This browser checks it under the key that the genesis names.">
+      <Columns>
+        <Card title="Newest proof" actions={proof?.value.forgeable && <Badge tone="warn">development key</Badge>}>
+          {proof ? <Proof proof={proof} />
+            : error?.is("not_yet", "no_proofs") ? <NoProof isForGood={error.is("no_proofs")} />
+            : <Unverified of={error} what="The proof" />}
+        </Card>
+        <GenesisCard />
+        <Marks />
+        <EndpointForm />
+      </Columns>
+    </Page>
+  );
+}

@@ -1,0 +1,106 @@
+// Checks of what committees have signed. Each is told what the view asks about, and takes nothing else from a reply than bytes to verify.
+import { equalBytes } from "@noble/curves/utils.js";
+import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
+import { Certifier, type SignedHeader, whole } from "../../../../sdk/typescript/src/certifier.js";
+import { type Header, readHeader, shardOf, shardWord } from "../../../../sdk/typescript/src/committee.js";
+import { addressBytes, addressText, type FinalPayment, Journal, type Network, SmtError } from "../../../../sdk/typescript/src/index.js";
+import { provenAccount, provenConsumer, provenEntry } from "../../../../sdk/typescript/src/proof.js";
+import { bytesOf, need, Reader } from "../../../../sdk/typescript/src/reader.js";
+import { connection } from "../net.js";
+
+/** What a check has found. */
+export interface Finding<T> {
+  value: T;
+  /** For what can change: the signed state that it is from. */
+  state?: Header;
+  /** Only a committee that has been replaced vouches for it, and its keys may have leaked. */
+  isOfReplaced?: boolean;
+}
+
+interface Proof extends SignedHeader {
+  proof: string;
+}
+
+let journal: Promise<Journal> | undefined;
+
+/** Hand-overs are remembered in the wallet's journal, or until the next reload in a browser that stores nothing. */
+async function certifierOf(network: Network, shard: number): Promise<Certifier> {
+  const durable = Journal.inBrowser();
+  journal ??= durable.listCalls(network.hash).then(() => durable, () => Journal.inMemory());
+  return new Certifier(connection, network, shard, await journal);
+}
+
+async function learnHandOvers(network: Network, shard: number): Promise<void> {
+  const certifier = await certifierOf(network, shard);
+  await certifier.recall();
+  await certifier.fetch();
+  await certifier.keep();
+}
+
+async function certified(network: Network, shard: number, reply: SignedHeader): Promise<Header> {
+  const certifier = await certifierOf(network, shard);
+  await certifier.recall();
+  // An honest node has such headers too, so they are no reason for an alarm.
+  const { epoch } = whole(reply.header, readHeader);
+  if (epoch === 0n) throw new SmtError("unverifiable", "no committee signs the state at genesis", true);
+  if (epoch < network.succession(shard).newest.since) throw new SmtError("unverifiable", "the committee that signed it has been replaced", true);
+  const header = await certifier.header(reply);
+  await certifier.keep();
+  return header;
+}
+
+export async function checkBalance(network: Network, address: string) {
+  const account = addressBytes(address, network.address_prefix);
+  const reply = await connection.call<Proof>("smt_getProof", { address });
+  const state = await certified(network, shardOf(account, network.level), reply);
+  const { balance, nextSeq } = provenAccount(bytesOf(reply.proof), state, account, network.level);
+  return { value: { balance, nextSeq, epoch: state.epoch, timeUs: state.timeUs }, state };
+}
+
+/** `key` is in hex. */
+export async function checkEntry(network: Network, object: Uint8Array, key: string): Promise<Finding<{ value?: Uint8Array }>> {
+  const reply = await connection.call<Proof>("smt_getObjectProof", { object: addressText(object, network.address_prefix), key });
+  const state = await certified(network, shardOf(object, network.level), reply);
+  return { value: { value: provenEntry(bytesOf(reply.proof), state, object, hexToBytes(key)) }, state };
+}
+
+/** A shard's header of an epoch, or its newest. */
+export async function checkSnapshot(network: Network, word: string, wanted?: string) {
+  const shard = Array.from({ length: 3 ** network.level }, (_, index) => shardWord(index, network.level)).indexOf(word);
+  if (shard < 0) throw new SmtError("invalid_value", "this network has no such shard");
+  const reply = await connection.call<SignedHeader>("smt_getSnapshot", { shard: word, epoch: wanted });
+  if (wanted) await learnHandOvers(network, shard);
+  // It may come with more signatures than it needs.
+  const signatures = reply.signatures.slice(0, network.succession(shard).newest.quorum);
+  const header = await certified(network, shard, { header: reply.header, signatures });
+  const { epoch, timeUs, supply } = header;
+  need(!wanted || epoch === BigInt(wanted), "it is of another epoch");
+  const signers = signatures.map(({ replica }) => replica);
+  const value = { epoch, timeUs, supply, signers, digest: bytesToHex(header.digest), stateRoot: bytesToHex(header.stateRoot) };
+  return { value, state: wanted ? undefined : header };
+}
+
+export async function checkReceipt(network: Network, id: string): Promise<Finding<FinalPayment>> {
+  const { receipt } = await connection.call<{ receipt: string }>("smt_getReceipt", { id }).catch((error: SmtError) => {
+    // A payment that is unknown or waiting may still become final.
+    throw new SmtError(error.kind, error.message, !error.is("invalid_params", "pruned"));
+  });
+  const head = new Reader(bytesOf(receipt));
+  head.take(4 + 1);
+  const [shard, committee] = [head.number(4), head.take(32)];
+  need(shard < 3 ** network.level, "it is of another network");
+  // A receipt brings hand-overs of its own, which must not come before the remembered ones.
+  await learnHandOvers(network, shard);
+  const paid = network.verifyReceipt(receipt);
+  need(paid.id === id, "it is of another payment");
+  const isOfNewest = equalBytes(committee, network.succession(shard).newest.digest);
+  const isOfReplaced = !isOfNewest && !(await isConfirmed(network, shard, paid).catch(() => false));
+  return { value: paid, isOfReplaced };
+}
+
+/** Whether the present committee has the payment in its history. */
+async function isConfirmed(network: Network, shard: number, { id, payer, seq }: FinalPayment): Promise<boolean> {
+  const reply = await connection.call<Proof>("smt_getSeqProof", { id });
+  const consumer = provenConsumer(bytesOf(reply.proof), await certified(network, shard, reply), addressBytes(payer), seq);
+  return consumer !== undefined && bytesToHex(consumer) === id;
+}
