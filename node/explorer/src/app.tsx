@@ -2,13 +2,17 @@ import "./ui.js";
 import { render } from "preact";
 import { AccountPage } from "./money/account.js";
 import { useIsUnreachable, useReply } from "./net.js";
-import { Network } from "./network.js";
+import { OperatorsPage, ReplicasPage } from "./operators/pages.js";
+import { ShardPage } from "./operators/shard-page.js";
+import { ObjectsPage, PaymentsPage } from "./overview/list-pages.js";
+import { ProgramPage } from "./overview/program-page.js";
+import { StartPage } from "./overview/start-page.js";
+import { TrianglePage } from "./overview/triangle-page.js";
 
 import { ObjectPage, OperationPage } from "./object.js";
 
 import { PaymentPage } from "./money/payment.js";
 import { EndpointForm, ProofChip, ProofPage, TrustAlerts } from "./verify.js";
-import { ReplicasPage, ShardPage } from "./replicas.js";
 import { type NodeInfo } from "./rpc.js";
 import { Boundary, NotFound } from "./shell/fallbacks.js";
 import { Shell } from "./shell/shell.js";
@@ -17,9 +21,15 @@ import { WalletPage } from "./money/wallet.js";
 
 function View({ route: [page = "", subject = "", ...rest], info, isLost }: { route: string[]; info?: NodeInfo; isLost: boolean }) {
   if (page === "proof") return <ProofPage />;
-  if (!info) return <Page title="Connecting">{isLost ? <EndpointForm /> : <Loading />}</Page>;
+  const connecting = <Page title="Connecting">{isLost ? <EndpointForm /> : <Loading />}</Page>;
+  if (page === "") return <StartPage info={info} connecting={connecting} />;
+  if (!info) return connecting;
   switch (page) {
-    case "": case "triangle": return <Network info={info} within={subject} />;
+    case "payments": return <PaymentsPage info={info} />;
+    case "objects": return <ObjectsPage info={info} />;
+    case "program": return <ProgramPage hash={subject} />;
+    case "triangle": return <TrianglePage word={subject || "root"} info={info} />;
+    case "operators": return <OperatorsPage info={info} />;
     case "shard": return <ShardPage shard={subject} epoch={rest[0]} info={info} />;
     case "replicas": return <ReplicasPage info={info} />;
 

@@ -1,7 +1,6 @@
 import { useEffect, useState } from "preact/hooks";
 import { OUT_OF_DATE } from "../../../sdk/typescript/src/retry.js";
 import { Connection, type Network, SmtError } from "../../../sdk/typescript/src/index.js";
-import type { Cut, NodeInfo, Part } from "./rpc.js";
 
 /** What the publisher of the page's files has set in a `<meta>` of index.html. */
 export const preset = (name: string) => document.querySelector<HTMLMetaElement>(`meta[name="${name}"]`)?.content || undefined;
@@ -112,69 +111,4 @@ const connections = new Map<string, Connection>();
 export function signingConnection({ hash }: Network): Connection {
   if (!connections.has(hash)) connections.set(hash, new Connection(endpoint, { genesis: hash }));
   return connections.get(hash)!;
-}
-
-/** What the whole network looks like: each triangle and shard by its word. The root is `root`. */
-export interface Triangles {
-  cut: Cut;
-  parts: Map<string, Part>;
-  /** The triangles inside have been asked for. */
-  walked?: true;
-}
-
-const isShard = (word: string, level: number) => level === 0 || word.split(".").length === level;
-
-/** The newest global cut with all triangles in it. */
-export function useTriangles(): Reply<Triangles> {
-  const ask = async (before?: Triangles): Promise<Triangles> => {
-    const cut = await call<Cut>("smt_getGlobalCut");
-    // The first view does not wait for the triangles inside.
-    if (!before) return { cut, parts: new Map(cut.parts.map((part) => [part.triangle, part])) };
-    if (before.walked && cut.round === before.cut.round && cut.root === before.cut.root) return before;
-    const { level } = await connection.info();
-    // What does not come stays as it was.
-    const parts = new Map(before.parts);
-    const walk = async (below: Part[]): Promise<void> => {
-      for (const part of below) parts.set(part.triangle, part);
-      const inner = below.filter(({ triangle }) => !isShard(triangle, level));
-      const shown = inner.map(({ round, triangle }) => connection.call<Cut>("smt_getGlobalCut", { round, triangle }));
-      for (const found of await Promise.allSettled(shown)) if (found.status === "fulfilled") await walk(found.value.parts);
-    };
-    await walk(cut.parts);
-    return { cut, parts, walked: true };
-  };
-  return useAsked(ask, "", 500);
-}
-
-/** All shard words of a network. */
-export function shardWords(level: number): string[] {
-  let words = [""];
-  for (let at = 0; at < level; at++) words = words.flatMap((word) => [0, 1, 2].map((trit) => (word ? `${word}.${trit}` : `${trit}`)));
-  return level === 0 ? ["root"] : words;
-}
-
-export interface Replica {
-  shard: string;
-  replica: number;
-  info?: NodeInfo;
-  error?: SmtError;
-}
-
-/** The replicas of these shards that a node can ask. In networks of more than 27 it knows those of its shard and of its index. */
-export function reachable(info: NodeInfo, shards: string[]): { shard: string; replica: number }[] {
-  const all = shards.flatMap((shard) => Array.from({ length: info.committee_size }, (_, replica) => ({ shard, replica })));
-  const isSmall = 3 ** info.level * info.committee_size <= 27;
-  return all.filter(({ shard, replica }) => isSmall || shard === info.shard || replica === info.replica);
-}
-
-const NONE: Replica[] = [];
-
-/** What these replicas say of themselves. */
-export function useReplicas(wanted: { shard: string; replica: number }[]): Replica[] {
-  const ask = ({ shard, replica }: { shard: string; replica: number }): Promise<Replica> =>
-    connection.call<NodeInfo>("smt_getReplica", { shard, replica }).then(
-      (info) => ({ shard, replica, info }),
-      (error) => ({ shard, replica, error: asError(error) }),
-    );
-  return useAsked(() => Promise.all(wanted.map(ask)), JSON.stringify(wanted), 2000).reply ?? NONE;
 }

@@ -20,11 +20,17 @@ export interface NodeInfo {
   payments: string;
   peers: number;
   disk_free_bytes?: string;
-  limits: { prices?: { fee: string } };
+  limits: { fuel_per_second: string; bytes_per_second: string; prices?: { fee: string; units_max: number } };
   faucet?: { address: string; amount_default: string; amount_max: string };
   faucet_url?: string;
   object?: string;
   registry?: string;
+}
+
+export interface DevelopmentAccount {
+  name: string;
+  address: string;
+  secret: string;
 }
 
 export interface Part {

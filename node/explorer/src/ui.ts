@@ -6,6 +6,7 @@ import "./ui/table.css";
 import "./ui/values.css";
 import "./ui/states.css";
 
+export { Chart } from "./ui/chart.js";
 export { Command, Copy, Field, Icon, Pager, Tabs, useAction } from "./ui/controls.js";
 export { counted, duration, foreign, grouped, isObject, memo, rate, size } from "./ui/format.js";
 export { Card, Columns, Facts, Page, Stat, Stats } from "./ui/layout.js";

@@ -3,7 +3,7 @@ import { type ComponentChildren } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { Key, type Network, Wallet } from "../../../../sdk/typescript/src/index.js";
 import { signingConnection, useReply } from "../net.js";
-import { type NodeInfo } from "../rpc.js";
+import { type DevelopmentAccount, type NodeInfo } from "../rpc.js";
 import { Card, Columns, Copy, Field, Foreign, foreign, href, Notice, Page, Trouble, useAction } from "../ui.js";
 import { isFalse, Unverified, useNetwork } from "../verify.js";
 import { Balance, Contradiction, useBalances } from "./balance.js";
@@ -12,12 +12,6 @@ import { useKey } from "./key.js";
 import { Pay, Unfinished } from "./pay.js";
 
 const OFFERED_MAX = 6;
-
-interface DevelopmentAccount {
-  name: string;
-  address: string;
-  secret: string;
-}
 
 interface Setting {
   info: NodeInfo;

@@ -1,19 +1,49 @@
 import { Search as SearchIcon } from "lucide";
+import { useEffect, useRef, useState } from "preact/hooks";
 import { type NodeInfo } from "../rpc.js";
-import { go, Icon, Notice, useAction } from "../ui.js";
+import { Foreign, Icon, Notice } from "../ui.js";
+import { find, type Match } from "./find.js";
+
+const NOTHING = "Nothing has this name. Try an id, an address, a program's hash, an object's name, a shard, a replica such as 0/1, an ordinal or an epoch.";
 
 export function Search({ info }: { info?: NodeInfo }) {
-  const { run, error } = useAction();
-  const submit = (event: Event) => {
+  const [outcome, setOutcome] = useState<Match[] | Error>();
+  const input = useRef<HTMLInputElement>(null);
+  /** Counts searches, so that a late answer does not take the user away from where they have gone since. */
+  const turn = useRef(0);
+  const dismiss = () => {
+    turn.current++;
+    setOutcome(undefined);
+  };
+  useEffect(() => {
+    const clicked = ({ target }: Event) => input.current?.form?.contains(target as Node) || dismiss();
+    addEventListener("popstate", dismiss);
+    addEventListener("pointerdown", clicked);
+    return () => {
+      removeEventListener("popstate", dismiss);
+      removeEventListener("pointerdown", clicked);
+    };
+  }, []);
+
+  const submit = async (event: Event) => {
     event.preventDefault();
-    const text = String(new FormData(event.currentTarget as HTMLFormElement).get("text")).trim();
-    void run(() => go(/^[0-9a-f]{64}$/.test(text) ? "payment" : "account", text));
+    const own = ++turn.current;
+    const found = await find(input.current!.value, info!).catch((error: Error) => error);
+    if (own !== turn.current) return;
+    if (found instanceof Error || found.length > 1) return setOutcome(found);
+    if (!found[0]) return setOutcome(new Error(NOTHING));
+    input.current!.value = "";
+    location.hash = found[0].to;
   };
   return (
-    <form role="search" class="search" onSubmit={submit}>
-      <input name="text" type="search" required disabled={!info} aria-label="Search" placeholder="Id or address" />
-      <button aria-label="Find"><Icon of={SearchIcon} /></button>
-      {error && <div class="results"><Notice tone="bad">{error}</Notice></div>}
+    <form role="search" class="search" onSubmit={submit} onInput={dismiss}>
+      <input ref={input} name="text" type="search" required disabled={!info} autocomplete="off" spellcheck={false} aria-label="Search" placeholder="Id, address, name or shard" />
+      <button aria-label="Find" disabled={!info}><Icon of={SearchIcon} /></button>
+      {outcome && (
+        <div class="results">
+          {outcome instanceof Error ? <Notice tone="bad"><Foreign text={outcome.message} /></Notice> : outcome.map(({ name, to }) => <a href={to}><Foreign text={name} /></a>)}
+        </div>
+      )}
     </form>
   );
 }

@@ -11,7 +11,7 @@ const SECTIONS: { name: string; views: [string, ...string[]] }[] = [
   { name: "Network", views: ["", "triangle", "shard"] },
   { name: "Payments", views: ["payments", "payment", "account"] },
   { name: "Objects", views: ["objects", "object", "program"] },
-  { name: "Operators", views: ["operators"] },
+  { name: "Operators", views: ["operators", "replicas"] },
   { name: "Proof", views: ["proof"] },
   { name: "Wallet", views: ["wallet"] },
 ];
@@ -60,7 +60,7 @@ export function Shell({ route, node, chip, alerts, children }: ShellProps) {
           <nav aria-label="Sections">
             {SECTIONS.map(({ name, views }) => <a href={href(views[0])} aria-current={views.includes(view) ? "page" : undefined}>{name}</a>)}
           </nav>
-          <Search key={route.join("/")} info={info} />
+          <Search info={info} />
           <div class="chip">{chip}</div>
         </div>
       </header>

@@ -1,0 +1,55 @@
+import { useReply } from "../net.js";
+import { type NodeInfo } from "../rpc.js";
+import { Amount, Badge, Card, type Column, Foreign, foreign, Id, Notice, Reported, Table, Trouble } from "../ui.js";
+import { Offence } from "./evidence.js";
+
+interface Change {
+  replica?: number;
+  key?: string;
+  rules?: number;
+}
+
+interface Seat {
+  replica: number;
+  operator?: string;
+  key: string;
+  since: string;
+  reported?: string;
+  approves: Change[];
+  evidence: string[];
+}
+
+interface Committee {
+  rules: number;
+  rules_known: number;
+  seats: Seat[];
+  candidates: { replica: number; key: string }[];
+  outdated: string[];
+  announced?: Change;
+}
+
+const ChangeText = ({ of: { replica, key, rules } }: { of: Change }) => (key ? <>key <Id of={key} /> for seat {replica}</> : <>rules {rules}</>);
+
+const columnsOf = (info: NodeInfo): Column<Seat>[] => [
+  { name: "Seat", cell: ({ replica, evidence }) => <div class="row">{replica}{replica === info.replica && <Badge tone="info">this node</Badge>}{evidence.map((kind) => <Offence kind={kind} />)}</div> },
+  { name: "Operator", cell: ({ operator }) => (operator ? <Foreign text={operator} /> : <span class="quiet">not named</span>) },
+  { name: "Key", cell: ({ key }) => <Id of={key} /> },
+  { name: "Approves", cell: ({ approves }) => (approves.length > 0 ? approves.map((change) => <div><ChangeText of={change} /></div>) : <span class="quiet">no change</span>) },
+  { name: "Since epoch", cell: ({ since }) => <Amount of={since} />, align: "right" },
+  { name: "Last report", cell: ({ reported }) => (reported ? <>epoch <Amount of={reported} /></> : <span class="quiet">none seen</span>), align: "right" },
+];
+
+export function Seats({ info }: { info: NodeInfo }) {
+  const { reply, error } = useReply<Committee>("smt_getSeats", {}, 4000);
+  const title = `Seats of shard ${foreign(info.shard)}`;
+  if (!reply) return <Card title={title}><Trouble of={error} what="Seats" /></Card>;
+  const note = `${info.quorum} of ${info.committee_size} must sign. The shard runs rules ${reply.rules}, and this node knows rules up to ${reply.rules_known}.`;
+  return (
+    <Card title={title} id="seats" note={note} actions={<Reported />} flush>
+      {reply.announced && <Notice tone="info">The next cut applies <ChangeText of={reply.announced} />.</Notice>}
+      {reply.outdated.length > 0 && <Notice tone="warn">Nothing can change until these replicas are upgraded: <Foreign text={reply.outdated.join(", ")} /></Notice>}
+      {reply.candidates.map((candidate) => <Notice>A candidate offers <ChangeText of={candidate} />. Anybody can be a candidate, so confirm the key with its operator.</Notice>)}
+      <Table label="Seats" rows={reply.seats} columns={columnsOf(info)} />
+    </Card>
+  );
+}

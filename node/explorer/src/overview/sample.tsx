@@ -1,0 +1,73 @@
+import { Play, Square } from "lucide";
+import { useEffect, useState } from "preact/hooks";
+import { Key } from "../../../../sdk/typescript/src/index.js";
+import { connection } from "../net.js";
+import { type DevelopmentAccount, type NodeInfo } from "../rpc.js";
+import { Foreign, href, Icon, Notice } from "../ui.js";
+import { sendTraffic } from "./traffic.js";
+
+const DURATION_MS = 120_000;
+
+interface Run {
+  /** Present while it runs. */
+  stop?: () => void;
+  room?: string;
+  error?: string;
+}
+
+// The traffic goes on while the user looks at other views.
+let run: Run = {};
+const listeners = new Set<(run: Run) => void>();
+
+function update(change: Run) {
+  run = { ...run, ...change };
+  listeners.forEach((tell) => tell(run));
+}
+
+function useRun(): Run {
+  const [, tell] = useState(run);
+  useEffect(() => {
+    listeners.add(tell);
+    return () => void listeners.delete(tell);
+  }, []);
+  return run;
+}
+
+async function start() {
+  const control = new AbortController();
+  const { signal } = control;
+  const stop = () => control.abort();
+  signal.addEventListener("abort", () => update({ stop: undefined }));
+  update({ stop, error: undefined });
+  setTimeout(stop, DURATION_MS);
+  try {
+    const module = new Uint8Array(await (await fetch("./sample.wasm")).arrayBuffer());
+    const { accounts: [first] } = await connection.insist<{ accounts: DevelopmentAccount[] }>("smt_getDevelopmentAccounts");
+    // This connection names no genesis, so it refuses to sign for anything but a development network.
+    await sendTraffic({ connection, module, signal, owner: first ? Key.import(first.secret) : Key.make(), opened: (room) => update({ room }) });
+  } catch (error) {
+    if (!signal.aborted) update({ error: error instanceof Error ? error.message : String(error) });
+    stop();
+  }
+}
+
+export function SampleButton({ info }: { info: NodeInfo }) {
+  const { stop } = useRun();
+  if (info.kind !== "development" || !info.faucet) return null;
+  if (stop) return <button onClick={stop}><Icon of={Square} />Stop sample traffic</button>;
+  const title = "For two minutes, this tab makes real payments and posts to a chat room.";
+  return <button class="primary" title={title} onClick={start}><Icon of={Play} />Send sample traffic</button>;
+}
+
+export function SampleStatus({ info }: { info: NodeInfo }) {
+  const { stop, room, error } = useRun();
+  if (error) return <Notice tone="bad">The sample traffic has stopped: <Foreign text={error} /></Notice>;
+  // A closed network lists no objects, so this link is the only way to the room.
+  if (!stop) return room && info.closed ? <Notice>The sample traffic has left <a href={href("object", room)}>a chat room</a>.</Notice> : null;
+  return (
+    <Notice tone="info">
+      {room ? <>For two minutes, sample users in this tab pay each other and post to <a href={href("object", room)}>a chat room</a>.</>
+        : "Funding sample users from the faucet, and publishing a chat room …"}
+    </Notice>
+  );
+}

@@ -1,0 +1,74 @@
+import { type VNode } from "preact";
+import { type NodeInfo } from "../rpc.js";
+import { Ago, Card, Columns, counted, duration, href, Page, rate, Reported, Stat, Stats } from "../ui.js";
+import { type Activity, useActivity, useProofStatus } from "./activity.js";
+import { FinalChart, RateChart } from "./charts.js";
+import { currentRate, meanFinalMs } from "./figures.js";
+import { type Shard } from "./hierarchy.js";
+import { BusiestObjects, NewestOperations, NewestPayments } from "./lists.js";
+import { Incomplete, Misbehaviour } from "./notices.js";
+import { SampleButton, SampleStatus } from "./sample.js";
+import { useShards } from "./shards.js";
+import { Triangle } from "./triangle.js";
+import { FaucetButton, Welcome } from "./welcome.js";
+
+const KINDS = {
+  development: { title: "Development network", money: "with play money that anybody can spend" },
+  test: { title: "Test network", money: "with worthless money for testing" },
+  value: { title: "Network", money: "with money of real value" },
+};
+
+const reported = (label: string) => <>{label}<Reported /></>;
+
+function ProofAge() {
+  const { reply } = useProofStatus();
+  return (
+    <Stat label={reported("Proven state")} to={href("proof")} note={reply && (reply.number ? `proof ${reply.number}` : "see why")}>
+      {!reply ? "–" : !reply.number ? "No proof" : Number(reply.time_us) > 0 ? <Ago us={reply.time_us!} /> : "Genesis"}
+    </Stat>
+  );
+}
+
+function KeyFigures({ activity, shards, info }: { activity?: Activity; shards: Shard[]; info: NodeInfo }) {
+  const finalMs = activity && meanFinalMs(activity);
+  const connected = shards.reduce((sum, { report }) => sum + (report?.connected.length ?? 0), 0);
+  const working = shards.filter(({ health }) => health === "working").length;
+  return (
+    <Stats>
+      <Stat label={reported("Time to final")} to={href("payments")} note="mean of the last 5 min">{finalMs === undefined ? "–" : duration(finalMs)}</Stat>
+      <Stat label={reported("Payments")} to={href("payments")} note="a second">{activity ? rate(currentRate(activity, "payments")) : "–"}</Stat>
+      <Stat label={reported("Operations")} to={href("objects")} note="a second">{activity ? rate(currentRate(activity, "operations")) : "–"}</Stat>
+      <Stat label={reported("Replicas")} to={href("replicas")} note={activity && `${working} of ${counted(shards.length, "shard")} healthy`}>
+        {activity ? connected : "–"} <small>of {shards.length * info.committee_size}</small>
+      </Stat>
+      <ProofAge />
+    </Stats>
+  );
+}
+
+function Overview({ info, activity }: { info: NodeInfo; activity: ReturnType<typeof useActivity> }) {
+  const shards = useShards(info, activity);
+  const { title, money } = KINDS[info.kind];
+  const sentence = `A ledger for payments and shared objects that runs on ${counted(3 ** info.level, "shard")} of ${counted(info.committee_size, "replica")}, ${money}.`;
+  const lists = { activity, brief: true, closed: info.closed };
+  return (
+    <Page title={title} subtitle={sentence} actions={<><FaucetButton info={info} /><SampleButton info={info} /></>}>
+      <Misbehaviour activity={activity.reply} />
+      <Incomplete activity={activity} />
+      <SampleStatus info={info} />
+      <KeyFigures activity={activity.error ? undefined : activity.reply} shards={shards} info={info} />
+      <Columns wide="right">
+        <Card title="Shards" actions={<><a href={href("triangle", "root")}>Global cut</a><Reported /></>}><Triangle shards={shards} info={info} /></Card>
+        <div class="stack"><RateChart activity={activity.reply} linked /><FinalChart activity={activity.reply} linked /></div>
+      </Columns>
+      <Columns><NewestPayments {...lists} /><NewestOperations {...lists} /></Columns>
+      <Columns><BusiestObjects {...lists} /><Welcome info={info} /></Columns>
+    </Page>
+  );
+}
+
+/** It requests the activity without waiting for `info`, which saves the first view a round trip. */
+export function StartPage({ info, connecting }: { info?: NodeInfo; connecting: VNode }) {
+  const activity = useActivity();
+  return info ? <Overview info={info} activity={activity} /> : connecting;
+}

@@ -1,0 +1,71 @@
+import { useReply } from "../net.js";
+import { type Cut, type NodeInfo, type Part } from "../rpc.js";
+import { NotFound } from "../shell/fallbacks.js";
+import { Amount, Badge, Card, type Column, Columns, counted, Facts, href, Id, Page, rate, Reported, Table, Time, Trouble } from "../ui.js";
+import { useActivity } from "./activity.js";
+import { isWord, parentOf, type Shard, tritsOf } from "./hierarchy.js";
+import { useShards } from "./shards.js";
+import { HealthBadge, Triangle } from "./triangle.js";
+
+/** The way up from a shard or triangle. */
+export function Ancestors({ of }: { of: string }) {
+  const parent = parentOf(of);
+  return parent === "root" ? <a href="#/">Network</a> : <><Ancestors of={parent} /> / <a href={href("triangle", parent)}>Triangle {parent}</a></>;
+}
+
+export const ShardLink = ({ word }: { word: string }) => <a href={href("shard", word)}>{isWord(word) ? word : "?"}</a>;
+
+function CutCard({ triangle, level }: { triangle: string; level: number }) {
+  const { reply: cut, error } = useReply<Cut>("smt_getGlobalCut", { triangle }, 2000);
+  const kind = tritsOf(triangle).length + 1 < level ? "triangle" : "shard";
+  const columns: Column<Part>[] = [
+    { name: "Part", cell: (part) => <><a href={href(kind, part.triangle)}>{kind} {part.triangle}</a> {part.open > 0 && <Badge tone="bad">{part.open} silent</Badge>}</> },
+    { name: "Epoch", cell: ({ epoch }) => <Amount of={epoch} />, align: "right" },
+    { name: "In accounts", cell: ({ supply }) => <Amount of={supply} />, align: "right" },
+  ];
+  return (
+    <Card title="Newest cut" id="cut" actions={<Reported />}>
+      {cut ? (
+        <Facts
+          of={[
+            ["Round", <Amount of={cut.round} />],
+            ["Ended", <Time us={cut.end_us} />],
+            ["Root", <Id of={cut.root} />],
+            ["In accounts", <Amount of={cut.supply} />],
+            ["In flight between its shards", <Amount of={cut.in_flight} />],
+            ["Credited early", cut.early !== "0" && <Amount of={cut.early} />],
+            ["Silent", cut.open === 0 ? "nobody" : `${counted(cut.open, "part")}, for which an older state stands in`],
+          ]}
+        />
+      ) : <Trouble of={error} what="The cut" />}
+      {cut && cut.parts.length > 0 && <Table label="Parts" rows={cut.parts} columns={columns} />}
+    </Card>
+  );
+}
+
+const SHARD_COLUMNS: Column<Shard>[] = [
+  { name: "Shard", cell: ({ word }) => <ShardLink word={word} /> },
+  { name: "State", cell: ({ health }) => <HealthBadge of={health} /> },
+  { name: "Replicas", cell: ({ report }) => report?.connected.length, align: "right" },
+  { name: "Epoch", cell: ({ report }) => report && <Amount of={report.epoch} />, align: "right" },
+  { name: "Load", cell: ({ load }) => load !== undefined && `${rate(load)}/s`, align: "right" },
+];
+
+function Inside({ word, info }: { word: string; info: NodeInfo }) {
+  const shards = useShards(info, useActivity(), word);
+  const subtitle = "In each round, every triangle combines the states of its three parts. The summary at the top accounts for all money.";
+  return (
+    <Page kind={<Ancestors of={word} />} title={word === "root" ? "Global cut" : `Triangle ${word}`} subtitle={subtitle}>
+      <Columns wide="right">
+        <Card title="Hierarchy" actions={<Reported />}><Triangle shards={shards} info={info} within={word} /></Card>
+        <CutCard triangle={word} level={info.level} />
+      </Columns>
+      <Card title="Shards" actions={<Reported />} flush><Table label="Shards" rows={shards} columns={SHARD_COLUMNS} /></Card>
+    </Page>
+  );
+}
+
+export function TrianglePage({ word, info }: { word: string; info: NodeInfo }) {
+  const exists = word === "root" || (isWord(word) && tritsOf(word).length < info.level);
+  return exists ? <Inside word={word} info={info} /> : <NotFound>This network has no such triangle.</NotFound>;
+}

@@ -1,0 +1,57 @@
+// How a visitor can take part, by the kind of network.
+import { Droplet } from "lucide";
+import { useState } from "preact/hooks";
+import { endpoint, endpointOf, useReply } from "../net.js";
+import { type DevelopmentAccount, type NodeInfo } from "../rpc.js";
+import { Address, Amount, Card, type Column, Command, Foreign, href, Icon, Loading, Pager, Reported, Table } from "../ui.js";
+
+const PAGE_ROWS = 5;
+
+function Balance({ address }: { address: string }) {
+  const { reply } = useReply<{ balance: string }>("smt_getAccount", { address }, 30_000);
+  return reply ? <Amount of={reply.balance} /> : <>–</>;
+}
+
+const COLUMNS: Column<DevelopmentAccount>[] = [
+  { name: "Name", cell: ({ name }) => <Foreign text={name} /> },
+  { name: "Address", cell: ({ address }) => <Address of={address} /> },
+  { name: "Balance", cell: ({ address }) => <Balance address={address} />, align: "right" },
+  { name: "Wallet", cell: ({ name }) => <a href={href("wallet", name)}>Pay from it</a>, align: "right" },
+];
+
+function FundedAccounts({ info }: { info: NodeInfo }) {
+  const { reply, error } = useReply<{ accounts: DevelopmentAccount[] }>("smt_getDevelopmentAccounts");
+  const [first, setFirst] = useState(0);
+  if (!reply && !error) return <Card title="Funded accounts"><Loading /></Card>;
+  if (!reply?.accounts.length) return <Join info={info} />;
+  const turn = (to: number) => (to >= 0 && to < reply.accounts.length ? () => setFirst(to) : undefined);
+  return (
+    <Card title="Funded accounts" id="funded-accounts" actions={<Reported />} flush>
+      <Table label="Funded accounts" rows={reply.accounts.slice(first, first + PAGE_ROWS)} columns={COLUMNS} />
+      <Pager back={turn(first - PAGE_ROWS)} next={turn(first + PAGE_ROWS)} names={["Previous", "Next"]}>Their secret keys are public.</Pager>
+    </Card>
+  );
+}
+
+/** The command goes into a shell, and a stranger may have chosen the URL and the hash. */
+function joinCommand({ genesis_hash }: NodeInfo): string {
+  const url = /^[\w.:/-]+$/.test(endpoint) ? endpoint : `'${endpoint.replace(/['\\]/g, (sign) => `%${sign.charCodeAt(0).toString(16)}`)}'`;
+  return `smt-node join ${url} --genesis-hash ${/^[0-9a-f]{64}$/.test(genesis_hash) ? genesis_hash : "HASH"}`;
+}
+
+const Join = ({ info }: { info: NodeInfo }) => (
+  <Card title="Join this network" id="join" actions={<Reported />}>
+    <p>This command runs a node of your own, and adds the network to your wallet.{info.closed && " The network is closed, so its operators must admit your node first."}</p>
+    <Command text={joinCommand(info)} />
+    <p class="quiet">The hash comes from this node. Compare it with the one that the network's founders have published.</p>
+  </Card>
+);
+
+export const Welcome = ({ info }: { info: NodeInfo }) => (info.kind === "development" ? <FundedAccounts info={info} /> : <Join info={info} />);
+
+export function FaucetButton({ info }: { info: NodeInfo }) {
+  if (info.kind !== "test") return null;
+  if (info.faucet) return <a class="button primary" href={href("wallet")}><Icon of={Droplet} />Use the faucet</a>;
+  const url = endpointOf(info.faucet_url ?? "");
+  return url ? <a class="button primary" href={new URL(href("wallet"), url).href} rel="noreferrer"><Icon of={Droplet} />Use the faucet at {new URL(url).host}</a> : null;
+}
