@@ -292,9 +292,7 @@ type Type = "unit" | "bool" | `${"u" | "i"}${8 | 16 | 32 | 64 | 128}` | "f32" | 
 };
 /** The form of a type that is known only when the program runs. */
 declare function formOf(type: Type): Form<any>;
-/** A value for people: as JSON, but with all digits of wide integers, with bytes in hex, and with `Infinity` and `NaN`. */
-declare function textOf(value: unknown): string;
-/** What somebody else has written: without characters that change the order or the look of what follows. Ends of lines stay. */
+/** What somebody else has written: without characters that change the order or the look of what follows. Those that texts need stay. */
 declare const foreign: (text: string) => string;
 /** A payment from or to an account. It is the endpoint's word: rely on `incoming` or a receipt before you deliver goods. */
 interface HistoryEntry {
@@ -361,8 +359,14 @@ declare const little: (bytes: number, value: bigint | number) => Uint8Array;
 interface Signer {
     /** An ed25519 public key: 32 bytes. */
     readonly publicKey: Uint8Array;
-    /** The ed25519 signature (64 bytes) of the id (32 bytes) of a payment or call. The library verifies it before it stores or sends anything. */
-    sign(id: Uint8Array): Uint8Array | Promise<Uint8Array>;
+    /**
+     * The ed25519 signature (64 bytes) of the id (32 bytes) of a payment, call or login. The library verifies it before it stores or sends
+     * anything. It also passes what the id is the hash of (`docs/reference/formats.md`), so that a signer can check what it signs.
+     */
+    sign(id: Uint8Array, signed?: {
+        domain: string;
+        record: Uint8Array;
+    }): Uint8Array | Promise<Uint8Array>;
 }
 /** An ed25519 key in memory. Anyone who has its secret can pay and call in its name. It works on pages without TLS too, unlike `BrowserKey`. */
 declare class Key implements Signer {
@@ -816,7 +820,7 @@ export { type CallJournal, type FinishedCall, type OpenCall };
 export { decode, encode, type Plain };
 export { Connection, type ConnectionOptions, type NodeInfo };
 export { SmtError };
-export { type Address, foreign, type Form, formOf, t, textOf, type Type };
+export { type Address, foreign, type Form, formOf, t, type Type };
 export { addressBytes, addressOf, addressPrefix, addressText, Key, type Signer };
 export { type Answer, type ObjectEvent, type ObjectProof, SharedObject };
 export { type Emitted, type Operation, type Sent };

@@ -1,5 +1,5 @@
 import { bytesToNumberBE, numberToBytesBE } from "@noble/curves/utils.js";
-import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
+import { hexToBytes } from "@noble/hashes/utils.js";
 import { addressBytes, addressText } from "./key.js";
 import { Float, type Plain } from "./cbor.js";
 import { SmtError } from "./error.js";
@@ -228,20 +228,9 @@ export function formOf(type: Type): Form<any> {
   return t.variants(...type.cases.map((one): [string, Fields] => (typeof one === "string" ? [one, []] : [one.name, fieldsOf(one.fields)])));
 }
 
-/** What stands in JSON for a value that it lacks. A zero marks a number. */
-function jsonOf(part: unknown): unknown {
-  if (part instanceof Uint8Array) return bytesToHex(part);
-  if (part instanceof Map || part instanceof Set) return [...part];
-  return typeof part === "bigint" || (typeof part === "number" && !Number.isFinite(part)) ? `\0${part}` : part;
-}
+/** Line feeds, joiners, the Mongolian vowel separator, Arabic and Syriac number signs, and the flags of regions, which are made of tags. */
+const NEEDED = /[\n\u200c\u200d\u180e\u0600-\u0605\u06dd\u070f]|\u{1f3f4}[\u{e0030}-\u{e007a}]{3,7}\u{e007f}/u;
+const INVISIBLE = new RegExp(`(${NEEDED.source})|[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]`, "gu");
 
-/** A value for people: as JSON, but with all digits of wide integers, with bytes in hex, and with `Infinity` and `NaN`. */
-export function textOf(value: unknown): string {
-  if (value === undefined) return "done";
-  if (typeof value === "string") return value;
-  const json = JSON.stringify(value, (_, part) => jsonOf(part), 1);
-  return json.replace(/"\\u0000(-?\d+|-?Infinity|NaN)"/g, "$1");
-}
-
-/** What somebody else has written: without characters that change the order or the look of what follows. Ends of lines stay. */
-export const foreign = (text: string) => text.replace(/(?!\n)[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, "\ufffd");
+/** What somebody else has written: without characters that change the order or the look of what follows. Those that texts need stay. */
+export const foreign = (text: string): string => text.replace(INVISIBLE, (_, needed) => needed ?? "\ufffd");

@@ -3,7 +3,7 @@ export { type CallJournal, type FinishedCall, type OpenCall } from "./calls.js";
 export { decode, encode, type Plain } from "./cbor.js";
 export { Connection, type ConnectionOptions, type NodeInfo } from "./connection.js";
 export { SmtError } from "./error.js";
-export { type Address, foreign, type Form, formOf, t, textOf, type Type } from "./form.js";
+export { type Address, foreign, type Form, formOf, t, type Type } from "./form.js";
 export { addressBytes, addressOf, addressPrefix, addressText, Key, type Signer } from "./key.js";
 export { type Answer, type ObjectEvent, type ObjectProof, SharedObject } from "./object.js";
 export { type Emitted, type Operation, type Sent } from "./operation.js";

@@ -16,8 +16,11 @@ export const little = (bytes: number, value: bigint | number): Uint8Array =>
 export interface Signer {
   /** An ed25519 public key: 32 bytes. */
   readonly publicKey: Uint8Array;
-  /** The ed25519 signature (64 bytes) of the id (32 bytes) of a payment or call. The library verifies it before it stores or sends anything. */
-  sign(id: Uint8Array): Uint8Array | Promise<Uint8Array>;
+  /**
+   * The ed25519 signature (64 bytes) of the id (32 bytes) of a payment, call or login. The library verifies it before it stores or sends
+   * anything. It also passes what the id is the hash of (`docs/reference/formats.md`), so that a signer can check what it signs.
+   */
+  sign(id: Uint8Array, signed?: { domain: string; record: Uint8Array }): Uint8Array | Promise<Uint8Array>;
 }
 
 /** An ed25519 key in memory. Anyone who has its secret can pay and call in its name. It works on pages without TLS too, unlike `BrowserKey`. */
@@ -71,7 +74,7 @@ export function publicKeyOf(signer: Signer): Uint8Array {
 /** The record, followed by the signature of its id. Throws `bad_signature` unless a node would accept the signature. */
 export async function signRecord(signer: Signer, context: string, record: Uint8Array): Promise<Uint8Array> {
   const [id, publicKey] = [digest(context, record), publicKeyOf(signer)];
-  const signature = await signer.sign(id.slice());
+  const signature = await signer.sign(id.slice(), { domain: context, record: record.slice() });
   const isValid = () => isBytes(signature) && signature.length === 64 && ed25519.verify(signature, id, publicKey, { zip215: false });
   if (!(signer instanceof Key) && !isValid()) throw new SmtError("bad_signature", "the signer's signature does not fit its public key; nothing was sent");
   return concatBytes(record, signature);
