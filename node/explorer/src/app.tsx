@@ -9,7 +9,8 @@ import { ProgramPage } from "./overview/program-page.js";
 import { StartPage } from "./overview/start-page.js";
 import { TrianglePage } from "./overview/triangle-page.js";
 
-import { ObjectPage, OperationPage } from "./object.js";
+import { routeToObject } from "./workbench/dev.js";
+import { Workbench } from "./workbench/workbench.js";
 
 import { PaymentPage } from "./money/payment.js";
 import { EndpointForm, ProofChip, ProofPage, TrustAlerts } from "./verify.js";
@@ -37,7 +38,7 @@ function View({ route: [page = "", subject = "", ...rest], info, isLost }: { rou
     case "account": return <AccountPage address={subject} info={info} />;
     case "wallet": return <WalletPage name={subject} info={info} />;
 
-    case "object": return rest[0] ? <OperationPage key={rest[0]} object={subject} id={rest[0]} /> : <ObjectPage address={subject} isClosed={info.closed} />;
+    case "object": return <Workbench address={subject} operation={rest[0]} node={info} />;
 
     default: return <NotFound />;
   }
@@ -56,4 +57,6 @@ function App() {
   );
 }
 
+routeToObject();
+addEventListener("hashchange", routeToObject);
 render(<Boundary><App /></Boundary>, document.body);

@@ -64,20 +64,22 @@ export interface Reply<T> {
   error?: SmtError;
 }
 
-const asError = (error: unknown) => (error instanceof SmtError ? error : new SmtError("internal", String(error)));
+export const asError = (error: unknown) => (error instanceof SmtError ? error : new SmtError("internal", String(error)));
 
 /**
  * What `ask` finds, asked again every `everyMs`; without that, until it is there. It starts anew with other `inputs`, and rests while nobody
- * sees the page.
+ * sees the page. The event `change` of `changes` makes it ask at once.
  */
-export function useAsked<T>(ask: (before?: T) => Promise<T>, inputs: string, everyMs?: number): Reply<T> {
+export function useAsked<T>(ask: (before?: T) => Promise<T>, inputs: string, everyMs?: number, changes?: EventTarget): Reply<T> {
   const [state, setState] = useState<Reply<T> & { inputs?: string }>({});
   useEffect(() => {
     let timer: ReturnType<typeof setTimeout> | undefined;
     let known: T | undefined;
     let over = false;
+    // How many looks were wanted since the open question was asked. One at a time, or answers could overtake each other.
+    let wanted = 0;
     const look = async () => {
-      if (over || document.hidden) return;
+      if (over || document.hidden || wanted++ > 0) return;
       const found: Reply<T> = await ask(known).then((reply) => ({ reply }), (error) => ({ error: asError(error) }));
       // The answer to an old question would replace that to a newer one.
       if (over) return;
@@ -86,15 +88,18 @@ export function useAsked<T>(ask: (before?: T) => Promise<T>, inputs: string, eve
       setState({ reply: known, error: found.error, inputs });
       over = everyMs === undefined && !found.error?.retryable;
       clearTimeout(timer);
-      timer = setTimeout(look, everyMs ?? 1000);
+      timer = setTimeout(look, wanted > 1 ? 0 : (everyMs ?? 1000));
+      wanted = 0;
     };
     setState({});
     document.addEventListener("visibilitychange", look);
+    changes?.addEventListener("change", look);
     void look();
     return () => {
       over = true;
       clearTimeout(timer);
       document.removeEventListener("visibilitychange", look);
+      changes?.removeEventListener("change", look);
     };
   }, [inputs, everyMs]);
   // The first render with new inputs comes before the effect.

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { decodeKey } from "../src/keys.js";
+import { decodeKey } from "../src/workbench/keys.js";
 
 test("the key from the test of the SDK is decoded", () => {
   const key = Uint8Array.from(Buffer.from("0766fed49818056101010006010901030881000882040102000000", "hex"));

@@ -1,0 +1,56 @@
+// What all parts of the workbench share.
+import { createContext } from "preact";
+import { useContext, useState } from "preact/hooks";
+import { type Connection, type Network } from "../../../../sdk/typescript/src/index.js";
+import { type Reply, useAsked } from "../net.js";
+import { type Caller } from "./callers.js";
+import { type Description } from "./description.js";
+
+export interface Bench {
+  address: string;
+  /** Of the network's addresses. */
+  prefix: string;
+  network: Network;
+  description: Description;
+  connection: Connection;
+  /** Signs calls and payments, and logs in for getters. */
+  caller: Caller;
+  /** Absent unless this page can sign as the owner. On a closed network, nobody else may inspect the object. */
+  owner?: Caller;
+  /** Fires `change` when the object has run an operation. */
+  changes: EventTarget;
+}
+
+export const BenchContext = createContext<Bench | undefined>(undefined);
+
+export const useBench = () => useContext(BenchContext)!;
+
+export const announceChange = ({ changes }: Bench) => changes.dispatchEvent(new Event("change"));
+
+export const mayInspect = ({ network, owner }: Bench) => !network.isClosed || owner !== undefined;
+
+/** Calls a method of the node about the object, logged in as its owner where that is needed. */
+export const inspect = <T>({ connection, address, owner }: Bench, method: string, params: object = {}) =>
+  connection.call<T>(method, { object: address, ...params }, { signer: owner?.signer });
+
+/** An upgrade, or a call from another object, changes the state without an operation of this one. */
+export const REFRESH_MS = 5000;
+
+/** What `ask` finds out about the object, kept up to date. It starts anew with other `inputs`. */
+export function useLive<T>(ask: (bench: Bench, before?: T) => Promise<T>, inputs: unknown[] = []): Reply<T> {
+  const bench = useBench();
+  return useAsked<T>((before) => ask(bench, before), JSON.stringify([bench.owner?.address, inputs]), REFRESH_MS, bench.changes);
+}
+
+/** The way through pages that are found by cursors. It returns to the first page when `query` changes. */
+export function useCursors<Cursor>(query: string) {
+  const [kept, keep] = useState({ query, cursors: [] as Cursor[] });
+  const cursors = kept.query === query ? kept.cursors : [];
+  if (kept.query !== query) keep({ query, cursors });
+  return {
+    cursor: cursors.at(-1),
+    page: cursors.length,
+    back: cursors.length > 0 ? () => keep({ query, cursors: cursors.slice(0, -1) }) : undefined,
+    towards: (next: Cursor | undefined) => (next === undefined ? undefined : () => keep({ query, cursors: [...cursors, next] })),
+  };
+}

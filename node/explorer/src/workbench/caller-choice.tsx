@@ -1,0 +1,51 @@
+import { KeyRound } from "lucide";
+import { useRef } from "preact/hooks";
+import { Key } from "../../../../sdk/typescript/src/index.js";
+import { Address, Card, foreign, Icon, useAction } from "../ui.js";
+import { type Caller, type Callers } from "./callers.js";
+import { Switch } from "./switch.js";
+
+const KEY_FILE_BYTES_MAX = 1024;
+
+const EXPLANATIONS: Record<Caller["source"], string> = {
+  guest: "A key of this tab alone. Open a second tab to be a second user.",
+  "object dev": "smt-node object dev signs for this page, and keeps the key.",
+  development: "A development account. Everybody knows its key.",
+  wallet: "The key of this browser's wallet.",
+  file: "The page forgets this key when you reload it.",
+};
+
+export function CallerChoice({ callers: { all, current, owner, choose, add }, hasOwner }: { callers: Callers; hasOwner: boolean }) {
+  const picker = useRef<HTMLInputElement>(null);
+  const { run, error } = useAction();
+  const accounts = all.filter((caller) => caller.source === "development" && caller !== owner);
+  const main = all.filter((caller) => !accounts.includes(caller));
+  const load = async () => {
+    const file = picker.current!.files?.[0];
+    if (!file) return;
+    const secret = await file.slice(0, KEY_FILE_BYTES_MAX).text();
+    picker.current!.value = "";
+    add(file.name, Key.import(secret.trim()));
+  };
+  return (
+    <Card title="Call as" actions={<span id="caller"><Address of={current.address} /></span>}>
+      <div class="row">
+        <Switch label="Caller" current={current.address} choose={choose} of={main.map((caller) => [caller.address, caller === owner ? "Owner" : foreign(caller.name)])} />
+        {accounts.length > 0 && (
+          <select class="small" aria-label="Development account" value={accounts.includes(current) ? current.address : ""} onChange={(event) => choose(event.currentTarget.value)}>
+            <option value="" disabled>Account …</option>
+            {accounts.map(({ name, address }) => <option key={address} value={address}>{foreign(name)}</option>)}
+          </select>
+        )}
+        <button type="button" class="small" onClick={() => picker.current!.click()}><Icon of={KeyRound} />Key file …</button>
+        <input ref={picker} id="key-file" type="file" hidden onChange={() => run(load)} />
+      </div>
+      {error && <small class="trouble" role="alert">This is no key file: {error}.</small>}
+      <small class="quiet">
+        {EXPLANATIONS[current.source]}
+        {hasOwner && !owner && <> To call as the owner, open its key file, such as your wallet's <code>objects.key</code>. Do that only if you trust the server of this page.</>}
+      </small>
+      <datalist id="callers">{all.map(({ name, address }) => <option key={address} value={address}>{foreign(name)}</option>)}</datalist>
+    </Card>
+  );
+}

@@ -1,0 +1,60 @@
+import { type Operation, type Sent, SmtError } from "../../../../sdk/typescript/src/index.js";
+import { readOperation } from "../../../../sdk/typescript/src/operation.js";
+import { useAsked } from "../net.js";
+import { Address, Amount, Badge, Card, Facts, Foreign, href, Id, Page, Reported, Time, Trouble } from "../ui.js";
+import { type Bench, inspect, useBench } from "./bench.js";
+import { answerOf, Events, Log } from "./call.js";
+import { Changes, useReplay } from "./changes.js";
+import { methodName, methodOf, structOf } from "./description.js";
+import { Failure } from "./failure.js";
+import { typed } from "./notation.js";
+import { Answer } from "./value.js";
+
+const CALLERS = { signed: "Caller", payment: "Paid by", message: "Message from", schedule: "Scheduled by" };
+
+/** `id` can also be an ordinal. */
+async function find(bench: Bench, id: string): Promise<Operation> {
+  if (!/^\d{1,20}$/.test(id)) return readOperation(await inspect(bench, "smt_getOperation", { id }));
+  const { operations } = await inspect<{ operations: unknown[] }>(bench, "smt_getOperations", { from: id, limit: 1 });
+  const found = operations.map(readOperation).find(({ ordinal }) => ordinal === BigInt(id));
+  if (!found) throw new SmtError("unknown_operation", `no operation of this object has the ordinal ${id}`);
+  return found;
+}
+
+const sentLine = ({ to, amount, method }: Sent) => <div>{method === undefined ? <Amount of={amount} /> : "a message"} to <Address of={to} /></div>;
+
+function Details({ of }: { of: Operation }) {
+  const bench = useBench();
+  const replay = useReplay(String(of.ordinal));
+  const [method, answer] = [methodOf(bench.description, of.method), answerOf(bench, of)];
+  return (
+    <>
+      <Card title="Call" actions={<Reported />}>
+        <Facts
+          of={[
+            [CALLERS[of.origin], <Address of={of.caller} />],
+            ["Amount", of.origin === "payment" && <Amount of={of.amount} />],
+            ["Arguments", <Answer label="Arguments" of={typed(method && structOf(method.arguments), of.arguments)} />],
+            ["Answer", answer && <Answer label="Answer" of={answer} />],
+            ["Error", of.error && <Failure of={of.error} />],
+            ["Events", of.events.length > 0 && <Events of={of.events} />],
+            ["Log", of.log.length > 0 && <Log lines={of.log} />],
+            ["Sent", of.sent.length > 0 && of.sent.map(sentLine)],
+            ["Fuel", replay.reply && <Amount of={replay.reply.fuel} />],
+            ["Time", <Time us={of.time * 1000} />],
+            ["Ordinal", <Id of={String(of.ordinal)} />],
+          ]}
+        />
+      </Card>
+      <Changes of={replay} />
+    </>
+  );
+}
+
+export function OperationView({ id }: { id: string }) {
+  const bench = useBench();
+  const { reply, error } = useAsked(() => find(bench, id), id);
+  const title = reply ? <><Foreign text={methodName(bench.description, reply.method)} /> {reply.error && <Badge tone="bad">failed</Badge>}</> : "Operation";
+  const kind = <a href={href("object", bench.address)}>Operation of <Foreign text={bench.description.name} /></a>;
+  return <Page kind={kind} title={title} subtitle={<Id of={reply?.id ?? id} full />}>{reply ? <Details of={reply} /> : <Trouble of={error} what="This operation" />}</Page>;
+}

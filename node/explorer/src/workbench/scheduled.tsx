@@ -1,0 +1,35 @@
+import { hexToBytes } from "@noble/hashes/utils.js";
+import { Ago, Badge, Card, type Column, counted, Duration, Reported, Table, Trouble } from "../ui.js";
+import { inspect, useLive } from "./bench.js";
+import { Call } from "./call.js";
+import { useSlice } from "./value.js";
+
+interface ScheduledCall {
+  id: string;
+  method: number;
+  arguments: string;
+  due_us: string;
+  every_us?: string;
+  failures: number;
+}
+
+const COLUMNS: Column<ScheduledCall>[] = [
+  {
+    name: "Call",
+    wide: true,
+    cell: (call) => <><Call of={{ ...call, arguments: hexToBytes(call.arguments) }} /> {call.failures > 0 && <Badge tone="bad">{counted(call.failures, "failure")}</Badge>}</>,
+  },
+  { name: "Runs", cell: ({ every_us }) => (every_us ? <>every <Duration ms={Number(every_us) / 1000} /></> : "once") },
+  { name: "Due", align: "right", cell: ({ due_us }) => <Ago us={due_us} /> },
+];
+
+export function Scheduled() {
+  const { reply, error } = useLive((bench) => inspect<{ calls: ScheduledCall[] }>(bench, "smt_getScheduledCalls"));
+  const { slice, pager } = useSlice(reply?.calls ?? [], 5, "call");
+  return (
+    <Card id="scheduled" title="Next scheduled calls" flush actions={<Reported />}>
+      {reply ? <Table label="Scheduled calls" rows={slice} keyOf={({ id }) => id} columns={COLUMNS} empty="No call is scheduled." /> : <Trouble of={error} what="Its scheduled calls" />}
+      {pager}
+    </Card>
+  );
+}

@@ -1,0 +1,130 @@
+import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
+import { ArrowDownUp, Search } from "lucide";
+import { useState } from "preact/hooks";
+import { Card, Foreign, foreign, grouped, Icon, Pager, Reported, Table, Trouble } from "../ui.js";
+import { type Bench, inspect, useBench, useCursors, useLive } from "./bench.js";
+import { fieldTypeName, type StateField } from "./description.js";
+import { type Collection, collectionOf, headKey, isSingle, rowCount, UNDECLARED } from "./entries.js";
+import { Form } from "./form.js";
+import { typed } from "./notation.js";
+import { Switch } from "./switch.js";
+import { Answer, valueColumn, valueColumns } from "./value.js";
+
+const PER_PAGE = 10;
+
+interface Entry {
+  key: string;
+  value: string;
+}
+
+/** The entry under each field's bare name, if it has one. */
+type Heads = Map<string, Uint8Array | undefined>;
+
+const entries = async (bench: Bench, range: object) => (await inspect<{ entries: Entry[] }>(bench, "smt_getObjectState", range)).entries;
+
+async function entryAt(bench: Bench, key: string): Promise<Entry | undefined> {
+  const [first] = await entries(bench, { prefix: key, limit: 1 });
+  return first?.key === key ? first : undefined;
+}
+
+async function readHeads(bench: Bench): Promise<Heads> {
+  const heads: Heads = new Map();
+  // One after the other, because a node limits the open requests of a connection.
+  for (const field of bench.description.state) {
+    const head = await entryAt(bench, headKey(field));
+    heads.set(field.name, head && hexToBytes(head.value));
+  }
+  return heads;
+}
+
+interface Range {
+  descending: boolean;
+  /** The key of the first row. */
+  from?: string;
+  /** The last key of the page before. */
+  cursor?: string;
+}
+
+/** The rows of a page, and one more if there is another page. */
+async function readRows(bench: Bench, { prefix, end }: Collection, { descending, from, cursor }: Range): Promise<Entry[]> {
+  const first = from && !cursor ? await entryAt(bench, from) : undefined;
+  const after = cursor ?? from ?? (descending ? end : prefix);
+  const rest = await entries(bench, { prefix, after, descending, limit: PER_PAGE + 1 });
+  return (first ? [first, ...rest] : rest).filter(({ key }) => key !== prefix && (end === undefined || key < end));
+}
+
+function Rows({ name, note, collection }: { name: string; note: string; collection: Collection }) {
+  const { prefix, keyName, keyType, rowType, isKeyInRow, readKey, readRow, writeKey } = collection;
+  const [descending, setDescending] = useState(collection.isAppended ?? false);
+  const [search, setSearch] = useState<{ from?: string }>();
+  const { cursor, page, back, towards } = useCursors<string>(`${descending} ${search?.from}`);
+  const range = { descending, from: search?.from, cursor };
+  const { reply, error } = useLive((bench) => readRows(bench, collection, range), [range]);
+  const rows = (reply ?? []).slice(0, PER_PAGE).map(({ key, value }) => ({ key, value: readRow(hexToBytes(value)) }));
+  type Row = (typeof rows)[number];
+  const keyColumns = isKeyInRow ? [] : [valueColumn<Row>(keyName, keyType, ({ key }) => readKey(hexToBytes(key.slice(prefix.length))))];
+  const columns = [...keyColumns, ...valueColumns<Row>(rowType, ({ value }) => value)];
+  return (
+    <>
+      <div class="toolbar">
+        <code class="quiet grows"><Foreign text={note} /></code>
+        <button type="button" class="small" aria-pressed={search !== undefined} onClick={() => setSearch(search ? undefined : {})}><Icon of={Search} />Go to key</button>
+        <button type="button" class="small" onClick={() => setDescending(!descending)}><Icon of={ArrowDownUp} />{descending ? "Descending" : "Ascending"}</button>
+      </div>
+      {search && (
+        <div class="method">
+          <Form name="go-to" fields={[{ name: keyName, type: keyType }]} action="Go" submit={([key]) => setSearch({ from: prefix + bytesToHex(writeKey(key!)) })} />
+        </div>
+      )}
+      {(error || !reply) && <Trouble of={error} what="Its rows" />}
+      {reply && <Table label={foreign(name)} rows={rows} keyOf={({ key }) => key} columns={columns} empty={range.from || cursor ? "No rows follow." : "There are no rows yet."} />}
+      <Pager names={["Previous", "Next"]} back={back} next={towards(reply?.[PER_PAGE] && rows.at(-1)!.key)}>{page > 0 && `Page ${grouped(page + 1)}`}</Pager>
+    </>
+  );
+}
+
+function Collections({ fields, heads }: { fields: StateField[]; heads: Heads }) {
+  const count = ({ name }: StateField) => rowCount(heads.get(name));
+  const [chosen, choose] = useState(() => fields.reduce((most, field) => (count(field) > count(most) ? field : most)).name);
+  const field = fields.find(({ name }) => name === chosen) ?? fields[0]!;
+  return (
+    <>
+      <div class="toolbar">
+        <Switch label="Collection" current={field.name} choose={choose} of={fields.map((one) => [one.name, <><Foreign text={one.name} /> <small>{grouped(count(one))}</small></>])} />
+      </div>
+      <Rows key={JSON.stringify(field)} name={field.name} note={fieldTypeName(field)} collection={collectionOf(field)} />
+    </>
+  );
+}
+
+function Singles({ fields, heads }: { fields: StateField[]; heads: Heads }) {
+  const value = ({ name, type }: StateField) => {
+    const bytes = heads.get(name);
+    return bytes ? <Answer label={foreign(name)} of={typed(type, bytes)} /> : <span class="quiet">not written yet</span>;
+  };
+  return (
+    <Table
+      label="Single values"
+      rows={fields}
+      columns={[
+        { name: "Field", cell: (field) => <span class="typed"><Foreign text={field.name} /> <small>{foreign(fieldTypeName(field))}</small></span> },
+        { name: "Value", cell: value, wide: true },
+      ]}
+    />
+  );
+}
+
+/** The object's fields, read from its entries and not through getters. */
+export function State() {
+  const { state } = useBench().description;
+  const { reply: heads, error } = useLive(readHeads, [state]);
+  const [singles, collections] = [state.filter(isSingle), state.filter((field) => !isSingle(field))];
+  return (
+    <Card id="state" title="State" flush actions={<Reported />}>
+      {(error || !heads) && <Trouble of={error} what="The state" />}
+      {heads && collections.length > 0 && <Collections fields={collections} heads={heads} />}
+      {heads && singles.length > 0 && <Singles fields={singles} heads={heads} />}
+      {state.length === 0 && <Rows name="Entries" note="All entries" collection={UNDECLARED} />}
+    </Card>
+  );
+}

@@ -1,0 +1,104 @@
+// The page of a shared object and of its operations, in the explorer and in `smt-node object dev`.
+import "./workbench.css";
+import { Lock } from "lucide";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { type Network, type Signer, type SmtError } from "../../../../sdk/typescript/src/index.js";
+import { signingConnection, useAsked } from "../net.js";
+import { type NodeInfo } from "../rpc.js";
+import { Card, Columns, Empty, Foreign, Id, Page, Trouble } from "../ui.js";
+import { useNetwork, useProgram } from "../verify.js";
+import { Activity, Pulse } from "./activity.js";
+import { BenchContext, mayInspect, REFRESH_MS, useBench } from "./bench.js";
+import { Build } from "./build.js";
+import { CallerChoice } from "./caller-choice.js";
+import { type Callers, useCallers } from "./callers.js";
+import { type Description } from "./description.js";
+import { developed } from "./dev.js";
+import { Getter } from "./getter.js";
+import { Methods } from "./methods.js";
+import { Mutator } from "./mutator.js";
+import { OperationView } from "./operation.js";
+import { Pay } from "./pay.js";
+import { Scheduled } from "./scheduled.js";
+import { State } from "./state.js";
+import { type ObjectInfo, Summary } from "./summary.js";
+
+interface Props {
+  /** Or `table` or `registry`, for a built-in object of the node's shard. */
+  address: string;
+  /** The id or ordinal of an operation, to show that. */
+  operation?: string;
+  node: NodeInfo;
+}
+
+export function Workbench({ address: name, operation, node }: Props) {
+  const { reply: network, error } = useNetwork();
+  const address = (name === "table" && node.object) || (name === "registry" && node.registry) || name;
+  return network ? <Connected address={address} operation={operation} node={node} network={network} /> : <Missing address={address} error={error} />;
+}
+
+const Missing = ({ address, error }: { address: string; error?: SmtError }) => (
+  <Page title="Object" subtitle={<Id of={address} full />}><Trouble of={error} what="This object" /></Page>
+);
+
+function Connected({ address, operation, node, network }: Props & { network: Network }) {
+  const connection = signingConnection(network);
+  const [changes] = useState(() => new EventTarget());
+  // A closed network tells only the owner why an upgrade or a scheduled call has failed.
+  const [signer, setSigner] = useState<Signer>();
+  const ask = () => connection.call<ObjectInfo>("smt_getObject", { object: address }, { signer, needsLogin: true });
+  const { reply, error } = useAsked(ask, `${address} ${signer?.publicKey}`, REFRESH_MS, changes);
+  // The last reply stays, so that the forms keep what was typed while the node is in trouble.
+  const last = useRef(reply);
+  const info = (last.current = reply ?? last.current);
+  const callers = useCallers(address, info?.owner, node);
+  useEffect(() => setSigner(network.isClosed ? callers?.owner?.signer : undefined), [callers?.owner?.address]);
+  useEffect(() => void scrollTo(0, 0), [operation]);
+  const bench = useMemo(() => {
+    if (!info || !callers) return undefined;
+    const description: Description = JSON.parse(info.description);
+    return { address, prefix: network.address_prefix, network, description, connection, changes, caller: callers.current, owner: callers.owner };
+  }, [info?.description, callers, connection]);
+  if (!info || !callers || !bench || error?.is("unknown_object")) return <Missing address={address} error={error} />;
+  return (
+    <BenchContext.Provider value={bench}>
+      {!operation ? <ObjectView info={info} error={error} callers={callers} hasFaucet={node.faucet !== undefined} />
+        : mayInspect(bench) ? <OperationView key={operation} id={operation} />
+        : <Page title="Operation" subtitle={<Id of={operation} full />}><Closed /><CallerChoice callers={callers} hasOwner={info.owner !== undefined} /></Page>}
+    </BenchContext.Provider>
+  );
+}
+
+const Closed = () => (
+  <Card><Empty icon={Lock}>This network is closed, so only the object's owner can see its state, operations and events. Others see what its methods answer them.</Empty></Card>
+);
+
+function ObjectView({ info, error, callers, hasFaucet }: { info: ObjectInfo; error?: SmtError; callers: Callers; hasFaucet: boolean }) {
+  const bench = useBench();
+  const { address, description, network } = bench;
+  const proven = useProgram(address);
+  const provenText = proven.reply?.value.description;
+  // A closed network has no such proofs, and its users trust its endpoints.
+  const isProven = useMemo(() => network.isClosed || JSON.stringify(JSON.parse(provenText ?? "null")) === JSON.stringify(description), [provenText, description]);
+  // These fetch their own data, so a new `info` need not render them again.
+  const [inside, getters] = useMemo(() => [<><Pulse /><State /><Activity /></>, <Methods kind="getter" body={(method) => <Getter method={method} />} />], []);
+  return (
+    <Page kind="Shared object" title={<Foreign text={description.name || "Object"} />} subtitle={<><p><Foreign text={description.text} /></p><Id of={address} full /></>}>
+      {address === developed && <Build />}
+      {error && <Trouble of={error} what="This object" />}
+      <Summary info={info} proven={proven} />
+      <Columns wide="left">
+        <div class="stack">
+          {mayInspect(bench) ? inside : <Closed />}
+          {mayInspect(bench) && info.scheduled > 0 && <Scheduled />}
+          {getters}
+        </div>
+        <div class="stack">
+          <CallerChoice callers={callers} hasOwner={info.owner !== undefined} />
+          <Methods kind="mutator" body={(method) => <Mutator method={method} isProven={isProven} />} />
+          <Pay hasFaucet={hasFaucet} />
+        </div>
+      </Columns>
+    </Page>
+  );
+}
