@@ -5,7 +5,7 @@
 
 use super::Order;
 use super::load::{HEADROOM_NS, TASKS_MAX, entry_time, line_of};
-use super::shares::{Line, Share, Work};
+use super::shares::{Line, QUANTUM_NS, Share, Work};
 use crate::budget::{Cost, ENTRY_FUEL};
 use crate::context::{Cx, Timer};
 use smt_types::log::{Item, MAX_ENTRY_ITEMS};
@@ -18,7 +18,11 @@ const ITEMS_BYTES: u64 = 1 << 20;
 /// Most of the budget that is listed and has not run, in nanoseconds. Whatever comes next has to wait for that.
 const LISTED_NS: u64 = 250_000_000;
 
-/// The estimate for a share that has not run anything yet.
+/// An expensive item is listed only behind less than this and a round trip. Where machines are slower than the budget, a cheap item that
+/// comes later then waits for one expensive item, and not for a queue of them.
+const BEFORE_EXPENSIVE_NS: u64 = 50_000_000;
+
+/// The least estimate for a share that has not run anything yet.
 const UNKNOWN: Cost = Cost { fuel: 1_000_000, bytes: 4 << 10 };
 
 /// Most tasks of one object in an entry.
@@ -40,6 +44,16 @@ struct Tasks {
     first: Item,
     /// The items that are left, the last one first. They are read when the line gets its first turn.
     left: Option<Vec<Item>>,
+}
+
+/// A share's claim to the next item. The smallest goes first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Turn {
+    can_wait: bool,
+    rank: u64,
+    share: Share,
+    /// The kind of its last item.
+    last: Work,
 }
 
 impl Order {
@@ -73,13 +87,10 @@ impl Order {
         let due = due.map(|task| (line_of(cx, &task.item), Tasks { first: task.item, left: None }));
         let mut tasks: BTreeMap<Line, Tasks> = due.filter(|(line, _)| !lines.contains(line)).collect();
         let shares: BTreeSet<Share> = self.pool.shares().chain(tasks.keys().map(|(share, _)| *share)).collect();
-        let ranked = |share: Share| {
-            let rank = self.shares.rank(&share).saturating_add(listed.get(&share).copied().unwrap_or(0));
-            Reverse((rank, share, self.shares.known(&share).map_or(Work::Upgrade, |known| known.last)))
-        };
-        let mut turns: BinaryHeap<_> = shares.into_iter().map(ranked).collect();
+        let mut turns = self.turns(&shares, &listed);
+        let short_ns = BEFORE_EXPENSIVE_NS.saturating_add(cx.round_trip().as_us().saturating_mul(1_000));
         let (mut items, mut bytes) = (Vec::new(), 0u64);
-        while let Some(Reverse((rank, share, last))) = turns.pop() {
+        while let Some(Reverse(Turn { rank, share, last, .. })) = turns.pop() {
             if listed_ns >= full_ns || bytes >= ITEMS_BYTES || items.len() >= usize::from(MAX_ENTRY_ITEMS) {
                 break;
             }
@@ -88,8 +99,12 @@ impl Order {
                 Work::Queue | Work::Upgrade => tasks.contains_key(&(share, *work)),
             };
             let Some(work) = last.following().into_iter().find(has_item) else { continue };
+            let estimate_ns = self.estimate_ns(cx, &share);
+            if estimate_ns >= QUANTUM_NS && listed_ns >= short_ns {
+                break;
+            }
             // An expensive item leaves as much as it takes, so a cheap one that comes meanwhile never finds the buckets empty.
-            let needed_ns = self.estimate_ns(cx, &share).saturating_mul(2).min(HEADROOM_NS);
+            let needed_ns = estimate_ns.saturating_mul(2).min(HEADROOM_NS);
             if level_ns < listed_ns.saturating_add(needed_ns) {
                 self.pace.held_at = Some(cx.now);
                 break;
@@ -102,9 +117,23 @@ impl Order {
             listed_ns = listed_ns.saturating_add(cost_ns);
             bytes = bytes.saturating_add(item.as_ref().map_or(0, |item| Cost::of_listing(item).bytes));
             items.extend(item);
-            turns.push(Reverse((rank.saturating_add(cost_ns), share, work)));
+            turns.push(Reverse(Turn { can_wait: true, rank: rank.saturating_add(cost_ns), share, last: work }));
         }
         items
+    }
+
+    /// The first turn of each share. Only every other entry begins with an overdue share, because those may be attackers too.
+    fn turns(&self, shares: &BTreeSet<Share>, listed: &BTreeMap<Share, u64>) -> BinaryHeap<Reverse<Turn>> {
+        let is_due = self.log.end().position.is_multiple_of(2);
+        let unlisted = shares.iter().copied().filter(|share| !listed.contains_key(share));
+        let overdue = if is_due { self.shares.most_overdue(unlisted) } else { None };
+        let turn = |&share: &Share| Turn {
+            can_wait: overdue != Some(share),
+            rank: self.shares.rank(&share).saturating_add(listed.get(&share).copied().unwrap_or(0)),
+            share,
+            last: self.shares.known(&share).map_or(Work::Upgrade, |known| known.last),
+        };
+        shares.iter().map(turn).map(Reverse).collect()
     }
 
     /// What the entries that have not run will cost each share, and the lines that they take from.
@@ -120,7 +149,7 @@ impl Order {
     }
 
     fn estimate_ns(&self, cx: &Cx<'_>, share: &Share) -> u64 {
-        self.shares.known(share).map_or_else(|| UNKNOWN.time_ns(&cx.id.network.limits), |known| known.estimate_ns)
+        self.shares.estimate_ns(share, UNKNOWN.time_ns(&cx.id.network.limits))
     }
 
     fn expected_ns(&self, cx: &Cx<'_>, share: &Share, item: &Item) -> u64 {

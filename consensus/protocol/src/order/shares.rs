@@ -9,6 +9,9 @@
 //! - A quarter is forgiven only to shares that are deep in debt, and only when one of them had to be served. So debts grow until all shares
 //!   that use what they can get are deep in debt, and no further.
 //! - A share's rank includes what its next item will probably cost. So among shares without debt the cheapest goes first.
+//!
+//! A rank trusts a share's past, and strangers can make ever new objects that are cheap at first. So a share that has waited for many such
+//! surprises becomes *overdue*, and then no rank can keep it waiting.
 
 use crate::budget::scale;
 use smt_types::Address;
@@ -22,6 +25,9 @@ const NEWCOMER_NS: u64 = QUANTUM_NS / 2;
 
 /// A debt above this is deep.
 const DEEP_NS: u64 = 2 * QUANTUM_NS;
+
+/// A share is overdue when others have used so much more than expected while it waited.
+const OVERDUE_NS: u64 = 500_000_000;
 
 /// Shares whose estimates are remembered at least.
 const KNOWN_MAX: usize = 16_384;
@@ -73,11 +79,18 @@ pub(super) struct Charge {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Known {
     /// What the next one will cost. It rises at once and falls slowly.
-    pub(super) estimate_ns: u64,
+    estimate_ns: u64,
     /// What its rank adds for being new. Each item halves it. Otherwise many objects could each make one cheap call, and then all go first with
     /// an expensive one.
     doubt_ns: u64,
     pub(super) last: Work,
+}
+
+impl Known {
+    /// Whether it has run only one item. That is often the call that starts the real work.
+    fn is_new(&self) -> bool {
+        self.doubt_ns >= NEWCOMER_NS / 2
+    }
 }
 
 /// The accounts of all shares.
@@ -87,6 +100,10 @@ pub(super) struct Shares {
     debts: BTreeMap<Share, (u64, u64)>,
     /// Two generations: when the first is full, it replaces the second.
     known: [BTreeMap<Share, Known>; 2],
+    /// What the items of new shares have cost lately.
+    new_ns: u64,
+    /// For those that wait and owe at most a quantum: what others have used beyond their estimates meanwhile, and the weight.
+    overtaken: BTreeMap<Share, (u64, u64)>,
 }
 
 impl Shares {
@@ -96,6 +113,23 @@ impl Shares {
 
     pub(super) fn known(&self, share: &Share) -> Option<Known> {
         self.known.iter().find_map(|known| known.get(share)).copied()
+    }
+
+    /// What a share's next item will probably cost. A new share is also judged by the other new ones, and `unknown_ns` stands in for its first item.
+    pub(super) fn estimate_ns(&self, share: &Share, unknown_ns: u64) -> u64 {
+        match self.known(share) {
+            Some(known) if !known.is_new() => known.estimate_ns,
+            known => known.map_or(unknown_ns, |known| known.estimate_ns).max(self.new_ns),
+        }
+    }
+
+    /// The overdue share among `candidates` that has lost most by waiting.
+    pub(super) fn most_overdue(&self, candidates: impl Iterator<Item = Share>) -> Option<Share> {
+        let loss = |share: Share| {
+            let (time_ns, weight) = self.overtaken.get(&share)?;
+            (*time_ns >= OVERDUE_NS).then_some((time_ns.saturating_mul(*weight), share))
+        };
+        candidates.filter_map(loss).max().map(|(_, share)| share)
     }
 
     /// The lowest rank goes first. Newcomers and deliveries come after what is known to be cheap, and before what is known to be expensive.
@@ -110,14 +144,15 @@ impl Shares {
     pub(super) fn settle(&mut self, charges: &[Charge], contenders: &BTreeSet<Share>, units: impl Fn(&Address) -> u32) {
         let weights = weights(contenders, units);
         let is_deep = charges.iter().any(|charge| self.debt_ns(&charge.line.0) > DEEP_NS);
-        let mut spent_ns = 0u64;
+        let (mut spent_ns, mut surprise_ns) = (0u64, 0u64);
         for charge in charges {
             let (share, _) = charge.line;
             let debt_ns = self.debt_ns(&share).saturating_add(charge.time_ns);
             self.debts.insert(share, (debt_ns, weights.get(&share).copied().unwrap_or(1)));
             spent_ns = spent_ns.saturating_add(charge.time_ns);
-            self.learn(charge);
+            surprise_ns = surprise_ns.saturating_add(self.learn(charge));
         }
+        self.overtake(charges, surprise_ns, &weights);
         let all = weights.values().copied().fold(0, u64::saturating_add);
         let forgiven_ns = self.forgive(scale(spent_ns, 3, 4), all, 0, contenders);
         let deep = weights.iter().filter(|(share, _)| self.debt_ns(share) > DEEP_NS).map(|(_, weight)| *weight);
@@ -141,17 +176,34 @@ impl Shares {
         sum_ns
     }
 
-    fn learn(&mut self, &Charge { line: (share, last), time_ns, has_run }: &Charge) {
-        if !has_run {
-            return;
+    /// Notes that the contenders that have not run have waited for a surprise.
+    fn overtake(&mut self, charges: &[Charge], surprise_ns: u64, weights: &BTreeMap<Share, u64>) {
+        let waited = |(share, weight): (&Share, &u64)| {
+            let before_ns = self.overtaken.get(share).map_or(0, |(time_ns, _)| *time_ns);
+            (self.debt_ns(share) <= QUANTUM_NS).then_some((*share, (before_ns.saturating_add(surprise_ns), *weight)))
+        };
+        self.overtaken = weights.iter().filter_map(waited).collect();
+        for charge in charges.iter().filter(|charge| charge.has_run) {
+            self.overtaken.remove(&charge.line.0);
         }
-        let before_ns = self.known(&share).map_or(0, |known| scale(known.estimate_ns, 3, 4));
-        let doubt_ns = self.known(&share).map_or(NEWCOMER_NS, |known| known.doubt_ns) / 2;
+    }
+
+    /// Updates the estimates. Returns how much more the item has cost than its share's past suggested.
+    fn learn(&mut self, &Charge { line: (share, last), time_ns, has_run }: &Charge) -> u64 {
+        if !has_run {
+            return 0;
+        }
+        let before = self.known(&share).unwrap_or(Known { estimate_ns: 0, doubt_ns: NEWCOMER_NS, last });
+        let updated = |estimate_ns| time_ns.max(scale(estimate_ns, 3, 4));
+        if before.is_new() {
+            self.new_ns = updated(self.new_ns);
+        }
         let [new, old] = &mut self.known;
-        new.insert(share, Known { estimate_ns: time_ns.max(before_ns), doubt_ns, last });
+        new.insert(share, Known { estimate_ns: updated(before.estimate_ns), doubt_ns: before.doubt_ns / 2, last });
         if new.len() >= KNOWN_MAX {
             *old = std::mem::take(new);
         }
+        time_ns.saturating_sub(before.estimate_ns)
     }
 }
 
@@ -208,6 +260,19 @@ mod tests {
             serve(&mut shares, &[cheap]);
         }
         assert_eq!(serve(&mut shares, &strangers(100 * MS).chain([known]).collect::<Vec<_>>()), 50);
+    }
+
+    #[test]
+    fn only_surprises_make_a_share_overdue_and_the_heaviest_goes_first() {
+        let (mut shares, waiting) = (Shares::default(), [quota(1, 98), quota(9, 99)]);
+        let mut run = |share: Share| {
+            let charge = Charge { line: (share, Work::Operations), time_ns: 100 * MS, has_run: true };
+            shares.settle(&[charge], &waiting.into_iter().chain([share]).collect(), |holder| holder.0[0].into());
+            shares.most_overdue(waiting.into_iter())
+        };
+        assert!((0..20).all(|_| run(quota(1, 0)).is_none()));
+        assert_eq!([1, 2, 3, 4].map(|number| run(quota(1, number))), [None, None, None, Some(waiting[1])]);
+        assert_eq!(run(waiting[1]), Some(waiting[0]));
     }
 
     #[test]

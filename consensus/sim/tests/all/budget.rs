@@ -84,6 +84,35 @@ fn honest_calls_and_payments_are_served_while_strangers_use_the_whole_budget() {
     assert!(ledger.ran() < 100 * seconds, "{} entries", ledger.ran());
 }
 
+/// Each stranger's object has only had cheap calls, so it ranks before a new object. They come as fast as the budget serves them.
+#[test]
+fn a_stream_of_objects_that_turn_expensive_starves_nobody() {
+    const UNKNOWN_METHOD: u32 = 99;
+    for cheap_calls in [1, 6] {
+        let mut lab = lab();
+        let objects = create_many(&mut lab, &smt_attacks::plain_loop().module(), 60);
+        let call = |lab: &mut Lab, object: &Address, seq, method| {
+            lab.operate(1, 0, &sign(keys::public_key(6, 0), *object, seq, (method, Vec::new())));
+        };
+        for seq in 0..cheap_calls {
+            objects.iter().for_each(|object| call(&mut lab, object, seq, UNKNOWN_METHOD));
+            lab.live(200_000, |_| true);
+        }
+        let honest = add(keys::public_key(4, 1), built_in(ShardAddress::ROOT), 0, COUNT, 1);
+        let (burst, stream) = objects.split_at(16);
+        burst.iter().for_each(|object| call(&mut lab, object, cheap_calls, WORK));
+        lab.live(50_000, |_| true);
+        lab.done.clear();
+        lab.operate(1, HONEST, &honest);
+        let overtaking = stream.iter().position(|object| {
+            call(&mut lab, object, cheap_calls, WORK);
+            lab.live(80_000, |_| true);
+            lab.done.iter().any(|(_, token, answer)| *token == HONEST && answer.is_ok())
+        });
+        assert!(overtaking.is_some_and(|count| count <= 30), "{overtaking:?} after {cheap_calls} cheap calls");
+    }
+}
+
 #[test]
 fn empty_buckets_do_not_excuse_a_dead_sequencer() {
     let mut lab = lab();
