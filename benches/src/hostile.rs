@@ -34,7 +34,10 @@ use user::User;
 const PAYERS: u32 = 20_000;
 const FUNDED: u32 = PAYERS + 32;
 
-/// Units of storage of the chat, 16 MiB. They are also its weight when the shard is busy.
+/// The sequencer knows that the first one is cheap. It cannot tell the second from the attackers' new objects.
+const CHATS: [&str; 2] = ["a chat in use", "a chat whose first call comes with the attacks"];
+
+/// Units of storage of a chat, 16 MiB. They are also its weight when the shard is busy.
 const CHAT_UNITS: u32 = 256;
 
 /// Its methods.
@@ -80,12 +83,26 @@ impl Options {
 }
 
 /// A call of the chat.
-#[derive(Clone, Copy, Debug, serde::Serialize)]
+#[derive(Clone, Debug, serde::Serialize)]
 struct Call {
     method: &'static str,
     /// When it began, in seconds of the run.
     at_s: f64,
     took_s: f64,
+    error: Option<String>,
+}
+
+impl Call {
+    /// Posts or reads, in turn.
+    fn make(user: &User, chat: Address, number: u32, start: Instant) -> Call {
+        let at_s = start.elapsed().as_secs_f64();
+        let (method, answer) = match number % 2 {
+            0 => ("post", user.call(chat, POST, &["hello, how is everybody today?".into()]).map(drop)),
+            _ => ("latest", user.read(chat, LATEST, &[20.into()])),
+        };
+        let error = answer.err().map(|error| format!("{error:#}"));
+        Call { method, at_s, took_s: start.elapsed().as_secs_f64() - at_s, error }
+    }
 }
 
 /// The network under attack.
@@ -102,9 +119,10 @@ struct Bench<'a> {
 /// What honest users and operators have seen.
 struct Seen {
     payments: Outcome,
-    chat: Vec<Call>,
+    /// The calls of each of [`CHATS`].
+    chats: [Vec<Call>; 2],
     /// How long a new replica took to catch up, and the most memory that it had.
-    fetch: Option<(Duration, u64)>,
+    fetch: Result<Option<(Duration, u64)>>,
     usage: Vec<Usage>,
 }
 
@@ -219,8 +237,9 @@ impl Bench<'_> {
     }
 
     /// Runs the attacks' rounds, payments and the chat together.
-    fn watch(&self, rounds: Vec<Round>, chat: Address, rate: f64, seconds: u32) -> Result<Seen> {
+    fn watch(&self, rounds: Vec<Round>, [used, new]: [Address; 2], rate: f64, seconds: u32) -> Result<Seen> {
         let users = (100..103).map(|number| self.user(number)).collect::<Result<Vec<_>>>()?;
+        let newcomer = self.user(103)?;
         std::thread::scope(|scope| {
             let attack = |((mut round, attack), index): ((Round, &'static attacks::Attack), u32)| {
                 // A new key for each round.
@@ -239,17 +258,11 @@ impl Bench<'_> {
                 }));
             }
             let start = Instant::now();
-            let chatter = |user: User| {
-                self.every(scope, Duration::from_millis(500), move |number| {
-                    let at_s = start.elapsed().as_secs_f64();
-                    let method = match number % 2 {
-                        0 => user.call(chat, POST, &["hello, how is everybody today?".into()]).map(|_| "post")?,
-                        _ => user.read(chat, LATEST, &[20.into()]).map(|()| "latest")?,
-                    };
-                    Ok(Call { method, at_s, took_s: start.elapsed().as_secs_f64() - at_s })
-                })
+            let chatter = |user: User, chat| {
+                self.every(scope, Duration::from_millis(500), move |number| Ok(Call::make(&user, chat, number, start)))
             };
-            let chatters: Vec<_> = users.into_iter().map(chatter).collect();
+            let chatters: Vec<_> = users.into_iter().map(|user| chatter(user, used)).collect();
+            let newcomer = chatter(newcomer, new);
             let usage = self.every(scope, Duration::from_secs(1), move |_| Usage::of(&self.replicas));
             let delay = Duration::from_secs((seconds / 2).into());
             let fetch = (!self.options.steady).then(|| scope.spawn(move || self.fetch(delay)));
@@ -257,8 +270,8 @@ impl Bench<'_> {
             let fetch = fetch.map(join).transpose();
             self.is_over.store(true, Ordering::Relaxed);
             others.into_iter().try_for_each(|thread| join(thread).map(drop))?;
-            let chat = chatters.into_iter().map(join).collect::<Result<Vec<_>>>().context("the chat")?.concat();
-            Ok(Seen { payments: payments?, chat, fetch: fetch?, usage: join(usage)? })
+            let chats = [chatters.into_iter().map(join).collect::<Result<Vec<_>>>()?.concat(), join(newcomer)?];
+            Ok(Seen { payments: payments?, chats, fetch, usage: join(usage)? })
         })
     }
 }
@@ -271,9 +284,22 @@ fn mib(bytes: u64) -> f64 {
     to_f64(bytes) / f64::from(1 << 20)
 }
 
+fn report_chat(name: &str, calls: &mut [Call], judged: impl Fn(bool) -> &'static str) {
+    calls.sort_by(|one, other| other.took_s.total_cmp(&one.took_s));
+    let [median, longest] = [calls.len() / 2, 0].map(|index| calls.get(index).map_or(f64::NAN, |call| call.took_s));
+    let (count, slow) = (calls.len(), calls.partition_point(|call| call.took_s > 1.0));
+    println!(
+        "{name}: {count} calls, median {median:.3} s, longest {longest:.3} s, {slow} over 1 s: {}",
+        judged(slow == 0)
+    );
+    for Call { method, at_s, took_s, .. } in calls.iter().take(slow.min(10)) {
+        println!("  `{method}` at {at_s:.0} s took {took_s:.3} s");
+    }
+}
+
 /// Prints the figures. Fails if a payment was lost, a check has failed, or a replica has passed the bounds of the genesis.
 fn report(bench: &Bench<'_>, calm: Option<&Outcome>, seen: Seen) -> Result<()> {
-    let Seen { payments, mut chat, fetch, usage } = seen;
+    let Seen { payments, mut chats, fetch, usage } = seen;
     let judged = |is_held: bool| match is_held {
         _ if bench.options.short => "not judged",
         true => "held",
@@ -284,18 +310,9 @@ fn report(bench: &Bench<'_>, calm: Option<&Outcome>, seen: Seen) -> Result<()> {
     if let Some(calm) = calm.map(p99_ms) {
         println!("  {:.2} times the {calm:.1} ms without attacks (bound 2): {}", p99 / calm, judged(p99 <= 2.0 * calm));
     }
-    chat.sort_by(|one, other| other.took_s.total_cmp(&one.took_s));
-    let [median, longest] =
-        [chat.get(chat.len() / 2), chat.first()].map(|call| call.map_or(f64::NAN, |call| call.took_s));
-    println!(
-        "chat: {} calls, median {median:.3} s, longest {longest:.3} s (bound 1): {}",
-        chat.len(),
-        judged(longest <= 1.0)
-    );
-    for Call { method, at_s, took_s } in chat.iter().take(10).filter(|call| call.took_s > 1.0) {
-        println!("  `{method}` at {at_s:.0} s took {took_s:.3} s");
-    }
-    if let Some((time, memory)) = fetch {
+    CHATS.iter().zip(&mut chats).for_each(|(name, calls)| report_chat(name, calls, judged));
+    let fetched = fetch.as_ref().ok().copied().flatten();
+    if let Some((time, memory)) = fetched {
         println!("a new replica has caught up after {:.0} s, with at most {:.0} MiB", time.as_secs_f64(), mib(memory));
     }
     let bounds = Bounds::of(&bench.genesis).context("the network has no prices")?;
@@ -317,10 +334,16 @@ fn report(bench: &Bench<'_>, calm: Option<&Outcome>, seen: Seen) -> Result<()> {
     }
     if let Some(path) = &bench.options.json {
         let figures = json!({
-            "p99_ms": p99, "calm_p99_ms": calm.map(p99_ms), "chat": chat, "payments": payments.seconds,
-            "fetch_s": fetch.map(|(time, _)| time.as_secs_f64()), "usage": usage,
+            "p99_ms": p99, "calm_p99_ms": calm.map(p99_ms), "chats": chats, "payments": payments.seconds,
+            "fetch_s": fetched.map(|(time, _)| time.as_secs_f64()), "usage": usage,
         });
         crate::report::json::save(path, &serde_json::to_string_pretty(&figures)?)?;
+    }
+    fetch?;
+    if let Some(Call { method, at_s, error: Some(error), .. }) =
+        chats.iter().flatten().find(|call| call.error.is_some())
+    {
+        anyhow::bail!("a chat's `{method}` at {at_s:.0} s has failed: {error}");
     }
     ensure!(counts.r#final == counts.offered, "not all payments have become final: {counts:?}");
     calm.into_iter().chain([&payments]).try_for_each(passed)
@@ -344,8 +367,10 @@ pub fn run(options: &Options) -> Result<()> {
     let module = std::fs::read(example(&node, "chat")?)?;
     let (bench, mut processes) = Bench::start(options, node, options.state.as_deref().unwrap_or(temporary.path()))?;
     let mut owner = bench.user(0)?;
-    owner.buy(CHAT_UNITS.saturating_add(32))?;
-    let chat = owner.create(&owner.publish(&module)?, CHAT_UNITS)?;
+    owner.buy(2 * CHAT_UNITS + 32)?;
+    let program = owner.publish(&module)?;
+    let chats @ [used, _] = [owner.create(&program, CHAT_UNITS)?, owner.create(&program, CHAT_UNITS)?];
+    (0..10).try_for_each(|_| owner.call(used, POST, &["welcome".into()]).map(drop))?;
     let rate = bench.rate()?;
     let usual = if options.steady { 1_200 } else { 600 };
     let seconds = options.duration.unwrap_or(if options.short { 8 } else { usual });
@@ -357,7 +382,7 @@ pub fn run(options: &Options) -> Result<()> {
         println!("attacks: {}", ATTACKS.iter().map(|attack| attack.name).collect::<Vec<_>>().join(", "));
     }
     println!("{rate:.0} payments a second for {seconds} s");
-    let seen = bench.watch(rounds, chat, rate, seconds);
+    let seen = bench.watch(rounds, chats, rate, seconds);
     if let Some(failure) = processes.failure() {
         anyhow::bail!(failure);
     }

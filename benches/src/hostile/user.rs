@@ -117,17 +117,18 @@ impl User {
         Ok(self.client.call_value("smt_readObject", reading(object, method, arguments)).map(drop)?)
     }
 
-    /// Calls a getter `count` times at once, whatever it answers. A busy node may let an attacker's reads wait until they time out.
+    /// Calls a getter `count` times at once, whatever it answers.
     pub(super) fn read_many(&self, object: Address, method: u32, count: usize) -> Result<()> {
-        match self.batch("smt_readObject", &vec![reading(object, method, &[]); count]) {
-            Err(error) if error.downcast_ref().map(io::Error::kind) == Some(io::ErrorKind::WouldBlock) => Ok(()),
-            sent => sent,
-        }
+        self.batch("smt_readObject", &vec![reading(object, method, &[]); count])
     }
 
+    /// Sends requests and ignores their answers. A busy node may let a flood wait until it times out.
     fn batch(&self, method: &str, all: &[Value]) -> Result<()> {
         let request = |params: &Value| json!({ "jsonrpc": "2.0", "id": 1, "method": method, "params": params });
-        let send = |some: &[Value]| post(self.rpc, &some.iter().map(request).collect::<Value>().to_string()).map(drop);
+        let send = |some: &[Value]| match post(self.rpc, &some.iter().map(request).collect::<Value>().to_string()) {
+            Err(error) if error.downcast_ref().map(io::Error::kind) == Some(io::ErrorKind::WouldBlock) => Ok(()),
+            sent => sent.map(drop),
+        };
         all.chunks(BATCH).try_for_each(send)
     }
 
