@@ -73,7 +73,7 @@ export const useBalance = (address: string) => useVerified([address], (network) 
 
 /** An entry of an object in the newest signed state. `key` is in hex. */
 export const useEntry = (object: string, key: string) =>
-  useVerified([object, key], (network) => checkEntry(network, addressBytes(object, network.address_prefix), key), STATE_POLL_MS);
+  useVerified([object, key], (network) => checkEntry(network, addressBytes(object, network.address_prefix), key), PROOF_POLL_MS);
 
 /** An object's program, owner and description in the newest signed state. */
 export const useProgram = (object: string) => useVerified<Program>([object], (network, before) => checkProgram(network, object, before), STATE_POLL_MS);

@@ -7,6 +7,7 @@ import { fieldTypeName, type StateField } from "./description.js";
 import { type Collection, collectionOf, headKey, isSingle, rowCount, UNDECLARED } from "./entries.js";
 import { Form } from "./form.js";
 import { typed } from "./notation.js";
+import { proofColumn } from "./proofs.js";
 import { Switch } from "./switch.js";
 import { Answer, valueColumn, valueColumns } from "./value.js";
 
@@ -50,20 +51,21 @@ async function readRows(bench: Bench, { prefix, end }: Collection, { descending,
   const first = from && !cursor ? await entryAt(bench, from) : undefined;
   const after = cursor ?? from ?? (descending ? end : prefix);
   const rest = await entries(bench, { prefix, after, descending, limit: PER_PAGE + 1 });
-  return (first ? [first, ...rest] : rest).filter(({ key }) => key !== prefix && (end === undefined || key < end));
+  return (first ? [first, ...rest] : rest).filter(({ key }) => key.startsWith(prefix) && key !== prefix && (end === undefined || key < end));
 }
 
-function Rows({ name, note, collection }: { name: string; note: string; collection: Collection }) {
+function Rows({ name, note, collection, verifies }: { name: string; note: string; collection: Collection; verifies: boolean }) {
   const { prefix, keyName, keyType, rowType, isKeyInRow, readKey, readRow, writeKey } = collection;
   const [descending, setDescending] = useState(collection.isAppended ?? false);
   const [search, setSearch] = useState<{ from?: string }>();
   const { cursor, page, back, towards } = useCursors<string>(`${descending} ${search?.from}`);
   const range = { descending, from: search?.from, cursor };
   const { reply, error } = useLive((bench) => readRows(bench, collection, range), [range]);
-  const rows = (reply ?? []).slice(0, PER_PAGE).map(({ key, value }) => ({ key, value: readRow(hexToBytes(value)) }));
+  const rows = (reply ?? []).slice(0, PER_PAGE).map(({ key, value }) => ({ key, hex: value, value: readRow(hexToBytes(value)) }));
   type Row = (typeof rows)[number];
   const keyColumns = isKeyInRow ? [] : [valueColumn<Row>(keyName, keyType, ({ key }) => readKey(hexToBytes(key.slice(prefix.length))))];
   const columns = [...keyColumns, ...valueColumns<Row>(rowType, ({ value }) => value)];
+  if (verifies) columns.push(proofColumn<Row>(({ key, hex }) => ({ key, value: hex })));
   return (
     <>
       <div class="toolbar">
@@ -83,7 +85,7 @@ function Rows({ name, note, collection }: { name: string; note: string; collecti
   );
 }
 
-function Collections({ fields, heads }: { fields: StateField[]; heads: Heads }) {
+function Collections({ fields, heads, verifies }: { fields: StateField[]; heads: Heads; verifies: boolean }) {
   const count = ({ name }: StateField) => rowCount(heads.get(name));
   const [chosen, choose] = useState(() => fields.reduce((most, field) => (count(field) > count(most) ? field : most)).name);
   const field = fields.find(({ name }) => name === chosen) ?? fields[0]!;
@@ -92,15 +94,19 @@ function Collections({ fields, heads }: { fields: StateField[]; heads: Heads }) 
       <div class="toolbar">
         <Switch label="Collection" current={field.name} choose={choose} of={fields.map((one) => [one.name, <><Foreign text={one.name} /> <small>{grouped(count(one))}</small></>])} />
       </div>
-      <Rows key={JSON.stringify(field)} name={field.name} note={fieldTypeName(field)} collection={collectionOf(field)} />
+      <Rows key={JSON.stringify(field)} name={field.name} note={fieldTypeName(field)} collection={collectionOf(field)} verifies={verifies} />
     </>
   );
 }
 
-function Singles({ fields, heads }: { fields: StateField[]; heads: Heads }) {
+function Singles({ fields, heads, verifies }: { fields: StateField[]; heads: Heads; verifies: boolean }) {
   const value = ({ name, type }: StateField) => {
     const bytes = heads.get(name);
     return bytes ? <Answer label={foreign(name)} of={typed(type, bytes)} /> : <span class="quiet">not written yet</span>;
+  };
+  const shown = (field: StateField) => {
+    const bytes = heads.get(field.name);
+    return { key: headKey(field), value: bytes && bytesToHex(bytes) };
   };
   return (
     <Table
@@ -109,6 +115,7 @@ function Singles({ fields, heads }: { fields: StateField[]; heads: Heads }) {
       columns={[
         { name: "Field", cell: (field) => <span class="typed"><Foreign text={field.name} /> <small>{foreign(fieldTypeName(field))}</small></span> },
         { name: "Value", cell: value, wide: true },
+        ...(verifies ? [proofColumn(shown)] : []),
       ]}
     />
   );
@@ -116,15 +123,17 @@ function Singles({ fields, heads }: { fields: StateField[]; heads: Heads }) {
 
 /** The object's fields, read from its entries and not through getters. */
 export function State() {
-  const { state } = useBench().description;
+  const { description: { state }, network } = useBench();
+  const [verifies, setVerifies] = useState(false);
+  const verify = !network.isClosed && <button type="button" id="verify" class="small" aria-pressed={verifies} onClick={() => setVerifies(!verifies)}>Verify entries</button>;
   const { reply: heads, error } = useLive(readHeads, [state]);
   const [singles, collections] = [state.filter(isSingle), state.filter((field) => !isSingle(field))];
   return (
-    <Card id="state" title="State" flush actions={<Reported />}>
+    <Card id="state" title="State" flush actions={<>{verify}<Reported /></>}>
       {(error || !heads) && <Trouble of={error} what="The state" />}
-      {heads && collections.length > 0 && <Collections fields={collections} heads={heads} />}
-      {heads && singles.length > 0 && <Singles fields={singles} heads={heads} />}
-      {state.length === 0 && <Rows name="Entries" note="All entries" collection={UNDECLARED} />}
+      {heads && collections.length > 0 && <Collections fields={collections} heads={heads} verifies={verifies} />}
+      {heads && singles.length > 0 && <Singles fields={singles} heads={heads} verifies={verifies} />}
+      {state.length === 0 && <Rows name="Entries" note="All entries" collection={UNDECLARED} verifies={verifies} />}
     </Card>
   );
 }

@@ -19,6 +19,7 @@ import { Methods } from "./methods.js";
 import { Mutator } from "./mutator.js";
 import { OperationView } from "./operation.js";
 import { Pay } from "./pay.js";
+import { IsDescriptionProven } from "./proofs.js";
 import { Scheduled } from "./scheduled.js";
 import { State } from "./state.js";
 import { type ObjectInfo, Summary } from "./summary.js";
@@ -89,7 +90,7 @@ function ObjectView({ info, error, callers, hasFaucet }: { info: ObjectInfo; err
       <Summary info={info} proven={proven} />
       <Columns wide="left">
         <div class="stack">
-          {mayInspect(bench) ? inside : <Closed />}
+          <IsDescriptionProven.Provider value={isProven}>{mayInspect(bench) ? inside : <Closed />}</IsDescriptionProven.Provider>
           {mayInspect(bench) && info.scheduled > 0 && <Scheduled />}
           {getters}
         </div>

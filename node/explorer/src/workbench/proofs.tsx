@@ -1,0 +1,29 @@
+// A column that verifies entries against the signed state. Each takes a proof of its own, so the user has to ask for it.
+import { bytesToHex } from "@noble/hashes/utils.js";
+import { createContext } from "preact";
+import { useContext } from "preact/hooks";
+import { Badge, type Column, foreign } from "../ui.js";
+import { Claim, isFalse, useEntry } from "../verify.js";
+import { useBench } from "./bench.js";
+
+/** Whether the description is verified. It decides what an entry's bytes mean. */
+export const IsDescriptionProven = createContext(false);
+
+/** What a row was made from, in hex. */
+interface Shown {
+  key: string;
+  value?: string;
+}
+
+function EntryProof({ of }: { of: Shown }) {
+  const { reply, error } = useEntry(useBench().address, of.key);
+  const isDescriptionProven = useContext(IsDescriptionProven);
+  if (!reply && error) return <Badge tone={isFalse(error) ? "bad" : "warn"} title={foreign(error.message)}>{isFalse(error) ? "false proof" : "no proof"}</Badge>;
+  if (!reply) return <Badge>checking</Badge>;
+  if (!isDescriptionProven) return <Badge tone="warn">unverified types</Badge>;
+  const signed = reply.value.value;
+  if ((signed && bytesToHex(signed)) === of.value) return <Claim of={reply} show={() => null} />;
+  return <Badge tone="warn" title="The signed state has another value. A change takes an epoch or two to get there.">differs</Badge>;
+}
+
+export const proofColumn = <Row,>(shown: (row: Row) => Shown): Column<Row> => ({ name: "Proof", cell: (row) => <EntryProof of={shown(row)} /> });
