@@ -41,7 +41,7 @@ function Timing({ id }: { id: string }) {
   const { time_us, final_us } = useReply<{ time_us?: string; final_us?: string }>("smt_getTiming", { id }, POLL_MS).reply ?? {};
   return (
     <>
-      <Stat id="time-to-final" label="Time to final" note={final_us ? "From its arrival at its gateway" : "Its gateway knows this once it is final, and for a while"}>
+      <Stat id="time-to-final" label="Time to final" note={final_us ? "From its arrival at its gateway" : "Known for recent final payments"}>
         {final_us ? <><Duration ms={Number(final_us) / 1000} /> <Reported /></> : "–"}
       </Stat>
       <Stat label="Made" note={time_us && <Time us={time_us} />}>{time_us ? <><Ago us={time_us} /> <Reported /></> : "–"}</Stat>

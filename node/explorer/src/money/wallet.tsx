@@ -116,7 +116,7 @@ function Chosen({ name, info, network }: { name: string; info: NodeInfo; network
   const setting = { info, network, accounts: (network.isDevelopment && reply?.accounts) || [] };
   if (!name) return <OwnWallet {...setting} />;
   if (!reply) return <Trouble of={error} what="The development accounts" />;
-  const account = setting.accounts.find((account) => account.name === name);
+  const account = setting.accounts.find((one) => one.name === name && Key.import(one.secret).address(network.address_prefix) === one.address);
   const own = <a href={href("wallet")}>Use your own key</a>;
   if (!account) return <Notice tone="warn">This network has no development account of that name. {own}.</Notice>;
   return (

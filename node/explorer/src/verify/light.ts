@@ -44,6 +44,7 @@ export async function checkProof(network: Network, fetchFile: () => Promise<stri
   const name = network.hash + file;
   try {
     const shown: Shown = remembered.get(name) ?? verify(bytesOf(file), network.hash, key);
+    if (shown.forgeable && network.kind !== "development") throw new Error("anybody can forge proofs under its key");
     if (remembered.size >= REMEMBERED_MAX) remembered.clear();
     remembered.set(name, shown);
     return shown;

@@ -76,14 +76,15 @@ export function ProofPage() {
   return (
     <Page title="Proof" subtitle="One proof of 325 bytes covers the state of the whole network. This browser checks it under the key that the genesis names.">
       <Columns>
-        <Card title="Newest proof" actions={proof?.value.forgeable && <Badge tone="warn">development key</Badge>}>
-          {proof ? <Proof proof={proof} />
-            : error?.is("not_yet", "no_proofs") ? <NoProof isForGood={error.is("no_proofs")} />
-            : <Unverified of={error} what="The proof" />}
-        </Card>
-        <GenesisCard />
-        <Marks />
-        <EndpointForm />
+        <div class="stack">
+          <Card title="Newest proof" actions={proof?.value.forgeable && <Badge tone="warn">development key</Badge>}>
+            {proof ? <Proof proof={proof} />
+              : error?.is("not_yet", "no_proofs") ? <NoProof isForGood={error.is("no_proofs")} />
+              : <Unverified of={error} what="The proof" />}
+          </Card>
+          <Marks />
+        </div>
+        <div class="stack"><GenesisCard /><EndpointForm /></div>
       </Columns>
     </Page>
   );

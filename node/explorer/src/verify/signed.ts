@@ -21,6 +21,9 @@ interface Proof extends SignedHeader {
   proof: string;
 }
 
+const REMEMBERED_MAX = 16;
+/** Certified headers. The proofs of one view mostly share theirs, and its signatures take most of the time. */
+const remembered = new Map<string, Header>();
 let journal: Promise<Journal> | undefined;
 
 /** Hand-overs are remembered in the wallet's journal, or until the next reload in a browser that stores nothing. */
@@ -44,7 +47,10 @@ async function certified(network: Network, shard: number, reply: SignedHeader): 
   const { epoch } = whole(reply.header, readHeader);
   if (epoch === 0n) throw new SmtError("unverifiable", "no committee signs the state at genesis", true);
   if (epoch < network.succession(shard).newest.since) throw new SmtError("unverifiable", "the committee that signed it has been replaced", true);
-  const header = await certifier.header(reply);
+  const name = JSON.stringify([network.hash, shard, reply.header, reply.signatures]);
+  const header = remembered.get(name) ?? (await certifier.header(reply));
+  if (remembered.size >= REMEMBERED_MAX) remembered.clear();
+  remembered.set(name, header);
   await certifier.keep();
   return header;
 }
