@@ -88,7 +88,9 @@ export function useAsked<T>(ask: (before?: T) => Promise<T>, inputs: string, eve
       setState({ reply: known, error: found.error, inputs });
       over = everyMs === undefined && !found.error?.retryable;
       clearTimeout(timer);
-      timer = setTimeout(look, wanted > 1 ? 0 : (everyMs ?? 1000));
+      // A figure that rarely changes should not be missing for long after a passing failure.
+      const isMissing = known === undefined && found.error?.retryable && found.error.kind !== "not_yet";
+      timer = setTimeout(look, wanted > 1 ? 0 : Math.min(everyMs ?? 1000, isMissing ? 3000 : Infinity));
       wanted = 0;
     };
     setState({});

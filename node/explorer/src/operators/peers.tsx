@@ -23,9 +23,12 @@ const COLUMNS: Column<Peer>[] = [
   { name: "Wire version", cell: ({ wire_version }) => wire_version, align: "right" },
 ];
 
+/** Disconnected peers come first. */
+const rank = ({ connected, shard, replica }: Peer) => `${Number(connected)} ${shard} ${String(replica).padStart(3, "0")}`;
+
 export function Peers() {
   const { reply, error } = useReply<{ peers: Peer[] }>("smt_getPeers", {}, 4000);
-  const peers = reply?.peers.toSorted((one, other) => Number(one.connected) - Number(other.connected));
+  const peers = reply?.peers.toSorted((one, other) => rank(one).localeCompare(rank(other)));
   const note = peers?.length ? `${peers.filter(({ connected }) => connected).length} of ${peers.length} are connected.` : undefined;
   return (
     <Card title="Peers" id="peers" note={note} actions={<Reported />} flush>

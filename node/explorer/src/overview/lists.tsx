@@ -52,11 +52,14 @@ export const NewestPayments = (props: Props) => (
   <List {...props} id="newest-payments" title="Newest payments" more="payments" rows={props.activity.reply?.payments} columns={PAYMENT_COLUMNS} empty="Payments appear here as soon as they are final." />
 );
 
+/** A stranger chooses the name, and must not fill everybody's start page with it. */
+const Name = ({ text }: { text: string }) => <Foreign text={text.replace(/\s+/g, " ").replace(/^(.{23}).{2,}$/u, "$1…")} />;
+
 const ObjectName = ({ object, name }: { object: string; name?: string }) =>
-  name?.trim() ? <a href={href("object", object)}><Foreign text={name} /></a> : <Address of={object} />;
+  name?.trim() ? <a href={href("object", object)}><Name text={name} /></a> : <Address of={object} />;
 
 const Method = ({ object, id, method, method_name, failed }: RecentOperation) => (
-  <><a href={href("object", object, id)}><code><Foreign text={method_name?.trim() || `method ${method}`} /></code></a> {failed && <Badge tone="bad">failed</Badge>}</>
+  <><a href={href("object", object, id)}><code><Name text={method_name?.trim() || `method ${method}`} /></code></a> {failed && <Badge tone="bad">failed</Badge>}</>
 );
 
 const OPERATION_COLUMNS: ListProps<RecentOperation>["columns"] = [

@@ -23,7 +23,7 @@ const reported = (label: string) => <>{label}<Reported /></>;
 function ProofAge() {
   const { reply } = useProofStatus();
   return (
-    <Stat label={reported("Proven state")} to={href("proof")} note={reply && (reply.number ? `proof ${reply.number}` : "see why")}>
+    <Stat label={reported("Proven state")} to={href("proof")} note={reply && (reply.number ? `Proof ${reply.number}` : "See why")}>
       {!reply ? "–" : !reply.number ? "No proof" : Number(reply.time_us) > 0 ? <Ago us={reply.time_us!} /> : "Genesis"}
     </Stat>
   );
@@ -35,10 +35,10 @@ function KeyFigures({ activity, shards, info }: { activity?: Activity; shards: S
   const working = shards.filter(({ health }) => health === "working").length;
   return (
     <Stats>
-      <Stat label={reported("Time to final")} to={href("payments")} note="mean of the last 5 min">{finalMs === undefined ? "–" : duration(finalMs)}</Stat>
-      <Stat label={reported("Payments")} to={href("payments")} note="a second">{activity ? rate(currentRate(activity, "payments")) : "–"}</Stat>
-      <Stat label={reported("Operations")} to={href("objects")} note="a second">{activity ? rate(currentRate(activity, "operations")) : "–"}</Stat>
-      <Stat label={reported("Replicas")} to={href("replicas")} note={activity && `${working} of ${counted(shards.length, "shard")} healthy`}>
+      <Stat label={reported("Time to final")} to={href("payments")} note="Mean of the last 5 min">{finalMs === undefined ? "–" : duration(finalMs)}</Stat>
+      <Stat label={reported("Payments")} to={href("payments")} note="Per second">{activity ? rate(currentRate(activity, "payments")) : "–"}</Stat>
+      <Stat label={reported("Operations")} to={href("objects")} note="Per second">{activity ? rate(currentRate(activity, "operations")) : "–"}</Stat>
+      <Stat label={reported("Replicas")} to={href("replicas")} note={activity && `${working} of ${counted(shards.length, "shard")} working`}>
         {activity ? connected : "–"} <small>of {shards.length * info.committee_size}</small>
       </Stat>
       <ProofAge />

@@ -7,7 +7,7 @@ const TEXT = t.tuple(t.string);
 const NAMES = ["Ada", "Ben", "Cleo", "Dev", "Elif", "Finn", "Gus", "Hana"];
 const PURCHASES = ["coffee", "lunch", "a book", "concert tickets", "the taxi", "groceries", "a bike repair"];
 /** Storage that is bought where it has a price: for the program, and again for the room. */
-const STORAGE_BYTES = 400_000;
+const STORAGE_BYTES = 1_500_000;
 
 interface User {
   name: string;
@@ -31,7 +31,8 @@ const pick = <T>(list: T[]) => list[Math.floor(Math.random() * list.length)]!;
 async function makeUser(connection: Connection, name: string): Promise<User> {
   const key = Key.make();
   const wallet = new Wallet(connection, key, Journal.inMemory());
-  await wallet.faucet();
+  // A retry may pay twice, which does no harm here.
+  await connection.insist("smt_faucet", { address: await wallet.address() });
   return { name, key, wallet, address: await wallet.address() };
 }
 

@@ -52,17 +52,15 @@ const Gap = ({ word, corners: [a, b, c] }: { word: string; corners: Corners }) =
 const Legend = () => (
   <figcaption class="legend">
     <div>
-      <b>Shard</b>
       {Object.entries(TONES).map(([health, tone]) => (
         <span><svg viewBox="0 0 12 12" aria-hidden="true" class={tone} data-health={health}><polygon points="6,1 .5,11 11.5,11" fill-opacity=".3" /></svg>{health}</span>
       ))}
     </div>
     <div>
-      <b>Replica</b>
-      {[["up", "connected"], ["down", "missing"]].map(([state, name]) => (
+      {[["up", "replica"], ["down", "missing replica"]].map(([state, name]) => (
         <span><svg viewBox="0 0 12 12" aria-hidden="true"><circle class={`replica ${state}`} cx="6" cy="6" r="4" /></svg>{name}</span>
       ))}
-      <span>Stronger fill: more load</span>
+      <span>fill shows load</span>
     </div>
   </figcaption>
 );

@@ -36,16 +36,15 @@ function byPlace(text: string, { level, committee_size }: NodeInfo): Match[] {
   return depth < level && !replica ? [{ name: `Triangle ${word}`, to: href("triangle", word) }] : [];
 }
 
-/** An ordinal or an epoch of the node's shard. */
-async function byNumber(number: string, { shard }: NodeInfo): Promise<Match[]> {
-  const [operation, snapshot] = await Promise.all([
-    lookUp<{ id: string; object: string }>("smt_getOperationAt", { ordinal: number }),
-    lookUp("smt_getSnapshot", { shard, epoch: number }),
-  ]);
-  return [
-    ...(operation ? [{ name: `Operation ${number} of shard ${shard}`, to: href("object", operation.object, operation.id) }] : []),
-    ...(snapshot ? [{ name: `Epoch ${number} of shard ${shard}`, to: href("shard", shard, number) }] : []),
-  ];
+/** Each shard counts for itself. The node answers with the first shard that has the ordinal. */
+async function byOrdinal(ordinal: bigint): Promise<Match[]> {
+  const operation = await lookUp<{ id: string; object: string }>("smt_getOperationAt", { ordinal: String(ordinal) });
+  return operation ? [{ name: `Operation ${ordinal}`, to: href("object", operation.object, operation.id) }] : [];
+}
+
+async function byEpoch(epoch: bigint, { shard }: NodeInfo): Promise<Match[]> {
+  const snapshot = await lookUp("smt_getSnapshot", { shard, epoch: String(epoch) });
+  return snapshot ? [{ name: `Epoch ${epoch} of shard ${shard}`, to: href("shard", shard, epoch) }] : [];
 }
 
 /** Anybody can give a program any name, so built-in objects and development accounts come first. */
@@ -69,6 +68,7 @@ export async function find(typed: string, info: NodeInfo): Promise<Match[]> {
     return [{ name: text, to: href(isObject(text) ? "object" : "account", text) }];
   }
   const places = byPlace(text, info);
-  if (/^#?\d{1,19}$/.test(text)) return [...places, ...(await byNumber(String(BigInt(text.replace("#", ""))), info))];
+  if (/^#\d{1,19}$/.test(text)) return byOrdinal(BigInt(text.slice(1)));
+  if (/^\d{1,19}$/.test(text)) return (await Promise.all([places, byOrdinal(BigInt(text)), byEpoch(BigInt(text), info)])).flat();
   return places.length > 0 ? places : byName(text, info);
 }

@@ -18,7 +18,8 @@ interface ChartProps {
 const SPAN_SECONDS_MIN = 60;
 const CLOCK = new Intl.DateTimeFormat("en-GB", { timeStyle: "medium" });
 const CLOCK_WITH_ZONE = new Intl.DateTimeFormat("en-GB", { timeStyle: "long" });
-const scheme = matchMedia("(prefers-color-scheme: dark)");
+/** Steps between the lines of the grid. The library's own include 2.5, which the labels would round. */
+const GRID_STEPS = Array.from({ length: 12 }, (_, power) => [1, 2, 5].map((digit) => digit * 10 ** power)).flat();
 
 /** A canvas understands neither variables nor `light-dark()`, so an element resolves them to `rgb(…)`. */
 function resolve(element: HTMLElement, variable: string): string {
@@ -48,11 +49,11 @@ function optionsOf(element: HTMLElement, { lines, format }: ChartProps, point: (
     cursor: { y: false, drag: { x: false, y: false } },
     scales: {
       x: { range: ({ data: [times] }) => spanOf([...times]) },
-      y: { range: (_, __, most) => [0, Math.max(most * 1.1, 1)] },
+      y: { range: (_, __, most) => [0, Math.max(most * 1.1, 2)] },
     },
     axes: [
       { ...axis, size: 24, space: 80, grid: { show: false }, values: (_, times) => times.map((time) => CLOCK.format(1000 * time)) },
-      { ...axis, size: 52, space: 26, grid: { stroke: resolve(element, "--line"), width: 1 }, values: (_, values) => values.map(format) },
+      { ...axis, size: 52, space: 22, incrs: GRID_STEPS, grid: { stroke: resolve(element, "--line"), width: 1 }, values: (_, values) => values.map(format) },
     ],
     series: [{}, ...series],
     hooks: { setCursor: [({ cursor }) => point(cursor.idx ?? undefined)] },
@@ -65,13 +66,14 @@ export function Chart(props: ChartProps) {
   const frame = useRef<HTMLDivElement>(null);
   const [plot, setPlot] = useState<uPlot>();
   const [pointed, point] = useState<number>();
-  const [isDark, setDark] = useState(scheme.matches);
+  const [isDark, setDark] = useState<boolean>();
 
   useEffect(() => {
     const element = frame.current!;
     const made = new uPlot(optionsOf(element, props, point), undefined, element);
     const observer = new ResizeObserver(() => made.setSize({ width: element.clientWidth, height: element.clientHeight }));
-    const recolour = () => setDark(scheme.matches);
+    const scheme = matchMedia("(prefers-color-scheme: dark)");
+    const recolour = ({ matches }: MediaQueryListEvent) => setDark(matches);
     observer.observe(element);
     scheme.addEventListener("change", recolour);
     setPlot(made);
@@ -92,7 +94,7 @@ export function Chart(props: ChartProps) {
         {lines.map(({ name, colour, values }) => (
           <span><i style={{ background: `var(${colour})` }} />{name} <b>{values[at] == null ? "–" : format(values[at])}</b></span>
         ))}
-        <span>{times[at] !== undefined && CLOCK_WITH_ZONE.format(1000 * times[at])}</span>
+        <span>{CLOCK_WITH_ZONE.format(1000 * (times[at] ?? spanOf(times)[1]))}</span>
       </figcaption>
       <div ref={frame} role="img" aria-label={label} />
       {!lines.some(({ values }) => values.some(Boolean)) && <p>{empty}</p>}

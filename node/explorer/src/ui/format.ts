@@ -4,7 +4,7 @@ import { addressBytes, foreign } from "../../../../sdk/typescript/src/index.js";
 export { foreign };
 
 /** A whole number with its digits in groups. */
-export const grouped = (number: string | number | bigint) => String(number).replace(/\B(?=(\d{3}){1,26}$)/g, "\u202f");
+export const grouped = (number: string | number | bigint) => String(number).replace(/\B(?=(\d{3}){1,26}$)/g, "\u00a0");
 
 /** "1 shard", "3 shards". */
 export const counted = (count: string | number | bigint, noun: string, plural = `${noun}s`) => `${grouped(count)} ${String(count) === "1" ? noun : plural}`;

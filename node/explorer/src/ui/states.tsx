@@ -1,4 +1,4 @@
-import { CircleAlert, CircleDashed, type IconNode, Inbox, Info, TriangleAlert } from "lucide";
+import { CircleAlert, type IconNode, Inbox, Info, Server, TriangleAlert } from "lucide";
 import { type ComponentChildren } from "preact";
 import { type SmtError } from "../../../../sdk/typescript/src/index.js";
 import { Icon } from "./controls.js";
@@ -13,7 +13,7 @@ export const Badge = ({ tone = "neutral", title, children }: { tone?: Tone; titl
 
 /** Marks a figure, or a card of figures, as the endpoint's word. */
 export const Reported = () => (
-  <span class="mark reported" title="The node reports this. This browser has not verified it."><Icon of={CircleDashed} />reported</span>
+  <span class="mark reported" title="The node reports this. This browser has not verified it."><Icon of={Server} />reported</span>
 );
 
 const ICONS = { neutral: Info, info: Info, warn: TriangleAlert, bad: CircleAlert };
