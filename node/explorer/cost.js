@@ -1,47 +1,52 @@
-// Measures what an open page costs a network in one process, on Linux: SMT_NODE=path/to/smt-node node cost.js [SHARDS] [SECONDS]
-// One page is lost in the noise of the whole process. So it shows the endpoint's threads with one page, and all threads with many.
-import { spawn } from "node:child_process";
-import { once } from "node:events";
+// Measures what an open page costs the network and the browser, on Linux: SMT_NODE=path/to/smt-node node cost.js [SHARDS] [SECONDS]
+// VIEWS=network,object limits the views. Each is measured under the sample traffic of another browser, and idle.
+// One page is lost in the noise of a whole network in one process, so the network's figure is that of the threads of all its endpoints.
 import { readdirSync, readFileSync } from "node:fs";
-import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
-import { chromium } from "playwright-core";
+import { startTraffic, withNetwork, withTab } from "./stage.js";
 
-const MANY = 16;
-const [shards = "3", seconds = "10"] = process.argv.slice(2);
-const { SMT_NODE, ...env } = process.env;
-const node = spawn(SMT_NODE, ["dev", "--json", "--shards", shards, "--rpc-port", "0"], { env, stdio: ["ignore", "pipe", "inherit"] });
-const [line] = await once(createInterface(node.stdout), "line");
-const browser = await chromium.launch({ executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium", args: ["--no-sandbox"] });
+const [shards = "3", seconds = "20"] = process.argv.slice(2);
+const views = (process.env.VIEWS ?? "network,operators,replicas,account,object").split(",");
+const sum = (numbers) => numbers.reduce((all, one) => all + one, 0);
 
-/** CPU time so far in nanoseconds: of the endpoint's threads, and of the process with the threads that have ended. */
-function used() {
-  const read = (file) => readFileSync(`/proc/${node.pid}/${file}`, "utf8");
-  const own = readdirSync(`/proc/${node.pid}/task`).filter((task) => read(`task/${task}/comm`) === "rpc\n");
-  const [user, system] = read("stat").split(" ").slice(13);
-  return [own.reduce((sum, task) => sum + parseInt(read(`task/${task}/schedstat`)), 0), (Number(user) + Number(system)) * 1e7];
+/** CPU seconds so far. */
+function usedByEndpoints(pid) {
+  const read = (task, file) => readFileSync(`/proc/${pid}/task/${task}/${file}`, "utf8");
+  return sum(readdirSync(`/proc/${pid}/task`).filter((task) => read(task, "comm") === "rpc\n").map((task) => parseInt(read(task, "schedstat")))) / 1e9;
 }
 
-/** The same in per cent of a core, while some pages are open. */
-async function measure(pages, view) {
-  const context = await browser.newContext({ reducedMotion: "reduce" });
-  for (let count = 0; count < pages; count++) await (await context.newPage()).goto(`${JSON.parse(line).rpc[0].url}#/${view}`);
-  await sleep(2000);
-  const before = used();
+/** Per cent of a core while a tab shows a URL: of the endpoints, the browser's renderers, and all its processes. */
+async function measure(tab, pid, url) {
+  const browser = await tab.context().browser().newBrowserCDPSession();
+  const used = async () => {
+    const { processInfo } = await browser.send("SystemInfo.getProcessInfo");
+    const timeOf = (processes) => sum(processes.map(({ cpuTime }) => cpuTime));
+    return [usedByEndpoints(pid), timeOf(processInfo.filter(({ type }) => type === "renderer")), timeOf(processInfo)];
+  };
+  await tab.goto(url);
+  await sleep(6000);
+  const before = await used();
   await sleep(1000 * seconds);
-  const shares = used().map((time, at) => (time - before[at]) / 1e7 / seconds);
-  await context.close();
-  return shares;
+  const [endpoints, renderers, all] = (await used()).map((time, at) => ((100 * (time - before[at])) / seconds).toFixed(2));
+  return `endpoints ${endpoints} %, page ${renderers} %, whole browser ${all} %`;
 }
 
-try {
-  for (const view of ["", "replicas"]) {
-    const [before, one, many, after] = [await measure(0), await measure(1, view), await measure(MANY, view), await measure(0)];
-    const each = (found, at, pages) => ((found[at] - (before[at] + after[at]) / 2) / pages).toFixed(2);
-    console.log(`#/${view}: endpoint ${each(one, 0, 1)} % for one page; process ${each(many, 1, MANY)} % for each of ${MANY}`);
-    console.log(`  without a page, before and after: endpoint ${before[0].toFixed(2)}, ${after[0].toFixed(2)} %; process ${before[1].toFixed(1)}, ${after[1].toFixed(1)} %`);
-  }
-} finally {
-  await browser.close();
-  node.kill();
-}
+await withNetwork(["--shards", shards], ([url], pid) => withTab(async (tab) => {
+  const links = { network: "#/" };
+  const report = async (state) => {
+    console.log(`${state}, no page: ${await measure(tab, pid, "about:blank")}`);
+    for (const view of views) console.log(`${state}, ${view}: ${await measure(tab, pid, url + (links[view] ?? `#/${view}`))}`);
+  };
+  await withTab(async (sender) => {
+    // The traffic must not end after its two minutes.
+    await sender.addInitScript(() => {
+      const start = setTimeout;
+      window.setTimeout = (run, ms, ...rest) => (ms === 120_000 ? 0 : start(run, ms, ...rest));
+    });
+    Object.assign(links, await startTraffic(sender, url));
+    // The node caches what the start page requests, so a second such page would hide the cost of the first.
+    await sender.goto(`${url}#/nowhere`);
+    await report("under load");
+  });
+  await report("idle");
+}));

@@ -1,54 +1,54 @@
-// Makes pictures of the page that every node serves: SMT_NODE=path/to/smt-node node shots.js FOLDER [SHARDS]
-import { spawn } from "node:child_process";
-import { once } from "node:events";
-import { mkdirSync } from "node:fs";
-import { createInterface } from "node:readline";
-import { chromium } from "playwright-core";
+// Takes screenshots of the views in both sizes and themes: SMT_NODE=path/to/smt-node node shots.js [--book] [FLAGS of smt-node dev]
+// They go to out/shots, and VIEWS=network,object limits them. With --book it renews the pictures of README and the book instead.
+import { startTraffic, withNetwork, withTab } from "./stage.js";
 
-const [folder = "out/shots", shards = "9"] = process.argv.slice(2);
-const { SMT_NODE, ...env } = process.env;
-mkdirSync(folder, { recursive: true });
-const node = spawn(SMT_NODE, ["dev", "--json", "--shards", shards, "--rpc-port", "0"], { env, stdio: ["ignore", "pipe", "inherit"] });
-const [line] = await once(createInterface(node.stdout), "line");
-const { rpc, keys } = JSON.parse(line);
-const browser = await chromium.launch({ executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium", args: ["--no-sandbox"] });
-try {
-  for (const [name, options] of [
-    ["light", { colorScheme: "light", viewport: { width: 1280, height: 900 } }],
-    ["dark", { colorScheme: "dark", viewport: { width: 1280, height: 900 } }],
-    ["phone", { colorScheme: "light", viewport: { width: 390, height: 800 } }],
-  ]) {
-    const tab = await browser.newPage(options);
-    const shot = (view) => tab.screenshot({ path: `${folder}/${view}-${name}.jpg`, quality: 85 });
-    await tab.goto(rpc[0].url);
-    await tab.waitForSelector("svg .cell");
-    await tab.click("text=Wallet");
-    await tab.click("text=Make a key");
-    await tab.click("text=Get money from the faucet");
-    await tab.waitForFunction(() => Number(document.querySelector("#balance data")?.value) > 0);
-    await tab.fill("[name=payee]", keys.at(-1).address);
-    await tab.fill("[name=amount]", "250");
-    await tab.fill("[name=memo]", "tea");
-    await tab.click("form button:text-is('Pay')");
-    await tab.waitForSelector("text=See its way");
-    await tab.waitForTimeout(2500);
-    await shot("wallet");
-    await tab.click("text=See its way");
-    await tab.waitForTimeout(2500);
-    await shot("payment");
-    await tab.click("text=Replicas");
-    await tab.waitForSelector("tbody td");
-    await shot("replicas");
-    await tab.click("nav >> text=Network");
-    await tab.waitForSelector("svg .cell");
-    await tab.waitForTimeout(2300);
-    await shot("network");
-    await tab.click("nav >> text=Proof");
-    await tab.waitForTimeout(500);
-    await shot("proof");
-    await tab.close();
-  }
-} finally {
-  await browser.close();
-  node.kill();
+process.chdir(import.meta.dirname);
+const flags = process.argv.slice(2);
+
+async function show(tab, link) {
+  await tab.evaluate((link) => (location.hash = link), link);
+  await tab.mouse.move(0, 0);
+  await tab.waitForTimeout(2500);
 }
+
+async function shootAll(tab, views) {
+  for (const [name, link] of Object.entries(views)) {
+    if (process.env.VIEWS && !process.env.VIEWS.split(",").includes(name)) continue;
+    await show(tab, link);
+    for (const [size, width] of [["phone", 390], ["desktop", 1280]]) {
+      await tab.setViewportSize({ width, height: 800 });
+      for (const colorScheme of ["light", "dark"]) {
+        await tab.emulateMedia({ colorScheme });
+        await tab.waitForTimeout(200);
+        await tab.screenshot({ path: `out/shots/${name}-${size}-${colorScheme}.png`, fullPage: true });
+      }
+    }
+  }
+}
+
+async function forReview(tab, url) {
+  await shootAll(tab, { empty: "#/", "empty-wallet": "#/wallet" });
+  const links = await startTraffic(tab, url);
+  const shard = await tab.locator(".cell").first().getAttribute("href");
+  const sections = ["payments", "objects", "triangle", "operators", "replicas", "proof"].map((name) => [name, `#/${name}`]);
+  await shootAll(tab, { ...links, shard, ...Object.fromEntries(sections), wallet: "#/wallet/dev0", network: "#/" });
+}
+
+async function forBook(tab, url) {
+  await tab.emulateMedia({ colorScheme: "dark" });
+  const { payment } = await startTraffic(tab, url);
+  // The charts need some history.
+  await tab.waitForTimeout(80_000);
+  for (const [name, link, height] of [["network", "#/", 1170], ["payment", payment, 800]]) {
+    await tab.setViewportSize({ width: 1280, height });
+    await show(tab, link);
+    await tab.screenshot({ path: `../../docs/pictures/${name}.jpg`, quality: 90 });
+  }
+}
+
+await withNetwork(flags.filter((flag) => flag !== "--book"), ([url]) => withTab(async (tab) => {
+  await tab.goto(`${url}#/proof`);
+  await tab.click("text=I have compared it: pin it");
+  await tab.waitForSelector("text=Forget the pinned hash");
+  await (flags.includes("--book") ? forBook : forReview)(tab, url);
+}));

@@ -60,8 +60,8 @@ async function showsHarmlessly(tab: Page) {
 test("a key is made, gets money and pays another shard, and the page shows the way", { skip: skip || skipBrowser }, async () => {
   const [first] = replicas.values();
   await open(first!.rpc, async (tab) => {
-    await tab.waitForSelector('svg [aria-label^="Shard 2: in epoch"]');
-    await says(tab, "nobody");
+    await tab.waitForSelector('svg [aria-label^="Shard 2: working"]');
+    await says(tab, "3 of 3 shards working");
     await openWallet(tab);
     const own = (await tab.textContent("#address"))!;
 
@@ -150,11 +150,15 @@ test("both pages have a strict security policy", { skip: skip || skipBrowser }, 
 test("a killed replica and a lost connection are seen, and the page goes on without a reload", { skip: skip || skipBrowser }, async () => {
   const [first, second] = [...replicas.values()];
   await open(first!.rpc, async (tab) => {
+    await go(tab, "Operators");
     await go(tab, "Replicas");
     await says(tab, "9 of 9 are ready");
     second!.node.kill("SIGKILL");
     await says(tab, "8 of 9 are ready");
     await says(tab, "does not answer");
+    await go(tab, "Network");
+    await tab.waitForSelector('[aria-label^="Shard 0: degraded, 2 of 3"] .replica.down');
+    await tab.goBack();
     await second!.again();
     await says(tab, "9 of 9 are ready");
 
@@ -177,5 +181,7 @@ test("a replica that has lost its shard shows no old balance", { skip: skip || s
     tab.setDefaultTimeout(60_000);
     await says(tab, "This account: This node has fallen behind");
     assert.doesNotMatch(await tab.innerText("main"), /Balance/);
+    await tab.goto([...replicas.values()].at(-1)!.rpc);
+    await tab.waitForSelector('[aria-label^="Shard 0: stalled"]');
   });
 });
