@@ -505,7 +505,8 @@ impl Bench {
             ensure!(value == self.sums.len().to_string(), "{rpc} has {value} instead of {}", self.sums.len());
             let (mut hasher, mut next) = (blake3::Hasher::new(), Decimal(0));
             loop {
-                let query = OperationsQuery { object: self.object.clone(), from: Some(next), limit: None };
+                let query =
+                    OperationsQuery { object: self.object.clone(), from: Some(next), before: None, limit: None };
                 let page = client.call::<methods::GetOperations>(&query)?;
                 for operation in &page.operations {
                     hasher.update(&operation.id.0);

@@ -8,6 +8,7 @@
 //! | [`admin`] | what a node operator does beside a node: `status`, `peers`, `seat`, `rules`, `snapshot`, `db`, `config`, `log-level` |
 //! | [`wallet`], [`object`] | payments; programs and shared objects |
 //! | [`network`], [`completions`] | names for networks; completions for shells |
+//! | [`explorer`] | writes the explorer as static files |
 //! | [`prove`], [`light`], [`zk`] | make proofs, verify them offline, and manage their keys |
 //! | [`reference`](mod@reference) | generates the reference pages of the book |
 
@@ -17,6 +18,7 @@
 pub mod admin;
 pub mod completions;
 pub mod dev;
+pub mod explorer;
 pub mod faucet;
 pub mod genesis;
 pub mod init;

@@ -11,6 +11,7 @@ use smt_node::admin::{
 };
 use smt_node::completions::CompletionsCommand;
 use smt_node::dev::{DevCommand, DevSettings};
+use smt_node::explorer::ExplorerCommand;
 use smt_node::faucet::FaucetCommand;
 use smt_node::genesis::GenesisCommand;
 use smt_node::init::InitCommand;
@@ -78,6 +79,7 @@ enum Command {
     Wallet(WalletCommand),
     Receipt(ReceiptCommand),
     Network(NetworkCommand),
+    Explorer(ExplorerCommand),
     Completions(CompletionsCommand),
     #[command(hide = true)]
     Reference(ReferenceCommand),
@@ -120,6 +122,7 @@ fn main() -> ExitCode {
         Command::Wallet(wallet) => with_logging(log, || wallet.run()),
         Command::Receipt(receipt) => with_logging(log, || receipt.run()),
         Command::Network(network) => with_logging(log, || network.run()),
+        Command::Explorer(explorer) => ended(explorer.run().map(|()| ExitCode::SUCCESS)),
         Command::Completions(completions) => ended(completions.run(Cli::command()).map(|()| ExitCode::SUCCESS)),
         Command::Reference(reference) => ended(reference.run(Cli::command()).map(|()| ExitCode::SUCCESS)),
     }

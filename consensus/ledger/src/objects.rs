@@ -27,6 +27,7 @@
 //! | | `programs` | the compiled modules of a state |
 //! | | `key_value`, `registry` | the built-in table; publishing programs and creating objects |
 //! | the shard | `live` | the live state: finds an object's program and calls it |
+//! | | `browse` | lists objects, entries and scheduled calls for readers |
 //! | | `quotas` | quotas for readers, and their audit |
 //! | | `scheduled`, `upgrade` | work without a client: queued calls, and converting state |
 //! | | `usage` | the bytes that an item takes from the shard's budget |
@@ -38,6 +39,7 @@
 //! | | `cuts` | the state at each cut, its trie and its proofs |
 
 mod bill;
+mod browse;
 mod built_in;
 mod call;
 mod charges;
@@ -84,6 +86,7 @@ mod trial;
 mod upgrade;
 mod usage;
 
+pub use browse::{ScheduledCall, Selection};
 pub use call::{Call, Context, LOGIN_REQUIRED, MAX_FUEL};
 pub use creation::NO_ARGUMENTS;
 pub use data_type::{Case, Named, Plain, Type};

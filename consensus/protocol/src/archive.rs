@@ -114,6 +114,12 @@ pub fn log_key(position: u64, term: Epoch) -> Vec<u8> {
     [position.to_be_bytes(), term.0.to_be_bytes()].concat()
 }
 
+/// Key of (object, position in the log).
+#[must_use]
+pub fn object_log_key(object: &Address, position: u64) -> Vec<u8> {
+    [&object.0[..], &position.to_be_bytes()].concat()
+}
+
 /// Key of (position in the log, term, phase).
 #[must_use]
 pub fn log_vote_key(position: u64, term: Epoch, phase: Phase) -> Vec<u8> {
@@ -127,7 +133,7 @@ pub fn log_vote_key(position: u64, term: Epoch, phase: Phase) -> Vec<u8> {
 
 /// The number or epoch at the end of a key.
 #[must_use]
-pub(crate) fn number_of(key: &[u8]) -> Option<u64> {
+pub fn number_of(key: &[u8]) -> Option<u64> {
     key.last_chunk::<8>().map(|bytes| u64::from_be_bytes(*bytes))
 }
 
@@ -482,6 +488,12 @@ pub fn operations(reader: &dyn Reader, epoch: Epoch) -> Vec<(OperationId, u64, O
 pub(crate) fn outcomes(reader: &dyn Reader, entry: &Entry) -> Vec<(OperationId, u64, Outcome)> {
     let ran = |(ordinal, item)| outcome_at(reader, ordinal, item).map(|(id, outcome)| (id, ordinal, outcome));
     entry.numbered().filter_map(ran).collect()
+}
+
+/// Deletes the rows by which objects find an entry.
+pub(crate) fn delete_object_log(entry: &Entry) -> impl Iterator<Item = Write> {
+    let objects: std::collections::BTreeSet<_> = entry.items.iter().filter_map(Item::object).collect();
+    objects.into_iter().map(|object| delete(Column::ObjectLog, object_log_key(&object, entry.signed.header.position)))
 }
 
 /// Id and outcome of an item, if it has run at this ordinal. An operation that was listed before its turn runs later, or never.

@@ -8,6 +8,7 @@ use crate::ports::{Column, Executed, ObjectChanges, Ran, Runner, Write};
 use smt_types::Epoch;
 use smt_types::log::Entry;
 use smt_types::operation::Notes;
+use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 
@@ -58,7 +59,20 @@ impl Job {
                 writes.push(archive::put(Column::Outcome, archive::notes_key(id), notes));
             }
         }
+        for (entry, executed) in self.entries.iter().zip(&executed) {
+            let objects: BTreeSet<_> = executed.with_items(entry).filter_map(|(_, item)| item.object()).collect();
+            let keys = objects.iter().map(|object| archive::object_log_key(object, entry.signed.header.position));
+            writes.extend(keys.map(|key| archive::put(Column::ObjectLog, key, &())));
+        }
         Results { id: self.id, entries: self.entries.iter().cloned().zip(executed).collect(), writes, objects }
+    }
+}
+
+impl Results {
+    /// The entries that have run, and what came of each.
+    #[must_use]
+    pub fn entries(&self) -> &[(Arc<Entry>, Executed)] {
+        &self.entries
     }
 }
 

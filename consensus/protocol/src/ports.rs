@@ -4,7 +4,7 @@ use crate::budget::{Budget, Used};
 use smt_types::clock::SierpinskiClock;
 use smt_types::credit::{Channel, Credit};
 use smt_types::header::LinkChanges;
-use smt_types::log::{Entry, Item};
+use smt_types::log::{Entry, Item, position_of};
 use smt_types::operation::{Notes, Outcome};
 use smt_types::{
     Address, Amount, CutValue, Digest, Epoch, LaneId, Operation, OperationId, Payment, PaymentId, Rules, Seq,
@@ -116,6 +116,8 @@ pub enum Column {
     LogCut = 47,
     /// The ledger: object ‖ key → value at the newest cut.
     Object = 48,
+    /// (object, position big endian) → (): the entries of the log in which an operation of that object has run.
+    ObjectLog = 49,
     /// The ledger: as `Account`. Each fetched state changes sides between the two.
     SecondAccount = 56,
     /// The ledger: as `Object`, on the side of `SecondAccount`.
@@ -239,6 +241,13 @@ pub struct Executed {
     pub ran: Vec<Ran>,
     /// What each item has used.
     pub used: Vec<Used>,
+}
+
+impl Executed {
+    /// The operations that have run, each with its item in the `entry` that this came of.
+    pub fn with_items<'a>(&'a self, entry: &'a Entry) -> impl Iterator<Item = (&'a Ran, &'a Item)> {
+        self.ran.iter().filter_map(|ran| Some((ran, entry.items.get(usize::from(position_of(ran.ordinal).1))?)))
+    }
 }
 
 /// What entries have done to the objects. Only the ledger that has lent them can read it.

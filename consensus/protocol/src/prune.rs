@@ -263,6 +263,7 @@ impl Pruner {
                     writes.push(archive::delete(Column::Outcome, id.0.0.to_vec()));
                     writes.push(archive::delete(Column::Outcome, archive::notes_key(&id)));
                 }
+                writes.extend(entry.iter().flat_map(archive::delete_object_log));
                 bytes = bytes.saturating_add(value.len());
                 writes.push(archive::delete(Column::Entry, key));
             }

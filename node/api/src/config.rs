@@ -47,7 +47,8 @@ pub struct RpcConfig {
     /// Names accepted in `Host`, beside `localhost` and IP addresses. On a closed network, also list the IP address that clients dial if it is
     /// not the machine's own, because logins are signed for it.
     pub allowed_hosts: Vec<String>,
-    /// Values accepted in `Origin`, beside that of the endpoint itself. Requests without `Origin` do not come from web pages.
+    /// Values accepted in `Origin`, beside that of the endpoint itself. Requests without `Origin` do not come from web pages. `*` lets
+    /// every page call, which suits an endpoint that the whole world can reach anyway.
     pub allowed_origins: Vec<String>,
     /// Whether every web page that comes from this machine may use the endpoint. For development networks.
     pub local_pages: bool,

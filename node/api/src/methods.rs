@@ -201,6 +201,10 @@ macro_rules! for_each_method {
                     Read, Anyone, 1, Some("ids"), &[ShardUnavailable],
                     "Many payments and the stages they have reached. The node answers only from its own shard, so query a replica \
              of the payers' shard.";
+                "smt_getTiming", GetTiming, get_timing, Followers, Past,
+                    schema::ById => schema::Timing,
+                    Read, Anyone, 5, None, &[UnknownTransaction, Pruned, ShardUnavailable],
+                    "When a payment was made, and its time to `final` as its gateway has measured it.";
                 "smt_getReceipt", GetReceipt, get_receipt, Followers, Past,
                     schema::ById => schema::ReceiptReply,
                     Read, Anyone, 2, None, &[UnknownTransaction, Pruned, NotYet, SlotVoid, ShardUnavailable],
@@ -221,11 +225,16 @@ macro_rules! for_each_method {
                     schema::OperationQuery => schema::OperationRecord,
                     Read, Redacted, 2, None, &[LoginRequired, BadAddress, WrongPrefix, NoObjects, UnknownObject, UnknownOperation, ShardUnavailable],
                     "An operation that has run, with its outcome.";
+                "smt_getOperationAt", GetOperationAt, get_operation_at, Followers, Past,
+                    schema::OrdinalQuery => schema::OperationRecord,
+                    Read, Redacted, 10, None, &[LoginRequired, UnknownShard, UnknownOperation, ShardUnavailable],
+                    "The operation that has run at an ordinal, with its outcome.";
                 "smt_getOperations", GetOperations, get_operations, Followers, Present,
                     schema::OperationsQuery => schema::Operations,
                     Read, Owner, 10, None, &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, NoObjects, UnknownObject, Pruned, ShardUnavailable],
                     "The operations of a shared object in order, in pages. A page may be short or empty although more follow, because the node scans \
-             a limited part of the log per call. The end is reached when `next` is the `from` of the call.";
+             a limited part of the log per call. The end is reached when `next` is the `from` of the call. With `before`, the newest come first, \
+             however busy other objects are.";
                 "smt_readObject", ReadObject, read_object, Followers, Present,
                     schema::ReadObject => schema::ObjectAnswer,
                     Read, Anyone, 5, None, &[LoginRequired, BadAddress, WrongPrefix, NoObjects, UnknownObject, Refused, NoSuchMethod, InvalidArguments, OutOfFuel, Panicked, Trapped,
@@ -247,6 +256,10 @@ macro_rules! for_each_method {
                     schema::ObjectStateQuery => schema::ObjectState,
                     Read, Owner, 20, None, &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, NoObjects, UnknownObject, ShardUnavailable],
                     "The state of a shared object, in pages. Operations may run between two pages.";
+                "smt_getScheduledCalls", GetScheduledCalls, get_scheduled_calls, Followers, Present,
+                    schema::ObjectQuery => schema::ScheduledCalls,
+                    Read, Owner, 20, None, &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, NoObjects, UnknownObject, ShardUnavailable],
+                    "The next calls that a shared object has scheduled.";
                 "smt_replayOperation", ReplayOperation, replay_operation, Followers, Past,
                     schema::ReplayQuery => schema::Replayed,
                     Read, Owner, 50, None, &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, NoObjects, UnknownObject, UnknownOperation, Pruned, ShardUnavailable],
@@ -291,6 +304,15 @@ macro_rules! for_each_method {
                     schema::SubmitGlobalProof => schema::TakenGlobalProof,
                     Write, Anyone, 50, None, &[NotYet, NotAvailable],
                     "Submits a proof of a newer cut, made by `smt-node prove`. Anybody may do so, because the node verifies it.";
+                "smt_getProofStatus", GetProofStatus, get_proof_status, Never, Nothing,
+                    schema::Empty => schema::ProofStatus,
+                    Read, Anyone, 1, None, &[],
+                    "The age of this node's newest proof or why it has none, and whether a prover works for it.";
+                "smt_getActivity", GetActivity, get_activity, Followers, Nothing,
+                    schema::ActivityQuery => schema::Activity,
+                    Read, Redacted, 20, None, &[UnknownShard, ShardUnavailable],
+                    "The newest payments and operations, the busiest objects, and the rates and times to `final` of the last five minutes, of the \
+             network or of one shard. Replicas report them from memory, without proofs.";
                 "smt_getEvidence", GetEvidence, get_evidence, Never, Nothing,
                     schema::Empty => schema::Evidence,
                     Read, Redacted, 5, None, &[],
@@ -313,6 +335,10 @@ macro_rules! for_each_method {
                                        InsufficientFunds, SelfPayment, ShardUnavailable, Expired],
                     "Pays an address from the faucet's account, on a development or test network. It creates no money. Each call is a new payment, \
              so do not repeat it after `timeout`: the payment continues.";
+                "smt_getDevelopmentAccounts", GetDevelopmentAccounts, get_development_accounts, Never, Nothing,
+                    schema::Empty => schema::DevelopmentAccounts,
+                    Read, Anyone, 2, None, &[],
+                    "The funded accounts of `smt-node dev`, with their secret keys.";
                 "smt_getReplica", GetReplica, get_replica, Never, Nothing,
                     schema::ReplicaQuery => schema::NodeInfo,
                     Read, Anyone, 2, None, &[UnknownShard, ShardUnavailable],

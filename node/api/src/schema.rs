@@ -4,8 +4,10 @@
 //! that an older client can read a newer server.
 //! 64-bit numbers are decimal strings ([`Decimal`]), bytes are hex ([`HexBytes`], [`Hex32`]).
 
+mod activity;
 mod admin;
 mod bulk;
+mod development;
 mod global;
 mod kind;
 mod limits;
@@ -15,20 +17,25 @@ mod rules;
 mod seats;
 mod storage;
 
+pub use activity::{
+    Activity, ActivityQuery, ActivityStep, BusyObject, LISTED_MAX, RecentOperation, RecentPayment, STEP_MS, STEPS_MAX,
+    ShardStatus, Timing,
+};
 pub use admin::{LogFilter, LogFilterSet};
 pub use bulk::{ByIds, Counters, IDS_PER_CALL_MAX, RefusedCount, StagesEvent, StagesText, Transactions};
+pub use development::{DevelopmentAccount, DevelopmentAccounts};
 pub use global::{
-    GlobalProof, GlobalProofQuery, HandOvers, HandOversQuery, Link, LinkQuery, PaymentProof, SubmitGlobalProof,
-    TakenGlobalProof,
+    GlobalProof, GlobalProofQuery, HandOvers, HandOversQuery, Link, LinkQuery, PaymentProof, ProofStatus,
+    SubmitGlobalProof, TakenGlobalProof,
 };
 pub use kind::NetworkKind;
 pub use limits::{LimitsInfo, PricesInfo};
 pub use login::{LoginChallenge, WILL_BYTES_MAX, WILLS_MAX, Will, WillCount};
 pub use objects::{
-    AnswerEvent, OPERATIONS_LIMIT_MAX, ObjectAnswer, ObjectEvent, ObjectInfo, ObjectProofQuery, ObjectQuery,
-    ObjectState, ObjectStateQuery, OperationQuery, OperationRecord, OperationResult, Operations, OperationsQuery,
-    Origin, ProgramQuery, ProgramReply, ReadMode, ReadObject, ReplayQuery, Replayed, ScheduleError, Sent, StateEntry,
-    SubmitOperation, Touched,
+    AnswerEvent, ENTRIES_LIMIT_MAX, OPERATIONS_LIMIT_MAX, ObjectAnswer, ObjectEvent, ObjectInfo, ObjectProofQuery,
+    ObjectQuery, ObjectState, ObjectStateQuery, OperationQuery, OperationRecord, OperationResult, Operations,
+    OperationsQuery, OrdinalQuery, Origin, ProgramQuery, ProgramReply, ReadMode, ReadObject, ReplayQuery, Replayed,
+    SCHEDULED_LISTED_MAX, ScheduleError, ScheduledCall, ScheduledCalls, Sent, StateEntry, SubmitOperation, Touched,
 };
 pub use seats::{Change, OwnApproval, Seat, SeatCandidate, Seats};
 pub use storage::{QUOTA_PROGRAMS_MAX, QuotaInfo};

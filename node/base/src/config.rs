@@ -238,8 +238,8 @@ const ENDPOINT_LISTS: [(&str, IsRight, &str); 3] = [
     ),
     (
         "rpc.allowed_origins",
-        is_origin,
-        "expected origins as browsers send them, without a path or a default port, such as https://wallet.example.com",
+        |text| text == "*" || is_origin(text),
+        "expected origins as browsers send them, without a path or a default port, such as https://wallet.example.com, or * for all",
     ),
     ("rpc.proxies", |text| network(text).is_some(), "expected addresses or networks, such as 10.0.0.1 or 10.0.0.0/8"),
 ];

@@ -141,7 +141,9 @@ test("both pages have a strict security policy", { skip: skip || skipBrowser }, 
   const [first] = replicas.values();
   for (const page of ["/", "/object.html"]) {
     assert.deepEqual((await fetch(new URL(page, first!.rpc))).headers.get("content-security-policy")?.split("; "), [
-      "default-src 'none'", "script-src 'self' 'wasm-unsafe-eval'", "style-src 'self'", "connect-src 'self'", "img-src data:",
+      "default-src 'none'", "script-src 'self' 'wasm-unsafe-eval'", "style-src 'self'", "font-src data:", "img-src data:",
+      // The user can choose another endpoint.
+      "connect-src 'self' http: https: ws: wss:",
       "base-uri 'none'", "form-action 'none'", "frame-ancestors 'none'",
     ]);
   }

@@ -32,7 +32,7 @@ use smt_types::{Canonical, Epoch, HandOver, PublicKey, RealChecker, Reconfigurat
 use std::collections::BTreeMap;
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::sync::{Arc, Mutex, PoisonError};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 use tracing::{debug, error, info, warn};
 
@@ -360,7 +360,12 @@ impl Core {
         for effect in effects.out {
             match effect {
                 Effect::Send(..) | Effect::Broadcast(_) | Effect::Publish(_) => {}
-                Effect::Reply(token, _, answer) => self.replies.answer(token, answer),
+                Effect::Reply(token, id, answer) => {
+                    let is_queued = answer == Ok(smt_consensus::Stage::Received);
+                    if let Some(arrived) = self.replies.answer(token, answer).filter(|_| is_queued) {
+                        self.events.recent.payments().start(&id, arrived);
+                    }
+                }
                 Effect::Done(token, answer) => self.waiting.answer(token, answer),
                 Effect::Event(event) => self.handle_event(&event),
             }
@@ -465,8 +470,16 @@ impl Core {
                 warn!(%node, kind = evidence.kind(), replica = replica.0, "evidence against a replica");
             }
             Event::HandOver(hand_over) => self.handed_over(hand_over),
-            Event::Stages { stage, payments, .. } => self.gauges.reached(core_stage(*stage), payments.len()),
-            Event::GaveUp { reject, .. } => self.gauges.reached(end_stage(reject), 1),
+            Event::Stages { stage, payments, batch, .. } => {
+                self.gauges.reached(core_stage(*stage), payments.len());
+                if *stage == smt_consensus::Stage::Final {
+                    self.events.recent.payments().finish(*batch, payments, Instant::now(), self.clock.now());
+                }
+            }
+            Event::GaveUp { id, reject, .. } => {
+                self.gauges.reached(end_stage(reject), 1);
+                self.events.recent.payments().cancel(id);
+            }
             Event::Credited { .. } => self.gauges.reached(Stage::Credited, 1),
             _ => {}
         }

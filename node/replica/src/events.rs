@@ -3,6 +3,7 @@
 //! It runs on the core's thread. While no client waits or subscribes, an event costs three atomic operations. An event for many payments is
 //! encoded once for all subscribers.
 
+use crate::recent::Recent;
 use crate::watches::{Reached, Watches};
 use serde::{Deserialize, Serialize};
 use smt_api::EventSink;
@@ -82,6 +83,8 @@ struct Subscriber {
 pub struct Events {
     /// The calls that wait for payments.
     pub watches: Arc<Watches>,
+    /// What has happened in the last minutes.
+    pub recent: Arc<Recent>,
     subscribers: Mutex<Vec<Subscriber>>,
     /// One bit for each stage with subscribers.
     subscribed: AtomicUsize,
@@ -99,6 +102,7 @@ impl Default for Events {
     fn default() -> Self {
         Events {
             watches: Arc::default(),
+            recent: Arc::default(),
             subscribers: Mutex::default(),
             subscribed: AtomicUsize::new(0),
             run: Mutex::default(),

@@ -20,6 +20,7 @@
 //! | [`sync`], `fetch` | serve a shard's state, and fetch it when the replica is too far behind |
 //! | `follower` | polls replicas for new cuts, because followers receive no broadcasts |
 //! | [`disk_space`] | pauses the replica before its disk is full |
+//! | [`recent`] | the newest payments and operations, their rates, and times to `final` |
 //! | [`gauges`] | the thread's measurements, for health checks and `/metrics` |
 //!
 //! All queues are bounded. While the core's queue is full, the swarm is not read. While the queue of payments is full, clients get
@@ -46,6 +47,7 @@ pub mod operations;
 pub mod payments;
 pub mod peers;
 mod programs;
+pub mod recent;
 pub mod seat;
 mod signature_cache;
 pub mod start;

@@ -128,6 +128,7 @@ pub struct Answers {
     missing: usize,
     ticket: Ticket,
     permits: Permits,
+    arrived: Instant,
 }
 
 impl Answers {
@@ -190,7 +191,7 @@ impl<J: Send + 'static> Payments<J> {
         let (missing, mut outcomes) = (permits.count, vec![None; permits.count]);
         outcomes.resize(payments.len(), Some(Err(SubmitError::Busy)));
         payments.truncate(missing);
-        let answers = Answers { outcomes, missing, ticket, permits };
+        let answers = Answers { outcomes, missing, ticket, permits, arrived: Instant::now() };
         if missing == 0 {
             answers.send();
         } else {
@@ -294,15 +295,17 @@ impl Replies {
         call.payments.into_iter().map(move |(index, payment)| (token(index), payment))
     }
 
-    /// Records the core's answer for a token.
-    pub(crate) fn answer(&mut self, token: u64, outcome: Result<Stage, Reject>) {
+    /// Records the core's answer for a token. Returns when its call has arrived.
+    pub(crate) fn answer(&mut self, token: u64, outcome: Result<Stage, Reject>) -> Option<Instant> {
         let number = token >> INDEX_BITS;
         let index = usize::try_from(token & ((1 << INDEX_BITS) - 1)).unwrap_or_default();
-        let Some(answers) = self.open.get_mut(&number) else { return };
+        let answers = self.open.get_mut(&number)?;
+        let arrived = answers.arrived;
         if answers.note(index, outcome.map_err(SubmitError::Core))
             && let Some(answers) = self.open.remove(&number)
         {
             answers.send();
         }
+        Some(arrived)
     }
 }

@@ -37,7 +37,7 @@ pub use names::Names;
 pub use peer_book::PeerBook;
 pub use record::{AddressRecord, SignedRecord};
 pub use records::Records;
-pub use view::NetworkView;
+pub use view::{About, NetworkView};
 
 use futures::future::BoxFuture;
 use smt_gossip::{EventReceiver, HandshakeError, NetworkTag, PeerId, SpawnError, SwarmConfig, SwarmHandle};

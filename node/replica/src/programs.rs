@@ -4,6 +4,7 @@
 
 use crate::gauges::Gauges;
 use crate::job::Job;
+use crate::recent::Recent;
 use smt_consensus::executor;
 use smt_types::message::NodeId;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -25,6 +26,7 @@ impl Programs {
     pub(crate) fn start(
         node: NodeId,
         gauges: Arc<Gauges>,
+        recent: Arc<Recent>,
         hand_on: impl Fn(Job) -> bool + Send + 'static,
     ) -> std::io::Result<Programs> {
         let (jobs, queue) = sync_channel::<executor::Job>(WAITING_MAX);
@@ -35,6 +37,9 @@ impl Programs {
                 let begin = Instant::now();
                 let outcome = catch_unwind(AssertUnwindSafe(|| job.run()));
                 gauges.ran_programs(begin.elapsed());
+                for (entry, executed) in outcome.iter().flat_map(executor::Results::entries) {
+                    recent.operations().note(entry, executed);
+                }
                 if !hand_on(outcome.map_or_else(|panic| Job::Fail(panicked(&job, panic.as_ref())), Job::Ran)) {
                     return;
                 }

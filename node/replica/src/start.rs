@@ -398,8 +398,8 @@ pub async fn start(
     let to_core = Arc::downgrade(&handle);
     let hand_on =
         move |job| to_core.upgrade().map(|handle| handle.jobs.clone()).is_some_and(|jobs| jobs.send(job).is_ok());
-    let programs =
-        Programs::start(node, gauges.clone(), hand_on).map_err(|source| StartError::Thread { node, source })?;
+    let programs = Programs::start(node, gauges.clone(), events.recent.clone(), hand_on)
+        .map_err(|source| StartError::Thread { node, source })?;
     let core = Core {
         replica,
         indexer: Indexer::start(node, store.clone()).map_err(|source| StartError::Thread { node, source })?,

@@ -15,6 +15,7 @@
 //! | `objects`, `storage` | operations and reads on shared objects; their quotas |
 //! | `cuts`, `link` | global cuts and headers, and links between two states of a shard |
 //! | `subscribe`, `answers`, `epochs`, `feeds` | subscriptions, and the news that wake them |
+//! | `activity`, `reused` | the newest payments and operations, rates and times to `final`; clients share one answer for a moment |
 //! | `faucet` | pays from the node's faucet |
 //! | `state` | serves the shard's state to other nodes |
 //! | `info`, `seats`, [`health`], [`measure`] | report on this node, its committee, its health and its metrics |
@@ -22,6 +23,7 @@
 //! | [`convert`] | converts the core's types to those of the API |
 
 mod access;
+mod activity;
 mod answers;
 mod batches;
 pub mod bulk;
@@ -43,6 +45,7 @@ mod objects;
 pub mod prune;
 mod queues;
 pub mod receipts;
+mod reused;
 pub mod route;
 mod seats;
 mod seq;

@@ -187,6 +187,7 @@ impl DevCommand {
             }
         }
         let provable = child::provable(network.genesis(), settings.circuits.as_deref());
+        network.announce_prover(provable.clone().map(drop));
         for note in notes(&network, settings) {
             // Printed too when standard output is read by a program.
             say(&note);

@@ -3,6 +3,8 @@
 use super::state::StateDir;
 use smt_api::config::RpcConfig;
 use smt_api::methods::CUT_AGE_SECONDS;
+use smt_api::schema::DevelopmentAccount;
+use smt_api::wire::Hex32;
 use smt_base::clock::Clock;
 use smt_consensus::prune::Retention;
 use smt_genesis::keys::ReplicaSecrets;
@@ -11,12 +13,13 @@ use smt_genesis::{NetworkError, network_of};
 use smt_gossip::{Multiaddr, PeerAddr};
 use smt_replica::ReplicaHandle;
 use smt_replica::disk_space::free_bytes;
-use smt_replica::peers::{NetworkView, PeerBook, Records};
+use smt_replica::peers::{About, NetworkView, PeerBook, Records};
 use smt_replica::start::{self, Opened, StartError, StartReplica};
 use smt_server::faucet::Faucet;
 use smt_server::http::server::{self, BindError, Listener};
 use smt_server::member::{Front, Member, MemberError, params, partners};
 use smt_store::StoreContext;
+use smt_types::address::Hrp;
 use smt_types::message::NodeId;
 use smt_types::{Digest, Genesis};
 use std::collections::BTreeMap;
@@ -143,7 +146,8 @@ impl DevNetwork {
         // Replicas in one process get each other's addresses directly.
         let records = Arc::new(Records::new(genesis_hash, network.clone(), true));
         let roster = smt_consensus::Roster::new(&network);
-        let view = Arc::new(NetworkView { genesis, genesis_hash, network, roster, peer_book, records, clock });
+        let about = About { accounts: funded_accounts(&shape), ..About::default() };
+        let view = Arc::new(NetworkView { genesis, genesis_hash, network, roster, peer_book, records, clock, about });
         let mut dev = DevNetwork {
             shape,
             view,
@@ -360,6 +364,11 @@ impl DevNetwork {
         futures::future::join_all(running.into_iter().map(Member::stop)).await;
     }
 
+    /// Tells clients that a prover runs, or why none does.
+    pub(super) fn announce_prover(&self, prover: Result<(), String>) {
+        self.view.about.prover.get_or_init(|| prover);
+    }
+
     /// The shape.
     #[must_use]
     pub fn shape(&self) -> &Shape {
@@ -404,6 +413,16 @@ impl DevNetwork {
             Some((*node, stopped))
         })
     }
+}
+
+fn funded_accounts(shape: &Shape) -> Vec<DevelopmentAccount> {
+    let accounts = shape.accounts().into_iter().enumerate().map(|(number, account)| DevelopmentAccount {
+        name: format!("dev{number}"),
+        address: smt_api::convert::address_text(&account.key.public().address(), Hrp::Dev),
+        shard: account.shard.into(),
+        secret: Hex32(account.seed),
+    });
+    accounts.collect()
 }
 
 /// The instant after `wait`.

@@ -26,17 +26,26 @@ use std::path::{Path, PathBuf};
 /// Files and folders that a build depends on. Some may not exist.
 pub(super) type Inputs = BTreeSet<PathBuf>;
 
+/// What builds leave behind, whether or not they succeed.
+#[derive(Default)]
+pub(super) struct Trace {
+    /// What all of them have read, because one that fails names only some.
+    pub(super) inputs: Inputs,
+    /// The compiler's messages if the last one has not compiled, without colours.
+    pub(super) errors: String,
+}
+
 /// The module of the program in `folder`, and its description. Prints the compiler's messages and our warnings.
 ///
 /// The module is always made of the sources that the folder has now. Equal sources give equal modules in any folder, as long as the compiler is
 /// the same.
 pub(super) fn described(folder: &Path) -> Result<(Vec<u8>, Description), Failure> {
-    described_with_inputs(folder, &mut Inputs::new())
+    described_with_trace(folder, &mut Trace::default())
 }
 
-/// The same, and adds to `inputs` what the build has read, as far as it has got.
-pub(super) fn described_with_inputs(folder: &Path, inputs: &mut Inputs) -> Result<(Vec<u8>, Description), Failure> {
-    let module = compile(folder, inputs).map_err(|error| Failure::text(Exit::Failed, "build", format!("{error:#}")))?;
+/// The same, and updates `trace`.
+pub(super) fn described_with_trace(folder: &Path, trace: &mut Trace) -> Result<(Vec<u8>, Description), Failure> {
+    let module = compile(folder, trace).map_err(|error| Failure::text(Exit::Failed, "build", format!("{error:#}")))?;
     let description = describe(&module)
         .map_err(|refusal| Failure::text(Exit::Failed, &refusal.kind, advice::refused(&module, &refusal.text)))?;
     advice::warnings(&module).for_each(|warning| say(&format!("warning: {warning}")));
@@ -49,7 +58,8 @@ pub(super) fn described_with_inputs(folder: &Path, inputs: &mut Inputs) -> Resul
     Ok((refined.unwrap_or(module), description))
 }
 
-fn compile(folder: &Path, inputs: &mut Inputs) -> Result<Vec<u8>> {
+fn compile(folder: &Path, Trace { inputs, errors }: &mut Trace) -> Result<Vec<u8>> {
+    errors.clear();
     ensure!(folder.join("Cargo.toml").exists(), "no program in {}: it has no Cargo.toml", folder.display());
     if std::io::stderr().is_terminal() {
         say(&format!("Compiling {} …", folder.display()));
@@ -66,6 +76,9 @@ fn compile(folder: &Path, inputs: &mut Inputs) -> Result<Vec<u8>> {
 
     // They are about the user's own sources, and keep their colours.
     drop(std::io::stderr().write_all(run.messages.as_bytes()));
+    if run.module.is_none() {
+        *errors = anstream::adapter::strip_str(&run.messages).to_string();
+    }
     let failed = || format!("the program in {} does not compile{}", folder.display(), advice::failed(&run.messages));
     let module = run.module.as_ref().with_context(failed)?;
     std::fs::read(module).with_context(|| format!("cannot read {}", module.display()))

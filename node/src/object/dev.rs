@@ -2,6 +2,7 @@
 //! its state stays.
 
 mod network;
+mod owner;
 mod page;
 mod server;
 mod watch;
@@ -13,17 +14,20 @@ use super::session::Session;
 use super::{look, preview, publish};
 use crate::wallet::choice::Choice;
 use network::Network;
+use owner::Owner;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use server::Site;
+use server::{Build, Site};
 use smt_api::methods;
 use smt_api::schema::{ByAddress, Faucet, OperationsQuery, TIMEOUT_MS_MAX, WaitFor};
 use smt_api::wire::{AddressText, Decimal};
 use smt_base::output::{Exit, Failure, Report, say};
 use smt_ledger::objects::{RegistryMethod, program_hash};
+use smt_server::http::pages;
 use smt_types::address::Hrp;
 use smt_types::{Address, Digest};
 use smt_wallet::remote::Remote;
+use std::sync::Arc;
 use std::time::Duration;
 use watch::Sources;
 
@@ -47,8 +51,7 @@ pub(super) fn run(flags: &Dev, remote: Remote, choice: &Choice) -> Result<Report
     let signer = &Signing::of(choice.dir()?, &session, &flags.signer)?;
     take_money(&session, signer)?;
     let (object, mut program) = start(&session, signer, flags, &module)?;
-    let identity = [session.info.genesis_hash.0, object.0].concat();
-    let site = Site::new(folder, (!flags.shared_origin).then_some(&identity));
+    let site = site(&session, signer, flags, object)?;
     let mut version = 0u32;
     let show = |version: u32| -> Result<(), Failure> {
         let found = session.find(&session.show(&object))?;
@@ -62,6 +65,7 @@ pub(super) fn run(flags: &Dev, remote: Remote, choice: &Choice) -> Result<Report
         Ok(())
     };
     show(version)?;
+    site.show_build(&Build::Ok);
     let port = server::serve(flags.port, site.clone())?;
     say(&format!(
         "{}\n\n  http://localhost:{port}\n\nSave a source file to upgrade it. Ctrl-C ends.",
@@ -69,13 +73,14 @@ pub(super) fn run(flags: &Dev, remote: Remote, choice: &Choice) -> Result<Report
     ));
 
     let address = AddressText(session.show(&object));
-    let mut query = OperationsQuery { object: address, from: Some(Decimal(u64::MAX)), limit: None };
+    let mut query = OperationsQuery { object: address, from: Some(Decimal(u64::MAX)), before: None, limit: None };
     loop {
         std::thread::sleep(LOOK);
         log(&session, &object, &mut query);
         if !sources.have_changed() {
             continue;
         }
+        site.show_build(&Build::Building);
         let upgraded = sources.build().and_then(|(module, description)| {
             let next = program_hash(&module);
             if next != program {
@@ -98,12 +103,29 @@ pub(super) fn run(flags: &Dev, remote: Remote, choice: &Choice) -> Result<Report
                 show(version)?;
                 say("Upgraded.");
             }
-            Err(failure) if failure.kind == "does_not_fit" => {
-                say(&format!("{}\nOr start again with --fresh, for a new object.", failure.message));
+            Err(failure) => {
+                let mut message = failure.message.clone();
+                if failure.kind == "does_not_fit" {
+                    message.push_str("\nOr start again with --fresh, for a new object.");
+                }
+                say(&message);
+                site.show_build(&Build::Failed(format!("{}{message}", sources.errors())));
+                continue;
             }
-            Err(failure) => say(&failure.message),
         }
+        site.show_build(&Build::Ok);
     }
+}
+
+/// The object's site. Its workbench verifies against the genesis that the wallet has pinned.
+fn site(session: &Session, signer: &Signing, flags: &Dev, object: Address) -> Result<Arc<Site>, Failure> {
+    let pinned = session.pinned()?;
+    let genesis_hash = pinned.hash();
+    let workbench =
+        pages::standalone_page(Some(session.remote.url()?), Some(genesis_hash), Some(&session.show(&object)));
+    let owner = Owner::new(signer.key.clone(), pinned.genesis().network, genesis_hash, object);
+    let identity = [genesis_hash.0, object.0].concat();
+    Ok(Site::new(&flags.folder, (!flags.shared_origin).then_some(&identity), workbench, owner))
 }
 
 /// Whether deposits need no question, because a faucet hands the money out. The endpoint could invent a faucet, but not the network's number,

@@ -149,6 +149,7 @@ pub(super) fn logs(session: &Session, flags: &Logs, as_json: bool) -> Result<Rep
     let mut query = OperationsQuery {
         object: AddressText(session.show(&object.address)),
         from: Some(Decimal(flags.since.unwrap_or(newest))),
+        before: None,
         limit: None,
     };
     let mut outage = Outage::default();
@@ -208,7 +209,7 @@ pub(super) fn state(session: &Session, flags: &State, as_json: bool) -> Result<R
     let field = flags.field.as_ref().map(find).transpose()?;
     let mut last = flags.field.clone().map(String::into_bytes);
     loop {
-        let query = ObjectStateQuery { object: AddressText(session.show(&address)), after: last.clone().map(HexBytes) };
+        let query = ObjectStateQuery::page(AddressText(session.show(&address)), last.clone().map(HexBytes));
         let mut entries = session.remote.call::<methods::GetObjectState>(&query)?.entries;
         entries.retain(|entry| {
             Some(&entry.key.0) > last.as_ref() && field.is_none_or(|field| within(field, &entry.key.0).is_some())

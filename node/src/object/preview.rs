@@ -113,7 +113,7 @@ fn state(session: &Session, object: &Address) -> Result<State, Failure> {
     let mut state = State::new();
     loop {
         let after = state.last_key_value().map(|(key, _)| HexBytes(key.clone()));
-        let query = ObjectStateQuery { object: AddressText(session.show(object)), after };
+        let query = ObjectStateQuery::page(AddressText(session.show(object)), after);
         let (page, known) = (session.remote.call::<methods::GetObjectState>(&query)?.entries, state.len());
         state.extend(page.into_iter().map(|entry| (entry.key.0, entry.value.0)));
         if state.len() == known {

@@ -11,7 +11,7 @@ use smt_base::host::{multiaddr, socket_addr};
 use smt_base::process::{self, Interrupts};
 use smt_consensus::prune::Retention;
 use smt_genesis::address_book::Place;
-use smt_replica::peers::{Discovery, Names, NetworkView, PeerBook, Records};
+use smt_replica::peers::{About, Discovery, Names, NetworkView, PeerBook, Records};
 use smt_replica::start::{self, StartError, StartReplica};
 use smt_server::member::{Front, Member, params, partners};
 
@@ -384,6 +384,8 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
     // Bind the port first, so that a busy port is reported before a store is created.
     let listener = server::bind(addresses.rpc)?;
     let network = Arc::new(network);
+    let holders = book.iter().flat_map(|book| &book.holders);
+    let operators = holders.map(|(node, holder)| (*node, holder.operator.to_string())).collect();
     let book = book.map(|book| book.places).unwrap_or_default();
     let peer_book = Arc::new(PeerBook::new(book.iter().map(|(node, entry)| (*node, entry.peer))));
     // A follower accepts loopback addresses if its bootnode has one, or its address book has no others.
@@ -401,6 +403,7 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
     let loopback = is_found_on_loopback || book.values().any(|entry| is_loopback(&entry.addr));
     let roster = Roster::new(&network);
     let view = Arc::new(NetworkView {
+        about: About { operators, ..About::default() },
         genesis: Arc::new(genesis),
         genesis_hash,
         network: network.clone(),

@@ -72,7 +72,7 @@ fn an_escrow_between_two_shards_is_paid_released_and_refunded_by_itself() {
     at.expect_account(&buyer, start - 100, 3);
     expect((json!("Refunded"), 0), || (stage("1"), balance(at, &escrow)));
 
-    let query = OperationsQuery { object: escrow.clone(), from: None, limit: None };
+    let query = OperationsQuery { object: escrow.clone(), from: None, before: None, limit: None };
     let all = eventually("operations", LONG, || at.client.call::<methods::GetOperations>(&query)).operations;
     let found: Vec<_> =
         all.iter().map(|ran| (ran.origin, ran.sent.as_ref().map_or(0, |sent| sent[0].amount.0))).collect();

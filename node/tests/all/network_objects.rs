@@ -17,7 +17,7 @@ use std::time::{Duration, Instant};
 fn history(endpoint: &Endpoint, object: &AddressText) -> Vec<(u64, Hex32, Option<HexBytes>)> {
     let (mut all, mut next) = (Vec::new(), Decimal(0));
     loop {
-        let query = OperationsQuery { object: object.clone(), from: Some(next), limit: Some(7) };
+        let query = OperationsQuery { object: object.clone(), from: Some(next), before: None, limit: Some(7) };
         let page = endpoint.client.call::<methods::GetOperations>(&query).unwrap();
         all.extend(page.operations.into_iter().map(|operation| (operation.ordinal.0, operation.id, operation.answer)));
         if page.next == next {
@@ -234,7 +234,7 @@ fn a_page_of_operations_scans_a_bounded_part_of_a_long_log() {
     });
     let (_, last) = callers[0].call(endpoint, "add", &json!(["n", 1]));
     let object = endpoint.info().unwrap().registry.unwrap();
-    let query = OperationsQuery { object: object.clone(), from: None, limit: None };
+    let query = OperationsQuery { object: object.clone(), from: None, before: None, limit: None };
     let page = endpoint.client.call::<methods::GetOperations>(&query).unwrap();
     assert!(page.operations.is_empty() && page.next.0 < last, "{} of {last}", page.next.0);
     assert_eq!(history(endpoint, &object), []);

@@ -231,7 +231,7 @@ fn no_method_topic_or_peer_request_shows_a_private_channel_to_a_stranger() {
     let room = publish(near, &owner.wallet, "apps/chat");
     operate(near, &member, &room, CREATE_CHANNEL, &json!(["plans", true]));
     let mut known = operate(near, &member, &room, POST, &json!(["plans", SECRET]));
-    let query = ObjectStateQuery { object: room.clone(), after: None };
+    let query = ObjectStateQuery::page(room.clone(), None);
     let state = client(near, Some(&owner.key)).call::<methods::GetObjectState>(&query).unwrap();
     known["key"] = json!(state.entries.iter().find(|entry| has_secret(&hex::encode(&entry.value.0))).unwrap().key);
     known["program"] = json!(program_hash(&std::fs::read(module("apps/chat")).unwrap()).to_hex());
@@ -252,18 +252,34 @@ fn no_method_topic_or_peer_request_shows_a_private_channel_to_a_stranger() {
     following.wait_until("is ready", |info| info.readiness == Readiness::Ready);
 
     // Clients. Those who may see it ask first, so that caches and shared watches have it.
-    let of_log = BTreeSet::from(["smt_getOperation", "smt_getOperations", "smt_replayOperation"]);
+    let of_log = BTreeSet::from(["smt_getOperation", "smt_getOperationAt", "smt_getOperations", "smt_replayOperation"]);
     let of_owner = &of_log | &["smt_getObjectState", "smt_getObjectProof"].into();
     for at in [near, far, &following] {
         let viewers = [Some(&owner.key), Some(&member), Some(&stranger.key), None];
         let methods = viewers.map(|key| telling_methods(&client(at, key), &known));
-        assert_eq!(methods, [of_owner.clone(), ["smt_getOperation", "smt_readObject"].into(), [].into(), [].into()]);
+        assert_eq!(
+            methods,
+            [
+                of_owner.clone(),
+                ["smt_getOperation", "smt_getOperationAt", "smt_readObject"].into(),
+                [].into(),
+                [].into()
+            ]
+        );
         let topics = viewers.map(|key| subscribe(at, key, &known)).map(|socket| Vec::from_iter(telling_topics(socket)));
         assert_eq!(topics, [vec!["object"], vec!["answer"], vec![], vec![]]);
         for client in [Some(&stranger.key), None].map(|key| client(at, key)) {
             let guess = |id| client.call_value("smt_getOperation", json!({ "id": id })).unwrap_err().to_string();
             assert_eq!(guess(&known["id"]), guess(&known["program"]), "a right guess of an id looks like a wrong one");
         }
+        for params in [json!({}), json!({ "shard": known["shard"] })] {
+            let activity = at.client.call_value("smt_getActivity", params).unwrap();
+            assert_eq!([&activity["operations"], &activity["objects"]], [&json!([]); 2]);
+        }
+        let scheduled = |key| client(at, Some(key)).call_value("smt_getScheduledCalls", json!({ "object": room }));
+        assert!(scheduled(&owner.key).is_ok());
+        assert_eq!(scheduled(&member).unwrap_err().kind(), Some(ErrorKind::AccessDenied));
+        assert_eq!(at.client.call_value("smt_getDevelopmentAccounts", json!({})).unwrap()["accounts"], json!([]));
         for path in ["/", "/metrics", "/readyz", "/openrpc.json"] {
             assert!(!has_secret(&probe::get(at.client.url(), path).unwrap().1));
         }

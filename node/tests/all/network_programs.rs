@@ -40,7 +40,7 @@ pub fn publish(endpoint: &Endpoint, wallet: &tempfile::TempDir, name: &str) -> A
 fn entries(endpoint: &Endpoint, object: &AddressText, field: &str) -> usize {
     let (mut count, mut after) = (0, None);
     loop {
-        let query = ObjectStateQuery { object: object.clone(), after };
+        let query = ObjectStateQuery::page(object.clone(), after);
         let page = endpoint.client.call::<methods::GetObjectState>(&query).unwrap().entries;
         let Some(last) = page.last() else { return count };
         after = Some(last.key.clone());

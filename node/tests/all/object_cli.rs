@@ -99,7 +99,7 @@ fn an_endpoint_cannot_choose_what_is_signed() {
         let refused = user.json(&user.1, &["call", &sampler, "refuse", word]);
         assert!(refused["kind"] == word && refused["retryable"] == false, "{refused}");
     }
-    let query = OperationsQuery { object: sampler.into(), from: None, limit: None };
+    let query = OperationsQuery { object: sampler.into(), from: None, before: None, limit: None };
     let operations = local.net.endpoints[0].client.call::<methods::GetOperations>(&query).unwrap().operations;
     assert_eq!(operations.len(), words.len());
 }

@@ -15,7 +15,7 @@ use super::queue::{self, Queues};
 use super::records::{self, instance_key, program_prefix};
 use super::registry::Registry;
 use super::size::Storage;
-use super::state::{Bytes, Changes, SAVED, StateEntry, States, apply, before_own, full_key};
+use super::state::{Bytes, Changes, SAVED, States, apply};
 use smt_consensus::budget::{Budget, Used};
 use smt_consensus::ports::{LaneState, Ran};
 use smt_types::log::{MAX_ENTRY_ITEMS, ordinal};
@@ -193,13 +193,6 @@ impl LiveObjects {
         records::instance(&self.registry, &self.states, object)
     }
 
-    /// The owner of each such object.
-    pub fn owners(&self) -> impl Iterator<Item = Address> {
-        let prefix = full_key(&self.registry, &records::key("object", &[]));
-        let rows = self.states.starting_at(&prefix).take_while(move |(key, _)| key.starts_with(&prefix));
-        rows.filter_map(|(_, value)| Some(super::state::decode::<Instance>(value)?.owner))
-    }
-
     /// What an object offers, as JSON. `None` if there is no such object.
     #[must_use]
     pub fn description(&self, object: &Address) -> Option<String> {
@@ -346,21 +339,6 @@ impl LiveObjects {
     #[must_use]
     pub fn journal(&self) -> &Journal {
         &self.journal
-    }
-
-    /// Entries of an object's own state behind a key, up to about `bytes`.
-    #[must_use]
-    pub fn entries(&self, object: &Address, behind: &[u8], bytes: usize) -> Vec<StateEntry> {
-        let first = if behind.is_empty() { before_own(&object.0) } else { full_key(object, behind) };
-        let entries = self.states.behind(&first);
-        let own = entries.map_while(|(key, value)| Some((key.strip_prefix(&object.0[..])?.to_vec(), value)));
-        let mut length = 0usize;
-        let fits = |(key, value): &(Vec<u8>, &[u8])| {
-            let before = length;
-            length = length.saturating_add(key.len()).saturating_add(value.len());
-            before < bytes
-        };
-        own.take_while(fits).map(|(key, value)| (key, value.to_vec())).collect()
     }
 }
 

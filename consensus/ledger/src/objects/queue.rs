@@ -205,6 +205,15 @@ pub(super) fn heads<'a>(states: &'a States, object: &Address) -> impl Iterator<I
     states.with_prefix(key(b'q', &[&object.0])).filter_map(|(_, queued)| decode(queued.first_chunk::<16>()?))
 }
 
+/// The scheduled calls in an object's queue, in order. It does not read the payments and messages between them, which strangers can add.
+pub(super) fn scheduled(states: &States, object: &Address) -> impl Iterator<Item = Queued> {
+    let heads = states
+        .with_prefix(key(b's', &[&object.0]))
+        .filter_map(|(key, value)| Some((decode::<(u64, u32)>(value)?.0, u64::from_be_bytes(*key.last_chunk()?))));
+    let heads: std::collections::BTreeSet<_> = heads.collect();
+    heads.into_iter().filter_map(|(time_us, call)| decode(states.get(&queued_key(object, time_us, call))?))
+}
+
 /// When a scheduled call runs next.
 pub(super) fn scheduled_us(states: &States, object: &Address, call: u64) -> Option<u64> {
     states.get(&scheduled_key(object, call)).and_then(decode::<(u64, u32)>).map(|(time_us, _)| time_us)

@@ -313,7 +313,15 @@ fn under_steady_traffic_only_the_history_grows() {
         // One row an epoch would be 24 more.
         assert!(late.0 <= early.0 + 4 && late.1 <= early.1 + early.1 / 8, "{column:?}: {early:?}, and then {late:?}");
     }
-    for column in [Column::Void, Column::Outbox, Column::Inbox, Column::Outcome, Column::Number, Column::History] {
+    for column in [
+        Column::Void,
+        Column::Outbox,
+        Column::Inbox,
+        Column::Outcome,
+        Column::ObjectLog,
+        Column::Number,
+        Column::History,
+    ] {
         assert!(most(44..60, &column).0 > 0, "{column:?}");
     }
     let nodes = sizes[59][&Column::HistoryNode];

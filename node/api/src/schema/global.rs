@@ -28,6 +28,25 @@ pub struct GlobalProof {
     pub headers: Option<Vec<HexBytes>>,
 }
 
+/// Reply of `smt_getProofStatus`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct ProofStatus {
+    /// Why this node has no proof, for people; absent if it has one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
+    /// Number of its newest proof.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub number: Option<Decimal<u64>>,
+    /// Time of the oldest header in that proof, microseconds since 1970. Absent while that is a header of the genesis.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub time_us: Option<Decimal<u64>>,
+    /// Proofs that it has accepted from provers since its start. Those from other replicas do not count.
+    pub submitted: Decimal<u64>,
+    /// When it has accepted the last of them, microseconds since 1970.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub submitted_us: Option<Decimal<u64>>,
+}
+
 /// Request of `smt_submitGlobalProof`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]

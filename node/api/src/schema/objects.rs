@@ -8,6 +8,12 @@ use serde::{Deserialize, Serialize};
 /// Maximum number of operations in one `smt_getOperations`; also the default.
 pub const OPERATIONS_LIMIT_MAX: u32 = 100;
 
+/// Largest `limit` of `smt_getObjectState`.
+pub const ENTRIES_LIMIT_MAX: u32 = 10_000;
+
+/// Maximum number of calls in a reply of `smt_getScheduledCalls`.
+pub const SCHEDULED_LISTED_MAX: usize = 100;
+
 /// Request of `smt_submitOperation`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -43,6 +49,17 @@ pub struct OperationQuery {
     pub object: Option<AddressText>,
 }
 
+/// Request of `smt_getOperationAt`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct OrdinalQuery {
+    /// The operation's number in the log of its shard.
+    pub ordinal: Decimal<u64>,
+    /// That shard. Default: the first one that has an operation with this number.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub shard: Option<ShardWord>,
+}
+
 /// Request of `smt_getOperations`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -52,6 +69,9 @@ pub struct OperationsQuery {
     /// The first ordinal wanted. Default 0, the first operation ever.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub from: Option<Decimal<u64>>,
+    /// Asks for the operations below this ordinal, newest first. 18446744073709551615 begins with the newest.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub before: Option<Decimal<u64>>,
     /// Number of operations, 1 to 100. Default 100.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub limit: Option<u32>,
@@ -162,9 +182,10 @@ pub struct ObjectEvent {
 /// Reply of `smt_getOperations`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Operations {
-    /// Operations of the object, in order.
+    /// Operations of the object, in order; with `before`, newest first.
     pub operations: Vec<OperationRecord>,
-    /// The ordinal to continue from. If it is the `from` of the request, there is nothing new yet.
+    /// The ordinal to continue from. If it is the `from` of the request, there is nothing new yet. With `before`, it is the `before` of the
+    /// next page, or 0 if the node has nothing older.
     pub next: Decimal<u64>,
 }
 
@@ -220,7 +241,7 @@ pub struct AnswerEvent {
     pub error: Option<RpcError>,
 }
 
-/// Request of `smt_getObject`.
+/// A request about one object.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ObjectQuery {
@@ -274,6 +295,31 @@ pub struct ScheduleError {
     pub next_us: Option<Decimal<u64>>,
 }
 
+/// A call that an object has scheduled.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct ScheduledCall {
+    /// The number by which the program can cancel it.
+    pub id: Decimal<u64>,
+    /// Id of its method.
+    pub method: u32,
+    /// The arguments.
+    pub arguments: HexBytes,
+    /// When it runs next, microseconds since 1970.
+    pub due_us: Decimal<u64>,
+    /// Its period in microseconds, if it repeats.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub every_us: Option<Decimal<u64>>,
+    /// How often it has failed in a row.
+    pub failures: u32,
+}
+
+/// Reply of `smt_getScheduledCalls`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct ScheduledCalls {
+    /// The next calls, soonest first: at most 100, and about a megabyte. `smt_getObject` has the number of all.
+    pub calls: Vec<ScheduledCall>,
+}
+
 /// Request of `smt_getProgram`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -301,6 +347,23 @@ pub struct ObjectStateQuery {
     /// The last key of the previous page.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub after: Option<HexBytes>,
+    /// Only the entries whose keys begin with these bytes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub prefix: Option<HexBytes>,
+    /// Most entries, 1 to 10000. Default: as many as fit into a page.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub limit: Option<u32>,
+    /// Whether the greatest key comes first. Default `false`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub descending: Option<bool>,
+}
+
+impl ObjectStateQuery {
+    /// A full page of all entries, in the order of their keys.
+    #[must_use]
+    pub fn page(object: AddressText, after: Option<HexBytes>) -> Self {
+        ObjectStateQuery { object, after, prefix: None, limit: None, descending: None }
+    }
 }
 
 /// An entry of an object's state.

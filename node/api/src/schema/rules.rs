@@ -1,12 +1,13 @@
 //! Ranges and defaults of requests that their types do not express.
 
 use super::{
-    self as schema, HISTORY_LIMIT_MAX, IDS_PER_CALL_MAX, OPERATIONS_LIMIT_MAX, PAYMENTS_PER_CALL_MAX, STAGES_FOLLOWED,
-    TIMEOUT_MS_DEFAULT, TIMEOUT_MS_MAX, Topic, WaitFor,
+    self as schema, ENTRIES_LIMIT_MAX, HISTORY_LIMIT_MAX, IDS_PER_CALL_MAX, OPERATIONS_LIMIT_MAX,
+    PAYMENTS_PER_CALL_MAX, STAGES_FOLLOWED, TIMEOUT_MS_DEFAULT, TIMEOUT_MS_MAX, Topic, WaitFor,
 };
 use crate::check::Check;
 use std::time::Duration;
 
+impl Check for schema::ActivityQuery {}
 impl Check for schema::ByAddress {}
 impl Check for schema::ById {}
 impl Check for schema::Empty {}
@@ -16,8 +17,8 @@ impl Check for schema::HandOversQuery {}
 impl Check for schema::LogFilter {}
 impl Check for schema::ObjectProofQuery {}
 impl Check for schema::ObjectQuery {}
-impl Check for schema::ObjectStateQuery {}
 impl Check for schema::OperationQuery {}
+impl Check for schema::OrdinalQuery {}
 impl Check for schema::ProgramQuery {}
 impl Check for schema::ReadObject {}
 impl Check for schema::ReplayQuery {}
@@ -128,6 +129,15 @@ impl Check for schema::OperationsQuery {
         match self.page_size() {
             1..=OPERATIONS_LIMIT_MAX => Ok(()),
             limit => Err(format!("limit is {limit}; 1 to {OPERATIONS_LIMIT_MAX} are allowed")),
+        }
+    }
+}
+
+impl Check for schema::ObjectStateQuery {
+    fn check(&self) -> Result<(), String> {
+        match self.limit {
+            None | Some(1..=ENTRIES_LIMIT_MAX) => Ok(()),
+            Some(limit) => Err(format!("limit is {limit}; 1 to {ENTRIES_LIMIT_MAX} are allowed")),
         }
     }
 }

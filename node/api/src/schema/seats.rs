@@ -25,6 +25,9 @@ pub struct Seat {
     pub replica: u8,
     /// Its ed25519 key.
     pub key: Hex32,
+    /// Its operator's name in this node's address book. Absent once the seat has new keys, because the book describes the genesis.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub operator: Option<String>,
     /// The first epoch of that key.
     pub since: Decimal<u64>,
     /// Its earlier keys, the oldest first. They can never be used again.

@@ -26,6 +26,10 @@ pub const EVALUATE: &str = "evaluate";
 pub const CHANGES: &str = "changes";
 /// The replica's counters of activity, [`Since`] those that the asker knows.
 pub const ACTIVITY: &str = "activity";
+/// The part of `smt_getActivity` that only this replica knows: the payments that were submitted to it, and their times.
+pub const TIMED: &str = "timed";
+/// The time to `final` of a payment that was submitted to this replica, or null.
+pub const TIME_TO_FINAL: &str = "time_to_final";
 
 /// Those of the questions above that followers may ask.
 pub const FOR_FOLLOWERS: [&str; 8] =

@@ -1,11 +1,14 @@
 //! A replica's view of its network.
 
 use super::{PeerBook, Records};
+use smt_api::schema::DevelopmentAccount;
 use smt_base::clock::Clock;
 use smt_consensus::{Network, Roster};
 use smt_types::address::Hrp;
+use smt_types::message::NodeId;
 use smt_types::{Digest, Genesis};
-use std::sync::Arc;
+use std::collections::BTreeMap;
+use std::sync::{Arc, OnceLock};
 
 /// What all replicas in a process know about their network.
 pub struct NetworkView {
@@ -23,6 +26,19 @@ pub struct NetworkView {
     pub records: Arc<Records>,
     /// The process's clock.
     pub clock: Clock,
+    /// What clients are told beside that.
+    pub about: About,
+}
+
+/// What the command that has started a node knows about the network, for people.
+#[derive(Debug, Default)]
+pub struct About {
+    /// The operator of each seat, by the address book.
+    pub operators: BTreeMap<NodeId, String>,
+    /// The funded accounts of `smt-node dev`.
+    pub accounts: Vec<DevelopmentAccount>,
+    /// Whether `smt-node dev` runs a prover, or why not.
+    pub prover: OnceLock<Result<(), String>>,
 }
 
 impl NetworkView {

@@ -21,11 +21,14 @@ pub(crate) const PREFLIGHT: [(header::HeaderName, HeaderValue); 3] = [
     (header::ACCESS_CONTROL_MAX_AGE, HeaderValue::from_static("600")),
 ];
 
+/// What the origin `*` opens to all pages. A visitor's browser may reach paths that a proxy hides from the world, such as `/metrics`.
+const PUBLIC_PATHS: [&str; 3] = ["/", "/ws", "/openrpc.json"];
+
 /// Checks `Host` and `Origin`. Returns the origin if a web page calls.
 ///
 /// # Errors
 /// `forbidden`, with the header and its value.
-pub fn check(headers: &HeaderMap, config: &RpcConfig) -> Result<Option<HeaderValue>, RpcError> {
+pub fn check(headers: &HeaderMap, path: &str, config: &RpcConfig) -> Result<Option<HeaderValue>, RpcError> {
     let mut hosts = headers.get_all(header::HOST).iter();
     let host = hosts.next().map(|value| value.to_str().unwrap_or("(not text)"));
     match host {
@@ -51,7 +54,8 @@ pub fn check(headers: &HeaderMap, config: &RpcConfig) -> Result<Option<HeaderVal
         let is_listed = config.allowed_origins.iter().any(|allowed| allowed.eq_ignore_ascii_case(origin));
         let is_own = host.is_some_and(|host| place(origin).is_some_and(|place| place.eq_ignore_ascii_case(host)));
         let is_near = config.local_pages && is_local(origin);
-        if !(is_listed || is_own || is_near) {
+        let is_public = PUBLIC_PATHS.contains(&path) && config.allowed_origins.iter().any(|allowed| allowed == "*");
+        if !(is_listed || is_public || is_own || is_near) {
             return Err(RpcError::new(
                 ErrorKind::Forbidden,
                 format!("Origin {origin:.100?} may not use this endpoint: add {origin:.100?} to allowed_origins"),
@@ -103,7 +107,7 @@ mod tests {
         let call = |host: &str, origin: &str, local_pages| {
             let (host, origin) = (HeaderValue::from_str(host).unwrap(), HeaderValue::from_str(origin).unwrap());
             let headers = HeaderMap::from_iter([(header::HOST, host), (header::ORIGIN, origin)]);
-            check(&headers, &RpcConfig { local_pages, ..RpcConfig::default() }).is_ok()
+            check(&headers, "/", &RpcConfig { local_pages, ..RpcConfig::default() }).is_ok()
         };
         assert!(call("10.0.0.1:9100", "http://10.0.0.1:9100", false) && call("localhost", "https://localhost", false));
         for other in ["http://10.0.0.1:9101", "http://10.0.0.1", "null", "http://localhost:5173", "ftp://10.0.0.1:9100"]
@@ -124,6 +128,18 @@ mod tests {
         ] {
             assert_eq!(call("localhost:9100", origin, true), is_local, "{origin}");
         }
+    }
+
+    #[test]
+    fn the_star_opens_calls_to_all_pages_and_nothing_else() {
+        let config = RpcConfig { allowed_origins: vec!["*".to_owned()], ..RpcConfig::default() };
+        let call = |host, path| {
+            let headers = [(header::HOST, host), (header::ORIGIN, "https://any.example")];
+            let headers = HeaderMap::from_iter(headers.map(|(name, value)| (name, HeaderValue::from_static(value))));
+            check(&headers, path, &config).is_ok()
+        };
+        assert!(call("10.0.0.1", "/") && call("10.0.0.1", "/ws"));
+        assert!(!call("10.0.0.1", "/metrics") && !call("any.example", "/"));
     }
 
     #[test]

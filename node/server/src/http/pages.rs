@@ -4,50 +4,137 @@
 
 use axum::body::Body;
 use axum::http::{HeaderMap, HeaderValue, Response, StatusCode, header};
-use std::sync::LazyLock;
+use flate2::Compression;
+use flate2::read::GzEncoder;
+use smt_types::Digest;
+use std::io::Read as _;
+use std::sync::{LazyLock, OnceLock};
 
-/// The page runs what comes from this node and nothing else. The light client needs WebAssembly.
-pub const POLICY: &str = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; style-src 'self'; connect-src 'self'; img-src data:; \
-                      base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+/// The page runs what comes from its own server and nothing else, but may call any endpoint. The light client needs WebAssembly.
+const POLICY: &str = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; style-src 'self'; font-src data:; img-src data:; \
+                      connect-src 'self' http: https: ws: wss:; base-uri 'none'; form-action 'none'";
 
-macro_rules! files {
-    ($($path:literal, $kind:literal, $file:literal;)*) => {
-        /// Path, type and bytes of each file.
-        const FILES: &[(&str, &str, &[u8])] = &[$(($path, $kind, include_bytes!(concat!("../../../../", $file))),)*];
+/// The name of the page itself.
+pub const INDEX: &str = "index.html";
+
+/// A file of the explorer.
+#[derive(Debug)]
+pub struct File {
+    /// Its name. There are no folders.
+    pub name: &'static str,
+    /// Its content.
+    pub bytes: &'static [u8],
+    kind: &'static str,
+    /// Its ETag and its compressed content, from the first request on.
+    prepared: OnceLock<(String, Vec<u8>)>,
+}
+
+macro_rules! embed {
+    ($name:expr, $kind:literal, $path:literal) => {
+        File {
+            name: $name,
+            bytes: include_bytes!(concat!(env!("CARGO_MANIFEST_DIR"), "/", $path)),
+            kind: $kind,
+            prepared: OnceLock::new(),
+        }
     };
 }
 
-files! {
-    "/", "text/html; charset=utf-8", "node/explorer/src/index.html";
-    "/explorer.js", "text/javascript", "node/explorer/dist/explorer.js";
-    "/explorer.css", "text/css", "node/explorer/dist/explorer.css";
-    "/light.wasm", "application/wasm", "node/explorer/dist/light.wasm";
-    "/object.html", "text/html; charset=utf-8", "node/explorer/object/object.html";
-    "/object.js", "text/javascript", "node/explorer/object/object.js";
-    "/object.css", "text/css", "node/explorer/object/object.css";
-    "/smt-client.js", "text/javascript", "sdk/typescript/dist/smt-client.js";
-}
+/// All files, and the client library for other pages.
+pub static FILES: LazyLock<Vec<File>> = LazyLock::new(|| {
+    let page = embed!(INDEX, "text/html; charset=utf-8", "../explorer/src/index.html");
+    let library = embed!("smt-client.js", "text/javascript", "../../sdk/typescript/dist/smt-client.js");
+    [page, library].into_iter().chain(include!(concat!(env!("OUT_DIR"), "/dist.rs"))).collect()
+});
 
-/// A name for the content of each file.
-static TAGS: LazyLock<Vec<String>> =
-    LazyLock::new(|| FILES.iter().map(|(.., bytes)| format!("\"{}\"", blake3::hash(bytes).to_hex())).collect());
+/// The page for another server than a node: with its policy, its endpoint, and the genesis hash that it verifies against. A node must not
+/// name that hash, because it is the one that is checked. With `object`, the page is the workbench of `object dev`.
+#[must_use]
+pub fn standalone_page(endpoint: Option<&str>, genesis: Option<Digest>, object: Option<&str>) -> String {
+    let mut tags = format!("<meta http-equiv=\"Content-Security-Policy\" content=\"{POLICY}\">\n");
+    let genesis = genesis.map(|hash| hash.to_hex());
+    for (name, content) in [("smt-endpoint", endpoint), ("smt-genesis", genesis.as_deref()), ("smt-object", object)] {
+        let content = content.map(|text| text.replace('&', "&amp;").replace('"', "&quot;"));
+        tags.extend(content.map(|content| format!("<meta name=\"{name}\" content=\"{content}\">\n")));
+    }
+    let page = find(INDEX).map(|file| String::from_utf8_lossy(file.bytes)).unwrap_or_default();
+    page.replacen("<title>", &(tags + "<title>"), 1)
+}
 
 /// The file at a path, if there is one. A browser that has it already gets only its name.
 pub fn file(path: &str, request: &HeaderMap) -> Option<Response<Body>> {
-    let ((_, kind, bytes), tag) = FILES.iter().zip(TAGS.iter()).find(|((known, ..), _)| *known == path)?;
-    let is_known = request.get(header::IF_NONE_MATCH).is_some_and(|known| known.as_bytes().ends_with(tag.as_bytes()));
-    let mut response = Response::new(Body::from(if is_known { &[] } else { *bytes }));
-    if is_known {
-        *response.status_mut() = StatusCode::NOT_MODIFIED;
-    }
-    response.headers_mut().extend(HeaderValue::from_str(tag).map(|tag| (header::ETAG, tag)));
-    response.headers_mut().extend([
-        (header::CONTENT_TYPE, HeaderValue::from_static(kind)),
-        (header::CONTENT_SECURITY_POLICY, HeaderValue::from_static(POLICY)),
-        (header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff")),
-        (header::REFERRER_POLICY, HeaderValue::from_static("no-referrer")),
+    let file = find(if matches!(path, "/" | "/object.html") { INDEX } else { path.strip_prefix('/')? })?;
+    let (tag, compressed) = file.prepared.get_or_init(|| prepare(file.bytes));
+    let mut response = Response::builder()
+        .header(header::ETAG, tag)
+        .header(header::VARY, "accept-encoding")
+        .header(header::CONTENT_TYPE, file.kind)
+        // Only a header can have this directive.
+        .header(header::CONTENT_SECURITY_POLICY, format!("{POLICY}; frame-ancestors 'none'"))
+        .header(header::X_CONTENT_TYPE_OPTIONS, "nosniff")
+        .header(header::REFERRER_POLICY, "no-referrer")
         // A new version of the node has a new page, so browsers ask each time.
-        (header::CACHE_CONTROL, HeaderValue::from_static("no-cache")),
-    ]);
-    Some(response)
+        .header(header::CACHE_CONTROL, "no-cache");
+    let mut bytes = file.bytes;
+    if request.get(header::IF_NONE_MATCH).is_some_and(|known| known.as_bytes().ends_with(tag.as_bytes())) {
+        (response, bytes) = (response.status(StatusCode::NOT_MODIFIED), &[]);
+    } else if request.get_all(header::ACCEPT_ENCODING).iter().any(accepts_gzip) {
+        (response, bytes) = (response.header(header::CONTENT_ENCODING, "gzip"), compressed);
+    }
+    response.body(Body::from(bytes)).ok()
+}
+
+fn find(name: &str) -> Option<&'static File> {
+    FILES.iter().find(|file| file.name == name)
+}
+
+/// The tag is weak, because both encodings share it.
+fn prepare(bytes: &[u8]) -> (String, Vec<u8>) {
+    let mut compressed = Vec::new();
+    GzEncoder::new(bytes, Compression::default()).read_to_end(&mut compressed).expect("memory can be read");
+    (format!("W/\"{}\"", blake3::hash(bytes).to_hex()), compressed)
+}
+
+fn accepts_gzip(encodings: &HeaderValue) -> bool {
+    encodings.to_str().unwrap_or_default().split(',').any(|encoding| {
+        let (name, weight) = encoding.split_once(';').unwrap_or((encoding, "q=1"));
+        let weight = weight.trim().strip_prefix("q=").and_then(|weight| weight.parse::<f32>().ok());
+        name.trim().eq_ignore_ascii_case("gzip") && weight.is_some_and(|weight| weight > 0.0)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn get(name: &str, encodings: &'static str) -> Response<Body> {
+        let request = HeaderMap::from_iter([(header::ACCEPT_ENCODING, HeaderValue::from_static(encodings))]);
+        file(&format!("/{name}"), &request).unwrap()
+    }
+
+    #[tokio::test]
+    async fn all_files_together_are_sent_in_600_kb() {
+        let mut lengths = Vec::new();
+        for file in FILES.iter() {
+            let sent = axum::body::to_bytes(get(file.name, "gzip, br").into_body(), usize::MAX).await.unwrap();
+            let mut bytes = Vec::new();
+            flate2::read::GzDecoder::new(&*sent).read_to_end(&mut bytes).unwrap();
+            assert!(bytes == file.bytes, "{}", file.name);
+            lengths.push(sent.len());
+        }
+        assert!(find("explorer.js").is_some() && lengths.iter().sum::<usize>() <= 600_000, "{lengths:?}");
+    }
+
+    #[test]
+    fn only_clients_that_accept_gzip_get_it() {
+        for (encodings, wanted) in [("br, GZIP; q=0.5", true), ("gzip;q=0", false), ("br", false), ("", false)] {
+            assert_eq!(get(INDEX, encodings).headers().contains_key(header::CONTENT_ENCODING), wanted, "{encodings}");
+        }
+    }
+
+    #[test]
+    fn an_endpoint_cannot_leave_its_attribute() {
+        let page = standalone_page(Some("https://a/\"><b>&"), None, None);
+        assert!(page.contains(r#"content="https://a/&quot;><b>&amp;">"#) && !page.contains("name=\"smt-genesis\""));
+    }
 }

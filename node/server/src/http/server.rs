@@ -312,7 +312,7 @@ async fn connection(stream: TcpStream, peer: Peer, shared: Arc<Shared>) {
 }
 
 async fn handle(request: Request<Incoming>, peer: Peer, shared: &Arc<Shared>) -> Response<Body> {
-    let origin = match origin::check(request.headers(), &shared.dispatcher.config) {
+    let origin = match origin::check(request.headers(), request.uri().path(), &shared.dispatcher.config) {
         Ok(origin) => origin,
         Err(error) => return error_response(StatusCode::FORBIDDEN, &error),
     };
@@ -326,7 +326,7 @@ async fn handle(request: Request<Incoming>, peer: Peer, shared: &Arc<Shared>) ->
         route(request, peer, shared).await
     };
     response.headers_mut().insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, origin);
-    response.headers_mut().insert(header::VARY, header::HeaderValue::from_static("origin"));
+    response.headers_mut().append(header::VARY, header::HeaderValue::from_static("origin"));
     response
 }
 

@@ -94,7 +94,9 @@ impl Local {
             return Ok(());
         }
         let (viewer, live) = (logged_in()?, self.handle.live_objects()?);
-        if tokio::task::block_in_place(|| live.is_some_and(|live| live.owners().all(|owner| owner == viewer))) {
+        if tokio::task::block_in_place(|| {
+            live.is_some_and(|live| live.instances().all(|(_, found)| found.owner == viewer))
+        }) {
             return Ok(());
         }
         let text =
@@ -152,6 +154,22 @@ impl Redact for schema::Replayed {
 
 impl Redact for schema::ObjectState {
     fn redact(&mut self, _: &Local) -> Result<(), RpcError> {
+        Ok(())
+    }
+}
+
+impl Redact for schema::ScheduledCalls {
+    fn redact(&mut self, _: &Local) -> Result<(), RpcError> {
+        Ok(())
+    }
+}
+
+impl Redact for schema::Activity {
+    /// The same for owners, because all viewers share the answer for the whole network.
+    fn redact(&mut self, _: &Local) -> Result<(), RpcError> {
+        let Self { operations, objects, time_us: _, step_ms: _, series: _, payments: _, shards: _, silent: _ } = self;
+        operations.clear();
+        objects.clear();
         Ok(())
     }
 }

@@ -19,7 +19,7 @@ use smt_replica::ingress::Forwarded;
 use smt_replica::peers::discovery::Ask;
 use smt_replica::peers::forwarded::{
     ACTIVITY, ADDRESSES, Answer, CHANGES, CREDITED, Call, EVALUATE, FOR_FOLLOWERS, OFFER_PROOF, PROVEN, RECEIPTS,
-    WAIT_CREDITED, WaitCredited, decode, encode,
+    TIME_TO_FINAL, TIMED, WAIT_CREDITED, WaitCredited, decode, encode,
 };
 use smt_replica::seat::candidates::Progress;
 use smt_replica::sync;
@@ -304,6 +304,8 @@ impl Local {
             EVALUATE => reply(&self.evaluate(params(&call.params)?).await?),
             CHANGES => reply(&self.serve_changes(params(&call.params)?).await?),
             ACTIVITY => reply(&self.serve_activity(params(&call.params)?).await?),
+            TIMED => reply(&self.timed().await),
+            TIME_TO_FINAL => reply(&self.time_to_final(&params(&call.params)?)),
             PROVEN => reply(&self.newer(&params(&call.params)?)),
             OFFER_PROOF => reply(&self.take_from_follower(params(&call.params)?)?),
             CREDITED => {

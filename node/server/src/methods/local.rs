@@ -8,6 +8,7 @@ pub(crate) mod watch;
 use super::batches::Fresh;
 use super::convert;
 use super::queues::Queues;
+use super::reused::Reused;
 use crate::faucet::Faucet;
 use crate::live::cache::Cache;
 use crate::live::wakeups::Wakeups;
@@ -67,6 +68,10 @@ pub struct Local {
     pub(super) remote_lookups: Semaphore,
     pub(super) lookup_count: AtomicUsize,
     pub(super) fell_behind: Notify,
+    /// What `smt_getActivity` has last collected of this replica, of its shard, and of all shards.
+    pub(super) gateway_activity: Reused<schema::Activity>,
+    pub(super) shard_activity: Reused<Result<schema::Activity, RpcError>>,
+    pub(super) network_activity: Reused<schema::Activity>,
     genesis_root: OnceLock<Field>,
 }
 
@@ -102,6 +107,9 @@ impl Local {
             remote_lookups: Semaphore::new(LOOKUPS_MAX),
             lookup_count: AtomicUsize::new(0),
             fell_behind: Notify::new(),
+            gateway_activity: Reused::new(),
+            shard_activity: Reused::new(),
+            network_activity: Reused::new(),
             genesis_root: OnceLock::new(),
         }
     }
@@ -135,12 +143,17 @@ impl Local {
 
     /// Number of connected replicas of the own committee, including this node if it is one.
     pub(crate) fn reachable(&self) -> usize {
+        self.connected_replicas().len()
+    }
+
+    /// Their indices.
+    pub(super) fn connected_replicas(&self) -> BTreeSet<ReplicaIndex> {
         let me = self.handle.node();
         let connected = self.handle.swarm().connected();
         let peers = self.view.peer_book.all();
         let peers = peers.iter().filter(|(node, _)| node.shard == me.shard && *node != me);
-        let others = peers.filter(|(_, peer)| connected.contains(peer)).count();
-        others.saturating_add(usize::from(!me.is_follower()))
+        let others = peers.filter(|(_, peer)| connected.contains(peer)).map(|(node, _)| node.replica);
+        others.chain((!me.is_follower()).then_some(me.replica)).collect()
     }
 
     /// Refuses a shard's payments at once if none of them would be accepted. Refusals must cost less than payments, or

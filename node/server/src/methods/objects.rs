@@ -1,6 +1,6 @@
 //! Shared objects: operations, reads, and what has happened to an object.
 
-use super::local::{Local, past};
+use super::local::{Local, past, store_error};
 use super::{access, convert};
 use crate::getters::{self, Turn};
 use crate::live::Query;
@@ -13,16 +13,18 @@ use smt_api::wire::{Decimal, HexBytes};
 use smt_consensus::budget::{Cost, ENTRY_BYTES};
 use smt_consensus::{Done, Replica, Unordered, archive};
 use smt_ledger::ShardLedger;
-use smt_ledger::objects::{LiveObjects, Queried, Touched};
+use smt_ledger::objects::{LiveObjects, Queried, Selection, Touched};
 use smt_replica::ReplicaHandle;
 use smt_replica::job::Job;
 use smt_replica::operations::Outcome;
 use smt_store::disk::Committed;
+use smt_store::{Column, KeyRange, Order};
 use smt_types::address::Hrp;
 use smt_types::credit::{Content, Credit};
 use smt_types::log::{Entry, Item, ordinal, position_of};
 use smt_types::operation::{Cause, DueCall, Failure, MAX_OPERATION_BYTES, Notes};
 use smt_types::{Address, Canonical, Epoch, OperationId, Seq, SignedOperation};
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -122,12 +124,25 @@ impl Local {
         self.log(newest).operation_at(ordinal, object).ok_or_else(unknown)
     }
 
+    pub(crate) async fn get_operation_at(&self, params: schema::OrdinalQuery) -> Result<OperationRecord, RpcError> {
+        let log = self.log(self.handle.ask(|replica, _| replica.log_head().term).await?);
+        let found = tokio::task::block_in_place(|| log.operation_at(params.ordinal.0, None));
+        found.ok_or_else(|| RpcError::new(ErrorKind::UnknownOperation, "no operation with this ordinal is here"))
+    }
+
     pub(crate) async fn get_operations(&self, params: schema::OperationsQuery) -> Result<schema::Operations, RpcError> {
+        // A forwarded call has not been checked.
+        params.check().map_err(|text| RpcError::new(ErrorKind::InvalidParams, text))?;
         let object = self.address(&params.object)?;
         let ran = self.objects_with(&object).await?.ran();
         let (limit, end) =
             (usize::try_from(params.page_size()).unwrap_or(usize::MAX), ordinal(ran.saturating_add(1), 0));
         let from = params.from.map_or(0, |from| from.0).max(ordinal(1, 0));
+        if let Some(before) = params.before {
+            let log = self.log(self.handle.ask(|replica, _| replica.log_head().term).await?);
+            return getters::run(Turn::Scans(object), move || log.page_back(object, from..before.0.min(end), limit))
+                .await?;
+        }
         // Another replica may be ahead of this one.
         let from = if from == u64::MAX { end } else { from };
         // Subscriptions ask this after every page, so it must not reach the core.
@@ -244,11 +259,41 @@ impl Local {
     ) -> Result<schema::ObjectState, RpcError> {
         let object = self.address(&params.object)?;
         let live = self.objects_with(&object).await?;
-        let after = params.after.map_or(Vec::new(), |after| after.0);
-        let entries = tokio::task::block_in_place(|| live.entries(&object, &after, PAGE_BYTES));
+        let selection = Selection {
+            prefix: &params.prefix.unwrap_or_default().0,
+            after: &params.after.unwrap_or_default().0,
+            is_descending: params.descending.unwrap_or_default(),
+            count: params.limit.and_then(|limit| usize::try_from(limit).ok()).unwrap_or(usize::MAX),
+            bytes: PAGE_BYTES,
+        };
+        let entries = tokio::task::block_in_place(|| live.select(&object, selection));
         let entry = |(key, value)| schema::StateEntry { key: HexBytes(key), value: HexBytes(value) };
         let entries = entries.into_iter().map(entry).collect();
         Ok(schema::ObjectState { entries, ordinal: Decimal(live.last_ordinal()) })
+    }
+
+    pub(crate) async fn get_scheduled_calls(
+        &self,
+        params: schema::ObjectQuery,
+    ) -> Result<schema::ScheduledCalls, RpcError> {
+        let object = self.address(&params.object)?;
+        let live = self.objects_with(&object).await?;
+        let (mut calls, mut bytes) = (Vec::new(), 0usize);
+        for call in tokio::task::block_in_place(|| live.scheduled_calls(&object)) {
+            if calls.len() >= schema::SCHEDULED_LISTED_MAX || bytes >= PAGE_BYTES {
+                break;
+            }
+            bytes = bytes.saturating_add(call.arguments.len());
+            calls.push(schema::ScheduledCall {
+                id: Decimal(call.call),
+                method: call.method,
+                arguments: HexBytes(call.arguments),
+                due_us: Decimal(call.time_us),
+                every_us: (call.every_us > 0).then_some(Decimal(call.every_us)),
+                failures: call.failures,
+            });
+        }
+        Ok(schema::ScheduledCalls { calls })
     }
 
     pub(crate) async fn replay_operation(&self, params: schema::ReplayQuery) -> Result<schema::Replayed, RpcError> {
@@ -386,13 +431,48 @@ impl Log {
                 operations.push(record);
             }
             next = ordinal(position.saturating_add(1), 0);
-            let sizes = entry.items.iter().map(|item| Cost::of_listing(item).bytes);
-            scanned = sizes.fold(scanned.saturating_add(ENTRY_BYTES), u64::saturating_add);
+            scanned = scanned.saturating_add(bytes_of(&entry));
             if scanned >= SCAN_BYTES {
                 break;
             }
         }
         Some(schema::Operations { operations, next: Decimal(next) })
+    }
+
+    /// The last `limit` operations of an object among `ordinals`, newest first. It reads only entries that have one.
+    fn page_back(&self, object: Address, ordinals: Range<u64>, limit: usize) -> Result<schema::Operations, RpcError> {
+        let (mut operations, mut bytes, mut scanned) = (Vec::new(), 0usize, 0u64);
+        // The newest entry may have nothing within the range, and one more tells whether the page is the last.
+        let positions = self.positions(object, &ordinals, limit.saturating_add(2))?;
+        // Older entries than one that is missing were deleted too.
+        for (entry, epoch) in positions.into_iter().map_while(|position| self.entry(position)) {
+            let own =
+                entry.numbered().filter(|(ordinal, item)| ordinals.contains(ordinal) && item.object() == Some(object));
+            for (ordinal, item) in Vec::from_iter(own).into_iter().rev() {
+                if operations.len() >= limit || bytes >= PAGE_BYTES || scanned >= SCAN_BYTES {
+                    return Ok(schema::Operations { operations, next: Decimal(ordinal.saturating_add(1)) });
+                }
+                let record = self.operation_record(ordinal, item, entry.signed.header.dense.time_us, epoch);
+                bytes = bytes.saturating_add(record.as_ref().map_or(0, OperationRecord::bytes));
+                operations.extend(record);
+            }
+            scanned = scanned.saturating_add(bytes_of(&entry));
+        }
+        Ok(schema::Operations { operations, next: Decimal(0) })
+    }
+
+    /// The last `limit` entries that overlap `ordinals` and have an operation of an object, newest first.
+    fn positions(&self, object: Address, ordinals: &Range<u64>, limit: usize) -> Result<Vec<u64>, RpcError> {
+        let Some(last) = ordinals.clone().next_back() else { return Ok(Vec::new()) };
+        let [first, end] = [position_of(ordinals.start).0, position_of(last).0.saturating_add(1)]
+            .map(|position| archive::object_log_key(&object, position));
+        let rows = self.handle.store().scan(
+            Column::ObjectLog,
+            &KeyRange::all().from(&first).before(&end),
+            Order::Descending,
+            limit,
+        );
+        Ok(rows.map_err(store_error)?.iter().filter_map(|(key, _)| archive::number_of(key)).collect())
     }
 
     /// An item with its outcome; `None` if it has not run at this ordinal.
@@ -452,6 +532,10 @@ impl Log {
             sent: (!sent.is_empty()).then(|| sent.iter().map(one_sent).collect()),
         })
     }
+}
+
+fn bytes_of(entry: &Entry) -> u64 {
+    entry.items.iter().map(|item| Cost::of_listing(item).bytes).fold(ENTRY_BYTES, u64::saturating_add)
 }
 
 /// The error for an operation that has not run in time.

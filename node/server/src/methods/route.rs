@@ -10,9 +10,10 @@ use smt_api::backend::{Backend, Health, Realm};
 use smt_api::convert::signed_operation;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::methods::{
-    GetAccount, GetAccountHistory, GetEvidence, GetNodeInfo, GetObject, GetObjectProof, GetObjectState, GetOperation,
-    GetOperations, GetPaymentProof, GetProgram, GetProof, GetQuota, GetReceipt, GetSeqProof, GetTransaction,
-    GetTransactions, MethodDef as _, ReadObject, ReplayOperation, SubmitOperation,
+    GetAccount, GetAccountHistory, GetActivity, GetEvidence, GetNodeInfo, GetObject, GetObjectProof, GetObjectState,
+    GetOperation, GetOperationAt, GetOperations, GetPaymentProof, GetProgram, GetProof, GetQuota, GetReceipt,
+    GetScheduledCalls, GetSeqProof, GetTiming, GetTransaction, GetTransactions, MethodDef as _, ReadObject,
+    ReplayOperation, SubmitOperation,
 };
 use smt_api::schema;
 use smt_api::stage::{Stage, rank};
@@ -123,6 +124,25 @@ impl NodeBackend {
         Err(failure)
     }
 
+    /// Asks the shards that may have an operation, one after another. `by` names what identifies it.
+    async fn find_operation<M: OfShard<Params: Clone>>(
+        &self,
+        params: M::Params,
+        by: &str,
+        may_have: impl Fn(&ShardAddress) -> bool,
+    ) -> Result<M::Reply, RpcError> {
+        let mut failure = RpcError::new(ErrorKind::UnknownOperation, format!("no operation with this {by} has run"));
+        for shard in ShardAddress::all(self.level()).filter(may_have) {
+            match self.answer::<M>((!self.takes_part(shard)).then_some(shard), params.clone()).await {
+                Ok(found) => return Ok(found),
+                Err(error) if error.kind == ErrorKind::UnknownOperation => {}
+                // A shard that does not answer may have it.
+                Err(error) => failure = error,
+            }
+        }
+        Err(failure)
+    }
+
     async fn credited(&self, shard: ShardAddress, id: &PaymentId) -> Result<Option<u64>, RpcError> {
         if self.here(shard) {
             return Ok(self.local.credited_epoch(id).await.map(|epoch| epoch.0));
@@ -193,6 +213,27 @@ impl Backend for NodeBackend {
         self.local.guard::<GetTransactions>(false, found).await
     }
 
+    async fn get_timing(&self, params: schema::ById) -> Result<schema::Timing, RpcError> {
+        let home =
+            smt_api::convert::shard(&self.find(&params.id.into(), Search::EachShard).await?.shard, self.level())?;
+        self.answer::<GetTiming>((!self.takes_part(home)).then_some(home), params).await
+    }
+
+    async fn get_activity(&self, params: schema::ActivityQuery) -> Result<schema::Activity, RpcError> {
+        let of_shard = |shard: ShardAddress| {
+            let params = schema::ActivityQuery { shard: Some(shard.into()) };
+            self.answer::<GetActivity>((!self.takes_part(shard)).then_some(shard), params)
+        };
+        match params.shard {
+            Some(shard) => of_shard(smt_api::convert::shard(&shard, self.level())?).await,
+            None => Ok(self.local.network_activity(of_shard).await),
+        }
+    }
+
+    async fn get_development_accounts(&self, _: schema::Empty) -> Result<schema::DevelopmentAccounts, RpcError> {
+        Ok(schema::DevelopmentAccounts { accounts: self.local.view.about.accounts.clone() })
+    }
+
     async fn get_counters(&self, _: schema::Empty) -> Result<schema::Counters, RpcError> {
         self.local.counters().await
     }
@@ -227,16 +268,14 @@ impl Backend for NodeBackend {
 
     async fn get_operation(&self, params: schema::OperationQuery) -> Result<schema::OperationRecord, RpcError> {
         let home = params.object.as_ref().map(|object| self.address(object)).transpose()?;
-        let mut failure = RpcError::new(ErrorKind::UnknownOperation, "no operation with this id has run");
-        for shard in ShardAddress::all(self.level()).filter(|shard| home.is_none_or(|home| shard.contains(&home))) {
-            match self.answer::<GetOperation>((!self.takes_part(shard)).then_some(shard), params.clone()).await {
-                Ok(found) => return Ok(found),
-                Err(error) if error.kind == ErrorKind::UnknownOperation => {}
-                // A shard that does not answer may have it.
-                Err(error) => failure = error,
-            }
-        }
-        Err(failure)
+        self.find_operation::<GetOperation>(params, "id", move |shard| home.is_none_or(|home| shard.contains(&home)))
+            .await
+    }
+
+    async fn get_operation_at(&self, params: schema::OrdinalQuery) -> Result<schema::OperationRecord, RpcError> {
+        let home = params.shard.as_ref().map(|shard| smt_api::convert::shard(shard, self.level())).transpose()?;
+        self.find_operation::<GetOperationAt>(params, "ordinal", move |shard| home.is_none_or(|home| *shard == home))
+            .await
     }
 
     async fn get_operations(&self, params: schema::OperationsQuery) -> Result<schema::Operations, RpcError> {
@@ -264,6 +303,10 @@ impl Backend for NodeBackend {
 
     async fn get_object_state(&self, params: schema::ObjectStateQuery) -> Result<schema::ObjectState, RpcError> {
         self.answer::<GetObjectState>(self.elsewhere(&params.object)?, params).await
+    }
+
+    async fn get_scheduled_calls(&self, params: schema::ObjectQuery) -> Result<schema::ScheduledCalls, RpcError> {
+        self.answer::<GetScheduledCalls>(self.elsewhere(&params.object)?, params).await
     }
 
     async fn replay_operation(&self, params: schema::ReplayQuery) -> Result<schema::Replayed, RpcError> {
@@ -315,8 +358,12 @@ impl Backend for NodeBackend {
         params: schema::SubmitGlobalProof,
     ) -> Result<schema::TakenGlobalProof, RpcError> {
         let schema::SubmitGlobalProof { bundle, headers } = params;
-        let taken = tokio::task::block_in_place(|| self.local.take_proof(bundle, &headers))?;
+        let taken = tokio::task::block_in_place(|| self.local.take_from_prover(bundle, &headers))?;
         Ok(schema::TakenGlobalProof { newest: taken })
+    }
+
+    async fn get_proof_status(&self, _: schema::Empty) -> Result<schema::ProofStatus, RpcError> {
+        Ok(self.local.proof_status())
     }
 
     async fn get_evidence(&self, params: schema::Empty) -> Result<schema::Evidence, RpcError> {

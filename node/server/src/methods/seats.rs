@@ -6,6 +6,7 @@ use smt_api::schema::{Change, OwnApproval, Seat, SeatCandidate, Seats};
 use smt_api::wire::{Decimal, Hex32};
 use smt_consensus::Replica;
 use smt_ledger::ShardLedger;
+use smt_types::message::NodeId;
 use smt_types::{Reconfiguration, ReplicaIndex, ReplicaKeys, Rules};
 use std::collections::BTreeSet;
 
@@ -42,6 +43,8 @@ impl Local {
         });
         let (mut seats, evidence) = (asked.await?, self.get_evidence(smt_api::schema::Empty {}).await?.records);
         for seat in &mut seats.seats {
+            let node = NodeId { replica: ReplicaIndex(seat.replica), ..self.handle.node() };
+            seat.operator = self.view.about.operators.get(&node).filter(|_| seat.former.is_empty()).cloned();
             let against = evidence.iter().filter(|record| record.replica == seat.replica);
             seat.evidence = against.map(|record| record.kind.clone()).collect::<BTreeSet<_>>().into_iter().collect();
         }
@@ -63,6 +66,7 @@ fn seat(replica: &Replica<ShardLedger>, index: ReplicaIndex, keys: &ReplicaKeys)
     Seat {
         replica: index.0,
         key: Hex32(*keys.ed25519.as_bytes()),
+        operator: None,
         since: Decimal(since),
         former,
         approves: report.iter().flat_map(|(_, approvals)| approvals).map(change).collect(),

@@ -79,8 +79,12 @@ impl NodeBackend {
                 let object = request.address.ok_or_else(|| needs("`address`"))?;
                 let is_here = self.elsewhere(&object)?.is_none();
                 // Unknown objects, and networks without any, are refused at once.
-                let end =
-                    schema::OperationsQuery { object: object.clone(), from: Some(Decimal(u64::MAX)), limit: Some(1) };
+                let end = schema::OperationsQuery {
+                    object: object.clone(),
+                    from: Some(Decimal(u64::MAX)),
+                    before: None,
+                    limit: Some(1),
+                };
                 let next = request.from.unwrap_or(self.get_operations(end).await?.next);
                 (is_here, async move { backend.follow_object(object, next, &events).await }.boxed())
             }
@@ -211,7 +215,7 @@ impl NodeBackend {
         let address = self.address(&object)?;
         let reads = ReadSet::operations_of(&address);
         loop {
-            let query = schema::OperationsQuery { object: object.clone(), from: Some(next), limit: None };
+            let query = schema::OperationsQuery { object: object.clone(), from: Some(next), before: None, limit: None };
             match unless_behind(self.local.counted(self.get_operations(query)).await)? {
                 Ok(page) => {
                     for operation in page.operations {

@@ -1,22 +1,25 @@
-//! Serves the page for any object, and the files in the program's folder `web`.
+//! Serves the workbench, and the files in the program's folder `web`.
 //!
 //! - It checks `Host` and `Origin` as a node does, so a foreign site cannot read the files.
 //! - It serves no hidden file and follows no link out of `web`.
 //! - A browser is redirected to a name below `localhost` that belongs to the object. Pages keep keys in their origin's storage, and all programs
 //!   use the same port in turn, so at `localhost` each could read the keys of the others.
 
+use super::owner::Owner;
 use axum::Router;
-use axum::body::Body;
+use axum::body::{Body, Bytes};
 use axum::extract::{Path as UrlPath, Request, State};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse, Redirect, Response};
-use axum::routing::get;
-use serde_json::Value;
+use axum::routing::{get, post};
+use serde::Serialize;
+use serde_json::{Map, Value, json};
 use smt_api::config::RpcConfig;
 use smt_base::host::without_port;
 use smt_base::output::{Exit, Failure};
 use smt_server::http::{origin, pages};
+use smt_types::Canonical as _;
 use std::path::{Component, Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use tower_http::services::ServeFile;
@@ -24,8 +27,8 @@ use tower_http::services::ServeFile;
 /// Ports that are tried.
 const PORTS: u16 = 100;
 
-/// The page for any object, and what it stands on.
-const BUILT_IN: [&str; 4] = ["object.html", "object.js", "object.css", "smt-client.js"];
+/// The name of the workbench's page. `index.html` belongs to the program.
+const WORKBENCH: &str = "object.html";
 
 /// For the program's own pages, which may have inline scripts and load what they like.
 const OWN_POLICY: &str = "object-src 'none'; base-uri 'self'; frame-ancestors 'self'";
@@ -36,20 +39,41 @@ pub(super) struct Site {
     folder: PathBuf,
     /// The object's host name. `None` if browsers stay at the name that they came by.
     host: Option<String>,
+    /// The workbench's page.
+    workbench: String,
+    owner: Option<Owner>,
     /// The content of `/object.json`.
-    object: Mutex<Value>,
+    object: Mutex<Map<String, Value>>,
+}
+
+/// What has become of the sources that were saved last.
+#[derive(Serialize)]
+#[serde(tag = "state", content = "message", rename_all = "lowercase")]
+pub(super) enum Build {
+    Building,
+    Ok,
+    /// The compiler's errors, or why the upgrade was refused.
+    Failed(String),
 }
 
 impl Site {
     /// `identity`: bytes that no other object of any network has; `None` for no origin of its own.
-    pub(super) fn new(folder: &Path, identity: Option<&[u8]>) -> Arc<Site> {
+    pub(super) fn new(folder: &Path, identity: Option<&[u8]>, workbench: String, owner: Option<Owner>) -> Arc<Site> {
         let host = identity.map(|identity| format!("{:.20}.localhost", blake3::hash(identity).to_hex().as_str()));
-        Arc::new(Site { folder: folder.to_owned(), host, object: Mutex::default() })
+        let key = owner.iter().map(|owner| ("owner_key".to_owned(), hex::encode(owner.public().as_bytes()).into()));
+        let object = Mutex::new(key.collect());
+        Arc::new(Site { folder: folder.to_owned(), host, workbench, owner, object })
     }
 
-    /// Tells pages where the object is and what it offers.
-    pub(super) fn show(&self, object: Value) {
-        *self.object.lock().unwrap_or_else(PoisonError::into_inner) = object;
+    /// Sets these fields of `/object.json`, which tells pages where the object is and what it offers.
+    pub(super) fn show(&self, fields: Value) {
+        if let Value::Object(fields) = fields {
+            self.object.lock().unwrap_or_else(PoisonError::into_inner).extend(fields);
+        }
+    }
+
+    pub(super) fn show_build(&self, build: &Build) {
+        self.show(json!({ "build": build }));
     }
 
     /// The real path of a file or folder in `web`, if it may be served.
@@ -77,7 +101,8 @@ pub(super) fn serve(first: u16, site: Arc<Site>) -> Result<u16, Failure> {
     let port = listener.local_addr().map_err(failed)?.port();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(failed)?;
     let routes = Router::new().route("/", get(index)).route("/object.json", get(object)).route("/{*name}", get(file));
-    let routes = routes.layer(from_fn_with_state(site.clone(), guard)).with_state(site);
+    let routes =
+        routes.route("/object/sign", post(sign)).layer(from_fn_with_state(site.clone(), guard)).with_state(site);
     std::thread::spawn(move || {
         runtime.block_on(async move { axum::serve(tokio::net::TcpListener::from_std(listener)?, routes).await })
     });
@@ -89,7 +114,7 @@ async fn guard(State(site): State<Arc<Site>>, request: Request, next: Next) -> R
     let config = RpcConfig { allowed_hosts: site.host.iter().cloned().collect(), ..RpcConfig::default() };
     let mut response = if let Some(url) = own_url(&site, &request) {
         Redirect::temporary(&url).into_response()
-    } else if origin::check(request.headers(), &config).is_ok() {
+    } else if origin::check(request.headers(), request.uri().path(), &config).is_ok() {
         next.run(request).await
     } else {
         (StatusCode::FORBIDDEN, "open the URL that `smt-node object dev` has printed").into_response()
@@ -113,17 +138,33 @@ fn own_url(site: &Site, request: &Request) -> Option<String> {
 }
 
 async fn object(State(site): State<Arc<Site>>) -> Response {
-    let text = site.object.lock().unwrap_or_else(PoisonError::into_inner).to_string();
-    ([(header::CONTENT_TYPE, "application/json")], text).into_response()
+    as_json(StatusCode::OK, &json!(*site.object.lock().unwrap_or_else(PoisonError::into_inner)))
+}
+
+/// Browsers send `Origin` with each POST, so `guard` lets only the site's own pages get here.
+async fn sign(State(site): State<Arc<Site>>, body: Bytes) -> Response {
+    let unsigned = match serde_json::from_slice(&body) {
+        Ok(unsigned) => unsigned,
+        Err(error) => return as_json(StatusCode::BAD_REQUEST, &json!({ "message": error.to_string() })),
+    };
+    let owner = site.owner.as_ref().ok_or("`object dev` signs for pages only on a development network");
+    match owner.and_then(|owner| owner.sign(&unsigned)) {
+        Ok(signature) => as_json(StatusCode::OK, &json!({ "signature": hex::encode(signature.to_bytes()) })),
+        Err(message) => as_json(StatusCode::FORBIDDEN, &json!({ "message": message })),
+    }
+}
+
+fn as_json(status: StatusCode, value: &Value) -> Response {
+    (status, [(header::CONTENT_TYPE, "application/json")], value.to_string()).into_response()
 }
 
 async fn index(State(site): State<Arc<Site>>, request: Request) -> Response {
-    let name = if site.find("index.html".as_ref()).is_some() { "index.html" } else { "object.html" };
+    let name = if site.find("index.html".as_ref()).is_some() { "index.html" } else { WORKBENCH };
     file(State(site), UrlPath(name.to_owned()), request).await
 }
 
 async fn file(State(site): State<Arc<Site>>, UrlPath(name): UrlPath<String>, request: Request) -> Response {
-    if let Some(response) = built_in(&name) {
+    if let Some(response) = built_in(&site, &name, request.headers()) {
         return response;
     }
     let name = if name.ends_with('/') { name + "index.html" } else { name };
@@ -149,12 +190,13 @@ fn as_utf8(mut response: Response) -> Response {
     response
 }
 
-fn built_in(name: &str) -> Option<Response> {
-    let mut response = pages::file(&format!("/{name}"), &HeaderMap::new()).filter(|_| BUILT_IN.contains(&name))?;
-    // Here the node is another server than that of the page.
-    let policy = pages::POLICY.replace("connect-src 'self'", "connect-src 'self' ws: wss:");
-    response.headers_mut().insert(header::CONTENT_SECURITY_POLICY, policy.try_into().ok()?);
-    Some(response)
+/// The workbench, and what it stands on.
+fn built_in(site: &Site, name: &str, request: &HeaderMap) -> Option<Response> {
+    match name {
+        WORKBENCH => Some(pages::file("/", &HeaderMap::new())?.map(|_| Body::from(site.workbench.clone()))),
+        pages::INDEX => None,
+        _ => pages::file(&format!("/{name}"), request),
+    }
 }
 
 #[cfg(test)]
@@ -185,7 +227,7 @@ mod tests {
         {
             symlink(to, at(link)).unwrap();
         }
-        let port = serve(0, Site::new(folder.path(), Some(b"a"))).unwrap();
+        let port = serve(0, Site::new(folder.path(), Some(b"a"), String::new(), None)).unwrap();
         let get = |path| load(port, path, "Host: localhost");
         for (path, wanted) in [
             ("/a%20b.png", "content-type: image/png"),
@@ -219,7 +261,8 @@ mod tests {
 
     #[test]
     fn each_object_has_an_origin_that_no_other_page_can_use() {
-        let [site, other] = [b"a", b"b"].map(|identity| Site::new(Path::new("none"), Some(identity)));
+        let [site, other] =
+            [b"a", b"b"].map(|identity| Site::new(Path::new("none"), Some(identity), String::new(), None));
         let [own, other] = [&site, &other].map(|site| site.host.clone().unwrap());
         let port = serve(0, site).unwrap();
         let open = |host: &str| load(port, "/?a", &format!("Host: {host}:1\r\nSec-Fetch-Mode: navigate"));
@@ -230,7 +273,9 @@ mod tests {
         for headers in
             ["Host: evil.example", &format!("Host: {other}"), "Host: localhost\r\nOrigin: http://localhost:1"]
         {
-            assert!(load(port, "/object.json", headers).starts_with("HTTP/1.1 403"), "{headers}");
+            for path in ["/object.json", "/object/sign"] {
+                assert!(load(port, path, headers).starts_with("HTTP/1.1 403"), "{headers}");
+            }
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Builds a program, and notices when an input of that build changes.
 
-use crate::object::build::{Inputs, described_with_inputs};
+use crate::object::build::{Trace, described_with_trace};
 use crate::object::files::{changed_at, walk};
 use smt_base::output::Failure;
 use smt_ledger::objects::Description;
@@ -15,26 +15,30 @@ type Stamps = BTreeMap<PathBuf, ((i64, i64), u64)>;
 /// The sources of a program: its own, those of its path dependencies, included files, manifests and cargo's settings.
 pub(super) struct Sources {
     folder: PathBuf,
-    /// Those of all builds so far, because one that fails names only some.
-    inputs: Inputs,
+    trace: Trace,
     built: Stamps,
 }
 
 impl Sources {
     pub(super) fn new(folder: &Path) -> Sources {
-        Sources { folder: folder.to_owned(), inputs: Inputs::new(), built: Stamps::new() }
+        Sources { folder: folder.to_owned(), trace: Trace::default(), built: Stamps::new() }
     }
 
     /// Compiles them. A file that is saved meanwhile counts as changed afterwards.
     pub(super) fn build(&mut self) -> Result<(Vec<u8>, Description), Failure> {
         let (before, started) = (self.stamps(), SystemTime::now());
-        let built = described_with_inputs(&self.folder, &mut self.inputs);
+        let built = described_with_trace(&self.folder, &mut self.trace);
         let was_saved = |file: &Path| file.metadata().and_then(|data| data.modified()).is_ok_and(|time| time > started);
         let mut after = self.stamps();
         // Cargo writes the lock file itself. Of other files, the build tells us something new only if we did not know them.
         after.retain(|file, _| file.ends_with("Cargo.lock") || !(before.contains_key(file) || was_saved(file)));
         self.built = before.into_iter().chain(after).collect();
         built
+    }
+
+    /// The compiler's errors in the last build.
+    pub(super) fn errors(&self) -> &str {
+        &self.trace.errors
     }
 
     /// Whether a file has been changed, added or removed since the last build began.
@@ -44,6 +48,6 @@ impl Sources {
 
     fn stamps(&self) -> Stamps {
         let stamp = |file: PathBuf| file.metadata().ok().map(|data| (file, (changed_at(&data), data.ino())));
-        self.inputs.iter().flat_map(|input| walk(input)).filter_map(stamp).collect()
+        self.trace.inputs.iter().flat_map(|input| walk(input)).filter_map(stamp).collect()
     }
 }

@@ -238,6 +238,8 @@ fn scheduled_calls_have_a_bound() {
     let trader = world.create("trader");
     let failed = (0..500).find_map(|_| world.try_call(ANN, trader, 6, &(u64::MAX, 25, 0)).err());
     assert_eq!((failed.unwrap().kind.as_str(), world.live.scheduled(&trader)), ("too_many_calls", 9_975));
+    let listed: Vec<_> = world.live.scheduled_calls(&trader).map(|call| (call.time_us, call.call)).collect();
+    assert!(listed.len() == 9_975 && listed.is_sorted());
 }
 
 #[test]

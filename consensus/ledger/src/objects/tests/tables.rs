@@ -92,3 +92,25 @@ fn tables_cost_about_what_the_book_says() {
     let book = [5_000, 5_000, 8_000, 15_000, 29_000, 28_000];
     assert!(prices.iter().zip(book).all(|(price, book)| price.abs_diff(book) < book / 4), "{prices:?}");
 }
+
+#[test]
+fn pages_in_both_directions_have_exactly_the_entries_with_their_prefix() {
+    let (world, jobs) = jobs();
+    let all = world.live.entries(&jobs, &[], usize::MAX);
+    let whole_key = &all.first().unwrap().0;
+    for prefix in [&b""[..], b"jobs\0", b"jobs\0\xff", b"\0", b"\xff", whole_key] {
+        for is_descending in [false, true] {
+            let mut wanted: Vec<_> = all.iter().filter(|(key, _)| key.starts_with(prefix)).cloned().collect();
+            if is_descending {
+                wanted.reverse();
+            }
+            let mut selection =
+                crate::objects::Selection { prefix, after: &[], is_descending, count: 70, bytes: usize::MAX };
+            for page in wanted.chunks(selection.count) {
+                assert!(world.live.select(&jobs, selection) == page, "{selection:?}");
+                selection.after = &page.last().unwrap().0;
+            }
+            assert_eq!(world.live.select(&jobs, selection), []);
+        }
+    }
+}

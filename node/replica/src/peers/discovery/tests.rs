@@ -29,6 +29,7 @@ fn view() -> Arc<NetworkView> {
     let (network, genesis_hash) = network_of(&genesis).unwrap();
     let network = Arc::new(network);
     Arc::new(NetworkView {
+        about: Default::default(),
         genesis,
         genesis_hash,
         peer_book: Arc::new(PeerBook::default()),

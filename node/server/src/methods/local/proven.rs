@@ -103,6 +103,8 @@ pub(crate) struct Proven {
     is_from_replica: AtomicBool,
     /// Held while a follower's offer is verified. Anybody can be a follower, so they get one thread together.
     offers: Mutex<()>,
+    /// How many proofs were accepted from provers, and when the last one was.
+    submitted: Mutex<(u64, Option<u64>)>,
     accounts: Mutex<Accounts>,
     transactions: Mutex<Option<Arc<Transactions>>>,
 }
@@ -127,6 +129,32 @@ impl Local {
         self.key()?;
         let none = || RpcError::new(ErrorKind::NotYet, "nothing is proven yet");
         Ok(self.proven().ok_or_else(none)?.reply(with_headers))
+    }
+
+    pub(crate) fn proof_status(&self) -> schema::ProofStatus {
+        let (newest, (submitted, submitted_us)) = (self.proven(), *lock(&self.proven.submitted));
+        let dated = newest.as_ref().filter(|cut| cut.state.epoch > 0);
+        schema::ProofStatus {
+            reason: newest.is_none().then(|| self.why_no_proof()),
+            number: newest.as_ref().map(|cut| Decimal(cut.state.number)),
+            time_us: dated.and_then(|cut| cut.times().first().copied()).map(Decimal),
+            submitted: Decimal(submitted),
+            submitted_us: submitted_us.map(Decimal),
+        }
+    }
+
+    fn why_no_proof(&self) -> String {
+        match self.view.about.prover.get() {
+            Some(Ok(())) => {
+                "A prover was started with this network, and has not finished its first proof yet.".to_owned()
+            }
+            Some(Err(why)) => format!("No prover runs, because {why}."),
+            None if self.key().is_err() => {
+                "This network has no proofs, because its genesis names no verifying key.".to_owned()
+            }
+            None => "No prover has sent a proof to this node or its peers. Anybody can run one with `smt-node prove`."
+                .to_owned(),
+        }
     }
 
     fn key(&self) -> Result<&NetworkKey, RpcError> {
@@ -264,6 +292,16 @@ impl Local {
 
     fn take_offered(&self, offered: GlobalProof) -> Result<bool, RpcError> {
         self.take_proof(offered.bundle, &offered.headers.unwrap_or_default())
+    }
+
+    /// Accepts a prover's proof like [`Local::take_proof`], and counts it.
+    pub(crate) fn take_from_prover(&self, bundle: HexBytes, headers: &[HexBytes]) -> Result<bool, RpcError> {
+        let is_taken = self.take_proof(bundle, headers)?;
+        if is_taken {
+            let mut submitted = lock(&self.proven.submitted);
+            *submitted = (submitted.0.saturating_add(1), Some(self.view.clock.now()));
+        }
+        Ok(is_taken)
     }
 
     /// Accepts a follower's offer like [`Local::take_proof`], unless another is being verified.

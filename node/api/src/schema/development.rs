@@ -1,0 +1,25 @@
+//! What only a development network offers.
+
+use crate::wire::{AddressText, Hex32, ShardWord};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// An account that the genesis of a development network has funded.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct DevelopmentAccount {
+    /// Its name, such as `dev0`.
+    pub name: String,
+    /// Its address.
+    pub address: AddressText,
+    /// Home shard.
+    pub shard: ShardWord,
+    /// Its secret key, which anybody can derive from the network's seed.
+    pub secret: Hex32,
+}
+
+/// Reply of `smt_getDevelopmentAccounts`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct DevelopmentAccounts {
+    /// The accounts that `smt-node dev` prints. Empty at all other nodes.
+    pub accounts: Vec<DevelopmentAccount>,
+}

@@ -1,0 +1,53 @@
+//! `smt-node explorer`.
+
+use anyhow::{Context as _, ensure};
+use clap::Args;
+use smt_base::output;
+use smt_server::http::pages;
+use smt_types::Digest;
+use std::fs;
+use std::path::PathBuf;
+
+/// Write the explorer as static files, for any web server.
+///
+/// The page verifies what an endpoint says. That is worth more if the page does not come from that endpoint. The endpoint must have the
+/// page's origin, or `*`, in its setting rpc.allowed_origins.
+#[derive(Debug, Args)]
+pub struct ExplorerCommand {
+    /// The directory for the files. It must be new or empty
+    dir: PathBuf,
+    /// The endpoint that the page uses [default: the page asks for one]
+    #[arg(long, value_name = "URL", value_parser = endpoint)]
+    endpoint: Option<String>,
+    /// The genesis hash that the page verifies against [default: each visitor pins one]
+    #[arg(long, value_name = "HASH", value_parser = hash)]
+    genesis_hash: Option<Digest>,
+}
+
+impl ExplorerCommand {
+    /// Writes the files.
+    ///
+    /// # Errors
+    /// The directory has files already, or cannot be written.
+    pub fn run(&self) -> anyhow::Result<()> {
+        let dir = self.dir.display();
+        let opened = fs::create_dir_all(&self.dir).and_then(|()| self.dir.read_dir());
+        let is_empty = opened.with_context(|| format!("cannot create {dir}"))?.next().is_none();
+        ensure!(is_empty, "{dir} is not empty, and nothing is overwritten: name a new directory");
+        let page = pages::standalone_page(self.endpoint.as_deref(), self.genesis_hash, None);
+        for file in pages::FILES.iter() {
+            let bytes = if file.name == pages::INDEX { page.as_bytes() } else { file.bytes };
+            fs::write(self.dir.join(file.name), bytes).with_context(|| format!("cannot write {dir}/{}", file.name))?;
+        }
+        Ok(output::print(&format!("The explorer is in {dir}. Serve that directory with any web server."))?)
+    }
+}
+
+fn endpoint(text: &str) -> Result<String, &'static str> {
+    let url = text.parse::<axum::http::Uri>().ok().filter(|url| matches!(url.scheme_str(), Some("http" | "https")));
+    url.map(|_| text.to_owned()).ok_or("expected a URL such as https://rpc.example.org")
+}
+
+fn hash(text: &str) -> Result<Digest, &'static str> {
+    hex::FromHex::from_hex(text).map(Digest).map_err(|_| "a genesis hash has 64 hex digits")
+}
