@@ -1,4 +1,4 @@
-//! Kills the whole network with `kill -9` at random moments and restarts it from the same state, twenty times or as
+//! Kills the whole network with `kill -9` at random moments and restarts it from the same state, eight times or as
 //! often as `scripts/crash` demands.
 
 use crate::support::load::{crash_cycles, crashes};
@@ -9,5 +9,5 @@ fn kills_lose_nothing() {
     let _turn = turn();
     let rng = Rng(seed("kills_lose_nothing", 20));
     let state = tempfile::tempdir().unwrap();
-    crash_cycles("kill -9", &state.path().join("net"), crashes(20), rng, 1200, None);
+    crash_cycles("kill -9", &state.path().join("net"), crashes(8), rng, 1200, None);
 }

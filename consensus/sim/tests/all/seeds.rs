@@ -1,22 +1,33 @@
-//! 200 seeds of 30 simulated seconds, and equal seeds twice.
+//! Seeds of 30 simulated seconds, and equal seeds twice.
 
 use smt_sim::{Options, Verdict, simulate, sweep};
 
 #[test]
+fn fifty_seeds_pass() {
+    seeds_pass(50);
+}
+
+#[test]
+#[ignore = "takes some minutes: scripts/sim --long"]
 fn two_hundred_seeds_pass() {
+    seeds_pass(200);
+}
+
+fn seeds_pass(count: u64) {
     let threads = std::thread::available_parallelism().map_or(1, usize::from);
-    let totals = sweep(0, 200, Options::default(), threads, 3, |_, _| {});
+    let totals = sweep(0, count, Options::default(), threads, 3, |_, _| {});
     for (seed, name, what) in &totals.failed {
         println!("seed {seed}: {name}: {what}");
         println!("  again: cargo run --release -p smt-sim -- --seed {seed} --trace");
     }
-    println!("{} payments certified, vacuous seeds {:?}, faults {:?}", totals.certified, totals.vacuous, totals.faults);
+    println!("{totals:?}");
     assert!(totals.failed.is_empty(), "{} seeds failed", totals.failed.len());
-    assert_eq!(totals.passed, 200);
-    assert!(totals.delivered > 5_000, "objects get payments and messages: {}", totals.delivered);
-    assert!(totals.overflowed > 200, "cuts return what finds no room: {}", totals.overflowed);
-    assert!(totals.changes.0 > 80 && totals.changes.1 > 10, "seats and rules change: {:?}", totals.changes);
-    assert!(totals.deleted > 10_000, "old epochs are deleted under way: {} rows", totals.deleted);
+    assert_eq!(totals.passed, count);
+    assert!(totals.delivered > 25 * count, "objects get payments and messages: {}", totals.delivered);
+    assert!(totals.overflowed > count, "cuts return what finds no room: {}", totals.overflowed);
+    let (seats, rules) = totals.changes;
+    assert!(seats > 2 * count / 5 && rules > count / 20, "seats and rules change: {seats}, {rules}");
+    assert!(totals.deleted > 50 * count, "old epochs are deleted under way: {} rows", totals.deleted);
 }
 
 #[test]

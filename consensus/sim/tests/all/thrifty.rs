@@ -5,9 +5,10 @@ use smt_consensus::replica::Voting;
 use smt_sim::describe::brief;
 use smt_sim::lab::{Lab, Mail, pay};
 use smt_sim::watch::Watch;
-use smt_types::PaymentId;
 use smt_types::message::Message;
+use smt_types::{Canonical, Digest, PaymentId};
 use std::collections::BTreeSet;
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash};
 
 /// Longer than gateway 0 waits for its one voter, and shorter than any other timer.
 const LATE_US: u64 = 8_000;
@@ -165,34 +166,68 @@ fn copy(lab: &Lab) -> Lab {
     Lab { events: lab.events.clone(), ..lab.copy() }
 }
 
-/// Every order in which the messages of one batch arrive, with the gateway's timer at every point, and all endings of every `stride`-th state.
+/// Tries every order in which the messages of one batch arrive, with the gateway's timer at every point.
+#[derive(Default)]
+struct Search {
+    /// All endings are tried for every so many states.
+    stride: usize,
+    seen: BTreeSet<Digest>,
+    /// Orders that give each replica the same inputs lead to the same state, so only the first is worth a copy of the network.
+    tried: BTreeSet<Inputs>,
+    steps: Vec<String>,
+}
+
+/// A hash of each replica's inputs so far.
+type Inputs = [u64; 3];
+
+fn extended(inputs: u64, input: impl Hash) -> u64 {
+    BuildHasherDefault::<DefaultHasher>::new().hash_one((inputs, input))
+}
+
+impl Search {
+    fn visit(&mut self, lab: &Lab, step: String, inputs: Inputs, has_waited: bool) {
+        if !self.seen.insert(lab.digest()) {
+            return;
+        }
+        self.steps.push(step);
+        self.check(lab);
+        let late = inputs.map(|inputs| extended(inputs, LATE_US));
+        if !has_waited && self.tried.insert(late) {
+            let mut next = copy(lab);
+            next.pass(LATE_US);
+            self.visit(&next, "the voter is late".to_owned(), late, true);
+        }
+        for (at, mail) in lab.mail.iter().enumerate().rev() {
+            let mut inputs = inputs;
+            inputs[mail.to] = extended(inputs[mail.to], (mail.from, mail.message.to_bytes()));
+            if self.tried.insert(inputs) {
+                let mut next = copy(lab);
+                let Mail { from, to, message } = next.mail.remove(at);
+                let step = format!("{from} to {to}: {}", brief(&message));
+                next.hand(from, to, message);
+                self.visit(&next, step, inputs, has_waited);
+            }
+        }
+        self.steps.pop();
+    }
+
+    fn check(&self, lab: &Lab) {
+        let steps = &self.steps;
+        assert_eq!(lab.broken, None, "after {steps:#?}");
+        if self.seen.len().is_multiple_of(self.stride) {
+            for trouble in (0..3).flat_map(|node| [Some((node, true)), Some((node, false))]).chain([None]) {
+                assert_eq!(end(lab.copy(), lab, trouble), Ok(()), "{trouble:?} after {steps:#?}");
+            }
+        }
+    }
+}
+
 fn search(stride: usize) {
     let mut start = warm();
     open(&mut start, 1, 0, 2);
-    let (mut seen, mut todo) = (BTreeSet::new(), vec![(start, false, Vec::new())]);
-    let troubles = (0..3).flat_map(|node| [Some((node, true)), Some((node, false))]).chain([None]);
-    while let Some((lab, has_waited, steps)) = todo.pop() {
-        if !seen.insert(lab.digest()) {
-            continue;
-        }
-        assert_eq!(lab.broken, None, "after {steps:#?}");
-        for trouble in troubles.clone().filter(|_| seen.len().is_multiple_of(stride)) {
-            assert_eq!(end(lab.copy(), &lab, trouble), Ok(()), "{trouble:?} after {steps:#?}");
-        }
-        let with = |step: String| steps.iter().cloned().chain([step]).collect::<Vec<_>>();
-        for at in 0..lab.mail.len() {
-            let mut next = copy(&lab);
-            let Mail { from, to, message } = next.mail.remove(at);
-            let step = format!("{from} to {to}: {}", brief(&message));
-            next.hand(from, to, message);
-            todo.push((next, has_waited, with(step)));
-        }
-        if !has_waited {
-            let mut next = copy(&lab);
-            next.pass(LATE_US);
-            todo.push((next, true, with("the voter is late".to_owned())));
-        }
-    }
+    let mut search = Search { stride, ..Search::default() };
+    search.visit(&start, "the batch is made".to_owned(), Inputs::default(), false);
+    let seen = search.seen;
     assert!(seen.len() > 10_000, "{} states", seen.len());
 }
 
@@ -202,7 +237,7 @@ fn schedules_of_one_batch_end_well() {
 }
 
 #[test]
-#[ignore = "takes some minutes"]
+#[ignore = "takes some minutes: scripts/sim --long"]
 fn every_schedule_of_one_batch_ends_well() {
     search(1);
 }

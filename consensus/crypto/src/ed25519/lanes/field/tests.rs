@@ -4,6 +4,8 @@
 use super::super::available;
 use super::*;
 use proptest::prelude::*;
+use std::iter::successors;
+use std::sync::LazyLock;
 
 /// Numbers of 320 bits at most, little endian: what five limbs can stand for.
 type Wide = [u64; 5];
@@ -23,9 +25,9 @@ fn add(a: &Wide, b: &Wide) -> Wide {
 
 /// mod p, by taking off p·2ⁿ.
 fn modulo(mut a: Wide) -> Wide {
-    for n in (0..60).rev() {
-        let mut multiple = P;
-        (0..n).for_each(|_| multiple = add(&multiple, &multiple));
+    static MULTIPLES: LazyLock<Vec<Wide>> =
+        LazyLock::new(|| successors(Some(P), |m| Some(add(m, m))).take(60).collect());
+    for multiple in MULTIPLES.iter().rev() {
         if a.iter().rev().ge(multiple.iter().rev()) {
             let mut borrow = 0i128;
             for i in 0..5 {
