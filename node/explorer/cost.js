@@ -1,41 +1,49 @@
-// Measures what an open page costs the network and the browser, on Linux: SMT_NODE=path/to/smt-node node cost.js [SHARDS] [SECONDS]
+// Measures what an open page costs the network and the browser, on Linux: SMT_NODE=path/to/smt-node node cost.js [SHARDS]
 // VIEWS=network,object limits the views. Each is measured under the sample traffic of another browser, and idle.
-// One page is lost in the noise of a whole network in one process, so the network's figure is that of the threads of all its endpoints.
-import { readdirSync, readFileSync } from "node:fs";
+// Subtract the line "no page". The whole network's figure is noisy, so that of its endpoints' threads is shown too.
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { startTraffic, withNetwork, withTab } from "./stage.js";
 
-const [shards = "3", seconds = "20"] = process.argv.slice(2);
+/** Less than the half minute after which a page without input slows down. */
+const SECONDS = 20;
+const [shards = "3"] = process.argv.slice(2);
 const views = (process.env.VIEWS ?? "network,operators,replicas,account,object").split(",");
 const sum = (numbers) => numbers.reduce((all, one) => all + one, 0);
 
-/** CPU seconds so far. */
-function usedByEndpoints(pid) {
-  const read = (task, file) => readFileSync(`/proc/${pid}/task/${task}/${file}`, "utf8");
-  return sum(readdirSync(`/proc/${pid}/task`).filter((task) => read(task, "comm") === "rpc\n").map((task) => parseInt(read(task, "schedstat")))) / 1e9;
+/** CPU seconds so far: of the endpoints' threads, and of the whole process. */
+function usedByNetwork(pid) {
+  const read = (file) => (existsSync(`/proc/${pid}/${file}`) ? readFileSync(`/proc/${pid}/${file}`, "utf8") : "0");
+  const own = readdirSync(`/proc/${pid}/task`).filter((task) => read(`task/${task}/comm`) === "rpc\n");
+  return [sum(own.map((task) => parseInt(read(`task/${task}/schedstat`)))) / 1e9, sum(read("stat").split(" ").slice(13, 15).map(Number)) / 100];
 }
 
-/** Per cent of a core while a tab shows a URL: of the endpoints, the browser's renderers, and all its processes. */
-async function measure(tab, pid, url) {
+/** Per cent of a core. The page's share is that of the browser's renderers. */
+async function measure(tab, pid) {
   const browser = await tab.context().browser().newBrowserCDPSession();
   const used = async () => {
     const { processInfo } = await browser.send("SystemInfo.getProcessInfo");
     const timeOf = (processes) => sum(processes.map(({ cpuTime }) => cpuTime));
-    return [usedByEndpoints(pid), timeOf(processInfo.filter(({ type }) => type === "renderer")), timeOf(processInfo)];
+    return [...usedByNetwork(pid), timeOf(processInfo.filter(({ type }) => type === "renderer")), timeOf(processInfo)];
   };
-  await tab.goto(url);
-  await sleep(6000);
   const before = await used();
-  await sleep(1000 * seconds);
-  const [endpoints, renderers, all] = (await used()).map((time, at) => ((100 * (time - before[at])) / seconds).toFixed(2));
-  return `endpoints ${endpoints} %, page ${renderers} %, whole browser ${all} %`;
+  await sleep(1000 * SECONDS);
+  const [endpoints, network, renderers, all] = (await used()).map((time, at) => ((100 * (time - before[at])) / SECONDS).toFixed(2));
+  return `endpoints ${endpoints} %, whole network ${network} %; page ${renderers} %, whole browser ${all} %`;
 }
 
 await withNetwork(["--shards", shards], ([url], pid) => withTab(async (tab) => {
   const links = { network: "#/" };
   const report = async (state) => {
-    console.log(`${state}, no page: ${await measure(tab, pid, "about:blank")}`);
-    for (const view of views) console.log(`${state}, ${view}: ${await measure(tab, pid, url + (links[view] ?? `#/${view}`))}`);
+    await tab.goto("about:blank");
+    console.log(`${state}, no page: ${await measure(tab, pid)}`);
+    for (const view of views) {
+      await tab.goto(url + (links[view] ?? `#/${view}`));
+      for (const pace of ["in use", "left open"]) {
+        await sleep(8000);
+        console.log(`${state}, ${view}, ${pace}: ${await measure(tab, pid)}`);
+      }
+    }
   };
   await withTab(async (sender) => {
     // The traffic must not end after its two minutes.

@@ -1,6 +1,9 @@
+// First, so that the styles of views come after the shared ones.
 import "./ui.js";
 import { render } from "preact";
 import { AccountPage } from "./money/account.js";
+import { PaymentPage } from "./money/payment.js";
+import { WalletPage } from "./money/wallet.js";
 import { useIsUnreachable, useReply } from "./net.js";
 import { OperatorsPage, ReplicasPage } from "./operators/pages.js";
 import { ShardPage } from "./operators/shard-page.js";
@@ -8,17 +11,14 @@ import { ObjectsPage, PaymentsPage } from "./overview/list-pages.js";
 import { ProgramPage } from "./overview/program-page.js";
 import { StartPage } from "./overview/start-page.js";
 import { TrianglePage } from "./overview/triangle-page.js";
-
-import { routeToObject } from "./workbench/dev.js";
-import { Workbench } from "./workbench/workbench.js";
-
-import { PaymentPage } from "./money/payment.js";
-import { EndpointForm, ProofChip, ProofPage, TrustAlerts } from "./verify.js";
+import { stayAwake } from "./pace.js";
 import { type NodeInfo } from "./rpc.js";
 import { Boundary, NotFound } from "./shell/fallbacks.js";
 import { Shell } from "./shell/shell.js";
 import { Loading, Page, useRoute } from "./ui.js";
-import { WalletPage } from "./money/wallet.js";
+import { EndpointForm, ProofChip, ProofPage, TrustAlerts } from "./verify.js";
+import { developed, routeToObject } from "./workbench/dev.js";
+import { Workbench } from "./workbench/workbench.js";
 
 function View({ route: [page = "", subject = "", ...rest], info, isLost }: { route: string[]; info?: NodeInfo; isLost: boolean }) {
   if (page === "proof") return <ProofPage />;
@@ -33,13 +33,10 @@ function View({ route: [page = "", subject = "", ...rest], info, isLost }: { rou
     case "operators": return <OperatorsPage info={info} />;
     case "shard": return <ShardPage shard={subject} epoch={rest[0]} info={info} />;
     case "replicas": return <ReplicasPage info={info} />;
-
     case "payment": return <PaymentPage id={subject} />;
     case "account": return <AccountPage address={subject} info={info} />;
     case "wallet": return <WalletPage name={subject} info={info} />;
-
     case "object": return <Workbench address={subject} operation={rest[0]} node={info} />;
-
     default: return <NotFound />;
   }
 }
@@ -57,6 +54,8 @@ function App() {
   );
 }
 
+// A developer watches the page while typing in an editor.
+if (developed) stayAwake(Infinity);
 routeToObject();
 addEventListener("hashchange", routeToObject);
 render(<Boundary><App /></Boundary>, document.body);

@@ -1,6 +1,7 @@
 import { useEffect, useState } from "preact/hooks";
 import { OUT_OF_DATE } from "../../../sdk/typescript/src/retry.js";
 import { Connection, type Network, SmtError } from "../../../sdk/typescript/src/index.js";
+import { atNextBeat } from "./pace.js";
 
 /** What the publisher of the page's files has set in a `<meta>` of index.html. */
 export const preset = (name: string) => document.querySelector<HTMLMetaElement>(`meta[name="${name}"]`)?.content || undefined;
@@ -73,7 +74,7 @@ export const asError = (error: unknown) => (error instanceof SmtError ? error : 
 export function useAsked<T>(ask: (before?: T) => Promise<T>, inputs: string, everyMs?: number, changes?: EventTarget): Reply<T> {
   const [state, setState] = useState<Reply<T> & { inputs?: string }>({});
   useEffect(() => {
-    let timer: ReturnType<typeof setTimeout> | undefined;
+    let cancel = () => {};
     let known: T | undefined;
     let over = false;
     // How many looks were wanted since the open question was asked. One at a time, or answers could overtake each other.
@@ -87,10 +88,11 @@ export function useAsked<T>(ask: (before?: T) => Promise<T>, inputs: string, eve
       known = OUT_OF_DATE.includes(found.error?.kind ?? "") ? undefined : (found.reply ?? known);
       setState({ reply: known, error: found.error, inputs });
       over = everyMs === undefined && !found.error?.retryable;
-      clearTimeout(timer);
+      cancel();
       // A figure that rarely changes should not be missing for long after a passing failure.
       const isMissing = known === undefined && found.error?.retryable && found.error.kind !== "not_yet";
-      timer = setTimeout(look, wanted > 1 ? 0 : Math.min(everyMs ?? 1000, isMissing ? 3000 : Infinity));
+      cancel = atNextBeat(Math.min(everyMs ?? 1000, isMissing ? 2000 : Infinity), look);
+      if (wanted > 1) queueMicrotask(look);
       wanted = 0;
     };
     setState({});
@@ -99,7 +101,7 @@ export function useAsked<T>(ask: (before?: T) => Promise<T>, inputs: string, eve
     void look();
     return () => {
       over = true;
-      clearTimeout(timer);
+      cancel();
       document.removeEventListener("visibilitychange", look);
       changes?.removeEventListener("change", look);
     };

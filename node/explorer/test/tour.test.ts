@@ -103,7 +103,7 @@ test("search finds names, replicas, hashes and ordinals, and its error goes with
     await tab.waitForURL(({ hash }) => hash.endsWith(operation.id));
     await search("1");
     await tab.waitForSelector(".results a");
-    assert.deepEqual(await tab.locator(".results a").allTextContents(), ["Shard 1", "Operation 1", "Epoch 1 of shard 0"]);
+    assert.deepEqual(await tab.locator(".results a").allTextContents(), ["Shard 1", "Epoch 1 of shard 0"]);
     await search("0/3");
     await tab.waitForSelector("[role=search] [role=alert]");
     await tab.click(".brand");

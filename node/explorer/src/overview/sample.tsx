@@ -2,6 +2,7 @@ import { Play, Square } from "lucide";
 import { useEffect, useState } from "preact/hooks";
 import { Key } from "../../../../sdk/typescript/src/index.js";
 import { connection } from "../net.js";
+import { stayAwake } from "../pace.js";
 import { type DevelopmentAccount, type NodeInfo } from "../rpc.js";
 import { Foreign, href, Icon, Notice } from "../ui.js";
 import { sendTraffic } from "./traffic.js";
@@ -39,6 +40,7 @@ async function start() {
   const stop = () => control.abort();
   signal.addEventListener("abort", () => update({ stop: undefined }));
   update({ stop, error: undefined });
+  stayAwake(DURATION_MS);
   setTimeout(stop, DURATION_MS);
   try {
     const module = new Uint8Array(await (await fetch("./sample.wasm")).arrayBuffer());

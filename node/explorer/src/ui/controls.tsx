@@ -1,12 +1,11 @@
 import { Check, Copy as CopyIcon, type IconNode, X } from "lucide";
 import { type ComponentChildren, h } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useMemo, useState } from "preact/hooks";
 import { foreign } from "./format.js";
 
 /** An icon of the package `lucide`. Screen readers skip it. */
-export const Icon = ({ of }: { of: IconNode }) => (
-  <svg class="icon" viewBox="0 0 24 24" aria-hidden="true">{of.map(([tag, attributes]) => h(tag, attributes as object))}</svg>
-);
+export const Icon = ({ of }: { of: IconNode }) =>
+  useMemo(() => <svg class="icon" viewBox="0 0 24 24" aria-hidden="true">{of.map(([tag, attributes]) => h(tag, attributes as object))}</svg>, [of]);
 
 async function writeClipboard(text: string) {
   if (navigator.clipboard) return navigator.clipboard.writeText(text);

@@ -1,4 +1,5 @@
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useMemo, useState } from "preact/hooks";
+import { atNextBeat } from "../pace.js";
 import { duration } from "./format.js";
 
 type Microseconds = string | number | bigint;
@@ -9,9 +10,13 @@ const FULL = new Intl.DateTimeFormat("en-GB", {
 
 // One timer serves all ages, so that they change in the same frame.
 const clocks = new Set<(now: number) => void>();
-setInterval(() => document.hidden || clocks.forEach((tick) => tick(Date.now())), 2000);
+function beat() {
+  if (!document.hidden) clocks.forEach((tick) => tick(Date.now()));
+  atNextBeat(2000, beat);
+}
+beat();
 
-/** The time in milliseconds. The component renders again every two seconds. */
+/** The time in milliseconds. The component renders again whenever the page refreshes. */
 export function useNow(): number {
   const [, tick] = useState(0);
   useEffect(() => {
@@ -24,8 +29,9 @@ export function useNow(): number {
 function Moment({ us, text }: { us: Microseconds; text?: string }) {
   const date = new Date(Number(us) / 1000);
   // A program can schedule a call beyond the last date that JavaScript has.
-  if (Number.isNaN(date.getTime())) return <span class="quiet">beyond the calendar</span>;
-  return <time dateTime={date.toISOString()} title={text ? FULL.format(date) : date.toISOString()}>{text ?? FULL.format(date)}</time>;
+  const full = useMemo(() => (Number.isNaN(date.getTime()) ? undefined : FULL.format(date)), [us]);
+  if (!full) return <span class="quiet">beyond the calendar</span>;
+  return <time dateTime={date.toISOString()} title={text ? full : date.toISOString()}>{text ?? full}</time>;
 }
 
 /** Date, time and zone of a Unix time in microseconds. */

@@ -1,3 +1,4 @@
+import { useMemo } from "preact/hooks";
 import { Copy } from "./controls.js";
 import { foreign, grouped, isObject } from "./format.js";
 
@@ -29,4 +30,5 @@ export function Id({ of, to, full }: IdProps) {
 }
 
 /** An address that links to its account or object. */
-export const Address = ({ of, full }: { of: string; full?: boolean }) => <Id of={of} to={isObject(of) ? "object" : "account"} full={full} />;
+export const Address = ({ of, full }: { of: string; full?: boolean }) =>
+  useMemo(() => <Id of={of} to={isObject(of) ? "object" : "account"} full={full} />, [of, full]);
