@@ -95,8 +95,6 @@ test("an object is found and used, behind a proxy and under a path", { skip: ski
     await tab.fill("[type=search]", object);
     await tab.press("[type=search]", "Enter");
     await says(tab, "nobody: it is built in");
-    await tab.click("text=Use it");
-    await shows(tab, "status", "connected");
     await tab.fill("#input-put-key", "visits");
     await tab.fill("#input-put-value", "40");
     await tab.press("#call-put button", "Enter");
@@ -104,7 +102,7 @@ test("an object is found and used, behind a proxy and under a path", { skip: ski
     await shows(tab, "operations", 'put("visits", "40")');
     await tab.click("#operations a");
     await says(tab, /Arguments.*visits/);
-    await tab.locator("table", { hasText: "Changes" }).locator("td", { hasText: "40" }).waitFor();
+    await tab.locator("#changes").locator("td", { hasText: "40" }).waitFor();
     // By its id alone, at a node of another shard.
     const id = tab.url().split("/").at(-1)!;
     await tab.goto([...replicas.values()].at(-1)!.rpc);
@@ -114,7 +112,7 @@ test("an object is found and used, behind a proxy and under a path", { skip: ski
   });
 });
 
-test("hostile names, texts and values of a program do no harm in either page", { skip: skip || skipBrowser }, async () => {
+test("hostile names, texts and values of a program do no harm", { skip: skip || skipBrowser }, async () => {
   const [first] = replicas.values();
   const { object } = await call(first!.rpc, "smt_nodeInfo");
   const long = HOSTILE + "W".repeat(200);
@@ -122,7 +120,6 @@ test("hostile names, texts and values of a program do no harm in either page", {
     key === "description" ? JSON.stringify(JSON.parse(value, spoil)) : key === "name" || key === "text" ? value + long : value;
   await open(`${first!.rpc}#/object/${object}`, async (tab) => {
     await showsHarmlessly(tab);
-    await tab.click("text=Use it");
     await tab.fill("[id^=input-put][id*=key]", "hostile");
     await tab.fill("[id^=input-put][id*=value]", long);
     await tab.click("[id^=call-put] button");

@@ -28,7 +28,7 @@ export function CallerChoice({ callers: { all, current, owner, choose, add }, ha
     add(file.name, Key.import(secret.trim()));
   };
   return (
-    <Card title="Call as" actions={<span id="caller"><Address of={current.address} /></span>}>
+    <Card id="caller-choice" title="Call as" actions={<span id="caller"><Address of={current.address} /></span>}>
       <div class="row">
         <Switch label="Caller" current={current.address} choose={choose} of={main.map((caller) => [caller.address, caller === owner ? "Owner" : foreign(caller.name)])} />
         {accounts.length > 0 && (

@@ -57,6 +57,11 @@ function submitOnEnter(event: KeyboardEvent) {
   (event.currentTarget as HTMLTextAreaElement).form?.requestSubmit();
 }
 
+/** Otherwise a 5 that is typed before the 0 of a blank form would make 50. */
+function selectZero({ currentTarget: input }: { currentTarget: HTMLInputElement }) {
+  if (input.value === "0") input.select();
+}
+
 /** An `input` would drop the line breaks of what is pasted, and one for numbers would round. */
 function Text({ id, name, type, draft, change, wrong }: Props) {
   const isBytes = type === "bytes" || (typeof type === "object" && "bytes" in type);
@@ -72,7 +77,7 @@ function Text({ id, name, type, draft, change, wrong }: Props) {
   return (
     <Field label={<Label name={name} type={type} />}>
       {type === "address" ? <input {...shared} list="callers" placeholder="smt…" />
-        : isNumber(type) ? <input {...shared} class="number" inputMode={String(type).startsWith("u") ? "numeric" : "text"} />
+        : isNumber(type) ? <input {...shared} class="number" onFocus={selectZero} inputMode={String(type).startsWith("u") ? "numeric" : "text"} />
         : <textarea {...shared} rows={1} dir="auto" placeholder={isBytes ? "hex digits" : undefined} onKeyDown={submitOnEnter} />}
     </Field>
   );

@@ -28,7 +28,7 @@ export function Methods({ kind, body }: { kind: keyof typeof TEXTS; body: (metho
       {slice.map((method) => (
         // What was typed survives an upgrade, unless the arguments change.
         <div class="method" key={JSON.stringify([method.id, method.arguments, method.returns])}>
-          <h3 class="typed"><code><Foreign text={method.name || `method ${method.id}`} /></code> {method.returns !== "unit" && <small>→ {foreign(typeName(method.returns))}</small>}</h3>
+          <h3 class="typed"><Foreign text={method.name || `method ${method.id}`} /> {method.returns !== "unit" && <small>→ {foreign(typeName(method.returns))}</small>}</h3>
           {method.text && <p class="quiet"><Foreign text={method.text} /></p>}
           {body(method)}
         </div>

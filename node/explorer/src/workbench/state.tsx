@@ -63,7 +63,7 @@ function Rows({ name, note, collection, verifies }: { name: string; note: string
   const { reply, error } = useLive((bench) => readRows(bench, collection, range), [range]);
   const rows = (reply ?? []).slice(0, PER_PAGE).map(({ key, value }) => ({ key, hex: value, value: readRow(hexToBytes(value)) }));
   type Row = (typeof rows)[number];
-  const keyColumns = isKeyInRow ? [] : [valueColumn<Row>(keyName, keyType, ({ key }) => readKey(hexToBytes(key.slice(prefix.length))))];
+  const keyColumns = isKeyInRow ? [] : [valueColumn<Row>(keyName, ({ key }) => readKey(hexToBytes(key.slice(prefix.length))))];
   const columns = [...keyColumns, ...valueColumns<Row>(rowType, ({ value }) => value)];
   if (verifies) columns.push(proofColumn<Row>(({ key, hex }) => ({ key, value: hex })));
   return (
@@ -87,8 +87,10 @@ function Rows({ name, note, collection, verifies }: { name: string; note: string
 
 function Collections({ fields, heads, verifies }: { fields: StateField[]; heads: Heads; verifies: boolean }) {
   const count = ({ name }: StateField) => rowCount(heads.get(name));
-  const [chosen, choose] = useState(() => fields.reduce((most, field) => (count(field) > count(most) ? field : most)).name);
-  const field = fields.find(({ name }) => name === chosen) ?? fields[0]!;
+  const [chosen, choose] = useState<string>();
+  const field = fields.find(({ name }) => name === chosen) ?? fields.reduce((most, one) => (count(one) > count(most) ? one : most));
+  // Once it shows rows, only the user changes the collection.
+  if (chosen === undefined && count(field) > 0) choose(field.name);
   return (
     <>
       <div class="toolbar">
@@ -113,7 +115,7 @@ function Singles({ fields, heads, verifies }: { fields: StateField[]; heads: Hea
       label="Single values"
       rows={fields}
       columns={[
-        { name: "Field", cell: (field) => <span class="typed"><Foreign text={field.name} /> <small>{foreign(fieldTypeName(field))}</small></span> },
+        { name: "Single fields", cell: (field) => <span class="typed"><Foreign text={field.name} /> <small>{foreign(fieldTypeName(field))}</small></span> },
         { name: "Value", cell: value, wide: true },
         ...(verifies ? [proofColumn(shown)] : []),
       ]}

@@ -2,14 +2,17 @@ import { useState } from "preact/hooks";
 import { type Plain } from "../../../../sdk/typescript/src/index.js";
 import { Address, type Column, counted, foreign, grouped, Pager, Table } from "../ui.js";
 import { useBench } from "./bench.js";
-import { fieldsOf, isNumber, type Named, shapeOf, type Type } from "./description.js";
+import { fieldsOf, shapeOf, type Type } from "./description.js";
 import { partOf, textOf, type Token, tokens, type Typed } from "./notation.js";
 
 /** About so many characters of a value are shown until the user asks for all. */
 const SHORT = 200;
-const ADDRESS_WIDTH = 16;
+/** A longer value wraps within its column. */
+const LONG = 24;
 /** A wider struct is shown as one value. */
 const COLUMNS_MAX = 24;
+
+const widthOf = ({ kind, text }: Token) => (kind === "address" ? 16 : text.length);
 
 /** Cuts texts and bytes, but never a number or an address. */
 function shorten(all: Iterable<Token>): { shown: Token[]; isCut: boolean } {
@@ -21,7 +24,7 @@ function shorten(all: Iterable<Token>): { shown: Token[]; isCut: boolean } {
       return { shown: [...shown, { kind, text: text.slice(0, left).replace(/\p{Cs}$/u, "") }], isCut: true };
     }
     shown.push({ kind, text });
-    left -= kind === "address" ? ADDRESS_WIDTH : text.length;
+    left -= widthOf({ kind, text });
   }
   return { shown, isCut: false };
 }
@@ -32,32 +35,30 @@ export function Value({ of }: { of: Typed }) {
   const [isWhole, setWhole] = useState(false);
   const prose = of.type === "string" && (of.plain as string).trim() !== "" ? (of.plain as string) : undefined;
   const { shown, isCut } = shorten(prose ? [{ kind: "text", text: prose }] : tokens(of, prefix));
+  const isLong = shown.reduce((sum, token) => sum + widthOf(token), 0) > LONG;
   const show = ({ kind, text }: Token) => (kind === "address" ? <Address of={text} /> : <bdi data-kind={kind}>{foreign(text)}</bdi>);
   return (
-    <span class={prose ? "foreign" : "value"}>
+    <span class={prose ? "foreign" : "value"} data-long={isLong || undefined}>
       {isCut && isWhole ? <bdi>{foreign(prose ?? textOf(of, prefix))}</bdi> : shown.map(show)}
       {isCut && <button type="button" class="inline" onClick={() => setWhole(!isWhole)}>{isWhole ? "show less" : "… show all"}</button>}
     </span>
   );
 }
 
-export function valueColumn<Row>(name: string, type: Type | undefined, valueOf: (row: Row) => Typed | undefined): Column<Row> {
-  const shape = type && shapeOf(type);
-  if (shape?.is === "option") return valueColumn(name, shape.of, valueOf);
-  const isWord = shape?.is === "enum" && shape.variants.every(({ fields }) => fields.length === 0);
-  const isShort = isWord || type === "address" || type === "bool" || (type && isNumber(type));
+export function valueColumn<Row>(name: string, valueOf: (row: Row) => Typed | undefined): Column<Row> {
   const cell = (row: Row) => {
     const value = valueOf(row);
     return value && <Value of={value} />;
   };
-  return { name: foreign(name), cell, wide: !isShort };
+  return { name: foreign(name), cell };
 }
 
 /** A column for each field of a struct, or else one for the whole value. A row of another type stands in the first column. */
-export function valueColumns<Row>(type: Type | undefined, valueOf: (row: Row) => Typed, fields = type && fieldsOf(type)): Column<Row>[] {
-  if (!fields?.length || fields.length > COLUMNS_MAX) return [valueColumn("value", type, valueOf)];
+export function valueColumns<Row>(type: Type | undefined, valueOf: (row: Row) => Typed): Column<Row>[] {
+  const fields = type && fieldsOf(type);
+  if (!fields?.length || fields.length > COLUMNS_MAX) return [valueColumn("value", valueOf)];
   const part = (value: Typed, place: number) => (value.type ? partOf(fields, value.plain, place) : place === 0 ? value : undefined);
-  return fields.map((field, place) => valueColumn(field.name, field.type, (row) => part(valueOf(row), place)));
+  return fields.map((field, place) => valueColumn(field.name, (row) => part(valueOf(row), place)));
 }
 
 /** One page of a list that is here as a whole, and the buttons that turn it. */
@@ -75,9 +76,9 @@ export function useSlice<T>(all: T[], size: number, noun: string) {
 
 export const ANSWER_ROWS = 5;
 
-function Items({ label, type, fields, items }: { label: string; type: Type; fields: Named[]; items: Plain[] }) {
+function Items({ label, type, items }: { label: string; type: Type; items: Plain[] }) {
   const { slice, pager } = useSlice(items, ANSWER_ROWS, "item");
-  return <><Table label={label} rows={slice} columns={valueColumns<Plain>(type, (plain) => ({ type, plain }), fields)} />{pager}</>;
+  return <><Table label={label} rows={slice} columns={valueColumns<Plain>(type, (plain) => ({ type, plain }))} />{pager}</>;
 }
 
 /** A value with room of its own: a list of structs is a table, and a struct has a line for each field. */
@@ -87,8 +88,7 @@ export function Answer({ label, of }: { label: string; of: Typed }) {
   const [shape, fields] = [shapeOf(of.type), fieldsOf(of.type)];
   if (shape.is === "option") return <Answer label={label} of={{ ...of, type: shape.of }} />;
   if (fields) return <Lines of={fields.map(({ name }, place) => [name, partOf(fields, of.plain, place)])} />;
-  const columns = shape.is === "list" && fieldsOf(shape.of);
-  return columns ? <Items label={label} type={shape.of} fields={columns} items={of.plain} /> : <Value of={of} />;
+  return shape.is === "list" && fieldsOf(shape.of) ? <Items label={label} type={shape.of} items={of.plain} /> : <Value of={of} />;
 }
 
 const Lines = ({ of }: { of: [string, Typed][] }) => (

@@ -12,8 +12,9 @@ import { BenchContext, mayInspect, REFRESH_MS, useBench } from "./bench.js";
 import { Build } from "./build.js";
 import { CallerChoice } from "./caller-choice.js";
 import { type Callers, useCallers } from "./callers.js";
-import { type Description } from "./description.js";
+import { type Description, fieldsOf } from "./description.js";
 import { developed } from "./dev.js";
+import { isSingle } from "./entries.js";
 import { Getter } from "./getter.js";
 import { Methods } from "./methods.js";
 import { Mutator } from "./mutator.js";
@@ -23,6 +24,9 @@ import { IsDescriptionProven } from "./proofs.js";
 import { Scheduled } from "./scheduled.js";
 import { State } from "./state.js";
 import { type ObjectInfo, Summary } from "./summary.js";
+
+/** A table with more columns gets the whole width of the page. */
+const NARROW_COLUMNS_MAX = 5;
 
 interface Props {
   /** Or `table` or `registry`, for a built-in object of the node's shard. */
@@ -74,6 +78,18 @@ const Closed = () => (
   <Card><Empty icon={Lock}>This network is closed, so only the object's owner can see its state, operations and events. Others see what its methods answer them.</Empty></Card>
 );
 
+/** On a phone, the parts of the page stand below each other. */
+function Shortcuts() {
+  const bench = useBench();
+  const hasGetters = bench.description.methods.some(({ kind }) => kind === "getter");
+  const cards = { ...(mayInspect(bench) && { state: "State", operations: "Activity" }), ...(hasGetters && { getters: "Getters" }), "caller-choice": "Mutators" };
+  return (
+    <nav class="shortcuts" aria-label="Parts of this page">
+      {Object.entries(cards).map(([id, name]) => <button key={id} type="button" class="small" onClick={() => document.getElementById(id)?.scrollIntoView()}>{name}</button>)}
+    </nav>
+  );
+}
+
 function ObjectView({ info, error, callers, hasFaucet }: { info: ObjectInfo; error?: SmtError; callers: Callers; hasFaucet: boolean }) {
   const bench = useBench();
   const { address, description, network } = bench;
@@ -82,21 +98,30 @@ function ObjectView({ info, error, callers, hasFaucet }: { info: ObjectInfo; err
   // A closed network has no such proofs, and its users trust its endpoints.
   const isProven = useMemo(() => network.isClosed || JSON.stringify(JSON.parse(provenText ?? "null")) === JSON.stringify(description), [provenText, description]);
   // These fetch their own data, so a new `info` need not render them again.
-  const [inside, getters] = useMemo(() => [<><Pulse /><State /><Activity /></>, <Methods kind="getter" body={(method) => <Getter method={method} />} />], []);
+  const parts = useMemo(() => ({
+    state: mayInspect(bench) ? <IsDescriptionProven.Provider value={isProven}><Pulse /><State /></IsDescriptionProven.Provider> : <Closed />,
+    activity: mayInspect(bench) && <Activity />,
+    getters: <Methods kind="getter" body={(method) => <Getter method={method} />} />,
+    mutators: <Methods kind="mutator" body={(method) => <Mutator method={method} isProven={isProven} />} />,
+  }), [bench, isProven]);
+  const isWide = description.state.some((field) => !isSingle(field) && (fieldsOf(field.type)?.length ?? 1) > NARROW_COLUMNS_MAX);
   return (
     <Page kind="Shared object" title={<Foreign text={description.name || "Object"} />} subtitle={<><p><Foreign text={description.text} /></p><Id of={address} full /></>}>
       {address === developed && <Build />}
       {error && <Trouble of={error} what="This object" />}
       <Summary info={info} proven={proven} />
+      <Shortcuts />
+      {isWide && parts.state}
       <Columns wide="left">
         <div class="stack">
-          <IsDescriptionProven.Provider value={isProven}>{mayInspect(bench) ? inside : <Closed />}</IsDescriptionProven.Provider>
+          {!isWide && parts.state}
+          {parts.activity}
           {mayInspect(bench) && info.scheduled > 0 && <Scheduled />}
-          {getters}
+          {parts.getters}
         </div>
         <div class="stack">
           <CallerChoice callers={callers} hasOwner={info.owner !== undefined} />
-          <Methods kind="mutator" body={(method) => <Mutator method={method} isProven={isProven} />} />
+          {parts.mutators}
           <Pay hasFaucet={hasFaucet} />
         </div>
       </Columns>
