@@ -14,6 +14,7 @@ const RECENT_MS = 60_000;
 const RECENT_EPOCHS = 3;
 
 const STATE_POLL_MS = 2000;
+const PROGRAM_POLL_MS = 30_000;
 const PROOF_POLL_MS = 5000;
 
 /** Why something is not shown in green although its check has passed. */
@@ -75,8 +76,16 @@ export const useBalance = (address: string) => useVerified([address], (network) 
 export const useEntry = (object: string, key: string) =>
   useVerified([object, key], (network) => checkEntry(network, addressBytes(object, network.address_prefix), key), PROOF_POLL_MS);
 
-/** An object's program, owner and description in the newest signed state. */
-export const useProgram = (object: string) => useVerified<Program>([object], (network, before) => checkProgram(network, object, before), STATE_POLL_MS);
+/** An object's program, owner and description in a recent signed state. It is checked less often while the node's `reported` hash agrees. */
+export function useProgram(object: string, reported?: string) {
+  let last: { finding: Finding<Program>; at: number } | undefined;
+  return useVerified<Program>([object, reported], async (network, before) => {
+    if (!last || last.finding.value.program !== reported || Date.now() - last.at > PROGRAM_POLL_MS) {
+      last = { finding: await checkProgram(network, object, before), at: Date.now() };
+    }
+    return last.finding;
+  }, STATE_POLL_MS);
+}
 
 /** A shard's header of an epoch, or its newest. */
 export const useSnapshot = (shard: string, epoch?: string) =>

@@ -93,7 +93,7 @@ function Shortcuts() {
 function ObjectView({ info, error, callers, hasFaucet }: { info: ObjectInfo; error?: SmtError; callers: Callers; hasFaucet: boolean }) {
   const bench = useBench();
   const { address, description, network } = bench;
-  const proven = useProgram(address);
+  const proven = useProgram(address, info.program);
   const provenText = proven.reply?.value.description;
   // A closed network has no such proofs, and its users trust its endpoints.
   const isProven = useMemo(() => network.isClosed || JSON.stringify(JSON.parse(provenText ?? "null")) === JSON.stringify(description), [provenText, description]);
