@@ -31,6 +31,7 @@ pub fn cut(
         archive::put(Column::OwnHeader, archive::epoch_key(epoch), &stored),
         archive::put(Column::Header, archive::shard_number_key(shard, epoch.0), certified),
         archive::put_gap(before, epoch),
+        archive::put_fetched_position(decision.value.log.end.position),
     ];
     // Of itself a replica remembers only what it has cast from this store.
     let others = decision.commits.votes().filter(|vote| vote.replica != me);

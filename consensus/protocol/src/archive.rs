@@ -512,6 +512,9 @@ const THINNED: &[u8] = b"thinned";
 /// Before the epoch of a fetched state, in [`Column::Kept`].
 const GAP: &[u8] = b"gap";
 
+/// Key in [`Column::Kept`] of the position of the log in the newest fetched state.
+const FETCHED: &[u8] = b"fetched";
+
 /// The first epoch that is not deleted. Any record of earlier ones may be missing.
 #[must_use]
 pub fn pruned(reader: &dyn Reader) -> Epoch {
@@ -543,6 +546,16 @@ fn gaps(reader: &dyn Reader) -> impl Iterator<Item = (Epoch, Epoch)> {
         Some((Epoch::from_bytes(&value, 8).ok()?, fetched))
     };
     rows(reader, Column::Kept, GAP, GAP).filter_map(gap)
+}
+
+/// The last position of the log in the newest state that was fetched, or 0. Up to it, entries may be missing between those that are here.
+#[must_use]
+pub fn fetched_position(reader: &dyn Reader) -> u64 {
+    get(reader, Column::Kept, FETCHED).unwrap_or_default()
+}
+
+pub(crate) fn put_fetched_position(position: u64) -> Write {
+    put(Column::Kept, FETCHED.to_vec(), &position)
 }
 
 /// A state of epoch `fetched` replaces one of epoch `before`.

@@ -6,8 +6,9 @@ use crate::support::join::{BALANCE, Home, Network, Running, SEED, meshed, pay};
 use crate::support::net::{Caller, Endpoint, LONG, Process, eventually, smt, turn};
 use serde_json::json;
 use smt_api::ErrorKind;
-use smt_api::methods::GetProof;
-use smt_api::schema::{ByAddress, NodeInfo, Readiness, Stage, WaitFor};
+use smt_api::methods::{GetOperations, GetProof};
+use smt_api::schema::{ByAddress, NodeInfo, OperationsQuery, Readiness, Stage, WaitFor};
+use smt_api::wire::Decimal;
 use smt_consensus::Ledger as _;
 use smt_genesis::network_of;
 use smt_gossip::{Admission, Bytes, Challenge, PeerAddr, PeerRole, SwarmConfig, SwarmEvent, keypair_from_seed, spawn};
@@ -146,6 +147,36 @@ fn a_new_replica_takes_the_state_of_its_shard_and_votes() {
     pay(&net, first, &alice, 3, &bob);
     assert!(!network.running[&late].process.errors().contains("fetched state"));
     net.check_same_history(1);
+}
+
+#[test]
+fn the_newest_operations_end_where_a_replica_has_missed_some() {
+    let _turn = turn();
+    let home = Home::paced("1", SEED, 100);
+    let (first, away) = (home.nodes()[0], home.nodes()[2]);
+    let mut network = Network::start_with(&home, retain);
+    let net = network.net();
+    let mut caller = Caller::new(net.at(first), net.people[0].key.clone());
+    let query =
+        OperationsQuery { object: caller.object.clone(), from: None, before: Some(Decimal(u64::MAX)), limit: None };
+    let mut add = |at: &Endpoint| caller.call(at, "add", &json!(["n", 1])).1;
+    add(net.at(away));
+    net.at(away).wait_epoch(net.at(away).info().unwrap().epoch.0 + 3);
+    drop(network.running.remove(&away));
+    add(net.at(first));
+    let missed = net.at(first).info().unwrap().epoch.0 + 3;
+    for endpoint in &network.net().endpoints {
+        wait_pruned(endpoint, missed);
+    }
+
+    // It deletes nothing from now on, so it still has the first operation.
+    let back = Running::start(telling(home.run(away, &[&network.running[&first].peer])));
+    back.process.wait_error("continues from a fetched state");
+    let (endpoint, last) = (Endpoint::new(away, back.rpc.clone()), add(net.at(first)));
+    eventually("only the operation after the gap", LONG, || match endpoint.client.call::<GetOperations>(&query) {
+        Ok(page) if page.operations.iter().map(|operation| operation.ordinal.0).eq([last]) => Ok(()),
+        other => Err(format!("{other:?}")),
+    });
 }
 
 #[test]

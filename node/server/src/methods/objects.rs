@@ -139,6 +139,8 @@ impl Local {
             (usize::try_from(params.page_size()).unwrap_or(usize::MAX), ordinal(ran.saturating_add(1), 0));
         let from = params.from.map_or(0, |from| from.0).max(ordinal(1, 0));
         if let Some(before) = params.before {
+            // The index would lead across a gap in the log as if nothing had happened in it.
+            let from = from.max(ordinal(archive::fetched_position(&self.committed()).saturating_add(1), 0));
             let log = self.log(self.handle.ask(|replica, _| replica.log_head().term).await?);
             return getters::run(Turn::Scans(object), move || log.page_back(object, from..before.0.min(end), limit))
                 .await?;
