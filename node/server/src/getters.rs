@@ -25,8 +25,10 @@ type Job = Box<dyn FnOnce() -> Duration + Send>;
 pub(crate) enum Turn {
     /// The getters of an object.
     Getters(Address),
-    /// The search for an object's operations. That reads those of all objects, so it must not delay its getters.
+    /// The search for an object's operations or scheduled calls. The first reads those of all objects, so it must not delay its getters.
     Scans(Address),
+    /// A look-up by ordinal reads a whole entry of the log, and knows its object only then.
+    Ordinals,
     /// A replay runs the calls of all objects before it, so all replays share a line.
     Replays,
 }

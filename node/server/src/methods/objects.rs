@@ -126,7 +126,7 @@ impl Local {
 
     pub(crate) async fn get_operation_at(&self, params: schema::OrdinalQuery) -> Result<OperationRecord, RpcError> {
         let log = self.log(self.handle.ask(|replica, _| replica.log_head().term).await?);
-        let found = tokio::task::block_in_place(|| log.operation_at(params.ordinal.0, None));
+        let found = getters::run(Turn::Ordinals, move || log.operation_at(params.ordinal.0, None)).await?;
         found.ok_or_else(|| RpcError::new(ErrorKind::UnknownOperation, "no operation with this ordinal is here"))
     }
 
@@ -279,23 +279,13 @@ impl Local {
         params: schema::ObjectQuery,
     ) -> Result<schema::ScheduledCalls, RpcError> {
         let object = self.address(&params.object)?;
-        let live = self.objects_with(&object).await?;
-        let (mut calls, mut bytes) = (Vec::new(), 0usize);
-        for call in tokio::task::block_in_place(|| live.scheduled_calls(&object)) {
-            if calls.len() >= schema::SCHEDULED_LISTED_MAX || bytes >= PAGE_BYTES {
-                break;
-            }
-            bytes = bytes.saturating_add(call.arguments.len());
-            calls.push(schema::ScheduledCall {
-                id: Decimal(call.call),
-                method: call.method,
-                arguments: HexBytes(call.arguments),
-                due_us: Decimal(call.time_us),
-                every_us: (call.every_us > 0).then_some(Decimal(call.every_us)),
-                failures: call.failures,
-            });
-        }
-        Ok(schema::ScheduledCalls { calls })
+        self.objects_with(&object).await?;
+        let objects = self.handle.objects.clone();
+        let list = move || {
+            let live = objects.borrow().clone()?;
+            Some(next_calls(&live, &object))
+        };
+        getters::run(Turn::Scans(object), list).await?.ok_or_else(|| unordered(&Unordered::UnknownObject))
     }
 
     pub(crate) async fn replay_operation(&self, params: schema::ReplayQuery) -> Result<schema::Replayed, RpcError> {
@@ -534,6 +524,25 @@ impl Log {
             sent: (!sent.is_empty()).then(|| sent.iter().map(one_sent).collect()),
         })
     }
+}
+
+fn next_calls(live: &LiveObjects, object: &Address) -> schema::ScheduledCalls {
+    let (mut calls, mut bytes) = (Vec::new(), 0usize);
+    for call in live.scheduled_calls(object) {
+        if calls.len() >= schema::SCHEDULED_LISTED_MAX || bytes >= PAGE_BYTES {
+            break;
+        }
+        bytes = bytes.saturating_add(call.arguments.len());
+        calls.push(schema::ScheduledCall {
+            id: Decimal(call.call),
+            method: call.method,
+            arguments: HexBytes(call.arguments),
+            due_us: Decimal(call.time_us),
+            every_us: (call.every_us > 0).then_some(Decimal(call.every_us)),
+            failures: call.failures,
+        });
+    }
+    schema::ScheduledCalls { calls }
 }
 
 fn bytes_of(entry: &Entry) -> u64 {
