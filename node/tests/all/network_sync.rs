@@ -6,12 +6,13 @@ use crate::support::join::{BALANCE, Home, Network, Running, SEED, meshed, pay};
 use crate::support::net::{Caller, Endpoint, LONG, Process, eventually, smt, turn};
 use serde_json::json;
 use smt_api::ErrorKind;
-use smt_api::methods::{GetOperations, GetProof};
-use smt_api::schema::{ByAddress, NodeInfo, OperationsQuery, Readiness, Stage, WaitFor};
+use smt_api::methods::{GetActivity, GetOperations, GetProof};
+use smt_api::schema::{ActivityQuery, ByAddress, NodeInfo, OperationsQuery, Readiness, Stage, WaitFor};
 use smt_api::wire::Decimal;
 use smt_consensus::Ledger as _;
 use smt_genesis::network_of;
 use smt_gossip::{Admission, Bytes, Challenge, PeerAddr, PeerRole, SwarmConfig, SwarmEvent, keypair_from_seed, spawn};
+use smt_harness::Signal;
 use smt_ledger::{AccountProof, MAX_ACCOUNT_PROOF_BYTES, ShardLedger};
 use smt_node::run::replica_files::read_genesis;
 use smt_replica::peers::tag;
@@ -131,8 +132,17 @@ fn a_new_replica_takes_the_state_of_its_shard_and_votes() {
     // It has no header from before its state.
     net.check_same_history(0);
 
-    // Another replica of the shard is gone: two of three are a quorum only if the new one votes, on the right state.
-    drop(network.running.remove(&nodes[1]));
+    // Another replica of the shard hangs. A node that always asks it first gets the shard's activity from the new one.
+    let mut hanging = network.running.remove(&nodes[1]).unwrap();
+    hanging.process.signal(Signal::STOP);
+    eventually("all shards answer", LONG, || {
+        match net.at(nodes[4]).client.call::<GetActivity>(&ActivityQuery::default()) {
+            Ok(activity) if activity.silent.is_empty() => Ok(()),
+            other => Err(format!("{other:?}")),
+        }
+    });
+    // Then it is gone: two of three are a quorum only if the new one votes, on the right state.
+    hanging.process.kill();
     let net = network.net();
     pay(&net, late, &alice, 2, &far);
     pay(&net, nodes[4], &far, 1, &bob);

@@ -12,6 +12,7 @@ use futures::future::join_all;
 use merge::merge;
 use smt_api::convert::address_text;
 use smt_api::error::{ErrorKind, RpcError};
+use smt_api::methods::{GetActivity, MethodDef as _};
 use smt_api::schema::{self, Activity, ActivityQuery, ActivityStep, RecentPayment, ShardStatus, Timing};
 use smt_api::wire::Decimal;
 use smt_consensus::archive;
@@ -27,8 +28,11 @@ use tokio::task::block_in_place;
 /// Time limit for another replica of the committee.
 const GATEWAY: Duration = Duration::from_millis(800);
 
+/// After this time a second replica of a shard is asked. Each may have to wait for [`GATEWAY`].
+const HEDGE: Duration = Duration::from_secs(1);
+
 /// Time limit for a shard, after which it counts as silent.
-const SHARD: Duration = Duration::from_secs(2);
+const SHARD: Duration = Duration::from_millis(2_500);
 
 impl Local {
     /// The activity of all shards. `of_shard` must give every viewer the same.
@@ -52,6 +56,25 @@ impl Local {
             Activity { shards: statuses, silent, ..merge(parts, self.peers_time_us()) }
         };
         self.network_activity.get(collect).await
+    }
+
+    /// The `usual` answer for a shard, or the next replica's if that comes first. One that hangs stays connected, and must not silence its shard.
+    pub(super) async fn hedge_activity(
+        &self,
+        shard: ShardAddress,
+        usual: impl Future<Output = Result<Activity, RpcError>>,
+    ) -> Result<Activity, RpcError> {
+        let second = async {
+            tokio::time::sleep(HEDGE).await;
+            let size = self.view.network.committee(shard)?.size();
+            let next = usize::from(self.handle.node().replica.0).saturating_add(1).checked_rem(size)?;
+            let node = NodeId { shard, replica: ReplicaIndex(u8::try_from(next).ok()?) };
+            self.ask_replica(node, GetActivity::NAME, &ActivityQuery { shard: Some(shard.into()) }, SHARD).await.ok()
+        };
+        tokio::select! {
+            answer = usual => answer,
+            Some(answer) = second => Ok(answer),
+        }
     }
 
     /// The activity of this replica's shard.

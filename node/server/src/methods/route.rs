@@ -222,7 +222,8 @@ impl Backend for NodeBackend {
     async fn get_activity(&self, params: schema::ActivityQuery) -> Result<schema::Activity, RpcError> {
         let of_shard = |shard: ShardAddress| {
             let params = schema::ActivityQuery { shard: Some(shard.into()) };
-            self.answer::<GetActivity>((!self.takes_part(shard)).then_some(shard), params)
+            let answer = self.answer::<GetActivity>((!self.takes_part(shard)).then_some(shard), params);
+            self.local.hedge_activity(shard, answer)
         };
         match params.shard {
             Some(shard) => of_shard(smt_api::convert::shard(&shard, self.level())?).await,
