@@ -45,7 +45,13 @@ impl ExplorerCommand {
 
 fn endpoint(text: &str) -> Result<String, &'static str> {
     let url = text.parse::<axum::http::Uri>().ok().filter(|url| matches!(url.scheme_str(), Some("http" | "https")));
-    url.map(|_| text.to_owned()).ok_or("expected a URL such as https://rpc.example.org")
+    match url.as_ref().and_then(|url| url.authority()) {
+        None => Err("expected a URL such as https://rpc.example.org"),
+        Some(place) if place.as_str().contains('@') => {
+            Err("every visitor can read the URL, so it must have no user name or password")
+        }
+        Some(_) => Ok(text.to_owned()),
+    }
 }
 
 fn hash(text: &str) -> Result<Digest, &'static str> {
