@@ -275,6 +275,8 @@ fn no_method_topic_or_peer_request_shows_a_private_channel_to_a_stranger() {
         for params in [json!({}), json!({ "shard": known["shard"] })] {
             let activity = at.client.call_value("smt_getActivity", params).unwrap();
             assert_eq!([&activity["operations"], &activity["objects"]], [&json!([]); 2]);
+            let mut shards = activity["shards"].as_array().unwrap().iter();
+            assert!(shards.all(|shard| shard["fuel"].is_null() && shard["bytes"].is_null()), "{activity}");
         }
         let scheduled = |key| client(at, Some(key)).call_value("smt_getScheduledCalls", json!({ "object": room }));
         assert!(scheduled(&owner.key).is_ok());

@@ -136,10 +136,12 @@ pub struct ShardStatus {
     pub payments: Decimal<u64>,
     /// Operations that have run.
     pub operations: Decimal<u64>,
-    /// Fuel that objects have taken from the shard's budget.
-    pub fuel: Decimal<u64>,
-    /// Bytes that they have taken from it.
-    pub bytes: Decimal<u64>,
+    /// Fuel that objects have taken from the shard's budget. Absent on a closed network.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub fuel: Option<Decimal<u64>>,
+    /// Bytes that they have taken from it. Absent on a closed network.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub bytes: Option<Decimal<u64>>,
     /// Units of storage in use now, on a network with prices.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub units: Option<Decimal<u64>>,

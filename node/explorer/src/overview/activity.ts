@@ -45,8 +45,9 @@ export interface ShardActivity {
   connected: number[];
   payments: string;
   operations: string;
-  fuel: string;
-  bytes: string;
+  /** A closed network reports neither. */
+  fuel?: string;
+  bytes?: string;
   units?: string;
   evidence: number;
 }

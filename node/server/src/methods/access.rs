@@ -167,9 +167,11 @@ impl Redact for schema::ScheduledCalls {
 impl Redact for schema::Activity {
     /// The same for owners, because all viewers share the answer for the whole network.
     fn redact(&mut self, _: &Local) -> Result<(), RpcError> {
-        let Self { operations, objects, time_us: _, step_ms: _, series: _, payments: _, shards: _, silent: _ } = self;
+        let Self { operations, objects, time_us: _, step_ms: _, series: _, payments: _, shards, silent: _ } = self;
         operations.clear();
         objects.clear();
+        // In a quiet shard they are those of a single call, and show which branch it has taken.
+        shards.iter_mut().for_each(|shard| (shard.fuel, shard.bytes) = (None, None));
         Ok(())
     }
 }

@@ -111,8 +111,8 @@ impl Local {
             connected: self.connected_replicas().into_iter().map(|replica| replica.0).collect(),
             payments: Decimal(payments.count),
             operations: Decimal(operations.count),
-            fuel: Decimal(operations.fuel),
-            bytes: Decimal(operations.bytes),
+            fuel: Some(Decimal(operations.fuel)),
+            bytes: Some(Decimal(operations.bytes)),
             units: live.filter(|live| live.limits().prices.is_some()).map(|live| Decimal(live.units_in_use().into())),
             evidence: u32::try_from(evidence).unwrap_or(u32::MAX),
         }
