@@ -96,7 +96,7 @@ describe("the workbench in the explorer", { skip: skipBrowser || skip || skipCom
       await press(tab, "state", "Go to key");
       await call(tab, "go-to", { value: "9" });
       await lists(tab, "state", range(9, 10, -1));
-      assert.ok(await tab.locator("#state >> text=Next").isDisabled());
+      assert.equal(await tab.locator("#state .pager").count(), 0, "the entry with the length is no further row");
 
       await press(tab, "getter-numbers", "Next");
       await lists(tab, "getter-numbers", range(5, 5));
