@@ -10,7 +10,9 @@ import { WebSocket } from "ws";
 import { addressBytes, Connection, SharedObject } from "../../../sdk/typescript/src/index.js";
 import { skipBrowser } from "../../../sdk/typescript/test/browser.js";
 import { circuits, command, FIXTURES, publish, skip, skipCompiler, start } from "../../../sdk/typescript/test/dev.js";
-import { open, openWallet } from "./tab.js";
+import { call } from "./nodes.js";
+import { nodeAt, sweep } from "./sweep.js";
+import { open, openWallet, pinGenesis } from "./tab.js";
 
 const skipProofs = !circuits && "SMT_CIRCUITS names no folder with circuits";
 
@@ -28,6 +30,7 @@ test("what objects take, pay, refuse and keep is proven, with fees and deposits,
   const connect = (url: string) => new Connection(url, { WebSocket: WebSocket as unknown as typeof globalThis.WebSocket });
   await open(network.urls[0]!, async (tab) => {
     tab.setDefaultTimeout(240_000);
+    await pinGenesis(tab);
     await openWallet(tab);
     const player = (await tab.textContent("#address"))!;
     // The first shard has the lowest third of all addresses, and the last one the highest.
@@ -51,6 +54,7 @@ test("what objects take, pay, refuse and keep is proven, with fees and deposits,
     assert.equal(fee, 1000n);
     await pay(trader, "4101");
     await pay(trader, "4103");
+    const earlier = (await tab.getAttribute("text=See its way", "href"))!;
     await tab.locator("tr", { hasText: /returned.*\+4\D103/ }).waitFor();
     assert.deepEqual(failures, ["on_request", "out_of_fuel"]);
     connection.close();
@@ -63,8 +67,23 @@ test("what objects take, pay, refuse and keep is proven, with fees and deposits,
     await tab.locator(".steps .done", { hasText: "proven" }).waitFor();
     await tab.locator(".good", { hasText: "checked the proof: the payer has signed this payment" }).waitFor();
 
+    // No change to the payment's proof gives a false green, nor does the proof of another payment.
+    const [url, routeOf] = [network.urls[0]!, (link: string) => link.split("#/")[1]!];
+    const { fields, faults } = await sweep(tab.context().browser()!, {
+      ask: nodeAt(url),
+      pin: (await call(url, "smt_nodeInfo")).genesis_hash,
+      views: [{ route: routeOf(tab.url()), green: [/^proven verified/m] }],
+      others: [{ route: routeOf(earlier) }],
+      methods: /Proof$/,
+    });
+    assert.deepEqual(faults, []);
+    assert.ok(fields.has("smt_getPaymentProof.result.light") && fields.has("smt_getPaymentProof about something else"));
+
     await network.kill();
     network = await run();
+    // The node has another port now, and a pin belongs to an origin.
+    await tab.goto(network.urls[0]!);
+    await pinGenesis(tab);
     await tab.goto(`${network.urls[0]}#/account/${player}`);
     await tab.locator("tr", { hasText: /by an object.*\+250.*proven.*first prize/ }).waitFor();
     // Neither has any money left, and so neither has an account.

@@ -7,7 +7,7 @@ import { browse, skipBrowser } from "../../../sdk/typescript/test/browser.js";
 import { launch, skip } from "../../../sdk/typescript/test/dev.js";
 import { genesis } from "../../../sdk/typescript/test/genesis.js";
 import { call } from "./nodes.js";
-import { open, openWallet, says } from "./tab.js";
+import { open, openWallet, pinGenesis, says, useBuiltFiles } from "./tab.js";
 
 const options = { skip: skip || skipBrowser };
 const payee = Key.make().address("smtdev");
@@ -43,9 +43,10 @@ test("a payment that a reload has interrupted is finished and shown, and the nex
   }, (message) => (hasReceipts ? message : message.replace(/"receipt":"\w+"/, '"receipt":"00"')));
 });
 
-test("a receipt is green only with the network's own genesis, and only if the page shows its fields", options, async () => {
+test("a foreign genesis raises an alarm, and so does a report that contradicts the receipt", options, async () => {
   let lie = (message: string) => message;
   await open(url(), async (tab) => {
+    await pinGenesis(tab);
     await openWallet(tab);
     await pay(tab);
     await tab.click("text=See its way");
@@ -58,7 +59,9 @@ test("a receipt is green only with the network's own genesis, and only if the pa
       lie = (message) => message.replace(from, to).replace(/"stage":"\w+"/, '"stage":"proven"');
       await tab.reload();
       await tab.locator("main [role=alert]", { hasText: alert }).waitFor();
-      assert.equal(await tab.locator("main .good, .steps .done:has-text('proven')").count(), 0);
+      assert.equal(await tab.locator(".steps .done:has-text('proven')").count(), 0);
+      if (alert === "FALSE") await says(tab, "Memotea verifiedPayer's payment number0 verified");
+      else assert.equal(await tab.locator(".good").count(), 0);
     }
   }, (message) => lie(message));
 });
@@ -66,6 +69,7 @@ test("a receipt is green only with the network's own genesis, and only if the pa
 test("a tab never replaces the key of another, and deletes it only after a question", options, async () => {
   await browse(async (browser) => {
     const context = await browser.newContext();
+    await useBuiltFiles(context);
     const [ann, bob] = [await context.newPage(), await context.newPage()];
     // This tab does not hear of the other's key in time.
     await bob.addInitScript("addEventListener('storage', (event) => event.stopImmediatePropagation())");

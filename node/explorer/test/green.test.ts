@@ -1,0 +1,181 @@
+// Green means verified, whatever the endpoint says. proven.ts does the same for what needs a prover.
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import { type AddressInfo } from "node:net";
+import { basename, extname, join } from "node:path";
+import { after, before, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { build, type Plugin } from "esbuild";
+import { WebSocket } from "ws";
+import { Connection, Journal, Key, SharedObject, t, verifyGenesis, Wallet } from "../../../sdk/typescript/src/index.js";
+import { browse, skipBrowser } from "../../../sdk/typescript/test/browser.js";
+import { skip, start } from "../../../sdk/typescript/test/dev.js";
+import { genesis as foreignGenesis, genesisOf } from "../../../sdk/typescript/test/genesis.js";
+import { call, folder, ready, underPath } from "./nodes.js";
+import { type Answer, replay } from "./replay.js";
+import { nodeAt, sweep } from "./sweep.js";
+import { open, pinGenesis, says } from "./tab.js";
+
+const options = { skip: skip || skipBrowser };
+/** A method of the sample program. */
+const POST = 4;
+const bundle = readFileSync("../tests/vectors/genesis.bundle").toString("hex");
+
+/** The network of the committed proof, with two of everything. */
+async function prepare() {
+  const state = join(folder, "green");
+  mkdirSync(state);
+  writeFileSync(join(state, "dev-network.json"), JSON.stringify({ shards: 3, replicas: 3, seed: 7, epoch_ms: 1000 }));
+  const node = start(["dev", "--json", "--seed", "7", "--state", state, "--rpc-port", "0"], { stdio: ["ignore", "pipe", "inherit"] });
+  const { rpc: [{ url }], keys } = await ready(node);
+  const headers = await Promise.all(["0", "1", "2"].map(async (shard) => (await call(url, "smt_getSnapshot", { shard, epoch: "0" })).header));
+  assert.deepEqual(await call(url, "smt_submitGlobalProof", { bundle, headers }), { newest: true });
+
+  const connection = new Connection(url, { WebSocket });
+  const signers = [0, 1].map((at) => Key.import(keys[at].seed));
+  const program = await connection.publish(readFileSync("dist/sample.wasm"), signers[0]!);
+  const [one, other] = await Promise.all(signers.map(async (signer, at) => {
+    const object = await connection.create(program, signer);
+    await new SharedObject(connection, object, signer).change(POST, t.tuple(t.string), [`hello ${at}`], t.u32);
+    const paid = await new Wallet(connection, signer, Journal.inMemory()).pay(keys[2].address, 250n + BigInt(at), { memo: `order ${at}`, wait: "snapshotted" });
+    return { payment: { route: `payment/${paid.id}` }, account: { route: `account/${paid.payer}` }, object: { route: `object/${object}`, click: "#verify" } };
+  }));
+  connection.close();
+  const { epoch, genesis_hash: pin } = await call(url, "smt_nodeInfo");
+  while (Number((await call(url, "smt_nodeInfo")).epoch) < Number(epoch) + 2) await sleep(100);
+  return { node, url: url as string, honest: { ask: nodeAt(url), pin: pin as string }, one: one!, other: other! };
+}
+
+let net: Awaited<ReturnType<typeof prepare>>;
+before(async () => {
+  if (!options.skip) net = await prepare();
+});
+after(() => net && (net.node.kill(), once(net.node, "exit")));
+
+const paymentView = () => ({ ...net.one.payment, green: [/^Amount 250 verified/m, /^Memo order 0 verified/m, /checked the receipt/] });
+
+test("behind an endpoint that changes any one field of any answer, nothing false is green", options, (context) => browse(async (browser) => {
+  const views = [
+    paymentView(),
+    { ...net.one.account, green: [/^Balance .*750 verified/m, /^Payments made 1 verified/m, /checked the proof: in epoch 0/] },
+    { route: "proof", green: [/^Supply/m, /genesis \(old: it may have changed since\)/, /anybody could forge/] },
+    { route: "wallet/dev0", green: [/750 verified/] },
+    { ...net.one.object, green: [/^Owner/m, /^Program/m, /hello 0.*verified/] },
+    { route: "shard/0/1", green: [/^Epoch 1 verified/m, /^State root/m] },
+  ];
+  const { fields, faults } = await sweep(browser, { ...net.honest, views, others: [...Object.values(net.other), { route: "shard/0/2" }, { route: "shard/1/1" }] });
+  assert.deepEqual(faults, []);
+  for (const field of ["smt_getGenesis.result.file", "smt_getProof.result.signatures[].ed25519", "smt_getAccount.result.balance"]) assert.ok(fields.has(field), field);
+  context.diagnostic(`${fields.size} fields`);
+}));
+
+test("the same trials find the faults of a page that believes the node", options, () => browse(async (browser) => {
+  const believe = (source: string) => source
+    .replace("receipt ? verifiedTerms(receipt) :", "receipt ? { ...verifiedTerms(receipt), memo: reported?.payment.memo } :")
+    .replace("need(paid.id === id,", "need(true,");
+  const plant: Plugin = {
+    name: "plant",
+    setup: ({ onLoad }) => onLoad({ filter: /(payment\.tsx|signed\.ts)$/ }, ({ path }) => ({ contents: believe(readFileSync(path, "utf8")), loader: "default" })),
+  };
+  const built = await build({ entryPoints: ["src/app.tsx"], bundle: true, format: "esm", tsconfig: "tsconfig.json", loader: { ".css": "empty" }, write: false, plugins: [plant] });
+  const setting = { ...net.honest, script: built.outputFiles[0]!.text, methods: /Transaction|Receipt/ };
+  const { faults } = await sweep(browser, { ...setting, views: [paymentView()], others: [net.other.payment] });
+  assert.ok(faults.includes("smt_getTransaction.result.payment.memo: Memo order 1 verified"), faults.join("\n"));
+  assert.ok(faults.includes("smt_getReceipt about something else: Amount 251 verified"), faults.join("\n"));
+}));
+
+test("only one component shows green, and only the views of the trials use it", () => {
+  const files = readdirSync("src", { recursive: true, encoding: "utf8" }).filter((file) => extname(file)).sort();
+  const having = (pattern: RegExp) => files.filter((file) => pattern.test(readFileSync(`src/${file}`, "utf8")));
+  assert.deepEqual(having(/["`.]good\b|\bgood["`]|--good/), ["ui/states.css", "ui/theme.css", "verify/marks.tsx"]);
+  const users = having(/<(Claim|Statement|Mark)\s/).filter((file) => !/^(money|verify)\//.test(file));
+  assert.deepEqual(users, ["operators/shard-page.tsx", "workbench/proofs.tsx", "workbench/summary.tsx"]);
+});
+
+test("nothing is green without a pin or with another one, and an old state is no balance", options, () => browse(async (browser) => {
+  const views = [net.one.payment, net.one.account, { route: "proof" }];
+  const { tab, visit } = await replay(browser, net.honest);
+  const pin = (hash: string) => tab.evaluate((hash) => (hash ? localStorage.setItem("smt genesis", hash) : localStorage.clear()), hash);
+  for (const [hash, words] of [["", /rests on the genesis that the node has sent/], [foreignGenesis.hash, /another network than the pinned one/]] as const) {
+    await pin(hash);
+    for (const { green, text } of await visit(views, {}, true)) {
+      assert.deepEqual(green, []);
+      assert.match(text, words);
+    }
+  }
+  await pin(net.honest.pin);
+  await tab.evaluate((later) => void (Date.now = () => later), Date.now() + 600_000);
+  const [later] = await visit([net.one.account], {}, true);
+  assert.match(later!.text, /750 outdated/);
+  assert.doesNotMatch(later!.green.join(), /750/);
+}));
+
+test("a receipt of a replaced committee is not green, even if the node hides the hand-over afterwards", options, () => browse(async (browser) => {
+  const { committee, seats } = JSON.parse(readFileSync("../../consensus/types/vectors/records.json", "utf8"));
+  const genesis = genesisOf({ network: 7, level: 1, replicas: committee.members.slice(8).match(/.{384}/g) });
+  const whole: string = seats.receipts[0].bytes;
+  const receipt = `${whole.slice(0, whole.indexOf(seats.hand_overs[0]) - 8)}00000000`;
+  const results: Record<string, object> = { smt_getGenesis: genesis, smt_getReceipt: { receipt }, smt_getHandOvers: { hand_overs: [] } };
+  const ask = async (method: string, params: object): Promise<Answer> => (results[method] ? { result: results[method] } : net.honest.ask(method, params));
+  const { visit } = await replay(browser, { ask, pin: genesis.hash });
+  const views = [{ route: `payment/${verifyGenesis(genesis).verifyReceipt(receipt).id}` }];
+  assert.match((await visit(views))[0]!.green.join(), /checked the receipt/);
+  const shown = await visit(views, { 'smt_getHandOvers {"shard":"0"}': { result: { hand_overs: seats.hand_overs } } });
+  for (const { green, text } of [...shown, ...(await visit(views, {}, true))]) {
+    assert.deepEqual(green, []);
+    assert.match(text, /has been replaced/);
+  }
+}));
+
+test("a test network's proof is checked under the key in its genesis, and never under a development key", options, () => browse(async (browser) => {
+  const recorded = JSON.parse(readFileSync("test/own-key.json", "utf8"));
+  const ask = async (method: string, params: object) => (recorded[method] ? { result: recorded[method].result } : net.honest.ask(method, params));
+  const { visit } = await replay(browser, { ask, pin: recorded.smt_getGenesis.result.hash });
+  const [honest] = await visit([{ route: "proof" }]);
+  assert.match(honest!.green.join(), /checked the proof/, "if a format has changed, run test/own-key.sh");
+  assert.match(honest!.text, /the coordinator alone/);
+  const lies = { 'smt_getGlobalProof {"headers":true}': await net.honest.ask("smt_getGlobalProof", { headers: true }) };
+  const [forged] = await visit([{ route: "proof" }], lies, true);
+  assert.deepEqual(forged!.green, []);
+  assert.match(forged!.text, /FALSE: the proof needs another verifying key/);
+}));
+
+test("a balance that no signed state confirms and a false proof raise alarms, also under a path", options, async () => {
+  let lie = (message: string) => message.replace(/("balance":"\d+)750"/g, '$1751"');
+  await open(`${await underPath(net.url)}#/${net.one.account.route}`, async (tab) => {
+    await tab.locator("main [role=alert]", { hasText: /reports a balance of .*751/ }).waitFor();
+    assert.match((await tab.textContent("#balance"))!, /750$/);
+    await tab.click("text=Proof 0 checked");
+    lie = (message) => message.replace(bundle, `${bundle.slice(0, -2)}00`);
+    await tab.reload();
+    await tab.locator("html.false aside [role=alert]", { hasText: "FALSE" }).waitFor();
+  }, (message) => lie(message));
+});
+
+test("as static files the page verifies any endpoint, and only the user changes its pin", options, async (context) => {
+  const types: Record<string, string> = { ".js": "text/javascript", ".css": "text/css" };
+  const server = createServer(({ url }, response) => {
+    const file = `dist/${basename(url!)}`;
+    response.setHeader("content-type", types[extname(file)] ?? "text/html").end(readFileSync(extname(file) && existsSync(file) ? file : "src/index.html"));
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  context.after(() => server.close());
+  const site = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
+  await open(`${site}#/proof`, async (tab) => {
+    await tab.fill("[name=genesis]", foreignGenesis.hash);
+    await tab.press("[name=genesis]", "Enter");
+    await tab.fill("[name=endpoint]", net.url);
+    await tab.press("[name=endpoint]", "Enter");
+    await says(tab, net.honest.pin);
+    await tab.goto(`${site}?${new URLSearchParams({ endpoint: net.url, genesis: net.honest.pin })}#/proof`);
+    // Playwright answers the question with no.
+    await tab.click("text=I have compared it: pin it");
+    await says(tab, "another network than the pinned one");
+    assert.equal(await tab.evaluate(() => localStorage.getItem("smt genesis")), foreignGenesis.hash);
+    await tab.click("text=Forget the pinned hash");
+    await pinGenesis(tab);
+    await tab.locator("main .good", { hasText: "checked the proof" }).waitFor();
+  });
+});
