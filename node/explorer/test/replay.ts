@@ -109,7 +109,7 @@ function install({ pin, nowMs }: { pin: string; nowMs: number }) {
       await go(route);
       if (click) document.querySelector<HTMLElement>(click)?.click();
       await settle();
-      for (let polls = 0; polls < 6 && document.querySelector("main [aria-busy]"); polls++) await poll();
+      for (let polls = 0; polls < 8 && document.querySelector("main [aria-busy]"); polls++) await poll();
       noteGreen();
       visits.push({ green: [...green], requests: [...requests], text: document.body.textContent! });
       await go("nothing");

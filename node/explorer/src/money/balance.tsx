@@ -8,7 +8,7 @@ import { Claim, useBalance } from "../verify.js";
 /** A live balance enters the signed state with the next cut or the one after. A difference that lasts longer is a contradiction. */
 const EPOCHS_MAX = 4n;
 /** So many signed states are awaited to explain a difference that is there from the start. A stalled shard never explains it. */
-const LOOKS_MAX = 5;
+const LOOKS_MAX = 7;
 
 const EMPTY = { balance: "0", next_seq: "0", incoming: [] };
 
@@ -17,15 +17,17 @@ export function useBalances(address: string) {
   const { reply, error } = useReply<Account>("smt_getAccount", { address }, 1000);
   const live: Pick<Account, keyof typeof EMPTY> | undefined = error?.is("unknown_account") ? EMPTY : reply;
   const { reply: signed, error: unverified } = useBalance(address);
-  const watch = useRef({ figures: "", since: 0n, looks: new Set<unknown>(), isCompared: false }).current;
+  const watch = useRef({ figures: "", since: 0n, overdue: undefined as unknown, looks: new Set<unknown>(), isCompared: false }).current;
   let [agree, isContradicted] = [false, false];
   if (live && signed) {
     const { balance, nextSeq, epoch } = signed.value;
     const figures = [live.balance, live.next_seq, balance, nextSeq].join();
     const hasMoved = watch.figures !== "" && watch.figures !== figures;
-    if (watch.figures !== figures) Object.assign(watch, { figures, since: epoch });
+    if (watch.figures !== figures) Object.assign(watch, { figures, since: epoch, overdue: undefined });
     agree = live.balance === String(balance) && live.next_seq === String(nextSeq);
-    isContradicted = !agree && epoch - watch.since >= EPOCHS_MAX;
+    // The report at hand may just be old, so the node has to repeat it.
+    const report = live === EMPTY ? error : reply;
+    if (!agree && epoch - watch.since >= EPOCHS_MAX) isContradicted = (watch.overdue ??= report) !== report;
     watch.isCompared ||= agree || hasMoved || isContradicted || watch.looks.add(signed).size >= LOOKS_MAX;
   }
   // Green beside an unexplained figure would lend it credit.
