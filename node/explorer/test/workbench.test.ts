@@ -3,7 +3,7 @@ import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { after, before, describe, test } from "node:test";
 import { type Page } from "playwright-core";
 import { WebSocket } from "ws";
-import { Connection, Key, Presence, SharedObject, t } from "../../../sdk/typescript/src/index.js";
+import { Connection, Key, SharedObject, t } from "../../../sdk/typescript/src/index.js";
 import { shows, skipBrowser } from "../../../sdk/typescript/test/browser.js";
 import { command, develop, launch, proxy, publish, skip, skipCompiler } from "../../../sdk/typescript/test/dev.js";
 import { open, says } from "./tab.js";
@@ -101,9 +101,11 @@ describe("the workbench in the explorer", { skip: skipBrowser || skip || skipCom
       await press(tab, "getter-numbers", "Next");
       await lists(tab, "getter-numbers", range(5, 5));
 
-      await new Presence(new SharedObject(connection, address, Key.make()), t.string).join("at lunch");
+      await call(tab, "be-present", { value: "at lunch" });
       await press(tab, "state", "online 1");
-      await Promise.all([shows(tab, "state", "at lunch"), shows(tab, "scheduled", "once")]);
+      await Promise.all([shows(tab, "state", "at lunch"), shows(tab, "scheduled", "presence_sweep()")]);
+      await press(tab, "presence", "Leave");
+      await shows(tab, "state", "online 0");
       assert.deepEqual(await tab.locator("#mutators h3 bdi").allTextContents(), ["add", "refuse", "ring", "fill"]);
     }));
 

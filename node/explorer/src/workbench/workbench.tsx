@@ -16,6 +16,7 @@ import { type Description, fieldsOf } from "./description.js";
 import { developed } from "./dev.js";
 import { isSingle } from "./entries.js";
 import { Getter } from "./getter.js";
+import { Join } from "./join.js";
 import { Methods } from "./methods.js";
 import { Mutator } from "./mutator.js";
 import { OperationView } from "./operation.js";
@@ -106,7 +107,7 @@ function ObjectView({ info, error, callers, hasFaucet }: { info: ObjectInfo; err
   }), [bench, isProven]);
   const isWide = description.state.some((field) => !isSingle(field) && (fieldsOf(field.type)?.length ?? 1) > NARROW_COLUMNS_MAX);
   return (
-    <Page kind="Shared object" title={<Foreign text={description.name || "Object"} />} subtitle={<><p><Foreign text={description.text} /></p><Id of={address} full /></>}>
+    <Page kind="Shared object" title={<Foreign text={description.name || "Object"} />} subtitle={<>{description.text && <p><Foreign text={description.text} /></p>}<Id of={address} full /></>}>
       {address === developed && <Build />}
       {error && <Trouble of={error} what="This object" />}
       <Summary info={info} proven={proven} />
@@ -121,6 +122,7 @@ function ObjectView({ info, error, callers, hasFaucet }: { info: ObjectInfo; err
         </div>
         <div class="stack">
           <CallerChoice callers={callers} hasOwner={info.owner !== undefined} />
+          <Join key={bench.caller.address} />
           {parts.mutators}
           <Pay hasFaucet={hasFaucet} />
         </div>
