@@ -112,9 +112,9 @@ function install({ pin, nowMs }: { pin: string; nowMs: number }) {
       for (let polls = 0; polls < 8 && document.querySelector("main [aria-busy]"); polls++) await poll();
       noteGreen();
       visits.push({ green: [...green], requests: [...requests], text: document.body.textContent! });
-      await go("nothing");
       requests.clear();
     }
+    await go("nothing");
     return visits;
   }
 

@@ -1,10 +1,14 @@
 // Finds the fields of every answer that some views get from a real node, changes each in turn, and looks at what is green then.
 import assert from "node:assert/strict";
 import { on, once } from "node:events";
+import { isDeepStrictEqual } from "node:util";
 import { type Browser } from "playwright-core";
 import { WebSocket } from "ws";
 import { addressBytes, addressPrefix, addressText } from "../../../sdk/typescript/src/index.js";
 import { type Answer, replay, type Setting, type View } from "./replay.js";
+
+/** A longer field is likely to be a proof, a header or signatures. */
+const EVIDENCE_LENGTH = 400;
 
 /** Subscribes, and returns the events that are there at once. */
 async function firstEvents(url: string, params: any): Promise<Answer> {
@@ -42,11 +46,11 @@ function plausible(value: unknown, name: string): unknown[] {
   if (/^smt[a-z]*1\w{58}$/.test(value)) return [addressText(addressBytes(value).map((byte, at) => (at % 16 === 15 ? byte ^ 1 : byte)), addressPrefix(value))];
   if (/^\d{1,20}$/.test(value)) return [String(BigInt(value) + 1n)];
   if (!/^([0-9a-f]{2})+$/.test(value)) return [`${value}61`];
-  const places = value.length > 400 ? [0.1, 0.4, 0.7, 1] : [1];
+  const places = value.length > EVIDENCE_LENGTH ? [0.1, 0.4, 0.7, 1] : [1];
   return places.map((part) => Math.ceil(part * value.length) - 1).map((at) => value.slice(0, at) + (parseInt(value[at]!, 16) ^ 1).toString(16) + value.slice(at + 1));
 }
 
-/** Copies of a value with one field changed or left out, each with the field's path. Of a list, the first item that has a field stands for all. */
+/** Copies of a value with one field changed, each with the field's path. Of a list, the first item that has a field stands for all. */
 function* changes(value: any, path: string, seen: Set<string>): Generator<[string, unknown]> {
   if (Array.isArray(value)) {
     for (const [at, item] of value.entries()) {
@@ -58,18 +62,22 @@ function* changes(value: any, path: string, seen: Set<string>): Generator<[strin
     }
   } else if (!seen.has(path)) {
     seen.add(path);
-    for (const other of [...plausible(value, path.split(".").at(-1)!), undefined]) yield [path, other];
+    for (const other of plausible(value, path.split(".").at(-1)!)) yield [path, other];
   }
 }
 
 const methodOf = (request: string) => request.split(" ")[0]!;
 
-/** The lies about one request: each field changed, and true answers about something else. */
+/** The lies about one request: each field changed, evidence withheld, and true answers about something else. */
 function* liesAbout(request: string, answers: Map<string, Answer>): Generator<[string, Answer]> {
   const method = methodOf(request);
   yield* changes(answers.get(request), method, new Set()) as Generator<[string, Answer]>;
+  const { result } = answers.get(request)!;
+  for (const [name, field] of Object.entries(result ?? {})) {
+    if (JSON.stringify(field).length > EVIDENCE_LENGTH) yield [`${method}.result.${name}`, { result: { ...result, [name]: undefined } }];
+  }
   for (const [other, answer] of answers) {
-    if (other !== request && methodOf(other) === method && answer.result) yield [`${method} about something else`, answer];
+    if (methodOf(other) === method && answer.result && !isDeepStrictEqual(answer.result, result)) yield [`${method} about something else`, answer];
   }
 }
 
