@@ -78,7 +78,7 @@ pub fn file(path: &str, request: &HeaderMap) -> Option<Response<Body>> {
     let mut bytes = file.bytes;
     if request.get(header::IF_NONE_MATCH).is_some_and(|known| known.as_bytes().ends_with(tag.as_bytes())) {
         (response, bytes) = (response.status(StatusCode::NOT_MODIFIED), &[]);
-    } else if request.get_all(header::ACCEPT_ENCODING).iter().any(accepts_gzip) {
+    } else if request.get_all(header::ACCEPT_ENCODING).iter().any(accepts_gzip) && !is_plain_node_fetch(request) {
         (response, bytes) = (response.header(header::CONTENT_ENCODING, "gzip"), compressed);
     }
     response.body(Body::from(bytes)).ok()
@@ -93,6 +93,13 @@ fn prepare(bytes: &[u8]) -> (String, Vec<u8>) {
     let mut compressed = Vec::new();
     GzEncoder::new(bytes, Compression::default()).read_to_end(&mut compressed).expect("memory can be read");
     (format!("W/\"{}\"", blake3::hash(bytes).to_hex()), compressed)
+}
+
+/// Whether `fetch` of Node.js asks for gzip without its caller's knowledge. It decompresses the body but keeps `Content-Encoding` and
+/// `Content-Length`, so a proxy that passes its response on would send a file that no browser can read.
+fn is_plain_node_fetch(request: &HeaderMap) -> bool {
+    let has = |name: header::HeaderName, value: &str| request.get(name).is_some_and(|sent| sent == value);
+    has(header::USER_AGENT, "node") && has(header::ACCEPT_ENCODING, "gzip, deflate")
 }
 
 fn accepts_gzip(encodings: &HeaderValue) -> bool {
@@ -129,6 +136,17 @@ mod tests {
     fn only_clients_that_accept_gzip_get_it() {
         for (encodings, wanted) in [("br, GZIP; q=0.5", true), ("gzip;q=0", false), ("br", false), ("", false)] {
             assert_eq!(get(INDEX, encodings).headers().contains_key(header::CONTENT_ENCODING), wanted, "{encodings}");
+        }
+    }
+
+    #[test]
+    fn node_js_gets_gzip_only_if_its_caller_asks() {
+        for (encodings, wanted) in [("gzip, deflate", false), ("gzip", true)] {
+            let request = HeaderMap::from_iter([
+                (header::USER_AGENT, HeaderValue::from_static("node")),
+                (header::ACCEPT_ENCODING, HeaderValue::from_static(encodings)),
+            ]);
+            assert_eq!(file("/", &request).unwrap().headers().contains_key(header::CONTENT_ENCODING), wanted);
         }
     }
 
