@@ -52,7 +52,7 @@ test("a foreign genesis raises an alarm, and so does a report that contradicts t
     await tab.click("text=See its way");
     await says(tab, "has checked the receipt");
     for (const [from, to, alert] of [
-      [/"file":"\w+"/, `"file":"${genesis.file}"`, "cannot be checked"],
+      [/"file":"\w+"/, `"file":"${genesis.file}"`, "The receipt cannot be checked"],
       [/"memo":"746561"/, '"memo":"746562"', "FALSE"],
       [/"seq":"0"/, '"seq":"1"', "FALSE"],
     ] as const) {
