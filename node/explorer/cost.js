@@ -14,8 +14,10 @@ const sum = (numbers) => numbers.reduce((all, one) => all + one, 0);
 /** CPU seconds so far: of the endpoints' threads, and of the whole process. */
 function usedByNetwork(pid) {
   const read = (file) => (existsSync(`/proc/${pid}/${file}`) ? readFileSync(`/proc/${pid}/${file}`, "utf8") : "0");
-  const own = readdirSync(`/proc/${pid}/task`).filter((task) => read(`task/${task}/comm`) === "rpc\n");
-  return [sum(own.map((task) => parseInt(read(`task/${task}/schedstat`)))) / 1e9, sum(read("stat").split(" ").slice(13, 15).map(Number)) / 100];
+  const all = sum(read("stat").split(" ").slice(13, 15).map(Number)) / 100;
+  // The endpoints' threads come and go, so their time is what the other threads leave.
+  const others = readdirSync(`/proc/${pid}/task`).filter((task) => read(`task/${task}/comm`) !== "rpc\n");
+  return [all - sum(others.map((task) => parseInt(read(`task/${task}/schedstat`)))) / 1e9, all];
 }
 
 /** Per cent of a core. The page's share is that of the browser's renderers. */

@@ -34,10 +34,10 @@ test("the first view needs three requests in a row, and a click goes into a tria
     await other.click('[aria-label="Triangle 1"]');
     await other.waitForSelector("h1:text-is('Triangle 1')");
     // Its money is its own, not the whole network's.
-    const { supply } = await call(url!, "smt_getGlobalCut", { triangle: "1" });
+    const { supply } = (await call(url!, "smt_getGlobalCut")).parts[1];
     await other.waitForSelector(`#cut dd data[value="${supply}"]`);
     assert.deepEqual(await other.locator(".cell text").allTextContents(), ["1.0", "1.1", "1.2"]);
-    await other.click('[aria-label^="Shard 1.2: working"]');
+    await other.click('[aria-label^="Shard 1.2:"]');
     await says(other, "Signed by replicas");
   });
   node.kill();

@@ -65,7 +65,7 @@ export function SampleStatus({ info }: { info: NodeInfo }) {
   const { stop, room, error } = useRun();
   if (error) return <Notice tone="bad">The sample traffic has stopped: <Foreign text={error} /></Notice>;
   // A closed network lists no objects, so this link is the only way to the room.
-  if (!stop) return room && info.closed ? <Notice>The sample traffic has left <a href={href("object", room)}>a chat room</a>.</Notice> : null;
+  if (!stop) return room && info.closed ? <Notice>The sample traffic has created <a href={href("object", room)}>a chat room</a>.</Notice> : null;
   return (
     <Notice tone="info">
       {room ? <>For two minutes, sample users in this tab pay each other and post to <a href={href("object", room)}>a chat room</a>.</>

@@ -56,7 +56,7 @@ const programOf = ({ program }: Program) => (program ? <Id of={program} to="prog
 export function Summary({ info, proven }: { info: ObjectInfo; proven: Reply<Verified<Program>> }) {
   const { address } = useBench();
   const claim = (show: typeof ownerOf | typeof programOf) => <span class="identity"><Claim of={proven.reply} show={show} otherwise={show(info)} /></span>;
-  const seal = info.sealed ? "Reported as sealed: nobody can replace it" : "Its owner can replace it";
+  const seal = info.sealed ? "Reported as sealed: nobody can replace it" : "Reported as upgradable";
   return (
     <>
       {isFalse(proven.error) && <Unverified of={proven.error} what="The proof of this object's program" />}
