@@ -73,36 +73,3 @@ export interface History {
   next?: string;
   first_epoch?: string;
 }
-
-export interface Operation {
-  id: string;
-  ordinal: string;
-  object: string;
-  caller: string;
-  method: number;
-  arguments: string;
-  time_us: string;
-  answer?: string;
-  error?: { message: string };
-  log?: string[];
-  origin: "signed" | "payment" | "message" | "schedule";
-  amount?: string;
-  sent?: { to: string; amount: string; method?: number }[];
-}
-
-export interface Snapshot {
-  shard: string;
-  epoch: string;
-  digest: string;
-  predecessor: string;
-  state_root: string;
-  supply: string;
-  signatures: { replica: number }[];
-}
-
-export interface GlobalProof {
-  number: string;
-  epoch: string;
-  bundle: string;
-  headers: string[];
-}

@@ -10,7 +10,7 @@ export { Chart } from "./ui/chart.js";
 export { Command, Copy, Field, Icon, Pager, Tabs, useAction } from "./ui/controls.js";
 export { counted, duration, foreign, grouped, isObject, memo, rate, size } from "./ui/format.js";
 export { Card, Columns, Facts, Page, Stat, Stats } from "./ui/layout.js";
-export { go, href, useRoute } from "./ui/route.js";
+export { href, useRoute } from "./ui/route.js";
 export { Badge, Empty, Loading, Meter, Notice, Reported, type Tone, Trouble } from "./ui/states.js";
 export { type Column, Table } from "./ui/table.js";
 export { Ago, Duration, Time, useNow } from "./ui/time.js";

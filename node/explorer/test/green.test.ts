@@ -9,7 +9,9 @@ import { after, before, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { build, type Plugin } from "esbuild";
 import { WebSocket } from "ws";
-import { Connection, Journal, Key, SharedObject, t, verifyGenesis, Wallet } from "../../../sdk/typescript/src/index.js";
+import { whole } from "../../../sdk/typescript/src/certifier.js";
+import { readHeader } from "../../../sdk/typescript/src/committee.js";
+import { addressBytes, addressText, Connection, Journal, Key, SharedObject, t, verifyGenesis, Wallet } from "../../../sdk/typescript/src/index.js";
 import { browse, skipBrowser } from "../../../sdk/typescript/test/browser.js";
 import { skip, start } from "../../../sdk/typescript/test/dev.js";
 import { genesis as foreignGenesis, genesisOf } from "../../../sdk/typescript/test/genesis.js";
@@ -71,16 +73,21 @@ test("behind an endpoint that changes any one field of any answer, nothing false
   context.diagnostic(`${fields.size} fields`);
 }));
 
+/** The page's script, with a change to some of its source files. */
+async function scriptWith(filter: RegExp, change: (source: string) => string): Promise<string> {
+  const plant: Plugin = {
+    name: "plant",
+    setup: ({ onLoad }) => onLoad({ filter }, ({ path }) => ({ contents: change(readFileSync(path, "utf8")), loader: "default" })),
+  };
+  const built = await build({ entryPoints: ["src/app.tsx"], bundle: true, format: "esm", tsconfig: "tsconfig.json", loader: { ".css": "empty" }, write: false, plugins: [plant] });
+  return built.outputFiles[0]!.text;
+}
+
 test("the same trials find the faults of a page that believes the node", options, () => browse(async (browser) => {
   const believe = (source: string) => source
     .replace("receipt ? verifiedTerms(receipt) :", "receipt ? { ...verifiedTerms(receipt), memo: reported?.payment.memo } :")
     .replace("need(paid.id === id,", "need(true,");
-  const plant: Plugin = {
-    name: "plant",
-    setup: ({ onLoad }) => onLoad({ filter: /(payment\.tsx|signed\.ts)$/ }, ({ path }) => ({ contents: believe(readFileSync(path, "utf8")), loader: "default" })),
-  };
-  const built = await build({ entryPoints: ["src/app.tsx"], bundle: true, format: "esm", tsconfig: "tsconfig.json", loader: { ".css": "empty" }, write: false, plugins: [plant] });
-  const setting = { ...net.honest, script: built.outputFiles[0]!.text, methods: /Transaction|Receipt/ };
+  const setting = { ...net.honest, script: await scriptWith(/(payment\.tsx|signed\.ts)$/, believe), methods: /Transaction|Receipt/ };
   const { faults } = await sweep(browser, { ...setting, views: [paymentView()], others: [net.other.payment] });
   assert.ok(faults.includes("smt_getTransaction.result.payment.memo: Memo order 1 verified"), faults.join("\n"));
   assert.ok(faults.includes("smt_getReceipt about something else: Amount 251 verified"), faults.join("\n"));
@@ -112,11 +119,87 @@ test("nothing is green without a pin or with another one, and an old state is no
   assert.doesNotMatch(later!.green.join(), /750/);
 }));
 
+test("an outdated description gives no meaning to recent entries", options, () => browse(async (browser) => {
+  const { tab, visit, answers } = await replay(browser, net.honest);
+  await visit([{ route: net.one.object.route }]);
+  const [request, ofProgram] = [...answers].find(([request]) => request.startsWith("smt_getObjectProof"))!;
+  const timeOf = ({ result }: Answer) => Number(whole(result.header, readHeader).timeUs / 1000n);
+  const params = JSON.parse(request.slice(request.indexOf(" ")));
+  while (timeOf(await net.honest.ask("smt_getObjectProof", params)) < timeOf(ofProgram) + 1500) await sleep(100);
+  await tab.evaluate((later) => void (Date.now = () => later), timeOf(ofProgram) + 60_001);
+  const [shown] = await visit([net.one.object]);
+  assert.doesNotMatch(shown!.green.join(), /hello/);
+  assert.match(shown!.text, /hello 0.*unverified types/);
+}));
+
+/** The honest node, except that these fields replace those of its results. */
+const amended = (fields: Record<string, object>) => async (method: string, params: object): Promise<Answer> => {
+  const answer = await net.honest.ask(method, params);
+  return fields[method] ? { result: { ...answer.result, ...fields[method] } } : answer;
+};
+
+test("the node chooses neither the built-in objects nor the genesis to join", options, () => browse(async (browser) => {
+  const [impostor, truth] = [basename(net.one.object.route), await call(net.url, "smt_nodeInfo")];
+  const { visit } = await replay(browser, { ...net.honest, ask: amended({ smt_nodeInfo: { object: impostor, registry: impostor } }) });
+  const [table, registry] = await visit([{ route: "object/table" }, { route: "object/registry" }]);
+  assert.ok(table!.text.includes(truth.object) && registry!.text.includes(truth.registry), registry!.green.join());
+
+  const lies = { "smt_nodeInfo {}": { result: { ...truth, kind: "test", genesis_hash: foreignGenesis.hash } } };
+  assert.match((await visit([{ route: "" }], lies, true))[0]!.text, new RegExp(`--genesis-hash ${net.honest.pin}`));
+}));
+
+test("a link to an object cannot put text into a command", options, () => browse(async (browser) => {
+  const genesis = genesisOf({ network: 7, purpose: 0 });
+  const methods = [{ id: 1, name: "receive", kind: "receiver", text: "", arguments: [], returns: "unit" }];
+  const smt_getObject = { description: JSON.stringify({ name: "Shop", text: "", state: [], methods }), balance: "0", scheduled: 0 };
+  const ask = amended({ smt_getGenesis: { verifying_key_hash: undefined, ...genesis }, smt_nodeInfo: { genesis_hash: genesis.hash }, smt_getObject });
+  const { visit } = await replay(browser, { ask, pin: genesis.hash });
+  const address = addressText(addressBytes(basename(net.one.object.route)), "smt");
+  const [plain, hostile] = await visit([{ route: `object/${address}` }, { route: `object/${address};reboot` }]);
+  assert.match(plain!.text, /wallet send --to smt1\w+ --amount/);
+  assert.doesNotMatch(hostile!.text, /wallet send/);
+  assert.match(hostile!.text, /this is no address/);
+}));
+
+test("a key file signs nothing under a genesis that the node has made up for a real network's number", options, () => browse(async (browser) => {
+  const open = genesisOf({ network: 7, purpose: 3 });
+  // A closed network needs no proof of an object's methods.
+  const genesis = { verifying_key_hash: undefined, ...open, file: `${open.file}01` };
+  const { hash } = verifyGenesis(genesis);
+  const methods = [["like", "mutator"], ["receive", "receiver"]].map(([name, kind], at) => ({ id: at + 1, name, kind, text: "", arguments: [], returns: "unit" }));
+  const smt_getObject = { description: JSON.stringify({ name: "Shop", text: "", state: [], methods }), balance: "0", scheduled: 0 };
+  const { tab, answers } = await replay(browser, { ask: amended({ smt_getGenesis: genesis, smt_nodeInfo: { genesis_hash: hash }, smt_getObject }), pin: hash });
+  const address = addressText(addressBytes(basename(net.one.object.route)), "smttest");
+  await tab.evaluate((address) => (localStorage.clear(), (location.hash = `#/object/${address}`)), address);
+  await tab.setInputFiles("#key-file", { name: "objects.key", mimeType: "text/plain", buffer: Buffer.from(Key.make().export()) });
+  const text = (id: string, hasText: RegExp) => tab.locator(id, { hasText }).textContent();
+  await text("#caller-choice", /forgets this key/);
+  for (const { name } of methods) {
+    await tab.dispatchEvent(`#call-${name}`, "submit");
+    assert.match((await text(`#answer-${name}`, /\w/))!, /nothing was signed.*pin/);
+  }
+  assert.doesNotMatch([...answers.keys()].join(), /smt_submit/);
+}));
+
+test("a proven payment has the proof's terms if the node withholds the receipt", options, () => browse(async (browser) => {
+  // This network has no prover, so the page takes JSON for what a proof shows.
+  const script = await scriptWith(/light\.ts$/, (source) => source.replace("remembered.get(name)", '(file[0] === "{" ? JSON.parse(file) : undefined)'));
+  const id = basename(net.one.payment.route);
+  const { payment } = await call(net.url, "smt_getTransaction", { id });
+  const [payer, payee] = [payment.payer, payment.payee].map((address) => Buffer.from(addressBytes(address)).toString("hex"));
+  const light = JSON.stringify({ time_us: "0", payment: { id, payer, payee, amount: "250", epoch: "1" } });
+  const ask = amended({ smt_getPaymentProof: { light }, smt_getTransaction: { payment: { ...payment, amount: "900000000" } } });
+  const { visit } = await replay(browser, { ...net.honest, ask, script });
+  const [shown] = await visit([net.one.payment], { [`smt_getReceipt {"id":"${id}"}`]: { error: { code: 1, message: "gone", data: { kind: "pruned" } } } });
+  assert.match(shown!.green.join(), /the payer has signed this payment/);
+  assert.match(shown!.text, /FALSE \(amount\).*Amount250 verified.*order 0 reported/);
+}));
+
 test("a receipt of a replaced committee is not green, even if the node hides the hand-over afterwards", options, () => browse(async (browser) => {
   const { committee, seats } = JSON.parse(readFileSync("../../consensus/types/vectors/records.json", "utf8"));
   const genesis = genesisOf({ network: 7, level: 1, replicas: committee.members.slice(8).match(/.{384}/g) });
-  const whole: string = seats.receipts[0].bytes;
-  const receipt = `${whole.slice(0, whole.indexOf(seats.hand_overs[0]) - 8)}00000000`;
+  const full: string = seats.receipts[0].bytes;
+  const receipt = `${full.slice(0, full.indexOf(seats.hand_overs[0]) - 8)}00000000`;
   const results: Record<string, object> = { smt_getGenesis: genesis, smt_getReceipt: { receipt }, smt_getHandOvers: { hand_overs: [] } };
   const ask = async (method: string, params: object): Promise<Answer> => (results[method] ? { result: results[method] } : net.honest.ask(method, params));
   const { visit } = await replay(browser, { ask, pin: genesis.hash });

@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { encode, foreign, type Operation } from "../../../sdk/typescript/src/index.js";
-import { structOf, type Type } from "../src/workbench/description.js";
+import { encode, foreign, type Operation, type Plain } from "../../../sdk/typescript/src/index.js";
+import { shapeOf, structOf, type Type } from "../src/workbench/description.js";
 import { blank, type Draft, parse } from "../src/workbench/draft.js";
+import { collectionOf, rowsAmong } from "../src/workbench/entries.js";
 import { type Fetch, type Found, NEWEST, search } from "../src/workbench/history.js";
 import { decodeKey, encodeKey } from "../src/workbench/keys.js";
 import { textOf, typed } from "../src/workbench/notation.js";
@@ -12,6 +13,22 @@ const STEP: Type = { choice: "Step", cases: ["Pass", { name: "Bid", fields: fiel
 const SCORES: Type = { map: "u8", key: "string" };
 
 const echo = (type: Type, draft: Draft) => textOf(typed(type, encode(parse(type, draft, "smtdev"))), "smtdev");
+
+test("a description cannot make a small value expensive", () => {
+  const many = (item: Plain) => encode(Array(20_000).fill(item));
+  const options = structOf(fields(Array<Type>(800).fill({ option: "u8" })));
+  assert.ok(typed(options, encode([])).type);
+  assert.ok(!typed({ list: options }, many([])).type, "16 million fields are left out");
+  const wordy: Type = { choice: "Wordy", cases: ["x".repeat(20_000)] };
+  assert.ok(textOf(typed({ list: wordy }, many(0)), "smtdev").length < 2_000_000);
+  assert.equal(shapeOf(wordy), shapeOf(wordy), "the variants are not listed again for each item");
+});
+
+test("an entry of an index is no row, and no row counts twice, however the node spells their keys", () => {
+  const table = collectionOf({ name: "a", kind: "table", type: "u8", key: "u8" });
+  const entries = ["6100", "61008a00", "61008a00", "61008A00", "6100ff62", "6100FF62", "62008100"].map((key) => ({ key, value: "01" }));
+  assert.deepEqual(rowsAmong(entries, table), [{ key: "61008a00", value: "01" }]);
+});
 
 test("a form sends what was typed", () => {
   const cases: [Type, Draft, string][] = [

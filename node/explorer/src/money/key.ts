@@ -1,8 +1,11 @@
 import { useEffect, useState } from "preact/hooks";
-import { Key } from "../../../../sdk/typescript/src/index.js";
+import { Key, type Network } from "../../../../sdk/typescript/src/index.js";
 import { kept } from "../net.js";
 
 const PLACE = "smt development key";
+
+/** A signature names only the network's number, so a development genesis with a low one is treated as having value. */
+export const hasValue = ({ isDevelopment, kind }: Network) => !isDevelopment && kind !== "test";
 
 export function storedKey(): Key | undefined {
   try {

@@ -2,7 +2,7 @@ import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { Download } from "lucide";
 import { type ComponentChildren } from "preact";
 import { shardOf, shardWord } from "../../../../sdk/typescript/src/committee.js";
-import { addressBytes, type FinalPayment } from "../../../../sdk/typescript/src/index.js";
+import { addressBytes, addressText, type FinalPayment } from "../../../../sdk/typescript/src/index.js";
 import { useReply } from "../net.js";
 import { type Transaction } from "../rpc.js";
 import { Address, Ago, Amount, Card, Columns, Duration, Facts, Foreign, grouped, href, Icon, Id, memo, Notice, Page, Reported, Stat, Stats, Time, Trouble } from "../ui.js";
@@ -19,16 +19,24 @@ function verifiedTerms({ value: { payer, payee, amount, seq, memo }, network: { 
   return { payer, payee, amount: String(amount), seq: String(seq), memo: bytesToHex(memo), shard: home(payer), payee_shard: home(payee) };
 }
 
+type Proof = NonNullable<ReturnType<typeof useProvenPayment>["reply"]>;
+
+/** What a recursive proof says. It matters if the node withholds the receipt. */
+function provenTerms({ value: { payment: { payer, payee, amount } }, network }: Proof): Partial<Terms> {
+  const text = (hex: string) => addressText(hexToBytes(hex), network.address_prefix);
+  return { payer: text(payer), payee: text(payee), amount };
+}
+
 const reportedTerms = ({ payment, shard, payee_shard }: Transaction): Terms => ({ ...payment, shard, payee_shard });
 
 /** Why the reader must not rely on what the node reports, or on the payment. */
-function Warning({ reported, receipt }: { reported: Transaction; receipt?: Verified<FinalPayment> }) {
+function Warning({ reported, verified }: { reported: Transaction; verified?: Partial<Terms> }) {
   const { stage, reason } = reported;
-  if (receipt) {
+  if (verified) {
     const told = reportedTerms(reported);
-    const wrong = Object.entries(verifiedTerms(receipt)).flatMap(([name, value]) => (told[name as keyof Terms] === value ? [] : name));
+    const wrong = Object.entries(verified).flatMap(([name, value]) => (told[name as keyof Terms] === value ? [] : name));
     if (stage === "void") wrong.push("stage");
-    return wrong.length > 0 && <Notice tone="bad">What the node reports of this payment is FALSE ({wrong.join(", ")}). This page shows the receipt's values.</Notice>;
+    return wrong.length > 0 && <Notice tone="bad">What the node reports of this payment is FALSE ({wrong.join(", ")}). This page shows the verified values.</Notice>;
   }
   if (stage === "expired") {
     return <Notice tone="bad">This node has given it up, but it may still be paid. The payer has to send the same payment again, and no other with its number.</Notice>;
@@ -89,14 +97,15 @@ export function PaymentPage({ id }: { id: string }) {
   const proof = useProvenPayment(id);
   const receipt = checked.reply;
   const head = { title: "Payment", subtitle: <Id of={id} full /> };
-  const terms = receipt ? verifiedTerms(receipt) : reported && reportedTerms(reported);
+  const proven = proof.reply && provenTerms(proof.reply);
+  const terms = receipt ? verifiedTerms(receipt) : reported && { ...reportedTerms(reported), ...proven };
   if (!terms) return <Page {...head}>{isFalse(checked.error) ? <Unverified of={checked.error} what="The receipt" /> : <Trouble of={error} what="This payment" />}</Page>;
-  const marked = (figure: ComponentChildren) => <Claim of={receipt} show={() => figure} otherwise={figure} />;
+  const marked = (figure: ComponentChildren, alsoIn?: Proof) => <Claim<unknown> of={receipt ?? alsoIn} show={() => figure} otherwise={figure} />;
   return (
     <Page {...head}>
-      {reported && <Warning reported={reported} receipt={receipt} />}
+      {reported && <Warning reported={reported} verified={receipt ? terms : proven} />}
       <Stats>
-        <Stat label="Amount" note="In base units">{marked(<Amount of={terms.amount} />)}</Stat>
+        <Stat label="Amount" note="In base units">{marked(<Amount of={terms.amount} />, proof.reply)}</Stat>
         <Timing id={id} />
       </Stats>
       <Card title="Stages"><Stages id={id} reported={reported} receipt={receipt} proof={proof.reply} /></Card>
@@ -104,8 +113,8 @@ export function PaymentPage({ id }: { id: string }) {
         <Card title="Details">
           <Facts
             of={[
-              ["From", marked(<Address of={terms.payer} />)],
-              ["To", marked(<Address of={terms.payee} />)],
+              ["From", marked(<Address of={terms.payer} />, proof.reply)],
+              ["To", marked(<Address of={terms.payee} />, proof.reply)],
               ["Memo", marked(terms.memo ? <Foreign text={memo(terms.memo)} /> : <i class="quiet">none</i>)],
               ["Payer's payment number", marked(<Amount of={terms.seq} />)],
               ["Shard", marked(<><Shard of={terms.shard} />{terms.payee_shard !== terms.shard && <> to <Shard of={terms.payee_shard} /></>}</>)],

@@ -8,7 +8,7 @@ import { Card, Columns, Copy, Field, Foreign, foreign, href, Notice, Page, Troub
 import { isFalse, Unverified, useNetwork } from "../verify.js";
 import { Balance, Contradiction, useBalances } from "./balance.js";
 import { Payments } from "./history.js";
-import { useKey } from "./key.js";
+import { hasValue, useKey } from "./key.js";
 import { Pay, Unfinished } from "./pay.js";
 
 const OFFERED_MAX = 6;
@@ -129,11 +129,10 @@ function Chosen({ name, info, network }: { name: string; info: NodeInfo; network
 /** `name` is that of a development account, or empty for this browser's key. */
 export function WalletPage({ name, info }: { name: string; info: NodeInfo }) {
   const { reply: network, error } = useNetwork();
-  // A signature names only the network's number, so a development genesis with a low one is treated as having value.
-  const hasValue = info.kind === "value" || (network && !network.isDevelopment && network.kind !== "test");
+  const isOfValue = info.kind === "value" || (network && hasValue(network));
   return (
     <Page title="Wallet" subtitle="For trying out payments on development and test networks.">
-      {hasValue ? <Notice>This is a network of value. No web page should ask for its keys, and this one does not. Use <code>smt-node wallet</code>.</Notice>
+      {isOfValue ? <Notice>This is a network of value. No web page should ask for its keys, and this one does not. Use <code>smt-node wallet</code>.</Notice>
         : network ? <Chosen name={name} info={info} network={network} />
         : <Unverified of={error} what="The network's genesis" />}
     </Page>

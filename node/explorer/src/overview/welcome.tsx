@@ -4,6 +4,7 @@ import { useState } from "preact/hooks";
 import { endpoint, endpointOf, useReply } from "../net.js";
 import { type DevelopmentAccount, type NodeInfo } from "../rpc.js";
 import { Address, Amount, Card, type Column, Command, Foreign, href, Icon, Loading, Pager, Reported, Table } from "../ui.js";
+import { pinned } from "../verify/pin.js";
 
 const PAGE_ROWS = 5;
 
@@ -34,16 +35,16 @@ function FundedAccounts({ info }: { info: NodeInfo }) {
 }
 
 /** The command goes into a shell, and a stranger may have chosen the URL and the hash. */
-function joinCommand({ genesis_hash }: NodeInfo): string {
+function joinCommand(hash: string): string {
   const url = /^[\w.:/-]+$/.test(endpoint) ? endpoint : `'${endpoint.replace(/['\\]/g, (sign) => `%${sign.charCodeAt(0).toString(16)}`)}'`;
-  return `smt-node join ${url} --genesis-hash ${/^[0-9a-f]{64}$/.test(genesis_hash) ? genesis_hash : "HASH"}`;
+  return `smt-node join ${url} --genesis-hash ${/^[0-9a-f]{64}$/.test(hash) ? hash : "HASH"}`;
 }
 
 const Join = ({ info }: { info: NodeInfo }) => (
   <Card title="Join this network" id="join" actions={<Reported />}>
     <p>This command runs a node of your own, and adds the network to your wallet.{info.closed && " The network is closed, so its operators must admit your node first."}</p>
-    <Command text={joinCommand(info)} />
-    <p class="quiet">The hash comes from this node. Compare it with the one that the network's founders have published.</p>
+    <Command text={joinCommand(pinned() ?? info.genesis_hash)} />
+    <p class="quiet">{pinned() ? "The hash is the pinned one." : "The hash comes from this node. Compare it with the one that the network's founders have published."}</p>
   </Card>
 );
 

@@ -3,10 +3,6 @@ import { useEffect, useState } from "preact/hooks";
 /** The link to a view, such as `href("account", address)`. A part may be any text. */
 export const href = (...parts: (string | number | bigint)[]) => `#/${parts.map((part) => encodeURIComponent(String(part))).join("/")}`;
 
-export function go(...parts: (string | number | bigint)[]) {
-  location.hash = href(...parts);
-}
-
 function decoded(part: string): string {
   try {
     return decodeURIComponent(part);

@@ -8,7 +8,7 @@ import { addressBytes, addressText, type Network, programHash, SmtError } from "
 import { digest, little } from "../../../../sdk/typescript/src/key.js";
 import { bytesOf, need, Reader } from "../../../../sdk/typescript/src/reader.js";
 import { connection } from "../net.js";
-import { checkEntry, type Finding } from "./signed.js";
+import { checkEntry, type Finding, shardIndex } from "./signed.js";
 
 /** A built-in object has neither hash nor owner. */
 export interface Program {
@@ -27,6 +27,12 @@ function builtIns(level: number, shard: number): { table: Uint8Array; registry: 
     if (shardOf(address, level) === shard) found.push(address);
   }
   return { table: found[0]!, registry: found[1]! };
+}
+
+/** The address that a link means: its own, or that of the `table` or `registry` of the shard with this word. Throws if it is none. */
+export function objectAddress({ level, address_prefix }: Network, name: string, word: string): string {
+  if (name !== "table" && name !== "registry") return addressText(addressBytes(name, address_prefix), address_prefix);
+  return addressText(builtIns(level, shardIndex(word, level))[name], address_prefix);
 }
 
 async function descriptionOf(program: string, object: string): Promise<string> {

@@ -70,10 +70,15 @@ export async function checkEntry(network: Network, object: Uint8Array, key: stri
   return { value: { value: provenEntry(bytesOf(reply.proof), state, object, hexToBytes(key)) }, state };
 }
 
+export function shardIndex(word: string, level: number): number {
+  const shard = Array.from({ length: 3 ** level }, (_, index) => shardWord(index, level)).indexOf(word);
+  if (shard < 0) throw new SmtError("invalid_value", "this network has no such shard");
+  return shard;
+}
+
 /** A shard's header of an epoch, or its newest. */
 export async function checkSnapshot(network: Network, word: string, wanted?: string) {
-  const shard = Array.from({ length: 3 ** network.level }, (_, index) => shardWord(index, network.level)).indexOf(word);
-  if (shard < 0) throw new SmtError("invalid_value", "this network has no such shard");
+  const shard = shardIndex(word, network.level);
   const reply = await connection.call<SignedHeader>("smt_getSnapshot", { shard: word, epoch: wanted });
   if (wanted) await learnHandOvers(network, shard);
   // It may come with more signatures than it needs.

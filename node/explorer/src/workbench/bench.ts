@@ -1,8 +1,9 @@
 // What all parts of the workbench share.
 import { createContext } from "preact";
 import { useContext, useState } from "preact/hooks";
-import { type Connection, type Network } from "../../../../sdk/typescript/src/index.js";
+import { type Connection, type Network, SmtError } from "../../../../sdk/typescript/src/index.js";
 import { type Reply, useAsked } from "../net.js";
+import { pinned } from "../verify/pin.js";
 import { type Caller } from "./callers.js";
 import { type Description } from "./description.js";
 
@@ -28,6 +29,12 @@ export const useBench = () => useContext(BenchContext)!;
 export const announceChange = ({ changes }: Bench) => changes.dispatchEvent(new Event("change"));
 
 export const mayInspect = ({ network, owner }: Bench) => !network.isClosed || owner !== undefined;
+
+/** A signature names only the network's number. A node could make up a genesis with that of a real network, and prove anything under it. */
+export function requirePinForKeyFile({ caller, network }: Bench): void {
+  if (caller.source !== "file" || network.isDevelopment || pinned() === network.hash) return;
+  throw new SmtError("unpinned", "nothing was signed. Before you use a key file on this network, open Proof and pin the genesis");
+}
 
 /** Calls a method of the node about the object, logged in as its owner where that is needed. */
 export const inspect = <T>({ connection, address, owner }: Bench, method: string, params: object = {}) =>

@@ -62,8 +62,16 @@ export type Shape =
 
 export type ShapeOf<Is> = Extract<Shape, { is: Is }>;
 
+/** Otherwise each item of a list would cost as much as its enum has variants. */
+const shapes = new WeakMap<object, Shape>();
+
 export function shapeOf(type: Type): Shape {
   if (typeof type === "string" || "bytes" in type) return { is: "scalar", type };
+  if (!shapes.has(type)) shapes.set(type, compoundShape(type));
+  return shapes.get(type)!;
+}
+
+function compoundShape(type: Exclude<Type, Scalar>): Shape {
   if ("option" in type) return { is: "option", of: type.option };
   if ("list" in type) return { is: "list", of: type.list };
   if ("array" in type) return { is: "list", of: type.array, length: type.len };

@@ -65,6 +65,19 @@ export function collectionOf(field: StateField): Collection {
   };
 }
 
+/** In hex. */
+export interface Entry {
+  key: string;
+  value: string;
+}
+
+/** A collection's rows, each once. An entry of an index has a valid proof too, so it must not pass for a row. */
+export function rowsAmong(entries: Entry[], { prefix, end }: Collection): Entry[] {
+  const distinct = new Map(entries.map(({ key, value }) => [key.toLowerCase(), value]));
+  const isRow = ({ key }: Entry) => key.startsWith(prefix) && key !== prefix && (end === undefined || key < end);
+  return Array.from(distinct, ([key, value]) => ({ key, value })).filter(isRow);
+}
+
 /** The number of a collection's rows, from the entry under its `headKey`. */
 export function rowCount(head: Uint8Array | undefined): number {
   const { plain } = head ? typed(undefined, head) : { plain: 0 };

@@ -3,7 +3,7 @@ import { type Plain, SmtError } from "../../../../sdk/typescript/src/index.js";
 import { unsigned } from "../../../../sdk/typescript/src/object.js";
 import { asError } from "../net.js";
 import { Duration, foreign, grouped, href } from "../ui.js";
-import { announceChange, mayInspect, useBench } from "./bench.js";
+import { announceChange, mayInspect, requirePinForKeyFile, useBench } from "./bench.js";
 import { useReplay } from "./changes.js";
 import { type Method } from "./description.js";
 import { Failure } from "./failure.js";
@@ -18,7 +18,7 @@ interface Outcome {
   ordinal?: string;
 }
 
-const UNPROVEN = "nothing was signed, because the node has not proven this object's methods. Just after an upgrade, try again in a few seconds";
+const UNPROVEN = "nothing was signed, because the node has not proven this object's methods. Just after an upgrade, try again in a few seconds. Otherwise check this computer's clock";
 
 function Cost({ ordinal, ms }: { ordinal: string; ms: number }) {
   const { address } = useBench();
@@ -32,6 +32,7 @@ export function Mutator({ method, isProven }: { method: Method; isProven: boolea
   const [last, setLast] = useState<Outcome & { busy?: true; ms?: number }>({});
   const send = async (values: Plain[]): Promise<Outcome> => {
     const { connection, caller, address } = bench;
+    requirePinForKeyFile(bench);
     const isUsersOwn = caller.source === "wallet" || caller.source === "file";
     if (isUsersOwn && !isProven) throw new SmtError("unproven", UNPROVEN);
     const { answer, ordinal } = await connection.calls().make(caller.signer, unsigned(address, method.id, values));

@@ -18,40 +18,49 @@ export interface Typed {
 export function typed(type: Type | undefined, bytes: Uint8Array, read = decode): Typed {
   try {
     const plain = read(bytes);
-    return type && fits(type, plain) ? { type, plain } : { plain: depthAllows(plain, DEPTH_MAX) ? plain : bytes };
+    return type && fits(type, plain, { steps: STEPS_FREE + STEPS_PER_BYTE * bytes.length }) ? { type, plain } : { plain: depthAllows(plain, DEPTH_MAX) ? plain : bytes };
   } catch {
     return { plain: bytes };
   }
 }
 
 const DEPTH_MAX = 40;
+/** One byte can stand for a struct of a thousand omitted options. A value that takes more steps to check is shown without its type. */
+const [STEPS_FREE, STEPS_PER_BYTE] = [10_000, 8];
+/** One byte can also stand for a very long name. */
+const TEXT_LENGTH_MAX = 1_000_000;
+
+interface Budget {
+  steps: number;
+}
 
 const depthAllows = (plain: Plain, depth: number): boolean => !Array.isArray(plain) || (depth > 0 && plain.every((part) => depthAllows(part, depth - 1)));
 
 /** The number of a variant, followed by its fields. */
 export const variantOf = (plain: Plain) => (Array.isArray(plain) ? plain : [plain]) as [number, ...Plain[]];
 
-function fits(type: Type, plain: Plain): boolean {
+function fits(type: Type, plain: Plain, budget: Budget): boolean {
+  if (--budget.steps < 0) return false;
   const shape = shapeOf(type);
   switch (shape.is) {
     case "scalar":
       return scalarFits(shape.type, plain);
     case "option":
-      return plain === null || fits(shape.of, plain);
+      return plain === null || fits(shape.of, plain, budget);
     case "list":
-      return Array.isArray(plain) && plain.every((item) => fits(shape.of, item));
+      return Array.isArray(plain) && plain.every((item) => fits(shape.of, item, budget));
     case "struct":
-      return fieldsFit(shape.fields, plain);
+      return fieldsFit(shape.fields, plain, budget);
     case "enum": {
       const [place, ...parts] = variantOf(plain);
-      return typeof place === "number" && place in shape.variants && fieldsFit(shape.variants[place]!.fields, parts);
+      return typeof place === "number" && place in shape.variants && fieldsFit(shape.variants[place]!.fields, parts, budget);
     }
   }
 }
 
 /** A value from before an upgrade lacks the options that were appended. */
-const fieldsFit = (fields: Named[], parts: Plain) =>
-  Array.isArray(parts) && parts.length <= fields.length && fields.every(({ type }, place) => fits(type, parts[place] ?? null));
+const fieldsFit = (fields: Named[], parts: Plain, budget: Budget) =>
+  Array.isArray(parts) && parts.length <= fields.length && fields.every(({ type }, place) => fits(type, parts[place] ?? null, budget));
 
 function scalarFits(type: Scalar, plain: Plain): boolean {
   if (type === "unit") return plain === null;
@@ -67,7 +76,14 @@ function scalarFits(type: Scalar, plain: Plain): boolean {
 /** One field of a struct. */
 export const partOf = (fields: Named[], struct: Plain, place: number): Typed => ({ type: fields[place]!.type, plain: (struct as Plain[])[place] ?? null });
 
-export const textOf = (value: Typed, prefix: string) => Array.from(tokens(value, prefix), ({ text }) => text).join("");
+export function textOf(value: Typed, prefix: string): string {
+  let whole = "";
+  for (const { text } of tokens(value, prefix)) {
+    if (whole.length > TEXT_LENGTH_MAX) return `${whole} …`;
+    whole += text;
+  }
+  return whole;
+}
 
 const sign = (text: string): Token => ({ kind: "sign", text });
 

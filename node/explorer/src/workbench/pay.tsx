@@ -1,13 +1,16 @@
 import { useState } from "preact/hooks";
 import { type Payment, type Plain, Wallet } from "../../../../sdk/typescript/src/index.js";
+import { hasValue } from "../money/key.js";
 import { Amount, Card, Command, Foreign, Id, useAction } from "../ui.js";
-import { type Bench, useBench } from "./bench.js";
+import { type Bench, requirePinForKeyFile, useBench } from "./bench.js";
 import { type Named } from "./description.js";
 import { Form } from "./form.js";
 
 const FIELDS: Named[] = [{ name: "amount", type: "u64" }, { name: "memo", type: "string" }];
 
-async function pay({ connection, caller, address }: Bench, amount: bigint, memo: string, mayTopUp: boolean): Promise<Payment> {
+async function pay(bench: Bench, amount: bigint, memo: string, mayTopUp: boolean): Promise<Payment> {
+  const { connection, caller, address } = bench;
+  requirePinForKeyFile(bench);
   if (caller.source === "object dev") throw new Error("object dev signs no payments. Choose another caller, or open the owner's key file");
   if (amount === 0n) throw new Error("amount: enter at least 1");
   const wallet = new Wallet(connection, caller.signer);
@@ -25,7 +28,7 @@ export function Pay({ hasFaucet }: { hasFaucet: boolean }) {
   if (!receiver) return null;
   const { fee, kind } = bench.network;
   // All payments of a key need one journal, and that of a key with real money is in its wallet's folder.
-  if (kind === "value") return <Card title="Pay this object" note="This page pays no real money. Use your wallet:"><Command text={`smt-node wallet send --to ${bench.address} --amount AMOUNT`} /></Card>;
+  if (hasValue(bench.network)) return <Card title="Pay this object" note="This page pays no real money. Use your wallet:"><Command text={`smt-node wallet send --to ${bench.address} --amount AMOUNT`} /></Card>;
   const mayTopUp = hasFaucet && kind === "development";
   const submit = ([amount, memo]: Plain[]) => run(async () => setPaid(await pay(bench, amount as bigint, memo as string, mayTopUp)));
   const outcome = paid && <>{paid.replayed ? "Finished an earlier payment of" : "Paid"} <Amount of={paid.amount} />: <Id of={paid.id} to="payment" /></>;

@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import { Card, Foreign, foreign, grouped, Icon, Pager, Reported, Table, Trouble } from "../ui.js";
 import { type Bench, inspect, useBench, useCursors, useLive } from "./bench.js";
 import { fieldTypeName, type StateField } from "./description.js";
-import { type Collection, collectionOf, headKey, isSingle, rowCount, UNDECLARED } from "./entries.js";
+import { type Collection, collectionOf, type Entry, headKey, isSingle, rowCount, rowsAmong, UNDECLARED } from "./entries.js";
 import { Form } from "./form.js";
 import { typed } from "./notation.js";
 import { proofColumn } from "./proofs.js";
@@ -12,11 +12,6 @@ import { Switch } from "./switch.js";
 import { Answer, valueColumn, valueColumns } from "./value.js";
 
 const PER_PAGE = 10;
-
-interface Entry {
-  key: string;
-  value: string;
-}
 
 /** The entry under each field's bare name, if it has one. */
 type Heads = Map<string, Uint8Array | undefined>;
@@ -47,11 +42,12 @@ interface Range {
 }
 
 /** The rows of a page, and one more if there is another page. */
-async function readRows(bench: Bench, { prefix, end }: Collection, { descending, from, cursor }: Range): Promise<Entry[]> {
+async function readRows(bench: Bench, collection: Collection, { descending, from, cursor }: Range): Promise<Entry[]> {
+  const { prefix, end } = collection;
   const first = from && !cursor ? await entryAt(bench, from) : undefined;
   const after = cursor ?? from ?? (descending ? end : prefix);
   const rest = await entries(bench, { prefix, after, descending, limit: PER_PAGE + 1 });
-  return (first ? [first, ...rest] : rest).filter(({ key }) => key.startsWith(prefix) && key !== prefix && (end === undefined || key < end));
+  return rowsAmong(first ? [first, ...rest] : rest, collection);
 }
 
 function Rows({ name, note, collection, verifies }: { name: string; note: string; collection: Collection; verifies: boolean }) {

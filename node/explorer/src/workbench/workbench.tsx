@@ -3,10 +3,11 @@ import "./workbench.css";
 import { Lock } from "lucide";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { type Network, type Signer, type SmtError } from "../../../../sdk/typescript/src/index.js";
-import { signingConnection, useAsked } from "../net.js";
+import { asError, signingConnection, useAsked } from "../net.js";
 import { type NodeInfo } from "../rpc.js";
-import { Card, Columns, Empty, Foreign, Id, Page, Trouble } from "../ui.js";
+import { Card, Columns, Empty, Foreign, Id, Page, Trouble, useNow } from "../ui.js";
 import { useNetwork, useProgram } from "../verify.js";
+import { objectAddress } from "../verify/program.js";
 import { Activity, Pulse } from "./activity.js";
 import { BenchContext, mayInspect, REFRESH_MS, useBench } from "./bench.js";
 import { Build } from "./build.js";
@@ -39,8 +40,13 @@ interface Props {
 
 export function Workbench({ address: name, operation, node }: Props) {
   const { reply: network, error } = useNetwork();
-  const address = (name === "table" && node.object) || (name === "registry" && node.registry) || name;
-  return network ? <Connected address={address} operation={operation} node={node} network={network} /> : <Missing address={address} error={error} />;
+  if (!network) return <Missing address={name} error={error} />;
+  try {
+    const address = objectAddress(network, name, node.shard);
+    return <Connected key={address} address={address} operation={operation} node={node} network={network} />;
+  } catch (error) {
+    return <Missing address={name} error={asError(error)} />;
+  }
 }
 
 const Missing = ({ address, error }: { address: string; error?: SmtError }) => (
@@ -95,7 +101,9 @@ function ObjectView({ info, error, callers, hasFaucet }: { info: ObjectInfo; err
   const bench = useBench();
   const { address, description, network } = bench;
   const proven = useProgram(address, info.program);
-  const provenText = proven.reply?.value.description;
+  // An old state may have the program from before an upgrade, and a state becomes old without any new answer.
+  useNow();
+  const provenText = proven.reply?.doubt === "outdated" ? undefined : proven.reply?.value.description;
   // A closed network has no such proofs, and its users trust its endpoints.
   const isProven = useMemo(() => network.isClosed || JSON.stringify(JSON.parse(provenText ?? "null")) === JSON.stringify(description), [provenText, description]);
   // These fetch their own data, so a new `info` need not render them again.
