@@ -198,6 +198,7 @@ test("in object dev on a closed network, two tabs share a program that is edited
   const program = await develop(folder, endpoint!);
   await open(program.url, (ann) => open(program.url, async (bob) => {
     const both = (total: string) => Promise.all([ann, bob].flatMap((tab) => [shows(tab, "getter-total", total), shows(tab, "state", total)]));
+    assert.equal(await ann.locator("meta[name=smt-genesis]").count(), 0, "the endpoint's word is no pin");
     assert.notEqual(await ann.textContent("#caller"), await bob.textContent("#caller"));
     await call(ann, "add", { by: "50" });
     await both("50");

@@ -47,11 +47,11 @@ pub(super) fn run(flags: &Dev, remote: Remote, choice: &Choice) -> Result<Report
     let (module, description) = sources.build()?;
     page::write_clients(folder, &description)?;
     let _bundler = page::Bundler::start(folder)?;
-    let (session, _network) = connect(remote, choice, flags)?;
+    let (session, own_network) = connect(remote, choice, flags)?;
     let signer = &Signing::of(choice.dir()?, &session, &flags.signer)?;
     take_money(&session, signer)?;
     let (object, mut program) = start(&session, signer, flags, &module)?;
-    let site = site(&session, signer, flags, object)?;
+    let site = site(&session, signer, flags, object, own_network.is_some())?;
     let mut version = 0u32;
     let show = |version: u32| -> Result<(), Failure> {
         let found = session.find(&session.show(&object))?;
@@ -67,10 +67,7 @@ pub(super) fn run(flags: &Dev, remote: Remote, choice: &Choice) -> Result<Report
     show(version)?;
     site.show_build(&Build::Ok);
     let port = server::serve(flags.port, site.clone())?;
-    say(&format!(
-        "{}\n\n  http://localhost:{port}\n\nSave a source file to upgrade it. Ctrl-C ends.",
-        session.show(&object)
-    ));
+    say(&format!("{}\n\n{}\n\nSave a source file to upgrade it. Ctrl-C ends.", session.show(&object), site.urls(port)));
 
     let address = AddressText(session.show(&object));
     let mut query = OperationsQuery { object: address, from: Some(Decimal(u64::MAX)), before: None, limit: None };
@@ -117,12 +114,15 @@ pub(super) fn run(flags: &Dev, remote: Remote, choice: &Choice) -> Result<Report
     }
 }
 
-/// The object's site. Its workbench verifies against the genesis that the wallet has pinned.
-fn site(session: &Session, signer: &Signing, flags: &Dev, object: Address) -> Result<Arc<Site>, Failure> {
+/// The object's site. Its workbench gets the genesis hash as a pin, unless that may be the endpoint's word. `is_own`: whether this
+/// command has started the network.
+fn site(session: &Session, signer: &Signing, flags: &Dev, object: Address, is_own: bool) -> Result<Arc<Site>, Failure> {
     let pinned = session.pinned()?;
     let genesis_hash = pinned.hash();
-    let workbench =
-        pages::standalone_page(Some(session.remote.url()?), Some(genesis_hash), Some(&session.show(&object)));
+    // Only a development network enters the wallet on an endpoint's word.
+    let is_known = is_own || session.remote.name().is_some() || !pinned.genesis().is_development();
+    let pin = is_known.then_some(genesis_hash);
+    let workbench = pages::standalone_page(Some(session.remote.url()?), pin, Some(&session.show(&object)));
     let owner = Owner::new(signer.key.clone(), pinned.genesis().network, genesis_hash, object);
     let identity = [genesis_hash.0, object.0].concat();
     Ok(Site::new(&flags.folder, (!flags.shared_origin).then_some(&identity), workbench, owner))

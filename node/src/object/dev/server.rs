@@ -76,6 +76,15 @@ impl Site {
         self.show(json!({ "build": build }));
     }
 
+    /// The lines that say where the pages are.
+    pub(super) fn urls(&self, port: u16) -> String {
+        let url = format!("http://localhost:{port}");
+        match self.find(Path::new("index.html")) {
+            Some(_) => format!("  {url}\n\nIts workbench is at {url}/{WORKBENCH}"),
+            None => format!("  {url}"),
+        }
+    }
+
     /// The real path of a file or folder in `web`, if it may be served.
     fn find(&self, name: &Path) -> Option<PathBuf> {
         let is_visible = |path: &Path| {
