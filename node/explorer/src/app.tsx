@@ -22,7 +22,9 @@ import { Workbench } from "./workbench/workbench.js";
 
 function View({ route: [page = "", subject = "", ...rest], info, isLost }: { route: string[]; info?: NodeInfo; isLost: boolean }) {
   if (page === "proof") return <ProofPage />;
-  const connecting = <Page title="Connecting">{isLost ? <EndpointForm /> : <Loading />}</Page>;
+  const connecting = isLost
+    ? <Page title="Choose a node" subtitle="No node has answered so far. Enter the URL of one."><EndpointForm /></Page>
+    : <Page title="Connecting"><Loading /></Page>;
   if (page === "") return <StartPage info={info} connecting={connecting} />;
   if (!info) return connecting;
   switch (page) {

@@ -6,7 +6,7 @@ import { addressBytes, addressText, type FinalPayment } from "../../../../sdk/ty
 import { useReply } from "../net.js";
 import { type Transaction } from "../rpc.js";
 import { Address, Ago, Amount, Card, Columns, Duration, Facts, Foreign, grouped, href, Icon, Id, memo, Notice, Page, Reported, Stat, Stats, Time, Trouble } from "../ui.js";
-import { Claim, isFalse, ProofDate, Statement, Unverified, useProvenPayment, useReceipt, type Verified } from "../verify.js";
+import { Claim, isFalse, NoProofReason, ProofDate, Statement, Unverified, useProvenPayment, useReceipt, type Verified } from "../verify.js";
 import { Stages } from "./stages.js";
 
 const POLL_MS = 2000;
@@ -63,10 +63,10 @@ function download({ id, receipt }: FinalPayment): void {
   setTimeout(() => URL.revokeObjectURL(url), 10_000);
 }
 
-function Evidence({ receipt: { reply: receipt, error }, proof }: { receipt: ReturnType<typeof useReceipt>; proof: ReturnType<typeof useProvenPayment> }) {
+function Checks({ receipt: { reply: receipt, error }, proof }: { receipt: ReturnType<typeof useReceipt>; proof: ReturnType<typeof useProvenPayment> }) {
   const save = receipt && <button class="small" onClick={() => download(receipt.value)}><Icon of={Download} />Download the receipt</button>;
   return (
-    <Card title="Evidence" actions={save}>
+    <Card title="Receipt and proof" actions={save}>
       {receipt ? (
         <Statement
           of={receipt}
@@ -83,6 +83,8 @@ function Evidence({ receipt: { reply: receipt, error }, proof }: { receipt: Retu
             </>
           )}
         />
+      ) : proof.error?.is("not_yet") ? (
+        <Notice><p>No recursive proof covers this payment yet.</p><NoProofReason /></Notice>
       ) : <Unverified of={proof.error} what="The recursive proof" />}
       {receipt && <p class="quiet"><code>smt-node receipt verify</code> checks the downloaded receipt without any node.</p>}
     </Card>
@@ -121,7 +123,7 @@ export function PaymentPage({ id }: { id: string }) {
             ]}
           />
         </Card>
-        <Evidence receipt={checked} proof={proof} />
+        <Checks receipt={checked} proof={proof} />
       </Columns>
     </Page>
   );

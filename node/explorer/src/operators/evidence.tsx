@@ -1,6 +1,7 @@
 import { useState } from "preact/hooks";
 import { type Reply, useReply } from "../net.js";
 import { type Activity } from "../overview/activity.js";
+import { type NodeInfo } from "../rpc.js";
 import { Badge, Card, type Column, Copy, counted, foreign, Id, Notice, Pager, Reported, size, Table, Trouble } from "../ui.js";
 import { ReplicaLink } from "./replicas.js";
 
@@ -10,6 +11,11 @@ interface EvidenceRecord {
   shard: string;
   replica: number;
   record: string;
+}
+
+interface Props {
+  activity: Reply<Activity>;
+  info: NodeInfo;
 }
 
 const PAGE_ROWS = 10;
@@ -26,7 +32,7 @@ const COLUMNS: Column<EvidenceRecord>[] = [
 function Records({ records }: { records: EvidenceRecord[] }) {
   const [first, setFirst] = useState(0);
   const turn = (to: number) => (to >= 0 && to < records.length ? () => setFirst(to) : undefined);
-  if (records.length === 0) return <Notice>This node has no evidence against any replica.</Notice>;
+  if (records.length === 0) return null;
   return (
     <>
       <Notice tone="bad">This node has {counted(records.length, "record")} of misbehaviour. Tell the other operators, and replace the keys of these seats.</Notice>
@@ -36,12 +42,32 @@ function Records({ records }: { records: EvidenceRecord[] }) {
   );
 }
 
-export function Evidence({ activity, shard }: { activity: Reply<Activity>; shard: string }) {
+const named = (shards: string[]) => `${shards.length === 1 ? "shard" : "shards"} ${foreign(shards.join(", "))}`;
+
+/** What the other shards report. One replica answers for each. */
+function OtherShards({ activity: { reply, error }, info }: Props) {
+  if (!reply || error) return <Notice tone={error ? "warn" : "neutral"}>Nothing is known about the other shards at the moment.</Notice>;
+  const others = reply.shards.filter(({ shard }) => shard !== info.shard && !reply.silent.includes(shard));
+  const accusing = others.filter(({ evidence }) => evidence > 0);
+  const clear = others.filter(({ evidence }) => evidence === 0).map(({ shard }) => shard);
+  const silent = reply.silent.filter((shard) => shard !== info.shard);
+  const unasked = 3 ** info.level - 1 - others.length - silent.length;
+  return (
+    <>
+      {accusing.map(({ shard }) => <Notice tone="bad">Shard {foreign(shard)} reports evidence. Open this view at one of its nodes to see the records.</Notice>)}
+      {silent.length > 0 && <Notice tone="warn">No answer from {named(silent)}: there may be evidence that this page cannot see.</Notice>}
+      {unasked > 0 && <Notice tone="warn">This view does not cover {counted(unasked, "further shard")}.</Notice>}
+      {clear.length > 0 && <Notice>No evidence is reported from {named(clear)}. One replica answers for each shard.</Notice>}
+    </>
+  );
+}
+
+export function Evidence({ activity, info }: Props) {
   const { reply, error } = useReply<{ records: EvidenceRecord[] }>("smt_getEvidence", {}, 10_000);
-  const elsewhere = activity.reply?.shards.filter((other) => other.evidence > 0 && other.shard !== shard) ?? [];
   return (
     <Card title="Evidence" id="evidence" note="Records that conflict and have the same signer. An honest replica never signs such a pair." actions={<Reported />} flush>
-      {elsewhere.map((other) => <Notice tone="bad">Shard {foreign(other.shard)} reports evidence. Open this view at one of its nodes to see the records.</Notice>)}
+      {info.level > 0 && <OtherShards activity={activity} info={info} />}
+      {reply?.records.length === 0 && <Notice>This node has no evidence against the replicas of its own shard, {foreign(info.shard)}.</Notice>}
       {reply ? <Records records={reply.records} /> : <Trouble of={error} what="Evidence" />}
     </Card>
   );

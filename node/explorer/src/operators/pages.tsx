@@ -26,7 +26,7 @@ export function OperatorsPage({ info }: { info: NodeInfo }) {
   return (
     <Frame tab="operators" info={info}>
       <Incomplete activity={activity} />
-      <Evidence activity={activity} shard={info.shard} />
+      <Evidence activity={activity} info={info} />
       <Seats info={info} />
       <Peers />
       <Budgets activity={activity} info={info} />

@@ -12,6 +12,11 @@ export function ProofChip() {
   return pinned() ? null : <a class="mark info" href={href("proof")}>Pin the genesis</a>;
 }
 
+/** A lying node could call its network a development network, so this leaves the judgement to the user. */
+const RestartHint = () => (
+  <p>Have you restarted <code>smt-node dev</code>? Without <code>--state</code> it creates a new network at each start, and prints the hash to pin.</p>
+);
+
 export function TrustAlerts() {
   const { error: misfit } = useNetwork();
   const { error } = useGlobalProof();
@@ -21,7 +26,7 @@ export function TrustAlerts() {
       {badEndpoint && <Notice tone="warn">The endpoint in this link is no http or https URL, so the page uses {endpoint}.</Notice>}
       {endpoint !== usualEndpoint && <Notice>This page shows the node at <code>{endpoint}</code>.</Notice>}
       {misfit?.is("wrong_network") && (
-        <Notice tone="bad">Nothing here is verified: {foreign(misfit.message)}. <a href={href("proof")}>Compare the genesis hash.</a></Notice>
+        <Notice tone="bad">Nothing here is verified: {foreign(misfit.message)}. <a href={href("proof")}>Compare the genesis hash.</a><RestartHint /></Notice>
       )}
       {error && isFalse(error) && <Notice tone="bad">The proof from this node is FALSE: {foreign(error.message)}. Do not believe what it reports.</Notice>}
     </>

@@ -1,7 +1,8 @@
+import { type ComponentChildren } from "preact";
 import { endpoint, endpointOf } from "../net.js";
-import { Card, Command, Field, Notice, useAction } from "../ui.js";
+import { Card, Field, Notice, useAction } from "../ui.js";
 
-export function EndpointForm() {
+export function EndpointForm({ children }: { children?: ComponentChildren }) {
   const { error, run } = useAction();
   const submit = (event: Event) => {
     event.preventDefault();
@@ -13,9 +14,8 @@ export function EndpointForm() {
   };
   return (
     <Card title="Endpoint">
-      <p>A node that serves this page could also change it. To rule that out, export the page and serve it yourself.</p>
-      <Command text="smt-node explorer site" />
-      <p>Your copy works with any node whose <code>allowed_origins</code> admit it.</p>
+      {children}
+      <p>A copy of this page works with any node whose <code>allowed_origins</code> admit it.</p>
       <form class="one-field" onSubmit={submit}>
         <Field label="URL of a node"><input name="endpoint" required inputMode="url" spellcheck={false} defaultValue={endpoint} /></Field>
         <button>Connect</button>

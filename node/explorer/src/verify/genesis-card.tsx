@@ -34,7 +34,7 @@ export function GenesisCard() {
         {isOther && <button class={hash ? "danger" : "primary"} onClick={() => run(() => pin(network.hash))}>I have compared it: pin it</button>}
         {ownPin() && <button onClick={() => run(() => pin(undefined))}>Forget the pinned hash</button>}
       </div>
-      {!hash && (
+      {(!hash || isOther) && (
         <form class="one-field" onSubmit={submit}>
           <Field label="Or paste the published hash"><input name="genesis" required autocomplete="off" spellcheck={false} placeholder="64 hex digits" /></Field>
           <button>Pin</button>

@@ -1,6 +1,6 @@
 import { ShieldOff } from "lucide";
 import { useReply } from "../net.js";
-import { Ago, Amount, Badge, Card, Columns, Empty, Facts, Foreign, grouped, Id, Page, Time } from "../ui.js";
+import { Ago, Amount, Badge, Card, Columns, Command, Empty, Facts, Foreign, grouped, Id, Page, Time } from "../ui.js";
 import { EndpointForm } from "./endpoint-form.js";
 import { GenesisCard } from "./genesis-card.js";
 import { type Shown } from "./light.js";
@@ -47,12 +47,17 @@ function Proof({ proof }: { proof: Verified<Shown> }) {
   );
 }
 
-function NoProof({ isForGood }: { isForGood: boolean }) {
+/** Why the node has no proof, if it says so. */
+export function NoProofReason() {
   const reason = useReply<{ reason?: string }>("smt_getProofStatus", {}, 5000).reply?.reason;
+  return reason ? <p>The node says: <Foreign text={reason} /></p> : null;
+}
+
+function NoProof({ isForGood }: { isForGood: boolean }) {
   return (
     <Empty icon={ShieldOff}>
       <p>{isForGood ? "This network has no recursive proofs." : "There is no proof yet."} Receipts and signed states are verified without one.</p>
-      {reason && <p>The node says: <Foreign text={reason} /></p>}
+      <NoProofReason />
     </Empty>
   );
 }
@@ -62,7 +67,7 @@ const Marks = () => (
     <Facts
       of={[
         ["verified, in green", "This browser has read the figure from bytes that it has checked against the pinned genesis."],
-        ["reported", "It is the node's word. Lists, rates, times, operations and the answers of getters have no proofs."],
+        ["reported", "It is the node's word. Lists, rates, times, operations and the answers of methods have no proofs."],
         ["not pinned", "The check has passed, but against a genesis that the node has chosen."],
         ["outdated", "The signatures are valid, but the state is more than a minute old."],
         ["old keys", "The signatures are valid, but their committee has been replaced since."],
@@ -84,7 +89,13 @@ export function ProofPage() {
           </Card>
           <Marks />
         </div>
-        <div class="stack"><GenesisCard /><EndpointForm /></div>
+        <div class="stack">
+          <GenesisCard />
+          <EndpointForm>
+            <p>A node that serves this page could also change it. To rule that out, export the page and serve it yourself.</p>
+            <Command text="smt-node explorer site" />
+          </EndpointForm>
+        </div>
       </Columns>
     </Page>
   );

@@ -115,7 +115,8 @@ export function typeName(type: Type): string {
   if ("set" in type) return `BTreeSet<${typeName(type.set)}>`;
   if ("map" in type) return `BTreeMap<${typeName(type.key)}, ${typeName(type.map)}>`;
   if ("tuple" in type) return `(${type.tuple.map(typeName).join(", ")})`;
-  return "record" in type ? type.record : type.choice;
+  // The name of a generic type has its arguments in the description's spelling.
+  return ("record" in type ? type.record : type.choice).replace(/\b(unit|string|bytes|address)\b/g, (name) => RUST_NAMES[name]!);
 }
 
 export function fieldTypeName({ kind, type, key, key_fields }: StateField): string {

@@ -4,6 +4,7 @@ import { hasValue } from "../money/key.js";
 import { Amount, Card, Command, Foreign, Id, useAction } from "../ui.js";
 import { type Bench, requirePinForKeyFile, useBench } from "./bench.js";
 import { type Named } from "./description.js";
+import { Doc } from "./doc.js";
 import { Form } from "./form.js";
 
 const FIELDS: Named[] = [{ name: "amount", type: "u64" }, { name: "memo", type: "string" }];
@@ -33,7 +34,7 @@ export function Pay({ hasFaucet }: { hasFaucet: boolean }) {
   const submit = ([amount, memo]: Plain[]) => run(async () => setPaid(await pay(bench, amount as bigint, memo as string, mayTopUp)));
   const outcome = paid && <>{paid.replayed ? "Finished an earlier payment of" : "Paid"} <Amount of={paid.amount} />: <Id of={paid.id} to="payment" /></>;
   return (
-    <Card id="pay" title="Pay this object" note={receiver.text && <Foreign text={receiver.text} />}>
+    <Card id="pay" title="Pay this object" note={receiver.text && <Doc text={receiver.text} />}>
       <Form name={receiver.name} fields={FIELDS} action="Pay" isPrimary busy={busy} submit={submit}>
         <output id={`answer-${receiver.name}`} class={error ? "answer trouble" : "answer"}>{busy ? "…" : (error ?? outcome)}</output>
       </Form>

@@ -2,12 +2,20 @@
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { createContext } from "preact";
 import { useContext } from "preact/hooks";
-import { Badge, type Column, foreign } from "../ui.js";
-import { Claim, isFalse, useEntry } from "../verify.js";
+import { Badge, type Column, foreign, Reported } from "../ui.js";
+import { Claim, isFalse, useEntry, type Verified } from "../verify.js";
 import { useBench } from "./bench.js";
 
 /** Whether the description is verified. It decides what an entry's bytes mean. */
 export const IsDescriptionProven = createContext(false);
+
+/** The verified program, if its description is the one that is shown. */
+export const ProvenProgram = createContext<Verified<unknown> | undefined>(undefined);
+
+export function MethodsMark() {
+  const program = useContext(ProvenProgram);
+  return program ? <Claim of={program} show={() => <small>Names and types</small>} /> : <Reported />;
+}
 
 /** What a row was made from, in hex. */
 interface Shown {

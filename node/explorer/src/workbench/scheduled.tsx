@@ -19,15 +19,17 @@ const COLUMNS: Column<ScheduledCall>[] = [
     wide: true,
     cell: (call) => <><Call of={{ ...call, arguments: hexToBytes(call.arguments) }} /> {call.failures > 0 && <Badge tone="bad">{counted(call.failures, "failure")}</Badge>}</>,
   },
-  { name: "Runs", cell: ({ every_us }) => (every_us ? <>every <Duration ms={Number(every_us) / 1000} /></> : "once") },
-  { name: "Due", align: "right", cell: ({ due_us }) => <Ago us={due_us} /> },
+  { name: "Next run", cell: ({ due_us }) => <Ago us={due_us} /> },
+  { name: "After that", cell: ({ every_us }) => (every_us ? <>repeats every <Duration ms={Number(every_us) / 1000} /></> : "does not repeat") },
 ];
+
+const NOTE = "A program can cancel or postpone a call. Presence postpones its sweep until the next session expires.";
 
 export function Scheduled() {
   const { reply, error } = useLive((bench) => inspect<{ calls: ScheduledCall[] }>(bench, "smt_getScheduledCalls"));
   const { slice, pager } = useSlice(reply?.calls ?? [], 5, "call");
   return (
-    <Card id="scheduled" title="Next scheduled calls" flush actions={<Reported />}>
+    <Card id="scheduled" title="Next scheduled calls" note={NOTE} flush actions={<Reported />}>
       {reply ? <Table label="Scheduled calls" rows={slice} keyOf={({ id }) => id} columns={COLUMNS} empty="No call is scheduled." /> : <Trouble of={error} what="Its scheduled calls" />}
       {pager}
     </Card>

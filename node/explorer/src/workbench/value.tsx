@@ -29,6 +29,16 @@ function shorten(all: Iterable<Token>): { shown: Token[]; isCut: boolean } {
   return { shown, isCut: false };
 }
 
+/** Splits after each comma, so that lines break between fields. */
+function phrases(all: Token[]): Token[][] {
+  const found: Token[][] = [[]];
+  for (const token of all) {
+    found.at(-1)!.push(token);
+    if (token.kind === "sign" && token.text === ", ") found.push([]);
+  }
+  return found;
+}
+
 /** A value within a line. A text that stands alone has no quotes. */
 export function Value({ of }: { of: Typed }) {
   const { prefix } = useBench();
@@ -39,7 +49,7 @@ export function Value({ of }: { of: Typed }) {
   const show = ({ kind, text }: Token) => (kind === "address" ? <Address of={text} /> : <bdi data-kind={kind}>{foreign(text)}</bdi>);
   return (
     <span class={prose ? "foreign" : "value"} data-long={isLong || undefined}>
-      {isCut && isWhole ? <bdi>{foreign(prose ?? textOf(of, prefix))}</bdi> : shown.map(show)}
+      {isCut && isWhole ? <bdi>{foreign(prose ?? textOf(of, prefix))}</bdi> : phrases(shown).map((phrase) => <span class="phrase">{phrase.map(show)}</span>)}
       {isCut && <button type="button" class="inline" onClick={() => setWhole(!isWhole)}>{isWhole ? "show less" : "… show all"}</button>}
     </span>
   );

@@ -15,6 +15,7 @@ import { CallerChoice } from "./caller-choice.js";
 import { type Callers, useCallers } from "./callers.js";
 import { type Description, fieldsOf } from "./description.js";
 import { developed } from "./dev.js";
+import { Doc } from "./doc.js";
 import { isSingle } from "./entries.js";
 import { Getter } from "./getter.js";
 import { Join } from "./join.js";
@@ -22,7 +23,7 @@ import { Methods } from "./methods.js";
 import { Mutator } from "./mutator.js";
 import { OperationView } from "./operation.js";
 import { Pay } from "./pay.js";
-import { IsDescriptionProven } from "./proofs.js";
+import { IsDescriptionProven, ProvenProgram } from "./proofs.js";
 import { Scheduled } from "./scheduled.js";
 import { State } from "./state.js";
 import { type ObjectInfo, Summary } from "./summary.js";
@@ -104,8 +105,9 @@ function ObjectView({ info, error, callers, hasFaucet }: { info: ObjectInfo; err
   // An old state may have the program from before an upgrade, and a state becomes old without any new answer.
   useNow();
   const provenText = proven.reply?.doubt === "outdated" ? undefined : proven.reply?.value.description;
+  const isSame = useMemo(() => JSON.stringify(JSON.parse(provenText ?? "null")) === JSON.stringify(description), [provenText, description]);
   // A closed network has no such proofs, and its users trust its endpoints.
-  const isProven = useMemo(() => network.isClosed || JSON.stringify(JSON.parse(provenText ?? "null")) === JSON.stringify(description), [provenText, description]);
+  const isProven = network.isClosed || isSame;
   // These fetch their own data, so a new `info` need not render them again.
   const parts = useMemo(() => ({
     state: mayInspect(bench) ? <IsDescriptionProven.Provider value={isProven}><Pulse /><State /></IsDescriptionProven.Provider> : <Closed />,
@@ -115,7 +117,7 @@ function ObjectView({ info, error, callers, hasFaucet }: { info: ObjectInfo; err
   }), [bench, isProven]);
   const isWide = description.state.some((field) => !isSingle(field) && (fieldsOf(field.type)?.length ?? 1) > NARROW_COLUMNS_MAX);
   return (
-    <Page kind="Shared object" title={<Foreign text={description.name || "Object"} />} subtitle={<>{description.text && <p><Foreign text={description.text} /></p>}<Id of={address} full /></>}>
+    <Page kind="Shared object" title={<Foreign text={description.name || "Object"} />} subtitle={<>{description.text?.trim() && <p><Doc text={description.text} /></p>}<Id of={address} full /></>}>
       {address === developed && <Build />}
       {error && <Trouble of={error} what="This object" />}
       <Summary info={info} proven={proven} />
@@ -131,7 +133,7 @@ function ObjectView({ info, error, callers, hasFaucet }: { info: ObjectInfo; err
         <div class="stack">
           <CallerChoice callers={callers} hasOwner={info.owner !== undefined} />
           <Join key={bench.caller.address} />
-          {parts.mutators}
+          <ProvenProgram.Provider value={isSame ? proven.reply : undefined}>{parts.mutators}</ProvenProgram.Provider>
           <Pay hasFaucet={hasFaucet} />
         </div>
       </Columns>
