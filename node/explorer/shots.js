@@ -9,6 +9,7 @@ async function show(tab, link) {
   await tab.evaluate((link) => (location.hash = link), link);
   await tab.mouse.move(0, 0);
   await tab.waitForTimeout(2500);
+  await tab.waitForFunction(() => !document.querySelector("[aria-busy=true]"));
 }
 
 async function shootAll(tab, views) {
@@ -39,7 +40,7 @@ async function forBook(tab, url) {
   const { payment } = await startTraffic(tab, url);
   // The charts need some history.
   await tab.waitForTimeout(80_000);
-  for (const [name, link, height] of [["network", "#/", 1170], ["payment", payment, 800]]) {
+  for (const [name, link, height] of [["network", "#/", 1150], ["payment", payment, 800]]) {
     await tab.setViewportSize({ width: 1280, height });
     await show(tab, link);
     await tab.screenshot({ path: `../../docs/pictures/${name}.jpg`, quality: 90 });
