@@ -8,6 +8,7 @@ import "./ui/states.css";
 
 export { Chart } from "./ui/chart.js";
 export { Command, Copy, Field, Icon, Pager, Tabs, useAction } from "./ui/controls.js";
+export { download } from "./ui/download.js";
 export { counted, duration, foreign, grouped, isObject, memo, rate, size } from "./ui/format.js";
 export { Card, Columns, Facts, Page, Stat, Stats } from "./ui/layout.js";
 export { href, useRoute } from "./ui/route.js";

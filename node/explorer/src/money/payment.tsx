@@ -5,7 +5,7 @@ import { shardOf, shardWord } from "../../../../sdk/typescript/src/committee.js"
 import { addressBytes, addressText, type FinalPayment } from "../../../../sdk/typescript/src/index.js";
 import { useReply } from "../net.js";
 import { type Transaction } from "../rpc.js";
-import { Address, Ago, Amount, Card, Columns, Duration, Facts, Foreign, grouped, href, Icon, Id, memo, Notice, Page, Reported, Stat, Stats, Time, Trouble } from "../ui.js";
+import { Address, Ago, Amount, Card, Columns, download, Duration, Facts, Foreign, grouped, href, Icon, Id, memo, Notice, Page, Reported, Stat, Stats, Time, Trouble } from "../ui.js";
 import { Claim, isFalse, NoProofReason, ProofDate, Statement, Unverified, useProvenPayment, useReceipt, type Verified } from "../verify.js";
 import { Stages } from "./stages.js";
 
@@ -57,14 +57,10 @@ function Timing({ id }: { id: string }) {
   );
 }
 
-function download({ id, receipt }: FinalPayment): void {
-  const url = URL.createObjectURL(new Blob([Uint8Array.from(hexToBytes(receipt))]));
-  Object.assign(document.createElement("a"), { href: url, download: `${id.slice(0, 16)}.receipt` }).click();
-  setTimeout(() => URL.revokeObjectURL(url), 10_000);
-}
+const saveReceipt = ({ id, receipt }: FinalPayment) => download(`${id.slice(0, 16)}.receipt`, hexToBytes(receipt));
 
 function Checks({ receipt: { reply: receipt, error }, proof }: { receipt: ReturnType<typeof useReceipt>; proof: ReturnType<typeof useProvenPayment> }) {
-  const save = receipt && <button class="small" onClick={() => download(receipt.value)}><Icon of={Download} />Download the receipt</button>;
+  const save = receipt && <button class="small" onClick={() => saveReceipt(receipt.value)}><Icon of={Download} />Download the receipt</button>;
   return (
     <Card title="Receipt and proof" actions={save}>
       {receipt ? (

@@ -1,7 +1,7 @@
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { programHash, SmtError } from "../../../../sdk/typescript/src/index.js";
 import { call, useAsked } from "../net.js";
-import { Card, Facts, Id, Page, Reported, size, Table, Trouble } from "../ui.js";
+import { Card, download, Facts, Id, Page, Reported, size, Table, Trouble } from "../ui.js";
 import { useActivity } from "./activity.js";
 import { OBJECT_COLUMNS } from "./lists.js";
 
@@ -10,12 +10,6 @@ async function fetchModule(program: string, object?: string) {
   const module = hexToBytes((await call<{ module: string }>("smt_getProgram", { program, object })).module);
   if (programHash(module) !== program) throw new SmtError("unexpected_answer", "the node has sent a module with another hash");
   return module;
-}
-
-function download(name: string, bytes: Uint8Array) {
-  const href = URL.createObjectURL(new Blob([bytes.slice()], { type: "application/wasm" }));
-  Object.assign(document.createElement("a"), { href, download: name }).click();
-  URL.revokeObjectURL(href);
 }
 
 export function ProgramPage({ hash }: { hash: string }) {
