@@ -66,7 +66,8 @@ pub fn file(path: &str, request: &HeaderMap) -> Option<Response<Body>> {
     let file = find(if matches!(path, "/" | "/object.html") { INDEX } else { path.strip_prefix('/')? })?;
     let (tag, compressed) = file.prepared.get_or_init(|| prepare(file.bytes));
     let mut response = Response::builder()
-        .header(header::ETAG, tag)
+        // The tag is weak, because both encodings share it.
+        .header(header::ETAG, format!("W/{tag}"))
         .header(header::VARY, "accept-encoding")
         .header(header::CONTENT_TYPE, file.kind)
         // Only a header can have this directive.
@@ -88,11 +89,10 @@ fn find(name: &str) -> Option<&'static File> {
     FILES.iter().find(|file| file.name == name)
 }
 
-/// The tag is weak, because both encodings share it.
 fn prepare(bytes: &[u8]) -> (String, Vec<u8>) {
     let mut compressed = Vec::new();
     GzEncoder::new(bytes, Compression::default()).read_to_end(&mut compressed).expect("memory can be read");
-    (format!("W/\"{}\"", blake3::hash(bytes).to_hex()), compressed)
+    (format!("\"{}\"", blake3::hash(bytes).to_hex()), compressed)
 }
 
 /// Whether `fetch` of Node.js asks for gzip without its caller's knowledge. It decompresses the body but keeps `Content-Encoding` and
