@@ -2,7 +2,7 @@ import { shardOf, shardWord } from "../../../../sdk/typescript/src/committee.js"
 import { addressBytes } from "../../../../sdk/typescript/src/index.js";
 import { type NodeInfo } from "../rpc.js";
 import { Amount, Card, Columns, counted, grouped, href, Id, isObject, Notice, Page, Reported, Stat, Stats, Time, Trouble } from "../ui.js";
-import { Claim, ProofDate, Statement, Unverified, useProvenAccount } from "../verify.js";
+import { Claim, ProofDate, Statement, Unproven, Unverified, useProvenAccount } from "../verify.js";
 import { Balance, type Balances, Contradiction, useBalances } from "./balance.js";
 import { Payments } from "./history.js";
 
@@ -33,7 +33,7 @@ function ProvenState({ address, waits }: { address: string; waits: boolean }) {
             </>
           )}
         />
-      ) : <Unverified of={error} what="The recursive proof" />}
+      ) : <Unproven of={error} what="account" />}
     </Card>
   );
 }
@@ -50,7 +50,7 @@ export function AccountPage({ address, info: { level } }: { address: string; inf
       <Contradiction of={balances} />
       {error?.is("unknown_account") && !isContradicted && <Notice>The node reports that this address has never been paid.</Notice>}
       <Stats>
-        <Stat label="Balance" note={signed && !current ? "The signed state has another one so far" : "In base units"}><Balance of={balances} /></Stat>
+        <Stat label="Balance" note={signed && !current ? "Differs from the last signed state" : "In base units"}><Balance of={balances} /></Stat>
         <Stat label="On its way here" note={`${counted(live.incoming.length, "payment")} from other shards`}>
           <Amount of={live.incoming.reduce((sum, { amount }) => sum + BigInt(amount), 0n)} /> <Reported />
         </Stat>

@@ -6,7 +6,7 @@ import { addressBytes, addressText, type FinalPayment } from "../../../../sdk/ty
 import { useReply } from "../net.js";
 import { type Transaction } from "../rpc.js";
 import { Address, Ago, Amount, Card, Columns, download, Duration, Facts, Foreign, grouped, href, Icon, Id, memo, Notice, Page, Reported, Stat, Stats, Time, Trouble } from "../ui.js";
-import { Claim, isFalse, NoProofReason, ProofDate, Statement, Unverified, useProvenPayment, useReceipt, type Verified } from "../verify.js";
+import { Claim, isFalse, ProofDate, Statement, Unproven, Unverified, useProvenPayment, useReceipt, type Verified } from "../verify.js";
 import { Stages } from "./stages.js";
 
 const POLL_MS = 2000;
@@ -79,9 +79,7 @@ function Checks({ receipt: { reply: receipt, error }, proof }: { receipt: Return
             </>
           )}
         />
-      ) : proof.error?.is("not_yet") ? (
-        <Notice><p>No recursive proof covers this payment yet.</p><NoProofReason /></Notice>
-      ) : <Unverified of={proof.error} what="The recursive proof" />}
+      ) : <Unproven of={proof.error} what="payment" />}
       {receipt && <p class="quiet"><code>smt-node receipt verify</code> checks the downloaded receipt without any node.</p>}
     </Card>
   );

@@ -1,6 +1,6 @@
 import { ShieldOff } from "lucide";
-import { useReply } from "../net.js";
-import { Ago, Amount, Badge, Card, Columns, Command, Empty, Facts, Foreign, grouped, Id, Page, Time } from "../ui.js";
+import { type Reply, useReply } from "../net.js";
+import { Ago, Amount, Badge, Card, Columns, Command, Empty, Facts, Foreign, grouped, Id, Notice, Page, Time } from "../ui.js";
 import { EndpointForm } from "./endpoint-form.js";
 import { GenesisCard } from "./genesis-card.js";
 import { type Shown } from "./light.js";
@@ -48,9 +48,15 @@ function Proof({ proof }: { proof: Verified<Shown> }) {
 }
 
 /** Why the node has no proof, if it says so. */
-export function NoProofReason() {
+function NoProofReason() {
   const reason = useReply<{ reason?: string }>("smt_getProofStatus", {}, 5000).reply?.reason;
   return reason ? <p>The node says: <Foreign text={reason} /></p> : null;
+}
+
+/** Why a payment or an account is not shown under a recursive proof. */
+export function Unproven({ of: error, what }: { of: Reply<unknown>["error"]; what: string }) {
+  if (!error?.is("not_yet")) return <Unverified of={error} what="The recursive proof" />;
+  return <Notice><p>No recursive proof covers this {what} yet.</p><NoProofReason /></Notice>;
 }
 
 function NoProof({ isForGood }: { isForGood: boolean }) {
