@@ -106,7 +106,8 @@ fn a_faucet_behind_a_proxy_keeps_its_limits_across_a_kill_and_says_when_it_is_dr
         let error = &ask(&line, same, &wish)["error"];
         assert_eq!(error["data"]["kind"], "faucet_limit", "{error}");
     }
-    assert_eq!(ask(&line, "192.0.2.2", &wish)["result"]["stage"], "credited");
+    let reply = ask(&line, "192.0.2.2", &wish);
+    assert_eq!(reply["result"]["stage"], "credited", "{reply}");
     let error = &ask(&line, "192.0.2.3", &wish)["error"];
     assert_eq!((&error["data"]["kind"], &error["data"]["details"]["left"]), (&json!("faucet_drained"), &json!("200")));
     net.endpoints[0].expect_account(payee, BALANCE + 800, 0);

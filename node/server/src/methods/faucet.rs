@@ -13,7 +13,7 @@ use smt_consensus::Ledger as _;
 use smt_genesis::shape::FAUCET_MAX;
 use smt_types::{Amount, Canonical as _, Payment, Seq};
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use tokio::task::block_in_place;
 
 /// Interval at which payments that are not in a cut are submitted again.
@@ -39,8 +39,16 @@ impl NodeBackend {
         let cut = self.local.faucet_account(faucet).await?;
         let signed = block_in_place(|| faucet.sign(&self.local.view.genesis, cut, client, payee, amount))?;
         let wait = params.wait.unwrap_or(WaitFor::Credited);
-        let outcome = self.submit_all(vec![HexBytes(signed.to_bytes())], wait, params.timeout()).await.pop();
-        let outcome = outcome.unwrap_or_else(|| Err(RpcError::new(ErrorKind::Internal, "the payment has no result")));
+        let began = Instant::now();
+        let left = || params.timeout().saturating_sub(began.elapsed());
+        // The client cannot retry this payment, so the faucet does, for as long as the client waits.
+        let outcome = loop {
+            match self.submit_all(vec![HexBytes(signed.to_bytes())], wait, left()).await.pop() {
+                Some(Err(error)) if error.retryable && left() > RESUBMIT => tokio::time::sleep(RESUBMIT).await,
+                Some(outcome) => break outcome,
+                None => break Err(RpcError::new(ErrorKind::Internal, "the payment has no result")),
+            }
+        };
         // The usual advice, to send the same request again, would ask for a second payment.
         outcome.map_err(|error| {
             let (id, cause) = (signed.payment.id(), error.kind);
