@@ -167,13 +167,16 @@ test("a key file signs nothing under a genesis that the node has made up for a r
   const genesis = { verifying_key_hash: undefined, ...open, file: `${open.file}01` };
   const { hash } = verifyGenesis(genesis);
   const methods = [["like", "mutator"], ["receive", "receiver"]].map(([name, kind], at) => ({ id: at + 1, name, kind, text: "", arguments: [], returns: "unit" }));
-  const smt_getObject = { description: JSON.stringify({ name: "Shop", text: "", state: [], methods }), balance: "0", scheduled: 0 };
+  const state = [{ name: "online", kind: "presence", type: "unit" }];
+  const smt_getObject = { description: JSON.stringify({ name: "Shop", text: "", state, methods }), balance: "0", scheduled: 0 };
   const { tab, answers } = await replay(browser, { ask: amended({ smt_getGenesis: genesis, smt_nodeInfo: { genesis_hash: hash }, smt_getObject }), pin: hash });
   const address = addressText(addressBytes(basename(net.one.object.route)), "smttest");
   await tab.evaluate((address) => (localStorage.clear(), (location.hash = `#/object/${address}`)), address);
   await tab.setInputFiles("#key-file", { name: "objects.key", mimeType: "text/plain", buffer: Buffer.from(Key.make().export()) });
   const text = (id: string, hasText: RegExp) => tab.locator(id, { hasText }).textContent();
   await text("#caller-choice", /forgets this key/);
+  await tab.dispatchEvent("#call-be-present", "submit");
+  assert.match((await text("#presence output", /\w/))!, /nothing was signed.*pin/);
   for (const { name } of methods) {
     await tab.dispatchEvent(`#call-${name}`, "submit");
     assert.match((await text(`#answer-${name}`, /\w/))!, /nothing was signed.*pin/);

@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks";
 import { type Plain, Presence, type PresenceSession, SharedObject, type SmtError } from "../../../../sdk/typescript/src/index.js";
 import { Badge, Card, Foreign, foreign, useAction } from "../ui.js";
-import { announceChange, useBench } from "./bench.js";
+import { announceChange, requirePinForKeyFile, useBench } from "./bench.js";
 import { Form } from "./form.js";
 
 /** By object and caller. They outlive the view, so that a look at an operation does not end a game. */
@@ -20,6 +20,7 @@ export function Join() {
   const key = `${address} ${caller.address}`;
   const session = sessions.get(key);
   const join = async (value: Plain) => {
+    requirePinForKeyFile(bench);
     const presence = new Presence(new SharedObject(connection, address, caller.signer), AS_IT_IS);
     if (session) await session.update(value);
     else sessions.set(key, await presence.join(value, { status: setRenewalError }));
