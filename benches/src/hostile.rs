@@ -290,7 +290,7 @@ fn report_chat(name: &str, calls: &mut [Call], judged: impl Fn(bool) -> &'static
     let (count, slow) = (calls.len(), calls.partition_point(|call| call.took_s > 1.0));
     println!(
         "{name}: {count} calls, median {median:.3} s, longest {longest:.3} s, {slow} over 1 s: {}",
-        judged(slow == 0)
+        judged(longest <= 1.0)
     );
     for Call { method, at_s, took_s, .. } in calls.iter().take(slow.min(10)) {
         println!("  `{method}` at {at_s:.0} s took {took_s:.3} s");

@@ -1,5 +1,6 @@
 //! The attacks. Each has a key and a thread of its own, and goes on until the run ends.
 
+use std::io;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
@@ -30,7 +31,8 @@ impl Attack {
     /// Buys storage and publishes programs. No harm is done before the first round.
     pub(super) fn prepare(&self, mut attacker: User, units: u32) -> Result<Round> {
         attacker.buy(units.saturating_add(PROGRAM_UNITS))?;
-        (self.prepare)(attacker, units)
+        let mut round = (self.prepare)(attacker, units)?;
+        Ok(Box::new(move |stranger, number| round(stranger, number).or_else(ignore_timeout)))
     }
 }
 
@@ -52,6 +54,11 @@ pub(super) const ATTACKS: &[Attack] = &[
     attack("modules and upgrades", 1, 2_000, modules),
     attack("getters", 1, 5_000, getters),
 ];
+
+/// A busy node may let a flood wait until it times out.
+fn ignore_timeout(error: anyhow::Error) -> Result<()> {
+    if error.downcast_ref().map(io::Error::kind) == Some(io::ErrorKind::WouldBlock) { Ok(()) } else { Err(error) }
+}
 
 fn deploy(user: &User, source: &Source, count: u32, units: u32) -> Result<Vec<Address>> {
     let program = user.publish(&source.module())?;

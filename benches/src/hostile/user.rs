@@ -1,6 +1,5 @@
 //! Somebody with a key, who buys storage, publishes programs and calls objects.
 
-use std::io;
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -122,13 +121,10 @@ impl User {
         self.batch("smt_readObject", &vec![reading(object, method, &[]); count])
     }
 
-    /// Sends requests and ignores their answers. A busy node may let a flood wait until it times out.
+    /// Sends requests and ignores their answers.
     fn batch(&self, method: &str, all: &[Value]) -> Result<()> {
         let request = |params: &Value| json!({ "jsonrpc": "2.0", "id": 1, "method": method, "params": params });
-        let send = |some: &[Value]| match post(self.rpc, &some.iter().map(request).collect::<Value>().to_string()) {
-            Err(error) if error.downcast_ref().map(io::Error::kind) == Some(io::ErrorKind::WouldBlock) => Ok(()),
-            sent => sent.map(drop),
-        };
+        let send = |some: &[Value]| post(self.rpc, &some.iter().map(request).collect::<Value>().to_string()).map(drop);
         all.chunks(BATCH).try_for_each(send)
     }
 
