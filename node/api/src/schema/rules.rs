@@ -103,10 +103,7 @@ impl Check for schema::AccountHistory {
         if self.before.is_some() && self.after.is_some() {
             return Err("give either `before` or `after`".to_owned());
         }
-        match self.page_size() {
-            1..=HISTORY_LIMIT_MAX => Ok(()),
-            limit => Err(format!("limit is {limit}; 1 to {HISTORY_LIMIT_MAX} are allowed")),
-        }
+        check_limit(self.page_size(), HISTORY_LIMIT_MAX)
     }
 }
 
@@ -126,20 +123,18 @@ impl schema::OperationsQuery {
 
 impl Check for schema::OperationsQuery {
     fn check(&self) -> Result<(), String> {
-        match self.page_size() {
-            1..=OPERATIONS_LIMIT_MAX => Ok(()),
-            limit => Err(format!("limit is {limit}; 1 to {OPERATIONS_LIMIT_MAX} are allowed")),
-        }
+        check_limit(self.page_size(), OPERATIONS_LIMIT_MAX)
     }
 }
 
 impl Check for schema::ObjectStateQuery {
     fn check(&self) -> Result<(), String> {
-        match self.limit {
-            None | Some(1..=ENTRIES_LIMIT_MAX) => Ok(()),
-            Some(limit) => Err(format!("limit is {limit}; 1 to {ENTRIES_LIMIT_MAX} are allowed")),
-        }
+        self.limit.map_or(Ok(()), |limit| check_limit(limit, ENTRIES_LIMIT_MAX))
     }
+}
+
+fn check_limit(limit: u32, max: u32) -> Result<(), String> {
+    if (1..=max).contains(&limit) { Ok(()) } else { Err(format!("limit is {limit}; 1 to {max} are allowed")) }
 }
 
 impl Check for schema::LinkQuery {

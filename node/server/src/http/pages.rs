@@ -8,7 +8,7 @@ use flate2::Compression;
 use flate2::read::GzEncoder;
 use smt_types::Digest;
 use std::io::Read as _;
-use std::sync::{LazyLock, OnceLock};
+use std::sync::OnceLock;
 
 /// The page runs what comes from its own server and nothing else, but may call any endpoint. The light client needs WebAssembly.
 const POLICY: &str = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; style-src 'self'; font-src data:; img-src data:; \
@@ -41,11 +41,14 @@ macro_rules! embed {
 }
 
 /// All files, and the client library for other pages.
-pub static FILES: LazyLock<Vec<File>> = LazyLock::new(|| {
-    let page = embed!(INDEX, "text/html; charset=utf-8", "../explorer/src/index.html");
-    let library = embed!("smt-client.js", "text/javascript", "../../sdk/typescript/dist/smt-client.js");
-    [page, library].into_iter().chain(include!(concat!(env!("OUT_DIR"), "/dist.rs"))).collect()
-});
+pub static FILES: [File; 6] = [
+    embed!(INDEX, "text/html; charset=utf-8", "../explorer/src/index.html"),
+    embed!("explorer.css", "text/css", "../explorer/dist/explorer.css"),
+    embed!("explorer.js", "text/javascript", "../explorer/dist/explorer.js"),
+    embed!("light.wasm", "application/wasm", "../explorer/dist/light.wasm"),
+    embed!("sample.wasm", "application/wasm", "../explorer/dist/sample.wasm"),
+    embed!("smt-client.js", "text/javascript", "../../sdk/typescript/dist/smt-client.js"),
+];
 
 /// The page for another server than a node: with its policy, its endpoint, and the genesis hash that it verifies against. A node must not
 /// name that hash, because it is the one that is checked. With `object`, the page is the workbench of `object dev`.

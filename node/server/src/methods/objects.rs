@@ -120,12 +120,11 @@ impl Local {
         }
         let unknown = || RpcError::new(ErrorKind::UnknownOperation, format!("operation {id} has not run here"));
         let (ordinal, _) = archive::outcome(&self.committed(), &id).ok_or_else(unknown)?;
-        let newest = self.handle.ask(|replica, _| replica.log_head().term).await?;
-        self.log(newest).operation_at(ordinal, object).ok_or_else(unknown)
+        self.newest_log().await?.operation_at(ordinal, object).ok_or_else(unknown)
     }
 
     pub(crate) async fn get_operation_at(&self, params: schema::OrdinalQuery) -> Result<OperationRecord, RpcError> {
-        let log = self.log(self.handle.ask(|replica, _| replica.log_head().term).await?);
+        let log = self.newest_log().await?;
         let found = getters::run(Turn::Ordinals, move || log.operation_at(params.ordinal.0, None)).await?;
         found.ok_or_else(|| RpcError::new(ErrorKind::UnknownOperation, "no operation with this ordinal is here"))
     }
@@ -141,7 +140,7 @@ impl Local {
         if let Some(before) = params.before {
             // The index would lead across a gap in the log as if nothing had happened in it.
             let from = from.max(ordinal(archive::fetched_position(&self.committed()).saturating_add(1), 0));
-            let log = self.log(self.handle.ask(|replica, _| replica.log_head().term).await?);
+            let log = self.newest_log().await?;
             return getters::run(Turn::Scans(object), move || log.page_back(object, from..before.0.min(end), limit))
                 .await?;
         }
@@ -151,9 +150,13 @@ impl Local {
         if from >= end {
             return Ok(schema::Operations { operations: Vec::new(), next: Decimal(from) });
         }
-        let log = self.log(self.handle.ask(|replica, _| replica.log_head().term).await?);
+        let log = self.newest_log().await?;
         let page = getters::run(Turn::Scans(object), move || log.page(object, from, ran, limit)).await?;
         page.ok_or_else(|| past::pruned("older operations were deleted here, or never fetched", self.first_kept()))
+    }
+
+    async fn newest_log(&self) -> Result<Log, RpcError> {
+        Ok(self.log(self.handle.ask(|replica, _| replica.log_head().term).await?))
     }
 
     fn log(&self, newest: Epoch) -> Log {
