@@ -1,11 +1,13 @@
 //! Multi-scalar multiplication, Σ sᵢ Pᵢ, of a key's points by a witness: Pippenger's method, tuned for witnesses.
 //!
-//! - Most scalars are bits. Those that are 1 have no digits; their points are added up.
+//! - Most scalars are bits. Those that are 1 or -1 have no digits; their points are added up.
 //! - The same witness multiplies several rows of points: its digits are taken once.
 //! - Buckets are kept in affine coordinates. An addition then takes an inversion, but a batch of additions shares one, and 6
 //!   products of coordinates are left instead of 10. A batch cannot add to one bucket twice: what finds its bucket in the
 //!   batch already goes to a second bucket beside it, whose coordinates need no inversion. So does what the formula does not
 //!   cover: a point with the bucket's own abscissa.
+//!
+//! [`FixedBase`] makes the points of a key with the same digits and batches.
 //!
 //! Source: Pippenger, "On the evaluation of powers and related problems" (1976); affine batches as in gnark-crypto's.
 
@@ -16,10 +18,11 @@
 )]
 
 use ark_bn254::Fr;
-use ark_ec::AffineRepr as _;
 use ark_ec::short_weierstrass::{Affine, Bucket, Projective, SWCurveConfig};
+use ark_ec::{AffineRepr as _, CurveGroup as _};
 use ark_ff::{AdditiveGroup as _, BigInt, Field as _, PrimeField as _, Zero as _, serial_batch_inversion_and_mul};
 use rayon::prelude::*;
+use std::iter::successors;
 
 /// Bits that digits have to cover: a scalar or its negative is below half the modulus, which leaves the highest digit without a
 /// carry.
@@ -35,6 +38,8 @@ const PLAIN_BUCKETS: usize = 8 * BATCH_MAX;
 pub(crate) struct Scalars {
     /// Indices of those that are 1.
     ones: Vec<u32>,
+    /// Indices of those that are -1.
+    minus_ones: Vec<u32>,
     /// Indices of the others that are not 0.
     others: Vec<u32>,
     /// Of `others`, digit by digit, the lowest first: from -2^(width - 1) to 2^(width - 1).
@@ -48,6 +53,11 @@ fn cost(count: usize, width: u32) -> usize {
     (6 * count + 26 * buckets) * BITS.div_ceil(width) as usize
 }
 
+/// The cheapest width of digits for `count` multiples.
+fn width_for(count: usize) -> u32 {
+    (2..=WIDTH_MAX).min_by_key(|width| cost(count, *width)).unwrap_or(WIDTH_MAX)
+}
+
 /// The number with the smaller magnitude that is equal to `scalar`, and whether it is negative.
 fn signed(scalar: &Fr) -> (BigInt<4>, bool) {
     let (positive, negative) = (scalar.into_bigint(), (-*scalar).into_bigint());
@@ -57,16 +67,17 @@ fn signed(scalar: &Fr) -> (BigInt<4>, bool) {
 impl Scalars {
     /// Of at most 2^32 scalars.
     pub(crate) fn new(scalars: &[Fr]) -> Scalars {
-        let count = scalars.iter().filter(|scalar| !scalar.is_zero() && **scalar != Fr::ONE).count();
-        let width = (2..=WIDTH_MAX).min_by_key(|width| cost(count, *width));
-        Scalars::with_width(scalars, width.unwrap_or(WIDTH_MAX))
+        let plain = [Fr::ZERO, Fr::ONE, -Fr::ONE];
+        Scalars::with_width(scalars, width_for(scalars.iter().filter(|scalar| !plain.contains(scalar)).count()))
     }
 
     fn with_width(scalars: &[Fr], width: u32) -> Scalars {
-        let (mut ones, mut others) = (Vec::new(), Vec::new());
+        let (mut ones, mut minus_ones, mut others) = (Vec::new(), Vec::new(), Vec::new());
         for (index, scalar) in (0u32..).zip(scalars) {
             if *scalar == Fr::ONE {
                 ones.push(index);
+            } else if *scalar == -Fr::ONE {
+                minus_ones.push(index);
             } else if !scalar.is_zero() {
                 others.push(index);
             }
@@ -88,16 +99,16 @@ impl Scalars {
                 d >>= width;
             }
         }
-        Scalars { ones, others, digits, width }
+        Scalars { ones, minus_ones, others, digits, width }
     }
 
     /// The sum of these multiples of `points`, which belong to the scalars from index `first` on. Points without a scalar and
     /// scalars without a point count for nothing.
     pub(crate) fn sum<P: SWCurveConfig>(&self, points: &[Affine<P>], first: usize) -> Projective<P> {
         let at = |index: &u32| points.get((*index as usize).checked_sub(first)?);
-        let plain = || {
+        let plain = |indices: &[u32]| {
             let mut buckets = Buckets::new(PLAIN_BUCKETS);
-            for (bucket, point) in (0..PLAIN_BUCKETS).cycle().zip(self.ones.iter().filter_map(at)) {
+            for (bucket, point) in (0..PLAIN_BUCKETS).cycle().zip(indices.iter().filter_map(at)) {
                 buckets.add(bucket, *point);
             }
             buckets.total()
@@ -111,11 +122,60 @@ impl Scalars {
             }
             buckets.weighted_total()
         };
-        let (plain, windows): (Projective<P>, Vec<Projective<P>>) =
-            rayon::join(plain, || self.digits.par_iter().map(window).collect());
+        let (plain, windows): (Projective<P>, Vec<Projective<P>>) = rayon::join(
+            || plain(&self.ones) - plain(&self.minus_ones),
+            || self.digits.par_iter().map(window).collect(),
+        );
         let shifted =
             |sum: Projective<P>, window: &Projective<P>| (0..self.width).fold(sum, |sum, _| sum.double()) + window;
         windows.iter().rev().fold(Projective::zero(), shifted) + plain
+    }
+}
+
+/// A table for multiplying a group's generator by many scalars.
+pub(crate) struct FixedBase<P: SWCurveConfig> {
+    /// For each position of a digit, the multiples that the digits from 1 up stand for.
+    windows: Vec<Vec<Affine<P>>>,
+    width: u32,
+}
+
+impl<P: SWCurveConfig> FixedBase<P> {
+    /// For about `count` scalars in all. Memory: at most 280,000 points.
+    pub(crate) fn new(count: usize) -> FixedBase<P> {
+        let width = width_for(count);
+        let shifted = |unit: &Projective<P>| Some((0..width).fold(*unit, |unit, _| unit.double()));
+        let units: Vec<_> =
+            successors(Some(P::GENERATOR.into()), shifted).take(BITS.div_ceil(width) as usize).collect();
+        let window = |unit: Affine<P>| {
+            let multiples = successors(Some(unit.into_group()), |multiple| Some(*multiple + unit));
+            Projective::normalize_batch(&multiples.take(1 << (width - 1)).collect::<Vec<_>>())
+        };
+        FixedBase { windows: Projective::normalize_batch(&units).into_par_iter().map(window).collect(), width }
+    }
+
+    /// The generator times each scalar.
+    pub(crate) fn multiples(&self, scalars: &[Fr]) -> Vec<Affine<P>> {
+        scalars.par_chunks(PLAIN_BUCKETS).flat_map_iter(|part| self.multiples_on_one_thread(part)).collect()
+    }
+
+    /// Each scalar has a bucket of its own, which gets one point for each digit.
+    fn multiples_on_one_thread(&self, scalars: &[Fr]) -> Vec<Affine<P>> {
+        let mut buckets = Buckets::new(scalars.len());
+        let Scalars { ones, minus_ones, others, digits, .. } = Scalars::with_width(scalars, self.width);
+        ones.iter().for_each(|index| buckets.add(*index as usize, P::GENERATOR));
+        minus_ones.iter().for_each(|index| buckets.add(*index as usize, -P::GENERATOR));
+        for (window, digits) in self.windows.iter().zip(&digits) {
+            for (index, digit) in others.iter().zip(digits) {
+                let at = usize::from(digit.unsigned_abs()).checked_sub(1);
+                let Some(point) = at.and_then(|at| window.get(at)) else { continue };
+                buckets.add(*index as usize, if *digit < 0 { -*point } else { *point });
+            }
+            buckets.finish_batch();
+        }
+        let whole = |(sum, other): (Affine<P>, Bucket<P>)| {
+            if other.is_zero() { sum } else { (Projective::from(other) + sum).into_affine() }
+        };
+        buckets.sums.into_iter().zip(buckets.others).map(whole).collect()
     }
 }
 
@@ -208,7 +268,6 @@ mod tests {
     use super::*;
     use crate::setup::Seeded;
     use ark_bn254::{g1, g2};
-    use ark_ec::CurveGroup as _;
     use ark_ff::UniformRand as _;
 
     /// Scalars of every kind, several times each: bits, small ones, their negatives, borders of digits, whole ones.
@@ -260,6 +319,15 @@ mod tests {
             check::<g1::Config>(count);
         }
         check::<g2::Config>(300);
+    }
+
+    #[test]
+    fn a_table_gives_the_generators_multiples() {
+        let scalars = scalars(60);
+        let one_by_one: Vec<_> = scalars.iter().map(|scalar| (g1::Config::GENERATOR * scalar).into_affine()).collect();
+        for count in [0, 100, 3000] {
+            assert_eq!(FixedBase::new(count).multiples(&scalars), one_by_one, "a table for {count}");
+        }
     }
 
     #[test]

@@ -1,4 +1,11 @@
 //! Groth16 on BN254 over circom's artefacts: a proof, its check.
+//!
+//! Two things differ from the paper's prover, and neither shows in a proof:
+//!
+//! - The sums over the signals are linear, so each proof adds only the *changes* since the last one. Padded shards, unchanged headers and
+//!   the verifying key then cost nothing.
+//! - A proof is made without secrets, which saves the sum for B in G1, and is randomised afterwards. That gives the same distribution.
+//!   Source: Baghery, Kohlweiss, Siim and Volkhov, "Another Look at Extraction and Randomization of Groth's zk-SNARK" (2020).
 
 use crate::domain::{Domain, reverse_bits};
 use crate::msm::Scalars;
@@ -6,13 +13,15 @@ use crate::r1cs::{R1cs, R1csError};
 use crate::solver::Solver;
 use crate::witness::{WitnessError, WitnessProgram};
 use crate::{Inputs, setup};
-use ark_bn254::{Bn254, Fr};
+use ark_bn254::{Bn254, Fr, G1Projective, G2Projective};
 use ark_ec::CurveGroup as _;
-use ark_ff::{AdditiveGroup as _, PrimeField as _};
+use ark_ff::AdditiveGroup as _;
 use ark_groth16::{Groth16, PreparedVerifyingKey, Proof, ProvingKey, VerifyingKey, prepare_verifying_key};
 use ark_relations::gr1cs::SynthesisError;
 use ark_serialize::{CanonicalDeserialize, CanonicalSerialize};
 use smt_types::crypto::Field;
+use std::mem;
+use std::sync::{Mutex, PoisonError};
 
 /// A circuit with its key, ready to prove. Memory: some 600 bytes a constraint, and 300 more while it proves.
 pub struct Prover {
@@ -21,9 +30,20 @@ pub struct Prover {
     solver: Option<Solver>,
     /// Computes them otherwise.
     program: WitnessProgram,
-    /// The quotient's points in the order in which `domain` gives values.
+    /// The quotient's points in the order in which `domain` gives values, and none for B in G1.
     key: ProvingKey<Bn254>,
     domain: Domain,
+    /// Those of the last proof.
+    sums: Mutex<Sums>,
+}
+
+/// Signals, and the sums of their multiples of the key's points. By default all are 0.
+#[derive(Default)]
+struct Sums {
+    signals: Vec<Fr>,
+    a: G1Projective,
+    b: G2Projective,
+    private: G1Projective,
 }
 
 /// A prepared verifying key.
@@ -64,14 +84,6 @@ impl From<SynthesisError> for ProveError {
     }
 }
 
-/// A random element.
-fn secret() -> Result<Fr, ProveError> {
-    // 512 bits: the remainder is as good as uniform.
-    let mut bytes = [0; 64];
-    getrandom::fill(&mut bytes).map_err(ProveError::Random)?;
-    Ok(Fr::from_le_bytes_mod_order(&bytes))
-}
-
 /// The canonical bytes of a point or a record of points.
 pub(crate) fn compressed(value: &impl CanonicalSerialize) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(value.compressed_size());
@@ -104,7 +116,8 @@ impl Prover {
         fits(&key, &r1cs)?;
         let domain = Domain::new(key.h_query.len()).ok_or(SynthesisError::PolynomialDegreeTooLarge)?;
         reverse_bits(&mut key.h_query);
-        Ok(Prover { solver: Solver::new(&r1cs), r1cs, program, key, domain })
+        key.b_g1_query = Vec::new();
+        Ok(Prover { solver: Solver::new(&r1cs), r1cs, program, key, domain, sums: Mutex::default() })
     }
 
     /// With a key from a fixed seed. **Insecure**: whoever knows the seed can prove anything. For development networks alone.
@@ -155,9 +168,11 @@ impl Prover {
     ) -> Result<(Proof<Bn254>, Vec<Field>), ProveError> {
         let (signals, values) = self.witness(inputs)?;
         done("witness");
-        let proof = self.proof(&signals, values, [secret()?, secret()?], done);
-        let public = signals.iter().take(self.r1cs.public).skip(1).map(Field::from_ark);
-        Ok((proof, public.collect()))
+        let public = signals.iter().take(self.r1cs.public).skip(1).map(Field::from_ark).collect();
+        let mut seed = [0; 32];
+        getrandom::fill(&mut seed).map_err(ProveError::Random)?;
+        let proof = self.proof(signals, values, done);
+        Ok((Groth16::<Bn254>::rerandomize_proof(&self.key.vk, &proof, &mut setup::Seeded::new(&seed)), public))
     }
 
     /// All signals, and the values of a, b and c in the constraints, which hold.
@@ -175,31 +190,28 @@ impl Prover {
         Ok((signals, values))
     }
 
-    /// The proof that these signals and secrets make; `values`: of a, b and c in the constraints. In the paper's words: `secrets` are r and s, and
-    /// a, b and c its A, B and C.
+    /// The proof for these signals with the paper's r and s set to 0, so **it hides nothing yet**. `values`: of a, b and c in the constraints.
     #[expect(clippy::arithmetic_side_effects, reason = "field elements and points have no overflow")]
-    fn proof(
-        &self,
-        signals: &[Fr],
-        values: [Vec<Fr>; 3],
-        secrets: [Fr; 2],
-        done: &mut dyn FnMut(&'static str),
-    ) -> Proof<Bn254> {
-        let (key, [r, s]) = (&self.key, secrets);
-        let quotient = self.quotient(signals, values);
+    fn proof(&self, signals: Vec<Fr>, values: [Vec<Fr>; 3], done: &mut dyn FnMut(&'static str)) -> Proof<Bn254> {
+        let key = &self.key;
+        let quotient = self.quotient(&signals, values);
         done("quotient");
-        let scalars = Scalars::new(signals);
-        let a = scalars.sum(&key.a_query, 0) + key.vk.alpha_g1 + key.delta_g1 * r;
+        let kept = || self.sums.lock().unwrap_or_else(PoisonError::into_inner);
+        // A proof that is made meanwhile starts from 0.
+        let Sums { signals: mut changes, mut a, mut b, mut private } = mem::take(&mut *kept());
+        changes.resize(signals.len(), Fr::ZERO);
+        changes.iter_mut().zip(&signals).for_each(|(old, new)| *old = *new - *old);
+        let scalars = Scalars::new(&changes);
+        a += scalars.sum(&key.a_query, 0);
         done("A");
-        let b = scalars.sum(&key.b_g2_query, 0) + key.vk.beta_g2 + key.vk.delta_g2 * s;
+        b += scalars.sum(&key.b_g2_query, 0);
         done("B");
-        let b_in_g1 = scalars.sum(&key.b_g1_query, 0) + key.beta_g1 + key.delta_g1 * s;
-        let private = scalars.sum(&key.l_query, self.r1cs.public);
-        drop(scalars);
-        let quotient = Scalars::new(&quotient).sum(&key.h_query, 0);
-        let c = private + quotient + a * s + b_in_g1 * r - key.delta_g1 * (r * s);
+        private += scalars.sum(&key.l_query, self.r1cs.public);
+        drop((scalars, changes));
+        *kept() = Sums { signals, a, b, private };
+        let c = private + Scalars::new(&quotient).sum(&key.h_query, 0);
         done("C");
-        Proof { a: a.into_affine(), b: b.into_affine(), c: c.into_affine() }
+        Proof { a: (a + key.vk.alpha_g1).into_affine(), b: (b + key.vk.beta_g2).into_affine(), c: c.into_affine() }
     }
 
     /// The values of a b - c on the odd coset of the domain, as the polynomials that they are in the constraints. They are those of the
@@ -243,30 +255,31 @@ mod tests {
     use crate::setup::tests::SnarkjsReduction;
 
     #[test]
-    fn a_proof_is_what_the_library_makes_of_the_same_secrets() {
+    fn each_proof_of_a_series_is_the_librarys_and_is_then_randomised() {
         let r1cs = include_bytes!("../../circuits/vectors/triangle-4.r1cs");
         let program = include_bytes!("../../circuits/vectors/triangle-4.wasm");
         let prover = Prover::with_insecure_key(r1cs, program, [3; 32]).unwrap();
-        let values = |numbers: [u64; 6]| numbers.map(Field::from_u64).to_vec();
-        let inputs = vec![("sent", values([3, 15, 0, 1, 8, 7])), ("received", values([0, 8, 3, 7, 14, 1]))];
-        let (signals, values) = prover.witness(&Inputs(inputs)).unwrap();
-        let secrets = [secret().unwrap(), secret().unwrap()];
-        let ours = prover.proof(&signals, values, secrets, &mut |_| {});
-
-        let mut key = prover.key.clone();
-        reverse_bits(&mut key.h_query);
+        let key = setup::key(&prover.r1cs, &[3; 32], &mut |_| {}).unwrap();
         let forms = prover.r1cs.forms().map(|form| form.map(Iterator::collect).collect::<Vec<Vec<_>>>());
-        let ([r, s], constraints, public) = (secrets, prover.r1cs.constraints(), prover.r1cs.public);
-        let theirs = Groth16::<Bn254, SnarkjsReduction>::create_proof_with_reduction_and_matrices(
-            &key,
-            r,
-            s,
-            &forms,
-            public,
-            constraints,
-            &signals,
-        );
-        assert_eq!(ours, theirs.unwrap());
+        let values = |numbers: [u64; 6]| numbers.map(Field::from_u64).to_vec();
+        for sent in [[3, 15, 0, 1, 8, 7], [15; 6], [4, 15, 0, 9, 8, 7]] {
+            let inputs = Inputs(vec![("sent", values(sent)), ("received", values([0, 8, 3, 7, 14, 1]))]);
+            let (signals, values) = prover.witness(&inputs).unwrap();
+            let theirs = Groth16::<Bn254, SnarkjsReduction>::create_proof_with_reduction_and_matrices(
+                &key,
+                Fr::ZERO,
+                Fr::ZERO,
+                &forms,
+                prover.r1cs.public,
+                prover.r1cs.constraints(),
+                &signals,
+            );
+            assert_eq!(prover.proof(signals, values, &mut |_| {}), theirs.unwrap());
+
+            let [(one, public), (other, _)] = [(); 2].map(|()| prover.prove(&inputs).unwrap());
+            assert!(one.a != other.a && one.b != other.b && one.c != other.c);
+            assert!(prover.verifier().verify(&compressed(&one), &public));
+        }
 
         let mut short = prover.key.clone();
         short.h_query.pop();

@@ -8,9 +8,10 @@
 //! paper's, for its coefficients: a transform less for each proof.
 //! Source: Groth, "On the Size of Pairing-based Non-interactive Arguments" (2016), section 3.2.
 
+use crate::msm::FixedBase;
 use crate::r1cs::R1cs;
 use ark_bn254::{Bn254, Fr, G1Projective, G2Projective};
-use ark_ec::scalar_mul::BatchMulPreprocessing;
+use ark_ec::short_weierstrass::{Affine, SWCurveConfig};
 use ark_ec::{CurveGroup, PrimeGroup};
 use ark_ff::{FftField as _, Field as _, UniformRand, Zero as _};
 use ark_groth16::{ProvingKey, VerifyingKey};
@@ -20,7 +21,7 @@ use ark_std::rand::{self, RngCore};
 use smt_types::{Domain, hash};
 
 /// Points computed between two reports of progress.
-const PART: usize = 1 << 15;
+const PART: usize = 1 << 17;
 
 /// Numbers that a seed determines, by BLAKE3.
 pub struct Seeded(blake3::OutputReader);
@@ -87,18 +88,18 @@ impl AtPoint {
 }
 
 /// Multiples of one point, counted.
-struct Multiples<'a, G: CurveGroup<ScalarField = Fr>> {
-    table: BatchMulPreprocessing<G>,
+struct Multiples<'a, P: SWCurveConfig> {
+    table: FixedBase<P>,
     /// What a point of this group costs beside one of G1.
     weight: usize,
     done: &'a mut dyn FnMut(usize),
 }
 
-impl<G: CurveGroup<ScalarField = Fr>> Multiples<'_, G> {
-    fn of(&mut self, scalars: &[Fr]) -> Vec<G::Affine> {
+impl<P: SWCurveConfig> Multiples<'_, P> {
+    fn of(&mut self, scalars: &[Fr]) -> Vec<Affine<P>> {
         let mut points = Vec::with_capacity(scalars.len());
         for part in scalars.chunks(PART) {
-            points.extend(self.table.batch_mul(part));
+            points.extend(self.table.multiples(part));
             (self.done)(part.len().saturating_mul(self.weight));
         }
         points
@@ -153,10 +154,10 @@ pub(crate) fn key_of(
         progress((made as f64 / total as f64).min(1.0));
     };
     let (g1, g2) = (G1Projective::generator(), G2Projective::generator());
-    let mut in_g2 = Multiples { table: BatchMulPreprocessing::new(g2, b.len()), weight: G2_WEIGHT, done: &mut done };
+    let mut in_g2 = Multiples { table: FixedBase::new(b.len()), weight: G2_WEIGHT, done: &mut done };
     let b_g2_query = in_g2.of(&b);
     drop(in_g2);
-    let mut in_g1 = Multiples { table: BatchMulPreprocessing::new(g1, total), weight: 1, done: &mut done };
+    let mut in_g1 = Multiples { table: FixedBase::new(total), weight: 1, done: &mut done };
     Ok(ProvingKey {
         vk: VerifyingKey {
             alpha_g1: (g1 * alpha).into_affine(),
