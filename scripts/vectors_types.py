@@ -591,6 +591,7 @@ def records_file():
         "applied": [{"digest": d.hex(), "bytes": whole.hex()} for d, _, whole in parts],
         "receipts": receipts,
         "header": snapshot_header(home, element),
+        "claim": claim(),
         "log": log_records(home, committee),
         "seats": seat_records(home, signed[0]),
     }
@@ -673,6 +674,31 @@ def log_records(home, committee):
     }
 
 
+def leaf(fields, flows):
+    """The Poseidon digest of a header. Its flows are filled up to nine levels."""
+    return poseidon([int.from_bytes(b"smt header", "big"), *fields, poseidon_many(flows + [0] * (36 - len(flows)))])
+
+
+def claim():
+    """A claim, and its hash for networks of 1, 3, 9, 27 and 81 shards of three replicas."""
+    keys, roots = 11, [poseidon([1]), poseidon([2])]
+    money, oldest, epochs = 2**127 + 3, 1_770_000_001_000_000, 2**70 + 5
+    flows = [2**100 + i for i in range(24)]
+    data = b"".join(root.to_bytes(32, "big") for root in roots)
+    data += u8(1) + u128(money) + u64(oldest) + u128(epochs) + b"".join(map(u128, flows))
+    sums = poseidon_many([1, money, oldest, epochs, *flows])
+    padding = [leaf([0, 0, 2**64 - 1, 0, 0, 0, 0, 0], [])]
+    while len(padding) < 3:
+        padding.append(poseidon([padding[-1]] * 3))
+    hashes = []
+    for level in range(5):
+        padded = roots
+        for empty in padding[level:]:
+            padded = [poseidon([root, empty, empty]) for root in padded]
+        hashes.append({"hash": str(poseidon([int.from_bytes(b"smt claim", "big"), keys, *padded, sums]))})
+    return {"bytes": data.hex(), "keys": str(keys), "by_level": hashes}
+
+
 def signed_header(home, epoch, element, following, signers):
     """A header, its two digests, and the list of signatures. `signers`: seats with the numbers of their keys."""
     names = {name: blake3(name.encode()) for name in ("predecessor", "state", "vector")}
@@ -684,12 +710,9 @@ def signed_header(home, epoch, element, following, signers):
     # One level; a level is two entries without a count of their own.
     data += u32(1) + b"".join(u128(sent) + u128(received) + u64(epoch) for sent, received, epoch in entries)
     data += links
-    fields = [NETWORK, 1, home[0], epoch, *halves(names["predecessor"]), *halves(names["state"]), 10**15]
-    fields += [*halves(names["vector"]), 1234, *time, element, following, 0, 0]
-    for entry in entries:
-        fields += entry
-    fields += halves(links)
-    digest_blake3, digest_poseidon = digest("Header", data), poseidon_many(fields)
+    digest_blake3 = digest("Header", data)
+    fields = [NETWORK << 40 | 1 << 32 | home[0], epoch, time[0], 10**15, element, following, *halves(digest_blake3)]
+    digest_poseidon = leaf(fields, [amount for entry in entries for amount in entry[:2]])
     signatures = [
         u8(seat) + ed_sign(bytes([0x10 + i]) * 32, digest_blake3) + jub_sign(bytes([0x20 + i]) * 32, digest_poseidon)
         for seat, i in signers

@@ -9,7 +9,7 @@ import { join, resolve } from "node:path";
 
 const [modules, folder, circuits] = process.argv.slice(2);
 const snarkjs = createRequire(join(resolve(modules), "here.js"))("snarkjs");
-const name = "recursive-1-3-2";
+const name = "step-3-3-2";
 const witness = { type: "mem" };
 
 async function timed(what, work) {

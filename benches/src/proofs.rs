@@ -1,4 +1,4 @@
-//! What a recursive proof costs: one after another of a network that only signs headers, so that nothing else runs.
+//! What a `Step` or a `Join` costs: one after another of a network that only signs headers, so that nothing else runs.
 
 mod chain;
 pub mod yardsticks;
@@ -8,19 +8,24 @@ use anyhow::{Context, Result, ensure};
 use chain::Chain;
 use serde_json::{Value, json};
 use smt_base::usage::{Cost, Usage};
+use smt_types::ShardAddress;
+use smt_types::claim::{Tiling, TriangleProof};
+use smt_zk::Join;
 use smt_zk::artefacts::{self, Progress};
-use smt_zk::{Proven, recursion};
 use std::path::PathBuf;
 
 /// What to prove.
 #[derive(Clone, Debug, clap::Args)]
 pub struct Options {
-    /// The circuit, such as recursive-1-3-2.
+    /// The circuit, such as step-3-3-2 or join. The latter needs the former too.
     #[arg(value_name = "NAME")]
     name: String,
     /// Folder with the compiled circuit and its key, which is made there if it is missing.
     #[arg(long, value_name = "DIR")]
     circuits: PathBuf,
+    /// Shards of the network; by default as many as one proof covers.
+    #[arg(long, value_name = "N")]
+    shards: Option<u32>,
     /// Proofs after the first.
     #[arg(long, default_value_t = 3, value_name = "N")]
     proofs: usize,
@@ -41,7 +46,8 @@ pub struct Options {
 /// What came out.
 #[derive(Clone, Debug)]
 pub struct Figures {
-    circuit: &'static smt_verify::Circuit,
+    circuit: String,
+    tiling: Tiling,
     constraints: usize,
     threads: usize,
     opening: Cost,
@@ -70,34 +76,52 @@ pub fn make_key(options: &Options) -> Result<()> {
 /// # Errors
 /// Circuits that are not there, and proofs that are none.
 pub fn run(options: &Options) -> Result<Figures> {
-    let circuit = chain::circuit(&options.name)?;
+    let tiling = chain::tiling(&options.name, options.shards)?;
     rayon::ThreadPoolBuilder::new().num_threads(options.threads).build_global().context("starting threads")?;
+    let mut chain = Chain::new(tiling)?;
+    let joins = if tiling.has_joins() { prepare_joins(options, &mut chain)? } else { Vec::new() };
     let mut making = false;
     let mut usage = Usage::start();
-    let prover = artefacts::open(&options.circuits, circuit.name, None, &mut |progress| {
+    let prover = artefacts::open(&options.circuits, &options.name, None, &mut |progress| {
         making |= matches!(progress, Progress::MakingKey(_));
     })?;
     usage.stage("opening");
     ensure!(!making, "the key was missing; it is there now, and another run has the figures");
     let opening = usage.cost();
-    let key = prover.verifying_key();
-    let mut chain = Chain::new(circuit, recursion::vk_hash(key)?)?;
-    let (mut proofs, mut last) = (Vec::new(), None::<Proven>);
-    for _ in 0..=options.proofs {
-        let statement = chain.next()?;
+    let mut proofs = Vec::new();
+    for round in 0..=options.proofs {
         let mut usage = Usage::start();
-        let inputs = recursion::inputs(statement, last.as_ref().map(|proven| &proven.proof), key)?;
+        let statement = match joins.get(round) {
+            Some(join) => join.statement(&chain.keys)?,
+            None => chain.step(ShardAddress::ROOT)?.statement(&chain.keys)?,
+        };
         usage.stage("hints");
-        let (proof, _) = prover.prove_in_stages(&inputs, &mut |stage| usage.stage(stage))?;
+        let (proof, _) = prover.prove_in_stages(&statement.inputs, &mut |stage| usage.stage(stage))?;
         proofs.push(usage.cost());
-        let proven = last.insert(Proven { origin: statement.origin.clone(), state: statement.current.clone(), proof });
-        let genesis = statement.current.genesis.as_bytes();
-        ensure!(smt_verify::verify_development(&proven.to_bytes(), genesis).is_ok(), "a proof does not verify");
+        chain.accept(statement.with_proof(&proof))?;
         if let Some(file) = &options.inputs {
-            yardsticks::write_inputs(file, &inputs)?;
+            yardsticks::write_inputs(file, &statement.inputs)?;
         }
     }
-    Ok(Figures { circuit, constraints: prover.constraints(), threads: options.threads, opening, proofs })
+    let circuit = options.name.clone();
+    Ok(Figures { circuit, tiling, constraints: prover.constraints(), threads: options.threads, opening, proofs })
+}
+
+/// Proves three new `Step`s for each `Join` that will be measured.
+fn prepare_joins(options: &Options, chain: &mut Chain) -> Result<Vec<Join>> {
+    let circuit = smt_verify::step_circuit(chain.keys.tiling().replicas()).context("no such committees")?;
+    let prover = artefacts::open(&options.circuits, circuit.name, None, &mut |_| {})?;
+    let mut prove = |trit| -> Result<TriangleProof> {
+        let triangle = ShardAddress::ROOT.child(trit).context("no such triangle")?;
+        let proof = chain.step(triangle)?.statement(&chain.keys)?.prove(&prover)?;
+        chain.accept(proof.clone())?;
+        Ok(proof)
+    };
+    let join = |round| {
+        eprintln!("{}: proving the three steps below proof {round}", options.name);
+        Ok(Join { children: [prove(0)?, prove(1)?, prove(2)?] })
+    };
+    (0..=options.proofs).map(join).collect()
 }
 
 impl Figures {
@@ -117,7 +141,8 @@ impl Figures {
     #[must_use]
     pub fn json(&self) -> Value {
         json!({
-            "circuit": self.circuit.name, "constraints": self.constraints, "threads": self.threads, "opening": self.opening,
+            "circuit": self.circuit, "shards": ShardAddress::count(self.tiling.level()),
+            "constraints": self.constraints, "threads": self.threads, "opening": self.opening,
             "proofs": self.proofs, "warm_cpu_s": self.warm_cpu_s(), "memory_max_bytes": self.memory_max_bytes(),
         })
     }
@@ -138,10 +163,10 @@ impl Figures {
         }
         format!(
             "{}: {} shards of {}, {} constraints; threads: {}\n{}\n\
-             {} CPU-seconds a proof after the first; at most {}, and the witness program's process\n",
-            self.circuit.name,
-            3u32.pow(self.circuit.level.into()),
-            self.circuit.replicas,
+             {} CPU-seconds a proof after the first; at most {}\n",
+            self.circuit,
+            ShardAddress::count(self.tiling.level()),
+            self.tiling.replicas(),
             count(self.constraints as u64),
             self.threads,
             table.text().trim_end(),

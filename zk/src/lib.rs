@@ -2,52 +2,49 @@
 //!
 //! | item | does |
 //! | --- | --- |
-//! | [`Statement`], [`PublicState`] | what a proof shows; [`Statement::check`] decides natively what the circuit decides |
+//! | [`Step`], [`Join`] | the two circuits: each decides natively what its circuit decides, and makes a [`Statement`] to prove |
+//! | [`Keys`] | a network's two verifying keys; verifies the proof of a triangle |
+//! | [`Origin`] | what the genesis hash is made of; writes the proof file |
 //! | [`Inputs`] | the inputs of a circuit, from the node's records. Wrong records give inputs without a witness |
 //! | [`Prover`], [`artefacts`] | Groth16 proofs from circom's files |
-//! | [`recursion`] | inputs of a proof that verifies the one before it |
-//! | [`Proven`] | a proof file: a state, its proof, and what opens the genesis hash |
-//! | [`tree`], [`Branch`] | separate proofs for each triangle |
+//! | [`recursion`] | the hash of a verifying key |
 //! | [`ceremony`] | keys from a trusted set-up |
 //! | [`solo`] | keys that one person makes, for test networks |
 //! | [`verifier`] | hints for the circuits that verify a Groth16 proof |
 //!
+//! What a proof says is in [`smt_types::claim`].
+//!
 //! `tests/` compares `circuits/vectors` with this code, and `scripts/circuits --test` compares the compiled circuits with those files.
 
 pub mod artefacts;
-mod branch;
 pub mod ceremony;
 mod domain;
-mod flows;
 mod inputs;
+mod join;
+mod keys;
 mod msm;
-mod proven;
+mod origin;
 mod prover;
 mod r1cs;
 pub mod recursion;
 mod setup;
 pub mod solo;
 mod solver;
-mod state;
 mod statement;
 mod statement_error;
 mod step;
-pub mod tree;
 pub mod verifier;
-mod wide;
 mod witness;
 
-pub use branch::Branch;
-pub use inputs::{
-    InputError, Inputs, certified_header, committee, header_digest, quorum, signature, statement, ternary_path,
-};
-pub use proven::Proven;
+pub use inputs::{InputError, Inputs, committee, quorum, signature, ternary_path};
+pub use join::Join;
+pub use keys::Keys;
+pub use origin::Origin;
 pub use prover::{ProveError, Prover, Verifier};
 pub use r1cs::{R1cs, R1csError};
 pub use setup::Seeded;
 pub use solver::Solver;
-pub use state::{Origin, PublicState};
-pub use statement::{SHAPES, Statement};
+pub use statement::Statement;
 pub use statement_error::StatementError;
-pub use step::Step;
+pub use step::{Step, Update};
 pub use witness::{WitnessError, WitnessProgram};

@@ -3,23 +3,23 @@
 use super::chain::{self, Chain};
 use anyhow::{Context, Result};
 use serde_json::{Map, Value};
-use smt_types::Canonical as _;
+use smt_types::ShardAddress;
 use smt_types::crypto::Field;
-use smt_zk::{Inputs, artefacts, ceremony, recursion};
+use smt_zk::{Inputs, artefacts, ceremony};
 use std::fs::{self, File};
 use std::io::{BufWriter, Write};
 use std::path::{Path, PathBuf};
 
-/// The circuit that networks of three shards are proven with.
-const RECURSIVE: &str = "recursive-1-3-2";
+/// The circuit that networks of up to 27 shards are proven with.
+const STEP: &str = "step-3-3-2";
 
 /// Where from and to.
 #[derive(Clone, Debug, clap::Args)]
 pub struct Options {
-    /// Folder to write into: key, inputs and state for snarkjs and ark-circom.
+    /// Folder to write into: key, inputs and a blank proof file for snarkjs and ark-circom.
     #[arg(value_name = "DIR")]
     out: PathBuf,
-    /// Folder with the compiled circuit recursive-1-3-2.
+    /// Folder with the compiled circuit step-3-3-2.
     #[arg(long, value_name = "DIR")]
     circuits: PathBuf,
 }
@@ -44,15 +44,13 @@ pub fn write(options: &Options) -> Result<()> {
             File::create(&file).with_context(|| format!("making {}", file.display()))?,
         ))
     };
-    let circuit = chain::circuit(RECURSIVE)?;
-    let constraints = artefacts::r1cs(circuits, RECURSIVE)?;
-    let key = artefacts::development_key(circuits, RECURSIVE, &constraints, &mut |_| {})?;
-    // Number 0 has the constraints of all others.
-    let mut chain = Chain::new(circuit, recursion::vk_hash(&key.vk)?)?;
-    let statement = chain.next()?;
-    write_inputs(&out.join(format!("{RECURSIVE}.json")), &recursion::inputs(statement, None, &key.vk)?)?;
-    create(&format!("{RECURSIVE}.state"))?.write_all(&statement.current.to_bytes())?;
-    create(&format!("{RECURSIVE}.opening"))?.write_all(&statement.origin.opening())?;
-    ceremony::export(&key, &constraints, create(&format!("{RECURSIVE}.zkey"))?)?;
+    let constraints = artefacts::r1cs(circuits, STEP)?;
+    let key = artefacts::development_key(circuits, STEP, &constraints, &mut |_| {})?;
+    let mut chain = Chain::new(chain::tiling(STEP, None)?)?;
+    let statement = chain.step(ShardAddress::ROOT)?.statement(&chain.keys)?;
+    write_inputs(&out.join(format!("{STEP}.json")), &statement.inputs)?;
+    let blank = chain.origin.proof_file(&statement.with_proof(&Default::default())).context("the sums are false")?;
+    create(&format!("{STEP}.blank"))?.write_all(&blank)?;
+    ceremony::export(&key, &constraints, create(&format!("{STEP}.zkey"))?)?;
     Ok(())
 }

@@ -145,6 +145,18 @@ impl LevelEntry {
     }
 }
 
+/// Money that a triangle has exchanged with a sibling triangle since genesis, in base units.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Default, BorshSerialize, BorshDeserialize)]
+pub struct Flow {
+    /// Sent there.
+    pub sent: u128,
+    /// Received from there.
+    pub received: u128,
+}
+
+/// Flows per level above a triangle, the nearest first, and per sibling. Levels that the network lacks are zero.
+pub type Flows<const LEVELS: usize> = [[Flow; 2]; LEVELS];
+
 /// V, a shard's vector clock in 2·h entries: per ancestor level 1..=h (the first item is level 1, the root's children)
 /// and each of the two sibling triangles there, in order of their words.
 ///
@@ -215,6 +227,14 @@ impl SierpinskiClock {
         entry.received = entry.received.checked_add(value).ok_or(ClockError::ValueEnd)?;
         entry.epoch = entry.epoch.max(epoch);
         Ok(())
+    }
+
+    /// The money of the nearest `LEVELS` levels, as proofs count it.
+    #[must_use]
+    pub fn flows<const LEVELS: usize>(&self) -> Flows<LEVELS> {
+        let mut levels = self.levels.iter().rev().copied();
+        let flow = |LevelEntry { sent, received, .. }| Flow { sent, received };
+        std::array::from_fn(|_| levels.next().unwrap_or_default().map(flow))
     }
 
     /// Whether no component is above `other`'s: the partial order. Clocks of different heights are not comparable.

@@ -1,14 +1,16 @@
 //! The snapshot header: what a shard's committee signs at every epoch cut.
 
 mod certified;
+mod leaf;
 
 pub use certified::{CertifiedHeader, HeaderError, HeaderSignature};
+pub use leaf::{Leaf, flow_fields};
 
 use crate::clock::SierpinskiClock;
 use crate::codec::{Bounded, ascends};
 use crate::committee::Committee;
 use crate::credit::Channel;
-use crate::crypto::{Cache, Field, poseidon_many};
+use crate::crypto::{Cache, Field};
 use crate::hash::{self, Digest, Domain};
 use crate::limits::MAX_SOURCES;
 use crate::{Amount, DenseTime, Epoch, Lamport, NetworkId, Rules, ShardAddress};
@@ -99,49 +101,29 @@ impl SnapshotHeader {
         hash::hash_of(Domain::Header, self)
     }
 
-    /// Poseidon digest over the fields in declaration order: what BabyJubJub signs and what the global root is made of.
-    ///
-    /// Field elements, in order: network, shard level, shard index, epoch, predecessor (two halves), state (two halves),
-    /// supply, vector (two halves), Lamport, dense (time, shard, replica, counter), committee, next, rules, more, then
-    /// per level and sibling (sent, received, epoch), links (two halves).
+    /// Poseidon digest, the hash of its [`Leaf`]: what BabyJubJub signs and what the global root is made of.
     ///
     /// Cost: some hundred microseconds, or one BLAKE3 hash for a header that this process has hashed lately.
     #[must_use]
     pub fn poseidon(&self) -> Field {
-        HASHED.get(&self.digest().0, || self.poseidon_of_fields())
+        HASHED.get(&self.digest().0, || self.leaf().hash())
     }
 
-    fn poseidon_of_fields(&self) -> Field {
-        let mut fields = vec![
-            Field::from_u64(u64::from(self.network.0)),
-            Field::from_u64(u64::from(self.shard.level())),
-            Field::from_u64(u64::from(self.shard.index())),
-            Field::from_u64(self.epoch.0),
-        ];
-        push_halves(&mut fields, &self.predecessor);
-        push_halves(&mut fields, &self.state);
-        fields.push(Field::from_u64(self.supply.0));
-        push_halves(&mut fields, &self.vector);
-        fields.push(Field::from_u64(self.lamport.0));
-        fields.push(Field::from_u64(self.dense.time_us));
-        fields.push(Field::from_u64(u64::from(self.dense.shard)));
-        fields.push(Field::from_u64(u64::from(self.dense.replica)));
-        fields.push(Field::from_u64(u64::from(self.dense.counter)));
-        fields.extend([self.committee, self.next, Field::from_u64(u64::from(self.rules.0)), self.more]);
-        for entry in self.levels.levels.iter().flatten() {
-            fields.push(Field::from_u128(entry.sent));
-            fields.push(Field::from_u128(entry.received));
-            fields.push(Field::from_u64(entry.epoch));
+    /// What circuits see of it.
+    #[must_use]
+    pub fn leaf(&self) -> Leaf {
+        let (level, index) = (u128::from(self.shard.level()), u128::from(self.shard.index()));
+        Leaf {
+            address: (u128::from(self.network.0) << 40) | (level << 32) | index,
+            epoch: self.epoch.0,
+            time_us: self.dense.time_us,
+            supply: self.supply.0,
+            committee: self.committee,
+            next: self.next,
+            digest: self.digest(),
+            flows: self.levels.flows(),
         }
-        push_halves(&mut fields, &self.links);
-        poseidon_many(&fields)
     }
-}
-
-fn push_halves(fields: &mut Vec<Field>, digest: &Digest) {
-    let (high, low) = Field::from_digest_halves(digest);
-    fields.push(high);
-    fields.push(low);
 }
 
 /// A cursor or outbox that an epoch changed.

@@ -6,7 +6,7 @@
 
 use crate::codec::Bounded;
 use crate::crypto::{Cache, Field, poseidon};
-use crate::{ShardAddress, genesis::MAX_LEVEL};
+use crate::{ShardAddress, SnapshotHeader, genesis::MAX_LEVEL};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::sync::LazyLock;
 
@@ -24,11 +24,35 @@ pub fn round_us(epoch_us: u64) -> u64 {
 /// Cost: (3^level − 1) / 2 hashes of three elements, less those that this process remembers.
 #[must_use]
 pub fn global_root(level: u8, leaves: &[Field]) -> Option<Field> {
-    let mut row = row(level, leaves)?;
-    while row.len() > 1 {
-        row = parents(&row);
+    Tree::new(level, leaves)?.root(ShardAddress::ROOT)
+}
+
+/// The roots of all triangles, by the length of their words. 48 bytes a shard.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Tree(Vec<Vec<Field>>);
+
+impl Tree {
+    /// The tree over `leaves`, under the conditions of [`global_root`].
+    #[must_use]
+    pub fn new(level: u8, leaves: &[Field]) -> Option<Tree> {
+        let rows = std::iter::successors(Some(row(level, leaves)?), |row| (row.len() > 1).then(|| parents(row)));
+        let mut rows: Vec<_> = rows.collect();
+        rows.reverse();
+        Some(Tree(rows))
     }
-    row.first().copied()
+
+    /// The root of a triangle, or the leaf of a shard.
+    #[must_use]
+    pub fn root(&self, triangle: ShardAddress) -> Option<Field> {
+        self.0.get(usize::from(triangle.level()))?.get(usize::try_from(triangle.index()).ok()?).copied()
+    }
+}
+
+/// The root over the headers of a triangle, in shard order; `None` unless their number is a power of three.
+#[must_use]
+pub fn root_over(headers: &[SnapshotHeader]) -> Option<Field> {
+    let height = u8::try_from(headers.len().checked_ilog(3)?).ok()?;
+    global_root(height, &headers.iter().map(SnapshotHeader::poseidon).collect::<Vec<_>>())
 }
 
 /// The path from one shard's leaf to the root.

@@ -10,6 +10,7 @@
 //! | [`kind`] | development networks, test networks and networks of value |
 //! | [`payment`], [`batch`], [`vote`], [`receipt`] | certification |
 //! | [`report`], [`cut`], [`header`], [`credit`] | epoch cut, snapshot header, payments between shards |
+//! | [`hierarchy`], [`claim`] | the tree above the shards, and what proofs say about its triangles |
 //! | [`operation`], [`log`] | operations on shared objects, and their order |
 //! | [`patch`] | the difference between two answers of a watched getter |
 //! | [`login`] | how a client proves its key to an endpoint |
@@ -23,6 +24,7 @@
 pub mod amount;
 pub mod batch;
 pub mod bitmap;
+pub mod claim;
 pub mod clock;
 pub mod committee;
 pub mod credit;

@@ -7,6 +7,7 @@ mod values;
 
 use serde_json::Value;
 use smt_types::batch::{self, BatchPath};
+use smt_types::claim::{Claim, Tiling};
 use smt_types::crypto::{Field, JubSecretKey, SecretKey};
 use smt_types::cut::Phase;
 use smt_types::header::CertifiedHeader;
@@ -157,6 +158,16 @@ fn snapshot_header() {
     let certified: CertifiedHeader = exact(&data(row, "certified"));
     assert_eq!(certified.header, header);
     assert_eq!(certified.verify(&committee, &RealChecker), Ok(()));
+}
+
+#[test]
+fn claim_of_a_triangle() {
+    let row = &read()["claim"];
+    let claim: Claim = exact(&data(row, "bytes"));
+    for level in 0..5 {
+        let hash = claim.hash(Tiling::new(level, 3).unwrap(), &field(row, "keys"));
+        assert_eq!(hash, field(&row["by_level"][usize::from(level)], "hash"), "level {level}");
+    }
 }
 
 #[test]

@@ -17,25 +17,25 @@
 //! those against ark-groth16.
 
 mod claims;
-use crate::common;
 mod equation;
 mod faults;
 mod instance;
 mod planted;
 mod proofs;
 mod random;
-use crate::trapdoor::Trapdoor;
 
+use crate::common::Network;
 use ark_bn254::Fr;
 use ark_ff::BigInt;
 use claims::{Lines, Points, Sums};
 use instance::{Instance, file};
-use proofs::Proofs;
+use proofs::{Embedded, Proofs};
 use random::Random;
 use rayon::prelude::*;
-use smt_zk::Inputs;
-use smt_zk::recursion::{inputs, vk_hash};
+use smt_types::ShardAddress;
+use smt_types::claim::TriangleProof;
 use smt_zk::verifier::TwistLines;
+use smt_zk::{Inputs, Join, Statement};
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
@@ -221,20 +221,38 @@ fn many_altered_witnesses_are_refused() {
     }
 }
 
-/// `SMT_WHOLE` on the circuit that networks are proven with: statement 2, which embeds a proof of state 1.
+/// `SMT_WHOLE` on a `Step` that verifies its predecessor.
 #[test]
 #[ignore = "for scripts/circuits --altered"]
-fn altered_witnesses_of_the_whole_circuit_are_refused() {
-    let (name, seed, count) = ("recursive-1-3-2", number("SMT_SEED", 1), number("SMT_WHOLE", 200));
+fn altered_witnesses_of_a_step_are_refused() {
+    let mut network = Network::new(1, 3, 1000);
+    let first = network.first_steps().remove(0);
+    network.cut(0, &[(1, 10)], &[]);
+    let step = network.step_after(&first);
+    run_whole("step-3-3-2", &network, &step.statement(&network.keys).unwrap(), step.previous.as_slice());
+}
+
+/// `SMT_WHOLE` on a `Join`, spread over its three verifiers.
+#[test]
+#[ignore = "for scripts/circuits --altered"]
+fn altered_witnesses_of_a_join_are_refused() {
+    let mut network = Network::new(4, 3, 1000);
+    network.cut(0, &[(80, 10)], &[]);
+    let join = Join { children: [0, 1, 2].map(|trit| network.proof_of(ShardAddress::ROOT.child(trit).unwrap())) };
+    run_whole("join", &network, &join.statement(&network.keys).unwrap(), &join.children);
+}
+
+/// Attempts on a circuit that networks are proven with. `embedded`: the proofs that the statement verifies.
+fn run_whole(name: &'static str, network: &Network, statement: &Statement, embedded: &[TriangleProof]) {
+    let (seed, count) = (number("SMT_SEED", 1), number("SMT_WHOLE", 200));
     let replay = std::env::var("SMT_REPLAY").ok();
     if replay.as_ref().is_some_and(|text| !text.starts_with(name)) {
         return;
     }
-    let trapdoor = Trapdoor::new(1);
-    let key = trapdoor.key();
-    let statement = &common::statements(vk_hash(&key).unwrap(), 3)[2];
-    let state = statement.previous.as_ref().unwrap().hash().to_ark();
-    let source = Proofs::whole(&trapdoor, state, inputs(statement, Some(&trapdoor.prove(state, 1)), &key).unwrap());
+    let verifier = |proof: &TriangleProof| {
+        Proofs::whole(&network.trapdoor(proof.triangle), network.keys.public_input(&proof.claim).to_ark())
+    };
+    let source = Embedded::new(statement.inputs.clone(), embedded.iter().map(verifier).collect());
     let instance = Instance::new(name, &file(name), &source);
     match replay {
         Some(text) => again(&instance, seed, text.split_once('/').unwrap().1.parse().unwrap()),

@@ -1,19 +1,22 @@
 //! What the tests share: a network of real ledgers whose cuts become headers with real signatures.
 #![allow(unreachable_pub, reason = "tests")]
+use crate::trapdoor::Trapdoor;
 use smt_consensus::ports::{Column, Known, Ledger, Reader};
 use smt_ledger::{GenesisState, ShardLedger};
+use smt_types::claim::{Claim, Tiling, TriangleProof};
 use smt_types::codec::{Bounded, Canonical};
 use smt_types::credit::Credit;
-use smt_types::crypto::{Field, SecretKey};
+use smt_types::crypto::SecretKey;
 use smt_types::header::{CertifiedHeader, HeaderSignature};
+use smt_types::hierarchy::root_over;
 use smt_types::report::SourceCount;
 pub use smt_types::signer::Keys;
-use smt_types::signer::RealChecker;
 use smt_types::{
     Address, Amount, Committee, CutValue, DenseTime, Digest, Domain, Epoch, Genesis, Lamport, NetworkId, Payment,
     ReplicaIndex, Seq, ShardAddress, SignedPayment, SnapshotHeader, hash,
 };
-use smt_zk::{Origin, Statement};
+use smt_zk::{Inputs, Origin, Statement, Step, Update};
+use std::collections::BTreeMap;
 
 #[path = "../../../consensus/ledger/tests/all/store.rs"]
 mod store;
@@ -33,6 +36,10 @@ pub struct Shard {
 
 pub struct Network {
     pub origin: Origin,
+    /// Keys whose secrets are known: see [`Network::trapdoor`].
+    pub keys: smt_zk::Keys,
+    /// The headers of epoch 0.
+    pub genesis: Vec<SnapshotHeader>,
     pub committees: Vec<Committee>,
     pub shards: Vec<Shard>,
 }
@@ -48,16 +55,22 @@ pub fn keys(shard: u32, replicas: u8, purpose: u8) -> Vec<Keys> {
     (0..replicas).map(|replica| Keys::of(seed(shard, replica, purpose))).collect()
 }
 
-/// The first key whose account lives in `shard`.
-fn owner(shard: ShardAddress) -> SecretKey {
-    let mut keys = (0..).map(|number| SecretKey::from_seed(seed(number, 0, 0xaa)));
-    keys.find(|key| shard.contains(&key.public().address())).unwrap()
+/// For each shard, the seed of the first key whose account lives there.
+fn owners(level: u8) -> BTreeMap<ShardAddress, [u8; 32]> {
+    let (mut owners, mut seeds) = (BTreeMap::new(), (0..).map(|number| seed(number, 0, 0xaa)));
+    while owners.len() < ShardAddress::count(level) as usize {
+        let seed = seeds.next().unwrap();
+        owners.entry(SecretKey::from_seed(seed).public().address().shard(level)).or_insert(seed);
+    }
+    owners
 }
 
 impl Network {
     /// `funds` base units in each shard.
     pub fn new(level: u8, replicas: u8, funds: u64) -> Network {
         let all = || ShardAddress::all(level);
+        let owners = owners(level);
+        let owner = |shard| SecretKey::from_seed(owners[&shard]);
         let mut accounts: Vec<_> = all().map(|shard| (owner(shard).public().address(), Amount(funds))).collect();
         accounts.sort();
         let committee =
@@ -70,10 +83,12 @@ impl Network {
         );
         let committees = genesis.check().unwrap();
         let state = GenesisState::build(&genesis, &committees).unwrap();
-        let vk_hash = Field::from_u64(0xabcdef);
-        let origin = Origin::new(&genesis, &state, vk_hash);
-        assert_eq!(origin.hash(), state.hash_with(&genesis, &vk_hash));
-        let shards = all().zip(state.headers).map(|(shard, header)| Shard {
+        let [step, join] = [1, 2].map(|seed| Trapdoor::new(seed).bytes());
+        let tiling = Tiling::new(level, replicas.into()).unwrap();
+        let verifying = smt_zk::Keys::new(tiling, &step, tiling.has_joins().then_some(&join)).unwrap();
+        let origin = Origin::new(&genesis, &state, &verifying);
+        assert_eq!(origin.hash(), state.hash_with(&genesis, &verifying.hash()));
+        let shards = all().zip(state.headers.clone()).map(|(shard, header)| Shard {
             ledger: ShardLedger::genesis(&genesis, shard).unwrap().0,
             rows: store::Store::default(),
             paid: Vec::new(),
@@ -81,19 +96,68 @@ impl Network {
             header,
             owner: owner(shard),
         });
-        Network { origin, committees, shards: shards.collect() }
+        Network { origin, keys: verifying, genesis: state.headers, committees, shards: shards.collect() }
     }
 
-    /// Number 0.
-    pub fn genesis(&self) -> Statement {
-        Statement::genesis(self.origin.clone(), self.headers(), &self.committees, &RealChecker).unwrap()
+    /// The secrets of the key for a triangle's proofs.
+    pub fn trapdoor(&self, triangle: ShardAddress) -> Trapdoor {
+        Trapdoor::new(if self.keys.tiling().is_step(triangle) { 1 } else { 2 })
     }
 
-    /// The statement after `previous`, with these new headers.
-    pub fn next(&self, previous: &Statement, news: &[CertifiedHeader]) -> Statement {
-        let old = previous.steps.iter().map(|step| step.new.clone()).collect();
-        let (origin, state) = (self.origin.clone(), previous.current.clone());
-        Statement::next(origin, state, old, news, &self.committees, &RealChecker).unwrap()
+    /// What the light client says of a file.
+    pub fn verify(&self, file: &[u8]) -> Result<smt_verify::Verified, smt_verify::Refused> {
+        let key = smt_verify::VerifyingKey::read(&self.trapdoor(ShardAddress::ROOT).bytes()).unwrap();
+        smt_verify::verify_under(&key, self.keys.hash().as_bytes(), file, self.origin.hash().as_bytes())
+    }
+
+    /// A valid proof of any claim.
+    pub fn forge(&self, triangle: ShardAddress, claim: Claim) -> TriangleProof {
+        let proof = self.trapdoor(triangle).prove(self.keys.public_input(&claim).to_ark(), 1);
+        Statement { triangle, claim, inputs: Inputs::default() }.with_proof(&proof)
+    }
+
+    /// The global proof of the present headers.
+    pub fn proof(&self) -> TriangleProof {
+        self.proof_of(ShardAddress::ROOT)
+    }
+
+    /// The proof of a triangle's present headers.
+    pub fn proof_of(&self, triangle: ShardAddress) -> TriangleProof {
+        let tiling = self.keys.tiling();
+        let claim = if tiling.is_step(triangle) {
+            let origin = root_over(&self.genesis[tiling.indices(triangle)]).unwrap();
+            Claim::of_headers(tiling, origin, &self.headers()[tiling.indices(triangle)], true)
+        } else {
+            Claim::join([0, 1, 2].map(|trit| self.proof_of(triangle.child(trit).unwrap()).claim).each_ref())
+        };
+        self.forge(triangle, claim.unwrap())
+    }
+
+    /// The `Step` of each triangle from genesis to the present headers.
+    pub fn first_steps(&self) -> Vec<Step> {
+        let tiling = self.keys.tiling();
+        let first = |triangle| self.step(triangle, None, self.genesis[tiling.indices(triangle)].to_vec());
+        ShardAddress::all(tiling.step_level()).map(first).collect()
+    }
+
+    /// The `Step` from the end of a true one to the present headers.
+    pub fn step_after(&self, before: &Step) -> Step {
+        let previous = self.forge(before.triangle, before.check(&self.keys).unwrap());
+        self.step(before.triangle, Some(previous), before.headers())
+    }
+
+    fn step(&self, triangle: ShardAddress, previous: Option<TriangleProof>, old: Vec<SnapshotHeader>) -> Step {
+        let pairs = old.iter().zip(&self.shards[self.keys.tiling().indices(triangle)]);
+        let changed = pairs.filter(|(old, shard)| **old != shard.header);
+        let updates = changed.map(|(_, shard)| self.update(shard.header.clone())).collect();
+        Step { triangle, previous, old, updates, balanced: true }
+    }
+
+    /// Any header, signed by its shard's present committee.
+    pub fn update(&self, header: SnapshotHeader) -> Update {
+        let shard = header.shard.index() as usize;
+        let committee = self.committees[shard].clone();
+        Update { signatures: sign(&header, &committee, &self.shards[shard].keys), header, committee }
     }
 
     pub fn headers(&self) -> Vec<SnapshotHeader> {
@@ -196,18 +260,6 @@ pub fn sign(header: &SnapshotHeader, committee: &Committee, keys: &[Keys]) -> Ve
     let first = committee.size() - committee.quorum();
     let signers = keys.iter().enumerate().skip(first);
     signers.map(|(i, keys)| header.sign(ReplicaIndex(u8::try_from(i).unwrap()), keys)).collect()
-}
-
-/// Statements 0, 1, 2, … of a network of three shards that is proven under the key with this hash.
-pub fn statements(vk_hash: Field, count: usize) -> Vec<Statement> {
-    let mut network = Network::new(1, 3, 1000);
-    network.origin.vk_hash = vk_hash;
-    let mut out = vec![network.genesis()];
-    while out.len() < count {
-        let certified = [network.cut(out.len() % 3, &[(1, 10)], &[]), network.cut((out.len() + 1) % 3, &[], &[])];
-        out.push(network.next(out.last().unwrap(), &certified));
-    }
-    out
 }
 
 /// Compares a file of `circuits/vectors` with what it should hold. With `SMT_WRITE_VECTORS` set, writes it first.

@@ -8,12 +8,10 @@
 )]
 
 mod altered;
-mod attacks;
 mod common;
 mod proof_file;
 mod prove;
 mod recursion;
-mod statement;
 mod trapdoor;
 mod tree;
 mod vectors;

@@ -1,13 +1,12 @@
-//! Proofs over circom's artefacts. The small ones are in `circuits/vectors`; the statement's are compiled by `scripts/circuits`,
+//! Proofs over circom's artefacts. The small ones are in `circuits/vectors`; `Step` and `Join` are compiled by `scripts/circuits`,
 //! whose `--prove` runs the test that needs them.
 
 use crate::common::Network;
 
 use ark_serialize::CanonicalSerialize as _;
 use sha2::{Digest, Sha256};
-use smt_types::Amount;
 use smt_types::crypto::Field;
-use smt_zk::{Inputs, ProveError, Prover, R1cs, WitnessError, WitnessProgram};
+use smt_zk::{Inputs, Join, Keys, ProveError, Prover, R1cs, Statement, WitnessError, WitnessProgram};
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
@@ -137,50 +136,36 @@ fn a_constraint_system_is_read_whole_or_not_at_all() {
     assert!(R1cs::read(&fewer).is_err());
 }
 
-/// Three statements over real cuts of three shards. Needs `SMT_CIRCUITS`, the folder with what is compiled.
+/// Real proofs of 81 real ledgers, under the development keys. Needs `SMT_CIRCUITS`, the folder with what is compiled.
 #[test]
 #[ignore = "needs compiled circuits: scripts/circuits --prove"]
-fn statements_over_real_cuts_are_proven_and_link() {
-    let build = PathBuf::from(std::env::var_os("SMT_CIRCUITS").unwrap());
-    let name = "statement-1-3-2";
-    let start = Instant::now();
-    let (r1cs, program) = artefacts(&build.join(format!("{name}.r1cs")), &build.join(format!("{name}_js/{name}.wasm")));
-    let prover = Prover::with_insecure_key(&r1cs, &program, SEED).unwrap();
-    let verifier = prover.verifier();
-    eprintln!(
-        "{name}: reading and key {:.1?}, verifying key {} bytes",
-        start.elapsed(),
-        prover.verifying_key().compressed_size()
-    );
-
-    let mut network = Network::new(1, 3, 1000);
-    let mut statement = network.genesis();
-    let inputs = smt_zk::statement(&statement).unwrap();
-    let start = Instant::now();
-    let signals = WitnessProgram::read(&program).unwrap().signals(&inputs).unwrap();
-    eprintln!("{} signals in {:.1?}", signals.len(), start.elapsed());
-    let mut proven: Vec<[Field; 2]> = Vec::new();
-    for (payer, payee) in [(0, 1), (1, 2), (2, 0)] {
+fn three_steps_and_a_join_prove_81_shards() {
+    let folder = PathBuf::from(std::env::var_os("SMT_CIRCUITS").unwrap());
+    let open = |name| smt_zk::artefacts::open(&folder, name, None, &mut |_| {}).unwrap();
+    let prove = |statement: Statement, prover: &Prover| {
         let start = Instant::now();
-        let proof = prove(&prover, &smt_zk::statement(&statement).unwrap()).unwrap().0;
-        let proving = start.elapsed();
-        let public = statement.public();
-        let start = Instant::now();
-        assert!(verifier.verify(&proof, &public));
-        eprintln!("number {}: {proving:.1?}, verified in {:.1?}", statement.current.number, start.elapsed());
-        assert_eq!(proof.len(), 128);
-        let [current, previous] = public;
-        assert!(!verifier.verify(&proof, &[previous, current]));
-        assert!(!verifier.verify(&proof, &[current, current]));
-        assert_eq!(previous, proven.last().map_or(Field::ZERO, |[before, _]| *before), "proofs link");
-        proven.push(public);
+        let proof = statement.prove(prover).unwrap();
+        eprintln!("triangle {}: {:.1?}", proof.triangle, start.elapsed());
+        proof
+    };
+    let mut network = Network::new(4, 3, 1000);
+    let step_key = smt_verify::step_circuit(3).unwrap().key;
+    let keys = Keys::new(network.keys.tiling(), step_key, Some(smt_verify::JOIN.key)).unwrap();
+    network.cut(5, &[(6, 1), (80, 10)], &[]);
+    let steps = network.first_steps();
+    let prover = open("step-3-3-2");
+    let [left, middle, right] = [0, 1, 2].map(|index| prove(steps[index].statement(&keys).unwrap(), &prover));
 
-        let mut money = statement.clone();
-        money.steps[0].new.supply = Amount(money.steps[0].new.supply.0 + 1);
-        let refused = prover.prove(&smt_zk::statement(&money).unwrap());
-        assert!(matches!(refused, Err(ProveError::Witness(WitnessError::False))));
+    // One triangle goes on, and the others keep their proofs.
+    network.cut(80, &[], &[5]);
+    let next = smt_zk::Step { previous: Some(right), ..network.step_after(&steps[2]) };
+    let children = [left, middle, prove(next.statement(&keys).unwrap(), &prover)];
+    drop(prover);
+    let top = prove(Join { children }.statement(&keys).unwrap(), &open("join"));
+    assert_eq!(top.claim, network.proof().claim);
 
-        let certified = [network.cut(payer, &[(payee, 10)], &[]), network.cut(payee, &[], &[payer])];
-        statement = network.next(&statement, &certified);
-    }
+    let origin = smt_zk::Origin { keys: keys.hash(), ..network.origin };
+    let file = origin.proof_file(&top).unwrap();
+    assert!(file.len() <= 400, "{} bytes", file.len());
+    assert!(smt_verify::verify_development(&file, origin.hash().as_bytes()).is_ok());
 }

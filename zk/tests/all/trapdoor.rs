@@ -4,6 +4,7 @@ use ark_bn254::{Bn254, Fr, G1Affine, G2Affine};
 use ark_ec::{AffineRepr, CurveGroup};
 use ark_ff::Field as _;
 use ark_groth16::{Groth16, Proof, VerifyingKey, prepare_verifying_key};
+use ark_serialize::CanonicalSerialize as _;
 
 /// Discrete logarithms of a key with one public input and gamma = 1.
 #[derive(Clone, Copy, Debug)]
@@ -36,6 +37,13 @@ impl Trapdoor {
             delta_g2: g2(self.delta),
             gamma_abc_g1: self.ic.map(g1).to_vec(),
         }
+    }
+
+    /// The key, compressed.
+    pub fn bytes(&self) -> Vec<u8> {
+        let mut bytes = Vec::new();
+        self.key().serialize_compressed(&mut bytes).unwrap();
+        bytes
     }
 
     /// A proof for any public input; `salt` chooses which.

@@ -5,10 +5,11 @@
 
 use crate::common::Keys;
 use serde_json::{Value, json};
+use smt_types::claim::{Claim, Flow, Tiling};
 use smt_types::clock::{LevelEntry, SierpinskiClock};
 use smt_types::codec::Bounded;
 use smt_types::crypto::{Field, JubSecretKey, SecretKey, poseidon};
-use smt_types::header::{CertifiedHeader, HeaderSignature, LinkChanges};
+use smt_types::header::{CertifiedHeader, HeaderSignature, LinkChanges, flow_fields};
 use smt_types::hierarchy::{GlobalPath, global_root};
 use smt_types::signer::{Checker, RealChecker};
 use smt_types::{
@@ -90,12 +91,13 @@ fn header(shard: ShardAddress, committee: &Committee, extreme: bool) -> Snapshot
 }
 
 fn headers(rows: &mut Vec<Row>) {
-    for (level, index) in [(0, 0), (1, 2), (2, 5), (3, 26)] {
+    for (level, index) in [(0, 0), (1, 2), (4, 50), (9, 19_682)] {
         let shard = shard(level, index);
         for (what, extreme) in [("header", false), ("header of largest values", true)] {
             let header = header(shard, &committee(shard), extreme);
-            let inputs = smt_zk::header_digest(&header).unwrap();
-            rows.push(Row(what, format!("header-digest-{level}"), inputs, Some(vec![header.poseidon()])));
+            let leaf = header.leaf();
+            let inputs = vec![("address", vec![Field::from_u128(leaf.address)]), ("field", leaf.fields().to_vec())];
+            rows.push(Row(what, "header-digest".into(), Inputs(inputs), Some(vec![header.poseidon()])));
         }
     }
 }
@@ -127,21 +129,21 @@ fn tree(rows: &mut Vec<Row>) {
     }
 }
 
-/// Poseidon over three digests and three sums of 80 bits in one element; the sums' sum.
-fn sums(rows: &mut Vec<Row>) {
-    let most = (1u128 << 80) - 1;
-    for sums in [[0, 0, 0], [1, 2, 3], [u128::from(u64::MAX); 3], [most, most, most], [0, 0, most]] {
-        let digests = [1, 2, 3].map(|i| poseidon(&[Field::from_u64(i)]));
-        // Big endian, 10 bytes a sum, the first sum last.
-        let mut bytes = [0; 32];
-        for (i, sum) in sums.iter().enumerate() {
-            bytes[22 - 10 * i..32 - 10 * i].copy_from_slice(&sum.to_be_bytes()[6..]);
-        }
-        let packed = Field::from_bytes(bytes).unwrap();
-        let [a, b, c] = digests;
-        let outputs = vec![poseidon(&[a, b, c, packed]), Field::from_u128(sums.iter().sum())];
-        let inputs = Inputs(vec![("digest", digests.to_vec()), ("sum", sums.map(Field::from_u128).to_vec())]);
-        rows.push(Row("sum node", "ternary-sum-node".into(), inputs, Some(outputs)));
+fn claims(rows: &mut Vec<Row>) {
+    let [keys, origin, root] = [1, 2, 3].map(|i| poseidon(&[Field::from_u64(i)]));
+    let flow = |i: usize| Flow { sent: u128::MAX - i as u128, received: i as u128 };
+    let flows = std::array::from_fn(|level| [flow(2 * level), flow(2 * level + 1)]);
+    let one = |(name, value)| (name, vec![value]);
+    for balanced in [true, false] {
+        let claim = Claim { origin, root, balanced, money: 1 << 100, oldest_us: u64::MAX, epochs: 1 << 70, flows };
+        let numbers = [balanced.into(), claim.money, claim.oldest_us.into(), claim.epochs].map(Field::from_u128);
+        let numbers = ["balanced", "money", "oldest", "epochs"].into_iter().zip(numbers).map(one);
+        let inputs = Inputs(numbers.chain([("flow", flow_fields(&flows))]).collect());
+        rows.push(Row("sums", "sums".into(), inputs, Some(vec![claim.hash_of_sums()])));
+
+        let inputs = [("keys", keys), ("origin", origin), ("root", root), ("sums", claim.hash_of_sums())].map(one);
+        let hash = claim.hash(Tiling::new(3, 3).unwrap(), &keys);
+        rows.push(Row("claim", "claim".into(), Inputs(inputs.to_vec()), Some(vec![hash])));
     }
 }
 
@@ -215,12 +217,9 @@ fn certified(rows: &mut Vec<Row>) {
             changes: LinkChanges::default(),
             signatures: Bounded::new(signatures).unwrap(),
         };
-        let instance = format!("certified-header-{level}-3-2");
         for pair in [[0, 1], [0, 2], [1, 2]] {
             let certified = certified_by(pair.map(sign).to_vec());
             certified.verify(&committee, &RealChecker).unwrap();
-            let inputs = smt_zk::certified_header(&certified, &committee).unwrap();
-            rows.push(Row("certified header", instance.clone(), inputs, Some(vec![message, element])));
             let quorum = smt_zk::quorum(&committee, &message, &certified.signatures).unwrap();
             rows.push(Row("quorum", "quorum-3-2".into(), quorum, Some(vec![])));
         }
@@ -230,15 +229,9 @@ fn certified(rows: &mut Vec<Row>) {
         for (what, signatures) in [("one signer twice", [sign(1), sign(1)]), ("misnamed signer", [sign(0), misnamed])] {
             let certified = certified_by(signatures.to_vec());
             assert!(certified.verify(&committee, &RealChecker).is_err());
-            let inputs = smt_zk::certified_header(&certified, &committee).unwrap();
-            rows.push(Row(what, instance.clone(), inputs, None));
             let quorum = smt_zk::quorum(&committee, &message, &certified.signatures).unwrap();
             rows.push(Row(what, "quorum-3-2".into(), quorum, None));
         }
-        let mut changed = certified_by(vec![sign(0), sign(1)]);
-        changed.header.supply = Amount(changed.header.supply.0 + 1);
-        assert!(changed.verify(&committee, &RealChecker).is_err());
-        rows.push(Row("another supply", instance, smt_zk::certified_header(&changed, &committee).unwrap(), None));
     }
 }
 
@@ -246,7 +239,7 @@ fn rows() -> Vec<Row> {
     let mut rows = Vec::new();
     headers(&mut rows);
     tree(&mut rows);
-    sums(&mut rows);
+    claims(&mut rows);
     signatures(&mut rows);
     certified(&mut rows);
     rows
@@ -263,7 +256,7 @@ fn vectors_are_what_the_native_code_says() {
 #[test]
 fn vectors_have_both_verdicts() {
     let rows = rows();
-    for instance in ["eddsa-poseidon", "quorum-3-2", "certified-header-1-3-2", "ternary-path-2"] {
+    for instance in ["eddsa-poseidon", "quorum-3-2", "ternary-path-2"] {
         for accepted in [true, false] {
             assert!(rows.iter().any(|row| row.1 == instance && row.3.is_some() == accepted), "{instance} {accepted}");
         }
@@ -290,11 +283,9 @@ fn records_that_no_circuit_can_be_asked_about_are_errors() {
 
     let shard = shard(1, 0);
     let committee = committee(shard);
-    let mut header = header(shard, &committee, false);
+    let header = header(shard, &committee, false);
     let stranger = HeaderSignature { replica: ReplicaIndex(3), ..header.sign(ReplicaIndex(0), &keys(0)) };
     let error = smt_zk::quorum(&committee, &message, &[stranger]);
     assert_eq!(error, Err(InputError::Signer(ReplicaIndex(3))));
-    header.levels.levels.push(Default::default());
-    assert_eq!(smt_zk::header_digest(&header), Err(InputError::Levels { level: 1, levels: 2 }));
     assert!(RealChecker.check_jub(&key.public(), &message, &signature));
 }

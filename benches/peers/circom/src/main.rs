@@ -12,13 +12,13 @@ use ark_groth16::Groth16;
 use ark_serialize::CanonicalSerialize;
 use ark_snark::SNARK;
 use rustix::time::{ClockId, clock_gettime};
-use smt_verify::{PROOF_FILE_VERSION, ProofFile};
+use smt_verify::ProofFile;
 use std::fs::File;
 use std::io::BufReader;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-const NAME: &str = "recursive-1-3-2";
+const NAME: &str = "step-3-3-2";
 
 fn cpu() -> Duration {
     let time = clock_gettime(ClockId::ProcessCPUTime);
@@ -54,12 +54,10 @@ fn main() -> Result<()> {
     let circuit = timed("witness", || builder.build()).map_err(|error| anyhow!("{error:#}"))?;
     let proof = timed("proof", || Groth16::<Bn254, CircomReduction>::prove(&key, circuit, &mut rand::rngs::OsRng))?;
 
-    let mut bytes = vec![PROOF_FILE_VERSION];
-    bytes.extend(std::fs::read(file(&folder, "state")).context("reading the state")?);
-    proof.serialize_compressed(&mut bytes)?;
-    bytes.extend(std::fs::read(file(&folder, "opening")).context("reading what opens the genesis hash")?);
-    let genesis = ProofFile::from_bytes(&bytes)?.state.genesis;
-    let verified = timed("verification", || smt_verify::verify_development(&bytes, &genesis))?;
-    println!("the light client accepts proof {} of ark-circom", verified.state.number);
+    let blank = std::fs::read(file(&folder, "blank")).context("reading the blank proof file")?;
+    let mut filled = ProofFile::from_bytes(&blank)?;
+    proof.serialize_compressed(filled.proof.as_mut_slice())?;
+    let verified = timed("verification", || smt_verify::verify_development(&filled.to_bytes(), &filled.state.genesis))?;
+    println!("the light client accepts ark-circom's proof of a supply of {}", verified.state.supply);
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! Whole verifications: of few steps (`verifier-2`), and in the circuit that networks are proven with.
+//! Whole verifications: of few steps (`verifier-2`), and in the circuits that networks are proven with.
 
 use super::claims::{class, move_limb, near, plus_r};
 use super::equation::{Opened, other_number, put};
@@ -84,9 +84,8 @@ impl Proofs {
         }
     }
 
-    /// For a circuit that embeds the proof for h under this key; `inputs`: honest ones.
-    pub(crate) fn whole(trapdoor: &Trapdoor, h: Fr, inputs: Inputs) -> Proofs {
-        let before = Inputs(inputs.0.into_iter().filter(|(name, _)| !OWN.contains(name)).collect());
+    /// Of the proof for h under this key.
+    pub(crate) fn whole(trapdoor: &Trapdoor, h: Fr) -> Proofs {
         let shape = Shape::whole();
         let key = shape.key(&trapdoor.key()).unwrap();
         let proof = trapdoor.prove(h, 1);
@@ -109,7 +108,7 @@ impl Proofs {
             .collect();
         // c is one of three: nothing depends on which.
         others.extend([(turned(root(9)), true), (turned(root(1)), false), (turned(root(3)), false)]);
-        let names = before.0.iter().map(|(name, _)| *name).chain(OWN).collect();
+        let (before, names) = (Inputs::default(), OWN.to_vec());
         let honest = vec![Verification::new(&shape, &key, &proof, h).unwrap()];
         Proofs { counts: counts(&honest[0]), honest, others, roots: shape.roots(), before, names }
     }
@@ -246,5 +245,33 @@ impl Source for Proofs {
             }
             _ => self.opened(honest, Plan::default()).alter(kind, random),
         }
+    }
+}
+
+/// A circuit whose last input has the hints of its verifiers. Each attempt attacks one of them.
+pub(crate) struct Embedded {
+    honest: Inputs,
+    names: Vec<&'static str>,
+    verifiers: Vec<Proofs>,
+}
+
+impl Embedded {
+    pub(crate) fn new(honest: Inputs, verifiers: Vec<Proofs>) -> Embedded {
+        Embedded { names: honest.0.iter().map(|(name, _)| *name).collect(), honest, verifiers }
+    }
+}
+
+impl Source for Embedded {
+    fn inputs(&self) -> &[&'static str] {
+        &self.names
+    }
+
+    fn attempt(&self, kind: Kind, random: &mut Random) -> Attempt {
+        let which = random.below(self.verifiers.len());
+        let attempt = self.verifiers[which].attempt(kind, random);
+        let (mut inputs, altered) = (self.honest.clone(), attempt.inputs.elements());
+        let (_, hints) = inputs.0.last_mut().unwrap();
+        hints.chunks_mut(altered.len()).nth(which).unwrap().copy_from_slice(&altered);
+        Attempt { inputs, ..attempt }
     }
 }

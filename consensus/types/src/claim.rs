@@ -1,0 +1,216 @@
+//! What a proof says about a triangle of shards.
+//!
+//! A claim is about the triangle *since genesis*: each header under its root is signed by a committee that descends from the headers under
+//! its origin, and the sums are those of these headers. So provers share no state, and a triangle that has not changed keeps its proof.
+//!
+//! A proof has one public input, [`Claim::hash`]:
+//!
+//! ```text
+//! Poseidon("smt claim", keys, origin, root, PoseidonMany(balanced, money, oldest time, sum of epochs, flows))
+//! ```
+//!
+//! The origin fixes the triangle's place, its height and its network. [`Claim::of_headers`] computes the sums of the circuit `Step`, and
+//! [`Claim::join`] those of `Join`.
+
+mod tiling;
+
+pub use crate::clock::{Flow, Flows};
+pub use tiling::{JOIN_LEVELS_MAX, Tiling};
+
+use crate::clock::SierpinskiClock;
+use crate::crypto::{Field, poseidon, poseidon_many};
+use crate::header::flow_fields;
+use crate::hierarchy::{node_above, root_over};
+use crate::{Amount, ShardAddress, SnapshotHeader};
+use borsh::{BorshDeserialize, BorshSerialize};
+
+/// Bytes of a Groth16 proof: three compressed points.
+pub const PROOF_BYTES: usize = 128;
+
+/// "smt claim" as a number.
+const TAG: u128 = u128::from_be_bytes(*b"\0\0\0\0\0\0\0smt claim");
+
+/// The state of a triangle. Its 489 bytes are the fields in this order.
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Claim {
+    /// Root over the triangle's headers at genesis, without padding.
+    pub origin: Field,
+    /// Root over its headers now, without padding.
+    pub root: Field,
+    /// Whether the sums inside the triangle were checked. If not, the proof only serves as the predecessor of another `Step`.
+    pub balanced: bool,
+    /// The balances in the triangle, and the money in flight between its shards.
+    pub money: u128,
+    /// Time of the oldest header, microseconds since the Unix epoch; 0 at genesis.
+    pub oldest_us: u64,
+    /// Sum of the headers' epochs. It orders the proofs of a triangle.
+    pub epochs: u128,
+    /// Money exchanged with the rest of the network.
+    pub flows: Flows<JOIN_LEVELS_MAX>,
+}
+
+/// A claim with its proof.
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct TriangleProof {
+    /// The triangle. The proof binds it only through the claim's origin, which a reader must compare with genesis.
+    pub triangle: ShardAddress,
+    /// What is proven.
+    pub claim: Claim,
+    /// A, B and C. Anybody can turn them into other valid bytes, so they identify nothing.
+    pub proof: [u8; PROOF_BYTES],
+}
+
+/// Why headers or claims do not add up to a claim.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum ClaimError {
+    /// The headers are not those of one `Step`.
+    #[error("the headers are not those of one triangle's shards, in order")]
+    Shards,
+    /// The cut has the receiver's header, and too old a header of the sender. Or a committee has made money.
+    #[error("a triangle has received more from its sibling than the sibling has sent")]
+    Early,
+    /// A part of a `Join` was proven without its sums.
+    #[error("a proof whose sums are unchecked cannot be joined")]
+    Unbalanced,
+    /// Only false headers lead to this: all money fits into 64 bits.
+    #[error("a sum exceeds 128 bits")]
+    Overflow,
+}
+
+impl Claim {
+    /// The claim of a `Step` that ends in these headers. Signatures are not checked.
+    ///
+    /// # Errors
+    /// [`ClaimError`]; [`ClaimError::Early`] only if `balanced`.
+    pub fn of_headers(
+        tiling: Tiling,
+        origin: Field,
+        headers: &[SnapshotHeader],
+        balanced: bool,
+    ) -> Result<Claim, ClaimError> {
+        let triangle = headers.first().and_then(|first| first.shard.prefix(tiling.step_level()));
+        let shards = tiling.shards(triangle.ok_or(ClaimError::Shards)?);
+        let has_levels = |header: &SnapshotHeader| header.levels.levels.len() == usize::from(tiling.level());
+        if !shards.eq(headers.iter().map(|header| header.shard)) || !headers.iter().all(has_levels) {
+            return Err(ClaimError::Shards);
+        }
+        let mut row: Vec<Sums> = headers.iter().map(Sums::of_header).collect();
+        while row.len() > 1 {
+            row = row.as_chunks().0.iter().map(|parts| Sums::join(parts, balanced)).collect::<Result<_, _>>()?;
+        }
+        let (sums, root) = row.pop().zip(root_over(headers)).ok_or(ClaimError::Shards)?;
+        Ok(sums.into_claim(origin, root, balanced))
+    }
+
+    /// The claim of a `Join` of three siblings, in order.
+    ///
+    /// # Errors
+    /// [`ClaimError`].
+    pub fn join(children: [&Claim; 3]) -> Result<Claim, ClaimError> {
+        if !children.iter().all(|child| child.balanced) {
+            return Err(ClaimError::Unbalanced);
+        }
+        let origin = node_above(&children.map(|child| child.origin));
+        let root = node_above(&children.map(|child| child.root));
+        Ok(Sums::join(&children.map(Sums::of_claim), true)?.into_claim(origin, root, true))
+    }
+
+    /// Whether the triangle has exchanged with the rest of the network what `outside` says.
+    #[must_use]
+    pub fn has_flows(&self, outside: &SierpinskiClock) -> bool {
+        outside.levels.len() <= JOIN_LEVELS_MAX && self.flows == outside.flows()
+    }
+
+    /// Whether the triangle's money is what it had at genesis, plus what it has received, less what it has sent. No circuit checks this. If
+    /// it fails, a committee in the triangle has made or destroyed money.
+    #[must_use]
+    pub fn conserves(&self, genesis_supply: u128) -> bool {
+        let flows = || self.flows.iter().flatten();
+        let accounted = flows().try_fold(self.money, |sum, flow| sum.checked_add(flow.sent));
+        let acquired = flows().try_fold(genesis_supply, |sum, flow| sum.checked_add(flow.received));
+        self.balanced && accounted.is_some() && accounted == acquired
+    }
+
+    /// Whether a light client accepts it for the network that began with this root and supply: no money was made or lost, and none was
+    /// exchanged with the outside.
+    #[must_use]
+    pub fn is_global(&self, genesis_root: &Field, supply: Amount) -> bool {
+        self.origin == *genesis_root && self.conserves(supply.0.into()) && self.has_flows(&SierpinskiClock::default())
+    }
+
+    /// The hash of all fields but the two roots.
+    #[must_use]
+    pub fn hash_of_sums(&self) -> Field {
+        let sums = [self.balanced.into(), self.money, self.oldest_us.into(), self.epochs].map(Field::from_u128);
+        poseidon_many(&[&sums[..], &flow_fields(&self.flows)].concat())
+    }
+
+    /// The public input of its proof. `keys`: the hash of the network's two verifying keys.
+    #[must_use]
+    pub fn hash(&self, tiling: Tiling, keys: &Field) -> Field {
+        let [origin, root] = [self.origin, self.root].map(|root| tiling.padded(root));
+        poseidon(&[Field::from_u128(TAG), *keys, origin, root, self.hash_of_sums()])
+    }
+}
+
+/// The sums of a triangle of any size, down to a single shard.
+struct Sums {
+    money: u128,
+    oldest_us: u64,
+    epochs: u128,
+    flows: Flows<9>,
+}
+
+impl Sums {
+    fn of_header(header: &SnapshotHeader) -> Sums {
+        Sums {
+            money: header.supply.0.into(),
+            oldest_us: header.dense.time_us,
+            epochs: header.epoch.0.into(),
+            flows: header.levels.flows(),
+        }
+    }
+
+    fn of_claim(claim: &Claim) -> Sums {
+        Sums { money: claim.money, oldest_us: claim.oldest_us, epochs: claim.epochs, flows: resized(&claim.flows) }
+    }
+
+    fn into_claim(self, origin: Field, root: Field, balanced: bool) -> Claim {
+        let Sums { money, oldest_us, epochs, flows } = self;
+        Claim { origin, root, balanced, money, oldest_us, epochs, flows: resized(&flows) }
+    }
+
+    /// The flows of the nearest level end here, and the others move one level down. Unless `balanced`, nothing counts as received.
+    fn join(parts: &[Sums; 3], balanced: bool) -> Result<Sums, ClaimError> {
+        let mut all = Sums { money: 0, oldest_us: u64::MAX, epochs: 0, flows: Default::default() };
+        for part in parts {
+            add(&mut all.money, part.money)?;
+            add(&mut all.epochs, part.epochs)?;
+            all.oldest_us = all.oldest_us.min(part.oldest_us);
+            for (sum, flow) in all.flows.iter_mut().flatten().zip(part.flows.iter().skip(1).flatten()) {
+                add(&mut sum.sent, flow.sent)?;
+                add(&mut sum.received, flow.received)?;
+            }
+        }
+        // `ab` is what part a has exchanged with part b.
+        let [[ab, ac], [ba, bc], [ca, cb]] = parts.each_ref().map(|part| part.flows[0]);
+        for (sender, receiver) in [(ab, ba), (ba, ab), (ac, ca), (ca, ac), (bc, cb), (cb, bc)] {
+            let received = if balanced { receiver.received } else { 0 };
+            add(&mut all.money, sender.sent.checked_sub(received).ok_or(ClaimError::Early)?)?;
+        }
+        Ok(all)
+    }
+}
+
+fn add(sum: &mut u128, value: u128) -> Result<(), ClaimError> {
+    *sum = sum.checked_add(value).ok_or(ClaimError::Overflow)?;
+    Ok(())
+}
+
+fn resized<const LEVELS: usize>(flows: &[[Flow; 2]]) -> Flows<LEVELS> {
+    std::array::from_fn(|level| flows.get(level).copied().unwrap_or_default())
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,97 @@
+//! Which circuit proves which triangle.
+
+use crate::ShardAddress;
+use crate::crypto::Field;
+use crate::header::Leaf;
+use crate::hierarchy::node_above;
+use std::ops::Range;
+use std::sync::LazyLock;
+
+/// Most levels of `Join`s above the `Step`s.
+pub const JOIN_LEVELS_MAX: usize = 6;
+
+static PADDING: LazyLock<Field> = LazyLock::new(|| Leaf::padding().hash());
+
+/// How proofs cover a network: a `Step` for each triangle of 3^span shards, and a `Join` for each triangle above those.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Tiling {
+    level: u8,
+    span: u8,
+    replicas: usize,
+}
+
+impl Tiling {
+    /// For 3^`level` shards with `replicas` each. `None` if there are no circuits for such a network.
+    #[must_use]
+    pub fn new(level: u8, replicas: usize) -> Option<Tiling> {
+        let span = match replicas {
+            3 => 3,
+            9 => 2,
+            _ => return None,
+        };
+        let tiling = Tiling { level, span, replicas };
+        (usize::from(tiling.step_level()) <= JOIN_LEVELS_MAX).then_some(tiling)
+    }
+
+    /// The network has 3^level shards.
+    #[must_use]
+    pub const fn level(self) -> u8 {
+        self.level
+    }
+
+    /// A `Step` has places for 3^span shards.
+    #[must_use]
+    pub const fn span(self) -> u8 {
+        self.span
+    }
+
+    /// Replicas of each committee.
+    #[must_use]
+    pub const fn replicas(self) -> usize {
+        self.replicas
+    }
+
+    /// The level of the triangles that `Step`s prove; 0 if one `Step` covers the network.
+    #[must_use]
+    pub const fn step_level(self) -> u8 {
+        self.level.saturating_sub(self.span)
+    }
+
+    /// Whether a `Step` proves this triangle.
+    #[must_use]
+    pub const fn is_step(self, triangle: ShardAddress) -> bool {
+        triangle.level() == self.step_level()
+    }
+
+    /// Whether the network needs more than one `Step`.
+    #[must_use]
+    pub const fn has_joins(self) -> bool {
+        self.step_level() > 0
+    }
+
+    /// The indices of a triangle's shards; none for a word that is longer than the shards'.
+    #[must_use]
+    pub fn indices(self, triangle: ShardAddress) -> Range<usize> {
+        let count = self.level.checked_sub(triangle.level()).map_or(0, ShardAddress::count) as usize;
+        let first = count.saturating_mul(triangle.index() as usize);
+        first..first.saturating_add(count)
+    }
+
+    /// The shards of a triangle, in order.
+    pub fn shards(self, triangle: ShardAddress) -> impl Iterator<Item = ShardAddress> {
+        self.indices(triangle).filter_map(move |index| ShardAddress::new(self.level, u32::try_from(index).ok()?))
+    }
+
+    /// A root as the circuits have it. A network that is smaller than a `Step` takes its first places, and [`Leaf::padding`] the others.
+    #[must_use]
+    pub fn padded(self, mut root: Field) -> Field {
+        let mut padding = *PADDING;
+        for height in 0..self.span {
+            if height >= self.level {
+                root = node_above(&[root, padding, padding]);
+            }
+            padding = node_above(&[padding; 3]);
+        }
+        root
+    }
+}
