@@ -28,8 +28,8 @@ if (look === "--look") process.exit(1);
 mkdirSync(out, { recursive: true });
 writeSources(build);
 const start = Date.now();
-process.stderr.write(`compiling ${name}, ${want.constraints} constraints; a minute or so, once\n`);
-circom(modules, build, `main/${name}.circom`, "O1", "one");
+process.stderr.write(`compiling ${name}, ${want.constraints} constraints; a few minutes, once\n`);
+circom(modules, build, `main/${name}.circom`, "O1", "one", { symbols: false });
 const made = join(build, "one", `${name}.r1cs`);
 const got = sha(made);
 if (got !== want.r1cs) {

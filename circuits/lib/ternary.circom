@@ -69,24 +69,3 @@ template TernaryPath(height) {
         root <== node[height - 1].out;
     }
 }
-
-// A node that commits to the sums below it: digest = Poseidon(three digests, three sums in one element), sum of the
-// sums. For a tree of proofs, where sums travel without the headers; no record of this version has it.
-//
-// digest: any field elements. sum: below 2^80 each, the caller's duty; supplies of 64 bits add up to less in a tree of
-// 3^9. Constraints: 299 at O1 (298 at O2).
-//
-// Why: three numbers of 80 bits have one sum s0 + s1 2^80 + s2 2^160, and it is below p.
-template TernarySumNode() {
-    signal input digest[3];
-    signal input sum[3];
-    signal output parentDigest;
-    signal output parentSum;
-    component hash = Poseidon(4);
-    for (var i = 0; i < 3; i++) {
-        hash.in[i] <== digest[i];
-    }
-    hash.in[3] <== sum[0] + 2**80 * sum[1] + 2**160 * sum[2];
-    parentDigest <== hash.out;
-    parentSum <== sum[0] + sum[1] + sum[2];
-}

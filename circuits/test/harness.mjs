@@ -9,6 +9,8 @@ import { WitnessProgram } from "./witness.mjs";
 
 export const home = join(dirname(fileURLToPath(import.meta.url)), "..");
 export const [build, modules, filter] = process.argv.slice(2);
+// planted.mjs runs the tests, and only wants to know whether one fails.
+export const isPlanted = process.argv[5] === "--planted";
 
 // Per file of lib/, what its templates assign by `<--`.
 const source = readdirSync(join(home, "lib")).map((name) => readFileSync(join(home, "lib", name), "utf8")).join("\n");
@@ -55,14 +57,14 @@ class Instance {
   }
 
   // The program finds no witness. That is its own assertions; forged() and solutions() are about the constraints.
-  refuses(inputs) {
+  refuses(inputs, what = text(inputs)) {
     try {
       this.program.compute(inputs);
     } catch (error) {
       check(/assertion failed/.test(error.message), `${this.name}: ${error.message}`);
       return;
     }
-    throw new Error(`${this.name} accepts ${text(inputs)}`);
+    throw new Error(`${this.name} accepts ${what}`);
   }
 
   nameOf(signal) {
@@ -201,18 +203,20 @@ export function test(name, body) {
 }
 
 export async function run() {
-  let failed = 0;
+  let [passed, failed] = [0, 0];
   const wanted = tests.filter(([name]) => !filter || name.includes(filter));
   for (const [name, body] of wanted) {
     const start = Date.now();
     try {
       await body();
+      passed++;
       console.log(`ok      ${name} (${Date.now() - start} ms)`);
     } catch (error) {
       failed++;
       console.log(`FAILED  ${name}: ${error.stack}`);
+      if (isPlanted) break;
     }
   }
-  console.log(`${wanted.length - failed} passed, ${failed} failed`);
+  console.log(`${passed} passed, ${failed} failed`);
   process.exit(failed > 0 || wanted.length === 0 ? 1 : 0);
 }

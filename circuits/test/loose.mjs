@@ -5,7 +5,7 @@
 import { cpSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { circom } from "../circom.mjs";
-import { build, check, home, load, modules } from "./harness.mjs";
+import { build, check, isPlanted, load, modules } from "./harness.mjs";
 import { WitnessProgram } from "./witness.mjs";
 
 const folder = join(build, "loose");
@@ -45,4 +45,14 @@ export function violated(name, inputs) {
     indices.delete(0);
     return [...indices].flatMap((index) => r1cs.names[index]).sort((a, b) => a.length - b.length);
   });
+}
+
+// There is no witness: the program stops, and each constraint that is violated without its assertions has a signal that
+// matches `about`. With a planted fault the program alone is asked, because a second compilation would double the time.
+export function refused(name, inputs, about, why) {
+  load(name).refuses(inputs, why);
+  if (isPlanted) return;
+  const constraints = violated(name, inputs);
+  check(constraints.length > 0, `${name} accepts ${why}`);
+  for (const signals of constraints) check(signals.some((signal) => about.test(signal)), `${why}: ${signals.slice(0, 4)}`);
 }

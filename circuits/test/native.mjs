@@ -18,46 +18,21 @@ for (const instance of new Set(constraints.map((constraint) => constraint.instan
   });
 }
 
-test("HeaderDigest: every input counts", () => {
-  for (const level of [0, 1, 2, 3]) {
-    const header = load(`header-digest-${level}`);
-    const inputs = first(header.name);
-    const digests = new Set([String(header.outputs(inputs))]);
-    let count = 1;
+test("HeaderDigest, Sums, Claim: every input counts", () => {
+  for (const instance of ["header-digest", "sums", "claim"]) {
+    const inputs = first(instance);
+    const hashes = [load(instance).pinned(inputs)[1]];
     for (const [name, values] of Object.entries(inputs)) {
-      values.forEach((value, i) => {
-        const changed = { ...inputs, [name]: values.map((kept, j) => (i === j ? (BigInt(value) + 1n) % P : kept)) };
-        digests.add(String(header.outputs(changed)));
-        count++;
-      });
+      for (const [i, value] of values.entries()) {
+        hashes.push(...load(instance).outputs({ ...inputs, [name]: values.with(i, BigInt(value) + 1n) }));
+      }
     }
-    same([digests.size, count], [22 + 6 * level, 22 + 6 * level], "digests"); // the level itself is no input
-    header.pinned(inputs);
+    same(new Set(hashes).size, hashes.length, `${instance}: different hashes`);
   }
 });
 
-test("HeaderRanges: each number has its width", () => {
-  const ranges = load("header-ranges-1");
-  const most = { epoch: 64n, supply: 64n, lamport: 64n };
-  const stamp = [64n, 32n, 8n, 32n].map((bits) => (1n << bits) - 1n);
-  const entries = [[128n, 128n, 64n], [128n, 128n, 64n]];
-  const good = { dense: stamp, levels: entries.map((constraint) => constraint.map((bits) => (1n << bits) - 1n)) };
-  for (const [name, bits] of Object.entries(most)) good[name] = (1n << bits) - 1n;
-  ranges.pinned({ ...good, levels: [good.levels] }, { most: 50 });
-  for (const name of Object.keys(most)) ranges.refuses({ ...good, levels: [good.levels], [name]: good[name] + 1n });
-  for (const i of stamp.keys()) {
-    ranges.refuses({ ...good, levels: [good.levels], dense: stamp.with(i, stamp[i] + 1n) });
-  }
-  for (const s of [0, 1]) {
-    for (const i of [0, 1, 2]) {
-      const levels = good.levels.map((constraint, j) => constraint.map((value, k) => (j === s && k === i ? value + 1n : value)));
-      ranges.refuses({ ...good, levels: [levels] });
-    }
-  }
-});
-
-test("TernaryRoot, TernaryPath, TernarySumNode: no signal may be another", () => {
-  for (const instance of ["ternary-root-1", "ternary-root-2", "ternary-path-1", "ternary-path-2", "ternary-sum-node"]) {
+test("TernaryRoot, TernaryPath: no signal may be another", () => {
+  for (const instance of ["ternary-root-1", "ternary-root-2", "ternary-path-1", "ternary-path-2"]) {
     load(instance).pinned(first(instance));
   }
 });
@@ -111,7 +86,6 @@ test("Quorum: one replica counts once, and only whole replicas", () => {
   quorum.refuses({ ...twice, pick: [1, 0, 0, 1, 0, 0], enabled: [0] });
 });
 
-test("Committee, CertifiedHeader: no signal may be another", () => {
+test("Committee: no signal may be another", () => {
   load("committee-3").pinned(first("committee-3"));
-  load("certified-header-1-3-2").pinned(first("certified-header-1-3-2"), { idle: /ratio/, most: 2 });
 });

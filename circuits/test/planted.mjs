@@ -1,19 +1,19 @@
 // Do the tests see anything? Every constraint of the library is taken out once, every product that is assigned is left
-// unchecked once, every range is asked about 0 and every bound weakened once, and parts are given the previous header
-// for the new one; each time the tests of that template must fail.
+// unchecked once, every range is asked about 0 and every bound weakened once, and the parts of Step and Join are wired
+// wrongly; each time the tests of that template must fail.
 //
 //   node planted.mjs BUILD MODULES [part of a line]
 
 import { spawnSync } from "node:child_process";
-import { mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readFileSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { circom } from "../circom.mjs";
 import { writeSources } from "../sources.mjs";
 import { build, check, filter, home, modules } from "./harness.mjs";
 
-const HASHES = [1, 2, 3, 4, 5, 6, 12].map((n) => `poseidon-${n}`);
+const HASHES = [1, 2, 3, 4, 5, 6, 7, 9, 10, 12].map((n) => `poseidon-${n}`);
 HASHES.push(...[1, 11, 12, 23].map((n) => `poseidon-many-${n}`));
-const TREES = ["ternary-root-1", "ternary-root-2", "ternary-path-1", "ternary-path-2", "ternary-sum-node"];
+const TREES = ["ternary-root-1", "ternary-root-2", "ternary-path-1", "ternary-path-2"];
 
 // Template: what is compiled for its tests, and the part of their names.
 const TESTS = {
@@ -38,23 +38,19 @@ const TESTS = {
   EdDSAPoseidon: [["eddsa-poseidon", "poseidon-5"], "both coordinates"],
   TernaryRoot: [TREES, "TernaryRoot, TernaryPath"],
   TernaryPath: [["ternary-path-1"], "TernaryPath: no place"],
-  TernarySumNode: [TREES, "TernaryRoot, TernaryPath"],
   Quorum: [["quorum-3-2"], "Quorum:"],
-  HeaderRanges: [["header-ranges-1"], "HeaderRanges:"],
   AssertAtMost: [["less-than-4", "assert-at-most-4", "assert-less-4"], "LessThan, AssertAtMost, AssertLess: all"],
   AssertLess: [["less-than-4", "assert-at-most-4", "assert-less-4"], "LessThan, AssertAtMost, AssertLess: all"],
   AssertLeast: [["assert-least-3-of-4"], "AssertLeast:"],
-  PublicState: [["public-state", "genesis-hash"], "PublicState,"],
-  GenesisHash: [["public-state", "genesis-hash"], "PublicState,"],
   bitsOfShards: [["conservation-2"], "Conservation: triangles and total, height 2"],
   Triangle: [["triangle-4"], "Triangle:"],
   Conservation: [["conservation-2"], "Conservation: triangles and total, height 2"],
-  NotLower: [["not-lower-1"], "NotLower:"],
-  ShardStep: [["shard-step-1-3-2"], "ShardStep:"],
-  BranchHash: [["branch-hash-1"], "BranchHash:"],
-  Join: [["join-0-0", "ternary-root-1", "poseidon-many-10"], "Join: join-0-0"],
-  CutStep: [["statement-1-3-2", "cut-step-1", "public-state", "genesis-hash", "ternary-root-1"], "CutStep:"],
-  Statement: [["statement-1-3-2"], "statements of statement-1-3-2: accepted"],
+  Slot: [["slot-3-2"], "Slot:"],
+  StepSums: [["step-sums-2"], "StepSums(2):"],
+  StepBody: [["step-stand-in"], "Step:"],
+  Step: [["step-stand-in"], "Step:"],
+  JoinBody: [["join-stand-in"], "Join:"],
+  Join: [["join-stand-in"], "Join:"],
   TranscriptBlock: [["transcript-digest-17"], "TranscriptDigest: no signal"],
   TranscriptSection: [["transcript-digest-17"], "TranscriptDigest: no signal"],
   RandomWord: [["random-word"], "RandomWord:"],
@@ -86,27 +82,37 @@ const WEAKENED = [
   ["(LOW >> 128) + (-1 >> 128) + (HIGH >> 128), HIGH & MASK, 1)", "2**126 - 1, MASK, 1)"],
   ["DigitsBound(254, 0, -1 >> 128, -1 & (2**128 - 1), 1)", "DigitsBound(254, 0, 2**126 - 1, 2**128 - 1, 1)"],
   ["if (i < 4) {", "if (i < 3) {"],
-  ["new.enabled <== fresh", "new.enabled <== 0"],
-  ["epoch[1] - epoch[0] - fresh", "epoch[1] - epoch[0]"],
-  ["rise.fresh <== fresh", "rise.fresh <== 0"],
-  ["* 2**8 + dense[i][2]", "* 2**8"],
-  ["gained -= levels", "gained += 0 * levels"],
-  ["counters = epoch[1] + lamport[1]", "counters = lamport[1]"],
-  ["counters += levels", "counters += 0 * levels"],
-  ["number - 1 + i", "number"],
   ["var back = i < sibling ? i : i - 1", "var back = s"],
   ["while (2**b < 3**k)", "while (2**b < 3**k - 1)"],
-  [" + triangle.inFlight", ""],
-  [" + moved[2]", ""],
-  ["newest.in[child] <== -times[child]", "newest.in[child] <== -time"],
-  ["oldest.in <== epochs", "oldest.in <== [epoch, epoch, epoch]"],
-  ["flow[child][above][s][1]", "0"],
   ["kRange[i] = Range(64)", "kRange[i] = Range(65)"],
   ["Range(CARRY)", "Range(CARRY + 1)"],
 ];
 
-// Where place 0 of an array is the previous header's and place 1 the new one's.
-const PAIRS = /^(shard|state|statement)\.circom$/;
+// Mistakes in Step and Join. A `<--` cuts a wire: honest witnesses stay the same, but the prover may choose the value.
+const MISWIRED = [
+  ["quorum.enabled <== fresh", "quorum.enabled <== 0"],
+  ["quorum.message <==", "quorum.message <--"],
+  ["old[EPOCH] - fresh", "old[EPOCH]"],
+  ["old[NEXT]", "old[COMMITTEE]"],
+  ["flowRange[i] = Range(128)", "flowRange[i] = Range(129)"],
+  ["fieldRange[i] = Range(64)", "fieldRange[i] = Range(65)"],
+  ["<== balanced * flow[i][l][t][1]", "<-- balanced * flow[i][l][t][1]"],
+  ["sums.balanced <== balanced", "sums.balanced <== 1"],
+  ["beyond += flow[i][l][t][0] + flow[i][l][t][1]", "beyond += flow[i][l][t][0]"],
+  ["least.least <==", "least.least <--"],
+  ["oldClaim.keys <==", "oldClaim.keys <--"],
+  ["oldClaim.origin <==", "oldClaim.origin <--"],
+  ["oldClaim.root <== oldTree.root", "oldClaim.root <== newTree.root"],
+  ["proof.claim <==", "proof.claim <--"],
+  ["proof.skip <== first", "proof.skip <== 1"],
+  ["proof.keyHash === keys[0]", "proof.keyHash === keys[1]"],
+  ["childSums[i].balanced <==", "childSums[i].balanced <--"],
+  ["triangle.received[i][t] <==", "triangle.received[i][t] <--"],
+  ["Triangle(128 + bitsOfShards(8))", "Triangle(128 + bitsOfShards(7))"],
+  [" + triangle.inFlight", ""],
+  ["proof[i].claim <== body.child[i]", "proof[i].claim <== body.child[0]"],
+  ["proof[i].skip <== 0", "proof[i].skip <== i == 2"],
+];
 
 function* plants() {
   for (const file of readdirSync(join(home, "lib")).filter((name) => !name.endsWith("-constants.circom"))) {
@@ -117,12 +123,10 @@ function* plants() {
       if (line.startsWith("//")) continue;
       const planted = [];
       if (/ === .*;$/.test(line)) planted.push("");
-      // A range that is asked about nothing; the other header of a pair.
+      // A range that is asked about nothing.
       if (/^\s*\w*[rR]ange(\[\w+\])*\.in <== /.test(line)) planted.push(line.replace(/<== .*/, "<== 0;"));
-      const paired = line.replace(/( <== \w+(?:\[i\])?)\[1\]/, "$1[0]");
-      if (PAIRS.test(file) && paired !== line) planted.push(paired);
       if (/ <== .*\*/.test(line) && !/\.[^<]* <== /.test(line)) planted.push(line.replace("<==", "<--"));
-      for (const [from, to] of WEAKENED) if (line.includes(from)) planted.push(line.replace(from, to));
+      for (const [from, to] of [...WEAKENED, ...MISWIRED]) if (line.includes(from)) planted.push(line.replace(from, to));
       for (const other of planted) {
         const text = lines.with(i, other).join("\n");
         yield { file, template, line: i + 1, from: line.trim(), to: other.trim(), text };
@@ -136,14 +140,21 @@ rmSync(folder, { recursive: true, force: true });
 mkdirSync(folder, { recursive: true });
 const sound = new Set();
 
+function copyCompiled(instance) {
+  for (const ending of [".r1cs", ".sym", "_js"]) {
+    cpSync(join(build, "out", instance + ending), join(folder, "out", instance + ending), { recursive: true });
+  }
+}
+
 // What the tests of a template print with this text for one file of the library.
 function outcome(template, file, text) {
   const [instances, name] = TESTS[template];
-  writeSources(folder);
-  writeFileSync(join(folder, "lib", file), text);
+  writeSources(folder, { [file]: text });
+  // model.mjs computes with these, so no earlier fault may remain in them.
+  for (const instance of HASHES) copyCompiled(instance);
   for (const instance of instances) circom(modules, folder, `main/${instance}.circom`, "O1", "out");
   // The harness takes the names of hints from the library without the fault, as with a mistake that nobody knows of.
-  return spawnSync(process.execPath, [join(home, "test/run.mjs"), folder, modules, name], { encoding: "utf8" }).stdout;
+  return spawnSync(process.execPath, [join(home, "test/run.mjs"), folder, modules, name, "--planted"], { encoding: "utf8" }).stdout;
 }
 
 let [seen, missed] = [0, 0];
@@ -160,10 +171,10 @@ for (const { file, template, line, from, to, text } of plants()) {
     check(/[1-9]\d* passed, 0 failed/.test(output), `without a fault the tests of ${template} fail\n${output}`);
     sound.add(template);
   }
-  const failed = /passed, [1-9]\d* failed/.test(outcome(template, file, text));
+  const failed = /^FAILED +(.{1,160})/m.exec(outcome(template, file, text));
   if (failed) seen++;
   else missed++;
-  console.log(`${failed ? "seen  " : "MISSED"}  ${where}`);
+  console.log(failed ? `seen    ${where}\n        by ${failed[1]}` : `MISSED  ${where}`);
 }
 console.log(`${seen} seen, ${missed} missed`);
 process.exit(missed > 0 || seen === 0 ? 1 : 0);

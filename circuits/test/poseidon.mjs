@@ -7,7 +7,7 @@ import { build, check, elements, home, load, modules, same, test } from "./harne
 import { circom } from "../circom.mjs";
 
 const types = (name) => JSON.parse(readFileSync(join(home, "../consensus/crypto/vectors", name), "utf8"));
-const COMPILED = [1, 2, 3, 4, 5, 6, 12];
+const COMPILED = [1, 2, 3, 4, 5, 6, 7, 9, 10, 12];
 
 // circomlib's template, compiled into the build folder.
 export function circomlib(name, file, main) {

@@ -5,7 +5,7 @@
 #   --build-context program=DIR     takes the smt-node in DIR instead of compiling it
 #   --build-arg BASE=IMAGE          another Debian or Ubuntu, at least as new as the system that has compiled the program
 #   --target prover --build-context circuits=DIR
-#                                   the image for provers, with the compiled circuit and the proving key in DIR
+#                                   the image for provers, with the compiled circuits and their proving keys in DIR
 ARG BASE=docker.io/library/debian:trixie-slim
 ARG BUILDER=docker.io/library/rust:1.95-trixie
 

@@ -1,5 +1,0 @@
-pragma circom 2.1.6;
-
-include "../lib/recursive.circom";
-
-component main {public [current]} = Recursive(3, 3, 2);
