@@ -81,7 +81,8 @@ template JoinBody() {
 //
 // keys: the hashes of the verifying keys of Step and Join. ofSteps: 1 if the three proofs are Steps, 0 if they are Joins.
 // oldest: the least of time. origin, root, money, time, epochs, flow: the children's claims, as in Claim and Sums. hint:
-// as in Proof. Any field elements. The reader must compare keys, origin and money with those of genesis.
+// as in Proof. Any field elements. The reader must compare keys, origin and money with those of genesis, and demand
+// flows of 0. Constraints: 1,877,842.
 //
 // Why: the children's numbers need no ranges here, because their proofs have computed them from numbers with ranges. A
 // flow is shifted out after six Joins, so it is a sum over at most 3^8 shards. Nothing here compares places or heights.

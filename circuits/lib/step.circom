@@ -142,7 +142,8 @@ template StepBody(span, n, q) {
 // span: 1 to 3. n, q: the size of a committee and of its quorum. keys: the hashes of the verifying keys of Step and Join.
 // first: 1 if the old headers are those of genesis, 0 if hint has a proof about them. oldSums: the sums in that proof's
 // claim. balanced, money, oldest: as in Sums. The inputs per shard: as in Slot. hint: as in Proof. Any field elements.
-// The reader must compare keys, origin and money with those of genesis, and demand balanced = 1.
+// The reader must compare keys, origin and money with those of genesis, and demand balanced = 1 and flows of 0.
+// Constraints: 1,014,114 for Step(3, 3, 2), 888,697 for Step(2, 9, 7).
 //
 // Why: by induction. The old headers are those under origin, or the new ones of a Step with the same keys and origin.
 // So their epochs have 64 bits, as Slot demands. The sums depend on the new headers alone, so the predecessor need not
