@@ -18,7 +18,7 @@ import sys
 
 sys.dont_write_bytecode = True
 from blake3 import blake3, last_block  # noqa: E402
-from vectors_types import FIELD, halves, jub_unpack, jub_verify, poseidon, poseidon_many  # noqa: E402
+from vectors_types import FIELD, halves, jub_unpack, jub_verify, leaf as header_leaf, poseidon, poseidon_many  # noqa: E402
 
 FILE = pathlib.Path(__file__).resolve().parent.parent / "docs" / "reference" / "formats.md"
 
@@ -410,19 +410,18 @@ def element(r):
     return number
 
 
-def header_digest(data):
+def header_digest(H, data):
     """The committee that a snapshot header names, and its Poseidon digest."""
     r = Reader(data)
-    fields = [r.number(4), r.number(1), r.number(4), r.number(8), *halves(r.take(32)), *halves(r.take(32)), r.number(8)]
-    fields += [*halves(r.take(32)), r.number(8), r.number(8), r.number(4), r.number(1), r.number(4)]
+    address, epoch = r.number(4) << 40 | r.number(1) << 32 | r.number(4), r.number(8)
+    _, supply, _, time, _ = r.take(64), r.number(8), r.take(40), r.number(8), r.take(9)
     committee, following, rules, more = element(r), element(r), r.number(2), element(r)
     need((following, rules, more) == (committee, 0, 0), "what nothing uses yet")
-    fields += [committee, following, rules, more]
-    for _ in range(2 * r.number(4)):
-        fields += [r.number(16), r.number(16), r.number(8)]
-    fields += halves(r.take(32))
+    levels = [[(r.number(16), r.number(16), r.number(8)) for _ in range(2)] for _ in range(r.number(4))]
+    flows = [amount for level in reversed(levels) for sent, received, _ in level for amount in (sent, received)]
+    r.take(32)
     r.end()
-    return committee, poseidon_many(fields)
+    return committee, header_leaf([address, epoch, time, supply, committee, following, *halves(H("Header", data))], flows)
 
 
 def genesis_hash(H, file, headers, key_hash):
@@ -444,7 +443,7 @@ def genesis_hash(H, file, headers, key_hash):
     need(r.number(1) == 0, "prices follow")
     need(r.number(4) == 0, "fee accounts follow")
     r.end()
-    named, digests = zip(*map(header_digest, headers))
+    named, digests = zip(*(header_digest(H, header) for header in headers))
     need(list(named) == committees, "another committee")
     number = int.from_bytes(network, "little")
     return poseidon([number, *halves(H("GenesisFile", file)), fold(digests), supply, key_hash])

@@ -13,26 +13,63 @@ use std::io;
 /// Deepest hierarchy: 3^9 = 19,683 shards.
 pub const MAX_LEVEL: u8 = 9;
 
+/// Most seats of a network.
+pub const MAX_SEATS: usize = 19_683 * MAX_REPLICAS;
+
 /// Most accounts a genesis file names.
 pub const MAX_GENESIS_ACCOUNTS: usize = 1 << 22;
 
 /// Longest genesis file, in bytes.
 pub const MAX_GENESIS_BYTES: usize = 512 << 20;
 
+/// Most bytes of a genesis file that an endpoint sends in one reply.
+pub const GENESIS_PART_BYTES: usize = 1 << 20;
+
 /// Bytes of a verifying key in a genesis: ark-groth16's compressed form, for one public input.
 pub const VERIFYING_KEY_BYTES: usize = 296;
 
-/// What a network is for, and with it under which key the proofs of its state are verified.
+/// A network's own keys for the proofs of its state.
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct VerifyingKeys {
+    /// The key of the circuit `Step`.
+    pub step: [u8; VERIFYING_KEY_BYTES],
+    /// The key of the circuit `Join`. A network has it only if one `Step` cannot cover all its shards.
+    pub join: Option<[u8; VERIFYING_KEY_BYTES]>,
+}
+
+impl VerifyingKeys {
+    /// One key after the other, as light clients get them.
+    #[must_use]
+    pub fn concat(&self) -> Vec<u8> {
+        self.step.iter().chain(self.join.iter().flatten()).copied().collect()
+    }
+
+    /// The inverse of [`VerifyingKeys::concat`]; `None` for any other length.
+    #[must_use]
+    pub fn split(bytes: &[u8]) -> Option<VerifyingKeys> {
+        let (step, join) = bytes.split_first_chunk()?;
+        let join = if join.is_empty() { None } else { Some(join.try_into().ok()?) };
+        Some(VerifyingKeys { step: *step, join })
+    }
+
+    /// The key that verifies the proof of the whole network.
+    #[must_use]
+    pub fn top(&self) -> &[u8; VERIFYING_KEY_BYTES] {
+        self.join.as_ref().unwrap_or(&self.step)
+    }
+}
+
+/// What a network is for, and with it under which keys the proofs of its state are verified.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum Purpose {
     /// Money of its own. Its state is not proven.
     Value,
     /// Development (address prefix, faucet, printed keys). Anybody can make its keys, also the one for proofs.
     Development,
-    /// Money of its own, and proofs of its state under this key, which has to be from a ceremony.
-    Proven(Box<[u8; VERIFYING_KEY_BYTES]>),
-    /// Secret keys and worthless money. Its state is proven if it has a key, which one person may have made.
-    Test(Option<Box<[u8; VERIFYING_KEY_BYTES]>>),
+    /// Money of its own, and proofs of its state under these keys, which have to be from ceremonies.
+    Proven(Box<VerifyingKeys>),
+    /// Secret keys and worthless money. Its state is proven if it has keys for that, which one person may have made.
+    Test(Option<Box<VerifyingKeys>>),
 }
 
 /// Who may see the state of objects. It ends the genesis file: the byte 1 for a closed network, and nothing for an open one.
@@ -88,8 +125,8 @@ pub struct Genesis {
     pub committees: Bounded<Bounded<ReplicaKeys, MAX_REPLICAS>, 19_683>,
     /// Accounts and their balances, ascending by address.
     pub accounts: Bounded<(Address, Amount), MAX_GENESIS_ACCOUNTS>,
-    /// The pre-funded account the faucet pays from, one per shard; empty on a network without one.
-    pub faucets: Bounded<Address, 19_683>,
+    /// The funded accounts that faucets pay from. A development network has one for each replica.
+    pub faucets: Bounded<Address, MAX_SEATS>,
     /// The rules it starts with.
     pub rules: Rules,
     /// The bounds of each shard, and prices.
@@ -177,12 +214,10 @@ impl Genesis {
     /// The same network with other limits, for tests and measurements: nobody has the keys of its fee accounts.
     #[must_use]
     pub fn with_limits(self, limits: Limits) -> Genesis {
-        let ownerless = |shard: ShardAddress| {
-            let address = |n: u64| Address(hash::hash_of(Domain::DevelopmentSeed, &("fees", shard, n)).0);
-            (0..u64::MAX).map(address).find(|address| can_collect(shard, address)).unwrap_or_default()
-        };
-        let shards = ShardAddress::all(self.level).filter(|_| limits.prices.is_some());
-        Genesis { limits, fee_accounts: Bounded::truncated(shards.map(ownerless).collect()), ..self }
+        let addresses = (0..u64::MAX).map(|n| Address(hash::hash_of(Domain::DevelopmentSeed, &("fees", n)).0));
+        let ownerless = addresses.filter(|address| !address.is_object()).map(|address| (address, address));
+        let accounts = limits.prices.map(|_| ShardAddress::first_of_each(self.level, ownerless));
+        Genesis { limits, fee_accounts: Bounded::truncated(accounts.unwrap_or_default()), ..self }
     }
 
     /// The account that collects the fees of a shard; `None` without prices.
@@ -225,9 +260,9 @@ impl Genesis {
         }
     }
 
-    /// The network's own key for proofs of its state. Development networks use built-in keys instead.
+    /// The network's own keys for proofs of its state. Development networks use built-in keys instead.
     #[must_use]
-    pub fn verifying_key(&self) -> Option<&[u8; VERIFYING_KEY_BYTES]> {
+    pub fn verifying_keys(&self) -> Option<&VerifyingKeys> {
         match &self.purpose {
             Purpose::Proven(key) | Purpose::Test(Some(key)) => Some(key),
             Purpose::Value | Purpose::Development | Purpose::Test(None) => None,
@@ -304,7 +339,7 @@ impl Genesis {
         hash::hash_of(Domain::GenesisFile, self)
     }
 
-    /// The genesis hash, from the root over the headers of epoch 0, the supply, and the hash of the verifying key (0 without one).
+    /// The genesis hash, from the root over the headers of epoch 0, the supply, and the hash of the verifying keys (0 without any).
     ///
     /// It covers the file's digest. So a client that knows the hash can take these three from anybody, and still verifies the file.
     #[must_use]

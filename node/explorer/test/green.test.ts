@@ -33,7 +33,9 @@ async function prepare() {
   const node = start(["dev", "--json", "--seed", "7", "--state", state, "--rpc-port", "0"], { stdio: ["ignore", "pipe", "inherit"] });
   const { rpc: [{ url }], keys } = await ready(node);
   const headers = await Promise.all(["0", "1", "2"].map(async (shard) => (await call(url, "smt_getSnapshot", { shard, epoch: "0" })).header));
-  assert.deepEqual(await call(url, "smt_submitGlobalProof", { bundle, headers }), { newest: true });
+  // The points stand after the version and the state.
+  const proof = bundle.slice(2 * 129, 2 * 257);
+  assert.deepEqual(await call(url, "smt_submitTriangleProof", { triangle: "root", round: "0", proof, headers, parts: [] }), { accepted: true });
 
   const connection = new Connection(url, { WebSocket });
   const signers = [0, 1].map((at) => Key.import(keys[at].seed));
@@ -222,7 +224,7 @@ test("a test network's proof is checked under the key in its genesis, and never 
   const [honest] = await visit([{ route: "proof" }]);
   assert.match(honest!.green.join(), /checked the proof/, "if a format has changed, run test/own-key.sh");
   assert.match(honest!.text, /the coordinator alone/);
-  const lies = { 'smt_getGlobalProof {"headers":true}': await net.honest.ask("smt_getGlobalProof", { headers: true }) };
+  const lies = { "smt_getGlobalProof {}": await net.honest.ask("smt_getGlobalProof", {}) };
   const [forged] = await visit([{ route: "proof" }], lies, true);
   assert.deepEqual(forged!.green, []);
   assert.match(forged!.text, /FALSE: the proof needs another verifying key/);
@@ -233,7 +235,7 @@ test("a balance that no signed state confirms and a false proof raise alarms, al
   await open(`${await underPath(net.url)}#/${net.one.account.route}`, async (tab) => {
     await tab.locator("main [role=alert]", { hasText: /reports a balance of .*751/ }).waitFor();
     assert.match((await tab.textContent("#balance"))!, /750$/);
-    await tab.click("text=Proof 0 checked");
+    await tab.click("text=Proof checked");
     lie = (message) => message.replace(bundle, `${bundle.slice(0, -2)}00`);
     await tab.reload();
     await tab.locator("html.false aside [role=alert]", { hasText: "FALSE" }).waitFor();

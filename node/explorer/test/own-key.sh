@@ -5,7 +5,7 @@ set -euo pipefail
 node=$1 url=http://127.0.0.1:9477 folder=$(mktemp -d)
 trap 'jobs -p | xargs -r kill; wait; rm -rf "$folder"' EXIT
 cd "$folder"
-ln -s "$2"/recursive-1-3-2.{r1cs,wasm} .
+ln -s "$2"/step-3-3-2.{r1cs,wasm} .
 account=$("$node" faucet new --out faucet.key | grep -om1 'smttest1[a-z0-9]*')
 cat >net.toml <<END
 name = "net"
@@ -18,11 +18,11 @@ faucet = { account = "$account", balance = 1_000_000_000_000 }
 END
 {
   "$node" genesis operator ada --address 127.0.0.1:9460 --seats 9
-  "$node" zk setup --shards 3 --replicas 3 --circuits . --out proof.vk
+  "$node" zk setup --replicas 3 --circuits . --out proof.vk
   "$node" genesis build net.toml --out net
   "$node" run --genesis net/genesis.bin --keys keys/ada-1.key --retain-bytes 20GiB --state state --rpc "${url#http://}" &
   curl -s --retry 20 --retry-connrefused --output /dev/null "$url"
   "$node" prove --rpc "$url" --circuits . --count 1
 } >&2
 ask() { curl -s "$url" --data "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"$1\",\"params\":$2}"; }
-printf '{\n"smt_getGenesis": %s,\n"smt_getGlobalProof": %s\n}\n' "$(ask smt_getGenesis '{}')" "$(ask smt_getGlobalProof '{"headers":true}')"
+printf '{\n"smt_getGenesis": %s,\n"smt_getGlobalProof": %s\n}\n' "$(ask smt_getGenesis '{}')" "$(ask smt_getGlobalProof '{}')"

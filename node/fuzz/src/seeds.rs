@@ -2,11 +2,12 @@
 
 use crate::targets::files::with_file;
 use crate::targets::wire::{SEED, dev};
-use smt_consensus::{Ledger as _, Write, archive, hierarchy};
+use smt_consensus::{Ledger as _, Write, archive};
 use smt_genesis::address_book::Place;
 use smt_genesis::keys::{ReplicaSecrets, ReplicaSeeds};
 use smt_genesis::operator::Operator;
 use smt_genesis::{AddressBook, KeyFile};
+use smt_hierarchy as hierarchy;
 use smt_ledger::history::{StoredHistory, Transactions};
 use smt_ledger::light;
 use smt_ledger::objects::built_in;
@@ -171,7 +172,7 @@ pub fn of(target: &str) -> Vec<Vec<u8>> {
         "sync-ask" => asks().iter().map(|ask| ask.encode().to_vec()).chain([candidate()]).collect(),
         "sync-answer" => answers().iter().map(Canonical::to_bytes).collect(),
         "chunk" => state.chunks.iter().map(Canonical::to_bytes).collect(),
-        "address-record" => records().page(None),
+        "address-record" => records().page(smt_types::ShardAddress::ROOT, None),
         "rpc" => RPC.iter().map(|body| body.as_bytes().to_vec()).collect(),
         "payment" => vec![payment().to_bytes()],
         // The counter, which needs a compiler for WebAssembly.
@@ -415,17 +416,13 @@ fn rows() -> Vec<Vec<u8>> {
 
 /// A proof file whose proof consists of three generators and does not verify.
 fn proof_file() -> Vec<u8> {
-    let circuit = &smt_verify::CIRCUITS[0];
-    let mut bytes = vec![smt_verify::PROOF_FILE_VERSION];
-    bytes.extend(circuit.vk_hash);
-    bytes.extend(1u64.to_le_bytes());
-    bytes.extend([[7; 32], [1; 32]].concat());
-    bytes.extend([1000u64, 5, 1_800_000_000_000_000].map(u64::to_le_bytes).concat());
-    // Alpha, beta and alpha again of its key: points of the right groups.
-    bytes.extend([&circuit.key[..32], &circuit.key[32..96], &circuit.key[..32]].concat());
-    // Network, file and root of its genesis.
-    bytes.extend([3; smt_verify::OPENING_BYTES]);
-    bytes
+    let keys = *smt_genesis::NetworkKey::development(1, 3).unwrap().keys.hash().as_bytes();
+    let (genesis, global_root, oldest_us) = ([7; 32], [1; 32], 1_800_000_000_000_000);
+    let state = smt_verify::State { keys, genesis, global_root, supply: 1000, epochs: 5, oldest_us };
+    // Alpha, beta and alpha again of a key: points of the right groups.
+    let proof = [&smt_verify::JOIN.key[..96], &smt_verify::JOIN.key[..32]].concat().try_into().unwrap();
+    let opening = smt_verify::Opening { network: 3, file: [3; 32], global_root, padding: smt_verify::padding(1, 3) };
+    smt_verify::ProofFile { state, proof, opening }.to_bytes()
 }
 
 const SETTINGS: &str = r#"genesis = "net/genesis.bin"

@@ -4,13 +4,14 @@
 
 use crate::Name;
 use crate::limits::Wanted;
-use crate::operator::{Operator, OperatorError, SEATS_MAX};
+use crate::operator::{Operator, OperatorError};
 use crate::shape::{Shape, check_size};
 use serde::Deserialize;
 use smt_base::durable;
 use smt_base::text::decode;
 use smt_types::address::AddressError;
-use smt_types::genesis::VERIFYING_KEY_BYTES;
+use smt_types::genesis::MAX_SEATS;
+use smt_types::genesis::{VERIFYING_KEY_BYTES, VerifyingKeys};
 use smt_types::{Access, Address, Amount, NetworkKind, Rules, ShardAddress};
 use std::collections::BTreeMap;
 use std::io;
@@ -36,8 +37,8 @@ pub struct Description {
     pub rules: Rules,
     /// The operators with their files, ordered by name.
     pub operators: Vec<(Operator, PathBuf)>,
-    /// The key for proofs of the network's state.
-    pub verifying_key: Option<Box<[u8; VERIFYING_KEY_BYTES]>>,
+    /// The keys for proofs of the network's state.
+    pub verifying_keys: Option<Box<VerifyingKeys>>,
     /// All balances, the faucet's included.
     pub accounts: BTreeMap<Address, Amount>,
     /// The faucet's account.
@@ -79,6 +80,7 @@ struct File {
     closed: bool,
     operators: Vec<PathBuf>,
     verifying_key: Option<PathBuf>,
+    join_verifying_key: Option<PathBuf>,
     faucet: Option<Faucet>,
     fee_accounts: Option<Vec<String>>,
     #[serde(default)]
@@ -122,7 +124,9 @@ impl Description {
             description.operators.push((Operator::read(&path)?, path));
         }
         description.operators.sort_by(|(one, _), (other, _)| one.name().cmp(other.name()));
-        description.verifying_key = file.verifying_key.map(|name| read_key(&path.with_file_name(name))).transpose()?;
+        let key = |name: Option<PathBuf>| name.map(|name| read_key(&path.with_file_name(name))).transpose();
+        let (step, join) = (key(file.verifying_key)?, key(file.join_verifying_key)?);
+        description.verifying_keys = step.map(|step| Box::new(VerifyingKeys { step, join }));
         Ok(description)
     }
 }
@@ -147,13 +151,16 @@ impl File {
         let epoch_ms = self.epoch_ms.unwrap_or(1_000);
         check_size(self.shards, self.replicas, epoch_ms)
             .map_err(|broken| format!("{} is {}: {}", broken.key, broken.value, broken.rule))?;
-        if self.operators.len() > SEATS_MAX {
-            return Err(format!("operators has {} files, but at most {SEATS_MAX} are allowed", self.operators.len()));
+        if self.operators.len() > MAX_SEATS {
+            return Err(format!("operators has {} files, but at most {MAX_SEATS} are allowed", self.operators.len()));
         }
         // Errors and warnings repeat these names, and the description comes from somebody else.
         let is_plain = |name: &PathBuf| !name.to_string_lossy().contains(char::is_control);
-        if !self.operators.iter().chain(&self.verifying_key).all(is_plain) {
+        if !self.operators.iter().chain(&self.verifying_key).chain(&self.join_verifying_key).all(is_plain) {
             return Err("the name of a file has a control character".to_owned());
+        }
+        if self.join_verifying_key.is_some() && self.verifying_key.is_none() {
+            return Err("join_verifying_key needs verifying_key, the key of the circuit Step".to_owned());
         }
         if self.faucet.is_some() && kind != NetworkKind::Test {
             return Err("only a test network can have a faucet".to_owned());
@@ -168,7 +175,7 @@ impl File {
             epoch_ms,
             rules,
             operators: Vec::new(),
-            verifying_key: None,
+            verifying_keys: None,
             faucet: self.faucet.as_ref().map(|faucet| address("faucet", &faucet.account, kind)).transpose()?,
             accounts: self.balances(kind)?,
             limits: self.limits.wanted(kind)?,
@@ -264,7 +271,7 @@ fn address(key: &str, text: &str, kind: NetworkKind) -> Result<Address, String> 
     })
 }
 
-fn read_key(file: &Path) -> Result<Box<[u8; VERIFYING_KEY_BYTES]>, DescriptionError> {
+fn read_key(file: &Path) -> Result<[u8; VERIFYING_KEY_BYTES], DescriptionError> {
     let bytes = durable::read(file, VERIFYING_KEY_BYTES);
     let bytes = bytes.map_err(|error| DescriptionError::Read("verifying key", file.to_owned(), error))?;
     bytes.try_into().map_err(|bytes: Vec<u8>| {

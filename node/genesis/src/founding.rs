@@ -90,7 +90,7 @@ fn with_terms(genesis: Genesis, description: &Description) -> Genesis {
     let supply = genesis.supply().unwrap_or(Amount(u64::MAX));
     let genesis = genesis.with_limits(description.limits.limits(supply, false));
     Genesis {
-        purpose: match (description.kind, description.verifying_key.clone()) {
+        purpose: match (description.kind, description.verifying_keys.clone()) {
             (NetworkKind::Test, key) => Purpose::Test(key),
             (_, Some(key)) => Purpose::Proven(key),
             (_, None) => Purpose::Value,

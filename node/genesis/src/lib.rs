@@ -12,7 +12,7 @@
 //! | [`key_file`] | a replica's secrets as a file |
 //! | [`address_book`] | the address book `network.toml` |
 //! | [`keys`] | a replica's secrets |
-//! | [`NetworkKey`] | the key that verifies a network's proofs |
+//! | [`NetworkKey`], [`LightKey`] | the keys that verify a network's proofs |
 //!
 //! These files are all that a replica needs. `smt-node run` checks them against each other. The
 //! address book has the genesis hash, by which users can verify that they mean the same network.
@@ -37,7 +37,7 @@ pub use address_book::AddressBook;
 pub use key_file::KeyFile;
 pub use name::Name;
 pub use network::{NetworkError, network_of};
-pub use network_key::{NetworkKey, NetworkKeyError, Trust};
+pub use network_key::{CircuitKey, LightKey, NetworkKey, NetworkKeyError, Trust};
 pub use plan::{LOAD_ACCOUNTS_MAX, Plan};
 pub use shape::Shape;
 

@@ -1,10 +1,12 @@
 //! From a genesis to the network that every replica computes from it.
 
-use crate::{NetworkKey, NetworkKeyError};
+use crate::{LightKey, NetworkKeyError};
+use rayon::iter::{IntoParallelIterator, ParallelIterator};
 use smt_consensus::Network;
+use smt_consensus::topology::DISTRICT_LEVELS;
 use smt_ledger::{GenesisState, LedgerError};
 use smt_types::genesis::GenesisError;
-use smt_types::{Digest, Genesis};
+use smt_types::{Committee, Digest, Genesis, ShardAddress};
 use std::sync::Arc;
 
 /// Why a genesis is invalid.
@@ -24,15 +26,16 @@ pub enum NetworkError {
 
 /// The network and the genesis hash, computed from the genesis.
 ///
-/// Takes about a millisecond per replica and one hash per account.
+/// Takes about a millisecond per shard and one hash per account. Above 27 shards it leaves the proofs of possession to
+/// [`check_possession`], because they take a millisecond per replica. A false one could harm only its own shard.
 ///
 /// # Errors
 /// [`NetworkError`].
 pub fn network_of(genesis: &Genesis) -> Result<(Network, Digest), NetworkError> {
-    let committees = genesis.check()?;
+    let committees = committees(genesis)?;
     let state = GenesisState::build(genesis, &committees)?;
     let genesis_hash = genesis_hash(genesis, &state)?;
-    let GenesisState { headers, supply, .. } = state;
+    let GenesisState { headers, tree, supply, .. } = state;
     let network = Network {
         id: genesis.network,
         level: genesis.level,
@@ -41,8 +44,39 @@ pub fn network_of(genesis: &Genesis) -> Result<(Network, Digest), NetworkError> 
         limits: genesis.limits,
         fee_accounts: genesis.fee_accounts.to_vec(),
         genesis_headers: headers,
+        genesis_tree: tree,
     };
     Ok((network, genesis_hash))
+}
+
+/// Checks that every replica has proven possession of its keys, on all cores.
+///
+/// # Errors
+/// [`NetworkError::Genesis`].
+pub fn check_possession(genesis: &Genesis) -> Result<(), NetworkError> {
+    Ok(build_committees(genesis, true).map(drop)?)
+}
+
+/// The committees in shard order, checked as by [`network_of`].
+///
+/// # Errors
+/// [`GenesisError`].
+pub fn committees(genesis: &Genesis) -> Result<Vec<Committee>, GenesisError> {
+    build_committees(genesis, false)
+}
+
+fn build_committees(genesis: &Genesis, checks_possession: bool) -> Result<Vec<Committee>, GenesisError> {
+    if genesis.level <= DISTRICT_LEVELS {
+        // Too few to start threads for.
+        return genesis.check();
+    }
+    genesis.check_shape()?;
+    let build = if checks_possession { Committee::new } else { Committee::assume_possessed };
+    let shards: Vec<_> = ShardAddress::all(genesis.level).zip(genesis.committees.iter()).collect();
+    let built = shards.into_par_iter().map(|(shard, keys)| {
+        build(genesis.network, shard, keys.to_vec()).map_err(|error| GenesisError::Committee(shard, error))
+    });
+    built.collect()
 }
 
 /// The genesis hash. It covers the initial state and the verifying key for proofs.
@@ -50,7 +84,7 @@ pub fn network_of(genesis: &Genesis) -> Result<(Network, Digest), NetworkError> 
 /// # Errors
 /// [`NetworkKeyError`] for an invalid key.
 pub fn genesis_hash(genesis: &Genesis, state: &GenesisState) -> Result<Digest, NetworkKeyError> {
-    let key = NetworkKey::of(genesis)?;
-    let hash = key.map_or(state.genesis_hash, |key| state.hash_with(genesis, &key.vk_hash));
+    let key = LightKey::of(genesis)?;
+    let hash = key.map_or(state.genesis_hash, |key| state.hash_with(genesis, &key.hash));
     Ok(Digest(*hash.as_bytes()))
 }

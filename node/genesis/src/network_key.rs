@@ -1,33 +1,62 @@
-//! The key that a network's proofs are made and checked with.
+//! The keys that a network's proofs are made and checked with: that of `Step`, and that of `Join` if one `Step` cannot cover the network.
 //!
-//! The genesis hash covers the key's hash. A development network uses the built-in key for its shape, with which
-//! anybody can forge proofs. A network of value has either no key, or one from a ceremony, stored in its genesis file.
-//! A test network may also have a key that its coordinator has made alone. [`Trust`] says whom a reader of proofs relies on.
+//! The genesis hash covers their hash. A development network uses the built-in keys, with which anybody can forge proofs.
+//! A network of value has either no keys, or keys from ceremonies, stored in its genesis file.
+//! A test network may also have keys that its coordinator has made alone. [`Trust`] says whom a reader of proofs relies on.
 
 use ark_bn254::Bn254;
 use ark_serialize::CanonicalDeserialize as _;
-use smt_types::crypto::Field;
-use smt_types::genesis::VERIFYING_KEY_BYTES;
-use smt_types::{Digest, Genesis, NetworkKind};
-use smt_verify::{Refused, Verified, VerifyingKey};
-use smt_zk::recursion;
+use smt_types::claim::Tiling;
+use smt_types::crypto::{Field, poseidon};
+use smt_types::genesis::{VERIFYING_KEY_BYTES, VerifyingKeys};
+use smt_types::{Digest, Genesis, NetworkKind, ShardAddress};
+use smt_verify::{Circuit, JOIN, Refused, Verified, VerifyingKey};
+use smt_zk::{Keys, recursion};
 use std::fmt;
 
-/// A verified key.
+/// A network's checked keys as readers need them: for the proof of the whole network, whatever its shape.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LightKey {
+    /// The hash of the keys, as the genesis hash and each claim have it.
+    pub hash: Field,
+    /// Whom a reader of proofs trusts.
+    pub trust: Trust,
+    /// The keys themselves.
+    pub bytes: Box<VerifyingKeys>,
+    top: VerifyingKey,
+}
+
+/// A network's checked keys as nodes and provers need them: for the proof of each triangle.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NetworkKey {
+    /// Verifies the proofs of triangles.
+    pub keys: Keys,
+    light: LightKey,
+    step: CircuitKey,
+    join: Option<CircuitKey>,
+}
+
+/// Names the files that a prover needs for one circuit.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct CircuitKey {
     /// Name of the circuit.
-    pub circuit: &'static str,
-    /// The key's hash, as the circuit computes it.
+    pub name: &'static str,
+    /// The hash of its verifying key.
     pub vk_hash: Field,
-    /// The bytes in the genesis.
-    pub bytes: Box<[u8; VERIFYING_KEY_BYTES]>,
-    key: VerifyingKey,
-    trust: Trust,
+    is_built_in: bool,
+}
+
+impl CircuitKey {
+    /// The key's hash, unless it is a built-in key.
+    #[must_use]
+    pub fn own_hash(&self) -> Option<&Field> {
+        (!self.is_built_in).then_some(&self.vk_hash)
+    }
 }
 
 /// Who could forge proofs under a key, and so whom their reader trusts. The key itself tells, so this is known offline.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// The weakest comes first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Trust {
     /// A built-in key, whose secrets are public.
     Everybody,
@@ -86,6 +115,15 @@ pub enum NetworkKeyError {
          and a network of value needs a key from a ceremony"
     )]
     Coordinator,
+    /// The network needs `Join`, and has no key for it.
+    #[error("a network of more than {0} shards also needs a key for the circuit join; name it as join_verifying_key")]
+    NoJoin(u32),
+    /// The network has a key for `Join`, and no use for it.
+    #[error("a network of up to {0} shards does not use the circuit join; remove join_verifying_key")]
+    NeedlessJoin(u32),
+    /// One key is named for both circuits.
+    #[error("verifying_key and join_verifying_key are the same key, but each circuit needs its own")]
+    SameKey,
     /// No circuit fits the network's shape.
     #[error("there is no circuit for {shards} shards with {replicas} replicas each")]
     Shape {
@@ -96,63 +134,35 @@ pub enum NetworkKeyError {
     },
 }
 
-impl NetworkKey {
-    /// A network's key; `None` if the network is not proven. Takes some milliseconds for a key from a ceremony.
+impl LightKey {
+    /// A network's keys; `None` if the network is not proven. Built-in keys need no hashing, so they are quick.
     ///
     /// # Errors
-    /// [`NetworkKeyError`] if the genesis has an invalid key.
-    pub fn of(genesis: &Genesis) -> Result<Option<NetworkKey>, NetworkKeyError> {
-        let replicas = genesis.committees.first().map_or(0, |committee| committee.len());
-        let is_even = genesis.committees.iter().all(|committee| committee.len() == replicas);
-        let Some(bytes) = genesis.verifying_key() else {
-            return Ok((genesis.is_development() && is_even)
-                .then(|| NetworkKey::development(genesis.level, replicas))
-                .flatten());
+    /// [`NetworkKeyError`] if the genesis has invalid keys, or not those that its shape needs.
+    pub fn of(genesis: &Genesis) -> Result<Option<LightKey>, NetworkKeyError> {
+        let circuits = Circuits::of(genesis);
+        let Some(bytes) = genesis.verifying_keys() else {
+            return Ok(circuits.ok().filter(|_| genesis.is_development()).and_then(Circuits::built_in));
         };
-        if !is_even {
-            return Err(NetworkKeyError::Shape { shards: genesis.committees.len(), replicas });
-        }
-        let key = NetworkKey::own(genesis.level, replicas, bytes)?;
+        let key = circuits?.own(bytes)?;
         if key.trust == Trust::Coordinator && genesis.kind() == NetworkKind::Value {
             return Err(NetworkKeyError::Coordinator);
         }
         Ok(Some(key))
     }
 
-    /// The built-in development key for this shape, if there is one.
-    #[must_use]
-    pub fn development(level: u8, replicas: usize) -> Option<NetworkKey> {
-        let circuit = smt_verify::circuit(level, replicas)?;
-        Some(NetworkKey {
-            circuit: circuit.name,
-            vk_hash: Field::from_bytes(circuit.vk_hash).ok()?,
-            bytes: Box::new(*circuit.key),
-            key: VerifyingKey::read(circuit.key).ok()?,
-            trust: Trust::Everybody,
-        })
-    }
-
-    /// A network's own key, from a ceremony or from its coordinator.
+    /// Checks keys from elsewhere, computes their hash, and tells who has made them.
     ///
     /// # Errors
-    /// [`NetworkKeyError`].
-    pub fn own(level: u8, replicas: usize, bytes: &[u8; VERIFYING_KEY_BYTES]) -> Result<NetworkKey, NetworkKeyError> {
-        let shape = || NetworkKeyError::Shape { shards: 3usize.saturating_pow(u32::from(level)), replicas };
-        let circuit = smt_verify::circuit(level, replicas).ok_or_else(shape)?.name;
-        let (key, vk_hash, trust) = checked(bytes)?;
-        Ok(NetworkKey { circuit, vk_hash, bytes: Box::new(*bytes), key, trust })
-    }
-
-    /// The key's hash, unless it is a built-in key.
-    #[must_use]
-    pub fn own_hash(&self) -> Option<&Field> {
-        (self.trust != Trust::Everybody).then_some(&self.vk_hash)
-    }
-
-    /// Whom a reader of proofs under this key trusts.
-    #[must_use]
-    pub fn trust(&self) -> Trust {
-        self.trust
+    /// [`NetworkKeyError`] for keys that allow forgery, development keys included.
+    pub fn checked(bytes: &VerifyingKeys) -> Result<LightKey, NetworkKeyError> {
+        let (step, step_trust) = hash_and_trust(&bytes.step)?;
+        let (join, join_trust) = bytes.join.as_ref().map_or(Ok((Field::ZERO, step_trust)), hash_and_trust)?;
+        if step == join {
+            return Err(NetworkKeyError::SameKey);
+        }
+        // The secrets of either key are enough to forge a global proof.
+        LightKey::new(bytes.clone(), [step, join], step_trust.min(join_trust))
     }
 
     /// Checks a proof file for the network with this genesis hash.
@@ -160,21 +170,120 @@ impl NetworkKey {
     /// # Errors
     /// [`Refused`].
     pub fn verify(&self, file: &[u8], genesis: &Digest) -> Result<Verified, Refused> {
-        smt_verify::verify_under(&self.key, self.vk_hash.as_bytes(), file, &genesis.0)
+        smt_verify::verify_under(&self.top, self.hash.as_bytes(), file, &genesis.0)
+    }
+
+    fn new(bytes: VerifyingKeys, hashes: [Field; 2], trust: Trust) -> Result<LightKey, NetworkKeyError> {
+        Ok(LightKey { hash: poseidon(&hashes), trust, top: VerifyingKey::read(bytes.top())?, bytes: Box::new(bytes) })
     }
 }
 
-/// Checks a key from elsewhere, computes its hash, and tells who has made it.
-///
-/// # Errors
-/// [`NetworkKeyError`] for keys that allow forgery, development keys included.
-pub fn checked(bytes: &[u8; VERIFYING_KEY_BYTES]) -> Result<(VerifyingKey, Field, Trust), NetworkKeyError> {
-    let key = VerifyingKey::read(bytes)?;
+impl NetworkKey {
+    /// A network's keys; `None` if the network is not proven. This hashes the keys, so keep the result.
+    ///
+    /// # Errors
+    /// As [`LightKey::of`].
+    pub fn of(genesis: &Genesis) -> Result<Option<NetworkKey>, NetworkKeyError> {
+        LightKey::of(genesis)?.map(|light| NetworkKey::new(Circuits::of(genesis)?, light)).transpose()
+    }
+
+    /// The built-in development keys for this shape, if there are circuits for it.
+    #[must_use]
+    pub fn development(level: u8, replicas: usize) -> Option<NetworkKey> {
+        let circuits = Circuits::new(level, replicas).ok()?;
+        NetworkKey::new(circuits, circuits.built_in()?).ok()
+    }
+
+    /// A network's own keys, from ceremonies or from its coordinator.
+    ///
+    /// # Errors
+    /// [`NetworkKeyError`].
+    pub fn own(level: u8, replicas: usize, bytes: &VerifyingKeys) -> Result<NetworkKey, NetworkKeyError> {
+        let circuits = Circuits::new(level, replicas)?;
+        NetworkKey::new(circuits, circuits.own(bytes)?)
+    }
+
+    /// The circuit that proves a triangle.
+    #[must_use]
+    pub fn circuit(&self, triangle: ShardAddress) -> CircuitKey {
+        self.join.filter(|_| triangle.level() < self.keys.tiling().step_level()).unwrap_or(self.step)
+    }
+
+    /// `Step`, and then `Join` if the network needs it.
+    pub fn circuits(&self) -> impl Iterator<Item = CircuitKey> + use<> {
+        [self.step].into_iter().chain(self.join)
+    }
+
+    /// Whom a reader of proofs under these keys trusts.
+    #[must_use]
+    pub fn trust(&self) -> Trust {
+        self.light.trust
+    }
+
+    /// Checks a proof file for the network with this genesis hash.
+    ///
+    /// # Errors
+    /// [`Refused`].
+    pub fn verify(&self, file: &[u8], genesis: &Digest) -> Result<Verified, Refused> {
+        self.light.verify(file, genesis)
+    }
+
+    fn new(circuits: Circuits, light: LightKey) -> Result<NetworkKey, NetworkKeyError> {
+        let keys = Keys::new(circuits.tiling, &light.bytes.step, light.bytes.join.as_ref().map(|key| key.as_slice()))?;
+        let named = |name, vk_hash| CircuitKey { name, vk_hash, is_built_in: light.trust == Trust::Everybody };
+        let step = named(circuits.step.name, keys.step_hash());
+        let join = keys.join_hash().map(|hash| named(JOIN.name, hash));
+        Ok(NetworkKey { keys, light, step, join })
+    }
+}
+
+/// The circuits for a shape of network.
+#[derive(Clone, Copy)]
+struct Circuits {
+    tiling: Tiling,
+    step: &'static Circuit,
+}
+
+impl Circuits {
+    fn of(genesis: &Genesis) -> Result<Circuits, NetworkKeyError> {
+        let replicas = genesis.committees.first().map_or(0, |committee| committee.len());
+        if genesis.committees.iter().any(|committee| committee.len() != replicas) {
+            return Err(NetworkKeyError::Shape { shards: genesis.committees.len(), replicas });
+        }
+        Circuits::new(genesis.level, replicas)
+    }
+
+    fn new(level: u8, replicas: usize) -> Result<Circuits, NetworkKeyError> {
+        let shape = NetworkKeyError::Shape { shards: 3usize.saturating_pow(u32::from(level)), replicas };
+        let (tiling, step) = Tiling::new(level, replicas).zip(smt_verify::step_circuit(replicas)).ok_or(shape)?;
+        Ok(Circuits { tiling, step })
+    }
+
+    fn built_in(self) -> Option<LightKey> {
+        let join = self.tiling.has_joins().then_some(&JOIN);
+        let bytes = VerifyingKeys { step: *self.step.key, join: join.map(|join| *join.key) };
+        let [step, join] = [self.step.vk_hash, join.map_or([0; 32], |join| join.vk_hash)].map(Field::from_bytes);
+        LightKey::new(bytes, [step.ok()?, join.ok()?], Trust::Everybody).ok()
+    }
+
+    /// Readers verify under the key of `Join` whenever there is one. So a network must have it exactly if its top proof is a `Join`.
+    fn own(self, bytes: &VerifyingKeys) -> Result<LightKey, NetworkKeyError> {
+        let shards_of_step = ShardAddress::count(self.tiling.span());
+        match (self.tiling.has_joins(), bytes.join.is_some()) {
+            (true, false) => Err(NetworkKeyError::NoJoin(shards_of_step)),
+            (false, true) => Err(NetworkKeyError::NeedlessJoin(shards_of_step)),
+            _ => LightKey::checked(bytes),
+        }
+    }
+}
+
+fn hash_and_trust(bytes: &[u8; VERIFYING_KEY_BYTES]) -> Result<(Field, Trust), NetworkKeyError> {
+    VerifyingKey::read(bytes)?;
     let points = ark_groth16::VerifyingKey::<Bn254>::deserialize_compressed(bytes.as_slice());
     let points = points.map_err(|_| smt_verify::KeyError::Malformed)?;
     if smt_zk::ceremony::is_insecure(&points) {
         return Err(NetworkKeyError::Development);
     }
     let trust = if smt_zk::solo::is_marked(&points) { Trust::Coordinator } else { Trust::Ceremony };
-    Ok((key, recursion::vk_hash(&points)?, trust))
+    Ok((recursion::vk_hash(&points)?, trust))
 }

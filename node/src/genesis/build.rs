@@ -42,7 +42,7 @@ impl BuildCommand {
             description.operators.iter().map(named).collect::<Vec<_>>().join(", ")
         );
         let mut files = vec![(GENESIS_FILE, genesis.to_bytes()), (NETWORK_FILE, book.to_toml().into_bytes())];
-        files.extend(genesis.verifying_key().map(|key| (LIGHT_KEY_FILE, key.to_vec())));
+        files.extend(genesis.verifying_keys().map(|keys| (LIGHT_KEY_FILE, keys.concat())));
         self.write(&files)?;
         let parts = [
             words::network(&genesis, &hash)?,

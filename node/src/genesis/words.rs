@@ -6,7 +6,7 @@ use smt_genesis::address_book::{AddressBook, Holder};
 use smt_genesis::limits::{Bounds, explain, explain_bounds};
 use smt_genesis::operator::Operator;
 use smt_genesis::seating::{Power, powers};
-use smt_genesis::{GENESIS_FILE, NETWORK_FILE, NetworkKey};
+use smt_genesis::{GENESIS_FILE, LightKey, NETWORK_FILE};
 use smt_replica::seat::Fingerprint;
 use smt_types::committee::quorum;
 use smt_types::message::NodeId;
@@ -51,7 +51,7 @@ pub(super) fn network(genesis: &Genesis, hash: &Digest) -> anyhow::Result<String
         Access::Open => "open: anybody can read all objects and run a follower",
         Access::Closed => "closed: only an object's owner sees its state and log, and followers must be admitted",
     };
-    let proofs = NetworkKey::of(genesis)?.map(|key| key.trust().to_string());
+    let proofs = LightKey::of(genesis)?.map(|key| key.trust.to_string());
     let rows = [
         ["genesis".to_owned(), hash.to_hex()],
         ["network".to_owned(), genesis.network.to_string()],
@@ -85,13 +85,17 @@ pub(super) fn accounts(genesis: &Genesis) -> String {
     let mut largest = genesis.accounts.to_vec();
     largest.sort_by_key(|(_, balance)| Reverse(*balance));
     let rest = largest.split_off(largest.len().min(ACCOUNTS_MAX));
-    let collectors = genesis.fee_accounts.iter().filter(|_| !burns_fees(genesis));
+    let are_burned = burns_fees(genesis);
+    let collectors = genesis.fee_accounts.iter().filter(|_| !are_burned);
     let unlisted = collectors.filter(|collector| largest.iter().all(|(address, _)| address != *collector));
-    let balance =
-        |address: &Address| genesis.accounts.iter().find(|(other, _)| other == address).map(|(_, balance)| *balance);
+    let balance = |address: &Address| {
+        let at = genesis.accounts.binary_search_by_key(address, |(other, _)| *other).ok()?;
+        genesis.accounts.get(at).map(|(_, balance)| *balance)
+    };
+    let [faucets, fees] = [&*genesis.faucets, &*genesis.fee_accounts].map(BTreeSet::from_iter);
     let unlisted: Vec<_> = unlisted.map(|address| (*address, balance(address).unwrap_or(Amount::ZERO))).collect();
     let row = |(address, balance): &(Address, Amount)| {
-        let roles = [(&genesis.faucets, "faucet"), (&genesis.fee_accounts, "fees")];
+        let roles = [(&faucets, "faucet"), (&fees, "fees")];
         let roles: Vec<&str> = roles.iter().filter(|(all, _)| all.contains(address)).map(|(_, role)| *role).collect();
         [
             address.to_bech32(genesis.hrp()),

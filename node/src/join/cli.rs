@@ -10,11 +10,11 @@ use anyhow::Context as _;
 use clap::Args;
 use smt_api::Client;
 use smt_api::methods::GetGenesis;
-use smt_api::schema::Empty;
+use smt_api::schema::GenesisQuery;
 use smt_base::config::{ConfigError, Layered};
 use smt_base::durable;
 use smt_base::output::{chain, say};
-use smt_genesis::{GENESIS_FILE, NetworkKey};
+use smt_genesis::{GENESIS_FILE, LightKey};
 use smt_replica::peers::records;
 use smt_replica::start;
 use smt_store::Store;
@@ -84,7 +84,11 @@ impl JoinCommand {
         let kept = kept_file.exists().then(|| self.read(&kept_file)).transpose()?;
         let is_kept = kept.is_some();
         let given = settings.genesis.as_deref().map(|file| self.read(file)).transpose()?;
-        let reply = client.call::<GetGenesis>(&Empty {});
+        let reply = if is_kept || given.is_some() {
+            client.call::<GetGenesis>(&GenesisQuery::default())
+        } else {
+            client.genesis()
+        };
         let verified = endpoint::genesis(&self.url, reply, self.genesis_hash, kept, given)?;
         describe(&verified, &state)?;
         admission::check(&settings, &verified.genesis, &state)?;
@@ -157,8 +161,8 @@ impl JoinCommand {
 fn describe(Verified { genesis, hash, .. }: &Verified, state: &Path) -> anyhow::Result<()> {
     let shards = ShardAddress::count(genesis.level);
     say(&format!("genesis  {hash}, verified\nnetwork  kind: {}, shards: {shards}", genesis.kind()));
-    if let Some(key) = NetworkKey::of(genesis)? {
-        say(&format!("proofs   {}", key.trust()));
+    if let Some(key) = LightKey::of(genesis)? {
+        say(&format!("proofs   {}", key.trust));
     }
     say(&format!("state    {}", state.display()));
     Ok(())

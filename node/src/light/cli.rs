@@ -11,16 +11,12 @@ use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 use smt_base::durable;
 use smt_base::output::{Exit, Failure, Report, duration, finish};
-use smt_genesis::network_key::{Trust, checked};
+use smt_genesis::{LightKey, Trust};
 use smt_types::address::Hrp;
-use smt_types::crypto::Field;
-use smt_types::genesis::{MAX_GENESIS_BYTES, VERIFYING_KEY_BYTES};
+use smt_types::genesis::{MAX_GENESIS_BYTES, VERIFYING_KEY_BYTES, VerifyingKeys};
 use smt_types::{Address, Digest, NetworkId, NetworkKind};
-use smt_verify::{
-    Account, AuditError, LinkError, ObjectEntry, Payment, Refused, Shown, Turnover, Verified, VerifyingKey,
-};
+use smt_verify::{Account, AuditError, LinkError, ObjectEntry, Payment, ProofFile, Refused, Shown, Turnover, Verified};
 use smt_wallet::network::Network;
-use smt_zk::Proven;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -131,14 +127,15 @@ impl LightCommand {
     }
 }
 
-/// Reads a network's own verifying key.
-fn light_key(file: &Path) -> Result<[u8; VERIFYING_KEY_BYTES], Failure> {
-    let bytes = durable::read(file, VERIFYING_KEY_BYTES).map_err(|error| Failure::file(file, &error))?;
-    bytes.try_into().map_err(|_| refused(format!("{}: this is no light.key of smt-node genesis", file.display())))
+/// Reads a network's own verifying keys.
+fn light_key(file: &Path) -> Result<LightKey, Failure> {
+    let bytes = durable::read(file, 2 * VERIFYING_KEY_BYTES).map_err(|error| Failure::file(file, &error))?;
+    let other = || refused(format!("{}: this is no light.key of smt-node genesis", file.display()));
+    LightKey::checked(&VerifyingKeys::split(&bytes).ok_or_else(other)?).map_err(refused)
 }
 
-/// A verifying key; `None` stands for the built-in ones.
-type Key = Option<[u8; VERIFYING_KEY_BYTES]>;
+/// A network's own keys; `None` stands for the built-in ones.
+type Key = Option<LightKey>;
 
 impl Kind {
     /// The key that the flags name. Without them, the key of a network that the wallet has pinned, and that network.
@@ -148,7 +145,7 @@ impl Kind {
         }
         let network =
             choice.pinned(genesis, "without a network, give the genesis hash and --key FILE or --development")?;
-        let key = network.genesis().verifying_key().copied();
+        let key = network.genesis().verifying_keys().map(LightKey::checked).transpose().map_err(refused)?;
         if key.is_none() && !network.genesis().is_development() {
             return Err(refused("this network has no proofs: its genesis has no verifying key"));
         }
@@ -159,8 +156,7 @@ impl Kind {
 /// Checks files for one network.
 struct Checker {
     genesis: Digest,
-    /// The network's own key, its hash, and who has made it.
-    key: Option<(VerifyingKey, Field, Trust)>,
+    key: Key,
     /// The fee of each payment, if the wallet has the genesis.
     fee: Option<u64>,
 }
@@ -171,7 +167,7 @@ impl Checker {
         let no_hash = || Failure::text(Exit::Usage, "no_genesis", "--key and --development need --genesis HASH");
         Ok(Checker {
             genesis: network.as_ref().map(|network| network.hash()).or(genesis).ok_or_else(no_hash)?,
-            key: key.as_ref().map(checked).transpose().map_err(refused)?,
+            key,
             fee: network.map(|network| network.fee().0),
         })
     }
@@ -179,7 +175,7 @@ impl Checker {
     fn verify(&self, bytes: &[u8]) -> Result<Verified, Refused> {
         match &self.key {
             None => smt_verify::verify_development(bytes, &self.genesis.0),
-            Some((key, vk_hash, _)) => smt_verify::verify_under(key, vk_hash.as_bytes(), bytes, &self.genesis.0),
+            Some(key) => key.verify(bytes, &self.genesis),
         }
     }
 
@@ -190,7 +186,7 @@ impl Checker {
     }
 
     fn trust(&self) -> Trust {
-        self.key.as_ref().map_or(Trust::Everybody, |(.., trust)| *trust)
+        self.key.as_ref().map_or(Trust::Everybody, |key| key.trust)
     }
 
     /// An address of the network that a path belongs to.
@@ -269,14 +265,14 @@ fn verify(choice: &Choice, flags: &Verify) -> Result<Report, Failure> {
     let bytes = read(&flags.file)?;
     let Verified { state, time_us, path } = checker.verify(&bytes).map_err(refused)?;
     let date = Date::of(time_us);
-    let epoch = path.as_ref().map_or(state.epoch, |path| path.header.epoch);
+    let header = path.as_ref().map_or("the oldest header".to_owned(), |path| format!("epoch {}", path.header.epoch));
     let mut lines = vec![
-        format!("verified: state {} of genesis {}", state.number, checker.genesis),
-        format!("{}, epoch {epoch}", date.text),
+        format!("verified: a state of genesis {}", checker.genesis),
+        format!("{header}: {}", date.text),
         format!("supply {}, global root {}", state.supply, Digest(state.global_root)),
     ];
     let mut json = json!({
-        "number": state.number.to_string(), "epoch": state.epoch.to_string(), "time_us": time_us.map(|time| time.to_string()),
+        "epochs": state.epochs.to_string(), "oldest_us": state.oldest_us.to_string(), "time_us": time_us.to_string(),
         "supply": state.supply.to_string(), "global_root": Digest(state.global_root).to_hex(),
         "genesis_hash": checker.genesis.to_hex(), "bytes": bytes.len(), "old": date.warning.is_some(),
     });
@@ -310,13 +306,8 @@ struct Date {
 }
 
 impl Date {
-    fn of(time_us: Option<u64>) -> Date {
+    fn of(time_us: u64) -> Date {
         let old = "this state is old and may have changed since";
-        let Some(time_us) = time_us else {
-            let warning =
-                "this state may be old: the file lacks the headers that date it, which smt-node light fetch adds";
-            return Date { text: "date unknown".to_owned(), warning: Some(warning) };
-        };
         if time_us == 0 {
             return Date { text: "at genesis".to_owned(), warning: Some(old) };
         }
@@ -376,10 +367,10 @@ fn audit(choice: &Choice, flags: &Audit) -> Result<Report, Failure> {
         smt_verify::audit(&before.1, &after.1, &payments, fee.unwrap_or(0)).map_err(explained)?;
     let in_fees = if fees > 0 { format!(" and {fees} in fees") } else { String::new() };
     let (address, count) = (checker.address(&after.1, &after.0.address), payments.len());
-    let warning = Date::of(Some(after.1.header.time_us)).warning;
+    let warning = Date::of(after.1.header.time_us).warning;
     let [(start, before), (end, after)] = [before, after].map(|(account, path)| {
         let (balance, epoch, time_us) = (account.entry.unwrap_or_default().0, account.epoch, path.header.time_us);
-        let text = format!("{balance} in epoch {epoch} of its shard ({})", Date::of(Some(time_us)).text);
+        let text = format!("{balance} in epoch {epoch} of its shard ({})", Date::of(time_us).text);
         (text, json!({ "epoch": epoch.to_string(), "balance": balance.to_string(), "time_us": time_us.to_string() }))
     });
     let mut lines = vec![
@@ -407,19 +398,19 @@ fn fee_of(file: &Path, hash: Digest) -> Result<u64, Failure> {
 fn export(choice: &Choice, flags: &Export) -> Result<Report, Failure> {
     let bytes = read(&flags.file)?;
     let bundle = bytes.get(..smt_verify::PROOF_FILE_BYTES).unwrap_or(&bytes);
-    let proven = Proven::read(bundle).ok_or_else(|| refused("this is no proof file"))?;
-    let (key, trust) = match flags.kind.key(choice, None)?.0 {
-        Some(key) => (key, checked(&key).map_err(refused)?.2),
-        None => {
-            let circuits = smt_verify::CIRCUITS.iter();
-            let circuit = circuits.into_iter().find(|circuit| &circuit.vk_hash == proven.state.vk_hash.as_bytes());
-            let none = || refused("the proof needs another key: use --key with the network's light.key");
-            (*circuit.ok_or_else(none)?.key, Trust::Everybody)
-        }
+    let proven = ProofFile::from_bytes(bundle).map_err(|_| refused("this is no proof file"))?;
+    let keys = &proven.state.keys;
+    let top = match flags.kind.key(choice, None)?.0 {
+        Some(key) => (key.hash.as_bytes() == keys).then(|| (*key.bytes.top(), key.trust)),
+        None => smt_verify::top_circuit(keys).map(|circuit| (*circuit.key, Trust::Everybody)),
     };
+    let (key, trust) =
+        top.ok_or_else(|| refused("the proof needs another key: use --key with the network's light.key"))?;
+    let proof = ark_groth16::Proof::deserialize_compressed(proven.proof.as_slice());
+    let (proof, claim) = proof.ok().zip(proven.claim().ok()).ok_or_else(|| refused("this is no proof file"))?;
     let key = ark_groth16::VerifyingKey::deserialize_compressed(key.as_slice()).map_err(refused)?;
     durable::make_dir(&flags.out).map_err(|error| Failure::file(&flags.out, &error))?;
-    for (name, value) in snarkjs::files(&proven, &proven.state.hash(), &key) {
+    for (name, value) in snarkjs::files(&proof, claim, &key) {
         let file = flags.out.join(name);
         durable::replace(&file, value.to_string().as_bytes()).map_err(|error| Failure::file(&file, &error))?;
     }

@@ -8,15 +8,13 @@ use crate::wallet::commands::account_of;
 use clap::Args;
 use serde_json::json;
 use smt_api::convert::address_text;
-use smt_api::schema::{ByAddress, ById, Empty, GlobalProofQuery, LinkQuery, ObjectProofQuery};
+use smt_api::schema::{ByAddress, ById, Empty, LinkQuery, ObjectProofQuery};
 use smt_api::wire::{AddressText, Decimal, Hex32, HexBytes};
 use smt_api::{Client, ClientError, methods};
 use smt_base::durable;
 use smt_base::output::{Exit, Failure, Report};
-use smt_ledger::light;
 use smt_types::address::Hrp;
-use smt_types::message::MAX_MESSAGE_BYTES;
-use smt_types::{Address, Canonical as _, Digest, ShardAddress, SnapshotHeader};
+use smt_types::{Address, Digest, ShardAddress};
 use smt_verify::{Header, PROOF_FILE_BYTES, ProofFile, Shown, State};
 use std::path::{Path, PathBuf};
 
@@ -121,7 +119,7 @@ pub(super) fn fetch(choice: &Choice, rpc: Option<String>, flags: &Fetch) -> Resu
     }
     let client = Client::new(choice.remote(rpc)?.url()?);
     // Asked first in any case: its errors say why a network has no proof.
-    let newest = client.call::<methods::GetGlobalProof>(&GlobalProofQuery { headers: Some(true) }).map_err(failed)?;
+    let newest = client.call::<methods::GetGlobalProof>(&Empty {}).map_err(failed)?;
     let subject = match (Subject::of_flags(choice, flags, &client)?, &earlier) {
         (None, Some(earlier)) => Some(Subject::of_file(&earlier.shown, &client)?),
         (subject, _) => subject,
@@ -133,14 +131,7 @@ pub(super) fn fetch(choice: &Choice, rpc: Option<String>, flags: &Fetch) -> Resu
             client.log_in(&key, Digest(info.genesis_hash.0)).map_err(failed)?;
         }
     }
-    let mut bytes = if let Some(subject) = subject {
-        subject.fetch(&client)?
-    } else {
-        let headers =
-            newest.headers.iter().flatten().map(|header| SnapshotHeader::from_bytes(&header.0, MAX_MESSAGE_BYTES));
-        let headers = light::headers(&headers.collect::<Result<Vec<_>, _>>().map_err(invalid)?);
-        [newest.bundle.0, headers].concat()
-    };
+    let mut bytes = subject.map_or(Ok(newest.bundle.0), |subject| subject.fetch(&client))?;
     // A path comes from a replica of its shard, whose proof may be another than this node's.
     let (state, path) = split(&bytes).map_err(invalid)?;
     if let Some(earlier) = earlier {
@@ -156,7 +147,7 @@ pub(super) fn fetch(choice: &Choice, rpc: Option<String>, flags: &Fetch) -> Resu
     );
     Ok(Report::new(
         human,
-        json!({ "number": state.number.to_string(), "epoch": state.epoch.to_string(), "bytes": bytes.len() }),
+        json!({ "epochs": state.epochs.to_string(), "oldest_us": state.oldest_us.to_string(), "bytes": bytes.len() }),
     ))
 }
 

@@ -1,10 +1,8 @@
 //! Exports a proof for snarkjs, an independent verifier.
 
-use ark_bn254::{Bn254, G1Affine, G2Affine};
-use ark_groth16::VerifyingKey;
+use ark_bn254::{Bn254, Fr, G1Affine, G2Affine};
+use ark_groth16::{Proof, VerifyingKey};
 use serde_json::{Value, json};
-use smt_types::crypto::Field;
-use smt_zk::Proven;
 
 fn g1(point: &G1Affine) -> Value {
     json!([point.x.to_string(), point.y.to_string(), "1"])
@@ -16,9 +14,9 @@ fn g2(point: &G2Affine) -> Value {
 }
 
 /// `proof.json`, `public.json` and `verification_key.json`.
-pub(super) fn files(proven: &Proven, public: &Field, key: &VerifyingKey<Bn254>) -> [(&'static str, Value); 3] {
+pub(super) fn files(proof: &Proof<Bn254>, claim: Fr, key: &VerifyingKey<Bn254>) -> [(&'static str, Value); 3] {
     let proof = json!({
-        "pi_a": g1(&proven.proof.a), "pi_b": g2(&proven.proof.b), "pi_c": g1(&proven.proof.c),
+        "pi_a": g1(&proof.a), "pi_b": g2(&proof.b), "pi_c": g1(&proof.c),
         "protocol": "groth16", "curve": "bn128",
     });
     let key = json!({
@@ -27,5 +25,5 @@ pub(super) fn files(proven: &Proven, public: &Field, key: &VerifyingKey<Bn254>) 
         "vk_gamma_2": g2(&key.gamma_g2), "vk_delta_2": g2(&key.delta_g2),
         "IC": key.gamma_abc_g1.iter().map(g1).collect::<Vec<_>>(),
     });
-    [("proof.json", proof), ("public.json", json!([public.to_decimal()])), ("verification_key.json", key)]
+    [("proof.json", proof), ("public.json", json!([claim.to_string()])), ("verification_key.json", key)]
 }

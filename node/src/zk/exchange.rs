@@ -16,7 +16,7 @@ struct Circuit {
     /// Directory of compiled circuits
     #[arg(long, value_name = "DIR", env = "SMT_CIRCUITS")]
     circuits: PathBuf,
-    /// Name of the circuit, such as recursive-1-3-2
+    /// Name of the circuit: step-3-3-2 for triads, step-2-9-7 for committees of nine, or join
     #[arg(long, value_name = "NAME")]
     name: String,
 }
@@ -51,6 +51,11 @@ pub(super) fn no_circuit(error: ArtefactError) -> Failure {
     Failure::new(Exit::Failed, "circuits", &error)
 }
 
+/// Where a network's description names the verifying key of this circuit.
+pub(super) fn description_field(circuit: &str) -> &'static str {
+    if circuit == smt_verify::JOIN.name { "join_verifying_key" } else { "verifying_key" }
+}
+
 impl Import {
     pub(super) fn run(&self) -> Result<Report, Failure> {
         let Circuit { circuits, name } = &self.circuit;
@@ -66,9 +71,9 @@ impl Import {
             return Err(refused(NetworkKeyError::Development));
         }
         let file = artefacts::keep(circuits, name, &key, &hash).map_err(no_circuit)?;
-        let trust = Trust::Ceremony;
+        let (field, trust) = (description_field(name), Trust::Ceremony);
         let human = format!(
-            "wrote the verifying key {}; name it as verifying_key in the description of the network\nwrote the proving key to {}\n\
+            "wrote the verifying key {}; name it as {field} in the description of the network\nwrote the proving key to {}\n\
              Readers of proofs will be told: {trust}",
             file.display(),
             circuits.display()

@@ -1,13 +1,12 @@
 //! `smt-node zk setup`: the key of a test network, made by its coordinator alone.
 
-use super::exchange::{no_circuit, refused};
+use super::exchange::{description_field, no_circuit, refused};
 use super::files::{create, is_free, progress};
 use clap::Args;
 use serde_json::json;
 use smt_base::output::{Exit, Failure, Report, say};
 use smt_genesis::Trust;
-use smt_types::ShardAddress;
-use smt_verify::{CIRCUITS, Circuit};
+use smt_verify::{JOIN, step_circuit};
 use smt_zk::{artefacts, recursion, solo};
 use std::io::Write as _;
 use std::path::PathBuf;
@@ -18,12 +17,13 @@ use std::path::PathBuf;
 /// readers of the network's proofs trust you, and `smt-node light verify` tells them so. Networks of value refuse such a key.
 #[derive(Debug, Args)]
 pub(super) struct Setup {
-    /// Number of shards of the network
-    #[arg(long, value_name = "N", default_value_t = 3)]
-    shards: u32,
     /// Replicas per shard
     #[arg(long, value_name = "N", default_value_t = 3)]
     replicas: u8,
+    /// Make the key of the circuit Join instead of Step. A network needs both if it has more than 27 shards, or more than 9 with nine
+    /// replicas each
+    #[arg(long, conflicts_with = "replicas")]
+    join: bool,
     /// Directory of compiled circuits. The proving key is written there
     #[arg(long, value_name = "DIR", env = "SMT_CIRCUITS")]
     circuits: PathBuf,
@@ -55,8 +55,9 @@ impl Setup {
             Ok((hash, kept.with_extension("key")))
         })?;
         let (out, proving, trust) = (self.out.display(), proving.display(), Trust::Coordinator);
+        let field = description_field(name);
         let human = format!(
-            "verifying key  {out}: name it as verifying_key in the description of a test network\n\
+            "verifying key  {out}: name it as {field} in the description of a test network\n\
              proving key    {proving}: copy it into the --circuits of each prover, and keep it, because it cannot be made again\n\
              Both files are public. The secrets behind them were not stored.\n\
              Readers of proofs will be told: {trust}"
@@ -68,14 +69,11 @@ impl Setup {
         Ok(Report::new(human, json))
     }
 
-    /// The name of the circuit for the network's shape.
+    /// The name of the circuit that the flags ask for.
     fn circuit(&self) -> Result<&'static str, Failure> {
-        let shape = |circuit: &Circuit| (ShardAddress::count(circuit.level), circuit.replicas);
-        let words = |(shards, replicas)| format!("{shards} shards of {replicas} replicas");
-        let wanted = (self.shards, self.replicas);
-        CIRCUITS.iter().find(|circuit| shape(circuit) == wanted).map(|circuit| circuit.name).ok_or_else(|| {
-            let all: Vec<String> = CIRCUITS.iter().map(shape).map(words).collect();
-            let text = format!("there is no circuit for {}, only for {}", words(wanted), all.join(", "));
+        let circuit = if self.join { Some(&JOIN) } else { step_circuit(self.replicas.into()) };
+        circuit.map(|circuit| circuit.name).ok_or_else(|| {
+            let text = format!("there is no circuit for shards of {} replicas, only for 3 or 9", self.replicas);
             Failure::text(Exit::Usage, "circuits", text)
         })
     }

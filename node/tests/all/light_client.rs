@@ -4,8 +4,8 @@ use crate::support::net::{Local, Net};
 use crate::support::prover::{Prover, Reader, wait_proven};
 use serde_json::{Value, json};
 use smt_api::schema::WaitFor;
-use smt_types::{Canonical as _, PaymentId, SnapshotHeader};
-use smt_verify::PROOF_FILE_BYTES;
+use smt_types::{Canonical as _, PaymentId, ShardAddress, SnapshotHeader};
+use smt_verify::{PROOF_FILE_BYTES, ProofFile};
 use std::fs;
 
 /// The first account of the first shard pays. Returns once every replica of the shard has a proof of that.
@@ -19,6 +19,35 @@ fn pay_and_prove(net: &Net, prover: &Prover, seq: u64, amount: u64) -> (PaymentI
 
 fn time(header: &SnapshotHeader) -> Value {
     json!(header.dense.time_us.to_string())
+}
+
+/// Tests of the explorer and of the WebAssembly module read this file. With `SMT_WRITE_VECTORS` set, the test writes it.
+#[test]
+fn the_stored_proof_is_that_of_the_tests_genesis() {
+    let local = Local::start(3, 3, 1000);
+    let first = &local.net.endpoints[0];
+    let header =
+        |shard| SnapshotHeader::from_bytes(&first.snapshot(shard, Some(0)).unwrap().header.0, 1 << 16).unwrap();
+    let proof = Prover::at(first).of_headers(&ShardAddress::all(1).map(header).collect::<Vec<_>>());
+    let file = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/vectors/genesis.bundle");
+    if std::env::var_os("SMT_WRITE_VECTORS").is_some() {
+        fs::write(file, &proof).unwrap();
+    }
+    assert!(fs::read(file).unwrap() == proof, "a key or format has changed: run this test with SMT_WRITE_VECTORS=1");
+}
+
+#[test]
+fn an_account_is_audited_in_a_network_of_one_shard() {
+    let local = Local::start(1, 3, 300);
+    let (net, first) = (&local.net, &local.net.endpoints[0]);
+    let (prover, alice) = (Prover::at(first), net.person(first.node.shard, 0).text());
+    let reader = Reader::new(&prover);
+    prover.prove();
+    reader.fetch(first, &format!("--account {alice} --out old"));
+    let (id, _) = pay_and_prove(net, &prover, 0, 25);
+    reader.fetch(first, "--after old --out new");
+    reader.fetch(first, &format!("--payment {id} --after new --out payment"));
+    assert_eq!(reader.check("audit old new payment").unwrap()["paid"], "25");
 }
 
 #[test]
@@ -50,23 +79,20 @@ fn spent_money_cannot_be_shown_under_a_later_date() {
     assert_eq!(shown["time_us"], time(&before[0]));
     reader.refuses("verify made --after honest", "the earlier file already shows epoch");
 
-    // Without a path, the oldest header dates a proof. Without headers nothing does.
+    // Without a path, the oldest header dates a proof.
     reader.fetch(first, "--out whole");
     let oldest = after.iter().min_by_key(|header| header.dense.time_us).unwrap();
     let shown = reader.check("verify whole").unwrap();
     assert_eq!((&shown["time_us"], &shown["old"]), (&time(oldest), &json!(false)));
     let mut stale = after.clone();
     stale[2].dense.time_us -= 2 * 3_600_000_000;
-    let dated = |headers: &[SnapshotHeader]| [prover.of_headers(&stale), smt_ledger::light::headers(headers)].concat();
-    fs::write(file("stale"), dated(&stale)).unwrap();
+    fs::write(file("stale"), prover.of_headers(&stale)).unwrap();
     let shown = reader.check("verify stale").unwrap();
     assert_eq!((&shown["time_us"], &shown["old"]), (&time(&stale[2]), &json!(true)));
-    fs::write(file("redated"), dated(&after)).unwrap();
-    reader.refuses("verify redated", "does not lead to the proven root");
-    stale[2].epoch.0 += 1;
-    fs::write(file("bare"), prover.of_headers(&stale)).unwrap();
-    let shown = reader.check("verify bare").unwrap();
-    assert_eq!((&shown["time_us"], &shown["old"]), (&Value::Null, &json!(true)));
+    let mut redated = ProofFile::from_bytes(&prover.of_headers(&stale)).unwrap();
+    redated.state.oldest_us = oldest.dense.time_us;
+    fs::write(file("redated"), redated.to_bytes()).unwrap();
+    reader.refuses("verify redated", "the proof does not verify");
     reader.refuses("verify honest --after whole", "whole shows no account, payment or object");
 }
 

@@ -5,39 +5,45 @@ use crate::support::join::Home;
 use crate::support::net::run;
 use crate::trapdoor::Trapdoor;
 use ark_serialize::CanonicalSerialize as _;
-use smt_genesis::{NetworkKey, NetworkKeyError, Trust};
+use smt_genesis::{LightKey, NetworkKey, NetworkKeyError, Trust};
 use smt_ledger::GenesisState;
-use smt_types::genesis::VERIFYING_KEY_BYTES;
-use smt_types::signer::RealChecker;
-use smt_types::{Canonical as _, Genesis, NetworkKind, Purpose};
-use smt_verify::Refused;
+use smt_types::genesis::{VERIFYING_KEY_BYTES, VerifyingKeys};
+use smt_types::{Canonical as _, Genesis, NetworkKind, Purpose, ShardAddress};
+use smt_verify::{Opening, PROOF_BYTES, ProofFile, Refused, State};
 use smt_wallet::network::genesis_hash;
-use smt_zk::{Origin, Proven, Statement};
 use std::fs;
 
 /// The built-in key, as in the folder of such keys: with its hash behind it.
-const DEVELOPMENT: &[u8] = include_bytes!("../../../zk/verify/keys/recursive-1-3-2.vk");
+const DEVELOPMENT: &[u8] = include_bytes!("../../../zk/verify/keys/step-3-3-2.vk");
 
-fn key_of(trapdoor: Trapdoor) -> Box<[u8; VERIFYING_KEY_BYTES]> {
-    let mut bytes = Vec::new();
-    trapdoor.key().serialize_compressed(&mut bytes).unwrap();
-    Box::new(bytes.try_into().unwrap())
+fn key_of(trapdoor: Trapdoor) -> Box<VerifyingKeys> {
+    keys_of(&trapdoor.bytes(), &[])
+}
+
+fn keys_of(step: &[u8], join: &[u8]) -> Box<VerifyingKeys> {
+    Box::new(VerifyingKeys::split(&[step, join].concat()).unwrap())
 }
 
 /// A network of value with this key: that of a development network, for the rest.
-fn genesis(key: Box<[u8; VERIFYING_KEY_BYTES]>, shards: u16) -> Genesis {
+fn genesis(key: Box<VerifyingKeys>, shards: u16) -> Genesis {
     Genesis { purpose: Purpose::Proven(key), ..smt_genesis::Shape::new(shards, 3, 7, 1000).genesis() }
 }
 
 /// Its genesis, "proven" with the key's secrets.
-fn proven(genesis: &Genesis, trapdoor: Trapdoor) -> Proven {
+fn proven(genesis: &Genesis, trapdoor: Trapdoor) -> ProofFile {
     let committees = genesis.check().unwrap();
     let state = GenesisState::build(genesis, &committees).unwrap();
-    let vk_hash = NetworkKey::of(genesis).unwrap().unwrap().vk_hash;
-    let origin = Origin::new(genesis, &state, vk_hash);
-    let state = Statement::genesis(origin.clone(), state.headers, &committees, &RealChecker).unwrap().current;
-    let proof = trapdoor.prove(state.hash().to_ark(), 1);
-    Proven { origin, state, proof }
+    let keys = *LightKey::of(genesis).unwrap().unwrap().hash.as_bytes();
+    let (global_root, padding) = (*state.global_root.as_bytes(), smt_verify::padding(genesis.level, 3));
+    let opening = Opening { network: genesis.network.0, file: genesis.file_digest().0, global_root, padding };
+    let genesis = genesis_hash(genesis).unwrap().0;
+    let state = State { keys, genesis, global_root, supply: state.supply.0, epochs: 0, oldest_us: 0 };
+    proven_by(ProofFile { state, proof: [0; PROOF_BYTES], opening }, trapdoor)
+}
+
+fn proven_by(mut file: ProofFile, trapdoor: Trapdoor) -> ProofFile {
+    trapdoor.prove(file.claim().unwrap(), 1).serialize_compressed(file.proof.as_mut_slice()).unwrap();
+    file
 }
 
 #[test]
@@ -47,17 +53,17 @@ fn a_light_client_takes_the_key_that_the_genesis_hash_names() {
     let hash = genesis_hash(&genesis).unwrap();
     let proven = proven(&genesis, trapdoor);
     let bundle = proven.to_bytes();
-    let key = NetworkKey::of(&genesis).unwrap().unwrap();
-    assert_eq!((key.circuit, key.own_hash()), ("recursive-1-3-2", Some(&key.vk_hash)));
-    assert_eq!(key.verify(&bundle, &hash).unwrap().state.number, 0);
+    let circuit = NetworkKey::of(&genesis).unwrap().unwrap().circuit(ShardAddress::ROOT);
+    assert_eq!((circuit.name, circuit.own_hash()), ("step-3-3-2", Some(&circuit.vk_hash)));
+    let key = LightKey::of(&genesis).unwrap().unwrap();
+    assert_eq!(key.verify(&bundle, &hash).unwrap().state.epochs, 0);
 
     // Somebody with a key of his own, and a proof under it that says it is of this network.
     let forger = Trapdoor::new(2);
-    let forged_key = NetworkKey::of(&self::genesis(key_of(forger), 3)).unwrap().unwrap();
+    let forged_key = LightKey::of(&self::genesis(key_of(forger), 3)).unwrap().unwrap();
     let mut forged = proven;
-    forged.state.vk_hash = forged_key.vk_hash;
-    forged.proof = forger.prove(forged.state.hash().to_ark(), 1);
-    let forged = forged.to_bytes();
+    forged.state.keys = *forged_key.hash.as_bytes();
+    let forged = proven_by(forged, forger).to_bytes();
     assert_eq!(forged_key.verify(&forged, &hash), Err(Refused::Opening));
     assert_eq!(key.verify(&forged, &hash), Err(Refused::OtherKey));
 
@@ -68,7 +74,7 @@ fn a_light_client_takes_the_key_that_the_genesis_hash_names() {
         file.to_str().unwrap().to_owned()
     };
     let [bundle, forged] = [file("bundle", &bundle), file("forged", &forged)];
-    let [key, forged_key] = [file("light.key", key.bytes.as_slice()), file("forged.key", forged_key.bytes.as_slice())];
+    let [key, forged_key] = [file("light.key", &key.bytes.concat()), file("forged.key", &forged_key.bytes.concat())];
     let hash = hash.to_hex();
     let verify = |file: &str, more: &[&str]| run(&[&["light", "verify", file, "--genesis", &hash], more].concat());
     assert!(verify(&bundle, &["--key", &key]).status.success());
@@ -82,7 +88,7 @@ fn a_light_client_takes_the_key_that_the_genesis_hash_names() {
         (&bundle, ["--development", "--json"], "another verifying key"),
         (&bundle, ["--key", &forged_key], "another verifying key"),
         (&forged, ["--key", &forged_key], "does not commit to the key"),
-        (&forged, ["--key", &bundle], "longer than 296"),
+        (&forged, ["--key", &bundle], "no light.key"),
     ] {
         let refused = verify(file, &more);
         let text = String::from_utf8_lossy(&[refused.stdout, refused.stderr].concat()).into_owned();
@@ -94,7 +100,7 @@ fn a_light_client_takes_the_key_that_the_genesis_hash_names() {
 #[test]
 fn built_in_keys_are_taken_by_the_users_word_alone_and_said_to_be_worth_nothing() {
     let file = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/vectors/genesis.bundle");
-    let genesis = hex::encode(&fs::read(file).unwrap()[41..73]);
+    let genesis = hex::encode(&fs::read(file).unwrap()[33..65]);
     let verify = |more: &[&str]| run(&[&["light", "verify", file, "--genesis", &genesis], more].concat());
     assert_eq!(verify(&[]).status.code(), Some(2));
     let taken = verify(&["--development"]);
@@ -105,18 +111,68 @@ fn built_in_keys_are_taken_by_the_users_word_alone_and_said_to_be_worth_nothing(
 
 #[test]
 fn a_network_of_value_refuses_keys_that_everybody_can_forge_under() {
-    let development = Box::new(*DEVELOPMENT.first_chunk().unwrap());
+    let development = keys_of(&DEVELOPMENT[..VERIFYING_KEY_BYTES], &[]);
     assert_eq!(NetworkKey::of(&genesis(development.clone(), 3)), Err(NetworkKeyError::Development));
     assert!(genesis_hash(&genesis(development, 3)).is_err());
     let mut same = Trapdoor::new(1);
     same.delta = ark_bn254::Fr::from(1u64);
     let refused = NetworkKey::of(&genesis(key_of(same), 3));
     assert_eq!(refused, Err(NetworkKeyError::Key(smt_verify::KeyError::Delta)));
-    let shape = NetworkKey::of(&genesis(key_of(Trapdoor::new(1)), 1));
-    assert_eq!(shape, Err(NetworkKeyError::Shape { shards: 1, replicas: 3 }));
+    for (level, replicas, shards) in [(0, 27, 1), (9, 9, 19_683)] {
+        let shape = NetworkKey::own(level, replicas, &key_of(Trapdoor::new(1)));
+        assert_eq!(shape, Err(NetworkKeyError::Shape { shards, replicas }));
+    }
     // Without a key of its own it has none, not the built-in one.
     let without = Genesis { purpose: Purpose::Value, ..genesis(key_of(Trapdoor::new(1)), 3) };
     assert_eq!(NetworkKey::of(&without), Ok(None));
+}
+
+#[test]
+fn a_network_has_a_key_for_join_exactly_if_it_needs_one() {
+    let [step, join] = [1, 2].map(|seed| Trapdoor::new(seed).bytes());
+    let own = |level, replicas, step: &[u8], join: &[u8]| NetworkKey::own(level, replicas, &keys_of(step, join));
+    for (replicas, span, shards, name) in [(3, 3, 27, "step-3-3-2"), (9, 2, 9, "step-2-9-7")] {
+        assert_eq!(own(span, replicas, &step, &join), Err(NetworkKeyError::NeedlessJoin(shards)));
+        assert_eq!(own(span + 1, replicas, &step, &[]), Err(NetworkKeyError::NoJoin(shards)));
+        for (level, names) in [(0, &[name][..]), (span, &[name]), (span + 1, &[name, "join"]), (8, &[name, "join"])] {
+            let key = NetworkKey::development(level, replicas).unwrap();
+            assert_eq!(key.circuits().map(|circuit| circuit.name).collect::<Vec<_>>(), names);
+            let top = smt_verify::top_circuit(key.keys.hash().as_bytes()).unwrap().name;
+            assert_eq!([top, key.circuit(ShardAddress::ROOT).name], [*names.last().unwrap(); 2]);
+        }
+    }
+    assert_eq!(own(4, 3, &step, &step), Err(NetworkKeyError::SameKey));
+    // The weaker key decides whom a reader trusts.
+    let (alone, public) = (of_coordinator().bytes(), smt_verify::JOIN.key.to_vec());
+    for (weak, trust) in [(alone, Ok(Trust::Coordinator)), (public, Err(NetworkKeyError::Development))] {
+        assert_eq!(own(4, 3, &step, &weak).map(|key| key.trust()), trust);
+        assert_eq!(own(4, 3, &weak, &join).map(|key| key.trust()), trust);
+    }
+}
+
+#[test]
+fn a_proof_of_81_shards_is_verified_and_exported_under_the_key_of_join() {
+    let [step, join, other] = [1, 2, 3].map(Trapdoor::new);
+    let genesis = genesis(keys_of(&step.bytes(), &join.bytes()), 81);
+    let file = proven(&genesis, join);
+    let (hash, folder) = (hex::encode(file.state.genesis), tempfile::tempdir().unwrap());
+    let path = |name: &str| folder.path().join(name).to_str().unwrap().to_owned();
+    let accepts = |command: [&str; 3], file: ProofFile, keys: &[Trapdoor]| {
+        fs::write(path("proof"), file.to_bytes()).unwrap();
+        fs::write(path("key"), keys.iter().flat_map(Trapdoor::bytes).collect::<Vec<u8>>()).unwrap();
+        run(&[&["light"][..], &command, &[&path("proof"), "--key", &path("key")]].concat()).status.success()
+    };
+    let out = path("out");
+    let (verify, export) = (["verify", "--genesis", &hash], ["export", "--out", &out]);
+    assert!(accepts(verify, file, &[step, join]) && accepts(export, file, &[step, join]));
+    assert!(
+        fs::read_to_string(path("out/verification_key.json")).unwrap().contains(&join.key().alpha_g1.x.to_string())
+    );
+    assert!(!accepts(verify, proven_by(file, step), &[step, join]));
+    for keys in [&[step][..], &[join], &[join, step], &[other, join], &[step, other]] {
+        let forged = proven_by(file, *keys.last().unwrap());
+        assert!(!accepts(verify, forged, keys) && !accepts(export, forged, keys));
+    }
 }
 
 /// Secrets whose key has the mark of `smt-node zk setup`.
@@ -136,7 +192,7 @@ fn a_coordinators_key_is_for_test_networks_and_readers_are_told() {
         ..genesis(key_of(trapdoor), 3)
     };
     assert_eq!(NetworkKey::of(&test(None)), Ok(None));
-    let development = Box::new(*DEVELOPMENT.first_chunk().unwrap());
+    let development = keys_of(&DEVELOPMENT[..VERIFYING_KEY_BYTES], &[]);
     assert_eq!(NetworkKey::of(&test(Some(development))), Err(NetworkKeyError::Development));
 
     let folder = tempfile::tempdir().unwrap();
@@ -144,7 +200,7 @@ fn a_coordinators_key_is_for_test_networks_and_readers_are_told() {
     for (trapdoor, trust) in [(trapdoor, Trust::Coordinator), (Trapdoor::new(1), Trust::Ceremony)] {
         let genesis = test(Some(key_of(trapdoor)));
         fs::write(&file, proven(&genesis, trapdoor).to_bytes()).unwrap();
-        fs::write(&key, key_of(trapdoor).as_slice()).unwrap();
+        fs::write(&key, trapdoor.bytes()).unwrap();
         let hash = genesis_hash(&genesis).unwrap().to_hex();
         let verify = |more: &[&str]| {
             let output = run(&[&["light", "verify", &file, "--genesis", &hash, "--key", &key], more].concat());
@@ -161,12 +217,13 @@ fn setup_names_what_it_lacks_before_it_works() {
     let folder = tempfile::tempdir().unwrap();
     let path = |name: &str| folder.path().join(name).to_str().unwrap().to_owned();
     fs::write(path("taken"), "").unwrap();
-    for (shards, out, words) in [
-        ("1", "new", "only for 3 shards of 3 replicas"),
-        ("3", "taken", "is not overwritten"),
-        ("9", "new", "scripts/circuits --instance recursive-2-3-2"),
+    for (circuit, out, words) in [
+        ("--replicas=27", "new", "only for 3 or 9"),
+        ("--replicas=3", "taken", "is not overwritten"),
+        ("--replicas=9", "new", "scripts/circuits --instance step-2-9-7"),
+        ("--join", "new", "scripts/circuits --instance join"),
     ] {
-        let refused = run(&["zk", "setup", "--shards", shards, "--circuits", &path(""), "--out", &path(out)]);
+        let refused = run(&["zk", "setup", circuit, "--circuits", &path(""), "--out", &path(out)]);
         let text = String::from_utf8_lossy(&refused.stderr).into_owned();
         assert!(!refused.status.success() && text.contains(words), "{text}");
     }
@@ -178,7 +235,7 @@ fn a_network_is_made_for_a_key() {
     let home = Home::empty("3", 3);
     let path = |name: &str| home.path(name);
     let key = key_of(Trapdoor::new(1));
-    fs::write(path("key"), key.as_slice()).unwrap();
+    fs::write(path("key"), key.concat()).unwrap();
     fs::write(path("development"), &DEVELOPMENT[..VERIFYING_KEY_BYTES]).unwrap();
     fs::write(path("long"), DEVELOPMENT).unwrap();
     let address = smt_genesis::load_account(77, smt_types::ShardAddress::ROOT, 0).public().address();
@@ -190,9 +247,12 @@ fn a_network_is_made_for_a_key() {
         assert!(!refused.status.success() && text.contains(word), "{file}: {text}");
         assert!(!path("net").exists(), "{file}");
     }
+    let both =
+        home.describe(&format!("verifying_key = \"key\"\njoin_verifying_key = \"key\"\n{account}")).output().unwrap();
+    assert!(String::from_utf8_lossy(&both.stderr).contains("remove join_verifying_key"), "{both:?}");
     let made = make("key");
     assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
     let genesis = Genesis::from_bytes(&fs::read(path("net/genesis.bin")).unwrap(), 1 << 20).unwrap();
-    assert_eq!(fs::read(path("net/light.key")).unwrap(), key.as_slice());
+    assert_eq!(fs::read(path("net/light.key")).unwrap(), key.concat());
     assert_eq!(genesis.purpose, Purpose::Proven(key));
 }

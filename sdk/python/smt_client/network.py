@@ -42,6 +42,9 @@ class Network:
         self.kind, self.prefix = _PURPOSES[purpose]
         if purpose == 2 or purpose == 3 and reader.number(1):
             reader.take(_VERIFYING_KEY_BYTES)
+            # A large network has a second key, for the circuit Join.
+            if reader.number(1):
+                reader.take(_VERIFYING_KEY_BYTES)
         #: There are 3^level shards.
         self.level = reader.number(1)
         self.epoch_ms = reader.number(4)

@@ -65,6 +65,11 @@ class Primitives(unittest.TestCase):
         read = Network("", file)
         self.assertEqual((read.number, read.prefix, read.level, read.is_development), (7, "smt", 1, False))
 
+    def test_a_genesis_has_one_key_for_proofs_or_two(self):
+        file, key = example("genesis file"), b"\xaa" * 296
+        for purpose in (b"\2" + key + b"\0", b"\2" + key + b"\1" + key, b"\3\1" + key + b"\1" + key):
+            self.assertEqual(Network("", file[:4] + purpose + file[5:]).level, 1)
+
     def test_a_development_genesis_with_the_number_of_another_network_has_value(self):
         self.assertEqual((network().kind, network().is_development), ("development", False))
 

@@ -75,7 +75,7 @@ interface ConnectionOptions {
      * network, but signs and verifies only for a development network.
      */
     genesis?: string | undefined;
-    /** The genesis file, for a network whose file is too large for nodes to send (above 2 MiB). It is verified against `genesis`. */
+    /** The genesis file, which saves fetching a long one. It is verified against `genesis`. */
     genesisFile?: Uint8Array | undefined;
     /** Stores each call before it is sent, so that `finishCalls` can learn its outcome after a restart. */
     journal?: CallJournal | undefined;
@@ -471,9 +471,9 @@ declare class Network {
     readonly isClosed: boolean;
     /** The length of an epoch. */
     readonly epochMs: number;
-    /** Whether the genesis names a key for recursive proofs. */
+    /** Whether the genesis names keys for recursive proofs. */
     readonly hasProofs: boolean;
-    /** That key, unless it is a built-in one of development networks. */
+    /** The key of the circuit Step, then that of Join if the network needs it. Development networks have built-in keys instead. */
     readonly verifyingKey?: {
         bytes: Uint8Array;
         hash: Uint8Array;

@@ -47,9 +47,9 @@ export class Network {
   readonly isClosed: boolean;
   /** The length of an epoch. */
   readonly epochMs: number;
-  /** Whether the genesis names a key for recursive proofs. */
+  /** Whether the genesis names keys for recursive proofs. */
   readonly hasProofs: boolean;
-  /** That key, unless it is a built-in one of development networks. */
+  /** The key of the circuit Step, then that of Join if the network needs it. Development networks have built-in keys instead. */
   readonly verifyingKey?: { bytes: Uint8Array; hash: Uint8Array };
   readonly #members: Uint8Array[][];
   readonly #successions = new Map<number, Succession>();
@@ -61,7 +61,10 @@ export class Network {
     this.network = reader.number(4);
     const purpose = reader.number(1);
     need(purpose < KINDS.length, "its purpose is unknown");
-    if (purpose === 2 || (purpose === 3 && reader.number(1) === 1)) this.verifyingKey = { bytes: reader.take(VERIFYING_KEY_BYTES), hash: keyHash };
+    if (purpose === 2 || (purpose === 3 && reader.number(1) === 1)) {
+      const [step, join] = [reader.take(VERIFYING_KEY_BYTES), reader.take(reader.number(1) ? VERIFYING_KEY_BYTES : 0)];
+      this.verifyingKey = { bytes: concatBytes(step, join), hash: keyHash };
+    }
     this.hasProofs = keyHash.some((byte) => byte !== 0);
     this.kind = KINDS[purpose]!;
     this.address_prefix = PREFIXES[this.kind];
@@ -77,7 +80,7 @@ export class Network {
       reader.take(32);
       return reader.u64();
     });
-    const skipAddresses = () => reader.list(3 ** LEVEL_MAX, () => reader.take(32));
+    const skipAddresses = () => reader.list(REPLICAS_MAX * 3 ** LEVEL_MAX, () => reader.take(32));
     skipAddresses();
     reader.take(2 + 8 + 8 + 4);
     if (reader.number(1) === 1) this.prices = { fee: reader.u64(), unitPrice: reader.u64(), unitsMax: reader.number(4) };
@@ -113,6 +116,23 @@ export class Network {
   }
 }
 
+const PART_BYTES = 2 ** 20;
+const FILE_BYTES_MAX = 512 * PART_BYTES;
+
+/** The reply of `smt_getGenesis`, with the file even if that comes in parts. `ask` calls the method. @internal */
+export async function fetchGenesis(ask: (params: { offset?: number }) => Promise<Record<string, unknown>>): Promise<Record<string, unknown>> {
+  const reply = await ask({});
+  const length = reply.file_bytes;
+  if (reply.file !== undefined || typeof length !== "number" || length > FILE_BYTES_MAX) return reply;
+  const file = new Uint8Array(Math.max(0, length));
+  for (let offset = 0; offset < length; offset += PART_BYTES) {
+    const { part } = await ask({ offset });
+    const read = () => bytesOf(part, Math.min(PART_BYTES, length - offset));
+    file.set(verifying("wrong_network", "the endpoint's genesis is incomplete", read), offset);
+  }
+  return { ...reply, file };
+}
+
 /**
  * The network in a reply of `smt_getGenesis`. Its hash is computed from the file in the reply, and must be `expected` (hex) if that is
  * given. Throws `wrong_network`. Cost: some 100 ms at first, then a millisecond.
@@ -121,7 +141,7 @@ export function verifyGenesis(reply: unknown, expected?: string): Network {
   const network = verifying("wrong_network", "the endpoint's genesis cannot be verified", () => {
     const { file, root, verifying_key_hash: keyHash } = reply as Record<string, unknown>;
     need(file !== undefined, "the reply does not contain the genesis file");
-    return new Network(bytesOf(file), bytesOf(root, 32), keyHash === undefined ? new Uint8Array(32) : bytesOf(keyHash, 32));
+    return new Network(isBytes(file) ? file : bytesOf(file), bytesOf(root, 32), keyHash === undefined ? new Uint8Array(32) : bytesOf(keyHash, 32));
   });
   if (expected === undefined || network.hash === expected.toLowerCase()) return network;
   throw new SmtError("wrong_network", `the endpoint belongs to another network, whose genesis hash is ${network.hash}`);

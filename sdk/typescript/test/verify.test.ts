@@ -42,6 +42,14 @@ test("a genesis is known by its file, whatever else the reply says", () => {
   assert.equal(verifyGenesis(genesisOf()).isDevelopment, true);
 });
 
+test("a genesis has one key for proofs or two", () => {
+  const [step, join, { file, root }] = ["aa".repeat(296), "bb".repeat(296), genesisOf({ level: 1 })];
+  for (const [purpose, keys] of [[`02${step}00`, step], [`02${step}01${join}`, step + join], [`0301${step}01${join}`, step + join]]) {
+    const { level, verifyingKey } = verifyGenesis({ file: file.slice(0, 8) + purpose + file.slice(10), root });
+    assert.deepEqual([level, bytesToHex(verifyingKey!.bytes)], [1, keys]);
+  }
+});
+
 test("exactly the signatures that the node accepts are valid", () => {
   for (const { what, public: key, digest, signature, valid } of vectors("consensus/crypto/vectors/ed25519").signatures) {
     assert.equal(isSigned(hexToBytes(signature), hexToBytes(digest), hexToBytes(key)), valid, what);

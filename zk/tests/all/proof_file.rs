@@ -1,129 +1,168 @@
-//! Proof files and account paths under `smt-verify`, made from real ledgers' cuts. Their proofs are of a stand-in circuit that
-//! accepts every state: here it is about bytes, keys and paths, not about statements.
+//! Proof files and account paths under `smt-verify`, made from real ledgers' cuts. Their proofs are made with the keys' secrets,
+//! because these tests are about bytes, keys and paths, not about circuits.
 
 use crate::common::{self, Keys, Network};
-
-use ark_bn254::{Bn254, Fr, G1Affine, G1Projective, G2Affine, G2Projective};
-use ark_ec::{AffineRepr as _, PrimeGroup as _};
-use ark_ff::{Field as _, UniformRand as _};
-use ark_groth16::{Groth16, Proof, ProvingKey, VerifyingKey};
-use ark_relations::gr1cs::{ConstraintSynthesizer, ConstraintSystemRef, SynthesisError};
-use ark_serialize::CanonicalSerialize as _;
-use ark_std::rand::rngs::mock::StepRng;
+use crate::trapdoor::Trapdoor;
+use ark_bn254::{Bn254, G1Affine, G2Affine};
+use ark_ec::AffineRepr as _;
+use ark_groth16::VerifyingKey;
+use ark_serialize::CanonicalSerialize;
 use smt_ledger::history::{Entry, Fate, StoredHistory, Transactions};
 use smt_ledger::{AccountProof, light};
-use smt_types::crypto::Field;
+use smt_types::claim::{Claim, Tiling};
+use smt_types::clock::SierpinskiClock;
+use smt_types::crypto::{Field, poseidon};
 use smt_types::hierarchy::global_root;
 use smt_types::payment::{MAX_MEMO_BYTES, check_form};
 use smt_types::seat::SeatChange;
 use smt_types::{
-    Address, Amount, Bounded, Canonical as _, Epoch, HandOver, RealChecker, ReplicaIndex, SignedPayment,
+    Address, Amount, Bounded, Canonical as _, Epoch, HandOver, RealChecker, ReplicaIndex, ShardAddress, SignedPayment,
     SnapshotHeader, Succession,
 };
-use smt_verify::{Account, KeyError, LinkError, Path, PathError, Payment, Refused, Turnover, audit};
-use smt_zk::{Origin, Proven, PublicState, Statement};
+use smt_verify::{
+    Account, KeyError, LinkError, Path, PathError, Payment, ProofFile, Refused, Turnover, Verified, audit,
+};
+use smt_zk::Origin;
 use std::sync::Arc;
 
-/// Shows that somebody knows the public input, which everybody does.
-struct Known(Fr);
+const TOP: ShardAddress = ShardAddress::ROOT;
 
-impl ConstraintSynthesizer<Fr> for Known {
-    fn generate_constraints(self, cs: ConstraintSystemRef<Fr>) -> Result<(), SynthesisError> {
-        let public = cs.new_input_variable(|| Ok(self.0))?;
-        let known = cs.new_witness_variable(|| Ok(self.0))?;
-        cs.enforce_r1cs_constraint(|| known.into(), || ark_relations::gr1cs::Variable::One.into(), || public.into())
-    }
-}
-
-fn key(delta: Fr) -> ProvingKey<Bn254> {
-    let mut random = StepRng::new(5, 0x9e37_79b9_7f4a_7c15);
-    let [alpha, beta] = [(); 2].map(|()| Fr::rand(&mut random));
-    let (g1, g2) = (G1Projective::generator(), G2Projective::generator());
-    let circuit = Known(Fr::ONE);
-    Groth16::<Bn254>::generate_parameters_with_qap(circuit, alpha, beta, Fr::ONE, delta, g1, g2, &mut random).unwrap()
-}
-
-fn bytes(key: &VerifyingKey<Bn254>) -> Vec<u8> {
+fn bytes(points: &impl CanonicalSerialize) -> Vec<u8> {
     let mut bytes = Vec::new();
-    key.serialize_compressed(&mut bytes).unwrap();
+    points.serialize_compressed(&mut bytes).unwrap();
     bytes
 }
 
-/// A proof of the stand-in about any state.
-fn prove(state: &PublicState) -> Proof<Bn254> {
-    let (circuit, mut random) = (Known(state.hash().to_ark()), StepRng::new(6, 0x9e37_79b9_7f4a_7c15));
-    Groth16::<Bn254>::create_random_proof_with_reduction(circuit, &key(Fr::from(7)), &mut random).unwrap()
+/// A network of three shards after some cuts, and its proof file.
+fn proven() -> (Network, Vec<u8>) {
+    let mut network = Network::new(1, 3, 1000);
+    network.cut(0, &[(1, 10), (2, 5)], &[]);
+    network.cut(1, &[(0, 3)], &[0]);
+    let file = network.origin.proof_file(&network.proof()).unwrap();
+    (network, file)
 }
 
-/// The state of a network after some cuts, with its proof.
-fn proven(network: &mut Network) -> (smt_verify::VerifyingKey, Proven) {
-    let key = key(Fr::from(7)).vk;
-    let genesis = network.genesis();
-    let news = [network.cut(0, &[(1, 10), (2, 5)], &[]), network.cut(1, &[(0, 3)], &[0])];
-    let Statement { origin, current: state, .. } = network.next(&genesis, &news);
-    let proof = prove(&state);
-    (smt_verify::VerifyingKey::read(&bytes(&key)).unwrap(), Proven { origin, state, proof })
+/// Where the first shard's header is among the present ones.
+fn place(network: &Network) -> light::Place {
+    light::Place::among(&network.headers(), network.shards[0].header.shard).unwrap()
+}
+
+/// Checks files for the network's genesis hash, under its keys.
+fn reader(network: &Network) -> impl Fn(&[u8]) -> Result<Verified, Refused> + use<> {
+    let key = smt_verify::VerifyingKey::read(&network.trapdoor(TOP).bytes()).unwrap();
+    let (keys, genesis) = (network.keys.hash(), network.origin.hash());
+    move |file| smt_verify::verify_under(&key, keys.as_bytes(), file, genesis.as_bytes())
 }
 
 #[test]
 fn a_proof_file_is_refused_with_any_bit_flipped_and_for_another_genesis() {
-    let mut network = Network::new(1, 3, 1000);
-    let (key, proven) = proven(&mut network);
-    let (file, vk_hash) = (proven.to_bytes(), *proven.state.vk_hash.as_bytes());
-    let genesis = *proven.state.genesis.as_bytes();
-    let check = |file: &[u8], genesis: &[u8; 32]| smt_verify::verify_under(&key, &vk_hash, file, genesis);
+    let (network, file) = proven();
+    let check = reader(&network);
     assert_eq!(file.len(), smt_verify::PROOF_FILE_BYTES);
-    let state = check(&file, &genesis).unwrap().state;
-    assert_eq!((state.number, state.epoch, state.supply), (1, 0, 3000));
-    assert_eq!(state.global_root, *proven.state.global_root.as_bytes());
-    assert_eq!(Proven::read(&file).unwrap(), proven);
-    assert_eq!(check(&file, &[1; 32]), Err(Refused::Genesis));
+    let Verified { state, time_us, .. } = check(&file).unwrap();
+    assert_eq!((state.epochs, time_us, state.supply), (2, 0, 3000));
+    assert_eq!(state.global_root, *network.proof().claim.root.as_bytes());
+    assert_eq!(ProofFile::from_bytes(&file).unwrap().to_bytes(), file);
+    assert_eq!(reader(&Network::new(1, 3, 1001))(&file), Err(Refused::Genesis));
     for byte in 0..file.len() {
         // One bit of each byte: a check takes some milliseconds.
         let mut flipped = file.clone();
         flipped[byte] ^= 1 << (byte % 8);
-        assert!(check(&flipped, &genesis).is_err(), "byte {byte}");
+        assert!(check(&flipped).is_err(), "byte {byte}");
     }
     for length in 0..file.len() {
-        assert!(check(&file[..length], &genesis).is_err(), "{length} bytes");
+        assert!(check(&file[..length]).is_err(), "{length} bytes");
     }
     // No built-in key has this hash.
-    assert_eq!(smt_verify::verify_development(&file, &genesis), Err(Refused::OtherKey));
+    assert_eq!(smt_verify::verify_development(&file, &state.genesis), Err(Refused::OtherKey));
 }
 
 /// Whoever knows a key's secrets proves any state under it, also one that names a foreign genesis. That this genesis hash commits to the
 /// key is what the forger cannot show.
 #[test]
 fn a_genesis_hash_is_that_of_one_key() {
-    let mut network = Network::new(1, 3, 1000);
-    let (key, proven) = proven(&mut network);
-    let genesis = proven.state.genesis;
-    // The same network, proven under a key that the genesis hash does not have.
-    let mut forged = proven.clone();
-    forged.state.genesis = Origin { vk_hash: Field::from_u64(1), ..proven.origin.clone() }.hash();
-    forged.proof = prove(&forged.state);
-    let check = |proven: &Proven, genesis: &Field| {
-        smt_verify::verify_under(&key, proven.state.vk_hash.as_bytes(), &proven.to_bytes(), genesis.as_bytes())
+    let (mut network, file) = proven();
+    let (mut forged, mut richer) = (ProofFile::from_bytes(&file).unwrap(), ProofFile::from_bytes(&file).unwrap());
+    richer.state.supply += 1;
+    richer.proof = bytes(&network.trapdoor(TOP).prove(richer.claim().unwrap(), 1)).try_into().unwrap();
+    assert_eq!(reader(&network)(&richer.to_bytes()), Err(Refused::Opening));
+    // The same network, but its genesis hash has other keys.
+    network.origin.keys = Field::from_u64(1);
+    forged.state.genesis = *network.origin.hash().as_bytes();
+    assert_eq!(reader(&network)(&forged.to_bytes()), Err(Refused::Opening));
+}
+
+/// The circuits prove all these claims.
+#[test]
+fn a_valid_proof_is_refused_unless_its_claim_is_global() {
+    let (network, file) = proven();
+    let (check, file) = (reader(&network), ProofFile::from_bytes(&file).unwrap());
+    let refusal = |change: fn(&mut Claim)| {
+        let mut claim = network.proof().claim;
+        change(&mut claim);
+        check(&ProofFile { proof: network.forge(TOP, claim).proof, ..file }.to_bytes()).err()
     };
-    assert!(check(&proven, &genesis).is_ok());
-    assert_eq!(check(&forged, &forged.state.genesis), Err(Refused::Opening));
-    // Nor does it go with another supply.
-    let mut richer = proven.clone();
-    richer.state.supply.0 += 1;
-    richer.proof = prove(&richer.state);
-    assert_eq!(check(&richer, &genesis), Err(Refused::Opening));
+    assert_eq!(refusal(|_| {}), None);
+    assert_eq!(refusal(|claim| claim.balanced = false), Some(Refused::Proof));
+    assert_eq!(refusal(|claim| claim.money += 1), Some(Refused::Proof));
+    assert_eq!(refusal(|claim| claim.money += 1 << 64), Some(Refused::Proof));
+    assert_eq!(refusal(|claim| claim.origin = claim.root), Some(Refused::Proof));
+    assert_eq!(refusal(|claim| claim.flows[0][0].sent = 1), Some(Refused::Proof));
+    assert_eq!(refusal(|claim| claim.flows[5][1].received = 1), Some(Refused::Proof));
+}
+
+/// The account of a network's only shard, as if that shard were one of 3^`level`, with made-up flows and neighbours: the root and the path.
+fn among_others(network: &Network, level: u8) -> (Field, Vec<u8>) {
+    let (alone, shard) = (&network.shards[0].header, network.owner(0).shard(level));
+    let entries = (1..=251u8).cycle().take(80 * usize::from(level));
+    let clock: Vec<u8> = u32::from(level).to_le_bytes().into_iter().chain(entries).collect();
+    let header = SnapshotHeader { shard, levels: SierpinskiClock::from_bytes(&clock, 1000).unwrap(), ..alone.clone() };
+    let (mut root, mut path) = (header.poseidon(), [vec![1], header.to_bytes()].concat());
+    for height in 0..u32::from(level) {
+        let mut children = [10, 20].map(|number| Field::from_u64((number + height).into())).to_vec();
+        path.extend(children.iter().flat_map(|sibling| *sibling.as_bytes()));
+        children.insert((shard.index() / 3u32.pow(height) % 3) as usize, root);
+        root = poseidon(&[children[0], children[1], children[2]]);
+    }
+    path.extend(&account_path(network)[1 + alone.to_bytes().len()..]);
+    (root, path)
+}
+
+#[test]
+fn an_account_is_shown_at_every_height_with_only_one_padding_and_one_key() {
+    let mut network = Network::new(0, 3, 1000);
+    network.cut(0, &[], &[]);
+    let (alone, [step, join]) = (network.proof().claim, [1, 2].map(Trapdoor::new));
+    for (level, replicas) in (0..=9).map(|level| (level, 3)).chain([0, 1, 2, 3, 8].map(|level| (level, 9))) {
+        let tiling = Tiling::new(level, replicas).unwrap();
+        let join_key = tiling.has_joins().then(|| join.bytes());
+        network.keys = smt_zk::Keys::new(tiling, &step.bytes(), join_key.as_deref()).unwrap();
+        network.origin = Origin { tiling, keys: network.keys.hash(), ..network.origin.clone() };
+        let (check, (root, path)) = (reader(&network), among_others(&network, level));
+        let file = network.origin.proof_file(&network.forge(TOP, Claim { root, ..alone.clone() })).unwrap();
+        let Path { header, shown, .. } = check(&[&file[..], &path].concat()).unwrap().path.unwrap();
+        assert_eq!((header.level, shown.account().unwrap().entry), (level, Some((1000, 0))));
+        let (_, of_other_height) = among_others(&network, (level + 1) % 10);
+        assert_eq!(check(&[&file[..], &of_other_height].concat()), Err(Refused::Path(PathError::Root)));
+
+        let file = ProofFile::from_bytes(&file).unwrap();
+        for padding in (0..=u8::MAX).filter(|padding| *padding != file.opening.padding) {
+            let other = ProofFile { opening: smt_verify::Opening { padding, ..file.opening }, ..file };
+            assert!(check(&other.to_bytes()).is_err(), "level {level}, padding {padding}");
+        }
+        let other_key = if tiling.has_joins() { step } else { join };
+        let proof = bytes(&other_key.prove(file.claim().unwrap(), 1)).try_into().unwrap();
+        assert_eq!(check(&ProofFile { proof, ..file }.to_bytes()), Err(Refused::Proof));
+    }
 }
 
 #[test]
 fn an_account_is_shown_under_the_proven_root_and_nothing_else_is() {
-    let mut network = Network::new(1, 3, 1000);
-    let (key, proven) = proven(&mut network);
-    let (headers, genesis) = (network.headers(), *proven.state.genesis.as_bytes());
-    let (file, vk_hash) = (proven.to_bytes(), *proven.state.vk_hash.as_bytes());
-    let check = |file: &[u8]| smt_verify::verify_under(&key, &vk_hash, file, &genesis);
+    let (mut network, file) = proven();
+    let (place, check) = (place(&network), reader(&network));
     let (address, never_paid) = (network.owner(0), Address([0; 32]));
     let with = |proof: &AccountProof, address: &Address, sums: &[u8]| {
-        let path = light::account(&headers, headers[0].shard, address, proof, sums).unwrap();
+        let path = light::account(&place, address, proof, sums).unwrap();
         [file.as_slice(), &path].concat()
     };
     let shown = |network: &Network, address: &Address| {
@@ -174,7 +213,7 @@ fn payment_path(network: &Network, paid: &SignedPayment, epoch: u64, kept: &[Sig
     let transactions = Transactions::new(Epoch(epoch), &kept.iter().map(entry).collect::<Vec<_>>()).unwrap();
     let proof = transactions.prove(&paid.payment.slot(), &StoredHistory::new(&shard.rows, now)).unwrap();
     let parts = shard.ledger.parts_at(now).unwrap();
-    light::payment(&network.headers(), shard.header.shard, &parts, paid, &proof).unwrap()
+    light::payment(&place(network), &parts, paid, &proof).unwrap()
 }
 
 /// The path to the first shard's account.
@@ -182,7 +221,7 @@ fn account_path(network: &Network) -> Vec<u8> {
     let (shard, address) = (&network.shards[0], network.owner(0));
     let trie = shard.ledger.accounts_at(shard.header.epoch).unwrap().build().unwrap();
     let (proof, sums) = (trie.account_proof(&address), trie.sums(&address));
-    light::account(&network.headers(), shard.header.shard, &address, &proof, &sums).unwrap()
+    light::account(&place(network), &address, &proof, &sums).unwrap()
 }
 
 /// The same with a link to the state of an earlier epoch.
@@ -365,7 +404,7 @@ fn payments_are_shown_in_every_later_state_and_balances_follow_from_them() {
 
 #[test]
 fn keys_that_let_anybody_forge_are_refused() {
-    let good = key(Fr::from(7)).vk;
+    let good = Trapdoor::new(1).key();
     let refused = |change: &dyn Fn(&mut VerifyingKey<Bn254>)| {
         let mut altered = good.clone();
         change(&mut altered);
@@ -388,11 +427,12 @@ fn keys_that_let_anybody_forge_are_refused() {
 #[test]
 fn built_in_keys_are_sound_and_have_their_hashes() {
     use ark_serialize::CanonicalDeserialize as _;
-    assert_eq!(smt_verify::CIRCUITS.len(), smt_zk::SHAPES.len());
     for circuit in smt_verify::CIRCUITS {
         smt_verify::VerifyingKey::read(circuit.key).unwrap();
         let key = VerifyingKey::deserialize_compressed(circuit.key.as_slice()).unwrap();
         assert_eq!(smt_zk::recursion::vk_hash(&key).unwrap().as_bytes(), &circuit.vk_hash, "{}", circuit.name);
-        assert!(smt_zk::SHAPES.contains(&(circuit.level, usize::from(circuit.replicas))));
+    }
+    for replicas in 1..=27 {
+        assert_eq!(smt_verify::step_circuit(replicas).is_some(), Tiling::new(0, replicas).is_some());
     }
 }

@@ -3,52 +3,54 @@
 //! `keys/NAME.vk` is written by `scripts/circuits --keys`: ark-groth16's compressed form, then the 32 bytes of its hash.
 
 use crate::groth16::KEY_BYTES;
-use crate::shard::Levels;
+use crate::poseidon::Poseidon;
+use crate::read::element;
 
-/// A circuit, by the shape of the networks it is for.
+/// A circuit with its development key. That key is **insecure**: it is made from a fixed seed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Circuit {
     /// Its name in `circuits/main`.
     pub name: &'static str,
-    /// There are 3^level shards.
-    pub level: u8,
-    /// Replicas of each committee.
-    pub replicas: u8,
     /// The verifying key.
     pub key: &'static [u8; KEY_BYTES],
     /// Its hash, as the circuit itself computes it.
     pub vk_hash: [u8; 32],
 }
 
-const fn circuit_of(name: &'static str, level: u8, replicas: u8, file: &'static [u8; KEY_BYTES + 32]) -> Circuit {
+const fn circuit_of(name: &'static str, file: &'static [u8; KEY_BYTES + 32]) -> Circuit {
     let (Some(key), Some(vk_hash)) = (file.first_chunk(), file.last_chunk()) else { panic!("both are shorter") };
-    Circuit { name, level, replicas, key, vk_hash: *vk_hash }
+    Circuit { name, key, vk_hash: *vk_hash }
 }
 
-/// All circuits. Their keys are **insecure**: made from a fixed seed.
-pub static CIRCUITS: &[Circuit] = &[
-    circuit_of("recursive-1-3-2", 1, 3, include_bytes!("../keys/recursive-1-3-2.vk")),
-    circuit_of("recursive-2-3-2", 2, 3, include_bytes!("../keys/recursive-2-3-2.vk")),
-    circuit_of("recursive-3-3-2", 3, 3, include_bytes!("../keys/recursive-3-3-2.vk")),
-    circuit_of("recursive-1-9-7", 1, 9, include_bytes!("../keys/recursive-1-9-7.vk")),
-];
+static STEP_OF_THREE: Circuit = circuit_of("step-3-3-2", include_bytes!("../keys/step-3-3-2.vk"));
+static STEP_OF_NINE: Circuit = circuit_of("step-2-9-7", include_bytes!("../keys/step-2-9-7.vk"));
 
-/// Levels of the networks that there are circuits for.
-pub(crate) const LEVELS: Levels = 1..=3;
+/// `Join`, which combines three proofs at any height, for committees of any size.
+pub static JOIN: Circuit = circuit_of("join", include_bytes!("../keys/join.vk"));
 
-/// The circuit for networks of 3^`level` shards with `replicas` each.
+/// All circuits.
+pub static CIRCUITS: &[Circuit] = &[STEP_OF_THREE, STEP_OF_NINE, JOIN];
+
+/// The `Step` for committees of `replicas`, if there is one.
 #[must_use]
-pub fn circuit(level: u8, replicas: usize) -> Option<&'static Circuit> {
-    CIRCUITS.iter().find(|circuit| circuit.level == level && usize::from(circuit.replicas) == replicas)
+pub fn step_circuit(replicas: usize) -> Option<&'static Circuit> {
+    match replicas {
+        3 => Some(&STEP_OF_THREE),
+        9 => Some(&STEP_OF_NINE),
+        _ => None,
+    }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn levels_are_those_of_the_circuits() {
-        assert!(LEVELS.into_iter().all(|level| CIRCUITS.iter().any(|circuit| circuit.level == level)));
-        assert!(CIRCUITS.iter().all(|circuit| LEVELS.contains(&circuit.level)));
+/// The circuit of the global proof of a development network, by the hash of the network's keys. `None` if they are not built-in ones.
+#[must_use]
+pub fn top_circuit(keys: &[u8; 32]) -> Option<&'static Circuit> {
+    let (keys, mut poseidon) = (element(keys).ok()?, Poseidon::default());
+    for step in [&STEP_OF_THREE, &STEP_OF_NINE] {
+        for (top, join_hash) in [(step, [0; 32]), (&JOIN, JOIN.vk_hash)] {
+            if poseidon.hash(&[element(&step.vk_hash).ok()?, element(&join_hash).ok()?]) == keys {
+                return Some(top);
+            }
+        }
     }
+    None
 }

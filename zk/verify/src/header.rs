@@ -9,11 +9,17 @@ use crate::poseidon::Poseidon;
 use crate::read::{Malformed, Rest, element, halves, hash};
 use alloc::vec::Vec;
 use ark_bn254::Fr;
+use ark_ff::AdditiveGroup as _;
 
 /// BLAKE3 derive-key context of a header.
 const CONTEXT: &str = "smt 2026-11-20 snapshot header";
 /// Deepest hierarchy.
 const LEVEL_MAX: u8 = 9;
+/// Stands before the fields of a leaf.
+const TAG: u128 = u128::from_be_bytes(*b"\0\0\0\0\0\0smt header");
+
+/// Money since genesis, for each of the two sibling triangles at each level, the nearest level first.
+type Flows = [[u128; 2]; LEVEL_MAX as usize];
 
 /// The fields of a header that a light client uses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -30,8 +36,8 @@ pub struct Header {
     pub time_us: u64,
     pub(crate) state: [u8; 32],
     pub(crate) supply: u64,
-    /// Money received since genesis from each of the two sibling triangles at each level.
-    pub(crate) received: [u128; 2 * LEVEL_MAX as usize],
+    sent: Flows,
+    pub(crate) received: Flows,
     /// The committee that signs this header.
     pub(crate) committee: Fr,
     /// The committee that signs the next one.
@@ -41,56 +47,65 @@ pub struct Header {
 }
 
 impl Header {
-    /// Reads a header. Also returns the elements whose Poseidon hash is its leaf in a cut.
-    pub(crate) fn read(rest: &mut Rest<'_>) -> Result<(Header, Leaf), Malformed> {
+    /// Fills the places of a `Step` for which the network has no shards.
+    pub(crate) const PADDING: Header = Header {
+        network: 0,
+        level: 0,
+        index: 0,
+        epoch: 0,
+        time_us: u64::MAX,
+        state: [0; 32],
+        supply: 0,
+        sent: [[0; 2]; _],
+        received: [[0; 2]; _],
+        committee: Fr::ZERO,
+        next: Fr::ZERO,
+        digest: [0; 32],
+    };
+
+    pub(crate) fn read(rest: &mut Rest<'_>) -> Result<Header, Malformed> {
         let start = *rest;
-        let mut fields = Vec::with_capacity(22 + 6 * usize::from(LEVEL_MAX));
         let network = rest.u32()?;
         let (level, index, epoch) = (rest.u8()?, rest.u32()?, rest.u64()?);
         if level > LEVEL_MAX || index >= 3u32.pow(u32::from(level)) {
             return Err(Malformed("no such shard"));
         }
-        fields.extend([Fr::from(network), Fr::from(level), Fr::from(index), Fr::from(epoch)]);
-        fields.extend(halves(&rest.array()?));
-        let state = rest.array()?;
-        fields.extend(halves(&state));
-        let supply = rest.u64()?;
-        fields.push(Fr::from(supply));
-        fields.extend(halves(&rest.array()?));
-        fields.push(Fr::from(rest.u64()?));
-        let time_us = rest.u64()?;
-        fields.extend([Fr::from(time_us), Fr::from(rest.u32()?), Fr::from(rest.u8()?), Fr::from(rest.u32()?)]);
+        let _predecessor = rest.take(32)?;
+        let (state, supply) = (rest.array()?, rest.u64()?);
+        let _vector_and_lamport = rest.take(32 + 8)?;
+        let (time_us, _rest_of_dense_time) = (rest.u64()?, rest.take(4 + 1 + 4)?);
         let (committee, next) = (element(&rest.array()?)?, element(&rest.array()?)?);
-        fields.extend([committee, next, Fr::from(rest.u16()?), element(&rest.array()?)?]);
+        let (_rules, _more) = (rest.u16()?, element(&rest.array()?)?);
         if rest.u32()? != u32::from(level) {
             return Err(Malformed("a header with other levels than its shard"));
         }
-        let mut received = [0; 2 * LEVEL_MAX as usize];
-        for sum in received.iter_mut().take(2 * usize::from(level)) {
-            let sent = rest.u128()?;
-            *sum = rest.u128()?;
-            fields.extend([Fr::from(sent), Fr::from(*sum), Fr::from(rest.u64()?)]);
+        let (mut sent, mut received) = (Flows::default(), Flows::default());
+        // The bytes begin with the farthest level.
+        for distance in (0..usize::from(level)).rev() {
+            for sibling in 0..2 {
+                (sent[distance][sibling], received[distance][sibling], _) = (rest.u128()?, rest.u128()?, rest.u64()?);
+            }
         }
-        fields.extend(halves(&rest.array()?));
+        let _links = rest.take(32)?;
         let digest = hash(CONTEXT, &[rest.since(start)]);
-        Ok((
-            Header { network, level, index, epoch, time_us, state, supply, received, committee, next, digest },
-            Leaf(fields),
-        ))
+        Ok(Header { network, level, index, epoch, time_us, state, supply, sent, received, committee, next, digest })
+    }
+
+    /// The header's leaf in a cut. Its tag and width differ from those of the nodes above it, so neither passes for the other. It names
+    /// the shard's level, so a path has only one length.
+    pub(crate) fn leaf(&self, poseidon: &mut Poseidon) -> Fr {
+        let pairs = self.sent.iter().flatten().zip(self.received.iter().flatten());
+        let flows: Vec<Fr> = pairs.flat_map(|(sent, received)| [*sent, *received]).map(Fr::from).collect();
+        let flows = poseidon.hash_many(&flows);
+        let address = u128::from(self.network) << 40 | u128::from(self.level) << 32 | u128::from(self.index);
+        let [epoch, time, supply] = [self.epoch, self.time_us, self.supply].map(Fr::from);
+        let [high, low] = halves(&self.digest);
+        poseidon.hash(&[TAG.into(), address.into(), epoch, time, supply, self.committee, self.next, high, low, flows])
     }
 
     /// Whether both headers name the same network and shard.
     #[must_use]
     pub fn is_of_same_shard(&self, other: &Header) -> bool {
         (self.network, self.level, self.index) == (other.network, other.level, other.index)
-    }
-}
-
-/// A header as field elements.
-pub(crate) struct Leaf(Vec<Fr>);
-
-impl Leaf {
-    pub(crate) fn hash(&self, poseidon: &mut Poseidon) -> Fr {
-        poseidon.hash_many(&self.0)
     }
 }

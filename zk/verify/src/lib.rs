@@ -1,9 +1,9 @@
 //! The light client: with a genesis hash alone it checks a network's state, and an account, a payment or a shared object in it.
 //!
-//! A **file** is a [`ProofFile`] (325 bytes: version, state, proof, opening). It may be followed by the headers of all shards, or by the path of
+//! A **file** is a [`ProofFile`] (326 bytes: version, state, proof, opening). It may be followed by the path of
 //! an account, a payment or a value in a shared object's state ([`path`] has the bytes). [`verify_under`] checks that the
-//! genesis hash commits to the key and that the proof holds under it, and follows the path from the proven root. So the
-//! key may come from anybody. [`Path::follows`] checks that a file continues an earlier one, and [`audit()`]
+//! genesis hash commits to the keys and that the proof holds under them, and follows the path from the proven root. So the
+//! keys may come from anybody. [`Path::follows`] checks that a file continues an earlier one, and [`audit()`]
 //! compares what several files have shown of one account.
 //!
 //! **Development networks** are proven under built-in keys, see [`verify_development`]. Anybody can run their set-up again and prove anything, so
@@ -15,7 +15,7 @@
 //! not show:
 //!
 //! - that the state is recent, or the only one. Anybody can start a proof from any earlier proof, and keep the old header of any shard. So a
-//!   higher number means nothing, and a file is only as recent as [`Verified::time_us`] says. A committee that signs two histories (among
+//!   higher sum of epochs means nothing, and a file is only as recent as [`Verified::time_us`] says. A committee that signs two histories (among
 //!   three, one replica that signs both is enough) can have both proven. A reader who keeps files detects that with a [link].
 //! - that payers signed their payments, which is what the committees vouch for, and what a payment's path shows of that one.
 //!
@@ -50,7 +50,7 @@ mod state;
 
 pub use account::Account;
 pub use audit::{AuditError, Turnover, audit};
-pub use circuits::{CIRCUITS, Circuit, circuit};
+pub use circuits::{CIRCUITS, Circuit, JOIN, step_circuit, top_circuit};
 pub use groth16::{KEY_BYTES, KeyError, PROOF_BYTES, VerifyingKey};
 pub use header::Header;
 pub use link::LinkError;
@@ -58,12 +58,10 @@ pub use object::ObjectEntry;
 pub use path::{Path, PathError, Shown};
 pub use payment::Payment;
 pub use read::Malformed;
-pub use state::{OPENING_BYTES, Opening, PROOF_FILE_BYTES, PROOF_FILE_VERSION, ProofFile, STATE_BYTES, State};
+pub use state::{OPENING_BYTES, Opening, PROOF_FILE_BYTES, PROOF_FILE_VERSION, ProofFile, STATE_BYTES, State, padding};
 
-use circuits::LEVELS;
 use poseidon::Poseidon;
 use read::Rest;
-use shard::Levels;
 
 /// Longest file: the deepest path and the longest value, with a link over all hand-overs that a shard of nine replicas can have.
 pub const FILE_BYTES_MAX: usize = 1 << 20;
@@ -75,8 +73,8 @@ pub struct Verified {
     /// The network's state.
     pub state: State,
     /// The date of the file, microseconds since the Unix epoch; 0 for genesis. It is the time of the header in the path, or else of the oldest
-    /// header. `None` if the file lacks the headers to tell.
-    pub time_us: Option<u64>,
+    /// header.
+    pub time_us: u64,
     /// The file's path, if it has one.
     pub path: Option<Path>,
 }
@@ -105,17 +103,17 @@ pub enum Refused {
     Path(#[from] PathError),
 }
 
-/// Checks a file for the development network with this genesis hash, under the built-in key of its shape. **Anybody can forge such a file.**
+/// Checks a file for the development network with this genesis hash, under the built-in key that it names. **Anybody can forge such a file.**
 /// Cost: some 3 ms, and a millisecond more for a path.
 ///
 /// # Errors
 /// [`Refused`].
 pub fn verify_development(file: &[u8], genesis: &[u8; 32]) -> Result<Verified, Refused> {
     let state = ProofFile::read(&mut Rest(file))?.state;
-    let circuit = CIRCUITS.iter().find(|circuit| circuit.vk_hash == state.vk_hash).ok_or(Refused::OtherKey)?;
+    let circuit = top_circuit(&state.keys).ok_or(Refused::OtherKey)?;
     // Built-in keys are checked by a test.
     let key = VerifyingKey::read_built_in(circuit.key).map_err(|_| Refused::OtherKey)?;
-    check(&key, &circuit.vk_hash, file, genesis, &(circuit.level..=circuit.level))
+    verify_under(&key, &state.keys, file, genesis)
 }
 
 /// Checks a path, the part of a file behind its proof file, against the global root of a state that has been proven.
@@ -123,54 +121,33 @@ pub fn verify_development(file: &[u8], genesis: &[u8; 32]) -> Result<Verified, R
 /// # Errors
 /// [`PathError`].
 pub fn verify_path(path: &[u8], global_root: &[u8; 32]) -> Result<Path, PathError> {
-    path::verify(Rest(path), global_root, &LEVELS, &mut Poseidon::default())
+    path::verify(Rest(path), global_root, &mut Poseidon::default())
 }
 
-/// Checks a file for the network with this genesis hash, under a key with this hash. The caller computes the hash from the key.
-/// Cost: some 3 ms, and a millisecond more for a path.
+/// Checks a file for the network with this genesis hash. Cost: some 3 ms, and a millisecond more for a path.
+///
+/// `top` is the key of `Join` if the network has one, and else that of `Step`. `keys` is the hash of both, as in [`State::keys`]. The caller
+/// computes it from the keys, or takes `top` from a genesis file that it has checked against the genesis hash.
 ///
 /// # Errors
 /// [`Refused`].
-pub fn verify_under(
-    key: &VerifyingKey,
-    vk_hash: &[u8; 32],
-    file: &[u8],
-    genesis: &[u8; 32],
-) -> Result<Verified, Refused> {
-    check(key, vk_hash, file, genesis, &LEVELS)
-}
-
-fn check(
-    key: &VerifyingKey,
-    vk_hash: &[u8; 32],
-    file: &[u8],
-    genesis: &[u8; 32],
-    levels: &Levels,
-) -> Result<Verified, Refused> {
+pub fn verify_under(top: &VerifyingKey, keys: &[u8; 32], file: &[u8], genesis: &[u8; 32]) -> Result<Verified, Refused> {
     let (mut rest, mut poseidon) = (Rest(file), Poseidon::default());
-    let ProofFile { state, proof, opening } = ProofFile::read(&mut rest)?;
-    if state.vk_hash != *vk_hash {
+    let file = ProofFile::read(&mut rest)?;
+    let state = file.state;
+    if state.keys != *keys {
         return Err(Refused::OtherKey);
     }
     if state.genesis != *genesis {
         return Err(Refused::Genesis);
     }
-    if !opening.opens(&state, &mut poseidon)? {
+    if !file.opening.opens(&state, &mut poseidon)? {
         return Err(Refused::Opening);
     }
-    if !key.verify(&proof, state.hash(&mut poseidon)?) {
+    if !top.verify(&file.proof, file.claim_with(&mut poseidon)?) {
         return Err(Refused::Proof);
     }
-    let (time_us, path) = match rest.0 {
-        // The state names its smallest epoch, and only epoch 0 has a known time.
-        [] => ((state.epoch == 0).then_some(0), None),
-        [path::HEADERS, headers @ ..] => {
-            (Some(path::oldest_time(Rest(headers), &state.global_root, levels, &mut poseidon)?), None)
-        }
-        _ => {
-            let path = path::verify(rest, &state.global_root, levels, &mut poseidon)?;
-            (Some(path.header.time_us), Some(path))
-        }
-    };
+    let path = (!rest.0.is_empty()).then(|| path::verify(rest, &state.global_root, &mut poseidon)).transpose()?;
+    let time_us = path.as_ref().map_or(state.oldest_us, |path| path.header.time_us);
     Ok(Verified { state, time_us, path })
 }

@@ -114,7 +114,7 @@ impl Link {
 
 /// Reads a hand-over, and checks that the committee which its header names has signed it.
 fn closing_header(rest: &mut Rest<'_>, poseidon: &mut Poseidon) -> Result<Header, PathError> {
-    let (header, _) = Header::read(rest)?;
+    let header = Header::read(rest)?;
     let start = *rest;
     let _since = rest.u64()?;
     let size = usize::try_from(rest.u32()?).ok().filter(|size| (3..=MEMBERS_MAX).contains(size));

@@ -6,8 +6,6 @@
 //! outbox, cursors, history and objects, 32 each; end of the log: position u64, entry 32), and then what the kind has.
 //!
 //! A [link](mod@crate::link) may stand before the path: the byte 5, its length (u32) and its bytes.
-//!
-//! In place of a path, a file may have the byte 4 and the headers of all shards, in shard order. They give the proof its date.
 
 use crate::account::Account;
 use crate::header::Header;
@@ -16,12 +14,9 @@ use crate::object::ObjectEntry;
 pub use crate::path_error::PathError;
 use crate::payment::Payment;
 use crate::poseidon::Poseidon;
-use crate::read::{Malformed, Rest, element};
-use crate::shard::{Levels, State, header_and_leaf};
-use alloc::vec::Vec;
+use crate::read::{Malformed, Rest};
+use crate::shard::State;
 
-/// First byte of the headers of all shards.
-pub(crate) const HEADERS: u8 = 4;
 /// First byte of a link.
 const LINK: u8 = 5;
 
@@ -59,7 +54,7 @@ impl Path {
             return Err(LinkError::History(old.epoch));
         }
         // The history has no entries for credits.
-        if new.received.iter().zip(&old.received).any(|(new, old)| new < old) {
+        if new.received.iter().flatten().zip(old.received.iter().flatten()).any(|(new, old)| new < old) {
             return Err(LinkError::Credits(old.epoch));
         }
         if link.next != old.next {
@@ -102,19 +97,14 @@ impl Shown {
 }
 
 /// Checks a path, and its link if it has one, against a global root.
-pub(crate) fn verify(
-    mut rest: Rest<'_>,
-    global_root: &[u8; 32],
-    levels: &Levels,
-    poseidon: &mut Poseidon,
-) -> Result<Path, PathError> {
+pub(crate) fn verify(mut rest: Rest<'_>, global_root: &[u8; 32], poseidon: &mut Poseidon) -> Result<Path, PathError> {
     let (mut kind, mut link) = (rest.u8()?, None);
     if kind == LINK {
         let length = usize::try_from(rest.u32()?).map_err(|_| Malformed("it ends early"))?;
         link = Some(Rest(rest.take(length)?));
         kind = rest.u8()?;
     }
-    let state = State::open(&mut rest, global_root, levels, poseidon)?;
+    let state = State::open(&mut rest, global_root, poseidon)?;
     let shown = match kind {
         1 => Shown::Account(Account::verify(&state, rest)?),
         2 => Shown::Payment(Payment::verify(&state, rest)?),
@@ -124,25 +114,4 @@ pub(crate) fn verify(
     let State { header, history, .. } = state;
     let link = link.map(|link| Link::verify(link, &header, &history, poseidon)).transpose()?;
     Ok(Path { header, shown, history, link })
-}
-
-/// Checks the headers of all shards against a global root. Returns the time of the oldest one.
-pub(crate) fn oldest_time(
-    mut rest: Rest<'_>,
-    global_root: &[u8; 32],
-    levels: &Levels,
-    poseidon: &mut Poseidon,
-) -> Result<u64, PathError> {
-    let (first, leaf) = header_and_leaf(&mut rest, levels, poseidon)?;
-    let (mut nodes, mut oldest) = (Vec::from([leaf]), first.time_us);
-    for _ in 1..3u32.pow(u32::from(first.level)) {
-        let (header, leaf) = header_and_leaf(&mut rest, &(first.level..=first.level), poseidon)?;
-        nodes.push(leaf);
-        oldest = oldest.min(header.time_us);
-    }
-    rest.end()?;
-    while nodes.len() > 1 {
-        nodes = nodes.chunks(3).map(|children| poseidon.hash(children)).collect();
-    }
-    if nodes == [element(global_root)?] { Ok(oldest) } else { Err(PathError::Root) }
 }

@@ -9,9 +9,6 @@ pub enum PathError {
     /// The bytes.
     #[error("the path is {0}")]
     Malformed(#[from] Malformed),
-    /// A header of a shard that the network does not have.
-    #[error("the header is of a shard at level {0}, and the network's are at another")]
-    Level(u8),
     /// The header is not in the cut.
     #[error("the header does not lead to the proven root")]
     Root,

@@ -5,7 +5,6 @@ use crate::path_error::PathError;
 use crate::poseidon::Poseidon;
 use crate::read::{Malformed, Rest, element, hash};
 use ark_bn254::Fr;
-use core::ops::RangeInclusive;
 use smt_trie_proof::{HistoryRoot, leading_trits};
 
 /// BLAKE3 derive-key contexts of S and of a history's root.
@@ -34,11 +33,10 @@ impl State {
     pub(crate) fn open(
         rest: &mut Rest<'_>,
         global_root: &[u8; 32],
-        levels: &Levels,
         poseidon: &mut Poseidon,
     ) -> Result<State, PathError> {
-        let (header, leaf) = header_and_leaf(rest, levels, poseidon)?;
-        if climb(leaf, header.level, header.index, rest, poseidon)? != element(global_root)? {
+        let header = Header::read(rest)?;
+        if climb(header.leaf(poseidon), header.level, header.index, rest, poseidon)? != element(global_root)? {
             return Err(PathError::Root);
         }
         let accounts: [u8; 32] = rest.array()?;
@@ -59,19 +57,6 @@ impl State {
     }
 }
 
-/// Reads a header, and hashes its leaf of the global cut.
-pub(crate) fn header_and_leaf(
-    rest: &mut Rest<'_>,
-    levels: &Levels,
-    poseidon: &mut Poseidon,
-) -> Result<(Header, Fr), PathError> {
-    let (header, leaf) = Header::read(rest)?;
-    if !levels.contains(&header.level) {
-        return Err(PathError::Level(header.level));
-    }
-    Ok((header, leaf.hash(poseidon)))
-}
-
 /// The root above a leaf with the siblings that follow in `rest`.
 fn climb(leaf: Fr, level: u8, mut index: u32, rest: &mut Rest<'_>, poseidon: &mut Poseidon) -> Result<Fr, Malformed> {
     let mut node = leaf;
@@ -86,7 +71,3 @@ fn climb(leaf: Fr, level: u8, mut index: u32, rest: &mut Rest<'_>, poseidon: &mu
     }
     Ok(node)
 }
-
-/// Levels that a header's shard may be at. Each header names its own, and is hashed in another number of steps than the nodes above it: so none of
-/// them passes for a header, and no header for one of another level.
-pub(crate) type Levels = RangeInclusive<u8>;

@@ -5,11 +5,13 @@ export async function lightClient(module) {
    * What `file` shows of the network with this genesis hash (64 hex digits); throws if it shows nothing.
    *
    * `key` is `{ bytes, hash }` from the verified genesis file, or "development" for the built-in keys, under which anybody can forge a proof.
+   * `bytes` is the key of Step, followed by that of Join if the network has one.
    */
   return function verify(file, genesis, key) {
     if (!/^[0-9a-f]{64}$/.test(genesis)) throw new Error("a genesis hash has 64 hex digits");
-    if (key !== "development" && (key?.bytes?.length !== 296 || key.hash?.length !== 32)) throw new Error("a key has 296 bytes, and its hash 32");
-    const named = key === "development" ? [0] : [1, ...key.bytes, ...key.hash];
+    const count = key?.bytes?.length / 296;
+    if (key !== "development" && (![1, 2].includes(count) || key.hash?.length !== 32)) throw new Error("one or two keys have 296 bytes each, and their hash 32");
+    const named = key === "development" ? [0] : [count, ...key.bytes, ...key.hash];
     const question = Uint8Array.from([...genesis.match(/../g).map((byte) => parseInt(byte, 16)), ...named, ...file]);
     const at = exports.smt_input(question.length);
     if (at === 0) throw new Error("the file is too long");

@@ -9,13 +9,13 @@ assert.deepEqual(WebAssembly.Module.imports(new WebAssembly.Module(module)), [],
 const verify = await lightClient(module);
 const verifyDevelopment = (file, genesis) => verify(file, genesis, "development");
 
-// The tests' network: its genesis hash stands in the file after version, key hash and number.
-const genesis = file.subarray(41, 73).toString("hex");
+// The tests' network: its genesis hash stands in the file after the version and the hash of the keys.
+const genesis = file.subarray(33, 65).toString("hex");
 const shown = verifyDevelopment(file, genesis);
-assert.deepEqual([shown.number, shown.epoch, shown.global_root.length], ["0", "0", 64]);
+assert.deepEqual([shown.epochs, shown.time_us, shown.global_root.length], ["0", "0", 64]);
 assert.throws(() => verifyDevelopment(file, "11".repeat(32)), /another genesis/);
 assert.throws(() => verifyDevelopment(file.subarray(1), genesis), /malformed/);
-assert.throws(() => verifyDevelopment(Buffer.alloc((1 << 20) + 296 + 32 + 1), genesis), /too long/);
+assert.throws(() => verifyDevelopment(Buffer.alloc((1 << 20) + 2 * 296 + 32 + 1), genesis), /too long/);
 assert.throws(() => verifyDevelopment(file, "11"), /64 hex digits/);
 for (let byte = 0; byte < file.length; byte += 7) {
   const flipped = Buffer.from(file);
@@ -24,15 +24,16 @@ for (let byte = 0; byte < file.length; byte += 7) {
 }
 
 // A key that is handed in is the only one that counts.
-const [own, other] = ["1-3-2", "2-3-2"].map((shape) => {
-  const stored = readFileSync(new URL(`../keys/recursive-${shape}.vk`, import.meta.url));
-  return { bytes: stored.subarray(0, 296), hash: stored.subarray(296) };
-});
+const [step, join] = ["step-3-3-2", "join"].map((name) => readFileSync(new URL(`../keys/${name}.vk`, import.meta.url)).subarray(0, 296));
+const own = { bytes: step, hash: file.subarray(1, 33) };
 assert.deepEqual(verify(file, genesis, own), { ...shown, forgeable: true });
-assert.throws(() => verify(file, genesis, other), /another verifying key/);
-assert.throws(() => verify(file, genesis, { ...own, bytes: other.bytes }), /does not verify/);
+assert.throws(() => verify(file, genesis, { ...own, hash: Buffer.alloc(32) }), /another verifying key/);
+assert.throws(() => verify(file, genesis, { ...own, bytes: join }), /does not verify/);
+// Of two keys, the second verifies the global proof.
+assert.throws(() => verify(file, genesis, { ...own, bytes: Buffer.concat([step, join]) }), /does not verify/);
+assert.deepEqual(verify(file, genesis, { ...own, bytes: Buffer.concat([join, step]) }), shown);
 assert.throws(() => verify(file, genesis, { ...own, bytes: Buffer.alloc(296, 255) }), /key is refused/);
-assert.throws(() => verify(file, genesis), /a key has 296 bytes/);
+assert.throws(() => verify(file, genesis), /keys have 296 bytes/);
 
 const rounds = 20;
 const start = performance.now();

@@ -5,11 +5,11 @@ export function Provers() {
   const { reply, error } = useProofStatus();
   if (!reply) return <Card title="Provers"><Trouble of={error} what="Provers" /></Card>;
   return (
-    <Card title="Provers" id="provers" note="Anybody can run a prover, and one is enough for a network." actions={<Reported />}>
+    <Card title="Provers" id="provers" note="Anybody can run a prover. One is enough, and several share the work of a large network." actions={<Reported />}>
       {reply.reason && <Notice><Foreign text={reply.reason} /></Notice>}
       <Facts
         of={[
-          ["Newest proof", reply.number ? <a href={href("proof")}>Proof <Amount of={reply.number} /></a> : "none"],
+          ["Newest proof", reply.epochs ? <a href={href("proof")}><Amount of={reply.epochs} /> epochs of all shards</a> : "none"],
           ["Proven state", Number(reply.time_us) > 0 && <><Time us={reply.time_us!} /> (<Ago us={reply.time_us!} />)</>],
           ["Submitted to this node", <Amount of={reply.submitted} />],
           ["Last submission", reply.submitted_us ? <Ago us={reply.submitted_us} /> : "never"],

@@ -65,7 +65,7 @@ export interface Activity {
 
 export interface ProofStatus {
   reason?: string;
-  number?: string;
+  epochs?: string;
   time_us?: string;
   submitted: string;
   submitted_us?: string;

@@ -4,7 +4,7 @@ import { Ago, Card, Columns, counted, duration, href, Page, rate, Reported, Stat
 import { type Activity, useActivity, useProofStatus } from "./activity.js";
 import { FinalChart, RateChart } from "./charts.js";
 import { currentRate, meanFinalMs } from "./figures.js";
-import { type Shard } from "./hierarchy.js";
+import { districtOf, type Shard, shardsOf, wordsAt } from "./hierarchy.js";
 import { BusiestObjects, NewestOperations, NewestPayments } from "./lists.js";
 import { Incomplete, Misbehaviour } from "./notices.js";
 import { SampleButton, SampleStatus } from "./sample.js";
@@ -23,8 +23,8 @@ const reported = (label: string) => <>{label}<Reported /></>;
 function ProofAge() {
   const { reply } = useProofStatus();
   return (
-    <Stat label={reported("Proven state")} to={href("proof")} note={reply && (reply.number ? `Proof ${reply.number}` : "See why")}>
-      {!reply ? "–" : !reply.number ? "No proof" : Number(reply.time_us) > 0 ? <Ago us={reply.time_us!} /> : "Genesis"}
+    <Stat label={reported("Proven state")} to={href("proof")} note={reply && (reply.epochs ? "Oldest shard" : "See why")}>
+      {!reply ? "–" : !reply.epochs ? "No proof" : Number(reply.time_us) > 0 ? <Ago us={reply.time_us!} /> : "Genesis"}
     </Stat>
   );
 }
@@ -48,6 +48,8 @@ function KeyFigures({ activity, shards, info }: { activity?: Activity; shards: S
 
 function Overview({ info, activity }: { info: NodeInfo; activity: ReturnType<typeof useActivity> }) {
   const shards = useShards(info, activity);
+  const district = districtOf(info.shard);
+  const reporting = district === "root" ? shards : shardsOf(wordsAt(info.level, district), info.committee_size, activity.reply);
   const { title, money } = KINDS[info.kind];
   const sentence = `A ledger for payments and shared objects that runs on ${counted(3 ** info.level, "shard")} of ${counted(info.committee_size, "replica")}, ${money}.`;
   const lists = { activity, brief: true, closed: info.closed };
@@ -56,7 +58,7 @@ function Overview({ info, activity }: { info: NodeInfo; activity: ReturnType<typ
       <Misbehaviour activity={activity.reply} />
       <Incomplete activity={activity} />
       <SampleStatus info={info} />
-      <KeyFigures activity={activity.error ? undefined : activity.reply} shards={shards} info={info} />
+      <KeyFigures activity={activity.error ? undefined : activity.reply} shards={reporting} info={info} />
       <Columns wide="right">
         <Card title="Shards" actions={<><a href={href("triangle", "root")}>Global cut</a><Reported /></>}><Triangle shards={shards} info={info} /></Card>
         <div class="stack"><RateChart activity={activity.reply} linked /><FinalChart activity={activity.reply} linked /></div>

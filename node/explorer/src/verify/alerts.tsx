@@ -1,14 +1,14 @@
 // What the header shows in every view.
 import { useEffect } from "preact/hooks";
 import { badEndpoint, endpoint, usualEndpoint } from "../net.js";
-import { foreign, grouped, href, Notice } from "../ui.js";
+import { foreign, href, Notice } from "../ui.js";
 import { Mark } from "./marks.js";
 import { pinned } from "./pin.js";
 import { isFalse, useGlobalProof, useNetwork } from "./verified.js";
 
 export function ProofChip() {
   const { reply: proof } = useGlobalProof();
-  if (proof) return <a href={href("proof")}><Mark of={proof} show={({ number }) => `Proof ${grouped(number)} checked`} /></a>;
+  if (proof) return <a href={href("proof")}><Mark of={proof} show={() => "Proof checked"} /></a>;
   return pinned() ? null : <a class="mark info" href={href("proof")}>Pin the genesis</a>;
 }
 

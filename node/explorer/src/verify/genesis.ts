@@ -1,12 +1,13 @@
 import { type Network, SmtError, verifyGenesis } from "../../../../sdk/typescript/src/index.js";
+import { fetchGenesis } from "../../../../sdk/typescript/src/network.js";
 import { call } from "../net.js";
 import { pinChanges, pinned } from "./pin.js";
 
 let fetched: { network: Promise<Network>; pinChanges: number } | undefined;
 
 async function fetchNetwork(): Promise<Network> {
-  const reply = await call<{ file?: string }>("smt_getGenesis");
-  if (reply.file === undefined) throw new SmtError("unverifiable", "the node does not send the genesis file, as for one above 2 MiB");
+  const reply = await fetchGenesis((params) => call("smt_getGenesis", params));
+  if (reply.file === undefined) throw new SmtError("unverifiable", "the node does not send the genesis file");
   return verifyGenesis(reply);
 }
 

@@ -5,10 +5,10 @@ import { lightClient } from "../../../../zk/verify/wasm/light.mjs";
 
 /** What a proof file shows. Numbers are decimal, and addresses are in hex. */
 export interface Shown {
-  number: string;
-  epoch: string;
-  /** The time of the header in the file's path, or else of its oldest header. It is 0 at genesis, and null without a header. */
-  time_us: string | null;
+  /** The sum of all shards' epochs. */
+  epochs: string;
+  /** The time of the header in the file's path, or else of its oldest header. It is 0 at genesis. */
+  time_us: string;
   /** Whether the secrets of its key are public. */
   forgeable: boolean;
   supply: string;
@@ -16,6 +16,9 @@ export interface Shown {
   account?: { address: string; epoch: string; exists: boolean; balance: string; next_seq: string };
   payment?: { id: string; payer: string; payee: string; amount: string; epoch: string };
 }
+
+/** The size of a proof without a path, for a network of any size. */
+export const PROOF_BYTES = 326;
 
 const REMEMBERED_MAX = 8;
 /** By genesis hash and file. Views ask more often than proofs change, and a check takes some 20 ms. */

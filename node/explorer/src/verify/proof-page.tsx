@@ -3,7 +3,7 @@ import { type Reply, useReply } from "../net.js";
 import { Ago, Amount, Badge, Card, Columns, Command, Empty, Facts, Foreign, grouped, Id, Notice, Page, Time } from "../ui.js";
 import { EndpointForm } from "./endpoint-form.js";
 import { GenesisCard } from "./genesis-card.js";
-import { type Shown } from "./light.js";
+import { PROOF_BYTES, type Shown } from "./light.js";
 import { Claim, Statement, Unverified } from "./marks.js";
 import { useGlobalProof, type Verified } from "./verified.js";
 
@@ -15,7 +15,7 @@ export function ProofDate({ of: { time_us } }: { of: Shown }) {
   const isOld = Date.now() - Number(time_us) / 1000 >= OLD_MS;
   return (
     <>
-      {time_us === null ? "an unknown date" : time_us === "0" ? "genesis" : <><Time us={time_us} />, <Ago us={time_us} /></>}
+      {time_us === "0" ? "genesis" : <><Time us={time_us} />, <Ago us={time_us} /></>}
       {isOld && " (old: it may have changed since)"}
     </>
   );
@@ -23,19 +23,19 @@ export function ProofDate({ of: { time_us } }: { of: Shown }) {
 
 function forgers({ value, network }: Verified<Shown>): string {
   if (value.forgeable) return "Anybody, because the secrets of its key are public.";
-  if (network.kind === "test") return "Whoever made the key in the genesis. On a test network that may be the coordinator alone.";
-  return "All participants of the key's ceremony together. Only its transcript shows that there was a ceremony.";
+  if (network.kind === "test") return "Whoever made a key in the genesis. On a test network that may be the coordinator alone.";
+  return "All participants of a key's ceremony together. Only its transcript shows that there was a ceremony.";
 }
 
 function Proof({ proof }: { proof: Verified<Shown> }) {
-  const says = ({ epoch }: Shown) =>
-    `This browser has checked the proof: every shard has reached epoch ${grouped(epoch)} or a later one, in a state signed by a committee that descends from genesis, and no money was created.`;
+  const says = () => "This browser has checked the proof: each shard's state is signed by a committee that descends from genesis, and no money was created.";
   return (
     <>
       <Statement of={proof} show={says} />
       <Facts
         of={[
-          ["Number", <Claim of={proof} show={({ number }) => grouped(number)} />],
+          ["Shards", <Claim of={proof} show={() => grouped(String(3 ** proof.network.level))} />],
+          ["Sum of their epochs", <Claim of={proof} show={({ epochs }) => grouped(epochs)} />],
           ["Oldest shard state", <Claim of={proof} show={(shown) => <ProofDate of={shown} />} />],
           ["Supply", <Claim of={proof} show={({ supply }) => <Amount of={supply} />} />],
           ["Root", <Claim of={proof} show={({ global_root }) => <Id of={global_root} />} />],
@@ -85,7 +85,7 @@ const Marks = () => (
 export function ProofPage() {
   const { reply: proof, error } = useGlobalProof();
   return (
-    <Page title="Proof" subtitle="One proof of 325 bytes covers the state of the whole network. This browser checks it under the key that the genesis names.">
+    <Page title="Proof" subtitle={`One proof of ${PROOF_BYTES} bytes covers the state of the whole network. This browser checks it under the key that the genesis names.`}>
       <Columns>
         <div class="stack">
           <Card title="Newest proof" actions={proof?.value.forgeable && <Badge tone="warn">development key</Badge>}>

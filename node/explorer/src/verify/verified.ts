@@ -4,7 +4,7 @@ import { addressBytes, type Network, SmtError } from "../../../../sdk/typescript
 import { need } from "../../../../sdk/typescript/src/reader.js";
 import { connection, type Reply, useAsked } from "../net.js";
 import { acceptedNetwork, offeredNetwork } from "./genesis.js";
-import { checkProof } from "./light.js";
+import { checkProof, PROOF_BYTES } from "./light.js";
 import { pinned, usePinChanges } from "./pin.js";
 import { checkProgram, type Program } from "./program.js";
 import { checkBalance, checkEntry, checkReceipt, checkSnapshot, type Finding } from "./signed.js";
@@ -95,10 +95,10 @@ export const useSnapshot = (shard: string, epoch?: string) =>
 export const useGlobalProof = () =>
   useVerified([], async (network) => {
     const value = await checkProof(network, async () => {
-      const { bundle, headers } = await connection.call<{ bundle: string; headers: string[] }>("smt_getGlobalProof", { headers: true });
-      // A longer one could begin a path, whose date is that of one shard only.
-      need(bundle.length === 2 * 325, "it does not have 325 bytes");
-      return `${bundle}04${headers.join("")}`;
+      const { bundle } = await connection.call<{ bundle: string }>("smt_getGlobalProof");
+      // A longer one could have a path, whose date is that of one shard only.
+      need(bundle.length === 2 * PROOF_BYTES, `it does not have ${PROOF_BYTES} bytes`);
+      return bundle;
     });
     return { value };
   }, PROOF_POLL_MS);

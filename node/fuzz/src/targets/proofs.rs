@@ -6,7 +6,6 @@ use smt_api::example;
 use smt_ledger::history::{Fate, MAX_SEQ_PROOF_BYTES, SeqProof};
 use smt_types::{Epoch, Slot, SnapshotHeader};
 use smt_verify::{ProofFile, VerifyingKey};
-use smt_zk::Proven;
 use smt_zk::ceremony::{Phase1, Zkey};
 use std::io::Cursor;
 use std::sync::LazyLock;
@@ -18,7 +17,7 @@ pub(crate) fn proof_file(bytes: &[u8]) -> Answer {
         Ok(_) => "shown".to_owned(),
         Err(refused) => refused.to_string(),
     };
-    let again = Proven::read(bytes).map(|proven| proven.to_bytes());
+    let again = read.ok().map(|file| file.to_bytes());
     assert!(again.is_none_or(|again| again == bytes), "one proof file has two byte forms");
     read.map(|_| shown).map_err(text)
 }

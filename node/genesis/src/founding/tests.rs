@@ -165,7 +165,7 @@ fn faults_of_a_description_name_the_key_and_the_rule() {
         ("aurora", "Aurora", "line 1: a name has"),
         ("\"test\"", "\"development\"", "--seed"),
         ("\"test\"", "\"value\"", "only a test network can have a faucet"),
-        ("shards = 3", "shards = 2", "shards is 2: must be 1, 3, 9 or 27"),
+        ("shards = 3", "shards = 2", "shards is 2: must be a power of three from 1 to 19683"),
         ("shards", "shard", "line 3: unknown field `shard`"),
         ("replicas = 3", "replicas = 9", "27 seats, but its operators offer only 9"),
         ("\"bob\"", "\"rob\"", "cannot read the operator file"),
@@ -184,6 +184,7 @@ fn faults_of_a_description_name_the_key_and_the_rule() {
         ("[limits]\nfree = true".to_owned(), "must have prices"),
         ("[limits]\nfee = 0".to_owned(), "fee"),
         ("verifying_key = \"none\"".to_owned(), "cannot read the verifying key"),
+        ("join_verifying_key = \"none\"".to_owned(), "needs verifying_key"),
     ] {
         folder.refuses(&format!("{}{more}", folder.description), &[word]);
     }

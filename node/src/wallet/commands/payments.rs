@@ -9,7 +9,7 @@ use smt_base::output::{Exit, Failure, Report, say};
 use smt_client::blocking::block_on;
 use smt_client::journal::{Entry, Journal, State, folder};
 use smt_client::send::{self, Patience, Progress, Request, SendError, Sent};
-use smt_genesis::{NetworkKey, Trust};
+use smt_genesis::{LightKey, Trust};
 use smt_types::crypto::SecretKey;
 use smt_types::payment::MAX_PAYMENT_BYTES;
 use smt_types::{Address, Amount, Bounded, Canonical, NetworkId, NetworkKind, Payment, PaymentId, Seq, SignedPayment};
@@ -176,8 +176,8 @@ pub(super) fn paid(sender: &Sender<'_>, sent: &Sent) -> Report {
     }
     human.push_str(&format!("\npayment {id}\nseq {}", payment.seq));
     // The genesis is pinned, so its key is valid.
-    let key = (sent.stage == Progress::Proven).then(|| NetworkKey::of(network.genesis()).ok().flatten());
-    let trust = key.flatten().map(|key| key.trust());
+    let key = (sent.stage == Progress::Proven).then(|| LightKey::of(network.genesis()).ok().flatten());
+    let trust = key.flatten().map(|key| key.trust);
     if let Some(trust) = trust {
         human.push_str(&format!("\nproof: not checked here, but by `smt-node light verify`\n{trust}"));
     }

@@ -365,11 +365,11 @@ impl Endpoint for PayNode {
         let hash = smt_wallet::network::genesis_hash(&self.genesis).unwrap();
         let reply: GenesisReply = example();
         let state = smt_ledger::GenesisState::build(&self.genesis, &self.genesis.check().unwrap()).unwrap();
-        let key = smt_genesis::NetworkKey::of(&self.genesis).unwrap();
+        let key = smt_genesis::LightKey::of(&self.genesis).unwrap();
         Ok(GenesisReply {
             hash: Hex32(hash.0),
             root: Hex32(*state.global_root.as_bytes()),
-            verifying_key_hash: key.map(|key| Hex32(*key.vk_hash.as_bytes())),
+            verifying_key_hash: key.map(|key| Hex32(*key.hash.as_bytes())),
             file: Some(HexBytes(self.genesis.to_bytes())),
             ..reply
         })

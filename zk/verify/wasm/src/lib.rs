@@ -1,10 +1,10 @@
 //! The light client for browsers and other hosts of WebAssembly, as four functions over plain memory. `scripts/wasm` builds it,
 //! and `light.mjs` beside this crate calls it from JavaScript.
 //!
-//! 1. [`smt_input`] makes room for the question and says where. The question is the genesis hash (32 bytes), the key, and the file, as
-//!    `smt-node light verify` takes it. The key is the byte 1, the verifying key of the genesis file and its hash; or the byte 0 for the
+//! 1. [`smt_input`] makes room for the question and says where. The question is the genesis hash (32 bytes), the keys, and the file, as
+//!    `smt-node light verify` takes it. The keys are their number (1 or 2), those of the genesis file and their hash; or the byte 0 for the
 //!    built-in keys of development networks, under which **anybody can forge**.
-//! 2. [`smt_check`] returns 1 if the file holds, and 0 if not. The caller must have taken the key from the genesis file with that hash.
+//! 2. [`smt_check`] returns 1 if the file holds, and 0 if not. The caller must have taken the keys from the genesis file with that hash.
 //! 3. [`smt_output`] and [`smt_output_length`] say where the answer is, in UTF-8: what was shown, as JSON, or why nothing was.
 //!
 //! The module asks its host for nothing: it has no imports, no clock and no randomness.
@@ -18,7 +18,7 @@ static INPUT: Mutex<Vec<u8>> = Mutex::new(Vec::new());
 static OUTPUT: Mutex<String> = Mutex::new(String::new());
 
 /// Longest question.
-const INPUT_MAX: usize = 32 + 1 + KEY_BYTES + 32 + smt_verify::FILE_BYTES_MAX;
+const INPUT_MAX: usize = 32 + 1 + 2 * KEY_BYTES + 32 + smt_verify::FILE_BYTES_MAX;
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
@@ -28,9 +28,8 @@ fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// What was shown. Numbers are texts: JavaScript's end at 2^53. `time_us` is the file's date, or null if it has none.
-fn json(state: &State, time_us: Option<u64>, is_forgeable: bool, shown: Option<&Shown>) -> String {
-    let time_us = time_us.map_or("null".to_owned(), |time_us| format!(r#""{time_us}""#));
+/// What was shown. Numbers are texts: JavaScript's end at 2^53. `time_us` is the file's date.
+fn json(state: &State, time_us: u64, is_forgeable: bool, shown: Option<&Shown>) -> String {
     let path = match shown {
         None => String::new(),
         Some(Shown::Account(Account { address, epoch, entry })) => {
@@ -53,9 +52,8 @@ fn json(state: &State, time_us: Option<u64>, is_forgeable: bool, shown: Option<&
         }
     };
     format!(
-        r#"{{"number":"{}","epoch":"{}","time_us":{time_us},"forgeable":{is_forgeable},"supply":"{}","global_root":"{}"{path}}}"#,
-        state.number,
-        state.epoch,
+        r#"{{"epochs":"{}","time_us":"{time_us}","forgeable":{is_forgeable},"supply":"{}","global_root":"{}"{path}}}"#,
+        state.epochs,
         state.supply,
         hex(&state.global_root)
     )
@@ -65,11 +63,18 @@ fn answer(question: &[u8]) -> Result<String, String> {
     let (genesis, rest) = question.split_first_chunk::<32>().ok_or("the question has no genesis hash")?;
     let (verified, is_forgeable) = match rest {
         [0, file @ ..] => (smt_verify::verify_development(file, genesis), true),
-        [1, rest @ ..] => {
-            let (bytes, rest) = rest.split_first_chunk::<KEY_BYTES>().ok_or("the question's key is cut short")?;
-            let (hash, file) = rest.split_first_chunk::<32>().ok_or("the question has no hash of its key")?;
-            let key = VerifyingKey::read(bytes).map_err(|error| format!("the verifying key is refused: {error}"))?;
-            (smt_verify::verify_under(&key, hash, file, genesis), has_public_alpha(bytes))
+        [count @ (1 | 2), rest @ ..] => {
+            let cut_short = "the question's keys are cut short";
+            let (keys, rest) = rest.split_at_checked(KEY_BYTES.saturating_mul(usize::from(*count))).ok_or(cut_short)?;
+            let (hash, file) = rest.split_first_chunk::<32>().ok_or("the question has no hash of its keys")?;
+            let (keys, _) = keys.as_chunks::<KEY_BYTES>();
+            let mut read = keys
+                .iter()
+                .map(|key| VerifyingKey::read(key))
+                .collect::<Result<Vec<_>, _>>()
+                .map_err(|error| format!("the verifying key is refused: {error}"))?;
+            let top = read.pop().ok_or(cut_short)?;
+            (smt_verify::verify_under(&top, hash, file, genesis), keys.iter().any(has_public_alpha))
         }
         _ => return Err("the question names no key".to_owned()),
     };
@@ -82,7 +87,7 @@ fn has_public_alpha(key: &[u8; KEY_BYTES]) -> bool {
     CIRCUITS.iter().any(|circuit| circuit.key.first_chunk::<32>() == key.first_chunk())
 }
 
-/// Makes room for a question of `length` bytes; its address, or 0 if it is longer than one with a key and a file of 1 MiB.
+/// Makes room for a question of `length` bytes; its address, or 0 if it is longer than one with two keys and a file of 1 MiB.
 #[unsafe(no_mangle)]
 pub extern "C" fn smt_input(length: usize) -> usize {
     if length > INPUT_MAX {
@@ -120,15 +125,14 @@ mod tests {
     #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "tests")]
     use super::*;
 
-    /// The proof of the tests' network; its genesis hash stands after version, key hash and number.
-    const PROOF_FILE: &[u8; smt_verify::PROOF_FILE_BYTES] =
-        include_bytes!("../../../../node/tests/vectors/genesis.bundle");
+    /// The proof of the tests' network; its genesis hash stands after the version and the hash of the keys.
+    const PROOF_FILE: &[u8] = include_bytes!("../../../../node/tests/vectors/genesis.bundle");
 
     #[test]
     fn a_question_is_answered_with_what_was_shown_or_why_nothing_was() {
-        let genesis = &PROOF_FILE[41..73];
+        let genesis = &PROOF_FILE[33..65];
         let shown = answer(&[genesis, &[0], PROOF_FILE].concat()).unwrap();
-        assert!(shown.starts_with(r#"{"number":"0","epoch":"0","time_us":"0","#), "{shown}");
+        assert!(shown.starts_with(r#"{"epochs":"0","time_us":"0","#), "{shown}");
         assert_eq!(
             answer(&[[1; 32].as_slice(), &[0], PROOF_FILE].concat()),
             Err("the proof is about another genesis".to_owned())
@@ -136,8 +140,8 @@ mod tests {
         assert!(answer(&genesis[..31]).is_err() && answer(genesis).is_err());
         let account = Account { address: [0xab; 32], epoch: 7, entry: Some((5, 2)) };
         let state = smt_verify::ProofFile::from_bytes(PROOF_FILE).unwrap().state;
-        let text = json(&state, None, true, Some(&Shown::Account(account)));
-        assert!(text.contains(r#""time_us":null,"#), "{text}");
+        let text = json(&state, 9, true, Some(&Shown::Account(account)));
+        assert!(text.contains(r#""time_us":"9","#), "{text}");
         let end = r#"","epoch":"7","exists":true,"balance":"5","next_seq":"2"}}"#;
         assert!(text.ends_with(&format!(r#","account":{{"address":"{}{end}"#, "ab".repeat(32))), "{text}");
     }
