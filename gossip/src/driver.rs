@@ -320,7 +320,9 @@ impl Driver {
 
     /// See [`SECOND_DIALLER_DELAY`].
     fn dial_delay(&self, peer: PeerId) -> Duration {
-        if self.shared.local < peer { Duration::ZERO } else { SECOND_DIALLER_DELAY }
+        // A peer that is visited does not dial us.
+        let is_visited = self.shared.book().peers.get(&peer).is_some_and(|entry| entry.is_visited);
+        if is_visited || self.shared.local < peer { Duration::ZERO } else { SECOND_DIALLER_DELAY }
     }
 
     /// The entry of a connected or known peer.

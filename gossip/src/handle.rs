@@ -127,6 +127,8 @@ impl std::fmt::Debug for Deed {
 pub(crate) struct Peer {
     /// Its addresses; none for a peer outside the address book.
     pub(crate) addrs: Vec<Multiaddr>,
+    /// Whether its addresses are those of [`SwarmHandle::visit`].
+    pub(crate) is_visited: bool,
     /// The wire version of its newest connection; none while it is not connected.
     pub(crate) version: Option<u16>,
     pub(crate) round_trip: Option<Duration>,
@@ -138,6 +140,7 @@ impl Peer {
     pub(crate) fn new(limits: &Limits) -> Self {
         Self {
             addrs: Vec::new(),
+            is_visited: false,
             version: None,
             round_trip: None,
             topics: BTreeSet::new(),
@@ -233,11 +236,29 @@ impl SwarmHandle {
 
     /// The same for a peer that may be found at several addresses: all are dialled at once, and the first that answers counts.
     pub fn set_peer(&self, peer: PeerId, addrs: Vec<Multiaddr>) {
+        self.enter(peer, addrs, false);
+    }
+
+    /// Dials a peer at once, and keeps it connected until [`Self::leave`]. Neither changes a peer of [`Self::set_peer`].
+    pub fn visit(&self, peer: PeerId, addrs: Vec<Multiaddr>) {
+        self.enter(peer, addrs, true);
+    }
+
+    /// Ends a visit.
+    pub fn leave(&self, peer: PeerId) {
+        self.remove_if(peer, |entry| entry.is_visited);
+    }
+
+    fn enter(&self, peer: PeerId, addrs: Vec<Multiaddr>, is_visit: bool) {
         if peer == self.shared.local || addrs.is_empty() {
             return;
         }
         let mut book = self.shared.book();
         let entry = book.peers.entry(peer).or_insert_with(|| Peer::new(&self.shared.limits));
+        if is_visit && !entry.is_visited && !entry.addrs.is_empty() {
+            return;
+        }
+        entry.is_visited = is_visit;
         if entry.addrs != addrs {
             entry.addrs = addrs;
             book.added.push(peer);
@@ -248,8 +269,12 @@ impl SwarmHandle {
 
     /// Removes a peer from the address book and disconnects it.
     pub fn remove_peer(&self, peer: PeerId) {
+        self.remove_if(peer, |_| true);
+    }
+
+    fn remove_if(&self, peer: PeerId, is_meant: impl Fn(&Peer) -> bool) {
         let mut book = self.shared.book();
-        if let Some(entry) = book.peers.get_mut(&peer) {
+        if let Some(entry) = book.peers.get_mut(&peer).filter(|entry| is_meant(entry)) {
             entry.addrs.clear();
             book.removed.push(peer);
             drop(book);

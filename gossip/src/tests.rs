@@ -514,3 +514,16 @@ async fn costs() {
         rss_kib() - before
     );
 }
+
+#[tokio::test]
+async fn a_visit_ends_and_leaves_lasting_peers_alone() {
+    let ((a, lasting), visited) = (pair().await, start(config(3, &[])).await);
+    for peer in [lasting.id(), visited.id()] {
+        a.handle.visit(peer, vec![visited.entry().addr]);
+    }
+    until("connected", || a.handle.connected().len() == 2).await;
+    a.handle.leave(lasting.id());
+    a.handle.leave(visited.id());
+    until("forgotten", || a.handle.peers().len() == 1).await;
+    assert_eq!(a.handle.peers()[0].addr, Some(lasting.entry().addr));
+}

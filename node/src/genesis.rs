@@ -74,6 +74,7 @@ fn show(path: &Path) -> anyhow::Result<()> {
     let file = if path.is_dir() { path.join(GENESIS_FILE) } else { path.to_owned() };
     let book = Some(path.join(NETWORK_FILE)).filter(|book| book.exists());
     let (genesis, _, hash, book) = network_from(&file, book.as_deref())?;
+    smt_genesis::network::check_possession(&genesis)?;
     let source = if book.is_some() {
         format!(
             "\nOperators and addresses are taken from {NETWORK_FILE}. To verify them, repeat `smt-node genesis build`.\n"

@@ -80,6 +80,7 @@ pub(super) fn set_up(seed: u64, accounts: usize, payments: usize) -> Result<Setu
         limits: genesis.limits,
         fee_accounts: genesis.fee_accounts.to_vec(),
         genesis_headers: state.headers,
+        genesis_tree: state.tree,
     });
     let members = nodes.into_iter().zip(secrets).map(|(node, secrets)| {
         let (ledger, _) = ShardLedger::genesis(&genesis, shard)?;

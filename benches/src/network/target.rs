@@ -9,7 +9,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail, ensure};
 use serde_json::Value;
 use smt_api::client::Client;
-use smt_api::methods::{GetAccount, GetGenesis, GetNodeInfo};
+use smt_api::methods::{GetAccount, GetNodeInfo};
 use smt_api::schema::{ByAddress, Empty};
 use smt_types::address::Hrp;
 use smt_types::{Address, Committee, Genesis, ShardAddress};
@@ -81,8 +81,9 @@ impl Target {
         let (genesis, committees) = match file {
             Some(file) => read(file)?,
             None => {
-                let reply = client(*first).call::<GetGenesis>(&Empty {}).context("asking for the genesis file")?;
-                let bytes = reply.file.context("the genesis file is too long for a reply: give it with --genesis")?;
+                let reply = client(*first).genesis().context("asking for the genesis file")?;
+                let bytes =
+                    reply.file.context("the endpoint does not send the genesis file: give it with --genesis")?;
                 Genesis::read(&bytes.0).context("the endpoint's genesis")?
             }
         };

@@ -209,6 +209,25 @@ impl ShardAddress {
         (0..Self::count(level)).map(move |index| ShardAddress { level, index })
     }
 
+    /// The words of `level` that begin with this one, in order.
+    pub fn shards(self, level: u8) -> impl Iterator<Item = ShardAddress> {
+        let count = level.checked_sub(self.level).map_or(0, Self::count);
+        let first = self.index.saturating_mul(count);
+        (first..first.saturating_add(count)).filter_map(move |index| ShardAddress::new(level, index))
+    }
+
+    /// The first candidate of each shard of `level`, in shard order. For n shards that takes about n · ln n random candidates, where a
+    /// search for each shard would take n².
+    pub fn first_of_each<T>(level: u8, mut candidates: impl Iterator<Item = (Address, T)>) -> Vec<T> {
+        let (mut found, count) = (std::collections::BTreeMap::new(), Self::all(level).count());
+        while found.len() < count
+            && let Some((address, candidate)) = candidates.next()
+        {
+            found.entry(address.shard(level)).or_insert(candidate);
+        }
+        found.into_values().collect()
+    }
+
     /// Number of trits.
     #[must_use]
     pub const fn level(&self) -> u8 {

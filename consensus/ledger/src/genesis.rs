@@ -3,15 +3,18 @@
 use crate::error::LedgerError;
 use crate::ledger::ShardLedger;
 use smt_types::crypto::Field;
-use smt_types::hierarchy::global_root;
-use smt_types::{Address, Amount, Committee, Genesis, ShardAddress, SnapshotHeader};
+use smt_types::hierarchy::Tree;
+use smt_types::proof::StateParts;
+use smt_types::{Address, Amount, Committee, Genesis, Rules, ShardAddress, SnapshotHeader};
 
 /// Where a network starts, as proofs and handshakes refer to it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GenesisState {
     /// The unsigned headers of epoch 0, in shard order.
     pub headers: Vec<SnapshotHeader>,
-    /// Root over their Poseidon digests.
+    /// The tree over their Poseidon digests.
+    pub tree: Tree,
+    /// Its root.
     pub global_root: Field,
     /// Sum of all balances.
     pub supply: Amount,
@@ -30,6 +33,7 @@ impl GenesisState {
     pub fn build(genesis: &Genesis, committees: &[Committee]) -> Result<GenesisState, LedgerError> {
         genesis.check_shape()?;
         let mut headers = Vec::with_capacity(committees.len());
+        let mut first = None;
         // Accounts ascend by address, and so by shard: one pass cuts them.
         let mut accounts = genesis.accounts.iter().copied().peekable();
         for (index, shard) in ShardAddress::all(genesis.level).enumerate() {
@@ -37,17 +41,22 @@ impl GenesisState {
             let committee = committee.ok_or(LedgerError::Committee { index, want: shard })?;
             let own = |(address, _): &(Address, Amount)| shard.contains(address);
             let balances = std::iter::from_fn(|| accounts.next_if(own));
-            let (_, snapshot) = ShardLedger::with_balances(shard, genesis, balances)?;
-            let header = SnapshotHeader::genesis(committee, snapshot.state, snapshot.supply);
+            // All shards begin with the same objects. Setting them up takes a search for addresses in the shard, so only the first does.
+            let rules = if first.is_none() { genesis.rules } else { Rules::PAYMENTS };
+            let parts = ShardLedger::with_balances(shard, genesis, rules, balances)?.0.parts();
+            let (objects, log) = *first.get_or_insert((parts.objects, parts.log));
+            let parts = StateParts { objects, log, ..parts };
+            let header = SnapshotHeader::genesis(committee, parts.digest(), parts.supply);
             headers.push(SnapshotHeader { rules: genesis.rules, ..header });
         }
         let level = genesis.level;
         // One leaf a shard by the loop above (and by `check_shape` no deeper than trees go).
         let wrong = || LedgerError::Committee { index: committees.len(), want: ShardAddress::ROOT };
         let leaves: Vec<Field> = headers.iter().map(SnapshotHeader::poseidon).collect();
-        let global_root = global_root(level, &leaves).ok_or_else(wrong)?;
+        let tree = Tree::new(level, &leaves).ok_or_else(wrong)?;
+        let global_root = tree.root(ShardAddress::ROOT).ok_or_else(wrong)?;
         let supply = genesis.supply()?;
-        let mut state = GenesisState { headers, global_root, supply, genesis_hash: Field::ZERO };
+        let mut state = GenesisState { headers, tree, global_root, supply, genesis_hash: Field::ZERO };
         state.genesis_hash = state.hash_with(genesis, &Field::ZERO);
         Ok(state)
     }

@@ -75,18 +75,19 @@ impl ShardLedger {
     /// # Errors
     /// [`LedgerError::Accounts`] for a genesis that [`Genesis::check_shape`] refuses.
     pub fn genesis(genesis: &Genesis, shard: ShardAddress) -> Result<(ShardLedger, Snapshot), LedgerError> {
-        ShardLedger::with_balances(shard, genesis, genesis.accounts_of(shard))
+        ShardLedger::with_balances(shard, genesis, genesis.rules, genesis.accounts_of(shard))
     }
 
-    /// A ledger at epoch 0 with these balances.
+    /// A ledger at epoch 0 with these balances, under `rules`.
     pub(crate) fn with_balances(
         shard: ShardAddress,
         genesis: &Genesis,
+        rules: Rules,
         balances: impl Iterator<Item = (Address, Amount)>,
     ) -> Result<(ShardLedger, Snapshot), LedgerError> {
         let accounts = balances.map(|(address, balance)| (address, Account { balance, next_seq: Seq(0) })).collect();
         let levels = SierpinskiClock::new(shard.level());
-        let Genesis { rules, limits, .. } = *genesis;
+        let limits = genesis.limits;
         let objects = rules.has_objects().then(|| (rules, States::new(), LogPoint::default()));
         let fee_account = genesis.fee_account(shard);
         let parts = CutParts {
@@ -152,7 +153,7 @@ impl ShardLedger {
             live: Live::new(limits.fee()),
             planned: RefCell::new(None),
             saved,
-            past: Past::default(),
+            past: Past::new(shard),
             objects,
             held: None,
         })

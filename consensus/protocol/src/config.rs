@@ -1,7 +1,9 @@
 //! A replica's network and parameters.
 
+use smt_types::crypto::Field;
+use smt_types::hierarchy::Tree;
 use smt_types::message::NodeId;
-use smt_types::{Address, Amount, Committee, Limits, NetworkId, ShardAddress};
+use smt_types::{Address, Amount, Committee, Limits, NetworkId, ShardAddress, SnapshotHeader};
 use std::sync::Arc;
 
 /// What is the same for every replica of a network.
@@ -20,7 +22,9 @@ pub struct Network {
     /// The accounts that collect the fees, in shard order; empty without prices.
     pub fee_accounts: Vec<Address>,
     /// The unsigned epoch-0 headers, in shard order.
-    pub genesis_headers: Vec<smt_types::SnapshotHeader>,
+    pub genesis_headers: Vec<SnapshotHeader>,
+    /// The tree over them.
+    pub genesis_tree: Tree,
 }
 
 impl Network {
@@ -28,6 +32,27 @@ impl Network {
     #[must_use]
     pub fn committee(&self, shard: ShardAddress) -> Option<&Arc<Committee>> {
         (shard.level() == self.level).then(|| self.committees.get(usize::try_from(shard.index()).ok()?)).flatten()
+    }
+
+    /// The seats of a shard.
+    pub fn seats(&self, shard: ShardAddress) -> impl Iterator<Item = NodeId> + use<> {
+        let indices = self.committee(shard).map(|committee| committee.indices());
+        indices.into_iter().flatten().map(move |replica| NodeId { shard, replica })
+    }
+
+    /// The root of a triangle at genesis.
+    #[must_use]
+    pub fn genesis_root(&self, triangle: ShardAddress) -> Option<Field> {
+        self.genesis_tree.root(triangle)
+    }
+
+    /// The headers of a triangle at genesis.
+    #[must_use]
+    pub fn genesis_headers_in(&self, triangle: ShardAddress) -> &[SnapshotHeader] {
+        let above = |header: &SnapshotHeader| header.shard.prefix(triangle.level());
+        let first = self.genesis_headers.partition_point(|header| above(header) < Some(triangle));
+        let end = self.genesis_headers.partition_point(|header| above(header) <= Some(triangle));
+        self.genesis_headers.get(first..end).unwrap_or_default()
     }
 
     /// The account that collects the fees of a shard; `None` without prices.

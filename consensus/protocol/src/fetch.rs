@@ -226,11 +226,9 @@ fn holders(id: &Identity, ask: &Ask) -> Vec<NodeId> {
         Ask::Credits { source: shard, .. } | Ask::Consumed { by: shard, .. } => *shard,
         _ => here,
     };
-    let committees = id.network.committees.iter();
-    let nodes = committees
-        .flat_map(|committee| committee.indices().map(|replica| NodeId { shard: committee.shard(), replica }));
+    let shards = BTreeSet::from([here, source]).into_iter();
     let mut holders: Vec<NodeId> =
-        nodes.filter(|node| *node != id.node && (node.shard == here || node.shard == source)).collect();
+        shards.flat_map(|shard| id.network.seats(shard)).filter(|node| *node != id.node).collect();
     holders.sort_by_key(|node| {
         let is_far = node.shard != here && node.replica != me;
         (is_far, node.shard != source, node.shard != here)

@@ -1,4 +1,4 @@
-//! The protocol: certification, epoch cut, global cut, evidence. `docs/internals/protocol.md` specifies it; "protocol.md 4.2" in comments is a section of it.
+//! The protocol: certification, epoch cut, evidence. `docs/internals/protocol.md` specifies it; "protocol.md 4.2" in comments is a section of it.
 //!
 //! Everything here is `(state, now, input) → effects`: no clock, no sockets, no disk, no unseeded randomness, no
 //! iteration order that differs between runs. The daemon and the simulator drive the same [`Replica`].
@@ -12,7 +12,7 @@
 //! | `pacing` | when the next batch or entry may leave |
 //! | [`budget`] | the fuel and bytes that a shard's objects may use |
 //! | [`ports`] | what the core asks of a ledger and of a store |
-//! | [`hierarchy`] | the snapshots of all shards, folded into one cut per round |
+//! | [`topology`] | which replicas stay connected to each other |
 //! | [`roster`] | the committees of all shards, as hand-overs have shown them |
 //! | [`verify`] | the gate: signature checks that turn a foreign [`smt_types::message::Message`] into a [`Verified`] one |
 //! | [`archive`] | keys and values of stored records |
@@ -39,7 +39,6 @@ pub mod epoch;
 pub mod executor;
 mod fetch;
 pub mod follow;
-pub mod hierarchy;
 pub mod index;
 pub mod links;
 pub mod order;
@@ -57,6 +56,7 @@ pub mod roster;
 pub mod table;
 mod time_exchange;
 pub mod timeouts;
+pub mod topology;
 pub mod verify;
 
 pub use certify::pool::{BURST_MAX, RESERVE, ROOM_MIN};

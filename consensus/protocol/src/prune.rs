@@ -9,8 +9,7 @@
 //!
 //! What stays, however old: the newest record of each kind that this replica has signed, each gateway's newest batch, evidence, batches that are
 //! not forgotten, hand-overs and closing headers, the nodes of the history, and credits that their shard has not consumed with the headers that
-//! show them. For provers, the own header of each round in which a committee of any shard has closed stays too: no proof can skip such a round,
-//! however late it is made.
+//! show them.
 
 mod retention;
 
@@ -21,10 +20,9 @@ use crate::index::Owed;
 use crate::ports::{Column, Reader, Write};
 use smt_types::batch::MAX_BATCH_PAYMENTS;
 use smt_types::committee::MAX_REPLICAS;
-use smt_types::hierarchy::round_us;
 use smt_types::log::Entry;
 use smt_types::message::MAX_MESSAGE_BYTES;
-use smt_types::{BatchNumber, Canonical, Digest, Epoch, HandOver, ReplicaIndex, ShardAddress};
+use smt_types::{BatchNumber, Canonical, Digest, Epoch, ReplicaIndex, ShardAddress};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Fewest epochs that can be kept: as many cuts are caught up one by one by a replica that was away.
@@ -95,8 +93,6 @@ fn first_position(reader: &dyn Reader, epoch: Epoch) -> u64 {
 #[derive(Debug)]
 pub struct Pruner {
     here: ShardAddress,
-    /// Length of a round in microseconds, if headers are kept for provers.
-    round_us: Option<u64>,
     /// The epoch whose index rows are being deleted.
     owed: Option<Owed>,
     /// Where to go on in a column below a prefix: everything before has been deleted or spared. Looking from the start would read the marks of
@@ -116,13 +112,7 @@ impl Pruner {
     pub fn new(here: ShardAddress) -> Pruner {
         // The row with the empty key stays: it is no vote for a position.
         let passed = BTreeMap::from([((Column::LogVote, Vec::new()), vec![0])]);
-        Pruner { here, round_us: None, owed: None, passed, consumed: BTreeMap::new(), spared: BTreeSet::new() }
-    }
-
-    /// Keeps the headers that provers need, in a network with epochs of `epoch_us`.
-    #[must_use]
-    pub fn for_provers(self, epoch_us: u64) -> Pruner {
-        Pruner { round_us: Some(round_us(epoch_us)), ..self }
+        Pruner { here, owed: None, passed, consumed: BTreeMap::new(), spared: BTreeSet::new() }
     }
 
     /// The next deletions, to be committed as one set, and before the next call. None when all that is left is younger than `horizon`.
@@ -345,13 +335,11 @@ impl Pruner {
                     break;
                 }
                 self.pass(Column::Header, &prefix, &rows);
-                let ends = self.closing_rounds(reader);
                 let epoch = |key: &[u8]| archive::number_of(key).map(Epoch);
                 if *shard == self.here {
                     self.spared.extend(rows.iter().filter_map(|(key, _)| epoch(key)).filter(|old| shown.contains(old)));
                 }
-                let is_spared =
-                    |epoch| *shard == self.here && (shown.contains(&epoch) || self.stands_at(reader, epoch, &ends));
+                let is_spared = |epoch| *shard == self.here && shown.contains(&epoch);
                 let old = rows.into_iter().filter(|(key, _)| {
                     epoch(key).is_none_or(|epoch| !is_spared(epoch) && !archive::has_hand_over(reader, *shard, epoch))
                 });
@@ -362,25 +350,6 @@ impl Pruner {
             }
         }
         Vec::new()
-    }
-
-    /// When the rounds ended in which committees have closed.
-    fn closing_rounds(&self, reader: &dyn Reader) -> Vec<u64> {
-        let end = |(_, value): Row| {
-            let hand_over = HandOver::from_bytes(&value, MAX_MESSAGE_BYTES).ok()?;
-            hand_over.header.dense.time_us.checked_next_multiple_of(self.round_us?)
-        };
-        archive::rows(reader, Column::HandOver, &[], &[]).filter_map(end).collect()
-    }
-
-    /// Whether the own header of `epoch` is the newest one stamped up to one of `ends`.
-    fn stands_at(&self, reader: &dyn Reader, epoch: Epoch, ends: &[u64]) -> bool {
-        if ends.is_empty() {
-            return false;
-        }
-        let headers = archive::headers(reader, self.here, epoch, 2);
-        let stamp = |at: usize| headers.get(at).map_or(u64::MAX, |certified| certified.header.dense.time_us);
-        ends.iter().any(|end| (stamp(0)..stamp(1)).contains(end))
     }
 }
 

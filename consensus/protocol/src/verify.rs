@@ -6,7 +6,6 @@ pub(crate) mod verified;
 pub use verified::{Refused, Submission, Verified};
 
 use crate::config::Network;
-use crate::hierarchy;
 use crate::roster::Roster;
 use smt_types::batch::{Batch, BatchPath};
 use smt_types::crypto::Cache;
@@ -21,7 +20,6 @@ use smt_types::{
     Canonical as _, Checker, Committee, Digest, Domain, PublicKey, ReplicaIndex, Signature, SignedOperation,
     SignedPayment, hash,
 };
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// Checks what comes in for one replica.
@@ -188,39 +186,18 @@ impl Gate {
         certified.verify(&committee, self.checker.as_ref()).map_err(header_refused)
     }
 
-    /// Checks a message of the hierarchy.
+    /// Checks a certified header of any shard.
     ///
     /// # Errors
     /// [`Refused`].
-    pub fn hierarchy(&self, message: hierarchy::Message) -> Result<Verified<hierarchy::Message>, Refused> {
-        match &message {
-            hierarchy::Message::Header(certified) => {
-                self.header(certified, certified.header.shard == self.node.shard)?
-            }
-            hierarchy::Message::Summary(signed) => self.summary(signed)?,
-            hierarchy::Message::Settled(settled) => {
-                let pairs = settled.iter().zip(settled.iter().skip(1));
-                let are_equal = pairs.into_iter().all(|(one, next)| one.summary.is_same_state(&next.summary));
-                let replicas: BTreeSet<NodeId> = settled.iter().map(|signed| signed.by).collect();
-                if !are_equal || replicas.len() < 2 || replicas.len() != settled.len() {
-                    return Err(Refused::Malformed("settled summary"));
-                }
-                settled.iter().try_for_each(|signed| self.summary(signed))?;
-            }
-            hierarchy::Message::Ask(..) => {}
-        }
-        Ok(Verified(message))
+    pub fn certified(&self, certified: &CertifiedHeader) -> Result<(), Refused> {
+        self.header(certified, certified.header.shard == self.node.shard)
     }
 
-    fn summary(&self, signed: &hierarchy::SignedSummary) -> Result<(), Refused> {
-        let known = self.roster.of(signed.by.shard).ok_or(Refused::Foreign("summary"))?;
-        let named = known.committees().rev().find(|committee| committee.digest() == signed.committee);
-        let committee = named.ok_or(Refused::Unknown("summary"))?;
-        // A summary is one replica's word. It counts as long as that key has its seat.
-        if committee.keys(signed.by.replica) != known.newest().keys(signed.by.replica) {
-            return Err(Refused::Closed("summary"));
-        }
-        if signed.verify(committee, self.checker.as_ref()) { Ok(()) } else { Err(Refused::Signature("summary")) }
+    /// What it checks signatures with.
+    #[must_use]
+    pub fn checker(&self) -> &dyn Checker {
+        self.checker.as_ref()
     }
 
     fn under<'a>(&'a self, committee: &'a Committee) -> Under<'a> {

@@ -1,17 +1,19 @@
-//! Hierarchies of up to thousands of shards: the replicas' parts in them ([`smt_consensus::hierarchy`]) on a network of delays and losses, where
+//! Hierarchies of up to thousands of shards: the replicas' parts in them ([`smt_hierarchy`]) on a network of delays and losses, where
 //! some are dead, late or cut off, and some lie.
 //!
 //! The headers are drawn first ([`ledger`]), so the right root of each round is known. Gossip is abstract: whatever is published in a triangle
-//! reaches each of its replicas after one or two hops, or is lost there.
+//! reaches each of its replicas by the shortest way between partners, or is lost there.
 
 pub mod ledger;
 pub mod print;
+pub mod scale;
 
 use crate::keys::{StandIn, StandInChecker};
 use crate::random::Random;
 use ledger::{EPOCH_US, Ledger, Plan, REPLICAS, key};
-use smt_consensus::hierarchy::{Effect, Hierarchy, Input, Message, Params, SignedSummary, Summary, is_in};
-use smt_consensus::verify::{Gate, Verified};
+use smt_consensus::topology::distance;
+use smt_consensus::verify::Gate;
+use smt_hierarchy::{Effect, Hierarchy, Input, Message, Params, SignedSummary, Summary, Verified};
 use smt_types::committee::quorum;
 use smt_types::crypto::Field;
 use smt_types::message::NodeId;
@@ -92,7 +94,7 @@ struct World {
     ledger: Ledger,
     gate: Gate,
     /// Headers that have passed the gate: checking each copy would take all the time.
-    checked: BTreeMap<Digest, Verified<Message>>,
+    checked: BTreeMap<Digest, Verified>,
     nodes: Vec<NodeId>,
     replicas: BTreeMap<usize, Hierarchy>,
     events: BTreeMap<(u64, u64), Event>,
@@ -159,6 +161,13 @@ impl World {
         self.events.insert((at, self.number), event);
     }
 
+    /// The numbers of a triangle's replicas.
+    fn inside(&self, triangle: ShardAddress) -> std::ops::Range<usize> {
+        let count = ShardAddress::count(self.options.level - triangle.level()) as usize * REPLICAS;
+        let first = triangle.index() as usize * count;
+        first..first + count
+    }
+
     fn is_dead(&self, number: usize, now: u64) -> bool {
         now >= TROUBLE * EPOCH_US && self.options.dead.contains(&self.nodes[number])
     }
@@ -180,10 +189,9 @@ impl World {
         let is_last = self.options.stops(shard) && at + EPOCH_US > TROUBLE * EPOCH_US;
         let from = NodeId { shard, replica: ReplicaIndex(0) };
         let message = Message::Header(Box::new(certified));
-        for to in 0..self.nodes.len() {
-            let is_near = self.nodes[to].shard.parent() == shard.parent();
+        for to in self.inside(shard.parent().unwrap_or(shard)) {
             let is_lost = self.random.chance(LOSS) || (is_last && self.random.chance(500));
-            if is_near && (self.nodes[to].shard == shard || !is_lost) {
+            if self.nodes[to].shard == shard || !is_lost {
                 let delay = self.random.between(10_000, 60_000);
                 self.push(at + late + delay, Event::Message { to, from, message: message.clone() });
             }
@@ -221,14 +229,14 @@ impl World {
         Box::new(StandIn::new(key(number / REPLICAS, number % REPLICAS)))
     }
 
-    fn check(&mut self, message: Message) -> Verified<Message> {
+    fn check(&mut self, message: Message) -> Verified {
         let Message::Header(certified) = &message else {
-            return self.gate.hierarchy(message).expect("who lies signs it well");
+            return smt_hierarchy::verify(&self.gate, message).expect("who lies signs it well");
         };
         let digest = certified.header.digest();
         let checked = self.checked.get(&digest).cloned();
         checked.unwrap_or_else(|| {
-            let checked = self.gate.hierarchy(message).expect("headers are certified");
+            let checked = smt_hierarchy::verify(&self.gate, message).expect("headers are certified");
             self.checked.insert(digest, checked.clone());
             checked
         })
@@ -284,10 +292,10 @@ impl World {
 
     fn gossip(&mut self, now: u64, from: usize, triangle: ShardAddress, message: &Message) {
         self.rounds.entry(now / EPOCH_US).or_default().said += 1;
-        for to in (0..self.nodes.len()).filter(|to| *to != from) {
+        for to in self.inside(triangle).filter(|to| *to != from) {
             let [one, other] = [self.nodes[from], self.nodes[to]];
-            if is_in(&other.shard, &triangle) && !self.random.chance(LOSS) {
-                let hops = if one.shard == other.shard || one.replica == other.replica { 1 } else { 2 };
+            if !self.random.chance(LOSS) {
+                let hops = distance(one.shard, other.shard) + usize::from(one.replica != other.replica);
                 let delay = (0..hops).map(|_| self.random.between(15_000, 35_000)).sum::<u64>();
                 self.push(now + delay, Event::Message { to, from: one, message: message.clone() });
             }

@@ -3,6 +3,7 @@
 
 use smt_sim::closing::{SCENES, Scene};
 use smt_sim::describe::brief;
+use smt_sim::hierarchy::{print, scale};
 use smt_sim::order::{Bounds, search};
 use smt_sim::slots::{self, Space, Start};
 use smt_sim::survivors;
@@ -25,6 +26,7 @@ pub(crate) const USAGE: &str = "
   smt-sim order     the ordered log under every schedule within larger bounds than the tests have: three replicas, and four of which one lies
   smt-sim order ENTRIES CUTS REPORTS [LIAR]
                     within these bounds (REPORTS: of a replica, for one cut); with LIAR, replica 0 to 3 of four lies. 0 is the sequencer
+  smt-sim scale H   the traffic of the hierarchy for up to 3^H shards, healthy and with dead and lying parts, beside its formula
   smt-sim survivors [A..B]               seeds in which replicas never come back, and the others must go on (default 0..20000)
   smt-sim survivors SEED                 one of them";
 
@@ -44,8 +46,9 @@ const ORDER: [Bounds; 5] = [
 pub(crate) fn other(arguments: &[String]) -> Option<Result<ExitCode, String>> {
     let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
     match arguments.as_slice() {
-        ["--hierarchy"] => Some(hierarchy("3")),
-        ["--hierarchy", level, ..] => Some(hierarchy(level)),
+        ["--hierarchy"] => Some(hierarchy("3", print::print)),
+        ["--hierarchy", level, ..] => Some(hierarchy(level, print::print)),
+        ["scale", level] => Some(hierarchy(level, scale::print)),
         ["twins"] => Some(Ok(all_twins())),
         ["twins", "one-way"] => Some(Ok(one_way())),
         ["twins", "one-way", schedule] => Some(one_twins("3", "1", schedule, true)),
@@ -79,9 +82,9 @@ fn all_survivors(seeds: &str) -> Result<ExitCode, String> {
     Ok(if failed == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-fn hierarchy(level: &str) -> Result<ExitCode, String> {
+fn hierarchy(level: &str, print: fn(u8, u64)) -> Result<ExitCode, String> {
     match level.parse().map_err(|_| format!("{level} is not a level"))? {
-        level @ 1..=9 => smt_sim::hierarchy::print::print(level, 1),
+        level @ 1..=9 => print(level, 1),
         _ => return Err("levels are 1 to 9".to_owned()),
     }
     Ok(ExitCode::SUCCESS)

@@ -128,6 +128,7 @@ fn build(level: u8, replicas: usize, rules: Rules, limits: Limits) -> Shape {
         limits: genesis.limits,
         fee_accounts: genesis.fee_accounts.to_vec(),
         genesis_headers: state.headers,
+        genesis_tree: state.tree,
     };
     Shape { level, replicas, shards, network: Arc::new(network), genesis, owners }
 }

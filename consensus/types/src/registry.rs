@@ -1,6 +1,8 @@
 //! What a client needs to publish a program: the address of a shard's registry, its methods, and its limits.
 
+use crate::crypto::Cache;
 use crate::{Address, Digest, Domain, ShardAddress, hash};
+use std::sync::LazyLock;
 
 /// Longest module, in bytes.
 pub const MAX_MODULE_BYTES: usize = 512 << 10;
@@ -41,19 +43,22 @@ pub fn program_hash(module: &[u8]) -> Digest {
     hash::hash(Domain::Program, module)
 }
 
-fn built_in_objects(shard: ShardAddress) -> impl Iterator<Item = Address> {
+/// Finding them takes two hashes for each shard of the network, so they are remembered.
+fn built_in_objects(shard: ShardAddress) -> (Address, Address) {
+    static FOUND: LazyLock<Cache<(Address, Address)>> = LazyLock::new(|| Cache::new(64));
     let address = move |number: u32| Address::of_object(hash::hash_of(Domain::BuiltInObject, &(shard, number)).0);
-    (0..=u32::MAX).map(address).filter(move |address| shard.contains(address))
+    let mut found = (0..=u32::MAX).map(address).filter(|address| shard.contains(address));
+    FOUND.get(&hash::hash_of(Domain::BuiltInObject, &shard).0, || found.next().zip(found.next()).unwrap_or_default())
 }
 
 /// The address of the built-in table of a shard.
 #[must_use]
 pub fn built_in(shard: ShardAddress) -> Address {
-    built_in_objects(shard).next().unwrap_or_default()
+    built_in_objects(shard).0
 }
 
 /// The address of the registry of a shard.
 #[must_use]
 pub fn registry_of(shard: ShardAddress) -> Address {
-    built_in_objects(shard).nth(1).unwrap_or_default()
+    built_in_objects(shard).1
 }

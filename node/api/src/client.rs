@@ -4,11 +4,12 @@
 //! SSL_CERT_FILE. Texts in answers are as the endpoint has sent them: print them through [`smt_base::output`].
 
 use crate::error::{ErrorKind, RpcError};
-use crate::methods::{GetChallenge, GetNodeInfo, MethodDef};
-use crate::schema::{Empty, NodeInfo};
+use crate::methods::{GetChallenge, GetGenesis, GetNodeInfo, MethodDef};
+use crate::schema::{Empty, GenesisQuery, GenesisReply, NodeInfo};
 use serde_json::{Value, json};
 use smt_base::output::one_line;
 use smt_types::crypto::SecretKey;
+use smt_types::genesis::{GENESIS_PART_BYTES, MAX_GENESIS_BYTES};
 use smt_types::login::{CHALLENGE_BYTES, Challenge, Login};
 use smt_types::{Canonical as _, Digest};
 use std::fmt;
@@ -193,6 +194,23 @@ impl Client {
         let params = serde_json::to_value(params).map_err(|error| protocol(error.to_string()))?;
         let reply = self.call_value(M::NAME, params)?;
         serde_json::from_value(reply).map_err(|error| protocol(error.to_string()))
+    }
+
+    /// The reply of `smt_getGenesis`, with the file even if that comes in parts. Nothing in it is verified.
+    ///
+    /// # Errors
+    /// [`ClientError`].
+    pub fn genesis(&self) -> Result<GenesisReply, ClientError> {
+        let reply = self.call::<GetGenesis>(&GenesisQuery::default())?;
+        let is_possible = |length: &u32| usize::try_from(*length).is_ok_and(|length| length <= MAX_GENESIS_BYTES);
+        let (None, Some(length)) = (&reply.file, reply.file_bytes.filter(is_possible)) else { return Ok(reply) };
+        let mut file = Vec::new();
+        for offset in (0..length).step_by(GENESIS_PART_BYTES) {
+            let part = self.call::<GetGenesis>(&GenesisQuery { triangle: None, offset: Some(offset) })?.part;
+            let Some(part) = part.filter(|part| part.0.len() <= GENESIS_PART_BYTES) else { return Ok(reply) };
+            file.extend(part.0);
+        }
+        Ok(GenesisReply { file: Some(file.into()), ..reply })
     }
 
     /// Calls a method by name with parameters in JSON form.

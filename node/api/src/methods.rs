@@ -297,13 +297,21 @@ macro_rules! for_each_method {
                     "The state of the whole network, or of a triangle of shards, in one round of about a second: its root, its parts, and its \
              totals, which confirm that no money has appeared or vanished.";
                 "smt_getGlobalProof", GetGlobalProof, get_global_proof, Never, Nothing,
-                    schema::GlobalProofQuery => schema::GlobalProof,
+                    schema::Empty => schema::GlobalProof,
                     Read, Anyone, 1, None, &[NotYet, NotAvailable],
                     "The newest recursive proof of the whole network's state. It can be verified offline with the genesis hash.";
-                "smt_submitGlobalProof", SubmitGlobalProof, submit_global_proof, Never, Nothing,
-                    schema::SubmitGlobalProof => schema::TakenGlobalProof,
-                    Write, Anyone, 50, None, &[NotYet, NotAvailable],
-                    "Submits a proof of a newer cut, made by `smt-node prove`. Anybody may do so, because the node verifies it.";
+                "smt_getTriangleProof", GetTriangleProof, get_triangle_proof, Followers, Nothing,
+                    schema::TriangleProofQuery => schema::TriangleProof,
+                    Read, Anyone, 5, None, &[NotYet, NotAvailable, UnknownShard, ShardUnavailable],
+                    "A triangle's proof with the headers or proofs that it was made from. Provers continue from it.";
+                "smt_submitTriangleProof", SubmitTriangleProof, submit_triangle_proof, Followers, Nothing,
+                    schema::TriangleProof => schema::SubmittedProof,
+                    Write, Anyone, 50, None, &[NotYet, NotAvailable, UnknownShard, ShardUnavailable],
+                    "Submits a triangle's proof, made by `smt-node prove`. Anybody may do so at any endpoint, because nodes verify it.";
+                "smt_getStateParts", GetStateParts, get_state_parts, Followers, Nothing,
+                    schema::StatePartsQuery => schema::StatePartsReply,
+                    Read, Anyone, 1, None, &[UnknownShard, ShardUnavailable],
+                    "The roots that make up a shard's state in a recent epoch. Provers compare them to skip shards that have not changed.";
                 "smt_getProofStatus", GetProofStatus, get_proof_status, Never, Nothing,
                     schema::Empty => schema::ProofStatus,
                     Read, Anyone, 1, None, &[],
@@ -353,7 +361,7 @@ macro_rules! for_each_method {
                     Read, Anyone, 1, None, &[ShardUnavailable],
                     "Totals and gauges of this node, for load tests and monitoring.";
                 "smt_getGenesis", GetGenesis, get_genesis, Never, Nothing,
-                    schema::Empty => schema::GenesisReply,
+                    schema::GenesisQuery => schema::GenesisReply,
                     Read, Anyone, 5, None, &[],
                     "The network's initial state: committees with their keys, supply, and the genesis file.";
             }

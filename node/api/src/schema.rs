@@ -25,8 +25,8 @@ pub use admin::{LogFilter, LogFilterSet};
 pub use bulk::{ByIds, Counters, IDS_PER_CALL_MAX, RefusedCount, StagesEvent, StagesText, Transactions};
 pub use development::{DevelopmentAccount, DevelopmentAccounts};
 pub use global::{
-    GlobalProof, GlobalProofQuery, HandOvers, HandOversQuery, Link, LinkQuery, PaymentProof, ProofStatus,
-    SubmitGlobalProof, TakenGlobalProof,
+    GlobalProof, HandOvers, HandOversQuery, Link, LinkQuery, PaymentProof, ProofStatus, StatePartsQuery,
+    StatePartsReply, SubmittedProof, TriangleProof, TriangleProofQuery,
 };
 pub use kind::NetworkKind;
 pub use limits::{LimitsInfo, PricesInfo};
@@ -787,6 +787,18 @@ pub struct GenesisShard {
     pub replicas: Vec<GenesisReplica>,
 }
 
+/// Request of `smt_getGenesis`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct GenesisQuery {
+    /// The triangle of up to 27 shards whose committees are wanted; absent for the largest such triangle that this node is in.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub triangle: Option<ShardWord>,
+    /// Asks for the part of the genesis file that begins at this byte, instead of the committees and the whole file.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub offset: Option<u32>,
+}
+
 /// Reply of `smt_getGenesis`: all that is needed to verify receipts and headers.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct GenesisReply {
@@ -800,15 +812,21 @@ pub struct GenesisReply {
     pub level: u8,
     /// Total supply in base units.
     pub supply: Decimal<u128>,
-    /// Committees in shard order.
+    /// The committees of `triangle`, in shard order. The file has all.
     pub shards: Vec<GenesisShard>,
     /// Digest of the genesis file, domain `GenesisFile`.
     pub file_digest: Hex32,
     /// Root of the headers of epoch 0. With it, a client can recompute the genesis hash from the file.
     pub root: Hex32,
-    /// The canonical genesis file, if it fits into a reply.
+    /// The canonical genesis file, if it has at most 1 MiB.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub file: Option<HexBytes>,
+    /// The length of a longer file. Fetch it in parts, with `offset`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub file_bytes: Option<u32>,
+    /// 1 MiB of the file from `offset` on, or the rest.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub part: Option<HexBytes>,
     /// The key for proofs of the state, if the genesis file has one: 296 bytes, compressed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub verifying_key: Option<HexBytes>,

@@ -50,6 +50,14 @@ pub fn create(path: &Path, bytes: &[u8]) -> io::Result<()> {
     step(Step::Synced)
 }
 
+/// Like [`create`], but a power cut may damage the file. For thousands of files that can be made again.
+///
+/// # Errors
+/// An error of the file system.
+pub fn create_unsynced(path: &Path, bytes: &[u8]) -> io::Result<()> {
+    OpenOptions::new().write(true).create_new(true).mode(0o600).open(path)?.write_all(bytes)
+}
+
 /// Writes a file or replaces an existing one. After `Ok` it survives a power cut.
 ///
 /// # Errors

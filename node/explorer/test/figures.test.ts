@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Activity, ShardActivity } from "../src/overview/activity.js";
 import { currentRate, meanFinalMs } from "../src/overview/figures.js";
-import { shardsOf, wordsAt } from "../src/overview/hierarchy.js";
+import { districtOf, shardsOf, wordsAt } from "../src/overview/hierarchy.js";
 
 const activity = (fields: object) => ({ time_us: "12000000", step_ms: 5000, series: [], shards: [], ...fields }) as unknown as Activity;
 
@@ -31,5 +31,6 @@ test("a shard works only if it is ready, complete and in the global cut", () => 
 
 test("an endpoint cannot make the page list shards without end", () => {
   assert.deepEqual([wordsAt(0), wordsAt(2, "1")], [["root"], ["1.0", "1.1", "1.2"]]);
-  assert.equal(wordsAt(255).length, 243);
+  assert.equal(wordsAt(255).length, 27);
+  assert.deepEqual(["root", "0.1.2", "2.1.0.0.1"].map(districtOf), ["root", "root", "2.1"]);
 });

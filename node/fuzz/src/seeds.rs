@@ -133,15 +133,16 @@ fn paths(lab: &Lab, paid: &SignedPayment) -> Vec<Vec<u8>> {
     headers[0] = archive::header(store, shard, epoch).unwrap().header;
     let leaves: Vec<Field> = headers.iter().map(SnapshotHeader::poseidon).collect();
     let root = global_root(shard.level(), &leaves).unwrap();
+    let place = light::Place::among(&headers, shard).unwrap();
     let accounts = ledger.accounts_at(epoch).unwrap().build().unwrap();
     let account =
-        light::account(&headers, shard, &slot.payer, &accounts.account_proof(&slot.payer), &accounts.sums(&slot.payer));
+        light::account(&place, &slot.payer, &accounts.account_proof(&slot.payer), &accounts.sums(&slot.payer));
     let (_, _, kept) = replica.joined(store, &paid.payment.id()).unwrap();
     let history = StoredHistory::new(store, epoch);
     let shown = Transactions::stored(kept, store).unwrap().prove(&slot, &history).unwrap();
-    let payment = light::payment(&headers, shard, &ledger.parts_at(epoch).unwrap(), paid, &shown);
+    let payment = light::payment(&place, &ledger.parts_at(epoch).unwrap(), paid, &shown);
     let (object, key) = (built_in(shard), COUNT.as_bytes());
-    let value = light::object(&headers, shard, &object, key, &ledger.object_proof(epoch, &object, key).unwrap());
+    let value = light::object(&place, &object, key, &ledger.object_proof(epoch, &object, key).unwrap());
     let link = light::link(&history, &Succession::new(lab.shape.network.committees[0].clone()), Epoch(1));
     let linked = link.zip(account.clone()).map(|(link, account)| [link, account].concat());
     [account, payment, value, linked].into_iter().flatten().map(|path| [&root.as_bytes()[..], &path].concat()).collect()

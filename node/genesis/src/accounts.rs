@@ -32,18 +32,8 @@ pub fn load_account(seed: u64, shard: ShardAddress, index: u32) -> SecretKey {
 /// Load account `index` of each shard of `level`, in shard order: as [`load_account`], with one search.
 #[must_use]
 pub fn load_accounts(seed: u64, level: u8, index: u32) -> Vec<SecretKey> {
-    let mut found: Vec<Option<SecretKey>> = ShardAddress::all(level).map(|_| None).collect();
-    let (mut missing, mut attempt) = (found.len(), 0u32);
-    while missing > 0 {
-        let key = candidate(seed, index, attempt);
-        let home = usize::try_from(key.public().address().shard(level).index()).unwrap_or(usize::MAX);
-        if let Some(entry) = found.get_mut(home).filter(|entry| entry.is_none()) {
-            *entry = Some(key);
-            missing = missing.saturating_sub(1);
-        }
-        attempt = attempt.wrapping_add(1);
-    }
-    found.into_iter().flatten().collect()
+    let keys = (0..u32::MAX).map(|attempt| candidate(seed, index, attempt));
+    ShardAddress::first_of_each(level, keys.map(|key| (key.public().address(), key)))
 }
 
 fn candidate(seed: u64, index: u32, attempt: u32) -> SecretKey {

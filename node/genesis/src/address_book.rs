@@ -18,8 +18,8 @@ use std::{fmt, io};
 /// Version of the format.
 const VERSION: u32 = 1;
 
-/// Longest address book, bytes.
-const BYTES_MAX: usize = 16 << 20;
+/// Longest address book, bytes. An entry takes about 200.
+const BYTES_MAX: usize = 256 << 20;
 
 /// Where peers reach a replica, as people write it: `MACHINE:PORT`. The next port is for JSON-RPC.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -116,7 +116,10 @@ impl KeyFile {
     /// [`KeyFileError::Io`], also if the file exists.
     pub fn create(&self, file: &Path) -> Result<(), KeyFileError> {
         let failed = |source| KeyFileError::Io { operation: "writing", file: file.to_owned(), source };
-        durable::create(file, self.text().as_bytes()).map_err(failed)
+        // Development keys follow from their seed.
+        let is_derived = self.development && self.joins.is_none();
+        let create = if is_derived { durable::create_unsynced } else { durable::create };
+        create(file, self.text().as_bytes()).map_err(failed)
     }
 
     fn text(&self) -> Zeroizing<String> {

@@ -3,12 +3,15 @@
 use crate::keys::{ReplicaSecrets, ReplicaSeeds};
 use crate::limits::Wanted;
 use crate::{NetworkError, Shape, accounts, network_of};
+use rayon::prelude::*;
 use smt_base::durable;
 use smt_types::crypto::SecretKey;
 use smt_types::genesis::MAX_GENESIS_ACCOUNTS;
 use smt_types::hash::{self, Domain};
 use smt_types::message::NodeId;
-use smt_types::{Access, Address, Amount, Bounded, Digest, Genesis, Limits, NetworkId, Purpose, Rules, ShardAddress};
+use smt_types::{
+    Access, Address, Amount, Bounded, Digest, Genesis, Limits, NetworkId, Purpose, ReplicaIndex, Rules, ShardAddress,
+};
 use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
@@ -20,10 +23,13 @@ pub const LOAD_ACCOUNTS_MAX: u32 = 1_000_000;
 /// Development networks have numbers from here on.
 pub const DEVELOPMENT_NUMBERS: u32 = 0x8000_0000;
 
+/// Number of replicas between two progress reports.
+const KEYS_PER_REPORT: usize = 1_024;
+
 /// The parameters of a new development network.
 #[derive(Clone, Debug)]
 pub struct Plan {
-    /// Number of shards: 1, 3, 9 or 27.
+    /// Number of shards: a power of three from 1 to 19683.
     pub shards: u16,
     /// Replicas per shard: 3, 9 or 27.
     pub replicas: u8,
@@ -73,7 +79,7 @@ impl Made {
     pub fn write_fee_keys(&self, dir: &Path) -> io::Result<()> {
         for (shard, seed) in &self.fee_seeds {
             durable::make_dir(dir)?;
-            durable::create(
+            durable::create_unsynced(
                 &dir.join(format!("{shard}.key")),
                 Zeroizing::new(hex::encode(seed.as_slice())).as_bytes(),
             )?;
@@ -108,51 +114,45 @@ impl Plan {
         self.shape().nodes()
     }
 
-    /// Creates the network. `progress` gets the number of finished load accounts and their total.
+    /// Creates the network. `progress` gets what is being made, how many are finished, and their total.
     ///
     /// Takes one to three keys of about 20 µs per load account, on all cores, and a few milliseconds per replica. Holds
     /// one shard's state in memory at a time.
     ///
     /// # Errors
     /// [`PlanError`].
-    pub fn make(&self, mut progress: impl FnMut(u64, u64)) -> Result<Made, PlanError> {
+    pub fn make(&self, mut progress: impl FnMut(&str, u64, u64)) -> Result<Made, PlanError> {
         let shape = self.shape();
         let nodes = shape.nodes();
         self.check_count(nodes.len())?;
-        let mut members = BTreeMap::new();
+        let members = self.members();
+        let faucets: Vec<Address> = members.values().map(|member| address_of(&member.faucet)).collect();
         let mut money: Vec<(Address, Amount)> =
             self.named.iter().map(|(address, amount)| (*address, *amount)).collect();
-        let mut faucets = Vec::new();
-        for node in &nodes {
-            let account = shape.faucet(*node);
-            let address = account.key.public().address();
-            faucets.push(address);
-            money.push((address, Amount(crate::shape::FAUCET_AMOUNT)));
-            let seeds = ReplicaSeeds::development(self.seed, *node);
-            members.insert(*node, MemberKeys { seeds, faucet: Zeroizing::new(account.seed) });
-        }
+        money.extend(faucets.iter().map(|address| (*address, Amount(crate::shape::FAUCET_AMOUNT))));
         let per_number = u64::from(self.shards);
         let total = u64::from(self.accounts).saturating_mul(per_number);
-        let report = |done: u32| progress(u64::from(done).saturating_mul(per_number), total);
+        let report = |done: u32| progress("load accounts", u64::from(done).saturating_mul(per_number), total);
         let addresses = accounts::addresses(self.seed, shape.level(), self.accounts, report);
         money.extend(addresses.into_iter().map(|address| (address, self.balance)));
         money.sort_unstable_by_key(|(address, _)| *address);
-        let committee = |shard: ShardAddress| {
-            let own = members.iter().filter(|(node, _)| node.shard == shard);
-            Bounded::truncated(own.map(|(_, keys)| ReplicaSecrets::new(&keys.seeds).public()).collect())
-        };
+        let mut keys = Vec::new();
+        for some in members.values().collect::<Vec<_>>().chunks(KEYS_PER_REPORT) {
+            keys.par_extend(some.par_iter().map(|member| ReplicaSecrets::new(&member.seeds).public()));
+            progress("keys of replicas", keys.len() as u64, members.len() as u64);
+        }
+        let committees = keys.chunks(self.replicas.max(1).into()).map(|keys| Bounded::truncated(keys.to_vec()));
         // A sum that does not fit is refused below.
         let supply = Amount(money.iter().fold(0, |sum, (_, amount)| amount.0.saturating_add(sum)));
         let limits = self.limits.limits(supply, true);
-        let priced = ShardAddress::all(shape.level()).filter(|_| limits.prices.is_some());
-        let fee_seeds: BTreeMap<_, _> =
-            priced.map(|shard| (shard, Zeroizing::new(shape.fee_account(shard).seed))).collect();
+        let priced = limits.prices.iter().flat_map(|_| shape.fee_accounts());
+        let fee_seeds: BTreeMap<_, _> = priced.map(|account| (account.shard, Zeroizing::new(account.seed))).collect();
         let genesis = Genesis {
             network: self.network(limits),
             purpose: Purpose::Development,
             level: shape.level(),
             epoch_ms: self.epoch_ms,
-            committees: Bounded::truncated(ShardAddress::all(shape.level()).map(committee).collect()),
+            committees: Bounded::truncated(committees.collect()),
             accounts: Bounded::truncated(money),
             faucets: Bounded::truncated(faucets),
             rules: self.rules,
@@ -162,6 +162,17 @@ impl Plan {
         };
         let (_, genesis_hash) = network_of(&genesis)?;
         Ok(Made { genesis, genesis_hash, members, fee_seeds })
+    }
+
+    fn members(&self) -> BTreeMap<NodeId, MemberKeys> {
+        let with_index = |replica: ReplicaIndex| {
+            self.shape().faucets(replica).into_iter().map(move |account| {
+                let node = NodeId { shard: account.shard, replica };
+                let seeds = ReplicaSeeds::development(self.seed, node);
+                (node, MemberKeys { seeds, faucet: Zeroizing::new(account.seed) })
+            })
+        };
+        (0..self.replicas).into_par_iter().map(ReplicaIndex).flat_map_iter(with_index).collect()
     }
 
     fn check_count(&self, faucets: usize) -> Result<(), PlanError> {

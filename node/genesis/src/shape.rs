@@ -5,6 +5,7 @@ use crate::keys::{ReplicaSecrets, development_seed};
 use crate::limits::Wanted;
 use serde::{Deserialize, Serialize};
 use smt_base::config::Broken;
+use smt_consensus::topology::DISTRICT_LEVELS;
 use smt_types::crypto::SecretKey;
 use smt_types::hash::{self, Domain};
 use smt_types::message::NodeId;
@@ -31,7 +32,7 @@ pub fn faucet_default(limits: &smt_types::Limits) -> u64 {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Shape {
-    /// Number of shards: 1, 3, 9 or 27.
+    /// Number of shards: a power of three from 1 to 19683.
     pub shards: u16,
     /// Replicas per shard: 3, 9 or 27.
     pub replicas: u8,
@@ -101,8 +102,6 @@ impl Shape {
         }
     }
 
-    /// Allowed numbers of shards: 3^h for h up to 3.
-    pub const SHARDS: &'static [u16] = &[1, 3, 9, 27];
     /// Allowed committee sizes.
     pub const REPLICAS: &'static [u8] = &[3, 9, 27];
     /// Allowed epoch lengths, milliseconds.
@@ -111,12 +110,7 @@ impl Shape {
     /// The level h of the hierarchy.
     #[must_use]
     pub fn level(&self) -> u8 {
-        match self.shards {
-            1 => 0,
-            3 => 1,
-            9 => 2,
-            _ => 3,
-        }
+        self.shards.checked_ilog(3).and_then(|level| u8::try_from(level).ok()).unwrap_or(0)
     }
 
     /// All replicas, in shard order.
@@ -162,24 +156,38 @@ impl Shape {
         self.account_in("faucet", usize::from(node.replica.0), node.shard)
     }
 
-    /// The account that collects the fees of a shard, on a network with prices.
-    #[must_use]
-    pub fn fee_account(&self, shard: ShardAddress) -> DevAccount {
-        self.account_in("fees", 0, shard)
+    fn account_in(&self, what: &str, number: usize, shard: ShardAddress) -> DevAccount {
+        let found = self.candidates(what, number, shard).find(|account| account.shard == shard);
+        found.expect("one address in 3^h falls into the wanted shard")
     }
 
-    fn account_in(&self, what: &str, number: usize, shard: ShardAddress) -> DevAccount {
-        let number = u64::try_from(number).unwrap_or(u64::MAX);
-        let mut attempt = 0u64;
-        loop {
-            let seed = development_seed(self.seed, what, &(number, shard, attempt));
-            let key = SecretKey::from_seed(seed);
-            // One address in 3^h falls into the wanted shard.
-            if shard.contains(&key.public().address()) {
-                return DevAccount { seed, key, shard };
-            }
-            attempt = attempt.wrapping_add(1);
+    /// The faucet accounts of the replicas with this index, in shard order.
+    pub(crate) fn faucets(&self, replica: ReplicaIndex) -> Vec<DevAccount> {
+        self.account_in_each("faucet", usize::from(replica.0))
+    }
+
+    /// The fee accounts, in shard order.
+    pub(crate) fn fee_accounts(&self) -> Vec<DevAccount> {
+        self.account_in_each("fees", 0)
+    }
+
+    fn account_in_each(&self, what: &str, number: usize) -> Vec<DevAccount> {
+        if self.level() <= DISTRICT_LEVELS {
+            return ShardAddress::all(self.level()).map(|shard| self.account_in(what, number, shard)).collect();
         }
+        let candidates = self.candidates(what, number, ShardAddress::ROOT);
+        ShardAddress::first_of_each(self.level(), candidates.map(|account| (account.key.public().address(), account)))
+    }
+
+    /// The keys among which a shard's account is the first that lives there. In a large network all shards share them.
+    fn candidates(&self, what: &str, number: usize, shard: ShardAddress) -> impl Iterator<Item = DevAccount> {
+        let number = u64::try_from(number).unwrap_or(u64::MAX);
+        let stream = if self.level() <= DISTRICT_LEVELS { shard } else { ShardAddress::ROOT };
+        (0..u64::MAX).map(move |attempt| {
+            let seed = development_seed(self.seed, what, &(number, stream, attempt));
+            let key = SecretKey::from_seed(seed);
+            DevAccount { seed, shard: key.public().address().shard(self.level()), key }
+        })
     }
 
     /// The genesis.
@@ -197,7 +205,7 @@ impl Shape {
         accounts.extend(load.into_iter().map(|address| (address, Amount(self.balance))));
         accounts.sort_unstable_by_key(|(address, _)| *address);
         let supply = Amount(accounts.iter().fold(0, |sum, (_, amount)| amount.0.saturating_add(sum)));
-        let priced = ShardAddress::all(self.level()).filter(|_| self.public_limits);
+        let priced = self.public_limits.then(|| self.fee_accounts()).into_iter().flatten();
         Genesis {
             network: self.network(),
             purpose: smt_types::Purpose::Development,
@@ -209,9 +217,7 @@ impl Shape {
             rules: Rules::NEWEST,
             limits: Wanted { is_public: self.public_limits, ..Wanted::default() }.limits(supply, true),
             access: Access::closed_if(self.closed),
-            fee_accounts: Bounded::truncated(
-                priced.map(|shard| self.fee_account(shard).key.public().address()).collect(),
-            ),
+            fee_accounts: Bounded::truncated(priced.map(|account| account.key.public().address()).collect()),
         }
     }
 }
@@ -221,8 +227,8 @@ impl Shape {
 /// # Errors
 /// The first violated rule.
 pub fn check_size(shards: u16, replicas: u8, epoch_ms: u32) -> Result<(), Broken> {
-    if !Shape::SHARDS.contains(&shards) {
-        return Err(Broken::new("shards", shards, "must be 1, 3, 9 or 27"));
+    if (0..=ShardAddress::MAX_LEVEL).all(|level| ShardAddress::count(level) != u32::from(shards)) {
+        return Err(Broken::new("shards", shards, "must be a power of three from 1 to 19683"));
     }
     if !Shape::REPLICAS.contains(&replicas) {
         return Err(Broken::new("replicas", replicas, "must be 3, 9 or 27"));
@@ -237,6 +243,22 @@ pub fn check_size(shards: u16, replicas: u8, epoch_ms: u32) -> Result<(), Broken
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn one_search_finds_the_faucets_of_all_shards() {
+        let (shape, replica) = (Shape::new(243, 3, 1, 1_000), ReplicaIndex(2));
+        let faucets = shape.faucets(replica);
+        assert!(faucets.iter().map(|account| account.shard).eq(ShardAddress::all(5)));
+        for account in faucets.iter().step_by(50) {
+            assert_eq!(shape.faucet(NodeId { shard: account.shard, replica }).seed, account.seed);
+        }
+    }
+
+    #[test]
+    fn shards_are_the_powers_of_three_up_to_nine_levels() {
+        let allowed = (0..=u16::MAX).filter(|shards| check_size(*shards, 3, 1_000).is_ok());
+        assert!(allowed.map(|shards| Shape::new(shards, 3, 1, 1_000).level()).eq(0..=9));
+    }
 
     #[test]
     fn load_accounts_make_another_network_and_are_funded() {

@@ -13,16 +13,17 @@ use crate::indexer::Indexer;
 use crate::job::{Adoption, Job, Question};
 use crate::operations::Waiting;
 use crate::payments::{Checked, Replies, Room};
-use crate::peers::{Contact, PeerBook};
+use crate::peers::{Contact, PeerBook, Visits};
 use crate::programs::Programs;
 use crate::sync::{self, StateServer};
 use crate::watches::SubmitError;
 use smt_api::stage::{Stage, core_stage, end_stage};
 use smt_base::clock::Clock;
 use smt_consensus::replica::{ClockStatus, Voting};
-use smt_consensus::{Config, Effect, Effects, Event, Input, Ledger as _, Replica, Roster, hierarchy, index};
+use smt_consensus::{Config, Effect, Effects, Event, Input, Ledger as _, Replica, Roster, index};
 use smt_genesis::keys::ReplicaSecrets;
 use smt_gossip::{Bytes, SwarmHandle};
+use smt_hierarchy as hierarchy;
 use smt_ledger::ShardLedger;
 use smt_ledger::objects::LiveObjects;
 use smt_store::disk::Disk;
@@ -54,6 +55,7 @@ pub(crate) struct Core {
     pub(crate) jobs: Receiver<Job>,
     pub(crate) swarm: SwarmHandle,
     pub(crate) peer_book: Arc<PeerBook>,
+    pub(crate) visits: Arc<Visits>,
     pub(crate) roster: Roster,
     pub(crate) contacts: broadcast::Sender<Contact>,
     /// What the replica was at its start. Swarm and endpoint are made for that.
@@ -430,7 +432,7 @@ impl Core {
             }
         }
         for (to, bodies) in outgoing {
-            let Some(peer) = self.peer_book.peer(to) else { continue };
+            let Some(peer) = self.visits.peer(to) else { continue };
             if let Err(refused) = self.swarm.send_all(peer, bodies) {
                 debug!(node = %me, %to, %refused, "message not sent");
             }

@@ -1,7 +1,6 @@
 //! The summaries of triangles in recent rounds, both those folded here and those fetched from other replicas.
 
-use smt_consensus::Verified;
-use smt_consensus::hierarchy::{Message, Summary};
+use smt_hierarchy::{Summary, Verified};
 use smt_types::ShardAddress;
 use smt_types::message::NodeId;
 use std::collections::BTreeMap;
@@ -12,7 +11,7 @@ use std::sync::{Mutex, PoisonError};
 const ROUNDS_MAX: u64 = 64;
 
 /// A verified message of the hierarchy, and its sender.
-pub(crate) type Received = (NodeId, Verified<Message>);
+pub(crate) type Received = (NodeId, Verified);
 
 /// A triangle and its three parts.
 pub type Fold = (Summary, Vec<Summary>);

@@ -7,8 +7,8 @@ use crate::handle::ReplicaHandle;
 use crate::hierarchy::{BYTES_MAX, topic};
 use crate::job::{Job, Taken};
 use smt_base::clock::Clock;
-use smt_consensus::hierarchy::{self, Claims, is_in};
 use smt_gossip::Verdict;
+use smt_hierarchy::{self as hierarchy, Claims, is_in};
 use smt_types::message::{Message, NodeId};
 use smt_types::{Canonical, Digest, Epoch, ShardAddress};
 use std::collections::{BTreeMap, BTreeSet};
@@ -69,7 +69,7 @@ impl Gossip {
             return Verdict::Ignore;
         }
         let is_long = matches!(&message, hierarchy::Message::Header(header) if header.signatures.len() >= MANY_SIGNERS);
-        let check = || handle.gate.hierarchy(message);
+        let check = || smt_hierarchy::verify(&handle.gate, message);
         let checked = match if is_long { tokio::task::block_in_place(check) } else { check() } {
             Ok(checked) => checked,
             Err(refused) => {

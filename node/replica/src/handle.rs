@@ -7,7 +7,7 @@ use crate::gauges::{Gauges, Pulse};
 use crate::job::{Job, Question, Taken, Unavailable};
 use crate::operations::{Outcome, Unchecked};
 use crate::payments::Payments;
-use crate::peers::Contact;
+use crate::peers::{Contact, Visits};
 use crate::watches::Progress;
 use smt_api::stage::Stage;
 use smt_consensus::Replica;
@@ -84,6 +84,8 @@ pub struct ReplicaHandle {
     /// Its sender is dropped when the core's thread ends.
     pub ended: watch::Receiver<()>,
     pub(crate) folded: Folded,
+    /// Its connections to distant shards.
+    pub visits: Arc<Visits>,
 }
 
 impl ReplicaHandle {

@@ -1,6 +1,6 @@
 //! A replica's part in the hierarchy that folds all shards' snapshots into one cut per round.
 //!
-//! [`smt_consensus::hierarchy`] has the rules; this module adds gossip, messages and time. Payments and credits do not
+//! [`smt_hierarchy`] has the rules; this module adds gossip, messages and time. Payments and credits do not
 //! depend on it.
 
 use crate::folded::Received;
@@ -9,11 +9,11 @@ use crate::job::Taken;
 use crate::peers::PeerBook;
 use smt_base::clock::Clock;
 use smt_consensus::archive;
-use smt_consensus::hierarchy::{Effect, Hierarchy, Input, Message};
 use smt_gossip::Bytes;
+use smt_hierarchy::{Effect, Hierarchy, Input, Message};
 use smt_store::disk::Committed;
 use smt_types::header::CertifiedHeader;
-use smt_types::message::NodeId;
+use smt_types::message::{MAX_MESSAGE_BYTES, NodeId};
 use smt_types::{Canonical, Epoch, ShardAddress};
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,7 +24,7 @@ use tracing::{debug, error};
 /// First byte of a message of the hierarchy. Messages of the core begin with their kind, a small number.
 const MARK: u8 = 0xff;
 
-/// Longest message: a header with 27 signatures and the links to all shards.
+/// Longest gossiped message. A header that has changed more than some 500 channels is longer, and its triad has to ask for it.
 pub(super) const BYTES_MAX: usize = 63 << 10;
 
 /// Maximum number of waiting messages. Lost ones are requested again.
@@ -43,8 +43,8 @@ pub(super) fn unmarked(body: &[u8]) -> Option<&[u8]> {
 
 /// Verifies a message and queues it, or drops it if too many wait.
 pub(super) fn take(handle: &ReplicaHandle, from: NodeId, bytes: &[u8]) -> Taken {
-    let message = Message::from_bytes(bytes, BYTES_MAX).ok();
-    match message.map(|message| handle.gate.hierarchy(message)) {
+    let message = Message::from_bytes(bytes, MAX_MESSAGE_BYTES).ok();
+    match message.map(|message| smt_hierarchy::verify(&handle.gate, message)) {
         Some(Ok(message)) => {
             drop(handle.hierarchy_inbox.try_send((from, message)));
             Taken::Handed
@@ -61,7 +61,7 @@ pub(super) fn overhear(handle: &ReplicaHandle, from: NodeId, certified: &Certifi
     let shard = certified.header.shard;
     if shard != handle.node.shard
         && shard.parent() == handle.node.shard.parent()
-        && let Ok(message) = handle.gate.hierarchy(Message::Header(Box::new(certified.clone())))
+        && let Ok(message) = smt_hierarchy::verify(&handle.gate, Message::Header(Box::new(certified.clone())))
     {
         drop(handle.hierarchy_inbox.try_send((from, message)));
     }
@@ -117,7 +117,7 @@ impl Folding {
     /// A certified header that this replica has already.
     fn certified(&self, header: &CertifiedHeader) -> Option<Input> {
         // If its signatures have just been verified, the results are remembered.
-        let checked = self.handle.gate.hierarchy(Message::Header(Box::new(header.clone()))).ok()?;
+        let checked = smt_hierarchy::verify(&self.handle.gate, Message::Header(Box::new(header.clone()))).ok()?;
         Some(Input::Message(self.handle.node, checked))
     }
 

@@ -8,6 +8,7 @@
 //! | [`identity`] | `smt-node init`: an identity apart from the consensus keys |
 //! | [`record`], [`records`] | signed address records, and the newest one of each replica |
 //! | [`discovery`] | requests records (`schedule` decides when) and dials their addresses (`claims` decides which) |
+//! | [`visits`] | connects to distant shards while they are needed |
 //! | [`names`] | resolves host names |
 //! | [`forwarded`] | the format of calls between replicas |
 //! | `view` | what all replicas of a process know about their network |
@@ -29,6 +30,7 @@ pub mod record;
 pub mod records;
 mod schedule;
 mod view;
+pub mod visits;
 
 pub use discovery::Discovery;
 pub use handshake::{Authenticator, Guests};
@@ -38,6 +40,7 @@ pub use peer_book::PeerBook;
 pub use record::{AddressRecord, SignedRecord};
 pub use records::Records;
 pub use view::{About, NetworkView};
+pub use visits::Visits;
 
 use futures::future::BoxFuture;
 use smt_gossip::{EventReceiver, HandshakeError, NetworkTag, PeerId, SpawnError, SwarmConfig, SwarmHandle};

@@ -16,17 +16,17 @@ use crate::ingress::{self, Answerer};
 use crate::job::Job;
 use crate::operations::{self, Waiting};
 use crate::payments::{Payments, Replies};
-use crate::peers::{self, Authenticator, Guests, PeerBook};
+use crate::peers::{self, Authenticator, Guests, NetworkView, PeerBook, Visits};
 use crate::programs::Programs;
 use crate::signature_cache::SignatureCache;
 use crate::sync::StateServer;
 use smt_base::clock::Clock;
-use smt_consensus::hierarchy::{self as folding, Hierarchy};
 use smt_consensus::replica::Voting;
 use smt_consensus::verify::Gate;
 use smt_consensus::{Config, Network, Params, Replica, Roster, archive};
 use smt_genesis::keys::ReplicaSecrets;
 use smt_gossip::{Multiaddr, NetworkTag, PeerId, SpawnError, SwarmConfig, keypair_from_seed};
+use smt_hierarchy::{self as folding, Hierarchy};
 use smt_ledger::ShardLedger;
 use smt_store::disk::Disk;
 use smt_store::{Durability, Store, StoreContext, StoreError};
@@ -309,6 +309,7 @@ pub struct Started {
 /// [`StartError`].
 pub async fn start(
     opened: Opened,
+    view: Arc<NetworkView>,
     answer: impl FnOnce(&Arc<ReplicaHandle>) -> Answerer,
 ) -> Result<Started, StartError> {
     let Opened { from, store, replica } = opened;
@@ -391,6 +392,7 @@ pub async fn start(
         hierarchy_inbox,
         ahead,
         ended,
+        visits: Visits::new(node, swarm.clone(), view),
         folded: Folded::new(round_us(from.params.epoch_us)),
     });
     let (queries, asks) = mpsc::channel(follower::WAITING_MAX);
@@ -409,6 +411,7 @@ pub async fn start(
         swarm,
         peer_book: from.peer_book.clone(),
         roster: from.roster.clone(),
+        visits: handle.visits.clone(),
         contacts: handle.contacts.clone(),
         started_as: node,
         next_key: from.next_secrets.as_ref().map(ReplicaSecrets::key),
@@ -442,6 +445,7 @@ pub async fn start(
     let mut tasks = vec![tokio::spawn(
         HandOvers { handle: handle.clone(), peer_book: from.peer_book.clone(), contacts, ahead: to_ask }.run(),
     )];
+    tasks.push(tokio::spawn(handle.visits.clone().run()));
     let answerer = answer(&handle);
     tokio::spawn(ingress::run(handle.clone(), swarm_events, from.peer_book.clone(), guests, from.clock, answerer));
     if is_follower {

@@ -8,7 +8,7 @@
 
 use crate::faucet::Faucet;
 use crate::http::server::{Listener, Server};
-use crate::methods::local::proven::keep_up;
+use crate::methods::local::proof_exchange::keep_up;
 use crate::methods::local::watch;
 use crate::methods::{Local, NodeBackend, forward, prune};
 use futures::future::BoxFuture;
@@ -28,10 +28,6 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// Up to this many replicas, all connect to each other. In larger networks, a replica connects to its committee and to
-/// the replica with its own index in each shard.
-const FULL_MESH_MAX: usize = 27;
-
 /// Time for requests in progress when the member stops.
 const LAST_REQUESTS: Duration = Duration::from_millis(500);
 
@@ -43,17 +39,6 @@ const CLOSING: Duration = Duration::from_secs(30);
 pub fn params(epoch_ms: u32) -> Params {
     let epoch_us = u64::from(epoch_ms).saturating_mul(1000);
     Params { epoch_us, view_timeout_us: (epoch_us / 2).clamp(200_000, 2_000_000), ..Params::default() }
-}
-
-/// The replicas that `node` connects to, out of `all`.
-#[must_use]
-pub fn partners(node: NodeId, all: &[NodeId]) -> Vec<NodeId> {
-    let others = all.iter().copied().filter(|other| *other != node);
-    if all.len() <= FULL_MESH_MAX {
-        return others.collect();
-    }
-    // These connections carry the gossip and make every shard reachable in one step.
-    others.filter(|other| other.shard == node.shard || other.replica == node.replica).collect()
 }
 
 /// Why a member cannot start.
@@ -112,16 +97,15 @@ impl Member {
         let rpc = listener.local_addr();
         let clients = crate::http::threads::handle().map_err(|error| MemberError::Serve(rpc, error))?;
         let mut local: Option<Arc<Local>> = None;
-        let Started { handle, thread, mut tasks } = start::start(opened, |handle| -> Answerer {
+        let Started { handle, thread, mut tasks } = start::start(opened, view.clone(), |handle| -> Answerer {
             let made = Arc::new(Local::new(handle.clone(), view, faucet));
             local = Some(made.clone());
             Arc::new(forward::answerer(made, clients))
         })
         .await?;
         let Some(local) = local else { unreachable!("a replica that has started has been given its answerer") };
-        // Before anything is deleted: the newest proof determines which old headers must stay.
         tokio::task::block_in_place(|| local.restore_proof());
-        tokio::spawn(keep_up(Arc::downgrade(&local)));
+        tasks.push(tokio::spawn(keep_up(local.clone())));
         tasks.push(tokio::spawn(watch::run(local.clone())));
         tasks.push(tokio::spawn(local.clone().announce_behind()));
         tasks.push(tokio::spawn(prune::run(local.clone(), retention)));

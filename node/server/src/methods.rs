@@ -5,7 +5,7 @@
 //!
 //! | module | purpose |
 //! | --- | --- |
-//! | [`route`] | finds the shard of a request |
+//! | [`route`], `homes` | find the shard of a request |
 //! | [`local`] | answers from the local replica; holds the newest proof, the counters and the free disk space |
 //! | [`forward`], `queues`, `shuffle` | send requests to other replicas, and serve theirs |
 //! | `access` | decides who may see an answer on a closed network |
@@ -16,6 +16,7 @@
 //! | `cuts`, `link` | global cuts and headers, and links between two states of a shard |
 //! | `subscribe`, `answers`, `epochs`, `feeds` | subscriptions, and the news that wake them |
 //! | `activity`, `reused` | the newest payments and operations, rates and times to `final`; clients share one answer for a moment |
+//! | `genesis` | serves the genesis, a long one in parts |
 //! | `faucet` | pays from the node's faucet |
 //! | `state` | serves the shard's state to other nodes |
 //! | `info`, `seats`, [`health`], [`measure`] | report on this node, its committee, its health and its metrics |
@@ -34,8 +35,10 @@ mod faucet;
 mod feeds;
 pub mod forward;
 mod freshness;
+mod genesis;
 mod guard;
 pub mod health;
+mod homes;
 mod info;
 mod link;
 pub mod local;

@@ -17,7 +17,7 @@ use smt_replica::peers::{About, NetworkView, PeerBook, Records};
 use smt_replica::start::{self, Opened, StartError, StartReplica};
 use smt_server::faucet::Faucet;
 use smt_server::http::server::{self, BindError, Listener};
-use smt_server::member::{Front, Member, MemberError, params, partners};
+use smt_server::member::{Front, Member, MemberError, params};
 use smt_store::StoreContext;
 use smt_types::address::Hrp;
 use smt_types::message::NodeId;
@@ -147,7 +147,17 @@ impl DevNetwork {
         let records = Arc::new(Records::new(genesis_hash, network.clone(), true));
         let roster = smt_consensus::Roster::new(&network);
         let about = About { accounts: funded_accounts(&shape), ..About::default() };
-        let view = Arc::new(NetworkView { genesis, genesis_hash, network, roster, peer_book, records, clock, about });
+        let view = Arc::new(NetworkView {
+            genesis,
+            genesis_hash,
+            network,
+            roster,
+            peer_book,
+            records,
+            clock,
+            about,
+            proof_key: Default::default(),
+        });
         let mut dev = DevNetwork {
             shape,
             view,
@@ -193,6 +203,9 @@ impl DevNetwork {
     }
 
     fn plan(&self, node: NodeId, listen: Multiaddr) -> StartReplica {
+        let mut params = params(self.shape.epoch_ms);
+        // All shards cut at the same moment, on the same few cores.
+        params.view_timeout_us = params.view_timeout_us.max(params.epoch_us / 2);
         StartReplica {
             node,
             secrets: ReplicaSecrets::development(self.shape.seed, node),
@@ -204,7 +217,7 @@ impl DevNetwork {
             network: self.view.network.clone(),
             genesis: self.view.genesis.clone(),
             genesis_hash: self.view.genesis_hash,
-            params: params(self.shape.epoch_ms),
+            params,
             listen,
             loopback: true,
             peer_book: self.view.peer_book.clone(),
@@ -251,15 +264,9 @@ impl DevNetwork {
         Ok(())
     }
 
-    /// The replicas that a replica connects to.
-    fn partners(&self, node: NodeId) -> Vec<NodeId> {
-        let all: Vec<NodeId> = self.members.keys().copied().collect();
-        partners(node, &all)
-    }
-
     fn connect(&self, node: NodeId) {
         let Some(running) = self.members.get(&node).and_then(|member| member.running.as_ref()) else { return };
-        for other in self.partners(node) {
+        for other in self.view.network.partners(node) {
             let (Some(peer), Some(member)) = (self.view.peer_book.peer(other), self.members.get(&other)) else {
                 continue;
             };
@@ -293,7 +300,7 @@ impl DevNetwork {
                     return Some(format!("replica {node}: {reason}"));
                 }
                 let connected = running.replica().swarm().connected().len();
-                let wanted = self.partners(*node).iter().filter(|other| self.is_running(**other)).count();
+                let wanted = self.view.network.partners(*node).iter().filter(|other| self.is_running(**other)).count();
                 let ready = (status.voting || status.not_voting.is_some()) && connected >= wanted;
                 (!ready).then(|| {
                     format!("replica {node} has {connected} of {wanted} connections, votes: {}", status.voting)

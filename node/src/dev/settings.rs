@@ -15,7 +15,7 @@ use std::path::PathBuf;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct DevSettings {
-    /// Number of shards: 1, 3, 9 or 27.
+    /// Number of shards: 1, 3, 9, 27 or 81.
     pub shards: u16,
     /// Replicas per shard: 3, 9 or 27.
     pub replicas: u8,
@@ -88,12 +88,12 @@ impl DevSettings {
         let cores = std::thread::available_parallelism().map_or(1, |cores| u32::try_from(cores.get()).unwrap_or(1));
         let count = u32::from(self.shards).saturating_mul(self.replicas.into());
         let needed = count.saturating_mul(EPOCH_CPU_MS).checked_div(cores).unwrap_or(0);
-        if self.epoch_ms == 0 { (needed / 1000).max(1).saturating_mul(1000) } else { self.epoch_ms }
+        if self.epoch_ms == 0 { (needed / 1000).clamp(1, 60).saturating_mul(1000) } else { self.epoch_ms }
     }
 }
 
 /// Maximum number of replicas in one process: each has its own store, endpoint and connections.
-const IN_PROCESS_MAX: u32 = 81;
+const IN_PROCESS_MAX: u32 = 243;
 
 impl Settings for DevSettings {
     fn check(&self) -> Result<(), Broken> {
@@ -102,6 +102,7 @@ impl Settings for DevSettings {
         if count > IN_PROCESS_MAX {
             let rule =
                 format!("{} shards of them are {count}, but one process runs at most {IN_PROCESS_MAX}", self.shards);
+            let rule = rule + "; `smt-node genesis` makes larger networks";
             return Err(Broken::new("replicas", self.replicas, rule));
         }
         check_retained(self.retain_epochs)?;

@@ -22,13 +22,16 @@ use std::time::{Duration, Instant};
 /// Interval between progress reports on a terminal, and elsewhere, where each report adds a line.
 const PROGRESS: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(5)];
 
+/// Replicas that share an address at most: each takes two of its ports.
+const PER_HOST_MAX: usize = 6_561;
+
 #[derive(Debug, Args)]
 pub(super) struct Development {
     /// Directory for the files of a development network: genesis.bin, network.toml, keys/SHARD-REPLICA.key and, with prices, the keys
     /// of the fee accounts fees/SHARD.key.
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
-    /// Number of shards: 1, 3, 9 or 27.
+    /// Number of shards: a power of three from 1 to 19683.
     #[arg(long, value_name = "N", default_value_t = 3)]
     shards: u16,
     /// Replicas per shard. 3 tolerate one crash (2 must sign), 9 tolerate two Byzantine replicas (7 must sign), 27
@@ -76,7 +79,7 @@ pub(super) struct Development {
     #[arg(long, value_name = "N")]
     bytes_per_second: Option<u64>,
     /// Address or host name of all replicas, or a list with one for each, shard by shard. A replica with a host name
-    /// listens on all addresses of its machine.
+    /// listens on all addresses of its machine. After 6561 replicas the ports begin again, and a single IPv4 address is counted up.
     #[arg(long, value_name = "HOST,…", value_delimiter = ',', default_value = "127.0.0.1")]
     host: Vec<String>,
     /// Port of the first replica. Each replica takes two ports: one for peers and the next one for JSON-RPC.
@@ -91,7 +94,7 @@ impl Development {
         let plan = self.plan()?;
         let out = self.out.as_deref().context("--out DIR is missing: the directory for the new files")?;
         let nodes = plan.nodes();
-        let ports = usize::from(self.base_port).saturating_add(nodes.len().saturating_mul(2));
+        let ports = usize::from(self.base_port).saturating_add(nodes.len().min(PER_HOST_MAX).saturating_mul(2));
         ensure!(
             self.base_port > 0 && ports <= 65_536,
             "--base-port {}: {} replicas need two ports each, between 1 and 65535",
@@ -109,8 +112,9 @@ impl Development {
         for path in [&genesis_file, &network_file, &keys, &fees] {
             ensure!(fs::symlink_metadata(path).is_err(), "{} already exists and is not overwritten", path.display());
         }
+        let hosts = self.hosts(nodes.len())?;
         let made = plan.make(progress(started))?;
-        let book = self.book(&made)?;
+        let book = book(&made, hosts)?;
         durable::make_dir(&keys).with_context(|| format!("making {}", keys.display()))?;
         for (node, member) in &made.members {
             let file = KeyFile {
@@ -172,19 +176,34 @@ impl Development {
         Ok(Wanted { is_public, fuel_per_second, bytes_per_second, fee, unit_price, units_max })
     }
 
-    fn book(&self, made: &Made) -> anyhow::Result<AddressBook> {
-        let mut places = BTreeMap::new();
-        let mut port = self.base_port;
-        for ((node, member), host) in made.members.iter().zip(self.host.iter().cycle()) {
-            let secrets = smt_genesis::keys::ReplicaSecrets::new(&member.seeds);
-            let peer = secrets.peer_id().with_context(|| format!("making the identity of replica {node}"))?;
-            let host = Host::new(host, port).map_err(|rule| anyhow::anyhow!("--host {host}: {rule}"))?;
-            let rpc = SocketAddr::new(host.ip().unwrap_or(Ipv4Addr::UNSPECIFIED.into()), host.rpc_port());
-            places.insert(*node, Place { peer, addr: host.multiaddr(), rpc });
-            port = port.saturating_add(2);
-        }
-        Ok(AddressBook { genesis_hash: made.genesis_hash, development: true, places, holders: BTreeMap::new() })
+    /// Where each of `count` replicas listens.
+    fn hosts(&self, count: usize) -> anyhow::Result<Vec<Host>> {
+        let ports = |lap: u32| (self.base_port..u16::MAX).step_by(2).take(PER_HOST_MAX).map(move |port| (lap, port));
+        let places = (0..u32::MAX).flat_map(ports).zip(self.host.iter().cycle()).take(count);
+        let hosts = places.map(|((lap, port), host)| {
+            let machine = if lap == 0 || self.host.len() > 1 {
+                host.clone()
+            } else {
+                let next = host.parse::<Ipv4Addr>().ok().and_then(|first| first.to_bits().checked_add(lap));
+                let rule =
+                    || format!("--host {host}: {count} replicas need an IPv4 address to count up, or one host each");
+                Ipv4Addr::from_bits(next.with_context(rule)?).to_string()
+            };
+            Host::new(&machine, port).map_err(|rule| anyhow::anyhow!("--host {host}: {rule}"))
+        });
+        hosts.collect()
     }
+}
+
+fn book(made: &Made, hosts: Vec<Host>) -> anyhow::Result<AddressBook> {
+    let mut places = BTreeMap::new();
+    for ((node, member), host) in made.members.iter().zip(hosts) {
+        let identity = smt_gossip::keypair_from_seed(&mut member.seeds.identity.clone());
+        let peer = identity.with_context(|| format!("making the identity of replica {node}"))?.public().to_peer_id();
+        let rpc = SocketAddr::new(host.ip().unwrap_or(Ipv4Addr::UNSPECIFIED.into()), host.rpc_port());
+        places.insert(*node, Place { peer, addr: host.multiaddr(), rpc });
+    }
+    Ok(AddressBook { genesis_hash: made.genesis_hash, development: true, places, holders: BTreeMap::new() })
 }
 
 fn report(Made { genesis, genesis_hash, members, fee_seeds }: &Made, out: &Path) -> anyhow::Result<String> {
@@ -207,19 +226,19 @@ fn named_account(text: &str) -> anyhow::Result<(Address, Amount)> {
     Ok((address, Amount(amount)))
 }
 
-/// Reports progress with the load accounts on standard error: on a terminal, one line that changes.
-fn progress(started: Instant) -> impl FnMut(u64, u64) {
+/// Reports progress on standard error: on a terminal, one line that changes.
+fn progress(started: Instant) -> impl FnMut(&str, u64, u64) {
     let terminal = std::io::stderr().is_terminal();
     let [short, long] = PROGRESS;
     let every = if terminal { short } else { long };
     let mut reported = started;
-    move |done, total| {
+    move |what, done, total| {
         let last = done >= total && reported > started;
         if reported.elapsed() < every && !last {
             return;
         }
         reported = Instant::now();
-        let line = format!("load accounts: {done} of {total}, {} s", started.elapsed().as_secs());
+        let line = format!("{what}: {done} of {total}, {} s", started.elapsed().as_secs());
         let is_passing = terminal && !last;
         if terminal {
             overwrite(if is_passing { &line } else { "" });

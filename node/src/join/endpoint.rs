@@ -66,9 +66,7 @@ fn check_claim(url: &str, reply: &Result<GenesisReply, ClientError>, hash: Diges
 
 fn fetched(url: &str, reply: Result<GenesisReply, ClientError>, hash: Digest) -> anyhow::Result<Verified> {
     let Some(HexBytes(file)) = reply.context("cannot fetch the genesis")?.file else {
-        bail!(
-            "{url} does not send the genesis file because it is too long; get it from the founders and add --genesis FILE"
-        );
+        bail!("{url} does not send the genesis file; get it from the founders and add --genesis FILE");
     };
     Verified::new(file, hash).with_context(|| format!("{url} has sent a false genesis; use another endpoint"))
 }

@@ -13,7 +13,7 @@ use smt_consensus::prune::Retention;
 use smt_genesis::address_book::Place;
 use smt_replica::peers::{About, Discovery, Names, NetworkView, PeerBook, Records};
 use smt_replica::start::{self, StartError, StartReplica};
-use smt_server::member::{Front, Member, params, partners};
+use smt_server::member::{Front, Member, params};
 
 use anyhow::{Context, bail, ensure};
 use clap::Args;
@@ -21,14 +21,15 @@ use figment::value::Value;
 use serde_json::json;
 use smt_api::admin::Admin;
 use smt_base::output;
-use smt_consensus::Roster;
+use smt_consensus::topology::{adjacent, district};
+use smt_consensus::{Network, Roster};
 use smt_gossip::{Multiaddr, PeerAddr, PeerId};
 use smt_replica::seat::Approvals;
 use smt_server::faucet::{Faucet, Limited};
 use smt_server::http::server;
 use smt_store::{StoreContext, StoreError};
+use smt_types::Genesis;
 use smt_types::message::NodeId;
-use smt_types::{Committee, Genesis, ShardAddress};
 use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
@@ -388,11 +389,15 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
     let operators = holders.map(|(node, holder)| (*node, holder.operator.to_string())).collect();
     let book = book.map(|book| book.places).unwrap_or_default();
     let peer_book = Arc::new(PeerBook::new(book.iter().map(|(node, entry)| (*node, entry.peer))));
-    // A follower accepts loopback addresses if its bootnode has one, or its address book has no others.
-    let known = book.values().map(|entry| &entry.addr).chain(bootnodes.iter().map(|entry| &entry.addr));
+    let near = adjacent(node.shard).chain([node.shard]).flat_map(|shard| network.seats(shard));
+    let known = near
+        .filter_map(|seat| book.get(&seat))
+        .map(|entry| &entry.addr)
+        .chain(bootnodes.iter().map(|entry| &entry.addr));
     let names = Arc::new(Names::new(known.chain(&addresses.announce)));
     names.clone().look_up().await;
     let is_loopback = |entry: &Multiaddr| names.of(entry).iter().any(|at| at.ip().is_loopback());
+    // A follower accepts loopback addresses if its bootnode has one, or its address book has no others.
     let is_found_on_loopback = if node.is_follower() {
         // Without any address given, only stored records are used, which were checked on arrival.
         (bootnodes.is_empty() && book.values().all(|entry| is_loopback(&entry.addr)))
@@ -401,9 +406,11 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
         addresses.found(&addresses.listen).iter().any(is_loopback)
     };
     let loopback = is_found_on_loopback || book.values().any(|entry| is_loopback(&entry.addr));
+    let listed = book.iter().map(|(node, entry)| (*node, entry.peer_addr())).collect();
     let roster = Roster::new(&network);
     let view = Arc::new(NetworkView {
-        about: About { operators, ..About::default() },
+        about: About { operators, addresses: listed, ..About::default() },
+        proof_key: Default::default(),
         genesis: Arc::new(genesis),
         genesis_hash,
         network: network.clone(),
@@ -475,12 +482,8 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
         }
     });
     announce();
-    let all: Vec<NodeId> = network.committees.iter().flat_map(|committee| seats(committee)).collect();
-    let partners: BTreeSet<NodeId> = if node.is_follower() {
-        hosts(node, &all, peer).into_iter().collect()
-    } else {
-        partners(node, &all).into_iter().collect()
-    };
+    let partners =
+        BTreeSet::from_iter(if node.is_follower() { hosts(node, &network, peer) } else { network.partners(node) });
     let known = partners.iter().filter_map(|other| book.get(other)).map(Place::peer_addr);
     let fixed: Vec<PeerAddr> = known.chain(bootnodes.iter().cloned()).collect();
     let is_kept = partners.iter().any(|other| view.records.of(*other).is_some());
@@ -556,23 +559,15 @@ fn doubts(is_found_on_loopback: bool, is_far: bool, is_alone: bool) -> Vec<&'sta
     alone.into_iter().chain(hidden).collect()
 }
 
-/// Replicas that a follower connects to: all of its shard, and f + 1 of each other shard, chosen by its peer id.
-fn hosts(node: NodeId, all: &[NodeId], peer: PeerId) -> Vec<NodeId> {
+/// Replicas that a follower connects to: all of its shard, and half of each other shard of its district, chosen by its peer id.
+fn hosts(node: NodeId, network: &Network, peer: PeerId) -> Vec<NodeId> {
     let lot = peer.to_bytes().last().copied().unwrap_or_default();
-    let shards: BTreeSet<ShardAddress> = all.iter().map(|other| other.shard).collect();
-    let of = |shard| all.iter().copied().filter(move |other| other.shard == shard);
-    let some = |shard: &ShardAddress| {
-        let seats: Vec<NodeId> = of(*shard).collect();
-        let first = usize::from(lot).checked_rem(seats.len()).unwrap_or_default();
-        seats.iter().copied().cycle().skip(first).take(seats.len().div_ceil(2)).collect::<Vec<_>>()
+    let some = |shard| {
+        let seats: Vec<NodeId> = network.seats(shard).collect();
+        let count = if shard == node.shard { seats.len() } else { seats.len().div_ceil(2) };
+        seats.into_iter().cycle().skip(lot.into()).take(count)
     };
-    of(node.shard).chain(shards.iter().filter(|shard| **shard != node.shard).flat_map(some)).collect()
-}
-
-/// The replicas of a committee.
-fn seats(committee: &Committee) -> impl Iterator<Item = NodeId> {
-    let shard = committee.shard();
-    committee.indices().map(move |replica| NodeId { shard, replica })
+    district(node.shard).shards(network.level).flat_map(some).collect()
 }
 
 fn required<'a>(path: &'a Option<PathBuf>, key: &str) -> anyhow::Result<&'a Path> {

@@ -307,12 +307,18 @@ fn seat_of(network: &Network, key: &PublicKey) -> Option<NodeId> {
     })
 }
 
+/// The network of a genesis with more shards takes seconds to compute.
+const QUICK_SHARDS_MAX: usize = 729;
+
 /// Genesis, network, genesis hash and address book.
 type Public = (Genesis, Network, Digest, Option<AddressBook>);
 
 pub(crate) fn network_from(genesis_file: &Path, book_file: Option<&Path>) -> Result<Public, FilesError> {
     let book = book_file.map(AddressBook::read).transpose()?;
     let genesis = read_genesis(genesis_file)?;
+    if genesis.committees.len() > QUICK_SHARDS_MAX {
+        smt_base::output::say(&format!("computing the first state of {} shards ...", genesis.committees.len()));
+    }
     let of_genesis = |source| FilesError::Genesis { file: genesis_file.to_owned(), source };
     let (network, genesis_hash) = network_of(&genesis).map_err(of_genesis)?;
     if let (Some(book), Some(book_file)) = (&book, book_file) {

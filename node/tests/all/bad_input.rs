@@ -320,7 +320,10 @@ fn unknown_setting() {
 #[test]
 fn wrong_setting() {
     let (code, text) = refused(&["--shards", "4"], &[]);
-    assert_eq!((code, text.trim()), (2, "error: shards is 4 in flag --shards: must be 1, 3, 9 or 27"));
+    assert_eq!(
+        (code, text.trim()),
+        (2, "error: shards is 4 in flag --shards: must be a power of three from 1 to 19683")
+    );
     let (code, text) = refused(&[], &[("SMT_EPOCH_MS", "5")]);
     assert_eq!(
         (code, text.trim()),

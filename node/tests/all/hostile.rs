@@ -6,12 +6,12 @@
 use crate::support::join::{BALANCE, Home, Network, Running, SEED};
 use crate::support::net::{Endpoint, LONG, Net, Person, Rng, eventually, seed, turn};
 use smt_api::schema::{Readiness, WaitFor};
-use smt_consensus::hierarchy;
 use smt_genesis::keys::ReplicaSecrets;
 use smt_genesis::{load_account, network_of};
 use smt_gossip::{
     Bytes, MESSAGE_BYTES_MAX, PeerAddr, PeerId, SwarmConfig, SwarmEvent, SwarmHandle, keypair_from_seed, spawn,
 };
+use smt_hierarchy as hierarchy;
 use smt_node::prove::source::{at_epoch, header};
 use smt_node::run::replica_files::read_genesis;
 use smt_replica::peers::{Authenticator, PeerBook, tag};

@@ -34,6 +34,7 @@ mod network_bulk;
 mod network_faults;
 mod network_hierarchy;
 mod network_join;
+mod network_large;
 mod network_login;
 mod network_money;
 mod network_objects;

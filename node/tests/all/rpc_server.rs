@@ -70,8 +70,10 @@ impl Backend for Examples {
         get_replica: ReplicaQuery => NodeInfo,
         get_global_cut: GlobalCutQuery => GlobalCut,
         get_hand_overs: HandOversQuery => HandOvers,
-        get_global_proof: GlobalProofQuery => GlobalProof,
-        submit_global_proof: SubmitGlobalProof => TakenGlobalProof,
+        get_global_proof: Empty => GlobalProof,
+        get_triangle_proof: TriangleProofQuery => TriangleProof,
+        submit_triangle_proof: TriangleProof => SubmittedProof,
+        get_state_parts: StatePartsQuery => StatePartsReply,
         get_evidence: Empty => Evidence,
         get_activity: ActivityQuery => Activity,
         get_timing: ById => Timing,
@@ -83,7 +85,7 @@ impl Backend for Examples {
         get_peers: Empty => Peers,
         get_bootnodes: Empty => Bootnodes,
         node_info: Empty => NodeInfo,
-        get_genesis: Empty => GenesisReply,
+        get_genesis: GenesisQuery => GenesisReply,
     }
     async fn submit_transaction(&self, params: schema::SubmitTransaction) -> Result<schema::Submitted, RpcError> {
         match params.wait_for() {

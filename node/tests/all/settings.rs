@@ -142,7 +142,7 @@ fn what_an_orchestrator_sets_and_what_is_empty_are_no_settings() {
 #[test]
 fn wrong_values_are_named_with_their_layer_and_the_rule() {
     for (file, env, texts) in [
-        ("shards = 4", &[][..], ["shards is 4 in file DIR/dev.toml", "1, 3, 9 or 27"]),
+        ("shards = 4", &[][..], ["shards is 4 in file DIR/dev.toml", "a power of three from 1 to 19683"]),
         ("shards = \"3\"", &[], ["shards is string \"3\" in file DIR/dev.toml", "u16"]),
         ("shards = 70000", &[], ["shards is", "u16"]),
         ("shards = -1", &[], ["shards is", "u16"]),
@@ -159,9 +159,9 @@ fn wrong_values_are_named_with_their_layer_and_the_rule() {
         ("accounts = 900000\nshards = 9", &[], ["accounts is 900000 in file DIR/dev.toml", "in all"]),
         ("", &[("SMT_REPLICAS", "4")], ["replicas is 4 in environment SMT_REPLICAS", "3, 9 or 27"]),
         (
-            "shards = 27",
+            "shards = 81",
             &[("SMT_REPLICAS", "9")],
-            ["replicas is 9 in environment SMT_REPLICAS", "27 shards of them are 243"],
+            ["replicas is 9 in environment SMT_REPLICAS", "81 shards of them are 729"],
         ),
         ("x = ", &[], ["file DIR/dev.toml is not TOML", "1"]),
     ] {

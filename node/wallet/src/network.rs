@@ -80,7 +80,7 @@ pub enum NetworkError {
     },
     /// The endpoint does not send the genesis file.
     #[error(
-        "the genesis file is too long for a reply of the endpoint; get it from where the network publishes it and run: \
+        "the endpoint does not send the genesis file; get it from where the network publishes it and run: \
          smt-node network add NAME URL --genesis-hash HASH --genesis FILE"
     )]
     NoFile,
@@ -130,12 +130,12 @@ fn advice(network: NetworkId, is_development: bool) -> String {
 
 /// The genesis hash, which identifies a network in answers, flags and messages.
 ///
-/// Takes one hash per account and about 1 ms per shard and replica.
+/// Takes one hash per account and about 1 ms per shard.
 ///
 /// # Errors
 /// [`NetworkError::Genesis`] or [`NetworkError::State`] if the genesis is invalid.
 pub fn genesis_hash(genesis: &Genesis) -> Result<Digest, NetworkError> {
-    let committees = genesis.check()?;
+    let committees = smt_genesis::network::committees(genesis)?;
     Ok(smt_genesis::network::genesis_hash(genesis, &GenesisState::build(genesis, &committees)?)?)
 }
 
@@ -168,8 +168,7 @@ impl Network {
         match Network::load(&dir) {
             // The stored file can be fetched again: the pin has its hash.
             Err(NetworkError::Damaged { .. } | NetworkError::Unknown(_)) => {
-                let GenesisReply { file, .. } = endpoint.genesis()?;
-                adopt(dir, network, hash, &file.ok_or(NetworkError::NoFile)?.0, wanted.is_some())
+                adopt(dir, network, hash, sent_genesis(endpoint.genesis()?, hash)?, wanted.is_some())
             }
             loaded => loaded,
         }
@@ -181,7 +180,7 @@ impl Network {
     /// [`NetworkError`].
     pub fn pin(wallet_dir: &Path, hash: Digest, file: &[u8]) -> Result<Network, NetworkError> {
         let network = Genesis::from_bytes(file, MAX_GENESIS_BYTES).map_err(GenesisError::from)?.network;
-        adopt(dir_for(wallet_dir, network, hash)?, network, hash, file, true)
+        adopt(dir_for(wallet_dir, network, hash)?, network, hash, read_genesis(file, Some(hash))?.0, true)
     }
 
     /// A network contacted before. Works offline.
@@ -332,10 +331,26 @@ fn other_genesis(dir: &Path, network: NetworkId, pinned: Digest, found: Digest) 
     NetworkError::OtherGenesis { network, pinned, found: found.to_string(), is_development }
 }
 
-/// Checks that a genesis file has this hash and network, stores it and pins the network. `is_named`: whether the user
+/// The genesis in an endpoint's reply, if it has this hash.
+fn sent_genesis(mut reply: GenesisReply, hash: Digest) -> Result<Genesis, NetworkError> {
+    let file = reply.file.take().ok_or(NetworkError::NoFile)?.0;
+    // The hash binds the reply's root too, which saves building the state of every shard.
+    match smt_client::Network::from_file(&file, &serde_json::json!(reply), Some(hash)) {
+        Ok(verified) => Ok(verified.genesis().clone()),
+        // The long way tells what is wrong.
+        Err(_) => Ok(read_genesis(&file, Some(hash))?.0),
+    }
+}
+
+/// Checks that the genesis of this hash is of this network, stores it and pins the network. `is_named`: whether the user
 /// knows the hash or the file from another source.
-fn adopt(dir: PathBuf, network: NetworkId, hash: Digest, file: &[u8], is_named: bool) -> Result<Network, NetworkError> {
-    let (genesis, _) = read_genesis(file, Some(hash))?;
+fn adopt(
+    dir: PathBuf,
+    network: NetworkId,
+    hash: Digest,
+    genesis: Genesis,
+    is_named: bool,
+) -> Result<Network, NetworkError> {
     if genesis.network != network {
         return Err(NetworkError::Number { found: genesis.network, wanted: network });
     }

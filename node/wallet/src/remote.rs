@@ -193,7 +193,7 @@ impl Endpoint for Remote {
     }
 
     fn genesis(&self) -> Result<GenesisReply, CallError> {
-        self.call::<methods::GetGenesis>(&Empty {})
+        Ok(self.client()?.genesis()?)
     }
 
     fn account(&self, address: &str) -> Result<Account, CallError> {

@@ -87,7 +87,7 @@ class Connection:
     """Connects to one of several endpoints of a network, and to the next if that one fails. One WebSocket carries all calls and watches.
 
     `genesis` is the network's genesis hash, from a source that you trust. Without it, the connection reads anywhere, but signs and verifies
-    only on a development network. `genesis_file` is needed only if the file is too long for a node's reply.
+    only on a development network. `genesis_file` saves fetching the file, which is long in a large network.
 
     With a `journal`, each call of a mutator is stored before it is sent, so that `finish_calls` gets its outcome after a crash.
 

@@ -25,6 +25,7 @@ from .reply import Reply, decimal
 
 _T = TypeVar("_T")
 
+_GENESIS_PART_BYTES, _GENESIS_BYTES_MAX = 1 << 20, 512 << 20
 #: The default timeout.
 PATIENCE_SECONDS = 30
 PAUSE_SECONDS_MIN, PAUSE_SECONDS_MAX = 0.05, 2
@@ -308,10 +309,9 @@ class Endpoints:
     async def _fetch_network(self) -> Network:
         session, channel = self.session(), await self.channel()
         turn, reply = session.turn, Reply(await channel.call("smt_getGenesis", {}))
-        if not self._file and not reply.has("file"):
-            advice = "the genesis file is too long for the endpoint's reply: pass its bytes as `genesis_file`"
+        if (file := self._file or await _genesis_file(channel, reply)) is None:
+            advice = "the endpoint does not send the genesis file: pass its bytes as `genesis_file`"
             raise self._unfit(session, turn, "no_genesis", advice)
-        file = self._file or reply.hex("file")
         try:
             found = genesis_hash(file, reply)
             if self._genesis and found != self._genesis:
@@ -375,3 +375,16 @@ def _websocket_url(url: object) -> str:
         if isinstance(url, str) and parse_uri(url := re.sub("^http", "ws", url)):
             return url
     raise invalid("an endpoint is a URL with ws, wss, http or https, and a connection needs at least one")
+
+
+async def _genesis_file(channel: Channel, reply: Reply) -> bytes | None:
+    """The file of a reply of `smt_getGenesis`. A long one comes in parts."""
+    if reply.has("file"):
+        return reply.hex("file")
+    if not isinstance(length := reply.fields.get("file_bytes"), int) or length > _GENESIS_BYTES_MAX:
+        return None
+    parts = []
+    for offset in range(0, length, _GENESIS_PART_BYTES):
+        part = Reply(await channel.call("smt_getGenesis", {"offset": offset}))
+        parts.append(part.hex("part", min(_GENESIS_PART_BYTES, length - offset)))
+    return b"".join(parts)

@@ -8,13 +8,14 @@ mod builder;
 
 pub use builder::Builder;
 
-use crate::error::{bad_reply, digest_field, field, unreadable};
+use crate::error::{bad_reply, digest_field, field, hex_field, unreadable};
 use crate::key::random;
 use crate::lane::Objects;
 use crate::signer::Checked;
 use crate::socket::Socket;
 use crate::{Digest, Error, Network, Prefix, Result, Signer, lock};
 use serde_json::{Value, json};
+use smt_types::genesis::{GENESIS_PART_BYTES, MAX_GENESIS_BYTES};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::path::Path;
@@ -347,11 +348,24 @@ impl Connection {
     async fn fetch_network(&self) -> Result<Network> {
         let link = self.link().await?;
         // The endpoint must not choose the kind of this error: `pay` passes it on, and it could be `paid`.
-        let reply = link.socket.call("smt_getGenesis", &json!({}), None).await;
-        let reply = reply.map_err(|error| bad_reply(format!("the endpoint does not send its genesis: {error}")))?;
-        let network = match &self.inner.genesis_file {
-            Some(file) => Network::from_file(file, &reply, Some(link.genesis))?,
-            None => Network::from_reply(&reply, Some(link.genesis))?,
+        let socket = &link.socket;
+        let ask = |params: Value| async move {
+            let reply = socket.call("smt_getGenesis", &params, None).await;
+            reply.map_err(|error| bad_reply(format!("the endpoint does not send its genesis: {error}")))
+        };
+        let reply = ask(json!({})).await?;
+        let length = reply["file_bytes"].as_u64().filter(|length| *length <= MAX_GENESIS_BYTES as u64);
+        let network = match (&self.inner.genesis_file, length.filter(|_| reply["file"].is_null())) {
+            (Some(file), _) => Network::from_file(file, &reply, Some(link.genesis))?,
+            (None, Some(length)) => {
+                let mut file = Vec::new();
+                for offset in (0..length).step_by(GENESIS_PART_BYTES) {
+                    let part = hex_field(&ask(json!({ "offset": offset })).await?, "part")?;
+                    file.extend(part.into_iter().take(GENESIS_PART_BYTES));
+                }
+                Network::from_file(&file, &reply, Some(link.genesis))?
+            }
+            (None, None) => Network::from_reply(&reply, Some(link.genesis))?,
         };
         // A signature names only the network's number, and the endpoint could make up a genesis with any number.
         if self.inner.genesis.is_none() && !network.is_development() {

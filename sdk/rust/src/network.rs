@@ -90,11 +90,11 @@ pub struct NextSeq {
 impl Network {
     /// Verifies the file in a reply of `smt_getGenesis` against the hash `wanted`, or else against the hash that the reply claims.
     ///
-    /// Fails with `wrong_network` for another hash, and with `no_genesis` if the file is too long to be in a reply.
+    /// Fails with `wrong_network` for another hash, and with `no_genesis` if the reply lacks the file.
     pub fn from_reply(reply: &Value, wanted: Option<Digest>) -> Result<Network> {
         check_hash(decode(&reply["hash"], "hash", 32)?, wanted)?;
         if reply["file"].is_null() {
-            let text = "the genesis file is too long for a reply of the endpoint: pass the file to the connection";
+            let text = "the endpoint does not send the genesis file: pass the file to the connection";
             return Err(Error::new("no_genesis", text));
         }
         Network::from_file(&hex_field(reply, "file")?, reply, wanted)

@@ -8,7 +8,7 @@ import { history, type HistoryEntry, incoming, type IncomingOptions, type Incomi
 import { hex32, publicKeyOf, type Signer } from "./key.js";
 import { closed, Link } from "./link.js";
 import { type LoginOptions, Logins } from "./login.js";
-import { type Network, verifyGenesis } from "./network.js";
+import { fetchGenesis, type Network, verifyGenesis } from "./network.js";
 import { bindMethods } from "./reactive.js";
 import { type FinalPayment } from "./receipt.js";
 import { create, publish } from "./registry.js";
@@ -25,7 +25,7 @@ export interface ConnectionOptions {
    * network, but signs and verifies only for a development network.
    */
   genesis?: string | undefined;
-  /** The genesis file, for a network whose file is too large for nodes to send (above 2 MiB). It is verified against `genesis`. */
+  /** The genesis file, which saves fetching a long one. It is verified against `genesis`. */
   genesisFile?: Uint8Array | undefined;
   /** Stores each call before it is sent, so that `finishCalls` can learn its outcome after a restart. */
   journal?: CallJournal | undefined;
@@ -159,10 +159,11 @@ export class Connection {
 
   readonly #fetchNetwork = shared(async () => {
     // The endpoint must not choose the kind of an error here: `pay` passes it on, and it could be `paid`.
-    const [reply, { genesisFile }] = [await this.call("smt_getGenesis").catch(distrust), this.#options];
-    if (genesisFile) return verifyGenesis({ ...reply, file: bytesToHex(genesisFile) }, this.#genesis);
+    const ask = (params: object) => this.call("smt_getGenesis", params).catch(distrust);
+    const { genesisFile } = this.#options;
+    const reply = genesisFile ? { ...(await ask({})), file: genesisFile } : await fetchGenesis(ask);
     if (reply.file !== undefined) return verifyGenesis(reply, this.#genesis);
-    throw new SmtError("no_genesis", "the endpoint does not send the genesis file, as for one above 2 MiB; pass it as the option `genesisFile`");
+    throw new SmtError("no_genesis", "the endpoint does not send the genesis file; pass it as the option `genesisFile`");
   });
 
   /** Verifies a receipt (bytes or hex) against the genesis, and returns the payment that it proves. Fails with `bad_receipt`. */

@@ -70,6 +70,13 @@ test("whatever an endpoint sends, the next one is tried", async (context) => {
   await Promise.all(attempts);
 });
 
+test("a genesis file that comes in parts is verified like a whole one", async (context) => {
+  const inParts = (part: string) => endpoint(context, { smt_getGenesis: () => ({ ...genesis, file: undefined, file_bytes: genesis.file.length / 2, part }) });
+  const network = async (part: string) => connect(context, [(await inParts(part)).url], { genesis: genesis.hash }).connection.network();
+  assert.equal((await network(genesis.file)).hash, genesis.hash);
+  for (const part of [genesis.file.slice(2), `ff${genesis.file.slice(2)}`]) await assert.rejects(network(part), { kind: "wrong_network" });
+});
+
 test("an endpoint of another network is left, and nothing is signed for it", async (context) => {
   const named = await endpoint(context, { smt_nodeInfo: () => ({ ...nodeInfo(), genesis_hash: OTHER_GENESIS }) });
   const forged = await endpoint(context, { smt_getGenesis: () => ({ ...genesis, file: `ff${genesis.file.slice(2)}` }) });

@@ -6,6 +6,7 @@ use crate::context::{Cx, Identity, Timer};
 use crate::effect::{Event, Ignored};
 use crate::parts::Parts;
 use crate::planted::{Bug, planted};
+use crate::topology;
 use smt_types::clock::MAX_DRIFT_US;
 use smt_types::cut::{PhaseCertificate, ViewChange};
 use smt_types::header::CertifiedHeader;
@@ -173,6 +174,9 @@ impl Parts {
             if epoch > self.epoch.decided && seat.is_some_and(|keys| keys.ed25519 != cx.id.signer.key()) {
                 cx.step_back(replaced_with(epoch));
             }
+        } else if cx.id.network.level > topology::DISTRICT_LEVELS && !from.is_follower() {
+            // Not all shards are adjacent to its own. One that was fetched, in a follower's name, is no news to others.
+            spread(cx, &hand_over);
         } else if from.shard != me.shard {
             // The replaced seat tells nobody, so one replica here does not hear of it otherwise.
             cx.broadcast(Message::HandOver(Box::new(hand_over.clone())));
@@ -235,13 +239,13 @@ fn keep(cx: &mut Cx<'_>, hand_over: HandOver) {
     cx.event(Event::HandOver(Box::new(hand_over)));
 }
 
-/// Sends the own shard's hand-over to its committee, and to one replica of each other shard.
+/// Sends a hand-over to the own committee, and to one replica of each adjacent shard.
 fn spread(cx: &mut Cx<'_>, hand_over: &HandOver) {
     let (id, message) = (cx.id, Message::HandOver(Box::new(hand_over.clone())));
     if id.node.is_follower() {
         return;
     }
-    for committee in id.network.committees.iter().filter(|committee| committee.shard() != id.node.shard) {
+    for committee in topology::adjacent(id.node.shard).filter_map(|shard| id.network.committee(shard)) {
         cx.send(id.counterpart(committee), message.clone());
     }
     cx.broadcast(message);

@@ -10,7 +10,7 @@ use smt_types::committee::quorum;
 use smt_types::credit::Channel;
 use smt_types::crypto::Field;
 use smt_types::header::{CertifiedHeader, LinkChange, LinkChanges};
-use smt_types::hierarchy::global_root;
+use smt_types::hierarchy::{Tree, global_root};
 use smt_types::{
     Amount, Bounded, Committee, DenseTime, Digest, Epoch, Lamport, NetworkId, ReplicaIndex, ShardAddress,
     SnapshotHeader,
@@ -201,6 +201,7 @@ fn network(level: u8) -> Arc<Network> {
     let genesis = |committee: &Arc<Committee>| SnapshotHeader::genesis(committee, Digest::ZERO, Amount(START));
     let genesis_headers: Vec<SnapshotHeader> = committees.iter().map(genesis).collect();
     let supply = Amount(START * committees.len() as u64);
+    let leaves: Vec<Field> = genesis_headers.iter().map(SnapshotHeader::poseidon).collect();
     Arc::new(Network {
         id,
         level,
@@ -209,5 +210,6 @@ fn network(level: u8) -> Arc<Network> {
         limits: smt_types::Limits::DEVELOPMENT,
         fee_accounts: Vec::new(),
         genesis_headers,
+        genesis_tree: Tree::new(level, &leaves).expect("there is a header for each shard"),
     })
 }

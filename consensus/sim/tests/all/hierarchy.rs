@@ -1,7 +1,7 @@
 //! The hierarchy against the headers it is made of, under every kind of trouble.
 
 use smt_sim::hierarchy::print::troubles;
-use smt_sim::hierarchy::{HEALED, Options, ROUNDS, Round, TROUBLE, run};
+use smt_sim::hierarchy::{HEALED, Options, ROUNDS, Round, TROUBLE, run, scale};
 use std::collections::BTreeMap;
 
 /// The rounds of a trouble, of which those in `wanted` must have a cut and the right root at every replica.
@@ -91,4 +91,11 @@ fn what_a_replica_hears_grows_with_the_levels() {
 fn equal_seeds_give_equal_runs() {
     let options = || Options { level: 2, ..Options::default() };
     assert_eq!(run(options(), 3), run(options(), 3));
+}
+
+#[test]
+fn traffic_follows_the_formula_beyond_one_district() {
+    let (formula, healthy, troubled) = (scale::formula(4), scale::healthy(4, 1), scale::troubled(4, 1));
+    assert!(healthy.bytes.abs_diff(formula) < formula / 5, "{formula}: {healthy:?}");
+    assert!(troubled.bytes < 3 * formula && troubled.same >= 95, "{formula}: {troubled:?}");
 }

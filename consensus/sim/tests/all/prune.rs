@@ -103,35 +103,6 @@ fn everything_old_goes_but_what_somebody_may_still_ask_for() {
     assert_eq!(old.len(), 1, "{old:?}");
 }
 
-#[test]
-fn the_header_of_a_round_in_which_another_shard_has_closed_stays() {
-    let (mut lab, _) = aged();
-    let (horizon, shard) = (horizon(&lab, 0), lab.places[0].id.shard);
-    let mut header = archive::header(&lab.places[3].store, lab.places[3].id.shard, Epoch(6)).unwrap().header;
-    // Rounds of three seconds hold several epochs; the closing header is stamped early in its round.
-    let (round_us, end) = (3_000_000, header.dense.time_us.next_multiple_of(3_000_000));
-    header.dense.time_us = end - round_us + 1;
-    let store = &mut lab.places[0].store;
-    let hand_over = smt_types::HandOver { header, signatures: Bounded::default(), members: Bounded::default() };
-    store.write(&[archive::put_hand_over(&hand_over)]);
-    let old = |store: &Store| -> Vec<(Epoch, u64)> {
-        let headers =
-            archive::headers(store, shard, Epoch(0), usize::MAX).into_iter().map(|certified| certified.header);
-        let old = headers.filter(|header| header.epoch < horizon.headers[&shard]);
-        old.map(|header| (header.epoch, header.dense.time_us)).collect()
-    };
-    let wanted = old(store).into_iter().rfind(|(_, stamp)| *stamp <= end).unwrap();
-    let mut without = store.clone();
-    prune(&mut without, &horizon, usize::MAX);
-    assert!(!old(&without).contains(&wanted));
-    let mut pruner = Pruner::new(shard).for_provers(round_us);
-    while let writes @ [_, ..] = pruner.next(&*store, &horizon).as_slice() {
-        store.write(writes);
-    }
-    let spared: Vec<_> = old(store).into_iter().filter(|header| !old(&without).contains(header)).collect();
-    assert_eq!(spared, [wanted]);
-}
-
 /// Who keeps all payments keeps of old epochs what payments need, and of those without any nothing.
 #[test]
 fn without_a_limit_payments_stay_and_empty_epochs_go() {

@@ -16,7 +16,7 @@ pub const STEPS_MAX: u16 = 60;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ActivityQuery {
-    /// One shard; absent for the whole network.
+    /// One shard; absent for the whole network or, if that is larger, the triangle of 27 shards that this node is in.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub shard: Option<ShardWord>,
 }

@@ -4,28 +4,13 @@ use crate::wire::{Decimal, HexBytes, ShardWord};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Request of `smt_getGlobalProof`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct GlobalProofQuery {
-    /// Whether to send the proven headers as well.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub headers: Option<bool>,
-}
-
 /// Reply of `smt_getGlobalProof`: the newest proof this node has.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct GlobalProof {
-    /// Number of the proof; 0 is the proof of the genesis.
-    pub number: Decimal<u64>,
-    /// Smallest shard epoch of the proven cut.
-    pub epoch: Decimal<u64>,
-    /// A proof file of 325 bytes. `smt-node light verify` needs only this and the genesis hash. It can tell the proof's date only if the
-    /// byte 4 and all `headers` are appended.
+    /// Sum of the proven epochs of all shards; 0 for the genesis.
+    pub epochs: Decimal<u128>,
+    /// A proof file of 326 bytes. `smt-node light verify` needs only this and the genesis hash.
     pub bundle: HexBytes,
-    /// The headers of the proven cut, in shard order, without signatures. The next proof starts from them.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub headers: Option<Vec<HexBytes>>,
 }
 
 /// Reply of `smt_getProofStatus`.
@@ -34,9 +19,9 @@ pub struct ProofStatus {
     /// Why this node has no proof, for people; absent if it has one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
-    /// Number of its newest proof.
+    /// Sum of the epochs of all shards in its newest proof.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub number: Option<Decimal<u64>>,
+    pub epochs: Option<Decimal<u128>>,
     /// Time of the oldest header in that proof, microseconds since 1970. Absent while that is a header of the genesis.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub time_us: Option<Decimal<u64>>,
@@ -47,28 +32,62 @@ pub struct ProofStatus {
     pub submitted_us: Option<Decimal<u64>>,
 }
 
-/// Request of `smt_submitGlobalProof`.
+/// Request of `smt_getTriangleProof`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct SubmitGlobalProof {
-    /// State and proof.
-    pub bundle: HexBytes,
-    /// The headers of the proven cut, in shard order, without signatures.
-    pub headers: Vec<HexBytes>,
+pub struct TriangleProofQuery {
+    /// The triangle; `root` is the whole network.
+    pub triangle: ShardWord,
+    /// The reply is the last proof up to this round, or else the first one after it. Default: the newest proof.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub round: Option<Decimal<u64>>,
 }
 
-/// Reply of `smt_submitGlobalProof`.
+/// The proof of a triangle: the request of `smt_submitTriangleProof`, and the reply of `smt_getTriangleProof`. Its claim follows from
+/// `headers` or `parts`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct TakenGlobalProof {
-    /// Whether this is now the node's newest proof. It is not if, compared with the node's proof, it advances no shard or is older for some shard.
-    pub newest: bool,
+#[serde(deny_unknown_fields)]
+pub struct TriangleProof {
+    /// The triangle; `root` is the whole network.
+    pub triangle: ShardWord,
+    /// The proof round in which it stands for the triangle. A network that one `Step` covers ignores it, and replies with 0.
+    pub round: Decimal<u64>,
+    /// The Groth16 proof, 128 bytes.
+    pub proof: HexBytes,
+    /// For a `Step`: the proven headers, in shard order and without signatures. Otherwise empty.
+    pub headers: Vec<HexBytes>,
+    /// For a `Join`: triangle, claim and proof of each of its three parts. Otherwise empty.
+    pub parts: Vec<HexBytes>,
+}
+
+/// Reply of `smt_submitTriangleProof`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct SubmittedProof {
+    /// False if the node already has this proof for the round, or one that it does not improve on.
+    pub accepted: bool,
+}
+
+/// Request of `smt_getStateParts`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct StatePartsQuery {
+    /// The shard.
+    pub shard: ShardWord,
+    /// A recent epoch.
+    pub epoch: Decimal<u64>,
+}
+
+/// Reply of `smt_getStateParts`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct StatePartsReply {
+    /// The canonical bytes whose digest is the header's state root. Absent if the replica does not remember that epoch.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub parts: Option<HexBytes>,
 }
 
 /// Reply of `smt_getPaymentProof`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PaymentProof {
-    /// Number of the proof; 0 is the proof of the genesis.
-    pub number: Decimal<u64>,
     /// Epoch of the cut of the payer's shard that has the payment.
     pub epoch: Decimal<u64>,
     /// The newest global proof with this payment's path from the proven root, at most 4 KB: a file for `smt-node light verify`.
@@ -90,7 +109,7 @@ pub struct LinkQuery {
 /// Reply of `smt_getLink`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Link {
-    /// The link. Insert it into the later file after the first 325 bytes, for `smt-node light verify --after`. Empty if
+    /// The link. Insert it into the later file after the first 326 bytes, for `smt-node light verify --after`. Empty if
     /// both epochs are the same.
     pub link: HexBytes,
 }

@@ -11,8 +11,8 @@ impl Check for schema::ActivityQuery {}
 impl Check for schema::ByAddress {}
 impl Check for schema::ById {}
 impl Check for schema::Empty {}
+impl Check for schema::GenesisQuery {}
 impl Check for schema::GlobalCutQuery {}
-impl Check for schema::GlobalProofQuery {}
 impl Check for schema::HandOversQuery {}
 impl Check for schema::LogFilter {}
 impl Check for schema::ObjectProofQuery {}
@@ -24,7 +24,9 @@ impl Check for schema::ReadObject {}
 impl Check for schema::ReplayQuery {}
 impl Check for schema::ReplicaQuery {}
 impl Check for schema::SnapshotQuery {}
-impl Check for schema::SubmitGlobalProof {}
+impl Check for schema::StatePartsQuery {}
+impl Check for schema::TriangleProof {}
+impl Check for schema::TriangleProofQuery {}
 impl Check for schema::Unsubscribe {}
 
 fn check_timeout(timeout_ms: Option<u32>) -> Result<(), String> {

@@ -1,5 +1,5 @@
 import { connection, useAsked } from "../net.js";
-import { wordsAt } from "../overview/hierarchy.js";
+import { DISTRICT_LEVELS, districtOf, wordsAt } from "../overview/hierarchy.js";
 import { type NodeInfo } from "../rpc.js";
 import { Amount, Badge, Card, type Column, duration, Foreign, foreign, href, Loading, Reported, size, Table } from "../ui.js";
 
@@ -51,15 +51,15 @@ function columnsOf(replicas: Replica[]): Column<Replica>[] {
   ];
 }
 
-/** What the replicas of one shard, or of all, report about themselves. */
+/** What the replicas of one shard, or of the node's district, report about themselves. */
 export function Replicas({ info, shard }: { info: NodeInfo; shard?: string }) {
-  const shards = wordsAt(info.level, shard);
+  const shards = wordsAt(info.level, shard ?? districtOf(info.shard));
   const replicas = useReplicas(reachable(info, shards));
   if (!replicas) return <Card title="Replicas"><Loading /></Card>;
   const ready = replicas.filter(({ info }) => info?.readiness === "ready").length;
   const limit = replicas.length < shards.length * info.committee_size ? " This node reaches only the replicas of its own shard, and one in each other shard." : "";
   return (
-    <Card title="Replicas" note={`${ready} of ${replicas.length} are ready.${limit}`} actions={<Reported />} flush>
+    <Card title={shard || info.level <= DISTRICT_LEVELS ? "Replicas" : `Replicas of triangle ${foreign(districtOf(info.shard))}`} note={`${ready} of ${replicas.length} are ready.${limit}`} actions={<Reported />} flush>
       <Table label="Replicas" rows={replicas} columns={columnsOf(replicas)} />
     </Card>
   );

@@ -2,17 +2,20 @@
 import type { Activity, ShardActivity } from "./activity.js";
 import { perSecond } from "./figures.js";
 
-/** The level is the endpoint's word, and each one triples the work. */
-export const LEVELS_SHOWN_MAX = 5;
+/** A node reports on its district, the 27 shards around it. A drawing has as many cells, each a shard or a whole triangle. */
+export const DISTRICT_LEVELS = 3;
 
 export const tritsOf = (word: string) => (word === "root" ? [] : word.split(".").map(Number));
 export const isWord = (text: string) => /^(root|[012](\.[012])*)$/.test(text);
 export const parentOf = (word: string) => tritsOf(word).slice(0, -1).join(".") || "root";
+export const districtOf = (shard: string) => tritsOf(shard).slice(0, -DISTRICT_LEVELS).join(".") || "root";
+export const isIn = (word: string, triangle: string) => triangle === "root" || word.startsWith(triangle);
+export const kindOf = (word: string, level: number) => (tritsOf(word).length < level ? "triangle" : "shard");
 
-/** The triangles or shards of a level that lie inside a triangle. */
+/** The triangles or shards of a level that lie inside a triangle, but at most three levels below it. */
 export function wordsAt(level: number, within = "root"): string[] {
   let words = [tritsOf(within)];
-  const levels = Math.min(level - tritsOf(within).length, LEVELS_SHOWN_MAX);
+  const levels = Math.min(level - tritsOf(within).length, DISTRICT_LEVELS);
   for (let done = 0; done < levels; done++) words = words.flatMap((trits) => [0, 1, 2].map((trit) => [...trits, trit]));
   return words.map((trits) => trits.join(".") || "root");
 }

@@ -1,21 +1,34 @@
 import { call, type Reply, useAsked } from "../net.js";
 import { type Cut, type NodeInfo } from "../rpc.js";
 import { type Activity } from "./activity.js";
-import { LEVELS_SHOWN_MAX, type Shard, shardsOf, tritsOf, wordsAt } from "./hierarchy.js";
+import { DISTRICT_LEVELS, districtOf, type Health, isIn, type Shard, shardsOf, tritsOf, wordsAt } from "./hierarchy.js";
 
-/** The silent shards in a triangle. Only triangles with silent parts are requested, so a healthy network takes one call. */
-async function silentIn(triangle: string, level: number): Promise<string[]> {
-  const { parts } = await call<Cut>("smt_getGlobalCut", { triangle });
+type Finding = [word: string, health: Health];
+
+/** What the newest cut says of a triangle, `levels` deep. Only triangles with silent parts are requested, so a healthy network takes one call. */
+async function findingsIn(triangle: string, level: number, levels: number): Promise<Finding[]> {
+  const { round, parts } = await call<Cut>("smt_getGlobalCut", { triangle });
   const depth = tritsOf(triangle).length + 1;
-  const open = wordsAt(depth, triangle).filter((word) => parts.some((part) => part.triangle === word && part.open > 0));
-  if (depth >= level) return open;
-  const found: string[] = [];
-  for (const word of open) found.push(...(await silentIn(word, level).catch(() => [])));
+  const found: Finding[] = [];
+  for (const word of wordsAt(depth, triangle)) {
+    const part = parts.find((part) => part.triangle === word);
+    if (!part) continue;
+    if (part.round !== round || (part.open > 0 && depth >= level)) found.push([word, "stalled"]);
+    else if (part.open === 0) found.push([word, "working"]);
+    else if (levels <= 1) found.push([word, "degraded"]);
+    else found.push(...(await findingsIn(word, level, levels - 1).catch(() => [])));
+  }
   return found;
 }
 
-/** The shards of a triangle with their health. While the node does not answer, that is unknown. */
-export function useShards({ level, committee_size }: NodeInfo, activity: Reply<Activity>, within = "root"): Shard[] {
-  const silent = useAsked(() => silentIn(within, Math.min(level, LEVELS_SHOWN_MAX)), within, 4000);
-  return shardsOf(wordsAt(level, within), committee_size, activity.error ? undefined : activity.reply, silent.error ? [] : silent.reply);
+/**
+ * The cells of a triangle with their health. Shards of the node's district report it themselves; of all else, only the cut tells.
+ * While the node does not answer, it is unknown.
+ */
+export function useShards({ level, committee_size, shard }: NodeInfo, activity: Reply<Activity>, within = "root"): Shard[] {
+  const { reply, error } = useAsked(() => findingsIn(within, level, DISTRICT_LEVELS), within, 4000);
+  const inCut = (cell: string) => (error ? undefined : reply)?.find(([word]) => isIn(cell, word))?.[1] ?? "unknown";
+  const words = wordsAt(level, within);
+  if (!isIn(within, districtOf(shard))) return words.map((word) => ({ word, health: inCut(word) }));
+  return shardsOf(words, committee_size, activity.error ? undefined : activity.reply, words.filter((word) => inCut(word) === "stalled"));
 }

@@ -3,7 +3,7 @@ import { type Cut, type NodeInfo, type Part } from "../rpc.js";
 import { NotFound } from "../shell/fallbacks.js";
 import { Amount, Badge, Card, type Column, Columns, counted, Facts, href, Id, Page, rate, Reported, Table, Time, Trouble } from "../ui.js";
 import { useActivity } from "./activity.js";
-import { isWord, parentOf, type Shard, tritsOf } from "./hierarchy.js";
+import { isWord, kindOf, parentOf, type Shard, tritsOf } from "./hierarchy.js";
 import { useShards } from "./shards.js";
 import { HealthBadge, Triangle } from "./triangle.js";
 
@@ -51,8 +51,14 @@ const SHARD_COLUMNS: Column<Shard>[] = [
   { name: "Load", cell: ({ load }) => load !== undefined && `${rate(load)}/s`, align: "right" },
 ];
 
+const TRIANGLE_COLUMNS: Column<Shard>[] = [
+  { name: "Triangle", cell: ({ word }) => <a href={href("triangle", word)}>{word}</a> },
+  { name: "State", cell: ({ health }) => <HealthBadge of={health} /> },
+];
+
 function Inside({ word, info }: { word: string; info: NodeInfo }) {
   const shards = useShards(info, useActivity(), word);
+  const [cells, columns] = kindOf(shards[0]!.word, info.level) === "shard" ? ["Shards", SHARD_COLUMNS] : ["Triangles", TRIANGLE_COLUMNS];
   const subtitle = "In each round, every triangle combines the states of its three parts. The summary at the top accounts for all money.";
   return (
     <Page kind={<Ancestors of={word} />} title={word === "root" ? "Global cut" : `Triangle ${word}`} subtitle={subtitle}>
@@ -60,7 +66,7 @@ function Inside({ word, info }: { word: string; info: NodeInfo }) {
         <Card title="Hierarchy" actions={<Reported />}><Triangle shards={shards} info={info} within={word} /></Card>
         <CutCard triangle={word} level={info.level} />
       </Columns>
-      <Card title="Shards" actions={<Reported />} flush><Table label="Shards" rows={shards} columns={SHARD_COLUMNS} /></Card>
+      <Card title={cells} actions={<Reported />} flush><Table label={cells} rows={shards} columns={columns} /></Card>
     </Page>
   );
 }

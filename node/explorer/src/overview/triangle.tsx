@@ -1,6 +1,6 @@
 // The network as a Sierpinski triangle. A committee repeats the pattern inside its shard.
 import { type NodeInfo } from "../rpc.js";
-import { Badge, href, rate, type Tone } from "../ui.js";
+import { Badge, counted, href, rate, type Tone } from "../ui.js";
 import { type Health, type Shard, tritsOf, wordsAt } from "./hierarchy.js";
 import "./triangle.css";
 
@@ -36,7 +36,20 @@ function Cell({ shard: { word, health, report, load = 0 }, corners, info, loadMa
       <title>Shard {word}: {health}{details}</title>
       <polygon points={points(corners)} fill-opacity={(0.1 + (0.32 * load) / loadMax).toFixed(2)} />
       {seats.map(([cx, cy], replica) => <circle class={`replica ${stateOf(replica)}`} cx={cx} cy={cy} r={radius} />)}
-      {side > 20 && <text x={x} y={y} font-size={Math.min(5, side / (word.length > 3 ? 10 : 7.5))}>{word}</text>}
+      {side > 20 && <text x={x} y={y} font-size={Math.min(5, side / (word.length > 3 ? 10 : 7.5))}>{word.length > 5 ? `…${word.slice(-3)}` : word}</text>}
+    </a>
+  );
+}
+
+/** A whole triangle of shards as one cell, which repeats the pattern twice at most. */
+function Region({ shard: { word, health }, corners, info }: { shard: Shard; corners: Corners; info: NodeInfo }) {
+  const levels = info.level - tritsOf(word).length;
+  const label = `Triangle ${word}, ${counted(3 ** levels, "shard")}: ${health}`;
+  return (
+    <a href={href("triangle", word)} aria-label={label} class={`cell region ${TONES[health]}`} data-health={health}>
+      <title>{label}</title>
+      <polygon points={points(corners)} fill-opacity="0" />
+      {wordsAt(Math.min(levels, 2)).map((inner) => <polygon points={points(tritsOf(inner).reduce(part, corners))} fill-opacity=".3" />)}
     </a>
   );
 }
@@ -49,19 +62,21 @@ const Gap = ({ word, corners: [a, b, c] }: { word: string; corners: Corners }) =
   </a>
 );
 
-const Legend = () => (
+const Legend = ({ perCell }: { perCell: number }) => (
   <figcaption class="legend">
     <div>
       {Object.entries(TONES).map(([health, tone]) => (
         <span><svg viewBox="0 0 12 12" aria-hidden="true" class={tone} data-health={health}><polygon points="6,1 .5,11 11.5,11" fill-opacity=".3" /></svg>{health}</span>
       ))}
     </div>
-    <div>
-      {[["up", "replica"], ["down", "missing replica"]].map(([state, name]) => (
-        <span><svg viewBox="0 0 12 12" aria-hidden="true"><circle class={`replica ${state}`} cx="6" cy="6" r="4" /></svg>{name}</span>
-      ))}
-      <span>fill shows load</span>
-    </div>
+    {perCell > 1 ? <div>Each of the 27 cells has {counted(perCell, "shard")}. Choose one to look inside.</div> : (
+      <div>
+        {[["up", "replica"], ["down", "missing replica"]].map(([state, name]) => (
+          <span><svg viewBox="0 0 12 12" aria-hidden="true"><circle class={`replica ${state}`} cx="6" cy="6" r="4" /></svg>{name}</span>
+        ))}
+        <span>fill shows load</span>
+      </div>
+    )}
   </figcaption>
 );
 
@@ -69,14 +84,16 @@ export function Triangle({ shards, info, within = "root" }: { shards: Shard[]; i
   const depth = tritsOf(within).length;
   const cornersOf = (word: string) => tritsOf(word).slice(depth).reduce(part, WHOLE);
   const gaps = [depth, depth + 1, depth + 2].filter((level) => level < info.level).flatMap((level) => wordsAt(level, within));
+  const perCell = 3 ** (info.level - depth) / shards.length;
+  const Shape = perCell > 1 ? Region : Cell;
   const loadMax = Math.max(1, ...shards.map(({ load }) => load ?? 0));
   return (
     <figure class="triangle">
       <svg viewBox="0 0 100 87" role="group" aria-label="Shards and their replicas">
-        {shards.map((shard) => <Cell key={shard.word} shard={shard} corners={shrunk(cornersOf(shard.word))} info={info} loadMax={loadMax} />)}
+        {shards.map((shard) => <Shape key={shard.word} shard={shard} corners={shrunk(cornersOf(shard.word))} info={info} loadMax={loadMax} />)}
         {gaps.map((word) => <Gap key={word} word={word} corners={cornersOf(word)} />)}
       </svg>
-      <Legend />
+      <Legend perCell={perCell} />
     </figure>
   );
 }

@@ -104,7 +104,7 @@ pub(crate) fn snapshot(bytes: &[u8]) -> Answer {
 pub(crate) fn addresses(bytes: &[u8]) -> Answer {
     let records = Records::new(dev().hash, dev().network.clone(), true);
     let read = with_file("addresses", bytes, |file| records.load(file.parent().unwrap()));
-    read.map(|bad| format!("{bad} bad, {} good", records.page(None).len())).map_err(text)
+    read.map(|bad| format!("{bad} bad, {} good", records.page(smt_types::ShardAddress::ROOT, None).len())).map_err(text)
 }
 
 /// Moves the file to where `place` says.

@@ -2,11 +2,11 @@
 
 use super::Answer;
 use crate::seeds::{CHECKER, State, shape, state};
-use smt_consensus::hierarchy::{self, Hierarchy, Input, Params};
 use smt_consensus::verify::Gate;
 use smt_genesis::keys::ReplicaSecrets;
 use smt_genesis::{Shape, network_of};
 use smt_gossip::{NetworkTag, PeerId, keypair_from_seed};
+use smt_hierarchy::{self as hierarchy, Hierarchy, Input, Params};
 use smt_ledger::snapshot::{Assembly, MAX_CHUNK_BYTES, StateChunk};
 use smt_replica::peers::{Authenticator, PeerBook, Records, tag};
 use smt_replica::sync;
@@ -104,7 +104,7 @@ pub(crate) fn message(bytes: &[u8]) -> Answer {
 pub(crate) fn hierarchy(bytes: &[u8]) -> Answer {
     let message: hierarchy::Message = exact(bytes, 63 << 10)?;
     let kind = variant(&message);
-    let checked = gate().hierarchy(message).map_err(|refused| format!("{kind}: {refused}"))?;
+    let checked = smt_hierarchy::verify(gate(), message).map_err(|refused| format!("{kind}: {refused}"))?;
     let [own, from, ..] = shape().shards[..] else { return Err("one shard".to_owned()) };
     let [own, from] = [own, from].map(|shard| NodeId { shard, replica: ReplicaIndex(0) });
     let signer = Box::new(StandIn::new(0));

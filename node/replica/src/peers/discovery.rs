@@ -1,6 +1,9 @@
 //! Finds the other replicas: asks connected ones for address records and lets the swarm dial the addresses.
 //!
-//! Records are only sent on request. A new or moved node connects to its bootnodes and to all replicas it learns of,
+//! A node asks only for the records of its district, of its other partners, and of the shard of the replica that it asks.
+//! [`super::visits`] finds all others when they are needed.
+//!
+//! Records are only sent on request. A new or moved node connects to its bootnodes and to all partners it learns of,
 //! and each of them asks it for its records in turn. So a record spreads through its owner's own connections. A
 //! bootnode is a replica like any other.
 //!
@@ -21,9 +24,10 @@ use super::schedule::Schedule;
 use super::{Contact, NetworkView, SignedRecord, handshake};
 use crate::peers::forwarded::{self, ADDRESSES};
 use serde::{Deserialize, Serialize};
+use smt_consensus::topology::district;
 use smt_gossip::{HandshakeError, Multiaddr, PeerAddr, PeerId, SwarmHandle};
-use smt_types::Canonical as _;
 use smt_types::message::NodeId;
+use smt_types::{Canonical as _, ShardAddress};
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher as _, RandomState};
 use std::path::PathBuf;
@@ -36,17 +40,24 @@ use tracing::{debug, info, warn};
 /// Time limit for an answer.
 const PATIENCE: Duration = Duration::from_secs(5);
 
+/// Enough pages for a district of 27 committees of 27.
+const PAGES_MAX: usize = 27 * 27 / PAGE_MAX + 1;
+
 /// A request for records.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Ask {
     /// The last replica of the previous page, canonical bytes in hex.
     pub(crate) after: Option<String>,
+    /// Only the records of this triangle are wanted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    triangle: Option<String>,
 }
 
 impl Ask {
-    fn after(node: Option<NodeId>) -> Ask {
-        Ask { after: node.map(|node| hex::encode(node.to_bytes())) }
+    fn new(triangle: ShardAddress, after: Option<NodeId>) -> Ask {
+        let triangle = (triangle != ShardAddress::ROOT).then(|| triangle.to_string());
+        Ask { after: after.map(|node| hex::encode(node.to_bytes())), triangle }
     }
 
     /// The answer: records in hex.
@@ -58,7 +69,8 @@ impl Ask {
             }
             None => None,
         };
-        Ok(records.page(after).iter().map(hex::encode).collect())
+        let triangle = self.triangle.as_deref().map_or(Ok(ShardAddress::ROOT), str::parse);
+        Ok(records.page(triangle.map_err(|error| error.to_string())?, after).iter().map(hex::encode).collect())
     }
 }
 
@@ -193,33 +205,26 @@ impl Discovery {
         replicas.get(draw.checked_rem(replicas.len())?).copied()
     }
 
-    /// Asks one replica for all its records. Returns the replicas with new records.
+    /// The triangles whose records a replica is asked for.
+    fn wanted_from(&self, node: NodeId, peer: PeerId) -> BTreeSet<ShardAddress> {
+        let home = district(self.node.shard);
+        let mut shards = vec![node.shard];
+        if self.partners.contains(&node) || self.bootnodes.contains(&peer) {
+            let connected = self.view.peer_book.among(self.swarm.connected());
+            let missing = self.partners.iter().filter(|partner| !connected.contains_key(partner));
+            shards.extend(missing.chain([&self.node]).map(|partner| partner.shard));
+        }
+        shards.into_iter().map(|shard| if district(shard) == home { home } else { shard }).collect()
+    }
+
+    /// Asks one replica for records. Returns the replicas with new ones.
     fn pull(&self, node: NodeId, peer: PeerId) -> impl Future<Output = (NodeId, Vec<NodeId>)> + Send + use<> {
-        // Enough pages for all replicas.
-        let pages = self.partners.len().checked_div(PAGE_MAX).unwrap_or_default().saturating_add(2);
         let (me, swarm, records) = (self.node, self.swarm.clone(), self.view.records.clone());
+        let triangles = self.wanted_from(node, peer);
         async move {
-            let (mut after, mut news) = (None, Vec::new());
-            for _ in 0..pages {
-                let page = match ask(&swarm, peer, after).await {
-                    Ok(page) => page,
-                    Err(why) => {
-                        debug!(%peer, why, "no address records");
-                        break;
-                    }
-                };
-                let last = take(&records, peer, &page, &mut news);
-                // An earlier identity of this replica, or a running node with its key. Connecting to it reveals which.
-                let double = |text: &String| records.double(me, swarm.local_peer(), &hex::decode(text).ok()?);
-                for record in page.iter().filter_map(double) {
-                    if let Some(other) = record.peer() {
-                        swarm.set_peer(other, record.multiaddrs());
-                    }
-                }
-                if page.len() < PAGE_MAX || last <= after {
-                    break;
-                }
-                after = last;
+            let mut news = Vec::new();
+            for triangle in triangles {
+                news.extend(fetch(me, &swarm, &records, peer, triangle).await);
             }
             (node, news)
         }
@@ -306,8 +311,41 @@ impl Progress {
     }
 }
 
-async fn ask(swarm: &SwarmHandle, peer: PeerId, after: Option<NodeId>) -> Result<Vec<String>, String> {
-    let body = forwarded::encode(ADDRESSES, &Ask::after(after), None, false).map_err(|error| error.to_string())?;
+/// Fetches the records of a shard or district from a peer, for the node `me`. Returns the replicas with new records.
+pub(super) async fn fetch(
+    me: NodeId,
+    swarm: &SwarmHandle,
+    records: &Records,
+    peer: PeerId,
+    triangle: ShardAddress,
+) -> Vec<NodeId> {
+    let (mut after, mut news) = (None, Vec::new());
+    for _ in 0..PAGES_MAX {
+        let page = match ask(swarm, peer, &Ask::new(triangle, after)).await {
+            Ok(page) => page,
+            Err(why) => {
+                debug!(%peer, why, "no address records");
+                break;
+            }
+        };
+        let last = take(records, peer, &page, &mut news);
+        // An earlier identity of this replica, or a running node with its key. Connecting to it reveals which.
+        let double = |text: &String| records.double(me, swarm.local_peer(), &hex::decode(text).ok()?);
+        for record in page.iter().filter_map(double) {
+            if let Some(other) = record.peer() {
+                swarm.set_peer(other, record.multiaddrs());
+            }
+        }
+        if page.len() < PAGE_MAX || last <= after {
+            break;
+        }
+        after = last;
+    }
+    news
+}
+
+async fn ask(swarm: &SwarmHandle, peer: PeerId, ask: &Ask) -> Result<Vec<String>, String> {
+    let body = forwarded::encode(ADDRESSES, ask, None, false).map_err(|error| error.to_string())?;
     let answer = swarm.request(peer, body, PATIENCE).await.map_err(|error| error.to_string())?;
     let records: Vec<String> = forwarded::decode(&answer).map_err(|error| error.to_string())?;
     if records.len() > PAGE_MAX { Err(format!("a page of {} records", records.len())) } else { Ok(records) }

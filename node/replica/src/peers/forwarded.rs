@@ -14,10 +14,8 @@ pub const ADDRESSES: &str = "addresses";
 pub const CREDITED: &str = "credited";
 /// Wait until these payments are credited ([`WaitCredited`]); the epochs, in order, null for what was not in time.
 pub const WAIT_CREDITED: &str = "wait_credited";
-/// A newer proof of the network's state than the asker's.
+/// The roots of a triangle's proofs that the replica has, each with its rounds.
 pub const PROVEN: &str = "proven";
-/// A proof that a follower has from its prover. Nobody asks a follower for it.
-pub const OFFER_PROOF: &str = "offer_proof";
 /// Receipts, from this replica's own records only; null where it has none.
 pub const RECEIPTS: &str = "receipts";
 /// Like `smt_readObject`, but also returns what the getter has read ([`Evaluation`]).
@@ -32,8 +30,7 @@ pub const TIMED: &str = "timed";
 pub const TIME_TO_FINAL: &str = "time_to_final";
 
 /// Those of the questions above that followers may ask.
-pub const FOR_FOLLOWERS: [&str; 8] =
-    [ACTIVITY, ADDRESSES, CHANGES, CREDITED, EVALUATE, OFFER_PROOF, PROVEN, WAIT_CREDITED];
+pub const FOR_FOLLOWERS: [&str; 7] = [ACTIVITY, ADDRESSES, CHANGES, CREDITED, EVALUATE, PROVEN, WAIT_CREDITED];
 
 /// Parameters of [`WAIT_CREDITED`].
 #[derive(Clone, Debug, Serialize, Deserialize)]

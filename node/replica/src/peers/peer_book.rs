@@ -2,8 +2,8 @@
 
 use super::faults::Faults;
 use smt_gossip::PeerId;
-use smt_types::PublicKey;
 use smt_types::message::NodeId;
+use smt_types::{PublicKey, ReplicaIndex, ShardAddress};
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{PoisonError, RwLock, RwLockReadGuard};
 use std::time::{Duration, Instant};
@@ -78,6 +78,19 @@ impl PeerBook {
         self.read().peers.iter().map(|(node, peer)| (*node, *peer)).collect()
     }
 
+    /// The known pairs of one shard.
+    #[must_use]
+    pub fn of_shard(&self, shard: ShardAddress) -> Vec<(NodeId, PeerId)> {
+        let seat = |replica| NodeId { shard, replica: ReplicaIndex(replica) };
+        self.read().peers.range(seat(0)..=seat(u8::MAX)).map(|(node, peer)| (*node, *peer)).collect()
+    }
+
+    /// The replicas among `peers`, in shard and replica order.
+    #[must_use]
+    pub fn among(&self, peers: Vec<PeerId>) -> BTreeMap<NodeId, PeerId> {
+        peers.into_iter().filter_map(|peer| Some((self.node(&peer)?, peer))).collect()
+    }
+
     /// The key that a cut of the own shard has announced for a seat, until its committee takes over here.
     pub(super) fn announced(&self) -> Option<PublicKey> {
         *self.announced.read().unwrap_or_else(PoisonError::into_inner)
@@ -116,7 +129,6 @@ impl PeerBook {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use smt_types::{ReplicaIndex, ShardAddress};
 
     #[test]
     fn a_replica_has_one_peer_and_a_peer_one_replica() {

@@ -8,7 +8,7 @@ use smt_base::durable;
 use smt_consensus::{Network, Roster};
 use smt_gossip::PeerId;
 use smt_types::message::NodeId;
-use smt_types::{Bounded, Canonical as _, Digest, PublicKey, Signer};
+use smt_types::{Bounded, Canonical as _, Digest, PublicKey, ShardAddress, Signer};
 use std::collections::BTreeMap;
 use std::io;
 use std::net::SocketAddr;
@@ -119,12 +119,14 @@ impl Records {
         }
     }
 
-    /// Up to [`PAGE_MAX`] records of the replicas after `after`, in their order.
+    /// Up to [`PAGE_MAX`] records of the replicas in `triangle` after `after`, in their order.
     #[must_use]
-    pub fn page(&self, after: Option<NodeId>) -> Vec<Vec<u8>> {
+    pub fn page(&self, triangle: ShardAddress, after: Option<NodeId>) -> Vec<Vec<u8>> {
         let newest = self.newest.read().unwrap_or_else(PoisonError::into_inner);
         let from = after.map_or(Bound::Unbounded, Bound::Excluded);
-        let current = newest.range((from, Bound::Unbounded)).filter_map(|(_, kept)| self.current(kept));
+        let later = newest.range((from, Bound::Unbounded));
+        let inside = later.filter(|(node, _)| node.shard.prefix(triangle.level()) == Some(triangle));
+        let current = inside.filter_map(|(_, kept)| self.current(kept));
         current.take(PAGE_MAX).map(smt_types::Canonical::to_bytes).collect()
     }
 
@@ -163,7 +165,7 @@ mod tests {
     use super::*;
     use smt_genesis::keys::ReplicaSecrets;
     use smt_genesis::{Shape, network_of};
-    use smt_types::{ReplicaIndex, ShardAddress};
+    use smt_types::ReplicaIndex;
 
     struct World {
         network: Arc<Network>,
@@ -239,7 +241,7 @@ mod tests {
         assert!(records.learn(&good[..good.len() - 1]).is_err());
         assert!(records.learn(&[&good[..], &[0]].concat()).is_err());
         assert!(records.learn(&vec![0; RECORD_BYTES_MAX + 1]).is_err());
-        assert!(records.page(None).is_empty());
+        assert!(records.page(ShardAddress::ROOT, None).is_empty());
         let foreign = Records::new(Digest([3; 32]), world.network.clone(), false);
         assert_eq!(foreign.learn(&good), Err(RecordError::Signature(at)), "of another genesis");
         assert!(records.learn(&good).unwrap().is_some());
@@ -263,7 +265,7 @@ mod tests {
         assert_eq!(records.of(at).unwrap().sequence, 901, "nothing new to say");
         records.announce(at, PeerId::random(), &here, 5_000, &signer);
         assert_eq!(records.of(at).unwrap().sequence, 5_000);
-        assert!(world.records(false).learn(&records.page(None)[0]).unwrap().is_some());
+        assert!(world.records(false).learn(&records.page(ShardAddress::ROOT, None)[0]).unwrap().is_some());
     }
 
     #[test]
@@ -273,7 +275,11 @@ mod tests {
         let all: Vec<NodeId> = (0..3).flat_map(|shard| (0..3).map(move |replica| node(shard, replica))).collect();
         all.iter().for_each(|at| drop(records.learn(&world.signed(*at, *at, 1, HERE)).unwrap()));
         assert_eq!(
-            (records.page(None).len(), records.page(Some(all[3])).len(), records.page(Some(all[8])).len()),
+            (
+                records.page(ShardAddress::ROOT, None).len(),
+                records.page(ShardAddress::ROOT, Some(all[3])).len(),
+                records.page(ShardAddress::ROOT, Some(all[8])).len()
+            ),
             (9, 5, 0)
         );
         let dir = tempfile::tempdir().unwrap();
@@ -281,16 +287,16 @@ mod tests {
         records.save(dir.path()).unwrap();
         let again = world.records(false);
         assert_eq!(again.load(dir.path()).unwrap(), 0);
-        assert_eq!(again.page(None), records.page(None));
+        assert_eq!(again.page(ShardAddress::ROOT, None), records.page(ShardAddress::ROOT, None));
         let file = dir.path().join(FILE);
         let mut bytes = std::fs::read(&file).unwrap();
         let last = bytes.len() - 1;
         bytes[last] ^= 1;
         std::fs::write(&file, &bytes).unwrap();
         let most = world.records(false);
-        assert_eq!((most.load(dir.path()).unwrap(), most.page(None).len()), (1, 8));
+        assert_eq!((most.load(dir.path()).unwrap(), most.page(ShardAddress::ROOT, None).len()), (1, 8));
         std::fs::write(&file, &bytes[..last]).unwrap();
         let none = world.records(false);
-        assert_eq!((none.load(dir.path()).unwrap(), none.page(None).len()), (1, 0));
+        assert_eq!((none.load(dir.path()).unwrap(), none.page(ShardAddress::ROOT, None).len()), (1, 0));
     }
 }

@@ -79,7 +79,7 @@ impl SeatService {
 
     /// The connected replicas with the wire versions of their connections.
     fn versions(&self) -> impl Iterator<Item = (NodeId, PeerId, u16)> {
-        let all = self.view.peer_book.all().into_iter();
+        let all = self.view.peer_book.among(self.handle.swarm().connected()).into_iter();
         all.filter_map(|(node, peer)| Some((node, peer, self.handle.swarm().version(&peer)?)))
     }
 

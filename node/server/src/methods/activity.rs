@@ -1,6 +1,6 @@
 //! `smt_getActivity` and `smt_getTiming`.
 //!
-//! The node that is called asks one replica of each shard. That one knows the shard's rates, operations and objects. It asks its committee for
+//! The node that is called asks one replica of each shard of its district. That one knows the shard's rates, operations and objects. It asks its committee for
 //! the payments, because only a payment's gateway has measured it. Each level reuses its answer for half a second.
 
 mod merge;
@@ -16,6 +16,7 @@ use smt_api::methods::{GetActivity, MethodDef as _};
 use smt_api::schema::{self, Activity, ActivityQuery, ActivityStep, RecentPayment, ShardStatus, Timing};
 use smt_api::wire::Decimal;
 use smt_consensus::archive;
+use smt_consensus::topology::district;
 use smt_ledger::objects::LiveObjects;
 use smt_replica::peers::forwarded::{TIME_TO_FINAL, TIMED};
 use smt_replica::recent::{STEP_US, step_starts};
@@ -35,13 +36,13 @@ const HEDGE: Duration = Duration::from_secs(1);
 const SHARD: Duration = Duration::from_millis(2_500);
 
 impl Local {
-    /// The activity of all shards. `of_shard` must give every viewer the same.
+    /// The activity of the own district. `of_shard` must give every viewer the same.
     pub(super) async fn network_activity<F>(&self, of_shard: impl Fn(ShardAddress) -> F) -> Activity
     where
         F: Future<Output = Result<Activity, RpcError>>,
     {
         let collect = async {
-            let shards: Vec<_> = ShardAddress::all(self.view.genesis.level).collect();
+            let shards: Vec<_> = district(self.handle.node().shard).shards(self.view.genesis.level).collect();
             let answers = join_all(shards.iter().map(|shard| tokio::time::timeout(SHARD, of_shard(*shard)))).await;
             let (mut parts, mut statuses, mut silent) = (Vec::new(), Vec::new(), Vec::new());
             for (shard, answer) in shards.into_iter().zip(answers) {

@@ -57,6 +57,7 @@ impl NodeBackend {
                 Err(error) => Some(Err(error)),
                 Ok(payment) => {
                     let home = payment.slot().payer.shard(level);
+                    self.local.homes.note(&payment.id().0.0, home);
                     if wait == WaitFor::Credited {
                         let payee = payment.payment().payment.payee.shard(level);
                         // Within one shard, a payment can be spent as soon as it is applied.

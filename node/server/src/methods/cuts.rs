@@ -14,7 +14,8 @@ use smt_api::methods::{GetGlobalCut, GetHandOvers, GetSnapshot, MethodDef as _};
 use smt_api::schema;
 use smt_api::wire::{Decimal, Hex32, HexBytes};
 use smt_consensus::archive;
-use smt_consensus::hierarchy::{Summary, is_in};
+use smt_consensus::topology::district;
+use smt_hierarchy::{Summary, is_in};
 use smt_replica::folded::Fold;
 use smt_types::header::CertifiedHeader;
 use smt_types::message::MAX_MESSAGE_BYTES;
@@ -162,8 +163,7 @@ impl NodeBackend {
         }
         let query =
             schema::GlobalCutQuery { round: Some(Decimal(summary.round)), triangle: Some(summary.triangle.into()) };
-        let shards: Vec<ShardAddress> =
-            ShardAddress::all(self.level()).filter(|shard| is_in(shard, &summary.triangle)).collect();
+        let shards: Vec<ShardAddress> = summary.triangle.shards(self.level()).collect();
         // One of each of its parts: a whole part may be silent.
         let stride = shards.len().checked_div(ASKED_MAX).unwrap_or(1).max(1);
         let mut served: Vec<Fold> = Vec::new();
@@ -185,8 +185,8 @@ impl NodeBackend {
         Err(why)
     }
 
-    /// A shard's header in a round or epoch. If the shard does not answer, others serve what they have: those of its triad, then all that may
-    /// have dealt with it. One honest answer is enough.
+    /// A shard's header in a round or epoch. If the shard does not answer, others serve what they have: those of its triad, then those of its
+    /// district, which may have dealt with it. One honest answer is enough.
     pub(super) async fn snapshot(&self, params: schema::SnapshotQuery) -> Result<schema::Snapshot, RpcError> {
         let shard = smt_api::convert::shard(&params.shard, self.level())?;
         if let Some(found) = self.of_old_round(shard, &params).await {
@@ -204,7 +204,8 @@ impl NodeBackend {
         if error.kind != ErrorKind::ShardUnavailable {
             return Err(error);
         }
-        let (near, far): (Vec<ShardAddress>, Vec<ShardAddress>) = ShardAddress::all(self.level())
+        let (near, far): (Vec<ShardAddress>, Vec<ShardAddress>) = district(shard)
+            .shards(self.level())
             .filter(|other| *other != shard)
             .partition(|other| other.parent() == shard.parent());
         for others in [near, far] {
@@ -218,14 +219,15 @@ impl NodeBackend {
         Err(error)
     }
 
-    /// A shard's header in an old round, which a prover needs if a committee has closed then: the newest that any of its replicas serves.
+    /// A shard's header in an old round, such as a proof round: the newest that any of its replicas serves.
     async fn of_old_round(&self, shard: ShardAddress, params: &schema::SnapshotQuery) -> Option<schema::Snapshot> {
         let local = &self.local;
         let end_us = local.handle.folded().end_us(params.round.filter(|_| params.epoch.is_none())?.0);
         if local.view.clock.now() < end_us.saturating_add(OLD_ROUND_US) {
             return None;
         }
-        let replicas = local.view.peer_book.all().into_iter().filter(|(node, _)| node.shard == shard);
+        local.handle.visits.reach(shard).await;
+        let replicas = local.view.peer_book.of_shard(shard).into_iter();
         let asked = replicas.map(|(node, _)| local.ask_replica(node, GetSnapshot::NAME, params, QUESTION));
         let mut served: Vec<schema::Snapshot> = join_all(asked).await.into_iter().flatten().collect();
         served.extend(local.get_snapshot(params.clone()).await.ok().filter(|_| self.here(shard)));

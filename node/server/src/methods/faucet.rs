@@ -27,7 +27,10 @@ impl NodeBackend {
             // The payee's shard pays, so that the money can be spent at once.
             Faucet::Development(_) => match self.address(&params.address)?.shard(self.level()) {
                 shard if self.here(shard) => self.local.faucet(params).await,
-                shard => self.local.forward::<CallFaucet>(shard, &params, params.timeout()).await,
+                shard => {
+                    let paid = self.local.forward::<CallFaucet>(shard, &params, params.timeout()).await;
+                    paid.inspect(|paid| self.local.homes.note(&paid.id.0, shard))
+                }
             },
         }
     }

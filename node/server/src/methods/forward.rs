@@ -8,7 +8,7 @@ use crate::viewer;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::value::{RawValue, to_raw_value};
-use smt_api::check::Check as _;
+use smt_api::check::Check;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::for_each_method;
 use smt_api::methods::{self, Forwarding, MethodDef, ReadObject, SubmitOperation, SubmitTransactions};
@@ -18,8 +18,8 @@ use smt_gossip::{Bytes, RequestError};
 use smt_replica::ingress::Forwarded;
 use smt_replica::peers::discovery::Ask;
 use smt_replica::peers::forwarded::{
-    ACTIVITY, ADDRESSES, Answer, CHANGES, CREDITED, Call, EVALUATE, FOR_FOLLOWERS, OFFER_PROOF, PROVEN, RECEIPTS,
-    TIME_TO_FINAL, TIMED, WAIT_CREDITED, WaitCredited, decode, encode,
+    ACTIVITY, ADDRESSES, Answer, CHANGES, CREDITED, Call, EVALUATE, FOR_FOLLOWERS, PROVEN, RECEIPTS, TIME_TO_FINAL,
+    TIMED, WAIT_CREDITED, WaitCredited, decode, encode,
 };
 use smt_replica::seat::candidates::Progress;
 use smt_replica::sync;
@@ -108,6 +108,7 @@ impl Local {
             return Err(RpcError::new(ErrorKind::UnknownShard, format!("there is no shard {shard}")));
         };
         let size = u8::try_from(committee.size()).unwrap_or(u8::MAX);
+        self.handle.visits.reach(shard).await;
         let connected = self.handle.swarm().connected();
         let mut last = None;
         let started = Instant::now();
@@ -251,6 +252,13 @@ fn params<P: DeserializeOwned>(text: &RawValue) -> Result<P, RpcError> {
     serde_json::from_str(text.get()).map_err(|error| invalid(error.to_string()))
 }
 
+/// Parameters within the limits that the endpoint sets for clients. A peer may have skipped that check.
+fn checked<P: Check + DeserializeOwned>(text: &RawValue) -> Result<P, RpcError> {
+    let params: P = params(text)?;
+    params.check().map_err(invalid)?;
+    Ok(params)
+}
+
 fn invalid(text: impl Into<String>) -> RpcError {
     RpcError::new(ErrorKind::InvalidParams, text)
 }
@@ -269,7 +277,7 @@ macro_rules! answer_method {
         Err(not_answered(methods::$def::NAME))
     };
     ($forwarding:ident, $local:ident, $def:ident, $call:ident) => {{
-        let answer = methods::$def::answer($local, params(&$call.params)?);
+        let answer = methods::$def::answer($local, checked(&$call.params)?);
         reply(&$local.guard::<methods::$def>($call.only_if_fresh, answer).await?)
     }};
 }
@@ -306,8 +314,7 @@ impl Local {
             ACTIVITY => reply(&self.serve_activity(params(&call.params)?).await?),
             TIMED => reply(&self.timed().await),
             TIME_TO_FINAL => reply(&self.time_to_final(&params(&call.params)?)),
-            PROVEN => reply(&self.newer(&params(&call.params)?)),
-            OFFER_PROOF => reply(&self.take_from_follower(params(&call.params)?)?),
+            PROVEN => reply(&self.list_proofs(&params(&call.params)?)?),
             CREDITED => {
                 let epoch = self.credited_epoch(&params::<Hex32>(&call.params)?.into()).await;
                 if epoch.is_none() && !call.only_if_fresh {
@@ -316,8 +323,7 @@ impl Local {
                 reply(&epoch.map(|epoch| epoch.0))
             }
             RECEIPTS => {
-                let asked = params::<schema::ByIds>(&call.params)?;
-                asked.check().map_err(invalid)?;
+                let asked = checked::<schema::ByIds>(&call.params)?;
                 let wanted: Vec<_> = asked.ids.into_iter().map(|id| Wanted { id: id.into(), slot: None }).collect();
                 let receipts = self.receipts(&wanted).await.into_iter();
                 let bytes = receipts.map(|receipt| receipt.ok().map(|receipt| HexBytes(receipt.to_bytes())));

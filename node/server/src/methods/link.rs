@@ -21,8 +21,8 @@ impl NodeBackend {
             false => Err(RpcError::new(ErrorKind::ShardUnavailable, format!("no replica of shard {shard} answers"))),
         };
         // Only the reader can check a link. If a replica lies, the reader's next request reaches another one.
-        let replicas =
-            self.local.view.peer_book.all().into_iter().map(|(node, _)| node).filter(|node| node.shard == shard);
+        self.local.handle.visits.reach(shard).await;
+        let replicas = self.local.view.network.seats(shard);
         for node in shuffled(replicas.collect()) {
             if answer.is_ok() {
                 break;

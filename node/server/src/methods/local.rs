@@ -2,18 +2,20 @@
 
 pub(crate) mod counters;
 pub(crate) mod past;
+pub(crate) mod proof_exchange;
+mod proof_paths;
 pub(crate) mod proven;
 pub(crate) mod watch;
 
 use super::batches::Fresh;
 use super::convert;
+use super::homes::Homes;
 use super::queues::Queues;
 use super::reused::Reused;
 use crate::faucet::Faucet;
 use crate::live::cache::Cache;
 use crate::live::wakeups::Wakeups;
 use crate::live::watches::Watches;
-use smt_api::check::Check as _;
 use smt_api::convert::address_text;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema::{self, Direction};
@@ -30,10 +32,8 @@ use smt_replica::seat::SeatService;
 use smt_replica::watches::SubmitError;
 use smt_store::disk::Committed;
 use smt_store::{Column, KeyRange, Order};
-use smt_types::crypto::Field;
 use smt_types::evidence::Evidence;
 use smt_types::header::CertifiedHeader;
-use smt_types::hierarchy::global_root;
 use smt_types::{Address, Amount, Bounded, Canonical, Digest, Epoch, PaymentId, ReplicaIndex, Seq, ShardAddress, Slot};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -72,7 +72,9 @@ pub struct Local {
     pub(super) gateway_activity: Reused<schema::Activity>,
     pub(super) shard_activity: Reused<Result<schema::Activity, RpcError>>,
     pub(super) network_activity: Reused<schema::Activity>,
-    genesis_root: OnceLock<Field>,
+    /// The genesis file and its digest, once a client has asked.
+    pub(super) genesis_file: OnceLock<(Vec<u8>, smt_types::Digest)>,
+    pub(super) homes: Homes,
 }
 
 /// Most subscriptions that look up an account or a payment at once. One payment wakes all of them, and they must not fill the core's queue.
@@ -110,16 +112,9 @@ impl Local {
             gateway_activity: Reused::new(),
             shard_activity: Reused::new(),
             network_activity: Reused::new(),
-            genesis_root: OnceLock::new(),
+            genesis_file: OnceLock::new(),
+            homes: Homes::default(),
         }
-    }
-
-    /// The root over the headers of epoch 0. It takes some Poseidon hashes for each shard, so it is computed once.
-    pub(super) fn genesis_root(&self) -> Field {
-        *self.genesis_root.get_or_init(|| {
-            let leaves: Vec<Field> = self.view.network.genesis_headers.iter().map(|header| header.poseidon()).collect();
-            global_root(self.view.genesis.level, &leaves).expect("a network has one header for each shard")
-        })
     }
 
     /// Whether this node is a replica of the shard.
@@ -150,8 +145,8 @@ impl Local {
     pub(super) fn connected_replicas(&self) -> BTreeSet<ReplicaIndex> {
         let me = self.handle.node();
         let connected = self.handle.swarm().connected();
-        let peers = self.view.peer_book.all();
-        let peers = peers.iter().filter(|(node, _)| node.shard == me.shard && *node != me);
+        let peers = self.view.peer_book.of_shard(me.shard);
+        let peers = peers.iter().filter(|(node, _)| *node != me);
         let others = peers.filter(|(_, peer)| connected.contains(peer)).map(|(node, _)| node.replica);
         others.chain((!me.is_follower()).then_some(me.replica)).collect()
     }
@@ -181,7 +176,6 @@ impl Local {
         params: schema::SubmitTransactions,
     ) -> Result<schema::SubmittedAll, RpcError> {
         self.check_room(params.payments.len())?;
-        params.check().map_err(|text| RpcError::new(ErrorKind::InvalidParams, text))?;
         let (wait, patience) = (params.wait_for(), params.timeout());
         let read: Vec<_> = params.payments.iter().map(smt_api::convert::signed_payment).collect();
         let good = read.iter().flatten().cloned().map(Submission::from).collect();

@@ -87,8 +87,7 @@ impl Local {
     /// Receipts of final payments. If this replica was offline and lacks signatures, asks other replicas of the shard.
     pub(crate) async fn receipts_here_or_near(&self, wanted: &[Wanted]) -> Vec<Result<Receipt, RpcError>> {
         let mut receipts = self.receipts(wanted).await;
-        let replicas = self.view.peer_book.all();
-        for (node, _) in replicas.into_iter().filter(|(node, _)| node.shard == self.handle.node().shard) {
+        for (node, _) in self.view.peer_book.of_shard(self.handle.node().shard) {
             let is_lacking = |receipt: &Result<Receipt, RpcError>| {
                 receipt.as_ref().is_err_and(|error| matches!(error.kind, ErrorKind::NotYet | ErrorKind::Pruned))
             };

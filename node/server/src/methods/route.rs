@@ -2,9 +2,11 @@
 
 use super::access::OfShard;
 use super::convert;
+use super::homes;
 use super::local::Local;
 use super::local::past::is_missing;
 use crate::metrics::{self, Sample};
+use futures::stream::{self, StreamExt as _};
 use smt_api::EventSink;
 use smt_api::backend::{Backend, Health, Realm};
 use smt_api::convert::signed_operation;
@@ -12,16 +14,15 @@ use smt_api::error::{ErrorKind, RpcError};
 use smt_api::methods::{
     GetAccount, GetAccountHistory, GetActivity, GetEvidence, GetNodeInfo, GetObject, GetObjectProof, GetObjectState,
     GetOperation, GetOperationAt, GetOperations, GetPaymentProof, GetProgram, GetProof, GetQuota, GetReceipt,
-    GetScheduledCalls, GetSeqProof, GetTiming, GetTransaction, GetTransactions, MethodDef as _, ReadObject,
-    ReplayOperation, SubmitOperation,
+    GetScheduledCalls, GetSeqProof, GetStateParts, GetTiming, GetTransaction, GetTransactions, MethodDef as _,
+    ReadObject, ReplayOperation, SubmitOperation,
 };
 use smt_api::schema;
 use smt_api::stage::{Stage, rank};
 use smt_api::traffic::TrafficSample;
 use smt_api::wire::{AddressText, Decimal, Hex32, HexBytes};
-use smt_genesis::NetworkKey;
+use smt_consensus::topology::district;
 use smt_replica::peers::forwarded::CREDITED;
-use smt_types::committee::ReplicaKeys;
 use smt_types::message::NodeId;
 use smt_types::operation::MAX_OPERATION_BYTES;
 use smt_types::{Address, Canonical, PaymentId, ReplicaIndex, ShardAddress};
@@ -95,7 +96,7 @@ impl NodeBackend {
         let mut failure = match self.local.answer_here::<GetTransaction>(params.clone()).await {
             Err(error) if error.kind == ErrorKind::Pruned => error,
             Err(error) if is_missing(&error) || error.kind == ErrorKind::Behind => {
-                RpcError::new(ErrorKind::UnknownTransaction, format!("no shard knows payment {id}"))
+                RpcError::new(ErrorKind::UnknownTransaction, format!("no shard knows payment {id}{}", self.caveat()))
             }
             answer => return answer,
         };
@@ -106,15 +107,19 @@ impl NodeBackend {
             _ => error,
         };
         // Another replica of our own shard may know more than this node.
-        for shard in ShardAddress::all(self.level()) {
+        let mut shards = homes::in_turn(&self.local.handle, self.local.homes.of(&params.id.0));
+        while let Some(shard) = shards.next().await {
             match self.local.forward::<GetTransaction>(shard, &params, QUESTION).await {
-                Ok(found) => return Ok(found),
+                Ok(found) => {
+                    self.local.homes.note(&params.id.0, shard);
+                    return Ok(found);
+                }
                 Err(error) => failure = worse(failure, error),
             }
         }
         if failure.kind == ErrorKind::Pruned && search == Search::EveryReplica {
             let connected = self.local.handle.swarm().connected();
-            for (node, _) in self.local.view.peer_book.all().into_iter().filter(|(_, peer)| connected.contains(peer)) {
+            for node in self.local.view.peer_book.among(connected).into_keys() {
                 match self.local.ask_replica(node, GetTransaction::NAME, &params, QUESTION).await {
                     Ok(found) => return Ok(found),
                     Err(error) => failure = worse(failure, error),
@@ -129,10 +134,15 @@ impl NodeBackend {
         &self,
         params: M::Params,
         by: &str,
-        may_have: impl Fn(&ShardAddress) -> bool,
+        home: Option<ShardAddress>,
     ) -> Result<M::Reply, RpcError> {
-        let mut failure = RpcError::new(ErrorKind::UnknownOperation, format!("no operation with this {by} has run"));
-        for shard in ShardAddress::all(self.level()).filter(may_have) {
+        let (mut shards, caveat) = match home {
+            Some(home) => (stream::iter([home]).boxed(), String::new()),
+            None => (homes::in_turn(&self.local.handle, None), self.caveat()),
+        };
+        let mut failure =
+            RpcError::new(ErrorKind::UnknownOperation, format!("no operation with this {by} has run{caveat}"));
+        while let Some(shard) = shards.next().await {
             match self.answer::<M>((!self.takes_part(shard)).then_some(shard), params.clone()).await {
                 Ok(found) => return Ok(found),
                 Err(error) if error.kind == ErrorKind::UnknownOperation => {}
@@ -141,6 +151,10 @@ impl NodeBackend {
             }
         }
         Err(failure)
+    }
+
+    fn caveat(&self) -> String {
+        homes::caveat(self.local.handle.node().shard)
     }
 
     async fn credited(&self, shard: ShardAddress, id: &PaymentId) -> Result<Option<u64>, RpcError> {
@@ -200,7 +214,12 @@ impl Backend for NodeBackend {
 
     async fn get_account_history(&self, params: schema::AccountHistory) -> Result<schema::History, RpcError> {
         let shard = self.address(&params.address)?.shard(self.level());
-        self.answer::<GetAccountHistory>((!self.here(shard)).then_some(shard), params).await
+        let history = self.answer::<GetAccountHistory>((!self.here(shard)).then_some(shard), params).await?;
+        for entry in &history.entries {
+            let payer = self.address(&entry.counterparty).ok().filter(|_| entry.direction == schema::Direction::In);
+            self.local.homes.note(&entry.id.0, payer.map_or(shard, |payer| payer.shard(self.level())));
+        }
+        Ok(history)
     }
 
     async fn get_transaction(&self, params: schema::ById) -> Result<schema::Transaction, RpcError> {
@@ -269,14 +288,12 @@ impl Backend for NodeBackend {
 
     async fn get_operation(&self, params: schema::OperationQuery) -> Result<schema::OperationRecord, RpcError> {
         let home = params.object.as_ref().map(|object| self.address(object)).transpose()?;
-        self.find_operation::<GetOperation>(params, "id", move |shard| home.is_none_or(|home| shard.contains(&home)))
-            .await
+        self.find_operation::<GetOperation>(params, "id", home.map(|home| home.shard(self.level()))).await
     }
 
     async fn get_operation_at(&self, params: schema::OrdinalQuery) -> Result<schema::OperationRecord, RpcError> {
         let home = params.shard.as_ref().map(|shard| smt_api::convert::shard(shard, self.level())).transpose()?;
-        self.find_operation::<GetOperationAt>(params, "ordinal", move |shard| home.is_none_or(|home| *shard == home))
-            .await
+        self.find_operation::<GetOperationAt>(params, "ordinal", home).await
     }
 
     async fn get_operations(&self, params: schema::OperationsQuery) -> Result<schema::Operations, RpcError> {
@@ -350,17 +367,21 @@ impl Backend for NodeBackend {
         self.global_cut(params).await
     }
 
-    async fn get_global_proof(&self, params: schema::GlobalProofQuery) -> Result<schema::GlobalProof, RpcError> {
-        self.local.global_proof(params.headers.unwrap_or_default())
+    async fn get_global_proof(&self, _: schema::Empty) -> Result<schema::GlobalProof, RpcError> {
+        self.local.global_proof()
     }
 
-    async fn submit_global_proof(
-        &self,
-        params: schema::SubmitGlobalProof,
-    ) -> Result<schema::TakenGlobalProof, RpcError> {
-        let schema::SubmitGlobalProof { bundle, headers } = params;
-        let taken = tokio::task::block_in_place(|| self.local.take_from_prover(bundle, &headers))?;
-        Ok(schema::TakenGlobalProof { newest: taken })
+    async fn get_triangle_proof(&self, params: schema::TriangleProofQuery) -> Result<schema::TriangleProof, RpcError> {
+        self.local.serve_prover(params).await
+    }
+
+    async fn submit_triangle_proof(&self, params: schema::TriangleProof) -> Result<schema::SubmittedProof, RpcError> {
+        self.local.take_from_prover(params).await
+    }
+
+    async fn get_state_parts(&self, params: schema::StatePartsQuery) -> Result<schema::StatePartsReply, RpcError> {
+        let shard = smt_api::convert::shard(&params.shard, self.level())?;
+        self.answer::<GetStateParts>((!self.here(shard)).then_some(shard), params).await
     }
 
     async fn get_proof_status(&self, _: schema::Empty) -> Result<schema::ProofStatus, RpcError> {
@@ -395,7 +416,8 @@ impl Backend for NodeBackend {
     }
 
     async fn get_bootnodes(&self, _: schema::Empty) -> Result<schema::Bootnodes, RpcError> {
-        Ok(schema::Bootnodes { records: self.local.view.records.page(None).into_iter().map(HexBytes).collect() })
+        let records = self.local.view.records.page(district(self.local.handle.node().shard), None);
+        Ok(schema::Bootnodes { records: records.into_iter().map(HexBytes).collect() })
     }
 
     async fn faucet(&self, params: schema::Faucet) -> Result<schema::Submitted, RpcError> {
@@ -412,45 +434,12 @@ impl Backend for NodeBackend {
         if node == self.local.handle.node() {
             return self.local.node_info(schema::Empty {}).await;
         }
+        self.local.handle.visits.reach(shard).await;
         self.local.ask_replica(node, GetNodeInfo::NAME, &schema::Empty {}, QUESTION).await
     }
 
-    async fn get_genesis(&self, _: schema::Empty) -> Result<schema::GenesisReply, RpcError> {
-        /// Longer genesis files are not sent: hex doubles their length.
-        const FILE_BYTES_MAX: usize = 2 << 20;
-        let view = &self.local.view;
-        let file = view.genesis.to_bytes();
-        let replica = |index: smt_types::ReplicaIndex, keys: &ReplicaKeys| schema::GenesisReplica {
-            index: index.0,
-            ed25519: smt_types::Digest(*keys.ed25519.as_bytes()).into(),
-            jub: HexBytes(keys.jub.as_bytes().to_vec()),
-            record: HexBytes(keys.to_bytes()),
-        };
-        let shards = view.network.committees.iter().map(|committee| schema::GenesisShard {
-            shard: committee.shard().into(),
-            committee: committee.digest().into(),
-            element: Hex32(*committee.element().as_bytes()),
-            quorum: u8::try_from(committee.quorum()).unwrap_or(u8::MAX),
-            replicas: committee
-                .indices()
-                .filter_map(|index| committee.keys(index).map(|keys| replica(index, keys)))
-                .collect(),
-        });
-        let key = NetworkKey::of(&view.genesis).ok().flatten();
-        Ok(schema::GenesisReply {
-            hash: view.genesis_hash.into(),
-            network: view.genesis.network.0,
-            address_prefix: view.hrp().as_str().to_owned(),
-            level: view.genesis.level,
-            supply: Decimal(u128::from(view.network.supply.0)),
-            shards: shards.collect(),
-            file_digest: view.genesis.file_digest().into(),
-            root: Hex32(*self.local.genesis_root().as_bytes()),
-            file: (file.len() <= FILE_BYTES_MAX).then_some(HexBytes(file)),
-            verifying_key: view.genesis.verifying_key().map(|key| HexBytes(key.to_vec())),
-            verifying_key_hash: key.as_ref().map(|key| Hex32(*key.vk_hash.as_bytes())),
-            trust: key.map(|key| key.trust().as_str().to_owned()),
-        })
+    async fn get_genesis(&self, params: schema::GenesisQuery) -> Result<schema::GenesisReply, RpcError> {
+        self.local.get_genesis(&params)
     }
 
     async fn subscribe(&self, request: schema::Subscribe, sink: EventSink) -> Result<(), RpcError> {

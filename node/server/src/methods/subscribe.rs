@@ -16,9 +16,10 @@ use smt_api::schema::{self, Event, Topic};
 use smt_api::stage::{Stage, rank};
 use smt_api::wire::{AddressText, Decimal};
 use smt_api::{Backend as _, EventSink};
+use smt_consensus::topology::district;
 use smt_ledger::objects::ReadSet;
+use smt_types::PaymentId;
 use smt_types::log::{ordinal, position_of};
-use smt_types::{PaymentId, ShardAddress};
 use std::time::Duration;
 
 /// Least time between two looks at a payment or an account, and before a retry.
@@ -120,8 +121,8 @@ impl NodeBackend {
     async fn follow_payment(&self, id: PaymentId, sink: &EventSink) -> Result<(), RpcError> {
         const WAY: [Stage; 5] = [Stage::Received, Stage::Certified, Stage::Final, Stage::Snapshotted, Stage::Credited];
         let (mut sent, mut is_proven, mut patience) = (0, false, LOOK);
-        let mut feeds: Vec<_> =
-            ShardAddress::all(self.level()).map(|shard| (shard, self.local.activity(shard))).collect();
+        let near = district(self.local.handle.node().shard).shards(self.level());
+        let mut feeds: Vec<_> = near.map(|shard| (shard, self.local.activity(shard))).collect();
         loop {
             let found =
                 self.look(false, || async { self.with_credit(self.find(&id, Search::EachShard).await?).await }).await;
@@ -131,6 +132,11 @@ impl NodeBackend {
                 let home = smt_api::convert::shard(&found.shard, self.level())?;
                 let payee = smt_api::convert::shard(&found.payee_shard, self.level())?;
                 feeds.retain(|(shard, _)| [home, payee].contains(shard));
+                for shard in [home, payee] {
+                    if feeds.iter().all(|(fed, _)| *fed != shard) {
+                        feeds.push((shard, self.local.activity(shard)));
+                    }
+                }
                 let event = |stage: Stage| schema::TransactionEvent {
                     id: id.into(),
                     stage,

@@ -4,8 +4,8 @@ use serde_json::Value;
 use smt_api::client::{Client, ClientError};
 use smt_api::config::RpcConfig;
 use smt_api::methods::{
-    CallFaucet, GetAccount, GetEvidence, GetGenesis, GetGlobalCut, GetNodeInfo, GetReceipt, GetSnapshot,
-    GetTransaction, ReadObject as CallGetter, SubmitOperation as CallObject, SubmitTransaction as Submit,
+    CallFaucet, GetAccount, GetEvidence, GetGlobalCut, GetNodeInfo, GetReceipt, GetSnapshot, GetTransaction,
+    ReadObject as CallGetter, SubmitOperation as CallObject, SubmitTransaction as Submit,
     SubmitTransactions as SubmitAll,
 };
 use smt_api::schema::{
@@ -361,7 +361,7 @@ impl Net {
     /// Everything but the endpoints and people comes from the genesis file, as a careful client would have it.
     pub fn attach(endpoints: Vec<Endpoint>, people: Vec<SecretKey>, start_balance: u64) -> Net {
         let first = endpoints.first().expect("a network has endpoints");
-        let reply = first.client.call::<GetGenesis>(&Empty {}).expect("the first endpoint has the genesis");
+        let reply = first.client.genesis().expect("the first endpoint has the genesis");
         let file = reply.file.expect("a development genesis is small enough to be sent");
         let (genesis, committees) = Genesis::read(&file.0).expect("the genesis file is sound");
         let people = people.into_iter().map(|key| Person::new(key, genesis.level)).collect();

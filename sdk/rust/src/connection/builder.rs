@@ -38,7 +38,7 @@ impl<C: From<Connection>> Builder<C> {
         Builder { genesis: hash.map(Some), ..self }
     }
 
-    /// The content of the genesis file, for a network whose file is too long for a node's reply. It is verified against the hash.
+    /// The content of the genesis file, which saves fetching a long one. It is verified against the hash.
     pub fn genesis_file(self, file: Vec<u8>) -> Self {
         Builder { genesis_file: Some(file), ..self }
     }

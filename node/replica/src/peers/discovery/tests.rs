@@ -30,6 +30,7 @@ fn view() -> Arc<NetworkView> {
     let network = Arc::new(network);
     Arc::new(NetworkView {
         about: Default::default(),
+        proof_key: Default::default(),
         genesis,
         genesis_hash,
         peer_book: Arc::new(PeerBook::default()),
@@ -175,7 +176,7 @@ async fn whatever_a_peer_answers_ends_and_nothing_false_is_kept() {
     for page in junk {
         stage.answer(std::slice::from_ref(&page));
         assert!(stage.ask().await <= 4, "{page:?}");
-        assert!(stage.view.records.page(None).is_empty(), "{page:?}");
+        assert!(stage.view.records.page(smt_types::ShardAddress::ROOT, None).is_empty(), "{page:?}");
     }
     *stage.script.lock().unwrap() = vec![Bytes::from_static(b"{not json")];
     assert!(stage.ask().await <= 4);

@@ -1,7 +1,7 @@
 //! Collects the summaries that replicas have signed for one triangle and round, until enough of them agree.
 
-use super::{SignedSummary, Summary};
-use crate::planted::{Bug, planted};
+use crate::summary::{SignedSummary, Summary};
+use smt_consensus::planted::{Bug, planted};
 use smt_types::message::NodeId;
 use smt_types::{Bounded, Digest};
 

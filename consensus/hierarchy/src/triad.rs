@@ -1,7 +1,7 @@
 //! The headers of a replica's own triad: the part of a cut that it sees for itself.
 
-use super::Summary;
-use crate::config::Network;
+use crate::summary::Summary;
+use smt_consensus::Network;
 use smt_types::header::{CertifiedHeader, LinkChanges};
 use smt_types::{Bounded, Epoch, ShardAddress};
 use std::collections::BTreeMap;
@@ -50,7 +50,7 @@ impl<'a> Standing<'a> {
 impl Triad {
     /// The triad of `shard` at genesis.
     pub(super) fn new(network: &Network, shard: &ShardAddress) -> Triad {
-        let headers = network.genesis_headers.iter().filter(|header| header.shard.parent() == shard.parent());
+        let headers = network.genesis_headers_in(shard.parent().unwrap_or(*shard)).iter();
         let known = headers.map(|header| {
             let (header, changes) = (header.clone(), LinkChanges::default());
             let certified = CertifiedHeader { header, changes, signatures: Bounded::default() };

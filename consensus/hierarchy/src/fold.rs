@@ -1,11 +1,14 @@
 //! One replica's part in the hierarchy: what it has heard of each round, what it folds, says and asks.
 
-use super::triad::{Standing, Triad};
-use super::{Claims, Effect, Input, Message, Settled, SignedSummary, Summary, is_in, summary_of};
-use crate::config::Network;
+use crate::claims::{Claims, Settled, summary_of};
+use crate::message::{Message, Verified};
+use crate::summary::{SignedSummary, Summary, is_in};
+use crate::triad::{Standing, Triad};
 use foldhash::quality::FixedState;
+use smt_consensus::Network;
+use smt_types::clock::SierpinskiClock;
 use smt_types::message::NodeId;
-use smt_types::{Committee, ReplicaIndex, ShardAddress, Signer};
+use smt_types::{Committee, ShardAddress, Signer};
 use std::collections::BTreeMap;
 use std::hash::BuildHasher;
 use std::sync::Arc;
@@ -25,6 +28,29 @@ const SPEAKERS: u64 = 2;
 /// Replicas of one wave that find a triangle unsettled speak within this time, microseconds, and not all at once.
 const SPREAD_US: u64 = 60_000;
 
+/// What drives a replica's part in the hierarchy.
+#[derive(Clone, Debug)]
+pub enum Input {
+    /// A message of another replica, or a certified header of the own shard.
+    Message(NodeId, Verified),
+    /// Time has passed.
+    Tick,
+}
+
+/// What follows from a step.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Effect {
+    /// Send to one replica.
+    Send(NodeId, Message),
+    /// Gossip on the topic of this triangle.
+    Publish(ShardAddress, Message),
+    /// A triangle that this replica is in, and its three parts; again if they have changed. The root is the cut. In a network of one shard it has
+    /// no parts.
+    Folded(Box<(Summary, Vec<Summary>)>),
+    /// A round has ended. Whether its money adds up to the genesis supply; if not, what there is.
+    Checked(u64, Result<(), u128>),
+}
+
 /// Parameters; times in microseconds.
 #[derive(Clone, Debug)]
 pub struct Params {
@@ -41,15 +67,15 @@ pub struct Params {
 }
 
 impl Params {
-    /// For a network with epochs of this length.
+    /// For a network with epochs of this length. Long epochs are for slow machines, on which early repeats would only add work.
     #[must_use]
     pub fn new(epoch_us: u64) -> Params {
         Params {
             round_us: smt_types::hierarchy::round_us(epoch_us),
             silence_us: epoch_us.saturating_mul(2).max(1_000_000),
-            level_us: 500_000,
-            wave_us: 250_000,
-            ask_us: 1_000_000,
+            level_us: (epoch_us / 2).max(500_000),
+            wave_us: (epoch_us / 4).max(250_000),
+            ask_us: (epoch_us / 2).max(1_000_000),
         }
     }
 }
@@ -114,7 +140,7 @@ impl std::fmt::Debug for Hierarchy {
 }
 
 impl Hierarchy {
-    /// A replica that begins now. Cost: a hash for each shard's genesis header.
+    /// A replica that begins now.
     #[must_use]
     pub fn new(me: NodeId, network: Arc<Network>, signer: Box<dyn Signer>, params: Params, now: u64) -> Hierarchy {
         let above = (1..me.shard.level()).filter_map(|level| me.shard.prefix(level)?.siblings());
@@ -358,16 +384,23 @@ impl Hierarchy {
 
     /// The wave in which this replica speaks for a triangle: 0 for the first.
     fn wave(&self, triangle: &ShardAddress, number: u64) -> u64 {
-        let lot = |node: NodeId| {
-            let (shard, replica) = (node.shard.index(), node.replica.0);
-            self.lots.hash_one((number, triangle.level(), triangle.index(), shard, replica))
-        };
-        let own = lot(self.me);
-        let committees = self.network.committees.iter().filter(|committee| is_in(&committee.shard(), triangle));
-        let nodes = committees
-            .flat_map(|committee| committee.indices().map(|replica| NodeId { shard: committee.shard(), replica }));
-        let before = u64::try_from(nodes.filter(|node| lot(*node) < own).count()).unwrap_or(u64::MAX);
+        let before = self.rank(triangle, number).unwrap_or(0);
         u64::from((before / SPEAKERS).saturating_add(1).ilog2())
+    }
+
+    /// How many replicas of a triangle speak before this one. The shards take turns from a drawn one on, each with a drawn replica.
+    fn rank(&self, triangle: &ShardAddress, number: u64) -> Option<u64> {
+        let NodeId { shard, replica } = self.me;
+        let turn = |of: &ShardAddress, place: u64, count: u64| {
+            let lot = self.lots.hash_one((number, triangle.level(), of.level(), of.index()));
+            lot.checked_rem(count)?.checked_add(place)?.checked_rem(count)
+        };
+        // With the word read backwards, consecutive shards are in different parts: a dead part silences only a third of a wave.
+        let mut trits = (triangle.level()..shard.level()).rev().filter_map(|at| shard.trit(at));
+        let place = trits.try_fold(0u64, |place, trit| place.checked_mul(3)?.checked_add(trit.into()))?;
+        let shards = u64::from(ShardAddress::count(shard.level().checked_sub(triangle.level())?));
+        let size = u64::try_from(self.committee.as_ref()?.size()).ok()?;
+        turn(&shard, replica.0.into(), size)?.checked_mul(shards)?.checked_add(turn(triangle, place, shards)?)
     }
 
     /// Publishes a triangle's summary, unless other replicas have settled it.
@@ -416,20 +449,11 @@ impl Hierarchy {
         out.extend(self.partner(word, lot).map(|to| Effect::Send(to, Message::Ask(*word, number))));
     }
 
-    /// Someone who may know how `word` stands: of the same committee, or the replica of this index in another shard of the triangle above.
+    /// Someone who may know how `word` stands: a partner in the triangle above it.
     fn partner(&self, word: &ShardAddress, lot: u64) -> Option<NodeId> {
         let above = word.parent()?;
-        let mates = self.network.committee(self.me.shard)?.indices().filter(|replica| *replica != self.me.replica);
-        let mates = mates.map(|replica| NodeId { replica, ..self.me });
-        let others = self.network.committees.iter().filter(|committee| {
-            let shard = committee.shard();
-            shard != self.me.shard && is_in(&shard, &above)
-        });
-        let others = others.filter_map(|committee| {
-            let replica = usize::from(self.me.replica.0).checked_rem(committee.size())?;
-            Some(NodeId { shard: committee.shard(), replica: ReplicaIndex(u8::try_from(replica).ok()?) })
-        });
-        let all: Vec<NodeId> = mates.chain(others).collect();
+        let mut all = self.network.partners(self.me);
+        all.retain(|partner| is_in(&partner.shard, &above));
         let chosen = lot.checked_rem(u64::try_from(all.len()).ok()?)?;
         all.get(usize::try_from(chosen).ok()?).copied()
     }
@@ -437,10 +461,12 @@ impl Hierarchy {
 
 /// A triangle as genesis has it.
 fn at_genesis(network: &Network, triangle: ShardAddress) -> Option<Summary> {
-    if triangle.level() == network.level {
-        let header = network.genesis_headers.get(usize::try_from(triangle.index()).ok()?)?;
-        return Some(Summary::of(0, header));
-    }
-    let part = |trit| at_genesis(network, triangle.child(trit)?);
-    Summary::fold(0, &[part(0)?, part(1)?, part(2)?])
+    let headers = network.genesis_headers_in(triangle);
+    Some(Summary {
+        triangle,
+        root: network.genesis_root(triangle)?,
+        supply: headers.iter().map(|header| u128::from(header.supply.0)).sum(),
+        outside: SierpinskiClock::new(triangle.level()),
+        ..Summary::of(0, headers.first()?)
+    })
 }

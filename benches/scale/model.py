@@ -1,0 +1,61 @@
+"""From the recorded figures to the table: every formula is here, beside its description."""
+
+from typing import NamedTuple
+
+LEVELS = range(1, 10)
+#: Levels that one Step covers.
+SPAN = 3
+PROOF_INTERVAL_SECONDS = 300
+
+FORMULAS = """\
+**M** is measured, **S** simulated, **D** derived. There are N = 3^h shards of three replicas, and an epoch lasts a second.
+
+- **Heard** is what the global cut brings a replica in a second, each message once: 3 headers, and 6 summaries for each of h − 1 levels.
+  Both kinds of message grow by 80 bytes a level.
+- **Received** and **CPU** are those of a replica without payments or proofs, with all copies that gossip sends. 27 and 81 shards were
+  measured per epoch of {epoch_27} and {epoch_81} s, which overstates them. Above, both are those of 81 shards × the formula for heard(N) / heard(81).
+- **Cores** make a global proof every {interval} s if every triangle has changed: (S × {step_s} s + J × {join_s} s) / {interval} s, for S = ⌈N / 27⌉ `Step`s
+  and J = (S − 1) / 2 `Join`s.
+- **Delay** is the time to prove a cut with one core for each proof: {step_s} s + max(0, h − 3) × {join_s} s. The wait for a proof round and the
+  proofs' way between the workers come on top.
+- **Payments** a second are N × {rate:,} × (1 − 3 × CPU / 2 s): each committee has two cores, as the measured one had, less its idle load.
+  This is an upper bound, for payments that stay in their shard."""
+
+
+class Figure(NamedTuple):
+    value: float
+    #: M, S or D.
+    mark: str
+
+
+def row(figures, level):
+    """The figures of a network of 3^level shards, by column."""
+    shards, proofs = 3**level, figures["proofs"]
+    simulated, measured = figures["simulator"][str(shards)], figures["idle"].get(str(shards))
+    growth = simulated["formula"] / figures["simulator"]["81"]["formula"]
+
+    def idle(name):
+        return Figure(measured[name], "M") if measured else Figure(figures["idle"]["81"][name] * growth, "D")
+
+    join_levels = max(0, level - SPAN)
+    steps = 3**join_levels
+    proving_s = steps * proofs["step_s"] + (steps - 1) // 2 * proofs["join_s"]
+    return {
+        "heard, bytes/s": Figure(simulated["healthy"]["bytes"], "S") if simulated["healthy"] else Figure(simulated["formula"], "D"),
+        "received, bytes/s": idle("bytes"),
+        "CPU, ms/s": idle("cpu_ms"),
+        "cores for proofs": Figure(proving_s / PROOF_INTERVAL_SECONDS, "D"),
+        "delay of a proof, s": Figure(proofs["step_s"] + join_levels * proofs["join_s"], "M" if level == SPAN else "D"),
+        "payments/s": Figure(shards * figures["payments"]["rate"] * (1 - 3 * idle("cpu_ms").value / 2000), "D"),
+    }
+
+
+def formulas(figures):
+    epochs = {f"epoch_{shards}": figures["idle"][shards]["epoch_s"] for shards in ("27", "81")}
+    return FORMULAS.format(interval=PROOF_INTERVAL_SECONDS, **epochs, **figures["proofs"], **figures["payments"])
+
+
+def rounded(value):
+    """Two significant digits: no figure here is more exact."""
+    short = float(f"{value:.2g}")
+    return f"{short:,.0f}" if short >= 10 else f"{short:g}"

@@ -1,0 +1,73 @@
+//! Which replicas stay connected to each other.
+//!
+//! A *district* is a triangle of 27 shards, or the whole of a smaller network. Two shards are *adjacent* if they are in one district, or if
+//! their words differ in one trit. A replica's *partners* are its committee, and the replica of its index in each adjacent shard. So each
+//! level above a district adds two partners, and gossip reaches every replica of a triangle without leaving it.
+
+use crate::config::Network;
+use smt_types::ShardAddress;
+use smt_types::message::NodeId;
+
+/// Levels of a district.
+pub const DISTRICT_LEVELS: u8 = 3;
+
+/// Up to this many replicas, all are partners.
+const FULL_MESH_MAX: usize = 27;
+
+/// The district of a shard.
+#[must_use]
+pub fn district(shard: ShardAddress) -> ShardAddress {
+    shard.prefix(shard.level().saturating_sub(DISTRICT_LEVELS)).unwrap_or(ShardAddress::ROOT)
+}
+
+/// The shards that are adjacent to `shard`, those of its district first.
+pub fn adjacent(shard: ShardAddress) -> impl Iterator<Item = ShardAddress> {
+    let changed = move |at: u8, trit: u8| {
+        (0..shard.level())
+            .try_fold(ShardAddress::ROOT, |word, i| word.child(if i == at { trit } else { shard.trit(i)? }))
+    };
+    let outside = (0..district(shard).level()).flat_map(move |at| (0..3).filter_map(move |trit| changed(at, trit)));
+    district(shard).shards(shard.level()).chain(outside).filter(move |other| *other != shard)
+}
+
+/// The fewest steps between adjacent shards that lead from one shard to another: at most seven.
+#[must_use]
+pub fn distance(from: ShardAddress, to: ShardAddress) -> usize {
+    let (above, differs) = (district(from).level(), |at: u8| from.trit(at) != to.trit(at));
+    (0..above).filter(|at| differs(*at)).count().saturating_add((above..from.level()).any(differs).into())
+}
+
+impl Network {
+    /// The replicas that the replica `node` stays connected to.
+    #[must_use]
+    pub fn partners(&self, node: NodeId) -> Vec<NodeId> {
+        let is_small = self.committees.iter().flat_map(|committee| committee.members()).nth(FULL_MESH_MAX).is_none();
+        let mates = self.seats(node.shard).filter(|mate| *mate != node);
+        let others = adjacent(node.shard).flat_map(|shard| self.seats(shard));
+        mates.chain(others.filter(|other| is_small || other.replica == node.replica)).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_level_above_a_district_adds_two_adjacent_shards() {
+        for (level, count) in (0..).zip([0, 2, 8, 26, 28, 30, 32, 34, 36, 38]) {
+            for shard in ShardAddress::all(level).step_by(1_001) {
+                assert_eq!(adjacent(shard).count(), count);
+                assert!(adjacent(shard).all(|other| adjacent(other).any(|back| back == shard)));
+            }
+        }
+    }
+
+    #[test]
+    fn some_adjacent_shard_is_one_step_nearer_to_any_target() {
+        let target = ShardAddress::new(9, 12_345).unwrap();
+        for shard in ShardAddress::all(9).step_by(97) {
+            let nearest = adjacent(shard).map(|next| distance(next, target)).min().unwrap();
+            assert_eq!(nearest + 1, distance(shard, target), "{shard}");
+        }
+    }
+}

@@ -1,0 +1,228 @@
+//! Connects to shards outside the own district while they are needed: for credits, and for requests that are forwarded.
+//!
+//! A *visit* dials the replica of the own index, and all of the shard if that one does not answer. If none does, it looks for newer address
+//! records. Replicas know those of adjacent shards, so the search walks towards the shard in at most seven steps.
+//! Networks of up to 27 shards make no visits.
+
+use super::discovery::fetch;
+use super::{Names, NetworkView};
+use smt_consensus::topology::{adjacent, distance, district};
+use smt_gossip::{PeerId, SwarmHandle};
+use smt_types::ShardAddress;
+use smt_types::message::NodeId;
+use std::collections::BTreeMap;
+use std::hash::{BuildHasher as _, RandomState};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+use tokio::runtime::Handle;
+use tokio::sync::Semaphore;
+use tracing::debug;
+
+/// Shards that are visited at a time. One more ends the visit that was used longest ago.
+const VISITS_MAX: usize = 1_024;
+/// Searches for addresses at a time.
+const SEARCHES_MAX: usize = 64;
+/// A visit ends when it has not been used for this long. No forwarded request takes longer.
+const IDLE: Duration = Duration::from_secs(120);
+/// Time between two searches for one shard.
+const SEARCHES_APART: Duration = Duration::from_secs(10);
+/// How long a dialled replica has before others are tried.
+const CONNECTING: Duration = Duration::from_secs(1);
+/// How long after the start of a search requests wait for it.
+const PATIENCE: Duration = Duration::from_secs(4);
+/// Interval between two looks at the connections.
+const LOOK: Duration = Duration::from_millis(10);
+
+/// A node's visits.
+pub struct Visits {
+    node: NodeId,
+    swarm: SwarmHandle,
+    view: Arc<NetworkView>,
+    /// The core's thread starts searches too.
+    runtime: Handle,
+    searches: Semaphore,
+    shards: Mutex<BTreeMap<ShardAddress, Visit>>,
+}
+
+struct Visit {
+    used: Instant,
+    searched: Option<Instant>,
+    /// The shard's host names in the address book.
+    names: Arc<Names>,
+    dialled: BTreeMap<NodeId, PeerId>,
+}
+
+impl Visits {
+    pub(crate) fn new(node: NodeId, swarm: SwarmHandle, view: Arc<NetworkView>) -> Arc<Visits> {
+        let searches = Semaphore::new(SEARCHES_MAX);
+        Arc::new(Visits { node, swarm, view, runtime: Handle::current(), searches, shards: Mutex::default() })
+    }
+
+    /// The peer to which messages for a replica go. They wait in its queue until it is connected.
+    pub(crate) fn peer(self: &Arc<Self>, node: NodeId) -> Option<PeerId> {
+        let known = self.view.peer_book.peer(node);
+        if self.is_near(node.shard) {
+            return known;
+        }
+        let dialled = self.dial(node);
+        self.search_if_unreached(node.shard);
+        known.filter(|peer| self.swarm.version(peer).is_some()).or(dialled)
+    }
+
+    /// Waits a few seconds at most until some replica of a distant shard is connected.
+    pub async fn reach(self: &Arc<Self>, shard: ShardAddress) {
+        if self.is_near(shard) {
+            return;
+        }
+        let Some(counterpart) = self.counterpart(shard) else { return };
+        self.dial(counterpart);
+        if let Some(since) = self.search_if_unreached(shard) {
+            self.wait(shard, PATIENCE.saturating_sub(since.elapsed())).await;
+        }
+    }
+
+    /// Ends idle visits, and looks for partners that no connected replica knows, until the task is aborted.
+    pub(crate) async fn run(self: Arc<Self>) {
+        while district(self.node.shard) != ShardAddress::ROOT {
+            tokio::time::sleep(SEARCHES_APART).await;
+            self.end_where(&mut self.shards(), |visit| visit.used.elapsed() >= IDLE);
+            let partners = self.view.network.partners(self.node).into_iter().map(|partner| partner.shard);
+            let random = RandomState::new();
+            let missing = partners.filter(|shard| self.connected(*shard).is_none());
+            if let Some(shard) = missing.min_by_key(|shard| random.hash_one(shard)) {
+                self.walk_to(shard).await;
+            }
+        }
+    }
+
+    fn is_near(&self, shard: ShardAddress) -> bool {
+        district(shard) == district(self.node.shard)
+    }
+
+    /// Each change is complete before the lock is released.
+    fn shards(&self) -> MutexGuard<'_, BTreeMap<ShardAddress, Visit>> {
+        self.shards.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Begins or prolongs a visit.
+    fn with_visit<T>(&self, shard: ShardAddress, change: impl FnOnce(&mut Visit) -> T) -> T {
+        let mut shards = self.shards();
+        if shards.len() >= VISITS_MAX && !shards.contains_key(&shard) {
+            let oldest = shards.values().map(|visit| visit.used).min();
+            self.end_where(&mut shards, |visit| Some(visit.used) == oldest);
+        }
+        let used = Instant::now();
+        let visit = shards.entry(shard).or_insert_with(|| {
+            let listed = self.view.network.seats(shard).filter_map(|seat| self.view.about.addresses.get(&seat));
+            let names = Arc::new(Names::new(listed.map(|entry| &entry.addr)));
+            Visit { used, searched: None, names, dialled: BTreeMap::new() }
+        });
+        visit.used = used;
+        change(visit)
+    }
+
+    fn end_where(&self, shards: &mut BTreeMap<ShardAddress, Visit>, is_over: impl Fn(&Visit) -> bool) {
+        shards.retain(|_, visit| {
+            let is_over = is_over(visit);
+            if is_over {
+                visit.dialled.values().for_each(|peer| self.swarm.leave(*peer));
+            }
+            !is_over
+        });
+    }
+
+    /// Dials a replica at the addresses of its record and of the address book.
+    fn dial(&self, node: NodeId) -> Option<PeerId> {
+        let (record, listed) = (self.view.records.of(node), self.view.about.addresses.get(&node));
+        self.with_visit(node.shard, |visit| {
+            let peer = record.as_ref().and_then(|record| record.peer()).or(listed.map(|entry| entry.peer))?;
+            // A record may claim the peer id of another replica.
+            if node == self.node || self.view.peer_book.node(&peer).is_some_and(|owner| owner != node) {
+                return None;
+            }
+            let listed = listed.filter(|entry| entry.peer == peer);
+            let mut addrs = listed.map(|entry| visit.names.multiaddrs(&entry.addr)).unwrap_or_default();
+            addrs.extend(record.iter().flat_map(|record| record.multiaddrs()));
+            addrs.dedup();
+            self.swarm.visit(peer, addrs);
+            if let Some(outdated) = visit.dialled.insert(node, peer).filter(|before| *before != peer) {
+                self.swarm.leave(outdated);
+            }
+            Some(peer)
+        })
+    }
+
+    fn counterpart(&self, shard: ShardAddress) -> Option<NodeId> {
+        let size = self.view.network.committee(shard)?.size();
+        self.view.network.seats(shard).nth(usize::from(self.node.replica.0).checked_rem(size)?)
+    }
+
+    /// A connected replica of a shard.
+    fn connected(&self, shard: ShardAddress) -> Option<(NodeId, PeerId)> {
+        self.view.peer_book.of_shard(shard).into_iter().find(|(_, peer)| self.swarm.version(peer).is_some())
+    }
+
+    async fn wait(&self, shard: ShardAddress, patience: Duration) {
+        let since = Instant::now();
+        while self.connected(shard).is_none() && since.elapsed() < patience {
+            tokio::time::sleep(LOOK).await;
+        }
+    }
+
+    /// Returns when the last search for a shard began, unless the shard is connected.
+    fn search_if_unreached(self: &Arc<Self>, shard: ShardAddress) -> Option<Instant> {
+        if self.connected(shard).is_some() {
+            return None;
+        }
+        self.with_visit(shard, |visit| {
+            if visit.searched.is_none_or(|since| since.elapsed() >= SEARCHES_APART) {
+                visit.searched = Some(Instant::now());
+                let visits = self.clone();
+                self.runtime.spawn(async move { tokio::time::timeout(SEARCHES_APART, visits.search(shard)).await });
+            }
+            visit.searched
+        })
+    }
+
+    async fn search(&self, shard: ShardAddress) {
+        let _turn = self.searches.acquire().await;
+        if self.connect(shard).await.is_none() && self.walk_to(shard).await.is_none() {
+            debug!(node = %self.node, %shard, "no replica of a distant shard can be reached");
+        }
+    }
+
+    /// Connects to a shard at the addresses that are known.
+    async fn connect(&self, shard: ShardAddress) -> Option<(NodeId, PeerId)> {
+        self.with_visit(shard, |visit| visit.names.clone()).look_up().await;
+        for seats in [vec![self.counterpart(shard)?], self.view.network.seats(shard).collect()] {
+            if self.connected(shard).is_none() && seats.into_iter().filter_map(|seat| self.dial(seat)).count() > 0 {
+                self.wait(shard, CONNECTING).await;
+            }
+        }
+        self.connected(shard)
+    }
+
+    /// Connects to a shard by way of ever nearer ones. Each walk draws its way, so a dead or lying replica does not stop the next.
+    async fn walk_to(&self, target: ShardAddress) -> Option<()> {
+        let random = RandomState::new();
+        let connected = self.view.peer_book.among(self.swarm.connected());
+        // The own committee knows the same shards as this node.
+        let order = |(node, _): &(NodeId, PeerId)| (node.shard == self.node.shard, random.hash_one(node));
+        let (mut guide, mut peer) = connected.into_iter().min_by_key(order)?;
+        while guide.shard != target {
+            let is_known = !self.fetch(peer, target).await.is_empty();
+            let nearer =
+                adjacent(guide.shard).min_by_key(|shard| (distance(*shard, target), random.hash_one(shard)))?;
+            let next = if is_known { target } else { nearer };
+            if next != target {
+                self.fetch(peer, next).await;
+            }
+            (guide, peer) = self.connect(next).await?;
+        }
+        Some(())
+    }
+
+    async fn fetch(&self, peer: PeerId, shard: ShardAddress) -> Vec<NodeId> {
+        fetch(self.node, &self.swarm, &self.view.records, peer, shard).await
+    }
+}
