@@ -2,13 +2,12 @@
 //!
 //! | module | does |
 //! | --- | --- |
-//! | [`source`] | gets genesis, headers and the newest proof from a node; submits the next |
+//! | [`source`] | gets genesis, headers and proofs from a node; submits proofs |
 //! | [`cli`] | the command's loop |
 //! | [`child`] | keeps a prover running beside a node |
 //!
-//! The prover is stateless. It continues from the newest proof and the headers of that cut, which every node has, so it
-//! can be killed at any time, moved, or run twice. It always takes the newest cut, so no queue builds up. It is a
-//! process of its own with the lowest priority and leaves one core free: payments come first.
+//! [`smt_proofs::Worker`] decides what to prove. It continues from the proofs that nodes have, so a prover can be killed at any time,
+//! moved, or run twice. It is a process of its own with the lowest priority and leaves one core free: payments come first.
 
 pub mod child;
 pub mod cli;

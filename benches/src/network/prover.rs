@@ -36,7 +36,7 @@ impl Prover {
     /// It ended by itself.
     pub fn stop(mut self) -> Result<u64> {
         self.0.check_running()?;
-        let proofs = self.0.stop().iter().filter(|line| field(line, "number").is_some()).count();
+        let proofs = self.0.stop().iter().filter(|line| field(line, "triangle").is_some()).count();
         Ok(u64::try_from(proofs).unwrap_or(u64::MAX))
     }
 }

@@ -1,5 +1,5 @@
 //! Paths from a proven global root to an account, a payment or a value in an object's state, in the bytes that light clients read.
-//! Also the headers that date a proof, and links between two states of a shard.
+//! Also links between two states of a shard.
 //! `smt-verify` reads them and shares no code with this module, so two programs have to agree.
 
 use crate::account::StateParts;
@@ -15,36 +15,44 @@ const ACCOUNT: u8 = 1;
 const PAYMENT: u8 = 2;
 /// First byte of a path to a value in an object's state.
 const OBJECT: u8 = 3;
-/// First byte of the headers of all shards.
-const HEADERS: u8 = 4;
 /// First byte of a link.
 const LINK: u8 = 5;
 
-/// From the root over `headers`, one a shard and in shard order, to the parts of one shard's state.
-fn state(kind: u8, headers: &[SnapshotHeader], shard: ShardAddress, parts: &StateParts) -> Option<Vec<u8>> {
-    let leaves: Vec<Field> = headers.iter().map(SnapshotHeader::poseidon).collect();
-    let siblings = GlobalPath::of(&leaves, shard)?.siblings;
+/// Where a shard stands under a global root.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Place {
+    /// Its header.
+    pub header: SnapshotHeader,
+    /// For each level, from the header upwards, the two siblings in order.
+    pub siblings: Vec<[Field; 2]>,
+}
+
+impl Place {
+    /// Under the root over `headers`. `None` unless there is one for each shard.
+    #[must_use]
+    pub fn among(headers: &[SnapshotHeader], shard: ShardAddress) -> Option<Place> {
+        let leaves: Vec<Field> = headers.iter().map(SnapshotHeader::poseidon).collect();
+        let siblings = GlobalPath::of(&leaves, shard)?.siblings.into_inner();
+        Some(Place { header: headers.get(usize::try_from(shard.index()).ok()?)?.clone(), siblings })
+    }
+}
+
+/// From the global root to the parts of a shard's state.
+fn state(kind: u8, place: &Place, parts: &StateParts) -> Vec<u8> {
     let mut path = vec![kind];
-    path.extend(headers.get(usize::try_from(shard.index()).ok()?)?.to_bytes());
-    path.extend(siblings.iter().flatten().flat_map(|sibling| *sibling.as_bytes()));
+    path.extend(place.header.to_bytes());
+    path.extend(place.siblings.iter().flatten().flat_map(|sibling| *sibling.as_bytes()));
     path.extend(
         [parts.accounts, parts.outbox, parts.cursors, parts.history, parts.objects].iter().flat_map(|root| root.0),
     );
     path.extend(parts.log.to_bytes());
-    Some(path)
+    path
 }
 
-/// To an account of `shard`, or to its absence. `sums`: what shows that balances add up on the way there. `None` if `headers` are not one a
-/// shard.
+/// To an account, or to its absence. `sums`: what shows that balances add up on the way there. `None` if a part is too long.
 #[must_use]
-pub fn account(
-    headers: &[SnapshotHeader],
-    shard: ShardAddress,
-    address: &Address,
-    proof: &AccountProof,
-    sums: &[u8],
-) -> Option<Vec<u8>> {
-    let mut path = state(ACCOUNT, headers, shard, &proof.parts)?;
+pub fn account(place: &Place, address: &Address, proof: &AccountProof, sums: &[u8]) -> Option<Vec<u8>> {
+    let mut path = state(ACCOUNT, place, &proof.parts);
     path.extend(address.0);
     path.extend(u16::try_from(proof.trie.len()).ok()?.to_le_bytes());
     path.extend(proof.trie.iter());
@@ -52,16 +60,10 @@ pub fn account(
     Some(path)
 }
 
-/// To a value in an object's state, or to its absence. `None` if `headers` are not one a shard.
+/// To a value in an object's state, or to its absence. `None` if a part is too long.
 #[must_use]
-pub fn object(
-    headers: &[SnapshotHeader],
-    shard: ShardAddress,
-    object: &Address,
-    key: &[u8],
-    proof: &ObjectProof,
-) -> Option<Vec<u8>> {
-    let mut path = state(OBJECT, headers, shard, &proof.parts)?;
+pub fn object(place: &Place, object: &Address, key: &[u8], proof: &ObjectProof) -> Option<Vec<u8>> {
+    let mut path = state(OBJECT, place, &proof.parts);
     path.extend(object.0);
     path.extend(u16::try_from(key.len()).ok()?.to_le_bytes());
     path.extend(key);
@@ -71,16 +73,10 @@ pub fn object(
     Some(path)
 }
 
-/// To a payment that `shard` has kept. `None` if `headers` are not one a shard.
+/// To a payment that the shard has kept. `None` if a part is too long.
 #[must_use]
-pub fn payment(
-    headers: &[SnapshotHeader],
-    shard: ShardAddress,
-    parts: &StateParts,
-    payment: &SignedPayment,
-    proof: &SlotProof,
-) -> Option<Vec<u8>> {
-    let mut path = state(PAYMENT, headers, shard, parts)?;
+pub fn payment(place: &Place, parts: &StateParts, payment: &SignedPayment, proof: &SlotProof) -> Option<Vec<u8>> {
+    let mut path = state(PAYMENT, place, parts);
     path.extend(payment.to_bytes());
     path.extend(proof.epoch.0.to_le_bytes());
     path.extend(proof.count.to_le_bytes());
@@ -89,12 +85,6 @@ pub fn payment(
     path.extend(proof.history.iter());
     path.extend(proof.trie.iter());
     Some(path)
-}
-
-/// The headers of a proven cut, in shard order. They take the place of a path, and date the proof.
-#[must_use]
-pub fn headers(headers: &[SnapshotHeader]) -> Vec<u8> {
-    [HEADERS].into_iter().chain(headers.iter().flat_map(SnapshotHeader::to_bytes)).collect()
 }
 
 /// Shows that a shard's state at the end of `history` continues its state of the earlier epoch `from`. It stands between a proof and a

@@ -9,8 +9,8 @@ use smt_trie::{Settings, Trie};
 use smt_types::{Address, Epoch, ShardAddress};
 use std::collections::{BTreeMap, VecDeque};
 
-/// Changes of accounts remembered: at full load those of a minute and a half, some 30 MB.
-const CHANGES_MAX: usize = 1 << 19;
+/// Changes of accounts remembered for each level of a network above the first: at full load those of a minute and a half, some 30 MB.
+const CHANGES_PER_LEVEL: usize = 1 << 19;
 /// Cuts remembered.
 const CUTS_MAX: usize = 4096;
 
@@ -24,17 +24,24 @@ struct Earlier {
 }
 
 /// The cuts before the newest one, the oldest first.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub(crate) struct Past {
     cuts: VecDeque<Earlier>,
     changes: usize,
+    changes_max: usize,
 }
 
 impl Past {
+    /// Each level of the tree of proofs delays the global proof, so a shard of a higher network remembers more.
+    pub(crate) fn new(shard: ShardAddress) -> Past {
+        let levels = usize::from(shard.level().saturating_sub(1).max(1));
+        Past { cuts: VecDeque::new(), changes: 0, changes_max: CHANGES_PER_LEVEL.saturating_mul(levels) }
+    }
+
     pub(crate) fn push(&mut self, epoch: Epoch, parts: StateParts, changed: Vec<(Address, Option<Account>)>) {
         self.changes = self.changes.saturating_add(changed.len());
         self.cuts.push_back(Earlier { epoch, parts, changed });
-        while self.changes > CHANGES_MAX || self.cuts.len() > CUTS_MAX {
+        while self.changes > self.changes_max || self.cuts.len() > CUTS_MAX {
             let Some(oldest) = self.cuts.pop_front() else { return };
             self.changes = self.changes.saturating_sub(oldest.changed.len());
         }

@@ -82,8 +82,7 @@ impl Prune {
     ) -> anyhow::Result<(Epoch, Option<u64>)> {
         let state = held(node, original)?;
         let copy = Arc::new(original.copy(context, identity)?);
-        let epoch_us = u64::from(read_genesis(&self.genesis)?.epoch_ms).saturating_mul(1_000);
-        let first = delete_old(node, &copy, state.0, self.retain_epochs, epoch_us)?;
+        let first = delete_old(node, &copy, state.0, self.retain_epochs)?;
         let (dir, bytes) = (copy.dir().to_path_buf(), copy.table_bytes());
         drop(copy);
         let findings = check(&dir, &self.genesis)?;
@@ -104,10 +103,10 @@ fn held(node: NodeId, store: &Arc<Store>) -> anyhow::Result<(Epoch, Digest)> {
 }
 
 /// Deletes old epochs and rewrites the tables without them. Returns the first remaining epoch.
-fn delete_old(node: NodeId, store: &Arc<Store>, decided: Epoch, retained: u64, epoch_us: u64) -> anyhow::Result<Epoch> {
+fn delete_old(node: NodeId, store: &Arc<Store>, decided: Epoch, retained: u64) -> anyhow::Result<Epoch> {
     let mut disk = Disk::new(store.clone());
     let horizon = Horizon::new(&disk, node.shard, decided, retained);
-    let (mut pruner, mut rows, mut slices) = (Pruner::new(node.shard).for_provers(epoch_us), 0usize, 0u64);
+    let (mut pruner, mut rows, mut slices) = (Pruner::new(node.shard), 0usize, 0u64);
     loop {
         let deleted = slice(&mut disk, &mut pruner, &horizon)?;
         if deleted == 0 {

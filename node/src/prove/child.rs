@@ -1,8 +1,8 @@
 //! Runs a prover as a child process and restarts it when it ends.
 
 use super::cli::HOPELESS;
-use smt_genesis::NetworkKey;
-use smt_types::Genesis;
+use smt_genesis::{LightKey, NetworkKey};
+use smt_types::{Genesis, ShardAddress};
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::{Duration, Instant};
@@ -14,27 +14,32 @@ const PAUSE_MIN: Duration = Duration::from_secs(1);
 /// Longest pause before a restart.
 const PAUSE_MAX: Duration = Duration::from_secs(60);
 
-/// Where and with which circuit this network can be proven: the circuits directory and the circuit's name.
+/// Where and with which circuit this network can be proven: the circuits directory and the name of the global proof's circuit.
 ///
 /// # Errors
 /// Why it cannot be proven, for people.
 pub fn provable<'a>(genesis: &Genesis, circuits: Option<&'a Path>) -> Result<(&'a Path, &'static str), String> {
     let replicas = genesis.committees.first().map_or(0, |committee| committee.len());
-    let Some(key) = NetworkKey::of(genesis).map_err(|error| error.to_string())? else {
+    if LightKey::of(genesis).map_err(|error| error.to_string())?.is_none() {
         return Err(if genesis.is_development() {
             format!("there is no development key for {} shards with {replicas} replicas each", genesis.committees.len())
         } else {
             "the genesis has no verifying key; the description of a network names it as verifying_key".to_owned()
         });
-    };
+    }
     let Some(circuits) = circuits else {
         return Err("--circuits is not set; scripts/run compiles the circuits if Node and npm are installed".to_owned());
     };
-    let name = key.circuit;
-    if !smt_zk::artefacts::is_there(circuits, name) {
-        return Err(format!("{} lacks the compiled circuit {name}; make it with scripts/circuits", circuits.display()));
+    let key = NetworkKey::of(genesis).map_err(|error| error.to_string())?.ok_or("the genesis has no verifying key")?;
+    if let Some(name) =
+        key.circuits().map(|circuit| circuit.name).find(|name| !smt_zk::artefacts::is_there(circuits, name))
+    {
+        let circuits = circuits.display();
+        return Err(format!(
+            "{circuits} lacks the compiled circuit {name}; make it with scripts/circuits --instance {name}"
+        ));
     }
-    Ok((circuits, name))
+    Ok((circuits, key.circuit(ShardAddress::ROOT).name))
 }
 
 /// Keeps a prover running for the node at `url`. Aborting the task stops it.

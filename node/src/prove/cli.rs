@@ -1,13 +1,17 @@
 //! The command line of `smt-node prove`.
 
-use super::source::{Next, Source};
-use anyhow::Context;
+use super::source::Source;
+use anyhow::{Context, ensure};
 use clap::Args;
 use serde_json::{Value, json};
 use smt_base::output;
 use smt_base::usage::Usage;
+use smt_genesis::CircuitKey;
+use smt_proofs::{Action, Job, Settings, Worker};
+use smt_types::ShardAddress;
 use smt_zk::artefacts::{self, ArtefactError, Progress};
-use smt_zk::{Proven, Prover, recursion};
+use smt_zk::{Prover, recursion};
+use std::collections::btree_map::{BTreeMap, Entry};
 use std::io::{self, IsTerminal as _, Read as _};
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -19,18 +23,18 @@ pub(super) const HOPELESS: u8 = 2;
 const NICE: i32 = 19;
 /// Pause when there is nothing to prove, or no node.
 const PAUSE: Duration = Duration::from_secs(1);
-/// Longest time between two proofs while nothing changes, so that the newest proof does not look abandoned.
-const REST: Duration = Duration::from_secs(600);
+/// Pause before looking again for a proof or a header that is missing.
+const WAITING: Duration = Duration::from_secs(3);
 /// Interval between progress reports, on a terminal and elsewhere.
 const REPORT: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(10)];
 
 /// Prove the state of a network, cut after cut.
 ///
-/// Each proof verifies the one before and goes to the node, which passes it on. While nothing changes, there is one
-/// proof every ten minutes.
+/// A triangle of up to 27 shards is proven when something in it has changed, and otherwise every ten minutes. In a larger
+/// network these proofs are joined by threes, up to one proof of all shards.
 ///
-/// One prover per network is enough. It keeps no state and can be killed at any time: it continues from the node's
-/// newest proof. `smt-node dev` and `smt-node run` start a prover themselves with --circuits.
+/// One prover can do all that. With --triangle several share the work, and take over from each other. A prover keeps no
+/// state and can be killed at any time. `smt-node dev` and `smt-node run` start one themselves with --circuits.
 #[derive(Debug, Args)]
 pub struct ProveCommand {
     /// URL of a node of the network.
@@ -40,7 +44,17 @@ pub struct ProveCommand {
     /// too; creating it takes a minute.
     #[arg(long, value_name = "DIR", env = "SMT_CIRCUITS")]
     circuits: PathBuf,
-    /// Number of threads [default: number of cores minus one]
+    /// Prove this triangle, such as 0 or 2.1, and leave the others to their provers unless those are late.
+    #[arg(long, value_name = "WORD", default_value = "root")]
+    triangle: ShardAddress,
+    /// Wait at least this long for another prover before taking over. Twice the time of this prover's last proof counts if
+    /// that is longer.
+    #[arg(long, value_name = "SECONDS", default_value_t = 180, value_parser = clap::value_parser!(u64).range(1..))]
+    patience: u64,
+    /// Prove an unchanged triangle again after this time, so that its proof does not look abandoned.
+    #[arg(long, value_name = "SECONDS", default_value_t = 600)]
+    rest: u64,
+    /// Number of threads; 0 uses all cores [default: number of cores minus one]
     #[arg(long, value_name = "N")]
     threads: Option<usize>,
     /// Exit after N proofs, made without pauses even if nothing changes.
@@ -94,9 +108,9 @@ impl ProveCommand {
         // If memory runs out, Linux should kill this process first. Other systems lack the file.
         drop(std::fs::write("/proc/self/oom_score_adj", "900"));
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
-        let threads = self.threads.unwrap_or(cores.saturating_sub(1)).max(1);
+        let threads = self.threads.unwrap_or(cores.saturating_sub(1).max(1));
         rayon::ThreadPoolBuilder::new().num_threads(threads).build_global().context("starting threads")?;
-        let mut source = loop {
+        let source = loop {
             match Source::contact(&self.rpc) {
                 Ok(source) => break source,
                 Err(error) if error.downcast_ref::<smt_api::ClientError>().is_some_and(|error| error.retryable()) => {
@@ -106,74 +120,131 @@ impl ProveCommand {
                 Err(error) => return hopeless(&error),
             }
         };
-        let mut usage = Usage::start();
-        let prover = match artefacts::open(&self.circuits, source.key.circuit, source.key.own_hash(), &mut reporter()) {
-            Ok(prover) => prover,
+        match self.work(source) {
+            Ok(()) => Ok(ExitCode::SUCCESS),
             // A full disk may have space later.
-            Err(error @ ArtefactError::File { operation: "writing", .. }) => return Err(error.into()),
-            Err(error) => return hopeless(&error.into()),
-        };
-        match recursion::vk_hash(prover.verifying_key()) {
-            Ok(hash) if hash == source.key.vk_hash => {}
-            _ => {
-                return hopeless(&anyhow::anyhow!(
-                    "the proving key in {} belongs to another network",
-                    self.circuits.display()
-                ));
+            Err(error) if matches!(error.downcast_ref(), Some(ArtefactError::File { operation: "writing", .. })) => {
+                Err(error)
             }
+            Err(error) => hopeless(&error),
         }
-        usage.stage("opening");
-        let trust = source.key.trust();
-        say(&format!("readers of these proofs are told: {trust}"));
-        self.print_json(&json!({ "opened": source.key.circuit, "trust": trust.as_str(), "cost": usage.cost() }))?;
-        let mut left = self.count.unwrap_or(u64::MAX);
-        let (mut proven, mut last_error) = (None::<Instant>, String::new());
-        while left > 0 {
-            let is_due = self.count.is_some() || proven.is_none_or(|proven| proven.elapsed() >= REST);
-            let is_due = if is_due { Ok(true) } else { source.has_news() };
-            let done = is_due.and_then(|is_due| if is_due { self.prove_next(&source, &prover) } else { Ok(false) });
-            match done {
-                Ok(true) => {
-                    left = left.saturating_sub(1);
-                    proven = Some(Instant::now());
-                }
-                Ok(false) => std::thread::sleep(PAUSE),
-                Err(error) => {
-                    // Most errors last for many attempts, as when the node is still waiting for a header.
-                    let text = format!("{error:#}");
-                    if std::mem::replace(&mut last_error, text.clone()) != text {
-                        say(&text);
-                    }
-                    std::thread::sleep(PAUSE);
-                }
-            }
+    }
+
+    fn work(&self, source: Source) -> anyhow::Result<()> {
+        let (tiling, home) = (source.origin.tiling, self.triangle);
+        let step = home.prefix(tiling.step_level()).unwrap_or(home);
+        ensure!(step == home, "triangle {home} has no proof of its own in this network; use --triangle {step}");
+        // Any prover may have to take over a `Join`, so it should not find out only then that it cannot.
+        for CircuitKey { name, .. } in source.key.circuits().skip(1) {
+            ensure!(
+                artefacts::is_there(&self.circuits, name),
+                "{} lacks the compiled circuit {name}; make it with scripts/circuits --instance {name}",
+                self.circuits.display()
+            );
         }
-        Ok(ExitCode::SUCCESS)
+        let rest = if self.count.is_some() { Duration::ZERO } else { Duration::from_secs(self.rest) };
+        let worker = Worker::new(Settings { tiling, home, patience: Duration::from_secs(self.patience), rest });
+        Session { command: self, source, worker, provers: BTreeMap::new(), status: String::new() }.run()
     }
 
     /// Prints a line for programs, if --json is set.
     fn print_json(&self, line: &Value) -> io::Result<()> {
         if self.json { output::print(&line.to_string()) } else { Ok(()) }
     }
+}
 
-    /// Proves the newest cut, if it is newer than the last proven one.
-    fn prove_next(&self, source: &Source, prover: &Prover) -> anyhow::Result<bool> {
-        let Some(Next { statement, previous }) = source.next()? else { return Ok(false) };
+/// A prover at work.
+struct Session<'a> {
+    command: &'a ProveCommand,
+    source: Source,
+    worker: Worker,
+    /// The open circuits. `Join` needs much memory, so it is opened only for its first proof.
+    provers: BTreeMap<&'static str, Prover>,
+    /// What was last said about waiting or failing.
+    status: String,
+}
+
+impl Session<'_> {
+    fn run(mut self) -> anyhow::Result<()> {
+        self.open(self.source.key.circuits().next().context("the network has no circuit")?)?;
+        say(&format!("readers of these proofs are told: {}", self.source.key.trust()));
+        let (started, mut left) = (Instant::now(), self.command.count.unwrap_or(u64::MAX));
+        loop {
+            match self.worker.next(&self.source, started.elapsed()) {
+                Ok(Action::Submit(proof)) => match self.source.submit(&proof) {
+                    Ok(true) => {}
+                    Ok(false) => std::thread::sleep(PAUSE),
+                    Err(error) => {
+                        self.pause(PAUSE, format!("submitting the proof of triangle {}: {error}", proof.triangle()))
+                    }
+                },
+                Ok(_) if left == 0 => return Ok(()),
+                Ok(Action::Prove(job)) => left = left.saturating_sub(self.prove(*job)?.into()),
+                Ok(Action::Wait(triangle)) => {
+                    self.pause(WAITING, format!("waiting for the proof of triangle {triangle}"))
+                }
+                Ok(Action::Rest) => std::thread::sleep(PAUSE),
+                Err(error) => self.pause(WAITING, error.to_string()),
+            }
+        }
+    }
+
+    /// Most reasons last for many attempts, so each is said once.
+    fn pause(&mut self, time: Duration, why: String) {
+        if self.status != why {
+            say(&why);
+            self.status = why;
+        }
+        std::thread::sleep(time);
+    }
+
+    fn open(&mut self, circuit: CircuitKey) -> anyhow::Result<&Prover> {
+        let vacant = match self.provers.entry(circuit.name) {
+            Entry::Occupied(open) => return Ok(open.into_mut()),
+            Entry::Vacant(vacant) => vacant,
+        };
+        let (folder, mut usage) = (&self.command.circuits, Usage::start());
+        let prover = artefacts::open(folder, circuit.name, circuit.own_hash(), &mut reporter())?;
+        let is_ours = recursion::vk_hash(prover.verifying_key()).is_ok_and(|hash| hash == circuit.vk_hash);
+        ensure!(is_ours, "the proving key in {} belongs to another network", folder.display());
+        usage.stage("opening");
+        let trust = self.source.key.trust().as_str();
+        self.command.print_json(&json!({ "opened": circuit.name, "trust": trust, "cost": usage.cost() }))?;
+        Ok(vacant.insert(prover))
+    }
+
+    /// Makes a proof. Returns whether it is one for nodes: a `Step` over closing headers only leads to the next.
+    fn prove(&mut self, job: Job) -> anyhow::Result<bool> {
+        let (triangle, round, started) = (job.triangle, job.round, Instant::now());
+        let (circuit, keys) = (self.source.key.circuit(triangle), self.source.key.keys.clone());
+        let prover = self.open(circuit)?;
         let mut usage = Usage::start();
-        let previous = previous.as_ref().map(|proven| &proven.proof);
-        let inputs = recursion::inputs(&statement, previous, prover.verifying_key())?;
+        let statement = match job.statement(&keys) {
+            Ok(statement) => statement,
+            Err(error) => {
+                self.worker.abandon();
+                self.pause(PAUSE, format!("skipping a round, because {error}"));
+                return Ok(false);
+            }
+        };
         usage.stage("hints");
-        let (proof, _) = prover.prove_in_stages(&inputs, &mut |stage| usage.stage(stage)).context("proving")?;
-        let proven = Proven { origin: statement.origin.clone(), state: statement.current.clone(), proof };
-        let bundle = proven.to_bytes();
-        // A damaged key makes invalid proofs. Better detect that here than at every node.
-        let state = source.key.verify(&bundle, &source.genesis_hash).context("checking the own proof")?.state;
-        let cost = usage.cost();
-        self.print_json(&json!({ "number": state.number, "epoch": state.epoch, "cost": cost }))?;
-        let newest = source.submit(&proven, &statement)?;
-        let note = if newest { "" } else { "; the node already had a newer one" };
-        say(&format!("number {}, epoch {}, {} bytes, in {cost}{note}", state.number, state.epoch, bundle.len()));
-        Ok(true)
+        say(&format!("proving triangle {triangle} in round {round}"));
+        let (points, _) =
+            prover.prove_in_stages(&statement.inputs, &mut |stage| usage.stage(stage)).context("proving")?;
+        let proof = statement.with_proof(&points);
+        // Better detect that here than at every node.
+        ensure!(
+            keys.verify(&proof, &job.claim.origin),
+            "the proving key of {} is damaged: its proof is invalid",
+            circuit.name
+        );
+        let (cost, epochs) = (usage.cost(), proof.claim.epochs.to_string());
+        let line = json!({ "triangle": triangle.to_string(), "circuit": circuit.name, "round": round, "epochs": epochs, "cost": cost });
+        self.command.print_json(&line)?;
+        say(&format!("proved triangle {triangle} in {cost}"));
+        self.worker.proved(job, proof.proof, started.elapsed());
+        self.status.clear();
+        Ok(proof.claim.balanced)
     }
 }
 

@@ -1,58 +1,55 @@
-//! A proof is submitted once, reaches every replica, proves accounts, and survives a restart. It is a real proof of
-//! this network's genesis, made with `scripts/proofs --vector`. Later proofs are made from the development keys' secrets.
+//! A proof is submitted once, reaches every replica, proves accounts, and survives a restart. Proofs are made from the development
+//! keys' secrets. `node/proofs` tests the rules for networks that need `Join`s.
 
 use crate::support::join::{Home, Network, Running, SEED};
 use crate::support::net::{self, Caller, Endpoint, LONG, Local, Net, Person, Rng, eventually, turn};
-use crate::support::prover::{Prover, Reader, wait_proven};
+use crate::support::prover::{Prover, Reader, submit, wait_proven};
 use serde_json::json;
 use smt_api::error::ErrorKind;
-use smt_api::schema::{ByAddress, GlobalProof, GlobalProofQuery, SubmitGlobalProof, TakenGlobalProof, WaitFor};
+use smt_api::methods;
+use smt_api::schema::{ByAddress, Empty, GlobalProof, TriangleProof, WaitFor};
 use smt_api::stage::Stage;
-use smt_api::wire::HexBytes;
-use smt_api::{ClientError, methods};
 use smt_node::prove::child::provable;
-use smt_node::prove::source::Source;
+use smt_proofs::Source as _;
 use smt_types::crypto::Field;
 use smt_types::message::NodeId;
 use smt_types::{Canonical as _, Purpose, ShardAddress, SnapshotHeader};
 use std::time::Duration;
 
-const GENESIS: &[u8; smt_verify::PROOF_FILE_BYTES] = include_bytes!("../vectors/genesis.bundle");
-
-fn submit(endpoint: &net::Endpoint, bundle: &[u8], headers: &[HexBytes]) -> Result<bool, ClientError> {
-    let params = SubmitGlobalProof { bundle: HexBytes(bundle.to_vec()), headers: headers.to_vec() };
-    endpoint.client.call::<methods::SubmitGlobalProof>(&params).map(|TakenGlobalProof { newest }| newest)
-}
+const HOUR: Duration = Duration::from_secs(3600);
 
 #[test]
 fn a_proof_reaches_every_replica_and_shows_accounts() {
     let mut local = Local::start(3, 3, 1000);
     let net = local.net.clone();
-    let newest = |endpoint: &net::Endpoint| {
-        endpoint.client.call::<methods::GetGlobalProof>(&GlobalProofQuery { headers: Some(true) })
-    };
+    let newest = |endpoint: &net::Endpoint| endpoint.client.call::<methods::GetGlobalProof>(&Empty {});
     let (first, last) = (&net.endpoints[0], net.endpoints.last().unwrap());
     assert_eq!(newest(first).unwrap_err().kind(), Some(ErrorKind::NotYet));
 
-    let headers: Vec<HexBytes> =
-        ShardAddress::all(1).map(|shard| first.snapshot(shard, Some(0)).unwrap().header).collect();
-    for byte in [0, 1, 40, 100, 160, 170, 256, 257, 324] {
-        let mut altered = *GENESIS;
-        altered[byte] ^= 1;
-        let refused = submit(first, &altered, &headers).unwrap_err();
-        assert_eq!(refused.kind(), Some(ErrorKind::InvalidParams), "byte {byte}: {refused}");
+    let prover = Prover::at(first);
+    let headers = prover.source.genesis(ShardAddress::ROOT).unwrap();
+    let (proof, file) = (prover.step(&headers).to_wire(), prover.of_headers(&headers));
+    let refusal = |change: &dyn Fn(&mut TriangleProof)| {
+        let mut altered = proof.clone();
+        change(&mut altered);
+        submit(first, &altered).unwrap_err().kind().unwrap()
+    };
+    for byte in [0, 31, 40, 95, 96, 127] {
+        assert_eq!(refusal(&|proof| proof.proof.0[byte] ^= 1), ErrorKind::InvalidParams, "byte {byte}");
+        assert_eq!(refusal(&|proof| proof.headers[1].0[byte] ^= 1), ErrorKind::InvalidParams, "byte {byte}");
     }
-    let swapped = [&headers[1], &headers[0], &headers[2]].map(Clone::clone);
-    for others in [&swapped[..], &headers[..2], &[]] {
-        assert_eq!(submit(first, GENESIS, others).unwrap_err().kind(), Some(ErrorKind::InvalidParams));
-    }
-    assert!(submit(first, GENESIS, &headers).unwrap());
-    assert!(!submit(first, GENESIS, &headers).unwrap());
+    assert_eq!(refusal(&|proof| proof.proof.0.push(0)), ErrorKind::InvalidParams);
+    assert_eq!(refusal(&|proof| proof.headers.swap(0, 1)), ErrorKind::InvalidParams);
+    assert_eq!(refusal(&|proof| proof.headers.truncate(2)), ErrorKind::InvalidParams);
+    assert_eq!(refusal(&|proof| proof.headers.clear()), ErrorKind::InvalidParams);
+    assert_eq!(refusal(&|proof| proof.parts = proof.headers.clone()), ErrorKind::InvalidParams);
+    assert_eq!(refusal(&|proof| proof.triangle = first.node.shard.into()), ErrorKind::UnknownShard);
+    assert!(submit(first, &proof).unwrap());
+    assert!(!submit(first, &proof).unwrap());
+    wait_proven(&net.endpoints, &headers);
     for endpoint in &net.endpoints {
-        let GlobalProof { number, epoch, bundle, headers: shown } =
-            eventually("the proof at every replica", LONG, || newest(endpoint));
-        assert_eq!((number.0, epoch.0, bundle.0.as_slice()), (0, 0, GENESIS.as_slice()));
-        assert_eq!(shown.as_ref(), Some(&headers));
+        let GlobalProof { epochs, bundle } = newest(endpoint).unwrap();
+        assert_eq!((epochs.0, &bundle.0), (0, &file));
     }
 
     let genesis = first.info().unwrap().genesis_hash.0;
@@ -67,18 +64,14 @@ fn a_proof_reaches_every_replica_and_shows_accounts() {
     local.stop(last.node);
     local.resume(last.node);
     local.wait_ready();
-    assert_eq!(eventually("the proof after a restart", LONG, || newest(last)).bundle.0, GENESIS);
+    assert_eq!(eventually("the proof after a restart", LONG, || newest(last)).bundle.0, file);
 
     // A prover that has just come goes on although a whole shard is dead.
     let dead = last.node.shard;
     for endpoint in net.endpoints.iter().filter(|endpoint| endpoint.node.shard == dead) {
         local.stop(endpoint.node);
     }
-    first.wait_epoch(first.info().unwrap().epoch.0 + 2);
-    let mut source = Source::contact(first.client.url()).unwrap();
-    assert!(source.has_news().unwrap());
-    let next = source.next().unwrap().unwrap();
-    assert!(next.statement.steps[0].new.epoch > next.statement.steps[0].old.epoch);
+    Prover::at(first).prove_until(0, first.info().unwrap().epoch.0 + 2);
 }
 
 /// Somebody of the last shard that has accounts, and somebody of the first.
@@ -87,7 +80,7 @@ fn distant_pair(net: &Net) -> [&Person; 2] {
     [net.people.iter().max_by_key(shard).unwrap(), net.people.iter().min_by_key(shard).unwrap()]
 }
 
-/// Every node accepts a proof after number 0, and that proof shows a payment between distant shards.
+/// Every node accepts a proof after that of genesis, and that proof shows a payment between distant shards.
 fn is_proven(shards: u16, replicas: u8, epoch_ms: u32) -> (Local, Prover, Vec<SnapshotHeader>) {
     let local = Local::start(shards, replicas, epoch_ms);
     let (net, first) = (&local.net, &local.net.endpoints[0]);
@@ -125,6 +118,43 @@ fn twenty_seven_shards_are_proven() {
 }
 
 #[test]
+fn one_shard_is_proven() {
+    let local = Local::start(1, 3, 300);
+    wait_proven(&local.net.endpoints, &Prover::at(&local.net.endpoints[0]).prove_until(0, 1));
+}
+
+#[test]
+#[ignore = "243 replicas for some minutes; scripts/proofs --shards 81 does the same with real proofs"]
+fn of_eighty_one_shards_only_the_changed_triangle_is_proven_again() {
+    let local = Local::start(81, 3, 20_000);
+    let (net, first) = (&local.net, &local.net.endpoints[0]);
+    let prover = Prover::at(first);
+    let (mut worker, reader) = (prover.worker(HOUR), Reader::new(&prover));
+    let mut next_proofs = || {
+        eventually("a global proof", LONG * 5, || {
+            std::thread::sleep(Duration::from_secs(1));
+            prover.work(&mut worker).inspect_err(|error| eprintln!("{error}"))?;
+            let proven: Vec<_> = prover.jobs.take().iter().map(|job| job.triangle.to_string()).collect();
+            if proven.is_empty() { Err("nothing to prove".to_owned()) } else { Ok(proven) }
+        })
+    };
+    // A whole proof round after the start, no shard is at genesis.
+    (1..=6).for_each(|epoch| _ = first.wait_epoch(epoch));
+    assert_eq!(next_proofs(), ["0", "1", "2", "root"]);
+    let signed = net.sign(&net.people[0], 0, &net.people[1], 5);
+    first.pay(&signed, WaitFor::Final);
+    assert_eq!(next_proofs(), ["0", "root"]);
+    let newest = |endpoint: &Endpoint| endpoint.client.call::<methods::GetGlobalProof>(&Empty {}).ok();
+    for endpoint in &net.endpoints {
+        eventually("the proof at each node", LONG, || {
+            (newest(endpoint) == newest(first)).then_some(()).ok_or(endpoint.node)
+        });
+    }
+    reader.fetch(first, &format!("--payment {} --out payment", signed.payment.id()));
+    assert_eq!(reader.check("verify payment").unwrap()["payment"]["amount"], "5");
+}
+
+#[test]
 fn shards_of_nine_replicas_are_proven() {
     is_proven(3, 9, 1500);
 }
@@ -137,9 +167,11 @@ fn nine_shards_are_proven_and_a_node_refuses_what_contradicts_or_rolls_back_what
     let has_moved_on = |headers: &Vec<SnapshotHeader>| headers.iter().zip(&old).all(|(new, old)| new != old);
     let held = std::iter::repeat_with(|| prover.prove()).find(has_moved_on).unwrap();
     let next = eventually("a cut in which all shards have moved on", LONG, || {
-        let steps = prover.source.next().map_err(|error| format!("{error:#}"))?.ok_or("none")?.statement.steps;
-        let headers: Vec<_> = steps.iter().map(|step| step.new.clone()).collect();
-        if steps.iter().all(|step| step.new != step.old) { Ok(headers) } else { Err("some have not".to_owned()) }
+        let round = prover.source.round().map_err(|error| error.to_string())?;
+        let later = |old: &SnapshotHeader| {
+            Some(prover.source.header(old.shard, round).ok()??.header).filter(|new| new.epoch > old.epoch)
+        };
+        held.iter().map(later).collect::<Option<Vec<_>>>().ok_or("some have not".to_owned())
     });
     let offer = |shard: usize, change: &dyn Fn(&mut SnapshotHeader)| {
         let mut headers = next.clone();
@@ -148,6 +180,7 @@ fn nine_shards_are_proven_and_a_node_refuses_what_contradicts_or_rolls_back_what
     };
     // The own shard, one of the own triad, and one of which this node hears nothing.
     for shard in [0, 1, 4] {
+        assert_eq!(offer(shard, &|header| header.supply.0 += 1), Err(ErrorKind::InvalidParams), "{shard} makes money");
         assert_eq!(offer(shard, &|header| *header = old[shard].clone()), Ok(false), "{shard} goes back");
         let other = SnapshotHeader { state: Default::default(), ..held[shard].clone() };
         assert_eq!(offer(shard, &|header| *header = other.clone()), Ok(false), "{shard} has another proven header");
@@ -158,6 +191,11 @@ fn nine_shards_are_proven_and_a_node_refuses_what_contradicts_or_rolls_back_what
     }
     assert_eq!(offer(4, &|header| header.committee = Field::from_u64(1)), Err(ErrorKind::NotYet));
     assert_eq!(offer(4, &|header| header.next = Field::from_u64(1)), Err(ErrorKind::NotYet));
+    let later = eventually("a later header", LONG, || {
+        let header = first.snapshot(first.node.shard, None).map_err(|error| error.to_string())?.header.0;
+        let header = SnapshotHeader::from_bytes(&header, usize::MAX).unwrap();
+        if header.epoch > next[0].epoch { Ok(header) } else { Err("none yet".to_owned()) }
+    });
     // A credit brings a later header of a distant shard, and no clock of an earlier one can be ahead of it.
     let [payer, payee] = distant_pair(&net);
     first.pay(&net.sign(payer, 1, payee, 5), WaitFor::Credited);
@@ -166,12 +204,7 @@ fn nine_shards_are_proven_and_a_node_refuses_what_contradicts_or_rolls_back_what
     assert_eq!(ahead, Err(ErrorKind::InvalidParams));
     wait_proven([first], &held);
     // A stranger's proof that is ahead in one shard alone does not keep out the proof of a whole cut.
-    let ahead = eventually("a later header", LONG, || {
-        let header = first.snapshot(first.node.shard, None).map_err(|error| error.to_string())?.header.0;
-        let header = SnapshotHeader::from_bytes(&header, usize::MAX).unwrap();
-        if header.epoch > next[0].epoch { Ok(header) } else { Err("none yet".to_owned()) }
-    });
-    assert!(prover.offer(first, &[&[ahead], &held[1..]].concat()).unwrap());
+    assert!(prover.offer(first, &[&[later], &held[1..]].concat()).unwrap());
     assert_eq!(offer(4, &|_| {}), Ok(true));
 
     // Proofs go on without a shard of another triad, and a restarted node keeps its proof.
@@ -187,15 +220,20 @@ fn a_prover_rests_until_anything_changes() {
     let mut local = Local::start(3, 3, 300);
     let net = local.net.clone();
     let first = &net.endpoints[0];
-    let mut prover = Prover::at(first);
-    let mut settle = |what: &str| {
-        eventually(what, LONG, || if prover.source.has_news().unwrap() { Ok(()) } else { Err("no news") });
-        eventually("rest", LONG, || {
-            prover.prove();
-            if prover.source.has_news().unwrap() { Err("news") } else { Ok(()) }
+    let prover = Prover::at(first);
+    let mut worker = prover.worker(HOUR);
+    let mut proofs_of_next_round = || {
+        let last = eventually("a round", LONG, || prover.source.round());
+        eventually("the next round", LONG, || {
+            prover.source.round().ok().filter(|round| *round > last).ok_or("not yet")
         });
-        first.wait_epoch(first.info().unwrap().epoch.0 + 3);
-        assert!(!prover.source.has_news().unwrap(), "empty cuts after {what}");
+        eventually("its proofs", LONG, || prover.work(&mut worker));
+        prover.jobs.take().len()
+    };
+    let mut settle = |what: &str| {
+        eventually(what, LONG, || if proofs_of_next_round() > 0 { Ok(()) } else { Err("no proof") });
+        eventually("rest", LONG, || if proofs_of_next_round() > 0 { Err("another proof") } else { Ok(()) });
+        assert_eq!(proofs_of_next_round(), 0, "empty cuts after {what}");
     };
     settle("the start");
     let [alice, bob] = net.pair(first.node.shard);
@@ -245,19 +283,18 @@ fn a_follower_gets_proofs_and_a_late_replica_does_not_wait_for_a_dead_shard() {
 
 #[test]
 fn networks_without_proofs_say_why() {
-    let local = Local::start(1, 3, 1000);
-    let answer = local.net.endpoints[0].client.call::<methods::GetGlobalProof>(&GlobalProofQuery { headers: None });
+    let local = Local::start(1, 27, 4000);
+    let answer = local.net.endpoints[0].client.call::<methods::GetGlobalProof>(&Empty {});
     assert_eq!(answer.unwrap_err().kind(), Some(ErrorKind::NotAvailable));
 
     let genesis = |shards| smt_genesis::Shape::new(shards, 3, 7, 1000).genesis();
     let empty = tempfile::tempdir().unwrap();
+    let large = smt_genesis::Shape::new(1, 27, 7, 1000).genesis();
     assert!(
-        provable(&genesis(1), Some(empty.path())).unwrap_err().contains("there is no development key for 1 shards")
+        provable(&large, Some(empty.path())).unwrap_err().contains("no development key for 1 shards with 27 replicas")
     );
     assert!(provable(&genesis(3), None).unwrap_err().contains("--circuits"));
-    assert!(
-        provable(&genesis(3), Some(empty.path())).unwrap_err().contains("lacks the compiled circuit recursive-1-3-2")
-    );
+    assert!(provable(&genesis(3), Some(empty.path())).unwrap_err().contains("lacks the compiled circuit step-3-3-2"));
     let named = smt_types::Genesis { purpose: Purpose::Value, ..genesis(3) };
     assert!(provable(&named, Some(empty.path())).unwrap_err().contains("verifying_key"));
 }

@@ -17,6 +17,7 @@ use smt_api::schema::{Empty, Readiness, Seats, WaitFor};
 use smt_genesis::{KeyFile, load_account};
 use smt_harness::home::name;
 use smt_harness::{output, probe};
+use smt_proofs::Circuit;
 use smt_replica::seat::approvals::Name;
 use smt_replica::seat::{Approvals, Fingerprint, Request};
 use smt_types::address::Hrp;
@@ -412,7 +413,7 @@ fn provers_snapshots_and_checks_that_come_late_follow_all_hand_overs() {
     let first = site.pay("0-0", &near, 0, &far);
     let prover = Prover::at(&site.endpoint("0-0"));
     let reader = Reader::new(&prover);
-    let genesis = prover.source.next().unwrap().unwrap().statement;
+    let genesis = prover.prove();
     prover.prove_until(0, 3);
     reader.fetch(&site.endpoint("0-0"), &format!("--account {} --out old", near.text()));
     let changes = [("0-2", "a", ["0-0", "0-1"]), ("2-2", "b", ["2-0", "2-1"]), ("0-1", "c", ["0-0", "a"])];
@@ -435,31 +436,20 @@ fn provers_snapshots_and_checks_that_come_late_follow_all_hand_overs() {
     site.until("", &fetch, "…signed by the committee of epochs 0 to…");
 
     // A prover that starts only now, at a newcomer. Statements are checked as the circuit checks them.
-    let source = smt_node::prove::source::Source::contact(site.endpoint("c").client.url()).unwrap();
-    let prove_all = || {
-        let (mut last, mut closed) = (genesis.clone(), Vec::new());
-        for _ in 0..4 {
-            let old = || last.steps.iter().map(|step| step.new.clone()).collect();
-            last = eventually("a statement", LONG, || {
-                source
-                    .after(last.current.clone(), old())
-                    .map_err(|error| format!("{error:#}"))?
-                    .ok_or("no news".to_owned())
-            });
-            let closing = last.steps.iter().filter(|step| step.new != step.old && step.new.is_closing());
-            closed.extend(closing.map(|step| step.new.shard.index()));
-        }
-        assert_eq!(closed, [0, 2, 0]);
-        last
-    };
-    prove_all();
+    let late = Prover::at(&site.endpoint("c"));
+    let proven = late.prove_until(0, site.endpoint("c").info().unwrap().epoch.0);
+    let updates = late.jobs.take().into_iter().flat_map(|job| match job.circuit {
+        Circuit::Step(step) => step.updates,
+        Circuit::Join(_) => Vec::new(),
+    });
+    let closed: Vec<_> = updates.filter(|new| new.header.is_closing()).map(|new| new.header.shard.index()).collect();
+    assert_eq!(closed, [0, 2, 0]);
     // Every node follows the proofs through the hand-overs, and so does a reader. The newcomer has to ask another replica for the link.
-    let proven = prover.prove_until(0, site.endpoint("c").info().unwrap().epoch.0);
     wait_proven(&site.machines.keys().map(|machine| site.endpoint(machine)).collect::<Vec<_>>(), &proven);
     reader.fetch(&site.endpoint("c"), "--after old --out new");
     assert_eq!(reader.check("verify new --after old").unwrap()["account"]["next_seq"], "4");
     let mut leaked = proven.clone();
-    let old_keys = genesis.steps[2].new.committee;
+    let old_keys = genesis[2].committee;
     (leaked[2].epoch.0, leaked[2].committee, leaked[2].next) = (leaked[2].epoch.0 + 1, old_keys, old_keys);
     leaked[2].dense.time_us += 1;
     assert_eq!(prover.offer(&site.endpoint("c"), &leaked).unwrap_err().kind(), Some(ErrorKind::InvalidParams));
@@ -472,9 +462,9 @@ fn provers_snapshots_and_checks_that_come_late_follow_all_hand_overs() {
     site.run("late", "smt-node run --genesis genesis.bin --follow 0 --state $state --bootnode $bootnode");
     site.endpoint("late").wait_epoch(site.seats("c").epoch.0);
     site.pay("late", &near, 4, &far);
-    // Half a minute later, headers of a round are asked of all replicas.
-    site.endpoint("c").wait_epoch(site.seats("c").since.0 + 100);
-    prove_all();
+    // A follower passes its prover's proofs on.
+    let proven = Prover::at(&site.endpoint("late")).prove_until(0, site.seats("c").epoch.0);
+    wait_proven([&site.endpoint("c")], &proven);
     site.check_nobody_is_blamed();
     for (machine, hand_overs) in [("copy", 2), ("a", 3), ("1-0", 3)] {
         site.kill(machine);

@@ -57,8 +57,8 @@ faucet:
   resources: {requests: {cpu: 500m, memory: 2Gi}, limits: {memory: 16Gi}}
 
 provers:
-  # One is enough for a network.
-  count: 0
-  # The Dockerfile's target 'prover', which holds the circuit and the proving key.
+  # One prover for each of these triangles. [root] proves a whole network; above 27 shards, ["0", "1", "2"] shares the work.
+  triangles: []
+  # The Dockerfile's target 'prover', which holds the circuits and their proving keys.
   image: ""
-  resources: {requests: {cpu: "2", memory: 2Gi}}
+  resources: {requests: {cpu: "2", memory: 4Gi}}

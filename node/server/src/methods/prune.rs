@@ -36,8 +36,7 @@ pub(crate) async fn run(local: Arc<Local>, retention: Retention) {
 
 async fn prune(local: &Local, retention: Retention) -> Result<(), StoreError> {
     let (node, store) = (local.handle.node(), local.handle.store().clone());
-    let epoch_us = u64::from(local.view.genesis.epoch_ms).saturating_mul(1_000);
-    let (mut disk, mut pruner) = (Disk::new(store.clone()), Pruner::new(node.shard).for_provers(epoch_us));
+    let (mut disk, mut pruner) = (Disk::new(store.clone()), Pruner::new(node.shard));
     let (mut written, mut counted, mut reclaimer) = (None, 0, Reclaimer::default());
     for round in 0u64.. {
         tokio::time::sleep(LOOK).await;

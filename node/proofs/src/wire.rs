@@ -1,0 +1,81 @@
+//! A proof in JSON. Its claim is not sent: each reader computes it, so it cannot differ from the headers or parts.
+
+use crate::round_proof::{Below, RoundProof};
+use smt_api::schema;
+use smt_api::wire::{Decimal, HexBytes};
+use smt_types::claim::{Claim, ClaimError, PROOF_BYTES, Tiling, TriangleProof};
+use smt_types::crypto::Field;
+use smt_types::{Canonical, ShardAddress, SnapshotHeader};
+use std::sync::Arc;
+
+/// Longest header or part: one of a network with the most levels.
+const ITEM_BYTES_MAX: usize = 2048;
+
+/// Why a proof cannot be read.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum Malformed {
+    /// The proof has a wrong length.
+    #[error("proof has {0} bytes instead of {PROOF_BYTES}")]
+    Length(usize),
+    /// A header or a part has wrong bytes.
+    #[error("{0} has an item that cannot be read: {1}")]
+    Item(&'static str, String),
+    /// A `Step` comes with something else.
+    #[error("the proof of triangle {0} needs one header for each of its shards, in order, and no parts")]
+    Headers(ShardAddress),
+    /// A `Join` comes with something else.
+    #[error("the proof of triangle {0} needs the proofs of its three parts, in order, and no headers")]
+    Parts(ShardAddress),
+    /// Headers or parts do not add up.
+    #[error(transparent)]
+    Claim(#[from] ClaimError),
+}
+
+impl RoundProof {
+    /// Reads a proof of `triangle`, without verifying it. `origin`, the triangle's root at genesis, is only used for a `Step`.
+    ///
+    /// # Errors
+    /// [`Malformed`].
+    pub fn from_wire(
+        wire: &schema::TriangleProof,
+        tiling: Tiling,
+        triangle: ShardAddress,
+        origin: Field,
+    ) -> Result<RoundProof, Malformed> {
+        let proof = wire.proof.0.as_slice().try_into().map_err(|_| Malformed::Length(wire.proof.0.len()))?;
+        let (claim, below) = if tiling.is_step(triangle) {
+            let headers: Vec<SnapshotHeader> = decode("headers", &wire.headers)?;
+            if !wire.parts.is_empty() || !tiling.shards(triangle).eq(headers.iter().map(|header| header.shard)) {
+                return Err(Malformed::Headers(triangle));
+            }
+            (Claim::of_headers(tiling, origin, &headers, true)?, Below::Headers(headers.into()))
+        } else {
+            let parts: [TriangleProof; 3] =
+                decode("parts", &wire.parts)?.try_into().map_err(|_| Malformed::Parts(triangle))?;
+            let are_children = (0..3).zip(&parts).all(|(trit, part)| triangle.child(trit) == Some(part.triangle));
+            if !wire.headers.is_empty() || !are_children {
+                return Err(Malformed::Parts(triangle));
+            }
+            (Claim::join(parts.each_ref().map(|part| &part.claim))?, Below::Parts(Arc::new(parts)))
+        };
+        Ok(RoundProof { round: wire.round.0, proof: TriangleProof { triangle, claim, proof }, below })
+    }
+
+    /// As it is sent and stored.
+    #[must_use]
+    pub fn to_wire(&self) -> schema::TriangleProof {
+        schema::TriangleProof {
+            triangle: self.triangle().into(),
+            round: Decimal(self.round),
+            proof: HexBytes(self.proof.proof.to_vec()),
+            headers: self.headers().iter().map(|header| HexBytes(header.to_bytes())).collect(),
+            parts: self.parts().iter().map(|part| HexBytes(part.to_bytes())).collect(),
+        }
+    }
+}
+
+fn decode<T: Canonical>(field: &'static str, items: &[HexBytes]) -> Result<Vec<T>, Malformed> {
+    let items = items.iter().map(|item| T::from_bytes(&item.0, ITEM_BYTES_MAX));
+    items.collect::<Result<_, _>>().map_err(|error| Malformed::Item(field, error.to_string()))
+}
