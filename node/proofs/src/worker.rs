@@ -207,6 +207,8 @@ impl Search<'_> {
                 Err(Stop::Fail(WorkError::Silent(silent))) if silent == part => self.last_joined(triangle, part)?,
                 found => found?,
             });
+            // If one replica lacks the proof later on, that is no reason to take over at once.
+            self.round.waiting.remove(&part);
         }
         parts.sort_by_key(|part| part.triangle.index());
         Ok(parts.try_into().map_err(|_| WorkError::Silent(triangle))?)
