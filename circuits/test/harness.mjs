@@ -76,7 +76,9 @@ class Instance {
     const { r1cs } = this;
     const queues = new Map(Object.entries(inputs).map(([name, value]) => [name, [value].flat(Infinity)]));
     const values = r1cs.names.slice(r1cs.firstInput, r1cs.firstInner).map((names) => {
-      const [, name] = /^main\.(\w+)(?:\[|$)/.exec(names.find((text) => /^main\.[^.]*$/.test(text)));
+      const input = names.find((text) => /^main\.[^.]*$/.test(text));
+      check(input, `${this.name}: the compiler has removed an input that no constraint reads`);
+      const [, name] = /^main\.(\w+)(?:\[|$)/.exec(input);
       return mod(BigInt(queues.get(name).shift()));
     });
     check([...queues.values()].every((queue) => queue.length === 0), `${this.name}: inputs left over`);
@@ -106,7 +108,16 @@ class Instance {
     return this.r1cs.solve(this.flat(inputs), this.attacker(honest, choose)).violated.length;
   }
 
-  // The same against a bound: a forgery that satisfies every constraint but those of DigitsBound, and of these at least one
+  // Each of `changes` makes the inputs false, and the constraints notice even if the attacker keeps the honest values wherever
+  // possible. This finds a check that is there, but is not connected to the input.
+  binds(inputs, changes) {
+    const honest = this.witness(inputs);
+    for (const change of changes) {
+      check(this.forged({ ...inputs, ...change }, honest, () => undefined) > 0, `${this.name} accepts other ${Object.keys(change)}`);
+    }
+  }
+
+  // As forged(), against a bound: a forgery that satisfies every constraint but those of DigitsBound, and of these at least one
   // cannot hold whatever its ratio. So the forgery is a real one, and the bound is what stops it.
   stoppedByBound(inputs, honest, choose) {
     const { r1cs } = this;

@@ -44,6 +44,7 @@ for (const span of [1, 2, 3]) {
       refused(name, { ...good, oldest: good.oldest + change }, /main\.least/, "another time");
     }
     refused(name, inputs(headers, 2n), /main\.balanced/, "balanced = 2");
+    load(name).binds(good, [{ money: good.money + 1n }, { oldest: good.oldest + 1n }]);
     load(name).pinned(good, { most: 2 });
   });
 

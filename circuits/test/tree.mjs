@@ -77,6 +77,12 @@ test("Step: unused slots stay empty, and send nothing", () => {
   unprovable(step(old, changed(later, (headers) => receive(headers, 2, 0, 1n))), /conservation\.triangle/, "money from an unused slot");
 });
 
+test("Step: the verifier is connected to the predecessor's claim and key", () => {
+  const [before, neighbour] = firstSteps();
+  const { instance, inputs } = secondStep(two());
+  load(instance).binds(inputs, [{ hint: hint(neighbour) }, { hint: hint({ ...before, key: OTHER_KEY }) }]);
+});
+
 test("Step: no signal may be another", () => {
   load("step-stand-in").pinned(secondStep(two()).inputs, { idle: /ratio/, most: 1 });
 });
@@ -109,6 +115,17 @@ test("Join: flows of the nearest level are settled, and the others move down", (
     const early = withFlows((child) => (_level, sibling, side) => (side === RECEIVED && 2 * child + sibling === pair ? 6n : 5n));
     unprovable(early, /body\.triangle/, `early money in pair ${pair}`);
   }
+});
+
+test("Join: its checks are connected to keys, times and flows", () => {
+  const steps = firstSteps().slice(0, 3);
+  const { instance, inputs } = join(steps);
+  const early = join(changed(steps, ([child]) => (child.claim.flow[0][0][RECEIVED] += 100n))).inputs;
+  load(instance).binds(inputs, [
+    { hint: steps.map((child) => hint({ ...child, key: OTHER_KEY })) },
+    { oldest: inputs.oldest + 1n },
+    { flow: early.flow, hint: early.hint },
+  ]);
 });
 
 test("Join: the time is the oldest, and no signal may be another", () => {
