@@ -5,7 +5,6 @@ use super::{access, convert};
 use crate::getters::{self, Turn};
 use crate::live::Query;
 use crate::viewer;
-use smt_api::check::Check as _;
 use smt_api::convert::signed_operation;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema::{self, OperationRecord, Origin, ReadMode};
@@ -51,7 +50,6 @@ impl Local {
         &self,
         params: schema::SubmitOperation,
     ) -> Result<schema::OperationResult, RpcError> {
-        params.check().map_err(|text| RpcError::new(ErrorKind::InvalidParams, text))?;
         self.operate(signed_operation(&params.operation, MAX_OPERATION_BYTES)?, params.timeout()).await
     }
 
@@ -130,8 +128,6 @@ impl Local {
     }
 
     pub(crate) async fn get_operations(&self, params: schema::OperationsQuery) -> Result<schema::Operations, RpcError> {
-        // A forwarded call has not been checked.
-        params.check().map_err(|text| RpcError::new(ErrorKind::InvalidParams, text))?;
         let object = self.address(&params.object)?;
         let ran = self.objects_with(&object).await?.ran();
         let (limit, end) =
