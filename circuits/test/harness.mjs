@@ -9,6 +9,8 @@ import { WitnessProgram } from "./witness.mjs";
 
 export const home = join(dirname(fileURLToPath(import.meta.url)), "..");
 export const [build, modules, filter] = process.argv.slice(2);
+// planted.mjs runs the tests, and only wants to know whether one fails.
+export const isPlanted = process.argv[5] === "--planted";
 
 // Per file of lib/, what its templates assign by `<--`.
 const source = readdirSync(join(home, "lib")).map((name) => readFileSync(join(home, "lib", name), "utf8")).join("\n");
@@ -55,14 +57,14 @@ class Instance {
   }
 
   // The program finds no witness. That is its own assertions; forged() and solutions() are about the constraints.
-  refuses(inputs) {
+  refuses(inputs, what = text(inputs)) {
     try {
       this.program.compute(inputs);
     } catch (error) {
       check(/assertion failed/.test(error.message), `${this.name}: ${error.message}`);
       return;
     }
-    throw new Error(`${this.name} accepts ${text(inputs)}`);
+    throw new Error(`${this.name} accepts ${what}`);
   }
 
   nameOf(signal) {
@@ -74,7 +76,9 @@ class Instance {
     const { r1cs } = this;
     const queues = new Map(Object.entries(inputs).map(([name, value]) => [name, [value].flat(Infinity)]));
     const values = r1cs.names.slice(r1cs.firstInput, r1cs.firstInner).map((names) => {
-      const [, name] = /^main\.(\w+)(?:\[|$)/.exec(names.find((text) => /^main\.[^.]*$/.test(text)));
+      const input = names.find((text) => /^main\.[^.]*$/.test(text));
+      check(input, `${this.name}: the compiler has removed an input that no constraint reads`);
+      const [, name] = /^main\.(\w+)(?:\[|$)/.exec(input);
       return mod(BigInt(queues.get(name).shift()));
     });
     check([...queues.values()].every((queue) => queue.length === 0), `${this.name}: inputs left over`);
@@ -104,7 +108,16 @@ class Instance {
     return this.r1cs.solve(this.flat(inputs), this.attacker(honest, choose)).violated.length;
   }
 
-  // The same against a bound: a forgery that satisfies every constraint but those of DigitsBound, and of these at least one
+  // Each of `changes` makes the inputs false, and the constraints notice even if the attacker keeps the honest values wherever
+  // possible. This finds a check that is there, but is not connected to the input.
+  binds(inputs, changes) {
+    const honest = this.witness(inputs);
+    for (const change of changes) {
+      check(this.forged({ ...inputs, ...change }, honest, () => undefined) > 0, `${this.name} accepts other ${Object.keys(change)}`);
+    }
+  }
+
+  // As forged(), against a bound: a forgery that satisfies every constraint but those of DigitsBound, and of these at least one
   // cannot hold whatever its ratio. So the forgery is a real one, and the bound is what stops it.
   stoppedByBound(inputs, honest, choose) {
     const { r1cs } = this;
@@ -201,18 +214,20 @@ export function test(name, body) {
 }
 
 export async function run() {
-  let failed = 0;
+  let [passed, failed] = [0, 0];
   const wanted = tests.filter(([name]) => !filter || name.includes(filter));
   for (const [name, body] of wanted) {
     const start = Date.now();
     try {
       await body();
+      passed++;
       console.log(`ok      ${name} (${Date.now() - start} ms)`);
     } catch (error) {
       failed++;
       console.log(`FAILED  ${name}: ${error.stack}`);
+      if (isPlanted) break;
     }
   }
-  console.log(`${wanted.length - failed} passed, ${failed} failed`);
+  console.log(`${passed} passed, ${failed} failed`);
   process.exit(failed > 0 || wanted.length === 0 ? 1 : 0);
 }
