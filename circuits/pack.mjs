@@ -1,4 +1,4 @@
-// Constraints that tests of the node read without npm: vectors/NAME.r1cs.br, the instance's .r1cs in Brotli.
+// Constraints that the wallet and tests of the node read without npm: vectors/NAME.r1cs.br, the instance's .r1cs in Brotli.
 
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { brotliCompressSync, brotliDecompressSync, constants } from "node:zlib";
 
-export const PACKED = ["comb-2", "g1-points-2", "twist-lines-2"];
+export const PACKED = ["comb-2", "g1-points-2", "transfer-16", "twist-lines-2"];
 
 const vectors = join(dirname(fileURLToPath(import.meta.url)), "vectors");
 const sha = (data) => createHash("sha256").update(data).digest("hex");

@@ -4,7 +4,7 @@
 
 mod attacks;
 mod usage;
-mod user;
+pub(crate) mod user;
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -98,7 +98,7 @@ impl Call {
         let at_s = start.elapsed().as_secs_f64();
         let (method, answer) = match number % 2 {
             0 => ("post", user.call(chat, POST, &["hello, how is everybody today?".into()]).map(drop)),
-            _ => ("latest", user.read(chat, LATEST, &[20.into()])),
+            _ => ("latest", user.read(chat, LATEST, &[20.into()]).map(drop)),
         };
         let error = answer.err().map(|error| format!("{error:#}"));
         Call { method, at_s, took_s: start.elapsed().as_secs_f64() - at_s, error }
@@ -126,7 +126,7 @@ struct Seen {
     usage: Vec<Usage>,
 }
 
-fn join<T>(thread: ScopedJoinHandle<'_, Result<T>>) -> Result<T> {
+pub(crate) fn join<T>(thread: ScopedJoinHandle<'_, Result<T>>) -> Result<T> {
     thread.join().unwrap_or_else(|_| Err(anyhow!("a thread panicked")))
 }
 

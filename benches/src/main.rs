@@ -28,6 +28,8 @@ enum Command {
     Objects(smt_bench::objects::Options),
     /// Payments and operations among replicas that are far apart: latency in round trips, and changes of the sequencer.
     Far(smt_bench::objects::far::Options),
+    /// Private transfers: the time to prove, their highest rate, and the latency of payments beside them.
+    Private(smt_bench::objects::private::Options),
     /// Writes, reads and watchers beside etcd and PostgreSQL.
     Peers(smt_bench::peers::Options),
     /// Payments, a chat and a new replica in a shard with public limits, while strangers try to exhaust it.
@@ -65,6 +67,7 @@ fn main() -> ExitCode {
         Command::Core(options) => in_memory(&options),
         Command::Objects(options) => smt_bench::objects::run(&options).map(|()| ExitCode::SUCCESS),
         Command::Far(options) => smt_bench::objects::far::run(&options).map(|()| ExitCode::SUCCESS),
+        Command::Private(options) => smt_bench::objects::private::run(&options).map(|()| ExitCode::SUCCESS),
         Command::Peers(options) => smt_bench::peers::run(&options).map(|()| ExitCode::SUCCESS),
         Command::Hostile(options) => smt_bench::hostile::run(&options).map(|()| ExitCode::SUCCESS),
         Command::Testnet(options) => smt_bench::testnet::run(&options).map(|()| ExitCode::SUCCESS),

@@ -5,9 +5,10 @@
 //! another one and sends the same bytes again. All operations add 1 to one number: the answers have to be 1, 2, 3 … without a gap or a
 //! repetition, and every replica has to have the same history in the end.
 //!
-//! [`far`] sends the same calls to replicas that are far apart.
+//! [`far`] sends the same calls to replicas that are far apart, and [`private`] measures the shielded pool.
 
 pub mod far;
+pub mod private;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::SocketAddr;

@@ -120,6 +120,14 @@ pub fn development_key(
     kept.map_or_else(|| make_key(file, r1cs, progress), Ok)
 }
 
+/// The development key of a circuit that is too small for a file to be worth it.
+///
+/// # Errors
+/// [`ProveError::Groth16`].
+pub fn insecure_key(r1cs: &R1cs) -> Result<ProvingKey<Bn254>, ProveError> {
+    Ok(setup::key(r1cs, &INSECURE_SEED, &mut |_| {})?)
+}
+
 /// The file without its ending that keeps a network's own key with this hash.
 fn of_network(folder: &Path, name: &str, vk_hash: &Field) -> PathBuf {
     folder.join(format!("{name}-{}", hex(vk_hash.as_bytes().get(..4).unwrap_or_default())))
@@ -184,7 +192,8 @@ pub fn open(
 }
 
 /// Reads a key; `None` if it is missing or damaged. The hash replaces a check of all points, which would take minutes.
-fn read_key(file: &Path) -> Option<ProvingKey<Bn254>> {
+#[must_use]
+pub fn read_key(file: &Path) -> Option<ProvingKey<Bn254>> {
     let bytes = fs::read(file).ok()?;
     let (key, hash) = bytes.split_last_chunk::<32>()?;
     if blake3::hash(key) != *hash {

@@ -20,7 +20,7 @@ pub struct Prover {
     /// Computes witnesses from the constraints, if the circuit allows it.
     solver: Option<Solver>,
     /// Computes them otherwise.
-    program: WitnessProgram,
+    program: Option<WitnessProgram>,
     /// The quotient's points in the order in which `domain` gives values.
     key: ProvingKey<Bn254>,
     domain: Domain,
@@ -100,11 +100,19 @@ impl Prover {
     ///
     /// # Errors
     /// [`ProveError::Key`] for a key of another size. Whether it is this circuit's, the first proof shows.
-    pub fn new(r1cs: R1cs, program: WitnessProgram, mut key: ProvingKey<Bn254>) -> Result<Prover, ProveError> {
+    pub fn new(r1cs: R1cs, program: WitnessProgram, key: ProvingKey<Bn254>) -> Result<Prover, ProveError> {
+        Ok(Prover { program: Some(program), ..Prover::without_program(r1cs, key)? })
+    }
+
+    /// For a circuit whose witnesses the [`Solver`] computes.
+    ///
+    /// # Errors
+    /// As [`Prover::new`].
+    pub fn without_program(r1cs: R1cs, mut key: ProvingKey<Bn254>) -> Result<Prover, ProveError> {
         fits(&key, &r1cs)?;
         let domain = Domain::new(key.h_query.len()).ok_or(SynthesisError::PolynomialDegreeTooLarge)?;
         reverse_bits(&mut key.h_query);
-        Ok(Prover { solver: Solver::new(&r1cs), r1cs, program, key, domain })
+        Ok(Prover { solver: Solver::new(&r1cs), r1cs, program: None, key, domain })
     }
 
     /// With a key from a fixed seed. **Insecure**: whoever knows the seed can prove anything. For development networks alone.
@@ -170,7 +178,7 @@ impl Prover {
             return Ok((signals, values));
         }
         // It also says what is wrong with a false statement.
-        let signals = self.program.signals(inputs)?;
+        let signals = self.program.as_ref().ok_or(SynthesisError::Unsatisfiable)?.signals(inputs)?;
         let values = self.r1cs.values(&signals).map_err(ProveError::Constraint)?;
         Ok((signals, values))
     }

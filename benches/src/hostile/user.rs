@@ -30,7 +30,7 @@ const BATCH: usize = 50;
 static LANES: AtomicU64 = AtomicU64::new(0);
 
 /// A key and its endpoint, in a network of one shard.
-pub(super) struct User {
+pub(crate) struct User {
     key: SecretKey,
     network: NetworkId,
     rpc: SocketAddr,
@@ -39,7 +39,7 @@ pub(super) struct User {
     payments: u64,
 }
 
-pub(super) fn bytes(bytes: &[u8]) -> Cbor {
+pub(crate) fn bytes(bytes: &[u8]) -> Cbor {
     Cbor::Bytes(bytes.to_vec())
 }
 
@@ -50,7 +50,7 @@ fn encode(arguments: &[Cbor]) -> Vec<u8> {
     encoded
 }
 
-pub(super) fn registry() -> Address {
+pub(crate) fn registry() -> Address {
     registry_of(ShardAddress::ROOT)
 }
 
@@ -59,12 +59,12 @@ fn text(address: &Address) -> String {
 }
 
 impl User {
-    pub(super) fn new(key: SecretKey, network: NetworkId, rpc: SocketAddr) -> User {
+    pub(crate) fn new(key: SecretKey, network: NetworkId, rpc: SocketAddr) -> User {
         User { key, network, rpc, client: client(rpc), payments: 0 }
     }
 
     /// Pays, and waits until that is final.
-    pub(super) fn pay(&mut self, payee: Address, amount: Amount, memo: Vec<u8>) -> Result<()> {
+    pub(crate) fn pay(&mut self, payee: Address, amount: Amount, memo: Vec<u8>) -> Result<()> {
         let payment = Payment::new(self.network, self.key.public(), Seq(self.payments), payee, amount);
         let payment = Payment { memo: Bounded::truncated(memo), ..payment }.sign(&self.key);
         self.payments = self.payments.saturating_add(1);
@@ -73,7 +73,7 @@ impl User {
     }
 
     /// Buys storage until its own quota has `units`.
-    pub(super) fn buy(&mut self, units: u32) -> Result<()> {
+    pub(crate) fn buy(&mut self, units: u32) -> Result<()> {
         let own = self.key.public().address();
         self.pay(registry(), OFFER, funding_memo(&own, Some(units)).into())?;
         eventually("the registry has sold storage", PATIENCE, || {
@@ -100,24 +100,28 @@ impl User {
     }
 
     /// Calls a mutator, and returns its answer.
-    pub(super) fn call(&self, object: Address, method: u32, arguments: &[Cbor]) -> Result<Vec<u8>> {
-        let result = self.client.call_value("smt_submitOperation", self.sign(object, method, arguments, 30_000))?;
+    pub(crate) fn call(&self, object: Address, method: u32, arguments: &[Cbor]) -> Result<Vec<u8>> {
+        self.answer("smt_submitOperation", self.sign(object, method, arguments, 30_000))
+    }
+
+    fn answer(&self, method: &str, params: Value) -> Result<Vec<u8>> {
+        let result = self.client.call_value(method, params)?;
         Ok(hex::decode(result.get("answer").and_then(Value::as_str).context("a result without an answer")?)?)
     }
 
     /// Sends calls without waiting for their outcomes.
-    pub(super) fn fire(&self, calls: impl Iterator<Item = (Address, u32, Vec<Cbor>)>) -> Result<()> {
+    pub(crate) fn fire(&self, calls: impl Iterator<Item = (Address, u32, Vec<Cbor>)>) -> Result<()> {
         let sign = |(object, method, arguments): (_, _, Vec<Cbor>)| self.sign(object, method, &arguments, 1);
         self.batch("smt_submitOperation", &calls.map(sign).collect::<Vec<_>>())
     }
 
     /// Calls a getter.
-    pub(super) fn read(&self, object: Address, method: u32, arguments: &[Cbor]) -> Result<()> {
-        Ok(self.client.call_value("smt_readObject", reading(object, method, arguments)).map(drop)?)
+    pub(crate) fn read(&self, object: Address, method: u32, arguments: &[Cbor]) -> Result<Vec<u8>> {
+        self.answer("smt_readObject", reading(object, method, arguments))
     }
 
     /// Calls a getter `count` times at once, whatever it answers.
-    pub(super) fn read_many(&self, object: Address, method: u32, count: usize) -> Result<()> {
+    pub(crate) fn read_many(&self, object: Address, method: u32, count: usize) -> Result<()> {
         self.batch("smt_readObject", &vec![reading(object, method, &[]); count])
     }
 
@@ -129,7 +133,7 @@ impl User {
     }
 
     /// Publishes a module, and returns its hash.
-    pub(super) fn publish(&self, module: &[u8]) -> Result<Cbor> {
+    pub(crate) fn publish(&self, module: &[u8]) -> Result<Cbor> {
         let (program, mut parts) = (bytes(&program_hash(module).0), 0u32);
         for part in module.chunks(PART_BYTES) {
             self.call(registry(), RegistryMethod::Upload as u32, &[program.clone(), parts.into(), bytes(part)])?;
@@ -140,7 +144,7 @@ impl User {
     }
 
     /// Creates an object with `units` of storage from the user's own quota.
-    pub(super) fn create(&self, program: &Cbor, units: u32) -> Result<Address> {
+    pub(crate) fn create(&self, program: &Cbor, units: u32) -> Result<Address> {
         let answer = self.call(registry(), RegistryMethod::Create as u32, std::slice::from_ref(program))?;
         let answer: Cbor = ciborium::from_reader(answer.as_slice())?;
         let object = answer.as_bytes().and_then(|bytes| bytes.as_slice().try_into().ok()).context("no address")?;

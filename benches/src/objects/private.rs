@@ -1,0 +1,200 @@
+//! Private transfers: the time to prove one, how many a shard runs, and what they do to payments beside them.
+//!
+//! A few transfers are really proven. One machine cannot prove as fast as a shard verifies, so the load has proofs that are forged under
+//! the development key. They cost a replica the same. Each transfer is signed by a new key, as wallets do.
+
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, Result, anyhow, ensure};
+use ciborium::Value as Cbor;
+use serde_json::json;
+use smt_harness::eventually;
+use smt_ledger::objects::{NO_ARGUMENTS, RegistryMethod};
+use smt_pool::{Data, Draft, Head, Log, Order, Pool, Prover, SpendingKey, Transfer, VerifyingKey, insecure};
+use smt_types::crypto::SecretKey;
+use smt_types::{Address, Amount, Digest, NetworkId, ShardAddress};
+
+use super::{Answered, Bench, CLIENTS, Kind, LONG, median};
+use crate::hostile::user::{User, bytes, registry};
+use crate::load::schedule::to_u64;
+use crate::measure::quantile;
+use crate::network::processes::{Layout, program};
+
+/// Transfers that wait at once.
+const SENDERS: usize = 12;
+
+/// The pool's getter for its head.
+const HEAD: u32 = 2;
+
+/// Flags of `smt-bench private`.
+#[derive(Clone, Debug, clap::Args)]
+pub struct Options {
+    /// A smoke test of some seconds.
+    #[arg(long)]
+    pub short: bool,
+    /// The smt-node program [default: beside this one].
+    #[arg(long, value_name = "FILE")]
+    pub node: Option<PathBuf>,
+    /// Write the figures to this file.
+    #[arg(long, value_name = "FILE")]
+    pub json: Option<PathBuf>,
+}
+
+/// A pool, and somebody with money in it.
+struct Payer {
+    pool: Pool,
+    user: User,
+    key: SpendingKey,
+    network: NetworkId,
+    endpoints: Vec<SocketAddr>,
+}
+
+impl Payer {
+    fn new(bench: &Bench) -> Result<Payer> {
+        let (network, endpoints) = (bench.clients.first().context("no clients")?.network, bench.endpoints());
+        let account = smt_genesis::load_account(1, ShardAddress::ROOT, 3 * CLIENTS);
+        let mut user = User::new(account, network, *endpoints.first().context("no endpoints")?);
+        let terms = smt_pool::terms(&Digest::ZERO, &VerifyingKey::development(), Amount::ZERO);
+        let arguments = [user.publish(smt_pool::PROGRAM)?, bytes(&terms.to_arguments())];
+        let address = Address(decode(&user.call(registry(), RegistryMethod::Create as u32, &arguments)?)?);
+        let key = SpendingKey::from_seed(&[1; 32]);
+        user.pay(address, Amount(1_000_000), key.viewing_key().deposit_memo(&[0; 32]).into())?;
+        Ok(Payer { pool: Pool { address, terms, fee: Amount::ZERO }, user, key, network, endpoints })
+    }
+
+    fn read<T: Data>(&self, method: u32, arguments: &[u8]) -> Result<T> {
+        decode(&self.user.read(self.pool.address, method, &ciborium::from_reader::<Vec<Cbor>, _>(arguments)?)?)
+    }
+
+    /// Waits until the log has exactly so many entries.
+    fn head(&self, entries: usize) -> Result<Head> {
+        eventually("the pool has an entry for each deposit and transfer", LONG, || {
+            let head: Head = self.read(HEAD, NO_ARGUMENTS)?;
+            ensure!(head.entries as usize == entries, "it has {} instead of {entries}", head.entries);
+            Ok(head)
+        })
+    }
+
+    /// A payment from a log of so many entries, which fit one page.
+    fn draft(&self, entries: usize) -> Result<(Log, Draft)> {
+        let head = self.head(entries)?;
+        let log = Log::new(self.read(smt_pool::ENTRIES, &smt_pool::entries_arguments(0))?, &head)?;
+        let payee = SpendingKey::from_seed(&[2; 32]).viewing_key().address();
+        let order = Order::Send { payee, amount: Amount(5), memo: String::new() };
+        let draft = Draft::new(&self.pool, &log, &self.key, &order)?;
+        Ok((log, draft))
+    }
+
+    /// Proves a payment as a wallet does, with a new prover, and submits it. Returns the seconds for the key and for the proof.
+    fn prove(&self, entries: usize) -> Result<(f64, f64)> {
+        let ((_, draft), start) = (self.draft(entries)?, Instant::now());
+        let (prover, ready) = (Prover::development()?, Instant::now());
+        let (transfer, proof_s) = (prover.prove(&draft)?, ready.elapsed().as_secs_f64());
+        self.submit(&[transfer], f64::INFINITY)?;
+        Ok((ready.duration_since(start).as_secs_f64(), proof_s))
+    }
+
+    /// Submits `rate` transfers a second, and waits for their answers.
+    fn submit(&self, transfers: &[Transfer], rate: f64) -> Result<()> {
+        let start = Instant::now();
+        let send = |first: usize, rpc: SocketAddr| {
+            transfers.iter().enumerate().skip(first).step_by(SENDERS).try_for_each(|(number, transfer)| {
+                std::thread::sleep(Duration::from_secs_f64(number as f64 / rate).saturating_sub(start.elapsed()));
+                let [seed, _] = transfer.spend.nullifiers;
+                let argument = ciborium::from_reader(transfer.to_bytes().as_slice())?;
+                let stranger = User::new(SecretKey::from_seed(seed), self.network, rpc);
+                stranger.call(self.pool.address, smt_pool::TRANSFER, &[argument]).map(drop)
+            })
+        };
+        std::thread::scope(|scope| {
+            let senders = (0..SENDERS).zip(self.endpoints.iter().cycle());
+            let threads: Vec<_> = senders.map(|(first, rpc)| scope.spawn(move || send(first, *rpc))).collect();
+            threads.into_iter().try_for_each(crate::hostile::join)
+        })
+    }
+}
+
+/// Makes any number of transfers like one draft.
+struct Forger {
+    log: Log,
+    draft: Draft,
+    made: usize,
+}
+
+impl Forger {
+    fn make(&mut self, pool: &Pool, count: usize) -> Vec<Transfer> {
+        self.made = self.made.saturating_add(count);
+        let next = || {
+            for nullifier in &mut self.draft.spend.nullifiers {
+                *nullifier = blake3::hash(nullifier).into();
+                nullifier[0] = 0;
+            }
+            insecure::forge(pool, &self.log, self.draft.spend.clone())
+        };
+        std::iter::repeat_with(next).take(count).collect()
+    }
+}
+
+fn decode<T: Data>(bytes: &[u8]) -> Result<T> {
+    T::from_bytes(bytes).map_err(|_| anyhow!("an answer has another type than expected"))
+}
+
+/// The median and the 99th percentile.
+fn latencies_ms(answered: &[Answered]) -> [f64; 2] {
+    [0.5, 0.99].map(|share| quantile(answered.iter().map(Answered::latency_ms).collect(), share))
+}
+
+/// Runs the benchmark and prints its figures.
+///
+/// # Errors
+/// A transfer was refused, lost, or has run twice.
+pub fn run(options: &Options) -> Result<()> {
+    let (proofs, burst, seconds, rounds) = if options.short { (1usize, 48, 1.0, 1) } else { (5, 2_000, 5.0, 3) };
+    let dir = tempfile::tempdir().context("making a directory")?;
+    let mut bench = Bench::start(program(options.node.as_deref())?, dir.path(), 3, 3 * CLIENTS, Layout::Processes)?;
+    let payer = Payer::new(&bench)?;
+    let (key_s, proof_s) = (1..=proofs).map(|entries| payer.prove(entries)).collect::<Result<(Vec<_>, Vec<_>)>>()?;
+    let (key_s, proof_s, threads) = (median(key_s), median(proof_s), rayon::current_num_threads());
+    println!(
+        "time to prove a transfer on {threads} threads: {proof_s:.2} s, after {key_s:.2} s for the development key"
+    );
+
+    let (log, draft) = payer.draft(proofs.saturating_add(1))?;
+    let mut forger = Forger { log, draft, made: 0 };
+    let transfers = forger.make(&payer.pool, burst);
+    let (start, cpu) = (Instant::now(), Bench::cpu(&bench.processes));
+    payer.submit(&transfers, f64::INFINITY)?;
+    let most = burst as f64 / start.elapsed().as_secs_f64();
+    let cpu_ms = Bench::cpu(&bench.processes).saturating_sub(cpu).as_secs_f64() * 1e3 / burst as f64 / 3.0;
+    println!("private transfers a second and shard: {most:.0}, at {cpu_ms:.1} ms of each replica's CPU time");
+
+    let (all, ()) = bench.run(Kind::Payment, 0, seconds, |_| Ok(()))?;
+    let rate = u32::try_from(to_u64(all.len() as f64 / seconds / 4.0))?.max(1);
+    let mut loads = [0.0, most / 4.0, most].map(|load| (load, Vec::new()));
+    // In turn, so that all see the same machine.
+    for _ in 0..rounds {
+        for (load, answered) in &mut loads {
+            let transfers = forger.make(&payer.pool, usize::try_from(to_u64(*load * seconds))?);
+            answered.extend(bench.run(Kind::Payment, rate, seconds, |_| payer.submit(&transfers, *load))?.0);
+        }
+    }
+    let latencies @ [(_, [alone, _]), ..] = loads.map(|(load, answered)| (load, latencies_ms(&answered)));
+    println!("payments at {rate} a second, a quarter of their highest rate with one a call:");
+    for (load, [p50, p99]) in latencies {
+        println!(
+            "  beside {load:3.0} transfers a second: median {p50:.1} ms ({:.2} times), p99 {p99:.1} ms",
+            p50 / alone
+        );
+    }
+    payer.head(forger.log.entries().len().saturating_add(forger.made))?;
+    if let Some(path) = &options.json {
+        let figures = json!({
+            "key_s": key_s, "proof_s": proof_s, "transfers_per_second": most, "transfer_cpu_ms": cpu_ms,
+            "payments_per_second": rate, "payment_ms_by_transfer_rate": latencies,
+        });
+        crate::report::json::save(path, &serde_json::to_string_pretty(&figures)?)?;
+    }
+    Ok(())
+}

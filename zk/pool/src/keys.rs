@@ -1,0 +1,216 @@
+//! The keys of a private account. Each follows from the one before it:
+//!
+//! ```text
+//! seed ─BLAKE3→ spending key ─Poseidon→ viewing key ─┬─Poseidon→ owner ─────────────────┬ private address
+//!                                                    └─BLAKE3→ X25519 secret → public key ┘
+//! ```
+//!
+//! So an address has one viewing key, and an auditor cannot be given another that hides spends.
+
+use ark_bn254::Fr;
+use ark_ff::PrimeField as _;
+use bech32::Bech32m;
+use bech32::primitives::decode::CheckedHrpstring;
+use curve25519_dalek::MontgomeryPoint;
+use curve25519_dalek::traits::IsIdentity as _;
+use smt_pool_program::{Deposit, SALT_BYTES};
+use smt_types::address::Hrp;
+use smt_types::crypto::{Field, poseidon};
+use zeroize::Zeroizing;
+
+/// What follows the network's prefix in the text of an address, and in that of a viewing key.
+const ADDRESS: &str = "z";
+const VIEWING: &str = "view";
+
+/// Spends notes.
+#[derive(Clone)]
+pub struct SpendingKey(Zeroizing<[u8; 32]>);
+
+/// Finds an account's notes and sees when they are spent. It cannot spend them.
+#[derive(Clone, PartialEq, Eq)]
+pub struct ViewingKey {
+    pub(crate) element: Field,
+    pub(crate) decryption: Zeroizing<[u8; 32]>,
+    address: PrivateAddress,
+}
+
+/// What a payer needs to make a note for somebody. It never appears on the network.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct PrivateAddress {
+    pub(crate) owner: Field,
+    pub(crate) encryption: MontgomeryPoint,
+}
+
+/// Why a text is no private address or viewing key. It is not repeated, because it may be a secret.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum KeyError {
+    /// It is something else.
+    #[error("it has to begin with \"smt{0}1\", \"smttest{0}1\" or \"smtdev{0}1\"")]
+    Prefix(&'static str),
+    /// The checksum does not fit.
+    #[error("it is mistyped or incomplete")]
+    Checksum,
+    /// No wallet makes these bytes.
+    #[error("it does not contain a valid key")]
+    Invalid,
+}
+
+impl SpendingKey {
+    /// Derives the key. It reveals nothing about the seed, which may therefore also be that of a public account.
+    #[must_use]
+    pub fn from_seed(seed: &[u8; 32]) -> SpendingKey {
+        SpendingKey(Zeroizing::new(*seed))
+    }
+
+    /// Its viewing key.
+    #[must_use]
+    pub fn viewing_key(&self) -> ViewingKey {
+        ViewingKey::new(poseidon(&[self.element()]))
+    }
+
+    pub(crate) fn element(&self) -> Field {
+        derive("smt 2026-12-28 pool spending key", self.0.as_slice())
+    }
+}
+
+impl ViewingKey {
+    fn new(element: Field) -> ViewingKey {
+        let decryption = Zeroizing::new(blake3::derive_key("smt 2026-12-28 pool decryption key", element.as_bytes()));
+        let encryption = MontgomeryPoint::mul_base_clamped(*decryption);
+        ViewingKey { element, decryption, address: PrivateAddress { owner: poseidon(&[element]), encryption } }
+    }
+
+    /// The account's address.
+    #[must_use]
+    pub fn address(&self) -> PrivateAddress {
+        self.address
+    }
+
+    /// The memo with which a payment to a pool becomes a note of this account. Deposits with equal nonces are safe, but can be linked.
+    #[must_use]
+    pub fn deposit_memo(&self, nonce: &[u8; 32]) -> String {
+        let mut salt = [0; SALT_BYTES];
+        let mut hasher = blake3::Hasher::new_derive_key("smt 2026-12-28 pool deposit salt");
+        hasher.update(self.element.as_bytes()).update(nonce).finalize_xof().fill(&mut salt);
+        let hidden_owner = poseidon(&[self.address.owner, self.deposit_blinding(&salt)]);
+        Deposit { hidden_owner: *hidden_owner.as_bytes(), salt }.to_memo()
+    }
+
+    pub(crate) fn deposit_blinding(&self, salt: &[u8; SALT_BYTES]) -> Field {
+        derive("smt 2026-12-28 pool deposit blinding", &[self.element.as_bytes().as_slice(), salt].concat())
+    }
+
+    /// The text form, such as `smtview1…`.
+    #[must_use]
+    pub fn to_bech32(&self, hrp: Hrp) -> String {
+        encode(hrp, VIEWING, self.element.as_bytes())
+    }
+
+    /// Reads the text form.
+    ///
+    /// # Errors
+    /// [`KeyError`].
+    pub fn parse(text: &str) -> Result<(Hrp, ViewingKey), KeyError> {
+        let (hrp, bytes) = decode(text, VIEWING)?;
+        Ok((hrp, ViewingKey::new(Field::from_bytes(bytes).map_err(|_| KeyError::Invalid)?)))
+    }
+}
+
+impl PrivateAddress {
+    /// The text form, such as `smtz1…`.
+    #[must_use]
+    pub fn to_bech32(&self, hrp: Hrp) -> String {
+        encode(hrp, ADDRESS, &self.to_bytes())
+    }
+
+    /// Reads the text form.
+    ///
+    /// # Errors
+    /// [`KeyError`].
+    pub fn parse(text: &str) -> Result<(Hrp, PrivateAddress), KeyError> {
+        let (hrp, bytes) = decode(text, ADDRESS)?;
+        Ok((hrp, PrivateAddress::from_bytes(&bytes).ok_or(KeyError::Invalid)?))
+    }
+
+    /// Whether a text is meant as a private address, even if it is mistyped.
+    #[must_use]
+    pub fn has_prefix(text: &str) -> bool {
+        network_of(text, ADDRESS).is_some()
+    }
+
+    /// The owner, and the key that notes are encrypted to.
+    #[must_use]
+    pub fn to_bytes(&self) -> [u8; 64] {
+        let mut bytes = [0; 64];
+        bytes.copy_from_slice([*self.owner.as_bytes(), self.encryption.0].as_flattened());
+        bytes
+    }
+
+    pub(crate) fn from_bytes(bytes: &[u8; 64]) -> Option<PrivateAddress> {
+        let owner = Field::from_bytes(*bytes.first_chunk()?).ok()?;
+        let encryption = MontgomeryPoint(*bytes.last_chunk()?);
+        // Everybody could read what is encrypted to a point of small order.
+        (!encryption.mul_clamped([0; 32]).is_identity()).then_some(PrivateAddress { owner, encryption })
+    }
+}
+
+/// A uniform field element that follows from `material`.
+pub(crate) fn derive(context: &str, material: &[u8]) -> Field {
+    let mut wide = Zeroizing::new([0; 64]);
+    blake3::Hasher::new_derive_key(context).update(material).finalize_xof().fill(wide.as_mut_slice());
+    Fr::from_le_bytes_mod_order(wide.as_slice()).into()
+}
+
+fn encode(hrp: Hrp, kind: &str, bytes: &[u8]) -> String {
+    let prefix = bech32::Hrp::parse_unchecked(&format!("{}{kind}", hrp.as_str()));
+    bech32::encode_lower::<Bech32m>(prefix, bytes).expect("64 bytes are far below bech32m's limit")
+}
+
+fn network_of(text: &str, kind: &str) -> Option<Hrp> {
+    Hrp::parse(text.split_once('1')?.0.to_ascii_lowercase().strip_suffix(kind)?)
+}
+
+fn decode<const BYTES: usize>(text: &str, kind: &'static str) -> Result<(Hrp, [u8; BYTES]), KeyError> {
+    let hrp = network_of(text, kind).ok_or(KeyError::Prefix(kind))?;
+    let bytes: Vec<u8> = CheckedHrpstring::new::<Bech32m>(text).map_err(|_| KeyError::Checksum)?.byte_iter().collect();
+    let is_canonical = |bytes: &[u8; BYTES]| encode(hrp, kind, bytes).eq_ignore_ascii_case(text);
+    Ok((hrp, bytes.try_into().ok().filter(is_canonical).ok_or(KeyError::Invalid)?))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn key() -> ViewingKey {
+        SpendingKey::from_seed(&[1; 32]).viewing_key()
+    }
+
+    /// If this changes, recovery phrases no longer find their notes.
+    #[test]
+    fn a_seed_always_gives_the_same_address_and_deposits() {
+        assert_eq!(
+            key().address().to_bech32(Hrp::Main),
+            "smtz1pg9fryu5tau8dcnqp6q27gss0wj237uq25uq65xcan7cyhrl5324y77vpt932phc9plguguaqgwcenswx0n0ht0suhzpysfv5t75qusjwxk9r"
+        );
+        assert_eq!(key().deposit_memo(&[2; 32]), "noteGDfpfBW1RIYLwVEao3PBItysPH0IZTMfzlys2SfTOIVW5upmDXZLFDdsIkwA");
+    }
+
+    #[test]
+    fn texts_are_read_back_and_never_mixed_up() {
+        for hrp in Hrp::ALL {
+            let (viewing, address) = (key().to_bech32(hrp), key().address().to_bech32(hrp));
+            assert!(ViewingKey::parse(&viewing) == Ok((hrp, key())));
+            assert_eq!(PrivateAddress::parse(&address.to_uppercase()), Ok((hrp, key().address())));
+            assert_eq!(PrivateAddress::parse(&viewing), Err(KeyError::Prefix(ADDRESS)));
+            assert_eq!(PrivateAddress::parse(&address[..100]), Err(KeyError::Checksum));
+        }
+    }
+
+    #[test]
+    fn an_address_with_a_weak_or_impossible_key_is_refused() {
+        for bytes in [&[0; 64][..], &[0xff; 64], &[1; 63]] {
+            assert_eq!(PrivateAddress::parse(&encode(Hrp::Dev, ADDRESS, bytes)), Err(KeyError::Invalid));
+        }
+    }
+}

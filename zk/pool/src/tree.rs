@@ -1,0 +1,49 @@
+//! The whole tree of notes, of which the program keeps only the right edge. Asking an endpoint for a path would reveal the note.
+
+use smt_pool_program::DEPTH;
+use smt_types::crypto::{Field, poseidon};
+
+/// The nodes of each level, from the leaves to the root. Those that are missing are 0.
+pub(crate) struct Tree(Vec<Vec<Field>>);
+
+/// The inputs of the circuit's `TernaryPath`, for one path after another.
+#[derive(Default)]
+pub(crate) struct Paths {
+    pub(crate) trits: Vec<Field>,
+    pub(crate) siblings: Vec<Field>,
+}
+
+impl Tree {
+    /// Cost: a hash for every two leaves.
+    pub(crate) fn new(leaves: Vec<Field>) -> Tree {
+        let above = |level: &Vec<Field>| Some(level.chunks(3).map(|children| poseidon(&padded(children))).collect());
+        Tree(std::iter::successors(Some(leaves), above).take(DEPTH + 1).collect())
+    }
+
+    pub(crate) fn root(&self) -> Field {
+        self.0.last().and_then(|level| level.first()).copied().unwrap_or_default()
+    }
+
+    pub(crate) fn paths(&self, positions: [u64; 2]) -> Paths {
+        let mut paths = Paths::default();
+        for position in positions {
+            let mut index = usize::try_from(position).unwrap_or(usize::MAX);
+            for level in self.0.iter().take(DEPTH) {
+                let [first, second, third] = padded(level.chunks(3).nth(index / 3).unwrap_or_default());
+                let (trit, siblings) = match index % 3 {
+                    0 => ([0, 0], [second, third]),
+                    1 => ([1, 0], [first, third]),
+                    _ => ([0, 1], [first, second]),
+                };
+                paths.trits.extend(trit.map(Field::from_u64));
+                paths.siblings.extend(siblings);
+                index /= 3;
+            }
+        }
+        paths
+    }
+}
+
+fn padded(children: &[Field]) -> [Field; 3] {
+    std::array::from_fn(|place| children.get(place).copied().unwrap_or_default())
+}

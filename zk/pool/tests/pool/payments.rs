@@ -1,0 +1,82 @@
+//! What honest users do and see.
+
+use crate::shard::Shard;
+use crate::world::*;
+use smt_pool::*;
+use smt_types::{Address, Amount, Digest, Limits};
+
+fn history(world: &World, user: u8) -> Vec<(EventKind, u64, u64)> {
+    world.account(user).history.into_iter().map(|event| (event.kind, event.amount.0, event.fees.0)).collect()
+}
+
+#[test]
+fn money_goes_in_changes_hands_and_comes_out_with_real_proofs() {
+    let (mut world, prover) = (World::new(&[5_000]), Prover::development().unwrap());
+    assert_eq!(prover.verifying_key(), VerifyingKey::development(), "run scripts/pool --write");
+    assert!(prover.verifying_key().is_insecure());
+    assert_eq!(world.state::<Terms>(TERMS_KEY), world.pool.terms);
+    for (user, order) in [(ANN, send(BOB, 3_000)), (BOB, withdraw(1_000)), (BOB, exit())] {
+        let transfer = prover.prove(&world.draft(user, &order).unwrap()).unwrap();
+        assert_eq!(world.log().status(&transfer), Status::Open);
+        world.submit(&transfer).unwrap();
+        assert_eq!(world.log().status(&transfer), Status::Done);
+    }
+    let sent = EventKind::Sent { payee: Some(key(BOB).viewing_key().address()) };
+    assert_eq!(history(&world, ANN), [(EventKind::Deposited, 5_000, 200), (sent, 3_000, 200)]);
+    let (received, out) = (EventKind::Received { memo: "for tea".into() }, EventKind::Withdrawn { payee: SHOP });
+    assert_eq!(history(&world, BOB), [(received, 3_000, 0), (out.clone(), 1_000, 210), (out, 1_780, FEE)]);
+    assert_eq!((world.shard.balance(SHOP), world.head().shielded), (2_780, 1_800));
+    assert_eq!(world.account(3), Account::default());
+}
+
+#[test]
+fn a_pool_with_its_own_key_takes_only_proofs_under_that_key() {
+    let folder = tempfile::tempdir().unwrap();
+    let prover = Prover::open(&Prover::solo(folder.path()).unwrap().1).unwrap();
+    let own = prover.verifying_key();
+    assert!(own.is_solo() && !own.is_insecure());
+    let mut world = World::of(Shard::new(Limits::DEVELOPMENT), terms(&Digest::ZERO, &own, Amount::ZERO));
+    assert_eq!(VerifyingKey::read(&world.pool.terms.key).unwrap(), own);
+    world.deposit(ANN, 5).unwrap();
+    assert_eq!(world.run(ANN, &exit()).unwrap_err(), "bad_proof");
+    world.submit(&prover.prove(&world.draft(ANN, &exit()).unwrap()).unwrap()).unwrap();
+}
+
+#[test]
+fn equal_notes_are_all_spent_after_as_many_merges_as_it_takes() {
+    let mut world = World::new(&[1_000; 4]);
+    let short = DraftError::Insufficient { have: Amount(3_600), need: Amount(3_601) };
+    assert_eq!(world.draft(ANN, &send(BOB, 3_401)).err(), Some(short));
+    for is_merge in [true, true, false] {
+        let draft = world.draft(ANN, &send(BOB, 3_400)).unwrap();
+        assert_eq!(draft.is_merge, is_merge);
+        world.submit(&prove_quickly(&draft)).unwrap();
+    }
+    assert_eq!([ANN, BOB].map(|user| world.account(user).balance().0), [0, 3_400]);
+}
+
+#[test]
+fn impossible_orders_have_no_draft() {
+    let world = World::new(&[1_000]);
+    let error = |user, order| world.draft(user, &order).err().unwrap();
+    assert_eq!(error(ANN, send(BOB, 0)), DraftError::ZeroAmount);
+    assert_eq!(error(ANN, Order::Exit { payee: SHOP, memo: "x".repeat(65) }), DraftError::LongMemo);
+    let payee = Address::of_object([1; 32]);
+    assert_eq!(error(ANN, Order::Exit { payee, memo: String::new() }), DraftError::ObjectPayee);
+    assert!(matches!(error(ANN, withdraw(u64::MAX)), DraftError::Insufficient { .. }));
+    assert!(matches!(error(BOB, exit()), DraftError::Insufficient { .. }));
+}
+
+#[test]
+fn an_endpoint_can_neither_hide_nor_change_an_entry() {
+    let mut world = World::new(&[1_000, 2_000]);
+    let earlier = world.head();
+    world.run(ANN, &send(BOB, 500)).unwrap();
+    let (head, mut entries) = (world.head(), world.log().entries().to_vec());
+    assert_eq!(Log::new(entries.clone(), &earlier).unwrap().entries(), &entries[..2]);
+    assert_eq!(Log::new(entries[..2].to_vec(), &head).unwrap_err(), LogError::Short { got: 2, want: 3 });
+    assert_eq!(Log::new([1, 0, 2].map(|index| entries[index].clone()).into(), &head).unwrap_err(), LogError::Digest);
+    let Action::Spend(spend) = &mut entries[2].action else { panic!("the last entry is a transfer") };
+    spend.outputs.as_mut().unwrap()[0].ciphertext[40] ^= 1;
+    assert_eq!(Log::new(entries, &head).unwrap_err(), LogError::Digest);
+}

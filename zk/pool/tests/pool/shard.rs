@@ -1,0 +1,148 @@
+//! The ledger of a network with one shard, driven without consensus.
+
+use smt_consensus::ports::{Known, Ran};
+use smt_ledger::objects::{LiveObjects, PART_BYTES, RegistryMethod, funding_memo, program_hash, registry_of};
+use smt_ledger::{Ledger as _, ShardLedger};
+use smt_pool::Data;
+use smt_types::crypto::SecretKey;
+use smt_types::log::{Entry, EntryHeader, Item, LogHead, LogPoint, SignedEntryHeader};
+use smt_types::operation::{CALL_US, Outcome};
+use smt_types::{
+    Address, Amount, Bounded, CutValue, DenseTime, Digest, Epoch, Genesis, Lamport, Limits, NetworkId, Operation,
+    Payment, ReplicaIndex, Rules, Seq, ShardAddress,
+};
+use std::sync::Arc;
+
+const NETWORK: NetworkId = NetworkId(7);
+const ROOT: ShardAddress = ShardAddress::ROOT;
+
+pub struct Shard {
+    ledger: ShardLedger,
+    /// Has all the money, and signs everything.
+    key: SecretKey,
+}
+
+impl Shard {
+    pub fn new(limits: Limits) -> Shard {
+        let key = SecretKey::from_seed([1; 32]);
+        let accounts = Bounded::truncated(vec![(key.public().address(), Amount(1 << 60))]);
+        let mut genesis = Genesis::development(NETWORK, 0, Bounded::default(), accounts);
+        (genesis.rules, genesis.limits) = (Rules::NEWEST, limits);
+        genesis.fee_accounts = Bounded::truncated(limits.prices.iter().map(|_| Address([0xfe; 32])).collect());
+        let mut shard = Shard { ledger: ShardLedger::genesis(&genesis, ROOT).unwrap().0, key };
+        shard.fund(shard.payer(), 100);
+        shard
+    }
+
+    pub fn payer(&self) -> Address {
+        self.key.public().address()
+    }
+
+    pub fn objects(&self) -> &LiveObjects {
+        self.ledger.live_objects().unwrap()
+    }
+
+    pub fn balance(&self, address: Address) -> u64 {
+        self.ledger.cut_account(&address).map_or(0, |account| account.balance.0)
+    }
+
+    /// Raises a quota, if the network has any.
+    pub fn fund(&mut self, holder: Address, units: u32) {
+        self.pay(registry_of(ROOT), 1 << 40, &funding_memo(&holder, Some(units)));
+    }
+
+    /// Pays, and returns the calls that this has caused.
+    pub fn pay(&mut self, payee: Address, amount: u64, memo: &str) -> Vec<Ran> {
+        let payment =
+            Payment::new(NETWORK, self.key.public(), self.ledger.cut_seq(&self.payer()), payee, Amount(amount));
+        let signed = Payment { memo: Bounded::truncated(memo.into()), ..payment }.sign(&self.key);
+        self.cut(&[(&signed).into()]);
+        self.settle()
+    }
+
+    pub fn call(&mut self, object: Address, method: u32, arguments: Vec<u8>, fuel: u64) -> Outcome {
+        let operation = Operation {
+            network: NETWORK,
+            object,
+            caller: self.key.public(),
+            lane: self.ledger.ran(),
+            seq: Seq(0),
+            expires_us: self.next_time_us() + CALL_US / 2,
+            fuel,
+            method,
+            arguments: Bounded::new(arguments).unwrap(),
+        };
+        let outcome = self.run(Item::Operation(operation.sign(&self.key))).pop().unwrap().outcome;
+        self.settle();
+        outcome
+    }
+
+    pub fn registry(&mut self, method: RegistryMethod, arguments: &impl Data) -> Outcome {
+        self.call(registry_of(ROOT), method as u32, arguments.to_bytes(), u64::MAX)
+    }
+
+    pub fn create(&mut self, module: &[u8], arguments: Vec<u8>) -> Address {
+        let (program, parts) = (program_hash(module).0, module.chunks(PART_BYTES));
+        for (part, number) in parts.clone().zip(0u32..) {
+            self.registry(RegistryMethod::Upload, &(program, number, part.to_vec())).unwrap();
+        }
+        self.registry(RegistryMethod::Publish, &(program, parts.len() as u32)).unwrap();
+        Address(Data::from_bytes(&self.registry(RegistryMethod::Create, &(program, arguments)).unwrap()).unwrap())
+    }
+
+    /// Cuts and runs queued calls until no money is on its way.
+    fn settle(&mut self) -> Vec<Ran> {
+        let mut ran = Vec::new();
+        loop {
+            self.cut(&[]);
+            let Some(task) = self.ledger.tasks(self.next_time_us(), 1).pop() else { return ran };
+            ran.extend(self.run(task.item));
+        }
+    }
+
+    fn next_time_us(&self) -> u64 {
+        1_800_000_000_000_000 + self.ledger.ran() * 1_000_000
+    }
+
+    fn run(&mut self, item: Item) -> Vec<Ran> {
+        let position = self.ledger.ran() + 1;
+        let header = EntryHeader {
+            salt: Digest::ZERO,
+            network: NETWORK,
+            shard: ROOT,
+            committee: Digest::ZERO,
+            term: Epoch(0),
+            sequencer: ReplicaIndex(0),
+            position,
+            before: Digest::ZERO,
+            root: Digest::ZERO,
+            count: 1,
+            lamport: Lamport(position),
+            dense: DenseTime { time_us: self.next_time_us(), ..DenseTime::ZERO },
+        };
+        let signed = SignedEntryHeader { header, signature: self.key.sign(&[]) };
+        let entry = Arc::new(Entry { signed, items: Bounded::truncated(vec![item]) });
+        let (mut executed, changes) = self.ledger.lend_objects().unwrap().run(&[entry]);
+        self.ledger.return_objects(changes);
+        executed.pop().unwrap().ran
+    }
+
+    fn cut(&mut self, payments: &[Known<'_>]) {
+        let epoch = self.ledger.epoch().0 + 1;
+        let value = CutValue {
+            network: NETWORK,
+            shard: ROOT,
+            epoch: Epoch(epoch),
+            base: Digest::ZERO,
+            bits: Bounded::default(),
+            voids: Bounded::default(),
+            settled: Bounded::default(),
+            consumed: Bounded::default(),
+            lamport: Lamport(epoch),
+            dense: DenseTime::ZERO,
+            log: LogHead { end: LogPoint { position: self.ledger.ran(), entry: Digest::ZERO }, ..LogHead::default() },
+            announced: None,
+        };
+        self.ledger.decide(&value, payments, &[], &mut Vec::new()).unwrap();
+    }
+}
