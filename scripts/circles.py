@@ -27,6 +27,7 @@ NOISE = re.compile(
     r'//[^\n]*|/\*.*?\*/|b?r(#*)".*?"\1|b?"(?:\\.|[^"\\])*"|b?\'(?:\\.[^\']*|[^\\\'])\'', re.S
 )
 TEST = re.compile(r"#\[cfg\((?:test|doc|all\(test\b[^\]]*)\)\]\s*(?:#\[[^\]]*\]\s*)*")
+BORROWED = re.compile(r"#\[path = [^;]*;")  # A file of another crate, which is checked there.
 INLINE = re.compile(r"^(?:pub\S* )?mod \w+ \{$.*?^\}", re.M | re.S)
 USE = re.compile(r"(\bpub(?:\(\w+\))?\s+)?\buse\s+([^;<]+);")
 PATH = re.compile(r"\b[A-Za-z_]\w*(?:::[A-Za-z_]\w*)+")
@@ -73,7 +74,7 @@ class Crate:
             module = waiting.pop()
             text = self.texts[module] = source(self.files[module])
             folder = root.parent.joinpath(*module)
-            for name in re.findall(r"\bmod\s+(\w+)\s*;", text):
+            for name in re.findall(r"\bmod\s+(\w+)\s*;", BORROWED.sub("", text)):
                 self.files[(*module, name)] = folder / f"{name}.rs"
                 waiting.append((*module, name))
         for module, text in self.texts.items():

@@ -160,6 +160,13 @@ pub fn poseidon<const N: usize>(inputs: &[Field; N]) -> Field {
     Field::from_ark(&permute(&elements))
 }
 
+/// [`poseidon`] of a number of elements that is known only at run time. `None` unless there are 1 to 12.
+#[must_use]
+pub fn poseidon_slice(inputs: &[Field]) -> Option<Field> {
+    let hash = || Field::from_ark(&permute(&inputs.iter().map(Field::to_ark).collect::<Vec<_>>()));
+    (1..=MAX_INPUTS).contains(&inputs.len()).then(hash)
+}
+
 /// Poseidon of any number of elements: h₀ = the number, hᵢ₊₁ = Poseidon(hᵢ, the next up to 11 elements), the last hᵢ is
 /// the result; of no elements it is Poseidon(0). The number stands first, so that no list continues another.
 #[must_use]

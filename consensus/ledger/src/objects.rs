@@ -16,6 +16,7 @@
 //! | | `journal` | what recent entries have changed, and what a getter has read |
 //! | one call | `bill`, `call` | what the fuel was spent on; context, fuel, reads and writes |
 //! | | `outbound` | payments, messages, nested and scheduled calls |
+//! | | `proofs` | Poseidon, and the verification of Groth16 proofs |
 //! | | `charges`, `deposits` | who pays for a row, and whether a call fits; buying and releasing storage |
 //! | | `removal`, `creation` | how an object ends; how it begins |
 //! | programs | `defect`, `structure` | why a module is refused; the limits on its structure |
@@ -67,6 +68,7 @@ mod pinned;
 mod price;
 mod program;
 mod programs;
+mod proofs;
 mod queue;
 mod quotas;
 mod records;

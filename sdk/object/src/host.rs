@@ -15,8 +15,12 @@ pub mod limits;
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) mod machine;
 #[cfg(not(target_arch = "wasm32"))]
+mod proofs;
+#[cfg(not(target_arch = "wasm32"))]
 pub(crate) mod shard;
 #[cfg(not(target_arch = "wasm32"))]
 mod stand_in;
+#[cfg(not(target_arch = "wasm32"))]
+pub use proofs::*;
 #[cfg(not(target_arch = "wasm32"))]
 pub use stand_in::*;

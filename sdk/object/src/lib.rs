@@ -36,6 +36,7 @@
 //! | [`reach`] | payments, calls of other objects, messages, scheduled calls, new objects |
 //! | [`presence`] | who is online |
 //! | [`random`](mod@random) | random numbers, and who can predict them |
+//! | [`zk`] | zero-knowledge proofs and the Poseidon hash |
 //! | [`call`](mod@call) | what a method can return; [`Refusal`] |
 //! | [`description`] | the description of a program, from which clients are generated |
 //! | [`host`] | the functions that the host offers to a program |
@@ -62,6 +63,7 @@ pub mod table;
 #[cfg(not(target_arch = "wasm32"))]
 pub mod test;
 mod utf8;
+pub mod zk;
 
 pub use call::{Refusal, Result};
 pub use context::{caller, emit, fuel_left, now, object, ordinal, owner, program, seed};
@@ -77,6 +79,7 @@ pub use smt_object_macros::SharedObject;
 pub use smt_object_macros::{Data, Row, getter, init, joined, left, mutator, receiver, shared_object};
 pub use state::{Event, List, Value, old};
 pub use table::{Map, Page, PageRange, Row, Table};
+pub use zk::{groth16_verify, poseidon};
 
 /// Refuses the call unless the condition holds: `ensure!(caller() == owner(), "not_owner", "only {} may do this", owner())`.
 ///

@@ -6,6 +6,10 @@
 
 use crate::binary::{CUSTOM, Sections, instructions, sized};
 use crate::source::{INIT, Source, data, while_fuel};
+use ark_bn254::{Fr, G1Affine, G2Affine};
+use ark_ec::{AffineRepr as _, CurveGroup as _};
+use ark_ff::{BigInteger as _, Field as _, PrimeField as _};
+use smt_object::zk::groth16::{g1_bytes, g2_bytes};
 
 /// A name, and what makes the module.
 pub type Costly = (&'static str, fn() -> Vec<u8>);
@@ -231,6 +235,11 @@ pub const COSTLY: &[Costly] = &[
     ("tiny-arguments", || invoking("(i32.store (i32.const 64) (i32.const 0x00fd9981))", 32, 4, 64_772)),
     ("creations", || creating(false)),
     ("creations-with-init", || creating(true)),
+    ("narrow-hashes", || hashing(1)),
+    ("wide-hashes", || hashing(12)),
+    ("proofs", || verifying(1, Fr::from(2).pow([253]))),
+    ("proofs-with-full-inputs", || verifying(150, Fr::from(2).pow([253]) - Fr::ONE)),
+    ("proofs-with-many-inputs", || verifying(1_016, Fr::ONE)),
 ];
 
 fn once(work: &str) -> Source {
@@ -315,6 +324,25 @@ fn creating(has_init: bool) -> Vec<u8> {
     let mut source = Source { more: data(64, &[0x81, 0x58, 32]), ..once(&while_fuel(500_000, create)) };
     source.methods.extend(has_init.then(|| (INIT, String::new())));
     source.module()
+}
+
+fn hashing(inputs: u32) -> Vec<u8> {
+    forever(&format!("(call $poseidon (i32.const 0) (i32.const {inputs}) (i32.const 0))")).module()
+}
+
+/// Keeps verifying a valid proof that has `count` times this public input.
+fn verifying(count: u16, input: Fr) -> Vec<u8> {
+    let g1 = |logarithm: Fr| g1_bytes(&(G1Affine::generator() * logarithm).into_affine());
+    let g2 = |logarithm: Fr| g2_bytes(&(G2Affine::generator() * logarithm).into_affine());
+    let (one, two) = (Fr::ONE, Fr::from(2));
+    let key = [g1(one), g2(one), g2(one), g2(two), g1(one).repeat(usize::from(count) + 1)].concat();
+    // In logarithms, A·B = alpha·beta + (1 + the inputs)·gamma + C·delta.
+    let proof = [g1(one + (one + input * Fr::from(count)) + two), g2(one), g1(one)].concat();
+    let inputs = input.into_bigint().to_bytes_be().repeat(count.into());
+    let arguments = [0, key.len(), key.len(), proof.len(), key.len() + proof.len(), count.into()];
+    let arguments = arguments.map(|number| format!("(i32.const {number})")).concat();
+    let verify = format!("(if (i32.eqz (call $groth16_verify {arguments})) (then unreachable))");
+    Source { pages: 2, more: data(0, &[key, proof, inputs].concat()), ..once(&while_fuel(4_000_000, &verify)) }.module()
 }
 
 /// Follows a chain of pointers through all cache lines of so many pages, a power of two.

@@ -33,6 +33,8 @@ const IMPORTS: &[(&str, &str)] = &[
     ("schedule", "(param i64 i64 i32 i32 i32) (result i64)"),
     ("destroy", ""),
     ("cancel", "(param i64)"),
+    ("poseidon", "(param i32 i32 i32)"),
+    ("groth16_verify", "(param i32 i32 i32 i32 i32 i32) (result i32)"),
 ];
 
 /// The id of `init`.

@@ -16,12 +16,14 @@ pub(super) enum Expense {
     Write,
     /// An event, a payment, a message, or a change of the schedule.
     Effect,
+    /// A Poseidon hash, or the verification of a proof.
+    Proof,
     /// Any other host function, or the registry's own work.
     Host,
 }
 
 /// For each expense: its singular, its plural, and what helps if it is the largest.
-const WORDS: [[&str; 3]; 5] = [
+const WORDS: [[&str; 3]; 6] = [
     ["start", "starts", "Call fewer objects, or send them messages"],
     ["read", "reads", "Read fewer or smaller entries: use an index, a range or pages"],
     ["write", "writes", "Write fewer or smaller entries, and schedule a call for the rest"],
@@ -30,6 +32,7 @@ const WORDS: [[&str; 3]; 5] = [
         "events, payments, messages or schedules",
         "Send fewer of them, and schedule a call for the rest",
     ],
+    ["hash or proof", "hashes or proofs", "Hash less, verify fewer proofs, or give them fewer public inputs"],
     ["other host call", "other host calls", "Move calls such as `now()` and `log!` out of loops"],
 ];
 

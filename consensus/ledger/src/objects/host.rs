@@ -113,6 +113,8 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
         })?
         .func_wrap("smt", "undelivered", |mut caller: Caller<'_, Run>| with(&mut caller, Call::undelivered))?
         .func_wrap("smt", "destroy", |mut caller: Caller<'_, Run>| with(&mut caller, Call::destroy))?
+        .func_wrap("smt", "poseidon", poseidon)?
+        .func_wrap("smt", "groth16_verify", groth16_verify)?
         .func_wrap("smt", "invoke", invoke)?
         .func_wrap("smt", "schedule", schedule)?
         .func_wrap("smt", "cancel", |mut caller: Caller<'_, Run>, number: u64| {
@@ -158,6 +160,27 @@ fn schedule(
     let arguments = get(&caller, at, length, MAX_ARGUMENT_BYTES)?;
     let [time_us, every_us] = [time, every].map(|ms| ms.saturating_mul(1_000));
     with(&mut caller, |call| call.schedule(time_us, every_us, method, arguments))
+}
+
+fn poseidon(mut caller: Caller<'_, Run>, inputs: u32, count: u32, to: u32) -> Result<(), Error> {
+    let inputs = get(&caller, inputs, count.saturating_mul(32), MAX_ARGUMENT_BYTES)?;
+    let hash = with(&mut caller, |call| call.poseidon(inputs.as_chunks().0))?;
+    put(&mut caller, to, u32::MAX, Some(hash.as_bytes())).map(|_| ())
+}
+
+fn groth16_verify(
+    mut caller: Caller<'_, Run>,
+    key: u32,
+    key_length: u32,
+    proof: u32,
+    proof_length: u32,
+    inputs: u32,
+    count: u32,
+) -> Result<u32, Error> {
+    let key = get(&caller, key, key_length, MAX_ARGUMENT_BYTES)?;
+    let proof = get(&caller, proof, proof_length, MAX_ARGUMENT_BYTES)?;
+    let inputs = get(&caller, inputs, count.saturating_mul(32), MAX_ARGUMENT_BYTES)?;
+    with(&mut caller, |call| call.groth16_verify(&key, &proof, inputs.as_chunks().0)).map(u32::from)
 }
 
 /// Writes 144 bytes at once. A getter that fetches them depends on its caller and on the time.

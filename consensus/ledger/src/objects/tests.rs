@@ -13,6 +13,7 @@ mod outbound;
 mod quotas;
 mod sdk;
 mod tables;
+mod zk;
 
 use super::state::full_key;
 use super::*;

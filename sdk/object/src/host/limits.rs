@@ -20,6 +20,8 @@ pub const MESSAGE_MS: u64 = 10;
 pub const MESSAGE_BURST: u64 = 1_000;
 /// The longest pause, in milliseconds, that failures impose on a repeated call.
 pub const BACK_OFF_MS_MAX: u64 = 60_000;
+/// Most inputs of a Poseidon hash.
+pub const POSEIDON_INPUTS_MAX: usize = 12;
 
 /// Fuel of a call.
 pub const CALL_FUEL: u64 = 10_000;
@@ -37,6 +39,14 @@ pub const CHANGE_FUEL: u64 = 400;
 pub const BYTE_FUEL: u64 = 2;
 /// Fuel of a byte that replicas store.
 pub const STORED_BYTE_FUEL: u64 = 10;
+/// Fuel of a Poseidon hash, and of each of its inputs.
+pub const POSEIDON_FUEL: u64 = 6_000;
+/// Fuel of verifying a proof.
+pub const PROOF_FUEL: u64 = 1_500_000;
+/// Fuel of each public input of a proof.
+pub const INPUT_FUEL: u64 = 1_000;
+/// Fuel of each bit that is set in a public input.
+pub const INPUT_BIT_FUEL: u64 = 200;
 
 // The rest are estimates of what a native test cannot count. The same test compares the sums with the fuel of a real module.
 

@@ -186,6 +186,10 @@ pub(super) fn with<T>(act: impl FnOnce(&mut Machine) -> T) -> T {
     })
 }
 
+pub(super) fn is_running() -> bool {
+    MACHINE.with_borrow(Option::is_some)
+}
+
 impl Machine {
     pub(super) fn pay(&mut self, price: u64, bytes: usize) {
         let left = self.fuel.checked_sub(price + BYTE_FUEL * bytes as u64);

@@ -41,6 +41,15 @@ mod smt {
         pub(super) fn schedule(time: u64, every: u64, method: u32, at: *const u8, len: usize) -> u64;
         pub(super) fn cancel(number: u64);
         pub(super) fn destroy();
+        pub(super) fn poseidon(inputs: *const [u8; 32], count: usize, to: *mut [u8; 32]);
+        pub(super) fn groth16_verify(
+            key: *const u8,
+            key_len: usize,
+            proof: *const u8,
+            proof_len: usize,
+            inputs: *const [u8; 32],
+            count: usize,
+        ) -> u32;
     }
 }
 
@@ -146,6 +155,18 @@ pub fn cancel(number: u64) {
 
 pub fn destroy() {
     unsafe { smt::destroy() }
+}
+
+pub fn poseidon(inputs: &[[u8; 32]]) -> [u8; 32] {
+    let mut hash = [0; 32];
+    unsafe { smt::poseidon(inputs.as_ptr(), inputs.len(), &mut hash) };
+    hash
+}
+
+pub fn groth16_verify(key: &[u8], proof: &[u8], inputs: &[[u8; 32]]) -> bool {
+    unsafe {
+        smt::groth16_verify(key.as_ptr(), key.len(), proof.as_ptr(), proof.len(), inputs.as_ptr(), inputs.len()) == 1
+    }
 }
 
 pub(crate) fn scratch<T>(act: impl FnOnce(&mut Scratch) -> T) -> T {

@@ -1,7 +1,7 @@
 //! The SDK for programs against the ledger. The program is `sdk/fixtures/club`.
 
 use super::*;
-use crate::objects::{call, host, outbound, queue};
+use crate::objects::{call, host, outbound, proofs, queue};
 use club::Club;
 use smt_object::test::{Local, limits, user};
 use smt_types::operation::{MAX_ANSWER_BYTES, MAX_ARGUMENT_BYTES};
@@ -22,6 +22,11 @@ fn unit_tests_have_the_prices_and_limits_of_the_network() {
     assert_eq!(limits::STORED_BYTE_FUEL, call::STORED_BYTE_FUEL);
     assert_eq!(limits::SEND_FUEL, outbound::SEND_FUEL);
     assert_eq!(limits::CHANGE_FUEL, outbound::CHANGE_FUEL);
+    assert_eq!(limits::POSEIDON_FUEL, proofs::POSEIDON_FUEL);
+    assert_eq!(limits::PROOF_FUEL, proofs::PROOF_FUEL);
+    assert_eq!(limits::INPUT_FUEL, proofs::INPUT_FUEL);
+    assert_eq!(limits::INPUT_BIT_FUEL, proofs::INPUT_BIT_FUEL);
+    assert_eq!(limits::POSEIDON_INPUTS_MAX, smt_types::crypto::poseidon::MAX_INPUTS);
     assert_eq!(limits::ARGUMENT_BYTES_MAX, MAX_ARGUMENT_BYTES);
     assert_eq!(limits::ANSWER_BYTES_MAX, MAX_ANSWER_BYTES);
     assert_eq!(limits::EVENT_BYTES_MAX, call::MAX_EVENT_BYTES);

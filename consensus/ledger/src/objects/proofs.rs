@@ -1,0 +1,51 @@
+//! Poseidon and the verification of Groth16 proofs, for programs.
+//!
+//! Both take their fuel before they work, and refuse numbers that are not below the modulus. Otherwise one nullifier would have several
+//! forms, and a program would accept each of them once.
+
+// The SDK is copied into developers' projects, so the file that both need lies there. A change of it changes the network's rules.
+#[path = "../../../../sdk/object/src/zk/groth16.rs"]
+#[allow(dead_code, unreachable_pub, reason = "the SDK exports it")]
+#[expect(clippy::arithmetic_side_effects, reason = "group operations do not overflow")]
+mod groth16;
+
+use super::bill::Expense;
+use super::call::Call;
+use super::failure::refuse;
+use smt_types::crypto::poseidon::{Field, MAX_INPUTS, poseidon_slice};
+use smt_types::operation::Failure;
+
+/// Fuel of a Poseidon hash for each element of its state, which has one more than there are inputs.
+pub(super) const POSEIDON_FUEL: u64 = 6_000;
+
+/// Fuel of a verification, of each public input, and of each bit that is set in an input.
+pub(super) const PROOF_FUEL: u64 = 1_500_000;
+pub(super) const INPUT_FUEL: u64 = 1_000;
+pub(super) const INPUT_BIT_FUEL: u64 = 200;
+
+impl Call {
+    /// circomlib's Poseidon of 1 to 12 elements.
+    pub(super) fn poseidon(&mut self, inputs: &[[u8; 32]]) -> Result<Field, Failure> {
+        let width = (inputs.len().min(MAX_INPUTS) as u64).saturating_add(1);
+        self.spend(Expense::Proof, POSEIDON_FUEL.saturating_mul(width), size_of_val(inputs))?;
+        let refusal =
+            || refuse("bad_element", format!("Poseidon takes 1 to {MAX_INPUTS} inputs, not {}", inputs.len()));
+        poseidon_slice(&elements(inputs)?).ok_or_else(refusal)
+    }
+
+    /// Whether `proof` is valid under `key` for these public inputs. A malformed proof is not valid, but a malformed key ends the call.
+    pub(super) fn groth16_verify(&mut self, key: &[u8], proof: &[u8], inputs: &[[u8; 32]]) -> Result<bool, Failure> {
+        let bits: u64 = inputs.as_flattened().iter().map(|byte| u64::from(byte.count_ones())).sum();
+        self.spend(Expense::Proof, PROOF_FUEL, key.len().saturating_add(proof.len()))?;
+        self.pay(INPUT_FUEL.saturating_mul(inputs.len() as u64), size_of_val(inputs))?;
+        self.pay(INPUT_BIT_FUEL.saturating_mul(bits), 0)?;
+        let inputs: Vec<_> = elements(inputs)?.iter().map(Field::to_ark).collect();
+        let verdict = groth16::Key::read(key).and_then(|key| key.verify(proof, &inputs));
+        verdict.map_err(|text| refuse("bad_verifying_key", text))
+    }
+}
+
+fn elements(inputs: &[[u8; 32]]) -> Result<Vec<Field>, Failure> {
+    let refusal = |index| refuse("bad_element", format!("input {index} is not below the modulus of BN254"));
+    inputs.iter().enumerate().map(|(index, input)| Field::from_bytes(*input).map_err(|_| refusal(index))).collect()
+}
