@@ -6,7 +6,7 @@ import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { buildSync } from "esbuild";
 
-const ALL = ["arena", "chat", "queue", "cards"];
+const ALL = ["arena", "chat", "queue", "cards", "vote"];
 const { values, positionals } = parseArgs({ options: { full: { type: "boolean" } }, allowPositionals: true });
 const names = positionals.length > 0 ? positionals : ALL;
 const { SMT_NODE: node, SMT_CIRCUITS: _, ...inherited } = process.env;
@@ -26,6 +26,11 @@ for (const name of names) {
   run(node, "object", "build", source, "--out", `${copy}/program.wasm`);
   run(node, "object", "client", source, "--library", "copy", "--out", `${copy}/web/generated`);
   if (name === "queue") run(node, "object", "client", source, "--library", "copy", "--language", "python", "--out", `${copy}/generated`);
+  if (name === "vote") {
+    // snarkjs and Circom belong to this example alone.
+    run("npm", "install", "--prefix", copy, "--omit=dev", "--prefer-offline", "--ignore-scripts", "--no-audit", "--no-fund");
+    run("npm", "run", "--prefix", copy, "circuit");
+  }
   run("node_modules/.bin/tsc", "--project", copy);
   bundle([`${copy}/web/main`], `${copy}/web/dist`, { minify: true });
 }
