@@ -104,7 +104,7 @@ impl User {
         self.answer("smt_submitOperation", self.sign(object, method, arguments, 30_000))
     }
 
-    fn answer(&self, method: &str, params: Value) -> Result<Vec<u8>> {
+    fn answer(&self, method: &'static str, params: Value) -> Result<Vec<u8>> {
         let result = self.client.call_value(method, params)?;
         Ok(hex::decode(result.get("answer").and_then(Value::as_str).context("a result without an answer")?)?)
     }
