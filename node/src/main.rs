@@ -18,7 +18,7 @@ use smt_node::init::InitCommand;
 use smt_node::join::JoinCommand;
 use smt_node::light::LightCommand;
 use smt_node::network::NetworkCommand;
-use smt_node::object::ObjectCommand;
+use smt_node::object::{ObjectCommand, create_pool};
 use smt_node::prove::ProveCommand;
 use smt_node::reference::ReferenceCommand;
 use smt_node::run::{RunCommand, RunSettings};
@@ -119,7 +119,7 @@ fn main() -> ExitCode {
         Command::Light(light) => with_logging(log, || light.run()),
         Command::Zk(zk) => with_logging(log, || zk.run()),
         Command::Object(object) => with_logging(log, || object.run()),
-        Command::Wallet(wallet) => with_logging(log, || wallet.run()),
+        Command::Wallet(wallet) => with_logging(log, || wallet.run(create_pool)),
         Command::Receipt(receipt) => with_logging(log, || receipt.run()),
         Command::Network(network) => with_logging(log, || network.run()),
         Command::Explorer(explorer) => ended(explorer.run().map(|()| ExitCode::SUCCESS)),

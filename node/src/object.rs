@@ -14,6 +14,7 @@
 //! | `registry` | calls the registry; asks the user |
 //! | `purchase`, `storage` | buys storage; `show`, `fund`, `release` and `remove` |
 //! | `publish` | uploads programs, creates and upgrades objects |
+//! | `pool` | creates and seals a shielded pool for the wallet |
 //! | `preview` | what an upgrade or a removal would delete |
 //! | `look`, `entries` | `watch`, `logs`, `replay` and `state`; what the entries of a state mean |
 //! | `client` | writes clients in TypeScript, Python and Rust |
@@ -29,6 +30,7 @@ mod files;
 mod look;
 mod new;
 mod operate;
+mod pool;
 mod preview;
 mod program;
 mod publish;
@@ -40,6 +42,7 @@ mod template;
 mod values;
 
 pub use cli::ObjectCommand;
+pub use pool::create_pool;
 
 use crate::wallet::cli::Common;
 use build::described;

@@ -62,7 +62,7 @@ pub enum Action {
 }
 
 /// The key that signs.
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 #[group(skip)]
 pub struct Signer {
     /// Name of the wallet's key that signs [default: the wallet's only key. On a development network, a key for objects alone,

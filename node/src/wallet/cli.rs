@@ -1,5 +1,7 @@
 //! The command line of `smt-node wallet …` and `smt-node receipt …`.
 
+pub mod private;
+
 use super::choice::Choice;
 use clap::{Args, Subcommand, ValueEnum};
 use smt_client::send::Progress;
@@ -53,8 +55,18 @@ pub enum Action {
     Balance(Balance),
     /// Ask the network's faucet for money, and wait until you can spend it
     Faucet(Faucet),
-    /// Send a payment. After a crash or a timeout, repeat the same command: it continues the same payment
+    /// Send a payment; to a private address, from your private balance. After a crash or a timeout, repeat the same command: it continues the same payment
     Send(Send),
+    /// Move public money into your private balance. Everybody sees the payer and the amount
+    Shield(private::Shield),
+    /// Pay a public address from your private balance. Everybody sees the payee, the amount and the memo
+    Unshield(private::Unshield),
+    /// Your private address, balance and history, and the viewing key for them
+    #[command(subcommand)]
+    Private(private::Account),
+    /// Show, choose or create the shielded pool that holds the private balances
+    #[command(subcommand)]
+    Pool(private::Pool),
     /// List an account's open payments: signed here, but their outcome was never shown
     Open(Open),
     /// Send an account's open payments again, and show the outcome of each. Needs no key. Repeating it is safe
@@ -221,6 +233,14 @@ pub enum Sum {
     All,
 }
 
+impl Sum {
+    /// `None` for the whole balance.
+    #[must_use]
+    pub fn amount(self) -> Option<Amount> {
+        if let Sum::Of(amount) = self { Some(amount) } else { None }
+    }
+}
+
 fn parse_sum(text: &str) -> Result<Sum, String> {
     if text == "all" { Ok(Sum::All) } else { parse_amount(text).map(Sum::Of) }
 }
@@ -237,6 +257,18 @@ pub struct Until {
     pub timeout: Option<u32>,
 }
 
+/// Whether a command continues an earlier payment.
+#[derive(Debug, Args)]
+#[group(skip)]
+pub struct Once {
+    /// Your name for this payment, such as an order's number. All commands with the same key make one payment, for ever
+    #[arg(long, value_name = "TEXT", conflicts_with = "again")]
+    pub idempotency_key: Option<String>,
+    /// Pay again, even if the outcome of an earlier equal payment is unknown
+    #[arg(long)]
+    pub again: bool,
+}
+
 /// Flags of `wallet send`.
 #[derive(Debug, Args)]
 pub struct Send {
@@ -249,12 +281,9 @@ pub struct Send {
     /// When to stop waiting.
     #[command(flatten)]
     pub until: Until,
-    /// Your name for this payment, such as an order's number. All commands with the same key make one payment, for ever
-    #[arg(long, value_name = "TEXT", conflicts_with = "again")]
-    pub idempotency_key: Option<String>,
-    /// Pay again, even if the outcome of an earlier equal payment is unknown
-    #[arg(long)]
-    pub again: bool,
+    /// Whether it continues an earlier payment.
+    #[command(flatten)]
+    pub once: Once,
     /// Use this seq instead of the next one. It must be unused, and no equal payment may have an unknown outcome
     #[arg(long, value_name = "N")]
     pub seq: Option<u64>,

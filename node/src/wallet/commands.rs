@@ -4,6 +4,7 @@ mod faucet;
 mod keys;
 mod open;
 mod payments;
+mod private;
 mod proofs;
 mod queries;
 
@@ -12,25 +13,33 @@ pub(crate) use payments::{pay, signing_key};
 pub use proofs::verify;
 
 use super::choice::Choice;
-use super::cli::{Action, Common, ReceiptAction, ReceiptCommand, WalletCommand};
+use super::cli::private::CreatePool;
+use super::cli::{Action, Common, Prefix, ReceiptAction, ReceiptCommand, Send, WalletCommand};
 use smt_api::error::ErrorKind;
 use smt_base::durable;
 use smt_base::output::{Exit, Failure, Report, finish, say};
+use smt_pool::PrivateAddress;
+use smt_private::{Node, PoolKey};
 use smt_types::address::Hrp;
-use smt_types::{Address, Digest};
+use smt_types::{Address, Digest, NetworkId};
 use smt_wallet::endpoint::{CallError, Endpoint as _};
 use smt_wallet::keystore::{KeyEntry, KeyName, Keystore};
 use smt_wallet::network::{Network, NetworkError};
 use smt_wallet::remote::Remote;
+use smt_wallet::secret::{PassphraseSource, Seed, read_seed};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
+
+/// Creates a sealed pool. The caller supplies it, because the commands for objects build on those of the wallet.
+pub type PoolCreator = fn(&Choice, &Node, &PoolKey, Option<&CreatePool>) -> Result<Address, Failure>;
 
 /// The wallet's directory and its endpoint.
 struct Context {
     choice: Choice,
     dir: PathBuf,
     remote: Remote,
+    create_pool: PoolCreator,
 }
 
 impl Context {
@@ -55,9 +64,9 @@ pub(crate) fn contact(wallet_dir: &Path, remote: &Remote, wanted: Option<Digest>
 ///
 /// # Errors
 /// [`Failure`], with the exit code.
-pub fn run(command: WalletCommand) -> Result<Report, Failure> {
+pub fn run(command: WalletCommand, create_pool: PoolCreator) -> Result<Report, Failure> {
     let Common { choice, rpc, .. } = command.common;
-    let context = Context { dir: choice.dir()?, remote: choice.remote(rpc)?, choice };
+    let context = Context { dir: choice.dir()?, remote: choice.remote(rpc)?, choice, create_pool };
     match command.action {
         Action::New(flags) => keys::new(&context, &flags),
         Action::Phrase(flags) => keys::phrase(&context, &flags),
@@ -66,7 +75,12 @@ pub fn run(command: WalletCommand) -> Result<Report, Failure> {
         Action::List(flags) => keys::list(&context, &flags),
         Action::Balance(flags) => queries::balance(&context, &flags),
         Action::Faucet(flags) => faucet::faucet(&context, &flags),
+        Action::Send(flags) if PrivateAddress::has_prefix(&flags.what.to) => private::send(&context, &flags),
         Action::Send(flags) => payments::send(&context, &flags),
+        Action::Shield(flags) => private::shield(&context, &flags),
+        Action::Unshield(flags) => private::unshield(&context, &flags),
+        Action::Private(action) => private::account(&context, &action),
+        Action::Pool(action) => private::pool(&context, &action),
         Action::Open(flags) => open::list(&context, &flags),
         Action::Finish(flags) => open::finish(&context, &flags),
         Action::History(flags) => queries::history(&context, flags),
@@ -81,9 +95,9 @@ pub fn run(command: WalletCommand) -> Result<Report, Failure> {
 impl WalletCommand {
     /// Runs the command and prints its outcome. Blocks: not for an async context.
     #[must_use]
-    pub fn run(self) -> ExitCode {
+    pub fn run(self, create_pool: PoolCreator) -> ExitCode {
         let as_json = self.common.json;
-        finish(run(self), as_json).into()
+        finish(run(self, create_pool), as_json).into()
     }
 }
 
@@ -96,6 +110,45 @@ impl ReceiptCommand {
         let exit: Exit = finish(verify(&flags), as_json);
         exit.into()
     }
+}
+
+/// The prefix that was asked for, or that of the chosen network. Keys are of use without any node, so one that is down is no error.
+fn hrp(context: &Context, prefix: &Prefix) -> Result<Hrp, Failure> {
+    Ok(match (prefix.kind, context.remote.genesis_hash()) {
+        (Some(kind), _) => kind.hrp(),
+        (None, Some(hash)) => Network::by_hash(&context.dir, hash)?.hrp(),
+        (None, None) => {
+            context.remote.node_info().ok().and_then(|info| Hrp::parse(&info.address_prefix)).unwrap_or(Hrp::Dev)
+        }
+    })
+}
+
+/// The network of a payment, if it is the one that the flags demand.
+fn network_of(context: &Context, flags: &Send) -> Result<Network, Failure> {
+    let network = context.network(flags.genesis_hash)?;
+    if let Some(wanted) = flags.network_id.map(NetworkId).filter(|wanted| *wanted != network.id()) {
+        return Err(NetworkError::Number { found: network.id(), wanted }.into());
+    }
+    if let Some(name) = context.remote.name() {
+        say(&format!("paying in network {name}"));
+    }
+    Ok(network)
+}
+
+fn signing_seed(
+    wallet_dir: &Path,
+    from: Option<&KeyName>,
+    key_file: Option<&Path>,
+    passphrase: &PassphraseSource,
+) -> Result<Seed, Failure> {
+    Ok(match key_file {
+        Some(path) => read_seed(path)?,
+        None => {
+            let keystore = Keystore::open(wallet_dir)?;
+            let name = from.map_or_else(|| only_key(wallet_dir), |name| Ok(keystore.find(name)?))?.name;
+            keystore.unlock(&name, &passphrase.ask(name.as_str())?)?
+        }
+    })
 }
 
 /// The key that is meant when the user names none.
@@ -141,19 +194,26 @@ fn bad_address(message: impl Into<String>) -> Failure {
 }
 
 fn parse_address(wanted: Hrp, text: &str) -> Result<Address, Failure> {
+    if PrivateAddress::has_prefix(text) {
+        return Err(bad_address("this command needs a public address; only `wallet send` takes a private one"));
+    }
     let (found, address) = Address::parse(text).map_err(|error| bad_address(error.to_string()))?;
+    check_prefix(found, wanted, &format!("address {text}")).map(|()| address)
+}
+
+fn check_prefix(found: Hrp, wanted: Hrp, what: &str) -> Result<(), Failure> {
     if found != wanted {
         return Err(Failure::text(
             Exit::Failed,
             ErrorKind::WrongPrefix.word(),
             format!(
-                "address {text} belongs to another network: its prefix is {} instead of {}. --network chooses the network",
+                "{what} belongs to another network: its prefix is {} instead of {}. --network chooses the network",
                 found.as_str(),
                 wanted.as_str()
             ),
         ));
     }
-    Ok(address)
+    Ok(())
 }
 
 /// A memo as quoted text after two spaces, or as hex if it has control characters; empty for an empty memo.

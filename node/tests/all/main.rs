@@ -65,5 +65,6 @@ mod wallet_cli;
 mod wallet_dev;
 mod wallet_names;
 mod wallet_network;
+mod wallet_private;
 mod wallet_send;
 mod wallet_trust;

@@ -57,7 +57,7 @@ impl Home {
             Program::Wallet(mut command) => {
                 command.common.choice.wallet_dir = Some(wallet.into());
                 command.common.rpc.get_or_insert_with(|| self.url.clone());
-                commands::run(command)
+                commands::run(command, smt_node::object::create_pool)
             }
             Program::Receipt(ReceiptCommand { action: ReceiptAction::Verify(mut flags), .. }) => {
                 flags.choice.wallet_dir = Some(wallet.into());

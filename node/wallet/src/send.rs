@@ -64,3 +64,13 @@ impl<'a> Sender<'a> {
         smt_client::send::Sender { endpoint, network, journal: journal.clone(), on_resend }
     }
 }
+
+/// The last line of a payment's report, with its line feed in front. It is empty unless an earlier command has made the payment.
+#[must_use]
+pub fn resumed(is_resumed: bool, has_idempotency_key: bool) -> &'static str {
+    match (is_resumed, has_idempotency_key) {
+        (true, false) => "\nthis continued an earlier command; to pay again, repeat the command",
+        (true, true) => "\nan earlier command with this idempotency key has signed it; nothing more was paid",
+        (false, _) => "",
+    }
+}

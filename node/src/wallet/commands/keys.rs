@@ -1,16 +1,14 @@
 //! Creating, recovering, importing and listing keys.
 
-use super::{Context, only_key};
-use crate::wallet::cli::{Import, List, New, Prefix, Recover, ShowPhrase};
+use super::{Context, hrp, only_key};
+use crate::wallet::cli::{Import, List, New, Recover, ShowPhrase};
 use serde_json::json;
 use smt_base::durable;
 use smt_base::output::{Exit, Failure, Report, say};
 use smt_types::ShardAddress;
 use smt_types::address::Hrp;
 use smt_wallet::address_of;
-use smt_wallet::endpoint::Endpoint as _;
 use smt_wallet::keystore::{Cost, KeyEntry, KeyName, Keystore, KeystoreError};
-use smt_wallet::network::Network;
 use smt_wallet::phrase::Phrase;
 use smt_wallet::secret::{prompt_seed, read_seed, read_words};
 use std::io::{self, IsTerminal as _};
@@ -128,17 +126,6 @@ pub(super) fn free_name(keystore: &Keystore, asked: Option<&KeyName>) -> Result<
         }
         number = number.saturating_add(1);
     }
-}
-
-/// The prefix that was asked for, or that of the chosen network. Keys are of use without any node, so one that is down is no error.
-fn hrp(context: &Context, prefix: &Prefix) -> Result<Hrp, Failure> {
-    Ok(match (prefix.kind, context.remote.genesis_hash()) {
-        (Some(kind), _) => kind.hrp(),
-        (None, Some(hash)) => Network::by_hash(&context.dir, hash)?.hrp(),
-        (None, None) => {
-            context.remote.node_info().ok().and_then(|info| Hrp::parse(&info.address_prefix)).unwrap_or(Hrp::Dev)
-        }
-    })
 }
 
 fn kept(keystore: &Keystore, entry: &KeyEntry, hrp: Hrp, advice: &str) -> Report {

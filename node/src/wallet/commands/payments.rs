@@ -1,6 +1,6 @@
 //! Sending, signing and submitting payments.
 
-use super::{Context, only_key, parse_address, read_input};
+use super::{Context, network_of, parse_address, read_input, signing_seed};
 use crate::wallet::cli::{Payer, Send, Sign, Submit, Sum, Until, Wait, What};
 use serde_json::json;
 use smt_api::error::ErrorKind;
@@ -14,11 +14,11 @@ use smt_types::crypto::SecretKey;
 use smt_types::payment::MAX_PAYMENT_BYTES;
 use smt_types::{Address, Amount, Bounded, Canonical, NetworkId, NetworkKind, Payment, PaymentId, Seq, SignedPayment};
 use smt_wallet::endpoint::Endpoint;
-use smt_wallet::keystore::{KeyName, Keystore};
+use smt_wallet::keystore::KeyName;
 use smt_wallet::network::{Network, NetworkError};
 use smt_wallet::remote::Remote;
-use smt_wallet::secret::{PassphraseSource, read_seed};
-use smt_wallet::send::Sender;
+use smt_wallet::secret::PassphraseSource;
+use smt_wallet::send::{Sender, resumed};
 use smt_wallet::{IntoFailure, ReportedPayments};
 use std::path::Path;
 use std::time::Duration;
@@ -33,15 +33,7 @@ pub(crate) fn signing_key(
     key_file: Option<&Path>,
     passphrase: &PassphraseSource,
 ) -> Result<SecretKey, Failure> {
-    let seed = match key_file {
-        Some(path) => read_seed(path)?,
-        None => {
-            let keystore = Keystore::open(wallet_dir)?;
-            let name = from.map_or_else(|| only_key(wallet_dir), |name| Ok(keystore.find(name)?))?.name;
-            keystore.unlock(&name, &passphrase.ask(name.as_str())?)?
-        }
-    };
-    Ok(SecretKey::from_seed(*seed.as_bytes()))
+    signing_seed(wallet_dir, from, key_file, passphrase).map(|seed| SecretKey::from_seed(*seed.as_bytes()))
 }
 
 fn payer_key(context: &Context, payer: &Payer) -> Result<SecretKey, Failure> {
@@ -87,26 +79,20 @@ fn until_proven(context: &Context, until: &Until, patience: Patience, sent: Sent
 }
 
 pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
-    let network = context.network(flags.genesis_hash)?;
-    if let Some(wanted) = flags.network_id.map(NetworkId).filter(|wanted| *wanted != network.id()) {
-        return Err(NetworkError::Number { found: network.id(), wanted }.into());
-    }
+    let network = network_of(context, flags)?;
     let payee = parse_address(network.hrp(), &flags.what.to)?;
-    if let Some(name) = context.remote.name() {
-        say(&format!("paying in network {name}"));
-    }
     announce_fee(&network);
     let key = payer_key(context, &flags.payer)?;
     let sender = Sender::new(&context.remote, &network, key.public().address()).telling(on_resend);
-    let keyed = flags.idempotency_key.as_deref().map(|key| sender.journal.by_key(key)).transpose();
+    let keyed = flags.once.idempotency_key.as_deref().map(|key| sender.journal.by_key(key)).transpose();
     let amount = match (flags.what.amount, keyed.map_err(IntoFailure::into_failure)?.flatten()) {
         (Sum::Of(amount), _) => amount,
         // The balance has changed since the first command with this key.
         (Sum::All, Some(first)) => first.signed.payment.amount,
         (Sum::All, None) => all_of(context, &network, &key.public().address())?,
     };
-    let request = request(&flags.what, payee, amount, flags.again, flags.seq);
-    let request = Request { idempotency_key: flags.idempotency_key.clone(), ..request };
+    let request = request(&flags.what, payee, amount, flags.once.again, flags.seq);
+    let request = Request { idempotency_key: flags.once.idempotency_key.clone(), ..request };
     let patience = patience(&flags.until);
     let sent = sender.send(&key, &request, patience);
     told(&sender, sent.and_then(|sent| until_proven(context, &flags.until, patience, sent)))
@@ -181,13 +167,7 @@ pub(super) fn paid(sender: &Sender<'_>, sent: &Sent) -> Report {
     if let Some(trust) = trust {
         human.push_str(&format!("\nproof: not checked here, but by `smt-node light verify`\n{trust}"));
     }
-    match (sent.resumed, &sent.entry.key) {
-        (true, None) => human.push_str("\nthis continued an earlier command; to pay again, repeat the command"),
-        (true, Some(_)) => {
-            human.push_str("\nan earlier command with this idempotency key has signed it; nothing more was paid")
-        }
-        (false, _) => {}
-    }
+    human.push_str(resumed(sent.resumed, sent.entry.key.is_some()));
     let word = |state: &State| if *state == State::Paid { "final" } else { "void" };
     let resent: Vec<_> = sent
         .resent

@@ -1,0 +1,39 @@
+//! Files and locks, with errors that name their path.
+
+use smt_base::durable;
+use smt_base::output::{Exit, Failure};
+use std::fs::{File, TryLockError};
+use std::io::ErrorKind;
+use std::path::Path;
+
+/// A file's bytes, or `None` if it does not exist.
+pub(crate) fn read(path: &Path) -> Result<Option<Vec<u8>>, Failure> {
+    match std::fs::read(path) {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
+        read => read.map(Some).map_err(|error| Failure::file(path, &error)),
+    }
+}
+
+/// Creates or replaces a file, atomically and durably.
+pub(crate) fn write(path: &Path, bytes: &[u8]) -> Result<(), Failure> {
+    let made = path.parent().map_or(Ok(()), durable::make_dir);
+    made.and_then(|()| durable::replace(path, bytes)).map_err(|error| Failure::file(path, &error))
+}
+
+/// Locks a directory until the file is closed. Fails with `busy` if another command holds the lock.
+pub(crate) fn try_lock(dir: &Path) -> Result<File, Failure> {
+    let file = durable::make_dir(dir).and_then(|()| File::open(dir)).map_err(|error| Failure::file(dir, &error))?;
+    match file.try_lock() {
+        Ok(()) => Ok(file),
+        Err(TryLockError::WouldBlock) => Err(Failure::text(
+            Exit::Unfinished,
+            "busy",
+            "another command of this wallet is using the pool; repeat this one later",
+        )),
+        Err(TryLockError::Error(error)) => Err(Failure::file(dir, &error)),
+    }
+}
+
+pub(crate) fn damaged(path: &Path, advice: &str) -> Failure {
+    Failure::text(Exit::Failed, "damaged", format!("{} is damaged; {advice}", path.display()))
+}

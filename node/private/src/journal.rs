@@ -1,0 +1,223 @@
+//! An account's private payments in one pool.
+//!
+//! | file | content |
+//! | --- | --- |
+//! | `open` | the payments whose outcome no command has shown, oldest first |
+//! | `keys/<keyed hash of an idempotency key>` | its payment, once that is complete |
+//!
+//! Each file is a nonce and an XChaCha20-Poly1305 ciphertext, under a key that follows from the account's secret. So a stolen disk shows
+//! neither payees nor amounts. A command holds the directory's lock until it has printed its outcome.
+
+use crate::files;
+use borsh::{BorshDeserialize, BorshSerialize};
+use chacha20poly1305::aead::Aead as _;
+use chacha20poly1305::{KeyInit as _, XChaCha20Poly1305, XNonce};
+use smt_base::output::{Exit, Failure, Reported};
+use smt_types::{Amount, Canonical};
+use smt_wallet::secret::Seed;
+use std::fs::File;
+use std::path::{Path, PathBuf};
+
+const OPEN: &str = "open";
+
+const NONCE_BYTES: usize = 24;
+
+/// What the user wants to pay from the pool.
+#[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Request {
+    /// A private address, or the public address that a withdrawal goes to, in lower case.
+    pub payee: String,
+    /// `None` for all that the account has.
+    pub amount: Option<Amount>,
+    /// Note to the payee.
+    pub memo: String,
+    /// All requests with this key stand for one payment.
+    pub idempotency_key: Option<String>,
+}
+
+/// A request, and how far it has come. It may take several transfers, one after another.
+#[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub(crate) struct Payment {
+    /// Random. It tells equal requests apart.
+    pub(crate) id: [u8; 32],
+    pub(crate) request: Request,
+    /// The transfers that have run, what they have paid to the payee, and their fees.
+    pub(crate) transfers: u32,
+    pub(crate) paid: Amount,
+    pub(crate) fees: Amount,
+    /// The transfer that may have left this machine.
+    pub(crate) pending: Option<Pending>,
+    pub(crate) is_complete: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub(crate) struct Pending {
+    pub(crate) transfer: Vec<u8>,
+    pub(crate) amount: Amount,
+    pub(crate) fees: Amount,
+    pub(crate) is_last: bool,
+}
+
+impl Payment {
+    /// Counts the pending transfer, which has run.
+    pub(crate) fn advance(&mut self) -> Result<(), Failure> {
+        let Some(Pending { amount, fees, is_last, .. }) = self.pending.take() else { return Ok(()) };
+        let sums = self.paid.checked_add(amount).zip(self.fees.checked_add(fees));
+        (self.paid, self.fees) =
+            sums.ok_or_else(|| Failure::text(Exit::Failed, "overflow", "the payment exceeds 2^64"))?;
+        (self.transfers, self.is_complete) = (self.transfers.saturating_add(1), is_last);
+        Ok(())
+    }
+}
+
+/// A locked journal.
+#[derive(Debug)]
+pub(crate) struct Journal {
+    dir: PathBuf,
+    key: Seed,
+    _lock: File,
+}
+
+impl Journal {
+    pub(crate) fn try_lock(pool_dir: &Path, seed: &Seed) -> Result<Journal, Failure> {
+        let key = Seed::new(blake3::derive_key("smt-node private journal: key", seed.as_bytes()));
+        let dir = pool_dir.join(hex::encode(blake3::derive_key("smt-node private journal: name", seed.as_bytes())));
+        Ok(Journal { _lock: files::try_lock(&dir)?, dir, key })
+    }
+
+    pub(crate) fn open_payments(&self) -> Result<Vec<Payment>, Failure> {
+        Ok(self.read(OPEN)?.unwrap_or_default())
+    }
+
+    /// The payment that a request continues: that of its idempotency key, or else an equal open one.
+    pub(crate) fn earlier(&self, request: &Request) -> Result<Option<Payment>, Failure> {
+        let mut open = self.open_payments()?.into_iter();
+        let Some(key) = &request.idempotency_key else { return Ok(open.find(|payment| payment.request == *request)) };
+        let complete: Option<Payment> = self.read(&self.file_of(key))?;
+        match complete.or_else(|| open.find(|payment| payment.request.idempotency_key.as_ref() == Some(key))) {
+            Some(payment) if payment.request != *request => {
+                let text = "this idempotency key belongs to a payment with another payee, amount or memo";
+                Err(Failure::text(Exit::Failed, "idempotency_mismatch", text))
+            }
+            found => Ok(found),
+        }
+    }
+
+    /// Stores a payment as open, durably.
+    pub(crate) fn store(&self, payment: &Payment) -> Result<(), Failure> {
+        let mut open = self.open_payments()?;
+        match open.iter_mut().find(|other| other.id == payment.id) {
+            Some(stored) => stored.clone_from(payment),
+            None => open.push(payment.clone()),
+        }
+        self.write(OPEN, &open)
+    }
+
+    /// Closes these payments once their outcome is printed, and holds the lock until then. None of them may be pending.
+    pub(crate) fn closing(self, payments: Vec<Payment>) -> Box<dyn Reported> {
+        Box::new(Closing(self, payments))
+    }
+
+    fn close(&self, payment: &Payment) -> Result<(), Failure> {
+        if let Some(key) = payment.request.idempotency_key.as_ref().filter(|_| payment.is_complete) {
+            self.write(&self.file_of(key), payment)?;
+        }
+        let mut open = self.open_payments()?;
+        open.retain(|other| other.id != payment.id);
+        self.write(OPEN, &open)
+    }
+
+    fn file_of(&self, idempotency_key: &str) -> String {
+        format!("keys/{}", blake3::keyed_hash(self.key.as_bytes(), idempotency_key.as_bytes()).to_hex())
+    }
+
+    fn cipher(&self) -> XChaCha20Poly1305 {
+        XChaCha20Poly1305::new(self.key.as_bytes().into())
+    }
+
+    fn read<T: Canonical>(&self, name: &str) -> Result<Option<T>, Failure> {
+        let path = self.dir.join(name);
+        let Some(bytes) = files::read(&path)? else { return Ok(None) };
+        let plain = bytes
+            .split_first_chunk::<NONCE_BYTES>()
+            .and_then(|(nonce, sealed)| self.cipher().decrypt(&XNonce::from(*nonce), sealed).ok());
+        let advice = "see in `smt-node wallet private history` what was paid, then remove the file";
+        plain
+            .and_then(|plain| T::from_bytes(&plain, plain.len()).ok())
+            .map(Some)
+            .ok_or_else(|| files::damaged(&path, advice))
+    }
+
+    fn write(&self, name: &str, value: &impl Canonical) -> Result<(), Failure> {
+        let nonce: [u8; NONCE_BYTES] =
+            *Seed::generate()?.as_bytes().first_chunk().expect("a seed is longer than a nonce");
+        let sealed = self.cipher().encrypt(&XNonce::from(nonce), value.to_bytes().as_slice());
+        let sealed = sealed.expect("a journal is far below the cipher's limit of 256 GiB");
+        files::write(&self.dir.join(name), &[nonce.as_slice(), &sealed].concat())
+    }
+}
+
+#[derive(Debug)]
+struct Closing(Journal, Vec<Payment>);
+
+impl Reported for Closing {
+    fn note(&self) -> Result<(), Failure> {
+        self.1.iter().try_for_each(|payment| self.0.close(payment))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn journal(dir: &tempfile::TempDir) -> Journal {
+        Journal::try_lock(dir.path(), &Seed::new([1; 32])).unwrap()
+    }
+
+    fn complete(key: Option<&str>) -> Payment {
+        let request = Request { amount: Some(Amount(5)), idempotency_key: key.map(Into::into), ..Request::default() };
+        Payment { request, is_complete: true, ..Payment::default() }
+    }
+
+    #[test]
+    fn a_request_continues_its_payment_until_that_is_reported_or_for_ever_with_a_key() {
+        for key in [None, Some("order 17")] {
+            let (dir, payment) = (tempfile::tempdir().unwrap(), complete(key));
+            journal(&dir).store(&payment).unwrap();
+            drop(journal(&dir).closing(vec![payment.clone()]));
+            assert_eq!(journal(&dir).earlier(&payment.request).unwrap(), Some(payment.clone()));
+            journal(&dir).closing(vec![payment.clone()]).note().unwrap();
+            assert_eq!(journal(&dir).earlier(&payment.request).unwrap().is_some(), key.is_some());
+            assert_eq!(journal(&dir).open_payments().unwrap(), []);
+        }
+    }
+
+    #[test]
+    fn a_key_with_other_terms_is_refused() {
+        let (dir, payment) = (tempfile::tempdir().unwrap(), complete(Some("order 17")));
+        journal(&dir).store(&payment).unwrap();
+        let other = Request { amount: None, ..payment.request };
+        assert_eq!(journal(&dir).earlier(&other).unwrap_err().kind, "idempotency_mismatch");
+    }
+
+    #[test]
+    fn a_damaged_journal_is_not_taken_for_an_empty_one() {
+        let dir = tempfile::tempdir().unwrap();
+        let journal = journal(&dir);
+        journal.store(&complete(None)).unwrap();
+        let path = journal.dir.join(OPEN);
+        let mut bytes = std::fs::read(&path).unwrap();
+        while bytes.pop().is_some() {
+            std::fs::write(&path, &bytes).unwrap();
+            assert_eq!(journal.open_payments().unwrap_err().kind, "damaged");
+        }
+    }
+
+    #[test]
+    fn an_account_is_locked_until_its_outcome_is_reported() {
+        let dir = tempfile::tempdir().unwrap();
+        let _closing = journal(&dir).closing(Vec::new());
+        assert_eq!(Journal::try_lock(dir.path(), &Seed::new([1; 32])).unwrap_err().kind, "busy");
+        Journal::try_lock(dir.path(), &Seed::new([2; 32])).unwrap();
+    }
+}

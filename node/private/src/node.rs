@@ -1,0 +1,134 @@
+//! An endpoint, of which only recent signed state is believed.
+
+use smt_api::error::ErrorKind;
+use smt_api::methods;
+use smt_api::schema::SubmitOperation;
+use smt_api::wire::HexBytes;
+use smt_base::output::{Exit, Failure, duration, say};
+use smt_types::crypto::SecretKey;
+use smt_types::operation::CALL_US;
+use smt_types::{Address, Bounded, Canonical as _, NetworkKind, Operation, Seq};
+use smt_wallet::endpoint::CallError;
+use smt_wallet::network::Network;
+use smt_wallet::remote::Remote;
+use std::path::PathBuf;
+use std::time::{Duration, Instant, UNIX_EPOCH};
+
+/// Pause between two attempts.
+const PAUSE: Duration = Duration::from_millis(150);
+
+/// How old a signed state may be, beyond two epochs. An older one could hide payments.
+const AGE_MAX: Duration = Duration::from_secs(60);
+
+/// An endpoint of a pinned network.
+#[derive(Clone, Debug)]
+pub struct Node {
+    pub(crate) remote: Remote,
+    pub(crate) network: Network,
+    pub(crate) timeout: Duration,
+}
+
+/// An entry of an object's state, as its committee has signed it.
+pub(crate) struct Signed {
+    pub(crate) value: Option<Vec<u8>>,
+    /// The time of that state.
+    pub(crate) time_us: u64,
+}
+
+/// A call of a mutator.
+pub(crate) struct Call {
+    pub(crate) object: Address,
+    pub(crate) method: u32,
+    pub(crate) arguments: Vec<u8>,
+    pub(crate) fuel: u64,
+}
+
+impl Node {
+    /// `timeout` limits each wait for the network. The time to prove does not count. On a network of value, this prints a warning.
+    ///
+    /// # Errors
+    /// The network is closed.
+    pub fn new(remote: Remote, network: Network, timeout: Duration) -> Result<Node, Failure> {
+        if network.genesis().is_closed() {
+            let text = "private payments need an open network: a closed one gives users no proofs of a pool's state";
+            return Err(Failure::text(Exit::Failed, ErrorKind::NotAvailable.word(), text));
+        }
+        if NetworkKind::of_number(network.id()) == NetworkKind::Value {
+            say(
+                "warning: nobody outside this project has audited the pool's circuit. A flaw could lose or expose all that is in the pool",
+            );
+        }
+        Ok(Node { remote, network, timeout })
+    }
+
+    /// Its connection.
+    #[must_use]
+    pub fn remote(&self) -> &Remote {
+        &self.remote
+    }
+
+    /// Its network.
+    #[must_use]
+    pub fn network(&self) -> &Network {
+        &self.network
+    }
+
+    /// The wallet's directory for the pools of this network.
+    pub(crate) fn dir(&self) -> PathBuf {
+        self.network.dir().join("pools")
+    }
+
+    pub(crate) fn pool_dir(&self, pool: &Address) -> PathBuf {
+        self.dir().join(self.network.show(pool))
+    }
+
+    /// Repeats an attempt while it is unfinished, until the timeout.
+    pub(crate) fn retry<T>(&self, mut attempt: impl FnMut() -> Result<T, Failure>) -> Result<T, Failure> {
+        let started = Instant::now();
+        loop {
+            match attempt() {
+                Err(failure) if failure.exit == Exit::Unfinished && started.elapsed() < self.timeout => {
+                    std::thread::sleep(PAUSE);
+                }
+                outcome => return outcome,
+            }
+        }
+    }
+
+    pub(crate) fn signed(&self, object: &Address, key: &[u8]) -> Result<Signed, Failure> {
+        let (value, header) = self.remote.object_value(&self.network, object, key)?;
+        let time_us = header.dense.time_us;
+        let age = UNIX_EPOCH.elapsed().unwrap_or_default().saturating_sub(Duration::from_micros(time_us));
+        let epoch = Duration::from_millis(self.network.genesis().epoch_ms.into());
+        if age > AGE_MAX.saturating_add(epoch.saturating_mul(2)) {
+            return Err(stale(&format!("is {} old by this machine's clock", duration(age))));
+        }
+        Ok(Signed { value, time_us })
+    }
+
+    /// Submits the first call of a key. Its expiry follows from the time of a signed state, because this machine's clock could identify it.
+    pub(crate) fn submit(&self, key: &SecretKey, call: &Call, time_us: u64) -> Result<(), CallError> {
+        let operation = Operation {
+            network: self.network.id(),
+            object: call.object,
+            caller: key.public(),
+            lane: 0,
+            seq: Seq(0),
+            expires_us: time_us.saturating_add(CALL_US),
+            fuel: call.fuel,
+            method: call.method,
+            arguments: Bounded::truncated(call.arguments.clone()),
+        };
+        let request = SubmitOperation { operation: HexBytes(operation.sign(key).to_bytes()), timeout_ms: None };
+        self.remote.call::<methods::SubmitOperation>(&request).map(drop)
+    }
+}
+
+pub(crate) fn stale(how: &str) -> Failure {
+    let text = format!("the node's signed state {how}; try again, or use another node (--rpc URL)");
+    Failure::text(Exit::Unfinished, "stale_state", text)
+}
+
+pub(crate) fn not_shown(what: &str) -> Failure {
+    Failure::text(Exit::Unfinished, "not_shown", format!("no signed state shows {what} yet"))
+}

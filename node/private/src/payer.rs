@@ -1,0 +1,248 @@
+//! The rules for payments from the pool.
+//!
+//! 1. A request continues the payment with its idempotency key, or else an equal payment whose outcome no command has shown.
+//! 2. Transfers that earlier commands have left behind are sent first, because the new one would spend the same notes.
+//! 3. A transfer is stored before it leaves the process, and sent until the signed log has it, or has another one with one of its notes.
+//! 4. Only then is the payment's next transfer made. There are several if notes have to be merged, or if all are withdrawn.
+//!
+//! An endpoint could claim that a transfer has failed, and submit it later. So a refusal leaves the payment open.
+
+use crate::choice::{Chosen, PoolKey};
+use crate::journal::{Journal, Payment, Pending, Request};
+use crate::node::{Call, Node, not_shown};
+use crate::reader::{Reader, verify};
+use crate::report;
+use smt_api::error::ErrorKind;
+use smt_base::output::{Exit, Failure, Report, one_line, say};
+use smt_client::journal::MAX_KEY_BYTES;
+use smt_pool::{Data as _, Draft, DraftError, Order, Pool, PrivateAddress, Prover, SpendingKey, Status, Transfer};
+use smt_types::crypto::SecretKey;
+use smt_types::{Address, Amount};
+use smt_wallet::endpoint::CallError;
+use smt_wallet::secret::Seed;
+
+/// Most transfers that one command makes for a payment. Strangers can send an account any number of small notes.
+const TRANSFERS_MAX: usize = 256;
+
+/// The refusals of a pool that has no room for new notes.
+const FULL: [&str; 2] = ["state_full", "tree_full"];
+
+/// One command's work on an account's private payments. It holds the account's lock.
+pub struct Payer<'a> {
+    node: &'a Node,
+    pool: Pool,
+    pool_key: &'a PoolKey,
+    key: SpendingKey,
+    journal: Journal,
+    reader: Reader<'a>,
+    prover: Option<Prover>,
+}
+
+impl<'a> Payer<'a> {
+    /// Verifies the pool, waits for the account's lock, and fetches the log.
+    ///
+    /// # Errors
+    /// `busy`, those of [`verify`], or the node does not show the log.
+    pub fn new(node: &'a Node, chosen: &'a Chosen, seed: &Seed) -> Result<Payer<'a>, Failure> {
+        let pool = verify(node, chosen).inspect(report::announce_fees)?;
+        let journal = node.retry(|| Journal::try_lock(&node.pool_dir(&pool.address), seed))?;
+        let (key, reader) = (SpendingKey::from_seed(seed.as_bytes()), Reader::open(node, &pool)?);
+        Ok(Payer { node, pool, pool_key: &chosen.key, key, journal, reader, prover: None })
+    }
+
+    /// Makes a payment, or continues the one that the request stands for. With `again`, an equal open payment is another one.
+    ///
+    /// # Errors
+    /// While the payment can still happen, the exit code says that it is unfinished.
+    pub fn pay(mut self, request: Request, again: bool) -> Result<Report, Failure> {
+        if request.idempotency_key.as_ref().is_some_and(|key| !(1..=MAX_KEY_BYTES).contains(&key.len())) {
+            let text = format!("an idempotency key has 1 to {MAX_KEY_BYTES} bytes");
+            return Err(Failure::text(Exit::Failed, "invalid_value", text));
+        }
+        let earlier = self.journal.earlier(&request)?.filter(|_| !again || request.idempotency_key.is_some());
+        let is_resumed = earlier.is_some();
+        let mut payment =
+            earlier.unwrap_or(Payment { id: *Seed::generate()?.as_bytes(), request, ..Payment::default() });
+        match self.complete(&mut payment) {
+            Ok(()) => {
+                let report = report::paid(self.node, &self.pool, &payment, is_resumed);
+                Ok(Report { reported: Some(self.journal.closing(vec![payment])), ..report })
+            }
+            Err(mut failure) => {
+                failure.reported = (failure.exit != Exit::Unfinished).then(|| self.journal.closing(vec![payment]));
+                Err(failure)
+            }
+        }
+    }
+
+    /// Continues all open payments, and reports the outcome of each.
+    ///
+    /// # Errors
+    /// `outcome_unknown` if one is still open.
+    pub fn finish(mut self) -> Result<Report, Failure> {
+        let mut outcomes = Vec::new();
+        for mut payment in self.journal.open_payments()? {
+            let outcome = self.complete(&mut payment);
+            outcomes.push((payment, outcome));
+        }
+        report::finished(outcomes, self.journal)
+    }
+
+    /// Fails for good only if none of the payment's transfers can still run.
+    fn complete(&mut self, payment: &mut Payment) -> Result<(), Failure> {
+        self.make_transfers(payment).map_err(|mut failure| {
+            if payment.pending.is_some() || payment.is_complete {
+                failure.exit = Exit::Unfinished;
+                failure
+                    .message
+                    .push_str("\nthe payment is stored and may still happen; repeat the command to continue it");
+            }
+            if payment.paid > Amount::ZERO {
+                failure.message.push_str(&format!("\n{} of it is paid", payment.paid));
+            }
+            failure
+        })
+    }
+
+    fn make_transfers(&mut self, payment: &mut Payment) -> Result<(), Failure> {
+        // Since the earlier command, the user may have made this payment in another way.
+        if self.settle(payment)? == Status::Superseded {
+            let text = "another payment has spent the notes of this one, which will never happen; sending it again makes a new payment";
+            return Err(Failure::text(Exit::Failed, "superseded", text));
+        }
+        if payment.is_complete {
+            return Ok(());
+        }
+        self.clear_way(payment)?;
+        for _ in 0..TRANSFERS_MAX {
+            payment.pending = self.prove_next(payment)?;
+            payment.is_complete = payment.pending.is_none();
+            self.journal.store(payment)?;
+            if self.settle(payment)? == Status::Superseded {
+                say("another wallet with this key has spent the same notes; trying others");
+            }
+            if payment.is_complete {
+                return Ok(());
+            }
+        }
+        let text = format!("the payment takes more than {TRANSFERS_MAX} transfers; repeat the command to continue it");
+        Err(Failure::text(Exit::Unfinished, "unfinished", text))
+    }
+
+    /// Sends the transfers of other open payments. They stay open, since their own commands have yet to show their outcomes.
+    fn clear_way(&mut self, payment: &Payment) -> Result<(), Failure> {
+        for other in self.journal.open_payments()?.into_iter().filter(|other| other.id != payment.id) {
+            let Some(pending) = &other.pending else { continue };
+            let terms = report::terms(&other.request);
+            say(&format!(
+                "settling an open payment first: {terms}; `smt-node wallet private finish` shows its outcome"
+            ));
+            let Err(failure) = self.deliver(pending) else { continue };
+            // Withdrawing everything is the way out of a full pool. It takes the other payment's notes.
+            if !is_exit(&payment.request) || is_exit(&other.request) {
+                let text = format!("this payment waits for the earlier one of {terms}: {}", failure.message);
+                return Err(Failure::text(Exit::Unfinished, "in_the_way", text));
+            }
+        }
+        Ok(())
+    }
+
+    /// The payment's next transfer, or `None` if it has withdrawn all notes.
+    fn prove_next(&mut self, payment: &Payment) -> Result<Option<Pending>, Failure> {
+        let draft = match Draft::new(&self.pool, &self.reader.log, &self.key, &self.order(&payment.request)?) {
+            Err(DraftError::Insufficient { .. }) if payment.paid > Amount::ZERO => return Ok(None),
+            draft => draft.map_err(refused)?,
+        };
+        say(if draft.is_merge { "proving a merge of two notes" } else { "proving the transfer" });
+        let prover = self.prover.take().map_or_else(|| self.pool_key.prover(self.node), Ok)?;
+        let transfer = self.prover.insert(prover).prove(&draft);
+        let transfer = transfer.map_err(|error| Failure::new(Exit::Failed, "prover", &error))?.to_bytes();
+        let is_last = !draft.is_merge && !is_exit(&payment.request);
+        Ok(Some(Pending { transfer, amount: draft.amount, fees: draft.fees, is_last }))
+    }
+
+    fn order(&self, request: &Request) -> Result<Order, Failure> {
+        let memo = request.memo.clone();
+        if let Ok((_, payee)) = PrivateAddress::parse(&request.payee) {
+            return Ok(Order::Send { payee, amount: request.amount.unwrap_or_else(|| self.all()), memo });
+        }
+        let parsed = Address::parse(&request.payee);
+        let (_, payee) = parsed.map_err(|error| Failure::new(Exit::Failed, ErrorKind::BadAddress.word(), &error))?;
+        Ok(match request.amount {
+            Some(amount) => Order::Withdraw { payee, amount, memo },
+            None => Order::Exit { payee, memo },
+        })
+    }
+
+    /// The most that a private payee can get. It is at least 1, so that an empty account is refused like any other that has too little.
+    fn all(&self) -> Amount {
+        let fee = self.pool.terms.storage_fee;
+        let notes = self.reader.log.scan(&self.key.viewing_key()).notes;
+        let at_hand = notes.iter().take(2).map(|note| note.amount.0);
+        let merged = notes.iter().skip(2).map(|note| note.amount.0.saturating_sub(fee));
+        let all = at_hand.chain(merged).try_fold(0, u64::checked_add).and_then(|sum| sum.checked_sub(fee));
+        Amount(all.unwrap_or(0).max(1))
+    }
+
+    /// Brings the pending transfer, if there is one, to its outcome. The journal need not record that, because the log does.
+    fn settle(&mut self, payment: &mut Payment) -> Result<Status, Failure> {
+        let status = payment.pending.as_ref().map_or(Ok(Status::Done), |pending| self.deliver(pending))?;
+        if status == Status::Done {
+            payment.advance()?;
+        }
+        payment.pending = None;
+        Ok(status)
+    }
+
+    /// Sends a transfer until the log shows that it is no longer open.
+    fn deliver(&mut self, pending: &Pending) -> Result<Status, Failure> {
+        let damaged =
+            |_| Failure::text(Exit::Failed, "damaged", "the journal has a transfer that this version cannot read");
+        let transfer = Transfer::from_bytes(&pending.transfer).map_err(damaged)?;
+        let (method, fuel) = (smt_pool::TRANSFER, smt_pool::TRANSFER_FUEL);
+        let call = Call { object: self.pool.address, method, arguments: transfer.to_arguments(), fuel };
+        let mut is_submitted = false;
+        self.node.retry(|| {
+            self.reader.refresh()?;
+            let status = self.reader.log.status(&transfer);
+            if status != Status::Open {
+                return Ok(status);
+            }
+            if !is_submitted {
+                let key = SecretKey::from_seed(*Seed::generate()?.as_bytes());
+                self.node.submit(&key, &call, self.reader.time_us).or_else(unless_spent)?;
+                is_submitted = true;
+            }
+            Err(not_shown("the transfer"))
+        })
+    }
+}
+
+fn is_exit(request: &Request) -> bool {
+    request.amount.is_none() && !PrivateAddress::has_prefix(&request.payee)
+}
+
+/// After `spent`, the next signed state will show whether this very transfer has spent the notes.
+fn unless_spent(error: CallError) -> Result<(), Failure> {
+    let CallError::Rpc(refusal) = &error else { return Err(error.into()) };
+    let Some(word) = refusal.details.get("refusal") else { return Err(error.into()) };
+    let advice = match word.as_str() {
+        "spent" => return Ok(()),
+        word if FULL.contains(&word) => "`smt-node wallet unshield --amount all` works even in a full pool",
+        _ => "Try another node (--rpc URL)",
+    };
+    let text =
+        format!("the node says that the pool has refused the transfer: {}. {advice}", one_line(&refusal.message));
+    Err(Failure::text(Exit::Failed, word, text))
+}
+
+fn refused(error: DraftError) -> Failure {
+    let kind = match error {
+        DraftError::Insufficient { .. } => ErrorKind::InsufficientFunds,
+        DraftError::ObjectPayee => ErrorKind::BadAddress,
+        DraftError::ZeroAmount => ErrorKind::AmountZero,
+        DraftError::LongMemo => ErrorKind::MemoTooLong,
+        _ => ErrorKind::Internal,
+    };
+    Failure::new(Exit::Failed, kind.word(), &error)
+}

@@ -1,0 +1,119 @@
+//! A deposit: a public payment to the pool, whose memo hides the owner of the new note. The public wallet's rules and journal apply.
+
+use crate::choice::Chosen;
+use crate::journal::Journal;
+use crate::node::Node;
+use crate::reader::{Reader, verify};
+use crate::report;
+use smt_base::output::{Exit, Failure, Report, Reported};
+use smt_client::journal::{Entry, JournalError};
+use smt_client::send::{Patience, Progress, Request, SendError};
+use smt_pool::{Pool, SpendingKey};
+use smt_types::crypto::SecretKey;
+use smt_types::{Address, Amount};
+use smt_wallet::endpoint::Endpoint as _;
+use smt_wallet::secret::Seed;
+use smt_wallet::send::Sender;
+use smt_wallet::{IntoFailure, ReportedPayments};
+
+/// What the user wants to move into the pool.
+#[derive(Clone, Debug)]
+pub struct Deposit {
+    /// `None` for the whole public balance, less the network's fee. The pool takes its storage fee from it.
+    pub amount: Option<Amount>,
+    /// All requests with this key stand for one payment.
+    pub idempotency_key: Option<String>,
+    /// Pay again even if an equal deposit is unfinished.
+    pub again: bool,
+}
+
+/// Makes or continues a deposit, and waits until the pool's signed log has its note.
+///
+/// # Errors
+/// `deposit_too_small`, and those of [`verify`] and of a public payment.
+pub fn shield(node: &Node, chosen: &Chosen, seed: &Seed, deposit: &Deposit) -> Result<Report, Failure> {
+    let pool = verify(node, chosen).inspect(report::announce_fees)?;
+    // Otherwise two commands could choose two memos for one idempotency key, or one memo for two deposits.
+    let lock = node.retry(|| Journal::try_lock(&node.pool_dir(&pool.address), seed))?;
+    let mut reader = Reader::open(node, &pool)?;
+    let key = SecretKey::from_seed(*seed.as_bytes());
+    let request = deposit.request(node, &pool, seed)?;
+    let note =
+        request.amount.checked_sub(Amount(pool.terms.storage_fee)).filter(|_| request.amount >= pool.least_deposit());
+    let note = note.ok_or_else(|| {
+        let text = format!("this pool takes deposits of at least {}, not {}", pool.least_deposit(), request.amount);
+        Failure::text(Exit::Failed, "deposit_too_small", text)
+    })?;
+
+    let sender = Sender::new(&node.remote, &node.network, key.public().address());
+    let shown =
+        |seq| Box::new(Shown { payments: ReportedPayments(sender.journal.clone(), vec![seq]), _lock: lock }) as _;
+    let sent = match sender.send(&key, &request, Patience::new(Progress::Final, node.timeout)) {
+        Err(error @ SendError::Dead { seq, .. }) => {
+            let mut failure = error.into_failure();
+            failure.reported = Some(shown(seq));
+            return Err(failure);
+        }
+        sent => sent.map_err(IntoFailure::into_failure)?,
+    };
+    let memo = String::from_utf8_lossy(&request.memo);
+    reader.wait_for("the deposit", |log| log.deposits(&memo).any(|amount| amount == note)).map_err(unconfirmed)?;
+    Ok(Report { reported: Some(shown(sent.entry.seq())), ..report::shielded(node, &pool, &sent, note) })
+}
+
+impl Deposit {
+    /// Memos are random, so a request that continues a payment takes that payment's memo.
+    fn request(&self, node: &Node, pool: &Pool, seed: &Seed) -> Result<Request, Failure> {
+        let payer = smt_wallet::address_of(seed);
+        let earlier = self.earlier(node, payer, &pool.address).map_err(IntoFailure::into_failure)?;
+        let earlier = earlier.map(|entry| entry.signed.payment);
+        let amount = match self.amount.or(earlier.as_ref().map(|payment| payment.amount)) {
+            Some(amount) => amount,
+            None => Amount(node.remote.account(&node.network.show(&payer))?.balance.0.saturating_sub(pool.fee.0)),
+        };
+        let memo = match earlier {
+            Some(payment) => payment.memo.to_vec(),
+            None => SpendingKey::from_seed(seed.as_bytes())
+                .viewing_key()
+                .deposit_memo(Seed::generate()?.as_bytes())
+                .into_bytes(),
+        };
+        Ok(Request { idempotency_key: self.idempotency_key.clone(), ..Request::new(pool.address, amount, memo) })
+    }
+
+    fn earlier(&self, node: &Node, payer: Address, pool: &Address) -> Result<Option<Entry>, JournalError> {
+        let journal = node.network.journal(payer);
+        let is_equal = |Entry { signed, key }: &Entry| {
+            key.is_none()
+                && signed.payment.payee == *pool
+                && self.amount.is_none_or(|amount| amount == signed.payment.amount)
+        };
+        match &self.idempotency_key {
+            Some(key) => journal.by_key(key),
+            None if self.again => Ok(None),
+            None => Ok(journal.open_entries()?.into_iter().find(is_equal)),
+        }
+    }
+}
+
+/// Holds the account's lock until the outcome is printed.
+#[derive(Debug)]
+struct Shown {
+    payments: ReportedPayments,
+    _lock: Journal,
+}
+
+impl Reported for Shown {
+    fn note(&self) -> Result<(), Failure> {
+        self.payments.note()
+    }
+}
+
+fn unconfirmed(failure: Failure) -> Failure {
+    let text = format!(
+        "the payment to the pool is final, but {}\nrepeat the command to go on waiting. A full pool returns the money: then \
+         `smt-node wallet history` shows that, and `smt-node wallet finish` closes the payment",
+        failure.message
+    );
+    Failure::text(Exit::Unfinished, &failure.kind, text)
+}

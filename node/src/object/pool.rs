@@ -1,0 +1,63 @@
+//! Publishes the program of the shielded pool, creates a pool and seals it.
+
+use super::cli::Signer;
+use super::operate::Signing;
+use super::publish::{create_object, provide, upload};
+use super::registry::{bytes, call};
+use super::session::Session;
+use crate::wallet::choice::Choice;
+use crate::wallet::cli::Payer;
+use crate::wallet::cli::private::{CreatePool, POOL_UNITS};
+use smt_api::methods::CallFaucet;
+use smt_api::schema::{Faucet, TIMEOUT_MS_MAX, WaitFor};
+use smt_api::wire::Decimal;
+use smt_base::output::{Failure, say};
+use smt_genesis::shape::FAUCET_MAX;
+use smt_ledger::objects::RegistryMethod;
+use smt_pool::PROGRAM;
+use smt_private::{Node, PoolKey};
+use smt_types::{Address, Amount};
+
+/// Creates a sealed pool in the node's shard. Without flags it is that of a development network, which costs the user nothing.
+///
+/// # Errors
+/// Those of `object publish`.
+pub fn create_pool(
+    choice: &Choice,
+    node: &Node,
+    key: &PoolKey,
+    flags: Option<&CreatePool>,
+) -> Result<Address, Failure> {
+    let session = &Session::open(node.remote().clone(), choice)?;
+    let (signer, units, yes) = match flags {
+        Some(CreatePool { payer: Payer { from, key_file, passphrase }, units, yes, .. }) => {
+            let signer = Signer { from: from.clone(), key_file: key_file.clone(), passphrase: passphrase.clone() };
+            (Signing::of(choice.dir()?, session, &signer)?, *units, *yes)
+        }
+        None => (funded_by_faucet(session, choice)?, POOL_UNITS, true),
+    };
+    let unit_price = session.quota(&signer.key.public().address())?.price;
+    let arguments = key.pool_arguments(node, unit_price.map(|price| Amount(price.0)))?;
+    let question = "A pool is sealed, so it keeps its program and its storage for ever. Create it?";
+    provide(session, &signer, (Some(PROGRAM), units), (Some(question), yes))?;
+    let pool = create_object(session, &signer, upload(session, &signer, PROGRAM)?, &arguments, units)?;
+    say(&format!("Sealing {}.", session.show(&pool)));
+    call(session, &signer, RegistryMethod::Seal, &(bytes(&pool.0),)).map(|_| pool)
+}
+
+/// The wallet's key for objects, with the faucet's money if storage has a price.
+fn funded_by_faucet(session: &Session, choice: &Choice) -> Result<Signing, Failure> {
+    let mut signer = Signing::of(choice.dir()?, session, &Signer::default())?;
+    signer.sponsor = None;
+    if session.prices().is_some() {
+        let request = Faucet {
+            address: session.show(&signer.key.public().address()).into(),
+            amount: Some(Decimal(FAUCET_MAX)),
+            wait: Some(WaitFor::Credited),
+            timeout_ms: Some(TIMEOUT_MS_MAX),
+        };
+        // If the key is left without money, the purchase says what to do.
+        drop(session.remote.call::<CallFaucet>(&request));
+    }
+    Ok(signer)
+}

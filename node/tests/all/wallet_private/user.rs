@@ -1,0 +1,78 @@
+//! A person with a wallet of one key.
+
+use crate::support::net::{smt, text};
+use serde_json::Value;
+use std::process::Command;
+
+pub struct User {
+    pub dir: tempfile::TempDir,
+    pub url: String,
+    /// The flags that give a command the key.
+    key: &'static str,
+}
+
+impl User {
+    /// Without a key yet.
+    pub fn new(url: &str) -> User {
+        let user = User { dir: tempfile::tempdir().unwrap(), url: url.to_owned(), key: "--passphrase-file pass" };
+        user.write("pass", "correct horse");
+        user
+    }
+
+    /// With a key in a plain file, which spares each command the time to unlock it.
+    pub fn with_seed(url: &str, seed: &str) -> User {
+        let user = User { key: "--key-file key", ..User::new(url) };
+        user.write("key", seed);
+        user
+    }
+
+    pub fn write(&self, name: &str, text: &str) {
+        smt_base::durable::create(&self.dir.path().join(name), text.as_bytes()).unwrap();
+    }
+
+    pub fn read(&self, name: &str) -> String {
+        std::fs::read_to_string(self.dir.path().join(name)).unwrap()
+    }
+
+    /// `smt-node wallet` with the words of `line`. `KEY` stands for the flags of the key.
+    pub fn command(&self, line: &str) -> Command {
+        let mut command = smt(&["wallet", "--json", "--wallet-dir", "wallet", "--rpc", &self.url]);
+        command.args(line.replace("KEY", self.key).split(' ')).current_dir(&self.dir);
+        command
+    }
+
+    /// The line of JSON, and all that was printed.
+    #[track_caller]
+    fn ends_with(&self, line: &str, code: i32) -> (Value, String) {
+        let output = self.command(line).output().unwrap();
+        assert_eq!(output.status.code(), Some(code), "{line}: {}", text(&output));
+        (serde_json::from_slice(&output.stdout).unwrap(), text(&output))
+    }
+
+    #[track_caller]
+    pub fn done(&self, line: &str) -> Value {
+        self.ends_with(line, 0).0
+    }
+
+    #[track_caller]
+    pub fn get(&self, line: &str, field: &str) -> String {
+        self.done(line)[field].as_str().unwrap().to_owned()
+    }
+
+    /// Returns all that was printed.
+    #[track_caller]
+    pub fn fails(&self, line: &str, code: i32, kind: &str) -> String {
+        let (json, printed) = self.ends_with(line, code);
+        assert_eq!(json["kind"], kind, "{line}: {printed}");
+        printed
+    }
+
+    pub fn address(&self) -> String {
+        self.get("private address KEY", "address")
+    }
+
+    #[track_caller]
+    pub fn balance(&self) -> u64 {
+        self.get("private balance KEY", "balance").parse().unwrap()
+    }
+}
