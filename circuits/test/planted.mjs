@@ -116,6 +116,8 @@ const MISWIRED = [
 
 function* plants() {
   for (const file of readdirSync(join(home, "lib")).filter((name) => !name.endsWith("-constants.circom"))) {
+    // zk/pool/tests/pool/circuit.rs has an attack for each of its checks.
+    if (file === "transfer.circom") continue;
     const lines = readFileSync(join(home, "lib", file), "utf8").split("\n");
     let template = null;
     for (const [i, line] of lines.entries()) {

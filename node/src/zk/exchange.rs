@@ -16,7 +16,7 @@ struct Circuit {
     /// Directory of compiled circuits
     #[arg(long, value_name = "DIR", env = "SMT_CIRCUITS")]
     circuits: PathBuf,
-    /// Name of the circuit: step-3-3-2 for triads, step-2-9-7 for committees of nine, or join
+    /// Name of the circuit: step-3-3-2 for triads, step-2-9-7 for committees of nine, join, or transfer-16 for a shielded pool
     #[arg(long, value_name = "NAME")]
     name: String,
 }
@@ -71,6 +71,11 @@ impl Import {
             return Err(refused(NetworkKeyError::Development));
         }
         let file = artefacts::keep(circuits, name, &key, &hash).map_err(no_circuit)?;
+        if name.starts_with("transfer-") {
+            let file = file.with_extension("key").display().to_string();
+            let human = format!("wrote the proving key; next: smt-node wallet pool create --proving-key {file}");
+            return Ok(Report::new(human, json!({ "proving_key": file })));
+        }
         let (field, trust) = (description_field(name), Trust::Ceremony);
         let human = format!(
             "wrote the verifying key {}; name it as {field} in the description of the network\nwrote the proving key to {}\n\
