@@ -8,6 +8,7 @@ use crate::ingress;
 use crate::job::Taken;
 use crate::peers::{Contact, PeerBook, SEATS_VERSION};
 use crate::sync::{Answer, Ask};
+use smt_consensus::topology::distance;
 use smt_gossip::{PeerId, SwarmHandle};
 use smt_types::HandOver;
 use smt_types::message::{self, Message, NodeId};
@@ -41,6 +42,13 @@ pub(super) struct HandOvers {
 }
 
 impl HandOvers {
+    /// Whether a peer is of a distant shard while an adjacent one is connected, which knows as much. Distant peers come and go all the time.
+    fn is_needless(&self, peer: &PeerId) -> bool {
+        let steps =
+            |peer: &PeerId| self.peer_book.node(peer).map(|node| distance(node.shard, self.handle.node().shard));
+        steps(peer) > Some(1) && self.handle.swarm().connected().iter().any(|other| steps(other) == Some(1))
+    }
+
     /// Runs until the task is aborted.
     pub(super) async fn run(mut self) {
         let mut asked: BTreeSet<PeerId> = BTreeSet::new();
@@ -48,6 +56,7 @@ impl HandOvers {
         loop {
             let peers = tokio::select! {
                 contact = self.contacts.recv() => match contact {
+                    Ok(Contact::Met(peer)) if self.is_needless(&peer) => continue,
                     Ok(Contact::Met(peer)) => vec![peer],
                     Ok(Contact::Refused(..) | Contact::Replaced(_)) => continue,
                     Err(RecvError::Lagged(_)) => self.handle.swarm().connected(),
