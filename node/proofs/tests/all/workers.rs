@@ -126,3 +126,12 @@ fn a_header_that_makes_money_is_left_out() {
     crew.run(&mut network, 4);
     assert_eq!([0, 1].map(|shard| network.proven(shard).supply.0), [999, 1000]);
 }
+
+#[test]
+fn money_that_nobody_has_sent_gets_no_global_proof() {
+    let (mut network, mut crew) = Crew::settled(4);
+    network.shards[1].next.supply.0 += 1;
+    network.shards[1].next.levels.levels[0][0].received += 1;
+    assert_eq!(crew.run(&mut network, 8), ["0 by 0"]);
+    assert_eq!(network.proven(1).supply.0, 1000);
+}
