@@ -27,7 +27,11 @@ impl PoolKey {
     /// The file has no key for the pool's circuit, or the key is too weak for this kind of network.
     pub fn adopt(node: &Node, path: Option<&Path>) -> Result<PoolKey, Failure> {
         let key = match path {
-            Some(path) => Prover::open(path).map_err(bad_key)?.verifying_key(),
+            Some(path) => {
+                let prover = Prover::open(path).map_err(bad_key)?;
+                prover.check().map_err(bad_key)?;
+                prover.verifying_key()
+            }
             None => VerifyingKey::development(),
         };
         check_strength(NetworkKind::of_number(node.network.id()), &key)?;

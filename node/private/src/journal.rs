@@ -1,4 +1,4 @@
-//! An account's private payments in one pool.
+//! An account's private payments in one network.
 //!
 //! | file | content |
 //! | --- | --- |
@@ -13,7 +13,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use chacha20poly1305::aead::Aead as _;
 use chacha20poly1305::{KeyInit as _, XChaCha20Poly1305, XNonce};
 use smt_base::output::{Exit, Failure, Reported};
-use smt_types::{Amount, Canonical};
+use smt_types::{Address, Amount, Canonical};
 use smt_wallet::secret::Seed;
 use std::fs::File;
 use std::path::{Path, PathBuf};
@@ -41,6 +41,9 @@ pub(crate) struct Payment {
     /// Random. It tells equal requests apart.
     pub(crate) id: [u8; 32],
     pub(crate) request: Request,
+    pub(crate) pool: Address,
+    /// What "all" meant when the first transfer was made. Money that arrives later is not part of it.
+    pub(crate) all: Option<Amount>,
     /// The transfers that have run, what they have paid to the payee, and their fees.
     pub(crate) transfers: u32,
     pub(crate) paid: Amount,
@@ -79,9 +82,9 @@ pub(crate) struct Journal {
 }
 
 impl Journal {
-    pub(crate) fn try_lock(pool_dir: &Path, seed: &Seed) -> Result<Journal, Failure> {
+    pub(crate) fn try_lock(parent: &Path, seed: &Seed) -> Result<Journal, Failure> {
         let key = Seed::new(blake3::derive_key("smt-node private journal: key", seed.as_bytes()));
-        let dir = pool_dir.join(hex::encode(blake3::derive_key("smt-node private journal: name", seed.as_bytes())));
+        let dir = parent.join(hex::encode(blake3::derive_key("smt-node private journal: name", seed.as_bytes())));
         Ok(Journal { _lock: files::try_lock(&dir)?, dir, key })
     }
 

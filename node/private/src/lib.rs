@@ -16,7 +16,7 @@
 //! - **No query depends on the user's notes.** Every wallet fetches the whole log, and a new key signs each call.
 //! - **A payment has at most one transfer that can still run.**
 //!
-//! A network's directory has `pools/{chosen, <proving key>}`, `pools/<pool>/log`, and a journal for each account beside that log.
+//! A network's directory has `pools/{chosen, <proving key>}`, `pools/<pool>/log`, and in `pools` a journal for each account.
 
 mod choice;
 pub mod development;

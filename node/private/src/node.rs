@@ -7,10 +7,12 @@ use smt_api::wire::HexBytes;
 use smt_base::output::{Exit, Failure, duration, say};
 use smt_types::crypto::SecretKey;
 use smt_types::operation::CALL_US;
-use smt_types::{Address, Bounded, Canonical as _, NetworkKind, Operation, Seq};
+use smt_types::{Address, Bounded, Canonical as _, Epoch, NetworkKind, Operation, Seq, ShardAddress};
 use smt_wallet::endpoint::CallError;
 use smt_wallet::network::Network;
 use smt_wallet::remote::Remote;
+use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
@@ -26,6 +28,8 @@ pub struct Node {
     pub(crate) remote: Remote,
     pub(crate) network: Network,
     pub(crate) timeout: Duration,
+    /// The newest epoch that it has shown of each shard.
+    shown: RefCell<BTreeMap<ShardAddress, Epoch>>,
 }
 
 /// An entry of an object's state, as its committee has signed it.
@@ -58,7 +62,7 @@ impl Node {
                 "warning: nobody outside this project has audited the pool's circuit. A flaw could lose or expose all that is in the pool",
             );
         }
-        Ok(Node { remote, network, timeout })
+        Ok(Node { remote, network, timeout, shown: RefCell::default() })
     }
 
     /// Its connection.
@@ -95,6 +99,7 @@ impl Node {
         }
     }
 
+    /// States never go back. So what is read after a pool's seal is not from before it, when a cancelled upgrade may have written anything.
     pub(crate) fn signed(&self, object: &Address, key: &[u8]) -> Result<Signed, Failure> {
         let (value, header) = self.remote.object_value(&self.network, object, key)?;
         let time_us = header.dense.time_us;
@@ -103,6 +108,10 @@ impl Node {
         if age > AGE_MAX.saturating_add(epoch.saturating_mul(2)) {
             return Err(stale(&format!("is {} old by this machine's clock", duration(age))));
         }
+        if self.shown.borrow().get(&header.shard).is_some_and(|newest| header.epoch < *newest) {
+            return Err(stale("is older than one that it has just shown"));
+        }
+        self.shown.borrow_mut().insert(header.shard, header.epoch);
         Ok(Signed { value, time_us })
     }
 

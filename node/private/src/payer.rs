@@ -10,7 +10,7 @@
 use crate::choice::{Chosen, PoolKey};
 use crate::journal::{Journal, Payment, Pending, Request};
 use crate::node::{Call, Node, not_shown};
-use crate::reader::{Reader, verify};
+use crate::reader::{Reader, open_for_payment};
 use crate::report;
 use smt_api::error::ErrorKind;
 use smt_base::output::{Exit, Failure, Report, one_line, say};
@@ -39,14 +39,15 @@ pub struct Payer<'a> {
 }
 
 impl<'a> Payer<'a> {
-    /// Verifies the pool, waits for the account's lock, and fetches the log.
+    /// Waits for the account's lock, verifies the pool, and fetches the log.
     ///
     /// # Errors
-    /// `busy`, those of [`verify`], or the node does not show the log.
+    /// `busy`, those of [`verify`](crate::verify), or the node does not show the log.
     pub fn new(node: &'a Node, chosen: &'a Chosen, seed: &Seed) -> Result<Payer<'a>, Failure> {
-        let pool = verify(node, chosen).inspect(report::announce_fees)?;
-        let journal = node.retry(|| Journal::try_lock(&node.pool_dir(&pool.address), seed))?;
-        let (key, reader) = (SpendingKey::from_seed(seed.as_bytes()), Reader::open(node, &pool)?);
+        let journal = node.retry(|| Journal::try_lock(&node.dir(), seed))?;
+        let (pool, reader) = open_for_payment(node, chosen)?;
+        report::announce_fees(&pool);
+        let key = SpendingKey::from_seed(seed.as_bytes());
         Ok(Payer { node, pool, pool_key: &chosen.key, key, journal, reader, prover: None })
     }
 
@@ -61,11 +62,15 @@ impl<'a> Payer<'a> {
         }
         let earlier = self.journal.earlier(&request)?.filter(|_| !again || request.idempotency_key.is_some());
         let is_resumed = earlier.is_some();
-        let mut payment =
-            earlier.unwrap_or(Payment { id: *Seed::generate()?.as_bytes(), request, ..Payment::default() });
+        let mut payment = earlier.unwrap_or(Payment {
+            id: *Seed::generate()?.as_bytes(),
+            request,
+            pool: self.pool.address,
+            ..Payment::default()
+        });
         match self.complete(&mut payment) {
             Ok(()) => {
-                let report = report::paid(self.node, &self.pool, &payment, is_resumed);
+                let report = report::paid(self.node, &payment, is_resumed);
                 Ok(Report { reported: Some(self.journal.closing(vec![payment])), ..report })
             }
             Err(mut failure) => {
@@ -105,6 +110,12 @@ impl<'a> Payer<'a> {
     }
 
     fn make_transfers(&mut self, payment: &mut Payment) -> Result<(), Failure> {
+        if payment.pool != self.pool.address && !payment.is_complete {
+            let pool = self.node.network.show(&payment.pool);
+            let text =
+                format!("this payment was begun in another pool; go back to it with `smt-node wallet pool use {pool}`");
+            return Err(Failure::text(Exit::Unfinished, "other_pool", text));
+        }
         // Since the earlier command, the user may have made this payment in another way.
         if self.settle(payment)? == Status::Superseded {
             let text = "another payment has spent the notes of this one, which will never happen; sending it again makes a new payment";
@@ -131,7 +142,12 @@ impl<'a> Payer<'a> {
 
     /// Sends the transfers of other open payments. They stay open, since their own commands have yet to show their outcomes.
     fn clear_way(&mut self, payment: &Payment) -> Result<(), Failure> {
-        for other in self.journal.open_payments()?.into_iter().filter(|other| other.id != payment.id) {
+        for other in self
+            .journal
+            .open_payments()?
+            .into_iter()
+            .filter(|other| other.id != payment.id && other.pool == payment.pool)
+        {
             let Some(pending) = &other.pending else { continue };
             let terms = report::terms(&other.request);
             say(&format!(
@@ -148,30 +164,45 @@ impl<'a> Payer<'a> {
     }
 
     /// The payment's next transfer, or `None` if it has withdrawn all notes.
-    fn prove_next(&mut self, payment: &Payment) -> Result<Option<Pending>, Failure> {
-        let draft = match Draft::new(&self.pool, &self.reader.log, &self.key, &self.order(&payment.request)?) {
-            Err(DraftError::Insufficient { .. }) if payment.paid > Amount::ZERO => return Ok(None),
+    fn prove_next(&mut self, payment: &mut Payment) -> Result<Option<Pending>, Failure> {
+        let order = self.order(payment)?;
+        let draft = match Draft::new(&self.pool, &self.reader.log, &self.key, &order) {
+            Err(DraftError::Insufficient { .. } | DraftError::ZeroAmount) if payment.paid > Amount::ZERO => {
+                return Ok(None);
+            }
             draft => draft.map_err(refused)?,
         };
         say(if draft.is_merge { "proving a merge of two notes" } else { "proving the transfer" });
         let prover = self.prover.take().map_or_else(|| self.pool_key.prover(self.node), Ok)?;
         let transfer = self.prover.insert(prover).prove(&draft);
         let transfer = transfer.map_err(|error| Failure::new(Exit::Failed, "prover", &error))?.to_bytes();
-        let is_last = !draft.is_merge && !is_exit(&payment.request);
+        let is_last = !draft.is_merge && !matches!(order, Order::Exit { .. });
         Ok(Some(Pending { transfer, amount: draft.amount, fees: draft.fees, is_last }))
     }
 
-    fn order(&self, request: &Request) -> Result<Order, Failure> {
-        let memo = request.memo.clone();
-        if let Ok((_, payee)) = PrivateAddress::parse(&request.payee) {
-            return Ok(Order::Send { payee, amount: request.amount.unwrap_or_else(|| self.all()), memo });
+    fn order(&self, payment: &mut Payment) -> Result<Order, Failure> {
+        let Request { payee, amount, memo, .. } = payment.request.clone();
+        if let Ok((_, payee)) = PrivateAddress::parse(&payee) {
+            let amount = amount.unwrap_or_else(|| *payment.all.get_or_insert_with(|| self.all()));
+            return Ok(Order::Send { payee, amount, memo });
         }
-        let parsed = Address::parse(&request.payee);
-        let (_, payee) = parsed.map_err(|error| Failure::new(Exit::Failed, ErrorKind::BadAddress.word(), &error))?;
-        Ok(match request.amount {
+        let (_, payee) =
+            Address::parse(&payee).map_err(|error| Failure::new(Exit::Failed, ErrorKind::BadAddress.word(), &error))?;
+        Ok(match amount.or_else(|| self.rest(payment)) {
             Some(amount) => Order::Withdraw { payee, amount, memo },
             None => Order::Exit { payee, memo },
         })
+    }
+
+    /// What a withdrawal of everything has left to pay, if new notes have arrived and an exit would take more than that.
+    fn rest(&self, payment: &mut Payment) -> Option<Amount> {
+        let account = self.reader.log.scan(&self.key.viewing_key());
+        let left =
+            payment.all.get_or_insert(account.balance()).after_paying(payment.paid, payment.fees).unwrap_or_default();
+        let after_exit = account.notes.iter().take(2).try_fold(left, |left, note| left.checked_sub(note.amount));
+        after_exit
+            .is_none()
+            .then(|| left.after_paying(Amount(self.pool.terms.storage_fee), self.pool.fee).unwrap_or_default())
     }
 
     /// The most that a private payee can get. It is at least 1, so that an empty account is refused like any other that has too little.

@@ -56,6 +56,15 @@ fn check_instance(node: &Node, pool: &Address) -> Result<(), Failure> {
     })
 }
 
+/// The chosen pool and its log, for a command that pays. An endpoint can make this fail, so no failure may look like the end of a payment.
+pub(crate) fn open_for_payment<'a>(node: &'a Node, chosen: &Chosen) -> Result<(Pool, Reader<'a>), Failure> {
+    let opened = verify(node, chosen).and_then(|pool| Reader::open(node, &pool).map(|reader| (pool, reader)));
+    opened.map_err(|failure| {
+        let text = format!("{}\nthis command has sent nothing, but an earlier one may have", failure.message);
+        Failure::text(Exit::Unfinished, &failure.kind, text)
+    })
+}
+
 fn refused(kind: &str, why: &str) -> Failure {
     Failure::text(Exit::Failed, kind, format!("the pool is refused: {why}"))
 }

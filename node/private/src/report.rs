@@ -120,7 +120,7 @@ pub(crate) fn shielded(node: &Node, pool: &Pool, sent: &Sent, note: Amount) -> R
     Report::new(human, json)
 }
 
-pub(crate) fn paid(node: &Node, pool: &Pool, payment: &Payment, is_resumed: bool) -> Report {
+pub(crate) fn paid(node: &Node, payment: &Payment, is_resumed: bool) -> Report {
     let Payment { request: Request { payee, memo, idempotency_key, .. }, transfers, paid, fees, .. } = payment;
     let mut human = if PrivateAddress::has_prefix(payee) {
         format!("paid {paid} in private to {payee}\n{VERIFIED}")
@@ -130,7 +130,7 @@ pub(crate) fn paid(node: &Node, pool: &Pool, payment: &Payment, is_resumed: bool
     human.extend((*fees > Amount::ZERO).then(|| format!("\nfee {fees}")));
     human.push_str(resumed(is_resumed, idempotency_key.is_some()));
     let json = json!({
-        "stage": "final", "paid": true, "pool": node.network.show(&pool.address), "payee": payee, "amount": paid.to_string(),
+        "stage": "final", "paid": true, "pool": node.network.show(&payment.pool), "payee": payee, "amount": paid.to_string(),
         "fee": fees.to_string(), "memo": hex::encode(memo), "transfers": transfers, "resumed": is_resumed,
         "idempotency_key": idempotency_key,
     });

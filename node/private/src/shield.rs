@@ -3,7 +3,7 @@
 use crate::choice::Chosen;
 use crate::journal::Journal;
 use crate::node::Node;
-use crate::reader::{Reader, verify};
+use crate::reader::open_for_payment;
 use crate::report;
 use smt_base::output::{Exit, Failure, Report, Reported};
 use smt_client::journal::{Entry, JournalError};
@@ -30,12 +30,12 @@ pub struct Deposit {
 /// Makes or continues a deposit, and waits until the pool's signed log has its note.
 ///
 /// # Errors
-/// `deposit_too_small`, and those of [`verify`] and of a public payment.
+/// `deposit_too_small`, and those of [`verify`](crate::verify) and of a public payment.
 pub fn shield(node: &Node, chosen: &Chosen, seed: &Seed, deposit: &Deposit) -> Result<Report, Failure> {
-    let pool = verify(node, chosen).inspect(report::announce_fees)?;
     // Otherwise two commands could choose two memos for one idempotency key, or one memo for two deposits.
-    let lock = node.retry(|| Journal::try_lock(&node.pool_dir(&pool.address), seed))?;
-    let mut reader = Reader::open(node, &pool)?;
+    let lock = node.retry(|| Journal::try_lock(&node.dir(), seed))?;
+    let (pool, mut reader) = open_for_payment(node, chosen)?;
+    report::announce_fees(&pool);
     let key = SecretKey::from_seed(*seed.as_bytes());
     let request = deposit.request(node, &pool, seed)?;
     let note =

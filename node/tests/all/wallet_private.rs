@@ -163,6 +163,15 @@ fn a_lying_endpoint_neither_changes_a_balance_nor_gets_anything_paid_twice() {
     assert_eq!(alice.done(&send(100))["resumed"], true);
     assert_eq!((alice.balance(), bob.balance()), (900, 100));
 
+    // It shows the terms in an older state than the seal.
+    let is_of_terms = |request: &Value| request["params"]["key"] == hex::encode(smt_pool::TERMS_KEY);
+    let old_terms = before_payment.iter().rfind(|(request, _)| is_of_terms(request)).unwrap().1.clone();
+    proxy.lie(
+        "smt_getObjectProof",
+        move |request, pass_on| if is_of_terms(request) { old_terms.clone() } else { pass_on() },
+    );
+    alice.fails("private balance KEY --timeout 1", 3, "stale_state");
+
     // It shows the state before the payment, or alters the log.
     proxy.lie("smt_getObjectProof", move |request, _| {
         before_payment.iter().rfind(|(earlier, _)| earlier["params"] == request["params"]).unwrap().1.clone()
@@ -182,6 +191,7 @@ fn a_lying_endpoint_neither_changes_a_balance_nor_gets_anything_paid_twice() {
     behind_proxy(0).fails("private balance KEY --timeout 1", 3, "incomplete_log");
     alter(|entries| entries[1] = entries[0].clone());
     behind_proxy(0).fails("private balance KEY", 1, "false_log");
+    behind_proxy(0).fails(&send(100), 3, "false_log");
 
     // A full pool refuses all but exits. The exit takes the notes of the payment that is stuck.
     proxy.lie(SUBMIT, |_, _| refusal("state_full"));
@@ -196,6 +206,13 @@ fn a_lying_endpoint_neither_changes_a_balance_nor_gets_anything_paid_twice() {
     assert_eq!(alice.done("private finish KEY")["payments"][0]["outcome"], "void");
     assert_eq!(alice.done("private finish KEY")["payments"], json!([]));
     assert_eq!((alice.balance(), bob.balance()), (0, 100));
+
+    // Money that arrives while a withdrawal of everything is open is not part of it.
+    let bob = behind_proxy(1);
+    kill_at(&proxy, &bob, &format!("unshield KEY --to {} --amount all", dev.account(2)), SUBMIT, true);
+    bob.done("shield KEY --amount 5000");
+    assert_eq!(bob.done("private finish KEY")["payments"][0]["amount"], "100");
+    assert_eq!(bob.balance(), 5000);
 }
 
 fn refusal(word: &str) -> Value {
@@ -289,8 +306,11 @@ fn only_a_sealed_pool_with_the_right_program_key_and_network_is_used() {
     alice.fails(&format!("send KEY --to {address}q --amount 1"), 1, "bad_address");
     alice.fails(&format!("unshield KEY --to {address} --amount 1"), 1, "bad_address");
     alice.fails(&format!("unshield KEY --to {pool} --amount 1"), 1, "bad_address");
-    alice.done(&format!("send KEY --to {address} --amount all"));
+    let send = format!("send KEY --to {address} --amount all --idempotency-key order");
+    alice.done(&send);
     assert_eq!(bob.balance(), 1000);
+    alice.done("pool create KEY --yes");
+    assert_eq!(alice.get(&send, "pool"), pool, "an idempotency key holds in the next pool too");
     a_network_of_value_warns_and_refuses_weak_keys(&key);
 }
 
