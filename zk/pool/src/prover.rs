@@ -5,14 +5,18 @@ use ark_bn254::Bn254;
 use ark_groth16::{Proof, ProvingKey};
 use ark_serialize::{CanonicalDeserialize as _, CanonicalSerialize};
 use smt_object::zk::groth16::{Key, g1_bytes, g2_bytes};
-use smt_pool_program::{Terms, Transfer};
+use smt_pool_program::{DEPTH, Terms, Transfer};
+use smt_types::crypto::Field;
 use smt_types::{Amount, Digest};
 use smt_verify::KeyError;
-use smt_zk::{R1cs, artefacts, ceremony, recursion, solo};
+use smt_zk::{Inputs, R1cs, artefacts, ceremony, recursion, solo};
 use std::path::{Path, PathBuf};
 
 /// The circuit's name for `scripts/circuits` and `smt-node zk`.
 pub const CIRCUIT: &str = "transfer-16";
+
+/// How many inputs it has: two paths with four for each level, and twelve others.
+const INPUTS: usize = 2 * 4 * DEPTH + 12;
 
 /// Proves transfers.
 pub struct Prover(smt_zk::Prover);
@@ -95,12 +99,24 @@ impl Prover {
     /// # Errors
     /// [`ProverError::FalseProof`], or no random numbers.
     pub fn prove(&self, draft: &Draft) -> Result<Transfer, ProverError> {
-        let (proof, claim) = self.0.prove(&draft.inputs)?;
+        Ok(Transfer { spend: draft.spend.clone(), proof: self.proof(&draft.inputs)? })
+    }
+
+    /// Proves a transfer of nothing, to notice a wrong key before money depends on it. Only a ceremony's transcript vouches for every point.
+    ///
+    /// # Errors
+    /// As [`Prover::prove`].
+    pub fn check(&self) -> Result<(), ProverError> {
+        self.proof(&Inputs(vec![("all", vec![Field::ZERO; INPUTS])])).map(drop)
+    }
+
+    fn proof(&self, inputs: &Inputs) -> Result<Vec<u8>, ProverError> {
+        let (proof, claim) = self.0.prove(inputs)?;
         // A false proof from a manipulated key could carry the secrets, so it must not leave.
         if !self.0.verifier().verify(&compressed(&proof), &claim) {
             return Err(ProverError::FalseProof);
         }
-        Ok(Transfer { spend: draft.spend.clone(), proof: proof_bytes(&proof) })
+        Ok(proof_bytes(&proof))
     }
 }
 

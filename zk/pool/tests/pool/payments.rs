@@ -4,6 +4,7 @@ use crate::shard::Shard;
 use crate::world::*;
 use smt_pool::*;
 use smt_types::{Address, Amount, Digest, Limits};
+use smt_zk::artefacts;
 
 fn history(world: &World, user: u8) -> Vec<(EventKind, u64, u64)> {
     world.account(user).history.into_iter().map(|event| (event.kind, event.amount.0, event.fees.0)).collect()
@@ -33,6 +34,7 @@ fn money_goes_in_changes_hands_and_comes_out_with_real_proofs() {
 fn a_pool_with_its_own_key_takes_only_proofs_under_that_key() {
     let folder = tempfile::tempdir().unwrap();
     let prover = Prover::open(&Prover::solo(folder.path()).unwrap().1).unwrap();
+    prover.check().unwrap();
     let own = prover.verifying_key();
     assert!(own.is_solo() && !own.is_insecure());
     let mut world = World::of(Shard::new(Limits::DEVELOPMENT), terms(&Digest::ZERO, &own, Amount::ZERO));
@@ -40,6 +42,14 @@ fn a_pool_with_its_own_key_takes_only_proofs_under_that_key() {
     world.deposit(ANN, 5).unwrap();
     assert_eq!(world.run(ANN, &exit()).unwrap_err(), "bad_proof");
     world.submit(&prover.prove(&world.draft(ANN, &exit()).unwrap()).unwrap()).unwrap();
+}
+
+#[test]
+fn a_trial_notices_a_proving_key_with_the_right_verifying_key_and_wrong_points() {
+    let (folder, mut key) = (tempfile::tempdir().unwrap(), artefacts::insecure_key(&R1CS).unwrap());
+    key.h_query.swap(0, 1);
+    let file = artefacts::keep(folder.path(), CIRCUIT, &key, &Default::default()).unwrap().with_extension("key");
+    assert!(matches!(Prover::open(&file).unwrap().check(), Err(ProverError::FalseProof)));
 }
 
 #[test]

@@ -4,7 +4,7 @@ use crate::world::*;
 use smt_ledger::objects::row_cost;
 use smt_object::host;
 use smt_object::test::{Local, user};
-use smt_pool::{Data as _, Draft, HEAD_KEY, Head, Log, Pool, VerifyingKey};
+use smt_pool::{Data as _, Draft, HEAD_KEY, Head, Log, Order, Pool, VerifyingKey};
 use smt_pool_program::GROUPS_MAX;
 use smt_types::{Address, Amount, Digest, Limits};
 
@@ -32,13 +32,14 @@ fn the_recommended_fee_pays_for_growth_at_twice_the_price() {
     let fee = smt_pool::storage_fee(Amount(prices.unit_price.0 / 2), prices.fee);
     let mut world = World::with(Limits::PUBLIC, fee.0);
     world.shard.fund(world.pool.address, 3);
-    world.deposit(ANN, 1 << 40).unwrap();
-    let (log, mut spend) = (world.log(), world.draft(ANN, &send(BOB, 1)).unwrap().spend);
+    world.deposit(ANN, 1 << 50).unwrap();
+    let longest = Order::Withdraw { payee: SHOP, amount: Amount(1 << 32), memo: "é".repeat(32) };
+    let (log, mut spend) = (world.log(), world.draft(ANN, &longest).unwrap().spend);
     for number in 0..400u32 {
         spend.nullifiers.iter_mut().for_each(|mark| mark[28..].copy_from_slice(&number.to_be_bytes()));
         world.submit(&smt_pool::insecure::forge(&world.pool, &log, spend.clone())).unwrap();
     }
-    assert_eq!(world.log().entries().len(), 401, "whole pages of transfers fit the fuel of a getter");
+    assert_eq!(world.log().entries().len(), 401, "whole pages of the longest entries fit the fuel of a getter");
 }
 
 /// No test can fill the tree, so this one runs the program natively and sets its counter.

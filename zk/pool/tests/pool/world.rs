@@ -91,6 +91,7 @@ impl World {
         while entries.len() < head.entries as usize {
             let arguments = entries_arguments(entries.len() as u32);
             let page = self.shard.objects().query(&self.pool.address, ENTRIES, &arguments, 0, None).unwrap();
+            assert!(page.fuel < smt_ledger::objects::MAX_FUEL / 2, "a page takes {} fuel", page.fuel);
             entries.extend(Vec::<Entry>::from_bytes(&page.outcome.unwrap()).unwrap());
         }
         Log::new(entries, &head).unwrap()
