@@ -186,16 +186,20 @@ impl Held {
         let since =
             self.up_to(triangle, round).filter(|old| old.root() == offered.root()).map_or(round, |old| old.round);
         let rounds = self.rounds.back_from(round).take_while(|earlier| *earlier >= since).take(ROUNDS_MAX);
+        let first_round = self.first_round();
         let proofs = &mut self.triangles.get_mut(&triangle).ok_or(Refusal::Elsewhere(triangle))?.proofs;
         proofs.extend(rounds.map(|round| (round, offered.in_round(round))));
         // Anybody can submit an old proof for a later round while this one is being made.
         for (later, held) in proofs.range_mut(round..).filter(|(_, held)| offered.is_newer_than(held)) {
             *held = offered.in_round(*later);
         }
-        while proofs.len() > ROUNDS_MAX {
-            proofs.pop_first();
+        // The round of the global proof stays, because other nodes accept that proof only with those below it.
+        while proofs.len() > ROUNDS_MAX
+            && let Some(oldest) = proofs.keys().copied().find(|held| *held != first_round)
+        {
+            proofs.remove(&oldest);
         }
-        Ok(true)
+        Ok(proofs.contains_key(&round))
     }
 
     /// The round for which a proof would be kept. One that comes after the global proof of a later round counts for that round.

@@ -121,8 +121,10 @@ impl Worker {
                     self.round.cuts.clear();
                 }
                 let is_free = !self.settings.tiling.has_joins() && self.round.made.is_empty();
-                if is_free || error == WorkError::Overtaken {
+                if is_free {
                     self.move_to(source.round()?, 0);
+                } else if error == WorkError::Overtaken {
+                    self.catch_up(source)?;
                 }
                 Err(error)
             }
@@ -144,6 +146,17 @@ impl Worker {
         if number > self.round.number {
             self.round = Round { number, is_open: true, moves, ..Round::default() };
         }
+    }
+
+    /// No proof binds its round, so any replica can claim a later one. Only the endpoint's own global proof shows that this round is over.
+    fn catch_up(&mut self, source: &dyn Source) -> Result<(), WorkError> {
+        let Round { number, moves, .. } = self.round;
+        if source.proof(ShardAddress::ROOT, number)?.is_some_and(|global| global.round > number) {
+            self.move_to(source.round()?, 0);
+        } else if moves < MOVES_MAX {
+            self.move_to(source.round()?, moves.saturating_add(1));
+        }
+        Ok(())
     }
 
     /// Workers that start at different times choose different rounds. One that has to wait follows the neighbour that is furthest ahead.

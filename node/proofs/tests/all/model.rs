@@ -37,6 +37,8 @@ pub struct Network {
     pub now: u64,
     pub shards: Vec<Shard>,
     pub nodes: Vec<Held>,
+    /// A triangle whose proofs a lying replica serves, with a later round than theirs.
+    pub postdated: Option<ShardAddress>,
 }
 
 impl Shard {
@@ -88,7 +90,8 @@ impl Network {
         let keys = [1, 2, 3].map(|seed| Keys::of([seed; 32]).prove());
         let committee = |shard| Committee::assume_possessed(NetworkId(7), shard, keys.to_vec()).unwrap();
         let shards = ShardAddress::all(level).map(committee).map(Shard::new).collect();
-        let mut network = Network { tiling: Tiling::new(level, 3).unwrap(), now: 0, shards, nodes: Vec::new() };
+        let mut network =
+            Network { tiling: Tiling::new(level, 3).unwrap(), now: 0, shards, nodes: Vec::new(), postdated: None };
         network.lose_proofs();
         network.pass(MINUTE);
         network
@@ -171,7 +174,9 @@ impl Source for Network {
 
     fn proof(&self, triangle: ShardAddress, round: u64) -> Result<Option<RoundProof>, WorkError> {
         let node = self.nodes_in(triangle).pop().ok_or(WorkError::Silent(triangle))?;
-        Ok(self.nodes[node].get(triangle, round).cloned())
+        let served =
+            |held: &RoundProof| held.in_round(if self.postdated == Some(triangle) { u64::MAX } else { held.round });
+        Ok(self.nodes[node].get(triangle, round).map(served))
     }
 
     fn genesis(&self, triangle: ShardAddress) -> Result<Vec<SnapshotHeader>, WorkError> {

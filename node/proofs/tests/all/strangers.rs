@@ -114,3 +114,25 @@ fn ever_newer_steps_of_one_triangle_do_not_stall_the_join() {
         assert_eq!(network.proven(30).supply.0, 1001, "runs ahead: {runs_ahead}");
     }
 }
+
+#[test]
+fn a_replica_that_lies_about_rounds_does_not_prevent_a_take_over() {
+    let (mut network, mut crew) = Crew::settled(4);
+    crew.kill("1");
+    network.pay(30, 31);
+    crew.run_beside(&mut network, 15, |network| network.postdated = network.now.is_multiple_of(45).then(|| word("1")));
+    assert_eq!(network.proven(31).supply.0, 1001);
+}
+
+#[test]
+fn later_rounds_do_not_push_out_what_a_new_node_needs_for_the_global_proof() {
+    let (mut network, _) = Crew::settled(4);
+    network.pass(ROUNDS_MAX as u64 * MINUTE);
+    assert_eq!(network.submit(&newest(&network, word("0")).in_round(network.now)), Ok(true));
+    let old = network.nodes[0].clone();
+    network.lose_proofs();
+    for proof in old.all(word("0")).rev().chain(old.all(ShardAddress::ROOT)) {
+        network.nodes[0].take(proof, u64::MAX).unwrap();
+    }
+    assert_eq!(network.nodes[0].top(), old.top());
+}

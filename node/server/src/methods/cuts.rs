@@ -19,7 +19,7 @@ use smt_hierarchy::{Summary, is_in};
 use smt_replica::folded::Fold;
 use smt_types::header::CertifiedHeader;
 use smt_types::message::MAX_MESSAGE_BYTES;
-use smt_types::{Canonical as _, Epoch, RealChecker, ShardAddress, SnapshotHeader};
+use smt_types::{Canonical as _, Epoch, RealChecker, ShardAddress, SnapshotHeader, Succession};
 use std::time::Duration;
 
 /// Longest canonical summary: nine levels.
@@ -199,7 +199,7 @@ impl NodeBackend {
         if let Some(seen) = params.epoch.and_then(|epoch| self.local.certified(shard, Epoch(epoch.0))) {
             return Ok(convert::snapshot(&seen));
         }
-        let found = self.local.forward::<GetSnapshot>(shard, &params, QUESTION).await;
+        let found = self.ask_for_snapshot(shard, &params).await;
         let Err(error) = found else { return found };
         if error.kind != ErrorKind::ShardUnavailable {
             return Err(error);
@@ -211,12 +211,36 @@ impl NodeBackend {
         for others in [near, far] {
             let asked = others.into_iter().map(|other| self.snapshot_from(other, &params));
             let served = join_all(asked).await.into_iter().flatten();
-            let valid = served.filter(|snapshot| self.certified_header(shard, snapshot).is_some());
+            let valid = served.filter(|snapshot| self.is_valid(shard, &params, snapshot));
             if let Some(newest) = valid.max_by_key(|snapshot| snapshot.epoch.0) {
                 return Ok(newest);
             }
         }
         Err(error)
+    }
+
+    /// Asks the shard itself. The same replica answers each time, so its false header of a round would stop a prover for good. It counts as silent.
+    async fn ask_for_snapshot(
+        &self,
+        shard: ShardAddress,
+        params: &schema::SnapshotQuery,
+    ) -> Result<schema::Snapshot, RpcError> {
+        let found = self.local.forward::<GetSnapshot>(shard, params, QUESTION).await;
+        let why = match &found {
+            _ if params.round.is_none() || params.epoch.is_some() => return found,
+            Ok(snapshot) if self.is_valid(shard, params, snapshot) => return found,
+            Err(error) if matches!(error.kind, ErrorKind::NotYet | ErrorKind::ShardUnavailable) => return found,
+            Ok(_) => "its header is not certified, or too late",
+            Err(error) => error.message.as_str(),
+        };
+        Err(RpcError::new(ErrorKind::ShardUnavailable, format!("shard {shard} serves no header of that round: {why}")))
+    }
+
+    /// Whether a reply's header is certified, and not from after the round that was asked for.
+    fn is_valid(&self, shard: ShardAddress, params: &schema::SnapshotQuery, snapshot: &schema::Snapshot) -> bool {
+        let round = params.round.filter(|_| params.epoch.is_none());
+        let end_us = round.map_or(u64::MAX, |round| self.local.handle.folded().end_us(round.0));
+        self.certified_header(shard, snapshot).is_some_and(|header| header.dense.time_us <= end_us)
     }
 
     /// A shard's header in an old round, such as a proof round: the newest that any of its replicas serves.
@@ -231,10 +255,10 @@ impl NodeBackend {
         let asked = replicas.map(|(node, _)| local.ask_replica(node, GetSnapshot::NAME, params, QUESTION));
         let mut served: Vec<schema::Snapshot> = join_all(asked).await.into_iter().flatten().collect();
         served.extend(local.get_snapshot(params.clone()).await.ok().filter(|_| self.here(shard)));
-        let is_of_round = |snapshot: &schema::Snapshot| {
-            self.certified_header(shard, snapshot).is_some_and(|header| header.dense.time_us <= end_us)
-        };
-        served.into_iter().filter(is_of_round).max_by_key(|snapshot| snapshot.epoch.0)
+        served
+            .into_iter()
+            .filter(|snapshot| self.is_valid(shard, params, snapshot))
+            .max_by_key(|snapshot| snapshot.epoch.0)
     }
 
     /// A shard's hand-overs. Its own replicas learn of a new one first.
@@ -245,7 +269,18 @@ impl NodeBackend {
             return Ok(known);
         }
         let served = self.local.forward::<GetHandOvers>(shard, &params, QUESTION).await.ok();
-        Ok(served.filter(|served| served.hand_overs.len() > known.hand_overs.len()).unwrap_or(known))
+        Ok(served.and_then(|served| self.continued(shard, &served)).unwrap_or(known))
+    }
+
+    /// The known hand-overs of a shard and the later ones in `served`; `None` if one of those is false.
+    fn continued(&self, shard: ShardAddress, served: &schema::HandOvers) -> Option<schema::HandOvers> {
+        let mut succession = Succession::clone(&*self.local.view.roster.of(shard)?);
+        let known = succession.hand_overs().count();
+        for later in smt_api::convert::hand_overs(served).ok()?.iter().skip(known) {
+            succession.push(later, &RealChecker).ok()?;
+        }
+        let hand_overs = succession.hand_overs().map(|hand_over| HexBytes(hand_over.to_bytes())).collect();
+        Some(schema::HandOvers { hand_overs })
     }
 
     async fn snapshot_from(&self, other: ShardAddress, params: &schema::SnapshotQuery) -> Option<schema::Snapshot> {
