@@ -155,7 +155,8 @@ impl<'a> Payer<'a> {
             ));
             let Err(failure) = self.deliver(pending) else { continue };
             // Withdrawing everything is the way out of a full pool. It takes the other payment's notes.
-            if !is_exit(&payment.request) || is_exit(&other.request) {
+            let needs_room = Transfer::from_bytes(&pending.transfer).is_ok_and(|stuck| stuck.spend.outputs.is_some());
+            if !is_exit(&payment.request) || !needs_room {
                 let text = format!("this payment waits for the earlier one of {terms}: {}", failure.message);
                 return Err(Failure::text(Exit::Unfinished, "in_the_way", text));
             }
@@ -259,7 +260,7 @@ fn unless_spent(error: CallError) -> Result<(), Failure> {
     let Some(word) = refusal.details.get("refusal") else { return Err(error.into()) };
     let advice = match word.as_str() {
         "spent" => return Ok(()),
-        word if FULL.contains(&word) => "`smt-node wallet unshield --amount all` works even in a full pool",
+        word if FULL.contains(&word) => "`smt-node wallet unshield --amount all --again` works even in a full pool",
         _ => "Try another node (--rpc URL)",
     };
     let text =
