@@ -10,7 +10,7 @@ use crate::StoreError;
 use smt_base::durable;
 
 /// The format this program writes and the newest it reads.
-pub const FORMAT_VERSION: u32 = 9;
+pub const FORMAT_VERSION: u32 = 10;
 
 const IDENTITY_BYTES_MAX: usize = 256;
 const HEADER_BYTES_MAX: u64 = 4096;
