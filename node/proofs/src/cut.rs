@@ -34,9 +34,9 @@ impl Cut {
         rest: Duration,
     ) -> Result<Cut, WorkError> {
         let genesis = source.genesis(triangle)?;
-        let header =
-            |first: &SnapshotHeader| Ok(source.header(first.shard, round)?.filter(|new| conserves(first, &new.header)));
-        let headers = genesis.iter().map(header).collect::<Result<_, WorkError>>()?;
+        let shards: Vec<ShardAddress> = genesis.iter().map(|first| first.shard).collect();
+        let pairs = genesis.iter().zip(source.cut(&shards, round)?);
+        let headers = pairs.map(|(first, new)| new.filter(|new| conserves(first, &new.header))).collect();
         let mut cut = Cut { triangle, round, genesis, headers, unchanged: None };
         if let Some(held) = held
             && !cut.has_changed(source, held, rest)?

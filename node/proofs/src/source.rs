@@ -39,6 +39,11 @@ pub trait Source {
     /// A shard's header in the cut of a round; `None` if the shard is silent and nobody has it.
     fn header(&self, shard: ShardAddress, round: u64) -> Result<Option<CertifiedHeader>, WorkError>;
 
+    /// The same for several shards, in order.
+    fn cut(&self, shards: &[ShardAddress], round: u64) -> Result<Vec<Option<CertifiedHeader>>, WorkError> {
+        shards.iter().map(|shard| self.header(*shard, round)).collect()
+    }
+
     /// What a shard's state was made of in an epoch; `None` if its replicas do not remember.
     fn parts(&self, shard: ShardAddress, epoch: Epoch) -> Result<Option<StateParts>, WorkError>;
 

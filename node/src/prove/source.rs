@@ -24,21 +24,23 @@ use smt_types::{
     Succession,
 };
 use smt_zk::Origin;
-use std::cell::RefCell;
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::panic::resume_unwind;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 /// How often a request is repeated while the node is busy, or lacks a header that should be on its way.
 const RETRIES: usize = 3;
 /// Pause before each of these attempts.
 const RETRY_PAUSE: Duration = Duration::from_millis(300);
+/// Requests at a time. Several provers may share the 64 connections that an endpoint allows one address.
+const REQUESTS_MAX: usize = 9;
 
 /// A node and its network.
 pub struct Source {
     client: Client,
     /// The genesis of the `Step`s' triangles that were needed so far.
-    starts: RefCell<BTreeMap<ShardAddress, Arc<Start>>>,
+    starts: Mutex<BTreeMap<ShardAddress, Arc<Start>>>,
     /// The genesis state that the network's proofs start from.
     pub origin: Origin,
     /// The keys to prove with.
@@ -122,7 +124,7 @@ impl Source {
             "the network's genesis hash is {genesis_hash}, but with its verifying key it would be {found}: the network is not proven, or \
              is by another version"
         );
-        Ok(Source { client, starts: RefCell::default(), origin, key, genesis_hash })
+        Ok(Source { client, starts: Mutex::default(), origin, key, genesis_hash })
     }
 
     /// Submits a proof. Returns whether it was news to the node.
@@ -146,7 +148,8 @@ impl Source {
     }
 
     fn start(&self, triangle: ShardAddress) -> anyhow::Result<Arc<Start>> {
-        if let Some(known) = self.starts.borrow().get(&triangle) {
+        let mut starts = self.starts.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(known) = starts.get(&triangle) {
             return Ok(known.clone());
         }
         let shards = || self.origin.tiling.shards(triangle);
@@ -162,7 +165,7 @@ impl Source {
             headers: shards().map(header).collect::<anyhow::Result<_>>()?,
             committees: shards().zip(listed).map(committee).collect::<anyhow::Result<_>>()?,
         });
-        self.starts.borrow_mut().insert(triangle, start.clone());
+        starts.insert(triangle, start.clone());
         Ok(start)
     }
 
@@ -207,6 +210,21 @@ impl smt_proofs::Source for Source {
         let query = SnapshotQuery { shard: shard.into(), epoch: None, round: Some(Decimal(round)) };
         let reply = unless_silent(self.call::<methods::GetSnapshot>(&query, &[ErrorKind::NotYet]))?;
         reply.map(certified).transpose().map_err(failed)
+    }
+
+    /// Asks for several at once, because the node takes seconds to give up on a dead shard.
+    fn cut(&self, shards: &[ShardAddress], round: u64) -> Result<Vec<Option<CertifiedHeader>>, WorkError> {
+        let mut headers = Vec::new();
+        for some in shards.chunks(REQUESTS_MAX) {
+            std::thread::scope(|scope| {
+                let requests: Vec<_> =
+                    some.iter().map(|shard| scope.spawn(move || self.header(*shard, round))).collect();
+                headers.extend(
+                    requests.into_iter().map(|request| request.join().unwrap_or_else(|panic| resume_unwind(panic))),
+                );
+            });
+        }
+        headers.into_iter().collect()
     }
 
     fn parts(&self, shard: ShardAddress, epoch: Epoch) -> Result<Option<StateParts>, WorkError> {

@@ -124,37 +124,6 @@ fn one_shard_is_proven() {
 }
 
 #[test]
-#[ignore = "243 replicas for some minutes; scripts/proofs --shards 81 does the same with real proofs"]
-fn of_eighty_one_shards_only_the_changed_triangle_is_proven_again() {
-    let local = Local::start(81, 3, 20_000);
-    let (net, first) = (&local.net, &local.net.endpoints[0]);
-    let prover = Prover::at(first);
-    let (mut worker, reader) = (prover.worker(HOUR), Reader::new(&prover));
-    let mut next_proofs = || {
-        eventually("a global proof", LONG * 5, || {
-            std::thread::sleep(Duration::from_secs(1));
-            prover.work(&mut worker).inspect_err(|error| eprintln!("{error}"))?;
-            let proven: Vec<_> = prover.jobs.take().iter().map(|job| job.triangle.to_string()).collect();
-            if proven.is_empty() { Err("nothing to prove".to_owned()) } else { Ok(proven) }
-        })
-    };
-    // A whole proof round after the start, no shard is at genesis.
-    (1..=6).for_each(|epoch| _ = first.wait_epoch(epoch));
-    assert_eq!(next_proofs(), ["0", "1", "2", "root"]);
-    let signed = net.sign(&net.people[0], 0, &net.people[1], 5);
-    first.pay(&signed, WaitFor::Final);
-    assert_eq!(next_proofs(), ["0", "root"]);
-    let newest = |endpoint: &Endpoint| endpoint.client.call::<methods::GetGlobalProof>(&Empty {}).ok();
-    for endpoint in &net.endpoints {
-        eventually("the proof at each node", LONG, || {
-            (newest(endpoint) == newest(first)).then_some(()).ok_or(endpoint.node)
-        });
-    }
-    reader.fetch(first, &format!("--payment {} --out payment", signed.payment.id()));
-    assert_eq!(reader.check("verify payment").unwrap()["payment"]["amount"], "5");
-}
-
-#[test]
 fn shards_of_nine_replicas_are_proven() {
     is_proven(3, 9, 1500);
 }

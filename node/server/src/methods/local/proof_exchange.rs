@@ -114,7 +114,7 @@ impl Local {
     async fn is_confirmed(&self, join: &RoundProof, part: &TriangleProof) -> Result<bool, RpcError> {
         let (round, word) = (self.held()?.round_of(join), ShardWord::from(part.triangle));
         let (contacts, mut answers) = (self.contacts(part.triangle), Vec::new());
-        for &shard in &contacts {
+        for shard in self.connected_first(contacts.clone()) {
             let Ok(listing) = self.ask_shard::<_, Listing>(shard, PROVEN, &word, ANSWER).await else {
                 self.reach_all(&contacts).await;
                 continue;
@@ -139,6 +139,17 @@ impl Local {
         from_own_place.step_by(shards.len().div_ceil(CONTACTS).max(1)).copied().collect()
     }
 
+    /// Each attempt to connect to a dead shard takes seconds. With fewer than two connected shards the order stays, or a single liar would
+    /// always come first.
+    fn connected_first(&self, mut shards: Vec<ShardAddress>) -> Vec<ShardAddress> {
+        let connected = self.view.peer_book.among(self.handle.swarm().connected());
+        let is_connected = |shard: &ShardAddress| connected.keys().any(|node| node.shard == *shard);
+        if shards.iter().filter(|shard| is_connected(shard)).count() >= WITNESSES {
+            shards.sort_by_key(|shard| !is_connected(shard));
+        }
+        shards
+    }
+
     /// Connects to several shards at once. One after another, the dead shards of a triangle would outlast any request.
     async fn reach_all(&self, shards: &[ShardAddress]) {
         join_all(shards.iter().map(|shard| self.handle.visits.reach(*shard))).await;
@@ -150,7 +161,7 @@ impl Local {
         params: &M::Params,
     ) -> Result<M::Reply, RpcError> {
         let contacts = self.contacts(triangle);
-        for shard in shuffled(contacts.clone()) {
+        for shard in self.connected_first(shuffled(contacts.clone()).collect()) {
             match self.forward::<M>(shard, params, ANSWER).await {
                 Err(error) if error.kind == ErrorKind::ShardUnavailable => self.reach_all(&contacts).await,
                 answer => return answer,
