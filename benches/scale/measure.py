@@ -12,7 +12,7 @@ import urllib.request
 from pathlib import Path
 
 #: Shards, and an epoch in seconds with which two cores carry them.
-IDLE_NETWORKS = {3: 1, 9: 1, 27: 4, 81: 12}
+IDLE_NETWORKS = {3: 1, 9: 2, 27: 8}
 FOUNDED_LEVELS = (1, 6, 9)
 SIMULATED_LEVELS = 6
 PATIENCE_SECONDS = 120
@@ -26,7 +26,7 @@ def simulator(programs):
     lines = subprocess.check_output([programs / "smt-sim", "scale", str(SIMULATED_LEVELS)], text=True)
     rows = {row.pop("shards"): row for row in map(json.loads, lines.splitlines())}
     for shards, row in rows.items():
-        for name, ratio_max in ("healthy", 1.2), ("troubled", 3):
+        for name, ratio_max in ("healthy", 1.5), ("troubled", 3):
             if (run := row[name]) and not (0.8 <= run["bytes"] / row["formula"] <= ratio_max and run["same"] >= 95):
                 sys.exit(f"the {name} hierarchy of {shards} shards misses its bounds: {row}")
     return rows

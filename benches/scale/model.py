@@ -11,9 +11,10 @@ FORMULAS = """\
 **M** is measured, **S** simulated, **D** derived. There are N = 3^h shards of three replicas, and an epoch lasts a second.
 
 - **Heard** is what the global cut brings a replica in a second, each message once: 3 headers, and 6 summaries for each of h − 1 levels.
-  Both kinds of message grow by 80 bytes a level.
-- **Received** and **CPU** are those of a replica without payments or proofs, with all copies that gossip sends. 27 and 81 shards were
-  measured per epoch of {epoch_27} and {epoch_81} s, which overstates them. Above, both are those of 81 shards × the formula for heard(N) / heard(81).
+  Both kinds of message grow by 80 bytes a level. Losses and delays add more, so derived figures have the same surplus as the largest
+  simulation.
+- **Received** and **CPU** are those of a replica without payments or proofs, with all copies that gossip sends. 9 and 27 shards were
+  measured per epoch of {epoch_9} and {epoch_27} s, which overstates them. Above, both are those of 27 shards × heard(N) / heard(27).
 - **Cores** make a global proof every {interval} s if every triangle has changed: (S × {step_s} s + J × {join_s} s) / {interval} s, for S = ⌈N / 27⌉ `Step`s
   and J = (S − 1) / 2 `Join`s.
 - **Delay** is the time to prove a cut with one core for each proof: {step_s} s + max(0, h − 3) × {join_s} s. The wait for a proof round and the
@@ -28,20 +29,28 @@ class Figure(NamedTuple):
     mark: str
 
 
+def heard(figures, shards):
+    own = figures["simulator"][str(shards)]
+    if own["healthy"]:
+        return Figure(own["healthy"]["bytes"], "S")
+    *_, largest = (run for run in figures["simulator"].values() if run["healthy"])
+    return Figure(own["formula"] * largest["healthy"]["bytes"] / largest["formula"], "D")
+
+
 def row(figures, level):
     """The figures of a network of 3^level shards, by column."""
     shards, proofs = 3**level, figures["proofs"]
-    simulated, measured = figures["simulator"][str(shards)], figures["idle"].get(str(shards))
-    growth = simulated["formula"] / figures["simulator"]["81"]["formula"]
+    measured = figures["idle"].get(str(shards))
+    growth = heard(figures, shards).value / heard(figures, 27).value
 
     def idle(name):
-        return Figure(measured[name], "M") if measured else Figure(figures["idle"]["81"][name] * growth, "D")
+        return Figure(measured[name], "M") if measured else Figure(figures["idle"]["27"][name] * growth, "D")
 
     join_levels = max(0, level - SPAN)
     steps = 3**join_levels
     proving_s = steps * proofs["step_s"] + (steps - 1) // 2 * proofs["join_s"]
     return {
-        "heard, bytes/s": Figure(simulated["healthy"]["bytes"], "S") if simulated["healthy"] else Figure(simulated["formula"], "D"),
+        "heard, bytes/s": heard(figures, shards),
         "received, bytes/s": idle("bytes"),
         "CPU, ms/s": idle("cpu_ms"),
         "cores for proofs": Figure(proving_s / PROOF_INTERVAL_SECONDS, "D"),
@@ -51,7 +60,7 @@ def row(figures, level):
 
 
 def formulas(figures):
-    epochs = {f"epoch_{shards}": figures["idle"][shards]["epoch_s"] for shards in ("27", "81")}
+    epochs = {f"epoch_{shards}": figures["idle"][shards]["epoch_s"] for shards in ("9", "27")}
     return FORMULAS.format(interval=PROOF_INTERVAL_SECONDS, **epochs, **figures["proofs"], **figures["payments"])
 
 

@@ -25,9 +25,6 @@ const ASKS_MAX: u8 = 3;
 /// Replicas that speak in the first wave. Each later wave has twice as many.
 const SPEAKERS: u64 = 2;
 
-/// Replicas of one wave that find a triangle unsettled speak within this time, microseconds, and not all at once.
-const SPREAD_US: u64 = 60_000;
-
 /// What drives a replica's part in the hierarchy.
 #[derive(Clone, Debug)]
 pub enum Input {
@@ -62,6 +59,8 @@ pub struct Params {
     pub level_us: u64,
     /// Time between two waves of speakers.
     pub wave_us: u64,
+    /// Replicas that find a triangle unsettled speak within this time, and not all at once.
+    pub spread_us: u64,
     /// Time between two requests about one part, and before the first.
     pub ask_us: u64,
 }
@@ -75,6 +74,7 @@ impl Params {
             silence_us: epoch_us.saturating_mul(2).max(1_000_000),
             level_us: (epoch_us / 2).max(500_000),
             wave_us: (epoch_us / 4).max(250_000),
+            spread_us: (epoch_us / 4).saturating_sub(250_000).max(60_000),
             ask_us: (epoch_us / 2).max(1_000_000),
         }
     }
@@ -270,8 +270,7 @@ impl Hierarchy {
             let is_closing = number == self.oldest(now) && number > self.first;
             let round = self.rounds.entry(number).or_default();
             let claims = round.claims.entry(triangle).or_default();
-            let settled = claims.settled().filter(|_| is_closing);
-            if settled.as_ref().and_then(summary_of).is_some_and(|settled| !settled.is_same_state(&signed.summary)) {
+            if is_closing && claims.summary().is_some_and(|settled| !settled.is_same_state(&signed.summary)) {
                 return;
             }
             round.look = 0;
@@ -338,8 +337,7 @@ impl Hierarchy {
             let shown = self.round_at(summary.dense.time_us);
             (Some(summary), shown)
         } else {
-            let settled = round.and_then(|round| round.claims.get(word)?.settled());
-            if let Some(summary) = settled.as_ref().and_then(summary_of) {
+            if let Some(summary) = round.and_then(|round| round.claims.get(word)?.summary()) {
                 return Part::Known(summary.clone());
             }
             let newest = self.newest(word);
@@ -411,8 +409,7 @@ impl Hierarchy {
         let Some(round) = self.rounds.get_mut(&number) else { return };
         let Some(folded) = round.folded.get_mut(&triangle.level()) else { return };
         let claims = round.claims.entry(*triangle).or_default();
-        let settled = claims.settled();
-        if settled.as_ref().and_then(summary_of).is_some_and(|summary| summary.is_same_state(&folded.whole)) {
+        if claims.summary().is_some_and(|summary| summary.is_same_state(&folded.whole)) {
             folded.turn = None;
         } else if claims.accepts(&self.me, &folded.whole) {
             let turn = *folded.turn.get_or_insert(folded.due.max(now.saturating_add(spread)));
@@ -428,7 +425,7 @@ impl Hierarchy {
     /// How long this replica waits so that not all who find a triangle unsettled speak at once.
     fn spread(&self, number: u64) -> u64 {
         let lot = self.lots.hash_one((number, self.me.shard.index(), self.me.replica.0));
-        lot.checked_rem(SPREAD_US).unwrap_or(0)
+        lot.checked_rem(self.params.spread_us).unwrap_or(0)
     }
 
     /// Asks a partner or a mate for a missing part, in turn.

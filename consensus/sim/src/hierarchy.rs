@@ -19,6 +19,7 @@ use smt_types::crypto::Field;
 use smt_types::message::NodeId;
 use smt_types::{Canonical, Digest, ReplicaIndex, ShardAddress};
 use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
 use std::sync::Arc;
 
 /// How to run a hierarchy. Trouble begins with round [`TROUBLE`].
@@ -83,9 +84,15 @@ pub struct Round {
     pub is_deceived: bool,
 }
 
+/// A message that has passed the gate once for all its receivers: checking each copy would take all the time.
+struct Sent {
+    verified: Verified,
+    bytes: u64,
+}
+
 enum Event {
     Start(usize),
-    Message { to: usize, from: NodeId, message: Message },
+    Message { to: usize, from: NodeId, message: Rc<Sent> },
     Tick(usize),
 }
 
@@ -93,8 +100,6 @@ struct World {
     options: Options,
     ledger: Ledger,
     gate: Gate,
-    /// Headers that have passed the gate: checking each copy would take all the time.
-    checked: BTreeMap<Digest, Verified>,
     nodes: Vec<NodeId>,
     replicas: BTreeMap<usize, Hierarchy>,
     events: BTreeMap<(u64, u64), Event>,
@@ -133,7 +138,6 @@ pub fn run(options: Options, seed: u64) -> BTreeMap<u64, Round> {
     let mut world = World {
         ledger,
         gate,
-        checked: BTreeMap::new(),
         replicas: BTreeMap::new(),
         events: BTreeMap::new(),
         number: 0,
@@ -188,7 +192,7 @@ impl World {
         let late = if shard.index() == 0 { self.options.lag_us } else { 0 };
         let is_last = self.options.stops(shard) && at + EPOCH_US > TROUBLE * EPOCH_US;
         let from = NodeId { shard, replica: ReplicaIndex(0) };
-        let message = Message::Header(Box::new(certified));
+        let message = self.check(Message::Header(Box::new(certified)));
         for to in self.inside(shard.parent().unwrap_or(shard)) {
             let is_lost = self.random.chance(LOSS) || (is_last && self.random.chance(500));
             if self.nodes[to].shard == shard || !is_lost {
@@ -211,9 +215,8 @@ impl World {
                 }
                 Event::Message { to, from, message } => {
                     if !self.is_dead(to, now) && !self.is_cut(from.shard, self.nodes[to].shard, now) {
-                        self.rounds.entry(now / EPOCH_US).or_default().bytes += message.to_bytes().len() as u64;
-                        let message = self.check(message);
-                        self.step(now, to, Input::Message(from, message));
+                        self.rounds.entry(now / EPOCH_US).or_default().bytes += message.bytes;
+                        self.step(now, to, Input::Message(from, message.verified.clone()));
                     }
                 }
                 Event::Tick(number) => {
@@ -229,28 +232,22 @@ impl World {
         Box::new(StandIn::new(key(number / REPLICAS, number % REPLICAS)))
     }
 
-    fn check(&mut self, message: Message) -> Verified {
-        let Message::Header(certified) = &message else {
-            return smt_hierarchy::verify(&self.gate, message).expect("who lies signs it well");
-        };
-        let digest = certified.header.digest();
-        let checked = self.checked.get(&digest).cloned();
-        checked.unwrap_or_else(|| {
-            let checked = smt_hierarchy::verify(&self.gate, message).expect("headers are certified");
-            self.checked.insert(digest, checked.clone());
-            checked
-        })
+    fn check(&self, message: Message) -> Rc<Sent> {
+        let bytes = message.to_bytes().len() as u64;
+        Rc::new(Sent { verified: smt_hierarchy::verify(&self.gate, message).expect("who lies signs it well"), bytes })
     }
 
     fn step(&mut self, now: u64, number: usize, input: Input) {
         let Some(replica) = self.replicas.get_mut(&number) else { return };
-        let mut effects = Vec::new();
+        let (mut effects, before) = (Vec::new(), replica.deadline());
         replica.step(now, input, &mut effects);
         let deadline = replica.deadline().max(now + 1);
         if self.is_dead(number, now) {
             return;
         }
-        self.push(deadline, Event::Tick(number));
+        if deadline != before {
+            self.push(deadline, Event::Tick(number));
+        }
         let node = self.nodes[number];
         let is_liar = self.options.liars.contains(&node);
         for effect in effects {
@@ -262,7 +259,7 @@ impl World {
                     if !self.random.chance(LOSS) {
                         let delay = self.random.between(10_000, 30_000);
                         let to = to.shard.index() as usize * REPLICAS + usize::from(to.replica.0);
-                        self.push(now + delay, Event::Message { to, from: node, message });
+                        self.push(now + delay, Event::Message { to, from: node, message: self.check(message) });
                     }
                 }
                 Effect::Publish(triangle, message) if !is_liar => self.gossip(now, number, triangle, &message),
@@ -292,6 +289,7 @@ impl World {
 
     fn gossip(&mut self, now: u64, from: usize, triangle: ShardAddress, message: &Message) {
         self.rounds.entry(now / EPOCH_US).or_default().said += 1;
+        let message = self.check(message.clone());
         for to in self.inside(triangle).filter(|to| *to != from) {
             let [one, other] = [self.nodes[from], self.nodes[to]];
             if !self.random.chance(LOSS) {

@@ -39,7 +39,7 @@ pub struct DevCommand {
     /// Print all settings with their sources, in the format of --config, and exit.
     #[arg(long)]
     print_config: bool,
-    /// Number of shards: 1, 3, 9, 27 or 81 [default: 3]
+    /// Number of shards: 1, 3, 9, 27 or 81. The last needs 7 GB of memory and idle cores [default: 3]
     #[arg(long, value_name = "N")]
     shards: Option<u16>,
     /// Replicas per shard. 3 tolerate one crash (2 must sign), 9 tolerate two Byzantine replicas (7 must sign), 27

@@ -81,13 +81,17 @@ impl Default for DevSettings {
 /// CPU time of a replica and epoch without payments, with room for payments, milliseconds.
 const EPOCH_CPU_MS: u32 = 100;
 
+/// The same above 81 replicas, with room for making thousands of connections. A process that falls behind by whole epochs does not recover.
+const CROWDED_EPOCH_CPU_MS: u32 = 500;
+
 impl DevSettings {
     /// Length of an epoch, milliseconds.
     #[must_use]
     pub fn epoch_ms(&self) -> u32 {
         let cores = std::thread::available_parallelism().map_or(1, |cores| u32::try_from(cores.get()).unwrap_or(1));
         let count = u32::from(self.shards).saturating_mul(self.replicas.into());
-        let needed = count.saturating_mul(EPOCH_CPU_MS).checked_div(cores).unwrap_or(0);
+        let each_ms = if count > 81 { CROWDED_EPOCH_CPU_MS } else { EPOCH_CPU_MS };
+        let needed = count.saturating_mul(each_ms).checked_div(cores).unwrap_or(0);
         if self.epoch_ms == 0 { (needed / 1000).clamp(1, 60).saturating_mul(1000) } else { self.epoch_ms }
     }
 }

@@ -26,7 +26,8 @@ pub struct Traffic {
     pub same: usize,
 }
 
-/// Bytes that a replica should hear in a round: three headers, and two summaries of each of three triangles on every level above.
+/// Bytes that a replica hears in a round if nothing is lost or late: three headers, and two summaries of each of three triangles
+/// on every level above.
 #[must_use]
 pub fn formula(level: u8) -> u64 {
     let plan = Plan { level: 0, until_us: 2 * EPOCH_US, payments: 0, is_wild: false, stops: BTreeMap::new() };
