@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# Prints own-key.json: the genesis and the first proof of a test network that has its own key. Takes some minutes.
+# Prints own-key.json: the genesis and a proof of a test network that has its own key. Takes some minutes.
 # Run it when the format of either changes: own-key.sh PROGRAM CIRCUITS, with absolute paths.
 set -euo pipefail
-node=$1 url=http://127.0.0.1:9477 folder=$(mktemp -d)
+node=$1 url=http://127.0.0.1:9461 folder=$(mktemp -d)
 trap 'jobs -p | xargs -r kill; wait; rm -rf "$folder"' EXIT
 cd "$folder"
 ln -s "$2"/step-3-3-2.{r1cs,wasm} .
@@ -20,7 +20,9 @@ END
   "$node" genesis operator ada --address 127.0.0.1:9460 --seats 9
   "$node" zk setup --replicas 3 --circuits . --out proof.vk
   "$node" genesis build net.toml --out net
-  "$node" run --genesis net/genesis.bin --keys keys/ada-1.key --retain-bytes 20GiB --state state --rpc "${url#http://}" &
+  for key in keys/*.key; do
+    "$node" run --genesis net/genesis.bin --address-book net/network.toml --keys "$key" --retain-bytes 20GiB --state "state-${key#keys/}" &
+  done
   curl -s --retry 20 --retry-connrefused --output /dev/null "$url"
   "$node" prove --rpc "$url" --circuits . --count 1
 } >&2
