@@ -63,8 +63,8 @@ struct Round {
     cuts: BTreeMap<ShardAddress, Cut>,
     /// Its own last proof of each triangle.
     made: BTreeMap<ShardAddress, RoundProof>,
-    /// Since when it has waited for the proof of a triangle.
-    waiting: BTreeMap<ShardAddress, Duration>,
+    /// Since when it has waited for the proof of a triangle. A search may take long, so the time of the next one counts.
+    waiting: BTreeMap<ShardAddress, Option<Duration>>,
     /// Since when it has only failed, or submitted without success.
     stuck: Option<Duration>,
 }
@@ -282,7 +282,8 @@ impl Search<'_> {
 
     /// Stops the search until a triangle's proof has been missing for so many turns.
     fn wait(&mut self, triangle: ShardAddress, turns: u32) -> Result<(), Stop> {
-        let since = *self.round.waiting.entry(triangle).or_insert(self.now);
+        let noted = self.round.waiting.entry(triangle).and_modify(|since| *since = since.or(Some(self.now)));
+        let since = noted.or_default().unwrap_or(self.now);
         let is_overdue = self.now.saturating_sub(since) >= self.turn.saturating_mul(turns);
         if is_overdue || self.round.made.contains_key(&triangle) {
             Ok(())

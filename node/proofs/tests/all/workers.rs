@@ -2,6 +2,8 @@
 
 use crate::crew::{Crew, REST};
 use crate::model::{MINUTE, Network};
+use smt_proofs::{Action, Settings, Worker};
+use std::time::Duration;
 
 const NONE: [&str; 0] = [];
 const ALL_OF_81: [&str; 4] = ["0 by 0", "1 by 1", "2 by 2", "root by 1"];
@@ -134,4 +136,19 @@ fn money_that_nobody_has_sent_gets_no_global_proof() {
     network.shards[1].next.levels.levels[0][0].received += 1;
     assert_eq!(crew.run(&mut network, 8), ["0 by 0"]);
     assert_eq!(network.proven(1).supply.0, 1000);
+}
+
+#[test]
+fn a_slow_search_does_not_use_up_the_turn_of_another_worker() {
+    let (mut network, mut crew) = Crew::settled(4);
+    crew.kill("2");
+    network.pay(60, 61);
+    crew.run(&mut network, 2);
+    let (home, patience) = ("0".parse().unwrap(), Duration::from_secs(100));
+    let mut worker = Worker::new(Settings { tiling: network.tiling, home, patience, rest: Duration::MAX });
+    while let Ok(Action::Submit(kept)) = worker.next(&network, Duration::ZERO) {
+        assert_eq!(network.submit(&kept), Ok(true));
+    }
+    let takes_over = |now| matches!(worker.next(&network, Duration::from_secs(now)), Ok(Action::Prove(_)));
+    assert_eq!([500, 599, 600].map(takes_over), [false, false, true]);
 }
