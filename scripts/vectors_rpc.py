@@ -563,7 +563,7 @@ def main():
 
     # The roots above the shards.
     headers = [bytes.fromhex(values[f"header of shard {index}, epoch 0"]) for index in range(3)]
-    same("root of the global cut", fold([header_digest(header)[1] for header in headers]).to_bytes(32, "big"))
+    same("root of the global cut", fold([header_digest(H, header)[1] for header in headers]).to_bytes(32, "big"))
     file = bytes.fromhex(values["genesis file"])
     same("genesis hash", genesis_hash(H, file, headers, 0).to_bytes(32, "big"))
 
