@@ -99,8 +99,13 @@ impl Local {
     }
 
     async fn confirm_and_keep(&self, checked: &RoundProof) -> Result<bool, RpcError> {
-        for part in checked.parts() {
-            if !is_in(&self.handle.node().shard, &part.triangle) && !self.is_confirmed(checked, part).await? {
+        let own = self.handle.node().shard;
+        let others: Vec<&TriangleProof> = checked.parts().iter().filter(|part| !is_in(&own, &part.triangle)).collect();
+        // Both at once: with dead shards in each, the prover would give up first.
+        let requests: Vec<_> = others.iter().map(|part| self.is_confirmed(checked, part)).collect();
+        let answers = join_all(requests).await;
+        for (part, is_confirmed) in others.into_iter().zip(answers) {
+            if !is_confirmed? {
                 let text =
                     format!("the replicas of triangle {} do not have the joined proof in that round", part.triangle);
                 return Err(RpcError::new(ErrorKind::NotYet, text));
