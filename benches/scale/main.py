@@ -61,8 +61,11 @@ def simulator(figures):
 
 def start(figures):
     networks = figures["start"]
-    lines = [[name, *(rounded(found[key] / unit) for found in networks.values())] for name, key, unit in START_ROWS]
-    return table(["measured with one committee", *(f"{int(shards):,} shards" for shards in networks)], lines)
+    lines = [
+        [name, *(rounded(found[key] / unit) if key in found else "not measured" for found in networks.values())]
+        for name, key, unit in START_ROWS
+    ]
+    return table(["measured", *(f"{int(shards):,} shards" for shards in networks)], lines)
 
 
 def sources(figures):

@@ -56,7 +56,7 @@ def _idle(programs, shards, epoch_s):
         if call(urls[0], "smt_getGlobalCut")["open"]:
             sys.exit(f"this machine does not keep up with {shards} shards")
     cpu_ms = 1000 * (used["cpu_s"] - cpu_s) / len(urls) / epochs
-    return {"epoch_s": epoch_s, "bytes": received // len(sample) // epochs, "cpu_ms": round(cpu_ms, 1), "process": used}
+    return {"epoch_s": epoch_s, "bytes": received // len(sample) // epochs, "cpu_ms": round(cpu_ms, 1)}
 
 
 def _start(programs, level):

@@ -14,7 +14,7 @@ FORMULAS = """\
   Both kinds of message grow by 80 bytes a level. Losses and delays add more, so derived figures have the same surplus as the largest
   simulation.
 - **Received** and **CPU** are those of a replica without payments or proofs, with all copies that gossip sends. 9 and 27 shards were
-  measured per epoch of {epoch_9} and {epoch_27} s, which overstates them. Above, both are those of 27 shards × heard(N) / heard(27).
+  measured per epoch of {epoch_9} and {epoch_27} s; a long epoch overstates them. Above, both are those of 27 shards × heard(N) / heard(27).
 - **Cores** make a global proof every {interval} s if every triangle has changed: (S × {step_s} s + J × {join_s} s) / {interval} s, for S = ⌈N / 27⌉ `Step`s
   and J = (S − 1) / 2 `Join`s.
 - **Delay** is the time to prove a cut with one core for each proof: {step_s} s + max(0, h − 3) × {join_s} s. The wait for a proof round and the
