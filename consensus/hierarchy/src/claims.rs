@@ -54,6 +54,11 @@ impl Claims {
         believed(self.agreeing())
     }
 
+    /// Whether the last claim contradicts them. Honest replicas speak until they lead, so some of their claims may have been lost.
+    pub(crate) fn is_disputed(&self) -> bool {
+        self.all.last().is_some_and(|(digest, _)| Some(*digest) != self.agreed)
+    }
+
     fn agreeing(&self) -> impl Iterator<Item = &SignedSummary> {
         self.all.iter().filter(|(digest, _)| Some(*digest) == self.agreed).map(|(_, signed)| signed).take(SETTLED_MAX)
     }

@@ -19,7 +19,7 @@ const ROUNDS_MAX: u64 = 8;
 /// Rounds after which nobody waits for a shard or triangle that has shown nothing.
 const AWAY_ROUNDS: u64 = 4;
 
-/// Requests about a part of one round for which an older state stands in.
+/// Requests about a part of one round for which an older or a disputed state stands in.
 const ASKS_MAX: u8 = 3;
 
 /// Replicas that speak in the first wave. Each later wave has twice as many.
@@ -107,7 +107,7 @@ struct Folded {
 enum Part {
     /// As it stands in the round.
     Known(Summary),
-    /// Nothing newer may come: an older state stands in.
+    /// Nothing better may come: an older or a disputed state stands in.
     StandIn(Summary),
     Missing,
 }
@@ -337,8 +337,10 @@ impl Hierarchy {
             let shown = self.round_at(summary.dense.time_us);
             (Some(summary), shown)
         } else {
-            if let Some(summary) = round.and_then(|round| round.claims.get(word)?.summary()) {
-                return Part::Known(summary.clone());
+            if let Some(claims) = round.and_then(|round| round.claims.get(word))
+                && let Some(summary) = claims.summary().cloned()
+            {
+                return if claims.is_disputed() { Part::StandIn(summary) } else { Part::Known(summary) };
             }
             let newest = self.newest(word);
             let shown = newest.map_or(0, |summary| summary.round);
