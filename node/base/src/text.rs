@@ -36,12 +36,14 @@ pub fn without_0x(text: &str) -> &str {
     text.strip_prefix("0x").or(text.strip_prefix("0X")).unwrap_or(text)
 }
 
-/// Whether a text has the form of a secret key or a recovery phrase, or of a large part of one. Errors do not repeat such a text, because
-/// the user may have pasted it in the wrong place.
+/// Whether a text has the form of a secret key, a viewing key or a recovery phrase, or of a large part of one. Errors do not repeat
+/// such a text, because the user may have pasted it in the wrong place.
 #[must_use]
 pub fn may_be_secret(text: &str) -> bool {
     let has_key = text.split(|character: char| !character.is_ascii_hexdigit()).any(|digits| digits.len() >= 32);
-    has_key || text.split_whitespace().count() >= 6
+    let has_viewing_key =
+        text.split_once("view1").is_some_and(|(prefix, key)| prefix.contains("smt") && key.len() >= 32);
+    has_key || has_viewing_key || text.split_whitespace().count() >= 6
 }
 
 /// A name or a path for an error, unless it [may be a secret](may_be_secret).
@@ -53,6 +55,12 @@ pub fn unless_secret(text: &str) -> &str {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_viewing_key_is_not_repeated() {
+        assert!(may_be_secret(&format!("smtdevview1{}", "q".repeat(58))));
+        assert!(!may_be_secret("smt-review1.key"));
+    }
 
     #[test]
     fn a_byte_order_mark_is_dropped_and_utf_16_is_named() {

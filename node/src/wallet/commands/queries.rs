@@ -48,7 +48,7 @@ pub(super) fn one_balance(
         Err(CallError::Rpc(error)) if error.kind == ErrorKind::UnknownAccount => {
             let value = json!({ "account": label, "address": text, "balance": "0", "incoming": "0", "next_seq": "0",
                 "known": false });
-            return Ok((format!("{label}  0  (no payment received yet)"), value));
+            return Ok((format!("{label}  0  (no public payment yet; see also `wallet private balance`)"), value));
         }
         Err(error) => return Err(error.into()),
     };
