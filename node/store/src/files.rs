@@ -135,8 +135,10 @@ pub(super) fn read_version(dir: &Path) -> Result<Option<(String, Header)>, Store
     if lines.next() != Some(TITLE) {
         return Err(corrupt("not a store's version file"));
     }
+    // A number that is cut short would look like an older one.
     let found: u32 = lines
         .next()
+        .filter(|_| text.matches('\n').nth(1).is_some())
         .and_then(|line| line.strip_prefix("version ")?.parse().ok())
         .ok_or_else(|| corrupt("no version number"))?;
     // Check the number first: later formats may have other fields.
