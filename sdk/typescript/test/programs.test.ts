@@ -42,6 +42,8 @@ test("a to-do list keeps changes while it is offline, and sends each once and in
 
     // The first change arrives, but Ann does not hear so. It must not come back after Bob has removed it.
     line = "deaf";
+    // Ann's pause between attempts to connect has grown meanwhile.
+    await bob.waitForSelector("li:has-text('milk')", { timeout: 60_000 });
     await bob.click("li:has-text('milk') button");
     await bob.waitForSelector("li", { state: "detached" });
     await ann.reload();
