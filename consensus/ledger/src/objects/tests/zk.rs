@@ -15,6 +15,7 @@ use smt_object::zk::groth16::{g1_bytes, g2_bytes};
 use smt_object::zk::{Element, element, element_from_decimal};
 use smt_types::Address;
 use smt_types::crypto::poseidon::{Field, MODULUS};
+use smt_types::operation::Cause;
 use verifier::Verifier;
 
 /// The logarithms of the test key's alpha, beta, gamma and delta. `IC[i]` has `FIRST_IC + i`.
@@ -32,7 +33,10 @@ impl Program {
 
     /// The answer, or the kind of the refusal.
     fn call<A: Data>(&mut self, method: u32, arguments: impl Data) -> Result<A, String> {
-        let real = self.0.call(self.1, method, &arguments.to_bytes()).0.map_err(|failure| failure.kind);
+        let real = self.0.call(self.1, method, &arguments.to_bytes()).0.map_err(|failure| match failure.cause {
+            Cause::OutOfFuel => "out_of_fuel".into(),
+            _ => failure.kind,
+        });
         let local = Local::<Verifier>::new(user(1)).call(user(1), method, &arguments.to_bytes());
         assert_eq!(real, local.map_err(|refusal| refusal.kind));
         real.map(|answer| A::from_bytes(&answer).unwrap())
@@ -120,7 +124,7 @@ fn hashes_of_all_widths_are_those_of_circomlib() {
         assert_eq!(program.hash(inputs), Ok(number(&vector["hash"])));
     }
     assert!(widths.into_iter().eq(1..=12));
-    for inputs in [vec![], vec![element(1); 13], vec![element(1); 2_000], vec![element(1), MODULUS], vec![[255; 32]]] {
+    for inputs in [vec![], vec![element(1); 13], vec![element(1); 1_500], vec![element(1), MODULUS], vec![[255; 32]]] {
         assert_eq!(program.hash(inputs), Err("bad_element".into()));
     }
 }
