@@ -13,7 +13,13 @@ import { open, says, useBuiltFiles } from "./tab.js";
 
 test("the first view needs three requests in a row, and a click goes into a triangle and a shard", { skip: skip || skipBrowser }, async () => {
   const { node, urls: [url] } = await launch("--shards", "9");
-  while (!(await call(url!, "smt_getGlobalCut"))) await new Promise((wake) => setTimeout(wake, 100));
+  // On a busy machine, a node refuses reads whenever it has fallen behind.
+  const globalCut = async () => {
+    let cut;
+    while (!(cut = await call(url!, "smt_getGlobalCut"))) await new Promise((wake) => setTimeout(wake, 100));
+    return cut;
+  };
+  await globalCut();
   await open("about:blank", async (tab) => {
     // The requests of a step go on when all of them are there, so none can depend on another. Nothing else is answered, nor is the socket.
     const steps = [["/"], ["/explorer.css", "/explorer.js"], ["smt_nodeInfo", "smt_getActivity"]];
@@ -34,7 +40,7 @@ test("the first view needs three requests in a row, and a click goes into a tria
     await other.click('[aria-label="Triangle 1"]');
     await other.waitForSelector("h1:text-is('Triangle 1')");
     // Its money is its own, not the whole network's.
-    const { supply } = (await call(url!, "smt_getGlobalCut")).parts[1];
+    const { supply } = (await globalCut()).parts[1];
     await other.waitForSelector(`#cut dd data[value="${supply}"]`);
     assert.deepEqual(await other.locator(".cell text").allTextContents(), ["1.0", "1.1", "1.2"]);
     await other.click('[aria-label^="Shard 1.2:"]');
