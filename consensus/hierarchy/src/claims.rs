@@ -12,7 +12,7 @@ pub const CLAIMS_MAX: usize = 2;
 const SETTLED_MAX: usize = 8;
 
 /// Replicas that have to agree, because one may lie.
-fn needed() -> usize {
+pub(crate) fn needed() -> usize {
     if planted(Bug::BelieveOneReplica) { 1 } else { 2 }
 }
 

@@ -1,6 +1,6 @@
 //! The messages of the hierarchy, and the checks that they must pass.
 
-use crate::claims::Settled;
+use crate::claims::{Settled, needed};
 use crate::summary::SignedSummary;
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_consensus::verify::{Gate, Refused};
@@ -54,7 +54,7 @@ pub fn verify(gate: &Gate, message: Message) -> Result<Verified, Refused> {
             let mut pairs = settled.iter().zip(settled.iter().skip(1));
             let are_equal = pairs.all(|(one, next)| one.summary.is_same_state(&next.summary));
             let replicas: BTreeSet<NodeId> = settled.iter().map(|signed| signed.by).collect();
-            if !are_equal || replicas.len() < 2 || replicas.len() != settled.len() {
+            if !are_equal || replicas.len() < needed() || replicas.len() != settled.len() {
                 return Err(Refused::Malformed("settled summary"));
             }
             settled.iter().try_for_each(|signed| verify_summary(gate, signed))?;
