@@ -44,9 +44,16 @@ fn keep_unused_memory() {
     }
 }
 
+/// `scripts/release` adds the commit. Other builds leave it out, because each commit would make cargo compile the program again.
+const VERSION: &str = match option_env!("SMT_RELEASE") {
+    Some(release) => release,
+    None => concat!(env!("CARGO_PKG_VERSION"), " (built from source)"),
+};
+
 /// A sharded ledger for payments and shared objects: node, wallet and tools.
 #[derive(Parser)]
-#[command(version, arg_required_else_help = true)]
+#[command(version = VERSION, arg_required_else_help = true)]
+#[command(after_help = "Start with `smt-node dev`. The book is in share/doc/smt-node/book of the archive, or of /usr.")]
 struct Cli {
     /// Log filter, such as `info` or `smt_node=debug,info`. Logs go to standard error [env: SMT_LOG] [default: warn]
     #[arg(long, global = true, value_name = "FILTER")]
