@@ -90,6 +90,14 @@ apt_install() {
   { apt-get update -q && apt-get install -q -y --no-install-recommends "$1"; } </dev/null >&2
 }
 
+# need_tools COMMAND[:PACKAGE]…: makes sure of each command. Its Debian package has the same name, unless one is given.
+need_tools() {
+  local tool
+  for tool in "$@"; do
+    command -v "${tool%:*}" >/dev/null || apt_install "${tool#*:}" || die "this needs ${tool%:*}: sudo apt-get install ${tool#*:}"
+  done
+}
+
 # apt_download FOLDER PACKAGE…: downloads the packages and their dependencies, except those that are installed. Needs no root.
 apt_download() {
   mkdir -p "$1/partial"

@@ -1,11 +1,11 @@
-# The image of smt-node. Build it in the root of the project; docs/operate/deployment.md shows how to run it.
+# The image of smt-node; docs/operate/deployment.md shows how to run it. In the root of a checkout, this compiles one without circuits:
 #
 #   docker build -f scripts/deploy/Dockerfile -t smt-node .
 #
-#   --build-context program=DIR     takes the smt-node in DIR instead of compiling it
+#   --build-context program=DIR     takes an unpacked archive instead, or any folder with bin/smt-node
 #   --build-arg BASE=IMAGE          another Debian or Ubuntu, at least as new as the system that has compiled the program
 #   --target prover --build-context circuits=DIR
-#                                   the image for provers, with the compiled circuits and their proving keys in DIR
+#                                   the image for provers, with the proving keys in DIR
 ARG BASE=docker.io/library/debian:trixie-slim
 ARG BUILDER=docker.io/library/rust:1.95-trixie
 
@@ -16,7 +16,7 @@ COPY . .
 RUN cargo build --release --locked -p smt-node
 
 FROM scratch AS program
-COPY --from=build /src/target/release/smt-node /
+COPY --from=build /src/target/release/smt-node /bin/
 
 # Certificates are for endpoints with https://. A new volume inherits the owner of the folder that it is mounted on.
 FROM ${BASE} AS system
@@ -25,11 +25,9 @@ RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates
     && install -d -o smt -g smt -m 700 /net /state
 ENTRYPOINT ["smt-node"]
 
-# Node computes a proof's witness in seconds. Without it, that takes minutes.
 FROM system AS prover
-RUN apt-get update && apt-get install -y --no-install-recommends nodejs && rm -rf /var/lib/apt/lists/*
 COPY --from=circuits --chown=900:900 / /circuits/
-COPY --from=program /smt-node /usr/local/bin/
+COPY --from=program / /usr/local/
 ENV SMT_CIRCUITS=/circuits
 USER 900:900
 # It has no state, and as process 1 it would ignore SIGTERM.
@@ -37,7 +35,7 @@ STOPSIGNAL SIGKILL
 CMD ["prove"]
 
 FROM system AS node
-COPY --from=program /smt-node /usr/local/bin/
+COPY --from=program / /usr/local/
 ENV SMT_STATE=/state SMT_RPC_ADDR=0.0.0.0:9401
 USER 900:900
 EXPOSE 9400 9401

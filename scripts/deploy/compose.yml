@@ -1,4 +1,4 @@
-# A test network of three shards on one machine: 'docker compose -f scripts/deploy/compose.yml up --build'.
+# A test network of three shards on one machine. Load or build the image smt-node, then run 'docker compose up' in this folder.
 #
 # It is founded like any other. Each replica is an operator of its own, whose keys never leave its volume. The shared volume 'net' has
 # only public files. Clients use the faucet's follower at http://127.0.0.1:9401. 'down' keeps the network, 'down --volumes' deletes it.
@@ -30,7 +30,6 @@ services:
   # At its first start it is also the coordinator.
   faucet:
     <<: *node
-    build: {context: ../.., dockerfile: scripts/deploy/Dockerfile}
     command:
       - |
         test -e /state/faucet.key || smt-node faucet new --out /state/faucet.key

@@ -18,3 +18,14 @@ fn the_generated_pages_are_current() {
         "{pages:?} are out of date: run `cargo run --release --bin smt-node -- reference docs/reference`"
     );
 }
+
+#[test]
+fn visible_commands_have_manual_pages_with_flags_and_variables() {
+    let pages = tempfile::tempdir().unwrap();
+    let mut command = Command::new(env!("CARGO_BIN_EXE_smt-node"));
+    assert!(command.args(["reference", "--man"]).arg(pages.path()).status().unwrap().success());
+    let send = fs::read_to_string(pages.path().join("smt-node-wallet-send.1")).unwrap();
+    assert!(send.contains(r"\-\-amount") && send.contains("SMT_RPC"), "{send}");
+    assert!(pages.path().join("smt-node.1").exists());
+    assert!(!pages.path().join("smt-node-reference.1").exists());
+}

@@ -1,4 +1,4 @@
-// Packs the three client libraries, installs each into empty projects, and runs the book's examples there. `scripts/packages` starts this.
+// Installs the three packed client libraries into empty projects, and runs the book's examples there. `scripts/packages` starts this.
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -15,10 +15,11 @@ const ROOT = resolve("../..");
 const FOLDER = mkdtempSync(`${tmpdir()}/smt-packages-`);
 /** Kept between runs, because the crates' dependencies take minutes to compile. */
 const TARGET = `${env.CARGO_TARGET_DIR ?? `${ROOT}/target`}/packages`;
-const CRATES = ["smt-trie-proof", "smt-crypto", "smt-types", "smt-client", "smt-object-macros", "smt-object"];
+const PACKAGES = process.env.SMT_TEST_PACKAGES!;
+
+const packed = (ending: string) => readdirSync(PACKAGES).filter((name) => name.endsWith(ending)).map((name) => `${PACKAGES}/${name}`);
 
 let [url, room, unfinished] = ["", "", 0];
-let tarball: Promise<string> | undefined;
 
 before(async () => {
   url = (await launch("--shards", "1")).urls[0]!;
@@ -62,9 +63,8 @@ class Project {
   }
 
   async npm(type: "module" | "commonjs", ...others: string[]) {
-    tarball ??= run(resolve("."), "npm", "pack", "--pack-destination", FOLDER).then((out) => `${FOLDER}/${out.trim().split("\n").at(-1)}`);
     this.write("package.json", JSON.stringify({ private: true, type }));
-    await this.run("npm", "install", "--no-audit", "--no-fund", await tarball, ...others);
+    await this.run("npm", "install", "--no-audit", "--no-fund", ...packed(".tgz"), ...others);
   }
 
   /** Compiles strictly, the package's own declarations too. */
@@ -140,12 +140,9 @@ project("Vite with Vue", async (app, context) => {
 });
 
 project("Python with mypy --strict", async (app) => {
-  // Building leaves files beside the sources.
-  cpSync(`${ROOT}/sdk/python`, `${FOLDER}/python`, { recursive: true, dereference: true });
   await app.run("python3", "-m", "venv", ".venv");
   const python = (...args: string[]) => app.run(".venv/bin/python", ...args);
-  await python("-m", "pip", "wheel", "--no-deps", `${FOLDER}/python`);
-  await python("-m", "pip", "install", "mypy", readdirSync(app.folder).find((name) => name.endsWith(".whl"))!);
+  await python("-m", "pip", "install", "mypy", ...packed(".whl"));
   app.write("requirements.txt", "smt-client\n");
   const files = app.examples("python", /\.py$/);
   for (const folder of new Set(files.map(dirname))) await app.generate("python", folder);
@@ -156,11 +153,9 @@ project("Python with mypy --strict", async (app) => {
 });
 
 project("Rust with tokio", async (app) => {
-  await run(ROOT, "cargo", "package", "--allow-dirty", "--no-verify", ...CRATES.flatMap((name) => ["-p", name]));
-  for (const name of readdirSync(`${TARGET}/package`).filter((name) => name.endsWith(".crate"))) await app.run("tar", "xzf", `${TARGET}/package/${name}`);
+  for (const crate of packed(".crate")) await app.run("tar", "xzf", crate);
   // The unpacked crates stand in for the registry.
-  const unpacked = (name: string) => readdirSync(app.folder).find((folder) => folder.replace(/-[\d.]+$/, "") === name);
-  const patches = CRATES.map((name) => `${name} = { path = "${unpacked(name)}" }\n`).join("");
+  const patches = readdirSync(app.folder).map((folder) => `${folder.replace(/-\d.*/, "")} = { path = "${folder}" }\n`).join("");
   const needs = 'smt-client = "*"\nsmt-object = "*"\ntokio = { version = "1", features = ["macros", "rt-multi-thread"] }\n';
   app.write("Cargo.toml", `[package]\nname = "app"\nedition = "2024"\n\n[dependencies]\n${needs}\n[patch.crates-io]\n${patches}`);
   cpSync(`${ROOT}/rust-toolchain.toml`, `${app.folder}/rust-toolchain.toml`);

@@ -1,0 +1,46 @@
+# Makes and tries the files of a release for each tag such as v0.1.0. It keeps them with the run, and publishes nothing.
+name: release
+
+on:
+  push:
+    tags: ["v*"]
+
+permissions:
+  contents: read
+
+jobs:
+  release:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    container:
+      # Debian 12 with rustup.
+      image: rust:1-bookworm
+      # The scripts start containers of their own.
+      options: --privileged
+      # A short path for Podman's sockets, outside the container's overlay.
+      volumes: ["/mnt/dist:/dist"]
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 20
+      - name: Compare the tag with the version
+        run: grep -Fx "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
+      - name: Set up git and Rust
+        run: |
+          git config --global --add safe.directory '*'
+          rustup toolchain install
+      - name: Make the files
+        run: scripts/release --work /dist
+      - name: Try them
+        run: scripts/release-check /dist/files
+      - name: Compile again and compare
+        run: scripts/release reproduce --work /dist
+      - uses: actions/upload-artifact@v4
+        with:
+          name: smt-node-${{ github.ref_name }}
+          path: /dist/files
+          if-no-files-found: error
+          compression-level: 0
