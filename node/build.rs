@@ -4,18 +4,20 @@ use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
-/// Folders in `sdk`.
-const FOLDERS: [&str; 6] =
-    ["object", "examples/counter", "examples/chat", "examples/arena", "examples/queue", "examples/cards"];
+/// Folders in `sdk/examples`.
+const TEMPLATES: [&str; 10] =
+    ["arena", "cards", "chat", "counter", "escrow", "queue", "sensors", "todo", "tournament", "vote"];
 
-const EXTENSIONS: [&str; 12] = ["rs", "toml", "md", "json", "html", "css", "js", "mjs", "ts", "tsx", "py", "txt"];
+/// Without `zkey`: users of the template `vote` make their own proving key.
+const EXTENSIONS: [&str; 14] =
+    ["rs", "toml", "md", "json", "html", "css", "js", "mjs", "ts", "tsx", "py", "txt", "circom", "sh"];
 
 /// What tools generate.
 const GENERATED: [&str; 6] = ["target", "node_modules", "dist", "generated", "venv", "package-lock.json"];
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let (sdk, mut list) = (Path::new("../sdk"), String::new());
-    for folder in FOLDERS.map(|folder| sdk.join(folder)) {
+    for folder in TEMPLATES.iter().map(|name| sdk.join("examples").join(name)).chain([sdk.join("object")]) {
         // Integration tests name their package, and a template gets another name.
         for file in files(&folder)?.into_iter().filter(|file| !file.starts_with(folder.join("tests"))) {
             // Not the whole folder, or running an example would make cargo compile the node again.

@@ -3,10 +3,12 @@
 
   scripts/docs_test.py SMT_NODE [PAGE…]
 
-Each page gets its own bash and a temporary folder that stands in for the checkout. In a block of `sh`, a line that begins with `$ ` is a
+Each page gets its own bash and a temporary folder with a stand-in for the archive. In a block of `sh`, a line that begins with `$ ` is a
 command, and the lines below it are its whole output, where `…` stands for anything. A command must succeed, unless that output begins
 with `error:`. A block of `rust` whose first line is a comment with a path is written to that file. A block whose first line is
 the comment `from PATH` has to be an excerpt of that file in sdk/examples.
+
+Proofs take minutes, so docs/start/first-proof.md runs only if it is named. SMT_NODE then has to be the program of an unpacked archive.
 
 README's program is compiled too, and its client runs against it with CLIENT_PYTHON, a Python that has the client's libraries.
 """
@@ -23,8 +25,10 @@ import time
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
-SECONDS_MAX = 300  # For one command, which may have to compile the SDK's libraries on a busy machine.
+RELEASE = "smt-node-" + re.search(r'^version = "(.*)"', (ROOT / "Cargo.toml").read_text(), re.M)[1]
+SECONDS_MAX = 600  # For one command, which may have to wait for the first proof.
 NOT_RUN = {
+    "./scripts/run": "it builds the program, and then runs smt-node dev",
     "./scripts/test": "it runs this test",
     "rustup target add wasm32-unknown-unknown": "it needs the internet; scripts/test provides the target",
     "pip install": "CLIENT_PYTHON has the libraries",
@@ -46,14 +50,21 @@ def compare(command, expected, found):
         raise Failure(f"$ {command}\n{found.strip()}\n-- instead of --\n{expected.strip()}")
 
 
+def install(node, prefix):
+    """Lays out links to a program and its compiled examples as the archive does."""
+    installed = node.parent.parent / "share/smt-node/programs"
+    programs = installed if installed.is_dir() else node.parent.parent / "programs"
+    for name, target in (("bin/smt-node", node), ("share/smt-node/programs", programs)):
+        (prefix / name).parent.mkdir(parents=True)
+        (prefix / name).symlink_to(target)
+
+
 class Terminal:
     """A bash in `folder`. Its networks take free ports, which stand in for the pages' 9100, 9101, …"""
 
     def __init__(self, node, folder):
         self.folder, self.ports, self.count = folder, {}, 0
-        self.write("scripts/run", f'#!/bin/sh\nexec {shlex.quote(str(node))} dev "$@"\n').chmod(0o755)
-        (folder / "target/release").mkdir(parents=True)
-        (folder / "target/release/smt-node").symlink_to(node)
+        install(node, folder / RELEASE)
         (folder / "rust-toolchain.toml").symlink_to(ROOT / "rust-toolchain.toml")
         env = {name: value for name, value in os.environ.items() if not name.startswith("SMT_")}
         env.update(SMT_RPC_PORT="0", SMT_LOG="error", XDG_DATA_HOME=str(folder), TMPDIR=str(folder), RUST_BACKTRACE="0")
@@ -97,7 +108,7 @@ class Terminal:
         if reason := next((reason for start, reason in NOT_RUN.items() if command.startswith(start)), None):
             print(f"  not run: {command} ({reason})")
             return
-        is_network, is_page = command.startswith("./scripts/run"), command.startswith("smt-node object dev")
+        is_network, is_page = command.startswith("smt-node dev"), command.startswith("smt-node object dev")
         is_server, real = is_network or is_page, self.with_real_ports(command)
         if is_network:
             self.execute("wait")  # For a network that has been killed.
@@ -106,6 +117,7 @@ class Terminal:
         if not is_right:
             raise Failure(f"$ {command}\n{found.strip()}\n-- ended with exit code {code}")
         if is_network:
+            found = re.sub(r"^prover: .*\n", "", found, flags=re.M)
             ports = re.findall(r"replica \d+ +http://127\.0\.0\.1:(\d+)", found)
             self.ports = {str(9100 + index): port for index, port in enumerate(ports)}
             self.run("export SMT_RPC=http://127.0.0.1:9100")
@@ -123,10 +135,13 @@ def check_excerpt(path, excerpt):
 
 
 def run_page(terminal, page):
-    if page.parent.name == "apps":  # These chapters begin after the installation.
-        (terminal.folder / "sdk").symlink_to(ROOT / "sdk")
-        terminal.run('export PATH="$PWD/target/release:${CLIENT_PYTHON:+${CLIENT_PYTHON%/*}:}$PATH"')
-        terminal.run("./scripts/run --shards 1")
+    if "$ tar " in page.read_text():  # The page installs the program itself.
+        terminal.run(f"tar -czf {RELEASE}-x86_64-linux.tar.gz --remove-files {RELEASE}")
+    else:
+        terminal.run(f'export PATH="$PWD/{RELEASE}/bin:$PATH"')
+    if page.parent.name == "apps":  # These chapters begin with a running network.
+        terminal.run('export PATH="${CLIENT_PYTHON:+${CLIENT_PYTHON%/*}:}$PATH"')
+        terminal.run("smt-node dev --shards 1")
     for language, text in blocks(page):
         if language == "sh" and text.startswith("$ "):
             for step in re.split(r"^\$ ", text, flags=re.M)[1:]:
@@ -163,7 +178,8 @@ def main():
     for number in (signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, lambda *_: sys.exit(1))  # So that the terminal is closed.
     node = Path(sys.argv[1]).absolute()
-    pages = [Path(name) for name in sys.argv[2:]] or [ROOT / "README.md", *sorted(ROOT.glob("docs/start/*.md")), *sorted(ROOT.glob("docs/apps/*.md"))]
+    book = [ROOT / "README.md", *sorted(ROOT.glob("docs/start/*.md")), *sorted(ROOT.glob("docs/apps/*.md"))]
+    pages = [Path(name) for name in sys.argv[2:]] or [page for page in book if page.name != "first-proof.md"]
     failed = 0
     for page in pages:
         started, verdict = time.monotonic(), "ok"

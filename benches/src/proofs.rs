@@ -60,7 +60,7 @@ pub struct Figures {
 /// A circuit that is not there.
 pub fn make_key(options: &Options) -> Result<()> {
     let mut told = 0u8;
-    artefacts::open(&options.circuits, &options.name, None, &mut |progress| {
+    artefacts::open(&options.circuits, &options.circuits, &options.name, None, &mut |progress| {
         if let Progress::MakingKey(done) = progress
             && done * 10.0 >= f64::from(told)
         {
@@ -82,7 +82,7 @@ pub fn run(options: &Options) -> Result<Figures> {
     let joins = if tiling.has_joins() { prepare_joins(options, &mut chain)? } else { Vec::new() };
     let mut making = false;
     let mut usage = Usage::start();
-    let prover = artefacts::open(&options.circuits, &options.name, None, &mut |progress| {
+    let prover = artefacts::open(&options.circuits, &options.circuits, &options.name, None, &mut |progress| {
         making |= matches!(progress, Progress::MakingKey(_));
     })?;
     usage.stage("opening");
@@ -110,7 +110,7 @@ pub fn run(options: &Options) -> Result<Figures> {
 /// Proves three new `Step`s for each `Join` that will be measured.
 fn prepare_joins(options: &Options, chain: &mut Chain) -> Result<Vec<Join>> {
     let circuit = smt_verify::step_circuit(chain.keys.tiling().replicas()).context("no such committees")?;
-    let prover = artefacts::open(&options.circuits, circuit.name, None, &mut |_| {})?;
+    let prover = artefacts::open(&options.circuits, &options.circuits, circuit.name, None, &mut |_| {})?;
     let mut prove = |trit| -> Result<TriangleProof> {
         let triangle = ShardAddress::ROOT.child(trit).context("no such triangle")?;
         let proof = chain.step(triangle)?.statement(&chain.keys)?.prove(&prover)?;
@@ -128,9 +128,7 @@ impl Figures {
     /// CPU-seconds of a proof after the first: the median.
     #[must_use]
     pub fn warm_cpu_s(&self) -> f64 {
-        let mut warm: Vec<f64> = self.proofs.iter().skip(1).map(|proof| proof.cpu_s).collect();
-        warm.sort_by(f64::total_cmp);
-        warm.get(warm.len() / 2).copied().unwrap_or(f64::NAN)
+        crate::measure::quantile(self.proofs.iter().skip(1).map(|proof| proof.cpu_s).collect(), 0.5)
     }
 
     fn memory_max_bytes(&self) -> u64 {

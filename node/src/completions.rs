@@ -6,7 +6,7 @@ use std::io::{self, Write as _};
 
 /// Print a script that completes commands and flags in your shell.
 ///
-/// For bash, add `source <(smt-node completions bash)` to ~/.bashrc. See docs/build/wallet.md for other shells.
+/// For bash, add `source <(smt-node completions bash)` to ~/.bashrc. The book's chapter on the wallet covers other shells.
 #[derive(Debug, Args)]
 pub struct CompletionsCommand {
     /// Your shell

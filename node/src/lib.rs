@@ -22,6 +22,7 @@ pub mod explorer;
 pub mod faucet;
 pub mod genesis;
 pub mod init;
+mod installation;
 pub mod join;
 pub mod light;
 pub mod network;

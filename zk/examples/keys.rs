@@ -14,7 +14,7 @@ fn main() -> anyhow::Result<()> {
     let [folder, out, names @ ..] = arguments.as_slice() else { anyhow::bail!("usage: keys FOLDER OUT NAME…") };
     for name in names {
         let mut told = 0u32;
-        let prover = artefacts::open(Path::new(folder), name, None, &mut |progress| {
+        let prover = artefacts::open(Path::new(folder), Path::new(folder), name, None, &mut |progress| {
             if let Progress::MakingKey(done) = progress
                 && done * 10.0 >= f64::from(told)
             {

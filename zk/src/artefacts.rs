@@ -1,9 +1,10 @@
-//! The files of a compiled circuit and its keys, in one folder.
+//! The files of a compiled circuit and its keys. The keys may be in another folder, because an installed circuit is read-only.
 //!
 //! | file | what | made by |
 //! | --- | --- | --- |
 //! | `NAME.r1cs` | the constraints; their hash is the one in `circuits/hashes.json` | `scripts/circuits --instance NAME` |
 //! | `NAME.wasm` | the witness program | the same |
+//! | `NAME.r1cs.br` | the constraints in Brotli, which a release has instead of `NAME.r1cs` | `scripts/share` |
 //! | `NAME-VK.key`, `NAME-VK.vk` | a network's own key, and the verifying key in it (296 bytes); VK: the first digits of its hash | `smt-node zk import` or `zk setup` |
 //! | `NAME-CONSTRAINTS.key` | the development key: ark-groth16's uncompressed bytes, then their BLAKE3; CONSTRAINTS: the first digits of the constraints' hash | the first prover |
 //!
@@ -69,6 +70,8 @@ pub enum Progress {
     Reading,
     /// The key is made, for the first time; what part of it is done, 0 to 1.
     MakingKey(f64),
+    /// The new key cannot be written, so it is made again next time.
+    KeyNotKept(io::ErrorKind),
 }
 
 /// The hash that `circuits/hashes.json` has for an instance.
@@ -78,14 +81,27 @@ fn hash_of(name: &str) -> Option<&'static str> {
     hash.split('"').next()
 }
 
-/// Whether a folder has what a prover of this circuit needs. Nothing is read.
+/// Whether this version of the program has a circuit of this name.
+#[must_use]
+pub fn is_known(name: &str) -> bool {
+    hash_of(name).is_some()
+}
+
+/// Whether a folder has this compiled circuit. Nothing is read.
 #[must_use]
 pub fn is_there(folder: &Path, name: &str) -> bool {
-    ["r1cs", "wasm"].iter().all(|kind| folder.join(format!("{name}.{kind}")).is_file())
+    ["r1cs", "r1cs.br"].iter().any(|kind| folder.join(format!("{name}.{kind}")).is_file())
 }
 
 fn read(file: &Path) -> Result<Vec<u8>, ArtefactError> {
     fs::read(file).map_err(|source| ArtefactError::File { operation: "reading", file: file.to_owned(), source })
+}
+
+fn unpack(file: &Path) -> Result<Vec<u8>, ArtefactError> {
+    let mut bytes = Vec::new();
+    brotli_decompressor::BrotliDecompress(&mut read(file)?.as_slice(), &mut bytes)
+        .map_err(|source| ArtefactError::File { operation: "unpacking", file: file.to_owned(), source })?;
+    Ok(bytes)
 }
 
 /// The file of a development key. Its name has the circuit's hash, since a key of other constraints may have the same length.
@@ -94,14 +110,12 @@ fn of_constraints(folder: &Path, name: &str) -> PathBuf {
     folder.join(format!("{name}-{constraints}.key"))
 }
 
-fn make_key(
-    file: PathBuf,
-    r1cs: &R1cs,
-    progress: &mut dyn FnMut(Progress),
-) -> Result<ProvingKey<Bn254>, ArtefactError> {
+fn make_key(file: &Path, r1cs: &R1cs, progress: &mut dyn FnMut(Progress)) -> Result<ProvingKey<Bn254>, ArtefactError> {
     let key = setup::key(r1cs, &INSECURE_SEED, &mut |done| progress(Progress::MakingKey(done)))
         .map_err(ProveError::Groth16)?;
-    write_key(&file, &key).map_err(|source| ArtefactError::File { operation: "writing", file, source })?;
+    if let Err(error) = write_key(file, &key) {
+        progress(Progress::KeyNotKept(error.kind()));
+    }
     Ok(key)
 }
 
@@ -117,7 +131,7 @@ pub fn development_key(
 ) -> Result<ProvingKey<Bn254>, ArtefactError> {
     let file = of_constraints(folder, name);
     let kept = read_key(&file).filter(|key| fits(key, r1cs).is_ok());
-    kept.map_or_else(|| make_key(file, r1cs, progress), Ok)
+    kept.map_or_else(|| make_key(&file, r1cs, progress), Ok)
 }
 
 /// The development key of a circuit that is too small for a file to be worth it.
@@ -153,31 +167,40 @@ pub fn keep(folder: &Path, name: &str, key: &ProvingKey<Bn254>, vk_hash: &Field)
 /// # Errors
 /// [`ArtefactError`].
 pub fn r1cs(folder: &Path, name: &str) -> Result<R1cs, ArtefactError> {
+    Ok(R1cs::read(&r1cs_file(folder, name)?).map_err(ProveError::from)?)
+}
+
+/// The same as the bytes of an `.r1cs` file.
+///
+/// # Errors
+/// [`ArtefactError`].
+pub fn r1cs_file(folder: &Path, name: &str) -> Result<Vec<u8>, ArtefactError> {
     let want = hash_of(name).unwrap_or("that of no circuit");
-    let file = folder.join(format!("{name}.r1cs"));
-    let bytes = read(&file)?;
+    let [plain, packed] = ["r1cs", "r1cs.br"].map(|kind| folder.join(format!("{name}.{kind}")));
+    let (bytes, file) = if packed.is_file() { (unpack(&packed)?, packed) } else { (read(&plain)?, plain) };
     let got = hex(&Sha256::digest(&bytes));
     if got != want {
         return Err(ArtefactError::Other { file, got, want: want.to_owned() });
     }
-    Ok(R1cs::read(&bytes).map_err(ProveError::from)?)
+    Ok(bytes)
 }
 
 /// Opens a circuit's prover, with the network's own key that has this hash or else the development key, which is made if the
-/// folder has none that is whole. Memory and cost: as of [`Prover`], and for the key some 50 µs a constraint.
+/// folder `keys` has none that is whole. Memory and cost: as of [`Prover`], and for the key some 50 µs a constraint.
 ///
 /// # Errors
 /// [`ArtefactError`].
 pub fn open(
     folder: &Path,
+    keys: &Path,
     name: &str,
     own: Option<&Field>,
     progress: &mut dyn FnMut(Progress),
 ) -> Result<Prover, ArtefactError> {
     progress(Progress::Reading);
     let key_file = match own {
-        Some(vk_hash) => of_network(folder, name, vk_hash).with_extension("key"),
-        None => of_constraints(folder, name),
+        Some(vk_hash) => of_network(keys, name, vk_hash).with_extension("key"),
+        None => of_constraints(keys, name),
     };
     // First, while there is room for the whole file beside what it becomes.
     let key = read_key(&key_file);
@@ -186,7 +209,7 @@ pub fn open(
     let key = match key.filter(|key| fits(key, &r1cs).is_ok()) {
         Some(key) => key,
         None if own.is_some() => return Err(ArtefactError::NoKey(key_file)),
-        None => make_key(key_file, &r1cs, progress)?,
+        None => make_key(&key_file, &r1cs, progress)?,
     };
     Ok(Prover::new(r1cs, program, key)?)
 }
@@ -210,9 +233,10 @@ fn write_key(file: &Path, key: &ProvingKey<Bn254>) -> io::Result<()> {
     bytes.extend(hash.as_bytes());
     // Two that write at one time write the same.
     let part = file.with_extension("part");
+    file.parent().map_or(Ok(()), fs::create_dir_all)?;
     let mut out = File::create(&part)?;
-    out.write_all(&bytes)?;
-    out.sync_all()?;
+    // A part must not keep a full disk full.
+    out.write_all(&bytes).and_then(|()| out.sync_all()).inspect_err(|_| drop(fs::remove_file(&part)))?;
     fs::rename(part, file)
 }
 

@@ -22,7 +22,7 @@ pub fn document() -> Value {
         "openrpc": OPENRPC_VERSION,
         "info": {
             "title": "smt-node JSON-RPC",
-            "description": "Payments and queries of a sharded ledger. docs/reference/formats.md describes byte layouts and signing.",
+            "description": "Payments and queries of a sharded ledger. The chapter Byte formats of smt-node's book describes byte layouts and signing.",
             "version": API_VERSION,
             "license": { "name": "MIT OR Apache-2.0" },
         },

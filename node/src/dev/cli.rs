@@ -17,7 +17,7 @@ use serde_json::json;
 use smt_base::output::{print, say};
 use smt_types::address::Hrp;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
@@ -61,7 +61,7 @@ pub struct DevCommand {
     /// replicas [default: 0]
     #[arg(long, value_name = "MS")]
     epoch_ms: Option<u32>,
-    /// Number of funded accounts per shard for load tests with smt-bench, derived from the seed [default: 0]
+    /// Number of funded accounts per shard for load tests, derived from the seed [default: 0]
     #[arg(long, value_name = "N")]
     accounts: Option<u32>,
     /// Balance of each of these accounts, in base units [default: 1000000000]
@@ -87,14 +87,18 @@ pub struct DevCommand {
     /// Delete payments older than N epochs; at least 64. 0 keeps all [default: 0]
     #[arg(long, value_name = "N")]
     retain_epochs: Option<u64>,
-    /// Delete the oldest epochs, down to 64, when those that are kept have taken more than SIZE to write, such as 12GiB.
+    /// Keep about SIZE of history, such as 12GiB, but at least 64 epochs.
     /// 0 sets no limit [default: 0]
     #[arg(long, value_name = "SIZE", value_parser = crate::run::settings::size)]
     retain_bytes: Option<u64>,
     /// Stop accepting payments when less than N MiB of disk space is free [default: 1024]
     #[arg(long, value_name = "N")]
     disk_reserve_mib: Option<u32>,
-    /// Directory of compiled circuits. With it, a second process proves the network's state. scripts/run sets it.
+    /// Prove the network's state in a second process, which has the lowest priority and needs some gigabytes of memory [default: true]
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true", require_equals = true)]
+    prove: Option<bool>,
+    /// Directory for the prover's keys. Compiled circuits in it are used instead of the installed ones
+    /// [default: $XDG_CACHE_HOME/smt-node]
     #[arg(long, value_name = "DIR")]
     circuits: Option<PathBuf>,
     /// Print nothing but one JSON line on standard output, when the network is ready for payments.
@@ -128,6 +132,7 @@ impl DevCommand {
             ("--retain-epochs", "retain_epochs", self.retain_epochs.map(Value::from)),
             ("--retain-bytes", "retain_bytes", self.retain_bytes.map(Value::from)),
             ("--disk-reserve-mib", "disk_reserve_mib", self.disk_reserve_mib.map(Value::from)),
+            ("--prove", "prove", self.prove.map(Value::from)),
             ("--circuits", "circuits", self.circuits.as_ref().map(path)),
             ("--log", "log", log.map(Value::from)),
         ];
@@ -186,7 +191,11 @@ impl DevCommand {
                 return Ok(ExitCode::SUCCESS);
             }
         }
-        let provable = child::provable(network.genesis(), settings.circuits.as_deref());
+        let provable = if settings.prove {
+            child::provable(network.genesis(), settings.circuits.as_deref())
+        } else {
+            Err("the network was started with --prove=false".to_owned())
+        };
         network.announce_prover(provable.clone().map(drop));
         for note in notes(&network, settings) {
             // Printed too when standard output is read by a program.
@@ -200,8 +209,8 @@ impl DevCommand {
         let endpoints = network.endpoints();
         let prover = endpoints
             .first()
-            .zip(provable.ok())
-            .map(|((_, addr), (circuits, _))| child::spawn(circuits.to_owned(), url(*addr)));
+            .filter(|_| provable.is_ok())
+            .map(|(_, addr)| child::spawn(settings.circuits.clone(), url(*addr)));
         let mut look = tokio::time::interval(Duration::from_millis(500));
         let failure = loop {
             tokio::select! {
@@ -273,10 +282,10 @@ fn notes(network: &DevNetwork, settings: &DevSettings) -> Vec<String> {
     moved.into_iter().chain(open).chain(slow).collect()
 }
 
-/// Circuits directory and circuit name for the proofs, or why there are no proofs.
-type Provable<'a> = Result<(&'a Path, &'static str), String>;
+/// The name of the circuit, or why there are no proofs.
+type Provable = Result<&'static str, String>;
 
-fn print_json(network: &DevNetwork, provable: &Provable<'_>) -> anyhow::Result<()> {
+fn print_json(network: &DevNetwork, provable: &Provable) -> anyhow::Result<()> {
     let rpc: Vec<_> = network
         .endpoints()
         .iter()
@@ -302,12 +311,12 @@ fn print_json(network: &DevNetwork, provable: &Provable<'_>) -> anyhow::Result<(
         "state": network.state().path(),
         "rpc": rpc,
         "keys": keys,
-        "circuit": provable.as_ref().ok().map(|(_, name)| name),
+        "circuit": provable.as_ref().ok(),
     });
     print(&line.to_string()).context("writing to standard output")
 }
 
-fn print_human(network: &DevNetwork, started: Instant, provable: &Provable<'_>) -> anyhow::Result<()> {
+fn print_human(network: &DevNetwork, started: Instant, provable: &Provable) -> anyhow::Result<()> {
     let mut text = String::new();
     let resumed = if network.state().is_resumed() { "resumed" } else { "new" };
     text.push_str(&format!(
@@ -317,7 +326,7 @@ fn print_human(network: &DevNetwork, started: Instant, provable: &Provable<'_>) 
         network.genesis().network,
         network.state().path().display(),
         match provable {
-            Ok((_, name)) => format!("made beside this process ({name}, INSECURE development key)"),
+            Ok(name) => format!("made beside this process ({name}, INSECURE development key)"),
             Err(why) => format!("none: {why}"),
         },
     ));

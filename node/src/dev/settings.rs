@@ -41,11 +41,13 @@ pub struct DevSettings {
     pub exact_ports: bool,
     /// Delete payments older than this many epochs; 0 keeps all.
     pub retain_epochs: u64,
-    /// Keep only the epochs in which the store has written its last so many bytes, but at least 64; 0 sets no limit.
+    /// Keep about this many bytes of history, but at least 64 epochs; 0 sets no limit.
     pub retain_bytes: u64,
     /// Pause when fewer MiB of disk space are free.
     pub disk_reserve_mib: u32,
-    /// Directory of compiled circuits. With it, the network's state is proven.
+    /// Whether a second process proves the network's state.
+    pub prove: bool,
+    /// Directory for the prover's keys, instead of the user's cache. Compiled circuits in it are used instead of the installed ones.
     pub circuits: Option<PathBuf>,
     /// The log filter, such as `info` or `smt_node=debug,info`.
     pub log: String,
@@ -71,6 +73,7 @@ impl Default for DevSettings {
             retain_epochs: 0,
             retain_bytes: 0,
             disk_reserve_mib: DISK_RESERVE_MIB,
+            prove: true,
             circuits: None,
             log: "warn".to_owned(),
             rpc: RpcConfig { local_pages: true, ..RpcConfig::default() },

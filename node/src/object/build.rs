@@ -2,6 +2,7 @@
 //!
 //! | module | what |
 //! | --- | --- |
+//! | `toolchain` | whether Rust is installed, and what to install if not |
 //! | `cargo` | runs cargo and reads its messages |
 //! | `flags` | the compiler's flags: the project's, and those that make a build reproducible |
 //! | `record` | what each compiled unit was made of, so that a stale one is never used |
@@ -13,6 +14,7 @@ mod cargo;
 mod flags;
 mod metering;
 mod record;
+pub(super) mod toolchain;
 
 use anyhow::{Context, Result, ensure};
 use cargo::{Cargo, Run};
@@ -74,6 +76,7 @@ fn compile(folder: &Path, Trace { inputs, errors }: &mut Trace) -> Result<Vec<u8
     );
     record.keep(&run, &cargo.settings)?;
 
+    toolchain::check_linker(&run.messages)?;
     // They are about the user's own sources, and keep their colours.
     drop(std::io::stderr().write_all(run.messages.as_bytes()));
     if run.module.is_none() {

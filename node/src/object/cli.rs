@@ -9,7 +9,8 @@ use std::path::PathBuf;
 
 /// Write programs, and use the shared objects that run them.
 ///
-/// An object is named by its address, or by `table` or `registry` for the built-in ones of the node's shard. See docs/build/programs.md.
+/// An object is named by its address, or by `table` or `registry` for the built-in ones of the node's shard.
+/// See "Write a program" in the book.
 ///
 /// Exit codes: 0 done; 1 refused or failed; 2 wrong command line; 3 unfinished: repeat the same command to continue.
 #[derive(Debug, Args)]
@@ -101,6 +102,16 @@ pub enum Template {
     Queue,
     /// A card game with a lobby and hidden hands
     Cards,
+    /// Money that is held until the buyer releases it
+    Escrow,
+    /// Entry fees, and a payout at a fixed time
+    Tournament,
+    /// A to-do list whose page works offline
+    Todo,
+    /// A log of readings, with a device in Python
+    Sensors,
+    /// Anonymous polls with zero-knowledge proofs
+    Vote,
 }
 
 /// Flags of `object dev`.

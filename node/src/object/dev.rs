@@ -178,7 +178,7 @@ fn connect(remote: Remote, choice: &Choice, flags: &Dev) -> Result<(Session, Opt
         }
         Ok(session) => return Ok((session, None)),
         Err(failure) if !is_local => return Err(failure),
-        Err(_) => say("No development network runs here: starting one with `smt-node dev --shards 1`."),
+        Err(_) => say("No development network runs here: starting one with `smt-node dev --shards 1 --prove=false`."),
     }
     let network = Network::start(flags)?;
     Ok((Session::open(Remote::new(None), choice)?, Some(network)))

@@ -3,6 +3,7 @@
 //! A program on its own gets a copy of the SDK. Within a Cargo workspace it becomes a member, and all members share one SDK, because cargo refuses
 //! two packages of one name.
 
+use super::build::toolchain;
 use super::cli::Template;
 use super::files::relative;
 use super::session::usage;
@@ -51,7 +52,11 @@ pub(super) fn create(folder: &Path, template: Template) -> Result<Report, Failur
     let real = real.map_err(|error| Failure::file(&above, &error))?.join(name);
 
     let shown = folder.display();
-    let mut human = format!("{shown}/src/lib.rs is your program. Next: smt-node object dev {shown}");
+    let keys = match template {
+        Template::Vote => format!("(cd {shown} && npm install && npm run keys) && "),
+        _ => String::new(),
+    };
+    let mut human = format!("{shown}/src/lib.rs is your program. Next: {keys}smt-node object dev {shown}");
     let (sdk, end) = if let Some((root, workspace)) = workspace_around(&real) {
         human.insert_str(
             0,
@@ -60,7 +65,7 @@ pub(super) fn create(folder: &Path, template: Template) -> Result<Report, Failur
         (join(root, &workspace, &real)?, "")
     } else {
         copy_sdk(&real.join("sdk"))?;
-        (r#"{ path = "sdk" }"#.to_owned(), "\n[workspace]\n")
+        (r#"path = "sdk""#.to_owned(), "\n[workspace]\n")
     };
     for (path, text) in sources(&format!("examples/{template:?}").to_lowercase()) {
         let text = if path == "Cargo.toml" { manifest(text, name, &sdk) + end } else { text.to_owned() };
@@ -70,11 +75,11 @@ pub(super) fn create(folder: &Path, template: Template) -> Result<Report, Failur
     Ok(Report::new(human, json!({ "folder": folder })))
 }
 
-/// An example's manifest, for a package of the user's.
+/// An example's manifest, for a package of the user's. `sdk` is the entry of the dependency that says where the SDK is.
 fn manifest(example: &str, name: &str, sdk: &str) -> String {
     let line = |line: &str| match line.split(" = ").next() {
         Some("name") => format!("name = {}\n", quoted(name)),
-        Some(PACKAGE) => format!("{PACKAGE} = {sdk}\n"),
+        Some(PACKAGE) => line.replace(r#"path = "../../object""#, sdk) + "\n",
         Some("license" | "publish") => String::new(),
         _ => format!("{line}\n"),
     };
@@ -98,7 +103,7 @@ fn workspace_around(folder: &Path) -> Option<(&Path, Workspace)> {
 /// Adds a package to a workspace. Returns how it depends on the SDK, which is copied unless the workspace has one.
 fn join(root: &Path, workspace: &Workspace, folder: &Path) -> Result<String, Failure> {
     let known = if workspace.dependencies.contains_key(PACKAGE) {
-        Some("{ workspace = true }".to_owned())
+        Some("workspace = true".to_owned())
     } else {
         sdk_of_members(root, folder)
     };
@@ -106,7 +111,7 @@ fn join(root: &Path, workspace: &Workspace, folder: &Path) -> Result<String, Fai
     let failed = |cause: &str| Failure::text(Exit::Failed, "build", format!("cargo new fails: {}", cause.trim_end()));
     let output =
         Command::new("cargo").current_dir(root).args(["new", "--quiet", "--lib", "--vcs=none"]).arg(folder).output();
-    let output = output.map_err(|error| failed(&error.to_string()))?;
+    let output = output.map_err(|_| Failure::text(Exit::Failed, "build", toolchain::missing("cargo")))?;
     if !output.status.success() {
         return Err(failed(&String::from_utf8_lossy(&output.stderr)));
     }
@@ -128,15 +133,15 @@ fn sdk_of_members(root: &Path, folder: &Path) -> Option<String> {
     let text = |key: &str| sdk.get(key)?.as_str();
     match text("path") {
         Some(path) => Some(by_path(folder, path.as_ref())),
-        None => {
-            text("req").filter(|_| text("source").is_some_and(|source| source.starts_with("registry+"))).map(quoted)
-        }
+        None => text("req")
+            .filter(|_| text("source").is_some_and(|source| source.starts_with("registry+")))
+            .map(|version| format!("version = {}", quoted(version))),
     }
 }
 
 /// A dependency of the package in `folder` on that in `other`. Both paths are absolute, and the dependency's is relative.
 fn by_path(folder: &Path, other: &Path) -> String {
-    format!("{{ path = {} }}", quoted(&relative(folder, other).to_string_lossy()))
+    format!("path = {}", quoted(&relative(folder, other).to_string_lossy()))
 }
 
 fn quoted(text: &str) -> String {
@@ -188,6 +193,14 @@ mod tests {
             assert_eq!(manifest["package"]["metadata"]["smt"]["clients"]["typescript"], "web/generated");
             assert_eq!(manifest["dependencies"][PACKAGE]["path"], "sdk");
         }
+    }
+
+    #[test]
+    fn a_template_keeps_the_features_of_its_sdk() {
+        let root = tempfile::tempdir().unwrap();
+        create(&root.path().join("poll"), Template::Vote).unwrap();
+        let manifest = std::fs::read_to_string(root.path().join("poll/Cargo.toml")).unwrap();
+        assert!(manifest.contains(r#"{ path = "sdk", features = ["zk"] }"#), "{manifest}");
     }
 
     #[test]

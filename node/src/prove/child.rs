@@ -1,6 +1,7 @@
 //! Runs a prover as a child process and restarts it when it ends.
 
 use super::cli::HOPELESS;
+use crate::installation::find_circuit;
 use smt_genesis::{LightKey, NetworkKey};
 use smt_types::{Genesis, ShardAddress};
 use std::path::{Path, PathBuf};
@@ -14,11 +15,11 @@ const PAUSE_MIN: Duration = Duration::from_secs(1);
 /// Longest pause before a restart.
 const PAUSE_MAX: Duration = Duration::from_secs(60);
 
-/// Where and with which circuit this network can be proven: the circuits directory and the name of the global proof's circuit.
+/// The name of the global proof's circuit, if this network can be proven here. `circuits` is the directory of `--circuits`.
 ///
 /// # Errors
 /// Why it cannot be proven, for people.
-pub fn provable<'a>(genesis: &Genesis, circuits: Option<&'a Path>) -> Result<(&'a Path, &'static str), String> {
+pub fn provable(genesis: &Genesis, circuits: Option<&Path>) -> Result<&'static str, String> {
     let replicas = genesis.committees.first().map_or(0, |committee| committee.len());
     if LightKey::of(genesis).map_err(|error| error.to_string())?.is_none() {
         return Err(if genesis.is_development() {
@@ -27,29 +28,21 @@ pub fn provable<'a>(genesis: &Genesis, circuits: Option<&'a Path>) -> Result<(&'
             "the genesis has no verifying key; the description of a network names it as verifying_key".to_owned()
         });
     }
-    let Some(circuits) = circuits else {
-        return Err("--circuits is not set; scripts/run compiles the circuits if Node and npm are installed".to_owned());
-    };
     let key = NetworkKey::of(genesis).map_err(|error| error.to_string())?.ok_or("the genesis has no verifying key")?;
-    if let Some(name) =
-        key.circuits().map(|circuit| circuit.name).find(|name| !smt_zk::artefacts::is_there(circuits, name))
-    {
-        let circuits = circuits.display();
-        return Err(format!(
-            "{circuits} lacks the compiled circuit {name}; make it with scripts/circuits --instance {name}"
-        ));
+    for circuit in key.circuits() {
+        find_circuit(circuits, circuit.name).map_err(|error| error.to_string())?;
     }
-    Ok((circuits, key.circuit(ShardAddress::ROOT).name))
+    Ok(key.circuit(ShardAddress::ROOT).name)
 }
 
 /// Keeps a prover running for the node at `url`. Aborting the task stops it.
 #[must_use]
-pub fn spawn(circuits: PathBuf, url: String) -> JoinHandle<()> {
+pub fn spawn(circuits: Option<PathBuf>, url: String) -> JoinHandle<()> {
     tokio::spawn(async move {
         let mut pause = PAUSE_MIN;
         loop {
             let started = Instant::now();
-            match run(&circuits, &url).await {
+            match run(circuits.as_deref(), &url).await {
                 Ok(status) if status.code() == Some(i32::from(HOPELESS)) => {
                     tracing::error!("the prover has failed and is not restarted; its message tells why");
                     return;
@@ -66,9 +59,12 @@ pub fn spawn(circuits: PathBuf, url: String) -> JoinHandle<()> {
     })
 }
 
-async fn run(circuits: &Path, url: &str) -> std::io::Result<std::process::ExitStatus> {
+async fn run(circuits: Option<&Path>, url: &str) -> std::io::Result<std::process::ExitStatus> {
     let mut command = Command::new(std::env::current_exe()?);
-    command.args(["prove", "--child", "--rpc", url, "--circuits"]).arg(circuits);
+    command.args(["prove", "--child", "--rpc", url]);
+    if let Some(circuits) = circuits {
+        command.arg("--circuits").arg(circuits);
+    }
     // The child ends when its standard input closes, however this process ends. Standard output belongs to others.
     command.stdin(Stdio::piped()).stdout(Stdio::null()).kill_on_drop(true);
     // Keep Ctrl-C in a terminal from reaching the child.

@@ -1,6 +1,7 @@
 //! The command line of `smt-node prove`.
 
 use super::source::Source;
+use crate::installation::{find_circuit, key_folder};
 use anyhow::{Context, ensure};
 use clap::Args;
 use serde_json::{Value, json};
@@ -9,11 +10,11 @@ use smt_base::usage::Usage;
 use smt_genesis::CircuitKey;
 use smt_proofs::{Action, Job, Settings, Worker};
 use smt_types::ShardAddress;
-use smt_zk::artefacts::{self, ArtefactError, Progress};
+use smt_zk::artefacts::{self, Progress};
 use smt_zk::{Prover, recursion};
 use std::collections::btree_map::{BTreeMap, Entry};
 use std::io::{self, IsTerminal as _, Read as _};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
@@ -34,16 +35,16 @@ const REPORT: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(10)];
 /// network these proofs are joined by threes, up to one proof of all shards.
 ///
 /// One prover can do all that. With --triangle several share the work, and take over from each other. A prover keeps no
-/// state and can be killed at any time. `smt-node dev` and `smt-node run` start one themselves with --circuits.
+/// state and can be killed at any time. `smt-node dev` starts one itself, and so does `smt-node run` with --circuits.
 #[derive(Debug, Args)]
 pub struct ProveCommand {
     /// URL of a node of the network.
     #[arg(long, value_name = "URL", env = "SMT_RPC", default_value = "http://127.0.0.1:9100")]
     rpc: String,
-    /// Directory of compiled circuits (`scripts/circuits --instance NAME` makes them). The proving key is stored there
-    /// too; creating it takes a minute.
+    /// Directory with the network's proving keys. A development key is made there at the first start. Compiled circuits in it are
+    /// used instead of the installed ones [default: $XDG_CACHE_HOME/smt-node]
     #[arg(long, value_name = "DIR", env = "SMT_CIRCUITS")]
-    circuits: PathBuf,
+    circuits: Option<PathBuf>,
     /// Prove this triangle, such as 0 or 2.1, and leave the others to their provers unless those are late.
     #[arg(long, value_name = "WORD", default_value = "root")]
     triangle: ShardAddress,
@@ -73,8 +74,8 @@ fn say(text: &str) {
     output::say(&format!("prover: {text}"));
 }
 
-/// Reports the progress of long steps.
-fn reporter() -> impl FnMut(Progress) {
+/// Reports the progress of long steps. `keys` is the directory of proving keys.
+fn reporter(keys: &Path) -> impl FnMut(Progress) {
     let [terminal, file] = REPORT;
     let every = if io::stderr().is_terminal() { terminal } else { file };
     let (started, mut reported) = (Instant::now(), None::<Instant>);
@@ -86,6 +87,10 @@ fn reporter() -> impl FnMut(Progress) {
             say(&format!("making the development key, once for this circuit: {:.0} %, {seconds} s", done * 100.0));
         }
         Progress::MakingKey(_) => {}
+        Progress::KeyNotKept(why) => say(&format!(
+            "cannot keep the key in {} ({why}), so the next start makes it again; --circuits chooses another directory",
+            keys.display()
+        )),
     }
 }
 
@@ -122,10 +127,6 @@ impl ProveCommand {
         };
         match self.work(source) {
             Ok(()) => Ok(ExitCode::SUCCESS),
-            // A full disk may have space later.
-            Err(error) if matches!(error.downcast_ref(), Some(ArtefactError::File { operation: "writing", .. })) => {
-                Err(error)
-            }
             Err(error) => hopeless(&error),
         }
     }
@@ -136,11 +137,7 @@ impl ProveCommand {
         ensure!(step == home, "triangle {home} has no proof of its own in this network; use --triangle {step}");
         // Any prover may have to take over a `Join`, so it should not find out only then that it cannot.
         for CircuitKey { name, .. } in source.key.circuits().skip(1) {
-            ensure!(
-                artefacts::is_there(&self.circuits, name),
-                "{} lacks the compiled circuit {name}; make it with scripts/circuits --instance {name}",
-                self.circuits.display()
-            );
+            find_circuit(self.circuits.as_deref(), name)?;
         }
         let rest = if self.count.is_some() { Duration::ZERO } else { Duration::from_secs(self.rest) };
         let worker = Worker::new(Settings { tiling, home, patience: Duration::from_secs(self.patience), rest });
@@ -203,10 +200,15 @@ impl Session<'_> {
             Entry::Occupied(open) => return Ok(open.into_mut()),
             Entry::Vacant(vacant) => vacant,
         };
-        let (folder, mut usage) = (&self.command.circuits, Usage::start());
-        let prover = artefacts::open(folder, circuit.name, circuit.own_hash(), &mut reporter())?;
+        let (given, mut usage) = (self.command.circuits.as_deref(), Usage::start());
+        ensure!(
+            given.is_some() || circuit.own_hash().is_none(),
+            "this network has its own proving key; get it from the coordinator, and pass its directory as --circuits"
+        );
+        let (compiled, keys) = (find_circuit(given, circuit.name)?, key_folder(given));
+        let prover = artefacts::open(&compiled, &keys, circuit.name, circuit.own_hash(), &mut reporter(&keys))?;
         let is_ours = recursion::vk_hash(prover.verifying_key()).is_ok_and(|hash| hash == circuit.vk_hash);
-        ensure!(is_ours, "the proving key in {} belongs to another network", folder.display());
+        ensure!(is_ours, "the proving key in {} belongs to another network", keys.display());
         usage.stage("opening");
         let trust = self.source.key.trust().as_str();
         self.command.print_json(&json!({ "opened": circuit.name, "trust": trust, "cost": usage.cost() }))?;

@@ -113,19 +113,19 @@ pub struct RunCommand {
     /// payments [default: 0]
     #[arg(long, value_name = "N")]
     retain_epochs: Option<u64>,
-    /// Delete the oldest epochs, down to 64, when those that are kept have taken more than SIZE to write, such as 12GiB.
+    /// Keep about SIZE of history, such as 12GiB, but at least 64 epochs.
     /// 0 sets no limit [default: 0]
     #[arg(long, value_name = "SIZE", value_parser = crate::run::settings::size)]
     retain_bytes: Option<u64>,
-    /// Pause when less than N MiB of disk space is free. A paused replica still answers queries; it continues when
-    /// there is space [default: 1024]
+    /// Pause when less than N MiB of disk space is free. A paused replica does not vote, and soon refuses reads. It
+    /// resumes when there is space [default: 1024]
     #[arg(long, value_name = "N")]
     disk_reserve_mib: Option<u32>,
-    /// Use no wire version newer than N. With 11, the node sends only messages of the previous release, so that an
-    /// upgrade can be undone; seats and rules cannot change meanwhile [default: 12]
+    /// Use no wire version newer than N. During an upgrade, set it to that of the previous release, so that you can still
+    /// roll back [default: 12]
     #[arg(long, value_name = "N")]
     wire_version_max: Option<u16>,
-    /// Directory of compiled circuits (made by scripts/circuits). With it, a second process proves the network's state.
+    /// Directory with the network's proving keys. With it, a second process proves the network's state.
     /// One prover is enough for a network.
     #[arg(long, value_name = "DIR")]
     circuits: Option<PathBuf>,
@@ -232,13 +232,12 @@ async fn serve(settings: &RunSettings, started: Instant, observe: Observer<'_>) 
 }
 
 fn start_prover(settings: &RunSettings, genesis: &Genesis, rpc: SocketAddr) -> Option<JoinHandle<()>> {
-    match child::provable(genesis, settings.circuits.as_deref()) {
-        Ok((circuits, _)) => Some(child::spawn(circuits.to_owned(), format!("http://{rpc}"))),
-        // Another node may prove; warn only if proofs were asked for here.
+    // Without it, another node may prove.
+    let circuits = settings.circuits.as_deref()?;
+    match child::provable(genesis, Some(circuits)) {
+        Ok(_) => Some(child::spawn(Some(circuits.to_owned()), format!("http://{rpc}"))),
         Err(why) => {
-            if settings.circuits.is_some() {
-                tracing::warn!("this node makes no proofs: {why}");
-            }
+            tracing::warn!("this node makes no proofs: {why}");
             None
         }
     }

@@ -42,13 +42,13 @@ pub struct RunSettings {
     pub listen: Option<String>,
     /// Delete payments older than this many epochs; 0 keeps all.
     pub retain_epochs: u64,
-    /// Keep only the epochs in which the store has written its last so many bytes, but at least 64; 0 sets no limit.
+    /// Keep about this many bytes of history, but at least 64 epochs; 0 sets no limit.
     pub retain_bytes: u64,
     /// Pause when fewer MiB of disk space are free.
     pub disk_reserve_mib: u32,
     /// The newest wire version to use.
     pub wire_version_max: u16,
-    /// Directory of compiled circuits. With it, a second process proves the network's state.
+    /// Directory with the network's proving keys. With it, a second process proves the network's state.
     pub circuits: Option<PathBuf>,
     /// The key of a faucet that this node serves.
     pub faucet_key: Option<PathBuf>,
@@ -104,7 +104,9 @@ impl Settings for RunSettings {
         check_retained(self.retain_epochs)?;
         self.check_faucet()?;
         if !(PROTOCOL_VERSION_MIN..=PROTOCOL_VERSION).contains(&self.wire_version_max) {
-            let rule = format!("this release speaks wire versions {PROTOCOL_VERSION_MIN} to {PROTOCOL_VERSION}");
+            let rule = format!(
+                "this release's oldest wire version is {PROTOCOL_VERSION_MIN}, and its newest is {PROTOCOL_VERSION}"
+            );
             return Err(Broken::new("wire_version_max", self.wire_version_max, rule));
         }
         const RULE: &str = "must be /ip4/ADDRESS/tcp/PORT or /ip6/ADDRESS/tcp/PORT with a port of 1 to 65535";
@@ -241,10 +243,10 @@ mod tests {
         };
         assert_eq!([0, 9400].map(with_book), [false, true]);
         assert!(load("SMT_LISTEN", "/ip4/0.0.0.0/tcp/0").is_ok());
-        assert_eq!(load("SMT_WIRE_VERSION_MAX", "11").unwrap().settings().wire_version_max, 11);
+        assert_eq!(load("SMT_WIRE_VERSION_MAX", "12").unwrap().settings().wire_version_max, 12);
         for (name, text, word) in [
-            ("SMT_WIRE_VERSION_MAX", "10", "11 to 12"),
-            ("SMT_WIRE_VERSION_MAX", "13", "11 to 12"),
+            ("SMT_WIRE_VERSION_MAX", "11", "oldest wire version is 12"),
+            ("SMT_WIRE_VERSION_MAX", "13", "newest is 12"),
             ("SMT_RPC_ADDR", "localhost", "rpc_addr"),
             ("SMT_ANNOUNCE", "/ip4/10.0.0.1/tcp/0", "1 to 65535"),
             ("SMT_ANNOUNCE", "/ip4/0.0.0.0/tcp/9400", "others can dial"),

@@ -17,7 +17,7 @@ pub(super) struct VerifySetup {
     /// The ceremony's result, a .zkey file of snarkjs
     #[arg(value_name = "FILE")]
     file: PathBuf,
-    /// The compiled circuit, an .r1cs file of circom
+    /// The compiled circuit, an .r1cs file as `smt-node zk circuit` writes it
     #[arg(long, value_name = "FILE")]
     circuit: PathBuf,
     /// The first phase: a powers-of-tau file (.ptau) of snarkjs, prepared for phase 2

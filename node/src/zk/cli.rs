@@ -1,7 +1,7 @@
 //! The command line of `smt-node zk`.
 
 use super::ceremony::VerifySetup;
-use super::exchange::{Export, Import};
+use super::exchange::{Export, Import, WriteCircuit};
 use super::setup::Setup;
 use clap::{Args, Subcommand};
 use smt_base::output::finish;
@@ -23,6 +23,7 @@ pub struct ZkCommand {
 #[derive(Debug, Subcommand)]
 enum Action {
     Setup(Setup),
+    Circuit(WriteCircuit),
     VerifySetup(VerifySetup),
     Import(Import),
     Export(Export),
@@ -34,6 +35,7 @@ impl ZkCommand {
     pub fn run(self) -> ExitCode {
         let outcome = match &self.action {
             Action::Setup(flags) => flags.run(),
+            Action::Circuit(flags) => flags.run(),
             Action::VerifySetup(flags) => flags.run(),
             Action::Import(flags) => flags.run(),
             Action::Export(flags) => flags.run(),

@@ -1,7 +1,8 @@
-//! `smt-node zk import` and `zk export`: between snarkjs files and the directory that provers read.
+//! `smt-node zk circuit`, `zk import` and `zk export`: between snarkjs files and the directory that provers read.
 
 use super::ceremony::read;
-use super::files::{self, create, is_free, progress};
+use super::files::{self, create, is_free, prepare_folder, progress};
+use crate::installation::{find_circuit, key_folder};
 use clap::Args;
 use serde_json::json;
 use smt_base::output::{Exit, Failure, Report};
@@ -9,16 +10,27 @@ use smt_genesis::network_key::{NetworkKeyError, Trust};
 use smt_zk::artefacts::{self, ArtefactError, Progress};
 use smt_zk::ceremony::{self, is_insecure};
 use smt_zk::recursion;
-use std::path::PathBuf;
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
 
 #[derive(Debug, Args)]
 struct Circuit {
-    /// Directory of compiled circuits
+    /// Directory of proving keys. Compiled circuits in it are used instead of the installed ones
     #[arg(long, value_name = "DIR", env = "SMT_CIRCUITS")]
-    circuits: PathBuf,
+    circuits: Option<PathBuf>,
     /// Name of the circuit: step-3-3-2 for triads, step-2-9-7 for committees of nine, join, or transfer-16 for a shielded pool
     #[arg(long, value_name = "NAME")]
     name: String,
+}
+
+/// Write a compiled circuit as an .r1cs file, for a ceremony with snarkjs.
+#[derive(Debug, Args)]
+pub(super) struct WriteCircuit {
+    /// File to write
+    #[arg(value_name = "FILE")]
+    file: PathBuf,
+    #[command(flatten)]
+    circuit: Circuit,
 }
 
 /// Import the key of a ceremony, for provers and for the genesis of a new network.
@@ -51,15 +63,43 @@ pub(super) fn no_circuit(error: ArtefactError) -> Failure {
     Failure::new(Exit::Failed, "circuits", &error)
 }
 
+/// The directory that has a compiled circuit. `given` is that of `--circuits`.
+pub(super) fn compiled(given: Option<&Path>, name: &str) -> Result<PathBuf, Failure> {
+    if !artefacts::is_known(name) {
+        return Err(Failure::text(
+            Exit::Usage,
+            "circuits",
+            format!("there is no circuit {name}; --help lists the names"),
+        ));
+    }
+    find_circuit(given, name).map_err(|error| Failure::new(Exit::Failed, "circuits", &error))
+}
+
 /// Where a network's description names the verifying key of this circuit.
 pub(super) fn description_field(circuit: &str) -> &'static str {
     if circuit == smt_verify::JOIN.name { "join_verifying_key" } else { "verifying_key" }
 }
 
-impl Import {
+impl WriteCircuit {
     pub(super) fn run(&self) -> Result<Report, Failure> {
         let Circuit { circuits, name } = &self.circuit;
-        let rows = artefacts::r1cs(circuits, name).map_err(no_circuit)?;
+        create(&self.file, |out| {
+            let bytes = artefacts::r1cs_file(&compiled(circuits.as_deref(), name)?, name).map_err(no_circuit)?;
+            out.write_all(&bytes).map_err(|error| Failure::file(&self.file, &error))
+        })?;
+        let file = self.file.display().to_string();
+        Ok(Report::new(format!("wrote the circuit {name} to {file}"), json!({ "file": file })))
+    }
+}
+
+impl Import {
+    pub(super) fn run(&self) -> Result<Report, Failure> {
+        // A cache is no place for a key that the network depends on.
+        let Circuit { circuits: Some(circuits), name } = &self.circuit else {
+            return Err(Failure::text(Exit::Usage, "circuits", "name a directory for the keys with --circuits"));
+        };
+        let rows = artefacts::r1cs(&compiled(Some(circuits), name)?, name).map_err(no_circuit)?;
+        prepare_folder(circuits)?;
         let key = read(&self.file)?;
         if !key.is_for(&rows) {
             let text = format!("{} does not belong to circuit {name}", self.file.display());
@@ -94,11 +134,11 @@ impl Export {
     pub(super) fn run(&self) -> Result<Report, Failure> {
         is_free(&self.file)?;
         let Circuit { circuits, name } = &self.circuit;
-        let rows = artefacts::r1cs(circuits, name).map_err(no_circuit)?;
-        let mut report = progress("development key");
-        let key = artefacts::development_key(circuits, name, &rows, &mut |progress| match progress {
+        let rows = artefacts::r1cs(&compiled(circuits.as_deref(), name)?, name).map_err(no_circuit)?;
+        let (keys, mut report) = (key_folder(circuits.as_deref()), progress("development key"));
+        let key = artefacts::development_key(&keys, name, &rows, &mut |progress| match progress {
             Progress::MakingKey(done) => report(done),
-            Progress::Reading => {}
+            Progress::Reading | Progress::KeyNotKept(_) => {}
         });
         let key = key.map_err(no_circuit)?;
         create(&self.file, |out| ceremony::export(&key, &rows, out).map_err(files::refused(&self.file)))?;

@@ -47,6 +47,12 @@ pub(super) fn is_free(file: &Path) -> Result<(), Failure> {
     }
 }
 
+/// Creates a directory and checks that it is writable, before minutes are spent on what goes into it.
+pub(super) fn prepare_folder(folder: &Path) -> Result<(), Failure> {
+    let trial = fs::create_dir_all(folder).and_then(|()| tempfile::tempfile_in(folder));
+    trial.map(drop).map_err(|error| Failure::file(folder, &error))
+}
+
 /// Writes a new file, which appears when it is complete.
 pub(super) fn create<T>(
     file: &Path,

@@ -1,7 +1,7 @@
 //! `smt-node zk setup`: the key of a test network, made by its coordinator alone.
 
-use super::exchange::{description_field, no_circuit, refused};
-use super::files::{create, is_free, progress};
+use super::exchange::{compiled, description_field, no_circuit, refused};
+use super::files::{create, is_free, prepare_folder, progress};
 use clap::Args;
 use serde_json::json;
 use smt_base::output::{Exit, Failure, Report, say};
@@ -24,7 +24,7 @@ pub(super) struct Setup {
     /// replicas each
     #[arg(long, conflicts_with = "replicas")]
     join: bool,
-    /// Directory of compiled circuits. The proving key is written there
+    /// Directory for the proving key. Compiled circuits in it are used instead of the installed ones
     #[arg(long, value_name = "DIR", env = "SMT_CIRCUITS")]
     circuits: PathBuf,
     /// File for the verifying key, which the network's description names
@@ -36,17 +36,13 @@ impl Setup {
     pub(super) fn run(&self) -> Result<Report, Failure> {
         let name = self.circuit()?;
         is_free(&self.out)?;
-        if !artefacts::is_there(&self.circuits, name) {
-            let folder = self.circuits.display();
-            let text =
-                format!("{folder} lacks the compiled circuit {name}; make it with scripts/circuits --instance {name}");
-            return Err(Failure::text(Exit::Failed, "circuits", text));
-        }
+        let compiled = compiled(Some(&self.circuits), name)?;
+        prepare_folder(&self.circuits)?;
         smt_base::process::forbid_core_dumps();
         say(&format!("making a key for {name}; this takes minutes"));
         // Inside `create`, so that a file that cannot be written is noticed before the work.
         let (hash, proving) = create(&self.out, |out| {
-            let rows = artefacts::r1cs(&self.circuits, name).map_err(no_circuit)?;
+            let rows = artefacts::r1cs(&compiled, name).map_err(no_circuit)?;
             let key = solo::key(&rows, &mut progress("key")).map_err(refused)?;
             let hash = recursion::vk_hash(&key.vk).map_err(refused)?;
             let kept = artefacts::keep(&self.circuits, name, &key, &hash).map_err(no_circuit)?;

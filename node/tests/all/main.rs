@@ -26,6 +26,7 @@ mod deploy;
 mod explorer_files;
 mod founding;
 mod hostile;
+mod installation;
 mod join_command;
 mod light_client;
 mod network_activity;

@@ -262,8 +262,8 @@ fn networks_without_proofs_say_why() {
     assert!(
         provable(&large, Some(empty.path())).unwrap_err().contains("no development key for 1 shards with 27 replicas")
     );
-    assert!(provable(&genesis(3), None).unwrap_err().contains("--circuits"));
-    assert!(provable(&genesis(3), Some(empty.path())).unwrap_err().contains("lacks the compiled circuit step-3-3-2"));
+    assert!(provable(&genesis(3), None).unwrap_err().contains("install the whole archive"));
+    assert!(provable(&genesis(3), Some(empty.path())).unwrap_err().contains("circuit step-3-3-2 is not in"));
     let named = smt_types::Genesis { purpose: Purpose::Value, ..genesis(3) };
     assert!(provable(&named, Some(empty.path())).unwrap_err().contains("verifying_key"));
 }

@@ -127,7 +127,7 @@ fn send(founders: &[Person], from: usize, file: &str) {
 fn found(founders: &mut [Person], rpc: &str, trapdoor: Trapdoor) -> String {
     let (mut faucet, mut hashes) = (String::new(), Vec::new());
     for founder in founders.iter_mut() {
-        founder.run(&format!("address=127.0.0.1:{} circuits=circuits", reserve_ports(6)));
+        founder.run(&format!("address=127.0.0.1:{}", reserve_ports(6)));
     }
     for (language, text) in blocks(FOUND) {
         if language == "toml" {

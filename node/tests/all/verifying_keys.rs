@@ -220,8 +220,8 @@ fn setup_names_what_it_lacks_before_it_works() {
     for (circuit, out, words) in [
         ("--replicas=27", "new", "only for 3 or 9"),
         ("--replicas=3", "taken", "is not overwritten"),
-        ("--replicas=9", "new", "scripts/circuits --instance step-2-9-7"),
-        ("--join", "new", "scripts/circuits --instance join"),
+        ("--replicas=9", "new", "circuit step-2-9-7 is not in"),
+        ("--join", "new", "circuit join is not in"),
     ] {
         let refused = run(&["zk", "setup", circuit, "--circuits", &path(""), "--out", &path(out)]);
         let text = String::from_utf8_lossy(&refused.stderr).into_owned();

@@ -141,7 +141,7 @@ fn a_constraint_system_is_read_whole_or_not_at_all() {
 #[ignore = "needs compiled circuits: scripts/circuits --prove"]
 fn three_steps_and_a_join_prove_81_shards() {
     let folder = PathBuf::from(std::env::var_os("SMT_CIRCUITS").unwrap());
-    let open = |name| smt_zk::artefacts::open(&folder, name, None, &mut |_| {}).unwrap();
+    let open = |name| smt_zk::artefacts::open(&folder, &folder, name, None, &mut |_| {}).unwrap();
     let prove = |statement: Statement, prover: &Prover| {
         let start = Instant::now();
         let proof = statement.prove(prover).unwrap();

@@ -254,7 +254,7 @@ pub struct ObjectQuery {
 pub struct ObjectInfo {
     /// Address of the object.
     pub object: AddressText,
-    /// Its interface, as JSON text: name, state and methods with their types. `docs/reference/host-functions.md` explains it.
+    /// Its interface, as JSON text: name, state and methods with their types. [Host functions](host-functions.md) explains it.
     pub description: String,
     /// What its program can spend, in base units. Its account also holds money on its way in or out.
     pub balance: Decimal<u64>,

@@ -1,6 +1,7 @@
 //! Runs cargo for a program, and reads from its messages what it has compiled and what it has reused.
 
-use super::flags::{self, TARGET};
+use super::flags;
+use super::toolchain::{self, TARGET};
 use anyhow::{Context, Result, ensure};
 use serde::Deserialize;
 use std::collections::BTreeSet;
@@ -79,6 +80,7 @@ struct Diagnostic {
 impl Cargo {
     pub(super) fn new(folder: &Path) -> Result<Cargo> {
         let folder = folder.canonicalize().with_context(|| format!("cannot open {}", folder.display()))?;
+        toolchain::check(&folder)?;
         let flags = flags::of(&folder)?;
         let metadata =
             succeed(Command::new("cargo").current_dir(&folder).args(["metadata", "--no-deps", "--format-version=1"]))?;
@@ -184,7 +186,7 @@ impl Run {
 
 /// What a command prints, or else its error.
 fn succeed(cargo: &mut Command) -> Result<Vec<u8>> {
-    let output = cargo.output().context("cannot run cargo; is Rust installed? See https://rustup.rs")?;
+    let output = cargo.output().ok().with_context(|| toolchain::missing("cargo"))?;
     ensure!(output.status.success(), "cargo fails:\n{}", String::from_utf8_lossy(&output.stderr).trim_end());
     Ok(output.stdout)
 }

@@ -3,17 +3,14 @@
 //! Cargo takes flags from only one source, so ours would replace the user's. Therefore we read the project's as cargo does, and add ours. Those of
 //! the environment and of cargo's home folder do not count, because a module has to be the same for everybody who compiles its project.
 
-use anyhow::{Context, Result, ensure};
+use super::toolchain::{self, TARGET};
+use anyhow::{Context, Result};
 use cargo_platform::{Cfg, Platform};
 use serde::Deserialize;
 use smt_base::output::say;
 use std::collections::BTreeMap;
 use std::env;
 use std::path::{Path, PathBuf};
-use std::process::Command;
-
-/// What programs are compiled for.
-pub(super) const TARGET: &str = "wasm32-unknown-unknown";
 
 /// Where cargo would find flags in the environment.
 const VARIABLES: [&str; 4] =
@@ -42,19 +39,9 @@ enum Flags {
 /// All flags for the program in a folder, whose path is absolute. Prints a note about those that it ignores.
 ///
 /// # Errors
-/// There is no compiler for WebAssembly, or a configuration cannot be read.
+/// The compiler fails, or a configuration cannot be read.
 pub(super) fn of(folder: &Path) -> Result<Vec<String>> {
-    let rustc = env::var("RUSTC").unwrap_or_else(|_| "rustc".to_owned());
-    let ask = |question: &[&str]| {
-        let output = Command::new(&rustc).current_dir(folder).args(question).output();
-        let output = output.with_context(|| format!("cannot run {rustc}; is Rust installed? See https://rustup.rs"))?;
-        ensure!(output.status.success(), "{rustc} fails: {}", String::from_utf8_lossy(&output.stderr));
-        Ok(String::from_utf8(output.stdout)?.trim().to_owned())
-    };
-    let library = ask(&["--print", "target-libdir", "--target", TARGET])?;
-    let hint = "this Rust cannot compile for WebAssembly yet. Run: rustup target add";
-    ensure!(Path::new(&library).exists(), "{hint} {TARGET}");
-
+    let ask = |question: &[&str]| toolchain::ask(folder, question);
     let home = env::var("CARGO_HOME").or_else(|_| env::var("HOME").map(|home| home + "/.cargo")).unwrap_or_default();
     let cfgs: Vec<Cfg> =
         ask(&["--print", "cfg", "--target", TARGET])?.lines().filter_map(|cfg| cfg.parse().ok()).collect();

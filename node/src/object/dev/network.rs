@@ -13,7 +13,7 @@ impl Network {
     /// Returns when it is ready for calls.
     pub(super) fn start(flags: &Dev) -> Result<Network, Failure> {
         let mut command = Command::new(std::env::current_exe().map_err(failed)?);
-        command.args(["dev", "--shards", "1", "--json", "--child"]);
+        command.args(["dev", "--shards", "1", "--prove=false", "--json", "--child"]);
         command.args(flags.public_limits.then_some("--public-limits")).args(flags.closed.then_some("--closed"));
         // Otherwise Ctrl-C would reach it too, and it would take our end for the second one, which leaves its files behind.
         command.process_group(0);

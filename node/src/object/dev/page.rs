@@ -44,6 +44,9 @@ impl Bundler {
         if manifest.pointer("/scripts/watch").is_none() {
             return Ok(None);
         }
+        if Command::new("npm").arg("--version").output().is_err() {
+            return Err(failed("cannot run npm; install Node.js 20 or later from https://nodejs.org"));
+        }
         if !folder.join("node_modules").exists() {
             install(folder)?;
         }
@@ -67,7 +70,7 @@ fn install(folder: &Path) -> Result<(), Failure> {
     match npm.current_dir(folder).args(["install", "--no-audit", "--no-fund"]).stdout(std::io::stderr()).status() {
         Ok(status) if status.success() => Ok(()),
         Ok(status) => Err(failed(format!("`npm install` has failed ({status})"))),
-        Err(error) => Err(failed(format!("cannot run npm: {error}. Install Node.js 20 or later"))),
+        Err(error) => Err(failed(format!("cannot run npm: {error}"))),
     }
 }
 

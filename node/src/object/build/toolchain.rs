@@ -1,0 +1,58 @@
+//! Asks the Rust compiler about itself, and says what to install if it cannot compile programs.
+
+use anyhow::{Context, Result, ensure};
+use std::path::Path;
+use std::process::Command;
+
+/// What programs are compiled for.
+pub(super) const TARGET: &str = "wasm32-unknown-unknown";
+
+/// The oldest Rust that compiles the SDK.
+const OLDEST: &str = env!("CARGO_PKG_RUST_VERSION");
+
+/// For a machine on which `tool`, a part of Rust, does not start.
+pub(in crate::object) fn missing(tool: &str) -> String {
+    format!("cannot run {tool}; {}", how_to_install())
+}
+
+fn how_to_install() -> String {
+    format!("install Rust {OLDEST} or later from https://rustup.rs, then run `rustup target add {TARGET}`")
+}
+
+/// What the compiler prints for these arguments. The folder matters, because rustup chooses the compiler by it.
+pub(super) fn ask(folder: &Path, question: &[&str]) -> Result<String> {
+    let rustc = std::env::var("RUSTC").unwrap_or_else(|_| "rustc".to_owned());
+    let output = Command::new(&rustc).current_dir(folder).args(question).output().ok();
+    let output = output.with_context(|| missing(&rustc))?;
+    ensure!(output.status.success(), "{rustc} fails: {}", String::from_utf8_lossy(&output.stderr));
+    Ok(String::from_utf8(output.stdout)?.trim().to_owned())
+}
+
+/// Checks that the compiler is new enough, and has the standard library for WebAssembly.
+pub(super) fn check(folder: &Path) -> Result<()> {
+    let answer = ask(folder, &["--version"])?;
+    let version = answer.split(' ').nth(1).unwrap_or_default();
+    let is_old = release(version).is_some_and(|found| Some(found) < release(OLDEST));
+    ensure!(!is_old, "Rust {version} is too old; {}", how_to_install());
+    let library = ask(folder, &["--print", "target-libdir", "--target", TARGET])?;
+    ensure!(
+        Path::new(&library).exists(),
+        "this Rust cannot compile for WebAssembly yet. Run: rustup target add {TARGET}"
+    );
+    Ok(())
+}
+
+/// Fails if the compiler's messages show that it has no linker. It needs one for the SDK's macros, which run on this machine.
+pub(super) fn check_linker(messages: &str) -> Result<()> {
+    ensure!(
+        !messages.contains("linker `cc` not found"),
+        "Rust needs a C compiler as its linker; on Debian, run `apt-get install gcc libc6-dev`"
+    );
+    Ok(())
+}
+
+/// The first two numbers of a version.
+fn release(version: &str) -> Option<(u32, u32)> {
+    let mut numbers = version.split('.').map_while(|number| number.parse().ok());
+    numbers.next().zip(numbers.next())
+}
