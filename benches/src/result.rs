@@ -122,8 +122,6 @@ pub struct Outcome {
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Mode {
-    /// The replicas' cores in one process: no sockets, no disk.
-    Core,
     /// A whole network in one process (`smt-node dev`).
     Process,
     /// One process per replica, all on loopback.
@@ -139,7 +137,6 @@ impl Mode {
     /// The kind in words, for titles.
     pub fn words(self) -> &'static str {
         match self {
-            Self::Core => "in-memory core, no sockets, no disk",
             Self::Process => "all replicas in one process",
             Self::Processes => "separate processes on loopback",
             Self::Namespaces => "separate network namespaces with delay and loss",
@@ -344,6 +341,9 @@ pub struct Second {
     pub refused: u64,
     /// Due and not yet final, rejected or given up, at its end.
     pub in_flight: u64,
+    /// How far the generator itself was behind, if by a second or more. The other figures then say little about the network.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub generator_late_s: Option<u64>,
     /// 99th percentile of `certified` for what was certified in it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub certified_p99_ms: Option<f64>,

@@ -3,6 +3,8 @@
 //! Payment `seq` of an account follows from the run's seed, the account and the seq. So only the signature (64 bytes) of a payment signed in
 //! advance is kept, and a payment that is sent again has the same bytes.
 
+use std::collections::HashMap;
+
 use smt_types::crypto::SecretKey;
 use smt_types::{Address, Amount, NetworkId, Payment, Seq, ShardAddress, Signature, SignedPayment};
 
@@ -47,6 +49,8 @@ pub struct Accounts {
     sent: Vec<u64>,
     received: Vec<u64>,
     signed: Signed,
+    /// The signatures of open payments that were not made in advance, by account. Sending a payment again must be cheap.
+    signed_live: HashMap<u32, Signature>,
 }
 
 /// Signatures made in advance: `per_account` of each account, from `from` on.
@@ -85,6 +89,7 @@ impl Accounts {
             sent: zeros.clone(),
             received: zeros,
             signed: Signed::default(),
+            signed_live: HashMap::new(),
         }
     }
 
@@ -178,13 +183,15 @@ impl Accounts {
     }
 
     /// The account's next payment, signed. `true` if the signature had to be made now.
-    pub fn next_payment(&self, account: u32) -> Option<(SignedPayment, bool)> {
+    pub fn next_payment(&mut self, account: u32) -> Option<(SignedPayment, bool)> {
         let seq = self.next_seq(account);
         let (payment, key) = self.payment(account, seq)?;
-        match self.signed.get(account, seq) {
-            Some(signature) => Some((SignedPayment { payment, signature }, false)),
-            None => Some((payment.sign(key), true)),
+        if let Some(signature) = self.signed.get(account, seq).or_else(|| self.signed_live.get(&account).copied()) {
+            return Some((SignedPayment { payment, signature }, false));
         }
+        let signed = payment.sign(key);
+        self.signed_live.insert(account, signed.signature);
+        Some((signed, true))
     }
 
     /// The payment at the account's next seq is final: it counts, and the next one may go.
@@ -193,6 +200,7 @@ impl Accounts {
         add(&mut self.sent, account, planned.amount);
         add(&mut self.received, planned.payee, planned.amount);
         add(&mut self.next_seq, account, 1);
+        self.signed_live.remove(&account);
     }
 
     /// How the balance must differ from the one at the start, apart from fees, and the next seq.
@@ -312,6 +320,7 @@ pub(crate) mod tests {
             accounts.settle(1);
         }
         assert!(accounts.next_payment(1).unwrap().1, "only three were signed ahead");
+        assert!(!accounts.next_payment(1).unwrap().1, "no payment is signed twice");
         assert!(!accounts.next_payment(2).unwrap().1);
         // The bound on memory wins.
         assert_eq!(accounts.sign_ahead(1_000, 7), 6);

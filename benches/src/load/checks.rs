@@ -149,8 +149,8 @@ fn receipts(target: &Target, ledger: &LoadLedger) -> Check {
 fn balances(target: &Target, ledger: &LoadLedger, initial: &Initial) -> Check {
     let accounts = ledger.accounts();
     let uncertain = ledger.uncertain();
-    if !uncertain.is_empty() {
-        let text = format!("{} payments have an unknown fate, so no balance can be predicted", uncertain.len());
+    if uncertain > 0 {
+        let text = format!("{uncertain} payments have an unknown fate, so no balance can be predicted");
         return Check { verdict: Verdict::NotMade, text };
     }
     let stride = accounts.len().div_ceil(ACCOUNTS_MAX).max(1);

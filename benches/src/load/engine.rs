@@ -3,6 +3,9 @@
 //! The thread sleeps until the next payment is due or something comes back, whichever is first. Payments are grouped into calls by
 //! *pulses*: one pulse serves one gateway of each shard, in turn, with everything that is due by then. A pulse of 0 sends every payment as
 //! soon as it is due; at high rates a few milliseconds spare both sides most of the cost per call, and count against us as latency.
+//!
+//! A generator that is short of CPU time must not blame the network. So a turn of its loop sends at most one call to each gateway, and it
+//! reads what has come back before it gives anything up or sends it again.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -15,11 +18,13 @@ use super::ids::Prefix;
 use super::ledger::LoadLedger;
 use super::pending::Key;
 use super::schedule::{SECOND, Schedule};
-use super::wire::{Answer, CALL_MAX, CallText, Refused, Stage};
+use super::wire::{Answer, CallText, Refused, Stage};
 use crate::result::Second;
 
 /// Longest sleep between checks of retries and deadlines.
 const NAP: u64 = 2_000_000;
+/// Most events entered in one turn: far more than a turn's calls cause, but other clients' news cannot keep payments from being sent.
+const EVENTS_MAX: usize = 4_096;
 
 /// What the sockets deliver. `seen`: when the message was read off the socket.
 #[derive(Debug)]
@@ -177,17 +182,15 @@ impl<W: Wire> Engine<W> {
             if let Some((_, mark)) = marks.next_if(|(at, _)| *at <= now) {
                 watcher.mark(mark);
             }
+            if !self.tick(now, &mut figures, watcher) {
+                break;
+            }
             if now.saturating_sub(last_pulse) >= self.pulse {
                 source.issue(now, &mut self.ledger, self.turn, &mut figures);
                 // What was due before the pulse before this one was not kept back by the pulse.
-                self.send(now, pulse_before, &mut figures);
-                (pulse_before, last_pulse) = (last_pulse, now);
-            }
-            self.ledger.tick(now, &mut figures);
-            if let Some(second) = figures.tick(now, self.ledger.open())
-                && !watcher.second(second)
-            {
-                break;
+                if self.send(pulse_before, &mut figures) {
+                    (pulse_before, last_pulse) = (last_pulse, now);
+                }
             }
             // What is due in the last pulse of the window is still to be sent.
             let over = now >= end && source.is_done() && (!step.drain || self.ledger.open() == 0);
@@ -205,19 +208,27 @@ impl<W: Wire> Engine<W> {
         figures
     }
 
-    /// Waits for the later stages of what is final.
+    /// Handles the ledger's deadlines, and closes all seconds that have passed. `false` if the watcher ends the run.
+    fn tick(&mut self, now: u64, figures: &mut Figures, watcher: &mut dyn Watcher) -> bool {
+        self.ledger.tick(now, figures);
+        while let Some(second) = figures.tick(now, self.ledger.open()) {
+            if !watcher.second(second) {
+                return false;
+            }
+        }
+        true
+    }
+
+    /// Waits for the later stages of what is final, and for the outcomes of what has timed out.
     fn settle(&mut self, step: &Step, figures: &mut Figures, watcher: &mut dyn Watcher) {
         let Some(patience) = step.settle else { return };
         let until = self.now().saturating_add(nanos(patience));
-        while self.ledger.tails() > 0 && self.now() < until && !self.stopped() {
+        while (self.ledger.tails() > 0 || self.ledger.uncertain() > 0) && self.now() < until && !self.stopped() {
             self.listen(NAP, figures);
-            let now = self.now();
-            self.ledger.tick(now, figures);
-            if let Some(second) = figures.tick(now, self.ledger.open())
-                && !watcher.second(second)
-            {
+            if !self.tick(self.now(), figures, watcher) {
                 return;
             }
+            self.send(until, figures);
         }
     }
 
@@ -226,35 +237,30 @@ impl<W: Wire> Engine<W> {
         usize::try_from(last).unwrap_or(0).saturating_add(1)
     }
 
-    /// Sends what is due: first sends of this turn's gateway, resends of all.
-    fn send(&mut self, now: u64, since: u64, figures: &mut Figures) {
+    /// Sends one call to each gateway for which something is due. Returns whether that was all.
+    fn send(&mut self, since: u64, figures: &mut Figures) -> bool {
         let queues: Vec<(u32, u8)> = self.ledger.queues().collect();
+        let (mut now, mut is_all) = (self.now(), true);
         for (queue, (shard, gateway)) in queues.into_iter().enumerate() {
-            while self.ledger.has_outgoing(queue) {
-                let outgoing = self.ledger.outgoing(queue, now, since, figures);
-                let full = outgoing.len() >= CALL_MAX;
-                let mut text = CallText::new(outgoing.len());
-                let mut keys = Vec::with_capacity(outgoing.len());
-                for payment in &outgoing {
-                    text.push(&payment.bytes);
-                    keys.push(payment.key);
-                }
-                if keys.is_empty() {
-                    break;
-                }
-                let call = self.next_call;
-                self.next_call = call.saturating_add(1);
-                if self.wire.send(shard, gateway, call, text.finish(call)) {
-                    self.calls.insert(call, keys);
-                } else {
-                    self.ledger.lost(&keys, false, now, figures);
-                }
-                if !full {
-                    break;
-                }
+            let outgoing = self.ledger.outgoing(queue, now, since, figures);
+            if outgoing.is_empty() {
+                continue;
             }
+            is_all &= !self.ledger.has_outgoing(queue);
+            let mut text = CallText::new(outgoing.len());
+            outgoing.iter().for_each(|payment| text.push(&payment.bytes));
+            let keys: Vec<Key> = outgoing.iter().map(|payment| payment.key).collect();
+            let call = self.next_call;
+            self.next_call = call.saturating_add(1);
+            if self.wire.send(shard, gateway, call, text.finish(call)) {
+                self.calls.insert(call, keys);
+            } else {
+                self.ledger.lost(&keys, false, now, figures);
+            }
+            now = self.now();
         }
         self.turn = self.turn.wrapping_add(1);
+        is_all
     }
 
     /// Waits for events, at most `patience`, then takes all there are.
@@ -265,8 +271,7 @@ impl<W: Wire> Engine<W> {
             // No more events can come; time still passes.
             Err(RecvTimeoutError::Disconnected) => std::thread::sleep(Duration::from_nanos(patience)),
         }
-        // Bounded, so that a flood of news does not keep payments from being sent.
-        for _ in 0..64 {
+        for _ in 0..EVENTS_MAX {
             let Ok(event) = self.events.try_recv() else { return };
             self.enter(event, figures);
         }
@@ -279,10 +284,10 @@ impl<W: Wire> Engine<W> {
                 let Some(keys) = self.calls.remove(&call) else { return };
                 let mut outcomes = match answer {
                     Answer::Outcomes(outcomes) => outcomes.into_iter(),
-                    Answer::Refused(refused) => vec![Some(refused); keys.len()].into_iter(),
+                    Answer::Refused(refused) => vec![Err(refused); keys.len()].into_iter(),
                 };
                 // A list that is too short says nothing of the rest.
-                let missing = Some(Refused { kind: "no_outcome", retryable: true });
+                let missing = Err(Refused { kind: "no_outcome", retryable: true });
                 for key in keys {
                     self.ledger.answered(key, outcomes.next().unwrap_or(missing), now, figures);
                 }
@@ -376,4 +381,41 @@ impl Source {
 
 fn nanos(duration: Duration) -> u64 {
     u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::accounts::tests::{PLAN, accounts};
+    use super::super::pending::Rules;
+    use super::super::wire::CALL_MAX;
+    use super::*;
+
+    impl Wire for Vec<u8> {
+        fn send(&mut self, _: u32, gateway: u8, _: u64, _: String) -> bool {
+            self.push(gateway);
+            true
+        }
+    }
+
+    impl Watcher for Vec<Option<u64>> {
+        fn second(&mut self, second: &Second) -> bool {
+            self.push(second.generator_late_s);
+            true
+        }
+        fn mark(&mut self, _: Mark) {}
+    }
+
+    #[test]
+    fn a_late_generator_says_so_and_sends_its_backlog_in_turns() {
+        let ledger = LoadLedger::new(accounts(0, 1_100, PLAN), 1, Rules::new(3, Some(2), 10 * SECOND, 0));
+        let mut engine = Engine::new(ledger, Vec::<u8>::new(), std::sync::mpsc::channel().1, Arc::default());
+        let (mut figures, mut delays) = (Figures::new(0, (0, 10 * SECOND), 1), Vec::<Option<u64>>::new());
+        engine.tick(3 * SECOND, &mut figures, &mut delays);
+        assert_eq!(delays, [Some(2), Some(1), None]);
+
+        (0..=CALL_MAX).for_each(|_| engine.ledger.arrive(0, 0, &mut figures));
+        assert!(!engine.send(0, &mut figures));
+        assert!(engine.send(0, &mut figures));
+        assert_eq!(engine.wire, [2, 2]);
+    }
 }

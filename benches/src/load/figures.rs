@@ -182,7 +182,10 @@ impl Figures {
     pub fn first_sent(&mut self, intended: u64, now: u64, waited: bool) {
         if waited {
             self.waited = self.waited.saturating_add(1);
-        } else if self.in_window(intended) {
+            return;
+        }
+        self.note_delay(intended, now);
+        if self.in_window(intended) {
             record(&mut self.lag, now.saturating_sub(intended));
         }
     }
@@ -214,13 +217,24 @@ impl Figures {
             Stage::Final => {
                 self.second.r#final = self.second.r#final.saturating_add(1);
                 self.finals = self.finals.saturating_add(u64::from(self.in_window(at)));
-                if let Some(last) = self.last_final.get_mut(shard) {
-                    let at = at.min(self.window.1).max(*last);
-                    self.pause = self.pause.max(at.saturating_sub(std::mem::replace(last, at)));
-                }
+                self.end_pause(shard, at);
             }
             Stage::Snapshotted | Stage::Credited => {}
         }
+    }
+
+    /// A payment of a shard became final. Even one that has timed out shows that the shard works.
+    pub fn end_pause(&mut self, shard: usize, at: u64) {
+        if let Some(last) = self.last_final.get_mut(shard) {
+            let at = at.min(self.window.1).max(*last);
+            self.pause = self.pause.max(at.saturating_sub(std::mem::replace(last, at)));
+        }
+    }
+
+    /// The generator has done at `now` what it should have done at `due`.
+    fn note_delay(&mut self, due: u64, now: u64) {
+        let late_s = now.saturating_sub(due) / SECOND;
+        self.second.generator_late_s = self.second.generator_late_s.max((late_s > 0).then_some(late_s));
     }
 
     /// The longest time in the window in which no payment of some shard became final.
@@ -229,7 +243,7 @@ impl Figures {
         to_f64(until_end.fold(self.pause, u64::max)) / 1e6
     }
 
-    /// Closes the second if `now` is past it; answers the closed one. Called often.
+    /// Closes the second if `now` is past it; returns the closed one. Call it until it returns none, because several may have passed.
     pub fn tick(&mut self, now: u64, in_flight: u64) -> Option<&Second> {
         let (start, end) = self.window;
         let middle = start.saturating_add(end.saturating_sub(start) / 2);
@@ -242,6 +256,7 @@ impl Figures {
         if now < self.second_ends {
             return None;
         }
+        self.note_delay(self.second_ends, now);
         self.second.in_flight = in_flight;
         self.second.certified_p99_ms =
             (!self.second_latency.is_empty()).then(|| quantile_ms(&self.second_latency, 0.99));

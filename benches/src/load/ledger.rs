@@ -5,29 +5,37 @@
 //!
 //! | outcome | when | the account |
 //! | --- | --- | --- |
-//! | final | a reader reports it | is free again |
+//! | final | a reader reports it, or a gateway that gets it again | is free again |
 //! | rejected | a gateway refuses it for good | is not used again |
 //! | expired | gateways refused it for now, until we gave up | is free again, with the same payment |
-//! | timed out | received or never answered, and not final in time | is free if the payment becomes final later |
+//! | timed out | received or never answered, and not final in time | is free when the payment becomes final |
+//!
+//! Any call, answer or report can be lost. So a payment that a gateway may have is sent again, to each gateway in turn, until it is known to
+//! be final. That goes on after it has timed out, or else each fault would cost accounts until none is left.
 //!
 //! Invariant, checked after every run: offered = final + rejected + expired + timed out + still open.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BinaryHeap, VecDeque};
+use std::collections::{BinaryHeap, VecDeque};
+
+use smt_api::error::ErrorKind;
 
 use super::accounts::Accounts;
 use super::figures::Figures;
 use super::ids::{IdTable, Prefix};
 use super::pending::{
-    CROSS, ENDED, GatewayQueue, Key, Outgoing, Pending, QUEUED, RECEIVED, Rules, Sample, TIMED_OUT, UNANSWERED,
+    CROSS, ENDED, GatewayQueue, IN_DOUBT, Key, Outgoing, Pending, QUEUED, RECEIVED, Rules, Sample, TIMED_OUT,
+    UNANSWERED,
 };
-use super::wire::{CALL_MAX, Refused, Stage};
+use super::wire::{CALL_MAX, Stage, Taken};
 use crate::result::Counts;
 
 /// First wait before a refused payment is sent again; doubles.
 const BACKOFF: u64 = 100_000_000;
 /// Longest such wait.
 const BACKOFF_MAX: u64 = 1_000_000_000;
+/// How often a payment returns to a gateway that is busy, or whose connections are full, before it tries the others.
+const BUSY_TRIES: u16 = 3;
 /// Most payments kept for the check of receipts: the newest, because replicas may have deleted older receipts.
 const SAMPLES_MAX: usize = 2_000;
 
@@ -42,7 +50,8 @@ pub struct LoadLedger {
     ids: IdTable,
     retries: BinaryHeap<Reverse<(u64, Key)>>,
     deadlines: VecDeque<(u64, Key)>,
-    rechecks: VecDeque<(u64, Key)>,
+    /// For each time that a payment was sent: when it should be final, and its tries until then.
+    rechecks: VecDeque<(u64, Key, u16)>,
     counts: Counts,
     /// Payments that wait for an account, and pending ones that have not ended.
     open: u64,
@@ -158,16 +167,17 @@ impl LoadLedger {
     ///
     /// `since`: payments due before it have waited for an account, which does not count as the generator's delay.
     pub fn outgoing(&mut self, queue: usize, now: u64, since: u64, figures: &mut Figures) -> Vec<Outgoing> {
-        let mut all = Vec::new();
+        let (mut all, recheck) = (Vec::new(), now.saturating_add(self.rules.resend));
         while all.len() < CALL_MAX {
             let Some(key) = self.queues.get_mut(queue).and_then(|queue| queue.again.pop_front()) else { break };
             let Some(pending) = self.pending(key) else { continue };
             pending.flags &= !QUEUED;
-            if pending.has(ENDED) {
+            if pending.is_final() {
                 continue;
             }
             pending.flags |= UNANSWERED;
-            let account = pending.account;
+            let (account, tries) = (pending.account, pending.tries);
+            self.rechecks.push_back((recheck, key, tries));
             if let Some((payment, _)) = self.accounts.next_payment(account) {
                 self.counts.resent = self.counts.resent.saturating_add(1);
                 figures.entry_sent(now);
@@ -190,6 +200,7 @@ impl LoadLedger {
             self.counts.cross_shard = self.counts.cross_shard.saturating_add(u64::from(planned.cross));
             let flags = UNANSWERED | if planned.cross { CROSS } else { 0 };
             let key = self.begin(queue, account, intended, Prefix::of(id.0.as_bytes()), flags);
+            self.rechecks.push_back((recheck, key, 0));
             all.push(Outgoing { key, bytes: smt_types::Canonical::to_bytes(&payment) });
         }
         all
@@ -205,8 +216,17 @@ impl LoadLedger {
         let mut key = Key { index, generation: 0 };
         if let Some(pending) = self.pending.get_mut(at(index)) {
             let generation = pending.generation.wrapping_add(1);
-            *pending =
-                Pending { id: Some(id), intended, account, generation, step, queue, flags, ..Pending::default() };
+            *pending = Pending {
+                id: Some(id),
+                intended,
+                account,
+                generation,
+                step,
+                queue,
+                via: queue,
+                flags,
+                ..Pending::default()
+            };
             key.generation = generation;
         }
         self.ids.insert(id, index);
@@ -221,31 +241,33 @@ impl LoadLedger {
     }
 
     /// A gateway answered for one payment.
-    pub fn answered(&mut self, key: Key, refused: Option<Refused>, now: u64, figures: &mut Figures) {
-        let recheck = now.saturating_add(self.rules.resend);
+    pub fn answered(&mut self, key: Key, taken: Taken, now: u64, figures: &mut Figures) {
         let Some(pending) = self.pending(key) else { return };
         pending.flags &= !UNANSWERED;
-        let Some(refused) = refused else {
-            if !pending.has(RECEIVED) {
+        let is_repeated = pending.has(IN_DOUBT);
+        match taken {
+            Ok(Some(stage)) if is_repeated => self.advance(key, stage, now, figures),
+            Ok(_) if pending.has(RECEIVED) => {}
+            Ok(_) => {
                 pending.flags |= RECEIVED;
-                self.counts.received = self.counts.received.saturating_add(1);
+                add_one(&mut self.counts.received);
             }
-            self.rechecks.push_back((recheck, key));
-            return;
-        };
-        if pending.has(ENDED) || pending.reached != 0 {
-            // Sent again before the report arrived.
-            return;
-        }
-        figures.refused();
-        let count = self.counts.refusals.entry(refused.kind.to_owned());
-        if refused.retryable {
-            add_one(count.or_default());
-            self.retry(key, now);
-        } else {
-            add_one(self.counts.rejected.entry(refused.kind.to_owned()).or_default());
-            self.end(key);
-            self.forget(key);
+            // A cut has used its seq, and the generator signs only one payment with each.
+            Err(refused) if is_repeated && refused.kind == ErrorKind::Pruned.word() => {
+                self.advance(key, Stage::Snapshotted, now, figures);
+            }
+            // Unless it is final, its recheck sends it again.
+            Err(_) if pending.has(ENDED) || pending.reached != 0 => {}
+            Err(refused) if refused.retryable => {
+                figures.refused();
+                self.retry(key, refused.kind, !refused.is_busy(), now);
+            }
+            Err(refused) => {
+                figures.refused();
+                add_one(self.counts.rejected.entry(refused.kind.to_owned()).or_default());
+                self.end(key);
+                self.forget(key);
+            }
         }
     }
 
@@ -261,17 +283,20 @@ impl LoadLedger {
                 continue;
             }
             figures.refused();
-            add_one(self.counts.refusals.entry(kind.to_owned()).or_default());
-            self.retry(*key, now);
+            self.retry(*key, kind, delivered, now);
         }
     }
 
-    fn retry(&mut self, key: Key, now: u64) {
-        let Some(pending) = self.pending(key) else { return };
-        if pending.has(QUEUED) {
-            return;
+    /// Sends a payment again after a pause. If its gateway `has_failed`, that may still have it, and the shard's next gateway gets it too.
+    fn retry(&mut self, key: Key, reason: &str, has_failed: bool, now: u64) {
+        add_one(self.counts.refusals.entry(reason.to_owned()).or_default());
+        let width = u16::try_from(self.rules.gateways.len()).unwrap_or(1);
+        let Some(pending) = self.pending(key).filter(|pending| !pending.has(QUEUED)) else { return };
+        pending.flags |= QUEUED | if has_failed { IN_DOUBT } else { 0 };
+        if has_failed || pending.tries >= BUSY_TRIES {
+            let next = pending.via.saturating_add(1);
+            pending.via = if next.is_multiple_of(width) { next.saturating_sub(width) } else { next };
         }
-        pending.flags |= QUEUED;
         let doubled = BACKOFF.saturating_mul(1 << pending.tries.min(8)).min(BACKOFF_MAX);
         pending.tries = pending.tries.saturating_add(1);
         // Spread over half the wait by the index, so that a refused call does not come back as one.
@@ -297,10 +322,14 @@ impl LoadLedger {
             Stage::Credited => pending.has(CROSS) && shard != queue.shard,
             _ => shard == queue.shard && self.rules.believes(reader, queue.gateway),
         };
-        if !counts {
-            return;
+        if counts {
+            self.advance(key, stage, seen, figures);
         }
-        let (home, current) = (queue.shard, pending.step == self.step);
+    }
+
+    fn advance(&mut self, key: Key, stage: Stage, seen: u64, figures: &mut Figures) {
+        let Some(&mut Pending { account, step, .. }) = self.pending(key) else { return };
+        let (home, current) = (self.accounts.shard_of(account), step == self.step);
         // A stage implies those before it: reports may arrive in another order.
         let implied: &[Stage] = match stage {
             Stage::Certified => &[Stage::Certified],
@@ -323,6 +352,8 @@ impl LoadLedger {
             let (intended, cross, late) = (pending.intended, pending.has(CROSS), pending.has(TIMED_OUT));
             if current && !late {
                 figures.reached(*stage, intended, seen, at(home), cross);
+            } else if *stage == Stage::Final {
+                figures.end_pause(at(home), seen);
             }
             match stage {
                 Stage::Certified => add_one(&mut self.counts.certified),
@@ -338,6 +369,8 @@ impl LoadLedger {
         let every = self.rules.receipt_every;
         let Some(pending) = self.pending(key) else { return };
         let (account, queue, late) = (pending.account, usize::from(pending.queue), pending.has(TIMED_OUT));
+        // If its report was missed, its receipt may be deleted by now.
+        let is_recent = !pending.has(IN_DOUBT);
         if !late {
             pending.flags |= ENDED;
             self.open = self.open.saturating_sub(1);
@@ -346,7 +379,7 @@ impl LoadLedger {
         self.tails = self.tails.saturating_add(1);
         self.finals_since_sample = self.finals_since_sample.saturating_add(1);
         let shard = self.accounts.shard_of(account);
-        if every > 0 && self.finals_since_sample >= every {
+        if is_recent && every > 0 && self.finals_since_sample >= every {
             self.finals_since_sample = 0;
             if let Some((payment, _)) = self.accounts.next_payment(account) {
                 self.samples.push_back(Sample { id: payment.payment.id(), shard });
@@ -397,11 +430,10 @@ impl LoadLedger {
             self.retries.pop();
             self.queue_again(key);
         }
-        while let Some((_, key)) = self.rechecks.front().copied().filter(|(due, _)| *due <= now) {
+        while let Some((_, key, tries)) = self.rechecks.front().copied().filter(|(due, ..)| *due <= now) {
             self.rechecks.pop_front();
-            if self.pending(key).is_some_and(|f| f.reached == 0 && !f.has(ENDED) && !f.has(QUEUED)) {
-                add_one(self.counts.refusals.entry("no_certificate_in_time".into()).or_default());
-                self.retry(key, now);
+            if self.pending(key).is_some_and(|pending| pending.tries == tries && !pending.is_final()) {
+                self.retry(key, "not_final_in_time", true, now);
             }
         }
         while let Some((_, key)) = self.deadlines.front().copied().filter(|(due, _)| *due <= now) {
@@ -422,11 +454,7 @@ impl LoadLedger {
 
     fn queue_again(&mut self, key: Key) {
         let Some(pending) = self.pending(key) else { return };
-        if pending.has(ENDED) || pending.reached != 0 {
-            pending.flags &= !QUEUED;
-            return;
-        }
-        let queue = usize::from(pending.queue);
+        let queue = usize::from(pending.via);
         if let Some(queue) = self.queues.get_mut(queue) {
             queue.again.push_back(key);
         }
@@ -435,7 +463,7 @@ impl LoadLedger {
     fn give_up(&mut self, key: Key) {
         let Some(pending) = self.pending(key).filter(|f| !f.has(ENDED)) else { return };
         let (account, queue) = (pending.account, usize::from(pending.queue));
-        if pending.has(RECEIVED) || pending.has(UNANSWERED) || pending.reached != 0 {
+        if pending.has(RECEIVED | UNANSWERED | IN_DOUBT) {
             pending.flags |= TIMED_OUT;
             add_one(&mut self.counts.timed_out);
             self.end(key);
@@ -450,10 +478,9 @@ impl LoadLedger {
         }
     }
 
-    /// Accounts whose last payment has an unknown outcome: their balances cannot be predicted.
-    pub fn uncertain(&self) -> BTreeMap<u32, ()> {
-        let unknown = |f: &&Pending| f.id.is_some() && f.reached & Stage::Final.bit() == 0;
-        self.pending.iter().filter(unknown).map(|f| (f.account, ())).collect()
+    /// How many payments have an unknown outcome. While there are any, balances cannot be predicted.
+    pub fn uncertain(&self) -> usize {
+        self.pending.iter().filter(|pending| pending.id.is_some() && !pending.is_final()).count()
     }
 }
 

@@ -3,6 +3,7 @@
 use std::collections::VecDeque;
 
 use super::ids::Prefix;
+use super::wire::Stage;
 
 /// The rules of a run.
 #[derive(Clone, Debug)]
@@ -15,7 +16,7 @@ pub struct Rules {
     any_reader: bool,
     /// A payment not final this long after its intended time is given up, nanoseconds.
     pub give_up: u64,
-    /// A received payment that is not certified after this time is sent again, in case the gateway has lost it.
+    /// A payment that is not known to be final this long after it was sent goes to the next gateway.
     pub resend: u64,
     /// Every n-th final payment's receipt is checked; 0 is none.
     pub receipt_every: u64,
@@ -68,6 +69,8 @@ pub(super) const CROSS: u8 = 8;
 pub(super) const QUEUED: u8 = 16;
 /// It ended as timed out.
 pub(super) const TIMED_OUT: u8 = 32;
+/// A gateway may have it without having said so. No later refusal changes that.
+pub(super) const IN_DOUBT: u8 = 64;
 
 /// A payment that was sent.
 #[derive(Clone, Debug, Default)]
@@ -77,7 +80,10 @@ pub(super) struct Pending {
     pub(super) account: u32,
     pub(super) generation: u32,
     pub(super) step: u32,
+    /// The queue of its account.
     pub(super) queue: u16,
+    /// The queue whose gateway gets it next.
+    pub(super) via: u16,
     pub(super) tries: u16,
     pub(super) reached: u8,
     pub(super) flags: u8,
@@ -86,6 +92,10 @@ pub(super) struct Pending {
 impl Pending {
     pub(super) fn has(&self, flag: u8) -> bool {
         self.flags & flag != 0
+    }
+
+    pub(super) fn is_final(&self) -> bool {
+        self.reached & Stage::Final.bit() != 0
     }
 }
 

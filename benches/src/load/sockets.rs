@@ -27,6 +27,8 @@ const QUEUE: usize = 64;
 const AGAIN: Duration = Duration::from_millis(200);
 /// Longest wait for a connection.
 const CONNECT: Duration = Duration::from_secs(5);
+/// A node pings every 20 s by default. After this silence a connection is dead, which TCP never tells a side that only reads.
+const SILENCE: Duration = Duration::from_secs(30);
 
 /// A replica's index and where it serves clients.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -204,7 +206,7 @@ async fn write(
 }
 
 async fn read(mut stream: SplitStream<Socket>, events: &mpsc::Sender<Event>, open: &Mutex<BTreeSet<u64>>) {
-    while let Some(Ok(message)) = stream.next().await {
+    while let Ok(Some(Ok(message))) = tokio::time::timeout(SILENCE, stream.next()).await {
         let Message::Text(text) = message else { continue };
         let Some((call, answer)) = answer(text.as_str()) else { continue };
         open.lock().unwrap_or_else(PoisonError::into_inner).remove(&call);
@@ -251,7 +253,10 @@ async fn hear(
     }
     let Endpoint { shard, replica: reader, .. } = endpoint;
     loop {
-        let text = match socket.next().await {
+        let Ok(next) = tokio::time::timeout(SILENCE, socket.next()).await else {
+            return format!("the node was silent for {} s", SILENCE.as_secs());
+        };
+        let text = match next {
             Some(Ok(Message::Text(text))) => text,
             Some(Ok(_)) => continue,
             Some(Err(error)) => return error.to_string(),

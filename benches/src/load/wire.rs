@@ -4,8 +4,8 @@
 //! ids a payment), so their ids are read straight out of the text; all else goes through serde, into types that keep nothing.
 
 use serde::Deserialize;
-use serde::de::IgnoredAny;
 use smt_api::error::ErrorKind;
+use smt_api::stage::Stage as NodeStage;
 
 use super::ids::Prefix;
 
@@ -108,11 +108,21 @@ pub struct Refused {
     pub retryable: bool,
 }
 
+impl Refused {
+    /// Whether the gateway works, and has turned the payment away unread.
+    pub fn is_busy(self) -> bool {
+        [ErrorKind::Overloaded.word(), ErrorKind::RateLimited.word()].contains(&self.kind)
+    }
+}
+
+/// A gateway's answer for one payment that it has taken: the stage, if the payment is already final. Or else its refusal.
+pub type Taken = Result<Option<Stage>, Refused>;
+
 /// What a submission socket delivers.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Answer {
-    /// One outcome per payment: `None` is taken.
-    Outcomes(Vec<Option<Refused>>),
+    /// One outcome per payment.
+    Outcomes(Vec<Taken>),
     /// The call as a whole was refused.
     Refused(Refused),
 }
@@ -131,8 +141,25 @@ struct Outcomes {
 
 #[derive(Deserialize)]
 struct Outcome {
-    result: Option<IgnoredAny>,
+    result: Option<Submitted>,
     error: Option<WireError>,
+}
+
+#[derive(Deserialize)]
+struct Submitted {
+    stage: NodeStage,
+}
+
+impl Outcome {
+    fn taken(self) -> Taken {
+        match (self.result.map(|submitted| submitted.stage), self.error) {
+            (Some(NodeStage::Final), _) => Ok(Some(Stage::Final)),
+            (Some(NodeStage::Snapshotted | NodeStage::Proven), _) => Ok(Some(Stage::Snapshotted)),
+            (Some(_), _) => Ok(None),
+            (None, Some(error)) => Err(error.refused()),
+            (None, None) => Err(Refused { kind: "no_outcome", retryable: true }),
+        }
+    }
 }
 
 #[derive(Deserialize)]
@@ -164,14 +191,7 @@ pub fn answer(text: &str) -> Option<(u64, Answer)> {
     let reply: Reply = serde_json::from_str(text).ok()?;
     let id = reply.id?;
     match (reply.result, reply.error) {
-        (Some(result), None) => {
-            let refused = |outcome: Outcome| match (outcome.result, outcome.error) {
-                (Some(_), _) => None,
-                (None, Some(error)) => Some(error.refused()),
-                (None, None) => Some(Refused { kind: "no_outcome", retryable: true }),
-            };
-            Some((id, Answer::Outcomes(result.outcomes.into_iter().map(refused).collect())))
-        }
+        (Some(result), None) => Some((id, Answer::Outcomes(result.outcomes.into_iter().map(Outcome::taken).collect()))),
         (_, Some(error)) => Some((id, Answer::Refused(error.refused()))),
         (None, None) => None,
     }
@@ -261,12 +281,15 @@ mod tests {
         let text = r#"{"jsonrpc":"2.0","id":3,"result":{"outcomes":[{"result":{"id":"00","stage":"received","shard":"root"}},
             {"error":{"code":-32005,"message":"full \"now\"","data":{"kind":"overloaded","retryable":true}}},
             {"error":{"code":-32003,"message":"","data":{"kind":"seq_used","retryable":false,"details":{"a":"b"}}}},{}]}}"#;
-        let refused = |kind, retryable| Some(Refused { kind, retryable });
-        let outcomes = vec![None, refused("overloaded", true), refused("seq_used", false), refused("no_outcome", true)];
+        let refused = |kind, retryable| Err(Refused { kind, retryable });
+        let outcomes =
+            vec![Ok(None), refused("overloaded", true), refused("seq_used", false), refused("no_outcome", true)];
         assert_eq!(answer(text), Some((3, Answer::Outcomes(outcomes))));
         let text =
             r#"{"jsonrpc":"2.0","id":4,"error":{"code":-32005,"message":"","data":{"kind":"novel","retryable":true}}}"#;
         assert_eq!(answer(text), Some((4, Answer::Refused(Refused { kind: "unknown_kind", retryable: true }))));
+        let text = r#"{"id":5,"result":{"outcomes":[{"result":{"stage":"certified"}},{"result":{"stage":"final"}}]}}"#;
+        assert_eq!(answer(text), Some((5, Answer::Outcomes(vec![Ok(None), Ok(Some(Stage::Final))]))));
         assert_eq!(answer("{}"), None);
         assert_eq!(answer("no json"), None);
     }

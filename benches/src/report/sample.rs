@@ -30,6 +30,7 @@ fn second(at_s: i64, rate: u64) -> Second {
         r#final: (rate + wave).saturating_sub(60),
         refused: 0,
         in_flight: 400 + wave,
+        generator_late_s: None,
         certified_p99_ms: Some(70.0 + wave as f64 / 4.0),
         replica_cores: Some(0.9),
         replica_rss_bytes: Some((300 << 20) + at_s.unsigned_abs() * 100_000),

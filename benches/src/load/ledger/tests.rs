@@ -3,6 +3,7 @@
 use super::super::accounts::Plan;
 use super::super::accounts::tests::{PLAN, accounts};
 use super::super::schedule::SECOND;
+use super::super::wire::Refused;
 use super::*;
 
 const FULL: Option<Refused> = Some(Refused { kind: "overloaded", retryable: true });
@@ -44,7 +45,7 @@ impl Bench {
     }
 
     fn answer(&mut self, key: Key, refused: Option<Refused>, now: u64) {
-        self.ledger.answered(key, refused, now, &mut self.figures);
+        self.ledger.answered(key, refused.map_or(Ok(None), Err), now, &mut self.figures);
     }
 
     fn tell(&mut self, reader: u8, stage: Stage, sent: &Outgoing, now: u64) {
@@ -58,6 +59,17 @@ impl Bench {
 
     fn tick(&mut self, now: u64) {
         self.ledger.tick(now, &mut self.figures);
+    }
+
+    /// The queues that send something in these seconds, in order.
+    fn queues_used(&mut self, seconds: std::ops::Range<u64>) -> Vec<usize> {
+        let mut used = Vec::new();
+        for now in seconds.map(|second| second * SECOND) {
+            self.tick(now);
+            let queues = 0..self.ledger.queues.len();
+            used.extend(queues.filter(|queue| !self.ledger.outgoing(*queue, now, 0, &mut self.figures).is_empty()));
+        }
+        used
     }
 
     #[track_caller]
@@ -193,7 +205,7 @@ fn unanswered_or_taken_payment_times_out_and_may_be_final_later() {
         }
         bench.tick(11 * SECOND);
         assert_eq!(bench.adds_up().timed_out, 1);
-        assert_eq!(bench.ledger.uncertain().len(), 1);
+        assert_eq!(bench.ledger.uncertain(), 1);
         bench.arrive(11 * SECOND);
         assert!(bench.send(11 * SECOND).is_empty(), "the account's slot may be taken");
         bench.tell(1, Stage::Final, &sent[0], 12 * SECOND);
@@ -214,6 +226,53 @@ fn taken_payment_without_certificate_is_sent_again() {
     assert_eq!(again[0].bytes, sent[0].bytes);
     bench.answer(again[0].key, None, 7 * SECOND);
     assert_eq!(bench.adds_up().received, 1, "received once, however often it is taken");
+}
+
+#[test]
+fn unanswered_payment_goes_round_the_gateways_of_its_shard_even_after_its_timeout() {
+    let mut bench = Bench::new(1);
+    bench.ledger = LoadLedger::new(accounts(1, 3, PLAN), 3, Rules::new(3, None, 10 * SECOND, 0));
+    bench.ledger.arrive(4, 0, &mut bench.figures);
+    assert_eq!(bench.queues_used(0..18), [4, 5, 3, 4, 5]);
+    assert_eq!(bench.adds_up().timed_out, 1);
+}
+
+#[test]
+fn payment_leaves_a_failed_gateway_at_once_and_a_busy_one_later() {
+    for (kind, wanted) in [("behind", [1, 2, 0, 1]), ("overloaded", [0, 0, 0, 1])] {
+        let mut bench = Bench::new(1);
+        bench.ledger = LoadLedger::new(accounts(0, 3, PLAN), 1, Rules::new(3, None, 10 * SECOND, 0));
+        bench.arrive(0);
+        let key = bench.send(0)[0].key;
+        for (second, queue) in (0..).zip(wanted) {
+            bench.answer(key, Some(Refused { kind, retryable: true }), second * SECOND);
+            assert_eq!(bench.queues_used(second + 1..second + 2), [queue], "{kind}");
+        }
+    }
+}
+
+#[test]
+fn missed_report_costs_no_account() {
+    for taken in [Ok(Some(Stage::Final)), Err(Refused { kind: "pruned", retryable: false })] {
+        let (mut bench, sent) = Bench::sending(1, 0);
+        bench.tell(1, Stage::Certified, &sent[0], 1);
+        assert_eq!(bench.queues_used(20..22), [0]);
+        bench.ledger.answered(sent[0].key, taken, 22 * SECOND, &mut bench.figures);
+        assert_eq!((bench.ledger.uncertain(), bench.adds_up().rejected_total()), (0, 0));
+        assert!(bench.queues_used(22..40).is_empty());
+        bench.arrive(40 * SECOND);
+        assert_eq!(payment(&bench.send(40 * SECOND)[0]).payment.seq.0, 1);
+    }
+}
+
+#[test]
+fn refusal_after_a_lost_answer_leaves_the_outcome_unknown() {
+    let (mut bench, sent) = Bench::sending(1, 0);
+    bench.ledger.lost(&[sent[0].key], true, 0, &mut bench.figures);
+    assert_eq!(bench.queues_used(1..2), [0]);
+    bench.answer(sent[0].key, FULL, SECOND);
+    bench.tick(11 * SECOND);
+    assert_eq!((bench.adds_up().expired, bench.ledger.uncertain()), (0, 1));
 }
 
 #[test]
