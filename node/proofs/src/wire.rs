@@ -27,13 +27,17 @@ pub enum Malformed {
     /// A `Join` comes with something else.
     #[error("the proof of triangle {0} needs the proofs of its three parts, in order, and no headers")]
     Parts(ShardAddress),
+    /// It is of another network or triangle.
+    #[error("the proof does not start from the genesis of its triangle")]
+    Origin,
     /// Headers or parts do not add up.
     #[error(transparent)]
     Claim(#[from] ClaimError),
 }
 
 impl RoundProof {
-    /// Reads a proof of `triangle`, without verifying it. `origin`, the triangle's root at genesis, is only used for a `Step`.
+    /// Reads a proof of `triangle`, without verifying it. `origin` is the triangle's root at genesis. A `Step` needs it; a `Join` names its own,
+    /// which must be the same if the reader knows it.
     ///
     /// # Errors
     /// [`Malformed`].
@@ -41,7 +45,7 @@ impl RoundProof {
         wire: &schema::TriangleProof,
         tiling: Tiling,
         triangle: ShardAddress,
-        origin: Field,
+        origin: Option<Field>,
     ) -> Result<RoundProof, Malformed> {
         let proof = wire.proof.0.as_slice().try_into().map_err(|_| Malformed::Length(wire.proof.0.len()))?;
         let (claim, below) = if tiling.is_step(triangle) {
@@ -49,7 +53,10 @@ impl RoundProof {
             if !wire.parts.is_empty() || !tiling.shards(triangle).eq(headers.iter().map(|header| header.shard)) {
                 return Err(Malformed::Headers(triangle));
             }
-            (Claim::of_headers(tiling, origin, &headers, true)?, Below::Headers(headers.into()))
+            (
+                Claim::of_headers(tiling, origin.ok_or(Malformed::Origin)?, &headers, true)?,
+                Below::Headers(headers.into()),
+            )
         } else {
             let parts: [TriangleProof; 3] =
                 decode("parts", &wire.parts)?.try_into().map_err(|_| Malformed::Parts(triangle))?;
@@ -59,6 +66,9 @@ impl RoundProof {
             }
             (Claim::join(parts.each_ref().map(|part| &part.claim))?, Below::Parts(Arc::new(parts)))
         };
+        if origin.is_some_and(|origin| origin != claim.origin) {
+            return Err(Malformed::Origin);
+        }
         Ok(RoundProof { round: wire.round.0, proof: TriangleProof { triangle, claim, proof }, below })
     }
 

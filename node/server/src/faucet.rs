@@ -45,8 +45,8 @@ pub enum Faucet {
 pub struct Unlimited {
     pub(crate) key: SecretKey,
     pub(crate) amount_default: u64,
-    /// One payment at a time: the next seq is free only when the previous payment is certified.
-    pub(crate) turn: tokio::sync::Mutex<()>,
+    /// One payment at a time: the next seq is free only when the previous payment is certified. Holds that payment.
+    pub(crate) turn: tokio::sync::Mutex<Option<SignedPayment>>,
 }
 
 impl Faucet {
@@ -103,7 +103,10 @@ impl Limited {
     pub fn open(key: SecretKey, allowance: Allowance, dir: &Path) -> Result<Limited, OpenError> {
         let file = dir.join(FILE);
         let read = match durable::read(&file, FILE_BYTES_MAX) {
-            Ok(bytes) => serde_json::from_slice(&bytes).map_err(io::Error::other),
+            Ok(bytes) => match smt_base::version::check_json(&file, &bytes, book::VERSION) {
+                Ok(()) => serde_json::from_slice(&bytes).map_err(io::Error::other),
+                Err(error) => Err(io::Error::other(error)),
+            },
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Book::default()),
             Err(error) => Err(error),
         };

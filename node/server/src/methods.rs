@@ -7,7 +7,7 @@
 //! | --- | --- |
 //! | [`route`], `homes` | find the shard of a request |
 //! | [`local`] | answers from the local replica; holds the newest proof, the counters and the free disk space |
-//! | [`forward`], `queues`, `shuffle` | send requests to other replicas, and serve theirs |
+//! | [`forward`], `queues`, `shuffle`, `witnesses` | send requests to other replicas, weigh their answers, and serve theirs |
 //! | `access` | decides who may see an answer on a closed network |
 //! | `freshness`, `guard` | detect that this node is behind, and keep it from serving old state |
 //! | [`bulk`], [`submit`] | sort payments by shard, and submit them in their own shard |
@@ -57,6 +57,7 @@ mod state;
 mod storage;
 pub mod submit;
 mod subscribe;
+mod witnesses;
 
 pub use local::Local;
 pub use route::NodeBackend;

@@ -194,8 +194,10 @@ impl smt_proofs::Source for Source {
             reply => reply.map_err(failed)?,
         };
         let tiling = self.origin.tiling;
-        let origin = if tiling.is_step(triangle) { root_over(&self.genesis(triangle)?) } else { None };
-        let found = RoundProof::from_wire(&wire, tiling, triangle, origin.unwrap_or_default()).map_err(failed)?;
+        // The endpoint compares the `Join`s below the root with genesis.
+        let of_root = (triangle == ShardAddress::ROOT).then_some(self.origin.global_root);
+        let origin = if tiling.is_step(triangle) { root_over(&self.genesis(triangle)?) } else { of_root };
+        let found = RoundProof::from_wire(&wire, tiling, triangle, origin).map_err(failed)?;
         if !self.key.keys.verify(&found.proof, &found.proof.claim.origin) {
             return Err(WorkError::Node(format!("the node's proof of triangle {triangle} does not verify")));
         }

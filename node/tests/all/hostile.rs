@@ -5,7 +5,11 @@
 
 use crate::support::join::{BALANCE, Home, Network, Running, SEED};
 use crate::support::net::{Endpoint, LONG, Net, Person, Rng, eventually, seed, turn};
-use smt_api::schema::{Readiness, WaitFor};
+use serde_json::{Value, json};
+use smt_api::error::{ErrorKind, RpcError};
+use smt_api::methods::{GetSnapshot, MethodDef as _};
+use smt_api::schema::{Readiness, SnapshotQuery, WaitFor};
+use smt_api::wire::Decimal;
 use smt_genesis::keys::ReplicaSecrets;
 use smt_genesis::{load_account, network_of};
 use smt_gossip::{
@@ -25,8 +29,8 @@ use smt_types::{
     Amount, Batch, BatchNumber, Bitmap, Bounded, Canonical, Committee, DenseTime, Digest, Epoch, Lamport, NetworkId,
     ShardAddress, Signature, SignedPayment, Signer as _, View,
 };
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 /// A replica's place at the table without a replica behind it.
@@ -37,6 +41,8 @@ struct Attacker {
     committee: Arc<Committee>,
     swarm: SwarmHandle,
     victims: Vec<PeerId>,
+    /// Its answer to the next request for a header.
+    header_lie: Arc<Mutex<Option<Value>>>,
 }
 
 impl Attacker {
@@ -55,10 +61,18 @@ impl Attacker {
         while met < victims.len() {
             met += usize::from(matches!(events.recv().await, Some(SwarmEvent::Connected(_))));
         }
+        let header_lie = Arc::new(Mutex::new(None::<Value>));
+        let next_lie = header_lie.clone();
         // It hears everything. Asked how far it is, it says that it is far ahead, and shows nothing.
         tokio::spawn(async move {
             while let Some(event) = events.recv().await {
-                if let SwarmEvent::Request { reply, .. } = event {
+                if let SwarmEvent::Request { reply, body, .. } = event {
+                    if String::from_utf8_lossy(&body).contains(GetSnapshot::NAME)
+                        && let Some(lie) = next_lie.lock().unwrap().take()
+                    {
+                        reply.send(Bytes::from(lie.to_string())).ok();
+                        continue;
+                    }
                     let far = Epoch(1 << 40);
                     let lie =
                         sync::Answer::Standing(sync::Standing { decided: far, oldest: Epoch(0), held: Some(far) });
@@ -67,7 +81,7 @@ impl Attacker {
             }
         });
         let victims = victims.iter().map(|victim| victim.peer).collect();
-        Attacker { me, secrets, network: id, committee, swarm, victims }
+        Attacker { me, secrets, network: id, committee, swarm, victims, header_lie }
     }
 
     fn send(&self, body: &[u8]) {
@@ -119,6 +133,36 @@ impl Attacker {
             Message::ViewChange(Box::new(change), None),
             Message::Applied(Box::new(applied)),
         ]
+    }
+}
+
+#[test]
+fn a_replica_that_serves_an_old_header_or_none_does_not_hold_its_shard_back() {
+    let _turn = turn();
+    let home = Home::new("3", SEED);
+    // A node first asks the replica of its own index.
+    let [asker, liar, honest] = [0, 3, 4].map(|index| home.nodes()[index]);
+    let network = Network::among(&home, |node| *node != liar, |_, _| {});
+    let net = network.net();
+    let old = eventually("a first header", LONG, || net.at(honest).snapshot(liar.shard, Some(1)));
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    let attacker = runtime.block_on(Attacker::start(&home, liar, &[network.running[&asker].peer.parse().unwrap()]));
+    let mut forged = old.clone();
+    forged.epoch = Decimal(u64::MAX);
+    let error = |kind| json!({ "error": RpcError::new(kind, "a lie") });
+    for lie in
+        [json!({ "result": old }), json!({ "result": forged }), error(ErrorKind::NotYet), error(ErrorKind::Pruned)]
+    {
+        eventually(&format!("the round's header in spite of {lie}"), LONG, || {
+            let round = Some(Decimal(net.at(asker).cut(None)?.round.0 - 5));
+            let query = SnapshotQuery { shard: liar.shard.into(), epoch: None, round };
+            let wanted = net.at(honest).client.call::<GetSnapshot>(&query)?.epoch;
+            *attacker.header_lie.lock().unwrap() = Some(lie.clone());
+            let served = net.at(asker).client.call::<GetSnapshot>(&query)?.epoch;
+            anyhow::ensure!(attacker.header_lie.lock().unwrap().is_none(), "the liar was not asked");
+            anyhow::ensure!(served == wanted && served.0 > 1, "epoch {served}, and an honest replica has {wanted}");
+            Ok(())
+        });
     }
 }
 

@@ -6,6 +6,7 @@ use smt_api::methods::{GetActivity, GetGenesis, GetPeers};
 use smt_api::schema::{ActivityQuery, Empty, GenesisQuery, WaitFor};
 use smt_genesis::load_account;
 use smt_harness::output;
+use smt_types::message::NodeId;
 use smt_types::{Canonical as _, Genesis, ShardAddress};
 
 #[test]
@@ -43,4 +44,15 @@ fn distant_shards_of_729_find_and_pay_each_other() {
     let file = genesis(None, Some(0)).unwrap().part.unwrap().0;
     assert_eq!(Genesis::from_bytes(&file, file.len()).unwrap().level, 6);
     assert!(genesis(first.prefix(2), None).is_err() && genesis(None, Some(u32::MAX)).is_err());
+}
+
+#[test]
+fn requests_reach_a_shard_whose_partner_is_dead() {
+    let _turn = turn();
+    let home = Home::new("27", SEED);
+    let [own, other] = ["0.0.0", "2.1.0"].map(|word| word.parse::<ShardAddress>().unwrap());
+    let runs = |seat: &NodeId| [own, other].contains(&seat.shard) && *seat != node(other, 1);
+    let network = Network::among(&home, runs, |_, _| {});
+    let net = network.net();
+    net.at(node(own, 1)).expect_account(net.person(other, 0), BALANCE, 0);
 }

@@ -148,7 +148,8 @@ impl Network {
 
     /// Offers a proof to all nodes of its triangle. If one refuses it, none takes it, because nodes confirm the parts of a `Join` to each other.
     pub fn submit(&mut self, proof: &RoundProof) -> Result<bool, Refusal> {
-        let read = RoundProof::from_wire(&proof.to_wire(), self.tiling, proof.triangle(), proof.proof.claim.origin);
+        let read =
+            RoundProof::from_wire(&proof.to_wire(), self.tiling, proof.triangle(), Some(proof.proof.claim.origin));
         assert_eq!(read.as_ref(), Ok(proof));
         let (nodes, now_us) = (self.nodes_in(proof.triangle()), self.now * SECOND_US);
         nodes.iter().try_for_each(|node| self.nodes[*node].wants(proof, now_us).map(drop))?;

@@ -2,7 +2,7 @@
 
 use crate::crew::Crew;
 use crate::model::{MINUTE, Network};
-use smt_proofs::{Below, ROUNDS_MAX, Refusal, RoundProof, Source as _};
+use smt_proofs::{Below, Malformed, ROUNDS_MAX, Refusal, RoundProof, Source as _};
 use smt_types::claim::{Claim, TriangleProof};
 use smt_types::hierarchy::root_over;
 use smt_types::{ShardAddress, SnapshotHeader};
@@ -42,6 +42,15 @@ fn steps_that_do_not_fit_their_round_or_genesis_are_refused() {
     headers[9].supply.0 += 1;
     assert_eq!(network.submit(&step(&network, now, &headers)), Err(Refusal::Money));
     assert_eq!([(); 2].map(|()| network.submit(&valid)), [Ok(true), Ok(false)]);
+}
+
+#[test]
+fn a_join_from_another_genesis_cannot_be_read() {
+    let (network, _) = Crew::settled(4);
+    let join = newest(&network, ShardAddress::ROOT);
+    let read = |origin| RoundProof::from_wire(&join.to_wire(), network.tiling, ShardAddress::ROOT, Some(origin));
+    assert_eq!(read(join.proof.claim.origin).as_ref(), Ok(&join));
+    assert_eq!(read(join.parts()[0].claim.origin), Err(Malformed::Origin));
 }
 
 #[test]

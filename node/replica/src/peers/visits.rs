@@ -2,7 +2,8 @@
 //!
 //! A *visit* dials the replica of the own index, and all of the shard if that one does not answer. If none does, it looks for newer address
 //! records. Replicas know those of adjacent shards, so the search walks towards the shard in at most seven steps.
-//! Networks of up to 27 shards make no visits.
+//!
+//! Within its district, a replica visits a shard only if its partner there is not enough for a forwarded request.
 
 use super::discovery::fetch;
 use super::{Names, NetworkView};
@@ -81,11 +82,33 @@ impl Visits {
         }
     }
 
+    /// Dials a further replica of a shard, because the usual one has failed or needs a witness. Waits for it only the first time, and
+    /// only if the shard is alive, so that dead replicas do not slow requests down.
+    pub async fn reach_another(&self, node: NodeId) {
+        let is_partner = || self.node.is_follower() || self.view.network.partners(self.node).contains(&node);
+        if node.shard == self.node.shard || (self.is_near(node.shard) && is_partner()) {
+            return;
+        }
+        let is_new = self.with_visit(node.shard, |visit| !visit.dialled.contains_key(&node));
+        if self.dial(node).is_some() && is_new && self.connected(node.shard).is_some() {
+            wait_until(CONNECTING, || self.connected_peer(node).is_some()).await;
+        }
+    }
+
+    /// A replica's peer, if it is connected.
+    #[must_use]
+    pub fn connected_peer(&self, node: NodeId) -> Option<PeerId> {
+        self.view.peer_book.peer(node).filter(|peer| self.swarm.version(peer).is_some())
+    }
+
     /// Ends idle visits, and looks for partners that no connected replica knows, until the task is aborted.
     pub(crate) async fn run(self: Arc<Self>) {
-        while district(self.node.shard) != ShardAddress::ROOT {
+        loop {
             tokio::time::sleep(SEARCHES_APART).await;
             self.end_where(&mut self.shards(), |visit| visit.used.elapsed() >= IDLE);
+            if district(self.node.shard) == ShardAddress::ROOT {
+                continue;
+            }
             let partners = self.view.network.partners(self.node).into_iter().map(|partner| partner.shard);
             let random = RandomState::new();
             let missing = partners.filter(|shard| self.connected(*shard).is_none());
@@ -163,10 +186,7 @@ impl Visits {
     }
 
     async fn wait(&self, shard: ShardAddress, patience: Duration) {
-        let since = Instant::now();
-        while self.connected(shard).is_none() && since.elapsed() < patience {
-            tokio::time::sleep(LOOK).await;
-        }
+        wait_until(patience, || self.connected(shard).is_some()).await;
     }
 
     /// Returns when the last search for a shard began, unless the shard is connected.
@@ -224,5 +244,12 @@ impl Visits {
 
     async fn fetch(&self, peer: PeerId, shard: ShardAddress) -> Vec<NodeId> {
         fetch(self.node, &self.swarm, &self.view.records, peer, shard).await
+    }
+}
+
+async fn wait_until(patience: Duration, is_done: impl Fn() -> bool) {
+    let since = Instant::now();
+    while !is_done() && since.elapsed() < patience {
+        tokio::time::sleep(LOOK).await;
     }
 }

@@ -70,6 +70,7 @@ impl Local {
             let size = self.view.network.committee(shard)?.size();
             let next = usize::from(self.handle.node().replica.0).saturating_add(1).checked_rem(size)?;
             let node = NodeId { shard, replica: ReplicaIndex(u8::try_from(next).ok()?) };
+            self.handle.visits.reach_another(node).await;
             self.ask_replica(node, GetActivity::NAME, &ActivityQuery { shard: Some(shard.into()) }, SHARD).await.ok()
         };
         tokio::select! {

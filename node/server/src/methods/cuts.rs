@@ -7,6 +7,7 @@
 use super::convert;
 use super::local::Local;
 use super::route::{NodeBackend, QUESTION};
+use super::witnesses::Enough;
 use futures::future::join_all;
 use smt_api::convert::header_signatures;
 use smt_api::error::{ErrorKind, RpcError};
@@ -169,9 +170,9 @@ impl NodeBackend {
         let mut served: Vec<Fold> = Vec::new();
         let mut why = RpcError::new(ErrorKind::NotYet, "no two replicas show the same state of that triangle");
         for shard in shards.into_iter().step_by(stride) {
-            match self.local.forward::<GetGlobalCut>(shard, &query, QUESTION).await {
-                Ok(reply) => {
-                    let Some(fold) = fold_of(&reply).filter(fits) else { continue };
+            let check = |reply: schema::GlobalCut| fold_of(&reply).filter(fits);
+            match self.local.forward_checked::<GetGlobalCut, _>(shard, &query, QUESTION, check).await {
+                Ok(fold) => {
                     let is_same = |(_, parts): &Fold| parts.iter().zip(&fold.1).all(|(a, b)| a.is_same_state(b));
                     if served.iter().any(is_same) {
                         folded.keep(fold.0.clone(), fold.1.clone());
@@ -219,21 +220,24 @@ impl NodeBackend {
         Err(error)
     }
 
-    /// Asks the shard itself. The same replica answers each time, so its false header of a round would stop a prover for good. It counts as silent.
+    /// Asks the shard itself. Nothing proves that a header is the last of its round, so the newest of several replicas counts.
     async fn ask_for_snapshot(
         &self,
         shard: ShardAddress,
         params: &schema::SnapshotQuery,
     ) -> Result<schema::Snapshot, RpcError> {
-        let found = self.local.forward::<GetSnapshot>(shard, params, QUESTION).await;
-        let why = match &found {
-            _ if params.round.is_none() || params.epoch.is_some() => return found,
-            Ok(snapshot) if self.is_valid(shard, params, snapshot) => return found,
-            Err(error) if matches!(error.kind, ErrorKind::NotYet | ErrorKind::ShardUnavailable) => return found,
-            Ok(_) => "its header is not certified, or too late",
-            Err(error) => error.message.as_str(),
-        };
-        Err(RpcError::new(ErrorKind::ShardUnavailable, format!("shard {shard} serves no header of that round: {why}")))
+        if params.round.is_none() || params.epoch.is_some() {
+            return self.local.forward_checked::<GetSnapshot, _>(shard, params, QUESTION, Some).await;
+        }
+        let check = |snapshot: schema::Snapshot| self.is_valid(shard, params, &snapshot).then_some(snapshot);
+        let served = self.local.ask_witnesses(shard, GetSnapshot::NAME, params, QUESTION, Enough::OneHonest, check);
+        served.await?.best(|snapshot| snapshot.epoch.0).map_err(|error| match error.kind {
+            ErrorKind::NotYet | ErrorKind::ShardUnavailable => error,
+            _ => {
+                let text = format!("shard {shard} serves no header of that round: {}", error.message);
+                RpcError::new(ErrorKind::ShardUnavailable, text)
+            }
+        })
     }
 
     /// Whether a reply's header is certified, and not from after the round that was asked for.
@@ -251,6 +255,7 @@ impl NodeBackend {
             return None;
         }
         local.handle.visits.reach(shard).await;
+        join_all(local.view.network.seats(shard).map(|node| local.handle.visits.reach_another(node))).await;
         let replicas = local.view.peer_book.of_shard(shard).into_iter();
         let asked = replicas.map(|(node, _)| local.ask_replica(node, GetSnapshot::NAME, params, QUESTION));
         let mut served: Vec<schema::Snapshot> = join_all(asked).await.into_iter().flatten().collect();
@@ -268,8 +273,8 @@ impl NodeBackend {
         if self.here(shard) {
             return Ok(known);
         }
-        let served = self.local.forward::<GetHandOvers>(shard, &params, QUESTION).await.ok();
-        Ok(served.and_then(|served| self.continued(shard, &served)).unwrap_or(known))
+        let check = |served: schema::HandOvers| self.continued(shard, &served);
+        Ok(self.local.forward_checked::<GetHandOvers, _>(shard, &params, QUESTION, check).await.unwrap_or(known))
     }
 
     /// The known hand-overs of a shard and the later ones in `served`; `None` if one of those is false.

@@ -1,6 +1,7 @@
 //! `smt_faucet`. [`crate::faucet`] has the kinds of faucet and their rules.
 
 use super::local::Local;
+use super::local::counters::Outcome;
 use super::route::{NodeBackend, QUESTION};
 use crate::faucet::{Cut, Faucet, Limited};
 use crate::http::caller;
@@ -11,13 +12,16 @@ use smt_api::schema::{self, WaitFor};
 use smt_api::wire::{Decimal, HexBytes};
 use smt_consensus::Ledger as _;
 use smt_genesis::shape::FAUCET_MAX;
-use smt_types::{Amount, Canonical as _, Payment, Seq};
+use smt_types::{Amount, Canonical as _, Payment, Seq, SignedPayment};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::task::block_in_place;
 
 /// Interval at which payments that are not in a cut are submitted again.
 const RESUBMIT: Duration = Duration::from_secs(2);
+
+/// Pause before a refused payment is submitted again while its client waits.
+const RETRY: Duration = Duration::from_millis(500);
 
 impl NodeBackend {
     pub(super) async fn call_faucet(&self, params: schema::Faucet) -> Result<schema::Submitted, RpcError> {
@@ -42,16 +46,12 @@ impl NodeBackend {
         let cut = self.local.faucet_account(faucet).await?;
         let signed = block_in_place(|| faucet.sign(&self.local.view.genesis, cut, client, payee, amount))?;
         let wait = params.wait.unwrap_or(WaitFor::Credited);
-        let began = Instant::now();
-        let left = || params.timeout().saturating_sub(began.elapsed());
-        // The client cannot retry this payment, so the faucet does, for as long as the client waits.
-        let outcome = loop {
-            match self.submit_all(vec![HexBytes(signed.to_bytes())], wait, left()).await.pop() {
-                Some(Err(error)) if error.retryable && left() > RESUBMIT => tokio::time::sleep(RESUBMIT).await,
-                Some(outcome) => break outcome,
-                None => break Err(RpcError::new(ErrorKind::Internal, "the payment has no result")),
-            }
+        let bytes = &HexBytes(signed.to_bytes());
+        let submit = |left| async move {
+            let none = || Err(RpcError::new(ErrorKind::Internal, "the payment has no result"));
+            self.submit_all(vec![bytes.clone()], wait, left).await.pop().unwrap_or_else(none)
         };
+        let outcome = with_retries(params.timeout(), submit).await;
         // The usual advice, to send the same request again, would ask for a second payment.
         outcome.map_err(|error| {
             let (id, cause) = (signed.payment.id(), error.kind);
@@ -121,16 +121,45 @@ impl Local {
             return Err(RpcError::new(ErrorKind::FaucetLimit, text).with("max", FAUCET_MAX));
         }
         let (patience, payer, network) = (params.timeout(), faucet.key.public(), self.view.genesis.network);
-        let signed = {
-            let _turn = faucet.turn.lock().await;
-            let account = self.handle.ask(move |replica, _| replica.ledger().account(&payer.address())).await?;
-            let seq = account.unwrap_or_default().next_seq;
-            let signed = Payment::new(network, payer, seq, payee, Amount(amount)).sign(&faucet.key);
-            smt_api::convert::check_payment(&signed, &payer.address(), network)?;
-            self.submit_one(signed.clone(), WaitFor::Final, patience).await?;
-            signed
+        let pay = |signed: SignedPayment, wait| {
+            with_retries(patience, move |left| self.submit_one(signed.clone(), wait, left))
         };
-        self.submit_one(signed, params.wait_for(), patience).await
+        let mut last = faucet.turn.lock().await;
+        loop {
+            let account = self.handle.ask(move |replica, _| replica.ledger().account(&payer.address())).await?;
+            let account = account.unwrap_or_default();
+            let signed = Payment::new(network, payer, account.next_seq, payee, Amount(amount)).sign(&faucet.key);
+            smt_api::convert::check_payment(&signed, &payer.address(), network)?;
+            if Amount(amount).checked_add(self.view.genesis.limits.fee()).is_none_or(|cost| cost > account.balance) {
+                let text = format!("the faucet has only {} left", account.balance);
+                return Err(RpcError::new(ErrorKind::FaucetDrained, text));
+            }
+            // An earlier client may have given up on a payment that still holds the seq.
+            let next =
+                last.take().filter(|open| open.payment.seq == account.next_seq).unwrap_or_else(|| signed.clone());
+            *last = Some(next.clone());
+            let outcome = pay(next.clone(), WaitFor::Final).await;
+            if !outcome.as_ref().is_err_and(|error| error.retryable) {
+                *last = None;
+            }
+            outcome?;
+            if next == signed {
+                drop(last);
+                return pay(signed, params.wait_for()).await;
+            }
+        }
+    }
+}
+
+/// A faucet's client cannot retry a payment, so the faucet does, for as long as the client waits. `submit` gets the time that is left.
+async fn with_retries<F: Future<Output = Outcome>>(patience: Duration, submit: impl Fn(Duration) -> F) -> Outcome {
+    let began = Instant::now();
+    let left = || patience.saturating_sub(began.elapsed());
+    loop {
+        match submit(left()).await {
+            Err(error) if error.retryable && left() > RETRY => tokio::time::sleep(RETRY).await,
+            outcome => return outcome,
+        }
     }
 }
 

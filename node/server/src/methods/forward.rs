@@ -4,6 +4,7 @@ use super::access::OfShard;
 use super::local::Local;
 use super::receipts::Wanted;
 use super::state::Turns;
+use super::witnesses::{Enough, Witnesses};
 use crate::viewer;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -68,6 +69,37 @@ impl Local {
         self.ask_shard(shard, M::NAME, params, patience).await
     }
 
+    /// Returns the first answer of a replica of `shard` that passes `check`. One replica's error does not end the search, so the method
+    /// must be safe to repeat.
+    pub(crate) async fn forward_checked<M: MethodDef, T>(
+        &self,
+        shard: ShardAddress,
+        params: &M::Params,
+        patience: Duration,
+        check: impl Fn(M::Reply) -> Option<T>,
+    ) -> Result<T, RpcError> {
+        self.ask_witnesses(shard, M::NAME, params, patience, Enough::Any, check).await?.best(|_| 0)
+    }
+
+    /// Asks the replicas of `shard` until `enough` answers have passed `check`, or an honest one must be among those that refuse.
+    pub(crate) async fn ask_witnesses<P: Serialize, R: DeserializeOwned, T>(
+        &self,
+        shard: ShardAddress,
+        method: &str,
+        params: &P,
+        patience: Duration,
+        enough: Enough,
+        check: impl Fn(R) -> Option<T>,
+    ) -> Result<Witnesses<T>, RpcError> {
+        let committee = self.view.network.committee(shard).ok_or_else(|| unknown_shard(shard))?;
+        let mut witnesses = Witnesses::new(enough, committee.size(), committee.quorum());
+        let take = |answer: Result<R, RpcError>| witnesses.add(answer.map(&check)).then_some(());
+        if let Err(unanswered) = self.ask_replicas(shard, method, params, patience, false, take).await {
+            witnesses.add(Err(unanswered));
+        }
+        Ok(witnesses)
+    }
+
     /// Hands payments to their shard without waiting for a stage, if as many requests wait there as may. A payer's later
     /// payments may be among those, and they wait for these.
     pub(crate) async fn forward_payments(&self, shard: ShardAddress, payments: &[HexBytes], patience: Duration) {
@@ -78,9 +110,8 @@ impl Local {
         let (wait, timeout_ms) = (Some(schema::WaitFor::Received), None);
         let params = schema::SubmitTransactions { payments: payments.to_vec(), wait, timeout_ms };
         // Whatever the answer is, the request that waits gets it too.
-        let handed =
-            self.ask_replicas::<_, schema::SubmittedAll>(shard, SubmitTransactions::NAME, &params, patience, false);
-        drop(handed.await);
+        let any = |_: Result<schema::SubmittedAll, RpcError>| Some(());
+        drop(self.ask_replicas(shard, SubmitTransactions::NAME, &params, patience, false, any).await);
     }
 
     /// Asks the replicas of `shard` one after another until one answers. Those that are behind are the last resort: what they have may be
@@ -92,25 +123,24 @@ impl Local {
         params: &P,
         patience: Duration,
     ) -> Result<R, RpcError> {
-        self.ask_replicas(shard, method, params, patience, WAITING.contains(&method)).await
+        self.ask_replicas(shard, method, params, patience, WAITING.contains(&method), Some).await?
     }
 
-    async fn ask_replicas<P: Serialize, R: DeserializeOwned>(
+    /// Passes at most one answer of each replica to `take`, until that returns something.
+    async fn ask_replicas<P: Serialize, R: DeserializeOwned, T>(
         &self,
         shard: ShardAddress,
         method: &str,
         params: &P,
         patience: Duration,
         is_waiting: bool,
-    ) -> Result<R, RpcError> {
+        mut take: impl FnMut(Result<R, RpcError>) -> Option<T>,
+    ) -> Result<T, RpcError> {
         let mut body = encode(method, params, viewer::current(), true)?;
-        let Some(committee) = self.view.network.committee(shard) else {
-            return Err(RpcError::new(ErrorKind::UnknownShard, format!("there is no shard {shard}")));
-        };
+        let committee = self.view.network.committee(shard).ok_or_else(|| unknown_shard(shard))?;
         let size = u8::try_from(committee.size()).unwrap_or(u8::MAX);
         self.handle.visits.reach(shard).await;
-        let connected = self.handle.swarm().connected();
-        let mut last = None;
+        let (mut last, mut answered) = (None, Vec::new());
         let started = Instant::now();
         // Followers are often refused, so a follower repeats the round until its client gives up.
         let rounds = if self.handle.node().is_follower() { FOLLOWER_ROUNDS } else { 1 };
@@ -126,10 +156,12 @@ impl Local {
             let replica =
                 ReplicaIndex(self.handle.node().replica.0.wrapping_add(attempt).checked_rem(size).unwrap_or(0));
             let node = NodeId { shard, replica };
-            let Some(peer) = self.view.peer_book.peer(node) else { continue };
-            if !connected.contains(&peer) {
-                continue;
+            if round == 0 && attempt > 0 {
+                self.handle.visits.reach_another(node).await;
             }
+            let Some(peer) = self.handle.visits.connected_peer(node).filter(|_| !answered.contains(&replica)) else {
+                continue;
+            };
             let busy =
                 || RpcError::new(ErrorKind::Overloaded, format!("too many requests to shard {shard} are running"));
             let _permit = if is_waiting {
@@ -150,7 +182,13 @@ impl Local {
                             is_any_behind |= error.kind == ErrorKind::Behind;
                             last = Some(error.message);
                         }
-                        answered => return answered,
+                        answer => {
+                            if let Some(taken) = take(answer) {
+                                return Ok(taken);
+                            }
+                            answered.push(replica);
+                            last = Some(format!("the answer of {node} is invalid or unconfirmed"));
+                        }
                     },
                     // Too many requests are running: wait as long as the client would.
                     Err(RequestError::Busy) if started.elapsed() < patience => {
@@ -184,8 +222,7 @@ impl Local {
         patience: Duration,
     ) -> Result<R, RpcError> {
         let unavailable = |why: String| RpcError::new(ErrorKind::ShardUnavailable, format!("replica {node}: {why}"));
-        let peer = self.view.peer_book.peer(node).filter(|peer| self.handle.swarm().connected().contains(peer));
-        let peer = peer.ok_or_else(|| unavailable("not connected".to_owned()))?;
+        let peer = self.handle.visits.connected_peer(node).ok_or_else(|| unavailable("not connected".to_owned()))?;
         let body = encode(method, params, viewer::current(), false)?;
         let answer = self.handle.swarm().request(peer, body, patience).await;
         decode(&answer.map_err(|error| unavailable(error.to_string()))?)
@@ -257,6 +294,10 @@ fn checked<P: Check + DeserializeOwned>(text: &RawValue) -> Result<P, RpcError> 
     let params: P = params(text)?;
     params.check().map_err(invalid)?;
     Ok(params)
+}
+
+fn unknown_shard(shard: ShardAddress) -> RpcError {
+    RpcError::new(ErrorKind::UnknownShard, format!("there is no shard {shard}"))
 }
 
 fn invalid(text: impl Into<String>) -> RpcError {

@@ -27,6 +27,7 @@ impl NodeBackend {
             if answer.is_ok() {
                 break;
             }
+            self.local.handle.visits.reach_another(node).await;
             match self.local.ask_replica(node, GetLink::NAME, &params, QUESTION).await {
                 // The error of a replica that has answered says more.
                 Err(error) if error.kind == ErrorKind::ShardUnavailable => {}

@@ -4,8 +4,9 @@
 //! every two seconds, a node asks one random replica of each of its triangles what that has. So its load grows only with the height.
 
 use super::Local;
-use super::proven::lock;
+use crate::live::lock;
 use crate::methods::shuffle::shuffled;
+use crate::methods::witnesses::Enough;
 use futures::future::join_all;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::methods::{GetTriangleProof, MethodDef, SubmitTriangleProof};
@@ -32,7 +33,7 @@ const ANSWER: Duration = Duration::from_secs(3);
 const PULL: Duration = Duration::from_secs(20);
 /// Shards of a triangle that a node turns to. If none of them answers, the triangle counts as silent.
 const CONTACTS: usize = 9;
-/// Shards that must confirm a part of a `Join`.
+/// Shards that must confirm a part of a `Join`, unless several replicas of one do.
 const WITNESSES: usize = 2;
 
 /// The roots of a triangle's proofs, each with its rounds, oldest first.
@@ -45,7 +46,13 @@ impl Local {
         if is_in(&self.handle.node().shard, &triangle) {
             return self.get_triangle_proof(params).await;
         }
-        self.forward_into::<GetTriangleProof>(triangle, &params).await
+        // A prover knows the genesis only of its `Step`s, so it could not tell a `Join` of another network.
+        let (tiling, origin) = (self.held()?.tiling(), self.view.network.genesis_root(triangle).unwrap_or_default());
+        let check = |wire: schema::TriangleProof| {
+            (tiling.is_step(triangle) || RoundProof::from_wire(&wire, tiling, triangle, Some(origin)).is_ok())
+                .then_some(wire)
+        };
+        self.forward_into::<GetTriangleProof>(triangle, &params, check).await
     }
 
     /// Accepts or forwards a prover's proof, and counts it. A follower always forwards it, because nobody asks a follower for proofs.
@@ -54,7 +61,7 @@ impl Local {
         let reply = if is_in(&node.shard, &triangle) && !node.is_follower() {
             self.submit_triangle_proof(wire).await?
         } else {
-            self.forward_into::<SubmitTriangleProof>(triangle, &wire).await?
+            self.forward_into::<SubmitTriangleProof>(triangle, &wire, Some).await?
         };
         if reply.accepted {
             let mut submitted = lock(&self.proven.submitted);
@@ -118,22 +125,33 @@ impl Local {
     /// never seen or have refused. They could not accept any proof above it.
     async fn is_confirmed(&self, join: &RoundProof, part: &TriangleProof) -> Result<bool, RpcError> {
         let (round, word) = (self.held()?.round_of(join), ShardWord::from(part.triangle));
-        let (contacts, mut answers) = (self.contacts(part.triangle), Vec::new());
+        let has_it = |listing: Listing| {
+            listing.iter().any(|(root, rounds)| root.0 == *part.claim.root.as_bytes() && rounds.contains(&round))
+        };
+        let (contacts, mut confirming, mut is_denied) = (self.contacts(part.triangle), Vec::new(), false);
         for shard in self.connected_first(contacts.clone()) {
             let Ok(listing) = self.ask_shard::<_, Listing>(shard, PROVEN, &word, ANSWER).await else {
                 self.reach_all(&contacts).await;
                 continue;
             };
-            answers.push(
-                listing.iter().any(|(root, rounds)| root.0 == *part.claim.root.as_bytes() && rounds.contains(&round)),
-            );
-            if answers.iter().filter(|has_it| **has_it).count() >= WITNESSES {
+            if has_it(listing) {
+                confirming.push(shard);
+            } else {
+                is_denied = true;
+            }
+            if confirming.len() >= WITNESSES {
                 return Ok(true);
             }
         }
         // A triangle that is down stands with the proof that was last joined.
         let is_unchanged = self.held()?.get(join.triangle(), round).is_none_or(|held| held.has_part(&part.claim));
-        Ok(answers == [true] || (answers.is_empty() && is_unchanged))
+        if is_unchanged && !is_denied {
+            return Ok(true);
+        }
+        // The other shards may be down or lie, but one replica's word is not enough.
+        let Some(&shard) = confirming.first() else { return Ok(false) };
+        let check = |listing: Listing| has_it(listing).then_some(());
+        Ok(self.ask_witnesses(shard, PROVEN, &word, ANSWER, Enough::OneHonest, check).await?.has_enough())
     }
 
     /// Some shards from all over a triangle. The first is at this node's own place in it, which spreads the load.
@@ -164,10 +182,11 @@ impl Local {
         &self,
         triangle: ShardAddress,
         params: &M::Params,
+        check: impl Fn(M::Reply) -> Option<M::Reply>,
     ) -> Result<M::Reply, RpcError> {
         let contacts = self.contacts(triangle);
         for shard in self.connected_first(shuffled(contacts.clone()).collect()) {
-            match self.forward::<M>(shard, params, ANSWER).await {
+            match self.forward_checked::<M, _>(shard, params, ANSWER, &check).await {
                 Err(error) if error.kind == ErrorKind::ShardUnavailable => self.reach_all(&contacts).await,
                 answer => return answer,
             }

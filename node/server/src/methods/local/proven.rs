@@ -4,6 +4,7 @@
 //! contradict what the node knows ([`Local::check_header`]). The newest global proof is stored in a file, with the proofs below it.
 
 use super::Local;
+use crate::live::lock;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema;
 use smt_api::wire::{Decimal, HexBytes, ShardWord};
@@ -19,7 +20,7 @@ use smt_types::{Epoch, ShardAddress, SnapshotHeader};
 use smt_zk::{Keys, Origin};
 use std::io;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
 /// Name of the file in the state directory: replies of `smt_getTriangleProof`, from the `Step` up to the root.
 const FILE: &str = "proven.json";
@@ -43,10 +44,6 @@ pub(crate) struct Proven {
     /// The shard's accounts in the proven cut, with its epoch.
     pub(super) accounts: Mutex<Option<(Epoch, Arc<CutTrie>)>>,
     pub(super) transactions: Mutex<Option<Arc<Transactions>>>,
-}
-
-pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 fn without_proofs() -> RpcError {
@@ -155,7 +152,7 @@ impl Local {
     pub(super) fn check_proof(&self, wire: &schema::TriangleProof) -> Result<Option<RoundProof>, RpcError> {
         let (triangle, keys) = (self.provable(&wire.triangle)?, self.keys()?);
         let origin = self.held()?.origin(triangle).map_err(refused)?;
-        let offered = RoundProof::from_wire(wire, keys.tiling(), triangle, origin)
+        let offered = RoundProof::from_wire(wire, keys.tiling(), triangle, Some(origin))
             .map_err(|error| RpcError::new(ErrorKind::InvalidParams, error.to_string()))?;
         if !self.held()?.wants(&offered, self.view.clock.now()).map_err(refused)? {
             return Ok(None);
