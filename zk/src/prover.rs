@@ -85,7 +85,8 @@ impl From<SynthesisError> for ProveError {
 }
 
 /// The canonical bytes of a point or a record of points.
-pub(crate) fn compressed(value: &impl CanonicalSerialize) -> Vec<u8> {
+#[must_use]
+pub fn compressed(value: &impl CanonicalSerialize) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(value.compressed_size());
     if value.serialize_compressed(&mut bytes).is_err() {
         unreachable!("writing to memory does not fail");

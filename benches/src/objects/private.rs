@@ -17,7 +17,7 @@ use smt_types::crypto::SecretKey;
 use smt_types::{Address, Amount, Digest, NetworkId, ShardAddress};
 
 use super::{Answered, Bench, CLIENTS, Kind, LONG, median};
-use crate::hostile::user::{User, bytes, registry};
+use crate::hostile::user::{User, bytes, join};
 use crate::load::schedule::to_u64;
 use crate::measure::quantile;
 use crate::network::processes::{Layout, program};
@@ -34,6 +34,9 @@ pub struct Options {
     /// A smoke test of some seconds.
     #[arg(long)]
     pub short: bool,
+    /// Also measure payments beside so many transfers a second, to compare programs whose highest rates differ.
+    #[arg(long, value_name = "N")]
+    pub beside: Vec<u16>,
     /// The smt-node program [default: beside this one].
     #[arg(long, value_name = "FILE")]
     pub node: Option<PathBuf>,
@@ -58,7 +61,7 @@ impl Payer {
         let mut user = User::new(account, network, *endpoints.first().context("no endpoints")?);
         let terms = smt_pool::terms(&Digest::ZERO, &VerifyingKey::development(), Amount::ZERO);
         let arguments = [user.publish(smt_pool::PROGRAM)?, bytes(&terms.to_arguments())];
-        let address = Address(decode(&user.call(registry(), RegistryMethod::Create as u32, &arguments)?)?);
+        let address = Address(decode(&user.call(user.registry, RegistryMethod::Create as u32, &arguments)?)?);
         let key = SpendingKey::from_seed(&[1; 32]);
         user.pay(address, Amount(1_000_000), key.viewing_key().deposit_memo(&[0; 32]).into())?;
         Ok(Payer { pool: Pool { address, terms, fee: Amount::ZERO }, user, key, network, endpoints })
@@ -83,7 +86,7 @@ impl Payer {
         let log = Log::new(self.read(smt_pool::ENTRIES, &smt_pool::entries_arguments(0))?, &head)?;
         let payee = SpendingKey::from_seed(&[2; 32]).viewing_key().address();
         let order = Order::Send { payee, amount: Amount(5), memo: String::new() };
-        let draft = Draft::new(&self.pool, &log, &self.key, &order)?;
+        let draft = Draft::new(&self.pool, &log, &self.key, &log.scan(&self.key.viewing_key()), &order)?;
         Ok((log, draft))
     }
 
@@ -96,22 +99,23 @@ impl Payer {
         Ok((ready.duration_since(start).as_secs_f64(), proof_s))
     }
 
-    /// Submits `rate` transfers a second, and waits for their answers.
-    fn submit(&self, transfers: &[Transfer], rate: f64) -> Result<()> {
+    /// Submits `rate` transfers a second, and waits for their answers. Returns when each was answered, from the start.
+    fn submit(&self, transfers: &[Transfer], rate: f64) -> Result<Vec<Duration>> {
         let start = Instant::now();
         let send = |first: usize, rpc: SocketAddr| {
-            transfers.iter().enumerate().skip(first).step_by(SENDERS).try_for_each(|(number, transfer)| {
+            let calls = transfers.iter().enumerate().skip(first).step_by(SENDERS).map(|(number, transfer)| {
                 std::thread::sleep(Duration::from_secs_f64(number as f64 / rate).saturating_sub(start.elapsed()));
                 let [seed, _] = transfer.spend.nullifiers;
                 let argument = ciborium::from_reader(transfer.to_bytes().as_slice())?;
                 let stranger = User::new(SecretKey::from_seed(seed), self.network, rpc);
-                stranger.call(self.pool.address, smt_pool::TRANSFER, &[argument]).map(drop)
-            })
+                stranger.call(self.pool.address, smt_pool::TRANSFER, &[argument]).map(|_| start.elapsed())
+            });
+            calls.collect::<Result<Vec<_>>>()
         };
         std::thread::scope(|scope| {
             let senders = (0..SENDERS).zip(self.endpoints.iter().cycle());
             let threads: Vec<_> = senders.map(|(first, rpc)| scope.spawn(move || send(first, *rpc))).collect();
-            threads.into_iter().try_for_each(crate::hostile::join)
+            Ok(threads.into_iter().map(join).collect::<Result<Vec<_>>>()?.concat())
         })
     }
 }
@@ -172,19 +176,26 @@ pub fn run(options: &Options) -> Result<()> {
 
     let (all, ()) = bench.run(Kind::Payment, 0, seconds, |_| Ok(()))?;
     let rate = u32::try_from(to_u64(all.len() as f64 / seconds / 4.0))?.max(1);
-    let mut loads = [0.0, most / 4.0, most].map(|load| (load, Vec::new()));
+    let loads = [0.0, most / 4.0, most].into_iter().chain(options.beside.iter().copied().map(f64::from));
+    let mut loads: Vec<_> = loads.map(|load| (load, 0.0, Vec::new())).collect();
     // In turn, so that all see the same machine.
     for _ in 0..rounds {
-        for (load, answered) in &mut loads {
+        for (load, reached, answered) in &mut loads {
             let transfers = forger.make(&payer.pool, usize::try_from(to_u64(*load * seconds))?);
-            answered.extend(bench.run(Kind::Payment, rate, seconds, |_| payer.submit(&transfers, *load))?.0);
+            let (payments, times) = bench.run(Kind::Payment, rate, seconds, |_| payer.submit(&transfers, *load))?;
+            answered.extend(payments);
+            // Transfers that fall behind are answered after the payments have ended.
+            let in_time = times.iter().filter(|time| time.as_secs_f64() <= seconds).count();
+            *reached += in_time as f64 / seconds / f64::from(rounds);
         }
     }
-    let latencies @ [(_, [alone, _]), ..] = loads.map(|(load, answered)| (load, latencies_ms(&answered)));
+    let latencies: Vec<_> =
+        loads.iter().map(|(load, reached, answered)| (*load, *reached, latencies_ms(answered))).collect();
+    let (_, _, [alone, _]) = latencies.first().context("no loads")?;
     println!("payments at {rate} a second, a quarter of their highest rate with one a call:");
-    for (load, [p50, p99]) in latencies {
+    for (load, reached, [p50, p99]) in &latencies {
         println!(
-            "  beside {load:3.0} transfers a second: median {p50:.1} ms ({:.2} times), p99 {p99:.1} ms",
+            "  beside {reached:3.0} of {load:3.0} transfers a second: median {p50:.1} ms ({:.2} times), p99 {p99:.1} ms",
             p50 / alone
         );
     }

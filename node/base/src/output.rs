@@ -5,6 +5,7 @@
 //! pass, because a command's own text has them: put a foreign text through [`one_line`] where it becomes part of a line.
 
 use serde_json::{Map, Value, json};
+use std::cell::Cell;
 use std::fmt;
 use std::io::{self, Write};
 use std::path::Path;
@@ -177,7 +178,19 @@ pub fn finish(outcome: Result<Report, Failure>, as_json: bool) -> Exit {
 
 /// Prints a line beside the result. A closed standard error must not stop a payment.
 pub fn say(text: &str) {
-    drop(write_line(&mut io::stderr().lock(), text));
+    if !IS_QUIET.get() {
+        drop(write_line(&mut io::stderr().lock(), text));
+    }
+}
+
+thread_local!(static IS_QUIET: Cell<bool> = const { Cell::new(false) });
+
+/// Drops what `work` would [`say`]. For steps that involve neither the user's keys nor their money.
+pub fn quietly<T>(work: impl FnOnce() -> T) -> T {
+    let before = IS_QUIET.replace(true);
+    let outcome = work();
+    IS_QUIET.set(before);
+    outcome
 }
 
 /// Prints lines of a result on standard output, with a final line feed. Prints nothing for an empty text.

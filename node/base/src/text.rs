@@ -41,8 +41,10 @@ pub fn without_0x(text: &str) -> &str {
 #[must_use]
 pub fn may_be_secret(text: &str) -> bool {
     let has_key = text.split(|character: char| !character.is_ascii_hexdigit()).any(|digits| digits.len() >= 32);
-    let has_viewing_key =
-        text.split_once("view1").is_some_and(|(prefix, key)| prefix.contains("smt") && key.len() >= 32);
+    let has_viewing_key = text
+        .to_ascii_lowercase()
+        .split_once("view1")
+        .is_some_and(|(prefix, key)| prefix.contains("smt") && key.len() >= 32);
     has_key || has_viewing_key || text.split_whitespace().count() >= 6
 }
 
@@ -59,6 +61,7 @@ mod tests {
     #[test]
     fn a_viewing_key_is_not_repeated() {
         assert!(may_be_secret(&format!("smtdevview1{}", "q".repeat(58))));
+        assert!(may_be_secret(&format!("SMTVIEW1{}", "Q".repeat(58))));
         assert!(!may_be_secret("smt-review1.key"));
     }
 

@@ -22,13 +22,22 @@ pub(crate) fn write(path: &Path, bytes: &[u8]) -> Result<(), Failure> {
 
 /// Locks a directory until the file is closed. Fails with `busy` if another command holds the lock.
 pub(crate) fn try_lock(dir: &Path) -> Result<File, Failure> {
+    lock_with(dir, File::try_lock)
+}
+
+/// The same for commands that only read the directory. They do not exclude each other.
+pub(crate) fn try_lock_shared(dir: &Path) -> Result<File, Failure> {
+    lock_with(dir, File::try_lock_shared)
+}
+
+fn lock_with(dir: &Path, lock: fn(&File) -> Result<(), TryLockError>) -> Result<File, Failure> {
     let file = durable::make_dir(dir).and_then(|()| File::open(dir)).map_err(|error| Failure::file(dir, &error))?;
-    match file.try_lock() {
+    match lock(&file) {
         Ok(()) => Ok(file),
         Err(TryLockError::WouldBlock) => Err(Failure::text(
             Exit::Unfinished,
             "busy",
-            "another command of this wallet is using the pool; repeat this one later",
+            "another command of this wallet is paying with this key or creating the pool; repeat this one later",
         )),
         Err(TryLockError::Error(error)) => Err(Failure::file(dir, &error)),
     }

@@ -7,16 +7,22 @@
 //!
 //! Each file is a nonce and an XChaCha20-Poly1305 ciphertext, under a key that follows from the account's secret. So a stolen disk shows
 //! neither payees nor amounts. A command holds the directory's lock until it has printed its outcome.
+//!
+//! An idempotency key names one payment, public or private. So each kind looks for it in the other's journal, and holds this lock until it
+//! has stored its own payment. Public payments share the lock.
 
 use crate::files;
+use crate::node::{pools_dir, retry};
 use borsh::{BorshDeserialize, BorshSerialize};
 use chacha20poly1305::aead::Aead as _;
 use chacha20poly1305::{KeyInit as _, XChaCha20Poly1305, XNonce};
 use smt_base::output::{Exit, Failure, Reported};
 use smt_types::{Address, Amount, Canonical};
-use smt_wallet::secret::Seed;
+use smt_wallet::network::Network;
+use smt_wallet::secret::{Seed, random};
 use std::fs::File;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 const OPEN: &str = "open";
 
@@ -73,19 +79,38 @@ impl Payment {
     }
 }
 
+/// Keeps private payments from taking the idempotency key of a public one, until the returned lock is dropped.
+///
+/// # Errors
+/// `idempotency_mismatch` if a private payment has the key, or `busy` if one is still being made after the timeout.
+pub fn reserve_key(network: &Network, seed: &Seed, idempotency_key: &str, timeout: Duration) -> Result<File, Failure> {
+    let journal = retry(timeout, || Journal::open(&pools_dir(network), seed, files::try_lock_shared))?;
+    journal.check_unused(idempotency_key).map(|()| journal.lock)
+}
+
+/// The refusal of an idempotency key that stands for `other`.
+pub(crate) fn key_mismatch(other: &str) -> Failure {
+    let text = format!("this idempotency key belongs to {other}; nothing more was paid");
+    Failure::text(Exit::Failed, "idempotency_mismatch", text)
+}
+
 /// A locked journal.
 #[derive(Debug)]
 pub(crate) struct Journal {
     dir: PathBuf,
     key: Seed,
-    _lock: File,
+    lock: File,
 }
 
 impl Journal {
     pub(crate) fn try_lock(parent: &Path, seed: &Seed) -> Result<Journal, Failure> {
+        Journal::open(parent, seed, files::try_lock)
+    }
+
+    fn open(parent: &Path, seed: &Seed, lock: fn(&Path) -> Result<File, Failure>) -> Result<Journal, Failure> {
         let key = Seed::new(blake3::derive_key("smt-node private journal: key", seed.as_bytes()));
         let dir = parent.join(hex::encode(blake3::derive_key("smt-node private journal: name", seed.as_bytes())));
-        Ok(Journal { _lock: files::try_lock(&dir)?, dir, key })
+        Ok(Journal { lock: lock(&dir)?, dir, key })
     }
 
     pub(crate) fn open_payments(&self) -> Result<Vec<Payment>, Failure> {
@@ -94,16 +119,26 @@ impl Journal {
 
     /// The payment that a request continues: that of its idempotency key, or else an equal open one.
     pub(crate) fn earlier(&self, request: &Request) -> Result<Option<Payment>, Failure> {
-        let mut open = self.open_payments()?.into_iter();
-        let Some(key) = &request.idempotency_key else { return Ok(open.find(|payment| payment.request == *request)) };
-        let complete: Option<Payment> = self.read(&self.file_of(key))?;
-        match complete.or_else(|| open.find(|payment| payment.request.idempotency_key.as_ref() == Some(key))) {
+        let Some(key) = &request.idempotency_key else {
+            return Ok(self.open_payments()?.into_iter().find(|payment| payment.request == *request));
+        };
+        match self.by_key(key)? {
             Some(payment) if payment.request != *request => {
-                let text = "this idempotency key belongs to a payment with another payee, amount or memo";
-                Err(Failure::text(Exit::Failed, "idempotency_mismatch", text))
+                Err(key_mismatch("a payment with another payee, amount or memo"))
             }
             found => Ok(found),
         }
+    }
+
+    /// Fails if a payment from the pool has this idempotency key.
+    pub(crate) fn check_unused(&self, key: &str) -> Result<(), Failure> {
+        self.by_key(key)?.map_or(Ok(()), |_| Err(key_mismatch("a payment from the private balance")))
+    }
+
+    fn by_key(&self, key: &str) -> Result<Option<Payment>, Failure> {
+        let has_key = |payment: &Payment| payment.request.idempotency_key.as_deref() == Some(key);
+        let open = self.open_payments()?.into_iter().find(has_key);
+        Ok(self.read(&self.file_of(key))?.or(open))
     }
 
     /// Stores a payment as open, durably.
@@ -152,8 +187,7 @@ impl Journal {
     }
 
     fn write(&self, name: &str, value: &impl Canonical) -> Result<(), Failure> {
-        let nonce: [u8; NONCE_BYTES] =
-            *Seed::generate()?.as_bytes().first_chunk().expect("a seed is longer than a nonce");
+        let nonce = random::<NONCE_BYTES>()?;
         let sealed = self.cipher().encrypt(&XNonce::from(nonce), value.to_bytes().as_slice());
         let sealed = sealed.expect("a journal is far below the cipher's limit of 256 GiB");
         files::write(&self.dir.join(name), &[nonce.as_slice(), &sealed].concat())
@@ -201,6 +235,16 @@ mod tests {
         journal(&dir).store(&payment).unwrap();
         let other = Request { amount: None, ..payment.request };
         assert_eq!(journal(&dir).earlier(&other).unwrap_err().kind, "idempotency_mismatch");
+    }
+
+    #[test]
+    fn public_payments_exclude_private_ones_and_see_the_keys_of_open_ones() {
+        let (dir, seed) = (tempfile::tempdir().unwrap(), Seed::new([1; 32]));
+        journal(&dir).store(&complete(Some("order 17"))).unwrap();
+        let [first, second] = [(); 2].map(|()| Journal::open(dir.path(), &seed, files::try_lock_shared).unwrap());
+        assert_eq!(Journal::try_lock(dir.path(), &seed).unwrap_err().kind, "busy");
+        assert_eq!(first.check_unused("order 17").unwrap_err().kind, "idempotency_mismatch");
+        second.check_unused("order 18").unwrap();
     }
 
     #[test]

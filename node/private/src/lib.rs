@@ -29,7 +29,7 @@ pub mod report;
 mod shield;
 
 pub use choice::{Chosen, PoolKey};
-pub use journal::Request;
+pub use journal::{Request, reserve_key};
 pub use node::Node;
 pub use payer::Payer;
 pub use reader::verify;

@@ -78,25 +78,22 @@ impl Node {
     }
 
     /// The wallet's directory for the pools of this network.
-    pub(crate) fn dir(&self) -> PathBuf {
-        self.network.dir().join("pools")
+    #[must_use]
+    pub fn dir(&self) -> PathBuf {
+        pools_dir(&self.network)
+    }
+
+    /// Two epochs, within which a signed state shows what has run.
+    pub(crate) fn lag(&self) -> Duration {
+        Duration::from_millis(self.network.genesis().epoch_ms.into()).saturating_mul(2)
     }
 
     pub(crate) fn pool_dir(&self, pool: &Address) -> PathBuf {
         self.dir().join(self.network.show(pool))
     }
 
-    /// Repeats an attempt while it is unfinished, until the timeout.
-    pub(crate) fn retry<T>(&self, mut attempt: impl FnMut() -> Result<T, Failure>) -> Result<T, Failure> {
-        let started = Instant::now();
-        loop {
-            match attempt() {
-                Err(failure) if failure.exit == Exit::Unfinished && started.elapsed() < self.timeout => {
-                    std::thread::sleep(PAUSE);
-                }
-                outcome => return outcome,
-            }
-        }
+    pub(crate) fn retry<T>(&self, attempt: impl FnMut() -> Result<T, Failure>) -> Result<T, Failure> {
+        retry(self.timeout, attempt)
     }
 
     /// States never go back. So what is read after a pool's seal is not from before it, when a cancelled upgrade may have written anything.
@@ -104,8 +101,7 @@ impl Node {
         let (value, header) = self.remote.object_value(&self.network, object, key)?;
         let time_us = header.dense.time_us;
         let age = UNIX_EPOCH.elapsed().unwrap_or_default().saturating_sub(Duration::from_micros(time_us));
-        let epoch = Duration::from_millis(self.network.genesis().epoch_ms.into());
-        if age > AGE_MAX.saturating_add(epoch.saturating_mul(2)) {
+        if age > AGE_MAX.saturating_add(self.lag()) {
             return Err(stale(&format!("is {} old by this machine's clock", duration(age))));
         }
         if self.shown.borrow().get(&header.shard).is_some_and(|newest| header.epoch < *newest) {
@@ -130,6 +126,23 @@ impl Node {
         };
         let request = SubmitOperation { operation: HexBytes(operation.sign(key).to_bytes()), timeout_ms: None };
         self.remote.call::<methods::SubmitOperation>(&request).map(drop)
+    }
+}
+
+pub(crate) fn pools_dir(network: &Network) -> PathBuf {
+    network.dir().join("pools")
+}
+
+/// Repeats an attempt while it is unfinished, until the timeout.
+pub(crate) fn retry<T>(timeout: Duration, mut attempt: impl FnMut() -> Result<T, Failure>) -> Result<T, Failure> {
+    let started = Instant::now();
+    loop {
+        match attempt() {
+            Err(failure) if failure.exit == Exit::Unfinished && started.elapsed() < timeout => {
+                std::thread::sleep(PAUSE)
+            }
+            outcome => return outcome,
+        }
     }
 }
 

@@ -8,21 +8,28 @@
 //! An endpoint could claim that a transfer has failed, and submit it later. So a refusal leaves the payment open.
 
 use crate::choice::{Chosen, PoolKey};
-use crate::journal::{Journal, Payment, Pending, Request};
+use crate::journal::{Journal, Payment, Pending, Request, key_mismatch};
 use crate::node::{Call, Node, not_shown};
 use crate::reader::{Reader, open_for_payment};
 use crate::report;
 use smt_api::error::ErrorKind;
 use smt_base::output::{Exit, Failure, Report, one_line, say};
 use smt_client::journal::MAX_KEY_BYTES;
-use smt_pool::{Data as _, Draft, DraftError, Order, Pool, PrivateAddress, Prover, SpendingKey, Status, Transfer};
+use smt_pool::{
+    Account, Data as _, Draft, DraftError, Order, Pool, PrivateAddress, Prover, SpendingKey, Status, Transfer,
+};
 use smt_types::crypto::SecretKey;
 use smt_types::{Address, Amount};
+use smt_wallet::IntoFailure;
 use smt_wallet::endpoint::CallError;
-use smt_wallet::secret::Seed;
+use smt_wallet::secret::{Seed, random};
+use std::time::{Duration, Instant};
 
 /// Most transfers that one command makes for a payment. Strangers can send an account any number of small notes.
 const TRANSFERS_MAX: usize = 256;
+
+/// How long an acknowledged transfer may be overdue in the log before it is submitted again.
+const OVERDUE_MAX: Duration = Duration::from_secs(2);
 
 /// The refusals of a pool that has no room for new notes.
 const FULL: [&str; 2] = ["state_full", "tree_full"];
@@ -33,6 +40,8 @@ pub struct Payer<'a> {
     pool: Pool,
     pool_key: &'a PoolKey,
     key: SpendingKey,
+    /// The public account of the same key.
+    owner: Address,
     journal: Journal,
     reader: Reader<'a>,
     prover: Option<Prover>,
@@ -47,8 +56,8 @@ impl<'a> Payer<'a> {
         let journal = node.retry(|| Journal::try_lock(&node.dir(), seed))?;
         let (pool, reader) = open_for_payment(node, chosen)?;
         report::announce_fees(&pool);
-        let key = SpendingKey::from_seed(seed.as_bytes());
-        Ok(Payer { node, pool, pool_key: &chosen.key, key, journal, reader, prover: None })
+        let (key, owner) = (SpendingKey::from_seed(seed.as_bytes()), smt_wallet::address_of(seed));
+        Ok(Payer { node, pool, pool_key: &chosen.key, key, owner, journal, reader, prover: None })
     }
 
     /// Makes a payment, or continues the one that the request stands for. With `again`, an equal open payment is another one.
@@ -56,18 +65,13 @@ impl<'a> Payer<'a> {
     /// # Errors
     /// While the payment can still happen, the exit code says that it is unfinished.
     pub fn pay(mut self, request: Request, again: bool) -> Result<Report, Failure> {
-        if request.idempotency_key.as_ref().is_some_and(|key| !(1..=MAX_KEY_BYTES).contains(&key.len())) {
-            let text = format!("an idempotency key has 1 to {MAX_KEY_BYTES} bytes");
-            return Err(Failure::text(Exit::Failed, "invalid_value", text));
+        if let Some(key) = &request.idempotency_key {
+            self.check_idempotency_key(key)?;
         }
         let earlier = self.journal.earlier(&request)?.filter(|_| !again || request.idempotency_key.is_some());
         let is_resumed = earlier.is_some();
-        let mut payment = earlier.unwrap_or(Payment {
-            id: *Seed::generate()?.as_bytes(),
-            request,
-            pool: self.pool.address,
-            ..Payment::default()
-        });
+        let mut payment =
+            earlier.unwrap_or(Payment { id: random()?, request, pool: self.pool.address, ..Payment::default() });
         match self.complete(&mut payment) {
             Ok(()) => {
                 let report = report::paid(self.node, &payment, is_resumed);
@@ -91,6 +95,15 @@ impl<'a> Payer<'a> {
             outcomes.push((payment, outcome));
         }
         report::finished(outcomes, self.journal)
+    }
+
+    fn check_idempotency_key(&self, key: &str) -> Result<(), Failure> {
+        if !(1..=MAX_KEY_BYTES).contains(&key.len()) {
+            let text = format!("an idempotency key has 1 to {MAX_KEY_BYTES} bytes");
+            return Err(Failure::text(Exit::Failed, "invalid_value", text));
+        }
+        let public = self.node.network.journal(self.owner).by_key(key).map_err(IntoFailure::into_failure)?;
+        public.map_or(Ok(()), |entry| Err(key_mismatch(&format!("the public payment {}", entry.id()))))
     }
 
     /// Fails for good only if none of the payment's transfers can still run.
@@ -166,8 +179,9 @@ impl<'a> Payer<'a> {
 
     /// The payment's next transfer, or `None` if it has withdrawn all notes.
     fn prove_next(&mut self, payment: &mut Payment) -> Result<Option<Pending>, Failure> {
-        let order = self.order(payment)?;
-        let draft = match Draft::new(&self.pool, &self.reader.log, &self.key, &order) {
+        let account = self.reader.log.scan(&self.key.viewing_key());
+        let order = self.order(payment, &account)?;
+        let draft = match Draft::new(&self.pool, &self.reader.log, &self.key, &account, &order) {
             Err(DraftError::Insufficient { .. } | DraftError::ZeroAmount) if payment.paid > Amount::ZERO => {
                 return Ok(None);
             }
@@ -181,39 +195,32 @@ impl<'a> Payer<'a> {
         Ok(Some(Pending { transfer, amount: draft.amount, fees: draft.fees, is_last }))
     }
 
-    fn order(&self, payment: &mut Payment) -> Result<Order, Failure> {
+    fn order(&self, payment: &mut Payment, account: &Account) -> Result<Order, Failure> {
         let Request { payee, amount, memo, .. } = payment.request.clone();
         if let Ok((_, payee)) = PrivateAddress::parse(&payee) {
-            let amount = amount.unwrap_or_else(|| *payment.all.get_or_insert_with(|| self.all()));
+            let amount = amount.unwrap_or_else(|| *payment.all.get_or_insert_with(|| self.all(account)));
             return Ok(Order::Send { payee, amount, memo });
         }
         let (_, payee) =
             Address::parse(&payee).map_err(|error| Failure::new(Exit::Failed, ErrorKind::BadAddress.word(), &error))?;
-        Ok(match amount.or_else(|| self.rest(payment)) {
+        Ok(match amount.or_else(|| self.rest(payment, account)) {
             Some(amount) => Order::Withdraw { payee, amount, memo },
             None => Order::Exit { payee, memo },
         })
     }
 
     /// What a withdrawal of everything has left to pay, if new notes have arrived and an exit would take more than that.
-    fn rest(&self, payment: &mut Payment) -> Option<Amount> {
-        let account = self.reader.log.scan(&self.key.viewing_key());
+    fn rest(&self, payment: &mut Payment, account: &Account) -> Option<Amount> {
         let left =
             payment.all.get_or_insert(account.balance()).after_paying(payment.paid, payment.fees).unwrap_or_default();
-        let after_exit = account.notes.iter().take(2).try_fold(left, |left, note| left.checked_sub(note.amount));
-        after_exit
-            .is_none()
+        (account.at_hand() > left)
             .then(|| left.after_paying(Amount(self.pool.terms.storage_fee), self.pool.fee).unwrap_or_default())
     }
 
     /// The most that a private payee can get. It is at least 1, so that an empty account is refused like any other that has too little.
-    fn all(&self) -> Amount {
-        let fee = self.pool.terms.storage_fee;
-        let notes = self.reader.log.scan(&self.key.viewing_key()).notes;
-        let at_hand = notes.iter().take(2).map(|note| note.amount.0);
-        let merged = notes.iter().skip(2).map(|note| note.amount.0.saturating_sub(fee));
-        let all = at_hand.chain(merged).try_fold(0, u64::checked_add).and_then(|sum| sum.checked_sub(fee));
-        Amount(all.unwrap_or(0).max(1))
+    fn all(&self, account: &Account) -> Amount {
+        let fee = Amount(self.pool.terms.storage_fee);
+        account.spendable(fee).checked_sub(fee).unwrap_or_default().max(Amount(1))
     }
 
     /// Brings the pending transfer, if there is one, to its outcome. The journal need not record that, because the log does.
@@ -226,24 +233,26 @@ impl<'a> Payer<'a> {
         Ok(status)
     }
 
-    /// Sends a transfer until the log shows that it is no longer open.
+    /// Sends a transfer until the log shows that it is no longer open. An endpoint may drop what it has acknowledged, and a second copy
+    /// is harmless, because it spends the same notes.
     fn deliver(&mut self, pending: &Pending) -> Result<Status, Failure> {
         let damaged =
             |_| Failure::text(Exit::Failed, "damaged", "the journal has a transfer that this version cannot read");
         let transfer = Transfer::from_bytes(&pending.transfer).map_err(damaged)?;
         let (method, fuel) = (smt_pool::TRANSFER, smt_pool::TRANSFER_FUEL);
         let call = Call { object: self.pool.address, method, arguments: transfer.to_arguments(), fuel };
-        let mut is_submitted = false;
+        let patience = self.node.lag().saturating_add(OVERDUE_MAX);
+        let mut acknowledged: Option<Instant> = None;
         self.node.retry(|| {
             self.reader.refresh()?;
             let status = self.reader.log.status(&transfer);
             if status != Status::Open {
                 return Ok(status);
             }
-            if !is_submitted {
+            if acknowledged.is_none_or(|at| at.elapsed() > patience) {
                 let key = SecretKey::from_seed(*Seed::generate()?.as_bytes());
                 self.node.submit(&key, &call, self.reader.time_us).or_else(unless_spent)?;
-                is_submitted = true;
+                acknowledged = Some(Instant::now());
             }
             Err(not_shown("the transfer"))
         })
@@ -270,7 +279,12 @@ fn unless_spent(error: CallError) -> Result<(), Failure> {
 
 fn refused(error: DraftError) -> Failure {
     let kind = match error {
-        DraftError::Insufficient { .. } => ErrorKind::InsufficientFunds,
+        DraftError::Insufficient { .. } => {
+            let text = format!(
+                "{error}\nthe public balance does not count; move money into the pool with: smt-node wallet shield --amount UNITS"
+            );
+            return Failure::text(Exit::Failed, ErrorKind::InsufficientFunds.word(), text);
+        }
         DraftError::ObjectPayee => ErrorKind::BadAddress,
         DraftError::ZeroAmount => ErrorKind::AmountZero,
         DraftError::LongMemo => ErrorKind::MemoTooLong,

@@ -12,7 +12,7 @@ use smt_pool::{Pool, SpendingKey};
 use smt_types::crypto::SecretKey;
 use smt_types::{Address, Amount};
 use smt_wallet::endpoint::Endpoint as _;
-use smt_wallet::secret::Seed;
+use smt_wallet::secret::{Seed, random};
 use smt_wallet::send::Sender;
 use smt_wallet::{IntoFailure, ReportedPayments};
 
@@ -34,6 +34,9 @@ pub struct Deposit {
 pub fn shield(node: &Node, chosen: &Chosen, seed: &Seed, deposit: &Deposit) -> Result<Report, Failure> {
     // Otherwise two commands could choose two memos for one idempotency key, or one memo for two deposits.
     let lock = node.retry(|| Journal::try_lock(&node.dir(), seed))?;
+    if let Some(key) = &deposit.idempotency_key {
+        lock.check_unused(key)?;
+    }
     let (pool, mut reader) = open_for_payment(node, chosen)?;
     report::announce_fees(&pool);
     let key = SecretKey::from_seed(*seed.as_bytes());
@@ -73,10 +76,7 @@ impl Deposit {
         };
         let memo = match earlier {
             Some(payment) => payment.memo.to_vec(),
-            None => SpendingKey::from_seed(seed.as_bytes())
-                .viewing_key()
-                .deposit_memo(Seed::generate()?.as_bytes())
-                .into_bytes(),
+            None => SpendingKey::from_seed(seed.as_bytes()).viewing_key().deposit_memo(&random()?).into_bytes(),
         };
         Ok(Request { idempotency_key: self.idempotency_key.clone(), ..Request::new(pool.address, amount, memo) })
     }

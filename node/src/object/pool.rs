@@ -34,7 +34,7 @@ pub fn create_pool(
             let signer = Signer { from: from.clone(), key_file: key_file.clone(), passphrase: passphrase.clone() };
             (Signing::of(choice.dir()?, session, &signer)?, *units, *yes)
         }
-        None => (funded_by_faucet(session, choice)?, POOL_UNITS, true),
+        None => (funded_by_faucet(session, node)?, POOL_UNITS, true),
     };
     let unit_price = session.quota(&signer.key.public().address())?.price;
     let arguments = key.pool_arguments(node, unit_price.map(|price| Amount(price.0)))?;
@@ -45,9 +45,9 @@ pub fn create_pool(
     call(session, &signer, RegistryMethod::Seal, &(bytes(&pool.0),)).map(|_| pool)
 }
 
-/// The wallet's key for objects, with the faucet's money if storage has a price.
-fn funded_by_faucet(session: &Session, choice: &Choice) -> Result<Signing, Failure> {
-    let mut signer = Signing::of(choice.dir()?, session, &Signer::default())?;
+/// A key for this pool alone, with the faucet's money if storage has a price.
+fn funded_by_faucet(session: &Session, node: &Node) -> Result<Signing, Failure> {
+    let mut signer = Signing::of(node.dir(), session, &Signer::default())?;
     signer.sponsor = None;
     if session.prices().is_some() {
         let request = Faucet {

@@ -213,8 +213,8 @@ pub struct Payer {
 #[derive(Debug, Args)]
 #[group(skip)]
 pub struct What {
-    /// Address of the payee
-    #[arg(long, value_name = "ADDRESS")]
+    /// The payee. The name of one of your keys stands for its public address
+    #[arg(long, value_name = "NAME|ADDRESS")]
     pub to: String,
     /// Amount in base units, or `all` for the whole balance less the fee. The network's fee is paid on top
     #[arg(long, value_name = "UNITS", value_parser = parse_sum)]

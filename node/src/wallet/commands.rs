@@ -14,7 +14,7 @@ pub use proofs::verify;
 
 use super::choice::Choice;
 use super::cli::private::CreatePool;
-use super::cli::{Action, Common, Prefix, ReceiptAction, ReceiptCommand, Send, WalletCommand};
+use super::cli::{Action, Common, Payer, Prefix, ReceiptAction, ReceiptCommand, Send, WalletCommand};
 use smt_api::error::ErrorKind;
 use smt_base::durable;
 use smt_base::output::{Exit, Failure, Report, finish, say};
@@ -135,6 +135,10 @@ fn network_of(context: &Context, flags: &Send) -> Result<Network, Failure> {
     Ok(network)
 }
 
+fn payer_seed(context: &Context, payer: &Payer) -> Result<Seed, Failure> {
+    signing_seed(&context.dir, payer.from.as_ref(), payer.key_file.as_deref(), &payer.passphrase)
+}
+
 fn signing_seed(
     wallet_dir: &Path,
     from: Option<&KeyName>,
@@ -175,9 +179,11 @@ fn account_or_only_key(wallet_dir: &Path, hrp: Hrp, text: Option<&str>) -> Resul
     text.map_or_else(|| Ok(only_key(wallet_dir)?.address), |text| account_of(wallet_dir, hrp, text))
 }
 
-/// The account of a key name or an address.
+/// The account of a key name or an address. An address always means itself, even if a key is named like it.
 pub(crate) fn account_of(wallet_dir: &Path, hrp: Hrp, text: &str) -> Result<Address, Failure> {
-    if let Ok(name) = text.parse::<KeyName>() {
+    if let Ok(name) = text.parse::<KeyName>()
+        && Address::parse(text).is_err()
+    {
         let keystore = Keystore::open(wallet_dir)?;
         if keystore.path(&name).exists() {
             return Ok(keystore.find(&name)?.address);

@@ -253,6 +253,13 @@ fn https_wants_an_authority_that_the_system_trusts() {
 }
 
 #[test]
+fn a_key_is_paid_by_its_name() {
+    let home = Home::new();
+    let bob = home.json("wallet new --name bob --passphrase-file @passphrase");
+    assert_eq!(home.json("wallet send --key-file @key --to bob --amount 5")["payee"], bob["address"]);
+}
+
+#[test]
 fn mistakes_have_kinds_of_their_own() {
     let home = Home::new();
     let send = |rest: &str| format!("wallet send --key-file @key --timeout 0 {rest}");
@@ -262,7 +269,7 @@ fn mistakes_have_kinds_of_their_own() {
     let long = "x".repeat(65);
     let cases = [
         (send(&format!("--to {mistyped} --amount 1")), "bad_address"),
-        (send("--to bob --amount 1"), "bad_address"),
+        (send("--to bob --amount 1"), "unknown_key"),
         (send(&format!("--to {main} --amount 1")), "wrong_prefix"),
         (send(&format!("--to {to} --amount 0")), "amount_zero"),
         (send(&format!("--to {to} --amount 1001")), "insufficient_funds"),

@@ -2,7 +2,7 @@
 
 mod proxy;
 mod search;
-mod user;
+pub mod user;
 
 use crate::support::join::{Home, Network, Running, SEED};
 use crate::support::net::{LONG, Person, Process, Rng, copy, node, smt, text, turn};
@@ -15,6 +15,7 @@ use smt_harness::output;
 use smt_pool::{Data as _, Entry, PrivateAddress};
 use smt_types::address::Hrp;
 use smt_types::{Address, ShardAddress};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc;
 use user::User;
 
@@ -152,8 +153,7 @@ fn a_lying_endpoint_neither_changes_a_balance_nor_gets_anything_paid_twice() {
     proxy.lie(SUBMIT, |_, _| refusal("bad_proof"));
     alice.fails(&send(100), 3, "bad_proof");
     alice.fails(&send(99), 3, "in_the_way");
-    let success = json!({ "id": "00".repeat(32), "shard": "root", "ordinal": "1", "answer": "f6" });
-    proxy.lie(SUBMIT, move |_, _| json!({ "jsonrpc": "2.0", "result": success }));
+    proxy.lie(SUBMIT, |_, _| success());
     alice.fails(&format!("{} --timeout 1", send(100)), 3, "not_shown");
     proxy
         .seen()
@@ -198,21 +198,44 @@ fn a_lying_endpoint_neither_changes_a_balance_nor_gets_anything_paid_twice() {
     alice.fails(&send(7), 3, "state_full");
     let length = |request: &Value| request["params"]["operation"].as_str().map(str::len);
     let with_notes = proxy.seen().iter().rev().find_map(|(request, _)| length(request));
-    proxy.lie(
-        SUBMIT,
-        move |request, pass_on| if length(request) < with_notes { pass_on() } else { refusal("state_full") },
-    );
-    assert_eq!(alice.get(&format!("unshield KEY --to {} --amount all", dev.account(2)), "amount"), "900");
+    let fill_pool = || {
+        proxy.lie(
+            SUBMIT,
+            move |request, pass_on| if length(request) < with_notes { pass_on() } else { refusal("state_full") },
+        );
+    };
+    fill_pool();
+    let exit = format!("unshield KEY --to {} --amount all", dev.account(2));
+    assert_eq!(alice.get(&exit, "amount"), "900");
     assert_eq!(alice.done("private finish KEY")["payments"][0]["outcome"], "void");
     assert_eq!(alice.done("private finish KEY")["payments"], json!([]));
     assert_eq!((alice.balance(), bob.balance()), (0, 100));
 
     // Money that arrives while a withdrawal of everything is open is not part of it.
     let bob = behind_proxy(1);
-    kill_at(&proxy, &bob, &format!("unshield KEY --to {} --amount all", dev.account(2)), SUBMIT, true);
+    kill_at(&proxy, &bob, &exit, SUBMIT, true);
     bob.done("shield KEY --amount 5000");
     assert_eq!(bob.done("private finish KEY")["payments"][0]["amount"], "100");
     assert_eq!(bob.balance(), 5000);
+
+    // If it had a third note left, it now needs room for change. In a full pool, a new exit overtakes it.
+    bob.done("shield KEY --amount 30");
+    bob.done("shield KEY --amount 20");
+    kill_at(&proxy, &bob, &exit, SUBMIT, true);
+    bob.done("shield KEY --amount 1000");
+    fill_pool();
+    assert!(bob.fails(&exit, 3, "state_full").contains("5030 of it is paid"));
+    assert_eq!(bob.get(&format!("{exit} --again"), "amount"), "1020");
+
+    // It acknowledges a transfer and drops it. The same command submits it again.
+    alice.done("shield KEY --amount 9");
+    let has_dropped = AtomicBool::new(false);
+    proxy.lie(SUBMIT, move |_, pass_on| if has_dropped.swap(true, Ordering::Relaxed) { pass_on() } else { success() });
+    assert_eq!(alice.get(&exit, "amount"), "9");
+}
+
+fn success() -> Value {
+    json!({ "jsonrpc": "2.0", "result": { "id": "00".repeat(32), "shard": "root", "ordinal": "1", "answer": "f6" } })
 }
 
 fn refusal(word: &str) -> Value {
@@ -245,11 +268,17 @@ fn wallets_work_at_once_merge_notes_and_account_for_every_fee() {
     assert_eq!(alice.balance(), 3 * NOTE);
 
     let send = |amount: u64| format!("send KEY --to {} --amount {amount} --timeout 120", bob.address());
-    alice.fails(&send(3 * NOTE - 2 * storage + 1), 1, "insufficient_funds");
+    assert!(alice.fails(&send(3 * NOTE - 2 * storage + 1), 1, "insufficient_funds").contains("wallet shield"));
     for paid in at_once([&alice, &alice], &format!("{} --idempotency-key order", send(2 * NOTE))) {
         assert_eq!((&paid["transfers"], number(&paid["fee"])), (&json!(2), 2 * storage));
     }
-    alice.fails(&format!("{} --idempotency-key order", send(1)), 1, "idempotency_mismatch");
+    let [public, unshield] = ["send", "unshield"].map(|verb| format!("{verb} KEY --to {} --amount 1", dev.account(2)));
+    alice.done(&format!("{public} --idempotency-key public"));
+    for (line, key) in
+        [(&send(1), "order"), (&public, "order"), (&shield, "order"), (&send(1), "first"), (&unshield, "public")]
+    {
+        alice.fails(&format!("{line} --idempotency-key {key}"), 1, "idempotency_mismatch");
+    }
     at_once([&alice, &laptop], &send(NOTE / 4));
     assert_eq!(laptop.balance(), NOTE / 2 - 4 * storage);
 

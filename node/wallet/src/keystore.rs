@@ -9,7 +9,7 @@
 //! Files have mode 0600 in a directory of mode 0700. Files that others can read are refused.
 
 use crate::phrase::Phrase;
-use crate::secret::{Passphrase, SecretError, Seed};
+use crate::secret::{Passphrase, SecretError, Seed, random};
 use argon2::{Algorithm, Argon2, Params, Version};
 use chacha20poly1305::aead::{Aead, KeyInit, Payload};
 use chacha20poly1305::{XChaCha20Poly1305, XNonce};
@@ -133,7 +133,7 @@ pub enum KeystoreError {
         reason: String,
     },
     /// Written by a newer version.
-    #[error("{} has version {got}, but this program reads version {VERSION}", path.display())]
+    #[error("{} has format version {got}, but this release reads version {VERSION}: install a newer release", path.display())]
     Version {
         /// The file.
         path: PathBuf,
@@ -321,8 +321,7 @@ impl Keystore {
         Ok(KeyEntry { name: name.clone(), address: read(&path)?.1 })
     }
 
-    /// Decrypts a key. Takes one Argon2id run at the file's cost, or up to three for a wrong passphrase with characters
-    /// outside ASCII.
+    /// Decrypts a key. Takes one Argon2id run at the file's cost.
     ///
     /// # Errors
     /// [`KeystoreError::Passphrase`] if the passphrase is wrong.
@@ -347,16 +346,9 @@ impl Keystore {
         let nonce = unhex::<24>(&path, "nonce", &sealed.nonce)?;
         let hidden = hex::decode(&sealed.seed).map_err(|error| damaged(&path, format!("seed: {error}")))?;
         let salt = unhex::<16>(&path, "salt", &sealed.salt)?;
-        let mut opened = None;
-        for form in forms(passphrase) {
-            let payload = Payload { msg: &hidden, aad: &sealed.associated() };
-            let cipher = cipher(&form, &salt, sealed.cost)?;
-            opened = cipher.decrypt(&XNonce::from(nonce), payload).ok().map(Zeroizing::new);
-            if opened.is_some() {
-                break;
-            }
-        }
-        let opened = opened.ok_or_else(|| KeystoreError::Passphrase(name.clone()))?;
+        let payload = Payload { msg: &hidden, aad: &sealed.associated() };
+        let opened = cipher(&composed(passphrase), &salt, sealed.cost)?.decrypt(&XNonce::from(nonce), payload);
+        let opened = opened.map(Zeroizing::new).map_err(|_| KeystoreError::Passphrase(name.clone()))?;
         let (bytes, entropy) = opened.split_first_chunk().ok_or_else(|| KeystoreError::Foreign(name.clone()))?;
         let seed = Seed::new(*bytes);
         if crate::address_of(&seed) != address {
@@ -439,11 +431,7 @@ fn seal(
     passphrase: &Passphrase,
     cost: Cost,
 ) -> Result<Sealed, KeystoreError> {
-    let mut salt = [0u8; 16];
-    let mut nonce = [0u8; 24];
-    for bytes in [&mut salt[..], &mut nonce[..]] {
-        getrandom::fill(bytes).map_err(|error| SecretError::Random(error.to_string()))?;
-    }
+    let (salt, nonce) = (random::<16>()?, random::<24>()?);
     let mut sealed = Sealed {
         version: VERSION,
         address: hex::encode(address.0),
@@ -465,17 +453,6 @@ fn seal(
 /// The passphrase in Unicode form NFC: systems encode the same text in different ways.
 fn composed(passphrase: &Passphrase) -> Passphrase {
     Zeroizing::new(passphrase.nfc().collect())
-}
-
-/// Forms of the passphrase that may have encrypted the key: NFC, or, in an earlier version, as typed.
-fn forms(passphrase: &Passphrase) -> Vec<Passphrase> {
-    let mut forms = vec![composed(passphrase)];
-    for other in [passphrase.clone(), Zeroizing::new(passphrase.nfd().collect())] {
-        if !forms.contains(&other) {
-            forms.push(other);
-        }
-    }
-    forms
 }
 
 fn cipher(passphrase: &Passphrase, salt: &[u8], cost: Cost) -> Result<XChaCha20Poly1305, KeystoreError> {

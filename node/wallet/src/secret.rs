@@ -70,6 +70,16 @@ impl std::fmt::Debug for Seed {
     }
 }
 
+/// Random bytes that are no secret, such as a nonce or a salt.
+///
+/// # Errors
+/// [`SecretError::Random`] if the operating system has none.
+pub fn random<const BYTES: usize>() -> Result<[u8; BYTES], SecretError> {
+    let mut bytes = [0; BYTES];
+    getrandom::fill(&mut bytes).map_err(|error| SecretError::Random(error.to_string()))?;
+    Ok(bytes)
+}
+
 /// A passphrase, wiped from memory when dropped.
 pub type Passphrase = Zeroizing<String>;
 

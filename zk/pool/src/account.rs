@@ -73,6 +73,19 @@ impl Account {
         sum(self.notes.iter().map(|note| note.amount))
     }
 
+    /// What the two largest notes are worth, which the next transfer spends.
+    #[must_use]
+    pub fn at_hand(&self) -> Amount {
+        sum(self.notes.iter().take(2).map(|note| note.amount))
+    }
+
+    /// The most that one transfer can spend after merges. Each further note takes one merge, which costs the storage fee.
+    #[must_use]
+    pub fn spendable(&self, storage_fee: Amount) -> Amount {
+        let further = self.notes.iter().skip(2).filter_map(|note| note.amount.checked_sub(storage_fee));
+        sum(further.chain([self.at_hand()]))
+    }
+
     pub(crate) fn scan(entries: &[Entry], key: &ViewingKey) -> Account {
         let mut scanner = Scanner { key, unspent: BTreeMap::new(), position: 0 };
         let mut history = Vec::new();

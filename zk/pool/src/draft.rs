@@ -3,7 +3,7 @@
 //! It always spends the two largest notes. So an account's notes become fewer as it pays, and a second draft from the same notes excludes
 //! the first.
 
-use crate::account::{OwnedNote, sum};
+use crate::account::{Account, OwnedNote, sum};
 use crate::keys::{PrivateAddress, SpendingKey, ViewingKey, derive};
 use crate::log::Log;
 use crate::note::{Attachment, Note};
@@ -96,16 +96,21 @@ struct Plan {
 }
 
 impl Draft {
-    /// The next transfer for an order. Cost: scans the log and builds its tree.
+    /// The next transfer for an order. `account` is what [`Log::scan`] finds for this key. Cost: builds the log's tree.
     ///
     /// # Errors
     /// [`DraftError`].
-    pub fn new(pool: &Pool, log: &Log, key: &SpendingKey, order: &Order) -> Result<Draft, DraftError> {
+    pub fn new(
+        pool: &Pool,
+        log: &Log,
+        key: &SpendingKey,
+        account: &Account,
+        order: &Order,
+    ) -> Result<Draft, DraftError> {
         order.check()?;
         let viewing = key.viewing_key();
-        let notes = log.scan(&viewing).notes;
-        let (plan, change) = Plan::choose(pool, &notes, order, viewing.address())?;
-        let note = |index: usize| notes.get(index).copied().map_or_else(|| dummy(&viewing), Ok);
+        let (plan, change) = Plan::choose(pool, account, order, viewing.address())?;
+        let note = |index: usize| account.notes.get(index).copied().map_or_else(|| dummy(&viewing), Ok);
         let spent = [note(0)?, note(1)?];
         let (made, outputs) = plan.outputs(&viewing.address(), change)?.unzip();
 
@@ -150,11 +155,11 @@ impl Plan {
     /// The plan for an order, or for a merge that brings it closer, and its change.
     fn choose(
         pool: &Pool,
-        notes: &[OwnedNote],
+        account: &Account,
         order: &Order,
         own: PrivateAddress,
     ) -> Result<(Plan, Amount), DraftError> {
-        let at_hand = sum(notes.iter().take(2).map(|note| note.amount));
+        let at_hand = account.at_hand();
         let storage_fee = Amount(pool.terms.storage_fee);
         let merge = Plan { payment: Some((own, Amount::ZERO, [0; 64])), withdrawal: None, fees: storage_fee };
         let withdraw = |payee: &Address, amount, memo: &String| {
@@ -177,9 +182,7 @@ impl Plan {
         if let Some(change) = at_hand.checked_sub(need) {
             return Ok((plan, change));
         }
-        // Each further note takes one merge.
-        let further = notes.iter().skip(2).filter_map(|note| note.amount.checked_sub(storage_fee));
-        let have = sum(further.chain([at_hand]));
+        let have = account.spendable(storage_fee);
         let change = at_hand.checked_sub(storage_fee).filter(|_| have >= need);
         Ok((merge, change.ok_or(DraftError::Insufficient { have, need })?))
     }

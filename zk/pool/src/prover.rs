@@ -3,13 +3,13 @@
 use crate::draft::Draft;
 use ark_bn254::Bn254;
 use ark_groth16::{Proof, ProvingKey};
-use ark_serialize::{CanonicalDeserialize as _, CanonicalSerialize};
+use ark_serialize::CanonicalDeserialize as _;
 use smt_object::zk::groth16::{Key, g1_bytes, g2_bytes};
 use smt_pool_program::{DEPTH, Terms, Transfer};
 use smt_types::crypto::Field;
 use smt_types::{Amount, Digest};
 use smt_verify::KeyError;
-use smt_zk::{Inputs, R1cs, artefacts, ceremony, recursion, solo};
+use smt_zk::{Inputs, R1cs, artefacts, ceremony, compressed, recursion, solo};
 use std::path::{Path, PathBuf};
 
 /// The circuit's name for `scripts/circuits` and `smt-node zk`.
@@ -182,10 +182,4 @@ pub fn constraints() -> R1cs {
 
 pub(crate) fn proof_bytes(proof: &Proof<Bn254>) -> Vec<u8> {
     [g1_bytes(&proof.a), g2_bytes(&proof.b), g1_bytes(&proof.c)].concat()
-}
-
-fn compressed(value: &impl CanonicalSerialize) -> Vec<u8> {
-    let mut bytes = Vec::new();
-    value.serialize_compressed(&mut bytes).expect("writing to memory does not fail");
-    bytes
 }

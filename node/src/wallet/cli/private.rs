@@ -2,6 +2,7 @@
 
 use super::{Once, Payer, Prefix, Sum, What, parse_sum};
 use clap::{Args, Subcommand};
+use smt_wallet::keystore::KeyName;
 use std::path::PathBuf;
 
 /// The storage that a pool starts with. It buys more by itself.
@@ -54,6 +55,18 @@ pub struct Unshield {
     pub timeout: Timeout,
 }
 
+/// The key that owns a private balance.
+#[derive(Debug, Args)]
+#[group(skip)]
+pub struct Owner {
+    /// Name of the key; the same as --from
+    #[arg(conflicts_with_all = ["from", "key_file"])]
+    pub name: Option<KeyName>,
+    /// The other ways to give it.
+    #[command(flatten)]
+    pub key: Payer,
+}
+
 /// The commands of `wallet private`.
 #[derive(Debug, Subcommand)]
 pub enum Account {
@@ -61,7 +74,7 @@ pub enum Account {
     Address {
         /// The key.
         #[command(flatten)]
-        owner: Payer,
+        owner: Owner,
         /// The prefix of the address.
         #[command(flatten)]
         prefix: Prefix,
@@ -74,7 +87,7 @@ pub enum Account {
     Finish {
         /// The key.
         #[command(flatten)]
-        owner: Payer,
+        owner: Owner,
         /// When to stop waiting.
         #[command(flatten)]
         timeout: Timeout,
@@ -83,7 +96,7 @@ pub enum Account {
     ViewingKey {
         /// The key.
         #[command(flatten)]
-        owner: Payer,
+        owner: Owner,
         /// The new file
         #[arg(long, value_name = "FILE")]
         out: PathBuf,
@@ -98,9 +111,9 @@ pub enum Account {
 pub struct View {
     /// The key.
     #[command(flatten)]
-    pub owner: Payer,
+    pub owner: Owner,
     /// Read the account of the viewing key in this file, which only you may be able to read. - for standard input
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["from", "key_file"])]
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["name", "from", "key_file"])]
     pub viewing_key: Option<PathBuf>,
     /// When to stop waiting.
     #[command(flatten)]

@@ -1,7 +1,7 @@
 //! Sending, signing and submitting payments.
 
-use super::{Context, network_of, parse_address, read_input, signing_seed};
-use crate::wallet::cli::{Payer, Send, Sign, Submit, Sum, Until, Wait, What};
+use super::{Context, account_of, network_of, payer_seed, read_input, signing_seed};
+use crate::wallet::cli::{Send, Sign, Submit, Sum, Until, Wait, What};
 use serde_json::json;
 use smt_api::error::ErrorKind;
 use smt_base::durable;
@@ -34,10 +34,6 @@ pub(crate) fn signing_key(
     passphrase: &PassphraseSource,
 ) -> Result<SecretKey, Failure> {
     signing_seed(wallet_dir, from, key_file, passphrase).map(|seed| SecretKey::from_seed(*seed.as_bytes()))
-}
-
-fn payer_key(context: &Context, payer: &Payer) -> Result<SecretKey, Failure> {
-    signing_key(&context.dir, payer.from.as_ref(), payer.key_file.as_deref(), &payer.passphrase)
 }
 
 fn request(what: &What, payee: Address, amount: Amount, again: bool, seq: Option<u64>) -> Request {
@@ -80,9 +76,10 @@ fn until_proven(context: &Context, until: &Until, patience: Patience, sent: Sent
 
 pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
     let network = network_of(context, flags)?;
-    let payee = parse_address(network.hrp(), &flags.what.to)?;
+    let payee = account_of(&context.dir, network.hrp(), &flags.what.to)?;
     announce_fee(&network);
-    let key = payer_key(context, &flags.payer)?;
+    let seed = payer_seed(context, &flags.payer)?;
+    let key = SecretKey::from_seed(*seed.as_bytes());
     let sender = Sender::new(&context.remote, &network, key.public().address()).telling(on_resend);
     let keyed = flags.once.idempotency_key.as_deref().map(|key| sender.journal.by_key(key)).transpose();
     let amount = match (flags.what.amount, keyed.map_err(IntoFailure::into_failure)?.flatten()) {
@@ -94,7 +91,10 @@ pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
     let request = request(&flags.what, payee, amount, flags.once.again, flags.seq);
     let request = Request { idempotency_key: flags.once.idempotency_key.clone(), ..request };
     let patience = patience(&flags.until);
+    let reserve = |name| smt_private::reserve_key(&network, &seed, name, patience.left());
+    let reservation = request.idempotency_key.as_deref().map(reserve).transpose()?;
     let sent = sender.send(&key, &request, patience);
+    drop(reservation);
     told(&sender, sent.and_then(|sent| until_proven(context, &flags.until, patience, sent)))
 }
 
@@ -201,14 +201,14 @@ pub(super) fn sign(context: &Context, flags: &Sign) -> Result<Report, Failure> {
     let payee = match Network::known(&context.dir, id) {
         Ok(network) => {
             announce_fee(&network);
-            parse_address(network.hrp(), &flags.what.to)?
+            account_of(&context.dir, network.hrp(), &flags.what.to)?
         }
         // Signing works offline. Without a genesis, the number tells the kind of network.
-        Err(NetworkError::Unknown(_)) => parse_address(NetworkKind::of_number(id).hrp(), &flags.what.to)?,
+        Err(NetworkError::Unknown(_)) => account_of(&context.dir, NetworkKind::of_number(id).hrp(), &flags.what.to)?,
         Err(error) => return Err(error.into()),
     };
     let request = request(&flags.what, payee, amount, flags.again, Some(flags.seq));
-    let key = payer_key(context, &flags.payer)?;
+    let key = SecretKey::from_seed(*payer_seed(context, &flags.payer)?.as_bytes());
     request.check(&key.public().address()).map_err(IntoFailure::into_failure)?;
     // The check has refused a longer one.
     let memo = Bounded::truncated(request.memo.clone());

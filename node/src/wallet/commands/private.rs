@@ -1,11 +1,11 @@
 //! Private payments: the command line of [`smt_private`].
 
-use super::{Context, account_of, bad_address, check_prefix, hrp, network_of, parse_address, signing_seed};
-use crate::wallet::cli::private::{Account, CreatePool, Pool, Shield, Timeout, Unshield, View};
+use super::{Context, account_of, bad_address, check_prefix, hrp, network_of, parse_address, payer_seed, signing_seed};
+use crate::wallet::cli::private::{Account, CreatePool, Owner, Pool, Shield, Timeout, Unshield, View};
 use crate::wallet::cli::{Once, Payer, Send, Wait, What};
 use serde_json::json;
 use smt_base::durable;
-use smt_base::output::{Exit, Failure, Report, say};
+use smt_base::output::{Exit, Failure, Report, quietly, say};
 use smt_pool::{PrivateAddress, SpendingKey, ViewingKey};
 use smt_private::{Chosen, Deposit, Node, PoolKey, Request, development, report};
 use smt_wallet::network::Network;
@@ -13,7 +13,7 @@ use smt_wallet::secret::{Seed, read_words};
 use std::time::Duration;
 
 pub(super) fn shield(context: &Context, flags: &Shield) -> Result<Report, Failure> {
-    let (node, seed) = (node(context, flags.timeout)?, seed(context, &flags.payer)?);
+    let (node, seed) = (node(context, flags.timeout)?, payer_seed(context, &flags.payer)?);
     let Once { idempotency_key, again } = &flags.once;
     let deposit = Deposit { amount: flags.amount.amount(), idempotency_key: idempotency_key.clone(), again: *again };
     smt_private::shield(&node, &chosen(context, &node)?, &seed, &deposit)
@@ -47,7 +47,7 @@ fn request(payee: String, what: &What, once: &Once) -> Request {
 }
 
 fn pay(context: &Context, node: &Node, payer: &Payer, request: Request, again: bool) -> Result<Report, Failure> {
-    let seed = seed(context, payer)?;
+    let seed = payer_seed(context, payer)?;
     smt_private::Payer::new(node, &chosen(context, node)?, &seed)?.pay(request, again)
 }
 
@@ -145,8 +145,8 @@ fn chosen(context: &Context, node: &Node) -> Result<Chosen, Failure> {
         return Err(Failure::text(Exit::Failed, "no_pool", text));
     }
     development::pool(node, |key| {
-        say("This is the first use of this development network's pool; creating it.");
-        (context.create_pool)(&context.choice, node, key, None)
+        say("creating this development network's shielded pool; that happens once, and costs you nothing");
+        quietly(|| (context.create_pool)(&context.choice, node, key, None))
     })
 }
 
@@ -158,10 +158,10 @@ fn node_of(context: &Context, network: Network, timeout: Timeout) -> Result<Node
     Node::new(context.remote.clone(), network, Duration::from_secs(timeout.seconds.into()))
 }
 
-fn seed(context: &Context, owner: &Payer) -> Result<Seed, Failure> {
-    signing_seed(&context.dir, owner.from.as_ref(), owner.key_file.as_deref(), &owner.passphrase)
+fn seed(context: &Context, Owner { name, key }: &Owner) -> Result<Seed, Failure> {
+    signing_seed(&context.dir, name.as_ref().or(key.from.as_ref()), key.key_file.as_deref(), &key.passphrase)
 }
 
-fn viewing_key(context: &Context, owner: &Payer) -> Result<ViewingKey, Failure> {
+fn viewing_key(context: &Context, owner: &Owner) -> Result<ViewingKey, Failure> {
     Ok(SpendingKey::from_seed(seed(context, owner)?.as_bytes()).viewing_key())
 }

@@ -54,7 +54,9 @@ fn a_full_tree_takes_no_note_and_still_allows_exits() {
     local.by(user(1), |pool| host::write(HEAD_KEY, &Head { groups: GROUPS_MAX - 1, ..pool.head() }.to_bytes()));
     local.pay(user(1), 1, &memo).unwrap();
     assert_eq!(local.pay(user(1), 1, &memo).unwrap_err().kind, "tree_full");
-    let [payment, exit] = [send(BOB, 5), exit()].map(|order| Draft::new(&pool, &log, &key(ANN), &order).unwrap());
+    let account = log.scan(&key(ANN).viewing_key());
+    let [payment, exit] =
+        [send(BOB, 5), exit()].map(|order| Draft::new(&pool, &log, &key(ANN), &account, &order).unwrap());
     assert_eq!(local.by(user(2), |pool| pool.transfer(prove_quickly(&payment))).unwrap_err().kind, "tree_full");
     local.by(user(2), |pool| pool.transfer(prove_quickly(&exit))).unwrap();
     assert_eq!(local.paid(), [(smt_object::Address(SHOP.0), 500)]);

@@ -117,7 +117,8 @@ impl World {
     }
 
     pub fn draft(&self, user: u8, order: &Order) -> Result<Draft, DraftError> {
-        Draft::new(&self.pool, &self.log(), &key(user), order)
+        let (log, key) = (self.log(), key(user));
+        Draft::new(&self.pool, &log, &key, &log.scan(&key.viewing_key()), order)
     }
 
     /// The error is the kind of the refusal.
