@@ -1,10 +1,12 @@
 //! The thread that runs the programs of shared objects ([`smt_consensus::executor`]), so that the core's thread never does.
 //!
-//! It has the core's priority. Cuts wait for it, and it is idle for most of each second unless the machine is too slow for the shard's budget.
+//! It has the lower priority of the threads for clients, so that payments go first on a busy machine. It must not get the lowest one,
+//! because cuts wait for it.
 
 use crate::gauges::Gauges;
 use crate::job::Job;
 use crate::recent::Recent;
+use smt_base::process::lower_priority;
 use smt_consensus::executor;
 use smt_types::message::NodeId;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -31,6 +33,7 @@ impl Programs {
     ) -> std::io::Result<Programs> {
         let (jobs, queue) = sync_channel::<executor::Job>(WAITING_MAX);
         let work = move || {
+            lower_priority();
             // A job holds the state that its results replace. It is kept for one more turn, so that this thread frees that state, not the core.
             let mut last = None;
             for job in queue {

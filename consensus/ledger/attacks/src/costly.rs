@@ -187,7 +187,7 @@ pub const COSTLY: &[Costly] = &[
     ("short-cases", || described(&format!(r#"{{"choice":"","cases":[{}""]}}"#, r#""a","#.repeat(8_000)))),
     // Host functions.
     ("context", || {
-        forever("(call $context (i32.const 0)) (drop (call $time)) (call $arguments (i32.const 0)) (drop (call $fuel))")
+        forever("(call $seed (i32.const 0)) (drop (call $time)) (call $arguments (i32.const 0)) (drop (call $fuel))")
             .module()
     }),
     ("answers", || Source { pages: 4, ..forever("(call $answer (i32.const 0) (i32.const 262144))") }.module()),
@@ -330,7 +330,7 @@ fn hashing(inputs: u32) -> Vec<u8> {
     forever(&format!("(call $poseidon (i32.const 0) (i32.const {inputs}) (i32.const 0))")).module()
 }
 
-/// Keeps verifying a valid proof that has `count` times this public input.
+/// Keeps verifying a valid proof that has `count` times this public input. Replicas remember the last key, so it changes each time.
 fn verifying(count: u16, input: Fr) -> Vec<u8> {
     let g1 = |logarithm: Fr| g1_bytes(&(G1Affine::generator() * logarithm).into_affine());
     let g2 = |logarithm: Fr| g2_bytes(&(G2Affine::generator() * logarithm).into_affine());
@@ -341,8 +341,17 @@ fn verifying(count: u16, input: Fr) -> Vec<u8> {
     let inputs = input.into_bigint().to_bytes_be().repeat(count.into());
     let arguments = [0, key.len(), key.len(), proof.len(), key.len() + proof.len(), count.into()];
     let arguments = arguments.map(|number| format!("(i32.const {number})")).concat();
-    let verify = format!("(if (i32.eqz (call $groth16_verify {arguments})) (then unreachable))");
-    Source { pages: 2, more: data(0, &[key, proof, inputs].concat()), ..once(&while_fuel(4_000_000, &verify)) }.module()
+    // Sixteen pairs of alpha and beta with the same product. Calls use the two halves in turn.
+    let heads: Vec<u8> = (1..=16u8).map(Fr::from).flat_map(|alpha| [g1(alpha), g2(one / alpha)].concat()).collect();
+    let (heads_at, head_bytes) = (key.len() + proof.len() + inputs.len(), heads.len() / 16);
+    let turn = "(i32.add (local.get $i) (i32.shl (i32.wrap_i64 (call $ordinal)) (i32.const 3)))";
+    let head = format!("(i32.mul (i32.and {turn} (i32.const 15)) (i32.const {head_bytes}))");
+    let verify = format!(
+        "(memory.copy (i32.const 0) (i32.add (i32.const {heads_at}) {head}) (i32.const {head_bytes}))
+        (if (i32.eqz (call $groth16_verify {arguments})) (then unreachable))"
+    );
+    let more = data(0, &[key, proof, inputs, heads].concat());
+    Source { pages: 2, more, ..once(&while_fuel(4_000_000, &verify)) }.module()
 }
 
 /// Follows a chain of pointers through all cache lines of so many pages, a power of two.

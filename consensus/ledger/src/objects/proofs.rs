@@ -12,8 +12,11 @@ mod groth16;
 use super::bill::Expense;
 use super::call::Call;
 use super::failure::refuse;
+use ark_bn254::Fr;
+use groth16::{Key, PreparedKey};
 use smt_types::crypto::poseidon::{Field, MAX_INPUTS, poseidon_slice};
 use smt_types::operation::Failure;
+use std::cell::Cell;
 
 /// Fuel of a Poseidon hash for each element of its state, which has one more than there are inputs.
 pub(super) const POSEIDON_FUEL: u64 = 6_000;
@@ -22,6 +25,11 @@ pub(super) const POSEIDON_FUEL: u64 = 6_000;
 pub(super) const PROOF_FUEL: u64 = 1_500_000;
 pub(super) const INPUT_FUEL: u64 = 1_000;
 pub(super) const INPUT_BIT_FUEL: u64 = 200;
+
+thread_local! {
+    /// The last valid key, with its bytes. It changes neither a verdict nor the fuel, which pays for a new key in every call.
+    static LAST_KEY: Cell<Option<(Vec<u8>, PreparedKey)>> = const { Cell::new(None) };
+}
 
 impl Call {
     /// circomlib's Poseidon of 1 to 12 elements.
@@ -40,9 +48,18 @@ impl Call {
         self.pay(INPUT_FUEL.saturating_mul(inputs.len() as u64), size_of_val(inputs))?;
         self.pay(INPUT_BIT_FUEL.saturating_mul(bits), 0)?;
         let inputs: Vec<_> = elements(inputs)?.iter().map(Field::to_ark).collect();
-        let verdict = groth16::Key::read(key).and_then(|key| key.verify(proof, &inputs));
-        verdict.map_err(|text| refuse("bad_verifying_key", text))
+        verify(key, proof, &inputs).map_err(|text| refuse("bad_verifying_key", text))
     }
+}
+
+fn verify(key: &[u8], proof: &[u8], inputs: &[Fr]) -> Result<bool, String> {
+    let (bytes, prepared) = match LAST_KEY.take().filter(|(bytes, _)| bytes == key) {
+        Some(last) => last,
+        None => (key.to_vec(), Key::read(key)?.prepare()),
+    };
+    let verdict = prepared.verify(proof, inputs);
+    LAST_KEY.set(Some((bytes, prepared)));
+    verdict
 }
 
 fn elements(inputs: &[[u8; 32]]) -> Result<Vec<Field>, Failure> {

@@ -57,7 +57,7 @@ mod arithmetic {
     }
 
     pub(super) fn verify(key: &[u8], proof: &[u8], inputs: &[Element]) -> Result<bool, String> {
-        Key::read(key)?.verify(proof, &scalars(inputs))
+        Key::read(key)?.prepare().verify(proof, &scalars(inputs))
     }
 
     fn scalars(inputs: &[Element]) -> Vec<Fr> {

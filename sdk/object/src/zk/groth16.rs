@@ -11,7 +11,7 @@
 //! No honest key or proof has the point at infinity, so it has no form.
 
 use ark_bn254::{Bn254, Fq, Fq2, Fr, G1Affine, G1Projective, G2Affine};
-use ark_ec::pairing::Pairing as _;
+use ark_ec::pairing::Pairing;
 use ark_ec::short_weierstrass::{Affine, SWCurveConfig};
 use ark_ec::{AffineRepr as _, CurveGroup as _};
 use ark_ff::{AdditiveGroup as _, BigInt, BigInteger as _, PrimeField, Zero as _};
@@ -25,6 +25,15 @@ pub struct Key {
     pub gamma: G2Affine,
     pub delta: G2Affine,
     pub ic: Vec<G1Affine>,
+}
+
+/// A key with the part of the pairings that is the same for all proofs.
+#[derive(Clone, Debug)]
+pub struct PreparedKey {
+    alpha: G1Affine,
+    /// The lines of the Miller loop for beta, gamma and delta.
+    lines: [<Bn254 as Pairing>::G2Prepared; 3],
+    ic: Vec<G1Affine>,
 }
 
 impl Key {
@@ -46,6 +55,13 @@ impl Key {
         Ok(Key { alpha, beta, gamma, delta, ic })
     }
 
+    /// Makes it ready to verify proofs.
+    pub fn prepare(self) -> PreparedKey {
+        PreparedKey { alpha: self.alpha, lines: [self.beta, self.gamma, self.delta].map(Into::into), ic: self.ic }
+    }
+}
+
+impl PreparedKey {
     /// Whether the bytes are a proof about these inputs. Fails if the key is for another number of inputs.
     pub fn verify(&self, proof: &[u8], inputs: &[Fr]) -> Result<bool, String> {
         let Some((constant, points)) = self.ic.split_first().filter(|(_, points)| points.len() == inputs.len()) else {
@@ -54,8 +70,9 @@ impl Key {
         };
         let Some((a, b, c)) = read_proof(proof) else { return Ok(false) };
         let public = (weighted_sum(points, inputs) + constant).into_affine();
+        let [beta, gamma, delta] = self.lines.clone();
         // e(A, B) = e(alpha, beta) e(public, gamma) e(C, delta). The target group is written additively, so its 1 is called zero.
-        let product = Bn254::multi_miller_loop([-a, self.alpha, public, c], [b, self.beta, self.gamma, self.delta]);
+        let product = Bn254::multi_miller_loop([-a, self.alpha, public, c], [b.into(), beta, gamma, delta]);
         Ok(Bn254::final_exponentiation(product).is_some_and(|output| output.is_zero()))
     }
 }

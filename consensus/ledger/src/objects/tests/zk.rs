@@ -157,6 +157,15 @@ fn no_bad_point_passes_in_a_key_or_a_proof() {
 }
 
 #[test]
+fn the_key_of_the_last_call_does_not_stand_in_for_a_similar_one() {
+    let (mut program, (key, proof, inputs)) = (program(), forge(&[Fr::from(9)]));
+    let other = [key[..5].concat(), g1(Fr::from(1))].concat();
+    let keys = [key.concat(), key.concat(), other.clone(), other, key.concat()];
+    let verdicts = keys.map(|key| program.verify(&key, &proof.concat(), &inputs).unwrap());
+    assert_eq!(verdicts, [true, true, false, false, true]);
+}
+
+#[test]
 fn an_input_of_zero_cannot_be_written_as_the_modulus_or_left_out() {
     let (mut program, (key, proof, _)) = (program(), forge(&[Fr::from(0)]));
     let mut verify = |inputs: &[Element]| program.verify(&key.concat(), &proof.concat(), inputs);
