@@ -13,7 +13,7 @@ import { StartPage } from "./overview/start-page.js";
 import { TrianglePage } from "./overview/triangle-page.js";
 import { stayAwake } from "./pace.js";
 import { type NodeInfo } from "./rpc.js";
-import { Boundary, NotFound } from "./shell/fallbacks.js";
+import { Boundary, NotFound, ViewingKeyRefused } from "./shell/fallbacks.js";
 import { Shell } from "./shell/shell.js";
 import { Loading, Page, useRoute } from "./ui.js";
 import { EndpointForm, ProofChip, ProofPage, TrustAlerts } from "./verify.js";
@@ -22,6 +22,7 @@ import { Workbench } from "./workbench/workbench.js";
 
 function View({ route: [page = "", subject = "", ...rest], info, isLost }: { route: string[]; info?: NodeInfo; isLost: boolean }) {
   if (page === "proof") return <ProofPage />;
+  if (page === "secret") return <ViewingKeyRefused />;
   const connecting = isLost
     ? <Page title="Choose a node" subtitle="No node has answered so far. Enter the URL of one."><EndpointForm /></Page>
     : <Page title="Connecting"><Loading /></Page>;

@@ -7,11 +7,12 @@ import "./ui/values.css";
 import "./ui/states.css";
 
 export { Chart } from "./ui/chart.js";
-export { Command, Copy, Field, Icon, Pager, Tabs, useAction } from "./ui/controls.js";
+export { Command, Copy, Field, Icon, Tabs, useAction } from "./ui/controls.js";
 export { download } from "./ui/download.js";
-export { counted, duration, foreign, grouped, isObject, memo, rate, size } from "./ui/format.js";
+export { counted, duration, foreign, grouped, hashOf, isObject, memo, rate, size } from "./ui/format.js";
 export { Card, Columns, Facts, Page, Stat, Stats } from "./ui/layout.js";
-export { href, useRoute } from "./ui/route.js";
+export { Pager, useCursors, useSlice } from "./ui/pager.js";
+export { hasViewingKey, href, useRoute } from "./ui/route.js";
 export { Badge, Empty, Loading, Meter, Notice, Reported, type Tone, Trouble } from "./ui/states.js";
 export { type Column, Table } from "./ui/table.js";
 export { Ago, Duration, Time, useNow } from "./ui/time.js";

@@ -5,7 +5,7 @@ import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { before, test } from "node:test";
 import { type Page } from "playwright-core";
-import { addressBytes, Key } from "../../../sdk/typescript/src/index.js";
+import { addressBytes, addressText, Key } from "../../../sdk/typescript/src/index.js";
 import { shows, skipBrowser } from "../../../sdk/typescript/test/browser.js";
 import { caughtUp, command, skip } from "../../../sdk/typescript/test/dev.js";
 import { call, folder, run, underPath } from "./nodes.js";
@@ -85,6 +85,28 @@ test("a key is made, gets money and pays another shard, and the page shows the w
     await tab.fill("[type=search]", "nonsense");
     await tab.press("[type=search]", "Enter");
     await tab.locator("[role=search] [role=alert]", { hasText: "Nothing has this name" }).waitFor();
+  });
+});
+
+test("a viewing key in the search or the URL is neither sent nor shown", { skip: skip || skipBrowser }, async () => {
+  const [first] = replicas.values();
+  const secret = addressText(new Uint8Array(32).fill(7), "smtdevview");
+  await open(await underPath(first!.rpc), async (tab) => {
+    const seen: string[] = [];
+    tab.on("request", (request) => seen.push(request.url(), request.postData() ?? ""));
+    tab.on("websocket", (socket) => socket.on("framesent", ({ payload }) => seen.push(String(payload))));
+    await tab.reload();
+    const search = () => tab.fill("[type=search]", secret).then(() => tab.press("[type=search]", "Enter"));
+    const visit = (hash: string) => tab.evaluate((hash) => void (location.hash = hash), hash);
+    for (const paste of [search, ...["/account/", "/object/", "/payment/", ""].map((view) => () => visit(view + secret.toUpperCase()))]) {
+      await paste();
+      await says(tab, "That was a viewing key");
+      seen.push(await tab.content(), await tab.evaluate(() => location.href));
+      await visit("/nowhere");
+      await says(tab, "no such view");
+    }
+    assert.match(seen.join(), /smt_nodeInfo/);
+    assert.ok(!seen.join().toLowerCase().includes(secret.slice(-20)));
   });
 });
 

@@ -132,7 +132,8 @@ def split_address(text: Address) -> tuple[str, bytes]:
     try:
         prefix, groups, encoding = codecs.bech32_decode(text if isinstance(text, str) else "")
         address = bytes(codecs.convertbits(groups, 5, 8, False))
-        if encoding == codecs.Encoding.BECH32M and len(address) == 32:
+        # A viewing key has 32 bytes too, and must never reach an endpoint.
+        if prefix in PREFIXES and encoding == codecs.Encoding.BECH32M and len(address) == 32:
             return prefix, address
     except ValueError:
         pass

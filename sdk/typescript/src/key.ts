@@ -83,6 +83,9 @@ export async function signRecord(signer: Signer, context: string, record: Uint8A
 /** The address of the account that belongs to a public key. */
 export const addressOf = (publicKey: Uint8Array, prefix: string): string => addressText(digest("smt 2026-11-20 account address", publicKey), prefix);
 
+/** What addresses begin with, in each kind of network. */
+export const PREFIXES = { value: "smt", development: "smtdev", test: "smttest" };
+
 /** The text form of an address of 32 bytes: bech32m. */
 export const addressText = (address: Uint8Array, prefix: string): string => bech32m.encode(prefix, bech32m.toWords(address));
 
@@ -94,6 +97,10 @@ export function addressBytes(text: string, prefix?: string): Uint8Array {
   const decoded = typeof text === "string" ? bech32m.decodeUnsafe(text) : undefined;
   const bytes = decoded && bech32m.fromWordsUnsafe(decoded.words);
   if (!decoded || !bytes || bytes.length !== 32) throw new SmtError("bad_address", "this is no address: is it mistyped?");
+  // A viewing key has 32 bytes too, and must never reach an endpoint.
+  if (!Object.values(PREFIXES).includes(decoded.prefix)) {
+    throw new SmtError("bad_address", "this is no address, and may be a secret key: an address begins with smt1, smttest1 or smtdev1");
+  }
   if (prefix !== undefined && decoded.prefix !== prefix) {
     throw new SmtError("wrong_prefix", `the address belongs to another network: this one's addresses begin with ${prefix}1`);
   }

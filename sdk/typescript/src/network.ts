@@ -4,7 +4,7 @@ import { bytesToHex, concatBytes, isBytes } from "@noble/hashes/utils.js";
 import { Committee, RECORD_BYTES, REPLICAS_MAX, Succession } from "./committee.js";
 import { halves, poseidon } from "./element.js";
 import { SmtError } from "./error.js";
-import { digest, little } from "./key.js";
+import { digest, little, PREFIXES } from "./key.js";
 import { bindMethods } from "./reactive.js";
 import { bytesOf, need, Reader, verifying } from "./reader.js";
 import { type FinalPayment, readReceipt } from "./receipt.js";
@@ -25,7 +25,6 @@ const LEVEL_MAX = 9;
 const ACCOUNTS_MAX = 2 ** 22;
 /** By the genesis file's purpose. */
 const KINDS = ["value", "development", "value", "test"] as const;
-const PREFIXES = { value: "smt", development: "smtdev", test: "smttest" };
 
 /** A network whose genesis has been verified: see `Connection.network` and `verifyGenesis`. Nothing in it is an endpoint's word. */
 export class Network {
@@ -114,23 +113,6 @@ export class Network {
     }
     return succession;
   }
-}
-
-const PART_BYTES = 2 ** 20;
-const FILE_BYTES_MAX = 512 * PART_BYTES;
-
-/** The reply of `smt_getGenesis`, with the file even if that comes in parts. `ask` calls the method. @internal */
-export async function fetchGenesis(ask: (params: { offset?: number }) => Promise<Record<string, unknown>>): Promise<Record<string, unknown>> {
-  const reply = await ask({});
-  const length = reply.file_bytes;
-  if (reply.file !== undefined || typeof length !== "number" || length > FILE_BYTES_MAX) return reply;
-  const file = new Uint8Array(Math.max(0, length));
-  for (let offset = 0; offset < length; offset += PART_BYTES) {
-    const { part } = await ask({ offset });
-    const read = () => bytesOf(part, Math.min(PART_BYTES, length - offset));
-    file.set(verifying("wrong_network", "the endpoint's genesis is incomplete", read), offset);
-  }
-  return { ...reply, file };
 }
 
 /**

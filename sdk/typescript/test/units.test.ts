@@ -23,6 +23,15 @@ const until = async (done: () => boolean) => {
   while (!done()) await new Promise((wake) => setTimeout(wake, 5));
 };
 
+test("a viewing key is no address, and is not repeated", () => {
+  for (const prefix of ["smtview", "smttestview", "smtdevview"]) {
+    const secret = addressText(addressBytes(PAYEE), prefix);
+    for (const text of [secret, secret.toUpperCase()]) {
+      assert.throws(() => addressBytes(text), (error: Error) => kind("bad_address")(error) && !error.message.includes(text.slice(-20)));
+    }
+  }
+});
+
 test("addresses are those of the node", () => {
   assert.equal(key.address("smtdev"), PAYER);
   assert.equal(key.address("smt"), "smt1zwsumhkqpnw07erxnejhrws5dey4wnw8qx4h7q72jtudfhkkl04spdnw90");

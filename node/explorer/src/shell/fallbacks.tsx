@@ -7,6 +7,10 @@ export const NotFound = ({ children = "The explorer has no such view." }: { chil
   <Page title="Nothing is here"><Card><Empty icon={Compass}>{children} <a href="#/">See the network</a></Empty></Card></Page>
 );
 
+export const ViewingKeyRefused = () => (
+  <NotFound>That was a viewing key, so keep it secret. The explorer has not sent it anywhere, and cannot show private payments.</NotFound>
+);
+
 /** An endpoint can send anything, so a view can trip over a reply. */
 export function Boundary({ children }: { children: ComponentChildren }) {
   const [error, retry] = useErrorBoundary((error) => console.error(error));

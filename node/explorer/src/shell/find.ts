@@ -3,7 +3,7 @@ import { call } from "../net.js";
 import { type Activity } from "../overview/activity.js";
 import { isWord, tritsOf } from "../overview/hierarchy.js";
 import { type DevelopmentAccount, type NodeInfo } from "../rpc.js";
-import { href, isObject } from "../ui.js";
+import { hashOf, hasViewingKey, href, isObject } from "../ui.js";
 
 export interface Match {
   name: string;
@@ -61,8 +61,9 @@ async function byName(name: string, info: NodeInfo): Promise<Match[]> {
 export async function find(typed: string, info: NodeInfo): Promise<Match[]> {
   // The page shows numbers in groups, and they may be pasted like that.
   const text = typed.toLowerCase().replace(/\s/g, "");
-  if (text === info.genesis_hash) return [{ name: text, to: href("proof") }];
-  if (/^(0x)?[0-9a-f]{64}$/.test(text)) return [{ name: text, to: await byHash(text.slice(-64)) }];
+  if (hasViewingKey(text)) return [{ name: "", to: href("secret") }];
+  const hash = hashOf(text);
+  if (hash) return [{ name: text, to: hash === info.genesis_hash ? href("proof") : await byHash(hash) }];
   if (/^smt(dev|test)?1/.test(text)) {
     addressBytes(text, info.address_prefix);
     return [{ name: text, to: href(isObject(text) ? "object" : "account", text) }];
