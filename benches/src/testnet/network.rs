@@ -8,7 +8,7 @@ use std::time::Instant;
 use anyhow::{Context, Result};
 use smt_genesis::Shape;
 use smt_harness::{Home, Process, Ready, home, output, probe};
-use smt_replica::peers::PROTOCOL_VERSION;
+use smt_replica::peers::PROTOCOL_VERSION_MIN;
 
 use super::{LONG, Options};
 use crate::network::namespaces::{self, Links};
@@ -23,7 +23,7 @@ pub(super) struct Network<'a> {
     pub(super) count: usize,
     /// The names of the nodes' key files and state directories.
     pub(super) names: Vec<String>,
-    /// Whether the next node starts limited to the previous wire version.
+    /// Whether the next node starts limited to its oldest wire version.
     pub(super) is_limited: bool,
     pub(super) kills: usize,
     /// The first replica's address at its first start. Later nodes get it too, although it may have moved since.
@@ -111,7 +111,7 @@ impl Network<'_> {
             };
             command.args(self.bootnode.iter().flat_map(|peer| ["--bootnode", peer]));
             if self.is_limited {
-                command.args(["--wire-version-max", &(PROTOCOL_VERSION - 1).to_string()]);
+                command.args(["--wire-version-max", &PROTOCOL_VERSION_MIN.to_string()]);
             }
             if self.shaper.is_some() {
                 command = namespaces::inside(index, &command);

@@ -142,7 +142,7 @@ pub struct Genesis {
 #[non_exhaustive]
 pub enum GenesisError {
     /// The bytes are not a genesis file.
-    #[error("not a genesis file: {0}")]
+    #[error("not a genesis file, or one that needs a newer release: {0}")]
     Decode(#[from] DecodeError),
     /// A test network without the number of one, or another network with such a number.
     #[error("a {kind} network cannot have the number {network}, which is for {} networks", NetworkKind::of_number(*network))]
@@ -176,7 +176,7 @@ pub enum GenesisError {
     #[error("an epoch of {0} ms is outside 20 ms to 1 h")]
     Epoch(u32),
     /// Rules that this program does not know.
-    #[error("the network has rules {0}; this program knows rules up to {known}", known = Rules::NEWEST)]
+    #[error("the network has rules {0}; this program knows rules up to {known}: install a newer release", known = Rules::NEWEST)]
     Rules(Rules),
     /// A limit or price that no network can work with.
     #[error(transparent)]

@@ -25,8 +25,7 @@ use crate::event::SwarmEvent;
 use crate::handle::count;
 use crate::inbox::{Holding, Waiting};
 
-/// Unacknowledged frames after which an acknowledgement is sent at once, so that the sender need not stop. Must stay below 8, the window of
-/// earlier releases.
+/// Unacknowledged frames after which an acknowledgement is sent at once, so that the sender need not stop.
 const OWED_FRAMES_MAX: usize = WINDOW_FRAMES / 2;
 /// The same for bytes.
 const OWED_BYTES_MAX: usize = WINDOW_BYTES / 2;

@@ -700,7 +700,6 @@ pub struct NodeInfo {
     /// What the network's keys and money are worth.
     pub kind: NetworkKind,
     /// Whether it is a [closed network](../concepts/privacy.md), which shows an object's state and log only to its owner.
-    #[serde(default)]
     pub closed: bool,
     /// Prefix of addresses: `smtdev`, `smttest` or `smt`, by the kind of network.
     pub address_prefix: String,

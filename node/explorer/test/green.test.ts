@@ -14,7 +14,7 @@ import { readHeader } from "../../../sdk/typescript/src/committee.js";
 import { addressBytes, addressText, Connection, Journal, Key, SharedObject, t, verifyGenesis, Wallet } from "../../../sdk/typescript/src/index.js";
 import { browse, skipBrowser } from "../../../sdk/typescript/test/browser.js";
 import { skip, start } from "../../../sdk/typescript/test/dev.js";
-import { genesis as foreignGenesis, genesisOf } from "../../../sdk/typescript/test/genesis.js";
+import { genesis as foreignGenesis, genesisOf, inParts } from "../../../sdk/typescript/test/genesis.js";
 import { call, folder, ready, underPath } from "./nodes.js";
 import { type Answer, replay } from "./replay.js";
 import { nodeAt, sweep } from "./sweep.js";
@@ -29,7 +29,7 @@ const bundle = readFileSync("../tests/vectors/genesis.bundle").toString("hex");
 async function prepare() {
   const state = join(folder, "green");
   mkdirSync(state);
-  writeFileSync(join(state, "dev-network.json"), JSON.stringify({ shards: 3, replicas: 3, seed: 7, epoch_ms: 1000 }));
+  writeFileSync(join(state, "dev-network.json"), JSON.stringify({ shards: 3, replicas: 3, seed: 7, epoch_ms: 1000, accounts: 0, balance: 0, nonce: 0, public_limits: false, closed: false }));
   const node = start(["dev", "--json", "--seed", "7", "--state", state, "--rpc-port", "0"], { stdio: ["ignore", "pipe", "inherit"] });
   const { rpc: [{ url }], keys } = await ready(node);
   const headers = await Promise.all(["0", "1", "2"].map(async (shard) => (await call(url, "smt_getSnapshot", { shard, epoch: "0" })).header));
@@ -148,6 +148,22 @@ test("the node chooses neither the built-in objects nor the genesis to join", op
 
   const lies = { "smt_nodeInfo {}": { result: { ...truth, kind: "test", genesis_hash: foreignGenesis.hash } } };
   assert.match((await visit([{ route: "" }], lies, true))[0]!.text, new RegExp(`--genesis-hash ${net.honest.pin}`));
+}));
+
+test("each part of a long genesis file is fetched once, despite a failure and a change of the pin", options, () => browse(async (browser) => {
+  const genesis = genesisOf({ level: 7 });
+  const others = amended({ smt_nodeInfo: { genesis_hash: genesis.hash } });
+  const ask = async (method: string, params: { offset?: number }) => {
+    if (method !== "smt_getGenesis") return others(method, params);
+    return params.offset ? { error: { code: -32003, message: "later", data: { kind: "overloaded", retryable: true } } } : { result: inParts(genesis, params.offset) };
+  };
+  const { visit } = await replay(browser, { ask, pin: genesis.hash });
+  const last = `smt_getGenesis {"offset":${2 ** 20}}`;
+  for (const missing of [[last], []]) {
+    const { requests, text } = (await visit([{ route: "proof" }], { [last]: { result: inParts(genesis, 2 ** 20) } }, true))[0]!;
+    assert.deepEqual(requests.filter((request) => request.includes('"offset"')), missing);
+    assert.match(text, new RegExp(`Hash of the node's genesis${genesis.hash}`));
+  }
 }));
 
 test("a link to an object cannot put text into a command", options, () => browse(async (browser) => {

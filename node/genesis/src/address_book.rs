@@ -175,14 +175,9 @@ pub enum BookError {
         /// What is wrong.
         detail: String,
     },
-    /// It has an unknown version.
-    #[error("the address book {} has version {found}, but this program reads version {VERSION}", file.display())]
-    Version {
-        /// The file.
-        file: PathBuf,
-        /// Its version.
-        found: i64,
-    },
+    /// It has a version that this release cannot read.
+    #[error(transparent)]
+    Version(#[from] smt_base::version::Unsupported),
     /// It lacks a replica of the genesis.
     #[error("the address book has no replica {0}, which is in the genesis")]
     Missing(NodeId),
@@ -245,13 +240,7 @@ impl AddressBook {
         let bytes = smt_base::durable::read(file, BYTES_MAX).map_err(failed)?;
         let text = smt_base::text::decode(&bytes).map_err(|error| malformed(error.to_string()))?;
         let table: toml::Table = toml::from_str(text).map_err(|error| malformed(error.to_string()))?;
-        // Check the version first: later versions may have other fields.
-        match table.get("version").and_then(toml::Value::as_integer) {
-            Some(found) if found != i64::from(VERSION) => {
-                return Err(BookError::Version { file: file.to_owned(), found });
-            }
-            _ => {}
-        }
+        smt_base::version::check_toml(file, &bytes, VERSION)?;
         let parsed: File = table.try_into().map_err(|error: toml::de::Error| malformed(error.to_string()))?;
         AddressBook::parse(&parsed).map_err(malformed)
     }

@@ -65,14 +65,9 @@ pub enum KeyFileError {
         /// What is wrong.
         detail: String,
     },
-    /// It has an unknown version.
-    #[error("the key file {} has version {found}, but this program reads version {VERSION}", file.display())]
-    Version {
-        /// The file.
-        file: PathBuf,
-        /// Its version.
-        found: u32,
-    },
+    /// It has a version that this release cannot read.
+    #[error(transparent)]
+    Version(#[from] smt_base::version::Unsupported),
 }
 
 /// The file's fields.
@@ -166,11 +161,9 @@ impl KeyFile {
         let bytes = Zeroizing::new(durable::read(file, BYTES_MAX).map_err(failed)?);
         let malformed = |detail: String| KeyFileError::Malformed { file: file.to_owned(), detail };
         let text = smt_base::text::decode(&bytes).map_err(|error| malformed(error.to_string()))?;
+        smt_base::version::check_toml(file, &bytes, VERSION)?;
         // Only the message: the whole error quotes the line, and with it a secret.
         let fields: Fields = toml::from_str(text).map_err(|error| malformed(error.message().to_owned()))?;
-        if fields.version != VERSION {
-            return Err(KeyFileError::Version { file: file.to_owned(), found: fields.version });
-        }
         let seed = |name: &str, text: &str| {
             let mut bytes = Zeroizing::new([0u8; 32]);
             match hex::decode_to_slice(smt_base::text::without_0x(text), bytes.as_mut()) {

@@ -169,7 +169,9 @@ impl Operator {
         }
         if let Some(found) = table.get("version").and_then(toml::Value::as_integer).filter(|v| *v != i64::from(VERSION))
         {
-            return Err(format!("it has version {found}, but this program reads version {VERSION}"));
+            return Err(format!(
+                "it has version {found}, but this release reads version {VERSION}: install a newer release"
+            ));
         }
         let File { name, replica, .. } = table.try_into().map_err(message)?;
         if !(1..=SEATS_MAX).contains(&replica.len()) {

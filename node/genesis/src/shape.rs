@@ -41,19 +41,14 @@ pub struct Shape {
     /// Length of an epoch, milliseconds.
     pub epoch_ms: u32,
     /// Number of load accounts per shard, see [`load_account`](crate::load_account).
-    #[serde(default)]
     pub accounts: u32,
     /// Balance of each, in base units.
-    #[serde(default)]
     pub balance: u64,
     /// A random number that distinguishes networks of the same shape and keys; 0 for a reproducible network.
-    #[serde(default)]
     pub nonce: u32,
     /// Whether it has the limits and prices of a public network.
-    #[serde(default)]
     pub public_limits: bool,
     /// Whether it is a closed network.
-    #[serde(default)]
     pub closed: bool,
 }
 

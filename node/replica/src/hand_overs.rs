@@ -6,7 +6,7 @@
 use crate::handle::ReplicaHandle;
 use crate::ingress;
 use crate::job::Taken;
-use crate::peers::{Contact, PeerBook, SEATS_VERSION};
+use crate::peers::{Contact, PeerBook};
 use crate::sync::{Answer, Ask};
 use smt_consensus::topology::distance;
 use smt_gossip::{PeerId, SwarmHandle};
@@ -70,7 +70,7 @@ impl HandOvers {
             };
             for peer in peers {
                 let is_replica = self.peer_book.node(&peer).is_some();
-                if self.handle.swarm().version(&peer) >= Some(SEATS_VERSION) && asked.insert(peer) {
+                if self.handle.swarm().version(&peer).is_some() && asked.insert(peer) {
                     answers.spawn(pull(self.handle.clone(), peer, is_replica));
                 } else if !is_replica {
                     self.handle.swarm().hang_up(peer);

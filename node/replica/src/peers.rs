@@ -59,10 +59,8 @@ pub enum Contact {
 
 /// The newest wire version that this program speaks. A connection uses the newest version that both nodes speak.
 pub const PROTOCOL_VERSION: u16 = 12;
-/// The oldest one: that of the previous release, so that replicas can be upgraded one after another.
-pub const PROTOCOL_VERSION_MIN: u16 = 11;
-/// The first wire version with hand-overs, approvals and candidates. An older peer cannot read them and blames the sender.
-pub const SEATS_VERSION: u16 = 12;
+/// The oldest one. It must include the previous release, so that replicas can be upgraded one after another.
+pub const PROTOCOL_VERSION_MIN: u16 = 12;
 
 /// What nodes of a network exchange first, to detect other networks.
 #[must_use]

@@ -90,17 +90,6 @@ pub enum StartError {
     /// The genesis has no such replica.
     #[error("the genesis has no replica {0}")]
     NoSuchReplica(NodeId),
-    /// The node is limited to a wire version without hand-overs, but its network has one.
-    #[error(
-        "wire_version_max is {max}, but a seat of shard {shard} has been replaced, which needs wire version {}: remove the setting",
-        peers::SEATS_VERSION
-    )]
-    WireVersion {
-        /// The limit.
-        max: u16,
-        /// A shard with a hand-over.
-        shard: smt_types::ShardAddress,
-    },
     /// The swarm cannot start.
     #[error("cannot start the network of replica {node}")]
     Swarm {
@@ -246,7 +235,6 @@ pub fn open(mut from: StartReplica, context: &StoreContext) -> Result<Opened, St
     let ledger_error = |source| StartError::Ledger { node, dir: from.dir.clone(), source };
     // An unreadable record looks like a missing one. So check for read errors before using the result.
     let readable = |disk: &Disk| disk.failure().map_or(Ok(()), |source| Err(store_error(source)));
-    check_wire_version(&from, &disk)?;
     let opened = ShardLedger::open(node.shard, &disk);
     readable(&disk)?;
     let ledger = match opened {
@@ -268,17 +256,6 @@ pub fn open(mut from: StartReplica, context: &StoreContext) -> Result<Opened, St
         .ok_or(StartError::NoSuchReplica(node))?;
     readable(&disk)?;
     Ok(Opened { from, store, replica })
-}
-
-/// With an older wire version, a node could neither fetch the next hand-over nor pass on those that it has.
-fn check_wire_version(from: &StartReplica, disk: &Disk) -> Result<(), StartError> {
-    let max = from.wire_version_max;
-    if max >= peers::SEATS_VERSION {
-        return Ok(());
-    }
-    let mut shards = from.network.committees.iter().map(|committee| committee.shard());
-    let replaced = shards.find(|shard| !archive::hand_overs(disk, *shard).is_empty());
-    replaced.map_or(Ok(()), |shard| Err(StartError::WireVersion { max, shard }))
 }
 
 fn check_root(from: &StartReplica, ledger: &ShardLedger, disk: &Disk) -> Result<(), StartError> {

@@ -194,7 +194,7 @@ impl ExportCommand {
 /// Asks the connected peers for hand-overs. Returns whether there were such peers, and none had anything new.
 async fn learn_committees(swarm: &SwarmHandle, peer_book: &PeerBook, roster: &Roster) -> bool {
     let (known, peers) = (roster.ask(), swarm.connected());
-    for peer in peers.iter().copied().filter(|peer| swarm.version(peer) >= Some(peers::SEATS_VERSION)) {
+    for peer in peers.iter().copied() {
         for hand_over in hand_overs::ask(swarm, peer, roster.ask()).await.unwrap_or_default() {
             // A false one changes nothing.
             drop(roster.take(&hand_over, &smt_types::RealChecker));

@@ -30,7 +30,8 @@ pub(super) struct Verified {
 impl Verified {
     /// Computes the hash of a genesis file, and compares it with `hash`.
     pub(super) fn new(file: Vec<u8>, hash: Digest) -> anyhow::Result<Verified> {
-        let genesis = Genesis::from_bytes(&file, MAX_GENESIS_BYTES).context("it is no genesis file")?;
+        let genesis = Genesis::from_bytes(&file, MAX_GENESIS_BYTES)
+            .context("it is no genesis file, or one that needs a newer release")?;
         let (network, found) = network_of(&genesis)?;
         ensure!(found == hash, "its hash is {found}, but --genesis-hash is {hash}");
         Ok(Verified { file, genesis, network, hash })

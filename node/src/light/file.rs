@@ -2,6 +2,7 @@
 
 use smt_base::durable;
 use smt_base::output::{Exit, Failure};
+use smt_verify::PROOF_FILE_VERSION;
 use std::path::Path;
 
 pub(super) fn refused(error: impl std::fmt::Display) -> Failure {
@@ -9,7 +10,15 @@ pub(super) fn refused(error: impl std::fmt::Display) -> Failure {
 }
 
 pub(super) fn read(file: &Path) -> Result<Vec<u8>, Failure> {
-    durable::read(file, smt_verify::FILE_BYTES_MAX).map_err(|error| Failure::file(file, &error))
+    let bytes = durable::read(file, smt_verify::FILE_BYTES_MAX).map_err(|error| Failure::file(file, &error))?;
+    match bytes.first() {
+        // Only this byte marks a proof file, so any other file may end up here too.
+        Some(found) if *found > PROOF_FILE_VERSION => Err(refused(format!(
+            "{} is no proof file of version {PROOF_FILE_VERSION}. If it is one of version {found}, install a newer release",
+            file.display()
+        ))),
+        _ => Ok(bytes),
+    }
 }
 
 /// Demands that `file` has a path: only then does it show the state of a shard.

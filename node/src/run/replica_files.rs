@@ -30,7 +30,7 @@ pub enum FilesError {
         source: io::Error,
     },
     /// It is no genesis file.
-    #[error("{} is no genesis file", file.display())]
+    #[error("{} is no genesis file, or one that needs a newer release", file.display())]
     Decode {
         /// The file.
         file: PathBuf,

@@ -17,26 +17,9 @@ pub enum StoreError {
         /// The process id, if the lock file has it.
         pid: Option<u32>,
     },
-    /// Written by a later version of this program.
-    #[error("store {} has format {found}, but this program reads at most format {supported}", dir.display())]
-    Newer {
-        /// The store's directory.
-        dir: PathBuf,
-        /// Format of the store.
-        found: u32,
-        /// Newest format this program reads.
-        supported: u32,
-    },
-    /// A format that was never released.
-    #[error("store {} has format {found} of an unreleased version, but this program reads format {supported}", dir.display())]
-    Older {
-        /// The directory.
-        dir: PathBuf,
-        /// Its format.
-        found: u32,
-        /// The one this program reads.
-        supported: u32,
-    },
+    /// It has a version that this release cannot read.
+    #[error(transparent)]
+    Version(#[from] smt_base::version::Unsupported),
     /// The store belongs to another replica or network.
     #[error("store {} belongs to {found}, not to {expected}", dir.display())]
     Identity {

@@ -8,8 +8,9 @@ use std::path::{Path, PathBuf};
 
 use crate::StoreError;
 use smt_base::durable;
+use smt_base::version::Unsupported;
 
-/// The format this program writes and the newest it reads.
+/// The format this program writes and reads.
 pub const FORMAT_VERSION: u32 = 10;
 
 const IDENTITY_BYTES_MAX: usize = 256;
@@ -48,7 +49,7 @@ impl LockFile {
             .mode(0o600)
             .open(&path)
             .map_err(|source| StoreError::io("open", &path, source))?;
-        // Older ones may be accessible to others. RocksDB has its own lock in the store.
+        // A copied directory may be accessible to others. RocksDB has its own lock in the store.
         close_to_others(&path, 0o600);
         close_to_others(&store_dir(dir), 0o700);
         match file.try_lock() {
@@ -142,11 +143,8 @@ pub(super) fn read_version(dir: &Path) -> Result<Option<(String, Header)>, Store
         .and_then(|line| line.strip_prefix("version ")?.parse().ok())
         .ok_or_else(|| corrupt("no version number"))?;
     // Check the number first: later formats may have other fields.
-    if found > FORMAT_VERSION {
-        return Err(StoreError::Newer { dir: dir.to_path_buf(), found, supported: FORMAT_VERSION });
-    }
-    if found < FORMAT_VERSION {
-        return Err(StoreError::Older { dir: dir.to_path_buf(), found, supported: FORMAT_VERSION });
+    if found != FORMAT_VERSION {
+        return Err(Unsupported::new(dir, found, FORMAT_VERSION).into());
     }
     let kept = lines
         .next()
@@ -154,7 +152,7 @@ pub(super) fn read_version(dir: &Path) -> Result<Option<(String, Header)>, Store
         .filter(|kept| kept.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f')))
         .ok_or_else(|| corrupt("no identity"))?;
     let mark = lines.next().and_then(|line| parse_mark(line.strip_prefix("mark ")?));
-    let (FORMAT_VERSION, Some(mark), Some("end"), None) = (found, mark, lines.next(), lines.next()) else {
+    let (Some(mark), Some("end"), None) = (mark, lines.next(), lines.next()) else {
         return Err(corrupt("cut short or altered"));
     };
     Ok(Some((kept.to_owned(), Header { mark })))

@@ -100,7 +100,7 @@ impl Store {
     /// `identity` (at most 256 bytes, such as genesis hash and replica) is stored at creation and must match later.
     ///
     /// # Errors
-    /// [`StoreError::Locked`] if another handle uses the directory, [`StoreError::Newer`] for a later format,
+    /// [`StoreError::Locked`] if another handle uses the directory, [`StoreError::Version`] for a later format,
     /// [`StoreError::Identity`] for another owner, [`StoreError::Corrupt`] for damage, [`StoreError::Io`] and
     /// [`StoreError::Database`] for other failures.
     pub fn open(dir: &Path, context: &StoreContext, identity: &[u8]) -> Result<Store, StoreError> {

@@ -25,9 +25,9 @@ struct Seen {
 }
 
 /// Sends bytes as an HTTP body, as any client could, and reads the whole answer.
-pub fn post(endpoint: &Endpoint, headers: &str, body: &[u8]) -> (u16, String) {
-    let host = endpoint.client.url().trim_start_matches("http://").to_owned();
-    let mut stream = TcpStream::connect(&host).expect("the endpoint listens");
+pub fn post(url: &str, headers: &str, body: &[u8]) -> (u16, String) {
+    let host = url.trim_start_matches("http://");
+    let mut stream = TcpStream::connect(host).expect("the endpoint listens");
     stream.set_read_timeout(Some(LONG)).unwrap();
     write!(
         stream,
@@ -44,7 +44,7 @@ pub fn post(endpoint: &Endpoint, headers: &str, body: &[u8]) -> (u16, String) {
 }
 
 fn refusal(endpoint: &Endpoint, body: &[u8]) -> Result<Seen, String> {
-    let (status, text) = post(endpoint, "", body);
+    let (status, text) = post(endpoint.client.url(), "", body);
     let answer: Value = serde_json::from_str(&text).map_err(|error| format!("status {status}, {text:?}: {error}"))?;
     let data = &answer["error"]["data"];
     let kind = data["kind"].as_str().ok_or_else(|| format!("no refusal: {text}"))?.to_owned();
@@ -436,19 +436,6 @@ impl Kept {
 }
 
 #[test]
-fn second_process_on_one_directory() {
-    let _turn = turn();
-    let kept = Kept::new();
-    let mut first = small(kept.dir.path());
-    first.ready();
-    let (code, text) = refused_on(kept.dir.path());
-    assert_eq!(code, 1, "{text}");
-    assert!(text.contains(&format!("is in use by process {}", first.pid())), "{text}");
-    first.kill();
-    kept.check();
-}
-
-#[test]
 fn store_of_a_newer_version() {
     let _turn = turn();
     let kept = Kept::new();
@@ -458,7 +445,7 @@ fn store_of_a_newer_version() {
     fs::write(&file, text.replace(&format!("version {known}"), &format!("version {newer}"))).unwrap();
     let (code, error) = refused_on(kept.dir.path());
     assert_eq!(code, 1, "{error}");
-    assert!(error.contains(&format!("has format {newer}, but this program reads at most format {known}")), "{error}");
+    assert!(error.contains(&format!("has format version {newer}, but this release reads version {known}")), "{error}");
     fs::write(&file, text).unwrap();
     kept.check();
 }

@@ -364,11 +364,6 @@ fn rival_requests_old_approvals_and_removed_replicas_do_no_harm() {
     site.check_nobody_is_blamed();
     site.kill(loser);
     site.kill("root-2");
-    // A store with a hand-over cannot go back to a wire version without them.
-    let limited =
-        "smt-node run --genesis genesis.bin --keys $state.key --state $state --rpc 127.0.0.1:0 --wire-version-max 11";
-    crate::support::net::Process::spawn(site.shell("root-2", limited))
-        .wait_error("a seat of shard root has been replaced");
 
     // Requests for two seats at once, whose replicas run. One comes first; the other needs the word of the new member then.
     let both = [("c", "root-1", winner), ("d", winner, "root-1")];

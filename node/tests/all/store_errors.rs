@@ -139,14 +139,11 @@ fn a_newer_format_is_refused_with_both_numbers() {
     // A later format may say anything behind its number.
     fs::write(&path, "smt-node store\nversion 999\nsomething else\n").unwrap();
     let error = open(dir.path()).unwrap_err();
-    let named = matches!(error, StoreError::Newer { found: 999, supported, .. } if supported == FORMAT_VERSION);
-    assert!(named, "{error}");
-    assert!(
-        error.to_string().contains("format 999") && error.to_string().contains(&format!("format {FORMAT_VERSION}"))
-    );
+    let named = format!("version 999, but this release reads version {FORMAT_VERSION}: install a newer release");
+    assert!(error.to_string().contains(&named), "{error}");
     fs::write(&path, text.replace(&format!("version {FORMAT_VERSION}"), "version 1")).unwrap();
     let error = open(dir.path()).unwrap_err();
-    assert!(matches!(error, StoreError::Older { found: 1, supported: FORMAT_VERSION, .. }), "{error}");
+    assert!(matches!(&error, StoreError::Version(version) if version.found == 1), "{error}");
     fs::write(&path, text).unwrap();
     open(dir.path()).unwrap();
 }
@@ -360,7 +357,7 @@ fn others_can_lock_nothing_of_a_store() {
     let foreign = |path: &PathBuf| fs::metadata(path).unwrap().permissions().mode() & 0o077;
     drop(open(&dir).unwrap());
     assert_eq!((foreign(&dir), kept.each_ref().map(foreign)), (0, [0, 0]));
-    // One of before, in a directory that others may enter.
+    // A copy, in a directory that others may enter.
     for (path, mode) in [(&dir, 0o755), (&kept[0], 0o644), (&kept[1], 0o755)] {
         fs::set_permissions(path, fs::Permissions::from_mode(mode)).unwrap();
     }

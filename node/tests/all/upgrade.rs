@@ -32,7 +32,7 @@ const SYSTEMCTL: &str = r#"systemctl() { echo "systemctl $*"; read -r; }"#;
 /// The text with its paths moved below `root`.
 fn below(root: &Path, text: &str) -> String {
     let moved = |text: String, path| text.replace(path, &format!("{}{path}", root.display()));
-    ["/etc/smt", "/var/lib/smt", "/usr/local/bin"].into_iter().fold(text.to_owned(), moved)
+    ["/etc/smt", "/var/lib/smt", "/usr/local"].into_iter().fold(text.to_owned(), moved)
 }
 
 /// A replica's command as systemd runs it.
@@ -60,11 +60,14 @@ fn upgrade(root: &Path, network: &mut Network) -> Vec<Duration> {
     let section = GUIDE.split_once("## Upgrade the replicas").unwrap().1;
     let commands = section.split_once("```sh\n").unwrap().1.split_once("```").unwrap().0;
     assert!(commands.lines().count() <= 10, "{commands}");
-    let commands = below(root, commands).replace("target/release/smt-node", PROGRAM);
+    let commands = below(root, commands);
+    let archive = root.join("archive");
+    ["bin", "share"].iter().for_each(|folder| fs::create_dir_all(archive.join(folder)).unwrap());
+    std::os::unix::fs::symlink(PROGRAM, archive.join("bin/smt-node")).unwrap();
     let path = format!("{}:{}", below(root, "/usr/local/bin"), std::env::var("PATH").unwrap());
     // The commands wait for a replica without a limit.
     let mut shell = Command::new("timeout");
-    shell.args(["180", "bash", "-ec", &format!("{SYSTEMCTL}\n{commands}")]).env("PATH", path);
+    shell.args(["180", "bash", "-ec", &format!("{SYSTEMCTL}\n{commands}")]).env("PATH", path).current_dir(archive);
     let mut shell = shell.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
     let mut done = shell.stdin.take().unwrap();
     let nodes: Vec<NodeId> = network.running.keys().copied().collect();
@@ -105,7 +108,7 @@ fn the_guide_upgrades_replicas_one_after_another_while_payments_go_on() {
     fs::create_dir(root.join("etc")).unwrap();
     fs::rename(home.path("net"), below(root, "/etc/smt")).unwrap();
     fs::create_dir_all(&bin).unwrap();
-    // In place of the previous release: this one, limited to the previous version.
+    // In place of the previous release: this one, limited to its oldest wire version.
     let previous = format!("#!/bin/sh\nexec {PROGRAM} \"$@\" --wire-version-max {PROTOCOL_VERSION_MIN}\n");
     fs::write(root.join("previous"), previous).unwrap();
     // Not written by this process: a child of another test might inherit the open file and keep it from running.

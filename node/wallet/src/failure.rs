@@ -72,6 +72,7 @@ fn journal_failure(error: &JournalError) -> Failure {
         JournalError::OtherPayment { .. } => (Exit::Failed, "seq_given_out"),
         JournalError::Foreign { .. } => (Exit::Failed, "wrong_network"),
         JournalError::Damaged { .. } => (Exit::Failed, "damaged"),
+        JournalError::Version { .. } => (Exit::Failed, "newer_version"),
         JournalError::Busy => (Exit::Unfinished, "busy"),
         JournalError::File { .. } => (Exit::Failed, "file"),
     };
@@ -111,6 +112,7 @@ impl From<NamesError> for Failure {
             NamesError::Unknown { .. } => "unknown_network",
             NamesError::Taken { .. } => "network_exists",
             NamesError::Url(_) => "bad_url",
+            NamesError::Version(_) => "newer_version",
             NamesError::TooMany => "too_many",
         };
         Failure::new(Exit::Failed, kind, &error)

@@ -21,6 +21,9 @@ const FILE: &str = "networks.json";
 const LOCK_FILE: &str = "networks.lock";
 const LOCAL: &str = "local";
 
+/// Only later versions of the file have the field `version`.
+const VERSION: u32 = 1;
+
 /// Most names in a wallet.
 const NAMES_MAX: usize = 256;
 
@@ -143,6 +146,9 @@ pub enum NamesError {
     /// Too many names or endpoints.
     #[error("a wallet has at most {NAMES_MAX} networks, and a network at most {ENDPOINTS_MAX} endpoints")]
     TooMany,
+    /// The file has a version that this release cannot read.
+    #[error(transparent)]
+    Version(#[from] smt_base::version::Unsupported),
     /// The genesis is refused, or a file cannot be used.
     #[error(transparent)]
     Network(#[from] NetworkError),
@@ -156,7 +162,10 @@ impl Names {
     pub fn read(wallet_dir: &Path) -> Result<Names, NamesError> {
         let path = wallet_dir.join(FILE);
         match durable::read(&path, FILE_BYTES_MAX) {
-            Ok(bytes) => serde_json::from_slice(&bytes).map_err(|error| damaged(path, &error)),
+            Ok(bytes) => {
+                smt_base::version::check_json(&path, &bytes, VERSION)?;
+                serde_json::from_slice(&bytes).map_err(|error| damaged(path, &error))
+            }
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Names::default()),
             Err(source) => Err(NetworkError::File { path, source }.into()),
         }

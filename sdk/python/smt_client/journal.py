@@ -202,7 +202,7 @@ class Store:
             for statement in _SCHEMA:
                 database.execute(statement)
         elif version != _VERSION:
-            raise SmtError("store", f"the journal in {self._folder} has version {version}, but this library reads {_VERSION}")
+            raise SmtError("store", f"the journal in {self._folder} has version {version}, but this library reads {_VERSION}: upgrade it")
 
     @contextlib.contextmanager
     def _errors(self) -> Iterator[None]:

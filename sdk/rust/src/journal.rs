@@ -123,6 +123,16 @@ pub enum JournalError {
         /// What is wrong.
         reason: String,
     },
+    /// A later release has written the journal.
+    #[error("{} has format version {found}, but this release reads version {known}: install a newer release", path.display())]
+    Version {
+        /// The network's directory.
+        path: PathBuf,
+        /// Its version.
+        found: u32,
+        /// The version that this release reads.
+        known: u32,
+    },
     /// Another call is signing for this account, or finishing an earlier payment first.
     #[error("another call was signing for this account until the deadline; try again")]
     Busy,

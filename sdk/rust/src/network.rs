@@ -44,7 +44,7 @@ pub struct Network {
 #[non_exhaustive]
 pub enum ProofError {
     /// The bytes are malformed.
-    #[error("malformed: {0}")]
+    #[error("malformed, or made by a newer release: {0}")]
     Decode(#[from] DecodeError),
     /// The reply is malformed.
     #[error(transparent)]

@@ -272,7 +272,9 @@ impl From<JournalError> for Error {
         match error {
             JournalError::Busy => Error::passing("timeout", error.to_string()),
             JournalError::File { .. } | JournalError::OtherPayment { .. } => Error::passing("store", error.to_string()),
-            JournalError::Damaged { .. } | JournalError::Foreign { .. } => Error::new("store", error.to_string()),
+            JournalError::Damaged { .. } | JournalError::Version { .. } | JournalError::Foreign { .. } => {
+                Error::new("store", error.to_string())
+            }
         }
     }
 }

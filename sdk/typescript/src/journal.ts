@@ -79,11 +79,18 @@ function guarded(shelf: Shelf, place: string, scope: string): Shelf {
   const failed = (error: unknown): never => {
     throw new SmtError("store", `the journal in ${place} has failed: ${(error as Error).message}`);
   };
+  let isKnown = false;
+  /** Only later versions of the journal state their number. */
+  const known = async () => {
+    const version = isKnown ? undefined : await shelf.get("version");
+    if (version !== undefined) throw new Error(`it has version ${version}, but this library reads 1: upgrade it`);
+    isKnown = true;
+  };
   return {
-    get: (name) => shelf.get(name).catch(failed),
-    add: (name, text) => shelf.add(name, text).catch(failed),
+    get: (name) => known().then(() => shelf.get(name)).catch(failed),
+    add: (name, text) => known().then(() => shelf.add(name, text)).catch(failed),
     remove: (name) => shelf.remove(name).catch(failed),
-    list: () => shelf.list().catch(failed),
+    list: () => known().then(() => shelf.list()).catch(failed),
     sync: () => shelf.sync().catch(failed),
     async tryLock(name) {
       const lock = `${place} ${scope} ${name}`;

@@ -55,6 +55,12 @@ pub struct Description {
     pub events: Vec<Event>,
 }
 
+/// What the descriptions of all interfaces have in common.
+#[derive(Deserialize)]
+struct Interface {
+    abi: u32,
+}
+
 /// A declared event.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -81,7 +87,6 @@ pub enum FieldKind {
     /// Values by number.
     List,
     /// Rows in the order of their keys. A map is a table without indexes.
-    #[serde(alias = "map")]
     Table,
 }
 
@@ -166,11 +171,14 @@ impl Description {
 
     pub(super) fn parse(text: &str) -> Result<Description, Defect> {
         at_most(text.len(), MAX_BYTES, "bytes of description", "Shorten the doc comments of its methods")?;
-        let found: Description =
-            serde_json::from_str(text).map_err(|error| Defect::found("the description cannot be read", error))?;
-        if found.abi != ABI {
-            return Err(Defect::new(format!("the module is made for interface {}; this network has {ABI}", found.abi)));
+        let parsed = serde_json::from_str::<Description>(text);
+        // A later interface may have other fields.
+        let abi =
+            parsed.as_ref().map(|found| found.abi).or_else(|_| serde_json::from_str(text).map(|Interface { abi }| abi));
+        if let Some(abi) = abi.ok().filter(|abi| *abi != ABI) {
+            return Err(Defect::new(format!("the module is made for interface {abi}; this network has {ABI}")));
         }
+        let found = parsed.map_err(|error| Defect::found("the description cannot be read", error))?;
         at_most(found.state.len(), FIELDS_MAX, "fields", "Group some of them in a struct")?;
         at_most(found.indexes().count(), INDEXES_MAX, "indexes", "Split the program")?;
         at_most(found.prefix_bytes(), PREFIX_BYTES_MAX, "bytes for the names of fields and indexes", "Shorten them")?;
@@ -291,6 +299,13 @@ mod tests {
         Description::read(&format!(
             r#"{{"abi": 1, "name": "", "text": "", "state": [], "methods": [], "events": [{events}]}}"#
         ))
+    }
+
+    #[test]
+    fn a_later_interface_is_named_whatever_its_fields_are() {
+        for fields in [r#""name": "", "text": "", "state": [], "methods": []"#, r#""novel": 1"#] {
+            assert!(Description::read(&format!(r#"{{"abi": 2, {fields}}}"#)).unwrap_err().contains("interface 2"));
+        }
     }
 
     #[test]

@@ -83,8 +83,6 @@ pub struct Seats {
     pub approvals: Vec<OwnApproval>,
     /// The candidates that this node has received a message from in the last few seconds; at most 16.
     pub candidates: Vec<SeatCandidate>,
-    /// Replicas, such as `0.2/1`, whose connection uses a wire version that does not support changes. While there is one, this node reports no approvals.
-    pub outdated: Vec<String>,
     /// The change that the newest cut has announced. The next cut applies it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub announced: Option<Change>,

@@ -24,7 +24,6 @@ interface Committee {
   rules_known: number;
   seats: Seat[];
   candidates: { replica: number; key: string }[];
-  outdated: string[];
   announced?: Change;
 }
 
@@ -47,7 +46,6 @@ export function Seats({ info }: { info: NodeInfo }) {
   return (
     <Card title={title} id="seats" note={note} actions={<Reported />} flush>
       {reply.announced && <Notice tone="info">The next cut applies <ChangeText of={reply.announced} />.</Notice>}
-      {reply.outdated.length > 0 && <Notice tone="warn">Nothing can change until these replicas are upgraded: <Foreign text={reply.outdated.join(", ")} /></Notice>}
       {reply.candidates.map((candidate) => <Notice>A candidate offers <ChangeText of={candidate} />. Anybody can be a candidate, so confirm the key with its operator.</Notice>)}
       <Table label="Seats" rows={reply.seats} columns={columnsOf(info)} />
     </Card>

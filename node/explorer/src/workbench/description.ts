@@ -9,7 +9,7 @@ export interface Named {
 }
 
 export interface StateField extends Named {
-  kind: "plain" | "value" | "list" | "table" | "map" | "presence";
+  kind: "plain" | "value" | "list" | "table" | "presence";
   key?: Type;
   /** The fields of a row that form its key. None in a map. */
   key_fields?: string[];

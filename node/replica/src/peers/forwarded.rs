@@ -81,7 +81,6 @@ pub struct Call {
     /// Its parameters.
     pub params: Box<RawValue>,
     /// Whether a replica that is behind should refuse, whatever the method is, because the asker has others to turn to.
-    #[serde(default)]
     pub only_if_fresh: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     viewer: Option<Hex32>,

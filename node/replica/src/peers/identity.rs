@@ -20,6 +20,9 @@ const BYTES_MAX: usize = 1024;
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum IdentityError {
+    /// It has a version that this release cannot read.
+    #[error(transparent)]
+    Version(#[from] smt_base::version::Unsupported),
     /// The file or its directory cannot be accessed.
     #[error("{operation} {}", file.display())]
     Io {
@@ -118,11 +121,9 @@ impl Identity {
         let bytes = Zeroizing::new(durable::read(&file, BYTES_MAX).map_err(failed)?);
         let malformed = |detail: &str| IdentityError::Malformed { file: file.clone(), detail: detail.to_owned() };
         let text = smt_base::text::decode(&bytes).map_err(|error| malformed(&error.to_string()))?;
+        smt_base::version::check_toml(&file, &bytes, VERSION)?;
         // Only the message: the whole error quotes the line, and with it the secret.
         let fields: Fields = toml::from_str(text).map_err(|error| malformed(error.message()))?;
-        if fields.version != VERSION {
-            return Err(malformed(&format!("it has version {}, this program reads version {VERSION}", fields.version)));
-        }
         let mut seed = Zeroizing::new([0u8; 32]);
         hex::decode_to_slice(smt_base::text::without_0x(&fields.identity), seed.as_mut())
             .map_err(|_| malformed("identity is not 64 hex digits"))?;

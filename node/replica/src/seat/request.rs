@@ -65,6 +65,9 @@ pub struct Request {
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum RequestError {
+    /// It has a version that this release cannot read.
+    #[error(transparent)]
+    Version(#[from] smt_base::version::Unsupported),
     /// An error of the file system.
     #[error("{0} the request {file}", file = .1.display())]
     Io(&'static str, PathBuf, #[source] io::Error),
@@ -79,7 +82,8 @@ pub enum RequestError {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Fields {
-    version: u32,
+    #[serde(rename = "version")]
+    _version: u32,
     genesis: String,
     shard: String,
     replica: u8,
@@ -114,6 +118,7 @@ impl Request {
     pub fn read(file: &Path) -> Result<Request, RequestError> {
         let bytes =
             durable::read(file, BYTES_MAX).map_err(|source| RequestError::Io("reading", file.to_owned(), source))?;
+        smt_base::version::check_toml(file, &bytes, VERSION)?;
         let request = Request::parse(&bytes).map_err(|detail| RequestError::Malformed(file.to_owned(), detail))?;
         if request.keys.are_possessed() { Ok(request) } else { Err(RequestError::NotPossessed(file.to_owned())) }
     }
@@ -122,9 +127,6 @@ impl Request {
         let text = smt_base::text::decode(bytes).map_err(|error| error.to_string())?;
         // Only the message: the whole error quotes a line, and the file may be a key file by mistake.
         let fields: Fields = toml::from_str(text).map_err(|error| error.message().to_owned())?;
-        if fields.version != VERSION {
-            return Err(format!("it has version {}, but this program reads version {VERSION}", fields.version));
-        }
         let genesis_hash = Digest::from_hex(&fields.genesis).ok_or("genesis is not 64 hex digits")?;
         let shard = fields.shard.parse().map_err(|error| format!("shard: {error}"))?;
         let keys = hex::decode(without_0x(&fields.keys)).map_err(|error| format!("keys: {error}"))?;

@@ -1,16 +1,15 @@
 //! The task behind changes of seats: a member passes its operator's approvals to the core, and a candidate reports its progress.
 //!
-//! A member holds an approval back while the change would hurt: while the newcomer does not follow closely, while a connected replica
-//! could not read a report that names it, or while another shard is very far behind with this shard's credits.
+//! A member holds an approval back while the change would hurt: while the newcomer does not follow closely, or while another shard
+//! is very far behind with this shard's credits.
 
 use super::approvals::{Approval, Approvals, Name};
 use super::candidates::{Candidate, Candidates, Progress};
 use super::request::Fingerprint;
 use crate::ReplicaHandle;
 use crate::job::Job;
-use crate::peers::{NetworkView, SEATS_VERSION};
+use crate::peers::NetworkView;
 use smt_genesis::keys::ReplicaSecrets;
-use smt_gossip::PeerId;
 use smt_ledger::Link;
 use smt_types::message::NodeId;
 use smt_types::seat::MAX_APPROVALS;
@@ -69,18 +68,6 @@ impl SeatService {
     #[must_use]
     pub fn candidates(&self) -> Vec<Candidate> {
         self.known().candidates.fresh(self.view.clock.now())
-    }
-
-    /// Replicas whose connection has a wire version without changes of seats and rules.
-    #[must_use]
-    pub fn outdated(&self) -> Vec<NodeId> {
-        self.versions().filter(|(.., version)| *version < SEATS_VERSION).map(|(node, ..)| node).collect()
-    }
-
-    /// The connected replicas with the wire versions of their connections.
-    fn versions(&self) -> impl Iterator<Item = (NodeId, PeerId, u16)> {
-        let all = self.view.peer_book.among(self.handle.swarm().connected()).into_iter();
-        all.filter_map(|(node, peer)| Some((node, peer, self.handle.swarm().version(&peer)?)))
     }
 
     /// Takes a candidate's word. Cost: one signature check.
@@ -149,9 +136,6 @@ impl SeatService {
 
     /// Why a change has to wait.
     fn obstacle(&self, change: &Reconfiguration, backlog: Option<Backlog>) -> Option<String> {
-        if let Some(node) = self.outdated().first() {
-            return Some(format!("the connection with replica {node} has a wire version below {SEATS_VERSION}"));
-        }
         let Reconfiguration::Seat(change) = change else { return None };
         if let Some((credits, shard)) = backlog {
             return Some(format!("shard {shard} has to consume {credits} credits of this shard first"));
@@ -184,10 +168,10 @@ impl SeatService {
             return;
         }
         let progress = Progress::sign(self.view.genesis_hash, node, decided, secrets);
-        let members =
-            self.versions().filter(|(other, _, version)| other.shard == node.shard && *version >= SEATS_VERSION);
+        let connected = self.view.peer_book.among(self.handle.swarm().connected());
+        let members = connected.into_iter().filter(|(other, _)| other.shard == node.shard);
         let told: Vec<_> =
-            members.map(|(_, peer, _)| self.handle.swarm().request(peer, progress.encode(), LOOK)).collect();
+            members.map(|(_, peer)| self.handle.swarm().request(peer, progress.encode(), LOOK)).collect();
         // A member with next keys is its own candidate.
         self.note_progress(progress);
         // A member that has missed it gets the next one.

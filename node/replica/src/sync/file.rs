@@ -59,8 +59,11 @@ pub enum FileError {
         source: io::Error,
     },
     /// The file has another format.
-    #[error("{} is no snapshot, or has another version", .0.display())]
+    #[error("{} is no snapshot", .0.display())]
     Magic(PathBuf),
+    /// It has a version that this release cannot read.
+    #[error(transparent)]
+    Version(#[from] smt_base::version::Unsupported),
     /// The file is incomplete.
     #[error("the snapshot {} is incomplete: it ends after {bytes} bytes", file.display())]
     Torn {
@@ -105,6 +108,10 @@ impl Part {
     }
 }
 
+fn version(magic: &[u8]) -> Option<u32> {
+    str::from_utf8(magic).ok()?.strip_prefix("smt-snapshot ")?.lines().next()?.parse().ok()
+}
+
 /// Reads one record after another.
 pub struct Reader {
     file: PathBuf,
@@ -126,7 +133,10 @@ impl Reader {
         match input.read_exact(&mut magic) {
             Ok(()) if magic == *MAGIC => Ok(Reader { file: file.to_owned(), input, at: 16, count: 0 }),
             Err(error) if error.kind() != io::ErrorKind::UnexpectedEof => Err(failed(error)),
-            _ => Err(FileError::Magic(file.to_owned())),
+            _ => Err(match version(&magic).zip(version(MAGIC)).filter(|(found, known)| found != known) {
+                Some((found, known)) => smt_base::version::Unsupported::new(file, found, known).into(),
+                None => FileError::Magic(file.to_owned()),
+            }),
         }
     }
 
@@ -316,7 +326,7 @@ mod tests {
     fn other_files_and_false_lengths_are_refused() {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("snapshot");
-        for other in [&b""[..], b"smt", b"smt-snapshot 1\n\0", &[0; 64]] {
+        for other in [&b""[..], b"smt", b"smt-snapshot x\n\0", &[0; 64]] {
             std::fs::write(&file, other).unwrap();
             assert!(matches!(parts(&file), Err(FileError::Magic(_))), "{other:?}");
         }

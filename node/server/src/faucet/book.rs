@@ -10,6 +10,9 @@ use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv6Addr};
 use std::time::Duration;
 
+/// Only later versions of the book's file have the field `version`.
+pub(super) const VERSION: u32 = 1;
+
 const DAY_US: u64 = 86_400_000_000;
 
 /// Payments to one client in a day, however small: each costs the faucet a fee, and may create an account.

@@ -25,7 +25,6 @@ impl Local {
             epoch: Decimal(candidate.progress.decided.0),
         });
         let (approvals, candidates) = (approvals.collect(), candidates.collect());
-        let outdated = self.seat_service.outdated().iter().map(ToString::to_string).collect();
         let asked = self.handle.ask(move |replica, _| {
             let committee = replica.committee();
             Seats {
@@ -37,7 +36,6 @@ impl Local {
                 seats: committee.indices().zip(committee.members()).map(|(at, keys)| seat(replica, at, keys)).collect(),
                 approvals,
                 candidates,
-                outdated,
                 announced: replica.announced().map(change),
             }
         });

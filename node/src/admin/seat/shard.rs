@@ -7,7 +7,6 @@ use smt_api::methods::{GetNodeInfo, GetSeats};
 use smt_api::schema::{Change, Empty, NodeInfo, OwnApproval, Seat, Seats};
 use smt_api::wire::Hex32;
 use smt_base::output::{duration, one_line};
-use smt_replica::peers::SEATS_VERSION;
 use smt_replica::seat::approvals::Name;
 use smt_replica::seat::{Fingerprint, Request};
 use smt_types::address::Hrp;
@@ -172,7 +171,7 @@ impl Shard {
     }
 
     fn table(&self) -> String {
-        let Seats { shard, epoch, since, rules, seats, outdated, .. } = &self.seats;
+        let Seats { shard, epoch, since, rules, seats, .. } = &self.seats;
         let row = |seat: &Seat| {
             let report = match self.silence(seat.replica) {
                 None if self.own().is_none() => "a follower sees no reports".to_owned(),
@@ -189,12 +188,7 @@ impl Shard {
             [format!("seat {}", self.place(seat.replica)), format!("key {}", print(seat.key)), notes.join("; ")]
         };
         let rows = columns(&seats.iter().map(row).collect::<Vec<_>>());
-        let outdated = (!outdated.is_empty()).then(|| {
-            let who = one_line(&outdated.join(", "));
-            format!("Changes wait: the connections with {who} have a wire version below {SEATS_VERSION}. Upgrade both ends.\n")
-        });
-        let head = format!("shard {shard}: epoch {epoch}, rules {rules}, committee since epoch {since}");
-        format!("{head}\n{rows}{}", outdated.unwrap_or_default())
+        format!("shard {shard}: epoch {epoch}, rules {rules}, committee since epoch {since}\n{rows}")
     }
 
     /// How far a change is. `replaced`: the seat that gets new keys.

@@ -70,11 +70,6 @@ fn same_text_in_other_bytes_is_the_same_passphrase() {
         keystore.create(&name(key), &seed(byte), typed, QUICK).unwrap();
         assert!([&composed, &decomposed].iter().all(|passphrase| opens(key, passphrase).as_bytes() == &[byte; 32]));
     }
-    // Encrypted by a version that took the bytes as they were typed.
-    let path = keystore.path(&name("c"));
-    let sealed = seal(&path, seed(3).as_bytes(), crate::address_of(&seed(3)), &decomposed, QUICK).unwrap();
-    durable::create(&path, &file_bytes(sealed).unwrap()).unwrap();
-    assert!([&composed, &decomposed].iter().all(|passphrase| opens("c", passphrase).as_bytes() == &[3; 32]));
 }
 
 #[test]

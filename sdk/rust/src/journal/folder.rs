@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use smt_types::{Digest, NetworkId};
 use std::path::{Path, PathBuf};
 
-/// Version of the pin file.
+/// The version of everything in a network's directory. The pin file states it.
 const VERSION: u32 = 1;
 
 const PIN: &str = "pin.json";
@@ -48,15 +48,22 @@ struct PinFile {
     file_digest: String,
 }
 
+#[derive(Deserialize)]
+struct Versioned {
+    version: u32,
+}
+
 impl Pin {
     /// The pin in a network's directory.
     pub fn read(dir: &Path) -> Result<Option<Pin>> {
         let bytes = Store::on_disk(dir).read(PIN, PIN_BYTES_MAX);
         let Some(bytes) = bytes.map_err(|source| file_error(dir, source))? else { return Ok(None) };
-        let pin: PinFile = serde_json::from_slice(&bytes).map_err(|error| damaged(dir, error))?;
-        if pin.version != VERSION {
-            return Err(damaged(dir, format!("it has version {}, but this program reads {VERSION}", pin.version)));
+        // The version comes first, because a later one may have other fields.
+        let Versioned { version } = serde_json::from_slice(&bytes).map_err(|error| damaged(dir, error))?;
+        if version != VERSION {
+            return Err(JournalError::Version { path: dir.to_owned(), found: version, known: VERSION });
         }
+        let pin: PinFile = serde_json::from_slice(&bytes).map_err(|error| damaged(dir, error))?;
         match (Digest::from_hex(&pin.genesis_hash), Digest::from_hex(&pin.file_digest)) {
             (Some(hash), Some(file)) => Ok(Some(Pin { hash, file })),
             _ => Err(damaged(dir, "its digests must be 64 hex digits each")),

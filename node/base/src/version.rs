@@ -1,0 +1,57 @@
+//! The versions of files. Readers check the version before anything else, because a later one may have other fields, and its file must
+//! not look damaged.
+
+use serde::Deserialize;
+use std::path::{Path, PathBuf};
+
+/// A file has a version that this release cannot read.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{} has format version {found}, but this release reads version {known}{}", path.display(), self.advice())]
+pub struct Unsupported {
+    /// The file or directory.
+    pub path: PathBuf,
+    /// Its version.
+    pub found: u32,
+    /// The version that this release reads.
+    pub known: u32,
+}
+
+impl Unsupported {
+    /// For the file or directory at `path`.
+    #[must_use]
+    pub fn new(path: &Path, found: u32, known: u32) -> Unsupported {
+        Unsupported { path: path.to_owned(), found, known }
+    }
+
+    fn advice(&self) -> &'static str {
+        if self.found > self.known { ": install a newer release" } else { "" }
+    }
+}
+
+#[derive(Deserialize)]
+struct Versioned {
+    version: u32,
+}
+
+/// Checks the field `version` of a TOML file. Any other fault, also a missing field, is left to the file's parser.
+///
+/// # Errors
+/// The file names a version other than `known`.
+pub fn check_toml(path: &Path, bytes: &[u8], known: u32) -> Result<(), Unsupported> {
+    check(path, crate::text::decode(bytes).ok().and_then(|text| toml::from_str(text).ok()), known)
+}
+
+/// The same for JSON.
+///
+/// # Errors
+/// The file names a version other than `known`.
+pub fn check_json(path: &Path, bytes: &[u8], known: u32) -> Result<(), Unsupported> {
+    check(path, serde_json::from_slice(bytes).ok(), known)
+}
+
+fn check(path: &Path, found: Option<Versioned>, known: u32) -> Result<(), Unsupported> {
+    match found {
+        Some(Versioned { version }) if version != known => Err(Unsupported::new(path, version, known)),
+        _ => Ok(()),
+    }
+}
