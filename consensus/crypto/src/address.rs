@@ -9,6 +9,7 @@ use bech32::{Bech32m, Hrp as Prefix};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::fmt;
 use std::io::Read;
+use std::ops::Range;
 use std::str::FromStr;
 
 /// Why text is not an address or a shard word. A refused address is never repeated: it may be a secret in the wrong place.
@@ -209,11 +210,17 @@ impl ShardAddress {
         (0..Self::count(level)).map(move |index| ShardAddress { level, index })
     }
 
+    /// The indices of the words of `level` that begin with this one; none if this one is longer.
+    #[must_use]
+    pub fn indices(self, level: u8) -> Range<usize> {
+        let count = level.checked_sub(self.level).map_or(0, Self::count) as usize;
+        let first = count.saturating_mul(self.index as usize);
+        first..first.saturating_add(count)
+    }
+
     /// The words of `level` that begin with this one, in order.
     pub fn shards(self, level: u8) -> impl Iterator<Item = ShardAddress> {
-        let count = level.checked_sub(self.level).map_or(0, Self::count);
-        let first = self.index.saturating_mul(count);
-        (first..first.saturating_add(count)).filter_map(move |index| ShardAddress::new(level, index))
+        self.indices(level).filter_map(move |index| ShardAddress::new(level, u32::try_from(index).ok()?))
     }
 
     /// The first candidate of each shard of `level`, in shard order. For n shards that takes about n · ln n random candidates, where a

@@ -49,10 +49,7 @@ impl Network {
     /// The headers of a triangle at genesis.
     #[must_use]
     pub fn genesis_headers_in(&self, triangle: ShardAddress) -> &[SnapshotHeader] {
-        let above = |header: &SnapshotHeader| header.shard.prefix(triangle.level());
-        let first = self.genesis_headers.partition_point(|header| above(header) < Some(triangle));
-        let end = self.genesis_headers.partition_point(|header| above(header) <= Some(triangle));
-        self.genesis_headers.get(first..end).unwrap_or_default()
+        self.genesis_headers.get(triangle.indices(self.level)).unwrap_or_default()
     }
 
     /// The account that collects the fees of a shard; `None` without prices.

@@ -72,14 +72,12 @@ impl Tiling {
     /// The indices of a triangle's shards; none for a word that is longer than the shards'.
     #[must_use]
     pub fn indices(self, triangle: ShardAddress) -> Range<usize> {
-        let count = self.level.checked_sub(triangle.level()).map_or(0, ShardAddress::count) as usize;
-        let first = count.saturating_mul(triangle.index() as usize);
-        first..first.saturating_add(count)
+        triangle.indices(self.level)
     }
 
     /// The shards of a triangle, in order.
     pub fn shards(self, triangle: ShardAddress) -> impl Iterator<Item = ShardAddress> {
-        self.indices(triangle).filter_map(move |index| ShardAddress::new(self.level, u32::try_from(index).ok()?))
+        triangle.shards(self.level)
     }
 
     /// A root as the circuits have it. A network that is smaller than a `Step` takes its first places, and [`Leaf::padding`] the others.

@@ -6,10 +6,7 @@ import { Badge, type Column, foreign, Reported } from "../ui.js";
 import { Claim, isFalse, useEntry, type Verified } from "../verify.js";
 import { useBench } from "./bench.js";
 
-/** Whether the description is verified. It decides what an entry's bytes mean. */
-export const IsDescriptionProven = createContext(false);
-
-/** The verified program, if its description is the one that is shown. */
+/** The verified program, if its description is the one that is shown. The description decides what an entry's bytes mean. */
 export const ProvenProgram = createContext<Verified<unknown> | undefined>(undefined);
 
 export function MethodsMark() {
@@ -24,11 +21,12 @@ interface Shown {
 }
 
 function EntryProof({ of }: { of: Shown }) {
-  const { reply, error } = useEntry(useBench().address, of.key);
-  const isDescriptionProven = useContext(IsDescriptionProven);
+  const { address, network } = useBench();
+  const { reply, error } = useEntry(address, of.key);
+  const program = useContext(ProvenProgram);
   if (!reply && error) return <Badge tone={isFalse(error) ? "bad" : "warn"} title={foreign(error.message)}>{isFalse(error) ? "false proof" : "no proof"}</Badge>;
   if (!reply) return <Badge>checking</Badge>;
-  if (!isDescriptionProven) return <Badge tone="warn">unverified types</Badge>;
+  if (!program && !network.isClosed) return <Badge tone="warn">unverified types</Badge>;
   const signed = reply.value.value;
   if ((signed && bytesToHex(signed)) === of.value) return <Claim of={reply} show={() => null} />;
   return <Badge tone="warn" title="The signed state has another value. A change takes an epoch or two to get there.">differs</Badge>;

@@ -23,7 +23,7 @@ import { Methods } from "./methods.js";
 import { Mutator } from "./mutator.js";
 import { OperationView } from "./operation.js";
 import { Pay } from "./pay.js";
-import { IsDescriptionProven, ProvenProgram } from "./proofs.js";
+import { ProvenProgram } from "./proofs.js";
 import { Scheduled } from "./scheduled.js";
 import { State } from "./state.js";
 import { type ObjectInfo, Summary } from "./summary.js";
@@ -110,11 +110,13 @@ function ObjectView({ info, error, callers, hasFaucet }: { info: ObjectInfo; err
   const isProven = network.isClosed || isSame;
   // These fetch their own data, so a new `info` need not render them again.
   const parts = useMemo(() => ({
-    state: mayInspect(bench) ? <IsDescriptionProven.Provider value={isProven}><Pulse /><State /></IsDescriptionProven.Provider> : <Closed />,
+    state: mayInspect(bench) ? <><Pulse /><State /></> : <Closed />,
     activity: mayInspect(bench) && <Activity />,
     getters: <Methods kind="getter" body={(method) => <Getter method={method} />} />,
     mutators: <Methods kind="mutator" body={(method) => <Mutator method={method} isProven={isProven} />} />,
   }), [bench, isProven]);
+  const program = isSame ? proven.reply : undefined;
+  const state = <ProvenProgram.Provider value={program}>{parts.state}</ProvenProgram.Provider>;
   const isWide = description.state.some((field) => !isSingle(field) && (fieldsOf(field.type)?.length ?? 1) > NARROW_COLUMNS_MAX);
   return (
     <Page kind="Shared object" title={<Foreign text={description.name || "Object"} />} subtitle={<>{description.text?.trim() && <p><Doc text={description.text} /></p>}<Id of={address} full /></>}>
@@ -122,10 +124,10 @@ function ObjectView({ info, error, callers, hasFaucet }: { info: ObjectInfo; err
       {error && <Trouble of={error} what="This object" />}
       <Summary info={info} proven={proven} />
       <Shortcuts />
-      {isWide && parts.state}
+      {isWide && state}
       <Columns wide="left">
         <div class="stack">
-          {!isWide && parts.state}
+          {!isWide && state}
           {parts.activity}
           {mayInspect(bench) && info.scheduled > 0 && <Scheduled />}
           {parts.getters}
@@ -133,7 +135,7 @@ function ObjectView({ info, error, callers, hasFaucet }: { info: ObjectInfo; err
         <div class="stack">
           <CallerChoice callers={callers} hasOwner={info.owner !== undefined} />
           <Join key={bench.caller.address} />
-          <ProvenProgram.Provider value={isSame ? proven.reply : undefined}>{parts.mutators}</ProvenProgram.Provider>
+          <ProvenProgram.Provider value={program}>{parts.mutators}</ProvenProgram.Provider>
           <Pay hasFaucet={hasFaucet} />
         </div>
       </Columns>

@@ -1,7 +1,7 @@
 //! Serves paths from the newest global proof into this shard's state.
 
 use super::Local;
-use super::proven::lock;
+use crate::live::lock;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema;
 use smt_api::wire::{Decimal, HexBytes};
