@@ -213,7 +213,6 @@ pub struct SwarmHandle {
     pub(crate) commands: mpsc::Sender<Command>,
     pub(crate) answers: mpsc::UnboundedSender<Answer>,
     pub(crate) done: watch::Receiver<()>,
-    pub(crate) newest_version: u16,
 }
 
 impl SwarmHandle {
@@ -378,12 +377,6 @@ impl SwarmHandle {
     #[must_use]
     pub fn version(&self, peer: &PeerId) -> Option<u16> {
         self.shared.book().peers.get(peer)?.version
-    }
-
-    /// The newest wire version that we offer.
-    #[must_use]
-    pub fn newest_version(&self) -> u16 {
-        self.newest_version
     }
 
     /// Peers known or connected, ordered by id.

@@ -376,7 +376,6 @@ async fn a_connection_uses_the_newest_common_version_also_after_a_restart() {
         start(SwarmConfig { network: NetworkTag { oldest, newest, ..network() }, ..config(seed, &[]) })
     };
     let mut a = speaking(1, 9, 10).await;
-    assert_eq!(a.handle.newest_version(), 10);
     for (oldest, newest, common) in [(9, 9, 9), (9, 10, 10), (8, 9, 9), (10, 11, 10)] {
         let b = speaking(2, oldest, newest).await;
         b.handle.add_peer(a.entry());

@@ -55,16 +55,6 @@ impl NetworkKind {
         }
     }
 
-    /// The kind whose addresses have this prefix.
-    #[must_use]
-    pub const fn of_hrp(hrp: Hrp) -> NetworkKind {
-        match hrp {
-            Hrp::Dev => NetworkKind::Development,
-            Hrp::Test => NetworkKind::Test,
-            Hrp::Main => NetworkKind::Value,
-        }
-    }
-
     /// The numbers of such networks.
     #[must_use]
     pub const fn numbers(self) -> RangeInclusive<u32> {
@@ -115,7 +105,7 @@ mod tests {
     fn name_prefix_and_number_each_tell_the_kind() {
         for kind in NetworkKind::ALL {
             assert_eq!(kind.to_string().parse(), Ok(kind));
-            assert_eq!(NetworkKind::of_hrp(kind.hrp()), kind);
+            assert!(NetworkKind::ALL.iter().all(|other| *other == kind || other.hrp() != kind.hrp()));
             for bits in [0, 1, 0x3fff_ffff, 0x4000_0000, 0x7fff_ffff, 0x8000_0000, 0xc000_0000, u32::MAX] {
                 let number = kind.number_from(bits);
                 assert!(kind.numbers().contains(&number.0), "{kind} {bits}");

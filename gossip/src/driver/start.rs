@@ -42,7 +42,7 @@ pub async fn spawn(mut config: SwarmConfig) -> Result<(SwarmHandle, EventReceive
     let (commands, command_queue) = mpsc::channel(COMMANDS_MAX);
     let (answers, answer_queue) = mpsc::unbounded_channel();
     let (alive, done) = watch::channel(());
-    let (limits, newest_version) = (config.limits.clone(), config.network.newest);
+    let limits = config.limits.clone();
     let mut inbox = Inbox::new(delivery);
     inbox.push(SwarmEvent::Listening(listen), None);
     let driver = Driver {
@@ -65,7 +65,7 @@ pub async fn spawn(mut config: SwarmConfig) -> Result<(SwarmHandle, EventReceive
         supervise(driver, swarm).await;
         drop(alive);
     });
-    let handle = SwarmHandle { shared, commands, answers, done, newest_version };
+    let handle = SwarmHandle { shared, commands, answers, done };
     Ok((handle, events))
 }
 
