@@ -1,6 +1,5 @@
 //! The vectors that `scripts/vectors_trie.py` computes from the written rules, against this crate.
 
-use crate::cases::{ChunksCase, HistoryCase, RootCase, bytes32};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
@@ -32,6 +31,46 @@ struct ProofCase {
     key: String,
     kind: String,
     encoded: String,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct EntryCase {
+    key: String,
+    value: String,
+    sum: String,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct RootCase {
+    name: String,
+    root_depth: u8,
+    entries: Vec<EntryCase>,
+    hash: String,
+    sum: String,
+}
+
+#[derive(Deserialize)]
+struct ChunksCase {
+    trie: String,
+    entries_max: usize,
+    chunks: Vec<String>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct HistoryCase {
+    entries: Vec<String>,
+    root: String,
+    /// Of some of the entries.
+    inclusion: Vec<String>,
+    /// With some of the smaller histories.
+    consistency: Vec<String>,
+}
+
+fn bytes32(text: &str) -> [u8; 32] {
+    hex::decode(text).unwrap().try_into().unwrap()
 }
 
 fn folder() -> PathBuf {

@@ -1,12 +1,12 @@
 //! Snapshots: cutting, checking and putting together again, and every alteration refused.
 
+use crate::cases::config;
 use crate::fuzz_bodies::chunks;
 use crate::reference::{Reference, cases, flipped, random_key, trie_of};
 
 use std::slice::from_ref;
 
 use proptest::prelude::*;
-use proptest::test_runner::RngSeed;
 use smt_trie_proof::{
     CHUNK_ENTRIES_MAX, Chunk, ChunkDecodeError, ChunkEntry, ChunkError, DecodeError, Key, KeyPath, Nodes, ProofError,
     Root, ShapeError, SubtreeError, chunk_at, subtree_root,
@@ -218,12 +218,7 @@ fn malformed_chunks_name_their_fault() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig {
-        cases: 200,
-        failure_persistence: None,
-        rng_seed: RngSeed::Fixed(1),
-        ..ProptestConfig::default()
-    })]
+    #![proptest_config(config(200))]
 
     #[test]
     fn any_trie_survives(
@@ -239,27 +234,5 @@ proptest! {
         let trie = trie_of(keys, root_depth);
         prop_assert_eq!(import(&export(&trie, entries_max), &trie.root()), entries(&trie));
         prop_assert_eq!(subtree_root(root_depth, &entries(&trie)), Ok(trie.root()));
-    }
-
-    #[test]
-    fn altered_bytes_are_no_chunk(
-        changes in prop::collection::vec((any::<prop::sample::Index>(), any::<u8>(), 0u8..3), 1..6),
-    ) {
-        let trie = trie_of((0..30).map(random_key), 0);
-        let genuine = export(&trie, 4);
-        let mut bytes = genuine[0].clone();
-        for (at, byte, kind) in changes {
-            let at = at.index(bytes.len());
-            match kind {
-                0 => bytes[at] = byte,
-                1 => bytes.insert(at, byte),
-                _ => bytes.splice(at.., genuine[1][at.min(genuine[1].len())..].iter().copied()).for_each(drop),
-            }
-        }
-        let accepted = Chunk::decode(&bytes).is_ok_and(|chunk| {
-            assert_eq!(chunk.encode(), bytes);
-            chunk.verify(&trie.root()).is_ok()
-        });
-        prop_assert_eq!(accepted, genuine.contains(&bytes));
     }
 }

@@ -14,4 +14,3 @@ mod fuzz_smoke;
 mod history;
 mod proofs;
 mod reference;
-mod vectors;

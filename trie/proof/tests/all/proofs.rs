@@ -1,9 +1,7 @@
 //! Honest proofs answer, altered, misdirected and malformed ones fail; openings show every sum.
 
-use crate::cases::config;
 use crate::reference::{self, Reference, cases, flipped, random_key, trie_of};
 
-use proptest::prelude::*;
 use smt_trie_proof::{
     DecodeError, EMPTY_HASH, InnerNode, Key, KeyPath, LeafNode, Nodes, PROOF_BYTES_MAX, Proof, ProofError, Root, Skip,
     Slot, SumsError, prove, prove_sums, verify_sums,
@@ -402,36 +400,5 @@ fn money_that_is_there_twice_is_seen_where_sums_are_opened() {
         assert_eq!(prove(&trie, key).verify(&root, key).unwrap().sum(), Some(100), "a path alone does not show it");
         let refused = verify_sums(&prove_sums(&trie, key), &root, key);
         assert_eq!(refused, Err(SumsError::Sum { stated: 100, children: 200 }));
-    }
-}
-
-proptest! {
-    #![proptest_config(config(512))]
-
-    #[test]
-    fn decoding_never_panics_and_has_one_form(
-        head in proptest::collection::vec(0u8..4, 0..3),
-        tail in proptest::collection::vec(any::<u8>(), 0..300),
-        key: Key,
-    ) {
-        let bytes = [head, tail].concat();
-        if let Ok(proof) = Proof::decode(&bytes) {
-            prop_assert_eq!(proof.encode(), bytes);
-            let nothings = Root { hash: [1; 32], sum: 1 };
-            prop_assert!(proof.verify(&nothings, &key).is_err());
-        }
-    }
-
-    #[test]
-    fn altered_bytes_never_verify(seed in 0u32..64, at: prop::sample::Index, with: Vec<u8>) {
-        let trie = trie_of((0..40).map(random_key), 0);
-        let key = random_key(seed);
-        let honest = prove(&trie, &key).encode();
-        let mut bytes = honest.clone();
-        let at = at.index(bytes.len());
-        for (byte, new) in bytes[at..].iter_mut().zip(&with) {
-            *byte = *new;
-        }
-        prop_assert_eq!(accepted(&bytes, &trie.root(), &key), bytes == honest);
     }
 }

@@ -301,6 +301,3 @@ pub(super) fn pow_p58(x: &Field) -> Field {
 
 #[cfg(test)]
 pub(super) mod tests;
-
-#[cfg(test)]
-pub(super) mod edge_tests;

@@ -2,8 +2,7 @@
 #![allow(unsafe_code, reason = "tests")]
 
 use super::super::available;
-use super::super::field::edge_tests::{Draws, Slow, value};
-use super::super::field::tests::{of_lanes, to_lanes};
+use super::super::field::tests::{Draws, Slow, of_lanes, to_lanes, value};
 use super::*;
 use ark_ff::{AdditiveGroup, BigInteger, Field as _, PrimeField};
 use curve25519_dalek::constants::EIGHT_TORSION;

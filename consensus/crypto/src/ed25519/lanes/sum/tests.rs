@@ -1,7 +1,7 @@
 //! The bucket method beside dalek's sums: any digits, any number of terms, points that meet themselves in a bucket.
 #![allow(unsafe_code, reason = "tests")]
 
-use super::super::field::edge_tests::Draws;
+use super::super::field::tests::Draws;
 use super::super::{available, biased};
 use super::{Term, bias, decompress_all};
 use curve25519_dalek::constants::EIGHT_TORSION;
