@@ -3,14 +3,14 @@
 use super::store::Store;
 use anyhow::{Context, Result};
 use smt_consensus::verify::Gate;
-use smt_consensus::{Config, Network, Params, Replica};
+use smt_consensus::{Config, Params, Replica};
 use smt_genesis::keys::ReplicaSecrets;
-use smt_genesis::load_account;
-use smt_ledger::{GenesisState, ShardLedger};
+use smt_genesis::{load_account, network_of};
+use smt_ledger::ShardLedger;
 use smt_types::crypto::SecretKey;
 use smt_types::message::{Message, NodeId};
 use smt_types::{
-    Amount, Bounded, CachedChecker, Canonical, Committee, Genesis, NetworkId, Payment, ReplicaIndex, Seq, ShardAddress,
+    Amount, Bounded, CachedChecker, Canonical, Genesis, NetworkId, Payment, ReplicaIndex, Seq, ShardAddress,
     SignedPayment,
 };
 use std::sync::Arc;
@@ -70,18 +70,7 @@ pub(super) fn set_up(seed: u64, accounts: usize, payments: usize) -> Result<Setu
         Bounded::truncated(vec![Bounded::truncated(secrets.iter().map(ReplicaSecrets::public).collect())]),
         Bounded::truncated(funded),
     );
-    let committees: Vec<Committee> = genesis.check()?;
-    let state = GenesisState::build(&genesis, &committees)?;
-    let network = Arc::new(Network {
-        id: NETWORK,
-        level: shard.level(),
-        committees: committees.into_iter().map(Arc::new).collect(),
-        supply: state.supply,
-        limits: genesis.limits,
-        fee_accounts: genesis.fee_accounts.to_vec(),
-        genesis_headers: state.headers,
-        genesis_tree: state.tree,
-    });
+    let network = Arc::new(network_of(&genesis)?.0);
     let members = nodes.into_iter().zip(secrets).map(|(node, secrets)| {
         let (ledger, _) = ShardLedger::genesis(&genesis, shard)?;
         let mut store = Store::default();

@@ -114,12 +114,8 @@ fn syncs(directory: &Path) -> Result<(f64, f64)> {
     let times = synced_appends(&path);
     // A file that cannot be removed does no harm.
     std::fs::remove_file(&path).ok();
-    let mut times = times.context("syncing in the state directory")?;
-    times.sort_by(f64::total_cmp);
-    // The smallest time that at least this share of all syncs take at most.
-    let percentile =
-        |share: usize| times.get(times.len().saturating_mul(share).div_ceil(100).saturating_sub(1)).copied();
-    percentile(50).zip(percentile(99)).context("nothing was synced")
+    let times = times.context("syncing in the state directory")?;
+    Ok((super::quantile(times.clone(), 0.5), super::quantile(times, 0.99)))
 }
 
 fn synced_appends(path: &Path) -> std::io::Result<Vec<f64>> {

@@ -196,12 +196,6 @@ impl Account {
 }
 
 impl Snapshot {
-    /// When it was taken.
-    #[must_use]
-    pub fn at(&self) -> Instant {
-        self.at
-    }
-
     /// What was used between `earlier` and this snapshot of the same recorder.
     #[must_use]
     pub fn usage_since(&self, earlier: &Snapshot) -> Usage {

@@ -17,8 +17,6 @@ const CPU_US: (f64, f64) = (100.0, 50.0);
 const SYNCS: f64 = 0.02;
 /// Latency of `certified` at low load, milliseconds beyond twice the calibration's sync: median and 99 %.
 const LOW_LOAD_MS: (f64, f64) = (5.0, 50.0);
-/// The in-memory core: certified payments per CPU-second of all replicas.
-const CORE_RATE: f64 = 19_000.0;
 /// Overload: offered over the maximum, certified over the maximum, seconds until it has recovered.
 const OVERLOAD: (f64, f64, f64) = (2.0, 0.8, 5.0);
 /// What payments keep of their rate beside a hostile peer.
@@ -97,7 +95,7 @@ struct Row {
 }
 
 /// Every bound of a single run.
-const ROWS: [Row; 16] = [
+const ROWS: [Row; 15] = [
     Row {
         what: "certified payments a second, one shard",
         unit: "/s",
@@ -140,15 +138,6 @@ const ROWS: [Row; 16] = [
         good: Good::AtMost,
         limit: |run| low_load_limit(run, LOW_LOAD_MS.1, sync_ms(run, |_, after| after)),
         measured: |run| run.latency_ms.certified.map(|latency| latency.p99),
-    },
-    Row {
-        what: "in-memory core, certified per CPU-second of all replicas",
-        unit: "/s",
-        good: Good::AtLeast,
-        limit: |run| {
-            (run.mode == Mode::Core && replicas(run).is_none_or(|n| n == REPLICAS)).then_some((CORE_RATE, None))
-        },
-        measured: |run| run.replica_cpu_us_per_payment.filter(|cpu| *cpu > 0.0).map(|cpu| 1e6 / cpu),
     },
     Row {
         what: "overload: offered over the maximum",

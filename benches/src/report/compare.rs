@@ -251,7 +251,7 @@ mod tests {
     #[test]
     fn other_kinds_and_incomplete_runs_are_refused() {
         let (first, mut second) = pair(1.0);
-        second.mode = Mode::Core;
+        second.mode = Mode::Process;
         assert!(compare(&[(first.clone(), second)]).unwrap_err().to_string().contains("not comparable"));
         let (_, mut second) = pair(1.0);
         second.complete = false;

@@ -86,68 +86,28 @@ impl Plot {
 
         let title = escape(&self.title);
         let mut svg = format!(r#"<svg viewBox="0 0 {WIDTH} {height}" role="img" aria-label="{title}">"#);
-        for (from, to, why) in &self.shaded {
-            let (left, right) = (at_x(*from), at_x(*to));
-            put(
-                &mut svg,
-                format_args!(
-                    r#"<rect class="shaded" x="{left:.1}" y="{TOP}" width="{:.1}" height="{:.1}"/>"#,
-                    right - left,
-                    height - TOP - BOTTOM
-                ),
-            );
-            put(
-                &mut svg,
-                format_args!(
-                    r#"<text class="note" x="{:.1}" y="{:.1}">{why}</text>"#,
-                    left + 4.0,
-                    height - BOTTOM - 6.0
-                ),
-            );
-        }
         let (bottom, right) = (height - BOTTOM, WIDTH - RIGHT);
+        for (from, to, why) in &self.shaded {
+            let left = at_x(*from);
+            rectangle(&mut svg, "shaded", (left, TOP), (at_x(*to) - left, bottom - TOP));
+            label(&mut svg, "note", (left + 4.0, bottom - 6.0), "start", why);
+        }
         for tick in y.ticks() {
             let at = at_y(tick);
-            put(&mut svg, format_args!(r#"<line class="grid" x1="{LEFT}" y1="{at:.1}" x2="{right}" y2="{at:.1}"/>"#));
-            put(
-                &mut svg,
-                format_args!(
-                    r#"<text class="tick" x="{:.1}" y="{:.1}" text-anchor="end">{}</text>"#,
-                    LEFT - 6.0,
-                    at + 4.0,
-                    short(tick)
-                ),
-            );
+            line(&mut svg, "grid", (LEFT, at), (right, at));
+            label(&mut svg, "tick", (LEFT - 6.0, at + 4.0), "end", &short(tick));
         }
         for tick in x.ticks() {
             let at = at_x(tick);
-            put(&mut svg, format_args!(r#"<line class="grid" x1="{at:.1}" y1="{TOP}" x2="{at:.1}" y2="{bottom}"/>"#));
-            put(
-                &mut svg,
-                format_args!(
-                    r#"<text class="tick" x="{at:.1}" y="{:.1}" text-anchor="middle">{}</text>"#,
-                    bottom + 16.0,
-                    short(tick)
-                ),
-            );
+            line(&mut svg, "grid", (at, TOP), (at, bottom));
+            label(&mut svg, "tick", (at, bottom + 16.0), "middle", &short(tick));
         }
-        let middle = LEFT + (WIDTH - LEFT - RIGHT) / 2.0;
-        put(
-            &mut svg,
-            format_args!(
-                r#"<text class="axis" x="{middle}" y="{}" text-anchor="middle">{}</text>"#,
-                height - 6.0,
-                self.x.label
-            ),
-        );
-        put(&mut svg, format_args!(r#"<text class="axis" x="0" y="12">{}</text>"#, self.y.label));
+        label(&mut svg, "axis", (f64::midpoint(LEFT, right), height - 6.0), "middle", self.x.label);
+        label(&mut svg, "axis", (0.0, 12.0), "start", self.y.label);
         if let Some((level, name)) = &self.level {
             let at = at_y(*level);
-            put(&mut svg, format_args!(r#"<line class="level" x1="{LEFT}" y1="{at:.1}" x2="{right}" y2="{at:.1}"/>"#));
-            put(
-                &mut svg,
-                format_args!(r#"<text class="note" x="{:.1}" y="{:.1}">{}</text>"#, LEFT + 4.0, at - 5.0, escape(name)),
-            );
+            line(&mut svg, "level", (LEFT, at), (right, at));
+            label(&mut svg, "note", (LEFT + 4.0, at - 5.0), "start", name);
         }
         for series in &self.series {
             draw(&mut svg, series, at_x, at_y);
@@ -174,31 +134,9 @@ pub fn bars(title: &str, parts: &[(String, f64, String)]) -> Option<String> {
     for (row, (name, share, text)) in parts.iter().enumerate() {
         let top = row as f64 * ROW + 2.0;
         let length = (share / longest).clamp(0.0, 1.0) * (WIDTH - NAME - TEXT);
-        put(
-            &mut svg,
-            format_args!(
-                r#"<text class="tick" x="{:.1}" y="{:.1}" text-anchor="end">{}</text>"#,
-                NAME - 8.0,
-                top + 15.0,
-                escape(name)
-            ),
-        );
-        put(
-            &mut svg,
-            format_args!(
-                r#"<rect class="f0" x="{NAME}" y="{top:.1}" width="{length:.1}" height="{:.1}" rx="2"/>"#,
-                ROW - 5.0
-            ),
-        );
-        put(
-            &mut svg,
-            format_args!(
-                r#"<text class="tick" x="{:.1}" y="{:.1}">{}</text>"#,
-                NAME + length + 8.0,
-                top + 15.0,
-                escape(text)
-            ),
-        );
+        label(&mut svg, "tick", (NAME - 8.0, top + 15.0), "end", name);
+        rectangle(&mut svg, "f0", (NAME, top), (length, ROW - 5.0));
+        label(&mut svg, "tick", (NAME + length + 8.0, top + 15.0), "start", text);
     }
     svg.push_str("</svg>");
     Some(svg)
@@ -271,15 +209,8 @@ fn legend(svg: &mut String, series: &[Series]) {
     let mut at = WIDTH - RIGHT - series.iter().map(|series| width(&series.name)).sum::<f64>();
     for series in series {
         let dashed = if series.dashed { " dashed" } else { "" };
-        put(
-            svg,
-            format_args!(
-                r#"<line class="s{}{dashed}" x1="{at:.1}" y1="8" x2="{:.1}" y2="8"/>"#,
-                series.colour,
-                at + 18.0
-            ),
-        );
-        put(svg, format_args!(r#"<text class="tick" x="{:.1}" y="12">{}</text>"#, at + 22.0, escape(&series.name)));
+        line(svg, &format!("s{}{dashed}", series.colour), (at, 8.0), (at + 18.0, 8.0));
+        label(svg, "tick", (at + 22.0, 12.0), "start", &series.name);
         at += width(&series.name);
     }
 }
@@ -295,6 +226,20 @@ fn short(value: f64) -> String {
     let text = format!("{number:.3}");
     let text = text.trim_end_matches('0').trim_end_matches('.');
     format!("{}{unit}", if text == "-0" { "0" } else { text })
+}
+
+/// `anchor`: the part of the text that lies at the point: "start", "middle" or "end".
+fn label(svg: &mut String, class: &str, (x, y): (f64, f64), anchor: &str, text: &str) {
+    let text = escape(text);
+    put(svg, format_args!(r#"<text class="{class}" x="{x:.1}" y="{y:.1}" text-anchor="{anchor}">{text}</text>"#));
+}
+
+fn line(svg: &mut String, class: &str, (x1, y1): (f64, f64), (x2, y2): (f64, f64)) {
+    put(svg, format_args!(r#"<line class="{class}" x1="{x1:.1}" y1="{y1:.1}" x2="{x2:.1}" y2="{y2:.1}"/>"#));
+}
+
+fn rectangle(svg: &mut String, class: &str, (x, y): (f64, f64), (width, height): (f64, f64)) {
+    put(svg, format_args!(r#"<rect class="{class}" x="{x:.1}" y="{y:.1}" width="{width:.1}" height="{height:.1}"/>"#));
 }
 
 fn put(svg: &mut String, element: std::fmt::Arguments<'_>) {

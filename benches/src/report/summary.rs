@@ -1,9 +1,10 @@
 //! The figures of a run in tables that the terminal and the page share, so that they cannot differ.
 
 use super::bounds::{self, BoundVerdict};
-use super::text::{Table, count, figure, mebibytes, or_dash, percent, utc};
+use super::text::{Table, count, figure, mebibytes, or_dash, percent};
 use crate::result::{Arrivals, Latencies, Mode, Outcome, Percentiles, Verdict};
 use smt_hostile::Tally;
+use std::time::{Duration, UNIX_EPOCH};
 
 /// The kind of run, for titles.
 pub(super) fn title(run: &Outcome) -> String {
@@ -70,7 +71,9 @@ pub(super) fn warnings(run: &Outcome) -> Vec<String> {
 pub(super) fn circumstances(run: &Outcome) -> Table {
     let machine = &run.machine;
     let mut table = Table::new(&[]).of_words();
-    table.row(["run", &format!("{}, window of {} s", utc(run.started_unix_s), figure(run.window_s))]);
+    let started = UNIX_EPOCH.checked_add(Duration::from_secs(run.started_unix_s.min(u32::MAX.into())));
+    let started = or_dash(started, |time| humantime::format_rfc3339_seconds(time).to_string());
+    table.row(["run", &format!("{started}, window of {} s", figure(run.window_s))]);
     table.row(["code", &run.commit]);
     let memory = mebibytes(machine.memory_bytes);
     table.row(["machine", &format!("{}, {} cores, {memory}, Linux {}", machine.cpu, machine.cores, machine.kernel)]);

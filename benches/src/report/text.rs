@@ -59,26 +59,6 @@ pub fn or_dash<T>(number: Option<T>, format: impl Fn(T) -> String) -> String {
     number.map_or_else(|| "–".to_owned(), format)
 }
 
-/// Day and time of day in UTC, from seconds since 1970: `2026-11-20 18:05 UTC`.
-#[must_use]
-pub fn utc(seconds: u64) -> String {
-    const DAY: u64 = 86_400;
-    let leap = |year: u64| year.is_multiple_of(4) && (!year.is_multiple_of(100) || year.is_multiple_of(400));
-    let february = |year: u64| if leap(year) { 29 } else { 28 };
-    let months = |year: u64| [31, february(year), 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
-    let mut days = seconds / DAY;
-    for year in 1970..10_000 {
-        for (month, length) in (1..).zip(months(year)) {
-            if days < length {
-                let (day, hour, minute) = (days.saturating_add(1), seconds % DAY / 3600, seconds % 3600 / 60);
-                return format!("{year}-{month:02}-{day:02} {hour:02}:{minute:02} UTC");
-            }
-            days = days.saturating_sub(length);
-        }
-    }
-    format!("{seconds} s after 1970")
-}
-
 /// Rows below a head; the first column is text, the others are numbers unless said otherwise.
 #[derive(Clone, Debug, Default)]
 pub struct Table {
@@ -189,20 +169,6 @@ mod tests {
         ];
         for (number, text) in cases {
             assert_eq!(figure(number), text);
-        }
-    }
-
-    #[test]
-    fn dates_are_those_of_the_calendar() {
-        let cases = [
-            (0, "1970-01-01 00:00 UTC"),
-            (951_782_399, "2000-02-28 23:59 UTC"),
-            (951_782_400, "2000-02-29 00:00 UTC"),
-            (1_795_207_040, "2026-11-20 20:37 UTC"),
-            (1_798_761_599, "2026-12-31 23:59 UTC"),
-        ];
-        for (seconds, text) in cases {
-            assert_eq!(utc(seconds), text);
         }
     }
 
