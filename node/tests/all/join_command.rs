@@ -1,5 +1,6 @@
 //! `smt-node join`, and the faucet that a joined follower serves.
 
+use crate::bad_input::post;
 use crate::support::join::{BALANCE, HERE, Home, Network, SEED};
 use crate::support::net::{Endpoint, LONG, Process, eventually, smt, turn};
 use serde_json::{Value, json};
@@ -7,8 +8,6 @@ use smt_base::durable;
 use smt_genesis::load_account;
 use smt_harness::output;
 use smt_types::ShardAddress;
-use std::io::{Read as _, Write as _};
-use std::net::TcpStream;
 use std::process::Command;
 use std::time::{Duration, SystemTime};
 
@@ -33,13 +32,8 @@ fn joined(command: Command) -> (Process, Value) {
 /// Calls `smt_faucet` as a proxy would.
 fn ask(line: &Value, forwarded_for: &str, params: &Value) -> Value {
     let body = json!({ "jsonrpc": "2.0", "id": 1, "method": "smt_faucet", "params": params }).to_string();
-    let mut stream = TcpStream::connect(line["rpc"].as_str().unwrap().trim_start_matches("http://")).unwrap();
-    let head = "POST / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Type: application/json";
-    write!(stream, "{head}\r\nX-Forwarded-For: {forwarded_for}\r\nContent-Length: {}\r\n\r\n{body}", body.len())
-        .unwrap();
-    let mut reply = String::new();
-    stream.read_to_string(&mut reply).unwrap();
-    serde_json::from_str(reply.split_once("\r\n\r\n").unwrap().1).unwrap()
+    let headers = format!("Content-Type: application/json\r\nX-Forwarded-For: {forwarded_for}\r\n");
+    serde_json::from_str(&post(line["rpc"].as_str().unwrap(), &headers, body.as_bytes()).1).unwrap()
 }
 
 #[test]

@@ -17,16 +17,6 @@ const THREADS: usize = 4;
 /// Payments of a payer in one call.
 const RUN: usize = 25;
 
-/// CPU time of this process so far, seconds.
-fn cpu_seconds() -> f64 {
-    let stat = std::fs::read_to_string("/proc/self/stat").unwrap_or_default();
-    let ticks = |field: usize| -> f64 {
-        let after = stat.rsplit(')').next().unwrap_or_default();
-        after.split_whitespace().nth(field).and_then(|word| word.parse().ok()).unwrap_or(0.0)
-    };
-    (ticks(11) + ticks(12)) / 100.0
-}
-
 /// Sends until everything is final, the same bytes each time.
 fn pay_all(net: &Net, payments: &[SignedPayment], entry: &Endpoint) {
     let mut open: Vec<&SignedPayment> = payments.iter().collect();
@@ -110,6 +100,7 @@ fn ten_thousand_payments_keep_the_supply() {
         *most = (*most).max(cut.in_flight.0);
         cuts_seen.fetch_add(1, Ordering::Relaxed);
     };
+    let cpu_seconds = || smt_base::resources::Process::read().cpu_s.unwrap_or_default();
     let (begin, cpu) = (Instant::now(), cpu_seconds());
     let mut took = Duration::ZERO;
     std::thread::scope(|scope| {

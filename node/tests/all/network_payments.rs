@@ -1,9 +1,8 @@
 //! First steps: start a network and pay, with the typed client, with a raw HTTP request, and across shards.
 
 use crate::bad_input::post;
-use crate::support::net::{
-    self, Endpoint, LONG, Local, Net, PROGRAM, Person, Process, Rng, eventually, seed, turn, wire,
-};
+use crate::support::net::{self, Endpoint, LONG, Local, Net, Person, Process, Rng, eventually, seed, turn, wire};
+use crate::wallet_private::user::User;
 use smt_api::methods::{GetAccountHistory, GetProof};
 use smt_api::schema::{self, Stage, WaitFor};
 use smt_api::wire::Decimal;
@@ -22,7 +21,7 @@ fn report(what: &str, took: Duration, goal: Duration) {
 
 /// A request as any language would write it, without our client.
 fn raw_http(endpoint: &Endpoint, body: &str) -> serde_json::Value {
-    let (status, body) = post(endpoint, "Content-Type: application/json\r\n", body.as_bytes());
+    let (status, body) = post(endpoint.client.url(), "Content-Type: application/json\r\n", body.as_bytes());
     assert_eq!(status, 200, "{body}");
     let start = body.find('{').unwrap();
     let end = body.rfind('}').unwrap();
@@ -241,57 +240,6 @@ fn many_ask_one_faucet_at_once() {
     }
 }
 
-/// The wallet as a person uses it: pay, fetch the receipt and the genesis, check offline; a flipped bit is refused.
-fn wallet_pays(net: &Net, line: &serde_json::Value) {
-    use std::os::unix::fs::PermissionsExt as _;
-    let home = tempfile::tempdir().unwrap();
-    let path = |name: &str| home.path().join(name).to_str().unwrap().to_owned();
-    let url = net.endpoints[3].client.url();
-    let run = |words: &[&str]| {
-        let mut command = std::process::Command::new(PROGRAM);
-        let output = command.args(words).env("SMT_WALLET_DIR", path("wallet")).env("SMT_RPC", url).output().unwrap();
-        (output.status.success(), net::text(&output))
-    };
-    let works = |words: &[&str]| {
-        let (success, text) = run(words);
-        assert!(success, "smt-node {words:?}: {text}");
-        text
-    };
-    let key = &line["keys"][5];
-    std::fs::write(path("key"), key["seed"].as_str().unwrap()).unwrap();
-    std::fs::set_permissions(path("key"), std::fs::Permissions::from_mode(0o600)).unwrap();
-    let payee = line["keys"][6]["address"].as_str().unwrap();
-    let begin = Instant::now();
-    let sent = works(&[
-        "wallet",
-        "send",
-        "--json",
-        "--key-file",
-        &path("key"),
-        "--to",
-        payee,
-        "--amount",
-        "1234",
-        "--wait",
-        "final",
-    ]);
-    report("wallet as a process, final", begin.elapsed(), Duration::from_secs(1));
-    let sent: serde_json::Value =
-        serde_json::from_str(sent.lines().next().unwrap()).unwrap_or_else(|error| panic!("{error}: {sent}"));
-    let id = sent["id"].as_str().unwrap_or_else(|| panic!("the id of the payment in {sent}"));
-    works(&["wallet", "receipt", id, "--out", &path("receipt")]);
-    works(&["wallet", "genesis", "--out", &path("genesis")]);
-    works(&["receipt", "verify", &path("receipt"), "--genesis", &path("genesis")]);
-    let balance = works(&["wallet", "balance", payee]);
-    println!("{}", balance.trim_end());
-    let mut bytes = std::fs::read(path("receipt")).unwrap();
-    let middle = bytes.len() / 2;
-    bytes[middle] ^= 1;
-    std::fs::write(path("flipped"), bytes).unwrap();
-    let (success, text) = run(&["receipt", "verify", &path("flipped"), "--genesis", &path("genesis")]);
-    assert!(!success, "a flipped receipt verifies: {text}");
-}
-
 #[test]
 fn the_binary_takes_payments_within_seconds() {
     let _turn = turn();
@@ -317,7 +265,10 @@ fn the_binary_takes_payments_within_seconds() {
         let receipt = hex::decode(answer["result"]["receipt"].as_str().unwrap_or_else(|| panic!("{answer}"))).unwrap();
         assert_eq!(net.verify(&receipt).unwrap().payment(), &signed);
     }
-    wallet_pays(&net, &line);
+    let user = User::with_seed(net.endpoints[3].client.url(), line["keys"][5]["seed"].as_str().unwrap());
+    let begin = Instant::now();
+    user.done(&format!("send KEY --to {} --amount 1234 --wait final", net.people[6].text()));
+    report("wallet as a process, final", begin.elapsed(), Duration::from_secs(1));
     let took = process.stop(Signal::INT, Duration::from_secs(10));
     report("graceful stop", took, Duration::from_secs(5));
 }

@@ -20,10 +20,7 @@ const GET: u32 = 4;
 const LIST: u32 = 5;
 
 pub fn metric(endpoint: &Endpoint, name: &str) -> u64 {
-    use std::io::Write as _;
-    let mut stream = std::net::TcpStream::connect(endpoint.client.url().trim_start_matches("http://")).unwrap();
-    stream.write_all(b"GET /metrics HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n").unwrap();
-    let text = std::io::read_to_string(stream).unwrap();
+    let (_, text) = smt_harness::probe::get(endpoint.client.url(), "/metrics").unwrap();
     text.lines().find_map(|line| line.strip_prefix(name)?.trim().strip_suffix(".0")?.parse().ok()).unwrap()
 }
 
@@ -70,6 +67,19 @@ fn watchers_and_readers_share_one_run_and_watchers_get_small_patches() {
     let removed = object(at, &wallet, &["remove", &room.0, "--yes"]);
     assert_eq!(removed["ok"], true, "{removed}");
     assert!(watchers.iter_mut().all(|watcher| notification(watcher)["closed"].is_string()));
+}
+
+#[test]
+fn subscriber_gets_the_call_that_destroys_its_object() {
+    let (local, wallet) = (Local::start(1, 3, 300), tempfile::tempdir().unwrap());
+    let at = &local.net.endpoints[0];
+    let club = publish(at, &wallet, "club");
+    let mut socket = Socket::subscribe(at.client.url(), json!({ "topic": "object", "address": club }));
+    assert!(socket.next()["error"].is_null());
+    let closed = object(at, &wallet, &["call", &club.0, "close"]);
+    assert_eq!(closed["ok"], true, "{closed}");
+    assert_eq!(notification(&mut socket)["event"]["method"], 4);
+    assert!(notification(&mut socket)["closed"].is_string());
 }
 
 #[test]

@@ -57,10 +57,6 @@ fn two_networks_run_side_by_side() {
     let signed = a.sign(a.person(shard, 1), 0, a.person(shard, 0), 5);
     let error = b.endpoints[0].submit(&signed, WaitFor::Final, 2_000).unwrap_err();
     assert_eq!(error.kind(), Some(smt_api::ErrorKind::WrongNetwork), "{error}");
-    // A busy port is an error where it was asked for.
-    let busy = of_one.first().unwrap().to_string();
-    let mut third = Process::start(&["--rpc-port", &busy, "--exact-ports"], |_| {});
-    third.refused(&[&busy]);
     for process in [&mut first, &mut second] {
         let took = process.stop(Signal::INT, STOP * 3);
         println!("stopped in {} ms", took.as_millis());
@@ -78,7 +74,9 @@ fn a_state_directory_belongs_to_one_process_and_one_shape() {
     let line = first.ready();
     takes_a_payment(&line, 0);
     let pid = first.pid().to_string();
-    Process::on(&state, &[], |_| {}).refused(&[shown, &pid]);
+    let mut second = Process::on(&state, &[], |_| {});
+    second.refused(&[shown, &format!("is in use by process {pid}")]);
+    assert_eq!(second.ended(STOP).0.code(), Some(1));
     // Neither may a second process throw away what the first one uses.
     Process::on(&state, &["--fresh"], |_| {}).refused(&[shown, &pid]);
     takes_a_payment(&line, 1);

@@ -12,7 +12,7 @@ type Lie = Arc<dyn Fn(&Value, &dyn Fn() -> Value) -> Value + Send + Sync>;
 
 pub struct Proxy {
     pub url: String,
-    node: Endpoint,
+    node_url: String,
     lie: Mutex<Option<(&'static str, Lie)>>,
     seen: Mutex<Vec<(Value, Value)>>,
 }
@@ -21,8 +21,8 @@ impl Proxy {
     pub fn before(node: &Endpoint) -> Arc<Proxy> {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
-        let node = Endpoint::new(node.node, node.client.url().to_owned());
-        let proxy = Arc::new(Proxy { url, node, lie: Mutex::default(), seen: Mutex::default() });
+        let node_url = node.client.url().to_owned();
+        let proxy = Arc::new(Proxy { url, node_url, lie: Mutex::default(), seen: Mutex::default() });
         let shared = proxy.clone();
         std::thread::spawn(move || {
             for stream in listener.incoming().flatten() {
@@ -47,7 +47,7 @@ impl Proxy {
     }
 
     pub fn forward(&self, request: &Value) -> Value {
-        serde_json::from_str(&post(&self.node, "", request.to_string().as_bytes()).1).unwrap()
+        serde_json::from_str(&post(&self.node_url, "", request.to_string().as_bytes()).1).unwrap()
     }
 
     fn serve(&self, mut stream: &TcpStream) -> io::Result<()> {
