@@ -5,21 +5,21 @@
 mod attacks;
 mod usage;
 pub(crate) mod user;
+pub mod victim;
 
-use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::{Scope, ScopedJoinHandle};
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result, anyhow, ensure};
+use anyhow::{Context, Result, ensure};
 use clap::{Args as _, FromArgMatches as _};
 use serde_json::json;
+use smt_genesis::Shape;
 use smt_genesis::limits::Bounds;
-use smt_genesis::{Shape, load_account};
 use smt_harness::{Home, Process, Ready, ports, probe};
 use smt_ledger::objects::{KeyValue, built_in};
-use smt_types::{Address, Genesis, ShardAddress};
+use smt_types::{Address, ShardAddress};
 
 use crate::load::schedule::{to_f64, to_u64};
 use crate::load::{self, tps};
@@ -28,7 +28,8 @@ use crate::network::target::Target;
 use crate::result::{Outcome, Verdict};
 use attacks::{ATTACKS, Round};
 use usage::{Usage, growth};
-use user::User;
+use user::{User, join};
+use victim::Victim;
 
 /// Accounts that pay. Those behind them belong to the chat's owner and the attackers, and later ones have no money.
 const PAYERS: u32 = 20_000;
@@ -111,8 +112,7 @@ struct Bench<'a> {
     home: Home,
     /// The process and the state directory of each replica.
     replicas: Vec<(u32, PathBuf)>,
-    genesis: Genesis,
-    endpoints: Vec<SocketAddr>,
+    victim: Victim,
     is_over: AtomicBool,
 }
 
@@ -124,10 +124,6 @@ struct Seen {
     /// How long a new replica took to catch up, and the most memory that it had.
     fetch: Result<Option<(Duration, u64)>>,
     usage: Vec<Usage>,
-}
-
-pub(crate) fn join<T>(thread: ScopedJoinHandle<'_, Result<T>>) -> Result<T> {
-    thread.join().unwrap_or_else(|_| Err(anyhow!("a thread panicked")))
 }
 
 impl Bench<'_> {
@@ -147,20 +143,14 @@ impl Bench<'_> {
         let home = Home { program: spec.node, dir: dir.to_owned() };
         let state = |((_, pid), replica)| (pid, home.state(format!("root/{replica}")));
         let replicas = processes.pids().into_iter().zip(0..3).map(state).collect();
-        Ok((Bench { options, home, replicas, genesis, endpoints, is_over: AtomicBool::new(false) }, processes))
-    }
-
-    /// Users take the replicas in turn.
-    fn user(&self, number: u32) -> Result<User> {
-        let rpc = self.endpoints.get(usize::try_from(number % 3)?).context("no such replica")?;
-        let key = load_account(1, ShardAddress::ROOT, PAYERS.saturating_add(number));
-        Ok(User::new(key, self.genesis.network, *rpc))
+        let victim = Victim { genesis, shard: ShardAddress::ROOT, endpoints, first_account: PAYERS };
+        Ok((Bench { options, home, replicas, victim, is_over: AtomicBool::new(false) }, processes))
     }
 
     /// Runs `smt-bench tps` with these flags.
     fn pay(&self, flags: &str) -> Result<Outcome> {
-        let endpoints: Vec<String> = self.endpoints.iter().map(ToString::to_string).collect();
-        let (endpoints, epoch_ms) = (endpoints.join(","), self.genesis.epoch_ms);
+        let endpoints: Vec<String> = self.victim.endpoints.iter().map(ToString::to_string).collect();
+        let (endpoints, epoch_ms) = (endpoints.join(","), self.victim.genesis.epoch_ms);
         let payers = if self.options.short { 500 } else { PAYERS };
         let line = format!("tps --short --accounts {payers} --endpoints {endpoints} --epoch-ms {epoch_ms} {flags}");
         let matches =
@@ -205,19 +195,6 @@ impl Bench<'_> {
         })
     }
 
-    /// Prepares all attacks. Together they buy half of the shard's storage.
-    fn arm(&self) -> Result<Vec<Round>> {
-        let units_max = self.genesis.limits.prices.map_or(0, |prices| prices.units_max);
-        std::thread::scope(|scope| {
-            let prepare = |(attack, number): (&'static attacks::Attack, u32)| {
-                let units = (units_max / 32).saturating_mul(attack.share);
-                scope.spawn(move || attack.prepare(self.user(number)?, units).context(attack.name))
-            };
-            let threads: Vec<_> = ATTACKS.iter().zip(1..).map(prepare).collect();
-            threads.into_iter().map(join).collect()
-        })
-    }
-
     /// Starts a follower after `delay`, and waits until it has caught up.
     fn fetch(&self, delay: Duration) -> Result<(Duration, u64)> {
         std::thread::sleep(delay);
@@ -227,7 +204,8 @@ impl Bench<'_> {
         command.arg("--address-book").arg(home.path("net/network.toml"));
         let follower = Process::spawn("the new replica", command, Some(&home.path("log/follower.log")))?;
         let epoch = |rpc: &str| probe::metrics(rpc, "smt_epoch ")?.first().map(|(_, epoch)| *epoch).context("no epoch");
-        let (own, other) = (follower.ready::<Ready>(patience)?.rpc, self.endpoints.first().context("no replica")?);
+        let (own, other) =
+            (follower.ready::<Ready>(patience)?.rpc, self.victim.endpoints.first().context("no replica")?);
         smt_harness::eventually("the new replica has caught up", patience, || {
             let (newest, own) = (epoch(&format!("http://{other}"))?, epoch(&own)?);
             ensure!(own + 2.0 >= newest, "it is at epoch {own} of {newest}");
@@ -238,15 +216,14 @@ impl Bench<'_> {
 
     /// Runs the attacks' rounds, payments and the chat together.
     fn watch(&self, rounds: Vec<Round>, [used, new]: [Address; 2], rate: f64, seconds: u32) -> Result<Seen> {
-        let users = (100..103).map(|number| self.user(number)).collect::<Result<Vec<_>>>()?;
-        let newcomer = self.user(103)?;
+        let users = (100..103).map(|number| self.victim.user(number)).collect::<Result<Vec<_>>>()?;
+        let newcomer = self.victim.user(103)?;
         std::thread::scope(|scope| {
             let attack = |((mut round, attack), index): ((Round, &'static attacks::Attack), u32)| {
-                // A new key for each round.
-                let stranger = move |number: u32| self.user(number.saturating_mul(16).saturating_add(index));
+                let stranger = move |number| self.victim.stranger(index, number);
                 self.every(scope, attack.pause, move |number| round(&stranger(number)?, number).context(attack.name))
             };
-            let mut others: Vec<_> = rounds.into_iter().zip(ATTACKS).zip(1_000..).map(attack).collect();
+            let mut others: Vec<_> = rounds.into_iter().zip(ATTACKS).zip(0..).map(attack).collect();
             if self.options.steady {
                 others.push(self.every(scope, Duration::from_millis(250), |number| {
                     let add = (
@@ -254,7 +231,7 @@ impl Bench<'_> {
                         KeyValue::method("add").unwrap_or_default(),
                         vec!["n".into(), 1.into()],
                     );
-                    self.user(number.saturating_add(1_000))?.fire(std::iter::repeat_n(add, 50))
+                    self.victim.user(number.saturating_add(1_000))?.fire(std::iter::repeat_n(add, 50))
                 }));
             }
             let start = Instant::now();
@@ -315,7 +292,7 @@ fn report(bench: &Bench<'_>, calm: Option<&Outcome>, seen: Seen) -> Result<()> {
     if let Some((time, memory)) = fetched {
         println!("a new replica has caught up after {:.0} s, with at most {:.0} MiB", time.as_secs_f64(), mib(memory));
     }
-    let bounds = Bounds::of(&bench.genesis).context("the network has no prices")?;
+    let bounds = Bounds::of(&bench.victim.genesis).context("the network has no prices")?;
     let series = |of: fn(&Usage) -> u64| usage.iter().map(of).collect::<Vec<_>>();
     let (memory, disk) = (series(|usage| usage.memory), series(|usage| usage.disk));
     let peaks = [series(|usage| usage.memory_peak), disk.clone()].map(|values| values.into_iter().max().unwrap_or(0));
@@ -366,7 +343,7 @@ pub fn run(options: &Options) -> Result<()> {
     let node = program(options.node.as_deref())?;
     let module = std::fs::read(example(&node, "chat")?)?;
     let (bench, mut processes) = Bench::start(options, node, options.state.as_deref().unwrap_or(temporary.path()))?;
-    let mut owner = bench.user(0)?;
+    let mut owner = bench.victim.user(0)?;
     owner.buy(2 * CHAT_UNITS + 32)?;
     let program = owner.publish(&module)?;
     let chats @ [used, _] = [owner.create(&program, CHAT_UNITS)?, owner.create(&program, CHAT_UNITS)?];
@@ -376,7 +353,7 @@ pub fn run(options: &Options) -> Result<()> {
     let seconds = options.duration.unwrap_or(if options.short { 8 } else { usual });
     let (mut rounds, mut calm) = (Vec::new(), None);
     if !options.steady {
-        rounds = bench.arm()?;
+        rounds = bench.victim.arm()?;
         let flags = format!("--live-signed --rate {rate} --duration {}", seconds.min(60));
         calm = (!options.short).then(|| bench.pay(&flags)).transpose()?;
         println!("attacks: {}", ATTACKS.iter().map(|attack| attack.name).collect::<Vec<_>>().join(", "));

@@ -9,6 +9,7 @@ use smt_bench::load::options::Options;
 use smt_bench::load::tps;
 use smt_bench::report;
 use smt_bench::result::{Outcome, Verdict};
+use smt_types::address::Hrp;
 
 /// Load generator and benchmark harness.
 #[derive(Parser)]
@@ -34,6 +35,17 @@ enum Command {
     Peers(smt_bench::peers::Options),
     /// Payments, a chat and a new replica in a shard with public limits, while strangers try to exhaust it.
     Hostile(smt_bench::hostile::Options),
+    /// The attacks of `hostile` against a running shard, for scripts/rehearsal.
+    Attack(smt_bench::hostile::victim::Options),
+    /// Print the addresses that a test network has to fund for `tps --endpoints` and `attack`. Anybody can derive their keys.
+    Accounts {
+        /// The network has 3^N shards.
+        #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(0..=3))]
+        level: u8,
+        /// Accounts per shard. Each line has one of every shard.
+        #[arg(long, value_name = "N")]
+        count: u32,
+    },
     /// A network under load whose replicas are killed, upgraded or replaced, for scripts/testnet.
     Testnet(smt_bench::testnet::Options),
     /// What a recursive proof costs: one circuit, one proof after another.
@@ -70,6 +82,8 @@ fn main() -> ExitCode {
         Command::Private(options) => smt_bench::objects::private::run(&options).map(|()| ExitCode::SUCCESS),
         Command::Peers(options) => smt_bench::peers::run(&options).map(|()| ExitCode::SUCCESS),
         Command::Hostile(options) => smt_bench::hostile::run(&options).map(|()| ExitCode::SUCCESS),
+        Command::Attack(options) => smt_bench::hostile::victim::run(&options).map(|()| ExitCode::SUCCESS),
+        Command::Accounts { level, count } => Ok(accounts(level, count)),
         Command::Testnet(options) => smt_bench::testnet::run(&options).map(|()| ExitCode::SUCCESS),
         Command::Proofs(options) => proofs(&options),
         Command::Yardsticks(options) => smt_bench::proofs::yardsticks::write(&options).map(|()| ExitCode::SUCCESS),
@@ -112,6 +126,15 @@ fn in_memory(options: &smt_bench::in_memory::Options) -> Result<ExitCode> {
     }
     print!("{}", figures.text());
     Ok(ExitCode::SUCCESS)
+}
+
+fn accounts(level: u8, count: u32) -> ExitCode {
+    for index in 0..count {
+        let keys = smt_genesis::load_accounts(1, level, index);
+        let addresses: Vec<_> = keys.iter().map(|key| key.public().address().to_bech32(Hrp::Test)).collect();
+        println!("{}", addresses.join(" "));
+    }
+    ExitCode::SUCCESS
 }
 
 fn flood(options: &smt_bench::network::hostile::Options) -> Result<ExitCode> {

@@ -8,7 +8,7 @@ use smt_attacks::{START, Source, WORK};
 use smt_ledger::objects::{PART_BYTES, RegistryMethod};
 use smt_types::{Address, Amount};
 
-use super::user::{User, bytes, registry};
+use super::user::{User, bytes, join};
 
 /// Units of storage that an attacker keeps for its programs.
 const PROGRAM_UNITS: u32 = 256;
@@ -89,7 +89,7 @@ fn uploads(user: User, _units: u32) -> Result<Round> {
         let upload = |number: u8| {
             let program = blake3::hash(&[&round.to_le_bytes()[..], &[number]].concat());
             let arguments = vec![bytes(program.as_bytes()), 0.into(), bytes(&[number; PART_BYTES])];
-            (registry(), RegistryMethod::Upload as u32, arguments)
+            (user.registry, RegistryMethod::Upload as u32, arguments)
         };
         [&user, stranger].into_iter().try_for_each(|sender| sender.fire((0..12).map(upload)))
     }))
@@ -110,8 +110,9 @@ fn modules(user: User, _units: u32) -> Result<Round> {
     Ok(Box::new(move |_, round| {
         // These are refused once the quota is full.
         drop(user.publish(&Source { name: format!("M{round}"), ..smt_attacks::deep_stack(1_000) }.module()));
-        let upgrade =
-            |object: &Address, program| (registry(), RegistryMethod::Upgrade as u32, vec![bytes(&object.0), program]);
+        let upgrade = |object: &Address, program| {
+            (user.registry, RegistryMethod::Upgrade as u32, vec![bytes(&object.0), program])
+        };
         user.fire(objects.iter().flat_map(|object| programs.clone().map(|program| upgrade(object, program))))
     }))
 }
@@ -125,9 +126,7 @@ fn getters(user: User, _units: u32) -> Result<Round> {
     Ok(Box::new(move |stranger, _| {
         std::thread::scope(|scope| {
             let readers: Vec<_> = (0..60).map(|_| scope.spawn(|| stranger.read_many(first, WORK, 5))).collect();
-            readers
-                .into_iter()
-                .try_for_each(|reader| reader.join().unwrap_or_else(|_| anyhow::bail!("a reader panicked")))
+            readers.into_iter().try_for_each(join)
         })
     }))
 }

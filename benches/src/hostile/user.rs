@@ -2,15 +2,17 @@
 
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::Duration;
+use std::thread::ScopedJoinHandle;
+use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, anyhow, ensure};
 use ciborium::Value as Cbor;
 use serde_json::{Value, json};
 use smt_api::client::Client;
 use smt_base::clock::Clock;
 use smt_harness::eventually;
 use smt_ledger::objects::{MAX_REGISTRY_FUEL, PART_BYTES, RegistryMethod, funding_memo, program_hash, registry_of};
+use smt_types::address::Hrp;
 use smt_types::crypto::SecretKey;
 use smt_types::operation::CALL_US;
 use smt_types::{Address, Amount, Bounded, Canonical as _, NetworkId, Operation, Payment, Seq, ShardAddress};
@@ -20,8 +22,9 @@ use crate::network::target::{client, post};
 /// What is paid for storage. The registry pays back what it does not need.
 const OFFER: Amount = Amount(1 << 43);
 
-/// Longest wait for the registry to sell storage.
+/// Longest wait for the registry to sell storage, and of a patient user for an answer.
 const PATIENCE: Duration = Duration::from_secs(60);
+const RETRY_PAUSE: Duration = Duration::from_millis(250);
 
 /// Calls of one request.
 const BATCH: usize = 50;
@@ -29,7 +32,7 @@ const BATCH: usize = 50;
 /// Every call has a lane of its own, which costs the shard most.
 static LANES: AtomicU64 = AtomicU64::new(0);
 
-/// A key and its endpoint, in a network of one shard.
+/// A key and its endpoint.
 pub(crate) struct User {
     key: SecretKey,
     network: NetworkId,
@@ -37,6 +40,11 @@ pub(crate) struct User {
     client: Client,
     /// The seq of its next payment.
     payments: u64,
+    /// The registry of its shard.
+    pub(crate) registry: Address,
+    prefix: Hrp,
+    /// How long it repeats a call that may succeed later.
+    patience: Duration,
 }
 
 pub(crate) fn bytes(bytes: &[u8]) -> Cbor {
@@ -50,17 +58,26 @@ fn encode(arguments: &[Cbor]) -> Vec<u8> {
     encoded
 }
 
-pub(crate) fn registry() -> Address {
-    registry_of(ShardAddress::ROOT)
-}
-
-fn text(address: &Address) -> String {
-    smt_api::convert::address_text(address, smt_types::address::Hrp::Dev).0
+/// Waits for a user's thread.
+pub(crate) fn join<T>(thread: ScopedJoinHandle<'_, Result<T>>) -> Result<T> {
+    thread.join().unwrap_or_else(|_| Err(anyhow!("a thread panicked")))
 }
 
 impl User {
+    /// A user of a development network of one shard.
     pub(crate) fn new(key: SecretKey, network: NetworkId, rpc: SocketAddr) -> User {
-        User { key, network, rpc, client: client(rpc), payments: 0 }
+        let (registry, prefix) = (registry_of(ShardAddress::ROOT), Hrp::Dev);
+        User { key, network, rpc, client: client(rpc), payments: 0, registry, prefix, patience: Duration::ZERO }
+    }
+
+    /// The same in any network. Its endpoint must belong to `shard`.
+    pub(crate) fn in_shard(self, shard: ShardAddress, prefix: Hrp) -> User {
+        User { registry: registry_of(shard), prefix, ..self }
+    }
+
+    /// Makes it resubmit calls, as the client libraries do.
+    pub(crate) fn patient(self) -> User {
+        User { patience: PATIENCE, ..self }
     }
 
     /// Pays, and waits until that is final.
@@ -75,9 +92,9 @@ impl User {
     /// Buys storage until its own quota has `units`.
     pub(crate) fn buy(&mut self, units: u32) -> Result<()> {
         let own = self.key.public().address();
-        self.pay(registry(), OFFER, funding_memo(&own, Some(units)).into())?;
+        self.pay(self.registry, OFFER, funding_memo(&own, Some(units)).into())?;
         eventually("the registry has sold storage", PATIENCE, || {
-            let quota = self.client.call_value("smt_getQuota", json!({ "address": text(&own) }))?;
+            let quota = self.client.call_value("smt_getQuota", json!({ "address": self.text(&own) }))?;
             ensure!(quota.get("units").and_then(Value::as_u64) == Some(units.into()), "the quota is {quota}");
             Ok(())
         })
@@ -101,11 +118,17 @@ impl User {
 
     /// Calls a mutator, and returns its answer.
     pub(crate) fn call(&self, object: Address, method: u32, arguments: &[Cbor]) -> Result<Vec<u8>> {
-        self.answer("smt_submitOperation", self.sign(object, method, arguments, 30_000))
+        self.answer("smt_submitOperation", &self.sign(object, method, arguments, 30_000))
     }
 
-    fn answer(&self, method: &'static str, params: Value) -> Result<Vec<u8>> {
-        let result = self.client.call_value(method, params)?;
+    fn answer(&self, method: &'static str, params: &Value) -> Result<Vec<u8>> {
+        let began = Instant::now();
+        let result = loop {
+            match self.client.call_value(method, params.clone()) {
+                Err(error) if error.retryable() && began.elapsed() < self.patience => std::thread::sleep(RETRY_PAUSE),
+                result => break result?,
+            }
+        };
         Ok(hex::decode(result.get("answer").and_then(Value::as_str).context("a result without an answer")?)?)
     }
 
@@ -117,12 +140,12 @@ impl User {
 
     /// Calls a getter.
     pub(crate) fn read(&self, object: Address, method: u32, arguments: &[Cbor]) -> Result<Vec<u8>> {
-        self.answer("smt_readObject", reading(object, method, arguments))
+        self.answer("smt_readObject", &self.reading(object, method, arguments))
     }
 
     /// Calls a getter `count` times at once, whatever it answers.
     pub(crate) fn read_many(&self, object: Address, method: u32, count: usize) -> Result<()> {
-        self.batch("smt_readObject", &vec![reading(object, method, &[]); count])
+        self.batch("smt_readObject", &vec![self.reading(object, method, &[]); count])
     }
 
     /// Sends requests and ignores their answers.
@@ -136,26 +159,30 @@ impl User {
     pub(crate) fn publish(&self, module: &[u8]) -> Result<Cbor> {
         let (program, mut parts) = (bytes(&program_hash(module).0), 0u32);
         for part in module.chunks(PART_BYTES) {
-            self.call(registry(), RegistryMethod::Upload as u32, &[program.clone(), parts.into(), bytes(part)])?;
+            self.call(self.registry, RegistryMethod::Upload as u32, &[program.clone(), parts.into(), bytes(part)])?;
             parts = parts.saturating_add(1);
         }
-        self.call(registry(), RegistryMethod::Publish as u32, &[program.clone(), parts.into()])?;
+        self.call(self.registry, RegistryMethod::Publish as u32, &[program.clone(), parts.into()])?;
         Ok(program)
     }
 
     /// Creates an object with `units` of storage from the user's own quota.
     pub(crate) fn create(&self, program: &Cbor, units: u32) -> Result<Address> {
-        let answer = self.call(registry(), RegistryMethod::Create as u32, std::slice::from_ref(program))?;
+        let answer = self.call(self.registry, RegistryMethod::Create as u32, std::slice::from_ref(program))?;
         let answer: Cbor = ciborium::from_reader(answer.as_slice())?;
         let object = answer.as_bytes().and_then(|bytes| bytes.as_slice().try_into().ok()).context("no address")?;
         let object = Address(object);
         if let more @ 1.. = units.saturating_sub(1) {
-            self.call(registry(), RegistryMethod::Assign as u32, &[bytes(&object.0), more.into()])?;
+            self.call(self.registry, RegistryMethod::Assign as u32, &[bytes(&object.0), more.into()])?;
         }
         Ok(object)
     }
-}
 
-fn reading(object: Address, method: u32, arguments: &[Cbor]) -> Value {
-    json!({ "object": text(&object), "method": method, "arguments": hex::encode(encode(arguments)) })
+    fn text(&self, address: &Address) -> String {
+        smt_api::convert::address_text(address, self.prefix).0
+    }
+
+    fn reading(&self, object: Address, method: u32, arguments: &[Cbor]) -> Value {
+        json!({ "object": self.text(&object), "method": method, "arguments": hex::encode(encode(arguments)) })
+    }
 }
