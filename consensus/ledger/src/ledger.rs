@@ -419,7 +419,7 @@ impl Ledger for ShardLedger {
         let arrivals =
             Arrivals { joined: take(&mut plan.joined), credited: take(&mut plan.credited), paid: sent, fees };
         let brought = objects::arrivals(value.epoch, value.dense.time_us, &plan.for_objects);
-        let settle = |objects: &Objects| objects.settle(value.log.end, brought);
+        let settle = |objects: &Objects| objects.settle(value.log.end, brought).at(value.dense.time_us);
         let objects = self.objects.as_ref().map_or_else(Settlement::default, settle);
         self.execution = Some(Execution::new(value.epoch, plan, objects, self.supply(), slice));
         Ok(arrivals)

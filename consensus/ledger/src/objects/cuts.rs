@@ -34,6 +34,10 @@ const REBASE_RATIO: usize = 8;
 /// Cuts that are remembered.
 const PAST_CUTS_MAX: usize = 4_096;
 
+/// How long a cut is remembered after the next has replaced it, for each level of the network above the first. A proof comes much sooner.
+/// With the other limits alone, light traffic would make memory grow for more than an hour.
+const PAST_US_PER_LEVEL: u64 = 15 * 60 * 1_000_000;
+
 /// Entering a changed row takes about as long as hashing and copying so many bytes.
 const ROW_WORK: usize = 2_048;
 
@@ -47,6 +51,7 @@ type Row = (Vec<u8>, Option<Vec<u8>>);
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Settlement {
     end: LogPoint,
+    time_us: u64,
     /// Those of the cut before, with the changes that are entered.
     states: States,
     /// Changes that are not entered yet. Some restore the value of the cut before.
@@ -61,6 +66,11 @@ pub(crate) struct Settlement {
 }
 
 impl Settlement {
+    /// The same with the time of its cut.
+    pub(crate) fn at(self, time_us: u64) -> Settlement {
+        Settlement { time_us, ..self }
+    }
+
     /// Whether the trie has all of its changes.
     pub(crate) fn is_entered(&self) -> bool {
         self.open.is_empty()
@@ -71,6 +81,8 @@ impl Settlement {
 #[derive(Clone, Debug)]
 struct Cut {
     epoch: Epoch,
+    /// When it has replaced the cut before it.
+    time_us: u64,
     /// Position of the last entry of the log that it holds.
     end: u64,
     states: States,
@@ -97,6 +109,8 @@ pub(crate) struct Objects {
     end: LogPoint,
     /// The newest cut that has changed something, and those before it, the oldest first. The trie retains their versions.
     cuts: VecDeque<Cut>,
+    /// See [`PAST_US_PER_LEVEL`].
+    past_us_max: u64,
     /// The version of the trie that a held cut needs, however old it is.
     pinned: Option<u64>,
     rules: Rules,
@@ -119,7 +133,7 @@ impl Objects {
             build_trie(Settings::small(0), leaves).map_err(|source| LedgerError::Accounts { shard, source })?;
         trie.retain(epoch.0);
         let root = Digest(trie.root().hash);
-        let cuts = VecDeque::from([Cut { epoch, end: end.position, states: states.clone(), replaced: 0 }]);
+        let cuts = VecDeque::from([Cut { epoch, time_us: 0, end: end.position, states: states.clone(), replaced: 0 }]);
         let live = LiveObjects::new(shard, limits, rules, states, end.position);
         Ok(Objects {
             live,
@@ -131,6 +145,7 @@ impl Objects {
             root,
             end,
             cuts,
+            past_us_max: PAST_US_PER_LEVEL.saturating_mul(shard.level().saturating_sub(1).max(1).into()),
             pinned: None,
             rules,
         })
@@ -266,7 +281,7 @@ impl Objects {
 
     /// The trie has all of a cut's changes. Returns them, for the store.
     pub(crate) fn finish(&mut self, epoch: Epoch, settlement: Settlement) -> Vec<Row> {
-        let Settlement { end, states, changed, replaced, arrivals, .. } = settlement;
+        let Settlement { end, time_us, states, changed, replaced, arrivals, .. } = settlement;
         match &mut self.lent {
             Some(waiting) => waiting.extend(arrivals),
             None => drop(self.live.apply(arrivals)),
@@ -278,7 +293,7 @@ impl Objects {
             return Vec::new();
         }
         self.trie.retain(epoch.0);
-        self.cuts.push_back(Cut { epoch, end: end.position, states, replaced });
+        self.cuts.push_back(Cut { epoch, time_us, end: end.position, states, replaced });
         self.forget();
         self.is_rebase_due = true;
         self.rebase();
@@ -288,10 +303,12 @@ impl Objects {
     /// Forgets the oldest cuts beyond the limits.
     fn forget(&mut self) {
         let mut replaced: u64 = self.cuts.iter().skip(1).map(|cut| cut.replaced).sum();
-        while (replaced > PAST_BYTES_MAX || self.cuts.len() > PAST_CUTS_MAX) && self.cuts.len() > 1 {
+        let since_us = self.cuts.back().map_or(0, |newest| newest.time_us.saturating_sub(self.past_us_max));
+        while let Some(next) = self.cuts.get(1)
+            && (replaced > PAST_BYTES_MAX || self.cuts.len() > PAST_CUTS_MAX || next.time_us < since_us)
+        {
+            replaced = replaced.saturating_sub(next.replaced);
             self.cuts.pop_front();
-            let Some(oldest) = self.cuts.front() else { break };
-            replaced = replaced.saturating_sub(oldest.replaced);
         }
         let oldest = self.cuts.front().map(|cut| cut.epoch.0);
         self.trie.prune(oldest.into_iter().chain(self.pinned).min().unwrap_or_default());
@@ -350,6 +367,19 @@ impl Objects {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_cut_is_forgotten_a_quarter_of_an_hour_after_it_was_replaced() {
+        let empty = (Rules::OBJECTS, States::new(), LogPoint::default());
+        let mut objects = Objects::new(ShardAddress::ROOT, Limits::DEVELOPMENT, Epoch(0), empty).unwrap();
+        for (epoch, minute, oldest) in [(1u8, 100u64, 0), (2, 115, 0), (3, 116, 1), (4, 500, 3)] {
+            let rows = std::iter::once((vec![epoch; 33].into(), Some(vec![epoch].into()))).collect();
+            let mut settlement = objects.settle(LogPoint::default(), rows).at(minute.saturating_mul(60_000_000));
+            objects.enter(&mut settlement, usize::MAX);
+            objects.finish(Epoch(epoch.into()), settlement);
+            assert_eq!((0..5).find(|epoch| objects.at(Epoch(*epoch)).is_some()), Some(oldest), "in minute {minute}");
+        }
+    }
 
     #[test]
     fn a_slice_of_a_cut_has_few_large_rows() {
