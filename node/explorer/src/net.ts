@@ -117,7 +117,7 @@ export const useReply = <T>(method: string, params: object = {}, everyMs?: numbe
 const connections = new Map<string, Connection>();
 
 /** A connection that signs for this network only. It outlives the view, so that a payment goes on when the user looks elsewhere. */
-export function signingConnection({ hash }: Network): Connection {
-  if (!connections.has(hash)) connections.set(hash, new Connection(endpoint, { genesis: hash }));
-  return connections.get(hash)!;
+export function signingConnection(network: Network): Connection {
+  if (!connections.has(network.hash)) connections.set(network.hash, new Connection(endpoint, { network }));
+  return connections.get(network.hash)!;
 }

@@ -17,6 +17,7 @@ from websockets.uri import parse_uri
 
 from .channel import Channel, Subscription, copy
 from .codec import Unproven
+from .download import Downloads
 from .error import SmtError, bad_reply, invalid
 from .key import Signer
 from .login import Reader
@@ -25,7 +26,6 @@ from .reply import Reply, decimal
 
 _T = TypeVar("_T")
 
-_GENESIS_PART_BYTES, _GENESIS_BYTES_MAX = 1 << 20, 512 << 20
 #: The default timeout.
 PATIENCE_SECONDS = 30
 PAUSE_SECONDS_MIN, PAUSE_SECONDS_MAX = 0.05, 2
@@ -135,6 +135,7 @@ class Endpoints:
         self._genesis, self._file = genesis and genesis[-64:].lower(), genesis_file
         #: What an endpoint must say of itself. Until the genesis is verified, this is the user's word or that of the first endpoint.
         self._identity: dict[str, object] = {"genesis_hash": self._genesis} if genesis else {}
+        self._downloads = Downloads()
         self._network: Network | None = None
         self._is_closed = False
         self._sessions: dict[asyncio.AbstractEventLoop, Session] = {}
@@ -309,7 +310,7 @@ class Endpoints:
     async def _fetch_network(self) -> Network:
         session, channel = self.session(), await self.channel()
         turn, reply = session.turn, Reply(await channel.call("smt_getGenesis", {}))
-        if (file := self._file or await _genesis_file(channel, reply)) is None:
+        if (file := self._file or await self._downloads.finish(turn % len(self.urls), channel, reply)) is None:
             advice = "the endpoint does not send the genesis file: pass its bytes as `genesis_file`"
             raise self._unfit(session, turn, "no_genesis", advice)
         try:
@@ -375,16 +376,3 @@ def _websocket_url(url: object) -> str:
         if isinstance(url, str) and parse_uri(url := re.sub("^http", "ws", url)):
             return url
     raise invalid("an endpoint is a URL with ws, wss, http or https, and a connection needs at least one")
-
-
-async def _genesis_file(channel: Channel, reply: Reply) -> bytes | None:
-    """The file of a reply of `smt_getGenesis`. A long one comes in parts."""
-    if reply.has("file"):
-        return reply.hex("file")
-    if not isinstance(length := reply.fields.get("file_bytes"), int) or length > _GENESIS_BYTES_MAX:
-        return None
-    parts = []
-    for offset in range(0, length, _GENESIS_PART_BYTES):
-        part = Reply(await channel.call("smt_getGenesis", {"offset": offset}))
-        parts.append(part.hex("part", min(_GENESIS_PART_BYTES, length - offset)))
-    return b"".join(parts)

@@ -5,17 +5,18 @@
 //! used.
 
 mod builder;
+mod download;
 
 pub use builder::Builder;
 
-use crate::error::{bad_reply, digest_field, field, hex_field, unreadable};
+use crate::error::{bad_reply, digest_field, field, unreadable};
 use crate::key::random;
 use crate::lane::Objects;
 use crate::signer::Checked;
 use crate::socket::Socket;
 use crate::{Digest, Error, Network, Prefix, Result, Signer, lock};
 use serde_json::{Value, json};
-use smt_types::genesis::{GENESIS_PART_BYTES, MAX_GENESIS_BYTES};
+use smt_types::genesis::MAX_GENESIS_BYTES;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::path::Path;
@@ -52,6 +53,7 @@ struct Inner {
     /// The genesis hash that the user has named.
     genesis: Option<Digest>,
     genesis_file: Option<Vec<u8>>,
+    downloads: download::Downloads,
     network: OnceCell<Network>,
     route: Mutex<Route>,
     /// Held while a socket is being opened.
@@ -78,6 +80,7 @@ pub(crate) struct Link {
     pub(crate) host: String,
     /// In hex, by public key.
     pub(crate) logins: Mutex<BTreeMap<[u8; 32], Arc<OnceCell<String>>>>,
+    url: String,
     genesis: Digest,
     prefix: Prefix,
 }
@@ -303,7 +306,8 @@ impl Connection {
         }
         let prefix = Prefix::parse(&field::<String>(&info, "address_prefix")?);
         let (host, logins) = (url.host().unwrap_or_default().to_ascii_lowercase(), Mutex::default());
-        Ok(Link { socket, host, logins, genesis, prefix: prefix.ok_or_else(|| unreadable("address_prefix"))? })
+        let prefix = prefix.ok_or_else(|| unreadable("address_prefix"))?;
+        Ok(Link { socket, host, logins, url: url.to_string(), genesis, prefix })
     }
 
     fn adopt(&self, link: Link) -> Result<Arc<Link>> {
@@ -354,15 +358,11 @@ impl Connection {
             reply.map_err(|error| bad_reply(format!("the endpoint does not send its genesis: {error}")))
         };
         let reply = ask(json!({})).await?;
-        let length = reply["file_bytes"].as_u64().filter(|length| *length <= MAX_GENESIS_BYTES as u64);
+        let length = field::<usize>(&reply, "file_bytes").ok().filter(|length| *length <= MAX_GENESIS_BYTES);
         let network = match (&self.inner.genesis_file, length.filter(|_| reply["file"].is_null())) {
             (Some(file), _) => Network::from_file(file, &reply, Some(link.genesis))?,
             (None, Some(length)) => {
-                let mut file = Vec::new();
-                for offset in (0..length).step_by(GENESIS_PART_BYTES) {
-                    let part = hex_field(&ask(json!({ "offset": offset })).await?, "part")?;
-                    file.extend(part.into_iter().take(GENESIS_PART_BYTES));
-                }
+                let file = self.inner.downloads.finish(&link.url, link.genesis, length, ask).await?;
                 Network::from_file(&file, &reply, Some(link.genesis))?
             }
             (None, None) => Network::from_reply(&reply, Some(link.genesis))?,

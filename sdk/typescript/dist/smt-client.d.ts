@@ -391,6 +391,12 @@ declare function publicKeyOf(signer: Signer): Uint8Array;
 declare function signRecord(signer: Signer, context: string, record: Uint8Array): Promise<Uint8Array>;
 /** The address of the account that belongs to a public key. */
 declare const addressOf: (publicKey: Uint8Array, prefix: string) => string;
+/** What addresses begin with, in each kind of network. */
+declare const PREFIXES: {
+    value: string;
+    development: string;
+    test: string;
+};
 /** The text form of an address of 32 bytes: bech32m. */
 declare const addressText: (address: Uint8Array, prefix: string) => string;
 /**

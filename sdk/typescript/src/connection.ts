@@ -2,13 +2,14 @@ import { bytesToHex } from "@noble/hashes/utils.js";
 import { type CallJournal, Calls, type FinishedCall, type OpenCall } from "./calls.js";
 import { type Plain } from "./cbor.js";
 import { distrust } from "./distrust.js";
+import { GenesisDownload } from "./download.js";
 import { badReply, notify, SmtError } from "./error.js";
 import { type Address, type Form, t } from "./form.js";
 import { history, type HistoryEntry, incoming, type IncomingOptions, type IncomingPayment } from "./history.js";
 import { hex32, publicKeyOf, type Signer } from "./key.js";
 import { closed, Link } from "./link.js";
 import { type LoginOptions, Logins } from "./login.js";
-import { fetchGenesis, type Network, verifyGenesis } from "./network.js";
+import { Network, verifyGenesis } from "./network.js";
 import { bindMethods } from "./reactive.js";
 import { type FinalPayment } from "./receipt.js";
 import { create, publish } from "./registry.js";
@@ -27,6 +28,8 @@ export interface ConnectionOptions {
   genesis?: string | undefined;
   /** The genesis file, which saves fetching a long one. It is verified against `genesis`. */
   genesisFile?: Uint8Array | undefined;
+  /** A network that is verified already. It takes the place of `genesis` and `genesisFile`. @internal */
+  network?: Network | undefined;
   /** Stores each call before it is sent, so that `finishCalls` can learn its outcome after a restart. */
   journal?: CallJournal | undefined;
   /** Called when the connection is there or lost. */
@@ -66,6 +69,8 @@ export class Connection {
   readonly #logins: Logins;
   readonly #subscriptions: Subscriptions;
   readonly #calls: Calls;
+  /** By the endpoint's place in the list. */
+  readonly #downloads: GenesisDownload[] = [];
   #network: Network | undefined;
 
   /** `endpoints`: URLs with `ws`, `wss`, `http` or `https`. It connects in the background. */
@@ -77,7 +82,9 @@ export class Connection {
     const Socket = options.WebSocket ?? globalThis.WebSocket;
     if (!Socket) throw new SmtError("not_available", "this Node has no WebSocket: start it with --experimental-websocket, or pass one in the options");
     this.#options = { ...options };
-    this.#genesis = options.genesis === undefined ? undefined : bytesToHex(hex32(options.genesis, "a genesis hash"));
+    this.#network = options.network instanceof Network ? options.network : undefined;
+    const genesis = this.#network?.hash ?? options.genesis;
+    this.#genesis = genesis === undefined ? undefined : bytesToHex(hex32(genesis, "a genesis hash"));
     this.#link = new Link(urls, Socket as typeof WebSocket, this.#genesis, {
       opened: () => {
         this.#subscriptions.opened();
@@ -161,7 +168,9 @@ export class Connection {
     // The endpoint must not choose the kind of an error here: `pay` passes it on, and it could be `paid`.
     const ask = (params: object) => this.call("smt_getGenesis", params).catch(distrust);
     const { genesisFile } = this.#options;
-    const reply = genesisFile ? { ...(await ask({})), file: genesisFile } : await fetchGenesis(ask);
+    const head = await ask({});
+    const download = (this.#downloads[this.#link.generation % this.endpoints] ??= new GenesisDownload());
+    const reply = genesisFile ? { ...head, file: genesisFile } : await download.finish(head, ask);
     if (reply.file !== undefined) return verifyGenesis(reply, this.#genesis);
     throw new SmtError("no_genesis", "the endpoint does not send the genesis file; pass it as the option `genesisFile`");
   });

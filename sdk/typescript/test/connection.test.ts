@@ -7,6 +7,7 @@ import { WebSocket, WebSocketServer } from "ws";
 import { addressBytes, addressText, type CallJournal, Connection, type ConnectionOptions, decode, Key, SharedObject } from "../src/index.js";
 import { type Signer, type SmtError, t, type WaitOptions } from "../src/index.js";
 import { sleep } from "../src/wait.js";
+import { genesisOf, inParts } from "./genesis.js";
 import { Counter, genesis, nodeInfo, refuse, serve } from "./stand-in.js";
 
 const TABLE = "smtdev1rhz7wmqew6laj2e2q8euvs8vszjg9282ker2egyh69njjwg5n7uqfvw94p";
@@ -71,10 +72,29 @@ test("whatever an endpoint sends, the next one is tried", async (context) => {
 });
 
 test("a genesis file that comes in parts is verified like a whole one", async (context) => {
-  const inParts = (part: string) => endpoint(context, { smt_getGenesis: () => ({ ...genesis, file: undefined, file_bytes: genesis.file.length / 2, part }) });
-  const network = async (part: string) => connect(context, [(await inParts(part)).url], { genesis: genesis.hash }).connection.network();
+  const sending = (part: string) => endpoint(context, { smt_getGenesis: () => ({ ...genesis, file: undefined, file_bytes: genesis.file.length / 2, part }) });
+  const network = async (part: string) => connect(context, [(await sending(part)).url], { genesis: genesis.hash }).connection.network();
   assert.equal((await network(genesis.file)).hash, genesis.hash);
   for (const part of [genesis.file.slice(2), `ff${genesis.file.slice(2)}`]) await assert.rejects(network(part), { kind: "wrong_network" });
+});
+
+test("a long genesis file is continued after a lost connection, without another endpoint's parts", async (context) => {
+  const large = genesisOf({ level: 7 });
+  /** Each of its connections breaks after one part. */
+  const flaky = async (file: string, partsMax: number) => {
+    const [offsets, used] = [[] as number[], new Set<unknown>()];
+    const smt_getGenesis: Answers = (_, { offset }, __, socket) => {
+      if (offset === undefined) return inParts(large);
+      if (used.has(socket) || offsets.length === partsMax) return socket.terminate();
+      used.add(socket);
+      offsets.push(offset);
+      return inParts({ ...large, file }, offset);
+    };
+    return { offsets, ...(await endpoint(context, { smt_getGenesis, smt_nodeInfo: () => ({ ...nodeInfo(), genesis_hash: large.hash }) })) };
+  };
+  const [liar, honest] = [await flaky(`ff${large.file.slice(2)}`, 1), await flaky(large.file, Infinity)];
+  assert.equal((await connect(context, [liar.url, honest.url], { genesis: large.hash }).connection.network()).level, 7);
+  assert.deepEqual([liar.offsets, honest.offsets], [[0], [0, 2 ** 20]]);
 });
 
 test("an endpoint of another network is left, and nothing is signed for it", async (context) => {

@@ -22,3 +22,8 @@ export function genesisOf({ network = 2 ** 31 + 7, purpose = 1, level = 0, repli
 
 /** That of a development network. */
 export const genesis = genesisOf();
+
+/** What a node answers if the file of this reply is too long for one message. */
+export function inParts({ file, ...reply }: typeof genesis, offset?: number) {
+  return { ...reply, file_bytes: file.length / 2, part: offset === undefined ? undefined : file.slice(2 * offset, 2 * (offset + 2 ** 20)) };
+}

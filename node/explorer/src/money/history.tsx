@@ -1,7 +1,6 @@
-import { useState } from "preact/hooks";
 import { useReply } from "../net.js";
 import { type History } from "../rpc.js";
-import { Address, Amount, Badge, Card, type Column, Foreign, foreign, Id, isObject, memo, Pager, Reported, Table, Trouble } from "../ui.js";
+import { Address, Amount, Badge, Card, type Column, Foreign, foreign, Id, isObject, memo, Pager, Reported, Table, Trouble, useCursors } from "../ui.js";
 
 type Entry = History["entries"][number];
 
@@ -28,8 +27,7 @@ const columnsOf = (address: string): Column<Entry>[] => [
 
 /** What an account has paid and received, newest first, in pages. */
 export function Payments({ address }: { address: string }) {
-  const [cursors, setCursors] = useState<string[]>([]);
-  const before = cursors.at(-1);
+  const { cursor: before, back, towards } = useCursors<string>(address);
   const { reply, error } = useReply<History>("smt_getAccountHistory", { address, limit: 20, before }, before ? undefined : 2000);
   const next = reply?.next;
   return (
@@ -43,7 +41,7 @@ export function Payments({ address }: { address: string }) {
           empty="None yet. A payment appears here a second or two after it is final."
         />
       ) : <Trouble of={error} what="Payments" />}
-      <Pager back={before ? () => setCursors(cursors.slice(0, -1)) : undefined} next={next ? () => setCursors([...cursors, next]) : undefined}>
+      <Pager back={back} next={towards(next)}>
         {!next && reply?.first_epoch && <>This node keeps payments from epoch <Amount of={reply.first_epoch} /> on.</>}
       </Pager>
     </Card>

@@ -1,8 +1,7 @@
-import { useState } from "preact/hooks";
 import { type Reply, useReply } from "../net.js";
 import { type Activity } from "../overview/activity.js";
 import { type NodeInfo } from "../rpc.js";
-import { Badge, Card, type Column, Copy, counted, foreign, Id, Notice, Pager, Reported, size, Table, Trouble } from "../ui.js";
+import { Badge, Card, type Column, Copy, counted, foreign, Id, Notice, Reported, size, Table, Trouble, useSlice } from "../ui.js";
 import { ReplicaLink } from "./replicas.js";
 
 interface EvidenceRecord {
@@ -30,14 +29,13 @@ const COLUMNS: Column<EvidenceRecord>[] = [
 ];
 
 function Records({ records }: { records: EvidenceRecord[] }) {
-  const [first, setFirst] = useState(0);
-  const turn = (to: number) => (to >= 0 && to < records.length ? () => setFirst(to) : undefined);
+  const { slice, pager } = useSlice(records, PAGE_ROWS, "record");
   if (records.length === 0) return null;
   return (
     <>
       <Notice tone="bad">This node has {counted(records.length, "record")} of misbehaviour. Tell the other operators, and replace the keys of these seats.</Notice>
-      <Table label="Evidence" rows={records.slice(first, first + PAGE_ROWS)} columns={COLUMNS} />
-      <Pager back={turn(first - PAGE_ROWS)} next={turn(first + PAGE_ROWS)} />
+      <Table label="Evidence" rows={slice} columns={COLUMNS} />
+      {pager}
     </>
   );
 }

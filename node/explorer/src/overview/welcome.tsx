@@ -1,9 +1,8 @@
 // How a visitor can take part, by the kind of network.
 import { Droplet } from "lucide";
-import { useState } from "preact/hooks";
 import { endpoint, endpointOf, useReply } from "../net.js";
 import { type DevelopmentAccount, type NodeInfo } from "../rpc.js";
-import { Address, Amount, Card, type Column, Command, Foreign, href, Icon, Loading, Pager, Reported, Table } from "../ui.js";
+import { Address, Amount, Card, type Column, Command, Foreign, hashOf, href, Icon, Loading, Reported, Table, useSlice } from "../ui.js";
 import { pinned } from "../verify/pin.js";
 
 const PAGE_ROWS = 5;
@@ -22,14 +21,13 @@ const COLUMNS: Column<DevelopmentAccount>[] = [
 
 function FundedAccounts({ info }: { info: NodeInfo }) {
   const { reply, error } = useReply<{ accounts: DevelopmentAccount[] }>("smt_getDevelopmentAccounts");
-  const [first, setFirst] = useState(0);
+  const { slice, pager } = useSlice(reply?.accounts ?? [], PAGE_ROWS, "account");
   if (!reply && !error) return <Card title="Funded accounts"><Loading /></Card>;
   if (!reply?.accounts.length) return <Join info={info} />;
-  const turn = (to: number) => (to >= 0 && to < reply.accounts.length ? () => setFirst(to) : undefined);
   return (
-    <Card title="Funded accounts" id="funded-accounts" actions={<Reported />} flush>
-      <Table label="Funded accounts" rows={reply.accounts.slice(first, first + PAGE_ROWS)} columns={COLUMNS} />
-      <Pager back={turn(first - PAGE_ROWS)} next={turn(first + PAGE_ROWS)} names={["Previous", "Next"]}>Their secret keys are public.</Pager>
+    <Card title="Funded accounts" id="funded-accounts" note="Their secret keys are public." actions={<Reported />} flush>
+      <Table label="Funded accounts" rows={slice} columns={COLUMNS} />
+      {pager}
     </Card>
   );
 }
@@ -37,7 +35,7 @@ function FundedAccounts({ info }: { info: NodeInfo }) {
 /** The command goes into a shell, and a stranger may have chosen the URL and the hash. */
 function joinCommand(hash: string): string {
   const url = /^[\w.:/-]+$/.test(endpoint) ? endpoint : `'${endpoint.replace(/['\\]/g, (sign) => `%${sign.charCodeAt(0).toString(16)}`)}'`;
-  return `smt-node join ${url} --genesis-hash ${/^[0-9a-f]{64}$/.test(hash) ? hash : "HASH"}`;
+  return `smt-node join ${url} --genesis-hash ${hashOf(String(hash)) ?? "HASH"}`;
 }
 
 const Join = ({ info }: { info: NodeInfo }) => (

@@ -51,26 +51,6 @@ export const Tabs = ({ label, current, of }: { label: string; current: string; o
   </nav>
 );
 
-interface PagerProps {
-  /** Absent on the first page. */
-  back?: () => void;
-  /** Absent on the last page. */
-  next?: () => void;
-  names?: [back: string, next: string];
-  children?: ComponentChildren;
-}
-
-/** The foot of a table that has pages. */
-export function Pager({ back, next, names = ["Newer", "Older"], children }: PagerProps) {
-  if (!back && !next && !children) return null;
-  return (
-    <div class="pager">
-      <span class="quiet">{children}</span>
-      {(back || next) && [back, next].map((turn, at) => <button type="button" class="small" disabled={!turn} onClick={turn}>{names[at]}</button>)}
-    </div>
-  );
-}
-
 /** The state of something that the user starts. `run` catches the error, and `error` is its message. */
 export function useAction() {
   const [state, setState] = useState<{ busy: boolean; error?: string }>({ busy: false });

@@ -36,3 +36,6 @@ export function isObject(address: string): boolean {
     return false;
   }
 }
+
+/** The hash that somebody has typed or pasted, in lower case and without `0x`. */
+export const hashOf = (text: string) => /^(?:0x)?([0-9a-f]{64})$/.exec(text.trim().toLowerCase())?.[1];

@@ -1,7 +1,8 @@
 // What the header shows in every view.
 import { useEffect } from "preact/hooks";
 import { badEndpoint, endpoint, usualEndpoint } from "../net.js";
-import { foreign, href, Notice } from "../ui.js";
+import { foreign, href, Notice, size } from "../ui.js";
+import { useGenesisProgress } from "./genesis.js";
 import { Mark } from "./marks.js";
 import { pinned } from "./pin.js";
 import { isFalse, useGlobalProof, useNetwork } from "./verified.js";
@@ -20,11 +21,13 @@ const RestartHint = () => (
 export function TrustAlerts() {
   const { error: misfit } = useNetwork();
   const { error } = useGlobalProof();
+  const progress = useGenesisProgress();
   useEffect(() => void document.documentElement.classList.toggle("false", isFalse(error)), [error]);
   return (
     <>
       {badEndpoint && <Notice tone="warn">The endpoint in this link is no http or https URL, so the page uses {endpoint}.</Notice>}
       {endpoint !== usualEndpoint && <Notice>This page shows the node at <code>{endpoint}</code>.</Notice>}
+      {progress && <Notice>Fetching the genesis file, which all checks need: {size(progress.done)} of {size(progress.total)}.</Notice>}
       {misfit?.is("wrong_network") && (
         <Notice tone="bad">Nothing here is verified: {foreign(misfit.message)}. <a href={href("proof")}>Compare the genesis hash.</a><RestartHint /></Notice>
       )}

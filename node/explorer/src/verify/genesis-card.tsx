@@ -1,4 +1,4 @@
-import { Badge, Card, Facts, Field, Id, Notice, useAction } from "../ui.js";
+import { Badge, Card, Facts, Field, hashOf, Id, Notice, useAction } from "../ui.js";
 import { Unverified } from "./marks.js";
 import { ownPin, pin, pinned } from "./pin.js";
 import { useOfferedNetwork } from "./verified.js";
@@ -10,9 +10,9 @@ export function GenesisCard() {
   const isOther = network !== undefined && hash !== network.hash;
   const submit = (event: Event) => {
     event.preventDefault();
-    const typed = String(new FormData(event.currentTarget as HTMLFormElement).get("genesis")).trim().toLowerCase();
+    const typed = hashOf(String(new FormData(event.currentTarget as HTMLFormElement).get("genesis")));
     void run(() => {
-      if (!/^[0-9a-f]{64}$/.test(typed)) throw new Error("A genesis hash has 64 hex digits.");
+      if (!typed) throw new Error("A genesis hash has 64 hex digits.");
       pin(typed);
     });
   };

@@ -1,21 +1,56 @@
+import { useEffect, useState } from "preact/hooks";
+import { GenesisDownload, type GenesisReply } from "../../../../sdk/typescript/src/download.js";
 import { type Network, SmtError, verifyGenesis } from "../../../../sdk/typescript/src/index.js";
-import { fetchGenesis } from "../../../../sdk/typescript/src/network.js";
-import { call } from "../net.js";
+import { call, connection } from "../net.js";
 import { pinChanges, pinned } from "./pin.js";
 
-let fetched: { network: Promise<Network>; pinChanges: number } | undefined;
+/** Bytes of a long genesis file. */
+interface Progress {
+  done: number;
+  total: number;
+}
 
-async function fetchNetwork(): Promise<Network> {
-  const reply = await fetchGenesis((params) => call("smt_getGenesis", params));
+const download = new GenesisDownload();
+const listeners = new Set<(progress?: Progress) => void>();
+let fetched: { network: Promise<Network>; pinChanges: number } | undefined;
+/** The last network whose file came in parts. */
+let large: Network | undefined;
+
+const report = (progress?: Progress) => listeners.forEach((tell) => tell(progress));
+
+async function fetchLarge(head: GenesisReply): Promise<Network> {
+  const reply = await download.finish(head, (params) => {
+    report({ done: params.offset, total: Number(head.file_bytes) });
+    return connection.call("smt_getGenesis", params);
+  });
   if (reply.file === undefined) throw new SmtError("unverifiable", "the node does not send the genesis file");
   return verifyGenesis(reply);
+}
+
+/** `earlier` may still be fetching the same file. */
+async function fetchNetwork(earlier?: Promise<Network>): Promise<Network> {
+  const head = await call<GenesisReply>("smt_getGenesis");
+  if (head.file !== undefined) return verifyGenesis(head);
+  await earlier?.catch(() => undefined);
+  if (!large || large.hash !== head.hash) large = await fetchLarge(head).finally(report);
+  return large;
+}
+
+/** How far the download of a long genesis file has come, while it runs. */
+export function useGenesisProgress(): Progress | undefined {
+  const [progress, setProgress] = useState<Progress>();
+  useEffect(() => {
+    listeners.add(setProgress);
+    return () => void listeners.delete(setProgress);
+  }, []);
+  return progress;
 }
 
 /** The network whose genesis file the endpoint sends. Its hash is computed from that file, and need not be the pinned one. */
 export function offeredNetwork(): Promise<Network> {
   if (fetched?.pinChanges !== pinChanges()) {
-    fetched = { network: fetchNetwork(), pinChanges: pinChanges() };
-    fetched.network.catch(() => (fetched = undefined));
+    const attempt = (fetched = { network: fetchNetwork(fetched?.network), pinChanges: pinChanges() });
+    attempt.network.catch(() => fetched === attempt && (fetched = undefined));
   }
   return fetched.network;
 }

@@ -18,9 +18,14 @@ export interface Program {
   description: string;
 }
 
+/** By level and shard. Finding an address takes as many hashes as the network has shards, on average. */
+const knownBuiltIns = new Map<string, Uint8Array[]>();
+
 /** The addresses of a shard's table and registry. An endpoint that could name the registry would name an object of its own. */
 function builtIns(level: number, shard: number): { table: Uint8Array; registry: Uint8Array } {
-  const found: Uint8Array[] = [];
+  const name = `${level} ${shard}`;
+  const found = knownBuiltIns.get(name) ?? [];
+  knownBuiltIns.set(name, found);
   for (let number = 0; found.length < 2; number++) {
     const half = digest("smt 2026-12-22 built-in object", concatBytes(little(1, level), little(4, shard), little(4, number))).subarray(0, 16);
     const address = concatBytes(half, half.map((byte) => ~byte));

@@ -2,11 +2,12 @@
 import { equalBytes } from "@noble/curves/utils.js";
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { Certifier, type SignedHeader, whole } from "../../../../sdk/typescript/src/certifier.js";
-import { type Header, readHeader, shardOf, shardWord } from "../../../../sdk/typescript/src/committee.js";
+import { type Header, readHeader, shardOf } from "../../../../sdk/typescript/src/committee.js";
 import { addressBytes, addressText, type FinalPayment, Journal, type Network, SmtError } from "../../../../sdk/typescript/src/index.js";
 import { provenAccount, provenConsumer, provenEntry } from "../../../../sdk/typescript/src/proof.js";
 import { bytesOf, need, Reader } from "../../../../sdk/typescript/src/reader.js";
 import { connection } from "../net.js";
+import { isWord, tritsOf } from "../overview/hierarchy.js";
 
 /** What a check has found. */
 export interface Finding<T> {
@@ -71,9 +72,8 @@ export async function checkEntry(network: Network, object: Uint8Array, key: stri
 }
 
 export function shardIndex(word: string, level: number): number {
-  const shard = Array.from({ length: 3 ** level }, (_, index) => shardWord(index, level)).indexOf(word);
-  if (shard < 0) throw new SmtError("invalid_value", "this network has no such shard");
-  return shard;
+  if (!isWord(word) || tritsOf(word).length !== level) throw new SmtError("invalid_value", "this network has no such shard");
+  return tritsOf(word).reduce((index, trit) => 3 * index + trit, 0);
 }
 
 /** A shard's header of an epoch, or its newest. */

@@ -1,6 +1,6 @@
 // What all parts of the workbench share.
 import { createContext } from "preact";
-import { useContext, useState } from "preact/hooks";
+import { useContext } from "preact/hooks";
 import { type Connection, type Network, SmtError } from "../../../../sdk/typescript/src/index.js";
 import { type Reply, useAsked } from "../net.js";
 import { pinned } from "../verify/pin.js";
@@ -47,17 +47,4 @@ export const REFRESH_MS = 5000;
 export function useLive<T>(ask: (bench: Bench, before?: T) => Promise<T>, inputs: unknown[] = []): Reply<T> {
   const bench = useBench();
   return useAsked<T>((before) => ask(bench, before), JSON.stringify([bench.owner?.address, inputs]), REFRESH_MS, bench.changes);
-}
-
-/** The way through pages that are found by cursors. It returns to the first page when `query` changes. */
-export function useCursors<Cursor>(query: string) {
-  const [kept, keep] = useState({ query, cursors: [] as Cursor[] });
-  const cursors = kept.query === query ? kept.cursors : [];
-  if (kept.query !== query) keep({ query, cursors });
-  return {
-    cursor: cursors.at(-1),
-    page: cursors.length,
-    back: cursors.length > 0 ? () => keep({ query, cursors: cursors.slice(0, -1) }) : undefined,
-    towards: (next: Cursor | undefined) => (next === undefined ? undefined : () => keep({ query, cursors: [...cursors, next] })),
-  };
 }

@@ -1,9 +1,9 @@
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { type Reply, useAsked } from "../net.js";
-import { Badge, Card, type Column, counted, Empty, Foreign, Reported, Table, Trouble } from "../ui.js";
+import { Badge, Card, type Column, counted, Empty, Foreign, Reported, Table, Trouble, useSlice } from "../ui.js";
 import { inspect, useBench } from "./bench.js";
 import { type Place, placeOf } from "./entries.js";
-import { Answer, useSlice, Value } from "./value.js";
+import { Answer, Value } from "./value.js";
 
 interface Touched {
   key: string;

@@ -1,11 +1,10 @@
 import { type ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import { Card, Empty, Foreign, foreign, Reported } from "../ui.js";
+import { Card, Empty, Foreign, foreign, Reported, useSlice } from "../ui.js";
 import { useBench } from "./bench.js";
 import { isCallable, type Method, typeName } from "./description.js";
 import { Doc } from "./doc.js";
 import { MethodsMark } from "./proofs.js";
-import { useSlice } from "./value.js";
 
 /** Only the getters on the present page are watched, so this also bounds the subscriptions. */
 const PER_PAGE = 12;

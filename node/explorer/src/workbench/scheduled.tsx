@@ -1,8 +1,7 @@
 import { hexToBytes } from "@noble/hashes/utils.js";
-import { Ago, Badge, Card, type Column, counted, Duration, Reported, Table, Trouble } from "../ui.js";
+import { Ago, Badge, Card, type Column, counted, Duration, Reported, Table, Trouble, useSlice } from "../ui.js";
 import { inspect, useLive } from "./bench.js";
 import { Call } from "./call.js";
-import { useSlice } from "./value.js";
 
 interface ScheduledCall {
   id: string;

@@ -1,8 +1,8 @@
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { ArrowDownUp, Search } from "lucide";
 import { useState } from "preact/hooks";
-import { Card, Foreign, foreign, grouped, Icon, Pager, Reported, Table, Trouble } from "../ui.js";
-import { type Bench, inspect, useBench, useCursors, useLive } from "./bench.js";
+import { Card, Foreign, foreign, grouped, Icon, Pager, Reported, Table, Trouble, useCursors } from "../ui.js";
+import { type Bench, inspect, useBench, useLive } from "./bench.js";
 import { fieldTypeName, type StateField } from "./description.js";
 import { type Collection, collectionOf, type Entry, headKey, isSingle, rowCount, rowsAmong, UNDECLARED } from "./entries.js";
 import { Form } from "./form.js";

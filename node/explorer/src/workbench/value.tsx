@@ -1,6 +1,6 @@
 import { useState } from "preact/hooks";
 import { type Plain } from "../../../../sdk/typescript/src/index.js";
-import { Address, type Column, counted, foreign, grouped, Pager, Table } from "../ui.js";
+import { Address, type Column, foreign, Table, useSlice } from "../ui.js";
 import { useBench } from "./bench.js";
 import { fieldsOf, shapeOf, type Type } from "./description.js";
 import { partOf, textOf, type Token, tokens, type Typed } from "./notation.js";
@@ -69,19 +69,6 @@ export function valueColumns<Row>(type: Type | undefined, valueOf: (row: Row) =>
   if (!fields?.length || fields.length > COLUMNS_MAX) return [valueColumn("value", valueOf)];
   const part = (value: Typed, place: number) => (value.type ? partOf(fields, value.plain, place) : place === 0 ? value : undefined);
   return fields.map((field, place) => valueColumn(field.name, (row) => part(valueOf(row), place)));
-}
-
-/** One page of a list that is here as a whole, and the buttons that turn it. */
-export function useSlice<T>(all: T[], size: number, noun: string) {
-  const [wanted, setStart] = useState(0);
-  const start = wanted < all.length ? wanted : 0;
-  const end = Math.min(start + size, all.length);
-  const pager = all.length > size && (
-    <Pager names={["Previous", "Next"]} back={start > 0 ? () => setStart(start - size) : undefined} next={end < all.length ? () => setStart(end) : undefined}>
-      {grouped(start + 1)} to {grouped(end)} of {counted(all.length, noun)}
-    </Pager>
-  );
-  return { slice: all.slice(start, end), pager };
 }
 
 export const ANSWER_ROWS = 5;

@@ -67,6 +67,7 @@ impl<C: From<Connection>> Builder<C> {
             endpoints,
             genesis: named.or(known),
             genesis_file: self.genesis_file,
+            downloads: Default::default(),
             network: OnceCell::new_with(self.network),
             route: Default::default(),
             opening: Default::default(),

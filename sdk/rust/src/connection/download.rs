@@ -1,0 +1,61 @@
+//! Fetches a long genesis file in parts, and continues after a lost connection or a timeout.
+
+use crate::error::{hex_field, unreadable};
+use crate::{Digest, Result};
+use serde_json::{Value, json};
+use smt_types::genesis::GENESIS_PART_BYTES;
+use std::collections::BTreeMap;
+use tokio::sync::Mutex;
+
+/// The genesis hash that each endpoint has named, and the bytes that it has sent so far. Only a whole file can be verified, so they are
+/// kept apart: otherwise an honest endpoint would be blamed for a liar's part.
+#[derive(Default)]
+pub(super) struct Downloads(Mutex<BTreeMap<String, (Digest, Vec<u8>)>>);
+
+impl Downloads {
+    /// The unverified file of an endpoint. `ask` calls `smt_getGenesis` there.
+    pub(super) async fn finish<F>(
+        &self,
+        url: &str,
+        genesis: Digest,
+        length: usize,
+        ask: impl Fn(Value) -> F,
+    ) -> Result<Vec<u8>>
+    where
+        F: Future<Output = Result<Value>>,
+    {
+        let mut all = self.0.lock().await;
+        all.retain(|source, (named, _)| source != url || *named == genesis);
+        let (_, file) = all.entry(url.to_owned()).or_insert((genesis, Vec::new()));
+        while file.len() < length {
+            let part = hex_field(&ask(json!({ "offset": file.len() })).await?, "part")?;
+            if part.len() != GENESIS_PART_BYTES.min(length.saturating_sub(file.len())) {
+                return Err(unreadable("part"));
+            }
+            file.extend(part);
+        }
+        Ok(all.remove(url).map(|(_, file)| file).unwrap_or_default())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_download_continues_only_with_the_same_endpoint_and_genesis() {
+        let length = GENESIS_PART_BYTES + 1;
+        let serve = |byte: &'static str, last_part_bytes: usize| {
+            move |params: Value| async move {
+                let count = if params == json!({ "offset": 0 }) { GENESIS_PART_BYTES } else { last_part_bytes };
+                Ok(json!({ "part": byte.repeat(count) }))
+            }
+        };
+        for (url, genesis, first_byte) in [("one", 1, 0xaa), ("other", 1, 0xbb), ("one", 2, 0xbb)] {
+            let downloads = Downloads::default();
+            assert!(downloads.finish("one", Digest([1; 32]), length, serve("aa", 0)).await.is_err());
+            let file = downloads.finish(url, Digest([genesis; 32]), length, serve("bb", 1)).await.unwrap();
+            assert_eq!((file.len(), file.first(), file.last()), (length, Some(&first_byte), Some(&0xbb)));
+        }
+    }
+}
