@@ -129,7 +129,7 @@ impl Local {
 
     pub(crate) async fn get_operations(&self, params: schema::OperationsQuery) -> Result<schema::Operations, RpcError> {
         let object = self.address(&params.object)?;
-        let ran = self.objects_with(&object).await?.ran();
+        let ran = self.end_of_log(object, params.from.filter(|_| params.before.is_none())).await?;
         let (limit, end) =
             (usize::try_from(params.page_size()).unwrap_or(usize::MAX), ordinal(ran.saturating_add(1), 0));
         let from = params.from.map_or(0, |from| from.0).max(ordinal(1, 0));
@@ -149,6 +149,19 @@ impl Local {
         let log = self.newest_log().await?;
         let page = getters::run(Turn::Scans(object), move || log.page(object, from, ran, limit)).await?;
         page.ok_or_else(|| past::pruned("older operations were deleted here, or never fetched", self.first_kept()))
+    }
+
+    /// The last entry that has run here. An object that is gone is unknown, unless it has operations from the ordinal `unread` on:
+    /// its followers still get those, including the call that destroyed it.
+    async fn end_of_log(&self, object: Address, unread: Option<Decimal<u64>>) -> Result<u64, RpcError> {
+        match (self.objects_with(&object).await, unread) {
+            (Err(unknown), Some(from)) if unknown.kind == ErrorKind::UnknownObject => {
+                let ran = self.handle.live_objects()?.map_or(0, |live| live.ran());
+                let rest = from.0..ordinal(ran.saturating_add(1), 0);
+                if self.newest_log().await?.positions(object, &rest, 1)?.is_empty() { Err(unknown) } else { Ok(ran) }
+            }
+            (live, _) => Ok(live?.ran()),
+        }
     }
 
     async fn newest_log(&self) -> Result<Log, RpcError> {
