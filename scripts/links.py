@@ -22,6 +22,7 @@ from collections import Counter
 from pathlib import Path
 from urllib.parse import unquote
 
+ROOT = Path(__file__).resolve().parent.parent
 HIDDEN = re.compile(r"^[ >]*(`{3,}|~{3,})[^`\n]*\n.*?^[ >]*\1[ \t]*$|<!--.*?-->", re.M | re.S)
 CODE = re.compile(r"(?<!`)(`+)(?!`)((?:[^\n]|\n(?!\n))+?)(?<!`)\1(?!`)")
 LINK = re.compile(r'\]\(<?([^\s)>]+)>?(?:\s+"[^"]*")?\)|^\[[^\]^]+\]:\s+(\S+)|\b(?:href|src)="([^"]+)"', re.M)
@@ -123,13 +124,17 @@ def test():
             assert [want in line for line in found] == [True] if want else not found, (text, found)
 
 
-def main():
-    root = Path(__file__).resolve().parent.parent
+def project_files():
+    """The paths of the project's files, relative to its root."""
     listing = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
-    if not (root / ".git").exists():  # an unpacked archive
+    if not (ROOT / ".git").exists():  # an unpacked archive
         listing = ["find", ".", "(", "-name", "target", "-o", "-name", "node_modules", ")", "-prune", "-o", "-type", "f", "-printf", "%P\\0"]
-    names = subprocess.check_output(listing, cwd=root, text=True).split("\0")
-    found = list(check(root, [Path(name) for name in names if (root / name).is_file()]))
+    names = subprocess.check_output(listing, cwd=ROOT, text=True).split("\0")
+    return [Path(name) for name in names if (ROOT / name).is_file()]
+
+
+def main():
+    found = list(check(ROOT, project_files()))
     for line in found:
         print(line, file=sys.stderr)
     return bool(found)
