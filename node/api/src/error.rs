@@ -59,7 +59,7 @@ macro_rules! kinds {
 kinds! {
     /// The body is not JSON (or nests deeper than 128 levels).
     MalformedJson = "malformed_json", -32700, false;
-    /// The body is JSON, but no JSON-RPC 2.0 request.
+    /// The body is JSON, but not a JSON-RPC 2.0 request.
     InvalidRequest = "invalid_request", -32600, false;
     /// The endpoint does not accept this `Host` or `Origin` header.
     Forbidden = "forbidden", -32600, false;

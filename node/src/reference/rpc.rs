@@ -354,9 +354,12 @@ fn realistic(key: &str, value: Value) -> Value {
             map.remove("error");
             map.into_iter().map(|(key, value)| (key.clone(), realistic(&key, value))).collect()
         }
+        // Its message names its stage.
+        ("error", error) => error,
         (_, Value::Object(map)) => map.into_iter().map(|(key, value)| (key.clone(), realistic(&key, value))).collect(),
         (key, Value::Array(items)) => items.into_iter().map(|item| realistic(key, item)).collect(),
-        ("payments", Value::String(_)) => hex::encode(payment.to_bytes()).into(),
+        // Other fields of this name are counts.
+        ("payments", Value::String(text)) if text.parse::<u64>().is_err() => hex::encode(payment.to_bytes()).into(),
         ("receipt", Value::String(_)) => hex::encode(example::receipt().to_bytes()).into(),
         ("id" | "ids", Value::String(_)) => hex::encode(payment.payment.id().0.0).into(),
         ("payer" | "counterparty", Value::String(_)) => payment.payment.payer.address().to_bech32(Hrp::Dev).into(),

@@ -36,15 +36,15 @@ replicas:
   #   ada-1: {serviceAnnotations: {external-dns.alpha.kubernetes.io/hostname: one.ada.example}, settings: {SMT_LOG: debug}}
   each: {}
   settings: {}
-  storage: 60Gi
-  retain: 20GiB
+  storage: 70Gi
+  retain: 35GiB
   resources: {requests: {cpu: "1", memory: 4Gi}, limits: {memory: 16Gi}}
 
 followers:
   count: 0
   settings: {}
-  storage: 60Gi
-  retain: 20GiB
+  storage: 70Gi
+  retain: 35GiB
   resources: {requests: {cpu: 500m, memory: 2Gi}, limits: {memory: 16Gi}}
 
 # A follower that also serves a test network's faucet.
@@ -52,8 +52,8 @@ faucet:
   # The Secret with faucet.key. No faucet if empty.
   secret: ""
   settings: {}
-  storage: 60Gi
-  retain: 20GiB
+  storage: 70Gi
+  retain: 35GiB
   resources: {requests: {cpu: 500m, memory: 2Gi}, limits: {memory: 16Gi}}
 
 provers:

@@ -28,6 +28,14 @@ fn every_method_and_error_kind_is_listed() {
     }
 }
 
+#[test]
+fn the_printed_examples_have_the_types_of_their_methods() {
+    for row in METHODS {
+        let [params, reply] = [(row.params.example)(), (row.reply.example)()].map(|example| realistic("", example));
+        assert!(smt_api::methods::decodes(row.name, &params, &reply), "{}: {params} {reply}", row.name);
+    }
+}
+
 /// The cells of the first table behind `mark`, row by row.
 fn table(mark: &str) -> Vec<Vec<String>> {
     let text = page("formats.md");
