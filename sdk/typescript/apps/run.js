@@ -28,7 +28,7 @@ for (const name of names) {
   if (name === "queue") run(node, "object", "client", source, "--library", "copy", "--language", "python", "--out", `${copy}/generated`);
   if (name === "vote") {
     // snarkjs and Circom belong to this example alone.
-    run("npm", "install", "--prefix", copy, "--omit=dev", "--prefer-offline", "--ignore-scripts", "--no-audit", "--no-fund");
+    run("npm", "ci", "--prefix", copy, "--omit=dev", "--prefer-offline", "--ignore-scripts", "--no-audit", "--no-fund");
     run("npm", "run", "--prefix", copy, "circuit");
   }
   run("node_modules/.bin/tsc", "--project", copy);
