@@ -7,7 +7,8 @@ use serde_json::{Value, json};
 use smt_base::durable;
 use smt_genesis::load_account;
 use smt_harness::output;
-use smt_types::ShardAddress;
+use smt_types::address::Hrp;
+use smt_types::{Address, ShardAddress};
 use std::process::Command;
 use std::time::{Duration, SystemTime};
 
@@ -49,10 +50,13 @@ fn a_stranger_joins_with_url_and_hash_and_the_same_follower_asks_for_a_seat() {
     Process::spawn(join(&home, DOWN, &hash, "")).refused(&["cannot fetch the genesis", DOWN]);
     assert!(!home.path("stranger").exists(), "a refusal makes nothing");
 
-    let (follower, line) = joined(join(&home, url, &hash, ""));
+    let (follower, line) = joined(join(&home, url, &hash, &format!("--faucet-url {url}")));
     let names = std::fs::read_to_string(home.path("stranger/.local/share/smt/wallet/networks.json")).unwrap();
     let [own, given] = [line["rpc"].as_str().unwrap(), url].map(|url| names.find(url).unwrap());
     assert!(own < given && names.contains(&hash), "{names}");
+    let (rpc, payee) = (line["rpc"].as_str().unwrap(), Address([7; 32]).to_bech32(Hrp::Dev));
+    let mut referred = home.command(&format!("wallet --wallet-dir guest --rpc {rpc} faucet {payee} --amount 7"));
+    assert!(output(referred.current_dir(&home.dir)).unwrap().contains("received 7"));
     drop(follower);
 
     let state = format!("stranger/.local/share/smt/nodes/{hash:.16}");

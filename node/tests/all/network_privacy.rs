@@ -246,6 +246,8 @@ fn no_method_topic_or_peer_request_shows_a_private_channel_to_a_stranger() {
     assert!(tells("log") && tells("smt_getObjectState"), "{answers:?}");
     assert_eq!(ask_as_peer(&home, foe, &replica.peer, &requests), []);
     replica.process.wait_error(&format!("--admit {refused}"));
+    let mut export = home.command("snapshot export copy --genesis net/genesis.bin --shard 0 --identity");
+    smt_harness::output(export.arg(home.state(friend)).args(["--from", &replica.peer]).current_dir(&home.dir)).unwrap();
     let follower =
         Running::start(home.node(friend, &format!("--follow 0 --rpc 127.0.0.1:0 --bootnode {}", replica.peer)));
     let following = Endpoint::new(friend, follower.rpc.clone());

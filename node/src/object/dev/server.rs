@@ -269,6 +269,12 @@ mod tests {
     }
 
     #[test]
+    fn a_site_with_a_shared_origin_does_not_redirect() {
+        let port = serve(0, Site::new(Path::new("none"), None, String::new(), None)).unwrap();
+        assert!(load(port, "/", "Host: localhost:1\r\nSec-Fetch-Mode: navigate").starts_with("HTTP/1.1 200"));
+    }
+
+    #[test]
     fn each_object_has_an_origin_that_no_other_page_can_use() {
         let [site, other] =
             [b"a", b"b"].map(|identity| Site::new(Path::new("none"), Some(identity), String::new(), None));
