@@ -128,7 +128,9 @@ def build_stand_in(name, packages, rest):
 
 def load_image(files):
     """Loads the image among the files of a release, and returns its name."""
-    return re.search(r"Loaded image.*?: ([^\s,]+)", run("podman", "load", "--input", only(files, "*-image.tar.gz")))[1]
+    # The Podman of Debian 12 fails to decompress gzip itself.
+    loaded = run("sh", "-c", 'gunzip <"$0" | podman load', only(files, "*-image.tar.gz"))
+    return re.search(r"Loaded image.*?: ([^\s,]+)", loaded)[1]
 
 
 def save_image(work, prefix, version, commit, file):

@@ -20,12 +20,14 @@ COPY --from=build /src/target/release/smt-node /bin/
 
 # Certificates are for endpoints with https://. A new volume inherits the owner of the folder that it is mounted on.
 FROM ${BASE} AS system
-RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates libstdc++6 && rm -rf /var/lib/apt/lists/* \
+RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates libstdc++6 && apt-get clean && rm -rf /var/lib/apt/lists/* \
     && groupadd --gid 900 smt && useradd --system --uid 900 --gid 900 --home-dir /state smt \
     && install -d -o smt -g smt -m 700 /net /state
 ENTRYPOINT ["smt-node"]
 
+# Node computes a proof's witness faster than the program's own interpreter.
 FROM system AS prover
+RUN apt-get update && apt-get install -y --no-install-recommends nodejs && apt-get clean && rm -rf /var/lib/apt/lists/*
 COPY --from=circuits --chown=900:900 / /circuits/
 COPY --from=program / /usr/local/
 ENV SMT_CIRCUITS=/circuits
