@@ -411,7 +411,9 @@ mod tests {
         let mut engine = Engine::new(ledger, Vec::<u8>::new(), std::sync::mpsc::channel().1, Arc::default());
         let (mut figures, mut delays) = (Figures::new(0, (0, 10 * SECOND), 1), Vec::<Option<u64>>::new());
         engine.tick(3 * SECOND, &mut figures, &mut delays);
-        assert_eq!(delays, [Some(2), Some(1), None]);
+        engine.tick(4 * SECOND - 1, &mut figures, &mut delays);
+        engine.tick(4 * SECOND, &mut figures, &mut delays);
+        assert_eq!(delays, [Some(3), Some(3), Some(3), None]);
 
         (0..=CALL_MAX).for_each(|_| engine.ledger.arrive(0, 0, &mut figures));
         assert!(!engine.send(0, &mut figures));

@@ -135,6 +135,8 @@ pub struct Figures {
     second: Second,
     second_latency: Histogram<u32>,
     second_ends: u64,
+    /// When the generator last found all past seconds closed.
+    last_tick: u64,
 }
 
 impl Figures {
@@ -160,6 +162,7 @@ impl Figures {
             second: Second { at_s, ..Second::default() },
             second_latency: histogram(),
             second_ends: start.saturating_add(SECOND),
+            last_tick: start,
         }
     }
 
@@ -254,9 +257,10 @@ impl Figures {
             self.backlog_end = Some(in_flight);
         }
         if now < self.second_ends {
+            self.last_tick = now;
             return None;
         }
-        self.note_delay(self.second_ends, now);
+        self.note_delay(self.last_tick, now);
         self.second.in_flight = in_flight;
         self.second.certified_p99_ms =
             (!self.second_latency.is_empty()).then(|| quantile_ms(&self.second_latency, 0.99));
