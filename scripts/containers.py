@@ -134,7 +134,7 @@ def load_image(files):
 
 
 def save_image(work, prefix, version, commit, file):
-    set_up_podman(Path(work))
+    set_up_podman(Path(work).resolve())
     # The full form of the name `smt-node`. Podman would make that `localhost/smt-node`, which Docker does not find by the short name.
     names = [f"docker.io/library/smt-node:{tag}" for tag in (version, "latest")]
     labels = {"version": version, "revision": commit, "licenses": "MIT OR Apache-2.0"}

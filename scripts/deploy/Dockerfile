@@ -25,9 +25,7 @@ RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates
     && install -d -o smt -g smt -m 700 /net /state
 ENTRYPOINT ["smt-node"]
 
-# Node computes a proof's witness faster than the program's own interpreter.
 FROM system AS prover
-RUN apt-get update && apt-get install -y --no-install-recommends nodejs && apt-get clean && rm -rf /var/lib/apt/lists/*
 COPY --from=circuits --chown=900:900 / /circuits/
 COPY --from=program / /usr/local/
 ENV SMT_CIRCUITS=/circuits
