@@ -1,0 +1,50 @@
+"""The client libraries. Each verifies a receipt and pays under an idempotency key, with its own key and journal."""
+
+import json
+
+from home import HERE, NODE, Failed
+from smt_client import Connection, Key, SmtError, Wallet
+
+
+def use(home, facts, language, idempotency_key):
+    """Returns the ids of the payment in the stored receipt, and of the client's own payment."""
+    job = {
+        "endpoints": [home.url("0-0").replace("http", "ws")],
+        "genesis": facts["genesis"],
+        "secret": (home / f"{language}.key").read_text(),
+        "folder": str(home / "journals" / language),
+        "receipt": (home / "receipt").read_bytes().hex(),
+        "payee": facts["bob"],
+        "key": idempotency_key,
+    }
+    return LANGUAGES[language](home, job)
+
+
+def python(_home, job):
+    try:
+        with Connection(job["endpoints"], genesis=job["genesis"]) as connection:
+            wallet = Wallet(connection, Key(job["secret"]), job["folder"])
+            return [connection.verify_receipt(job["receipt"]).id, wallet.pay(job["payee"], 7, idempotency_key=job["key"]).id]
+    except SmtError as error:
+        raise Failed(error) from error
+
+
+def typescript(home, job):
+    return home.execute(["node", "--experimental-websocket", HERE / "client.mjs", json.dumps(job)]).split()
+
+
+def rust(home, job):
+    """Through the runner of the common cases, whose verbs are in sdk/cases/README.md."""
+    steps = [
+        ["connect", job | {"signer": "key", "object": job["payee"]}],
+        ["verify receipt", job["receipt"]],
+        ["pay", job["payee"], 7, "", "final", job["key"]],
+    ]
+    printed = home.execute([NODE.parent / "examples/cases"], "\n".join(map(json.dumps, steps)))
+    outcomes = [json.loads(line) for line in printed.splitlines()]
+    if any("fails" in outcome for outcome in outcomes):
+        raise Failed(printed)
+    return [outcome["gives"]["id"] for outcome in outcomes[1:]]
+
+
+LANGUAGES = {"python": python, "typescript": typescript, "rust": rust}
