@@ -21,12 +21,12 @@ NODES = range(4)
 LONG_SECONDS = 120
 
 
-def until(what, look, pause=0.05):
+def until(what, look, pause=0.05, seconds=LONG_SECONDS):
     """Waits until `look()` returns something true, and returns that."""
-    end = time.monotonic() + LONG_SECONDS
+    end = time.monotonic() + seconds
     while not (found := look()):
         if time.monotonic() > end:
-            raise TimeoutError(f"expected within {LONG_SECONDS} s: {what}")
+            raise TimeoutError(f"expected within {seconds} s: {what}")
         time.sleep(pause)
     return found
 

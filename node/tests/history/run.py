@@ -1,13 +1,10 @@
 """Records a history under faults, and checks it. scripts/history starts this, and describes the options."""
 
 import argparse
-import bisect
-import itertools
 import json
 import random
 import shutil
 import signal
-import subprocess
 import sys
 import tempfile
 import time
@@ -16,6 +13,7 @@ from pathlib import Path
 
 from cut_off import cut_off
 from net import NODES, REPLICAS, Net, until
+from verdicts import expect, verdicts
 from workload import Workload
 
 #: Each gets the network, and its replicas in a random order.
@@ -83,43 +81,15 @@ def logged_ordinals(net, replica, address):
     return None
 
 
-def staleness(operations, reads):
-    """For each read that misses an answered operation: how many seconds before the read that was answered. `operations` are in order."""
-    ordinals = [call["ordinal"] for call in operations]
-    # When somebody first had the answer to this operation or a later one.
-    answered = list(itertools.accumulate((call["end"] for call in reversed(operations)), min))[::-1] + [float("inf")]
-    ages = (read["start"] - answered[bisect.bisect_right(ordinals, read["ordinal"])] for read in reads)
-    return [age / 1e9 for age in ages if age > 0]
-
-
 def judge(work, logs, options):
-    def expect(promise, verdict, history):
-        lines = "\n".join(map(json.dumps, history))
-        found = subprocess.run([options.checker], input=lines, stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
-        check(promise, found == verdict, f"{len(history)} calls are {found}")
-
-    operations = sorted(work.operations, key=lambda call: call["ordinal"])
-    confirmed = [read for read in work.reads if read["mode"] == "confirmed"]
-    refusals = sum(call["answer"] is None for call in operations)
-    check("each operation got a definite answer", not work.failures, work.failures or f"{len(operations)}, of which {refusals} are refusals")
-    expect("operations and confirmed reads are linearizable", "linearizable", operations + confirmed)
-    # A read with the ordinal of an operation comes after it, because the sort is stable.
-    in_order = sorted(operations + work.reads, key=lambda call: call["ordinal"])
-    one_by_one = [{**call, "start": 2 * place, "end": 2 * place + 1} for place, call in enumerate(in_order)]
-    expect("every answer is that of one run in the order of ordinals", "linearizable", one_by_one)
-    check("a read with `after` never goes back", all(read["ordinal"] >= read["after"] for read in work.reads))
+    for verdict in verdicts(work, options.checker, options.epoch_ms):
+        check(*verdict)
     whole = [log for log in logs if log is not None]
     if whole or not options.retain_epochs:
-        is_right = whole and all(log == [call["ordinal"] for call in operations] for log in whole)
+        is_right = whole and all(log == sorted(call["ordinal"] for call in work.operations) for log in whole)
         check("the log has each answered operation once, and no other", is_right, f"at {len(whole)} replicas")
-    # A cut is stamped some time after the reports that it is made of.
-    ages, limit = staleness(operations, work.reads), 1.5 * max(10, 5 * options.epoch_ms / 1000)
-    check("no read is older than a few epochs", max(ages, default=0) < limit, f"{len(ages)} of {len(work.reads)} are stale, at most by {max(ages, default=0):.1f} s")
-
     # The replica that was cut off has answered stale reads until it knew that it was behind.
-    expect("control: the checker rejects default reads", "not linearizable", operations + work.reads)
-    lost = next(call for call in operations[len(operations) // 2 :] if call["method"] == "swap" and call["answer"] != call["arguments"][1:])
-    expect("control: the checker notices a missing operation", "not linearizable", [call for call in operations if call is not lost] + confirmed)
+    check(*expect(options.checker, "control: the checker rejects default reads", "not linearizable", work.operations + work.reads))
 
 
 def run(net, options):

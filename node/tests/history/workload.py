@@ -8,7 +8,7 @@ import time
 import cbor2
 from smt_client import Connection, Key, SharedObject, SmtError, t
 
-from net import NODES, until
+from net import until
 
 ALL = {"method": 1, "arguments": cbor2.dumps([]).hex()}
 MUTATORS = {"swap": (2, t.tuple(t.u32, t.u64)), "shift": (3, t.tuple(t.u32, t.u32, t.u64))}
@@ -16,13 +16,15 @@ WRITERS = 5
 
 
 class Workload:
-    def __init__(self, net, address, seed):
+    def __init__(self, net, address, seed, genesis=None, pause=0.1):
+        """`net` has the `urls` of the nodes, and makes a `call` at one of them. `pause` is the longest between two calls of a writer."""
+        self._nodes, self._genesis, self._pause = range(len(net.urls)), genesis, pause
         self.operations, self.reads = [], []
         #: Errors that leave the fate of an operation open.
         self.failures = []
         self._net, self._address, self._values, self._stops = net, address, itertools.count(1), threading.Event()
-        clients = [(self._write, number % len(NODES)) for number in range(WRITERS)]
-        clients += [(self._read_at, node, mode) for node in NODES for mode in ("confirmed", "live")] + [(self._read_anywhere,)]
+        clients = [(self._write, number % len(self._nodes)) for number in range(WRITERS)]
+        clients += [(self._read_at, node, mode) for node in self._nodes for mode in ("confirmed", "live")] + [(self._read_anywhere,)]
         chances = (random.Random(f"{seed} {number}") for number in itertools.count())
         self._threads = [threading.Thread(target=work, args=(next(chances), *more), daemon=True) for work, *more in clients]
         for thread in self._threads:
@@ -48,20 +50,20 @@ class Workload:
         return call
 
     def _read_at(self, chance, node, mode):
-        while not self._stops.wait(chance.uniform(0, 0.2)):
+        while not self._stops.wait(chance.uniform(0, 2 * self._pause)):
             self.read(node, mode)
 
     def _read_anywhere(self, chance):
         newest = 0
-        while not self._stops.wait(chance.uniform(0, 0.1)):
-            if call := self.read(chance.choice(NODES), "live", newest):
+        while not self._stops.wait(chance.uniform(0, self._pause)):
+            if call := self.read(chance.choice(self._nodes), "live", newest):
                 newest = call["ordinal"]
 
     def _write(self, chance, first):
         """The client sends each operation to one endpoint after another until its answer is definite."""
         urls = self._net.urls
-        cells = SharedObject(Connection(urls[first:] + urls[:first]), self._address, Key.make())
-        while not self._stops.wait(chance.uniform(0, 0.1)):
+        cells = SharedObject(Connection(urls[first:] + urls[:first], self._genesis), self._address, Key.make())
+        while not self._stops.wait(chance.uniform(0, self._pause)):
             value, method = next(self._values), chance.choice(list(MUTATORS))
             # About half of the shifts are refused.
             arguments = [chance.randrange(4), value] if method == "swap" else [*chance.sample(range(4), 2), chance.randint(1, 2 * value)]

@@ -1,0 +1,160 @@
+"""Users of the release's example applications, with the clients that the release generates, and the clients of scripts/history."""
+
+import hashlib
+import importlib
+import json
+import random
+import shlex
+import sys
+
+from smt_client import Key, SmtError, rows
+
+from net import LONG_SECONDS, until
+from verdicts import verdicts
+from workload import Workload
+
+import plan
+from actor import Actor, same
+
+
+def publish(net, shard, module):
+    """Returns the address of a new object. The key of the shard's developer pays for it."""
+    flags = f"--units 256 --key-file developer-{shard}.key --rpc {net.shards[shard][0].url} --yes --json"
+    return json.loads(net.users.run(f"smt-node object publish {shlex.quote(str(module))} {flags}"))["object"]
+
+
+class Application(Actor):
+    def __init__(self, name, net, shard):
+        super().__init__(name)
+        self.address = publish(net, shard, net.options.release / f"share/smt-node/programs/{name}.wasm")
+        net.users.run(f"smt-node object client {self.address} --language python --library package --out {name} --rpc {net.shards[shard][0].url}")
+        sys.path.append(str(net.users.home / name))
+        self.module = importlib.import_module(f"{name}_client")
+        self._users = [(net.connect(shard, first), Key.make()) for first in (1, 2)]
+
+    def clients(self, address):
+        """Two users, who begin at different replicas."""
+        return [getattr(self.module, self.name.title())(connection, address, key) for connection, key in self._users]
+
+
+class Chat(Application):
+    def __init__(self, net, shard):
+        super().__init__("chat", net, shard)
+        self._posted, (self._writer, self._reader) = [], self.clients(self.address)
+
+    def step(self):
+        text = f"message {len(self._posted)}"
+        self._posted.append((self._writer.post("general", text), text))
+
+    def verdicts(self):
+        self._reader.me().confirmed()
+        found = [(message.id, message.text) for message in rows(lambda page: self._reader.messages("general", page))]
+        yield same("the chat has each message once, in order", self._posted, found[::-1], "messages")
+
+
+class Queue(Application):
+    def __init__(self, net, shard):
+        super().__init__("queue", net, shard)
+        self._jobs, (self._producer, self._worker) = 0, self.clients(self.address)
+
+    def step(self):
+        self._producer.submit(random.randbytes(1000), 0)
+        lease = self._worker.take(600_000)
+        self._worker.complete(lease.job, lease.token, hashlib.sha256(lease.payload).digest())
+        self._jobs += 1
+
+    def verdicts(self):
+        counts = self._producer.counts().confirmed()
+        holds = counts.done == counts.leases == self._jobs > 0 and counts.open == counts.dead == 0
+        seen = f"{self._jobs} submitted, {counts.leases} leased, {counts.done} done, {counts.open + counts.dead} left"
+        yield "the queue has run each job once", holds, seen
+
+
+class Cards(Application):
+    """Each game creates an object and destroys it."""
+
+    pause_seconds = 5
+
+    def __init__(self, net, shard):
+        super().__init__("cards", net, shard)
+        self._hands, (self._lobby, _) = [], self.clients(self.address)
+
+    def step(self):
+        host, guest = self.clients(self._lobby.open_table("host", 2))
+        guest.sit("guest")
+        host.play(self.module.MoveDraw())
+        self._hands.append([seat.cards for seat in guest.view().confirmed(timeout=LONG_SECONDS).seats])
+        host.close()
+
+    def verdicts(self):
+        yield same("in each game of cards, the guest sees the host's move", [[6, 5]] * len(self._hands), self._hands, "games")
+
+
+class Arena(Application):
+    """One player keeps the world ticking, 20 times a second."""
+
+    def __init__(self, net, shard):
+        super().__init__("arena", net, shard)
+        self._ticks, self._session, (self._player, _) = [], None, self.clients(self.address)
+
+    def step(self):
+        try:
+            self._player.steer((random.randrange(3000), random.randrange(3000)), False)
+        except SmtError as error:
+            # A player who loses the connection has left the game.
+            if error.kind != "not_playing":
+                raise
+            self._enter()
+        self._ticks.append(self._player.near((0, 0)).get(timeout=LONG_SECONDS).tick)
+
+    def _enter(self):
+        self._session = self._session or self._player.online.join(None)
+        try:
+            self._player.spawn("blob")
+        except SmtError as error:
+            # The session comes back by itself.
+            if error.kind != "not_online":
+                raise
+
+    def verdicts(self):
+        self._session.leave()
+        ticks = self._ticks
+        yield "the arena still ticks, and has never gone back", ticks == sorted(ticks) and ticks[-1] > ticks[-5], f"{ticks[-1]:,} ticks"
+
+
+class History(Actor):
+    """Runs the clients of scripts/history. Its own steps copy the object's log before the replicas prune it."""
+
+    def __init__(self, net, shard):
+        super().__init__("history")
+        self._net, self._nodes, self._address = net, net.shards[shard], publish(net, shard, net.options.cells)
+        self.urls, self._log, self._next = [node.url for node in self._nodes], [], "0"
+
+    def call(self, node, method, params):
+        return self._nodes[node].call(method, params)
+
+    def start(self):
+        self._work = Workload(self, self._address, 1, self._net.genesis, pause=3)
+        super().start()
+
+    def finish(self):
+        self._work.stop()
+        super().finish()
+
+    def step(self):
+        self._copy_log(random.choice(self._nodes).call)
+
+    def _copy_log(self, call):
+        while (page := call("smt_getOperations", {"object": self._address, "from": self._next})) and page["next"] != self._next:
+            self._log += [int(operation["ordinal"]) for operation in page["operations"]]
+            self._next = page["next"]
+
+    def verdicts(self):
+        work = self._work
+        for node in range(len(self._nodes)):
+            until("each replica confirms a read", lambda: work.read(node, "confirmed"))
+        self._copy_log(self._nodes[0].insist)
+        (self._net.users.home / "history.jsonl").write_text("\n".join(map(json.dumps, work.operations + work.reads)))
+        answered = sorted(call["ordinal"] for call in work.operations)
+        yield same("the log has each answered operation once, and no other", answered, self._log, "operations")
+        yield from verdicts(work, self._net.options.checker, plan.EPOCH_MS)

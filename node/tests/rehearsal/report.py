@@ -1,0 +1,76 @@
+"""The report, as a page of the book."""
+
+import datetime
+import os
+import statistics
+import traceback
+
+import health
+import plan
+
+WORDS = {True: "holds", False: "**FAILED**", None: "not judged"}
+
+
+class Report:
+    def __init__(self):
+        self._verdicts, self._sections, self.faults = [], [], []
+
+    @property
+    def has_passed(self):
+        return all(holds is not False for _, holds, _ in self._verdicts)
+
+    def check(self, promise, holds, seen):
+        self._verdicts.append((promise, holds, seen))
+        print(f"{WORDS[holds].strip('*'):10} {promise}{': ' if seen else ''}{seen}", flush=True)
+
+    def collect(self, name, verdicts):
+        """A check that cannot be made has failed."""
+        try:
+            for verdict in verdicts:
+                self.check(*verdict)
+        except Exception as error:
+            traceback.print_exc()
+            self.check(f"{name}: all checks are made", False, repr(error))
+
+    def add_waits(self, actors):
+        steps = {actor.name: actor.step_seconds for actor in actors if actor.step_seconds}
+        rows = [(name, len(times), f"{statistics.median(times):.2f}", f"{max(times):.1f}") for name, times in steps.items()]
+        text = "A step is one payment, message, job, game or move. Its time includes the client's search for a replica that works."
+        self._sections += ["## What users waited", text, _table(("user", "steps", "median, s", "longest, s"), rows)]
+
+    def add_usage(self, nodes, seconds):
+        def peaks(samples, what):
+            return ", ".join(str(int(max(health.values(part, what), default=0)) >> 20) for part in health.quarters(samples, seconds))
+
+        rows = [(name, peaks(samples, "memory"), peaks(samples, "disk")) for name, samples in nodes.items()]
+        self._sections += ["## Memory and disk", "The peak of each quarter, in MiB.", _table(("node", "memory", "disk"), rows)]
+
+    def text(self, seconds, version, previous):
+        outcome = "passed" if self.has_passed else "failed"
+        too_short = " It was too short to judge growth." if seconds < health.GROWTH_SECONDS_MIN else ""
+        setting = [
+            ("program", f"`{version}`, upgraded from {f'`{previous}`' if previous else 'itself'}"),
+            ("machine", f"{len(os.sched_getaffinity(0))} cores for all nodes, the prover, the users and the attackers"),
+            ("network", f"3 shards of 3 replicas; epochs of {plan.EPOCH_MS} ms, of which {plan.retained_epochs(seconds)} are kept"),
+            ("delay", f"{plan.DELAY_MS} to {plan.DELAY_MS + plan.JITTER_MS} ms each way"),
+            ("limits", ", ".join(f"`{name}` {value:,}" for name, value in plan.LIMITS.items())),
+            ("payments", f"{plan.PAYMENTS_PER_SECOND} a second in each shard"),
+            ("attacks", f"on shard {plan.ATTACKED_SHARD}, with requests at 1/{plan.ATTACKS_SLOWER} of the rate of `scripts/bench hostile`"),
+            ("faults", f"a kill, a cut or a wrong clock lasts {plan.fault_seconds(seconds)} s"),
+        ]
+        parts = [
+            "<!-- Written by scripts/rehearsal. Run it again instead of editing this page. -->",
+            "# Report of the rehearsal",
+            f"**A [rehearsal](rehearsal.md) of {seconds // 60} minutes {outcome}** on {datetime.date.today()}.{too_short}",
+            _table(("what", "in this run"), setting),
+            "## Checks",
+            _table(("promise", "verdict", "seen"), [(promise, WORDS[holds], seen) for promise, holds, seen in self._verdicts]),
+            "## Faults",
+            _table(("second", "fault", "seconds until all nodes were ready"), self.faults),
+        ]
+        return "\n\n".join(parts + self._sections) + "\n"
+
+
+def _table(head, rows):
+    cells = ([" ".join(str(cell).replace("|", "/").split()) for cell in row] for row in [head, ["---"] * len(head), *rows])
+    return "\n".join(f"| {' | '.join(row)} |" for row in cells)
