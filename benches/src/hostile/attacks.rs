@@ -69,10 +69,9 @@ fn deploy(user: &User, source: &Source, count: u32, units: u32) -> Result<Vec<Ad
 fn schedules(mut user: User, units: u32, source: &Source, count: u32) -> Result<Round> {
     let objects = deploy(&user, source, count, units)?;
     objects.iter().try_for_each(|object| user.pay(*object, Amount(1 << 32), Vec::new()))?;
-    Ok(Box::new(move |stranger, round| match round {
-        0 => objects.iter().try_for_each(|object| stranger.call(*object, START, &[]).map(drop)),
-        _ => Ok(()),
-    }))
+    // After a failure, the next round continues with the next object. One that works has used up its share, so it would not answer again.
+    let mut idle = objects.into_iter();
+    Ok(Box::new(move |stranger, _| idle.try_for_each(|object| stranger.call(object, START, &[]).map(drop))))
 }
 
 /// 200 operations a second, as many as one address may send. They use all their fuel, half of them for messages.
