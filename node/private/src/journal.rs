@@ -8,8 +8,8 @@
 //! Each file is a nonce and an XChaCha20-Poly1305 ciphertext, under a key that follows from the account's secret. So a stolen disk shows
 //! neither payees nor amounts. A command holds the directory's lock until it has printed its outcome.
 //!
-//! An idempotency key names one payment, public or private. So each kind looks for it in the other's journal, and holds this lock until it
-//! has stored its own payment. Public payments share the lock.
+//! An idempotency key names one payment, public or private. So each kind looks for it in the other's journal, and holds this lock while it
+//! makes its own payment. Public payments share the lock.
 
 use crate::files;
 use crate::node::{pools_dir, retry};

@@ -65,11 +65,11 @@ impl<'a> Payer<'a> {
     /// # Errors
     /// While the payment can still happen, the exit code says that it is unfinished.
     pub fn pay(mut self, request: Request, again: bool) -> Result<Report, Failure> {
-        if let Some(key) = &request.idempotency_key {
-            self.check_idempotency_key(key)?;
-        }
         let earlier = self.journal.earlier(&request)?.filter(|_| !again || request.idempotency_key.is_some());
         let is_resumed = earlier.is_some();
+        if !is_resumed && let Some(key) = &request.idempotency_key {
+            self.check_idempotency_key(key)?;
+        }
         let mut payment =
             earlier.unwrap_or(Payment { id: random()?, request, pool: self.pool.address, ..Payment::default() });
         match self.complete(&mut payment) {

@@ -82,7 +82,8 @@ pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
     let key = SecretKey::from_seed(*seed.as_bytes());
     let sender = Sender::new(&context.remote, &network, key.public().address()).telling(on_resend);
     let keyed = flags.once.idempotency_key.as_deref().map(|key| sender.journal.by_key(key)).transpose();
-    let amount = match (flags.what.amount, keyed.map_err(IntoFailure::into_failure)?.flatten()) {
+    let earlier = keyed.map_err(IntoFailure::into_failure)?.flatten();
+    let amount = match (flags.what.amount, &earlier) {
         (Sum::Of(amount), _) => amount,
         // The balance has changed since the first command with this key.
         (Sum::All, Some(first)) => first.signed.payment.amount,
@@ -92,7 +93,7 @@ pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
     let request = Request { idempotency_key: flags.once.idempotency_key.clone(), ..request };
     let patience = patience(&flags.until);
     let reserve = |name| smt_private::reserve_key(&network, &seed, name, patience.left());
-    let reservation = request.idempotency_key.as_deref().map(reserve).transpose()?;
+    let reservation = request.idempotency_key.as_deref().filter(|_| earlier.is_none()).map(reserve).transpose()?;
     let sent = sender.send(&key, &request, patience);
     drop(reservation);
     told(&sender, sent.and_then(|sent| until_proven(context, &flags.until, patience, sent)))
