@@ -257,8 +257,9 @@ mod tests {
 
     #[test]
     fn load_accounts_make_another_network_and_are_funded() {
-        let kept: Shape = serde_json::from_str(r#"{"shards":3,"replicas":3,"seed":1,"epoch_ms":1000}"#).unwrap();
-        assert_eq!((kept.accounts, kept.balance), (0, 0));
+        let stored = r#"{"shards":3,"replicas":3,"seed":1,"epoch_ms":1000,"accounts":0,"balance":0,"nonce":0,
+            "public_limits":false,"closed":false}"#;
+        let kept: Shape = serde_json::from_str(stored).unwrap();
         let load = Shape { accounts: 4, balance: 77, ..kept };
         assert_ne!(load.network(), kept.network());
         assert_ne!(load.network(), Shape { balance: 78, ..load }.network());
