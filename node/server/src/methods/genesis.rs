@@ -5,7 +5,6 @@ use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema;
 use smt_api::wire::{Decimal, Hex32, HexBytes};
 use smt_consensus::topology::district;
-use smt_genesis::LightKey;
 use smt_types::genesis::GENESIS_PART_BYTES;
 use smt_types::{Canonical as _, Committee, ShardAddress};
 
@@ -15,7 +14,7 @@ impl Local {
         let (file, file_digest) = self.genesis_file.get_or_init(|| (genesis.to_bytes(), genesis.file_digest()));
         let shards = self.listed_triangle(params)?.shards(genesis.level).filter(|_| params.offset.is_none());
         let is_short = file.len() <= GENESIS_PART_BYTES;
-        let key = LightKey::of(genesis).ok().flatten();
+        let key = self.light_key();
         Ok(schema::GenesisReply {
             hash: self.view.genesis_hash.into(),
             network: genesis.network.0,
@@ -29,7 +28,7 @@ impl Local {
             file_bytes: u32::try_from(file.len()).ok().filter(|_| !is_short),
             part: params.offset.map(|offset| part(file, offset)).transpose()?,
             verifying_key: genesis.verifying_keys().map(|keys| HexBytes(keys.concat())),
-            verifying_key_hash: key.as_ref().map(|key| Hex32(*key.hash.as_bytes())),
+            verifying_key_hash: key.map(|key| Hex32(*key.hash.as_bytes())),
             trust: key.map(|key| key.trust.as_str().to_owned()),
         })
     }

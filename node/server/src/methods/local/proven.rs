@@ -36,6 +36,7 @@ const SILENCE_US_MIN: u64 = 10_000_000;
 pub(crate) struct Proven {
     /// `None` on a network without proofs.
     held: OnceLock<Option<Mutex<Held>>>,
+    light_key: OnceLock<Option<LightKey>>,
     origin: OnceLock<Origin>,
     /// Locked while a proof is verified or stored. Anybody can submit proofs, so they get one thread together.
     pub(super) turn: tokio::sync::Mutex<()>,
@@ -56,11 +57,16 @@ fn refused(refusal: Refusal) -> RpcError {
 }
 
 impl Local {
+    /// `None` on a network without proofs. Checking a network's own key takes far too long to do it for each request.
+    pub(crate) fn light_key(&self) -> Option<&LightKey> {
+        // With an invalid key there would be no genesis hash and no replica.
+        self.proven.light_key.get_or_init(|| LightKey::of(&self.view.genesis).ok().flatten()).as_ref()
+    }
+
     pub(super) fn held(&self) -> Result<MutexGuard<'_, Held>, RpcError> {
         let empty = || {
             let genesis = &self.view.genesis;
-            // With an invalid key there would be no genesis hash and no replica.
-            LightKey::of(genesis).ok()??;
+            self.light_key()?;
             let tiling = Tiling::new(genesis.level, genesis.committees.first()?.len())?;
             let rounds = Rounds::new(tiling, self.handle.folded().end_us(1));
             let (shard, network) = (self.handle.node().shard, &self.view.network);
