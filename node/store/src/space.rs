@@ -29,10 +29,10 @@ impl Reclaimer {
     pub fn reclaim(&mut self, store: &Store, deleted: u64) -> Result<(), StoreError> {
         let size = |name| store.property(name).unwrap_or(0);
         let (tables, values) = (size("rocksdb.total-sst-files-size"), size("rocksdb.total-blob-file-size"));
-        // A compaction rewrites the tables, so this at most doubles what is written.
+        // A compaction rewrites the tables, which still hold the deleted rows. So it writes at most twice what it frees.
         let all = tables.saturating_add(values);
         self.deleted = self.deleted.saturating_add(deleted);
-        let compacts = all <= COMPACTED_MAX && self.deleted >= DELETED_MIN.max(tables).max(all / 4);
+        let compacts = all <= COMPACTED_MAX && self.deleted >= DELETED_MIN.max(tables / 3).max(all / 4);
         // RocksDB counts a value as garbage only once a compaction has met its deletion.
         let found = if compacts { std::mem::take(&mut self.deleted) } else { 0 };
         let garbage = size("rocksdb.live-blob-file-garbage-size").saturating_add(found);
@@ -61,6 +61,24 @@ impl Reclaimer {
 mod tests {
     use super::*;
     use crate::{Column, Durability, StoreContext, WriteSet, files};
+
+    #[test]
+    fn tables_stop_growing_when_short_rows_are_deleted_as_fast_as_they_come() {
+        const ROW_BYTES: u64 = 2 << 10;
+        const KEPT: u64 = 4_096;
+        let dir = tempfile::tempdir().unwrap();
+        let store = Store::open(dir.path(), &StoreContext::new(16 << 20, 8 << 20), b"space").unwrap();
+        let mut reclaimer = Reclaimer::default();
+        for row in 0..4 * KEPT {
+            let mut set = WriteSet::new();
+            set.put(Column::Outcome, &row.to_be_bytes(), vec![1; ROW_BYTES as usize]);
+            let old = row.checked_sub(KEPT).inspect(|old| set.delete(Column::Outcome, &old.to_be_bytes()));
+            store.commit(set, Durability::Buffered).unwrap();
+            reclaimer.reclaim(&store, old.map_or(0, |_| ROW_BYTES)).unwrap();
+            let tables = store.property("rocksdb.live-sst-files-size").unwrap();
+            assert!(tables < 2 * KEPT * ROW_BYTES, "{tables} bytes after row {row}");
+        }
+    }
 
     #[test]
     fn lasting_values_keep_no_deleted_ones_on_the_disk() {
