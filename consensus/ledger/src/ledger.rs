@@ -321,7 +321,7 @@ impl ShardLedger {
                 None => (*address, self.accounts.remove(address)),
             }));
         }
-        self.past.push(self.epoch, parts, before);
+        self.past.push(self.epoch, objects.time_us, parts, before);
         (self.epoch, self.root, self.levels) = (epoch, self.trie.root(), plan.levels);
         put_links(&mut self.outboxes, &mut self.cursors, &plan.links).expect("channels are short and without a sum");
         history::extend(&mut self.history, &transactions, writes);
@@ -419,8 +419,8 @@ impl Ledger for ShardLedger {
         let arrivals =
             Arrivals { joined: take(&mut plan.joined), credited: take(&mut plan.credited), paid: sent, fees };
         let brought = objects::arrivals(value.epoch, value.dense.time_us, &plan.for_objects);
-        let settle = |objects: &Objects| objects.settle(value.log.end, brought).at(value.dense.time_us);
-        let objects = self.objects.as_ref().map_or_else(Settlement::default, settle);
+        let settle = |objects: &Objects| objects.settle(value.log.end, brought);
+        let objects = self.objects.as_ref().map_or_else(Settlement::default, settle).at(value.dense.time_us);
         self.execution = Some(Execution::new(value.epoch, plan, objects, self.supply(), slice));
         Ok(arrivals)
     }

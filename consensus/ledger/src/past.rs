@@ -13,11 +13,27 @@ use std::collections::{BTreeMap, VecDeque};
 const CHANGES_PER_LEVEL: usize = 1 << 19;
 /// Cuts remembered.
 const CUTS_MAX: usize = 4096;
+/// How long a cut is remembered after the next has replaced it, for each level. A proof comes much sooner.
+const AGE_US_PER_LEVEL: u64 = 15 * 60 * 1_000_000;
+/// So few changes take less than a megabyte, and are not forgotten for their age.
+const CHANGES_FEW: usize = 1 << 14;
+
+/// Each level of the tree of proofs delays the global proof, so a shard of a higher network remembers more.
+fn levels(shard: ShardAddress) -> u8 {
+    shard.level().saturating_sub(1).max(1)
+}
+
+/// How long a shard remembers a replaced cut. With limits on size alone, light traffic would make memory grow for more than an hour.
+pub(crate) fn age_us_max(shard: ShardAddress) -> u64 {
+    AGE_US_PER_LEVEL.saturating_mul(levels(shard).into())
+}
 
 /// A cut before the newest one.
 #[derive(Clone, Debug)]
 struct Earlier {
     epoch: Epoch,
+    /// The time of the next cut.
+    replaced_us: u64,
     parts: StateParts,
     /// What the next cut has changed; none for accounts that this one does not have.
     changed: Vec<(Address, Option<Account>)>,
@@ -29,22 +45,33 @@ pub(crate) struct Past {
     cuts: VecDeque<Earlier>,
     changes: usize,
     changes_max: usize,
+    age_us_max: u64,
 }
 
 impl Past {
-    /// Each level of the tree of proofs delays the global proof, so a shard of a higher network remembers more.
     pub(crate) fn new(shard: ShardAddress) -> Past {
-        let levels = usize::from(shard.level().saturating_sub(1).max(1));
-        Past { cuts: VecDeque::new(), changes: 0, changes_max: CHANGES_PER_LEVEL.saturating_mul(levels) }
+        let changes_max = CHANGES_PER_LEVEL.saturating_mul(levels(shard).into());
+        Past { cuts: VecDeque::new(), changes: 0, changes_max, age_us_max: age_us_max(shard) }
     }
 
-    pub(crate) fn push(&mut self, epoch: Epoch, parts: StateParts, changed: Vec<(Address, Option<Account>)>) {
+    pub(crate) fn push(
+        &mut self,
+        epoch: Epoch,
+        replaced_us: u64,
+        parts: StateParts,
+        changed: Vec<(Address, Option<Account>)>,
+    ) {
         self.changes = self.changes.saturating_add(changed.len());
-        self.cuts.push_back(Earlier { epoch, parts, changed });
-        while self.changes > self.changes_max || self.cuts.len() > CUTS_MAX {
+        self.cuts.push_back(Earlier { epoch, replaced_us, parts, changed });
+        while self.changes > self.changes_max || self.cuts.len() > CUTS_MAX || self.has_expired_cut(replaced_us) {
             let Some(oldest) = self.cuts.pop_front() else { return };
             self.changes = self.changes.saturating_sub(oldest.changed.len());
         }
+    }
+
+    fn has_expired_cut(&self, now_us: u64) -> bool {
+        let since_us = now_us.saturating_sub(self.age_us_max);
+        self.changes > CHANGES_FEW && self.cuts.front().is_some_and(|oldest| oldest.replaced_us < since_us)
     }
 
     /// Parts of the state at `epoch`.
@@ -103,5 +130,30 @@ impl CutTrie {
     #[must_use]
     pub fn sums(&self, address: &Address) -> Vec<u8> {
         self.trie.prove_sums(&address.0)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use smt_types::{Amount, Digest, LogPoint};
+
+    #[test]
+    fn old_cuts_are_forgotten_unless_they_have_few_changes() {
+        let parts = StateParts {
+            accounts: Digest::ZERO,
+            supply: Amount::ZERO,
+            outbox: Digest::ZERO,
+            cursors: Digest::ZERO,
+            history: Digest::ZERO,
+            objects: Digest::ZERO,
+            log: LogPoint::default(),
+        };
+        let mut past = Past::new(ShardAddress::ROOT);
+        let cuts = [(0, 100u64, CHANGES_FEW, 0), (1, 115, 1, 0), (2, 116, 1, 1), (3, 500, 1, 1)];
+        for (epoch, minute, changes, oldest) in cuts {
+            past.push(Epoch(epoch), minute.saturating_mul(60_000_000), parts, vec![(Address([0; 32]), None); changes]);
+            assert_eq!((0..4).find(|epoch| past.parts(Epoch(*epoch)).is_some()), Some(oldest), "in minute {minute}");
+        }
     }
 }

@@ -11,6 +11,7 @@ use super::runs::{Lent, Run, Runs, Settled};
 use super::size::row_cost;
 use super::state::{Changes, States, full_key, row_key};
 use crate::error::LedgerError;
+use crate::past;
 use crate::tries::build_trie;
 use smt_consensus::planted::{Bug, planted};
 use smt_consensus::ports::{ObjectChanges, Runner};
@@ -34,10 +35,6 @@ const REBASE_RATIO: usize = 8;
 /// Cuts that are remembered.
 const PAST_CUTS_MAX: usize = 4_096;
 
-/// How long a cut is remembered after the next has replaced it, for each level of the network above the first. A proof comes much sooner.
-/// With the other limits alone, light traffic would make memory grow for more than an hour.
-const PAST_US_PER_LEVEL: u64 = 15 * 60 * 1_000_000;
-
 /// Entering a changed row takes about as long as hashing and copying so many bytes.
 const ROW_WORK: usize = 2_048;
 
@@ -51,7 +48,7 @@ type Row = (Vec<u8>, Option<Vec<u8>>);
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Settlement {
     end: LogPoint,
-    time_us: u64,
+    pub(crate) time_us: u64,
     /// Those of the cut before, with the changes that are entered.
     states: States,
     /// Changes that are not entered yet. Some restore the value of the cut before.
@@ -109,7 +106,7 @@ pub(crate) struct Objects {
     end: LogPoint,
     /// The newest cut that has changed something, and those before it, the oldest first. The trie retains their versions.
     cuts: VecDeque<Cut>,
-    /// See [`PAST_US_PER_LEVEL`].
+    /// See [`past::age_us_max`].
     past_us_max: u64,
     /// The version of the trie that a held cut needs, however old it is.
     pinned: Option<u64>,
@@ -145,7 +142,7 @@ impl Objects {
             root,
             end,
             cuts,
-            past_us_max: PAST_US_PER_LEVEL.saturating_mul(shard.level().saturating_sub(1).max(1).into()),
+            past_us_max: past::age_us_max(shard),
             pinned: None,
             rules,
         })
