@@ -130,7 +130,7 @@ impl Records {
         current.take(PAGE_MAX).map(smt_types::Canonical::to_bytes).collect()
     }
 
-    /// Reads the file. Returns the number of invalid records in it.
+    /// Reads the file. Returns the number of invalid records in it. One whose key has since lost its seat is only out of date.
     ///
     /// # Errors
     /// An error of the file system. A missing file counts as empty.
@@ -144,7 +144,7 @@ impl Records {
         else {
             return Ok(1);
         };
-        Ok(kept.iter().filter(|bytes| self.learn(bytes).is_err()).count())
+        Ok(kept.iter().filter(|bytes| !matches!(self.learn(bytes), Ok(_) | Err(RecordError::Replaced(_)))).count())
     }
 
     /// Writes the file.
