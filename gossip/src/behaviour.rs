@@ -163,7 +163,8 @@ fn behaviour(
             .with_max_concurrent_streams(REQUESTS_PER_OTHER_PEER),
     );
     let ping = ping::Config::new()
-        .with_interval(Duration::from_secs(15))
+        // Two lost pings end a connection. Until then a link that has healed waits for TCP's next attempt, which can take half a minute.
+        .with_interval(Duration::from_secs(5))
         // Longer than a machine busy proving leaves a task waiting: a false alarm costs a connection.
         .with_timeout(Duration::from_secs(20));
     let frames = frames::Behaviour::new(Parts {
