@@ -70,8 +70,15 @@ fn schedules(mut user: User, units: u32, source: &Source, count: u32) -> Result<
     let objects = deploy(&user, source, count, units)?;
     objects.iter().try_for_each(|object| user.pay(*object, Amount(1 << 32), Vec::new()))?;
     // After a failure, the next round continues with the next object. One that works has used up its share, so it would not answer again.
-    let mut idle = objects.into_iter();
-    Ok(Box::new(move |stranger, _| idle.try_for_each(|object| stranger.call(object, START, &[]).map(drop))))
+    let (mut idle, mut started) = (objects.into_iter(), 0u32);
+    Ok(Box::new(move |stranger, _| {
+        for object in idle.by_ref() {
+            stranger.call(object, START, &[])?;
+            started = started.saturating_add(1);
+        }
+        ensure!(started > count / 2, "only {started} of {count} objects have started");
+        Ok(())
+    }))
 }
 
 /// 200 operations a second, as many as one address may send. They use all their fuel, half of them for messages.

@@ -45,5 +45,5 @@ class Crowd:
             yield f"the generator's check `{name}`", check["verdict"] == "pass", check["text"]
         rounds = json.loads((net.attackers.home / "attack.log").read_text().splitlines()[-1])
         # A round fails whenever its replica is down.
-        idle = [name for name, count in rounds.items() if not count["done"]]
-        yield "each attack has completed a round", not idle, idle or f"{len(rounds)} attacks"
+        idle = [name for name, count in rounds.items() if count["done"] <= count["failed"]]
+        yield "each attack has completed most of its rounds", bool(rounds) and not idle, idle or f"{len(rounds)} attacks"

@@ -18,16 +18,20 @@ class Faults:
         self.outages = []
 
     def schedule(self):
-        """The share of the run after which each begins. A restart hides a leak, so Ada's and Bob's nodes run through the second half."""
+        """The share of the run after which each begins.
+
+        A restart hides a leak, and is followed by 15 minutes in which a node collects recent cuts again. So Ada's and Bob's nodes restart
+        only in the first quarter. The disk is lost after pruning has begun.
+        """
         ada, bob, eve = self._net.operators
         return [
             (0.03, "the operators upgrade in two rounds, and approve new rules", self.upgrade),
-            (0.08, "each shard's sequencer is killed", lambda: self.kill(self.sequencers())),
-            (0.12, "the link between Ada and Bob is cut", lambda: self.cut(ada, [bob])),
-            (0.16, "Eve's clock is an hour ahead", lambda: self.set_clock(eve, 3600)),
-            (0.21, "Bob loses his disk of the attacked shard, and the seat gets new keys", lambda: self.replace(self.attacked(bob))),
-            (0.27, "Ada's replica there is killed, so that the new keys are needed", lambda: self.kill([self.attacked(ada)])),
-            (0.31, "all replicas are killed at once, and restarted", self.kill_all),
+            (0.06, "each shard's sequencer is killed", lambda: self.kill(self.sequencers())),
+            (0.09, "the link between Ada and Bob is cut", lambda: self.cut(ada, [bob])),
+            (0.12, "Eve's clock is an hour ahead", lambda: self.set_clock(eve, 3600)),
+            (0.17, "Bob loses his disk of the attacked shard, and the seat gets new keys", lambda: self.replace(self.attacked(bob))),
+            (0.20, "Ada's replica there is killed, so that the new keys are needed", lambda: self.kill([self.attacked(ada)])),
+            (0.22, "all replicas are killed at once, and restarted", self.kill_all),
             (0.55, "Ada is cut off from the other operators", lambda: self.cut(ada, [bob, eve])),
             (0.68, "Eve's replicas are killed", lambda: self.kill(self._net.nodes_of(eve))),
             (0.80, "Bob is cut off from the other operators", lambda: self.cut(bob, [ada, eve])),

@@ -6,7 +6,7 @@ from statistics import mean
 import plan
 
 REST_SECONDS_MAX = 10
-#: The last quarter of the run over the third. What grows with traffic from the start has 1.4 by its means, and 1.33 by its peaks.
+#: The mean of the last quarter over that of the third. What grows with traffic from the start has 1.4.
 GROWTH_MAX = {"memory": 1.05, "disk": 1.15}
 #: In a shorter run, quotas and buffers are still filling in the second half.
 GROWTH_SECONDS_MIN = 3600
@@ -18,6 +18,10 @@ def values(samples, name):
 
 def quarters(samples, seconds):
     return [[sample for sample in samples if sample["at"] * 4 // seconds == quarter] for quarter in range(4)]
+
+
+def cpu_seconds(samples):
+    return sum(now["cpu"] - before["cpu"] for before, now in pairwise(samples) if now["process"] == before["process"])
 
 
 def replicas_of(nodes, shard):
@@ -51,7 +55,8 @@ def growth(samples, seconds):
     cached = max(0, max(values(last, "cache")) - max(values(third, "cache")))
     return {
         "memory": (mean(values(last, "memory")) - cached) / mean(values(third, "memory")),
-        "disk": max(values(last, "disk")) / max(values(third, "disk")),
+        # A peak would only tell whether a sample has met the moment in which a compaction has both its old and its new files.
+        "disk": mean(values(last, "disk")) / mean(values(third, "disk")),
     }
 
 

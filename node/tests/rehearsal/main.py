@@ -82,7 +82,7 @@ def rehearse(stack, options, report):
     actors = users + observers + monitors
     for actor in actors:
         actor.start()
-    yield from inject(net, faults, clock, report)
+    report.collect("faults", inject(net, faults, clock, report))
     say("waiting for the last answers")
     for actor in actors:
         actor.finish()

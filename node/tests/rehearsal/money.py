@@ -76,7 +76,8 @@ def _proven(connection, receipt):
 class Auditor(Actor):
     """Keeps a chain of proof files for each customer, in which each file continues the one before."""
 
-    pause_seconds = 15
+    #: A new proof takes longer.
+    pause_seconds = 30
 
     def __init__(self, net, customers):
         super().__init__("proofs")
@@ -103,7 +104,7 @@ class Auditor(Actor):
 
     def verdicts(self):
         net, customers, last = self._net, self._customers, self._customers.payments[-1]
-        until("a proof covers the last payment", lambda: self._has_reached(customers.last_epochs), 3, seconds=PROOF_SECONDS)
+        until("a proof covers the last payment", lambda: self._has_reached(customers.last_epochs), 10, seconds=PROOF_SECONDS)
         proven = [int(chain[-1]["account"]["balance"]) for chain in self._chains]
         yield same("a proof shows each wallet's last balance", customers.balances, proven, "accounts")
         lengths = [len(chain) for chain in self._chains]

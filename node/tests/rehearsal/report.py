@@ -3,6 +3,7 @@
 import datetime
 import os
 import statistics
+import time
 import traceback
 
 import health
@@ -42,8 +43,12 @@ class Report:
         def peaks(samples, what):
             return ", ".join(str(int(max(health.values(part, what), default=0)) >> 20) for part in health.quarters(samples, seconds))
 
-        rows = [(name, peaks(samples, "memory"), peaks(samples, "disk")) for name, samples in nodes.items()]
-        self._sections += ["## Memory and disk", "The peak of each quarter, in MiB.", _table(("node", "memory", "disk"), rows)]
+        def usage(samples):
+            return peaks(samples, "memory"), peaks(samples, "disk"), f"{health.cpu_seconds(samples) / seconds:.2f}"
+
+        rows = [(name, *usage(samples)) for name, samples in nodes.items()]
+        text = f"Sizes are the peak of each quarter, in MiB. The script with its users took {time.process_time() / seconds:.2f} cores."
+        self._sections += ["## Memory, disk and CPU", text, _table(("node", "memory", "disk", "cores"), rows)]
 
     def text(self, seconds, version, previous):
         outcome = "passed" if self.has_passed else "failed"

@@ -33,7 +33,7 @@ class Checks(unittest.TestCase):
             ("memory stays within", "1-0", lambda at: {"memory": 2001} if at == 30 else {}),
             ("disk stays within", "2-0", lambda at: {"disk": 9001} if at == 30 else {}),
             ("memory no longer grows", "0-1", lambda at: {"memory": 1000 + at / 10}),
-            ("disk no longer grows", "0-1", lambda at: {"disk": 1000 + at}),
+            ("disk no longer grows", "0-1", lambda at: {"disk": 1000 + at / 3}),
             ("money of the genesis", "2-0", lambda at: {"money": SUPPLY + (at == 900)}),
             ("conflicting records", "1-0", lambda at: {"convictions": int(at > 900)}),
             ("the attacks use", "0", resting("fuel", 2000, HOUR)),
@@ -44,6 +44,10 @@ class Checks(unittest.TestCase):
     def test_one_replica_may_rest_and_the_cache_may_fill(self):
         self.assertEqual(failures("0-0", resting("cuts", 300, 400)), [])
         self.assertEqual(failures("0-0", lambda at: {"memory": 1000 + at / 10, "cache": at / 10}), [])
+
+    def test_a_compaction_is_no_growth_and_hides_none(self):
+        self.assertEqual(failures("1-0", lambda at: {"disk": 2000} if at == 3000 else {}), [])
+        self.assertEqual(len(failures("1-0", lambda at: {"disk": 5000 if at == 2100 else 1000 + at})), 1)
 
     def test_an_outage_excuses_only_its_own_time(self):
         self.assertEqual(failures("0", resting("operations", 300, 330), [(301, 322)]), [])
