@@ -27,16 +27,24 @@ PAYEE = Key.make().address("smtdev")
 FORK = multiprocessing.get_context("fork")
 
 
+@contextlib.contextmanager
+def network(*flags):
+    """Runs a development network of one shard, and yields its URL."""
+    env = {name: value for name, value in os.environ.items() if not name.startswith("SMT_")} | {"TMPDIR": FOLDER}
+    command = [os.environ["SMT_NODE"], "dev", "--json", "--shards", "1", "--rpc-port", "0", *flags]
+    with subprocess.Popen(command, env=env, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as node:
+        try:
+            yield json.loads(node.stdout.readline())["rpc"][0]["url"].replace("http", "ws")
+        finally:
+            node.kill()
+
+
 def setUpModule():
     global URL, TABLE, FOLDER
-    if not (binary := os.environ.get("SMT_NODE")):
+    if not os.environ.get("SMT_NODE"):
         raise unittest.SkipTest("SMT_NODE names no binary of smt-node")
     FOLDER = unittest.enterModuleContext(tempfile.TemporaryDirectory())
-    env = {name: value for name, value in os.environ.items() if not name.startswith("SMT_")} | {"TMPDIR": FOLDER}
-    command = [binary, "dev", "--json", "--shards", "1", "--rpc-port", "0"]
-    node = unittest.enterModuleContext(subprocess.Popen(command, env=env, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL))
-    unittest.addModuleCleanup(node.kill)
-    URL = json.loads(node.stdout.readline())["rpc"][0]["url"].replace("http", "ws")
+    URL = unittest.enterModuleContext(network())
     with Connection(URL) as connection:
         TABLE = connection.info()["object"]
 
@@ -79,6 +87,14 @@ class Blocking(unittest.TestCase):
 
         self.assertEqual(in_forks(4, work), [True] * 4)
         self.assertEqual((add(self.table, "forks"), totals.next(30)), (2, "2"))
+
+    def test_the_payable_amount_empties_an_account_despite_the_fee(self):
+        with network("--public-limits") as url, Connection(url) as connection:
+            wallet = Wallet(connection, self.key, FOLDER)
+            self.assertGreater(wallet.fee(), 0)
+            wallet.faucet(wallet.fee() + 5)
+            self.assertEqual(wallet.pay(PAYEE, wallet.payable()).amount, 5)
+            self.assertEqual((wallet.balance(), wallet.payable()), (0, 0))
 
     def test_forked_processes_share_a_journal(self):
         self.wallet.faucet(100)
