@@ -4,8 +4,8 @@
 //! the Debian package. It may be read-only, so nothing is written there.
 
 use smt_zk::artefacts;
-use std::env;
 use std::path::{Path, PathBuf};
+use std::{env, io};
 
 /// A compiled circuit is in none of the directories where it could be.
 #[derive(Debug, thiserror::Error)]
@@ -37,9 +37,15 @@ fn cache() -> PathBuf {
     choices.into_iter().flatten().find(|folder| folder.is_absolute()).unwrap_or_else(|| "/var/cache".into())
 }
 
-/// Follows links to the program. Assumes the Debian package if the system does not tell where the program is.
+/// The installed program, without links. After an upgrade that is the new one, which fits the circuits beside it.
+pub(crate) fn program() -> io::Result<PathBuf> {
+    let running = env::current_exe()?;
+    // Linux appends this to the name of a file that was replaced.
+    let replaced = running.to_str().and_then(|name| name.strip_suffix(" (deleted)"));
+    replaced.map_or_else(|| running.canonicalize(), |name| Ok(PathBuf::from(name)))
+}
+
+/// Assumes the Debian package if the system does not tell where the program is.
 fn prefix() -> PathBuf {
-    // After an upgrade the file is gone, but its folder is still right.
-    let program = env::current_exe().map(|program| program.canonicalize().unwrap_or(program)).unwrap_or_default();
-    program.ancestors().nth(2).unwrap_or(Path::new("/usr")).to_owned()
+    program().unwrap_or_default().ancestors().nth(2).unwrap_or(Path::new("/usr")).to_owned()
 }

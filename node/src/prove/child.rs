@@ -1,7 +1,7 @@
 //! Runs a prover as a child process and restarts it when it ends.
 
 use super::cli::HOPELESS;
-use crate::installation::find_circuit;
+use crate::installation::{self, find_circuit};
 use smt_genesis::{LightKey, NetworkKey};
 use smt_types::{Genesis, ShardAddress};
 use std::path::{Path, PathBuf};
@@ -60,7 +60,7 @@ pub fn spawn(circuits: Option<PathBuf>, url: String) -> JoinHandle<()> {
 }
 
 async fn run(circuits: Option<&Path>, url: &str) -> std::io::Result<std::process::ExitStatus> {
-    let mut command = Command::new(std::env::current_exe()?);
+    let mut command = Command::new(installation::program()?);
     command.args(["prove", "--child", "--rpc", url]);
     if let Some(circuits) = circuits {
         command.arg("--circuits").arg(circuits);

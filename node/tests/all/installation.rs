@@ -5,6 +5,7 @@ use serde_json::Value;
 use smt_harness::{Process, eventually, output};
 use smt_node::object::cli::Template;
 use std::fs;
+use std::os::fd::AsRawFd as _;
 use std::os::unix::fs::{PermissionsExt as _, symlink};
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -95,7 +96,6 @@ fn a_development_key_goes_to_the_cache_or_nowhere_but_never_into_the_installatio
 #[test]
 fn dev_starts_a_prover_with_the_installed_circuit_unless_told_not_to() {
     let machine = Machine::new();
-    // A real proof takes minutes, so we recognise the prover by its refusal of another circuit.
     machine.install_circuit("step-3-3-2.r1cs.br", PACKED);
     let start = |flags: &str| {
         Process::spawn("dev", machine.command(&format!("dev --shards 1 --rpc-port 0 {flags}")), None).unwrap()
@@ -103,6 +103,25 @@ fn dev_starts_a_prover_with_the_installed_circuit_unless_told_not_to() {
     assert_eq!(start("--json --prove=false").ready::<Value>(PATIENCE).unwrap()["circuit"], Value::Null);
     let dev = start("--json");
     assert_eq!(dev.ready::<Value>(PATIENCE).unwrap()["circuit"], "step-3-3-2");
+    await_prover(&dev);
+}
+
+#[test]
+fn a_node_still_starts_its_prover_after_an_upgrade_has_replaced_the_program() {
+    let machine = Machine::new();
+    machine.install_circuit("step-3-3-2.r1cs.br", PACKED);
+    let (installed, link) = (machine.path("a prefix/bin/smt-node"), machine.path("path/smt-node"));
+    let old = fs::File::open(&installed).unwrap();
+    fs::remove_file(&installed).unwrap();
+    fs::hard_link(fs::canonicalize(PROGRAM).unwrap(), &installed).unwrap();
+    // The node runs from the deleted file.
+    fs::remove_file(&link).unwrap();
+    symlink(format!("/proc/{}/fd/{}", std::process::id(), old.as_raw_fd()), &link).unwrap();
+    await_prover(&Process::spawn("dev", machine.command("dev --shards 1 --rpc-port 0 --json"), None).unwrap());
+}
+
+/// A real proof takes minutes, so we recognise the prover by its refusal of another circuit.
+fn await_prover(dev: &Process) {
     let refusal = format!("{CIRCUITS}/step-3-3-2.r1cs.br is not the circuit of this version");
     eventually("the prover's refusal", PATIENCE, || dev.errors().find(&refusal).ok_or_else(|| dev.errors())).unwrap();
 }

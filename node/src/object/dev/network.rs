@@ -1,5 +1,6 @@
 //! The network that `object dev` starts if none runs on this machine.
 
+use crate::installation;
 use crate::object::cli::Dev;
 use smt_base::output::{Exit, Failure};
 use std::io::{BufRead as _, BufReader};
@@ -12,7 +13,7 @@ pub(super) struct Network(Child);
 impl Network {
     /// Returns when it is ready for calls.
     pub(super) fn start(flags: &Dev) -> Result<Network, Failure> {
-        let mut command = Command::new(std::env::current_exe().map_err(failed)?);
+        let mut command = Command::new(installation::program().map_err(failed)?);
         command.args(["dev", "--shards", "1", "--prove=false", "--json", "--child"]);
         command.args(flags.public_limits.then_some("--public-limits")).args(flags.closed.then_some("--closed"));
         // Otherwise Ctrl-C would reach it too, and it would take our end for the second one, which leaves its files behind.
