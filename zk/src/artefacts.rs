@@ -21,7 +21,7 @@ use ark_serialize::{CanonicalDeserialize, CanonicalSerialize, Compress, Validate
 use sha2::{Digest as _, Sha256};
 use smt_types::crypto::Field;
 use std::fs::{self, File};
-use std::io::{self, Write as _};
+use std::io::{self, BufReader, Read as _, Seek as _, Write as _};
 use std::path::{Path, PathBuf};
 
 /// Seed of the development keys. **Anybody can make these keys and prove anything with them.**
@@ -167,7 +167,10 @@ pub fn keep(folder: &Path, name: &str, key: &ProvingKey<Bn254>, vk_hash: &Field)
 /// # Errors
 /// [`ArtefactError`].
 pub fn r1cs(folder: &Path, name: &str) -> Result<R1cs, ArtefactError> {
-    Ok(R1cs::read(&r1cs_file(folder, name)?).map_err(ProveError::from)?)
+    let (bytes, file) = unchecked_r1cs_file(folder, name)?;
+    let (checked, r1cs) = rayon::join(|| check_hash(&bytes, file, name), || R1cs::read(&bytes));
+    checked?;
+    Ok(r1cs.map_err(ProveError::from)?)
 }
 
 /// The same as the bytes of an `.r1cs` file.
@@ -175,14 +178,23 @@ pub fn r1cs(folder: &Path, name: &str) -> Result<R1cs, ArtefactError> {
 /// # Errors
 /// [`ArtefactError`].
 pub fn r1cs_file(folder: &Path, name: &str) -> Result<Vec<u8>, ArtefactError> {
-    let want = hash_of(name).unwrap_or("that of no circuit");
+    let (bytes, file) = unchecked_r1cs_file(folder, name)?;
+    check_hash(&bytes, file, name)?;
+    Ok(bytes)
+}
+
+fn unchecked_r1cs_file(folder: &Path, name: &str) -> Result<(Vec<u8>, PathBuf), ArtefactError> {
     let [plain, packed] = ["r1cs", "r1cs.br"].map(|kind| folder.join(format!("{name}.{kind}")));
-    let (bytes, file) = if packed.is_file() { (unpack(&packed)?, packed) } else { (read(&plain)?, plain) };
-    let got = hex(&Sha256::digest(&bytes));
+    Ok(if packed.is_file() { (unpack(&packed)?, packed) } else { (read(&plain)?, plain) })
+}
+
+fn check_hash(bytes: &[u8], file: PathBuf, name: &str) -> Result<(), ArtefactError> {
+    let want = hash_of(name).unwrap_or("that of no circuit");
+    let got = hex(&Sha256::digest(bytes));
     if got != want {
         return Err(ArtefactError::Other { file, got, want: want.to_owned() });
     }
-    Ok(bytes)
+    Ok(())
 }
 
 /// Opens a circuit's prover, with the network's own key that has this hash or else the development key, which is made if the
@@ -202,9 +214,8 @@ pub fn open(
         Some(vk_hash) => of_network(keys, name, vk_hash).with_extension("key"),
         None => of_constraints(keys, name),
     };
-    // First, while there is room for the whole file beside what it becomes.
-    let key = read_key(&key_file);
-    let (r1cs, program) = (self::r1cs(folder, name)?, folder.join(format!("{name}.wasm")));
+    let (key, r1cs) = rayon::join(|| read_key(&key_file), || self::r1cs(folder, name));
+    let (r1cs, program) = (r1cs?, folder.join(format!("{name}.wasm")));
     let program = WitnessProgram::of_file(&program, &read(&program)?).map_err(ProveError::from)?;
     let key = match key.filter(|key| fits(key, &r1cs).is_ok()) {
         Some(key) => key,
@@ -217,12 +228,17 @@ pub fn open(
 /// Reads a key; `None` if it is missing or damaged. The hash replaces a check of all points, which would take minutes.
 #[must_use]
 pub fn read_key(file: &Path) -> Option<ProvingKey<Bn254>> {
-    let bytes = fs::read(file).ok()?;
-    let (key, hash) = bytes.split_last_chunk::<32>()?;
-    if blake3::hash(key) != *hash {
+    // Two passes, so that the file need not be in memory beside the key and the constraints.
+    let mut file = File::open(file).ok()?;
+    let length = file.metadata().ok()?.len().checked_sub(32)?;
+    let got = blake3::Hasher::new().update_reader((&file).take(length)).ok()?.finalize();
+    let mut want = [0u8; 32];
+    file.read_exact(&mut want).ok()?;
+    if got != want {
         return None;
     }
-    ProvingKey::deserialize_with_mode(key, Compress::No, Validate::No).ok()
+    file.rewind().ok()?;
+    ProvingKey::deserialize_with_mode(BufReader::new(file.take(length)), Compress::No, Validate::No).ok()
 }
 
 /// Writes to another name first, so that a killed prover leaves no incomplete key.
@@ -231,9 +247,10 @@ fn write_key(file: &Path, key: &ProvingKey<Bn254>) -> io::Result<()> {
     key.serialize_uncompressed(&mut bytes).map_err(|error| io::Error::other(error.to_string()))?;
     let hash = blake3::hash(&bytes);
     bytes.extend(hash.as_bytes());
-    // Two that write at one time write the same.
     let part = file.with_extension("part");
     file.parent().map_or(Ok(()), fs::create_dir_all)?;
+    // Provers share the folder, and must not truncate or rename each other's part. Some file systems have no locks.
+    let _turn = File::open(file.with_file_name(".")).inspect(|folder| drop(folder.lock()));
     let mut out = File::create(&part)?;
     // A part must not keep a full disk full.
     out.write_all(&bytes).and_then(|()| out.sync_all()).inspect_err(|_| drop(fs::remove_file(&part)))?;
@@ -242,4 +259,53 @@ fn write_key(file: &Path, key: &ProvingKey<Bn254>) -> io::Result<()> {
 
 fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn damaged_keys_and_other_constraints_are_refused() {
+        let constraints = include_bytes!("../../circuits/vectors/triangle-4.r1cs");
+        let key = insecure_key(&R1cs::read(constraints).unwrap()).unwrap();
+        let folder = std::env::temp_dir().join(format!("smt-damaged-{}", std::process::id()));
+        let file = folder.join("some.key");
+        write_key(&file, &key).unwrap();
+        assert_eq!(read_key(&file), Some(key));
+
+        let whole = fs::read(&file).unwrap();
+        let mut flipped = whole.clone();
+        *flipped.first_mut().unwrap() ^= 1;
+        for damaged in [flipped, whole.split_last().unwrap().1.to_vec(), whole.repeat(2), Vec::new()] {
+            fs::write(&file, damaged).unwrap();
+            assert!(read_key(&file).is_none());
+        }
+        for other in [constraints.as_slice(), b"no constraints".as_slice()] {
+            fs::write(folder.join("join.r1cs"), other).unwrap();
+            assert!(matches!(r1cs(&folder, "join"), Err(ArtefactError::Other { .. })));
+            assert!(matches!(r1cs_file(&folder, "join"), Err(ArtefactError::Other { .. })));
+        }
+        fs::remove_dir_all(folder).unwrap();
+    }
+
+    #[test]
+    fn provers_that_write_one_key_at_once_all_succeed_and_replace_an_interrupted_part() {
+        let rows = R1cs::read(include_bytes!("../../circuits/vectors/triangle-4.r1cs")).unwrap();
+        let key = insecure_key(&rows).unwrap();
+        let folder = std::env::temp_dir().join(format!("smt-keys-{}", std::process::id()));
+        let file = folder.join("shared.key");
+        fs::create_dir_all(&folder).unwrap();
+        fs::write(file.with_extension("part"), "interrupted").unwrap();
+        std::thread::scope(|scope| {
+            for _ in 0..8 {
+                scope.spawn(|| {
+                    write_key(&file, &key).unwrap();
+                    assert!(read_key(&file).is_some());
+                });
+            }
+        });
+        assert_eq!(fs::read_dir(&folder).unwrap().count(), 1);
+        fs::remove_dir_all(folder).unwrap();
+    }
 }
