@@ -85,6 +85,8 @@ pub(super) fn fund(session: &Session, signer: &Signing, flags: &Fund) -> Result<
         }
         confirm("Pay?", flags.yes)?;
         purchase.make(session, signer)?;
+    } else {
+        say("Nothing was bought, because the quota is large enough already: --units is the total, not what to add.");
     }
     show(session, &holder)
 }
