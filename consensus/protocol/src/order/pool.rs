@@ -130,8 +130,8 @@ impl Claim {
     }
 }
 
-/// How much so many slots count for a share of this weight.
-fn load(count: usize, weight: u32) -> u64 {
+/// How much so many slots or items count for a share of this weight.
+pub(super) fn load(count: usize, weight: u32) -> u64 {
     crate::budget::scale(u64::try_from(count).unwrap_or(u64::MAX), 1 << 20, weight.into())
 }
 
@@ -449,6 +449,11 @@ impl Pool {
     /// The shares that may have operations for the next entry.
     pub(crate) fn shares(&self) -> impl Iterator<Item = Share> {
         self.lines.keys().copied()
+    }
+
+    /// How many lanes of a share may have such operations.
+    pub(super) fn lanes_of(&self, share: &Share) -> usize {
+        self.lines.get(share).map_or(0, BTreeMap::len)
     }
 
     fn first_lane(&self, share: &Share) -> Option<LaneId> {

@@ -5,6 +5,7 @@
 
 use super::Order;
 use super::load::{HEADROOM_NS, TASKS_MAX, entry_time, line_of};
+use super::pool::load;
 use super::shares::{Line, QUANTUM_NS, Share, Work};
 use crate::budget::{Cost, ENTRY_FUEL};
 use crate::context::{Cx, Timer};
@@ -49,8 +50,9 @@ struct Tasks {
 /// A share's claim to the next item. The smallest goes first.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Turn {
-    can_wait: bool,
     rank: u64,
+    /// How much it asks for, for its weight. Nothing else tells unknown shares apart, and after a restart all are unknown.
+    demand: u64,
     share: Share,
     /// The kind of its last item.
     last: Work,
@@ -86,11 +88,10 @@ impl Order {
         let due = cx.ledger.tasks(time_us, TASKS_MAX).into_iter();
         let due = due.map(|task| (line_of(cx, &task.item), Tasks { first: task.item, left: None }));
         let mut tasks: BTreeMap<Line, Tasks> = due.filter(|(line, _)| !lines.contains(line)).collect();
-        let shares: BTreeSet<Share> = self.pool.shares().chain(tasks.keys().map(|(share, _)| *share)).collect();
-        let mut turns = self.turns(&shares, &listed);
+        let mut turns = self.turns(cx, &tasks, &listed);
         let short_ns = BEFORE_EXPENSIVE_NS.saturating_add(cx.round_trip().as_us().saturating_mul(1_000));
         let (mut items, mut bytes) = (Vec::new(), 0u64);
-        while let Some(Reverse(Turn { rank, share, last, .. })) = turns.pop() {
+        while let Some(Reverse(Turn { rank, demand, share, last })) = turns.pop() {
             if listed_ns >= full_ns || bytes >= ITEMS_BYTES || items.len() >= usize::from(MAX_ENTRY_ITEMS) {
                 break;
             }
@@ -117,23 +118,31 @@ impl Order {
             listed_ns = listed_ns.saturating_add(cost_ns);
             bytes = bytes.saturating_add(item.as_ref().map_or(0, |item| Cost::of_listing(item).bytes));
             items.extend(item);
-            turns.push(Reverse(Turn { can_wait: true, rank: rank.saturating_add(cost_ns), share, last: work }));
+            turns.push(Reverse(Turn { rank: rank.saturating_add(cost_ns), demand, share, last: work }));
         }
         items
     }
 
-    /// The first turn of each share. Only every other entry begins with an overdue share, because those may be attackers too.
-    fn turns(&self, shares: &BTreeSet<Share>, listed: &BTreeMap<Share, u64>) -> BinaryHeap<Reverse<Turn>> {
-        let is_due = self.log.end().position.is_multiple_of(2);
-        let unlisted = shares.iter().copied().filter(|share| !listed.contains_key(share));
-        let overdue = if is_due { self.shares.most_overdue(unlisted) } else { None };
-        let turn = |&share: &Share| Turn {
-            can_wait: overdue != Some(share),
+    /// The first turn of each share. It asks for an item for each waiting lane, and for a whole entry's worth if it has tasks.
+    fn turns(
+        &self,
+        cx: &Cx<'_>,
+        tasks: &BTreeMap<Line, Tasks>,
+        listed: &BTreeMap<Share, u64>,
+    ) -> BinaryHeap<Reverse<Turn>> {
+        let mut asked: BTreeMap<Share, usize> =
+            self.pool.shares().map(|share| (share, self.pool.lanes_of(&share))).collect();
+        for (share, _) in tasks.keys() {
+            let items = asked.entry(*share).or_default();
+            *items = items.saturating_add(OBJECT_TASKS);
+        }
+        let turn = |(share, items): (Share, usize)| Turn {
             rank: self.shares.rank(&share).saturating_add(listed.get(&share).copied().unwrap_or(0)),
+            demand: if let Share::Quota(holder) = &share { load(items, cx.ledger.units(holder)) } else { 0 },
             share,
             last: self.shares.known(&share).map_or(Work::Upgrade, |known| known.last),
         };
-        shares.iter().map(turn).map(Reverse).collect()
+        asked.into_iter().map(turn).map(Reverse).collect()
     }
 
     /// What the entries that have not run will cost each share, and the lines that they take from.

@@ -11,7 +11,8 @@
 //! - A share's rank includes what its next item will probably cost. So among shares without debt the cheapest goes first.
 //!
 //! A rank trusts a share's past, and strangers can make ever new objects that are cheap at first. So a share that has waited for many such
-//! surprises becomes *overdue*, and then no rank can keep it waiting.
+//! surprises becomes *overdue*, and each further surprise *promotes* one overdue share to just before the rank that was abused. Shares
+//! with a better rank are not held up by that, unless they surprise too.
 
 use crate::budget::scale;
 use smt_types::Address;
@@ -104,6 +105,10 @@ pub(super) struct Shares {
     new_ns: u64,
     /// For those that wait and owe at most a quantum: what others have used beyond their estimates meanwhile, and the weight.
     overtaken: BTreeMap<Share, (u64, u64)>,
+    /// An overdue share, and the rank that it has until it is served.
+    promoted: Option<(Share, u64)>,
+    /// Surprises that have not added up to a quantum yet. Then they earn a promotion.
+    small_surprises_ns: u64,
 }
 
 impl Shares {
@@ -123,21 +128,19 @@ impl Shares {
         }
     }
 
-    /// The overdue share among `candidates` that has lost most by waiting.
-    pub(super) fn most_overdue(&self, candidates: impl Iterator<Item = Share>) -> Option<Share> {
-        let loss = |share: Share| {
-            let (time_ns, weight) = self.overtaken.get(&share)?;
-            (*time_ns >= OVERDUE_NS).then_some((time_ns.saturating_mul(*weight), share))
-        };
-        candidates.filter_map(loss).max().map(|(_, share)| share)
+    /// The overdue share that has lost most by waiting.
+    fn most_overdue(&self) -> Option<Share> {
+        let overdue = self.overtaken.iter().filter(|(_, (time_ns, _))| *time_ns >= OVERDUE_NS);
+        overdue.max_by_key(|(_, (time_ns, weight))| time_ns.saturating_mul(*weight)).map(|(share, _)| *share)
     }
 
     /// The lowest rank goes first. Newcomers and deliveries come after what is known to be cheap, and before what is known to be expensive.
     pub(super) fn rank(&self, share: &Share) -> u64 {
         let known = self.known(share).filter(|_| *share != Share::Deliveries);
-        self.debt_ns(share).saturating_add(
-            known.map_or(NEWCOMER_NS, |known| known.estimate_ns.saturating_add(known.doubt_ns).min(QUANTUM_NS)),
-        )
+        let next_ns =
+            known.map_or(NEWCOMER_NS, |known| known.estimate_ns.saturating_add(known.doubt_ns).min(QUANTUM_NS));
+        let own = self.debt_ns(share).saturating_add(next_ns);
+        self.promoted.filter(|(promoted, _)| promoted == share).map_or(own, |(_, rank)| rank.min(own))
     }
 
     /// An entry has run. `contenders`: the shares that it has charged, and those that have more to do.
@@ -145,14 +148,23 @@ impl Shares {
         let weights = weights(contenders, units);
         let is_deep = charges.iter().any(|charge| self.debt_ns(&charge.line.0) > DEEP_NS);
         let (mut spent_ns, mut surprise_ns) = (0u64, 0u64);
-        for charge in charges {
+        let mut abused_rank = None;
+        let ranks: Vec<u64> = charges.iter().map(|charge| self.rank(&charge.line.0)).collect();
+        for (charge, rank) in charges.iter().zip(ranks) {
             let (share, _) = charge.line;
             let debt_ns = self.debt_ns(&share).saturating_add(charge.time_ns);
             self.debts.insert(share, (debt_ns, weights.get(&share).copied().unwrap_or(1)));
             spent_ns = spent_ns.saturating_add(charge.time_ns);
-            surprise_ns = surprise_ns.saturating_add(self.learn(charge));
+            let excess_ns = self.learn(charge);
+            surprise_ns = surprise_ns.saturating_add(excess_ns);
+            if self.earns_promotion(share, excess_ns) {
+                abused_rank.get_or_insert(rank);
+            }
         }
         self.overtake(charges, surprise_ns, &weights);
+        if let Some(rank) = abused_rank {
+            self.promote(rank);
+        }
         let all = weights.values().copied().fold(0, u64::saturating_add);
         let forgiven_ns = self.forgive(scale(spent_ns, 3, 4), all, 0, contenders);
         let deep = weights.iter().filter(|(share, _)| self.debt_ns(share) > DEEP_NS).map(|(_, weight)| *weight);
@@ -186,6 +198,24 @@ impl Shares {
         for charge in charges.iter().filter(|charge| charge.has_run) {
             self.overtaken.remove(&charge.line.0);
         }
+        self.promoted = self.promoted.filter(|(share, _)| self.overtaken.contains_key(share));
+    }
+
+    /// Adds up surprises. Those of the promoted share do not count: overdue shares may be attackers too, and must not pass the turn around.
+    fn earns_promotion(&mut self, share: Share, surprise_ns: u64) -> bool {
+        if self.promoted.is_some_and(|(promoted, _)| promoted == share) {
+            return false;
+        }
+        let sum_ns = self.small_surprises_ns.saturating_add(surprise_ns);
+        self.small_surprises_ns = if sum_ns < QUANTUM_NS { sum_ns } else { 0 };
+        sum_ns >= QUANTUM_NS
+    }
+
+    /// Puts the most overdue share before `abused_rank`. If the last promotion was not enough, its rank is at least halved, so that strangers
+    /// cannot keep undercutting it.
+    fn promote(&mut self, abused_rank: u64) {
+        let halved = self.promoted.map_or(u64::MAX, |(_, rank)| rank / 2);
+        self.promoted = self.most_overdue().map(|share| (share, abused_rank.saturating_sub(1).min(halved)));
     }
 
     /// Updates the estimates. Returns how much more the item has cost than its share's past suggested.
@@ -268,11 +298,23 @@ mod tests {
         let mut run = |share: Share| {
             let charge = Charge { line: (share, Work::Operations), time_ns: 100 * MS, has_run: true };
             shares.settle(&[charge], &waiting.into_iter().chain([share]).collect(), |holder| holder.0[0].into());
-            shares.most_overdue(waiting.into_iter())
+            shares.most_overdue()
         };
         assert!((0..20).all(|_| run(quota(1, 0)).is_none()));
         assert_eq!([1, 2, 3, 4].map(|number| run(quota(1, number))), [None, None, None, Some(waiting[1])]);
         assert_eq!(run(waiting[1]), Some(waiting[0]));
+    }
+
+    #[test]
+    fn ever_cheaper_strangers_cannot_keep_an_overdue_share_waiting() {
+        for surprise in [5 * MS, 100 * MS] {
+            let (mut shares, victim) = (Shares::default(), (quota(1, 255), MS));
+            for number in (0..200).flat_map(|number| [number; 8]) {
+                serve(&mut shares, &[(quota(1, number), MS / 4 - u64::from(number) * 100)]);
+            }
+            let passed = (0..200).position(|number| serve(&mut shares, &[(quota(1, number), surprise), victim]) == 1);
+            assert!(passed.is_some_and(|count| count as u64 * surprise <= 800 * MS), "{passed:?}");
+        }
     }
 
     #[test]

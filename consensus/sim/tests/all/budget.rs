@@ -1,7 +1,7 @@
 //! Strangers use all of a shard's budget, in the lab: who still gets served, and who gets blamed.
 
 use super::objects::{create, run};
-use smt_attacks::{START, WORK};
+use smt_attacks::{START, Source, WORK};
 use smt_consensus::{Ledger as _, Unordered};
 use smt_ledger::objects::{built_in, registry_of};
 use smt_sim::callers::{COUNT, add, expiring, sign};
@@ -9,7 +9,7 @@ use smt_sim::lab::{Lab, pay};
 use smt_sim::shape::shape_with;
 use smt_sim::{keys, trader};
 use smt_types::operation::CALL_US;
-use smt_types::{Address, Epoch, Limits, Rules, ShardAddress};
+use smt_types::{Address, Epoch, Limits, Rules, ShardAddress, SignedOperation};
 
 /// The rates of a public network. A call with all its fuel takes 100 ms of them.
 const LIMITS: Limits = Limits { prices: None, ..Limits::PUBLIC };
@@ -26,17 +26,25 @@ fn create_many(lab: &mut Lab, module: &[u8], count: usize) -> Vec<Address> {
     (1..count).map(next).chain([first]).collect()
 }
 
+/// The module under another name, which gives its objects other addresses.
+fn salted(source: &Source, salt: u32) -> Vec<u8> {
+    Source { name: format!("Attack{salt}"), ..source.clone() }.module()
+}
+
 /// Creates `count` objects of each kind: they use up fuel, bytes, and deliveries. Then starts their schedules.
-fn attackers(lab: &mut Lab, count: usize) -> Vec<Address> {
+fn attackers(lab: &mut Lab, count: usize, salt: u32) -> Vec<Address> {
     let kinds = [smt_attacks::plain_loop(), smt_attacks::overwrites(), smt_attacks::stray_messages(1_024)];
-    let objects: Vec<_> = kinds.iter().flat_map(|source| create_many(lab, &source.module(), count)).collect();
+    let objects: Vec<_> = kinds.iter().flat_map(|source| create_many(lab, &salted(source, salt), count)).collect();
     objects.iter().for_each(|object| lab.operate(1, 0, &sign(keys::public_key(6, 0), *object, 0, (START, Vec::new()))));
     objects
 }
 
-/// Makes an honest call at a replica. Returns how long its answer takes, in microseconds.
 fn honest_call(lab: &mut Lab, node: usize, seq: u64) -> u64 {
-    let call = add(keys::public_key(4, 1), built_in(ShardAddress::ROOT), seq, COUNT, 1);
+    answer_time(lab, node, add(keys::public_key(4, 1), built_in(ShardAddress::ROOT), seq, COUNT, 1))
+}
+
+/// Makes a call at a replica. Returns how long its answer takes, in microseconds.
+fn answer_time(lab: &mut Lab, node: usize, call: SignedOperation) -> u64 {
     let start = lab.now;
     lab.done.clear();
     lab.operate(node, HONEST, &expiring(call, start + CALL_US));
@@ -52,10 +60,14 @@ fn honest_call(lab: &mut Lab, node: usize, seq: u64) -> u64 {
 
 #[test]
 fn honest_calls_and_payments_are_served_while_strangers_use_the_whole_budget() {
+    (0..4).for_each(serve_beside_strangers);
+}
+
+fn serve_beside_strangers(salt: u32) {
     let mut lab = lab();
     let (shop, payer) = (create(&mut lab, trader::MODULE), lab.owner(0, 0));
     honest_call(&mut lab, 1, 0);
-    let objects = attackers(&mut lab, 8);
+    let objects = attackers(&mut lab, 8, salt);
     let (before, start, mut times_us) = (lab.replica(1).ledger().budget(), lab.now, Vec::new());
     for round in 1..=40 {
         for (node, object) in (0..3).cycle().zip(&objects) {
@@ -71,7 +83,7 @@ fn honest_calls_and_payments_are_served_while_strangers_use_the_whole_budget() {
     // Until the sequencer has seen what each object's calls cost, one of them can overdraw the buckets. The honest call waits for
     // that one, which takes up to 400 ms of them, and never for two.
     let [first, later] = [&times_us[..24], &times_us[24..]].map(|times_us| *times_us.iter().max().unwrap());
-    assert!(first <= 420_000 && later <= 30_000, "{times_us:?}");
+    assert!(first <= 420_000 && later <= 30_000, "salt {salt}: {times_us:?}");
     let ledger = lab.replica(1).ledger();
     assert_eq!(trader::counts(ledger.live_objects().unwrap(), &shop).unwrap().held, 50, "paid three seconds ago");
     assert_eq!((lab.replica(1).log_head().term, lab.replica(1).log_head().patience), (Epoch(0), 0));
@@ -82,6 +94,31 @@ fn honest_calls_and_payments_are_served_while_strangers_use_the_whole_budget() {
     ];
     assert!((seconds - 1..=seconds + 1).contains(used.iter().max().unwrap()), "{used:?} seconds' worth in {seconds} s");
     assert!(ledger.ran() < 100 * seconds, "{} entries", ledger.ran());
+}
+
+/// The replicas forget what objects cost when they restart. A round of the strangers' calls takes 12 s.
+#[test]
+fn a_first_call_does_not_wait_for_a_round_of_busy_objects_after_a_restart() {
+    (0..3).for_each(call_first_after_restart);
+}
+
+fn call_first_after_restart(salt: u32) {
+    let mut lab = lab();
+    let mut objects = create_many(&mut lab, &salted(&smt_attacks::stray_messages(1_024), salt), 31);
+    objects.sort();
+    let small = objects.remove(objects.len() / 2);
+    let start = |object| sign(keys::public_key(6, 0), object, 0, (START, Vec::new()));
+    let (scheduled, flooded) = objects.split_at(6);
+    scheduled.iter().for_each(|object| lab.operate(1, 0, &start(*object)));
+    lab.live(2_000_000, |_| true);
+    (0..3).for_each(|node| lab.restart(node));
+    lab.live(1_000_000, |_| true);
+    for (object, caller) in flooded.iter().flat_map(|object| (1..=4).map(move |caller| (*object, caller))) {
+        lab.operate(1, 0, &sign(keys::public_key(6, caller), object, 0, (WORK, Vec::new())));
+    }
+    lab.live(500_000, |_| true);
+    let took = answer_time(&mut lab, 1, start(small));
+    assert!(took <= 2_000_000, "salt {salt}: {took} µs");
 }
 
 /// Each stranger's object has only had cheap calls, so it ranks before a new object. They come as fast as the budget serves them.
@@ -116,7 +153,7 @@ fn a_stream_of_objects_that_turn_expensive_starves_nobody() {
 #[test]
 fn empty_buckets_do_not_excuse_a_dead_sequencer() {
     let mut lab = lab();
-    attackers(&mut lab, 1);
+    attackers(&mut lab, 1, 0);
     lab.live(1_500_000, |_| true);
     lab.stop(0);
     assert!(honest_call(&mut lab, 1, 0) < 3_000_000);
