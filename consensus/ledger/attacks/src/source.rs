@@ -4,7 +4,6 @@ use serde_json::{Value, json};
 
 /// The host functions with their types. A module imports those that it calls.
 const IMPORTS: &[(&str, &str)] = &[
-    ("context", "(param i32)"),
     ("caller", "(param i32)"),
     ("owner", "(param i32)"),
     ("object", "(param i32)"),
@@ -84,7 +83,7 @@ impl Source {
         };
         let offered: Vec<Value> =
             methods.iter().map(|(id, _)| json!([id, format!("m{id}"), kind(*id), "", [], "unit"])).collect();
-        let state: Vec<Value> = fields.iter().map(|field| json!([field, "map", null, "u8"])).collect();
+        let state: Vec<Value> = fields.iter().map(|field| json!([field, "table", null, "u8"])).collect();
         let description = json!({"abi": 1, "name": name, "text": "", "state": state, "methods": offered});
         let description = escaped(description.to_string().as_bytes());
         let text = format!(

@@ -87,7 +87,6 @@ pub enum FieldKind {
     /// Values by number.
     List,
     /// Rows in the order of their keys. A map is a table without indexes.
-    #[serde(alias = "map")]
     Table,
 }
 
