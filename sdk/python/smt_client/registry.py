@@ -15,7 +15,7 @@ from .reply import unhex
 
 MODULE_BYTES_MAX = 512 << 10
 PART_BYTES = 64_000
-FUEL_MAX = 30_000_000
+FUEL_MAX = 60_000_000
 _UPLOAD, _PUBLISH, _CREATE = 1, 2, 3
 
 

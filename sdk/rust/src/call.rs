@@ -20,7 +20,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 /// The registry's limit. A node lowers it to the limit of the object that is called.
-const FUEL: u64 = 30_000_000;
+const FUEL: u64 = 60_000_000;
 /// How far a node's time may be ahead of this machine's. A node that lies about it could hold a call back for so long.
 const AHEAD_US_MAX: i64 = 3_600_000_000;
 /// The same bytes are sent until they expire, and then for half a minute more: an expired call is answered with its outcome.

@@ -12,7 +12,7 @@ import { overall, type WaitOptions } from "./wait.js";
 const [UPLOAD, PUBLISH, CREATE] = [1, 2, 3];
 const MODULE_BYTES_MAX = 512 << 10;
 const PART_BYTES = 64_000;
-const FUEL = 30_000_000;
+const FUEL = 60_000_000;
 
 /** The hash that names a program, in hex. */
 export const programHash = (module: Uint8Array): string => bytesToHex(digest("smt 2026-12-22 program", module));

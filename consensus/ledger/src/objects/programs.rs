@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 /// Fuel of publishing a module, and for each of its bytes. It covers compiling twice: for the check, and when the program enters the state.
 const PUBLISH_FUEL: u64 = 1_600_000;
-const PUBLISH_BYTE_FUEL: u64 = 45;
+const PUBLISH_BYTE_FUEL: u64 = 100;
 
 /// Compiled modules by hash. Like the state that it belongs to, a copy costs nothing and stays as it is. A module is freed with the last
 /// copy that has it.

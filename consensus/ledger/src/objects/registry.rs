@@ -26,8 +26,8 @@ use smt_types::{Address, Amount, Canonical, Digest, Domain, Prices, ShardAddress
 const COMPARE_FUEL: usize = 64;
 const SCHEDULED_FUEL: usize = 200;
 
-/// Most fuel that a call of the registry may have: compiling the longest module takes up to 28 million.
-pub const MAX_REGISTRY_FUEL: u64 = 30_000_000;
+/// Most fuel that a call of the registry may have: compiling the longest module takes up to 57 million.
+pub const MAX_REGISTRY_FUEL: u64 = 60_000_000;
 
 /// The method that takes payments.
 const FUND: u32 = 11;
