@@ -201,7 +201,7 @@ impl Local {
                     Err(error) => last = Some(error.to_string()),
                 }
                 if rounds > 1 {
-                    if started.elapsed() >= patience {
+                    if started.elapsed() >= patience && may_give_up(round, &answered) {
                         break 'replicas;
                     }
                     tokio::time::sleep(BUSY_PAUSE).await;
@@ -227,6 +227,12 @@ impl Local {
         let answer = self.handle.swarm().request(peer, body, patience).await;
         decode(&answer.map_err(|error| unavailable(error.to_string()))?)
     }
+}
+
+/// Whether a follower whose time is up may stop asking. Once it has an answer, it completes the first round, or a liar could use up the
+/// time and remain the only witness.
+fn may_give_up(round: usize, answered: &[ReplicaIndex]) -> bool {
+    round > 0 || answered.is_empty()
 }
 
 /// Answers forwarded calls from the local replica alone. They are work for clients, so they run on the runtime `clients`, within its limits.
@@ -379,5 +385,17 @@ impl Local {
             }
             other => Err(not_answered(other)),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_slow_answer_does_not_end_the_first_round() {
+        assert!(!may_give_up(0, &[ReplicaIndex(0)]));
+        assert!(may_give_up(1, &[ReplicaIndex(0)]));
+        assert!(may_give_up(0, &[]));
     }
 }

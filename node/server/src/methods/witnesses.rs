@@ -2,6 +2,9 @@
 
 use smt_api::error::{ErrorKind, RpcError};
 
+/// Errors that ask for patience: the replica may answer later.
+const DELAYS: [ErrorKind; 3] = [ErrorKind::NotYet, ErrorKind::Overloaded, ErrorKind::Timeout];
+
 /// How many valid answers a request needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Enough {
@@ -45,7 +48,7 @@ impl<T> Witnesses<T> {
     ///
     /// Too few valid answers stand only if no replica has asked for patience, or a liar would win by answering early.
     pub(crate) fn best<K: Ord>(mut self, rank: impl Fn(&T) -> K) -> Result<T, RpcError> {
-        if !self.has_enough() && self.count(ErrorKind::NotYet) > 0 {
+        if !self.has_enough() && self.errors.iter().any(|error| DELAYS.contains(&error.kind)) {
             self.valid.clear();
         }
         let error = self.errors.iter().rev().max_by_key(|error| self.count(error.kind)).cloned();
@@ -61,7 +64,7 @@ impl<T> Witnesses<T> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use ErrorKind::{InvalidParams, NotYet, ShardUnavailable};
+    use ErrorKind::{InvalidParams, NotYet, Overloaded, ShardUnavailable, Timeout};
 
     type Answer = Result<Option<u8>, ErrorKind>;
 
@@ -87,7 +90,10 @@ mod tests {
         let (old, new) = (Ok(Some(1)), Ok(Some(7)));
         assert_eq!(weigh(Enough::OneHonest, &[old, new, new]), (Some(1), Ok(7)));
         assert_eq!(weigh(Enough::OneHonest, &[Err(NotYet), new, new]), (Some(2), Ok(7)));
-        assert_eq!(weigh(Enough::OneHonest, &[old, Err(NotYet)]), (None, Err(NotYet)));
+        for delay in [NotYet, Overloaded, Timeout] {
+            assert_eq!(weigh(Enough::OneHonest, &[old, Err(delay)]), (None, Err(delay)));
+            assert_eq!(weigh(Enough::OneHonest, &[old, Err(delay), new]), (Some(2), Ok(7)));
+        }
         assert_eq!(weigh(Enough::OneHonest, &[old]), (None, Ok(1)));
     }
 
