@@ -15,6 +15,7 @@ use smt_genesis::shape::FAUCET_MAX;
 use smt_types::{Amount, Canonical as _, Payment, Seq, SignedPayment};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
+use tokio::sync::Mutex;
 use tokio::task::block_in_place;
 
 /// Interval at which payments that are not in a cut are submitted again.
@@ -22,6 +23,9 @@ const RESUBMIT: Duration = Duration::from_secs(2);
 
 /// Pause before a refused payment is submitted again while its client waits.
 const RETRY: Duration = Duration::from_millis(500);
+
+/// Even a client that does not want to wait gets so long for its turn. It is less than the extra time that a forwarding node allows.
+const TURN_PATIENCE_MIN: Duration = Duration::from_secs(1);
 
 impl NodeBackend {
     pub(super) async fn call_faucet(&self, params: schema::Faucet) -> Result<schema::Submitted, RpcError> {
@@ -120,12 +124,8 @@ impl Local {
             let text = format!("the faucet pays at most {FAUCET_MAX} at a time");
             return Err(RpcError::new(ErrorKind::FaucetLimit, text).with("max", FAUCET_MAX));
         }
-        let (patience, payer, network) = (params.timeout(), faucet.key.public(), self.view.genesis.network);
-        let pay = |signed: SignedPayment, wait| {
-            with_retries(patience, move |left| self.submit_one(signed.clone(), wait, left))
-        };
-        let mut last = faucet.turn.lock().await;
-        loop {
+        let (payer, network) = (faucet.key.public(), self.view.genesis.network);
+        let sign = move || async move {
             let account = self.handle.ask(move |replica, _| replica.ledger().account(&payer.address())).await?;
             let account = account.unwrap_or_default();
             let signed = Payment::new(network, payer, account.next_seq, payee, Amount(amount)).sign(&faucet.key);
@@ -134,21 +134,57 @@ impl Local {
                 let text = format!("the faucet has only {} left", account.balance);
                 return Err(RpcError::new(ErrorKind::FaucetDrained, text));
             }
+            Ok(signed)
+        };
+        let submit = |signed, wait, left| self.submit_one(signed, wait, left);
+        pay_in_turn(&faucet.turn, params.wait_for(), params.timeout(), sign, submit).await
+    }
+}
+
+/// Makes the payment that `sign` returns for the account's next seq, once those of earlier clients have ended.
+///
+/// All steps share `patience`, because a forwarding node that gets no answer in time asks the next replica, which pays too.
+async fn pay_in_turn<S: Future<Output = Result<SignedPayment, RpcError>>, F: Future<Output = Outcome>>(
+    turn: &Mutex<Option<SignedPayment>>,
+    wait: WaitFor,
+    patience: Duration,
+    sign: impl Fn() -> S,
+    submit: impl Fn(SignedPayment, WaitFor, Duration) -> F,
+) -> Outcome {
+    let (began, submit) = (Instant::now(), &submit);
+    let pay = |signed: SignedPayment, wait| {
+        with_retries(patience.saturating_sub(began.elapsed()), move |left| submit(signed.clone(), wait, left))
+    };
+    let take_turn = async {
+        let mut open = turn.lock().await;
+        loop {
+            let signed = sign().await?;
             // An earlier client may have given up on a payment that still holds the seq.
-            let next =
-                last.take().filter(|open| open.payment.seq == account.next_seq).unwrap_or_else(|| signed.clone());
-            *last = Some(next.clone());
-            let outcome = pay(next.clone(), WaitFor::Final).await;
-            if !outcome.as_ref().is_err_and(|error| error.retryable) {
-                *last = None;
-            }
-            outcome?;
-            if next == signed {
-                drop(last);
-                return pay(signed, params.wait_for()).await;
+            let holds_seq = |other: &SignedPayment| other.payment.seq == signed.payment.seq && *other != signed;
+            let Some(earlier) = open.clone().filter(holds_seq) else { return Ok((open, signed)) };
+            match pay(earlier, WaitFor::Final).await {
+                Err(error) if error.retryable => {
+                    return Err(not_paid(&format!("an earlier payment is still open ({})", error.kind)));
+                }
+                _ => *open = None,
             }
         }
+    };
+    let taken = tokio::time::timeout(patience.max(TURN_PATIENCE_MIN), take_turn).await;
+    let (mut open, signed) = taken.unwrap_or_else(|_| Err(not_paid("it is busy")))?;
+    *open = Some(signed.clone());
+    let outcome = pay(signed.clone(), WaitFor::Final).await;
+    if !outcome.as_ref().is_err_and(|error| error.retryable) {
+        *open = None;
     }
+    drop(open);
+    outcome?;
+    pay(signed, wait).await
+}
+
+/// Not `timeout`, which would tell the client that its payment continues.
+fn not_paid(why: &str) -> RpcError {
+    RpcError::new(ErrorKind::Overloaded, format!("the faucet has paid nothing, because {why}; ask again later"))
 }
 
 /// A faucet's client cannot retry a payment, so the faucet does, for as long as the client waits. `submit` gets the time that is left.
@@ -166,4 +202,56 @@ async fn with_retries<F: Future<Output = Outcome>>(patience: Duration, submit: i
 fn no_faucet(url: Option<&str>) -> RpcError {
     let elsewhere = url.map(|url| format!("; the network's faucet is at {url}")).unwrap_or_default();
     RpcError::new(ErrorKind::NotAvailable, format!("this node has no faucet{elsewhere}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use ErrorKind::{InsufficientFunds, Overloaded, Timeout};
+    use smt_types::crypto::SecretKey;
+    use smt_types::{Address, NetworkId};
+    use std::cell::RefCell;
+
+    const EARLIER: Amount = Amount(1);
+    const OWN: Amount = Amount(2);
+    const PATIENCE: Duration = Duration::from_millis(20);
+
+    fn payment(amount: Amount) -> SignedPayment {
+        let key = SecretKey::from_seed([1; 32]);
+        Payment::new(NetworkId(1), key.public(), Seq(0), Address::default(), amount).sign(&key)
+    }
+
+    /// Each submission takes all its time; then the earlier payment fails with `refusal`, and the own one times out. Returns the client's
+    /// error, and the time that its payment got if it was submitted.
+    async fn ask(turn: &Mutex<Option<SignedPayment>>, refusal: RpcError) -> (ErrorKind, Option<Duration>) {
+        let (given, own) = (&RefCell::new(None), payment(OWN));
+        let submit = |signed: SignedPayment, _, left| {
+            std::thread::sleep(left);
+            if signed.payment.amount == EARLIER {
+                return std::future::ready(Err(refusal.clone()));
+            }
+            given.replace(Some(left));
+            std::future::ready(Err(RpcError::new(Timeout, "")))
+        };
+        let paying = pay_in_turn(turn, WaitFor::Final, PATIENCE, || std::future::ready(Ok(own.clone())), submit);
+        let outcome = tokio::time::timeout(Duration::from_secs(20), paying).await.unwrap();
+        (outcome.unwrap_err().kind, given.take())
+    }
+
+    #[tokio::test]
+    async fn a_client_whose_turn_does_not_come_learns_that_nothing_was_paid() {
+        let turn = Mutex::new(Some(payment(EARLIER)));
+        assert_eq!(ask(&turn, RpcError::new(Timeout, "")).await, (Overloaded, None));
+        let held = turn.lock().await;
+        assert_eq!(*held, Some(payment(EARLIER)));
+        assert_eq!(ask(&turn, RpcError::new(Timeout, "")).await, (Overloaded, None));
+    }
+
+    #[tokio::test]
+    async fn the_refusal_of_an_earlier_payment_is_not_returned_but_its_time_counts() {
+        let turn = Mutex::new(Some(payment(EARLIER)));
+        let refusal = RpcError::new(InsufficientFunds, "").retryable(false);
+        assert_eq!(ask(&turn, refusal).await, (Timeout, Some(Duration::ZERO)));
+        assert_eq!(turn.into_inner(), Some(payment(OWN)));
+    }
 }
