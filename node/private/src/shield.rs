@@ -34,7 +34,11 @@ pub struct Deposit {
 pub fn shield(node: &Node, chosen: &Chosen, seed: &Seed, deposit: &Deposit) -> Result<Report, Failure> {
     // Otherwise two commands could choose two memos for one idempotency key, or one memo for two deposits.
     let lock = node.retry(|| Journal::try_lock(&node.dir(), seed))?;
-    if let Some(key) = &deposit.idempotency_key {
+    // Only for a new deposit, or an unreadable private journal would make an open one look failed.
+    let public = node.network.journal(smt_wallet::address_of(seed));
+    if let Some(key) = &deposit.idempotency_key
+        && public.by_key(key).map_err(IntoFailure::into_failure)?.is_none()
+    {
         lock.check_unused(key)?;
     }
     let (pool, mut reader) = open_for_payment(node, chosen)?;

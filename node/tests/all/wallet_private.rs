@@ -249,6 +249,20 @@ fn at_once<const N: usize>(users: [&User; N], line: &str) -> [Value; N] {
     })
 }
 
+/// Repeats a payment while the journal of the other kind cannot be read. Only a new payment needs that journal.
+fn resumes_beside_a_damaged_journal(user: &User, line: &str, key: &str, is_public: bool) {
+    let keys = files_with(&user.dir.path().join("wallet/networks"), &[b"/keys/".to_vec()]);
+    let other = keys.iter().find(|file| file.iter().any(|part| part == "pools") == is_public).unwrap();
+    let (open, aside) = (other.parent().unwrap().with_file_name("open"), user.dir.path().join("aside"));
+    std::fs::rename(&open, &aside).unwrap();
+    std::fs::write(&open, "damaged").unwrap();
+    assert_eq!(user.done(&format!("{line} --idempotency-key {key}"))["resumed"], true);
+    let new = user.command(&format!("{line} --idempotency-key new")).output().unwrap();
+    assert!(!new.status.success() && text(&new).contains("/open"), "{}", text(&new));
+    std::fs::remove_file(&open).unwrap();
+    std::fs::rename(&aside, &open).unwrap();
+}
+
 #[test]
 fn wallets_work_at_once_merge_notes_and_account_for_every_fee() {
     const NOTE: u64 = 10_000_000;
@@ -279,6 +293,9 @@ fn wallets_work_at_once_merge_notes_and_account_for_every_fee() {
     {
         alice.fails(&format!("{line} --idempotency-key {key}"), 1, "idempotency_mismatch");
     }
+    resumes_beside_a_damaged_journal(&alice, &shield, "first", true);
+    resumes_beside_a_damaged_journal(&alice, &public, "public", true);
+    resumes_beside_a_damaged_journal(&alice, &send(2 * NOTE), "order", false);
     at_once([&alice, &laptop], &send(NOTE / 4));
     assert_eq!(laptop.balance(), NOTE / 2 - 4 * storage);
 
