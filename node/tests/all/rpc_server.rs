@@ -631,13 +631,16 @@ fn held(addr: SocketAddr) -> usize {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_client_that_reads_nothing_holds_its_share_and_no_more() {
     const MEMORY: usize = 32 << 20;
+    // Twice what the share and the kernel's buffers hold. Not more, because the server encodes every reply, in this unoptimised
+    // program and perhaps on its only thread, before it answers `held`.
+    const CALLS: usize = 20;
     let config = RpcConfig { memory_bytes_max: MEMORY, write_timeout_ms: 60_000, ..RpcConfig::default() };
     let (server, _backend) = start(config);
     let addr = server.local_addr();
     // Some 1.5 MB each.
     let body = r#"{"jsonrpc":"2.0","id":1,"method":"smt_getAccountHistory","params":{"address":"x"}}"#;
     let mut socket = socket(addr).await;
-    for _ in 0..100 {
+    for _ in 0..CALLS {
         socket.send(Message::text(body)).await.unwrap();
     }
     until("replies wait for their reader", || held(addr) >= MEMORY / 16);
@@ -645,14 +648,14 @@ async fn a_client_that_reads_nothing_holds_its_share_and_no_more() {
     assert_eq!(post(addr, body.as_bytes()).0, 200, "others are served");
     // Every call has one answer: its result, or that there was no room for it.
     let mut results = 0;
-    for _ in 0..100 {
+    for _ in 0..CALLS {
         let reply = next(&mut socket).await;
         match reply.get("result") {
             Some(_) => results += 1,
             None => assert_eq!(kind(&reply), ErrorKind::Overloaded),
         }
     }
-    assert!((1..100).contains(&results), "{results}");
+    assert!((1..CALLS).contains(&results), "{results}");
     drop(socket);
     until("nothing is held for who has gone", || held(addr) == 0);
 }
