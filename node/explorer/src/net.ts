@@ -2,6 +2,7 @@ import { useEffect, useState } from "preact/hooks";
 import { OUT_OF_DATE } from "../../../sdk/typescript/src/retry.js";
 import { Connection, type Network, SmtError } from "../../../sdk/typescript/src/index.js";
 import { atNextBeat } from "./pace.js";
+import { Signal, useSignal } from "./signal.js";
 
 /** What the publisher of the page's files has set in a `<meta>` of index.html. */
 export const preset = (name: string) => document.querySelector<HTMLMetaElement>(`meta[name="${name}"]`)?.content || undefined;
@@ -28,34 +29,26 @@ export function kept(name: string): string | undefined {
   }
 }
 
-const listeners = new Set<(connected: boolean) => void>();
-export const connection = new Connection(endpoint, { status: (connected) => listeners.forEach((tell) => tell(connected)) });
+const connected = new Signal<boolean | undefined>(undefined);
+export const connection = new Connection(endpoint, { status: (isConnected) => connected.set(isConnected) });
 
-let wasConnected = false;
-listeners.add(() => (wasConnected = true));
+const wasConnected = () => connected.value !== undefined;
 
 /** A call. The socket needs two round trips before its first one, so until then it is also sent as a request of its own. */
 export const call = <T>(method: string, params: object = {}) =>
   new Promise<T>((done, failed) => {
     connection.call<T>(method, params).then(done, failed);
-    if (wasConnected) return;
+    if (wasConnected()) return;
     const body = JSON.stringify({ jsonrpc: "2.0", id: 0, method, params });
     fetch(endpoint, { method: "POST", body }).then((answer) => answer.json()).then(({ result }) => result && done(result), () => undefined);
   });
 
-export function useConnected(): boolean | undefined {
-  const [connected, setConnected] = useState<boolean>();
-  useEffect(() => {
-    listeners.add(setConnected);
-    return () => void listeners.delete(setConnected);
-  }, []);
-  return connected;
-}
+export const useConnected = () => useSignal(connected);
 
 /** Whether no node has answered in the first seconds. A call waits much longer before it fails. */
 export function useIsUnreachable(): boolean {
   const [isLate, setLate] = useState(false);
-  useEffect(() => void setTimeout(() => setLate(!wasConnected), 2000), []);
+  useEffect(() => void setTimeout(() => setLate(!wasConnected()), 2000), []);
   return isLate;
 }
 

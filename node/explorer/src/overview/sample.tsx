@@ -1,9 +1,9 @@
 import { Play, Square } from "lucide";
-import { useEffect, useState } from "preact/hooks";
 import { Key } from "../../../../sdk/typescript/src/index.js";
 import { connection } from "../net.js";
 import { stayAwake } from "../pace.js";
 import { type DevelopmentAccount, type NodeInfo } from "../rpc.js";
+import { Signal, useSignal } from "../signal.js";
 import { Foreign, href, Icon, Notice } from "../ui.js";
 import { sendTraffic } from "./traffic.js";
 
@@ -17,22 +17,8 @@ interface Run {
 }
 
 // The traffic goes on while the user looks at other views.
-let run: Run = {};
-const listeners = new Set<(run: Run) => void>();
-
-function update(change: Run) {
-  run = { ...run, ...change };
-  listeners.forEach((tell) => tell(run));
-}
-
-function useRun(): Run {
-  const [, tell] = useState(run);
-  useEffect(() => {
-    listeners.add(tell);
-    return () => void listeners.delete(tell);
-  }, []);
-  return run;
-}
+const run = new Signal<Run>({});
+const update = (change: Run) => run.set({ ...run.value, ...change });
 
 async function start() {
   const control = new AbortController();
@@ -54,7 +40,7 @@ async function start() {
 }
 
 export function SampleButton({ info }: { info: NodeInfo }) {
-  const { stop } = useRun();
+  const { stop } = useSignal(run);
   if (info.kind !== "development" || !info.faucet) return null;
   if (stop) return <button onClick={stop}><Icon of={Square} />Stop sample traffic</button>;
   const title = "For two minutes, this tab makes real payments and posts to a chat room.";
@@ -62,7 +48,7 @@ export function SampleButton({ info }: { info: NodeInfo }) {
 }
 
 export function SampleStatus({ info }: { info: NodeInfo }) {
-  const { stop, room, error } = useRun();
+  const { stop, room, error } = useSignal(run);
   if (error) return <Notice tone="bad">The sample traffic has stopped: <Foreign text={error} /></Notice>;
   // A closed network lists no objects, so this link is the only way to the room.
   if (!stop) return room && info.closed ? <Notice>The sample traffic has created <a href={href("object", room)}>a chat room</a>.</Notice> : null;

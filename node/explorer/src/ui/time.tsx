@@ -1,5 +1,6 @@
-import { useEffect, useMemo, useState } from "preact/hooks";
+import { useMemo } from "preact/hooks";
 import { atNextBeat } from "../pace.js";
+import { Signal, useSignal } from "../signal.js";
 import { duration } from "./format.js";
 
 type Microseconds = string | number | bigint;
@@ -9,20 +10,16 @@ const FULL = new Intl.DateTimeFormat("en-GB", {
 });
 
 // One timer serves all ages, so that they change in the same frame.
-const clocks = new Set<(now: number) => void>();
+const clock = new Signal(0);
 function beat() {
-  if (!document.hidden) clocks.forEach((tick) => tick(Date.now()));
+  if (!document.hidden) clock.set(Date.now());
   atNextBeat(2000, beat);
 }
 beat();
 
 /** The time in milliseconds. The component renders again whenever the page refreshes. */
 export function useNow(): number {
-  const [, tick] = useState(0);
-  useEffect(() => {
-    clocks.add(tick);
-    return () => void clocks.delete(tick);
-  }, []);
+  useSignal(clock);
   return Date.now();
 }
 

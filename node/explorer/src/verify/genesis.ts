@@ -1,7 +1,7 @@
-import { useEffect, useState } from "preact/hooks";
 import { GenesisDownload, type GenesisReply } from "../../../../sdk/typescript/src/download.js";
 import { type Network, SmtError, verifyGenesis } from "../../../../sdk/typescript/src/index.js";
 import { call, connection } from "../net.js";
+import { Signal, useSignal } from "../signal.js";
 import { pinChanges, pinned } from "./pin.js";
 
 /** Bytes of a long genesis file. */
@@ -11,16 +11,14 @@ interface Progress {
 }
 
 const download = new GenesisDownload();
-const listeners = new Set<(progress?: Progress) => void>();
+const progress = new Signal<Progress | undefined>(undefined);
 let fetched: { network: Promise<Network>; pinChanges: number } | undefined;
 /** The last network whose file came in parts. */
 let large: Network | undefined;
 
-const report = (progress?: Progress) => listeners.forEach((tell) => tell(progress));
-
 async function fetchLarge(head: GenesisReply): Promise<Network> {
   const reply = await download.finish(head, (params) => {
-    report({ done: params.offset, total: Number(head.file_bytes) });
+    progress.set({ done: params.offset, total: Number(head.file_bytes) });
     return connection.call("smt_getGenesis", params);
   });
   if (reply.file === undefined) throw new SmtError("unverifiable", "the node does not send the genesis file");
@@ -32,19 +30,12 @@ async function fetchNetwork(earlier?: Promise<Network>): Promise<Network> {
   const head = await call<GenesisReply>("smt_getGenesis");
   if (head.file !== undefined) return verifyGenesis(head);
   await earlier?.catch(() => undefined);
-  if (!large || large.hash !== head.hash) large = await fetchLarge(head).finally(report);
+  if (!large || large.hash !== head.hash) large = await fetchLarge(head).finally(() => progress.set(undefined));
   return large;
 }
 
 /** How far the download of a long genesis file has come, while it runs. */
-export function useGenesisProgress(): Progress | undefined {
-  const [progress, setProgress] = useState<Progress>();
-  useEffect(() => {
-    listeners.add(setProgress);
-    return () => void listeners.delete(setProgress);
-  }, []);
-  return progress;
-}
+export const useGenesisProgress = () => useSignal(progress);
 
 /** The network whose genesis file the endpoint sends. Its hash is computed from that file, and need not be the pinned one. */
 export function offeredNetwork(): Promise<Network> {

@@ -1,11 +1,10 @@
 // The genesis hash that everything is verified against. It belongs to the page's origin and not to an endpoint, and no URL can set it:
 // otherwise a link could bring its own network along.
-import { useEffect, useState } from "preact/hooks";
 import { kept, preset } from "../net.js";
+import { Signal, useSignal } from "../signal.js";
 
 const PLACE = "smt genesis";
-const listeners = new Set<() => void>();
-let changes = 0;
+const changes = new Signal(0);
 
 /** The hash that the user has pinned. */
 export const ownPin = () => kept(PLACE);
@@ -14,12 +13,9 @@ export const ownPin = () => kept(PLACE);
 export const pinned = () => ownPin() ?? preset("smt-genesis")?.toLowerCase();
 
 /** How often the pin has changed, in any tab, since this page was loaded. What was verified before a change is verified again. */
-export const pinChanges = () => changes;
+export const pinChanges = () => changes.value;
 
-function changed(): void {
-  changes++;
-  listeners.forEach((tell) => tell());
-}
+const changed = () => changes.set(changes.value + 1);
 
 addEventListener("storage", ({ key }) => (key === PLACE || key === null) && changed());
 
@@ -32,13 +28,4 @@ export function pin(hash: string | undefined): void {
   changed();
 }
 
-export function usePinChanges(): number {
-  const [, setSeen] = useState(changes);
-  useEffect(() => {
-    const see = () => setSeen(changes);
-    see();
-    listeners.add(see);
-    return () => void listeners.delete(see);
-  }, []);
-  return changes;
-}
+export const usePinChanges = () => useSignal(changes);
