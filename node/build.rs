@@ -15,6 +15,9 @@ const EXTENSIONS: [&str; 14] =
 /// What tools generate.
 const GENERATED: [&str; 6] = ["target", "node_modules", "dist", "generated", "venv", "package-lock.json"];
 
+/// Lockfiles that belong to the sources. Any other is left from running an example, and must not change the program.
+const LOCKFILES: [&str; 1] = ["vote/package-lock.json"];
+
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let (sdk, mut list) = (Path::new("../sdk"), String::new());
     for folder in TEMPLATES.iter().map(|name| sdk.join("examples").join(name)).chain([sdk.join("object")]) {
@@ -35,7 +38,8 @@ fn files(folder: &Path) -> io::Result<Vec<PathBuf>> {
     for entry in fs::read_dir(folder).into_iter().flatten() {
         let path = entry?.path();
         let name = path.file_name().unwrap_or_default().to_string_lossy();
-        if name.starts_with('.') || name.starts_with("bench") || GENERATED.contains(&&*name) {
+        let is_generated = GENERATED.contains(&&*name) && !LOCKFILES.iter().any(|kept| path.ends_with(kept));
+        if name.starts_with('.') || name.starts_with("bench") || is_generated {
             continue;
         }
         if path.is_dir() {

@@ -196,11 +196,12 @@ mod tests {
     }
 
     #[test]
-    fn a_template_keeps_the_features_of_its_sdk() {
+    fn a_template_keeps_its_lockfile_and_the_features_of_its_sdk() {
         let root = tempfile::tempdir().unwrap();
         create(&root.path().join("poll"), Template::Vote).unwrap();
         let manifest = std::fs::read_to_string(root.path().join("poll/Cargo.toml")).unwrap();
         assert!(manifest.contains(r#"{ path = "sdk", features = ["zk"] }"#), "{manifest}");
+        assert!(root.path().join("poll/package-lock.json").exists());
     }
 
     #[test]
