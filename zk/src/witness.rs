@@ -1,7 +1,8 @@
 //! Runs the witness programs that circom writes (WebAssembly, version 2 of its interface): under Node if the program is a file
 //! and there is one, in an interpreter otherwise.
 //!
-//! A WebAssembly compiler would be the largest dependency of all. In the interpreter a recursive proof's witness takes minutes.
+//! The prover solves a witness from the constraints (`solver.rs`), and falls back to these programs only if that fails. So the slow
+//! interpreter is enough, and a WebAssembly compiler would be the largest dependency of all.
 
 mod node;
 
