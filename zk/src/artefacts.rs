@@ -168,7 +168,7 @@ pub fn keep(folder: &Path, name: &str, key: &ProvingKey<Bn254>, vk_hash: &Field)
 /// [`ArtefactError`].
 pub fn r1cs(folder: &Path, name: &str) -> Result<R1cs, ArtefactError> {
     let (bytes, file) = unchecked_r1cs_file(folder, name)?;
-    let (checked, r1cs) = rayon::join(|| check_hash(&bytes, file, name), || R1cs::read(&bytes));
+    let (checked, r1cs) = side_by_side(|| check_hash(&bytes, file, name), || R1cs::read(&bytes));
     checked?;
     Ok(r1cs.map_err(ProveError::from)?)
 }
@@ -214,7 +214,7 @@ pub fn open(
         Some(vk_hash) => of_network(keys, name, vk_hash).with_extension("key"),
         None => of_constraints(keys, name),
     };
-    let (key, r1cs) = rayon::join(|| read_key(&key_file), || self::r1cs(folder, name));
+    let (key, r1cs) = side_by_side(|| read_key(&key_file), || self::r1cs(folder, name));
     let (r1cs, program) = (r1cs?, folder.join(format!("{name}.wasm")));
     let program = WitnessProgram::of_file(&program, &read(&program)?).map_err(ProveError::from)?;
     let key = match key.filter(|key| fits(key, &r1cs).is_ok()) {
@@ -255,6 +255,14 @@ fn write_key(file: &Path, key: &ProvingKey<Bn254>) -> io::Result<()> {
     // A part must not keep a full disk full.
     out.write_all(&bytes).and_then(|()| out.sync_all()).inspect_err(|_| drop(fs::remove_file(&part)))?;
     fs::rename(part, file)
+}
+
+/// Like `rayon::join`, but also if the pool has one thread, as on two cores. For a few seconds of reading, which the first proof waits for.
+fn side_by_side<A: Send, B>(one: impl FnOnce() -> A + Send, other: impl FnOnce() -> B) -> (A, B) {
+    std::thread::scope(|scope| {
+        let (one, other) = (scope.spawn(one), other());
+        (one.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)), other)
+    })
 }
 
 fn hex(bytes: &[u8]) -> String {
