@@ -187,7 +187,7 @@ pub const COSTLY: &[Costly] = &[
     ("short-cases", || described(&format!(r#"{{"choice":"","cases":[{}""]}}"#, r#""a","#.repeat(8_000)))),
     // Host functions.
     ("context", || {
-        forever("(call $seed (i32.const 0)) (drop (call $time)) (call $arguments (i32.const 0)) (drop (call $fuel))")
+        forever("(call $context (i32.const 0)) (drop (call $time)) (call $arguments (i32.const 0)) (drop (call $fuel))")
             .module()
     }),
     ("answers", || Source { pages: 4, ..forever("(call $answer (i32.const 0) (i32.const 262144))") }.module()),

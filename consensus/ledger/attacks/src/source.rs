@@ -4,6 +4,7 @@ use serde_json::{Value, json};
 
 /// The host functions with their types. A module imports those that it calls.
 const IMPORTS: &[(&str, &str)] = &[
+    ("context", "(param i32)"),
     ("caller", "(param i32)"),
     ("owner", "(param i32)"),
     ("object", "(param i32)"),

@@ -49,6 +49,7 @@ fn stopped(failure: Failure) -> Error {
 pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
     let mut linker = Linker::new(engine);
     linker
+        .func_wrap("smt", "context", context)?
         .func_wrap("smt", "caller", bytes32(|call| Ok(call.caller()?.0)))?
         .func_wrap("smt", "owner", bytes32(|call| Ok(call.context.owner.0)))?
         .func_wrap("smt", "object", bytes32(|call| Ok(call.context.object.0)))?
@@ -180,6 +181,17 @@ fn groth16_verify(
     let proof = get(&caller, proof, proof_length, MAX_ARGUMENT_BYTES)?;
     let inputs = get(&caller, inputs, count.saturating_mul(32), MAX_ARGUMENT_BYTES)?;
     with(&mut caller, |call| call.groth16_verify(&key, &proof, inputs.as_chunks().0)).map(u32::from)
+}
+
+/// Writes 144 bytes at once. A getter that fetches them depends on its caller and on the time.
+fn context(mut caller: Caller<'_, Run>, to: u32) -> Result<(), Error> {
+    let bytes = with(&mut caller, |call| {
+        call.spend(Expense::Host, HOST_FUEL, 0)?;
+        let (who, seed, context) = (call.caller()?, call.seed(), call.moment());
+        let numbers = [context.time_us / 1_000, context.ordinal].map(u64::to_le_bytes).concat();
+        Ok([[who.0, context.owner.0, context.object.0, seed.0].concat(), numbers].concat())
+    })?;
+    put(&mut caller, to, u32::MAX, Some(&bytes)).map(|_| ())
 }
 
 /// A function that writes an address or a hash into the module's memory.

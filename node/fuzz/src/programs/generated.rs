@@ -105,7 +105,7 @@ fn with_host(body: &[u8], percent: usize, random: &mut Random) -> Vec<u8> {
         if random.below(100) < percent {
             let function = random.below(HOST.len());
             let (_, parameters, returns) = HOST[function];
-            // `seed` puts random bytes at 0, which make valid keys.
+            // `context` puts the caller's address at 0, whose bytes make valid keys.
             code.extend([0x41, 0, CALL, 0]);
             (0..parameters).for_each(|_| code.extend([0x41, 1 + random.below(8) as u8]));
             code.extend([CALL, function as u8].into_iter().chain(returns.then_some(DROP)));

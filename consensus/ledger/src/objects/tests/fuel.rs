@@ -56,7 +56,7 @@ fn a_query_reports_whether_it_has_read_its_caller_and_the_time() {
     assert_eq!(trial.live.query(&asking, 1, &[], 0, Some(user)).unwrap().outcome.unwrap(), user.0);
     for (work, caller, time) in [
         (who, true, false),
-        ("(call $caller (i32.const 0)) (drop (call $time))", true, true),
+        ("(call $context (i32.const 0))", true, true),
         ("(drop (call $time))", false, true),
         ("(drop (call $ordinal))", false, true),
         ("(call $owner (i32.const 0))", false, false),
