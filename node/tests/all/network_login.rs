@@ -8,6 +8,8 @@ use crate::support::net::{Caller, LONG, Local, Rng, cbor, eventually, turn};
 use crate::support::socket::Socket;
 use serde_json::{Value, json};
 use smt_api::schema::WILLS_MAX;
+use smt_client::Key;
+use smt_client::blocking::Connection;
 use smt_harness::Signal;
 use smt_types::{Canonical as _, NetworkId, Signature, SignedOperation};
 
@@ -42,13 +44,20 @@ fn watchers_share_a_getter_until_it_asks_for_its_caller() {
 
     // Several keys on one connection, each answered from the cache.
     let (mut socket, runs) = (Socket::open(at.client.url()), metric(at, RUNS));
+    let read = json!({ "object": room, "method": MESSAGES, "arguments": cbor(&newest("plans")) });
     let errors = logins.clone().map(|login| {
         socket.login = login;
-        let read = json!({ "object": room, "method": MESSAGES, "arguments": cbor(&newest("plans")) });
-        socket.send(1, "smt_readObject", read);
+        socket.send(1, "smt_readObject", read.clone());
         socket.next()["error"]["data"]["kind"].clone()
     });
     assert_eq!((json!(errors), metric(at, RUNS)), (json!([null, "refused", "login_required"]), runs));
+
+    // The Rust client logs in with the key that it is given, and the original connection stays anonymous.
+    let connection = Connection::new([at.client.url()]).unwrap();
+    let [member, stranger] = keys.clone().map(|key| connection.with_login(&Key::from(key)));
+    let errors =
+        [member, stranger, connection].map(|reader| reader.call("smt_readObject", &read).err().map(|error| error.kind));
+    assert_eq!(json!(errors), json!([null, "no_such_channel", "login_required"]));
 
     alice.call(at, INVITE, &("plans", ciborium::Value::Bytes(keys[1].public().address().0.to_vec())));
     assert_eq!(answer(&mut other)[0], json!([]));

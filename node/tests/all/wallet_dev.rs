@@ -4,6 +4,8 @@ use crate::support::net::{PROGRAM, Process, turn};
 use serde_json::Value;
 use smt_api::methods::GetNodeInfo;
 use smt_api::schema::Empty;
+use smt_client::Key;
+use smt_client::blocking::{Connection, Wallet};
 use std::fs;
 use std::io::Write as _;
 use std::path::Path;
@@ -175,11 +177,15 @@ fn with_a_fee_all_can_be_paid_and_histories_add_up() {
     let info = smt_api::client::Client::new(&home.url).call::<GetNodeInfo>(&Empty {}).unwrap();
     let prices = info.limits.prices.unwrap();
     let (fee, start) = (prices.fee.0, number(&line["keys"][0]["balance"]));
+    let key = Key::import(&text(&line["keys"][0]["seed"])).unwrap();
+    let wallet = Wallet::in_memory(&Connection::new([&home.url]).unwrap(), &key);
+    assert_eq!(wallet.payable().unwrap(), start - fee);
 
     let send = format!("wallet --json send --key-file key --to {payee} --wait snapshotted --amount");
     home.refused(&format!("{send} {}", start - fee + 1), 1, "insufficient_funds");
     assert_eq!(number(&home.done(&format!("{send} 5"))["fee"]), fee);
     assert_eq!(number(&home.done(&format!("{send} all"))["amount"]), start - 5 - 2 * fee);
+    assert_eq!(wallet.payable().unwrap(), 0);
     let sum = |account: &str, field: &str| -> u64 {
         let history = home.done(&format!("wallet --json history {account}"));
         history["entries"].as_array().unwrap().iter().map(|entry| number(&entry[field])).sum()

@@ -29,10 +29,15 @@ impl User {
         smt_base::durable::create(&self.0.path().join(name), text.as_bytes()).unwrap();
     }
 
-    fn run(&self, line: &str) -> Output {
+    fn command(&self, line: &str) -> Command {
         let mut command = Command::new(PROGRAM);
         command.env_clear().env("HOME", self.0.path()).env("SMT_PASSPHRASE_FILE", "pass");
-        command.current_dir(&self.0).args(line.split(' ')).output().unwrap()
+        command.current_dir(&self.0).args(line.split(' '));
+        command
+    }
+
+    fn run(&self, line: &str) -> Output {
+        self.command(line).output().unwrap()
     }
 
     fn json(&self, line: &str) -> Value {
@@ -110,6 +115,13 @@ fn names_choose_the_network_and_the_first_is_the_default() {
         [user.balance(""), user.balance("--network two"), user.balance(&format!("--rpc {other_url}"))],
         ["1000", "1001", "1001"]
     );
+
+    // The variable overrides the default, and the flag overrides the variable.
+    let own = payer().public().address().to_bech32(Hrp::Dev);
+    for (flags, balance) in [("--json", "1001"), ("--json --network one", "1000")] {
+        let output = user.command(&format!("wallet balance {own} {flags}")).env("SMT_NETWORK", "two").output().unwrap();
+        assert_eq!(serde_json::from_slice::<Value>(&output.stdout).unwrap()["accounts"][0]["balance"], balance);
+    }
 
     // Signing and verifying take the network's number and genesis from its name.
     let to = Address([9; 32]).to_bech32(Hrp::Dev);

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Queue } from "../out/apps/queue/web/generated/Queue.js";
 import { Connection, decode, Key, rows } from "../out/apps/queue/web/generated/smt-client/index.js";
 import { shows, skipBrowser, tabs } from "../test/browser.js";
-import { python, skipPython as skip, start } from "../test/dev.js";
+import { env, python, skipPython as skip, start } from "../test/dev.js";
 import { checkLayout, deploy, isFull, report, until } from "./app.js";
 
 const [JOBS, WORKERS, KILLS] = isFull ? [10_000, 4, 40] : [60, 2, 3];
@@ -87,3 +87,13 @@ test("the page retries a dead letter, and a slow worker keeps its lease", { skip
     stop();
     slow.kill();
   }));
+
+test("a restricted queue admits a script by the key in QUEUE_KEY", { skip }, async () => {
+  const admitted = Key.make();
+  await new Queue(new Connection(app.endpoint), app.object, Key.import(app.owner)).restrict([admitted.address("smtdev")]);
+  const source = "from session import *\nwith connect(parser('').parse_args()) as queue: print('job', queue.submit(b'', 0))";
+  for (const [key, expected] of [[admitted, /^job \d+/], [Key.make(), /has not admitted this key/]] as const) {
+    const child = start(["-c", source, app.object, "--rpc", app.endpoint], { cwd: app.folder, env: { ...env, QUEUE_KEY: key.export() } }, python);
+    assert.match((await Promise.all([text(child.stdout!), text(child.stderr!)])).join(""), expected);
+  }
+});

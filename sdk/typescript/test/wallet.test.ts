@@ -108,6 +108,18 @@ test("what a node would refuse is refused before anything is signed", { skip }, 
   assert.equal(statSync(folder).mode & 0o777, 0o700);
 });
 
+test("the payable amount empties an account despite the fee", { skip }, async (context) => {
+  const { node, urls } = await launch("--shards", "1", "--epoch-ms", "200", "--public-limits");
+  context.after(() => node.kill());
+  const wallet = new Wallet(connect(urls[0]!), Key.make(), Journal.inMemory());
+  const fee = await wallet.fee();
+  assert.ok(fee > 0n);
+  await wallet.faucet(fee + 5n);
+  assert.equal(await wallet.payable(), 5n);
+  await wallet.pay(payee, 5n, { wait: "credited" });
+  assert.deepEqual([await wallet.balance(), await wallet.payable()], [0n, 0n]);
+});
+
 test("an idempotency key gives one payment, and equal calls without one give two", { skip }, async () => {
   const { wallet, made } = payer();
   const once = () => wallet().pay(payee, 5n, { memo: "tea", idempotencyKey: "order/../1" });

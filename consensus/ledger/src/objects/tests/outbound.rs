@@ -23,7 +23,7 @@ fn kind(outcome: &Outcome) -> &str {
 
 impl World {
     /// Runs entries until no task is due.
-    fn work(&mut self) -> Vec<Ran> {
+    pub(super) fn work(&mut self) -> Vec<Ran> {
         let mut ran = Vec::new();
         loop {
             let time_us = (self.live.ran + 1) * 1_000_000;
@@ -191,6 +191,18 @@ fn a_chain_has_each_object_once_and_at_most_eight() {
 }
 
 #[test]
+fn a_call_does_not_reach_into_another_shard() {
+    let object = Address::of_object([1; 32]);
+    for shard in ShardAddress::all(1) {
+        let live = LiveObjects::new(shard, smt_types::Limits::DEVELOPMENT, Rules::OBJECTS, States::new(), 0);
+        let mut call = Call::new(Context::default(), &live.states, MAX_FUEL);
+        call.objects = Some(Box::new(live));
+        let refusal = if shard.contains(&object) { "unknown_object" } else { "other_shard" };
+        assert_eq!(kind(&call.invoke(object, 1, &cbor(&NONE)).unwrap()), refusal);
+    }
+}
+
+#[test]
 fn a_watched_getter_follows_the_objects_that_it_asks() {
     let mut world = World::new(Rules::OBJECTS);
     let (one, two) = (world.trader(), world.trader());
@@ -257,6 +269,9 @@ fn payments_and_messages_wait_for_an_upgrade_which_cannot_pay() {
         assert_eq!(world.live.instance(&trader).unwrap().error, error);
     }
     assert_eq!(world.counts(trader), [60, 0, 0, 0, 2, 0]);
+    // The object keeps only the error's text. Its kind shows in a call that has no shard, like that of an upgrade.
+    let mut call = Call::new(Context::default(), &world.live.states, MAX_FUEL);
+    assert_eq!(call.invoke(trader, 1, &cbor(&NONE)).unwrap_err().kind, "in_upgrade");
 }
 
 /// Replicas execute a cut at different points of the log. Tries all that the rule cut-first allows, for two cuts and any ends of their logs.

@@ -161,6 +161,12 @@ fn a_payment_buys_units_at_a_rising_price_and_the_rest_goes_back() {
     assert_eq!(market.world.live.usage(&key(BOB)).bytes(), program_cost(filler(0).len()));
     market.fund(key(ANN), 1_000);
     assert_eq!(market.world.live.units_in_use(), PRICES.units_max);
+    for (units, refusal) in [(19, "already_funded"), (20, "shard_full")] {
+        market.bring(market.world.live.registry, 5_000, &funding_memo(&key(BOB), Some(units)), 1);
+        let [ran] = &market.world.work()[..] else { panic!("one payment is one operation") };
+        assert_eq!(kind(ran.outcome.clone()), refusal);
+        assert!(ran.notes.sent.iter().map(|credit| (credit.payee, credit.amount.0)).eq([(key(ANN), 5_000)]));
+    }
 }
 
 #[test]
