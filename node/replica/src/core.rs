@@ -333,7 +333,7 @@ impl Core {
     /// Adds a step's effects to those of its group.
     fn add_step(&mut self, mut step: Effects, effects: &mut Effects) {
         if let Some(job) = step.run {
-            self.programs.run(job);
+            self.programs.run(job, self.replica.behind());
         }
         // The group keeps the rows of the index. All other writes are read by the next steps.
         effects.writes.extend(step.writes.extract_if(.., |write| index::is_deferrable(write)));

@@ -5,7 +5,7 @@
 //! | [`start`](mod@start) | opens a store and starts a replica from it |
 //! | [`handle`] | the replica's interface for the rest of the process |
 //! | [`core`], [`job`] | the core's thread and its inputs: it steps, commits one write set, and then sends messages |
-//! | `programs` | the thread that runs the programs of shared objects |
+//! | `programs` | the threads that run the programs of shared objects |
 //! | [`ingress`], `signature_cache` | verify the messages of peers |
 //! | [`payments`], [`operations`] | queue and verify clients' payments and operations |
 //! | `batcher` | verifies clients' calls in groups |

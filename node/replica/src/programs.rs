@@ -1,7 +1,8 @@
-//! The thread that runs the programs of shared objects ([`smt_consensus::executor`]), so that the core's thread never does.
+//! The threads that run the programs of shared objects ([`smt_consensus::executor`]), so that the core's thread never does.
 //!
-//! It has the lower priority of the threads for clients, so that payments go first on a busy machine. It must not get the lowest one,
-//! because cuts wait for it.
+//! Programs usually have the lower priority of the threads for clients, so that payments go first on a busy machine. But a replica that is
+//! behind has to run them faster than its shard does, so it gives them the core's priority. That takes a second thread, because raising a
+//! thread's priority needs privileges.
 
 use crate::gauges::Gauges;
 use crate::job::Job;
@@ -10,53 +11,71 @@ use smt_base::process::lower_priority;
 use smt_consensus::executor;
 use smt_types::message::NodeId;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::Arc;
 use std::sync::mpsc::{SyncSender, sync_channel};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Instant;
 
 /// Maximum number of waiting jobs. A replica has one out at a time, and each state that it has replaced may have left another.
 const WAITING_MAX: usize = 16;
 
-/// The core's end of the thread. When it is dropped, the thread ends after its job.
-pub(crate) struct Programs(SyncSender<executor::Job>);
+/// The core's end of the threads. When it is dropped, they end after their jobs.
+pub(crate) struct Programs<J = executor::Job> {
+    usual: SyncSender<J>,
+    urgent: SyncSender<J>,
+}
 
 impl Programs {
-    /// Starts the thread. `hand_on` gives a job to the core; false if that has ended.
+    /// Starts the threads. `hand_on` gives a job to the core; false if that has ended.
     ///
     /// # Errors
-    /// The thread cannot be started.
+    /// A thread cannot be started.
     pub(crate) fn start(
         node: NodeId,
         gauges: Arc<Gauges>,
         recent: Arc<Recent>,
         hand_on: impl Fn(Job) -> bool + Send + 'static,
     ) -> std::io::Result<Programs> {
-        let (jobs, queue) = sync_channel::<executor::Job>(WAITING_MAX);
-        let work = move || {
-            lower_priority();
-            // A job holds the state that its results replace. It is kept for one more turn, so that this thread frees that state, not the core.
-            let mut last = None;
-            for job in queue {
-                let begin = Instant::now();
-                let outcome = catch_unwind(AssertUnwindSafe(|| job.run()));
-                gauges.ran_programs(begin.elapsed());
-                for (entry, executed) in outcome.iter().flat_map(executor::Results::entries) {
-                    recent.operations().note(entry, executed);
-                }
-                if !hand_on(outcome.map_or_else(|panic| Job::Fail(panicked(&job, panic.as_ref())), Job::Ran)) {
-                    return;
-                }
-                drop(last.replace(job));
+        // A job holds the state that its results replace. It is kept for one more turn, so that the core does not have to free that state.
+        let mut last = None;
+        Programs::spawn(&format!("programs {node}"), move |job: executor::Job| {
+            let begin = Instant::now();
+            let outcome = catch_unwind(AssertUnwindSafe(|| job.run()));
+            gauges.ran_programs(begin.elapsed());
+            for (entry, executed) in outcome.iter().flat_map(executor::Results::entries) {
+                recent.operations().note(entry, executed);
             }
+            let goes_on = hand_on(outcome.map_or_else(|panic| Job::Fail(panicked(&job, panic.as_ref())), Job::Ran));
+            drop(last.replace(job));
+            goes_on
+        })
+    }
+}
+
+impl<J: Send + 'static> Programs<J> {
+    /// The threads take turns at `work`, until it returns false.
+    fn spawn(name: &str, work: impl FnMut(J) -> bool + Send + 'static) -> std::io::Result<Self> {
+        let work = Arc::new(Mutex::new(work));
+        let thread = |set_priority: fn()| {
+            let ((jobs, queue), work) = (sync_channel::<J>(WAITING_MAX), work.clone());
+            let serve = move || {
+                set_priority();
+                for job in queue {
+                    let mut work = work.lock().unwrap_or_else(PoisonError::into_inner);
+                    if !(*work)(job) {
+                        return;
+                    }
+                }
+            };
+            std::thread::Builder::new().name(name.to_owned()).spawn(serve).map(|_| jobs)
         };
-        std::thread::Builder::new().name(format!("programs {node}")).spawn(work)?;
-        Ok(Programs(jobs))
+        Ok(Programs { usual: thread(lower_priority)?, urgent: thread(|| ())? })
     }
 
-    /// Queues a job. Its results come back as [`Job::Ran`].
-    pub(crate) fn run(&self, job: executor::Job) {
-        // The thread ends only after the core.
-        drop(self.0.send(job));
+    /// Queues a job of a replica that is so many epochs `behind`. Its results come back as [`Job::Ran`].
+    pub(crate) fn run(&self, job: J, behind: u64) {
+        let thread = if behind == 0 { &self.usual } else { &self.urgent };
+        // The threads end only after the core.
+        drop(thread.send(job));
     }
 }
 
@@ -68,4 +87,21 @@ fn panicked(job: &executor::Job, panic: &(dyn std::any::Any + Send)) -> String {
     format!(
         "the thread that runs programs panicked in entries {first} to {last} of the log ({text}); the store is intact"
     )
+}
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn programs_have_the_normal_priority_only_while_the_replica_is_behind() {
+        let niceness = || rustix::process::getpriority_process(None).unwrap();
+        let (report, reports) = sync_channel(1);
+        let programs = Programs::spawn("programs", move |(): ()| report.send(niceness()).is_ok()).unwrap();
+        let (normal, low) = (niceness(), (niceness() + 5).min(19));
+        for (behind, expected) in [(0, low), (40, normal), (1, normal), (0, low)] {
+            programs.run((), behind);
+            assert_eq!(reports.recv().unwrap(), expected, "{behind} epochs behind");
+        }
+    }
 }
