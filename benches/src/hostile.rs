@@ -123,7 +123,8 @@ struct Seen {
     chats: [Vec<Call>; 2],
     /// How long a new replica took to catch up, and the most memory that it had.
     fetch: Result<Option<(Duration, u64)>>,
-    usage: Vec<Usage>,
+    /// For each replica and second.
+    usage: Vec<Vec<Usage>>,
 }
 
 impl Bench<'_> {
@@ -211,7 +212,7 @@ impl Bench<'_> {
             ensure!(own + 2.0 >= newest, "it is at epoch {own} of {newest}");
             Ok(())
         })?;
-        Ok((began.elapsed(), Usage::of(&[(follower.pid(), home.state("follower"))])?.memory_peak))
+        Ok((began.elapsed(), Usage::of(follower.pid(), &home.state("follower"))?.memory_peak))
     }
 
     /// Runs the attacks' rounds, payments and the chat together.
@@ -240,7 +241,10 @@ impl Bench<'_> {
             };
             let chatters: Vec<_> = users.into_iter().map(|user| chatter(user, used)).collect();
             let newcomer = chatter(newcomer, new);
-            let usage = self.every(scope, Duration::from_secs(1), move |_| Usage::of(&self.replicas));
+            let meter = |(pid, state): (u32, PathBuf)| {
+                self.every(scope, Duration::from_secs(1), move |_| Usage::of(pid, &state))
+            };
+            let meters: Vec<_> = self.replicas.iter().cloned().map(meter).collect();
             let delay = Duration::from_secs((seconds / 2).into());
             let fetch = (!self.options.steady).then(|| scope.spawn(move || self.fetch(delay)));
             let payments = self.pay(&format!("--live-signed --rate {rate} --duration {seconds}"));
@@ -248,7 +252,7 @@ impl Bench<'_> {
             self.is_over.store(true, Ordering::Relaxed);
             others.into_iter().try_for_each(|thread| join(thread).map(drop))?;
             let chats = [chatters.into_iter().map(join).collect::<Result<Vec<_>>>()?.concat(), join(newcomer)?];
-            Ok(Seen { payments: payments?, chats, fetch, usage: join(usage)? })
+            Ok(Seen { payments: payments?, chats, fetch, usage: meters.into_iter().map(join).collect::<Result<_>>()? })
         })
     }
 }
@@ -293,9 +297,11 @@ fn report(bench: &Bench<'_>, calm: Option<&Outcome>, seen: Seen) -> Result<()> {
         println!("a new replica has caught up after {:.0} s, with at most {:.0} MiB", time.as_secs_f64(), mib(memory));
     }
     let bounds = Bounds::of(&bench.victim.genesis).context("the network has no prices")?;
-    let series = |of: fn(&Usage) -> u64| usage.iter().map(of).collect::<Vec<_>>();
+    let series =
+        |of: fn(&Usage) -> u64| usage.iter().map(|replica| replica.iter().map(of).collect()).collect::<Vec<Vec<u64>>>();
     let (memory, disk) = (series(|usage| usage.memory), series(|usage| usage.disk));
-    let peaks = [series(|usage| usage.memory_peak), disk.clone()].map(|values| values.into_iter().max().unwrap_or(0));
+    let peaks =
+        [series(|usage| usage.memory_peak), disk.clone()].map(|values| values.into_iter().flatten().max().unwrap_or(0));
     let disk_max = bounds.disk_bytes(bench.options.retain_bytes(), to_u64(payments.certified_per_second));
     let limits = [bounds.memory_bytes(), disk_max];
     for (((name, values), peak), limit) in [("memory", memory), ("disk", disk)].into_iter().zip(peaks).zip(limits) {

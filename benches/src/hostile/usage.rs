@@ -1,15 +1,15 @@
 //! The memory and disk of replicas over time.
 
 use std::os::unix::fs::MetadataExt as _;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use anyhow::Result;
 
 use crate::load::schedule::to_f64;
 use crate::measure::procfs::Reading;
 
-/// The most that any replica has at one moment, in bytes.
-#[derive(Clone, Copy, Debug, Default, serde::Serialize)]
+/// What a replica has at one moment, in bytes.
+#[derive(Clone, Copy, Debug, serde::Serialize)]
 pub(super) struct Usage {
     pub(super) memory: u64,
     /// The most memory so far, also between two readings.
@@ -18,16 +18,10 @@ pub(super) struct Usage {
 }
 
 impl Usage {
-    /// `replicas`: the process and the state directory of each.
-    pub(super) fn of(replicas: &[(u32, PathBuf)]) -> Result<Usage> {
-        replicas.iter().try_fold(Usage::default(), |most, (pid, dir)| {
-            let reading = Reading::of(*pid)?;
-            Ok(Usage {
-                memory: most.memory.max(reading.resident),
-                memory_peak: most.memory_peak.max(reading.resident_max),
-                disk: most.disk.max(disk_bytes(dir)),
-            })
-        })
+    /// Reads it from the replica's process and state directory.
+    pub(super) fn of(pid: u32, state: &Path) -> Result<Usage> {
+        let reading = Reading::of(pid)?;
+        Ok(Usage { memory: reading.resident, memory_peak: reading.resident_max, disk: disk_bytes(state) })
     }
 }
 
@@ -39,11 +33,16 @@ fn disk_bytes(path: &Path) -> u64 {
     }
 }
 
-/// The mean of the last quarter of the values over that of the quarter before. Means, because a store grows and shrinks like a saw.
-pub(super) fn growth(values: &[u64]) -> f64 {
-    let mut quarters = values.rchunks((values.len() / 4).max(1));
-    let mut sum = || quarters.next().map_or(f64::NAN, |quarter| to_f64(quarter.iter().sum()));
-    sum() / sum()
+/// The mean of the last quarter over that of the quarter before, at the replica where it is highest.
+///
+/// A store's size is a sawtooth. So the size of whichever is largest would seem to grow when their compactions drift apart.
+pub(super) fn growth(replicas: &[Vec<u64>]) -> f64 {
+    let of_one = |values: &Vec<u64>| {
+        let mut quarters = values.rchunks((values.len() / 4).max(1));
+        let mut sum = || quarters.next().map_or(f64::NAN, |quarter| to_f64(quarter.iter().sum()));
+        sum() / sum()
+    };
+    replicas.iter().map(of_one).fold(f64::NAN, f64::max)
 }
 
 #[cfg(test)]
@@ -52,7 +51,13 @@ mod tests {
 
     #[test]
     fn growth_is_that_of_the_second_half() {
-        assert_eq!(growth(&[1, 2, 3, 9, 4, 6, 6, 4]), 1.0);
-        assert_eq!(growth(&[1, 2, 3, 4, 5, 5, 10, 10]), 2.0);
+        assert_eq!(growth(&[vec![1, 2, 3, 9, 4, 6, 6, 4]]), 1.0);
+        assert_eq!(growth(&[vec![1, 2, 3, 4, 5, 5, 10, 10]]), 2.0);
+    }
+
+    #[test]
+    fn each_replica_is_compared_with_itself() {
+        assert_eq!(growth(&[vec![1, 3, 1, 3, 1, 3, 1, 3], vec![1, 3, 1, 3, 1, 3, 3, 1]]), 1.0);
+        assert_eq!(growth(&[vec![9, 9, 9, 9], vec![1, 1, 1, 2]]), 2.0);
     }
 }
