@@ -86,14 +86,21 @@ fn run(command: ObjectCommand) -> Result<Report, Failure> {
         Action::Create(flags) => signed(&flags.signer, &|session, key| publish::create(session, key, &flags)),
         Action::Show(flags) => {
             let session = session()?;
+            let existing_key = || -> Result<Signing, Failure> {
+                if flags.signer.would_create_key(&choice.dir()?, session.hrp) {
+                    let text = "you have no key for objects yet; name one of your wallet's keys with --from NAME";
+                    return Err(Failure::text(Exit::Usage, "no_key", text));
+                }
+                key(&session, &flags.signer)
+            };
             // Only its owner sees an object's errors. Everything else needs no key.
             if session.info.closed
                 && flags.holder.is_some()
-                && let Err(failure) = key(&session, &flags.signer)
+                && let Err(failure) = existing_key()
             {
                 say(&format!("note: without a login, a closed network hides an object's errors: {}", failure.message));
             }
-            let own = || Ok(key(&session, &flags.signer)?.key.public().address());
+            let own = || Ok(existing_key()?.key.public().address());
             storage::show(&session, &flags.holder.as_ref().map_or_else(own, |name| storage::holder(&session, name))?)
         }
         Action::Fund(flags) => signed(&flags.signer, &|session, key| storage::fund(session, key, &flags)),

@@ -58,6 +58,11 @@ impl Signer {
         signing_key(dir, self.from.as_ref(), self.key_file.as_deref(), &self.passphrase)
     }
 
+    /// Whether the key for objects is meant, but does not exist yet.
+    pub(super) fn would_create_key(&self, dir: &Path, hrp: Hrp) -> bool {
+        self.is_key_for_objects(hrp) && !dir.join(KEY_FILE).exists()
+    }
+
     fn is_key_for_objects(&self, hrp: Hrp) -> bool {
         self.from.is_none() && self.key_file.is_none() && hrp == Hrp::Dev
     }
@@ -177,7 +182,7 @@ fn failure(error: Error) -> Failure {
     Failure::foreign(exit, &error.kind, &error.message).with("refused", error.refused)
 }
 
-/// The wallet's key for objects alone. The first command makes it.
+/// The wallet's key for objects alone. The first command that signs or logs in creates it.
 fn key_for_objects(dir: &Path) -> Result<SecretKey, Failure> {
     let path = dir.join(KEY_FILE);
     // Two commands may begin at once.

@@ -73,6 +73,8 @@ fn liar(url: &str, lies: &[(&str, &str)]) -> String {
 fn an_endpoint_cannot_choose_what_is_signed() {
     let local = Local::start(1, 3, 200);
     let user = User::of(&local);
+    assert_eq!(user.json(&user.1, &["show"])["kind"], "no_key");
+    assert!(!user.0.path().join(".local/share/smt/wallet/objects.key").exists(), "a read creates no key");
     assert!(user.object(&["call", "table", "put", "colour", "red"]).contains("Signing put with your key for objects"));
     let getter = r#"4,\"name\":\"get\",\"kind\":\"getter\",\"text\":\"The"#;
     let remover = r#"2,\"name\":\"get\",\"kind\":\"mutator\",\"text\":\"Th"#;
