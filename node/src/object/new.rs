@@ -51,12 +51,12 @@ pub(super) fn create(folder: &Path, template: Template) -> Result<Report, Failur
     let real = std::fs::create_dir_all(&above).and_then(|()| above.canonicalize());
     let real = real.map_err(|error| Failure::file(&above, &error))?.join(name);
 
-    let shown = folder.display();
+    let (shown, word) = (folder.display(), shell_word(&folder.to_string_lossy()));
     let keys = match template {
-        Template::Vote => format!("(cd {shown} && npm install && npm run keys) && "),
+        Template::Vote => format!("(cd {word} && npm install && npm run keys) && "),
         _ => String::new(),
     };
-    let mut human = format!("{shown}/src/lib.rs is your program. Next: {keys}smt-node object dev {shown}");
+    let mut human = format!("{shown}/src/lib.rs is your program. Next: {keys}smt-node object dev {word}");
     let (sdk, end) = if let Some((root, workspace)) = workspace_around(&real) {
         human.insert_str(
             0,
@@ -148,6 +148,12 @@ fn quoted(text: &str) -> String {
     toml::Value::from(text).to_string()
 }
 
+/// A text as one argument for a POSIX shell, quoted only if necessary.
+fn shell_word(text: &str) -> String {
+    let is_plain = text.chars().all(|letter| letter.is_alphanumeric() || "/._-".contains(letter));
+    if is_plain { text.to_owned() } else { format!("'{}'", text.replace('\'', r"'\''")) }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -202,6 +208,14 @@ mod tests {
         let manifest = std::fs::read_to_string(root.path().join("poll/Cargo.toml")).unwrap();
         assert!(manifest.contains(r#"{ path = "sdk", features = ["zk"] }"#), "{manifest}");
         assert!(root.path().join("poll/package-lock.json").exists());
+    }
+
+    #[test]
+    fn the_next_command_quotes_its_folder() {
+        let root = tempfile::tempdir().unwrap();
+        let hint = create(&root.path().join("Bob's apps/poll"), Template::Vote).unwrap().human;
+        let word = format!(r"'{}/Bob'\''s apps/poll'", root.path().display());
+        assert!(hint.contains(&format!("(cd {word} && ")) && hint.ends_with(&word), "{hint}");
     }
 
     #[test]
