@@ -270,6 +270,7 @@ fn mistakes_have_kinds_of_their_own() {
     let cases = [
         (send(&format!("--to {mistyped} --amount 1")), "bad_address"),
         (send("--to bob --amount 1"), "unknown_key"),
+        (send("--to registry --amount 1"), "bad_address"),
         (send(&format!("--to {main} --amount 1")), "wrong_prefix"),
         (send(&format!("--to {to} --amount 0")), "amount_zero"),
         (send(&format!("--to {to} --amount 1001")), "insufficient_funds"),

@@ -1,6 +1,6 @@
 //! Sending, signing and submitting payments.
 
-use super::{Context, account_of, network_of, payer_seed, read_input, signing_seed};
+use super::{Context, network_of, payee_of, payer_seed, read_input, signing_seed};
 use crate::wallet::cli::{Send, Sign, Submit, Sum, Until, Wait, What};
 use serde_json::json;
 use smt_api::error::ErrorKind;
@@ -76,7 +76,7 @@ fn until_proven(context: &Context, until: &Until, patience: Patience, sent: Sent
 
 pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
     let network = network_of(context, flags)?;
-    let payee = account_of(&context.dir, network.hrp(), &flags.what.to)?;
+    let payee = payee_of(&context.dir, network.hrp(), &flags.what.to)?;
     announce_fee(&network);
     let seed = payer_seed(context, &flags.payer)?;
     let key = SecretKey::from_seed(*seed.as_bytes());
@@ -202,10 +202,10 @@ pub(super) fn sign(context: &Context, flags: &Sign) -> Result<Report, Failure> {
     let payee = match Network::known(&context.dir, id) {
         Ok(network) => {
             announce_fee(&network);
-            account_of(&context.dir, network.hrp(), &flags.what.to)?
+            payee_of(&context.dir, network.hrp(), &flags.what.to)?
         }
         // Signing works offline. Without a genesis, the number tells the kind of network.
-        Err(NetworkError::Unknown(_)) => account_of(&context.dir, NetworkKind::of_number(id).hrp(), &flags.what.to)?,
+        Err(NetworkError::Unknown(_)) => payee_of(&context.dir, NetworkKind::of_number(id).hrp(), &flags.what.to)?,
         Err(error) => return Err(error.into()),
     };
     let request = request(&flags.what, payee, amount, flags.again, Some(flags.seq));

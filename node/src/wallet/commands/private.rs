@@ -1,6 +1,6 @@
 //! Private payments: the command line of [`smt_private`].
 
-use super::{Context, account_of, bad_address, check_prefix, hrp, network_of, parse_address, payer_seed, signing_seed};
+use super::{Context, bad_address, check_prefix, hrp, network_of, parse_address, payee_of, payer_seed, signing_seed};
 use crate::wallet::cli::private::{Account, CreatePool, Owner, Pool, Shield, Timeout, Unshield, View};
 use crate::wallet::cli::{Once, Payer, Send, Wait, What};
 use serde_json::json;
@@ -33,7 +33,7 @@ pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
 
 pub(super) fn unshield(context: &Context, flags: &Unshield) -> Result<Report, Failure> {
     let node = node(context, flags.timeout)?;
-    let payee = node.network().show(&account_of(&context.dir, node.network().hrp(), &flags.what.to)?);
+    let payee = node.network().show(&payee_of(&context.dir, node.network().hrp(), &flags.what.to)?);
     pay(context, &node, &flags.payer, request(payee, &flags.what, &flags.once), flags.once.again)
 }
 
