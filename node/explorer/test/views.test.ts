@@ -12,7 +12,8 @@ import { call, folder, run } from "./nodes.js";
 import { open, says, useBuiltFiles } from "./tab.js";
 
 test("the first view needs three requests in a row, and a click goes into a triangle and a shard", { skip: skip || skipBrowser }, async () => {
-  const { node, urls: [url] } = await launch("--shards", "9");
+  // The default epoch is for an idle machine. Beside other tests, these 27 replicas could not keep up with it.
+  const { node, urls: [url] } = await launch("--shards", "9", "--epoch-ms", "4000");
   // On a busy machine, a node refuses reads whenever it has fallen behind.
   const globalCut = async () => {
     let cut;
