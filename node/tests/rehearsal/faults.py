@@ -20,8 +20,8 @@ class Faults:
     def schedule(self):
         """The share of the run after which each begins.
 
-        A restart hides a leak, and is followed by 15 minutes in which a node collects recent cuts again. So Ada's and Bob's nodes restart
-        only in the first quarter. The disk is lost after pruning has begun.
+        The second half has none, so that only traffic can make a node grow in it. A restart is followed by 15 minutes in which a node
+        collects recent cuts again, so all restarts are in the first quarter. The disk is lost after pruning has begun.
         """
         ada, bob, eve = self._net.operators
         return [
@@ -30,11 +30,11 @@ class Faults:
             (0.09, "the link between Ada and Bob is cut", lambda: self.cut(ada, [bob])),
             (0.12, "Eve's clock is an hour ahead", lambda: self.set_clock(eve, 3600)),
             (0.17, "Bob loses his disk of the attacked shard, and the seat gets new keys", lambda: self.replace(self.attacked(bob))),
-            (0.20, "Ada's replica there is killed, so that the new keys are needed", lambda: self.kill([self.attacked(ada)])),
+            (0.18, "Ada's replica there is killed, so that the new keys are needed", lambda: self.kill([self.attacked(ada)])),
+            (0.20, "Eve's replicas are killed", lambda: self.kill(self._net.nodes_of(eve))),
             (0.22, "all replicas are killed at once, and restarted", self.kill_all),
-            (0.55, "Ada is cut off from the other operators", lambda: self.cut(ada, [bob, eve])),
-            (0.68, "Eve's replicas are killed", lambda: self.kill(self._net.nodes_of(eve))),
-            (0.80, "Bob is cut off from the other operators", lambda: self.cut(bob, [ada, eve])),
+            (0.35, "Ada is cut off from the other operators", lambda: self.cut(ada, [bob, eve])),
+            (0.42, "Bob is cut off from the other operators", lambda: self.cut(bob, [ada, eve])),
         ]
 
     def attacked(self, operator):

@@ -74,8 +74,8 @@ def usage_verdicts(nodes, seconds, bounds):
         peak = int(max(max(values(samples, what)) for samples in nodes.values()))
         yield f"{what} stays within the guide's bound", peak <= bounds[what], f"at most {peak >> 20:,} of {bounds[what] >> 20:,} MiB"
         ratio, name = max(((grown[what], name) for name, grown in steady.items()), default=(0, None))
-        holds = ratio <= limit and all(replicas_of(steady, shard) for shard in plan.SHARDS)
-        seen = f"at most {ratio:.2f} times (bound {limit}), at node {name}" if steady else "all nodes have restarted in it"
+        holds = ratio <= limit and len(steady) == len(nodes)
+        seen = f"at most {ratio:.2f} times (bound {limit}), at node {name}" if len(steady) == len(nodes) else "a node has restarted in it"
         yield f"{what} no longer grows in the second half", holds if seconds >= GROWTH_SECONDS_MIN else None, seen
 
 

@@ -59,7 +59,7 @@ class Checks(unittest.TestCase):
             self.assertEqual(list(health.progress([stuck, late], kind)), [])
 
     def test_restarts_cannot_hide_growth(self):
-        self.assertEqual(len(failures("1", lambda at: {"process": at // 3000})), 2)
+        self.assertEqual(len(failures("1-0", lambda at: {"process": at // 3000})), 2)
 
     def test_a_loss_a_repetition_and_an_idle_user_fail(self):
         self.assertTrue(same("", [1, 2], [1, 2], "")[1])

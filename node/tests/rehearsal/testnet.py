@@ -94,6 +94,8 @@ class Testnet:
         self.nodes = [*self.replicas, self.follower]
         # All users share one address, and all attackers another. With a rate limit, the attack on getters would silence the others.
         settings = {"SMT_RPC_CONNECTIONS_PER_ADDRESS_MAX": "256", "SMT_RPC_RATE_PER_S": "0", "SMT_LOG": "info"}
+        # The kernel fills up the huge pages of one process after another, for hours. That would look like growth with traffic.
+        settings["MIMALLOC_ALLOW_THP"] = "0"
         for operator in self.operators:
             operator.env |= settings | {"SMT_RETAIN_EPOCHS": str(plan.retained_epochs(self.options.seconds))}
         for node in self.nodes:
