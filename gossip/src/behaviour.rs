@@ -44,11 +44,11 @@ const HEARTBEAT: Duration = Duration::from_secs(1);
 
 #[derive(NetworkBehaviour)]
 pub(crate) struct Behaviour {
+    /// First, because it denies connections. A `request_response` before it would keep those for ever, and lose requests on them.
+    pub(crate) talk: MembersOnly<Talk>,
     pub(crate) ping: ping::Behaviour,
     /// Requests between members and other peers.
     pub(crate) other_exchange: request_response::Behaviour<Codec>,
-    /// Last: see the documentation of [`frames::Behaviour`].
-    pub(crate) talk: MembersOnly<Talk>,
 }
 
 /// Protocols between committee members.
@@ -176,7 +176,7 @@ fn behaviour(
     let talk = Talk { exchange, gossip: gossip(config)?, frames };
     let others_max = usize::try_from(config.limits.other_peers_max).unwrap_or(usize::MAX);
     let talk = MembersOnly::new(talk, Arc::clone(shared), Arc::clone(&config.admission), others_max, config.ask_only);
-    Ok(Behaviour { ping: ping::Behaviour::new(ping), other_exchange, talk })
+    Ok(Behaviour { talk, ping: ping::Behaviour::new(ping), other_exchange })
 }
 
 fn gossip(config: &SwarmConfig) -> Result<Gossip, SpawnError> {

@@ -36,6 +36,13 @@ enum Exit {
     Panicked,
 }
 
+/// Each of the two exchanges numbers its own requests.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+struct QuestionId {
+    as_other: bool,
+    request_id: OutboundRequestId,
+}
+
 /// A question of ours.
 struct Question {
     peer: PeerId,
@@ -64,7 +71,7 @@ struct Driver {
     /// Permits for requests of other peers.
     other_requests: Arc<Semaphore>,
     links: HashMap<PeerId, Link>,
-    pending: HashMap<OutboundRequestId, Question>,
+    pending: HashMap<QuestionId, Question>,
     /// The `due` of every link, ordered.
     timers: BTreeSet<(Instant, PeerId)>,
     /// Random numbers drawn so far.
@@ -212,8 +219,8 @@ impl Driver {
                 link.questions = link.questions.saturating_add(1);
                 let behaviour = swarm.behaviour_mut();
                 let ask = if as_other { &mut behaviour.other_exchange } else { &mut behaviour.talk.inner.exchange };
-                let id = ask.send_request(&peer, Request::Out(body));
-                self.pending.insert(id, Question { peer, answer });
+                let request_id = ask.send_request(&peer, Request::Out(body));
+                self.pending.insert(QuestionId { as_other, request_id }, Question { peer, answer });
                 return;
             }
         };

@@ -7,11 +7,11 @@ use std::{
 
 use libp2p::{
     PeerId, Swarm, gossipsub, ping,
-    request_response::{self, Message, OutboundFailure, OutboundRequestId, ResponseChannel},
+    request_response::{self, Message, OutboundFailure, ResponseChannel},
     swarm::SwarmEvent as Happened,
 };
 
-use super::{Bytes, Driver, Question};
+use super::{Bytes, Driver, Question, QuestionId};
 use crate::behaviour::{Behaviour, BehaviourEvent, TalkEvent};
 use crate::codec::Request;
 use crate::event::{GossipId, ReplySlot, RequestError, SwarmEvent, Verdict};
@@ -147,6 +147,7 @@ impl Driver {
     }
 
     fn on_exchange(&mut self, event: request_response::Event<Request, Bytes>, is_other: bool) {
+        let id = |request_id| QuestionId { as_other: is_other, request_id };
         match event {
             request_response::Event::Message { peer, message: Message::Request { request, channel, .. }, .. } => {
                 if is_other {
@@ -156,9 +157,11 @@ impl Driver {
                 }
             }
             request_response::Event::Message { message: Message::Response { request_id, response }, .. } => {
-                self.on_response(request_id, response)
+                self.on_response(id(request_id), response)
             }
-            request_response::Event::OutboundFailure { request_id, error, .. } => self.on_failure(request_id, &error),
+            request_response::Event::OutboundFailure { request_id, error, .. } => {
+                self.on_failure(id(request_id), &error)
+            }
             request_response::Event::InboundFailure { peer, error, .. } => {
                 tracing::debug!(%peer, %error, "inbound stream failed");
             }
@@ -194,7 +197,7 @@ impl Driver {
         self.inbox.push(SwarmEvent::OtherRequest { from, body, reply }, budget);
     }
 
-    fn on_response(&mut self, id: OutboundRequestId, response: Bytes) {
+    fn on_response(&mut self, id: QuestionId, response: Bytes) {
         if let Some(Question { peer, answer }) = self.pending.remove(&id) {
             self.question_done(peer);
             // The asker may have given up.
@@ -202,7 +205,7 @@ impl Driver {
         }
     }
 
-    fn on_failure(&mut self, id: OutboundRequestId, error: &OutboundFailure) {
+    fn on_failure(&mut self, id: QuestionId, error: &OutboundFailure) {
         let Some(Question { peer, answer }) = self.pending.remove(&id) else {
             return;
         };

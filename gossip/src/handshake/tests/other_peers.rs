@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::{OTHER_REQUEST_BYTES_MAX, ReplySlot, RequestError};
+use std::sync::atomic::{AtomicBool, Ordering};
 
 fn ask_only(seed: u8) -> SwarmConfig {
     SwarmConfig { ask_only: true, ..other(seed) }
@@ -19,6 +20,57 @@ async fn next_request(node: &mut Node) -> (PeerId, Bytes, ReplySlot) {
 fn ask(node: &Node, of: PeerId, body: &'static [u8]) -> tokio::task::JoinHandle<Result<Bytes, RequestError>> {
     let handle = node.handle.clone();
     tokio::spawn(async move { handle.request(of, Bytes::from_static(body), LIMIT).await })
+}
+
+/// A follower that learns of a member's seat only after its first connection.
+#[derive(Debug, Default)]
+struct Late(AtomicBool);
+
+impl Admission for Late {
+    fn introduce(&self, _: &Challenge) -> Vec<u8> {
+        Vec::new()
+    }
+
+    fn judge(&self, challenge: &Challenge, proof: &[u8]) -> Result<PeerRole, String> {
+        if self.0.swap(true, Ordering::Relaxed) { Claim("").judge(challenge, proof) } else { Ok(PeerRole::Other) }
+    }
+}
+
+#[tokio::test]
+async fn a_denied_connection_swallows_no_later_request() {
+    let mut member = start(config(1, &[])).await;
+    let follower = start(SwarmConfig { admission: Arc::new(Late::default()), ..ask_only(2) }).await;
+    follower.connect(&member).await;
+    // libp2p uses a peer's connections in turn.
+    for _ in 0..4 {
+        let asked = ask(&follower, member.id(), b"question");
+        let (_, body, reply) = tokio::time::timeout(LIMIT, next_request(&mut member)).await.unwrap();
+        reply.send(body).unwrap();
+        assert_eq!(asked.await.unwrap().unwrap(), "question");
+    }
+}
+
+#[tokio::test]
+async fn a_member_that_asks_in_both_ways_gets_each_answer() {
+    let (a, mut b) = (start(config(1, &[])).await, start(config(2, &[])).await);
+    a.connect(&b).await;
+    let peer = b.id();
+    let echo = async {
+        let mut open = Vec::new();
+        while open.len() < 2 {
+            if let SwarmEvent::Request { body, reply, .. } | SwarmEvent::OtherRequest { body, reply, .. } =
+                b.events.recv().await.unwrap()
+            {
+                open.push((reply, body));
+            }
+        }
+        for (reply, body) in open {
+            reply.send(body).unwrap();
+        }
+    };
+    let as_member = a.handle.request(peer, "member".into(), LIMIT);
+    let as_other = a.handle.request_as_other(peer, "other".into(), LIMIT);
+    assert_eq!(tokio::join!(as_member, as_other, echo), (Ok("member".into()), Ok("other".into()), ()));
 }
 
 #[tokio::test]
