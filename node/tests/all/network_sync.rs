@@ -236,7 +236,7 @@ fn a_follower_serves_proofs_and_passes_payments_on() {
     let _turn = turn();
     let home = Home::paced("3", SEED, 150);
     let nodes = home.nodes();
-    let network = Network::start_with(&home, retain);
+    let mut network = Network::start_with(&home, retain);
     let net = network.net();
     let shards = net.shards();
     let [alice, bob] = net.pair(shards[0]);
@@ -308,6 +308,17 @@ fn a_follower_serves_proofs_and_passes_payments_on() {
         }
     });
     drop(strangers);
+    // No replica that hangs silences its shard, even before lost pings end its connection.
+    for (seq, node) in (2..).zip(&nodes[6..8]) {
+        let hanging = &mut network.running.get_mut(node).unwrap().process;
+        hanging.signal(Signal::STOP);
+        // The follower has room for two requests to each replica.
+        for _ in 0..2 {
+            endpoint.account(&far).unwrap();
+        }
+        endpoint.submit(&net.sign(&far, seq, &alice, 1), WaitFor::Final, 20_000).unwrap();
+        hanging.signal(Signal::CONT);
+    }
     // Started again, it goes on from its own store, by the addresses that it has kept.
     follower.process.kill();
     follower = Running::start(telling(follow(&[])));

@@ -7,6 +7,7 @@ mod merge;
 mod objects;
 
 use super::batches::Batches;
+use super::forward::asking_order;
 use super::local::Local;
 use futures::future::join_all;
 use merge::merge;
@@ -68,8 +69,7 @@ impl Local {
         let second = async {
             tokio::time::sleep(HEDGE).await;
             let size = self.view.network.committee(shard)?.size();
-            let next = usize::from(self.handle.node().replica.0).saturating_add(1).checked_rem(size)?;
-            let node = NodeId { shard, replica: ReplicaIndex(u8::try_from(next).ok()?) };
+            let node = NodeId { shard, replica: asking_order(self.handle.node().replica, size).nth(1)? };
             self.handle.visits.reach_another(node).await;
             self.ask_replica(node, GetActivity::NAME, &ActivityQuery { shard: Some(shard.into()) }, SHARD).await.ok()
         };

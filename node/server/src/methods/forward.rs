@@ -15,7 +15,7 @@ use smt_api::for_each_method;
 use smt_api::methods::{self, Forwarding, MethodDef, ReadObject, SubmitOperation, SubmitTransactions};
 use smt_api::schema::{self, IDS_PER_CALL_MAX};
 use smt_api::wire::{Hex32, HexBytes};
-use smt_gossip::{Bytes, RequestError};
+use smt_gossip::{Bytes, PeerId, RequestError};
 use smt_replica::ingress::Forwarded;
 use smt_replica::peers::discovery::Ask;
 use smt_replica::peers::forwarded::{
@@ -39,7 +39,7 @@ const MARGIN: Duration = Duration::from_secs(2);
 const BUSY_PAUSE: Duration = Duration::from_millis(5);
 
 /// How often a follower asks all replicas of a shard before it gives up.
-const FOLLOWER_ROUNDS: usize = 20;
+const FOLLOWER_ROUNDS: u32 = 20;
 
 /// Time limit for their requests. They do not wait here, but ask again ([`super::bulk`]).
 const OTHER_PEERS_PATIENCE: Duration = Duration::from_secs(2);
@@ -138,23 +138,26 @@ impl Local {
     ) -> Result<T, RpcError> {
         let mut body = encode(method, params, viewer::current(), true)?;
         let committee = self.view.network.committee(shard).ok_or_else(|| unknown_shard(shard))?;
-        let size = u8::try_from(committee.size()).unwrap_or(u8::MAX);
+        let order = || asking_order(self.handle.node().replica, committee.size()).enumerate();
         self.handle.visits.reach(shard).await;
         let (mut last, mut answered) = (None, Vec::new());
         let started = Instant::now();
+        let is_follower = self.handle.node().is_follower();
+        let answer_time = if is_follower && is_waiting { patience.min(OTHER_PEERS_PATIENCE) } else { patience };
         // Followers are often refused, so a follower repeats the round until its client gives up.
-        let rounds = if self.handle.node().is_follower() { FOLLOWER_ROUNDS } else { 1 };
-        let mut is_any_behind = false;
-        'replicas: for (round, attempt) in (0..=rounds).flat_map(|round| (0..size).map(move |attempt| (round, attempt)))
-        {
-            if round == rounds && !is_any_behind {
+        let rounds = if is_follower { FOLLOWER_ROUNDS } else { 1 };
+        // A replica that answers nothing stays busy, so the wait for room is shared out over the rounds.
+        let turn = patience.checked_div(rounds).unwrap_or(patience);
+        let (mut is_any_behind, mut is_any_busy, mut may_be_submitted) = (false, false, false);
+        for (round, (attempt, replica)) in (0..=rounds).flat_map(|round| order().map(move |next| (round, next))) {
+            // A slow answer does not end the first round, or one replica could use up the time and silence its shard.
+            let is_late = is_follower && round > 0 && started.elapsed() >= patience;
+            if is_late || (round == rounds && !is_any_behind) {
                 break;
             }
             if round > 0 && attempt == 0 && is_any_behind {
                 body = encode(method, params, viewer::current(), false)?;
             }
-            let replica =
-                ReplicaIndex(self.handle.node().replica.0.wrapping_add(attempt).checked_rem(size).unwrap_or(0));
             let node = NodeId { shard, replica };
             if round == 0 && attempt > 0 {
                 self.handle.visits.reach_another(node).await;
@@ -162,55 +165,71 @@ impl Local {
             let Some(peer) = self.handle.visits.connected_peer(node).filter(|_| !answered.contains(&replica)) else {
                 continue;
             };
-            let busy =
-                || RpcError::new(ErrorKind::Overloaded, format!("too many requests to shard {shard} are running"));
-            let _permit = if is_waiting {
-                let queue = self.queues.to(node, self.handle.node().is_follower());
-                let left = patience.saturating_sub(started.elapsed());
-                let permit = tokio::time::timeout(left, queue.acquire_owned()).await;
-                Some(permit.map_err(|_| busy())?)
-            } else {
-                None
-            };
-            loop {
-                match self.handle.swarm().request(peer, body.clone(), patience.saturating_add(MARGIN)).await {
-                    Ok(answer) => match decode(&answer) {
-                        Err(error)
-                            if error.kind == ErrorKind::Behind
-                                || (error.kind == ErrorKind::ShardUnavailable && PASSED_ON.contains(&method)) =>
-                        {
-                            is_any_behind |= error.kind == ErrorKind::Behind;
-                            last = Some(error.message);
-                        }
-                        answer => {
-                            if let Some(taken) = take(answer) {
-                                return Ok(taken);
-                            }
-                            answered.push(replica);
-                            last = Some(format!("the answer of {node} is invalid or unconfirmed"));
-                        }
-                    },
-                    // Too many requests are running: wait as long as the client would.
-                    Err(RequestError::Busy) if started.elapsed() < patience => {
-                        tokio::time::sleep(BUSY_PAUSE).await;
-                        continue;
-                    }
-                    Err(RequestError::Busy) => {
-                        return Err(busy());
-                    }
-                    Err(error) => last = Some(error.to_string()),
+            let until =
+                Instant::now().checked_add(turn.min(patience.saturating_sub(started.elapsed()))).unwrap_or(started);
+            let queue = is_waiting.then(|| self.queues.to(node, is_follower));
+            let sent = self.send_when_free(peer, &body, queue.as_deref(), until, answer_time).await;
+            let is_busy = sent == Err(RequestError::Busy);
+            is_any_busy |= is_busy;
+            match sent.map(|answer| decode(&answer)) {
+                Ok(Err(error))
+                    if error.kind == ErrorKind::Behind
+                        || (error.kind == ErrorKind::ShardUnavailable && PASSED_ON.contains(&method)) =>
+                {
+                    is_any_behind |= error.kind == ErrorKind::Behind;
+                    last = Some(error.message);
                 }
-                if rounds > 1 {
-                    if started.elapsed() >= patience && may_give_up(round, &answered) {
-                        break 'replicas;
+                Ok(answer) => {
+                    if let Some(taken) = take(answer) {
+                        return Ok(taken);
                     }
-                    tokio::time::sleep(BUSY_PAUSE).await;
+                    answered.push(replica);
+                    last = Some(format!("the answer of {node} is invalid or unconfirmed"));
                 }
+                Err(error) => {
+                    may_be_submitted |= is_waiting && !is_busy;
+                    last = Some(error.to_string());
+                }
+            }
+            if is_busy && started.elapsed() >= patience {
                 break;
             }
+            if is_follower {
+                tokio::time::sleep(BUSY_PAUSE).await;
+            }
+        }
+        // This kind promises that nothing was kept.
+        if is_any_busy && !may_be_submitted {
+            return Err(RpcError::new(
+                ErrorKind::Overloaded,
+                format!("too many requests to shard {shard} are running"),
+            ));
         }
         let why = last.unwrap_or_else(|| "none is connected".to_owned());
         Err(RpcError::new(ErrorKind::ShardUnavailable, format!("no replica of shard {shard} answers: {why}")))
+    }
+
+    /// Sends a request once the peer and the `queue` have room for it. Fails with `Busy` if they have none by `until`.
+    async fn send_when_free(
+        &self,
+        peer: PeerId,
+        body: &Bytes,
+        queue: Option<&Semaphore>,
+        until: Instant,
+        patience: Duration,
+    ) -> Result<Bytes, RequestError> {
+        let _permit = match queue {
+            Some(queue) => {
+                Some(tokio::time::timeout_at(until.into(), queue.acquire()).await.map_err(|_| RequestError::Busy)?)
+            }
+            None => None,
+        };
+        loop {
+            match self.handle.swarm().request(peer, body.clone(), patience.saturating_add(MARGIN)).await {
+                Err(RequestError::Busy) if Instant::now() < until => tokio::time::sleep(BUSY_PAUSE).await,
+                answer => return answer,
+            }
+        }
     }
 
     /// Asks one replica, if it is connected.
@@ -229,10 +248,9 @@ impl Local {
     }
 }
 
-/// Whether a follower whose time is up may stop asking. Once it has an answer, it completes the first round, or a liar could use up the
-/// time and remain the only witness.
-fn may_give_up(round: usize, answered: &[ReplicaIndex]) -> bool {
-    round > 0 || answered.is_empty()
+/// Each replica of a committee once. Nodes begin at their own index, which spreads the load.
+pub(super) fn asking_order(own: ReplicaIndex, size: usize) -> impl Iterator<Item = ReplicaIndex> {
+    (0..=u8::MAX).take(size).cycle().skip(own.0.into()).take(size).map(ReplicaIndex)
 }
 
 /// Answers forwarded calls from the local replica alone. They are work for clients, so they run on the runtime `clients`, within its limits.
@@ -393,9 +411,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_slow_answer_does_not_end_the_first_round() {
-        assert!(!may_give_up(0, &[ReplicaIndex(0)]));
-        assert!(may_give_up(1, &[ReplicaIndex(0)]));
-        assert!(may_give_up(0, &[]));
+    fn a_follower_too_asks_every_replica() {
+        let order = |own, size| asking_order(own, size).map(|replica| replica.0).collect::<Vec<_>>();
+        let follower = NodeId::follower(ShardAddress::ROOT).replica;
+        assert_eq!(order(ReplicaIndex(1), 3), [1, 2, 0]);
+        assert_eq!(order(follower, 3), [0, 1, 2]);
+        assert_eq!(order(follower, 9), [3, 4, 5, 6, 7, 8, 0, 1, 2]);
     }
 }
