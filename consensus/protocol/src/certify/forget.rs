@@ -1,17 +1,22 @@
 //! How batches leave the live window, come back into it, and are read at a start (protocol.md 5.6).
 
-use super::{BatchState, Certify, SlotState};
+use super::{BatchState, Certify, MAX_LIVE_PAYMENTS, SlotState};
 use crate::archive;
 use crate::clocks::{Limit, Stamp};
 use crate::context::Cx;
 use crate::planted::{Bug, planted};
 use crate::ports::Column;
 use smt_types::batch::Batch;
+use smt_types::report::MAX_CUT_BATCHES;
 use smt_types::vote::{Vote, VotePart};
 use smt_types::{BatchNumber, Bitmap, Digest, Epoch, Slot};
 
 /// Epochs a batch stays live after its cut while some of its payments lack their q applied records here: only live batches are sent again.
 const KEEP_FOR_RECEIPTS: u64 = 16;
+
+/// Such batches of other gateways may take a gateway's room divided by this. A node that has fetched a cut's batches never gets their applied
+/// records, so it would soon have no room for new ones.
+const ROOM_DIVISOR: usize = 16;
 
 /// How long a batch stays live in which nothing is certified and nothing locked, microseconds. If a quorum certifies it later, it is taken
 /// back.
@@ -36,15 +41,27 @@ impl Certify {
     /// Drops batches that no cut needs any more, and slots that no live batch names. `decided`: the newest cut.
     pub(crate) fn forget(&mut self, cx: &mut Cx<'_>, decided: Epoch) {
         let is_done = |state: &BatchState| {
-            let kept_long = decided.0.saturating_sub(state.decided_at.0) >= KEEP_FOR_RECEIPTS;
             (state.passed.is_full() || cx.now >= state.since.saturating_add(KEEP_OPEN_US))
-                && (kept_long || state.certified.is_subset(&state.finals))
                 && state.certified.is_subset(&state.passed)
                 && state.locked.is_subset(&state.passed)
                 && !state.applied.values().any(|record| state.lacks(&record.bits.without(&state.passed)))
         };
-        let done: Vec<Digest> =
-            self.batches.iter().filter(|(_, state)| is_done(state)).map(|(digest, _)| *digest).collect();
+        let (mut done, mut waiting, mut waiting_payments) = (Vec::new(), Vec::new(), 0usize);
+        for (digest, state) in self.batches.iter().filter(|(_, state)| is_done(state)) {
+            let kept_long = decided.0.saturating_sub(state.decided_at.0) >= KEEP_FOR_RECEIPTS;
+            if kept_long || state.certified.is_subset(&state.finals) {
+                done.push(*digest);
+            } else if state.batch.header.gateway != cx.me().replica {
+                waiting.push(*digest);
+                waiting_payments = waiting_payments.saturating_add(state.count().into());
+            }
+        }
+        let is_crowded = waiting.len() > cx.id.share_of(MAX_CUT_BATCHES) / ROOM_DIVISOR
+            || waiting_payments > cx.id.share_of(MAX_LIVE_PAYMENTS) / ROOM_DIVISOR;
+        // A committee that is closing needs no room, and afterwards exchanges applied records only for the batches that it has kept.
+        if is_crowded && !cx.right.is_closing {
+            done.append(&mut waiting);
+        }
         for digest in done {
             self.forget_batch(cx, digest, decided);
         }

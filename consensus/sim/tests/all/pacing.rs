@@ -7,7 +7,8 @@ use smt_sim::keys;
 use smt_sim::lab::{Lab, Mail, pay};
 use smt_sim::shape::OWNERS;
 use smt_types::ShardAddress;
-use smt_types::message::Message;
+use smt_types::message::{Ask, Message};
+use std::ops::Range;
 
 /// A shard that waits for answers as a node does.
 fn shard(replicas: u8) -> Lab {
@@ -93,4 +94,38 @@ fn a_replica_catches_up_while_the_others_make_all_the_batches_and_entries_that_t
     assert!(lab.replica(0).decided().0 >= 7);
     assert_eq!(lab.replica(2).decided(), lab.replica(0).decided());
     assert!(lab.done.len() > 7_400 && lab.stages(2, Stage::Snapshotted).len() > 6_900);
+}
+
+/// One payment a millisecond at replica 0.
+fn keep_paying(lab: &mut Lab, numbers: Range<usize>, fits: impl Fn(&Mail) -> bool) {
+    for n in numbers {
+        submit(lab, 0, n);
+        lab.pass(1_000);
+        lab.deliver(&fits);
+    }
+}
+
+#[test]
+fn a_replica_that_has_caught_up_has_room_to_vote() {
+    let mut lab = shard(3);
+    lab.stop(2);
+    keep_paying(&mut lab, 0..3_000, |_| true);
+    lab.start(2);
+    lab.live(3_000_000, |_| true);
+    assert_eq!(lab.replica(2).decided(), lab.replica(0).decided());
+    lab.stop(1);
+    keep_paying(&mut lab, 3_000..3_100, |_| true);
+    lab.live(500_000, |_| true);
+    assert_eq!(lab.stages(0, Stage::Final).len(), 3_100);
+}
+
+/// A follower may have only two requests open, so it would fetch single batches more slowly than a shard makes them.
+#[test]
+fn a_follower_has_room_for_the_batches_that_come_with_each_cut() {
+    let mut lab = shard(3);
+    let (follower, _) = lab.newcomer(2);
+    let fits = |mail: &Mail| mail.from != follower || !matches!(mail.message, Message::Ask(Ask::Batch(_)));
+    keep_paying(&mut lab, 0..4_000, fits);
+    lab.live(2_000_000, fits);
+    assert_eq!(lab.stages(follower, Stage::Snapshotted).len(), 4_000);
 }

@@ -4,6 +4,7 @@ use super::access::OfShard;
 use super::local::Local;
 use super::receipts::Wanted;
 use super::state::Turns;
+use super::submit::after;
 use super::witnesses::{Enough, Witnesses};
 use crate::viewer;
 use serde::Serialize;
@@ -27,9 +28,10 @@ use smt_replica::sync;
 use smt_types::message::NodeId;
 use smt_types::{Canonical as _, ReplicaIndex, ShardAddress};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tokio::runtime::Handle;
 use tokio::sync::Semaphore;
+use tokio::time::Instant;
 use tracing::debug;
 
 /// Extra time for transmission.
@@ -165,8 +167,7 @@ impl Local {
             let Some(peer) = self.handle.visits.connected_peer(node).filter(|_| !answered.contains(&replica)) else {
                 continue;
             };
-            let until =
-                Instant::now().checked_add(turn.min(patience.saturating_sub(started.elapsed()))).unwrap_or(started);
+            let until = after(turn.min(patience.saturating_sub(started.elapsed())));
             let queue = is_waiting.then(|| self.queues.to(node, is_follower));
             let sent = self.send_when_free(peer, &body, queue.as_deref(), until, answer_time).await;
             let is_busy = sent == Err(RequestError::Busy);
@@ -219,9 +220,7 @@ impl Local {
         patience: Duration,
     ) -> Result<Bytes, RequestError> {
         let _permit = match queue {
-            Some(queue) => {
-                Some(tokio::time::timeout_at(until.into(), queue.acquire()).await.map_err(|_| RequestError::Busy)?)
-            }
+            Some(queue) => Some(tokio::time::timeout_at(until, queue.acquire()).await.map_err(|_| RequestError::Busy)?),
             None => None,
         };
         loop {
