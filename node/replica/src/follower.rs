@@ -8,10 +8,12 @@ use crate::handle::ReplicaHandle;
 use crate::ingress;
 use crate::job::Taken;
 use crate::peers::PeerBook;
+use crate::start::requests_per_peer_max;
 use crate::sync::{Answer, Ask};
+use smt_gossip::RequestError;
 use smt_types::message::{self, NodeId};
 use smt_types::{Canonical as _, Epoch};
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::mpsc;
@@ -19,13 +21,17 @@ use tokio::task::JoinSet;
 use tracing::debug;
 
 /// Maximum number of waiting queries. The core repeats what it still needs.
-pub(crate) const WAITING_MAX: usize = 64;
+pub(crate) const WAITING_MAX: usize = 256;
 
 /// Maximum number of concurrent requests.
 const ASKED_MAX: usize = 8;
 
 /// Time limit for an answer.
 const PATIENCE: Duration = Duration::from_secs(5);
+
+/// How long a query tries again while clients' requests take the room at its replica, and its pause between attempts.
+const BUSY_PATIENCE: Duration = Duration::from_millis(50);
+const BUSY_PAUSE: Duration = Duration::from_millis(5);
 
 /// Cuts that a replica may fall short of the shard's pace before the next one is asked for news.
 const SHORTFALL_MAX: u64 = 2;
@@ -45,19 +51,22 @@ impl Follower {
     pub(crate) async fn run(mut self) {
         let mut pace = tokio::time::interval(self.pace);
         pace.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
-        // Running requests by their bytes, so that none is sent twice.
-        let mut asked: BTreeSet<Vec<u8>> = BTreeSet::new();
+        let mut queries = Queries::default();
         let mut answers: JoinSet<(Vec<u8>, bool)> = JoinSet::new();
         let (mut source, mut newest, mut since) = (self.handle.node(), Epoch(0), Instant::now());
         loop {
+            while let Some((key, node, ask)) = queries.start_next() {
+                let (handle, peer_book) = (self.handle.clone(), self.peer_book.clone());
+                answers.spawn(async move { (key, request(&handle, &peer_book, node, &ask).await) });
+            }
             let (to, ask) = tokio::select! {
-                next = self.asks.recv(), if asked.len() < ASKED_MAX => match next {
+                next = self.asks.recv() => match next {
                     Some((to, ask)) => (to, Ask::Follow(ask)),
                     None => return,
                 },
                 Some(answer) = answers.join_next() => {
-                    let Ok((bytes, goes_on)) = answer else { continue };
-                    asked.remove(&bytes);
+                    let Ok((key, goes_on)) = answer else { continue };
+                    queries.running.remove(&key);
                     if !goes_on {
                         return;
                     }
@@ -68,7 +77,8 @@ impl Follower {
                     let ask = Ask::Follow(message::Ask::Headers(Epoch(decided.0.saturating_add(1))));
                     let due = since.elapsed().as_micros().checked_div(self.pace.saturating_mul(2).as_micros());
                     let due = newest.0.saturating_add(due.and_then(|due| u64::try_from(due).ok()).unwrap_or(0));
-                    let is_slow = due >= decided.0.saturating_add(SHORTFALL_MAX) && !asked.contains(&ask.to_bytes());
+                    let is_asked = queries.running.contains_key(&ask.to_bytes());
+                    let is_slow = due >= decided.0.saturating_add(SHORTFALL_MAX) && !is_asked;
                     if is_slow {
                         source.replica.0 = source.replica.0.wrapping_add(1);
                     }
@@ -78,15 +88,9 @@ impl Follower {
                     (source, ask)
                 }
             };
-            // Any replica has the same answer, except for its time.
-            let bytes = if matches!(ask, Ask::Follow(message::Ask::Time(_))) { to.to_bytes() } else { ask.to_bytes() };
-            if asked.contains(&bytes) {
-                continue;
+            if let Some(node) = self.connected_replica(to) {
+                queries.add(node, ask);
             }
-            let Some(node) = self.connected_replica(to) else { continue };
-            asked.insert(bytes.clone());
-            let (handle, peer_book) = (self.handle.clone(), self.peer_book.clone());
-            answers.spawn(async move { (bytes, request(&handle, &peer_book, node, &ask).await) });
         }
     }
 
@@ -101,12 +105,51 @@ impl Follower {
     }
 }
 
+/// Queries by their bytes, so that none is sent twice. The core makes many at once, but a replica takes only two at a time.
+#[derive(Default)]
+struct Queries {
+    waiting: BTreeMap<Vec<u8>, (NodeId, Ask)>,
+    running: BTreeMap<Vec<u8>, NodeId>,
+}
+
+impl Queries {
+    /// A query that is already waiting moves to `node`, so a replica that hangs cannot hold it up.
+    fn add(&mut self, node: NodeId, ask: Ask) {
+        // Any replica has the same answer, except for its time.
+        let key = if matches!(ask, Ask::Follow(message::Ask::Time(_))) { node.to_bytes() } else { ask.to_bytes() };
+        if self.running.contains_key(&key) {
+            return;
+        }
+        // The newest query always gets a place, because older ones may all wait for one replica.
+        if self.waiting.len() >= WAITING_MAX && !self.waiting.contains_key(&key) {
+            self.waiting.pop_last();
+        }
+        self.waiting.insert(key, (node, ask));
+    }
+
+    /// Takes a waiting query whose replica has room, and counts it as running.
+    fn start_next(&mut self) -> Option<(Vec<u8>, NodeId, Ask)> {
+        if self.running.len() >= ASKED_MAX {
+            return None;
+        }
+        let has_room =
+            |node: NodeId| self.running.values().filter(|other| **other == node).count() < requests_per_peer_max(true);
+        let (key, (node, ask)) = self.waiting.extract_if(.., |_, (node, _)| has_room(*node)).next()?;
+        self.running.insert(key.clone(), node);
+        Some((key, node, ask))
+    }
+}
+
 /// Sends a request and handles the answer. Returns `false` if the core has ended.
 async fn request(handle: &ReplicaHandle, peer_book: &PeerBook, node: NodeId, ask: &Ask) -> bool {
     let Some(peer) = peer_book.peer(node) else { return true };
-    let answer = match handle.swarm().request(peer, ask.encode(), PATIENCE).await {
-        Ok(answer) => Answer::decode(&answer).map_err(|error| error.to_string()),
-        Err(error) => Err(error.to_string()),
+    let started = Instant::now();
+    let answer = loop {
+        match handle.swarm().request(peer, ask.encode(), PATIENCE).await {
+            Ok(answer) => break Answer::decode(&answer).map_err(|error| error.to_string()),
+            Err(RequestError::Busy) if started.elapsed() < BUSY_PATIENCE => tokio::time::sleep(BUSY_PAUSE).await,
+            Err(error) => break Err(error.to_string()),
+        }
     };
     match answer {
         Ok(Answer::Messages(messages)) => {
@@ -124,4 +167,44 @@ async fn request(handle: &ReplicaHandle, peer_book: &PeerBook, node: NodeId, ask
         Err(error) => debug!(%node, error, "no answer"),
     }
     true
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use smt_types::{ReplicaIndex, ShardAddress};
+    use std::ops::Range;
+
+    fn add(queries: &mut Queries, replica: u8, epochs: Range<u64>) {
+        let node = NodeId { shard: ShardAddress::ROOT, replica: ReplicaIndex(replica) };
+        epochs.for_each(|epoch| queries.add(node, Ask::Follow(message::Ask::Cut(Epoch(epoch)))));
+    }
+
+    /// The replicas that get a request now.
+    fn start(queries: &mut Queries) -> Vec<u8> {
+        std::iter::from_fn(|| queries.start_next()).map(|(_, node, _)| node.replica.0).collect()
+    }
+
+    #[test]
+    fn queries_wait_until_their_replica_has_room() {
+        let mut queries = Queries::default();
+        add(&mut queries, 0, 0..5);
+        for count in [2, 2, 1, 0] {
+            assert_eq!(start(&mut queries).len(), count);
+            queries.running.clear();
+        }
+    }
+
+    #[test]
+    fn a_replica_that_hangs_holds_up_only_the_queries_that_it_has_got() {
+        let mut queries = Queries::default();
+        add(&mut queries, 0, 0..3);
+        assert_eq!(start(&mut queries), [0, 0]);
+        add(&mut queries, 1, 0..3);
+        assert_eq!(start(&mut queries), [1]);
+        add(&mut queries, 0, 3..1_000);
+        assert_eq!(queries.waiting.len(), WAITING_MAX);
+        add(&mut queries, 2, 1_000..1_001);
+        assert_eq!(start(&mut queries), [2]);
+    }
 }
