@@ -8,7 +8,6 @@ use crate::handle::ReplicaHandle;
 use crate::ingress;
 use crate::job::Taken;
 use crate::peers::PeerBook;
-use crate::start::requests_per_peer_max;
 use crate::sync::{Answer, Ask};
 use smt_gossip::RequestError;
 use smt_types::message::{self, NodeId};
@@ -25,6 +24,9 @@ pub(crate) const WAITING_MAX: usize = 256;
 
 /// Maximum number of concurrent requests.
 const ASKED_MAX: usize = 8;
+
+/// The same for one replica, which accepts no more from a peer outside the committee.
+pub(crate) const ASKED_OF_EACH_MAX: usize = 2;
 
 /// Time limit for an answer.
 const PATIENCE: Duration = Duration::from_secs(5);
@@ -132,8 +134,7 @@ impl Queries {
         if self.running.len() >= ASKED_MAX {
             return None;
         }
-        let has_room =
-            |node: NodeId| self.running.values().filter(|other| **other == node).count() < requests_per_peer_max(true);
+        let has_room = |node: NodeId| self.running.values().filter(|other| **other == node).count() < ASKED_OF_EACH_MAX;
         let (key, (node, ask)) = self.waiting.extract_if(.., |_, (node, _)| has_room(*node)).next()?;
         self.running.insert(key.clone(), node);
         Some((key, node, ask))

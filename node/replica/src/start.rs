@@ -113,16 +113,13 @@ pub enum StartError {
 /// Maximum number of concurrent forwarded requests to one replica; others wait.
 const FORWARDED_PER_PEER_MAX: usize = 64;
 
-/// The same for a follower. Replicas accept no more from a peer outside the committee.
-const ASKED_AS_GUEST_MAX: usize = 2;
-
 /// Longest forwarded request: the longest time a client may wait, with a margin.
 const FORWARDED_PATIENCE: Duration = Duration::from_secs(70);
 
 /// Maximum number of open requests of one node to another.
 #[must_use]
 pub fn requests_per_peer_max(is_follower: bool) -> usize {
-    if is_follower { ASKED_AS_GUEST_MAX } else { FORWARDED_PER_PEER_MAX }
+    if is_follower { follower::ASKED_OF_EACH_MAX } else { FORWARDED_PER_PEER_MAX }
 }
 
 /// What a replica needs to start.
