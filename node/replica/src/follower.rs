@@ -22,6 +22,9 @@ use tracing::debug;
 /// Maximum number of waiting queries. The core repeats what it still needs.
 pub(crate) const WAITING_MAX: usize = 256;
 
+/// How long a query waits unless the core repeats it. After that it is probably obsolete, and would only delay others.
+const WAITING_PATIENCE: Duration = Duration::from_secs(2);
+
 /// Maximum number of concurrent requests.
 const ASKED_MAX: usize = 8;
 
@@ -57,7 +60,7 @@ impl Follower {
         let mut answers: JoinSet<(Vec<u8>, bool)> = JoinSet::new();
         let (mut source, mut newest, mut since) = (self.handle.node(), Epoch(0), Instant::now());
         loop {
-            while let Some((key, node, ask)) = queries.start_next() {
+            while let Some((key, node, ask)) = queries.start_next(Instant::now()) {
                 let (handle, peer_book) = (self.handle.clone(), self.peer_book.clone());
                 answers.spawn(async move { (key, request(&handle, &peer_book, node, &ask).await) });
             }
@@ -91,7 +94,7 @@ impl Follower {
                 }
             };
             if let Some(node) = self.connected_replica(to) {
-                queries.add(node, ask);
+                queries.add(Instant::now(), node, ask);
             }
         }
     }
@@ -110,13 +113,13 @@ impl Follower {
 /// Queries by their bytes, so that none is sent twice. The core makes many at once, but a replica takes only two at a time.
 #[derive(Default)]
 struct Queries {
-    waiting: BTreeMap<Vec<u8>, (NodeId, Ask)>,
+    waiting: BTreeMap<Vec<u8>, (Instant, NodeId, Ask)>,
     running: BTreeMap<Vec<u8>, NodeId>,
 }
 
 impl Queries {
     /// A query that is already waiting moves to `node`, so a replica that hangs cannot hold it up.
-    fn add(&mut self, node: NodeId, ask: Ask) {
+    fn add(&mut self, now: Instant, node: NodeId, ask: Ask) {
         // Any replica has the same answer, except for its time.
         let key = if matches!(ask, Ask::Follow(message::Ask::Time(_))) { node.to_bytes() } else { ask.to_bytes() };
         if self.running.contains_key(&key) {
@@ -126,16 +129,17 @@ impl Queries {
         if self.waiting.len() >= WAITING_MAX && !self.waiting.contains_key(&key) {
             self.waiting.pop_last();
         }
-        self.waiting.insert(key, (node, ask));
+        self.waiting.insert(key, (now, node, ask));
     }
 
     /// Takes a waiting query whose replica has room, and counts it as running.
-    fn start_next(&mut self) -> Option<(Vec<u8>, NodeId, Ask)> {
+    fn start_next(&mut self, now: Instant) -> Option<(Vec<u8>, NodeId, Ask)> {
         if self.running.len() >= ASKED_MAX {
             return None;
         }
+        self.waiting.retain(|_, (since, ..)| now.saturating_duration_since(*since) < WAITING_PATIENCE);
         let has_room = |node: NodeId| self.running.values().filter(|other| **other == node).count() < ASKED_OF_EACH_MAX;
-        let (key, (node, ask)) = self.waiting.extract_if(.., |_, (node, _)| has_room(*node)).next()?;
+        let (key, (_, node, ask)) = self.waiting.extract_if(.., |_, (_, node, _)| has_room(*node)).next()?;
         self.running.insert(key.clone(), node);
         Some((key, node, ask))
     }
@@ -175,15 +179,18 @@ mod tests {
     use super::*;
     use smt_types::{ReplicaIndex, ShardAddress};
     use std::ops::Range;
+    use std::sync::LazyLock;
+
+    static NOW: LazyLock<Instant> = LazyLock::new(Instant::now);
 
     fn add(queries: &mut Queries, replica: u8, epochs: Range<u64>) {
         let node = NodeId { shard: ShardAddress::ROOT, replica: ReplicaIndex(replica) };
-        epochs.for_each(|epoch| queries.add(node, Ask::Follow(message::Ask::Cut(Epoch(epoch)))));
+        epochs.for_each(|epoch| queries.add(*NOW, node, Ask::Follow(message::Ask::Cut(Epoch(epoch)))));
     }
 
     /// The replicas that get a request now.
     fn start(queries: &mut Queries) -> Vec<u8> {
-        std::iter::from_fn(|| queries.start_next()).map(|(_, node, _)| node.replica.0).collect()
+        std::iter::from_fn(|| queries.start_next(*NOW)).map(|(_, node, _)| node.replica.0).collect()
     }
 
     #[test]
@@ -194,6 +201,13 @@ mod tests {
             assert_eq!(start(&mut queries).len(), count);
             queries.running.clear();
         }
+    }
+
+    #[test]
+    fn queries_that_are_not_repeated_expire() {
+        let mut queries = Queries::default();
+        add(&mut queries, 0, 0..5);
+        assert!(queries.start_next(*NOW + WAITING_PATIENCE).is_none());
     }
 
     #[test]
