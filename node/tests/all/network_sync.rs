@@ -12,7 +12,7 @@ use smt_api::wire::Decimal;
 use smt_consensus::Ledger as _;
 use smt_genesis::network_of;
 use smt_gossip::{Admission, Bytes, Challenge, PeerAddr, PeerRole, SwarmConfig, SwarmEvent, keypair_from_seed, spawn};
-use smt_harness::Signal;
+use smt_harness::{Signal, probe};
 use smt_ledger::{AccountProof, MAX_ACCOUNT_PROOF_BYTES, ShardLedger};
 use smt_node::run::replica_files::read_genesis;
 use smt_replica::peers::tag;
@@ -308,17 +308,20 @@ fn a_follower_serves_proofs_and_passes_payments_on() {
         }
     });
     drop(strangers);
-    // No replica that hangs silences its shard, even before lost pings end its connection.
-    for (seq, node) in (2..).zip(&nodes[6..8]) {
-        let hanging = &mut network.running.get_mut(node).unwrap().process;
-        hanging.signal(Signal::STOP);
-        // The follower has room for two requests to each replica.
-        for _ in 0..2 {
-            endpoint.account(&far).unwrap();
-        }
-        endpoint.submit(&net.sign(&far, seq, &alice, 1), WaitFor::Final, 20_000).unwrap();
-        hanging.signal(Signal::CONT);
+    // No replica that hangs silences its shard, even before lost pings end its connection. The follower is connected to two of that shard's
+    // replicas, and asks the lower one first.
+    let is_connected = |node: &&NodeId| {
+        let found = probe::metrics(&follower.rpc, &format!("smt_peer_connected{{replica=\"{node}\"}}")).unwrap();
+        found.iter().any(|(_, value)| *value > 0.0)
+    };
+    let hanging = &mut network.running.get_mut(nodes[6..].iter().find(is_connected).unwrap()).unwrap().process;
+    hanging.signal(Signal::STOP);
+    // The follower has room for two requests to each replica.
+    for _ in 0..2 {
+        endpoint.account(&far).unwrap();
     }
+    endpoint.submit(&net.sign(&far, 2, &alice, 1), WaitFor::Final, 20_000).unwrap();
+    hanging.signal(Signal::CONT);
     // Started again, it goes on from its own store, by the addresses that it has kept.
     follower.process.kill();
     follower = Running::start(telling(follow(&[])));
