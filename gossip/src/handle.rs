@@ -328,6 +328,27 @@ impl SwarmHandle {
         self.ask(peer, body, timeout, true).await
     }
 
+    /// As [`Self::request`], but tries again while too many of our requests to the peer are under way.
+    ///
+    /// # Errors
+    /// [`RequestError`], which is `Busy` if there is no room within `wait_max`.
+    pub async fn request_when_free(
+        &self,
+        peer: PeerId,
+        body: Bytes,
+        wait_max: Duration,
+        timeout: Duration,
+    ) -> Result<Bytes, RequestError> {
+        const PAUSE: Duration = Duration::from_millis(5);
+        let started = Instant::now();
+        loop {
+            match self.request(peer, body.clone(), timeout).await {
+                Err(RequestError::Busy) if started.elapsed() < wait_max => tokio::time::sleep(PAUSE).await,
+                answer => return answer,
+            }
+        }
+    }
+
     async fn ask(&self, peer: PeerId, body: Bytes, timeout: Duration, as_other: bool) -> Result<Bytes, RequestError> {
         let max = if as_other { OTHER_REQUEST_BYTES_MAX } else { REQUEST_BYTES_MAX };
         if body.len() > max {

@@ -9,7 +9,6 @@ use crate::ingress;
 use crate::job::Taken;
 use crate::peers::PeerBook;
 use crate::sync::{Answer, Ask};
-use smt_gossip::RequestError;
 use smt_types::message::{self, NodeId};
 use smt_types::{Canonical as _, Epoch};
 use std::collections::BTreeMap;
@@ -34,9 +33,8 @@ pub(crate) const ASKED_OF_EACH_MAX: usize = 2;
 /// Time limit for an answer.
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// How long a query tries again while clients' requests take the room at its replica, and its pause between attempts.
+/// How long a query tries again while clients' requests take the room at its replica.
 const BUSY_PATIENCE: Duration = Duration::from_millis(50);
-const BUSY_PAUSE: Duration = Duration::from_millis(5);
 
 /// Cuts that a replica may fall short of the shard's pace before the next one is asked for news.
 const SHORTFALL_MAX: u64 = 2;
@@ -148,13 +146,9 @@ impl Queries {
 /// Sends a request and handles the answer. Returns `false` if the core has ended.
 async fn request(handle: &ReplicaHandle, peer_book: &PeerBook, node: NodeId, ask: &Ask) -> bool {
     let Some(peer) = peer_book.peer(node) else { return true };
-    let started = Instant::now();
-    let answer = loop {
-        match handle.swarm().request(peer, ask.encode(), PATIENCE).await {
-            Ok(answer) => break Answer::decode(&answer).map_err(|error| error.to_string()),
-            Err(RequestError::Busy) if started.elapsed() < BUSY_PATIENCE => tokio::time::sleep(BUSY_PAUSE).await,
-            Err(error) => break Err(error.to_string()),
-        }
+    let answer = match handle.swarm().request_when_free(peer, ask.encode(), BUSY_PATIENCE, PATIENCE).await {
+        Ok(answer) => Answer::decode(&answer).map_err(|error| error.to_string()),
+        Err(error) => Err(error.to_string()),
     };
     match answer {
         Ok(Answer::Messages(messages)) => {

@@ -37,8 +37,8 @@ use tracing::debug;
 /// Extra time for transmission.
 const MARGIN: Duration = Duration::from_secs(2);
 
-/// Pause before trying again when too many requests are running.
-const BUSY_PAUSE: Duration = Duration::from_millis(5);
+/// How long a follower pauses before it tries the next replica.
+const RETRY_PAUSE: Duration = Duration::from_millis(5);
 
 /// How often a follower asks all replicas of a shard before it gives up.
 const FOLLOWER_ROUNDS: u32 = 20;
@@ -196,7 +196,7 @@ impl Local {
                 break;
             }
             if is_follower {
-                tokio::time::sleep(BUSY_PAUSE).await;
+                tokio::time::sleep(RETRY_PAUSE).await;
             }
         }
         // This kind promises that nothing was kept.
@@ -223,12 +223,8 @@ impl Local {
             Some(queue) => Some(tokio::time::timeout_at(until, queue.acquire()).await.map_err(|_| RequestError::Busy)?),
             None => None,
         };
-        loop {
-            match self.handle.swarm().request(peer, body.clone(), patience.saturating_add(MARGIN)).await {
-                Err(RequestError::Busy) if Instant::now() < until => tokio::time::sleep(BUSY_PAUSE).await,
-                answer => return answer,
-            }
-        }
+        let wait_max = until.saturating_duration_since(Instant::now());
+        self.handle.swarm().request_when_free(peer, body.clone(), wait_max, patience.saturating_add(MARGIN)).await
     }
 
     /// Asks one replica, if it is connected.
