@@ -82,6 +82,9 @@ pub struct Limits {
     pub outbox_bytes_max: usize,
     /// A one-way message that waited longer for its first sending is dropped: a peer back after an hour needs state sync, not old votes.
     pub message_age_max: Duration,
+    /// The same until the peer first answers on a new stream. The protocol repeats what it still needs, so the backlog for an absent peer is
+    /// mostly repetitions, which it would verify and answer before anything new. On a slow link that works, messages must wait longer.
+    pub backlog_age_max: Duration,
     /// A frame without an acknowledgement is sent again until it is this old.
     pub frame_age_max: Duration,
     /// Time for a request, its answer included, after which libp2p gives the stream up.
@@ -116,6 +119,7 @@ impl Default for Limits {
             outbox_count_max: 16_384,
             outbox_bytes_max: 16 << 20,
             message_age_max: Duration::from_secs(30),
+            backlog_age_max: Duration::from_secs(3),
             frame_age_max: Duration::from_secs(45),
             stream_timeout: Duration::from_secs(20),
             requests_per_peer_max: 8,

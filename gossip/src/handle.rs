@@ -288,6 +288,7 @@ impl SwarmHandle {
     }
 
     /// Queues a one-way message. Never waits; when the peer's outbox is full its oldest message is dropped and counted in [`Stats`].
+    /// So is one that waits too long ([`Limits::message_age_max`], [`Limits::backlog_age_max`]).
     ///
     /// # Errors
     /// [`SendError`].

@@ -48,8 +48,8 @@ impl Outbox {
         dropped
     }
 
-    /// The next frame, oldest message first, and how many messages were dropped for their age.
-    pub(crate) fn frame(&mut self, now: Instant, age_max: Duration) -> (Option<Frame>, u64) {
+    /// Drops the messages that have waited longer than `age_max`, and returns their number.
+    pub(crate) fn expire(&mut self, now: Instant, age_max: Duration) -> u64 {
         let mut stale = 0u64;
         while let Some((since, _)) = self.waiting.front() {
             if now.saturating_duration_since(*since) <= age_max {
@@ -58,6 +58,12 @@ impl Outbox {
             self.pop();
             stale = stale.saturating_add(1);
         }
+        stale
+    }
+
+    /// The next frame, oldest message first, and how many messages were dropped for their age.
+    pub(crate) fn frame(&mut self, now: Instant, age_max: Duration) -> (Option<Frame>, u64) {
+        let stale = self.expire(now, age_max);
         let size = self.bytes.saturating_add(self.waiting.len().saturating_mul(4)).saturating_add(PREFIX_BYTES);
         let mut bytes = Vec::with_capacity(size.min(FRAME_BYTES));
         bytes.extend_from_slice(&[0; PREFIX_BYTES]);

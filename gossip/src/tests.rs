@@ -43,7 +43,10 @@ pub(super) struct Node {
 
 pub(super) fn config(seed: u8, topics: &[&str]) -> SwarmConfig {
     let keypair = keypair_from_seed(&mut [seed; 32]).unwrap();
-    SwarmConfig::loopback(keypair, network(), Arc::new(Claim("member")), topics)
+    let mut config = SwarmConfig::loopback(keypair, network(), Arc::new(Claim("member")), topics);
+    // Tests that expect no loss must also pass where reconnecting takes seconds.
+    config.limits.backlog_age_max = config.limits.message_age_max;
+    config
 }
 
 pub(super) async fn start(config: SwarmConfig) -> Node {

@@ -34,6 +34,8 @@ enum State<S> {
 struct Open<S> {
     stream: S,
     acknowledgements: Acknowledgements,
+    /// The peer has acknowledged a frame. Opening a stream needs no answer, so until then the peer may be absent.
+    is_answered: bool,
     /// Frames written or being written, and not acknowledged.
     unacknowledged: usize,
     /// The frame being written and how much of it is.
@@ -71,6 +73,7 @@ impl<S> Outbound<S> {
         self.state = State::Open(Open {
             stream,
             acknowledgements: Acknowledgements::default(),
+            is_answered: false,
             unacknowledged: 0,
             writing: None,
             flushed: true,
@@ -122,6 +125,9 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Outbound<S> {
             return Ok(());
         };
         let counters = &parts.shared.counters;
+        if !open.is_answered {
+            count(&counters.messages_expired, self.queue.expire(Instant::now(), parts.shared.limits.backlog_age_max));
+        }
         while let Poll::Ready(more) = open.acknowledgements.poll_next(cx, &mut open.stream)? {
             let frames = more.ok_or(io::ErrorKind::UnexpectedEof)?;
             // One that is still being written cannot have arrived.
@@ -130,6 +136,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Outbound<S> {
             let messages = known.ok_or_else(|| invalid("acknowledgement of what was not sent"))?;
             count(&counters.messages_sent, messages);
             open.unacknowledged = open.unacknowledged.saturating_sub(frames);
+            open.is_answered = true;
             open.watchdog.moved();
             self.failures = 0;
         }

@@ -101,6 +101,11 @@ impl SendQueue {
         self.state().window_frames_max = WINDOW_FRAMES.saturating_add(distant);
     }
 
+    /// See [`Outbox::expire`].
+    pub(crate) fn expire(&self, now: Instant, age_max: Duration) -> u64 {
+        self.state().outbox.expire(now, age_max)
+    }
+
     /// Messages waiting for their first sending.
     pub(crate) fn waiting(&self) -> usize {
         self.state().outbox.len()

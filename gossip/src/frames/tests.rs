@@ -127,6 +127,38 @@ async fn receiver_that_stops_reading_makes_messages_expire_and_no_more() {
     until("the outbox is empty", || a.handle.peers()[0].waiting == 0).await;
 }
 
+/// Sends more than fits the window to a receiver that pauses for longer than a backlog is kept. Returns the share that arrives.
+async fn share_received_after_a_pause(stream_timeout: Duration) -> f64 {
+    const COUNT: u32 = 4_000;
+    let mut slow = config(2, &[]);
+    slow.limits.inbox_count_max = 16;
+    let mut sender = config(1, &[]);
+    sender.limits.stream_timeout = stream_timeout;
+    sender.limits.backlog_age_max = Duration::from_secs(1);
+    sender.limits.backoff_max = Duration::from_millis(50);
+    let (a, mut b) = (start(sender).await, start(slow).await);
+    a.connect(&b).await;
+    for n in 0..COUNT {
+        a.handle.send(b.id(), numbered(n, 1 << 10)).unwrap();
+        if n == 0 {
+            until("the stream works", || a.handle.stats().messages_sent == 1).await;
+        }
+    }
+    tokio::time::sleep(Duration::from_secs(2)).await;
+    a.handle.send(b.id(), numbered(COUNT, 1 << 10)).unwrap();
+    let mut seen = std::collections::BTreeSet::new();
+    while !seen.remove(&COUNT) {
+        seen.insert(number(&b.message().await.1));
+    }
+    f64::from(u32::try_from(seen.len()).unwrap()) / f64::from(COUNT)
+}
+
+#[tokio::test]
+async fn backlog_is_dropped_for_a_peer_that_was_absent_but_kept_for_a_slow_one() {
+    assert!(share_received_after_a_pause(Duration::from_millis(300)).await < 0.5);
+    assert!(share_received_after_a_pause(Duration::from_secs(20)).await >= 1.0);
+}
+
 /// Its streams are given up again and again while it holds a frame of one that is gone.
 /// A stream with all its bytes there and then its end; keeps what is written.
 struct Scripted {
