@@ -127,36 +127,50 @@ async fn receiver_that_stops_reading_makes_messages_expire_and_no_more() {
     until("the outbox is empty", || a.handle.peers()[0].waiting == 0).await;
 }
 
-/// Sends more than fits the window to a receiver that pauses for longer than a backlog is kept. Returns the share that arrives.
-async fn share_received_after_a_pause(stream_timeout: Duration) -> f64 {
-    const COUNT: u32 = 4_000;
+/// More messages of 1 KiB than fit the window.
+const BACKLOG: u32 = 4_000;
+const BACKLOG_AGE: Duration = Duration::from_millis(500);
+
+/// A sender whose stream never times out, and a receiver that stops reading within the first large frame.
+async fn sender_and_slow_receiver() -> (Node, Node) {
     let mut slow = config(2, &[]);
     slow.limits.inbox_count_max = 16;
     let mut sender = config(1, &[]);
-    sender.limits.stream_timeout = stream_timeout;
-    sender.limits.backlog_age_max = Duration::from_secs(1);
-    sender.limits.backoff_max = Duration::from_millis(50);
-    let (a, mut b) = (start(sender).await, start(slow).await);
+    sender.limits.stream_timeout = Duration::from_secs(600);
+    sender.limits.backlog_age_max = BACKLOG_AGE;
+    let (a, b) = (start(sender).await, start(slow).await);
     a.connect(&b).await;
-    for n in 0..COUNT {
-        a.handle.send(b.id(), numbered(n, 1 << 10)).unwrap();
-        if n == 0 {
-            until("the stream works", || a.handle.stats().messages_sent == 1).await;
-        }
-    }
-    tokio::time::sleep(Duration::from_secs(2)).await;
-    a.handle.send(b.id(), numbered(COUNT, 1 << 10)).unwrap();
-    let mut seen = std::collections::BTreeSet::new();
-    while !seen.remove(&COUNT) {
-        seen.insert(number(&b.message().await.1));
-    }
-    f64::from(u32::try_from(seen.len()).unwrap()) / f64::from(COUNT)
+    (a, b)
+}
+
+async fn send_backlog_and_let_it_age(from: &Node, to: &Node) {
+    from.handle.send_all(to.id(), (0..BACKLOG).map(|n| numbered(n, 1 << 10)).collect()).unwrap();
+    tokio::time::sleep(BACKLOG_AGE.saturating_mul(2)).await;
 }
 
 #[tokio::test]
-async fn backlog_is_dropped_for_a_peer_that_was_absent_but_kept_for_a_slow_one() {
-    assert!(share_received_after_a_pause(Duration::from_millis(300)).await < 0.5);
-    assert!(share_received_after_a_pause(Duration::from_secs(20)).await >= 1.0);
+async fn backlog_is_dropped_when_a_peer_first_answers_on_a_stream() {
+    let (a, mut b) = sender_and_slow_receiver().await;
+    send_backlog_and_let_it_age(&a, &b).await;
+    tokio::spawn(async move {
+        loop {
+            b.message().await;
+        }
+    });
+    until("most of it has expired", || a.handle.stats().messages_expired > u64::from(BACKLOG / 2)).await;
+}
+
+#[tokio::test]
+async fn backlog_is_kept_for_a_slow_peer_that_has_answered() {
+    let (a, mut b) = sender_and_slow_receiver().await;
+    while a.handle.stats().messages_sent == 0 {
+        a.handle.send(b.id(), numbered(BACKLOG, 8)).unwrap();
+        tokio::time::sleep(BACKLOG_AGE).await;
+    }
+    send_backlog_and_let_it_age(&a, &b).await;
+    for n in 0..BACKLOG {
+        while number(&b.message().await.1) != n {}
+    }
 }
 
 /// Its streams are given up again and again while it holds a frame of one that is gone.
