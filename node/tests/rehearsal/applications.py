@@ -1,5 +1,6 @@
 """Users of the release's example applications, with the clients that the release generates, and the clients of scripts/history."""
 
+import contextlib
 import hashlib
 import importlib
 import json
@@ -7,11 +8,11 @@ import random
 import shlex
 import sys
 
-from smt_client import Key, SmtError, rows
+from smt_client import Connection, Key, SharedObject, SmtError, rows, t
 
 from net import LONG_SECONDS, until
 from verdicts import verdicts
-from workload import Workload
+from workload import MUTATORS, Workload
 
 import plan
 from actor import Actor, same
@@ -120,6 +121,20 @@ class Arena(Application):
         self._session.leave()
         ticks = self._ticks
         yield "the arena still ticks, and has never gone back", ticks == sorted(ticks) and ticks[-1] > ticks[-5], f"{ticks[-1]:,} ticks"
+
+
+class Probe(Actor):
+    """Offers operations to one replica only. Without probes, a shard would seem to rest while its few users wait for a replica that is behind."""
+
+    def __init__(self, net, node, cells):
+        super().__init__(f"the probe of {node.name}")
+        self._cells, self.answers = SharedObject(Connection([node.url], net.genesis), cells, Key.make()), 0
+
+    def step(self):
+        # Its replica may be down or cut off.
+        with contextlib.suppress(SmtError):
+            self._cells.change(*MUTATORS["swap"], [0, self.answers], t.list(t.u64))
+            self.answers += 1
 
 
 class History(Actor):

@@ -12,7 +12,7 @@ from pathlib import Path
 import health
 import plan
 from actor import same
-from applications import Arena, Cards, Chat, History, Queue
+from applications import Arena, Cards, Chat, History, Probe, Queue, publish
 from crowd import Crowd
 from faults import Faults
 from machines import wait_until_ready
@@ -43,6 +43,11 @@ def prepare_users(net):
     return [customers.result(), chat, *sum(others, [])], [history, Auditor(net, customers.result())]
 
 
+def prepare_probes(net):
+    cells = [publish(net, shard, net.options.cells) for shard in plan.SHARDS]
+    return [Probe(net, node, cells[shard]) for shard in plan.SHARDS for node in net.shards[shard]]
+
+
 def inject(net, faults, clock, report):
     seconds = net.options.seconds
     for share, name, fault in faults.schedule():
@@ -71,6 +76,7 @@ def rehearse(stack, options, report):
     net.found(crowd.accounts + [developer(net, shard) for shard in plan.SHARDS])
     say("publishing the applications")
     users, observers = prepare_users(net)
+    probes = prepare_probes(net)
     say("starting the attackers and the load generator")
     crowd.start()
     started = time.monotonic()
@@ -79,7 +85,7 @@ def rehearse(stack, options, report):
         return time.monotonic() - started
 
     faults, monitors = Faults(net, clock), [Monitor(node, clock) for node in net.nodes]
-    actors = users + observers + monitors
+    actors = users + observers + probes + monitors
     for actor in actors:
         actor.start()
     report.collect("faults", inject(net, faults, clock, report))
@@ -88,6 +94,8 @@ def rehearse(stack, options, report):
         actor.finish()
     errors = [f"{actor.name}: {actor.error}" for actor in actors if actor.error]
     yield "no user has got an error", not errors, "; ".join(errors)
+    answered = min(probe.answers / max(1, len(probe.step_seconds)) for probe in probes)
+    yield "each replica has answered most of its probes", answered > 0.5, f"at least {answered:.0%}"
     samples = {monitor.name: monitor.samples for monitor in monitors}
     report.collect("health", health.verdicts(samples, options.seconds, faults.outages, net.bounds, net.supply))
     report.add_waits(users)
