@@ -42,8 +42,8 @@ fn verdict(outcome: Result<String>) -> Check {
 }
 
 /// Repeats a call after retryable errors, because a replica may still be catching up when the load ends.
-fn call_patiently<M: MethodDef>(client: &Client, params: &M::Params) -> Result<M::Reply> {
-    let began = Instant::now();
+/// All calls of a check share one [`PATIENCE`], counted from when it `began`.
+fn call_patiently<M: MethodDef>(began: Instant, client: &Client, params: &M::Params) -> Result<M::Reply> {
     loop {
         match client.call::<M>(params) {
             Err(error) if error.retryable() && began.elapsed() < PATIENCE => std::thread::sleep(LOOK),
@@ -65,10 +65,11 @@ pub fn accounting(counts: &Counts, complete: bool) -> Check {
 
 /// Every replica's newest global cut holds genesis money.
 fn conservation(target: &Target) -> Result<String> {
+    let began = Instant::now();
     let want = u128::from(target.genesis.supply().context("the genesis")?.0);
     let mut newest = None;
     for endpoint in &target.endpoints {
-        let cut = call_patiently::<GetGlobalCut>(&client(endpoint.rpc), &GlobalCutQuery::default())?;
+        let cut = call_patiently::<GetGlobalCut>(began, &client(endpoint.rpc), &GlobalCutQuery::default())?;
         let held = cut.supply.0.checked_add(cut.in_flight.0).context("a cut's money overflows")?;
         let held = held.checked_sub(cut.early.0).context("more money is early than there is")?;
         ensure!(
@@ -87,6 +88,7 @@ fn conservation(target: &Target) -> Result<String> {
 
 /// One epoch's header, the same at all replicas of a shard.
 fn equal_roots(target: &Target) -> Result<String> {
+    let began = Instant::now();
     let mut told = Vec::new();
     for shard in ShardAddress::all(target.genesis.level) {
         let clients: Vec<(u8, Client)> = target
@@ -98,13 +100,13 @@ fn equal_roots(target: &Target) -> Result<String> {
         let query = |epoch| SnapshotQuery { shard: ShardWord::from(shard), epoch, round: None };
         let mut epochs = Vec::new();
         for (_, client) in &clients {
-            epochs.push(call_patiently::<GetSnapshot>(client, &query(None))?.epoch.0);
+            epochs.push(call_patiently::<GetSnapshot>(began, client, &query(None))?.epoch.0);
         }
         // The newest that all have.
         let epoch = epochs.into_iter().min().with_context(|| format!("no endpoint of shard {shard}"))?;
         let mut headers = Vec::new();
         for (replica, client) in &clients {
-            let snapshot = call_patiently::<GetSnapshot>(client, &query(Some(Decimal(epoch))))?;
+            let snapshot = call_patiently::<GetSnapshot>(began, client, &query(Some(Decimal(epoch))))?;
             headers.push((*replica, snapshot.digest, snapshot.state_root));
         }
         for pair in headers.windows(2) {
@@ -136,7 +138,7 @@ fn receipts(target: &Target, ledger: &LoadLedger) -> Check {
             // From the last replica: rarely a gateway or reader of everything.
             let rpc = endpoints.map(|endpoint| endpoint.rpc).next_back().context("no endpoint")?;
             let client = clients.entry(rpc).or_insert_with(|| client(rpc));
-            let reply = call_patiently::<GetReceipt>(client, &ById { id: sample.id.into() });
+            let reply = call_patiently::<GetReceipt>(began, client, &ById { id: sample.id.into() });
             let reply = reply.with_context(|| format!("the receipt of {}", sample.id))?;
             let receipt = Receipt::from_bytes(&reply.receipt.0, MAX_RECEIPT_BYTES)
                 .with_context(|| format!("the receipt of {}", sample.id))?;
