@@ -17,14 +17,13 @@ use smt_types::crypto::SecretKey;
 use smt_types::operation::CALL_US;
 use smt_types::{Address, Amount, Bounded, Canonical as _, NetworkId, Operation, Payment, Seq, ShardAddress};
 
-use crate::network::target::{client, post};
+use crate::network::target::{client, post, retry_until};
 
 /// What is paid for storage. The registry pays back what it does not need.
 const OFFER: Amount = Amount(1 << 43);
 
 /// Longest wait for the registry to sell storage, and of a patient user for an answer.
 const PATIENCE: Duration = Duration::from_secs(60);
-const RETRY_PAUSE: Duration = Duration::from_millis(250);
 
 /// Calls of one request.
 const BATCH: usize = 50;
@@ -122,13 +121,7 @@ impl User {
     }
 
     fn answer(&self, method: &'static str, params: &Value) -> Result<Vec<u8>> {
-        let began = Instant::now();
-        let result = loop {
-            match self.client.call_value(method, params.clone()) {
-                Err(error) if error.retryable() && began.elapsed() < self.patience => std::thread::sleep(RETRY_PAUSE),
-                result => break result?,
-            }
-        };
+        let result = retry_until(Instant::now() + self.patience, || self.client.call_value(method, params.clone()))?;
         Ok(hex::decode(result.get("answer").and_then(Value::as_str).context("a result without an answer")?)?)
     }
 

@@ -4,11 +4,11 @@ use std::fs;
 use std::io::{Read as _, Write as _};
 use std::net::{SocketAddr, TcpStream};
 use std::path::Path;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
 use serde_json::Value;
-use smt_api::client::Client;
+use smt_api::client::{Client, ClientError};
 use smt_api::methods::{GetAccount, GetNodeInfo};
 use smt_api::schema::{ByAddress, Empty};
 use smt_types::address::Hrp;
@@ -155,6 +155,17 @@ impl Target {
 /// A client of an endpoint.
 pub fn client(rpc: SocketAddr) -> Client {
     Client::new(format!("http://{rpc}"))
+}
+
+/// Repeats a call after retryable errors, such as those of a replica that is still catching up.
+pub(crate) fn retry_until<T>(deadline: Instant, call: impl Fn() -> Result<T, ClientError>) -> Result<T> {
+    const PAUSE: Duration = Duration::from_millis(250);
+    loop {
+        match call() {
+            Err(error) if error.retryable() && Instant::now() < deadline => std::thread::sleep(PAUSE),
+            reply => return Ok(reply?),
+        }
+    }
 }
 
 /// Sends a JSON-RPC request or batch over a connection of its own, and waits for the reply.
