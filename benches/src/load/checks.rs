@@ -58,7 +58,8 @@ fn conservation(target: &Target) -> Result<String> {
     let want = u128::from(target.genesis.supply().context("the genesis")?.0);
     let mut newest = None;
     for endpoint in &target.endpoints {
-        let cut = retry_until(began + PATIENCE, || client(endpoint.rpc).call::<GetGlobalCut>(&GlobalCutQuery::default()))?;
+        let cut =
+            retry_until(began + PATIENCE, || client(endpoint.rpc).call::<GetGlobalCut>(&GlobalCutQuery::default()))?;
         let held = cut.supply.0.checked_add(cut.in_flight.0).context("a cut's money overflows")?;
         let held = held.checked_sub(cut.early.0).context("more money is early than there is")?;
         ensure!(
