@@ -17,7 +17,7 @@ use smt_types::crypto::SecretKey;
 use smt_types::operation::CALL_US;
 use smt_types::{Address, Amount, Bounded, Canonical as _, NetworkId, Operation, Payment, Seq, ShardAddress};
 
-use crate::network::target::{client, post, retry_until};
+use crate::network::target::{client, post, retry};
 
 /// What is paid for storage. The registry pays back what it does not need.
 const OFFER: Amount = Amount(1 << 43);
@@ -121,7 +121,7 @@ impl User {
     }
 
     fn answer(&self, method: &'static str, params: &Value) -> Result<Vec<u8>> {
-        let result = retry_until(Instant::now() + self.patience, || self.client.call_value(method, params.clone()))?;
+        let result = retry(Instant::now(), self.patience, || self.client.call_value(method, params.clone()))?;
         Ok(hex::decode(result.get("answer").and_then(Value::as_str).context("a result without an answer")?)?)
     }
 

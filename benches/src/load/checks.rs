@@ -13,7 +13,7 @@ use smt_types::{Canonical, RealChecker, Receipt, ShardAddress};
 
 use super::ledger::LoadLedger;
 use super::schedule::to_f64;
-use crate::network::target::{Initial, Target, client, retry_until};
+use crate::network::target::{Initial, Target, client, retry};
 use crate::result::{Check, Checks, Counts, Verdict};
 
 /// Accounts whose balances are compared.
@@ -58,8 +58,7 @@ fn conservation(target: &Target) -> Result<String> {
     let want = u128::from(target.genesis.supply().context("the genesis")?.0);
     let mut newest = None;
     for endpoint in &target.endpoints {
-        let cut =
-            retry_until(began + PATIENCE, || client(endpoint.rpc).call::<GetGlobalCut>(&GlobalCutQuery::default()))?;
+        let cut = retry(began, PATIENCE, || client(endpoint.rpc).call::<GetGlobalCut>(&GlobalCutQuery::default()))?;
         let held = cut.supply.0.checked_add(cut.in_flight.0).context("a cut's money overflows")?;
         let held = held.checked_sub(cut.early.0).context("more money is early than there is")?;
         ensure!(
@@ -90,13 +89,13 @@ fn equal_roots(target: &Target) -> Result<String> {
         let query = |epoch| SnapshotQuery { shard: ShardWord::from(shard), epoch, round: None };
         let mut epochs = Vec::new();
         for (_, client) in &clients {
-            epochs.push(retry_until(began + PATIENCE, || client.call::<GetSnapshot>(&query(None)))?.epoch.0);
+            epochs.push(retry(began, PATIENCE, || client.call::<GetSnapshot>(&query(None)))?.epoch.0);
         }
         // The newest that all have.
         let epoch = epochs.into_iter().min().with_context(|| format!("no endpoint of shard {shard}"))?;
         let mut headers = Vec::new();
         for (replica, client) in &clients {
-            let snapshot = retry_until(began + PATIENCE, || client.call::<GetSnapshot>(&query(Some(Decimal(epoch)))))?;
+            let snapshot = retry(began, PATIENCE, || client.call::<GetSnapshot>(&query(Some(Decimal(epoch)))))?;
             headers.push((*replica, snapshot.digest, snapshot.state_root));
         }
         for pair in headers.windows(2) {
@@ -128,7 +127,7 @@ fn receipts(target: &Target, ledger: &LoadLedger) -> Check {
             // From the last replica: rarely a gateway or reader of everything.
             let rpc = endpoints.map(|endpoint| endpoint.rpc).next_back().context("no endpoint")?;
             let client = clients.entry(rpc).or_insert_with(|| client(rpc));
-            let reply = retry_until(began + PATIENCE, || client.call::<GetReceipt>(&ById { id: sample.id.into() }));
+            let reply = retry(began, PATIENCE, || client.call::<GetReceipt>(&ById { id: sample.id.into() }));
             let reply = reply.with_context(|| format!("the receipt of {}", sample.id))?;
             let receipt = Receipt::from_bytes(&reply.receipt.0, MAX_RECEIPT_BYTES)
                 .with_context(|| format!("the receipt of {}", sample.id))?;

@@ -158,11 +158,12 @@ pub fn client(rpc: SocketAddr) -> Client {
 }
 
 /// Repeats a call after retryable errors, such as those of a replica that is still catching up.
-pub(crate) fn retry_until<T>(deadline: Instant, call: impl Fn() -> Result<T, ClientError>) -> Result<T> {
+/// `patience` counts from `began`, so that several calls can share it.
+pub(crate) fn retry<T>(began: Instant, patience: Duration, call: impl Fn() -> Result<T, ClientError>) -> Result<T> {
     const PAUSE: Duration = Duration::from_millis(250);
     loop {
         match call() {
-            Err(error) if error.retryable() && Instant::now() < deadline => std::thread::sleep(PAUSE),
+            Err(error) if error.retryable() && began.elapsed() < patience => std::thread::sleep(PAUSE),
             reply => return Ok(reply?),
         }
     }
