@@ -67,9 +67,9 @@ fn main() -> ExitCode {
     run(&wanted, cli.seed, Duration::from_secs(cli.minutes * 60))
 }
 
-/// The cases that are written by hand, and then random programs until the time is over.
+/// The cases that are written by hand, and then random programs for `--minutes`.
 fn measure(cli: &Cli) -> ExitCode {
-    let (meter, started) = (Meter::default(), Instant::now());
+    let meter = Meter::default();
     let plain = (0..20).map(|_| meter.plain_ns()).fold(f64::MAX, f64::min);
     println!(
         "the plain loop counts as {plain:.2} ns a fuel, so the bound of {RATIO_MAX}× is {:.1} ns here",
@@ -85,6 +85,7 @@ fn measure(cli: &Cli) -> ExitCode {
         broken += usize::from(!measured.is_bounded());
     }
     if cli.input.is_none() {
+        let started = Instant::now();
         let has_time = |_: &u64| started.elapsed() < Duration::from_secs(cli.minutes * 60);
         let seeds = (0..).map(|number| cli.seed << 32 | number).take_while(has_time);
         let all = seeds.filter_map(|seed| meter.measure(&seed.to_string()));
