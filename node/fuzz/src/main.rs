@@ -127,7 +127,6 @@ fn one(wanted: &[&'static Target], input: &str) -> ExitCode {
 
 /// All targets in turn, on all cores, until the time is over or something breaks.
 fn run(wanted: &[&'static Target], seed: u64, time: Duration) -> ExitCode {
-    let started = Instant::now();
     let waiting: Mutex<VecDeque<Session>> = Mutex::default();
     let broken = Mutex::new(Vec::new());
     let lock = |message| broken.lock().unwrap_or_else(PoisonError::into_inner).push(message);
@@ -140,6 +139,7 @@ fn run(wanted: &[&'static Target], seed: u64, time: Duration) -> ExitCode {
     let cores = std::thread::available_parallelism().map_or(1, usize::from).min(wanted.len());
     // Even a short run comes to all of them, twice.
     let turn = TURN.min(time * cores as u32 / (2 * wanted.len() as u32));
+    let started = Instant::now();
     std::thread::scope(|scope| {
         for _ in 0..cores {
             scope.spawn(|| {
