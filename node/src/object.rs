@@ -10,7 +10,7 @@
 //! | `values` | arguments and answers between CBOR and JSON |
 //! | `template` | the SDK and the client libraries, as files to copy |
 //! | `new` | the folder of a new program |
-//! | `build`, `files` | compiles a program to a module; its source files |
+//! | `build`, `files` | compiles a program to a module; paths in written files |
 //! | `registry` | calls the registry; asks the user |
 //! | `purchase`, `storage` | buys storage; `show`, `fund`, `release` and `remove` |
 //! | `publish` | uploads programs, creates and upgrades objects |

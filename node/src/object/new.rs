@@ -3,7 +3,6 @@
 //! A program on its own gets a copy of the SDK. Within a Cargo workspace it becomes a member, and all members share one SDK, because cargo refuses
 //! two packages of one name.
 
-use super::build::toolchain;
 use super::cli::Template;
 use super::files::relative;
 use super::session::usage;
@@ -11,6 +10,7 @@ use super::template::{sources, write};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use smt_base::output::{Exit, Failure, Report};
+use smt_compile::toolchain;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 

@@ -17,7 +17,7 @@ use smt_types::{Canonical as _, NetworkId, Signature, SignedOperation};
 fn watchers_share_a_getter_until_it_asks_for_its_caller() {
     let (local, wallet) = (Local::start(1, 3, 500), tempfile::tempdir().unwrap());
     let at = &local.net.endpoints[0];
-    let (room, keys) = (publish(at, &wallet, "apps/chat"), [1, 2].map(|seed| Rng(seed).key()));
+    let (room, keys) = (publish(at, &wallet, "examples/chat"), [1, 2].map(|seed| Rng(seed).key()));
     let mut alice = Caller { object: room.clone(), ..Caller::new(at, keys[0].clone()) };
     let logins = [Some(at.login(&keys[0])), Some(at.login(&keys[1])), None];
     let watch = |channel| {

@@ -228,13 +228,13 @@ fn no_method_topic_or_peer_request_shows_a_private_channel_to_a_stranger() {
     let (owner, stranger, member) = (User::new(1), User::new(2), Rng(3).key());
     assert!(near.info().unwrap().closed);
 
-    let room = publish(near, &owner.wallet, "apps/chat");
+    let room = publish(near, &owner.wallet, "examples/chat");
     operate(near, &member, &room, CREATE_CHANNEL, &json!(["plans", true]));
     let mut known = operate(near, &member, &room, POST, &json!(["plans", SECRET]));
     let query = ObjectStateQuery::page(room.clone(), None);
     let state = client(near, Some(&owner.key)).call::<methods::GetObjectState>(&query).unwrap();
     known["key"] = json!(state.entries.iter().find(|entry| has_secret(&hex::encode(&entry.value.0))).unwrap().key);
-    known["program"] = json!(program_hash(&std::fs::read(module("apps/chat")).unwrap()).to_hex());
+    known["program"] = json!(program_hash(&std::fs::read(module("examples/chat")).unwrap()).to_hex());
 
     // Peers.
     let replica = &network.running[&near.node];
@@ -303,7 +303,7 @@ fn no_method_topic_or_peer_request_shows_a_private_channel_to_a_stranger() {
     // The commands log in by themselves, and payments need no login.
     let replay = ["replay", &room.0, known["ordinal"].as_str().unwrap()];
     assert!(has_secret(&object(far, &owner.wallet, &replay).to_string()));
-    let chat = module("apps/chat");
+    let chat = module("examples/chat");
     let upgrade = ["publish", chat.to_str().unwrap(), "--upgrade", &room.0, "--yes"];
     assert!(object(far, &stranger.wallet, &replay).to_string().contains("access_denied"));
     assert_eq!([&stranger, &owner].map(|user| object(near, &user.wallet, &upgrade)["ok"] == true), [false, true]);

@@ -7,18 +7,11 @@ use smt_api::methods;
 use smt_api::schema::{ObjectQuery, ObjectStateQuery, WaitFor};
 use smt_api::wire::{AddressText, HexBytes};
 use smt_types::ShardAddress;
-use std::path::PathBuf;
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-/// A compiled example.
-pub fn module(name: &str) -> PathBuf {
-    let folder = std::env::current_exe().unwrap().ancestors().nth(3).unwrap().join("programs");
-    let path = folder.join(format!("{name}.wasm"));
-    assert!(path.exists(), "{} is missing; run scripts/test programs first", path.display());
-    path
-}
+pub use smt_fixtures::path as module;
 
 /// Runs `smt-node object …` for somebody. Returns its JSON, which says whether it has succeeded.
 pub fn object(endpoint: &Endpoint, wallet: &tempfile::TempDir, arguments: &[&str]) -> Value {

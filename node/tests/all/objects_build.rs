@@ -48,6 +48,7 @@ fn checkout(folder: &Path, name: &str) -> PathBuf {
 }
 
 fn object(top: &Path) -> Command {
+    smt_fixtures::prepare_compiler();
     let mut command = Command::new(PROGRAM);
     command.arg("object").env("CARGO_TARGET_DIR", top.join("target")).env("SMT_WALLET_DIR", top.join("wallet"));
     command.env_remove("RUSTFLAGS").stdin(Stdio::null());

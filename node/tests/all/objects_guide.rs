@@ -74,6 +74,7 @@ pub fn is_as(expected: &str, found: &str) -> bool {
 
 #[test]
 fn everything_printed_in_the_guide_to_objects_works() {
+    smt_fixtures::prepare_compiler();
     let local = Local::start(1, 3, 500);
     let mut guide = read();
     // This network has other keys than that of `smt-node dev`.

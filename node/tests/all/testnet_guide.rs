@@ -41,6 +41,7 @@ struct Person {
 
 impl Person {
     fn new(name: &'static str) -> Person {
+        smt_fixtures::prepare_compiler();
         let (home, program) = (tempfile::tempdir().unwrap(), Path::new(PROGRAM));
         let mut bash = Command::new("bash");
         for (variable, _) in env::vars().filter(|(name, _)| name.starts_with("SMT_") || name.starts_with("XDG_")) {

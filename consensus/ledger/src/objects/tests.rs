@@ -22,19 +22,13 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use smt_consensus::ports::Ran;
 use smt_types::crypto::SecretKey;
+use smt_fixtures::module;
 use smt_types::log::{Entry, EntryHeader, Item, SignedEntryHeader, ordinal};
 use smt_types::operation::{CALL_US, Cause, Failure, Outcome};
 use smt_types::{
     Address, Bounded, DenseTime, Digest, Epoch, Lamport, NetworkId, Operation, ReplicaIndex, Rules, Seq, ShardAddress,
     SignedOperation,
 };
-
-/// A compiled example.
-fn module(name: &str) -> Vec<u8> {
-    let test = std::env::current_exe().unwrap();
-    let path = test.ancestors().nth(3).unwrap().join(format!("programs/{name}.wasm"));
-    std::fs::read(&path).unwrap_or_else(|error| panic!("{}: {error}; run scripts/test programs first", path.display()))
-}
 
 fn cbor(value: &impl Serialize) -> Vec<u8> {
     let mut bytes = Vec::new();

@@ -280,9 +280,7 @@ fn has_tasks(lab: &Lab, node: usize) -> bool {
 #[test]
 fn an_upgrade_goes_on_when_the_sequencer_dies() {
     let mut lab = Lab::new(0);
-    let programs = std::env::current_exe().unwrap().ancestors().nth(3).unwrap().join("programs");
-    let module = |name| std::fs::read(programs.join(name)).expect("run scripts/test programs first");
-    let [old, new] = ["chat.wasm", "chat2.wasm"].map(module);
+    let [old, new] = ["chat", "chat2"].map(smt_fixtures::module);
     let [room, _] = [&old, &new].map(|module| create(&mut lab, module));
     for caller in 0..2_000 {
         lab.operate(1, 0, &sign(keys::public_key(4, caller), room, 0, (3, vec!["somebody".into()])));

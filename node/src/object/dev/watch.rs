@@ -1,8 +1,9 @@
 //! Builds a program, and notices when an input of that build changes.
 
-use crate::object::build::{Trace, described_with_trace};
-use crate::object::files::{changed_at, walk};
+use crate::object::build::described_with_trace;
 use smt_base::output::Failure;
+use smt_compile::Trace;
+use smt_compile::files::{changed_at, walk};
 use smt_ledger::objects::Description;
 use std::collections::BTreeMap;
 use std::os::unix::fs::MetadataExt as _;

@@ -14,13 +14,13 @@ const CLOCK: &str =
 const NO_CLOCK: &[u8] = b"time not implemented on this platform";
 
 /// What will go wrong with a module that a network takes.
-pub(super) fn warnings(module: &[u8]) -> impl Iterator<Item = &'static str> {
+pub(crate) fn warnings(module: &[u8]) -> impl Iterator<Item = &'static str> {
     let has_clock = module.windows(NO_CLOCK.len()).any(|bytes| bytes == NO_CLOCK);
     has_clock.then_some(CLOCK).into_iter()
 }
 
 /// Why a module is refused, with the likely causes.
-pub(super) fn refused(module: &[u8], refusal: &str) -> String {
+pub(crate) fn refused(module: &[u8], refusal: &str) -> String {
     let mut lines = vec![refusal.to_owned()];
     let foreign: Vec<_> = imports(module).into_iter().filter(|(from, _)| *from != "smt").collect();
     if foreign.iter().any(|(from, name)| from.contains("wbindgen") || name.starts_with("__wb")) {
@@ -40,7 +40,7 @@ pub(super) fn refused(module: &[u8], refusal: &str) -> String {
 }
 
 /// Advice to append if the compiler's messages have a known cause; otherwise empty.
-pub(super) fn failed(messages: &str) -> String {
+pub(crate) fn failed(messages: &str) -> String {
     let wants_randomness = ["getrandom", "source of randomness"].iter().any(|words| messages.contains(words));
     if wants_randomness {
         format!("\nA crate needs the system's random numbers. {FIND}\n{INSTEAD}")

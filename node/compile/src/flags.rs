@@ -3,11 +3,10 @@
 //! Cargo takes flags from only one source, so ours would replace the user's. Therefore we read the project's as cargo does, and add ours. Those of
 //! the environment and of cargo's home folder do not count, because a module has to be the same for everybody who compiles its project.
 
-use super::toolchain::{self, TARGET};
+use crate::toolchain::{self, TARGET};
 use anyhow::{Context, Result};
 use cargo_platform::{Cfg, Platform};
 use serde::Deserialize;
-use smt_base::output::say;
 use std::collections::BTreeMap;
 use std::env;
 use std::path::{Path, PathBuf};
@@ -36,11 +35,11 @@ enum Flags {
     List(Vec<String>),
 }
 
-/// All flags for the program in a folder, whose path is absolute. Prints a note about those that it ignores.
+/// All flags for the program in a folder, whose path is absolute. A note about those that it ignores goes to `say`.
 ///
 /// # Errors
 /// The compiler fails, or a configuration cannot be read.
-pub(super) fn of(folder: &Path) -> Result<Vec<String>> {
+pub(crate) fn of(folder: &Path, say: fn(&str)) -> Result<Vec<String>> {
     let ask = |question: &[&str]| toolchain::ask(folder, question);
     let home = env::var("CARGO_HOME").or_else(|_| env::var("HOME").map(|home| home + "/.cargo")).unwrap_or_default();
     let cfgs: Vec<Cfg> =

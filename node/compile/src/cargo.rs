@@ -1,7 +1,7 @@
 //! Runs cargo for a program, and reads from its messages what it has compiled and what it has reused.
 
-use super::flags;
-use super::toolchain::{self, TARGET};
+use crate::flags;
+use crate::toolchain::{self, TARGET};
 use anyhow::{Context, Result, ensure};
 use serde::Deserialize;
 use std::collections::BTreeSet;
@@ -21,41 +21,41 @@ const PROFILE: [&str; 7] = [
 ];
 
 /// Cargo, set up for one program.
-pub(super) struct Cargo {
+pub(crate) struct Cargo {
     folder: PathBuf,
     /// The root of its workspace.
     root: PathBuf,
     flags: Vec<String>,
     /// Where it compiles: a folder within the project's target folder, which no other use of cargo touches.
-    pub(super) out: PathBuf,
+    pub(crate) out: PathBuf,
     /// Files beside the packages that decide how they are compiled. Most do not exist.
-    pub(super) settings: Vec<PathBuf>,
+    pub(crate) settings: Vec<PathBuf>,
 }
 
 /// One run of cargo. It lists only packages in local folders, because those of a registry or a commit cannot change.
 #[derive(Default)]
-pub(super) struct Run {
+pub(crate) struct Run {
     /// `None` if the run has failed.
-    pub(super) module: Option<PathBuf>,
+    pub(crate) module: Option<PathBuf>,
     /// Errors and warnings, for people.
-    pub(super) messages: String,
-    pub(super) units: Vec<Unit>,
+    pub(crate) messages: String,
+    pub(crate) units: Vec<Unit>,
     /// The folders of the packages, also of those that do not compile.
-    pub(super) packages: BTreeSet<PathBuf>,
+    pub(crate) packages: BTreeSet<PathBuf>,
 }
 
 /// A library, a macro crate or a build script.
-pub(super) struct Unit {
+pub(crate) struct Unit {
     /// Cargo's id of its package.
-    pub(super) package: String,
+    pub(crate) package: String,
     /// The package's folder.
-    pub(super) folder: PathBuf,
+    pub(crate) folder: PathBuf,
     /// What it is compiled to.
-    pub(super) file: PathBuf,
+    pub(crate) file: PathBuf,
     /// Cargo has found it compiled already.
-    pub(super) is_reused: bool,
+    pub(crate) is_reused: bool,
     /// The files that the compiler has read for it, and for a build script also the files and folders that it depends on.
-    pub(super) sources: BTreeSet<PathBuf>,
+    pub(crate) sources: BTreeSet<PathBuf>,
 }
 
 #[derive(Deserialize)]
@@ -78,10 +78,10 @@ struct Diagnostic {
 }
 
 impl Cargo {
-    pub(super) fn new(folder: &Path) -> Result<Cargo> {
+    pub(crate) fn new(folder: &Path, say: fn(&str)) -> Result<Cargo> {
         let folder = folder.canonicalize().with_context(|| format!("cannot open {}", folder.display()))?;
         toolchain::check(&folder)?;
-        let flags = flags::of(&folder)?;
+        let flags = flags::of(&folder, say)?;
         let metadata =
             succeed(Command::new("cargo").current_dir(&folder).args(["metadata", "--no-deps", "--format-version=1"]))?;
         let Metadata { target_directory, workspace_root } =
@@ -101,7 +101,7 @@ impl Cargo {
     }
 
     /// Compiles the program. That it does not compile is no error here.
-    pub(super) fn build(&self) -> Result<Run> {
+    pub(crate) fn build(&self) -> Result<Run> {
         let mut cargo = self.command("rustc");
         cargo.args(["--lib", "--crate-type", "cdylib", "--target", TARGET, "--message-format"]);
         let has_colours = std::io::stderr().is_terminal() && std::env::var_os("NO_COLOR").is_none();
@@ -130,7 +130,7 @@ impl Cargo {
     }
 
     /// Deletes all that was compiled from these packages.
-    pub(super) fn clean(&self, packages: &BTreeSet<String>) -> Result<()> {
+    pub(crate) fn clean(&self, packages: &BTreeSet<String>) -> Result<()> {
         let packages = || packages.iter().flat_map(|package| ["--package", package]);
         // Macros and build scripts are compiled for this machine.
         succeed(self.command("clean").args(packages()))?;
@@ -140,7 +140,7 @@ impl Cargo {
 
 impl Run {
     /// The sources of all units. Incomplete if the run has failed.
-    pub(super) fn sources(&self) -> impl Iterator<Item = &PathBuf> {
+    pub(crate) fn sources(&self) -> impl Iterator<Item = &PathBuf> {
         self.units.iter().flat_map(|unit| &unit.sources)
     }
 

@@ -5,13 +5,13 @@ use std::path::Path;
 use std::process::Command;
 
 /// What programs are compiled for.
-pub(super) const TARGET: &str = "wasm32-unknown-unknown";
+pub const TARGET: &str = "wasm32-unknown-unknown";
 
 /// The oldest Rust that compiles the SDK.
 const OLDEST: &str = env!("CARGO_PKG_RUST_VERSION");
 
 /// For a machine on which `tool`, a part of Rust, does not start.
-pub(in crate::object) fn missing(tool: &str) -> String {
+pub fn missing(tool: &str) -> String {
     format!("cannot run {tool}; {}", how_to_install())
 }
 
@@ -20,7 +20,7 @@ fn how_to_install() -> String {
 }
 
 /// What the compiler prints for these arguments. The folder matters, because rustup chooses the compiler by it.
-pub(super) fn ask(folder: &Path, question: &[&str]) -> Result<String> {
+pub(crate) fn ask(folder: &Path, question: &[&str]) -> Result<String> {
     let rustc = std::env::var("RUSTC").unwrap_or_else(|_| "rustc".to_owned());
     let output = Command::new(&rustc).current_dir(folder).args(question).output().ok();
     let output = output.with_context(|| missing(&rustc))?;
@@ -29,7 +29,10 @@ pub(super) fn ask(folder: &Path, question: &[&str]) -> Result<String> {
 }
 
 /// Checks that the compiler is new enough, and has the standard library for WebAssembly.
-pub(super) fn check(folder: &Path) -> Result<()> {
+///
+/// # Errors
+/// It is not, and the message says what to install.
+pub fn check(folder: &Path) -> Result<()> {
     let answer = ask(folder, &["--version"])?;
     let version = answer.split(' ').nth(1).unwrap_or_default();
     let is_old = release(version).is_some_and(|found| Some(found) < release(OLDEST));
@@ -43,7 +46,7 @@ pub(super) fn check(folder: &Path) -> Result<()> {
 }
 
 /// Fails if the compiler's messages show that it has no linker. It needs one for the SDK's macros, which run on this machine.
-pub(super) fn check_linker(messages: &str) -> Result<()> {
+pub(crate) fn check_linker(messages: &str) -> Result<()> {
     ensure!(
         !messages.contains("linker `cc` not found"),
         "Rust needs a C compiler as its linker; on Debian, run `apt-get install gcc libc6-dev`"

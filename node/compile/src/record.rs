@@ -5,8 +5,8 @@
 //!
 //! A unit without an entry counts as stale. The record's file is empty while cargo runs, so a build that is killed leaves no wrong entry.
 
-use super::cargo::{Run, Unit};
-use crate::object::files::{changed_at, walk};
+use crate::cargo::{Run, Unit};
+use crate::files::{changed_at, walk};
 use anyhow::{Context, Result};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
@@ -17,7 +17,7 @@ use std::path::{Path, PathBuf};
 type Hashes = BTreeMap<PathBuf, String>;
 
 /// The record of a target folder. No other build uses the folder until it is dropped.
-pub(super) struct Record {
+pub(crate) struct Record {
     file: File,
     /// By the unit's file.
     units: BTreeMap<PathBuf, Hashes>,
@@ -29,7 +29,7 @@ pub(super) struct Record {
 
 impl Record {
     /// Waits for other builds in the target folder, and takes the entries out of its file.
-    pub(super) fn take(out: &Path) -> Result<Record> {
+    pub(crate) fn take(out: &Path) -> Result<Record> {
         let path = out.join("sources.json");
         let take = || {
             std::fs::create_dir_all(out)?;
@@ -47,7 +47,7 @@ impl Record {
     }
 
     /// The packages of which a run has reused a unit that may be made of other sources.
-    pub(super) fn stale(&mut self, run: &Run) -> BTreeSet<String> {
+    pub(crate) fn stale(&mut self, run: &Run) -> BTreeSet<String> {
         for unit in run.units.iter().filter(|unit| !unit.is_reused) {
             self.units.remove(&unit.file);
             self.compiled.insert(unit.file.clone());
@@ -60,7 +60,7 @@ impl Record {
     }
 
     /// Writes the record back, with the units of the last run if that has succeeded. `settings`: further files that the module depends on.
-    pub(super) fn keep(&mut self, run: &Run, settings: &[PathBuf]) -> Result<()> {
+    pub(crate) fn keep(&mut self, run: &Run, settings: &[PathBuf]) -> Result<()> {
         for unit in run.units.iter().filter(|unit| run.module.is_some() && self.compiled.contains(&unit.file)) {
             // The module stands for the whole build, because cargo gives it the same path whatever it was linked with.
             let is_module = run.module.as_ref() == Some(&unit.file);

@@ -17,7 +17,7 @@ const STRETCH_MIN: usize = 16;
 ///
 /// # Errors
 /// If it is not valid.
-pub(super) fn refine(module: &[u8]) -> Result<Vec<u8>> {
+pub(crate) fn refine(module: &[u8]) -> Result<Vec<u8>> {
     let (mut validator, mut code, mut sections) = (Validator::new(), CodeSection::new(), Vec::new());
     for payload in Parser::new(0).parse_all(module) {
         let payload = payload?;
