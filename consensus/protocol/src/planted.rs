@@ -1,7 +1,9 @@
 //! Planted bugs: the simulator must catch every one of them.
 //!
-//! Without the feature `planted` the functions here are constant `false` and the compiler removes the branches; the node
-//! is never built with it. With it, one bug at a time is switched on per thread.
+//! In a release build [`planted`] is the constant `false`, so the compiler removes the bugs. In the development profile, a test can switch on
+//! one bug at a time for its thread. The node never does.
+
+use std::cell::Cell;
 
 /// A known mistake, each taken from a schedule that breaks a naive version of the protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -182,31 +184,23 @@ impl Bug {
     ];
 }
 
-#[cfg(feature = "planted")]
-mod switch {
-    use super::Bug;
-    use std::cell::Cell;
+/// Whether this build contains the bugs. `build.rs` decides that by cargo's profile.
+pub const ARE_BUILT_IN: bool = cfg!(planted);
 
-    thread_local!(static PLANTED: Cell<Option<Bug>> = const { Cell::new(None) });
+thread_local!(static PLANTED: Cell<Option<Bug>> = const { Cell::new(None) });
 
-    /// Switches one bug on for this thread, or all off.
-    pub fn plant(bug: Option<Bug>) {
-        PLANTED.with(|cell| cell.set(bug));
-    }
-
-    /// Whether `bug` is on.
-    #[must_use]
-    pub fn planted(bug: Bug) -> bool {
-        PLANTED.with(Cell::get) == Some(bug)
-    }
+/// Switches one bug on for this thread, or all off.
+///
+/// # Panics
+/// In a release build, which contains no bug to switch on.
+pub fn plant(bug: Option<Bug>) {
+    assert!(ARE_BUILT_IN || bug.is_none(), "a release build contains no planted bugs");
+    PLANTED.set(bug);
 }
 
-#[cfg(feature = "planted")]
-pub use switch::{plant, planted};
-
-/// Whether `bug` is on: never, in a build without the feature.
-#[cfg(not(feature = "planted"))]
+/// Whether `bug` is on.
+#[inline]
 #[must_use]
-pub const fn planted(_bug: Bug) -> bool {
-    false
+pub fn planted(bug: Bug) -> bool {
+    ARE_BUILT_IN && PLANTED.get() == Some(bug)
 }

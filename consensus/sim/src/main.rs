@@ -10,6 +10,7 @@
 
 mod modes;
 
+use smt_consensus::planted::{ARE_BUILT_IN, Bug, plant};
 use smt_sim::run::{Options, Totals, Verdict, simulate, sweep};
 use smt_types::ShardAddress;
 use std::process::ExitCode;
@@ -27,7 +28,7 @@ const USAGE: &str = "smt-sim: seeded simulation of whole networks, with faults, 
   --liars N         a committee of nine with N Byzantine replicas, in each of these forms
   --seats           every seed replaces seats; with --no-seats none does, and otherwise a third
   --lying-sequencer a committee of nine whose first sequencer signs two entries at each position, while another member withholds
-  --planted NAME    with a known bug (built with --features planted); succeeds if a seed catches it
+  --planted NAME    with a known bug (not in a release build); succeeds if a seed catches it
 
 Vacuous seeds (no fault injected, or fewer than 500 payments certified in 30 s) do not count and are replaced by further ones.
 A failure prints the seed, the invariant, what was seen, and the command that runs it again. Exit code 1 on failure.";
@@ -180,9 +181,11 @@ fn summary(totals: &Totals, started: Instant) {
     }
 }
 
-#[cfg(feature = "planted")]
 fn planted(name: &str, arguments: &Arguments) -> ExitCode {
-    use smt_consensus::planted::{Bug, plant};
+    if !ARE_BUILT_IN {
+        eprintln!("smt-sim: a release build contains no planted bugs; build it without --release");
+        return ExitCode::from(2);
+    }
     let known = [&Bug::ALL[..], &Bug::PROGRESS].concat();
     let Some(&bug) = known.iter().find(|bug| format!("{bug:?}") == name) else {
         eprintln!("smt-sim: no planted bug {name}; there are {known:?}");
@@ -201,10 +204,4 @@ fn planted(name: &str, arguments: &Arguments) -> ExitCode {
     }
     eprintln!("{name} is not caught by {} seeds", arguments.wanted);
     ExitCode::FAILURE
-}
-
-#[cfg(not(feature = "planted"))]
-fn planted(_name: &str, _arguments: &Arguments) -> ExitCode {
-    eprintln!("smt-sim: build with --features planted");
-    ExitCode::from(2)
 }

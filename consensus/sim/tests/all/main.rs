@@ -19,6 +19,7 @@ mod liars;
 mod objects;
 mod order;
 mod pacing;
+mod planted;
 mod progress;
 mod prune;
 mod scenarios;

@@ -1,9 +1,6 @@
 //! Every planted bug is caught: by some seed, or, where few seeds come near it, by some short schedule around a contested slot.
-#![allow(missing_docs, clippy::unwrap_used, clippy::arithmetic_side_effects, reason = "tests")]
 
-#[path = "all/closings.rs"]
-mod closings;
-
+use crate::closings;
 use smt_consensus::planted::{Bug, plant};
 use smt_ledger::objects::built_in;
 use smt_sim::callers::{COUNT, add};
