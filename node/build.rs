@@ -1,4 +1,5 @@
-//! Lists the files that `smt-node object new` copies: the SDK for programs, and the examples that serve as templates.
+//! Lists the files that `smt-node object new` copies: the SDK for programs, and the examples that serve as templates. It also tells the
+//! program whether it is a release build.
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
@@ -19,6 +20,7 @@ const GENERATED: [&str; 6] = ["target", "node_modules", "dist", "generated", "ve
 const LOCKFILES: [&str; 1] = ["vote/package-lock.json"];
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
+    println!("cargo::rustc-env=BUILD_PROFILE={}", env::var("PROFILE")?);
     let (sdk, mut list) = (Path::new("../sdk"), String::new());
     for folder in TEMPLATES.iter().map(|name| sdk.join("examples").join(name)).chain([sdk.join("object")]) {
         // Integration tests name their package, and a template gets another name.

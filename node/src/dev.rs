@@ -2,6 +2,7 @@
 
 pub mod cli;
 pub mod network;
+mod proofs;
 pub mod settings;
 pub mod state;
 

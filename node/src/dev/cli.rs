@@ -1,9 +1,9 @@
 //! The command line of `smt-node dev`.
 
 use super::network::{DevNetwork, DevOptions};
+use super::proofs::Proofs;
 use super::settings::DevSettings;
 use super::state::StateDir;
-use crate::prove::child;
 use smt_base::config::{ConfigError, Layered};
 use smt_base::process::{self, Interrupts};
 use smt_consensus::prune::Retention;
@@ -97,8 +97,8 @@ pub struct DevCommand {
     /// Prove the network's state in a second process, which has the lowest priority and needs some gigabytes of memory [default: true]
     #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true", require_equals = true)]
     prove: Option<bool>,
-    /// Directory for the prover's keys. Compiled circuits in it are used instead of the installed ones
-    /// [default: $XDG_CACHE_HOME/smt-node]
+    /// Directory for the prover's keys. Compiled circuits in it are used instead of the installed ones. If one is missing from both,
+    /// proofs begin when it appears here [default: $XDG_CACHE_HOME/smt-node]
     #[arg(long, value_name = "DIR")]
     circuits: Option<PathBuf>,
     /// Print nothing but one JSON line on standard output, when the network is ready for payments.
@@ -191,26 +191,17 @@ impl DevCommand {
                 return Ok(ExitCode::SUCCESS);
             }
         }
-        let provable = if settings.prove {
-            child::provable(network.genesis(), settings.circuits.as_deref())
-        } else {
-            Err("the network was started with --prove=false".to_owned())
-        };
-        network.announce_prover(provable.clone().map(drop));
+        let endpoint = network.endpoints().first().map(|(_, addr)| url(*addr)).context("no replica has started")?;
+        let mut proofs = Proofs::start(&network, settings, &endpoint);
         for note in notes(&network, settings) {
             // Printed too when standard output is read by a program.
             say(&note);
         }
         if self.json {
-            print_json(&network, &provable)?
+            print_json(&network, &proofs)?
         } else {
-            print_human(&network, started, &provable)?
+            print_human(&network, started, &proofs)?
         }
-        let endpoints = network.endpoints();
-        let prover = endpoints
-            .first()
-            .filter(|_| provable.is_ok())
-            .map(|(_, addr)| child::spawn(settings.circuits.clone(), url(*addr)));
         let mut look = tokio::time::interval(Duration::from_millis(500));
         let failure = loop {
             tokio::select! {
@@ -219,12 +210,14 @@ impl DevCommand {
                     if let Some(failure) = network.failure() {
                         break Some(failure);
                     }
+                    if proofs.can_start() {
+                        proofs = Proofs::start(&network, settings, &endpoint);
+                        say(&format!("proofs   {proofs}"));
+                    }
                 }
             }
         };
-        if let Some(prover) = prover {
-            prover.abort();
-        }
+        drop(proofs);
         if let Some((node, reason)) = failure {
             process::end(network.stop(), &mut interrupts).await;
             anyhow::bail!("replica {node} has stopped: {reason}");
@@ -279,13 +272,15 @@ fn notes(network: &DevNetwork, settings: &DevSettings) -> Vec<String> {
     let slow = is_slow.then(|| {
         format!("note: epochs of {epoch_ms} ms, so that this machine keeps up with so many replicas. --epoch-ms changes that")
     });
-    moved.into_iter().chain(open).chain(slow).collect()
+    let unoptimised = (env!("BUILD_PROFILE") != "release").then(|| {
+        "note: this is a development build, which is several times slower than a release. To measure or to put load on it, use \
+         `./scripts/run --release` or `cargo run --release -- dev`"
+            .to_owned()
+    });
+    moved.into_iter().chain(open).chain(slow).chain(unoptimised).collect()
 }
 
-/// The name of the circuit, or why there are no proofs.
-type Provable = Result<&'static str, String>;
-
-fn print_json(network: &DevNetwork, provable: &Provable) -> anyhow::Result<()> {
+fn print_json(network: &DevNetwork, proofs: &Proofs) -> anyhow::Result<()> {
     let rpc: Vec<_> = network
         .endpoints()
         .iter()
@@ -311,24 +306,20 @@ fn print_json(network: &DevNetwork, provable: &Provable) -> anyhow::Result<()> {
         "state": network.state().path(),
         "rpc": rpc,
         "keys": keys,
-        "circuit": provable.as_ref().ok(),
+        "circuit": proofs.circuit(),
     });
     print(&line.to_string()).context("writing to standard output")
 }
 
-fn print_human(network: &DevNetwork, started: Instant, provable: &Provable) -> anyhow::Result<()> {
+fn print_human(network: &DevNetwork, started: Instant, proofs: &Proofs) -> anyhow::Result<()> {
     let mut text = String::new();
     let resumed = if network.state().is_resumed() { "resumed" } else { "new" };
     text.push_str(&format!(
-        "\nsmt-node dev: {} ({resumed})\ngenesis  {}\nnetwork  {}\nstate    {}\nproofs   {}\n\n",
+        "\nsmt-node dev: {} ({resumed})\ngenesis  {}\nnetwork  {}\nstate    {}\nproofs   {proofs}\n\n",
         network.shape(),
         network.genesis_hash(),
         network.genesis().network,
         network.state().path().display(),
-        match provable {
-            Ok(name) => format!("made beside this process ({name}, INSECURE development key)"),
-            Err(why) => format!("none: {why}"),
-        },
     ));
     if let Some((_, first)) = network.endpoints().first() {
         text.push_str(&format!("in your browser: {}\n\n", url(*first)));

@@ -20,6 +20,20 @@ const PAUSE_MAX: Duration = Duration::from_secs(60);
 /// # Errors
 /// Why it cannot be proven, for people.
 pub fn provable(genesis: &Genesis, circuits: Option<&Path>) -> Result<&'static str, String> {
+    let key = key_of(genesis)?;
+    for circuit in key.circuits() {
+        find_circuit(circuits, circuit.name).map_err(|error| error.to_string())?;
+    }
+    Ok(key.circuit(ShardAddress::ROOT).name)
+}
+
+/// The names of the circuits that this network's prover needs. There are none if the network has no key for proofs.
+#[must_use]
+pub fn needed_circuits(genesis: &Genesis) -> Vec<&'static str> {
+    key_of(genesis).iter().flat_map(NetworkKey::circuits).map(|circuit| circuit.name).collect()
+}
+
+fn key_of(genesis: &Genesis) -> Result<NetworkKey, String> {
     let replicas = genesis.committees.first().map_or(0, |committee| committee.len());
     if LightKey::of(genesis).map_err(|error| error.to_string())?.is_none() {
         return Err(if genesis.is_development() {
@@ -28,11 +42,7 @@ pub fn provable(genesis: &Genesis, circuits: Option<&Path>) -> Result<&'static s
             "the genesis has no verifying key; the description of a network names it as verifying_key".to_owned()
         });
     }
-    let key = NetworkKey::of(genesis).map_err(|error| error.to_string())?.ok_or("the genesis has no verifying key")?;
-    for circuit in key.circuits() {
-        find_circuit(circuits, circuit.name).map_err(|error| error.to_string())?;
-    }
-    Ok(key.circuit(ShardAddress::ROOT).name)
+    Ok(NetworkKey::of(genesis).map_err(|error| error.to_string())?.ok_or("the genesis has no verifying key")?)
 }
 
 /// Keeps a prover running for the node at `url`. Aborting the task stops it.

@@ -103,7 +103,30 @@ fn dev_starts_a_prover_with_the_installed_circuit_unless_told_not_to() {
     assert_eq!(start("--json --prove=false").ready::<Value>(PATIENCE).unwrap()["circuit"], Value::Null);
     let dev = start("--json");
     assert_eq!(dev.ready::<Value>(PATIENCE).unwrap()["circuit"], "step-3-3-2");
-    await_prover(&dev);
+    await_prover(&dev, CIRCUITS);
+}
+
+#[test]
+fn dev_serves_without_its_circuit_and_starts_the_prover_when_that_appears() {
+    let machine = Machine::new();
+    let dev = Process::spawn("dev", machine.command("dev --shards 1 --rpc-port 0 --circuits late"), None).unwrap();
+    let line = dev.wait_for(PATIENCE, |line| line.starts_with("proofs").then(|| line.to_owned())).unwrap();
+    assert!(line.contains("begin when step-3-3-2 has been compiled into") && line.ends_with("late"), "{line}");
+    dev.wait_for(PATIENCE, |line| line.starts_with("takes payments").then_some(())).unwrap();
+
+    fs::create_dir(machine.path("late")).unwrap();
+    fs::write(machine.path("packed"), PACKED).unwrap();
+    fs::rename(machine.path("packed"), machine.path("late/step-3-3-2.r1cs.br")).unwrap();
+    await_prover(&dev, "late");
+}
+
+#[test]
+fn dev_says_whether_it_is_a_release_build() {
+    let machine = Machine::new();
+    let dev = Process::spawn("dev", machine.command("dev --shards 1 --rpc-port 0 --json"), None).unwrap();
+    dev.ready::<Value>(PATIENCE).unwrap();
+    let is_release = Path::new(PROGRAM).parent().unwrap().ends_with("release");
+    assert_eq!(dev.errors().contains("this is a development build"), !is_release, "{}", dev.errors());
 }
 
 #[test]
@@ -121,8 +144,8 @@ fn a_node_still_starts_its_prover_after_an_upgrade_has_replaced_the_program() {
 }
 
 /// A real proof takes minutes, so we recognise the prover by its refusal of another circuit.
-fn await_prover(dev: &Process) {
-    let refusal = format!("{CIRCUITS}/step-3-3-2.r1cs.br is not the circuit of this version");
+fn await_prover(dev: &Process, folder: &str) {
+    let refusal = format!("{folder}/step-3-3-2.r1cs.br is not the circuit of this version");
     eventually("the prover's refusal", PATIENCE, || dev.errors().find(&refusal).ok_or_else(|| dev.errors())).unwrap();
 }
 

@@ -1,0 +1,81 @@
+//! Decides whether a development network is proven, and starts its prover as soon as the circuits are there.
+//!
+//! Compiling a circuit takes minutes, and payments do not need it. So if the directory of `--circuits` still lacks one, the network starts
+//! anyway and the prover joins it later.
+
+use super::network::DevNetwork;
+use super::settings::DevSettings;
+use crate::installation::find_circuit;
+use crate::prove::child;
+use std::fmt;
+use std::path::PathBuf;
+use tokio::task::JoinHandle;
+
+/// The state of a development network's proofs. Dropping it stops the prover.
+pub(super) enum Proofs {
+    /// The network is not proven, for this reason.
+    Off(String),
+    /// The prover starts when these compiled circuits have appeared in the folder.
+    Waiting { names: Vec<&'static str>, folder: PathBuf },
+    /// The prover runs. `circuit` is that of the global proof.
+    On { circuit: &'static str, prover: JoinHandle<()> },
+}
+
+impl Proofs {
+    /// Starts a prover for the endpoint at `url` if that is wanted and possible now, and tells the network's clients.
+    pub(super) fn start(network: &DevNetwork, settings: &DevSettings, url: &str) -> Proofs {
+        let provable = if settings.prove {
+            child::provable(network.genesis(), settings.circuits.as_deref())
+        } else {
+            Err("the network was started with --prove=false".to_owned())
+        };
+        let names = child::needed_circuits(network.genesis());
+        match (provable, &settings.circuits) {
+            (Ok(circuit), folder) => {
+                network.announce_prover(Ok(()));
+                Proofs::On { circuit, prover: child::spawn(folder.clone(), url.to_owned()) }
+            }
+            (Err(_), Some(folder)) if settings.prove && !names.is_empty() => {
+                Proofs::Waiting { names, folder: folder.clone() }
+            }
+            (Err(why), _) => {
+                network.announce_prover(Err(why.clone()));
+                Proofs::Off(why)
+            }
+        }
+    }
+
+    /// Whether the circuits that were missing are there now, so that [`Proofs::start`] should be called again.
+    pub(super) fn can_start(&self) -> bool {
+        let Proofs::Waiting { names, folder } = self else { return false };
+        names.iter().all(|name| find_circuit(Some(folder), name).is_ok())
+    }
+
+    /// The circuit of the global proof, if the prover runs.
+    pub(super) fn circuit(&self) -> Option<&'static str> {
+        match self {
+            Proofs::On { circuit, .. } => Some(circuit),
+            _ => None,
+        }
+    }
+}
+
+impl fmt::Display for Proofs {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Proofs::Off(why) => write!(out, "none: {why}"),
+            Proofs::Waiting { names, folder } => {
+                write!(out, "begin when {} has been compiled into {}", names.join(" with "), folder.display())
+            }
+            Proofs::On { circuit, .. } => write!(out, "made beside this process ({circuit}, INSECURE development key)"),
+        }
+    }
+}
+
+impl Drop for Proofs {
+    fn drop(&mut self) {
+        if let Proofs::On { prover, .. } = self {
+            prover.abort();
+        }
+    }
+}
