@@ -416,7 +416,7 @@ def header_digest(H, data):
     address, epoch = r.number(4) << 40 | r.number(1) << 32 | r.number(4), r.number(8)
     _, supply, _, time, _ = r.take(64), r.number(8), r.take(40), r.number(8), r.take(9)
     committee, following, rules, more = element(r), element(r), r.number(2), element(r)
-    need((following, rules, more) == (committee, 0, 0), "what nothing uses yet")
+    need((following, rules, more) == (committee, 1, 0), "what the example does not use")
     levels = [[(r.number(16), r.number(16), r.number(8)) for _ in range(2)] for _ in range(r.number(4))]
     flows = [amount for level in reversed(levels) for sent, received, _ in level for amount in (sent, received)]
     r.take(32)
@@ -438,7 +438,7 @@ def genesis_hash(H, file, headers, key_hash):
         committees.append(poseidon_many([*halves(digest), *coordinates]))
     supply = sum((r.take(32), r.number(8))[1] for _ in range(r.number(4)))
     r.take(32 * r.number(4))
-    need(r.number(2) == 0, "rules")
+    need(r.number(2) == 1, "rules")
     r.take(20)
     need(r.number(1) == 0, "prices follow")
     need(r.number(4) == 0, "fee accounts follow")

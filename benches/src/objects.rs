@@ -281,7 +281,7 @@ impl Bench {
         let processes = Processes::start(&Spec { node, shape, layout, genesis_flags: "" }, dir, &|_, words| words)?;
         let first = processes.endpoints().first().context("no endpoints")?.rpc;
         let info = client(first).call::<methods::GetNodeInfo>(&Empty {})?;
-        let object = info.object.context("the network has no shared objects")?;
+        let object = info.object;
         let (_, address) = Address::parse(&object.0).context("the object's address")?;
         let key = |number| load_account(shape.seed, ShardAddress::ROOT, number);
         let payee = key(count).public().address();

@@ -44,7 +44,7 @@ impl Execution {
 
     /// Enters the next slice, its accounts into `trie` and its values into `objects`. Returns whether the cut is to be finished now: after several
     /// slices that is a step of its own.
-    pub(crate) fn enter(&mut self, trie: &mut Trie, objects: Option<&mut Objects>) -> bool {
+    pub(crate) fn enter(&mut self, trie: &mut Trie, objects: &mut Objects) -> bool {
         // Objects' rows differ in size, so they may need slices beyond the others' last one.
         let beyond = (!self.objects.is_entered()).then_some(usize::MAX);
         let Some(start) = self.starts.next().or(beyond) else { return true };
@@ -55,11 +55,9 @@ impl Execution {
         trie.update(&leaves).expect("the plan has checked keys and sums");
         let entries = self.plan.entries.iter().skip(start).take(self.slice);
         self.transactions.add(entries).expect("the plan has each slot once");
-        if let Some(objects) = objects {
-            objects.enter(&mut self.objects, self.slice);
-            let operations = self.objects.operations.iter().skip(start).take(self.slice);
-            self.transactions.add_operations(operations).expect("each operation runs once");
-        }
+        objects.enter(&mut self.objects, self.slice);
+        let operations = self.objects.operations.iter().skip(start).take(self.slice);
+        self.transactions.add_operations(operations).expect("each operation runs once");
         start == 0 && self.starts.len() == 0 && self.objects.is_entered()
     }
 }

@@ -1,11 +1,11 @@
 //! The genesis state of a whole network: epoch-0 headers, the root over them, and the genesis hash.
 
 use crate::error::LedgerError;
-use crate::ledger::ShardLedger;
+use crate::ledger::{ShardLedger, account_trie, genesis_accounts};
 use smt_types::crypto::Field;
 use smt_types::hierarchy::Tree;
 use smt_types::proof::StateParts;
-use smt_types::{Address, Amount, Committee, Genesis, Rules, ShardAddress, SnapshotHeader};
+use smt_types::{Address, Amount, Committee, Digest, Genesis, ShardAddress, SnapshotHeader};
 
 /// Where a network starts, as proofs and handshakes refer to it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -33,7 +33,8 @@ impl GenesisState {
     pub fn build(genesis: &Genesis, committees: &[Committee]) -> Result<GenesisState, LedgerError> {
         genesis.check_shape()?;
         let mut headers = Vec::with_capacity(committees.len());
-        let mut first = None;
+        // Shards begin with the same state but for their accounts. A ledger for each would have to search for its built-in objects' addresses.
+        let empty = ShardLedger::with_balances(ShardAddress::ROOT, genesis, std::iter::empty())?.0.parts();
         // Accounts ascend by address, and so by shard: one pass cuts them.
         let mut accounts = genesis.accounts.iter().copied().peekable();
         for (index, shard) in ShardAddress::all(genesis.level).enumerate() {
@@ -41,11 +42,8 @@ impl GenesisState {
             let committee = committee.ok_or(LedgerError::Committee { index, want: shard })?;
             let own = |(address, _): &(Address, Amount)| shard.contains(address);
             let balances = std::iter::from_fn(|| accounts.next_if(own));
-            // All shards begin with the same objects. Setting them up takes a search for addresses in the shard, so only the first does.
-            let rules = if first.is_none() { genesis.rules } else { Rules::PAYMENTS };
-            let parts = ShardLedger::with_balances(shard, genesis, rules, balances)?.0.parts();
-            let (objects, log) = *first.get_or_insert((parts.objects, parts.log));
-            let parts = StateParts { objects, log, ..parts };
+            let root = account_trie(shard, &genesis_accounts(balances))?.root();
+            let parts = StateParts { accounts: Digest(root.hash), supply: Amount(root.sum), ..empty };
             let header = SnapshotHeader::genesis(committee, parts.digest(), parts.supply);
             headers.push(SnapshotHeader { rules: genesis.rules, ..header });
         }

@@ -5,7 +5,7 @@ use crate::error::LedgerError;
 use crate::execution::Execution;
 use crate::link::{Link, link_changes, put_links};
 use crate::live::{Live, Transfer};
-use crate::objects::{self, LiveObjects, Objects, Settlement, States};
+use crate::objects::{self, LiveObjects, Objects, States};
 use crate::past::{CutAccounts, Past};
 use crate::plan::{Base, Planned};
 use crate::saved::Saved;
@@ -63,8 +63,7 @@ pub struct ShardLedger {
     /// What the store holds of the accounts.
     pub(crate) saved: Saved,
     past: Past,
-    /// On networks that have them.
-    pub(crate) objects: Option<Objects>,
+    pub(crate) objects: Objects,
     /// A cut that is kept readable.
     pub(crate) held: Option<Held>,
 }
@@ -75,20 +74,19 @@ impl ShardLedger {
     /// # Errors
     /// [`LedgerError::Accounts`] for a genesis that [`Genesis::check_shape`] refuses.
     pub fn genesis(genesis: &Genesis, shard: ShardAddress) -> Result<(ShardLedger, Snapshot), LedgerError> {
-        ShardLedger::with_balances(shard, genesis, genesis.rules, genesis.accounts_of(shard))
+        ShardLedger::with_balances(shard, genesis, genesis.accounts_of(shard))
     }
 
-    /// A ledger at epoch 0 with these balances, under `rules`.
+    /// A ledger at epoch 0 with these balances.
     pub(crate) fn with_balances(
         shard: ShardAddress,
         genesis: &Genesis,
-        rules: Rules,
         balances: impl Iterator<Item = (Address, Amount)>,
     ) -> Result<(ShardLedger, Snapshot), LedgerError> {
-        let accounts = balances.map(|(address, balance)| (address, Account { balance, next_seq: Seq(0) })).collect();
+        let accounts = genesis_accounts(balances);
         let levels = SierpinskiClock::new(shard.level());
         let limits = genesis.limits;
-        let objects = rules.has_objects().then(|| (rules, States::new(), LogPoint::default()));
+        let objects = (genesis.rules, States::new(), LogPoint::default());
         let fee_account = genesis.fee_account(shard);
         let parts = CutParts {
             limits,
@@ -117,13 +115,7 @@ impl ShardLedger {
         parts: CutParts,
     ) -> Result<ShardLedger, LedgerError> {
         let refused = |source| LedgerError::Accounts { shard, source };
-        if let Some((address, _)) = accounts.iter().find(|(address, _)| !shard.contains(address)) {
-            let (key, want) = (address.0, shard.level());
-            return Err(refused(smt_trie::UpdateError::ForeignKey { key, got: 0, want }));
-        }
-        let settings = Settings { root_depth: shard.level(), ..Settings::default() };
-        let leaves = accounts.iter().map(|(address, account)| (address.0, leaf_of(account)));
-        let trie = build_trie(settings, leaves).map_err(refused)?;
+        let trie = account_trie(shard, &accounts)?;
         let saved = Saved::default().whole(parts.epoch, accounts.len());
         let accounts =
             Accounts::new(accounts).map_err(|twice| refused(smt_trie::UpdateError::DuplicateKey { key: twice.0 }))?;
@@ -131,8 +123,7 @@ impl ShardLedger {
         if limits.prices.is_some() != fee_account.is_some_and(|account| shard.contains(&account)) {
             return Err(GenesisError::FeeAccounts.into());
         }
-        let objects = objects.map(|objects| Objects::new(shard, limits, epoch, objects)).transpose()?;
-        let objects = objects.map(|objects| objects.with_fee_account(fee_account));
+        let objects = Objects::new(shard, limits, epoch, objects)?.with_fee_account(fee_account);
         let small = || Trie::with_settings(Settings::small(0));
         let (mut outboxes, mut cursors) = (small(), small());
         put_links(&mut outboxes, &mut cursors, &links).map_err(refused)?;
@@ -168,7 +159,7 @@ impl ShardLedger {
     /// What S is made of at the newest cut. Cost: the hashes of [`History::root`]; the other roots are kept.
     #[must_use]
     pub fn parts(&self) -> StateParts {
-        let (objects, log) = self.objects.as_ref().map(Objects::parts).unwrap_or_default();
+        let (objects, log) = self.objects.parts();
         StateParts {
             accounts: Digest(self.root.hash),
             supply: self.supply(),
@@ -238,10 +229,10 @@ impl ShardLedger {
         (!self.is_executing()).then(|| AccountProof::new(self.parts(), &self.trie.prove(&address.0)))
     }
 
-    /// The live state of all objects; none on networks without them. Copy it to read on another thread.
+    /// The live state of all objects. Copy it to read on another thread.
     #[must_use]
-    pub fn live_objects(&self) -> Option<&LiveObjects> {
-        self.objects.as_ref().map(Objects::live)
+    pub fn live_objects(&self) -> &LiveObjects {
+        self.objects.live()
     }
 
     /// Checks quotas, deposits and the objects' balances: see [`LiveObjects::audit`].
@@ -250,14 +241,14 @@ impl ShardLedger {
     /// What is wrong with them.
     pub fn audit_objects(&self) -> Result<(), String> {
         let account = |address: &Address| self.cut_account(address).unwrap_or_default().balance;
-        self.live_objects().map_or(Ok(()), |live| live.audit(account))
+        self.live_objects().audit(account)
     }
 
     /// All objects as they were some time before an entry of the log, to run it again. `None` if that is not remembered: it is for some minutes, and
     /// not beyond the start of the process.
     #[must_use]
     pub fn objects_before(&self, position: u64) -> Option<LiveObjects> {
-        self.objects.as_ref()?.before(position)
+        self.objects.before(position)
     }
 
     /// A piece of an object's state, or its absence, at the cut of `epoch`, provable against that cut's header. `None` for cuts that are not
@@ -265,7 +256,7 @@ impl ShardLedger {
     #[must_use]
     pub fn object_proof(&self, epoch: Epoch, object: &Address, key: &[u8]) -> Option<ObjectProof> {
         let parts = self.parts_at(epoch)?;
-        let (value, proof) = self.objects.as_ref()?.prove(epoch, object, key)?;
+        let (value, proof) = self.objects.prove(epoch, object, key)?;
         Some(ObjectProof::new(parts, value, &proof))
     }
 
@@ -291,9 +282,9 @@ impl ShardLedger {
     /// The store's record of the newest cut.
     pub(crate) fn meta_write(&self, saved: Saved) -> Write {
         let (history, levels) = (self.history.clone(), self.levels.clone());
-        let log = self.objects.as_ref().map(|objects| (objects.rules(), objects.parts().1));
+        let (rules, log) = (self.objects.rules(), self.objects.parts().1);
         let ShardLedger { shard, limits, fee_account, epoch, .. } = *self;
-        Meta { shard, limits, fee_account, epoch, history, levels, saved, log }.write()
+        Meta { shard, limits, fee_account, epoch, history, levels, saved, rules, log }.write()
     }
 
     fn base(&self) -> Base<'_> {
@@ -327,18 +318,10 @@ impl ShardLedger {
         history::extend(&mut self.history, &transactions, writes);
         writes.extend(plan.outgoing.iter().map(|(peer, number, credit)| store::outbox_write(*peer, *number, credit)));
         writes.extend(plan.links.iter().map(|(peer, link)| store::link_write(*peer, link)));
-        if let Some(state) = &mut self.objects {
-            writes
-                .extend(state.finish(epoch, objects).into_iter().map(|row| store::object_write(self.saved.side, row)));
-        }
-        match (rules, &mut self.objects) {
-            (Some(rules), Some(objects)) => objects.change_rules(rules),
-            (Some(rules), None) if rules.has_objects() => {
-                let objects = Objects::new(self.shard, self.limits, epoch, (rules, States::new(), LogPoint::default()));
-                self.objects =
-                    Some(objects.expect("an empty trie can always be built").with_fee_account(self.fee_account));
-            }
-            _ => {}
+        let rows = self.objects.finish(epoch, objects);
+        writes.extend(rows.into_iter().map(|row| store::object_write(self.saved.side, row)));
+        if let Some(rules) = rules {
+            self.objects.change_rules(rules);
         }
         writes.push(self.meta_write(self.saved));
         let changes = link_changes(&plan.links);
@@ -405,9 +388,9 @@ impl Ledger for ShardLedger {
         assert_eq!(Some(value.epoch), self.epoch.next(), "cuts of shard {} are consecutive", self.shard);
         let key = Planned::key(value, payments, credits);
         // The check could not know what objects send: their entries need not have been final then.
-        let mut sent = self.objects.as_ref().map(|objects| objects.sent(value.log.end)).unwrap_or_default();
+        let mut sent = self.objects.sent(value.log.end);
         // Nor how many arrivals those entries leave waiting.
-        let room = self.objects.as_ref().map_or(usize::MAX, |objects| objects.room(value.log.end));
+        let room = self.objects.room(value.log.end);
         let holds = |planned: &Planned| planned.key == key && sent.is_empty() && planned.plan.for_objects.len() <= room;
         let mut plan = match self.planned.take().filter(holds) {
             Some(planned) => planned.plan,
@@ -419,14 +402,13 @@ impl Ledger for ShardLedger {
         let arrivals =
             Arrivals { joined: take(&mut plan.joined), credited: take(&mut plan.credited), paid: sent, fees };
         let brought = objects::arrivals(value.epoch, value.dense.time_us, &plan.for_objects);
-        let settle = |objects: &Objects| objects.settle(value.log.end, brought);
-        let objects = self.objects.as_ref().map_or_else(Settlement::default, settle).at(value.dense.time_us);
+        let objects = self.objects.settle(value.log.end, brought).at(value.dense.time_us);
         self.execution = Some(Execution::new(value.epoch, plan, objects, self.supply(), slice));
         Ok(arrivals)
     }
 
     fn continue_cut(&mut self, writes: &mut Vec<Write>) -> Option<Snapshot> {
-        let is_last = self.execution.as_mut()?.enter(&mut self.trie, self.objects.as_mut());
+        let is_last = self.execution.as_mut()?.enter(&mut self.trie, &mut self.objects);
         let execution = self.execution.take_if(|_| is_last)?;
         Some(self.finish(execution, writes))
     }
@@ -436,7 +418,7 @@ impl Ledger for ShardLedger {
     }
 
     fn rules(&self) -> Rules {
-        self.objects.as_ref().map_or(Rules::PAYMENTS, Objects::rules)
+        self.objects.rules()
     }
 
     fn change_rules(&mut self, rules: Rules) {
@@ -462,61 +444,58 @@ impl Ledger for ShardLedger {
     }
 
     fn lane(&self, lane: &LaneId) -> Option<LaneState> {
-        self.live_objects()?.lane(lane)
+        self.live_objects().lane(lane)
     }
 
     fn next_seq(&self, lane: &LaneId) -> Seq {
-        self.live_objects().map_or(Seq(0), |live| live.next_seq(lane))
+        self.live_objects().next_seq(lane)
     }
 
     fn log_time_us(&self) -> u64 {
-        self.live_objects().map_or(0, LiveObjects::time_us)
+        self.live_objects().time_us()
     }
 
     fn ran(&self) -> u64 {
-        self.live_objects().map_or(0, LiveObjects::ran)
+        self.live_objects().ran()
     }
 
     fn tasks(&self, time_us: u64, limit: usize) -> Vec<Task> {
-        self.live_objects().map(|live| live.tasks(time_us, limit)).unwrap_or_default()
+        self.live_objects().tasks(time_us, limit)
     }
 
     fn tasks_from(&self, first: &Item, time_us: u64, limit: usize) -> Vec<Item> {
-        self.live_objects().map(|live| live.tasks_from(first, time_us, limit)).unwrap_or_default()
+        self.live_objects().tasks_from(first, time_us, limit)
     }
 
     fn budget(&self) -> Budget {
-        self.live_objects().map(LiveObjects::budget).unwrap_or_default()
+        self.live_objects().budget()
     }
 
     fn uncut_bytes(&self) -> u64 {
-        self.objects.as_ref().map_or(0, Objects::uncut_bytes)
+        self.objects.uncut_bytes()
     }
 
     fn holder(&self, operation: &Operation) -> Address {
-        let is_registry = self.live_objects().is_some_and(|live| live.registry == operation.object);
+        let is_registry = self.live_objects().registry == operation.object;
         if is_registry { operation.caller.address() } else { operation.object }
     }
 
     fn units(&self, holder: &Address) -> u32 {
-        self.live_objects().map_or(1, |live| live.units(holder))
+        self.live_objects().units(holder)
     }
 
     fn has_quota(&self, operation: &Operation) -> bool {
-        let registry = self.live_objects().filter(|live| live.registry == operation.object);
-        registry.is_none_or(|live| {
-            live.may_call_registry(&operation.caller.address(), operation.method, &operation.arguments)
-        })
+        let live = self.live_objects();
+        live.registry != operation.object
+            || live.may_call_registry(&operation.caller.address(), operation.method, &operation.arguments)
     }
 
-    fn lend_objects(&mut self) -> Option<Arc<dyn Runner>> {
-        self.objects.as_mut().map(Objects::lend)
+    fn lend_objects(&mut self) -> Arc<dyn Runner> {
+        self.objects.lend()
     }
 
     fn return_objects(&mut self, changes: ObjectChanges) {
-        if let Some(objects) = &mut self.objects {
-            objects.take_back(changes);
-        }
+        self.objects.take_back(changes);
     }
 }
 
@@ -528,6 +507,23 @@ pub(crate) struct CutParts {
     pub(crate) links: BTreeMap<ShardAddress, Link>,
     pub(crate) history: History,
     pub(crate) levels: SierpinskiClock,
-    /// The network's rules, states of objects, and the end of the log; on networks that have them.
-    pub(crate) objects: Option<(Rules, States, LogPoint)>,
+    /// The network's rules, states of objects, and the end of the log.
+    pub(crate) objects: (Rules, States, LogPoint),
+}
+
+/// The accounts that a genesis makes of these balances.
+pub(crate) fn genesis_accounts(balances: impl Iterator<Item = (Address, Amount)>) -> Vec<(Address, Account)> {
+    balances.map(|(address, balance)| (address, Account { balance, next_seq: Seq(0) })).collect()
+}
+
+/// Builds the trie over the accounts of `shard`.
+pub(crate) fn account_trie(shard: ShardAddress, accounts: &[(Address, Account)]) -> Result<Trie, LedgerError> {
+    let refused = |source| LedgerError::Accounts { shard, source };
+    if let Some((address, _)) = accounts.iter().find(|(address, _)| !shard.contains(address)) {
+        let (key, want) = (address.0, shard.level());
+        return Err(refused(smt_trie::UpdateError::ForeignKey { key, got: 0, want }));
+    }
+    let settings = Settings { root_depth: shard.level(), ..Settings::default() };
+    let leaves = accounts.iter().map(|(address, account)| (address.0, leaf_of(account)));
+    build_trie(settings, leaves).map_err(refused)
 }

@@ -15,7 +15,7 @@
 //! | outbox | root of a trie: key = H(OutboxKey, destination), value = canonical [`Channel`](smt_types::credit::Channel), sum 0; destinations ever paid |
 //! | cursors | the same under H(CursorKey, source): sources ever consumed |
 //! | history | the accumulator over all epochs' transaction tries, see [`history`] |
-//! | objects | root of the trie over all shared objects' states, see [`objects`]; zeros on networks without them |
+//! | objects | root of the trie over all shared objects' states, see [`objects`] |
 //! | log | the last entry of the ordered log that this state holds |
 //!
 //! # A cut

@@ -9,7 +9,6 @@
 use crate::error::LedgerError;
 use crate::history;
 use crate::ledger::{CutParts, ShardLedger};
-use crate::objects::LiveObjects;
 use crate::store::{link_write, object_write, read_links, read_meta};
 use smt_consensus::archive;
 use smt_consensus::ports::{Reader, Write};
@@ -25,7 +24,7 @@ impl ShardLedger {
 
     /// The accounts and the objects' rows, made one at a time. They have no effect on a store until [`ShardLedger::replacing`] follows.
     pub fn bulk(&self) -> impl Iterator<Item = Write> {
-        let rows = self.live_objects().into_iter().flat_map(LiveObjects::all);
+        let rows = self.live_objects().all();
         let rows = rows.map(|(key, value)| object_write(self.saved.side, (key, Some(value.to_vec()))));
         self.saved.pages(&self.trie).chain(rows)
     }
@@ -81,7 +80,7 @@ impl ShardLedger {
         let accounts = meta.saved.load(meta.epoch, reader)?;
         let links = read_links(shard, reader)?;
         let rows = archive::rows(reader, meta.saved.side.objects(), &[], &[]);
-        let objects = meta.log.map(|(rules, end)| (rules, rows.collect(), end));
+        let objects = (meta.rules, rows.collect(), meta.log);
         let parts = CutParts {
             limits: meta.limits,
             fee_account: meta.fee_account,

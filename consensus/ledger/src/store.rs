@@ -8,7 +8,7 @@
 //! | `HistoryNode` | height u8, index u64 big endian | hash of that complete subtree of the history |
 //! | `Object` | object ‖ key | value |
 //! | `SecondAccount`, `SecondObject` | as `Account` and `Object` | the same on the store's other side, see `saved.rs` |
-//! | `LedgerMeta` | `cut` | shard, limits, fee account, epoch, history accumulator, per-level sums, end of the log |
+//! | `LedgerMeta` | `cut` | shard, limits, fee account, epoch, history accumulator, per-level sums, rules, end of the log |
 //!
 //! All values are canonical bytes. The ledger never reads outbox credits back: the protocol reads them from the store when it sends them.
 
@@ -29,8 +29,8 @@ use std::collections::BTreeMap;
 const META_KEY: &[u8] = b"cut";
 
 /// Longest meta record: shard 5 B, limits 37 B, fee account 33 B, epoch 8 B, history 8 B and at most 48 hashes, at most 9 levels of two entries of
-/// 40 B, and their count; what is saved of the accounts, 21 B; the end of the log, 41 B.
-const META_BYTES_MAX: usize = 5 + 37 + 33 + 8 + 8 + 48 * 32 + 4 + 9 * 2 * 40 + 21 + 41;
+/// 40 B, and their count; what is saved of the accounts, 21 B; the rules, 2 B; the end of the log, 40 B.
+const META_BYTES_MAX: usize = 5 + 37 + 33 + 8 + 8 + 48 * 32 + 4 + 9 * 2 * 40 + 21 + 2 + 40;
 
 #[derive(BorshSerialize, BorshDeserialize)]
 pub(crate) struct Meta {
@@ -41,8 +41,9 @@ pub(crate) struct Meta {
     pub(crate) history: History,
     pub(crate) levels: SierpinskiClock,
     pub(crate) saved: Saved,
-    /// The network's rules and the end of the log. None on networks without objects.
-    pub(crate) log: Option<(Rules, LogPoint)>,
+    pub(crate) rules: Rules,
+    /// The end of the log.
+    pub(crate) log: LogPoint,
 }
 
 impl Meta {

@@ -162,9 +162,6 @@ pub struct Done {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum Unordered {
-    /// The network has none.
-    #[error("this network has no shared objects")]
-    NoObjects,
     /// Signed for another network.
     #[error("operation is for network {got}, this is network {want}")]
     WrongNetwork {

@@ -173,7 +173,7 @@ impl Order {
         let progress = Progress { appointed_at, final_at, waiting_since: self.waiting_since(cx), suspecting };
         let is_late =
             || suspects_from(&self.log, &progress, cx.round_trip()).is_some_and(|from| from <= self.caught_up_at(cx));
-        cx.ledger.rules().has_objects() && (epoch.announced.is_some() || is_late())
+        epoch.announced.is_some() || is_late()
     }
 
     /// What this replica lacks of the log: what the cut under way names, or what others may have while nothing goes on here.
@@ -183,9 +183,6 @@ impl Order {
         mut named: impl Iterator<Item = smt_types::LogPoint>,
         missing: &mut Vec<Missing>,
     ) {
-        if !cx.ledger.rules().has_objects() {
-            return;
-        }
         let (ready, last) = (self.log.ready(), self.log.last_final());
         let is_open = self.waiting_since(cx).is_some() || self.log.end().position > last.position;
         let is_idle = self.caught_up_at(cx) >= self.final_at.saturating_add(cx.wait_us(Wait::Resend));

@@ -460,9 +460,9 @@ pub trait Ledger {
     /// False for a call of the registry by a key that needs a quota and has none.
     fn has_quota(&self, operation: &Operation) -> bool;
 
-    /// A copy of the live objects for the executor; `None` on networks without them. They stay as they are until [`Ledger::return_objects`]:
+    /// A copy of the live objects for the executor. They stay as they are until [`Ledger::return_objects`]:
     /// what cuts bring for them meanwhile is added then.
-    fn lend_objects(&mut self) -> Option<Arc<dyn Runner>>;
+    fn lend_objects(&mut self) -> Arc<dyn Runner>;
 
     /// Takes what entries have done to that copy. A cut takes the changes of the entries up to its end, all of which are back by then.
     fn return_objects(&mut self, changes: ObjectChanges);

@@ -250,8 +250,6 @@ fn out_of_place(parts: &Parts, cx: &Cx<'_>, message: &Message) -> Option<Ignored
     let is_signed_log = matches!(message, Message::Entry(..) | Message::LogVote(_) | Message::LogCertificate(_));
     if !message.is_of(&cx.id.committee) || (is_signed_log && parts.epoch.is_closed(cx.id)) {
         Some(Ignored::OtherCommittee)
-    } else if (is_signed_log || matches!(message, Message::Operations(_))) && !cx.ledger.rules().has_objects() {
-        Some(Ignored::Early)
     } else {
         parts.epoch.rests_on_left_out(cx.id, message).then_some(Ignored::LeftOut)
     }

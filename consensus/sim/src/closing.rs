@@ -9,7 +9,7 @@ use crate::callers::{COUNT, add};
 use crate::keys;
 use crate::lab::{Lab, Mail, pay};
 use crate::run::guarded;
-use crate::shape::{Shape, shape_under};
+use crate::shape::{Shape, shape};
 use crate::watch::{Broken, Check, Watch};
 use smt_consensus::replica::Voting;
 use smt_ledger::objects::built_in;
@@ -176,8 +176,8 @@ enum Change {
     Rotated(usize),
     /// A newcomer takes this seat while its machine runs.
     Moved(usize),
-    /// These rules of genesis give way to the next ones.
-    Rules(Rules),
+    /// The rules of genesis give way to the next ones.
+    Rules,
 }
 
 /// A network, and what changes in its first shard. Replica 0 is the sequencer; replicas 1 and 2 propose the two cuts.
@@ -193,7 +193,7 @@ pub struct Scene {
 }
 
 /// All scenes. In those of nine, each replica that runs is needed.
-pub const SCENES: [Scene; 9] = [
+pub const SCENES: [Scene; 8] = [
     Scene { name: "wiped", level: 0, replicas: 3, dead: 0, change: Change::Wiped(2) },
     Scene { name: "sequencer", level: 0, replicas: 3, dead: 0, change: Change::Wiped(0) },
     Scene { name: "rotated", level: 0, replicas: 3, dead: 0, change: Change::Rotated(0) },
@@ -201,8 +201,7 @@ pub const SCENES: [Scene; 9] = [
     Scene { name: "credits", level: 1, replicas: 3, dead: 0, change: Change::Wiped(1) },
     Scene { name: "nine-wiped", level: 0, replicas: 9, dead: 1, change: Change::Wiped(2) },
     Scene { name: "nine-rotated", level: 0, replicas: 9, dead: 2, change: Change::Rotated(0) },
-    Scene { name: "objects", level: 0, replicas: 3, dead: 0, change: Change::Rules(Rules::PAYMENTS) },
-    Scene { name: "drill", level: 0, replicas: 3, dead: 0, change: Change::Rules(Rules::OBJECTS) },
+    Scene { name: "drill", level: 0, replicas: 3, dead: 0, change: Change::Rules },
 ];
 
 /// What goes wrong in a hop. Messages are counted in the order in which they arrive.
@@ -247,14 +246,13 @@ impl Scene {
 
     /// The network when the reports for the announcing cut are on their way. Payments between shards are in them.
     fn start(&self) -> Play {
-        let rules = if let Change::Rules(rules) = self.change { rules } else { Rules::OBJECTS };
-        let mut trial = Trial::new(&shape_under(self.level, self.replicas, rules));
+        let mut trial = Trial::new(&shape(self.level, self.replicas));
         let lab = &mut trial.lab;
         (self.replicas - self.dead..self.replicas).for_each(|node| lab.stop(node));
         let change = match self.change {
             Change::Wiped(old) | Change::Moved(old) => lab.newcomer(old).1,
             Change::Rotated(node) => lab.rotate(node, 1_000),
-            Change::Rules(rules) => Reconfiguration::Rules(Rules(rules.0 + 1)),
+            Change::Rules => Reconfiguration::Rules(Rules::DRILL),
         };
         let last = lab.shape.shards.len() * self.replicas - 1;
         let (here, there) = (lab.owner(0, 9), lab.owner(last, 8));

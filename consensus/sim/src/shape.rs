@@ -56,30 +56,22 @@ pub struct Shape {
 /// The shape with 3^`level` shards of `replicas` replicas. Built once: genesis costs a millisecond a shard.
 #[must_use]
 pub fn shape(level: u8, replicas: usize) -> Arc<Shape> {
-    shape_under(level, replicas, Rules::OBJECTS)
+    shape_with(level, replicas, Limits::DEVELOPMENT)
 }
 
-/// The same with other rules at genesis.
+/// The same with other limits.
 #[must_use]
-pub fn shape_under(level: u8, replicas: usize, rules: Rules) -> Arc<Shape> {
-    shape_with(level, replicas, rules, Limits::DEVELOPMENT)
-}
-
-/// The same with other limits too.
-#[must_use]
-pub fn shape_with(level: u8, replicas: usize, rules: Rules, limits: Limits) -> Arc<Shape> {
+pub fn shape_with(level: u8, replicas: usize, limits: Limits) -> Arc<Shape> {
     static SHAPES: Mutex<Vec<Arc<Shape>>> = Mutex::new(Vec::new());
     let mut shapes = SHAPES.lock().unwrap_or_else(PoisonError::into_inner);
-    let is_it = |shape: &&Arc<Shape>| {
-        (shape.level, shape.replicas, shape.genesis.rules, shape.genesis.limits) == (level, replicas, rules, limits)
-    };
+    let is_it = |shape: &&Arc<Shape>| (shape.level, shape.replicas, shape.genesis.limits) == (level, replicas, limits);
     shapes.iter().find(is_it).cloned().unwrap_or_else(|| {
-        shapes.push(Arc::new(build(level, replicas, rules, limits)));
+        shapes.push(Arc::new(build(level, replicas, limits)));
         shapes[shapes.len() - 1].clone()
     })
 }
 
-fn build(level: u8, replicas: usize, rules: Rules, limits: Limits) -> Shape {
+fn build(level: u8, replicas: usize, limits: Limits) -> Shape {
     let shards: Vec<ShardAddress> = ShardAddress::all(level).collect();
     let mut owners: Vec<Owner> = Vec::new();
     let mut number = 0;
@@ -114,7 +106,7 @@ fn build(level: u8, replicas: usize, rules: Rules, limits: Limits) -> Shape {
         committees: Bounded::truncated((0..shards.len()).map(|s| Bounded::truncated(keys_of(s))).collect()),
         accounts: Bounded::truncated(accounts),
         faucets: Bounded::default(),
-        rules,
+        rules: Rules::OBJECTS,
         limits,
         fee_accounts: Bounded::truncated(fee_accounts),
         access: smt_types::Access::Open,

@@ -298,7 +298,7 @@ impl World {
         };
         faults.draw_hostile(seed);
         let limits = if faults.hostile { hostile::LIMITS } else { limits };
-        let shape = shape_with(faults.level, faults.replicas, smt_types::Rules::OBJECTS, limits);
+        let shape = shape_with(faults.level, faults.replicas, limits);
         let mut nodes = Vec::new();
         for shard in &shape.shards {
             for replica in 0..shape.replicas {

@@ -176,7 +176,7 @@ pub enum GenesisError {
     #[error("an epoch of {0} ms is outside 20 ms to 1 h")]
     Epoch(u32),
     /// Rules that this program does not know.
-    #[error("the network has rules {0}; this program knows rules up to {known}: install a newer release", known = Rules::NEWEST)]
+    #[error("the network has rules {0}; this program knows rules 1 to {known}: install a release that knows them", known = Rules::NEWEST)]
     Rules(Rules),
     /// A limit or price that no network can work with.
     #[error(transparent)]
@@ -187,7 +187,7 @@ pub enum GenesisError {
 }
 
 impl Genesis {
-    /// The simplest development network: payments only, epochs of one second, no faucet.
+    /// The simplest development network: the first rules, epochs of one second, no faucet.
     #[must_use]
     pub fn development(
         network: NetworkId,
@@ -195,7 +195,7 @@ impl Genesis {
         committees: Bounded<Bounded<ReplicaKeys, MAX_REPLICAS>, 19_683>,
         accounts: Bounded<(Address, Amount), MAX_GENESIS_ACCOUNTS>,
     ) -> Genesis {
-        let (purpose, faucets, rules) = (Purpose::Development, Bounded::default(), Rules::PAYMENTS);
+        let (purpose, faucets, rules) = (Purpose::Development, Bounded::default(), Rules::OBJECTS);
         Genesis {
             network,
             purpose,
@@ -303,7 +303,7 @@ impl Genesis {
         if !(20..=3_600_000).contains(&self.epoch_ms) {
             return Err(GenesisError::Epoch(self.epoch_ms));
         }
-        if self.rules > Rules::NEWEST {
+        if !(Rules::OBJECTS..=Rules::NEWEST).contains(&self.rules) {
             return Err(GenesisError::Rules(self.rules));
         }
         let want = 3usize.checked_pow(u32::from(self.level)).ok_or(GenesisError::Level(self.level))?;
@@ -357,4 +357,20 @@ impl Genesis {
 /// An object cannot be a fee account: its program would never learn of the money.
 fn can_collect(shard: ShardAddress, address: &Address) -> bool {
     shard.contains(address) && !address.is_object()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_genesis_with_unknown_rules_is_refused() {
+        let committees = Bounded::truncated(vec![Bounded::default()]);
+        let base = Genesis::development(NetworkId(7), 0, committees, Bounded::default());
+        let check = |rules| Genesis { rules, ..base.clone() }.check_shape();
+        assert_eq!((check(Rules::OBJECTS), check(Rules::NEWEST)), (Ok(()), Ok(())));
+        for rules in [Rules(0), Rules::NEWEST.next().unwrap()] {
+            assert_eq!(check(rules), Err(GenesisError::Rules(rules)));
+        }
+    }
 }

@@ -71,7 +71,7 @@ impl SnapshotHeader {
             dense: DenseTime::ZERO,
             committee: committee.element(),
             next: committee.element(),
-            rules: Rules::PAYMENTS,
+            rules: Rules::OBJECTS,
             more: Field::ZERO,
             levels: SierpinskiClock::new(committee.shard().level()),
             links: LinkChanges::default().digest(),

@@ -53,20 +53,12 @@ number! {
 }
 
 impl Rules {
-    /// Payments, and no shared objects.
-    pub const PAYMENTS: Rules = Rules(0);
-    /// Payments and shared objects.
+    /// The first rules: payments and shared objects.
     pub const OBJECTS: Rules = Rules(1);
     /// The same as [`Rules::OBJECTS`]. With them, node operators and tests can practise a change of rules while objects run.
     pub const DRILL: Rules = Rules(2);
     /// The newest that this program knows.
     pub const NEWEST: Rules = Rules::DRILL;
-
-    /// Whether the network has shared objects.
-    #[must_use]
-    pub fn has_objects(self) -> bool {
-        self >= Rules::OBJECTS
-    }
 }
 
 number! {

@@ -129,8 +129,6 @@ kinds! {
     /// submitted payment: its seq is used, but the node does not know by which payment. It may have been this one, so
     /// do not sign it again.
     Pruned = "pruned", -32001, false;
-    /// This network has no shared objects.
-    NoObjects = "no_objects", -32004, false;
     /// There is no object at this address.
     UnknownObject = "unknown_object", -32001, false;
     /// The caller's key has no storage quota in this shard, so the registry lets it only manage objects that it owns. Check that the

@@ -147,7 +147,7 @@ pub fn genesis() -> (Genesis, GenesisState) {
         committees: Bounded::truncated((0..3).map(committee).collect()),
         accounts: Bounded::truncated(accounts),
         faucets: Bounded::default(),
-        rules: Rules::PAYMENTS,
+        rules: Rules::OBJECTS,
         limits: smt_types::Limits::DEVELOPMENT,
         fee_accounts: Bounded::default(),
         access: smt_types::Access::Open,

@@ -215,7 +215,7 @@ macro_rules! for_each_method {
                     "Proves an account's state with the newest certified header of its shard, or proves that an address has no account.";
                 "smt_submitOperation", SubmitOperation, submit_operation, Followers, Past,
                     schema::SubmitOperation => schema::OperationResult,
-                    Write, Anyone, 10, None, &[WrongNetwork, BadSignature, WeakKey, OperationTooLong, NoObjects, UnknownObject, SeqUsed, SeqConflict,
+                    Write, Anyone, 10, None, &[WrongNetwork, BadSignature, WeakKey, OperationTooLong, UnknownObject, SeqUsed, SeqConflict,
                                        SeqTooHigh, ExpiresTooLate, OperationExpired, OutcomeUnknown, Refused, NoSuchMethod, InvalidArguments, OutOfFuel,
                                        Panicked, Trapped, NoQuota, Expired, ShardUnavailable],
                     "Submits a signed operation on a shared object and answers when it has run. All replicas run the same operations in the \
@@ -223,7 +223,7 @@ macro_rules! for_each_method {
              looks its outcome up by id, in a confirmed read. It gives the same answer while it keeps that outcome, and `outcome_unknown` later.";
                 "smt_getOperation", GetOperation, get_operation, Followers, Past,
                     schema::OperationQuery => schema::OperationRecord,
-                    Read, Redacted, 2, None, &[LoginRequired, BadAddress, WrongPrefix, NoObjects, UnknownObject, UnknownOperation, ShardUnavailable],
+                    Read, Redacted, 2, None, &[LoginRequired, BadAddress, WrongPrefix, UnknownObject, UnknownOperation, ShardUnavailable],
                     "An operation that has run, with its outcome.";
                 "smt_getOperationAt", GetOperationAt, get_operation_at, Followers, Past,
                     schema::OrdinalQuery => schema::OperationRecord,
@@ -231,42 +231,42 @@ macro_rules! for_each_method {
                     "The operation that has run at an ordinal, with its outcome.";
                 "smt_getOperations", GetOperations, get_operations, Followers, Present,
                     schema::OperationsQuery => schema::Operations,
-                    Read, Owner, 10, None, &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, NoObjects, UnknownObject, Pruned, ShardUnavailable],
+                    Read, Owner, 10, None, &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, UnknownObject, Pruned, ShardUnavailable],
                     "The operations of a shared object in order, in pages. A page may be short or empty although more follow, because the node scans \
              a limited part of the log per call. The end is reached when `next` is the `from` of the call. With `before`, the newest come first, \
              however busy other objects are.";
                 "smt_readObject", ReadObject, read_object, Followers, Present,
                     schema::ReadObject => schema::ObjectAnswer,
-                    Read, Anyone, 5, None, &[LoginRequired, BadAddress, WrongPrefix, NoObjects, UnknownObject, Refused, NoSuchMethod, InvalidArguments, OutOfFuel, Panicked, Trapped,
+                    Read, Anyone, 5, None, &[LoginRequired, BadAddress, WrongPrefix, UnknownObject, Refused, NoSuchMethod, InvalidArguments, OutOfFuel, Panicked, Trapped,
                                      Expired, ShardUnavailable],
                     "Calls a method of a shared object that only reads. It is not recorded in the log, and needs a login only if it asks for its caller.";
                 "smt_getObject", GetObject, get_object, Followers, Present,
                     schema::ObjectQuery => schema::ObjectInfo,
-                    Read, Redacted, 2, None, &[BadAddress, WrongPrefix, NoObjects, UnknownObject, ShardUnavailable],
+                    Read, Redacted, 2, None, &[BadAddress, WrongPrefix, UnknownObject, ShardUnavailable],
                     "A shared object's interface and owner.";
                 "smt_getProgram", GetProgram, get_program, Followers, Past,
                     schema::ProgramQuery => schema::ProgramReply,
-                    Read, Anyone, 10, None, &[BadAddress, WrongPrefix, NoObjects, UnknownProgram, ShardUnavailable],
+                    Read, Anyone, 10, None, &[BadAddress, WrongPrefix, UnknownProgram, ShardUnavailable],
                     "A program that was published in the node's shard, or in that of `object`.";
                 "smt_getQuota", GetQuota, get_quota, Followers, Present,
                     schema::ByAddress => schema::QuotaInfo,
-                    Read, Anyone, 2, None, &[BadAddress, WrongPrefix, NoObjects, ShardUnavailable],
+                    Read, Anyone, 2, None, &[BadAddress, WrongPrefix, ShardUnavailable],
                     "The storage of an object, or of a key in the node's shard: units, use, deposit, and the present price.";
                 "smt_getObjectState", GetObjectState, get_object_state, Followers, Present,
                     schema::ObjectStateQuery => schema::ObjectState,
-                    Read, Owner, 20, None, &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, NoObjects, UnknownObject, ShardUnavailable],
+                    Read, Owner, 20, None, &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, UnknownObject, ShardUnavailable],
                     "The state of a shared object, in pages. Operations may run between two pages.";
                 "smt_getScheduledCalls", GetScheduledCalls, get_scheduled_calls, Followers, Present,
                     schema::ObjectQuery => schema::ScheduledCalls,
-                    Read, Owner, 20, None, &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, NoObjects, UnknownObject, ShardUnavailable],
+                    Read, Owner, 20, None, &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, UnknownObject, ShardUnavailable],
                     "The next calls that a shared object has scheduled.";
                 "smt_replayOperation", ReplayOperation, replay_operation, Followers, Past,
                     schema::ReplayQuery => schema::Replayed,
-                    Read, Owner, 50, None, &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, NoObjects, UnknownObject, UnknownOperation, Pruned, ShardUnavailable],
+                    Read, Owner, 50, None, &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, UnknownObject, UnknownOperation, Pruned, ShardUnavailable],
                     "Replays an operation from the last few minutes, and returns the entries that it read and changed.";
                 "smt_getObjectProof", GetObjectProof, get_object_proof, Followers, Past,
                     schema::ObjectProofQuery => schema::Proof,
-                    Read, SoleOwner, 5, None, &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, NoObjects, UnknownObject, NotYet, ShardUnavailable],
+                    Read, SoleOwner, 5, None, &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, UnknownObject, NotYet, ShardUnavailable],
                     "Proves a value in a shared object's state with the newest certified header of its shard, or proves that there is none.";
                 "smt_getPaymentProof", GetPaymentProof, get_payment_proof, Replicas, Past,
                     schema::ById => schema::PaymentProof,
@@ -368,7 +368,7 @@ macro_rules! for_each_method {
             server {
                 "smt_subscribe", CallSubscribe,
                     schema::Subscribe => schema::Subscribed,
-                    Read, Anyone, 5, true, &[LoginRequired, AccessDenied, NotAvailable, TooManySubscriptions, BadAddress, WrongPrefix, NoObjects, UnknownObject, ShardUnavailable],
+                    Read, Anyone, 5, true, &[LoginRequired, AccessDenied, NotAvailable, TooManySubscriptions, BadAddress, WrongPrefix, UnknownObject, ShardUnavailable],
                     "Starts a stream of `smt_subscription` notifications. WebSocket only.";
                 "smt_unsubscribe", CallUnsubscribe,
                     schema::Unsubscribe => schema::Unsubscribed,

@@ -750,12 +750,10 @@ pub struct NodeInfo {
     /// The endpoint of the network's faucet, if this node has none and its operator has named one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub faucet_url: Option<String>,
-    /// Address of the built-in table of this shard: strings that anyone may change. Present on networks with shared objects.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub object: Option<AddressText>,
-    /// Address of the built-in registry of this shard, where programs are published and objects created. Present on networks with shared objects.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub registry: Option<AddressText>,
+    /// Address of the built-in table of this shard: strings that anyone may change.
+    pub object: AddressText,
+    /// Address of the built-in registry of this shard, where programs are published and objects created.
+    pub registry: AddressText,
 }
 
 /// A replica of a committee.

@@ -23,8 +23,8 @@ export interface NodeInfo {
   limits: { fuel_per_second: string; bytes_per_second: string; prices?: { fee: string; units_max: number } };
   faucet?: { address: string; amount_default: string; amount_max: string };
   faucet_url?: string;
-  object?: string;
-  registry?: string;
+  object: string;
+  registry: string;
 }
 
 export interface DevelopmentAccount {

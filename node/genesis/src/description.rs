@@ -12,7 +12,7 @@ use smt_base::text::decode;
 use smt_types::address::AddressError;
 use smt_types::genesis::MAX_SEATS;
 use smt_types::genesis::{VERIFYING_KEY_BYTES, VerifyingKeys};
-use smt_types::{Access, Address, Amount, NetworkKind, Rules, ShardAddress};
+use smt_types::{Access, Address, Amount, NetworkKind, ShardAddress};
 use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -33,8 +33,6 @@ pub struct Description {
     pub replicas: u8,
     /// Length of an epoch, milliseconds.
     pub epoch_ms: u32,
-    /// The rules that the network starts with.
-    pub rules: Rules,
     /// The operators with their files, ordered by name.
     pub operators: Vec<(Operator, PathBuf)>,
     /// The keys for proofs of the network's state.
@@ -74,8 +72,6 @@ struct File {
     shards: u16,
     replicas: u8,
     epoch_ms: Option<u32>,
-    #[serde(default)]
-    payments_only: bool,
     #[serde(default)]
     closed: bool,
     operators: Vec<PathBuf>,
@@ -166,14 +162,12 @@ impl File {
             return Err("only a test network can have a faucet".to_owned());
         }
         let level = Shape::new(self.shards, self.replicas, 0, epoch_ms).level();
-        let rules = if self.payments_only { Rules::PAYMENTS } else { Rules::OBJECTS };
         Ok(Description {
             name: self.name.clone(),
             kind,
             level,
             replicas: self.replicas,
             epoch_ms,
-            rules,
             operators: Vec::new(),
             verifying_keys: None,
             faucet: self.faucet.as_ref().map(|faucet| address("faucet", &faucet.account, kind)).transpose()?,

@@ -8,7 +8,7 @@ use crate::description::Description;
 use crate::operator::{Offer, Operator};
 use crate::{NetworkError, network_of, seating};
 use smt_types::hash::{self, Domain};
-use smt_types::{Amount, Bounded, Genesis, NetworkId, NetworkKind, Purpose, ShardAddress};
+use smt_types::{Amount, Bounded, Genesis, NetworkId, NetworkKind, Purpose, Rules, ShardAddress};
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
@@ -96,7 +96,7 @@ fn with_terms(genesis: Genesis, description: &Description) -> Genesis {
             (_, None) => Purpose::Value,
         },
         epoch_ms: description.epoch_ms,
-        rules: description.rules,
+        rules: Rules::OBJECTS,
         access: description.access,
         faucets: Bounded::truncated(description.faucet.into_iter().collect()),
         fee_accounts: description.fee_accounts.clone().map_or(genesis.fee_accounts, Bounded::truncated),

@@ -43,8 +43,6 @@ pub struct Plan {
     pub accounts: u32,
     /// Balance of each.
     pub balance: Amount,
-    /// The rules that the network starts with.
-    pub rules: Rules,
     /// The bounds of each shard, and prices.
     pub limits: Wanted,
     /// Whether the network is open or closed.
@@ -155,7 +153,7 @@ impl Plan {
             committees: Bounded::truncated(committees.collect()),
             accounts: Bounded::truncated(money),
             faucets: Bounded::truncated(faucets),
-            rules: self.rules,
+            rules: Rules::NEWEST,
             limits,
             access: self.access,
             fee_accounts: Bounded::truncated(fee_seeds.values().map(|seed| address_of(seed)).collect()),
@@ -191,7 +189,7 @@ impl Plan {
         let Plan { seed, accounts, balance, .. } = *self;
         let size = (self.shards, self.replicas, self.epoch_ms);
         let named: Vec<(Address, Amount)> = self.named.iter().map(|(address, amount)| (*address, *amount)).collect();
-        let all = ("network of processes", size, seed, (accounts, balance), named, self.rules, limits, self.access);
+        let all = ("network of processes", size, seed, (accounts, balance), named, Rules::NEWEST, limits, self.access);
         let [a, b, c, d, ..] = hash::hash_of(Domain::DevelopmentSeed, &all).0;
         NetworkId(u32::from_le_bytes([a, b, c, d]) | DEVELOPMENT_NUMBERS)
     }

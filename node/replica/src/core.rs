@@ -67,7 +67,7 @@ pub(crate) struct Core {
     pub(crate) status: Arc<Mutex<Status>>,
     pub(crate) gauges: Arc<Gauges>,
     /// Shared objects after the last entry that has been run, for readers on other threads.
-    pub(crate) objects: watch::Sender<Option<LiveObjects>>,
+    pub(crate) objects: watch::Sender<LiveObjects>,
     pub(crate) replies: Replies,
     /// Clients that wait for an operation.
     pub(crate) waiting: Waiting,
@@ -351,9 +351,9 @@ impl Core {
         // Before any answer leaves: a client that has one must be able to read its effect.
         let objects = self.replica.ledger().live_objects();
         self.objects.send_if_modified(|known| {
-            let is_new = known.as_ref().map(LiveObjects::ran) != objects.map(LiveObjects::ran);
+            let is_new = known.ran() != objects.ran();
             if is_new {
-                *known = objects.cloned();
+                *known = objects.clone();
             }
             is_new
         });

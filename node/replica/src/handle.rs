@@ -75,8 +75,8 @@ pub struct ReplicaHandle {
     pub events: Arc<Events>,
     pub(crate) status: Arc<Mutex<Status>>,
     pub(crate) gauges: Arc<Gauges>,
-    /// The newest state of the shared objects, if the shard has any.
-    pub objects: watch::Receiver<Option<LiveObjects>>,
+    /// The newest state of the shared objects.
+    pub objects: watch::Receiver<LiveObjects>,
     pub(crate) contacts: broadcast::Sender<Contact>,
     pub(crate) hierarchy_inbox: mpsc::Sender<Received>,
     /// Takes replicas that name a committee which is not known here.
@@ -170,11 +170,11 @@ impl ReplicaHandle {
         answer.await.ok()
     }
 
-    /// Shared objects as this replica has them now, to be read on any thread. None on networks without them.
+    /// Shared objects as this replica has them now, to be read on any thread.
     ///
     /// # Errors
     /// [`Unavailable::Stopped`].
-    pub fn live_objects(&self) -> Result<Option<LiveObjects>, Unavailable> {
+    pub fn live_objects(&self) -> Result<LiveObjects, Unavailable> {
         match self.objects.has_changed() {
             Ok(_) => Ok(self.objects.borrow().clone()),
             Err(_) => Err(Unavailable::Stopped),

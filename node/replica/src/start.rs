@@ -339,7 +339,7 @@ pub async fn start(
     let status = Arc::new(Mutex::new(status));
     let gauges = Arc::new(Gauges::start());
     gauges.beat(from.clock.now(), replica.behind(), replica.cut_time_us());
-    let (objects, live_objects) = tokio::sync::watch::channel(replica.ledger().live_objects().cloned());
+    let (objects, live_objects) = tokio::sync::watch::channel(replica.ledger().live_objects().clone());
     let payments = Payments::start(node, gate.clone(), from.params.hold_max, jobs.clone(), Job::Submit)
         .map_err(|source| StartError::Thread { node, source })?;
     let checking = gate.clone();

@@ -98,7 +98,7 @@ pub struct RulesCommand {
 enum RulesAction {
     /// Show what new rules would change. With --confirm, approve them for a day.
     Approve {
-        /// The number of the rules: 1 has shared objects, and 2 is the same, for practising a change
+        /// The number of the rules: 2 is the same as 1, for practising a change
         rules: u16,
         #[command(flatten)]
         own: Own,

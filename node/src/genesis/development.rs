@@ -11,7 +11,7 @@ use smt_genesis::limits::Wanted;
 use smt_genesis::plan::{LOAD_ACCOUNTS_MAX, Made, Plan};
 use smt_genesis::shape::check_size;
 use smt_genesis::{FEES_DIR, GENESIS_FILE, KEYS_DIR, KeyFile, NETWORK_FILE};
-use smt_types::{Access, Address, Amount, Canonical, NetworkKind, Rules};
+use smt_types::{Access, Address, Amount, Canonical, NetworkKind};
 use std::collections::BTreeMap;
 use std::fs;
 use std::io::IsTerminal;
@@ -53,9 +53,6 @@ pub(super) struct Development {
     /// Give this account a balance in base units. May be repeated.
     #[arg(long = "account", value_name = "ADDRESS=AMOUNT")]
     named: Vec<String>,
-    /// Create a network without shared objects.
-    #[arg(long)]
-    payments_only: bool,
     /// Create a closed network: only an object's owner sees its state, log and events, and followers must be admitted.
     #[arg(long)]
     closed: bool,
@@ -150,7 +147,6 @@ impl Development {
             let (address, amount) = named_account(text).with_context(|| format!("--account {text}"))?;
             ensure!(named.insert(address, amount).is_none(), "--account {text}: this account is given twice");
         }
-        let rules = if self.payments_only { Rules::PAYMENTS } else { Rules::NEWEST };
         let limits = self.limits()?;
         Ok(Plan {
             shards: self.shards,
@@ -160,7 +156,6 @@ impl Development {
             seed,
             accounts: self.accounts,
             balance: Amount(self.balance),
-            rules,
             limits,
             access: Access::closed_if(self.closed),
         })

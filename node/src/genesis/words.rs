@@ -10,7 +10,7 @@ use smt_genesis::{GENESIS_FILE, LightKey, NETWORK_FILE};
 use smt_replica::seat::Fingerprint;
 use smt_types::committee::quorum;
 use smt_types::message::NodeId;
-use smt_types::{Access, Address, Amount, Bounded, Digest, Genesis, NetworkKind, ReplicaIndex, Rules, ShardAddress};
+use smt_types::{Access, Address, Amount, Bounded, Digest, Genesis, NetworkKind, ReplicaIndex, ShardAddress};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -33,10 +33,6 @@ pub(super) fn network(genesis: &Genesis, hash: &Digest) -> anyhow::Result<String
     let sizes: BTreeSet<usize> = genesis.committees.iter().map(|committee| committee.len()).collect();
     let sizes: Vec<_> =
         sizes.iter().map(|size| format!("{size} replicas, of which {} must sign", quorum(*size))).collect();
-    let rules = match genesis.rules {
-        Rules::PAYMENTS => "payments only",
-        _ => "payments and shared objects",
-    };
     let faucet = match &*genesis.faucets {
         [] => "none".to_owned(),
         [address] => address.to_bech32(genesis.hrp()),
@@ -59,7 +55,7 @@ pub(super) fn network(genesis: &Genesis, hash: &Digest) -> anyhow::Result<String
         ["access".to_owned(), access.to_owned()],
         ["shards".to_owned(), format!("{}, each with {}", genesis.committees.len(), sizes.join(", or "))],
         ["epochs".to_owned(), format!("{} ms", genesis.epoch_ms)],
-        ["rules".to_owned(), format!("{}: {rules}", genesis.rules)],
+        ["rules".to_owned(), genesis.rules.to_string()],
         [
             "money".to_owned(),
             format!("{} base units in {}", genesis.supply()?, count(genesis.accounts.len(), "account")),

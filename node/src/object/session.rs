@@ -68,9 +68,6 @@ impl Session {
         if session.remote.name().is_some() || !is_development {
             session.pinned()?;
         }
-        if session.info.registry.is_none() {
-            return Err(Failure::text(Exit::Failed, ErrorKind::NoObjects.word(), "this network has no shared objects"));
-        }
         Ok(session)
     }
 

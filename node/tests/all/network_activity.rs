@@ -76,7 +76,7 @@ fn operations_are_listed_and_paged_backwards(near: &Endpoint, far: &Endpoint) {
     assert_eq!(far.client.call::<methods::GetOperationAt>(&query).unwrap().id, seen.operations[0].id);
 
     // Another object is busy afterwards. Calls of a method that it lacks are operations too.
-    let registry = Caller { object: near.info().unwrap().registry.unwrap(), ..Caller::new(near, Rng(2).key()) };
+    let registry = Caller { object: near.info().unwrap().registry, ..Caller::new(near, Rng(2).key()) };
     for seq in 0..12 {
         let signed = Caller { seq, ..registry.clone() }.sign("999", &json!([]));
         assert!(near.operate(&signed).is_err());

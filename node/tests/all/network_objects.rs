@@ -1,6 +1,5 @@
 //! Shared objects through JSON-RPC: one history for all who use one.
 
-use crate::support::join::{BALANCE, Home, Network, SEED};
 use crate::support::net::{Caller, Endpoint, LONG, Local, Rng, cbor, eventually, from_cbor, seed};
 use crate::support::socket::Socket;
 use serde_json::{Value, json};
@@ -8,8 +7,7 @@ use smt_api::schema::{ObjectProofQuery, OperationQuery, OperationsQuery, ReadObj
 use smt_api::wire::{AddressText, Decimal, Hex32, HexBytes};
 use smt_api::{ErrorKind, methods};
 use smt_ledger::{MAX_OBJECT_PROOF_BYTES, ObjectProof};
-use smt_types::address::Hrp;
-use smt_types::{Address, Canonical, NetworkId, ShardAddress, SignedOperation, SnapshotHeader};
+use smt_types::{Address, Canonical, NetworkId, SignedOperation, SnapshotHeader};
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
@@ -166,19 +164,6 @@ fn each_mistake_has_an_error_of_its_own() {
     let add = |operation: &mut smt_types::Operation| (operation.method, operation.arguments) = (3, number.clone());
     assert_eq!(failed(&add), ErrorKind::Refused);
     assert_eq!((caller.seq, caller.call(endpoint, "get", &json!(["word"])).0), (5, json!("x")));
-
-    // A network that was made without objects.
-    let home = Home::made("1", 3, SEED, 300, "--payments-only");
-    let network = Network::start(&home);
-    let payments = network.net();
-    let object = Address([7; 32]).to_bech32(Hrp::Dev).into();
-    let mut stranger = Caller { network: payments.network, object, ..caller };
-    stranger.seq = 0;
-    let refused = payments.endpoints[0].operate(&stranger.sign("get", &json!(["n"]))).unwrap_err();
-    assert_eq!(refused.kind(), Some(ErrorKind::NoObjects));
-    let [alice, bob] = payments.pair(ShardAddress::ROOT);
-    payments.endpoints[0].pay(&payments.sign(&alice, 0, &bob, 5), smt_api::schema::WaitFor::Snapshotted);
-    payments.endpoints[1].expect_account(&bob, BALANCE + 5, 0);
 }
 
 /// The answers that a subscription to an object tells, `count` of them, with the ordinal behind the last.
@@ -233,7 +218,7 @@ fn a_page_of_operations_scans_a_bounded_part_of_a_long_log() {
         }
     });
     let (_, last) = callers[0].call(endpoint, "add", &json!(["n", 1]));
-    let object = endpoint.info().unwrap().registry.unwrap();
+    let object = endpoint.info().unwrap().registry;
     let query = OperationsQuery { object: object.clone(), from: None, before: None, limit: None };
     let page = endpoint.client.call::<methods::GetOperations>(&query).unwrap();
     assert!(page.operations.is_empty() && page.next.0 < last, "{} of {last}", page.next.0);

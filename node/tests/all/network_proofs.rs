@@ -103,7 +103,7 @@ fn is_proven(shards: u16, replicas: u8, epoch_ms: u32) -> (Local, Prover, Vec<Sn
     assert_eq!(reader.check("verify account").unwrap()["account"]["next_seq"], "1");
     reader.fetch(first, &format!("--payment {id} --after account --out payment"));
     assert_eq!(reader.check("verify payment --after account").unwrap()["payment"]["amount"], "5");
-    let table = home.info().unwrap().object.unwrap();
+    let table = home.info().unwrap().object;
     let [as_text, as_hex] = [("--key none", "value"), ("--key-hex 6e6f6e65", "same-value")].map(|(key, file)| {
         reader.fetch(first, &format!("--object {table} {key} --out {file}"));
         reader.check(&format!("verify {file}")).unwrap()["object"].clone()

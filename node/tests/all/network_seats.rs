@@ -63,12 +63,12 @@ impl Site {
         Site { machines, net, bootnode: bootnode.unwrap(), home }
     }
 
-    fn development(shards: &str, epoch_ms: &str, more: &[&str]) -> Site {
+    fn development(shards: &str, epoch_ms: &str) -> Site {
         let all = ShardAddress::all(u8::from(shards != "1"));
         let people = all.flat_map(|shard| (0..4).map(move |index| load_account(SEED, shard, index))).collect();
         let home = Home::empty(shards, 3);
         let mut genesis = home.genesis(&format!("--epoch-ms {epoch_ms} --seed {SEED} --accounts 10"));
-        output(genesis.args(more).current_dir(&home.dir)).unwrap();
+        output(genesis.current_dir(&home.dir)).unwrap();
         Site::start(home, people)
     }
 
@@ -225,7 +225,7 @@ fn launch(mut command: Command, home: &Home) -> Running {
 #[test]
 fn a_lost_disk_is_replaced_under_load_and_the_shard_bears_the_next_failure() {
     let _turn = turn();
-    let mut site = Site::development("3", "300", &[]);
+    let mut site = Site::development("3", "300");
     let mut rng = Rng(seed("a_lost_disk_is_replaced", 28));
     let mut net = site.net.clone();
     let (home, far) = (net.shards()[0], net.shards()[2]);
@@ -325,7 +325,7 @@ fn a_network_of_value_changes_keys_and_rules_only_as_its_operators_confirm() {
 #[test]
 fn rival_requests_old_approvals_and_removed_replicas_do_no_harm() {
     let _turn = turn();
-    let mut site = Site::development("1", "200", &[]);
+    let mut site = Site::development("1", "200");
     let [alice, bob] = site.net.pair(ShardAddress::ROOT);
     site.pay("root-2", &alice, 0, &bob);
 
@@ -387,23 +387,9 @@ fn rival_requests_old_approvals_and_removed_replicas_do_no_harm() {
 }
 
 #[test]
-fn a_network_for_payments_gets_shared_objects_with_rules_1() {
-    let _turn = turn();
-    let site = Site::development("1", "200", &["--payments-only"]);
-    assert_eq!(site.endpoint("root-2").info().unwrap().object, None);
-    for machine in ["root-0", "root-1"] {
-        site.at(machine, "smt-node rules approve 1 --state $state --confirm");
-    }
-    site.until_status("root-2", "rules 1,");
-    let endpoint = site.endpoint("root-2");
-    assert_eq!(Caller::new(&endpoint, Rng(1).key()).call(&endpoint, "add", &json!(["n", 7])).0, 7);
-    site.check_nobody_is_blamed();
-}
-
-#[test]
 fn provers_snapshots_and_checks_that_come_late_follow_all_hand_overs() {
     let _turn = turn();
-    let mut site = Site::development("3", "300", &[]);
+    let mut site = Site::development("3", "300");
     let [near, far] = [0, 2].map(|shard| site.net.person(site.net.shards()[shard], 0).clone());
     let first = site.pay("0-0", &near, 0, &far);
     let prover = Prover::at(&site.endpoint("0-0"));

@@ -74,8 +74,6 @@ class Registry:
 
         async def attempt() -> Address:
             info = await self._endpoints.ask("smt_nodeInfo")
-            if not info.has("registry"):
-                raise SmtError("no_objects", "this network has no shared objects")
             _, said = split_address(info.address("registry"))
             if said != network.registry(network.shard_of(said)):
                 raise bad_reply("it names another object as the registry")

@@ -14,9 +14,6 @@ impl Connection {
         let start = Instant::now();
         let network = self.network().await?;
         let read = |info: serde_json::Value| {
-            if info.get("registry").is_none() {
-                return Err(Error::new("no_objects", "this network has no shared objects"));
-            }
             let claimed = field::<Address>(&info, "registry")?.raw();
             if claimed != registry_of(claimed.shard(network.genesis().level)) {
                 return Err(unreadable("registry"));

@@ -92,9 +92,9 @@ interface NodeInfo {
     /** Of the hierarchy: a network has `3 ** level` shards. */
     level: number;
     /** Address of the built-in table. */
-    object?: string;
+    object: string;
     /** Address of the registry of the node's shard. */
-    registry?: string;
+    registry: string;
     /** `prices` is absent if payments and storage are free. */
     limits?: {
         fuel_per_second: string;

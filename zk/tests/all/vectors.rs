@@ -209,7 +209,7 @@ fn certified(rows: &mut Vec<Row>) {
         rows.push(Row("committee", "committee-3".into(), smt_zk::committee(&committee).unwrap(), Some(vec![element])));
         // As the native check wants it.
         let [next, more] = [element, Field::ZERO];
-        let header = SnapshotHeader { next, rules: Rules::PAYMENTS, more, ..header(shard, &committee, false) };
+        let header = SnapshotHeader { next, rules: Rules(0), more, ..header(shard, &committee, false) };
         let message = header.poseidon();
         let sign = |i: u8| header.sign(ReplicaIndex(i), &keys(i));
         let certified_by = |signatures: Vec<HeaderSignature>| CertifiedHeader {

@@ -340,10 +340,10 @@ impl Objects {
     }
 
     /// Keeps the newest cut readable until [`Objects::unpin`], whatever is forgotten meanwhile.
-    pub(crate) fn pin(&mut self) -> Option<Pinned> {
-        let cut = self.cuts.back()?;
+    pub(crate) fn pin(&mut self) -> Pinned {
+        let cut = self.cuts.back().expect("the newest cut is never forgotten");
         self.pinned = Some(cut.epoch.0);
-        Some(Pinned::new(cut.epoch.0, cut.states.clone()))
+        Pinned::new(cut.epoch.0, cut.states.clone())
     }
 
     pub(crate) fn unpin(&mut self) {

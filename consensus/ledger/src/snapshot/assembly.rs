@@ -63,7 +63,7 @@ impl Assembly {
             links: head.opening.links(),
             history: head.history.clone(),
             levels: header.levels.clone(),
-            objects: header.rules.has_objects().then_some((header.rules, states, head.opening.parts.log)),
+            objects: (header.rules, states, head.opening.parts.log),
         };
         let ledger = ShardLedger::from_parts(header.shard, accounts, parts)?;
         super::same("accounts", ledger.state_root(), header.state)?;

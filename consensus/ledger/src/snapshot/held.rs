@@ -18,8 +18,7 @@ pub struct Held {
     pub(super) parts: StateParts,
     pub(super) links: LinkChanges,
     pub(super) history: History,
-    /// On networks that have objects.
-    pub(super) objects: Option<Pinned>,
+    pub(super) objects: Pinned,
     /// Its accounts and rows.
     pub(super) leaves: usize,
     /// Leaves and nodes that both tries had in memory when it was held.
@@ -37,7 +36,7 @@ impl Held {
     /// another thread, with a copy. Otherwise the first chunk of objects takes as long.
     #[must_use]
     pub fn prepare(&self) -> usize {
-        self.leaves.saturating_mul(LEAF_BYTES).saturating_add(self.objects.as_ref().map_or(0, Pinned::bytes))
+        self.leaves.saturating_mul(LEAF_BYTES).saturating_add(self.objects.bytes())
     }
 
     /// The beginning of its snapshot. `certified` and `decision` are those of its epoch.

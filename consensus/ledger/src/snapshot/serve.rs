@@ -4,7 +4,7 @@ use super::chunk::{StateChunk, Tree};
 use super::held::Held;
 use crate::ledger::ShardLedger;
 use crate::link::link_changes;
-use crate::objects::{Objects, Pinned};
+use crate::objects::Pinned;
 use smt_trie::{CHUNK_ENTRIES_MAX, KeyPath, Nodes as _, Trie, View, chunk_at};
 use smt_types::Bounded;
 
@@ -40,7 +40,7 @@ impl ShardLedger {
             parts: self.parts(),
             links: link_changes(&self.links),
             history: self.history.clone(),
-            objects: self.objects.as_mut().and_then(Objects::pin),
+            objects: self.objects.pin(),
             leaves: self.tries().map(Trie::len).sum(),
             cells: self.cells(),
         });
@@ -50,7 +50,7 @@ impl ShardLedger {
     pub fn release(&mut self) -> Option<Held> {
         let held = self.held.take()?;
         self.trie.prune(u64::MAX);
-        self.objects.iter_mut().for_each(Objects::unpin);
+        self.objects.unpin();
         Some(held)
     }
 
@@ -84,15 +84,12 @@ impl ShardLedger {
                 let chunk = chunk_at(&view, path, slot(&view, 0), CHUNK_ENTRIES_MAX)?;
                 Some(StateChunk { tree, leaves: chunk.encode(), rows: Bounded::default() })
             }
-            Tree::Objects => {
-                let pinned = held.objects.as_ref()?;
-                object_chunk(&self.objects.as_ref()?.view(pinned)?, pinned, path)
-            }
+            Tree::Objects => object_chunk(&self.objects.view(&held.objects)?, &held.objects, path),
         }
     }
 
     fn tries(&self) -> impl Iterator<Item = &Trie> {
-        self.objects.iter().map(Objects::trie).chain([&self.trie])
+        [self.objects.trie(), &self.trie].into_iter()
     }
 
     fn cells(&self) -> usize {
@@ -125,14 +122,14 @@ fn object_chunk(view: &View<'_>, pinned: &Pinned, path: &KeyPath) -> Option<Stat
 #[cfg(test)]
 mod tests {
     use super::*;
-    use smt_types::{Epoch, Genesis, LogPoint, NetworkId, Rules, ShardAddress};
+    use smt_types::{Epoch, Genesis, LogPoint, NetworkId, ShardAddress};
     use std::sync::Arc;
 
     /// A cut that gives 100 rows a value of 64 KiB, as far as objects go.
     fn overwrite(ledger: &mut ShardLedger, byte: u8) {
         let value: Arc<[u8]> = vec![byte; 64 << 10].into();
         let changes = (1..=100u8).map(|key| (vec![key; 33].into(), Some(value.clone()))).collect();
-        let objects = ledger.objects.as_mut().unwrap();
+        let objects = &mut ledger.objects;
         let mut settlement = objects.settle(LogPoint::default(), changes);
         objects.enter(&mut settlement, usize::MAX);
         objects.finish(Epoch(byte.into()), settlement);
@@ -141,13 +138,11 @@ mod tests {
     #[test]
     fn a_held_cut_outlasts_the_remembered_ones_at_a_cost_that_is_counted() {
         let genesis = Genesis::development(NetworkId(7), 0, Bounded::default(), Bounded::default());
-        let genesis = Genesis { rules: Rules::NEWEST, ..genesis };
         let mut ledger = ShardLedger::genesis(&genesis, ShardAddress::ROOT).unwrap().0;
         overwrite(&mut ledger, 1);
         ledger.hold();
         let chunk = |ledger: &ShardLedger| ledger.held_chunk(Tree::Objects, &KeyPath::new(&[0; 32]));
-        let is_remembered =
-            |ledger: &ShardLedger| ledger.objects.as_ref().unwrap().prove(Epoch(1), &Default::default(), &[]).is_some();
+        let is_remembered = |ledger: &ShardLedger| ledger.objects.prove(Epoch(1), &Default::default(), &[]).is_some();
         let first = chunk(&ledger).unwrap();
         // Each cut replaces 6.25 MiB, which count as 9.5.
         for byte in 2..=30 {

@@ -5,7 +5,7 @@ use crate::store::Store;
 use smt_consensus::Ledger;
 use smt_ledger::ShardLedger;
 use smt_types::credit::{Content, Credit};
-use smt_types::{Address, Amount, Bounded, Domain, Genesis, Limits, PaymentId, Rules, Seq, ShardAddress, hash};
+use smt_types::{Address, Amount, Bounded, Domain, Genesis, PaymentId, Seq, ShardAddress, hash};
 
 /// Addresses of objects in a shard.
 fn objects(shard: ShardAddress) -> impl Iterator<Item = Address> {
@@ -19,7 +19,7 @@ fn a_full_shard_returns_messages_before_payments_and_folds_what_comes_back() {
     let owner = &owners(1, 1)[0][0];
     let accounts = Bounded::truncated(vec![(owner.address, Amount(100))]);
     let mut genesis = Genesis::development(NETWORK, 1, Bounded::default(), accounts);
-    (genesis.rules, genesis.limits) = (Rules::OBJECTS, Limits { arrivals_max: 2, ..genesis.limits });
+    genesis.limits.arrivals_max = 2;
     let (mut ledger, mut store) = (ShardLedger::genesis(&genesis, here).unwrap().0, Store::default());
     store.write(ledger.writes());
     let [object, other] = objects(here).take(2).collect::<Vec<_>>()[..] else { panic!() };
@@ -55,7 +55,7 @@ fn a_full_shard_returns_messages_before_payments_and_folds_what_comes_back() {
     let outbox =
         returns.iter().try_fold(Default::default(), |outbox, back| smt_types::credit::Channel::extend(&outbox, back));
     assert_eq!(Some(ledger.outbox(there)), outbox);
-    assert_eq!(ledger.live_objects().unwrap().arrivals(), 2 + 1, "three returns share a row");
+    assert_eq!(ledger.live_objects().arrivals(), 2 + 1, "three returns share a row");
     let balances =
         [owner.address, object, other].map(|address| ledger.cut_account(&address).map(|account| account.balance.0));
     assert_eq!((balances, ledger.supply()), ([Some(100), Some(1 + 2 + 8 + 16), None], Amount(127)));

@@ -80,7 +80,7 @@ impl World {
                 accounts.push((address, Amount(u64::try_from(random.below(1 << 20)).unwrap())));
             }
         }
-        let genesis = smt_types::Genesis { rules: smt_types::Rules::NEWEST, ..genesis(1, accounts) };
+        let genesis = genesis(1, accounts);
         let committees = genesis.check().unwrap();
         let mut header = GenesisState::build(&genesis, &committees).unwrap().headers[0].clone();
         let mut store = Store::default();

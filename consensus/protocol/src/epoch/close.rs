@@ -14,7 +14,7 @@ use smt_types::hierarchy::round_us;
 use smt_types::message::{Message, NodeId};
 use smt_types::report::Report;
 use smt_types::{
-    Bounded, Canonical, Committee, Epoch, HandOver, LogPoint, Reconfiguration, ReplicaIndex, Rules, Succession, View,
+    Bounded, Canonical, Committee, Epoch, HandOver, Reconfiguration, ReplicaIndex, Rules, Succession, View,
 };
 
 /// How far the cut after a closing one may lift its stamp above the wall clock, microseconds.
@@ -85,11 +85,7 @@ impl EpochState {
 
     /// Whether a report can join this epoch's cut. After an announcement all suspect the sequencer, so that no entry is final beyond that cut.
     pub(super) fn admits(&self, id: &Identity, report: &Report) -> bool {
-        let fits_log = if self.header.rules.has_objects() {
-            report.doubt || self.announced.is_none()
-        } else {
-            report.log == LogPoint::default() && !report.doubt
-        };
+        let fits_log = report.doubt || self.announced.is_none();
         fits_log && (Some(report.replica) != self.left_out(id) || planted(Bug::JoinForgetfulReport))
     }
 

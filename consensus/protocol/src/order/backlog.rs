@@ -41,7 +41,7 @@ impl Order {
         let runnable = |position| self.entries.get(&position).filter(|entry| !waits_for_cut(cx, entry)).cloned();
         let entries: Vec<_> = positions.map_while(runnable).collect();
         let Some(last) = entries.last().map(|entry| entry.signed.header.position) else { return };
-        let Some(runner) = cx.ledger.lend_objects() else { return };
+        let runner = cx.ledger.lend_objects();
         let id = JobId { epoch: cx.ledger.epoch(), first, last };
         self.backlog.job = Some(id);
         cx.effects.run = Some(Job { id, runner, entries });

@@ -51,9 +51,6 @@ impl Order {
         id: OperationId,
     ) -> Result<Result<LaneState, Done>, Unordered> {
         let network = &cx.id.network;
-        if !cx.ledger.rules().has_objects() {
-            return Err(Unordered::NoObjects);
-        }
         if let Some(reason) = cx.why_not_voting() {
             return Err(Unordered::NotVoting(reason));
         }
@@ -101,7 +98,6 @@ impl Order {
     /// A client wants to see what was answered before now. One empty operation does for all who ask before it is signed.
     pub(crate) fn on_confirm(&mut self, cx: &mut Cx<'_>, token: Token) {
         match cx.why_not_voting() {
-            _ if !cx.ledger.rules().has_objects() => cx.out(Effect::Done(token, Err(Unordered::NoObjects))),
             Some(reason) => cx.out(Effect::Done(token, Err(Unordered::NotVoting(reason)))),
             None => {
                 self.confirming.push(token);

@@ -3,7 +3,7 @@
 use super::*;
 use crate::trader;
 use smt_consensus::{Done, Unordered};
-use smt_ledger::objects::{LiveObjects, registry_of};
+use smt_ledger::objects::registry_of;
 use smt_types::SignedOperation;
 use smt_types::log::position_of;
 
@@ -63,9 +63,7 @@ impl World {
         let own = self.ledgers().filter(|ledger| ledger.shard() == caller.shard);
         let upload = smt_ledger::objects::RegistryMethod::Upload as u32;
         caller.object != registry_of(caller.shard)
-            || own
-                .filter_map(ShardLedger::live_objects)
-                .any(|live| live.may_call_registry(&caller.address(), upload, &[]))
+            || own.map(ShardLedger::live_objects).any(|live| live.may_call_registry(&caller.address(), upload, &[]))
     }
 
     pub(super) fn operate(&mut self, node: usize, call: Call, signed: SignedOperation) -> Result<(), Broken> {
@@ -145,7 +143,7 @@ impl World {
         let (mut told, mut heard) = (0, 0);
         for object in &self.traders {
             let own = self.ledgers().filter(|ledger| ledger.shard().contains(object));
-            let live = own.filter_map(ShardLedger::live_objects).max_by_key(|live| live.ran()).unwrap();
+            let live = own.map(ShardLedger::live_objects).max_by_key(|live| live.ran()).unwrap();
             let counts = trader::counts(live, object).unwrap();
             let (balance, account) = (live.balance(object).0, self.watch.model.account(object).balance);
             let (folded, undelivered) = self.watch.model.objects.folded(object);
@@ -171,8 +169,8 @@ impl World {
             ciborium::into_writer(&(crate::callers::COUNT,), &mut arguments).unwrap();
             let object = smt_ledger::objects::built_in(node.id.shard);
             let live = replica.ledger().live_objects();
-            let answer = live.and_then(|live| live.query(&object, 4, &arguments, 0, None)?.outcome.ok());
-            let Some((ran, answer)) = live.map(LiveObjects::ran).zip(answer) else {
+            let Some(answer) = live.query(&object, 4, &arguments, 0, None).and_then(|queried| queried.outcome.ok())
+            else {
                 return Err(("15 one log", format!("{} has no built-in object", node.id)));
             };
             let count: Option<String> = ciborium::from_reader(answer.as_slice()).unwrap();
@@ -181,7 +179,7 @@ impl World {
             let want: usize = counting.map(|caller| caller.called.len()).sum();
             hold!(
                 "15 one log",
-                ran < newest || count == want,
+                live.ran() < newest || count == want,
                 "{} has counted to {count}, {want} operations have run",
                 node.id
             );

@@ -9,7 +9,7 @@ use smt_sim::lab::{Lab, pay};
 use smt_sim::shape::shape_with;
 use smt_sim::{keys, trader};
 use smt_types::operation::CALL_US;
-use smt_types::{Address, Epoch, Limits, Rules, ShardAddress, SignedOperation};
+use smt_types::{Address, Epoch, Limits, ShardAddress, SignedOperation};
 
 /// The rates of a public network. A call with all its fuel takes 100 ms of them.
 const LIMITS: Limits = Limits { prices: None, ..Limits::PUBLIC };
@@ -17,7 +17,7 @@ const LIMITS: Limits = Limits { prices: None, ..Limits::PUBLIC };
 const HONEST: u64 = 1;
 
 fn lab() -> Lab {
-    Lab::of(&shape_with(0, 3, Rules::OBJECTS, LIMITS))
+    Lab::of(&shape_with(0, 3, LIMITS))
 }
 
 fn create_many(lab: &mut Lab, module: &[u8], count: usize) -> Vec<Address> {
@@ -85,7 +85,7 @@ fn serve_beside_strangers(salt: u32) {
     let [first, later] = [&times_us[..24], &times_us[24..]].map(|times_us| *times_us.iter().max().unwrap());
     assert!(first <= 420_000 && later <= 30_000, "salt {salt}: {times_us:?}");
     let ledger = lab.replica(1).ledger();
-    assert_eq!(trader::counts(ledger.live_objects().unwrap(), &shop).unwrap().held, 50, "paid three seconds ago");
+    assert_eq!(trader::counts(ledger.live_objects(), &shop).unwrap().held, 50, "paid three seconds ago");
     assert_eq!((lab.replica(1).log_head().term, lab.replica(1).log_head().patience), (Epoch(0), 0));
     let (total, seconds) = (ledger.budget().total, (lab.now - start) / 1_000_000);
     let used = [

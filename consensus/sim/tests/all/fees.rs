@@ -3,11 +3,10 @@
 use smt_consensus::Stage;
 use smt_sim::lab::{Lab, pay};
 use smt_sim::shape::{PRICED, PRICED_START, shape_with};
-use smt_types::Rules;
 
 #[test]
 fn a_payment_waits_until_amount_and_fee_are_covered_and_fees_are_spent_after_their_cut() {
-    let mut lab = Lab::of(&shape_with(0, 3, Rules::OBJECTS, PRICED));
+    let mut lab = Lab::of(&shape_with(0, 3, PRICED));
     let [collector, payer, payee] = [0, 1, 2].map(|n| lab.owner(0, n));
     let fee = PRICED.fee().0;
     let whole = pay(&payer, 0, payee.address, PRICED_START);
@@ -36,7 +35,7 @@ fn a_payment_waits_until_amount_and_fee_are_covered_and_fees_are_spent_after_the
 fn payments_that_never_pay_a_fee_leave_the_room_of_a_gateway_to_others() {
     // Each stranger's first payment takes all its money, or asks for more.
     for amount in [PRICED_START - PRICED.fee().0, PRICED_START] {
-        let mut lab = Lab::of(&shape_with(0, 3, Rules::OBJECTS, PRICED));
+        let mut lab = Lab::of(&shape_with(0, 3, PRICED));
         lab.hold_max = 40;
         lab.restart(0);
         lab.live(1_500_000, |_| true);

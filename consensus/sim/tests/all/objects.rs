@@ -300,7 +300,7 @@ fn an_upgrade_goes_on_when_the_sequencer_dies() {
     lab.start(0);
     lab.live(3_000_000, |_| true);
     for node in 0..3 {
-        let instance = lab.replica(node).ledger().live_objects().unwrap().instance(&room).unwrap();
+        let instance = lab.replica(node).ledger().live_objects().instance(&room).unwrap();
         let found = (has_tasks(&lab, node), instance.program, instance.error.as_str());
         assert_eq!(found, (false, program_hash(&new), ""), "replica {node}");
     }
@@ -308,7 +308,7 @@ fn an_upgrade_goes_on_when_the_sequencer_dies() {
 }
 
 fn counts(lab: &Lab, node: usize, object: &Address) -> trader::Counts {
-    trader::counts(lab.replica(node).ledger().live_objects().unwrap(), object).unwrap()
+    trader::counts(lab.replica(node).ledger().live_objects(), object).unwrap()
 }
 
 /// The sequencer is about to list a task. Tries every way in which it can die with that: before it, or after each subset of the others has got

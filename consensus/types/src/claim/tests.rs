@@ -20,7 +20,7 @@ fn header(shard: ShardAddress) -> SnapshotHeader {
         dense: DenseTime { time_us: 50_000 - u64::from(shard.index()), ..DenseTime::ZERO },
         committee: Field::from_u64(1),
         next: Field::from_u64(2),
-        rules: Rules::PAYMENTS,
+        rules: Rules::OBJECTS,
         more: Field::ZERO,
         levels: SierpinskiClock::new(shard.level()),
         links: LinkChanges::default().digest(),

@@ -41,7 +41,7 @@ pub struct StateParts {
     pub cursors: Digest,
     /// The history's commitment.
     pub history: Digest,
-    /// Root hash of the object trie; zeros on networks without objects.
+    /// Root hash of the object trie.
     pub objects: Digest,
     /// The last entry of the log that this state holds.
     pub log: LogPoint,

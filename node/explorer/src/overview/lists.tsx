@@ -84,6 +84,6 @@ export const OBJECT_COLUMNS: ListProps<BusyObject>["columns"] = [
 ];
 
 export function BusiestObjects(props: Props) {
-  const empty = props.closed ? CLOSED : "This network has no objects.";
+  const empty = props.closed ? CLOSED : "No shard has listed its objects.";
   return <List {...props} id="busiest-objects" title="Busiest objects" more="objects" rows={props.activity.reply?.objects} columns={OBJECT_COLUMNS} empty={empty} />;
 }

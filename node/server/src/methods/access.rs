@@ -94,9 +94,7 @@ impl Local {
             return Ok(());
         }
         let (viewer, live) = (logged_in()?, self.handle.live_objects()?);
-        if tokio::task::block_in_place(|| {
-            live.is_some_and(|live| live.instances().all(|(_, found)| found.owner == viewer))
-        }) {
+        if tokio::task::block_in_place(|| live.instances().all(|(_, found)| found.owner == viewer)) {
             return Ok(());
         }
         let text =
@@ -106,7 +104,7 @@ impl Local {
 
     /// Whether the viewer owns an object of this shard.
     fn is_viewers(&self, object: &AddressText) -> bool {
-        let instance = || self.handle.live_objects().ok()??.instance(&self.address(object).ok()?);
+        let instance = || self.handle.live_objects().ok()?.instance(&self.address(object).ok()?);
         instance().is_some_and(|instance| Some(instance.owner) == viewer::current())
     }
 }

@@ -98,11 +98,11 @@ impl Local {
         let now_us = self.view.clock.now();
         let live = self.handle.live_objects()?;
         parts.extend([self.timed().await, self.rates(now_us)]);
-        parts.extend(live.as_ref().map(|live| block_in_place(|| objects::list(self, live, now_us))));
-        Ok(Activity { shards: vec![self.shard_status(live, evidence, now_us)], ..merge(parts, now_us) })
+        parts.push(block_in_place(|| objects::list(self, &live, now_us)));
+        Ok(Activity { shards: vec![self.shard_status(&live, evidence, now_us)], ..merge(parts, now_us) })
     }
 
-    fn shard_status(&self, live: Option<LiveObjects>, evidence: usize, now_us: u64) -> ShardStatus {
+    fn shard_status(&self, live: &LiveObjects, evidence: usize, now_us: u64) -> ShardStatus {
         let (recent, last_us) = (&self.handle.events.recent, now_us.saturating_sub(STEP_US));
         let operations = recent.operations().step(last_us);
         let payments = recent.payments().step(last_us);
@@ -115,7 +115,7 @@ impl Local {
             operations: Decimal(operations.count),
             fuel: Some(Decimal(operations.fuel)),
             bytes: Some(Decimal(operations.bytes)),
-            units: live.filter(|live| live.limits().prices.is_some()).map(|live| Decimal(live.units_in_use().into())),
+            units: live.limits().prices.is_some().then(|| Decimal(live.units_in_use().into())),
             evidence: u32::try_from(evidence).unwrap_or(u32::MAX),
         }
     }

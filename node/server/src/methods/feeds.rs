@@ -5,13 +5,11 @@
 //! A follower may have only two requests open, so it repeats these after a pause instead.
 
 use super::local::Local;
-use super::objects::unordered;
 use super::route::QUESTION;
 use crate::live::lock;
 use crate::live::wakeups::{Waiter, Wakeups};
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::wire::HexBytes;
-use smt_consensus::Unordered;
 use smt_ledger::objects::{Journal, ReadSet};
 use smt_replica::events::Activity;
 use smt_replica::job::Unavailable;
@@ -52,7 +50,7 @@ impl Local {
     }
 
     fn journal(&self) -> Result<Journal, RpcError> {
-        Ok(self.handle.live_objects()?.ok_or_else(|| unordered(&Unordered::NoObjects))?.journal().clone())
+        Ok(self.handle.live_objects()?.journal().clone())
     }
 
     async fn relay_changes(self: Arc<Self>, wakeups: Wakeups) {
@@ -68,7 +66,7 @@ impl Local {
     /// Returns when this replica has run an entry after `position`, or has stopped.
     async fn until_beyond(&self, position: u64) {
         let mut objects = self.handle.objects.clone();
-        drop(objects.wait_for(|live| live.as_ref().is_none_or(|live| live.ran() > position)).await);
+        drop(objects.wait_for(|live| live.ran() > position).await);
     }
 
     async fn fetch_changes(self: Arc<Self>, shard: ShardAddress, wakeups: Wakeups) {

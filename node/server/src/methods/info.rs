@@ -7,20 +7,18 @@ use smt_api::openrpc::API_VERSION;
 use smt_api::schema;
 use smt_api::stage::Stage;
 use smt_api::wire::Decimal;
+use smt_ledger::objects::{built_in, registry_of};
+use smt_types::Lamport;
 use smt_types::limits::UNIT_BYTES;
-use smt_types::{Address, Lamport, ShardAddress};
 
 impl Local {
     /// What this node is, and how it does.
     pub(crate) async fn node_info(&self, _: schema::Empty) -> Result<schema::NodeInfo, RpcError> {
         let (view, node) = (&self.view, self.handle.node());
-        let asked = self.handle.ask(|replica, _| (replica.lamport(), replica.rules())).await;
-        let (lamport, rules) = asked.unwrap_or((Lamport(0), view.genesis.rules));
+        let lamport = self.handle.ask(|replica, _| replica.lamport()).await.unwrap_or(Lamport(0));
         let health = self.signs().health();
         let committee = view.network.committee(node.shard);
-        let built_in = |address: fn(ShardAddress) -> Address| {
-            rules.has_objects().then(|| smt_api::convert::address_text(&address(node.shard), view.hrp()))
-        };
+        let text = |address| smt_api::convert::address_text(&address, view.hrp());
         Ok(schema::NodeInfo {
             network: view.genesis.network.0,
             kind: view.genesis.kind().into(),
@@ -48,8 +46,8 @@ impl Local {
             limits: self.limits_info(),
             faucet: self.faucet_info(),
             faucet_url: self.faucet_url(),
-            object: built_in(smt_ledger::objects::built_in),
-            registry: built_in(smt_ledger::objects::registry_of),
+            object: text(built_in(node.shard)),
+            registry: text(registry_of(node.shard)),
         })
     }
 

@@ -39,7 +39,7 @@ impl Local {
         let (received, refused) = self.tally.read();
         let payments = self.handle.payments();
         let store = self.handle.store();
-        let priced = self.handle.live_objects().ok().flatten().filter(|live| live.limits().prices.is_some());
+        let priced = self.handle.live_objects().ok().filter(|live| live.limits().prices.is_some());
         Sample {
             health: Some(signs.health()),
             cut_age_s: seconds(signs.pulse.idle_us()),
@@ -93,7 +93,7 @@ impl Local {
                 convictions: replica.misbehaviour(),
                 log: (replica.ledger().ran(), log.sequencer.0, log.patience),
                 backlog: replica.backlog(),
-                arrivals: replica.ledger().live_objects().map_or(0, |live| live.arrivals() as u64),
+                arrivals: replica.ledger().live_objects().arrivals() as u64,
                 budget: [used, [fuel_max - fuel, bytes_max - bytes], rates],
                 uncut_bytes: replica.ledger().uncut_bytes(),
                 pooled: replica.pooled(),

@@ -88,7 +88,7 @@ impl Local {
         match tokio::time::timeout(patience, outcome).await {
             Ok(Some(Outcome::Core(Ok(done)))) => self.result(done),
             Ok(Some(Outcome::Core(Err(Unordered::Expired)))) | Err(_) => {
-                let state = self.handle.live_objects()?.and_then(|live| live.lane(&lane));
+                let state = self.handle.live_objects()?.lane(&lane);
                 Err(late(seq, state.map_or(seq, |state| state.next)))
             }
             Ok(Some(Outcome::Core(Err(error)))) => Err(unordered(&error)),
@@ -156,7 +156,7 @@ impl Local {
     async fn end_of_log(&self, object: Address, unread: Option<Decimal<u64>>) -> Result<u64, RpcError> {
         match (self.objects_with(&object).await, unread) {
             (Err(unknown), Some(from)) if unknown.kind == ErrorKind::UnknownObject => {
-                let ran = self.handle.live_objects()?.map_or(0, |live| live.ran());
+                let ran = self.handle.live_objects()?.ran();
                 let rest = from.0..ordinal(ran.saturating_add(1), 0);
                 if self.newest_log().await?.positions(object, &rest, 1)?.is_empty() { Err(unknown) } else { Ok(ran) }
             }
@@ -201,16 +201,16 @@ impl Local {
 
     /// The last ordinal of the newest state, and a getter's answer in it. The getter runs only if the cache lacks that answer.
     pub(super) async fn query(&self, query: Arc<Query>) -> Result<(u64, Arc<Queried>), RpcError> {
-        if let Some(live) = self.handle.live_objects()?
-            && let Some(queried) = self.cache.get(&query, live.journal(), CHECKED_AT_ONCE)
-        {
+        let live = self.handle.live_objects()?;
+        if let Some(queried) = self.cache.get(&query, live.journal(), CHECKED_AT_ONCE) {
             return Ok((live.last_ordinal(), queried));
         }
+        drop(live);
         let (objects, clock, cache) = (self.handle.objects.clone(), self.view.clock, self.cache.clone());
         let turn = Turn::Getters(query.object);
         let run = move || {
             // Taken only now, so that calls that wait keep no old state in memory.
-            let live = objects.borrow().clone()?;
+            let live = objects.borrow().clone();
             let queried = cache.get(&query, live.journal(), usize::MAX).or_else(|| {
                 let queried =
                     Arc::new(live.query(&query.object, query.method, &query.arguments, clock.now(), query.caller)?);
@@ -259,7 +259,7 @@ impl Local {
     }
 
     pub(crate) async fn get_program(&self, params: schema::ProgramQuery) -> Result<schema::ProgramReply, RpcError> {
-        let live = self.handle.live_objects()?.ok_or_else(|| unordered(&Unordered::NoObjects))?;
+        let live = self.handle.live_objects()?;
         let program = smt_types::Digest(params.program.0);
         // It does not repeat the hash, because a secret key in the wrong place looks like one.
         let unknown =
@@ -294,10 +294,10 @@ impl Local {
         self.objects_with(&object).await?;
         let objects = self.handle.objects.clone();
         let list = move || {
-            let live = objects.borrow().clone()?;
-            Some(next_calls(&live, &object))
+            let live = objects.borrow().clone();
+            next_calls(&live, &object)
         };
-        getters::run(Turn::Scans(object), list).await?.ok_or_else(|| unordered(&Unordered::UnknownObject))
+        getters::run(Turn::Scans(object), list).await
     }
 
     pub(crate) async fn replay_operation(&self, params: schema::ReplayQuery) -> Result<schema::Replayed, RpcError> {
@@ -333,24 +333,22 @@ impl Local {
 
     /// Waits until an entry of the log has been run here.
     pub(super) async fn until_ran(&self, position: u64) -> Result<(), RpcError> {
-        let ran = |live: &Option<LiveObjects>| live.as_ref().map_or(0, LiveObjects::ran);
         let mut live = self.handle.objects.clone();
-        if ran(&live.borrow()) >= position {
+        if live.borrow().ran() >= position {
             return Ok(());
         }
         self.handle.push(Job::Await(position)).await?;
-        if let Ok(Ok(_)) = tokio::time::timeout(BEHIND, live.wait_for(|live| ran(live) >= position)).await {
+        if let Ok(Ok(_)) = tokio::time::timeout(BEHIND, live.wait_for(|live| live.ran() >= position)).await {
             return Ok(());
         }
-        let ran = ran(&live.borrow());
+        let ran = live.borrow().ran();
         let text = format!("this replica has run entry {ran} of the log, not {position} yet: try another one");
         Err(RpcError::new(ErrorKind::Behind, text))
     }
 
     /// The live objects, if there is one at this address. Another replica may have created it a moment ago.
     pub(super) async fn objects_with(&self, object: &Address) -> Result<LiveObjects, RpcError> {
-        let live = || self.handle.live_objects()?.ok_or_else(|| unordered(&Unordered::NoObjects));
-        let known = live()?;
+        let known = self.handle.live_objects()?;
         if known.has(object) {
             return Ok(known);
         }
@@ -358,7 +356,7 @@ impl Local {
         if !self.handle.node().is_follower() {
             self.confirm().await?;
         }
-        let known = live()?;
+        let known = self.handle.live_objects()?;
         if known.has(object) { Ok(known) } else { Err(unordered(&Unordered::UnknownObject)) }
     }
 
@@ -618,7 +616,6 @@ fn failed(failure: &Failure, ordinal: u64) -> RpcError {
 pub(super) fn unordered(why: &Unordered) -> RpcError {
     let text = why.to_string();
     match why {
-        Unordered::NoObjects => RpcError::new(ErrorKind::NoObjects, text),
         Unordered::WrongNetwork { want, .. } => RpcError::new(ErrorKind::WrongNetwork, text).with("network", want),
         Unordered::UnknownObject => RpcError::new(ErrorKind::UnknownObject, text),
         Unordered::SeqUsed { next, .. } => RpcError::new(ErrorKind::SeqUsed, text).with("next_seq", next),

@@ -1,16 +1,14 @@
 //! Storage quotas of objects and keys.
 
 use super::local::Local;
-use super::objects::unordered;
 use smt_api::error::RpcError;
 use smt_api::schema::{self, QUOTA_PROGRAMS_MAX};
 use smt_api::wire::Decimal;
-use smt_consensus::Unordered;
 
 impl Local {
     pub(crate) async fn get_quota(&self, params: schema::ByAddress) -> Result<schema::QuotaInfo, RpcError> {
         let holder = self.address(&params.address)?;
-        let live = self.handle.live_objects()?.ok_or_else(|| unordered(&Unordered::NoObjects))?;
+        let live = self.handle.live_objects()?;
         let quota = live.quota(&holder);
         Ok(schema::QuotaInfo {
             address: params.address,

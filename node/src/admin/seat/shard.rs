@@ -130,8 +130,7 @@ impl Shard {
             }
             Reconfiguration::Rules(rules) => {
                 let what = match *rules {
-                    Rules::OBJECTS => "allow shared objects",
-                    Rules::DRILL => "allow shared objects, as rules 1 do",
+                    Rules::DRILL => "be the same as rules 1",
                     _ => "be as the release notes say",
                 };
                 format!(

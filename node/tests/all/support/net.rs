@@ -184,7 +184,7 @@ impl Caller {
     /// For the object of the endpoint's shard.
     pub fn new(endpoint: &Endpoint, key: SecretKey) -> Caller {
         let info = endpoint.info().unwrap();
-        let object = info.object.expect("the network has objects");
+        let object = info.object;
         let (lane, expires_us) = (info.time_us.0, info.time_us.0 + 540_000_000);
         Caller { key, network: NetworkId(info.network), object, lane, seq: 0, expires_us }
     }

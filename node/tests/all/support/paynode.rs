@@ -348,7 +348,7 @@ impl Endpoint for PayNode {
         let mut info = NodeInfo {
             level: self.genesis.level,
             limits: schema::LimitsInfo { prices: None, ..like.limits },
-            registry: Some(smt_ledger::objects::registry_of(ShardAddress::ROOT).to_bech32(self.genesis.hrp()).into()),
+            registry: smt_ledger::objects::registry_of(ShardAddress::ROOT).to_bech32(self.genesis.hrp()).into(),
             network: self.genesis.network.0,
             kind: self.genesis.kind().into(),
             address_prefix: self.genesis.hrp().as_str().to_owned(),

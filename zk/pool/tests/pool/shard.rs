@@ -39,7 +39,7 @@ impl Shard {
     }
 
     pub fn objects(&self) -> &LiveObjects {
-        self.ledger.live_objects().unwrap()
+        self.ledger.live_objects()
     }
 
     pub fn balance(&self, address: Address) -> u64 {
@@ -122,7 +122,7 @@ impl Shard {
         };
         let signed = SignedEntryHeader { header, signature: self.key.sign(&[]) };
         let entry = Arc::new(Entry { signed, items: Bounded::truncated(vec![item]) });
-        let (mut executed, changes) = self.ledger.lend_objects().unwrap().run(&[entry]);
+        let (mut executed, changes) = self.ledger.lend_objects().run(&[entry]);
         self.ledger.return_objects(changes);
         executed.pop().unwrap().ran
     }

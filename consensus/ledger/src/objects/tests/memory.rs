@@ -43,7 +43,7 @@ fn an_account_takes_225_bytes() {
         let genesis = Genesis::development(NetworkId(7), 0, Bounded::default(), Bounded::default());
         let balances = (0..1_000_000u32).map(|number| (Address(row_key(&number.to_le_bytes())), Amount(1)));
         let before = resident_bytes();
-        let (ledger, _) = ShardLedger::with_balances(ShardAddress::ROOT, &genesis, genesis.rules, balances).unwrap();
+        let (ledger, _) = ShardLedger::with_balances(ShardAddress::ROOT, &genesis, balances).unwrap();
         assert_at_most(225, before, ledger.account_count());
     });
 }
