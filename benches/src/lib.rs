@@ -2,7 +2,6 @@
 //!
 //! | module | holds |
 //! | --- | --- |
-//! | [`in_memory`] | three replicas on one thread, without sockets and disk |
 //! | [`interrupt`] | how a run is ended early |
 //! | [`load`] | payments on a schedule, read back and accounted for; the run from end to end |
 //! | [`network`] | the network under load: separate processes, or one that is there |
@@ -16,7 +15,6 @@
 //! | [`report`] | that outcome as a file, a page and a table |
 
 pub mod hostile;
-pub mod in_memory;
 pub mod interrupt;
 pub mod load;
 pub mod measure;

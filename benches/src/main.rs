@@ -23,8 +23,6 @@ struct Cli {
 enum Command {
     /// Certified payments a second, and their latencies.
     Tps(Box<Options>),
-    /// What the protocol itself costs: three replicas on one thread, without sockets and disk.
-    Core(smt_bench::in_memory::Options),
     /// Operations on a shared object beside payments: latency, CPU time, and the pause after the sequencer was killed.
     Objects(smt_bench::objects::Options),
     /// Payments and operations among replicas that are far apart: latency in round trips, and changes of the sequencer.
@@ -76,7 +74,6 @@ enum Command {
 fn main() -> ExitCode {
     let outcome = match Cli::parse().command {
         Command::Tps(options) => on_a_thread(*options),
-        Command::Core(options) => in_memory(&options),
         Command::Objects(options) => smt_bench::objects::run(&options).map(|()| ExitCode::SUCCESS),
         Command::Far(options) => smt_bench::objects::far::run(&options).map(|()| ExitCode::SUCCESS),
         Command::Private(options) => smt_bench::objects::private::run(&options).map(|()| ExitCode::SUCCESS),
@@ -117,15 +114,6 @@ fn tps(options: &Options) -> Result<ExitCode> {
     }
     print!("{}", report::terminal::text(&outcome));
     Ok(if sound(&outcome) { ExitCode::SUCCESS } else { ExitCode::FAILURE })
-}
-
-fn in_memory(options: &smt_bench::in_memory::Options) -> Result<ExitCode> {
-    let figures = smt_bench::in_memory::run(options)?;
-    if let Some(path) = &options.json {
-        report::json::save(path, &serde_json::to_string_pretty(&figures)?)?;
-    }
-    print!("{}", figures.text());
-    Ok(ExitCode::SUCCESS)
 }
 
 fn accounts(level: u8, count: u32) -> ExitCode {
