@@ -214,42 +214,6 @@ END
   mv "$own/rustc-new" "$own/rustc"
 }
 
-# --- the build for this machine -----------------------------------------------------------------------------------
-
-# Whether each of the named features stands in /proc/cpuinfo.
-has_cpu() {
-  local feature
-  for feature in "$@"; do
-    grep -qsw -m1 -- "$feature" /proc/cpuinfo || return 1
-  done
-}
-
-# choose_cpu [DEFAULT]: which build SMT_CPU asks for (DEFAULT if it is unset), and cargo's environment for it. Builds other than
-# generic get a folder of their own below the target folder, since other flags mean that everything is compiled again.
-#   generic  starts on every x86-64; batches of signatures use AVX-512 and its IFMA where the processor has them
-#   ifma     the same, and single signatures use IFMA too (1.7 times as fast); starts everywhere as well
-#   native   compiled for this very processor; elsewhere the program says what is missing and exits
-#   auto     ifma where this processor has AVX-512 IFMA, generic otherwise
-choose_cpu() {
-  local cpu=${SMT_CPU:-${1:-generic}} flags
-  if [[ "$cpu" == auto ]]; then
-    if has_cpu avx512ifma avx512vl; then cpu=ifma; else cpu=generic; fi
-  fi
-  case "$cpu" in
-    generic) return 0 ;;
-    ifma)
-      [[ "$(uname -m)" == x86_64 ]] || die "SMT_CPU=ifma: this is no x86-64 machine; take SMT_CPU=generic"
-      flags='--cfg curve25519_dalek_backend="avx512"'
-      ;;
-    native) flags='-C target-cpu=native' ;;
-    *) die "SMT_CPU=$cpu: generic, ifma, native or auto" ;;
-  esac
-  [[ -z "${CARGO_ENCODED_RUSTFLAGS:-}" ]] || die "SMT_CPU=$cpu and CARGO_ENCODED_RUSTFLAGS exclude each other"
-  CARGO_TARGET_DIR=$(target_dir)/$cpu
-  export CARGO_TARGET_DIR RUSTFLAGS="${RUSTFLAGS:+$RUSTFLAGS }$flags"
-  say "Build for: $cpu (SMT_CPU), in $CARGO_TARGET_DIR"
-}
-
 # --- stages -------------------------------------------------------------------------------------------------------
 
 stage_names=()

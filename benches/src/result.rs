@@ -169,7 +169,7 @@ pub struct Machine {
     pub memory_bytes: u64,
     /// File system of the replicas' state.
     pub file_system: String,
-    /// SIMD extensions that matter for signatures, and what the build uses ("avx2", "avx512ifma").
+    /// The processor's SIMD extensions that matter for signatures ("avx2", "avx512ifma").
     pub simd: String,
 }
 

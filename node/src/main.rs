@@ -93,9 +93,6 @@ enum Command {
 }
 
 fn main() -> ExitCode {
-    if let Err(error) = smt_types::crypto::cpu::check() {
-        return wrong(&error.to_string());
-    }
     keep_unused_memory();
     let matches =
         without_empty_variables(Cli::command()).try_get_matches().unwrap_or_else(|error| without_secrets(error).exit());

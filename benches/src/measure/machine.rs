@@ -25,19 +25,8 @@ pub fn describe(directory: &Path) -> Result<Machine> {
         kernel: read("/proc/sys/kernel/osrelease")?.trim().to_owned(),
         memory_bytes: size_bytes(&read("/proc/meminfo")?, "MemTotal:").context("no MemTotal in /proc/meminfo")?,
         file_system: file_system(directory)?,
-        simd: format!("processor has {}; built for {}", list(&found), built_for()),
+        simd: format!("processor has {}", list(&found)),
     })
-}
-
-/// What the compiler was allowed to use. Code that looks for extensions at run time (BLAKE3, curve25519) uses more than this.
-fn built_for() -> String {
-    let features = [
-        (cfg!(target_feature = "avx2"), "avx2"),
-        (cfg!(target_feature = "avx512f"), "avx512f"),
-        (cfg!(target_feature = "avx512ifma"), "avx512ifma"),
-    ];
-    let enabled: Vec<&str> = features.into_iter().filter_map(|(enabled, name)| enabled.then_some(name)).collect();
-    if enabled.is_empty() { format!("generic {}", std::env::consts::ARCH) } else { list(&enabled) }
 }
 
 fn list(names: &[&str]) -> String {

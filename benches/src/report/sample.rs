@@ -86,7 +86,7 @@ pub(super) fn one_shard() -> Outcome {
             kernel: "6.18.44".into(),
             memory_bytes: 24 << 30,
             file_system: "ext4".into(),
-            simd: "processor has avx2; built for generic x86_64".into(),
+            simd: "processor has avx2".into(),
         },
         sync: "every commit that asks for it, grouped".into(),
         window_s: 60.0,

@@ -1,14 +1,15 @@
 //! Signature checks: one, batches beside the library's, and those of snapshot headers.
 //!
-//! `cargo bench -p smt-crypto --bench signatures`. Every key signs once, the worst case of a batch. The first line names the
-//! build and what the processor has.
+//! `cargo bench -p smt-crypto --bench signatures`. Every key signs once, the worst case of a batch. The first line says how
+//! this processor checks batches.
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, missing_docs, reason = "a benchmark; criterion's macros")]
 
 use criterion::{BenchmarkId, Criterion, Throughput, criterion_group, criterion_main};
 use rand_chacha::ChaCha20Rng;
 use rand_chacha::rand_core::SeedableRng;
+use smt_crypto::ed25519::has_lanes;
 use smt_crypto::{
-    Digest, Field, JubKeyCache, JubSecretKey, KeyCache, PublicKey, SecretKey, Signature, cpu, verify_batch,
+    Digest, Field, JubKeyCache, JubSecretKey, KeyCache, PublicKey, SecretKey, Signature, verify_batch,
     verify_batch_cached,
 };
 use std::hint::black_box;
@@ -35,7 +36,7 @@ fn zebra(items: &[Item]) -> bool {
 }
 
 fn one(criterion: &mut Criterion) {
-    println!("build: {}; batches: {}", cpu::build(), cpu::signatures());
+    println!("batches: {}", if has_lanes() { "8 lanes" } else { "portable" });
     let items = signed(1);
     let (key, digest, signature) = items[0];
     let cache = KeyCache::new(64);

@@ -359,7 +359,8 @@ pub fn verify_batch_cached(items: &[Item], cache: &KeyCache) -> bool {
 }
 
 /// Whether batches are checked eight points at a time on this processor.
-pub(crate) fn has_lanes() -> bool {
+#[must_use]
+pub fn has_lanes() -> bool {
     #[cfg(target_arch = "x86_64")]
     return lanes::available();
     #[cfg(not(target_arch = "x86_64"))]

@@ -10,7 +10,6 @@
 //! | [`address`] | [`Address`], the hash of a key, and the shard that it falls into | accounts |
 //! | [`poseidon`](mod@poseidon) | [`Field`] and Poseidon over BN254 | digests that a circuit recomputes |
 //! | [`babyjub`] | EdDSA-Poseidon on BabyJubJub | snapshot headers, for the circuit |
-//! | [`cpu`] | what the build needs from the processor | the start of every program |
 #![cfg_attr(test, allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests"))]
 
 pub mod address;
@@ -18,7 +17,6 @@ pub mod babyjub;
 mod cache;
 pub mod codec;
 mod comb;
-pub mod cpu;
 pub mod ed25519;
 pub mod hash;
 mod permutation;

@@ -95,7 +95,7 @@ fn everything_printed_in_the_guide_to_objects_works() {
     bash.env("CARGO_TARGET_DIR", program.ancestors().nth(2).unwrap().join("guide"));
     // The build of this workspace has fetched the SDK's libraries.
     bash.env("CARGO_NET_OFFLINE", "true");
-    // Those of `SMT_CPU`, about which each build would print a note.
+    // If the developer has set flags, each build would print a note about them.
     bash.env_remove("RUSTFLAGS");
     let output = String::from_utf8(bash.output().unwrap().stdout).unwrap();
     let found: Vec<&str> = output.split("@@\n").skip(1).collect();

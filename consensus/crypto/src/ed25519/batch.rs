@@ -38,9 +38,9 @@ pub(super) enum Engine {
     Lanes(u32),
 }
 
-/// From here on eight lanes are faster than dalek, whose sums have less to set up; measured in both builds.
+/// From here on eight lanes are faster than dalek, whose sums have less to set up.
 #[cfg(target_arch = "x86_64")]
-const LANES_FROM: usize = if cfg!(curve25519_dalek_backend = "avx512") { 16 } else { 8 };
+const LANES_FROM: usize = 8;
 /// The same without IFMA, where a product takes twice the instructions.
 #[cfg(target_arch = "x86_64")]
 const NARROW_LANES_FROM: usize = 24;
