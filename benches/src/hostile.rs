@@ -138,7 +138,7 @@ impl Bench<'_> {
         let flags =
             ["--retain-bytes".into(), options.retain_bytes().to_string().into(), "--config".into(), settings.into()];
         let spec = Spec { node, shape, layout: Layout::Processes, genesis_flags: "" };
-        let processes = Processes::start(&spec, dir, &|_, words| [words, flags.to_vec()].concat())?;
+        let processes = Processes::start(&spec, dir, &|words| [words, flags.to_vec()].concat())?;
         let Target { genesis, endpoints, .. } = Target::of(&processes)?;
         let endpoints = endpoints.iter().map(|endpoint| endpoint.rpc).collect();
         let home = Home { program: spec.node, dir: dir.to_owned() };

@@ -11,7 +11,7 @@
 //! | [`sockets`] | WebSockets to gateways and readers |
 //! | [`engine`] | one step of load: the generator's thread |
 //! | [`session`] | runs steps: signing, marks, progress |
-//! | [`meter`] | processes, syncs and counters at the ends of a window |
+//! | [`meter`] | processes and counters at the ends of a window |
 //! | [`steps`] | the search for the maximum; figures of overloaded and long runs |
 //! | [`checks`] | checks after the run |
 //! | [`progress`] | the terminal while it runs |

@@ -5,7 +5,6 @@
 //! | [`procfs`] | CPU time, memory and written bytes of other processes, thread by thread |
 //! | [`recorder`] | the same once a second, and over a window of the run |
 //! | [`stages`] | which stage of a replica a thread belongs to |
-//! | [`syncs`] | calls that ask for durability, traced |
 //! | [`machine`] | processor, memory, kernel, file system: in words |
 //! | [`calibrate`] | what the machine does at best, before and after the load |
 
@@ -14,7 +13,6 @@ pub mod machine;
 pub mod procfs;
 pub mod recorder;
 pub mod stages;
-pub mod syncs;
 
 /// The value below which this share of the values lies; NaN if there are none.
 pub(crate) fn quantile(mut values: Vec<f64>, share: f64) -> f64 {

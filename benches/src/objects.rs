@@ -278,7 +278,7 @@ impl Bench {
     /// Starts one shard of `replicas`. The `count` clients connect to them in turn.
     fn start(node: PathBuf, dir: &Path, replicas: u8, count: u32, layout: Layout) -> Result<Bench> {
         let shape = Shape { accounts: count.saturating_add(1), balance: 1 << 40, ..Shape::new(1, replicas, 1, 1_000) };
-        let processes = Processes::start(&Spec { node, shape, layout, genesis_flags: "" }, dir, &|_, words| words)?;
+        let processes = Processes::start(&Spec { node, shape, layout, genesis_flags: "" }, dir, &|words| words)?;
         let first = processes.endpoints().first().context("no endpoints")?.rpc;
         let info = client(first).call::<methods::GetNodeInfo>(&Empty {})?;
         let object = info.object;

@@ -65,12 +65,9 @@ pub struct Outcome {
     pub pause_ms_max: Option<f64>,
     /// Every payment of the run, warm-up included, and what became of it.
     pub counts: Counts,
-    /// Syncs per payment and replica, in the window.
+    /// Syncs per payment and replica in the window, as the stores count them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub fsyncs_per_payment: Option<f64>,
-    /// Who counted the syncs: "kernel (strace)", "store".
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub fsyncs_counted_by: Option<String>,
     /// Bytes handed to the file system per payment and replica, in the window.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bytes_written_per_payment: Option<f64>,
@@ -299,9 +296,6 @@ pub struct Process {
     /// Bytes handed to the file system in the window.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bytes_written: Option<u64>,
-    /// Syncs in the window.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub fsyncs: Option<u64>,
     /// Its busiest threads by name: CPU seconds in the window.
     pub threads: Vec<ThreadCpu>,
 }

@@ -1,12 +1,10 @@
-//! Measures processes, syncs and the nodes' counters at the begin and end of a step's window.
+//! Measures processes and the nodes' counters at the begin and end of a step's window.
 //!
 //! Each measurement has its own thread, since it takes milliseconds that the generator does not have.
 
-use std::collections::BTreeMap;
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::thread::JoinHandle;
-use std::time::{Instant, SystemTime};
+use std::time::Instant;
 
 use anyhow::Result;
 use serde::Deserialize;
@@ -16,7 +14,6 @@ use super::engine::Mark;
 use super::schedule::to_f64;
 use super::sockets::Endpoint;
 use crate::measure::recorder::{Recorder, Snapshot, Usage, Watched};
-use crate::measure::syncs::SyncLog;
 use crate::network::target::client;
 use crate::result::Second;
 
@@ -36,8 +33,6 @@ pub struct Counters {
 pub struct Meter {
     recorder: Arc<Recorder>,
     endpoints: Vec<Endpoint>,
-    /// Sync logs by process name; empty without a tracer.
-    logs: BTreeMap<String, PathBuf>,
     begin: Option<JoinHandle<Moment>>,
     end: Option<JoinHandle<Moment>>,
 }
@@ -45,7 +40,6 @@ pub struct Meter {
 #[derive(Debug)]
 struct Moment {
     snapshot: Snapshot,
-    wall: SystemTime,
     counters: Vec<Counters>,
 }
 
@@ -56,8 +50,8 @@ pub struct Used {
     pub usage: Usage,
     /// Whether replicas were among the processes.
     pub has_replicas: bool,
-    /// Syncs of all replicas, and who counted them.
-    pub syncs: Option<(u64, &'static str)>,
+    /// Synced commits of all replicas, as their stores count them.
+    pub syncs: Option<u64>,
     /// Bytes that all replicas wrote.
     pub bytes_written: Option<u64>,
     /// Contested slots at the end, the most any replica knows.
@@ -71,25 +65,21 @@ impl Meter {
     ///
     /// # Errors
     /// A process that cannot be read.
-    pub fn start(
-        replicas: &[(String, u32)],
-        endpoints: Vec<Endpoint>,
-        logs: BTreeMap<String, PathBuf>,
-    ) -> Result<Meter> {
+    pub fn start(replicas: &[(String, u32)], endpoints: Vec<Endpoint>) -> Result<Meter> {
         let mut watched: Vec<Watched> =
             replicas.iter().map(|(name, pid)| Watched { name: name.clone(), pid: *pid, replica: true }).collect();
         watched.push(Watched { name: GENERATOR.into(), pid: std::process::id(), replica: false });
         let recorder = Arc::new(Recorder::start(watched)?);
-        Ok(Meter { recorder, endpoints, logs, begin: None, end: None })
+        Ok(Meter { recorder, endpoints, begin: None, end: None })
     }
 
     /// Takes a mark, without waiting for it.
     pub fn mark(&mut self, mark: Mark) {
         let (recorder, endpoints) = (Arc::clone(&self.recorder), self.endpoints.clone());
         let taking = std::thread::spawn(move || {
-            let (snapshot, wall) = (recorder.snapshot(), SystemTime::now());
+            let snapshot = recorder.snapshot();
             let counters = endpoints.iter().filter_map(counters).collect();
-            Moment { snapshot, wall, counters }
+            Moment { snapshot, counters }
         });
         match mark {
             Mark::Begin => self.begin = Some(taking),
@@ -101,7 +91,7 @@ impl Meter {
     pub fn used(&mut self) -> Option<Used> {
         let begin = self.begin.take()?.join().ok()?;
         let end = self.end.take()?.join().ok()?;
-        let mut usage = end.snapshot.usage_since(&begin.snapshot);
+        let usage = end.snapshot.usage_since(&begin.snapshot);
         let has_replicas = usage.processes.iter().any(|process| process.name != GENERATOR);
         let whole = begin.counters.len() == end.counters.len() && end.counters.len() == self.endpoints.len();
         let difference = |of: fn(&Counters) -> Option<u64>| {
@@ -109,30 +99,15 @@ impl Meter {
             let sum = |sum: u64, (a, b): (&Counters, &Counters)| sum.checked_add(of(b)?.checked_sub(of(a)?)?);
             pairs.filter(|_| whole).try_fold(0, sum).filter(|_| whole && !end.counters.is_empty())
         };
-        let traced = self.traced(&mut usage, begin.wall, end.wall);
-        let stored = difference(|c| c.synced_commits.parse().ok()).map(|count| (count, "store"));
         let written = difference(|c| c.bytes_written.parse().ok());
         Some(Used {
             bytes_written: usage.replica_bytes_written.filter(|_| has_replicas).or(written),
             usage,
             has_replicas,
-            syncs: traced.map(|count| (count, "kernel (strace)")).or(stored),
+            syncs: difference(|c| c.synced_commits.parse().ok()),
             conflicts: end.counters.iter().filter_map(|c| c.contested_slots.parse().ok()).max(),
             holds: difference(|c| c.held_batches.as_ref()?.parse().ok()),
         })
-    }
-
-    /// Syncs in the window by the tracer's logs, also put into the processes.
-    fn traced(&self, usage: &mut Usage, from: SystemTime, to: SystemTime) -> Option<u64> {
-        let mut sum = None;
-        for (name, log) in &self.logs {
-            let count = SyncLog::read(log).ok()?.count(from, to);
-            sum = Some(count.saturating_add(sum.unwrap_or(0)));
-            if let Some(process) = usage.processes.iter_mut().find(|process| process.name == *name) {
-                process.fsyncs = Some(count);
-            }
-        }
-        sum
     }
 
     /// Puts CPU and memory of the replicas into the seconds of a step whose window began at `origin`.

@@ -148,9 +148,6 @@ pub struct Options {
     /// Keep the network's files in a new directory in this one [default: a temporary directory, deleted at the end]
     #[arg(long, value_name = "DIR")]
     pub state: Option<PathBuf>,
-    /// Do not run replicas under strace to count syncs; the store's own count is used.
-    #[arg(long)]
-    pub no_trace: bool,
 
     /// Write what was found to this file.
     #[arg(long, value_name = "FILE")]

@@ -176,8 +176,7 @@ fn used_in(outcome: &mut Outcome, used: Used, certified: u64, all_replicas: f64,
         let payments = to_f64(certified) / shards;
         (payments > 0.0).then(|| to_f64(sum) / all_replicas / payments)
     };
-    outcome.fsyncs_per_payment = used.syncs.and_then(|(count, _)| per_payment(count));
-    outcome.fsyncs_counted_by = used.syncs.map(|(_, by)| by.to_owned());
+    outcome.fsyncs_per_payment = used.syncs.and_then(per_payment);
     outcome.bytes_written_per_payment = used.bytes_written.and_then(per_payment);
     outcome.holds = used.holds;
     outcome.conflicts = used.conflicts;

@@ -1,6 +1,5 @@
 //! The whole run: a network, its accounts, the steps asked for, the checks, and the [`Outcome`].
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -23,7 +22,6 @@ use super::session::{Measured, Session};
 use super::sockets::{Endpoint, Sockets};
 use super::{checks, steps};
 use crate::interrupt::interrupted;
-use crate::measure::syncs::Tracer;
 use crate::measure::{calibrate, machine};
 use crate::network::hostile::HostilePeer;
 use crate::network::processes::{Processes, Spec, program};
@@ -56,7 +54,7 @@ pub fn run(options: &Options) -> Result<Outcome> {
     let folder = RunFolder::new(options)?;
     progress.begin("calibrating the machine");
     let before = calibrate::primitives(folder.dir())?;
-    let (mut processes, target, traced) = network(options, &folder, &mut progress)?;
+    let (mut processes, target) = network(options, &folder, &mut progress)?;
     let mut report = Report { started_unix_s, commit: commit(), ..Report::default() };
     report.machine = machine::describe(folder.dir())?;
     report.mode = if processes.is_some() { options.layout()?.mode() } else { Mode::Endpoints };
@@ -73,7 +71,7 @@ pub fn run(options: &Options) -> Result<Outcome> {
     let ledger = LoadLedger::new(accounts, target.shards(), rules);
     let engine = Engine::new(ledger, sockets, received, Arc::clone(&stop));
     let pids = processes.as_ref().map(Processes::pids).unwrap_or_default();
-    let meter = Meter::start(&pids, target.endpoints.clone(), traced)?;
+    let meter = Meter::start(&pids, target.endpoints.clone())?;
 
     let mut session = Session::new(engine, meter, progress, options, processes.as_mut());
     let driven = drive(options, folder.dir(), &target, &mut session, &mut report);
@@ -148,13 +146,11 @@ impl RunFolder {
     }
 }
 
-type Network = (Option<Processes>, Target, BTreeMap<String, PathBuf>);
-
-/// The network to load: started here, or the one that is there. The paths are the tracer's logs by replica.
-fn network(options: &Options, folder: &RunFolder, progress: &mut Progress) -> Result<Network> {
+/// The network to load: started here, or the one that is there.
+fn network(options: &Options, folder: &RunFolder, progress: &mut Progress) -> Result<(Option<Processes>, Target)> {
     if !options.endpoints.is_empty() {
         let target = Target::at(&options.endpoints, options.genesis.as_deref())?;
-        return Ok((None, target, BTreeMap::new()));
+        return Ok((None, target));
     }
     let spec = Spec {
         node: program(options.node.as_deref())?,
@@ -162,23 +158,10 @@ fn network(options: &Options, folder: &RunFolder, progress: &mut Progress) -> Re
         layout: options.layout()?,
         genesis_flags: "",
     };
-    let tracer = if options.no_trace { Err("not asked for".into()) } else { Tracer::find() };
-    if let Err(why) = &tracer {
-        progress.say(&format!("syncs are not counted by the kernel: {why}"));
-    }
-    let log = |name: &str| folder.dir().join(format!("syncs-{}.log", name.replace(' ', "-")));
-    let wrap = |name: &str, words: Vec<_>| match &tracer {
-        Ok(tracer) => tracer.words(&log(name), &words),
-        Err(_) => words,
-    };
     progress.begin(&format!("starting {}", spec.shape));
-    let processes = Processes::start(&spec, folder.dir(), &wrap)?;
+    let processes = Processes::start(&spec, folder.dir(), &|words| words)?;
     let target = Target::of(&processes)?;
-    let logs = match tracer {
-        Ok(_) => processes.pids().into_iter().map(|(name, _)| (name.clone(), log(&name))).collect(),
-        Err(_) => BTreeMap::new(),
-    };
-    Ok((Some(processes), target, logs))
+    Ok((Some(processes), target))
 }
 
 fn accounts(options: &Options, target: &Target, own: bool) -> Result<(Accounts, Initial)> {

@@ -221,7 +221,6 @@ impl Snapshot {
                 rss_start_bytes: before.resident,
                 rss_end_bytes: after.resident,
                 bytes_written: written,
-                fsyncs: None,
                 threads: busiest(threads),
             });
         }

@@ -59,9 +59,8 @@ impl Layout {
     }
 }
 
-/// Turns the command line of a process into the one that is run. A tracer has to leave the process id to the process. The name is that
-/// of [`Processes::pids`].
-pub type Wrap<'a> = &'a dyn Fn(&str, Vec<OsString>) -> Vec<OsString>;
+/// Turns the command line of a process into the one that is run. A wrapper must keep the process id, as `env` does.
+pub type Wrap<'a> = &'a dyn Fn(Vec<OsString>) -> Vec<OsString>;
 
 /// A running network. Ends when dropped.
 #[derive(Debug)]
@@ -144,7 +143,7 @@ impl Processes {
 
     fn spawn(&mut self, name: &str, log: &str, command: &Command, wrap: Wrap<'_>) -> Result<()> {
         let words = [command.get_program()].into_iter().chain(command.get_args()).map(OsString::from);
-        self.lines.push((wrap(name, words.collect()), self.home.path(&format!("log/{log}.log"))));
+        self.lines.push((wrap(words.collect()), self.home.path(&format!("log/{log}.log"))));
         self.replicas.push(self.launch(name, self.replicas.len())?);
         Ok(())
     }

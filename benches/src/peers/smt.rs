@@ -49,7 +49,7 @@ impl Smt {
     pub(super) fn start(node: PathBuf, programs: Option<&Path>, dir: &Path) -> Result<Smt> {
         let shape = Shape { accounts: ACCOUNTS, balance: 1 << 40, ..Shape::new(1, 3, SEED, 1_000) };
         let spec = Spec { node, shape, layout: Layout::Processes, genesis_flags: BUDGETS };
-        let processes = Processes::start(&spec, dir, &|_, words| {
+        let processes = Processes::start(&spec, dir, &|words| {
             ["env"].into_iter().chain(CONNECTION_LIMITS).map(OsString::from).chain(words).collect()
         })?;
         let publish = |name: &str| match programs {

@@ -50,7 +50,6 @@ fn process(name: &str, cpu_s: f64) -> Process {
         rss_start_bytes: 90 << 20,
         rss_end_bytes: 101 << 20,
         bytes_written: Some(310 << 20),
-        fsyncs: Some(3_100),
         threads: vec![ThreadCpu { name: "core 0/0".into(), cpu_s: cpu_s / 2.0 }],
     }
 }
@@ -112,7 +111,6 @@ pub(super) fn one_shard() -> Outcome {
             ..Counts::default()
         },
         fsyncs_per_payment: Some(0.0049),
-        fsyncs_counted_by: Some("kernel (strace)".into()),
         bytes_written_per_payment: Some(520.0),
         holds: Some(3),
         conflicts: Some(0),
@@ -126,7 +124,7 @@ pub(super) fn one_shard() -> Outcome {
             process("replica 0-0", 20.0),
             process("replica 0-1", 17.5),
             process("replica 0-2", 18.0),
-            Process { fsyncs: None, ..process("generator", 8.8) },
+            process("generator", 8.8),
         ],
         stages: stages.map(|(name, cpu_s)| StageCpu { name: name.into(), cpu_s, share: short(cpu_s / all) }).into(),
         seconds: (-10..65).map(|at| second(at, if at < 60 { 10_500 } else { 40 })).collect(),

@@ -168,8 +168,7 @@ pub(super) fn costs(run: &Outcome) -> Table {
     let us = |cpu: Option<f64>| or_dash(cpu, |cpu| format!("{} µs", figure(cpu)));
     table.row(["CPU per payment, all replicas", &us(run.replica_cpu_us_per_payment)]);
     table.row(["CPU per payment, load generator", &us(run.generator_cpu_us_per_payment)]);
-    let by = run.fsyncs_counted_by.as_deref().unwrap_or("not counted");
-    table.row(["syncs per payment and replica", &format!("{} ({by})", or_dash(run.fsyncs_per_payment, figure))]);
+    table.row(["syncs per payment and replica", &or_dash(run.fsyncs_per_payment, figure)]);
     let bytes = or_dash(run.bytes_written_per_payment, |bytes| format!("{} B", figure(bytes)));
     table.row(["written per payment and replica", &bytes]);
     table.row(["batches held back", &or_dash(run.holds, count)]);
@@ -227,7 +226,7 @@ pub(super) fn stage_cpu(run: &Outcome) -> Table {
 
 /// Every process.
 pub(super) fn processes(run: &Outcome) -> Table {
-    let mut table = Table::new(&["process", "CPU s", "cores", "memory, start", "memory, end", "written", "syncs"]);
+    let mut table = Table::new(&["process", "CPU s", "cores", "memory, start", "memory, end", "written"]);
     for process in &run.processes {
         table.row([
             process.name.clone(),
@@ -236,7 +235,6 @@ pub(super) fn processes(run: &Outcome) -> Table {
             mebibytes(process.rss_start_bytes),
             mebibytes(process.rss_end_bytes),
             or_dash(process.bytes_written, mebibytes),
-            or_dash(process.fsyncs, count),
         ]);
     }
     table
