@@ -10,7 +10,7 @@ ROOT = Path(__file__).resolve().parent.parent
 def run(doc, folder, make, more=lambda: (), whole=False):
     """The command line '--check | --write' of a script with docstring `doc`; returns its exit code.
 
-    `make()` gives the files of `folder`, a path below the root, as texts by name. `more()` yields in words what else
+    `make()` gives the files of `folder`, a path below the root, as texts or bytes by name. `more()` yields in words what else
     differs. With `whole` every other file in the folder counts as a difference.
     """
     parser = argparse.ArgumentParser(description=doc, formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -19,12 +19,12 @@ def run(doc, folder, make, more=lambda: (), whole=False):
     choice.add_argument("--write", action="store_true", help="write the files: that is approving a change of format")
     arguments = parser.parse_args()
     differing, files, place = list(more()), make(), ROOT / folder
-    for name, text in files.items():
-        path = place / name
+    for name, content in files.items():
+        path, data = place / name, content.encode() if isinstance(content, str) else content
         if arguments.write:
             place.mkdir(parents=True, exist_ok=True)
-            path.write_text(text, encoding="utf-8")
-        elif not path.exists() or path.read_text(encoding="utf-8") != text:
+            path.write_bytes(data)
+        elif not path.exists() or path.read_bytes() != data:
             differing.append(f"{folder}/{name}")
     if whole:
         differing += [f"{folder}/{path.name}" for path in place.glob("*") if path.name not in files]

@@ -6,7 +6,8 @@
 
 Nothing here is taken from the Rust code: BLAKE3 is scripts/blake3.py, ed25519 follows RFC 8032 and ZIP-215, Poseidon
 draws its constants with the Grain LFSR of its paper, BabyJubJub is EIP-2494, bech32m is BIP-350. poseidon.json and
-babyjub.json beside them come from circomlibjs; --check recomputes those too.
+babyjub.json beside them come from circomlibjs; --check recomputes those too. Poseidon's constants are written and
+checked as well, because the crypto crate reads them from a file.
 """
 
 import json
@@ -754,8 +755,18 @@ def check_circomlib():
             yield f"babyjub.json signature {row}"
 
 
+def poseidon_parameters():
+    """What the crypto crate embeds: for each width from 2 to 13, the round constants and then the matrix, row by row."""
+    numbers = []
+    for width in range(2, 14):
+        _, constants, matrix = poseidon_constants(width)
+        numbers += constants + [entry for row in matrix for entry in row]
+    return b"".join(number.to_bytes(32, "big") for number in numbers)
+
+
 def files():
-    return {name: json.dumps(make(), indent=1, ensure_ascii=False) + "\n" for name, make in FILES.items()}
+    vectors = {name: json.dumps(make(), indent=1, ensure_ascii=False) + "\n" for name, make in FILES.items()}
+    return vectors | {"crypto/src/poseidon/parameters.bin": poseidon_parameters()}
 
 
 if __name__ == "__main__":

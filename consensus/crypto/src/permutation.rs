@@ -9,10 +9,21 @@
 
 use ark_bn254::{Fr, FrConfig};
 use ark_ff::{AdditiveGroup as _, BigInt, BigInteger as _, Field as _, MontConfig as _, PrimeField as _};
-use light_poseidon::parameters::bn254_x5::get_poseidon_parameters;
 use std::iter::zip;
 
 type Matrix = Vec<Vec<Fr>>;
+
+/// Half of the full rounds come before the partial ones.
+const FULL_ROUNDS: usize = 8;
+
+/// The partial rounds for 1 to 12 inputs.
+const PARTIAL_ROUNDS: [usize; 12] = [56, 57, 56, 60, 60, 63, 64, 63, 60, 66, 60, 65];
+
+/// For each width from 2 to 13, this has a row of constants for each round, and then the rows of the matrix. Elements are big endian.
+/// `vectors_types.py` writes and checks the file. As Rust code, these numbers would triple the time to compile this crate.
+const PARAMETERS: &[u8] = include_bytes!("poseidon/parameters.bin");
+
+const ELEMENT_BYTES: usize = 32;
 
 /// The permutation of one width, ready for use.
 pub(super) struct Permutation {
@@ -36,13 +47,9 @@ struct Partial {
 impl Permutation {
     /// With circom's parameters, for 1 to 12 inputs; `None` for other numbers. Cost: up to some 10 ms.
     pub(super) fn new(inputs: usize) -> Option<Permutation> {
-        let width = u8::try_from(inputs).ok()?.checked_add(1)?;
-        let parameters = get_poseidon_parameters::<Fr>(width).ok()?;
-        let matrix = parameters.mds;
-        let mut constants: Matrix = parameters.ark.chunks(usize::from(width)).map(<[Fr]>::to_vec).collect();
-        let half = parameters.full_rounds / 2;
-        let mut after = constants.split_off(half + parameters.partial_rounds);
-        let mut between = constants.split_off(half);
+        let (mut constants, matrix) = parameters(inputs)?;
+        let mut after = constants.split_off(constants.len() - FULL_ROUNDS / 2);
+        let mut between = constants.split_off(FULL_ROUNDS / 2);
 
         let (mut partial, mut next) = (Vec::new(), matrix.clone());
         for constants in between.iter_mut().rev() {
@@ -56,7 +63,7 @@ impl Permutation {
         }
         partial.reverse();
 
-        let mut carried = vec![Fr::ZERO; usize::from(width)];
+        let mut carried = vec![Fr::ZERO; matrix.len()];
         for (round, constants) in zip(&mut partial, &between) {
             add(&mut carried, constants);
             round.constant = carried[0];
@@ -88,6 +95,19 @@ impl Permutation {
         }
         state[0]
     }
+}
+
+/// Reads the constants of each round and the matrix. Returns `None` unless there are 1 to 12 inputs.
+fn parameters(inputs: usize) -> Option<(Matrix, Matrix)> {
+    let rounds = FULL_ROUNDS + *PARTIAL_ROUNDS.get(inputs.checked_sub(1)?)?;
+    let width = inputs + 1;
+    let skipped: usize =
+        zip(2..width, PARTIAL_ROUNDS).map(|(width, partial)| (FULL_ROUNDS + partial + width) * width).sum();
+    let rows = PARAMETERS[skipped * ELEMENT_BYTES..].chunks(width * ELEMENT_BYTES).take(rounds + width);
+    let mut constants: Matrix =
+        rows.map(|row| row.chunks(ELEMENT_BYTES).map(Fr::from_be_bytes_mod_order).collect()).collect();
+    let matrix = constants.split_off(rounds);
+    Some((constants, matrix))
 }
 
 fn full_round(mut state: Vec<Fr>, constants: &[Fr], matrix: &Matrix) -> Vec<Fr> {
@@ -195,7 +215,22 @@ fn solve_left(matrix: &Matrix, want: &[Fr]) -> Vec<Fr> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use light_poseidon::parameters::bn254_x5::get_poseidon_parameters;
     use light_poseidon::{Poseidon, PoseidonHasher};
+
+    #[test]
+    fn every_constant_is_that_of_the_library() {
+        let mut count = 0;
+        for inputs in 1..=12u8 {
+            let want = get_poseidon_parameters::<Fr>(inputs + 1).unwrap();
+            let (constants, matrix) = parameters(usize::from(inputs)).unwrap();
+            assert_eq!((FULL_ROUNDS, constants.len()), (want.full_rounds, want.full_rounds + want.partial_rounds));
+            assert_eq!(constants.concat(), want.ark, "{inputs} inputs");
+            assert_eq!(matrix, want.mds, "{inputs} inputs");
+            count += want.ark.len() + want.width * want.width;
+        }
+        assert_eq!(PARAMETERS.len(), count * ELEMENT_BYTES);
+    }
 
     #[test]
     fn one_reduction_serves_the_largest_products() {

@@ -1,6 +1,6 @@
 //! Poseidon over the scalar field of BN254 with circom's parameters (x⁵, 8 full rounds), and its field elements.
 //!
-//! The constants are light-poseidon's, which are circomlib's; circomlibjs vectors pin the results.
+//! The constants are circomlib's. Tests compare each with light-poseidon's, and circomlibjs vectors pin the results.
 
 use super::permutation::Permutation;
 use crate::Digest;

@@ -1,5 +1,8 @@
 //! The host functions for proofs in a unit test. They also work outside a call, so that a test can prepare its data.
 
+#[cfg(feature = "zk")]
+mod permutation;
+
 use super::limits::*;
 use super::machine::{end, is_running, with};
 use crate::zk::elements::{Element, is_element};
@@ -39,21 +42,15 @@ fn fail(kind: &str, text: &str) -> ! {
 
 #[cfg(feature = "zk")]
 mod arithmetic {
-    use std::cell::RefCell;
-    use std::collections::BTreeMap;
-
     use ark_bn254::Fr;
     use ark_ff::{BigInteger as _, PrimeField as _};
-    use light_poseidon::{Poseidon, PoseidonHasher as _};
 
+    use super::permutation;
     use crate::zk::elements::Element;
     use crate::zk::groth16::Key;
 
     pub(super) fn poseidon(inputs: &[Element]) -> Element {
-        thread_local!(static HASHERS: RefCell<BTreeMap<usize, Poseidon<Fr>>> = RefCell::default());
-        let new = || Poseidon::<Fr>::new_circom(inputs.len()).expect("the count has been checked");
-        let hash = HASHERS.with_borrow_mut(|all| all.entry(inputs.len()).or_insert_with(new).hash(&scalars(inputs)));
-        hash.expect("the width fits").into_bigint().to_bytes_be().try_into().expect("an element has 32 bytes")
+        permutation::hash(&scalars(inputs)).into_bigint().to_bytes_be().try_into().expect("an element has 32 bytes")
     }
 
     pub(super) fn verify(key: &[u8], proof: &[u8], inputs: &[Element]) -> Result<bool, String> {
